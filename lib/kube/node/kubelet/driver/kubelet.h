@@ -117,8 +117,6 @@ struct pod {
     struct prober *probers;        /* NULL: it has no probes */
     size_t n_probers;              /* one for each container that it had at creation */
     bool has_cgroup;               /* this process has set its cgroup limits */
-    bool growing;                  /* volumes are being expanded; csi_grow.c */
-    bool publishing;               /* volumes are being republished; csi_mount.c */
     bool makes_room;               /* preempted for a critical pod */
     bool checking_sandbox;
     bool keeps_sandbox; /* the sandbox runs, but the runtime cannot use it */
@@ -238,10 +236,11 @@ struct csi_state {
     struct loop_timer retry; /* retries the sync of the CSINode */
     struct loop_task look;   /* checks whether volumes are attached */
     bool syncing;
-    bool again;           /* the drivers changed during a sync */
-    struct list turns;    /* struct csi_turn: volumes that are being mounted or unmounted */
-    struct list mounts;   /* struct csi_mounts: of starting pods */
-    struct list releases; /* struct csi_release: of terminated pods */
+    bool again;               /* the drivers changed during a sync */
+    struct list turns;        /* struct csi_turn: volumes that are being mounted or unmounted */
+    struct list mounts;       /* struct csi_mounts */
+    struct list measurements; /* csi_usage.c */
+    struct list releases;     /* struct csi_release: of terminated pods */
 };
 
 /* --- services.c ------------------------------------------------------------------------------- */

@@ -34,6 +34,7 @@ struct plugin {
     char path[PATH_BYTES]; /* the registration socket */
     uint64_t id;           /* identifies the socket; a new socket is a new plugin */
     bool seen;
+    bool is_joining; /* KNOWN, and part of the current sync of the CSINode */
     enum plugin_state state;
     struct csi *registration;
     struct csi *driver;
@@ -67,7 +68,7 @@ void csi_limit_refresh(struct plugin *p);
 
 /* --- csi_places.c: state on disk -------------------------------------------------------------- */
 
-/* A vol_data.json of a pod's volume. */
+/* A vol_data.json of a pod's volume, or of a staging directory. */
 struct csi_note {
     const struct csi_note *next;
     const char *folder; /* the directory that holds the note */
@@ -81,6 +82,11 @@ struct csi_note {
 
 /* The notes of one pod, or of all pods if `uid` is NULL. Allocated in `arena`. */
 const struct csi_note *csi_notes(const struct kubelet *k, const char *uid, struct arena *arena);
+/* Prepends to `list` the notes of the volumes that are being staged or unstaged. */
+const struct csi_note *
+csi_pending_stages(const struct kubelet *k, const struct csi_note *list, struct arena *arena);
+/* NULL if the note is missing or unreadable. */
+struct csi_note *csi_note_read(const char *folder, struct arena *arena);
 
 /* The directory of a pod's volume, without "/mount". */
 void csi_pod_folder(const struct kubelet *k,
@@ -144,8 +150,8 @@ typedef void csi_mounted_fn(void *ctx, const char *why);
 /* Mounts the pod's CSI volumes. `done` is called once, later. */
 void csi_mount(struct pod *p, csi_mounted_fn *done, void *ctx);
 /* Publishes the pod's mounted volumes again, with new tokens, if their drivers set
- * requiresRepublish. */
-void csi_publish_again(struct pod *p);
+ * requiresRepublish, and expands those that have been resized. No volume waits for another. */
+void csi_refresh(struct pod *p);
 /* Call when the Node or a pod changes. Schedules a check of the mounts that are waiting for an
  * attachment. */
 void csi_mount_resume(struct kubelet *k);
@@ -155,7 +161,8 @@ void csi_mount_resume(struct kubelet *k);
 /* True if `path` is the mount point of a CSI volume, mounted or not. */
 bool csi_has(const char *path);
 /* Requests the volume's usage from its driver. `done` is called once, later, also after a failure.
- * False if the driver cannot report usage; `done` is then not called. */
+ * False if there is nothing to wait for; `done` is then not called. A slow driver's previous answer
+ * is used. */
 bool csi_measure(struct kubelet *k,
                  const char *uid,
                  const char *path,
@@ -165,14 +172,19 @@ bool csi_measure(struct kubelet *k,
 
 /* --- csi_grow.c ------------------------------------------------------------------------------- */
 
-/* Expands the file systems of the pod's volumes that have been resized. */
-void csi_grow(struct pod *p);
+/* Expands the file system of a published volume if its claim asks for that. `volume` is an item of
+ * spec.volumes and must outlive the call. `done` is called once, later; `why` is NULL if the pod
+ * may use the volume. */
+void csi_grow(struct pod *p, yyjson_mut_val *volume, csi_mounted_fn *done, void *ctx);
 
 /* --- csi_release.c ---------------------------------------------------------------------------- */
 
-/* Unmounts all CSI volumes of a pod whose containers have stopped. True if none is left. Otherwise
- * the pod is stepped when the last one is unmounted; without a pod, the next sweep continues. */
+/* Unpublishes the CSI volumes of a pod whose containers have stopped. True if none is left.
+ * Otherwise the pod is stepped when the last one is unmounted; without a pod, the next sweep
+ * continues. */
 bool csi_release(struct kubelet *k, const char *uid);
+/* Call when a driver becomes usable. Also continues the unstaging that an earlier kubelet began. */
+void csi_release_resume(struct kubelet *k, const char *driver);
 void csi_release_close(struct kubelet *k);
 
 #endif

@@ -1,13 +1,14 @@
-/* Online expansion of volumes. The resizer marks the claim when the file system must be expanded:
+/* Expansion of volumes. The resizer marks the claim when the file system must be expanded:
  *
  *   claim: FileSystemResizePending --> size of the PersistentVolume --> secret
- *     --> NodeExpandVolume --> claim: its new size */
+ *     --> wait for turn --> NodeExpandVolume --> claim: its new size */
 #include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
+#include "base/attr.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/object/meta/object_meta.h"
@@ -15,29 +16,47 @@
 
 struct growth {
     struct pod *pod;
+    csi_mounted_fn *done;
+    void *ctx;
     struct arena arena;
     yyjson_alc alc;
-    yyjson_mut_doc *doc; /* in the arena; owns the objects below */
-    size_t next;         /* index into the pod's volumes */
+    yyjson_mut_doc *doc; /* in the arena; owns the fetched objects */
     yyjson_mut_val *volume;
-    yyjson_mut_val *claim;
-    yyjson_mut_val *bound;
+    struct kvs_view claim; /* its name */
     struct csi_source source;
     struct csi_pairs secrets;
+    struct csi_turn turn;
 };
 
-static void next_claim(struct growth *g);
-
-static void growth_end(struct growth *g)
+static void growth_end(struct growth *g, const char *why)
 {
-    struct pod *p = g->pod;
-
-    kvs_assert(p->growing);
-    p->growing = false;
+    csi_turn_end(g->pod->kubelet, &g->turn);
+    g->done(g->ctx, why);
     arena_fini(&g->arena);
     kvs_free(g);
-    pod_release(p);
-    pod_step(p); /* its removal may be waiting for this */
+}
+
+enum { TEXT_BYTES = 900 };
+
+static void
+tell_failure(struct growth *g, const char *reason, const char *why, char text[TEXT_BYTES])
+{
+    struct kvs_view name = g->source.name.len > 0 ? g->source.name : g->claim;
+
+    (void)snprintf(text, TEXT_BYTES,
+                   "MountVolume.NodeExpandVolume failed for volume \"%.*s\" : %.500s",
+                   PRINT_VIEW(name), why);
+    if (!g->pod->kubelet->stopping) {
+        pod_event(g->pod, KUBELET_WHOLE_POD, true, reason, text);
+    }
+}
+
+static void growth_fail(struct growth *g, const char *why)
+{
+    char text[TEXT_BYTES];
+
+    tell_failure(g, "VolumeResizeFailed", why, text);
+    growth_end(g, text);
 }
 
 static void get(struct growth *g,
@@ -59,29 +78,37 @@ static void get(struct growth *g,
     api_send(g->pod->kubelet, "GET", NULL, &path, &body, answer, g);
 }
 
-/* NULL if the request failed. The next refresh retries. */
-static yyjson_mut_val *take(struct growth *g, const struct kube_call *call)
+/* NULL if the request failed; `g` has then been freed. */
+static yyjson_mut_val *take(struct growth *g, const struct kube_call *call, const char *failure)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
     yyjson_mut_val *object = NULL;
 
-    return kube_call_is_ok(call) && !g->pod->kubelet->stopping &&
-                   kube_json_read_into(g->doc, call->json, &limits, &object, NULL) == 0
-               ? object
-               : NULL;
+    if (!kube_call_is_ok(call) || g->pod->kubelet->stopping ||
+        kube_json_read_into(g->doc, call->json, &limits, &object, NULL) != 0) {
+        growth_fail(g, failure);
+        return NULL;
+    }
+    return object;
 }
 
-/* --- the claim's new size --------------------------------------------------------------------- */
+/* --- the claim's status ----------------------------------------------------------------------- */
 
+/* The pod does not depend on it. After a failure the claim still asks, so a refresh retries. */
 static void claim_told(void *ctx, const struct kube_call *call)
 {
-    struct growth *g = ctx;
+    (void)call;
+    growth_end(ctx, NULL);
+}
 
-    if (!kube_call_is_ok(call) && !g->pod->kubelet->stopping) {
-        log_warn(g->pod->kubelet->log, "cannot update the claim's size",
-                 LOG_STR("claim", kube_meta_name(g->claim).data), LOG_U64("code", call->code));
-    }
-    next_claim(g);
+static void tell_claim(struct growth *g, struct buf *body)
+{
+    struct buf path;
+
+    buf_init(&path);
+    buf_printf(&path, "/api/v1/namespaces/%s/persistentvolumeclaims/%.*s/status",
+               g->pod->worker->namespace, PRINT_VIEW(g->claim));
+    api_send(g->pod->kubelet, "PATCH", API_MERGE, &path, body, claim_told, g);
 }
 
 static struct kvs_view size_of(struct growth *g)
@@ -89,45 +116,61 @@ static struct kvs_view size_of(struct growth *g)
     return kube_json_get_str(kube_json_get(g->source.spec, "capacity"), "storage");
 }
 
+/* As in Kubernetes, the pod gets the old size if the driver cannot expand a volume that is in use,
+ * or rejects the request for good. */
+static void expansion_failed(struct growth *g, const struct csi_result *result)
+{
+    char why[500];
+    char text[TEXT_BYTES];
+    struct buf body;
+
+    (void)snprintf(why, sizeof why, "rpc error: code = %s desc = %.400s",
+                   rpc_status_name(result->status), result->text);
+    tell_failure(g, "VolumeResizeFailed", why, text);
+    if (result->status != RPC_INVALID_ARGUMENT && result->status != RPC_OUT_OF_RANGE &&
+        result->status != RPC_NOT_FOUND) {
+        growth_end(g, result->status == RPC_FAILED_PRECONDITION ? NULL : text);
+        return;
+    }
+    buf_init(&body);
+    buf_append_str(&body, "{\"status\":{\"allocatedResourceStatuses\":"
+                          "{\"storage\":\"NodeResizeInfeasible\"},\"conditions\":["
+                          "{\"type\":\"NodeResizeError\",\"status\":\"True\",\"message\":");
+    buf_append_json(&body, view_str(why));
+    buf_append_str(&body, "}]}}");
+    tell_claim(g, &body);
+}
+
 static void expanded(void *ctx, const struct csi_result *result)
 {
     struct growth *g = ctx;
     char text[600];
-    struct buf path;
     struct buf body;
 
+    csi_turn_end(g->pod->kubelet, &g->turn);
     if (result->status != RPC_OK) {
-        (void)snprintf(
-            text, sizeof text,
-            "NodeExpandVolume failed for volume \"%.250s\" : rpc error: code = %s desc = "
-            "%.250s",
-            (const char *)g->source.name.data, rpc_status_name(result->status), result->text);
-        if (!g->pod->kubelet->stopping) {
-            pod_event(g->pod, KUBELET_WHOLE_POD, true, "VolumeResizeFailed", text);
-        }
-        next_claim(g);
+        expansion_failed(g, result);
         return;
     }
     (void)snprintf(text, sizeof text,
                    "MountVolume.NodeExpandVolume succeeded for volume \"%.250s\" ",
                    (const char *)g->source.name.data);
     pod_event(g->pod, KUBELET_WHOLE_POD, false, "FileSystemResizeSuccessful", text);
-    buf_init(&path);
     buf_init(&body);
-    buf_printf(&path, "/api/v1/namespaces/%s/persistentvolumeclaims/%s/status",
-               g->pod->worker->namespace, (const char *)kube_meta_name(g->claim).data);
     buf_append_str(&body, "{\"status\":{\"capacity\":{\"storage\":");
     buf_append_json(&body, size_of(g));
     buf_append_str(&body, "},\"allocatedResourceStatuses\":{\"storage\":null},\"conditions\":["
                           "{\"$patch\":\"delete\",\"type\":\"FileSystemResizePending\"},"
+                          "{\"$patch\":\"delete\",\"type\":\"NodeResizeError\"},"
                           "{\"$patch\":\"delete\",\"type\":\"Resizing\"}]}}");
-    api_send(g->pod->kubelet, "PATCH", API_MERGE, &path, &body, claim_told, g);
+    tell_claim(g, &body);
 }
 
 /* --- the driver ------------------------------------------------------------------------------- */
 
-static void expand(struct growth *g)
+static void expand(struct csi_turn *t)
 {
+    struct growth *g = container_of(t, struct growth, turn);
     struct kubelet *k = g->pod->kubelet;
     struct plugin *p = plugins_find(k, g->source.driver);
     Csi__CapacityRange range = {0};
@@ -138,14 +181,17 @@ static void expand(struct growth *g)
     char path[PATH_BYTES + 16];
     char stage[PATH_BYTES + 16];
 
-    csi_pod_folder(k, g->pod->worker->uid, g->source.name, folder);
-    (void)snprintf(path, sizeof path, "%s/mount", folder);
-    if (p == NULL || (p->can & 1U << CSI_CAN_EXPAND) == 0 || !csi_is_ready(folder, "mount") ||
-        kube_quantity_parse(size_of(g), &size, NULL) != 0 ||
-        csi_read_capability(&g->source, p->can, -1, &g->arena, &request.volume_capability) != 0) {
-        next_claim(g);
+    if (g->pod->worker->deleting || g->pod->worker->over) {
+        growth_end(g, NULL); /* the volume may have been unpublished */
         return;
     }
+    if (p == NULL || kube_quantity_parse(size_of(g), &size, NULL) != 0 ||
+        csi_read_capability(&g->source, p->can, -1, &g->arena, &request.volume_capability) != 0) {
+        growth_fail(g, p == NULL ? "its driver is not registered" : "cannot read the volume");
+        return;
+    }
+    csi_pod_folder(k, g->pod->worker->uid, g->source.name, folder);
+    (void)snprintf(path, sizeof path, "%s/mount", folder);
     csi_stage_folder(k, g->source.driver, g->source.handle, folder);
     (void)snprintf(stage, sizeof stage, "%s/globalmount", folder);
     request.volume_path = path;
@@ -154,15 +200,28 @@ static void expand(struct growth *g)
     csi_call(p->driver, CSI_EXPAND, &request, CSI_CALL_MS, expanded, g);
 }
 
+static void expand_in_turn(struct growth *g)
+{
+    g->turn.driver = g->source.driver;
+    g->turn.handle = g->source.handle;
+    g->turn.go = expand;
+    if (csi_turn_take(g->pod->kubelet, &g->turn)) {
+        expand(&g->turn);
+    }
+}
+
 static void secret_known(void *ctx, const struct kube_call *call)
 {
     struct growth *g = ctx;
-    yyjson_mut_val *secret = take(g, call);
+    yyjson_mut_val *secret = take(g, call, "cannot fetch the secret of nodeExpandSecretRef");
 
-    if (secret == NULL || csi_read_secret(secret, &g->arena, &g->secrets) != 0) {
-        next_claim(g);
+    if (secret == NULL) {
+        return;
+    }
+    if (csi_read_secret(secret, &g->arena, &g->secrets) != 0) {
+        growth_fail(g, "cannot decode the secret's data");
     } else {
-        expand(g);
+        expand_in_turn(g);
     }
 }
 
@@ -170,105 +229,80 @@ static void secret_known(void *ctx, const struct kube_call *call)
 static void bound_known(void *ctx, const struct kube_call *call)
 {
     struct growth *g = ctx;
+    yyjson_mut_val *bound = take(g, call, "cannot fetch the PersistentVolume");
     yyjson_mut_val *ref;
+    char text[TEXT_BYTES];
 
-    g->bound = take(g, call);
-    if (g->bound == NULL ||
-        !csi_source_read(pod_object(g->pod), g->volume, g->bound, &g->arena, &g->source)) {
-        next_claim(g);
+    if (bound == NULL) {
         return;
     }
-    g->secrets = (struct csi_pairs){0};
+    if (!csi_source_read(pod_object(g->pod), g->volume, bound, &g->arena, &g->source)) {
+        growth_fail(g, "cannot read the volume");
+        return;
+    }
     ref = kube_json_get(g->source.source, "nodeExpandSecretRef");
-    if (kube_json_is_set(ref)) {
+    if (g->source.readonly) {
+        tell_failure(g, "FileSystemResizeFailed", "requested read-only file system", text);
+        growth_end(g, NULL);
+    } else if (kube_json_is_set(ref)) {
         get(g, kube_json_get_str(ref, "namespace"), "secrets", kube_json_get_str(ref, "name"),
             secret_known);
     } else {
-        expand(g);
+        expand_in_turn(g);
     }
 }
 
 /* --- claims ----------------------------------------------------------------------------------- */
 
+/* Older resizers set only the condition. */
 static bool is_pending(yyjson_mut_val *claim)
 {
     yyjson_mut_val *status = kube_json_get(claim, "status");
+    struct kvs_view stage =
+        kube_json_get_str(kube_json_get(status, "allocatedResourceStatuses"), "storage");
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(status, "conditions"));
     yyjson_mut_val *condition;
 
-    while ((condition = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    while (stage.len == 0 && (condition = yyjson_mut_arr_iter_next(&it)) != NULL) {
         if (kube_json_is(condition, "type", "FileSystemResizePending") &&
             kube_json_is(condition, "status", "True")) {
             return true;
         }
     }
-    return kube_json_is(kube_json_get(status, "allocatedResourceStatuses"), "storage",
-                        "NodeResizePending");
+    return view_equal_str(stage, "NodeResizePending") ||
+           view_equal_str(stage, "NodeResizeInProgress");
 }
 
 static void claim_known(void *ctx, const struct kube_call *call)
 {
     struct growth *g = ctx;
+    yyjson_mut_val *claim;
 
-    g->claim = take(g, call);
-    if (g->claim != NULL && is_pending(g->claim)) {
+    if (!kube_call_is_ok(call)) { /* no resize is known, so none has failed */
+        growth_end(g, "MountVolume.NodeExpandVolume cannot fetch the claim");
+        return;
+    }
+    claim = take(g, call, "cannot read the claim");
+    if (claim != NULL && is_pending(claim)) {
         get(g, view_make(NULL, 0), "persistentvolumes",
-            kube_json_get_str(kube_json_get(g->claim, "spec"), "volumeName"), bound_known);
-    } else {
-        next_claim(g);
+            kube_json_get_str(kube_json_get(claim, "spec"), "volumeName"), bound_known);
+    } else if (claim != NULL) {
+        growth_end(g, NULL);
     }
 }
 
-static void next_claim(struct growth *g)
+void csi_grow(struct pod *p, yyjson_mut_val *volume, csi_mounted_fn *done, void *ctx)
 {
-    yyjson_mut_val *volumes = kube_json_get(kube_json_get(pod_object(g->pod), "spec"), "volumes");
-    struct kvs_view namespace = view_str(g->pod->worker->namespace);
-    struct kvs_view name;
+    struct growth *g = kvs_calloc(1, sizeof *g);
+    int err;
 
-    while ((g->volume = yyjson_mut_arr_get(volumes, g->next)) != NULL &&
-           !g->pod->kubelet->stopping) {
-        g->next++;
-        if (claims_is(g->volume) && claims_bound(g->pod, g->volume) != NULL &&
-            kubelet_claim_name(pod_object(g->pod), g->volume, &g->arena, &name) == 0) {
-            g->volume = kube_json_copy(g->doc, g->volume); /* the pod may change meanwhile */
-            get(g, namespace, "persistentvolumeclaims", name, claim_known);
-            return;
-        }
-    }
-    growth_end(g);
-}
-
-static bool has_driven(struct pod *p)
-{
-    yyjson_mut_val *volumes = kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(volumes);
-    yyjson_mut_val *volume;
-
-    while ((volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        if (claims_is(volume) && claims_bound(p, volume) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
-void csi_grow(struct pod *p)
-{
-    struct growth *g = !p->growing && has_driven(p) ? kvs_calloc(1, sizeof *g) : NULL;
-
-    if (g == NULL) {
-        return; /* retried at the next refresh */
-    }
+    kvs_assert(g != NULL); /* the pod would wait forever */
+    *g = (struct growth){.pod = p, .volume = volume, .done = done, .ctx = ctx};
+    list_init(&g->turn.node);
     arena_init(&g->arena, 0);
     g->alc = kube_json_arena(&g->arena);
     g->doc = kube_json_new(&g->alc);
-    g->pod = p;
-    if (g->doc == NULL) {
-        arena_fini(&g->arena);
-        kvs_free(g);
-        return;
-    }
-    p->growing = true;
-    pod_hold(p);
-    next_claim(g);
+    err = kubelet_claim_name(pod_object(p), volume, &g->arena, &g->claim);
+    kvs_assert(g->doc != NULL && err == 0); /* likewise out of memory */
+    get(g, view_str(p->worker->namespace), "persistentvolumeclaims", g->claim, claim_known);
 }

@@ -1,7 +1,8 @@
 /* Mounts a pod's CSI volumes, one at a time. The steps for each volume:
  *
  *   CSIDriver --> SELinux label --> vol_data.json --> in use, attached --> secrets, tokens -->
- *   wait for turn --> NodeStageVolume --> NodePublishVolume --> fsGroup --> vol_data.json: done
+ *   wait for turn --> NodeStageVolume --> NodePublishVolume --> fsGroup --> NodeExpandVolume -->
+ *   vol_data.json: done
  *
  * A step returns true if it completed synchronously. Otherwise its callback continues. A failure
  * ends the whole operation; the worker retries, and completed volumes are skipped. A mount alone
@@ -9,7 +10,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
@@ -21,7 +21,14 @@
 #include "kube/object/volume/csi.h"
 #include "kube/node/kubelet/driver/volumes/selinux.h"
 
-enum { N_STEPS = 13, ATTACH_MS = 2 * 60 * 1000, WHY_BYTES = 1024, NOT_FOUND = 404, TOKEN_S = 3600 };
+enum {
+    N_STEPS = 14,
+    GROW_STEP = 12,
+    ATTACH_MS = 2 * 60 * 1000,
+    WHY_BYTES = 1024,
+    NOT_FOUND = 404,
+    TOKEN_S = 3600
+};
 enum { ATTACH_CHECK_MS = 2000 };
 
 struct csi_mounts {
@@ -36,9 +43,10 @@ struct csi_mounts {
     yyjson_alc alc;
     struct kube_edit edit;  /* in the arena, so that objects outlive their responses */
     yyjson_mut_val *object; /* the pod */
-    bool again;             /* republish mounted volumes if their driver requires it */
+    bool again;             /* a refresh of one mounted volume */
     int64_t group;          /* fsGroup; -1: none */
     size_t next;            /* index into the pod's volumes */
+    size_t end;             /* the index after its last volume */
     unsigned step;
     /* The volume that is being mounted. */
     yyjson_mut_val *volume;
@@ -88,7 +96,14 @@ static void KVS_PRINTF(3, 4)
         (void)vsnprintf(text + len, (size_t)(WHY_BYTES - len), format, args);
     }
     va_end(args);
-    mounts_end(m, text);
+    if (m->again && m->step < GROW_STEP && !m->kubelet->stopping) {
+        /* The volume is still mounted, so it can be expanded. */
+        pod_event(m->pod, KUBELET_WHOLE_POD, true, "FailedMount", text);
+        m->step = GROW_STEP;
+        go(m);
+    } else {
+        mounts_end(m, text);
+    }
 }
 
 static void fail_memory(struct csi_mounts *m)
@@ -121,7 +136,7 @@ static void KVS_PRINTF(3, 4)
     api_send(m->kubelet, "GET", NULL, &path, &body, answer, m);
 }
 
-/* NULL after a failure; `m` has then been freed. */
+/* NULL after a failure; `m` may then have been freed. */
 static yyjson_mut_val *take(struct csi_mounts *m, const struct kube_call *call, const char *what)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -153,7 +168,7 @@ static void driver_known(void *ctx, const struct kube_call *call)
     }
     csi_driver_read(object, &m->driver);
     if (m->again && !m->driver.republishes) {
-        m->step = N_STEPS;
+        m->step = GROW_STEP;
         go(m);
         return;
     }
@@ -174,7 +189,7 @@ static bool step_driver(struct csi_mounts *m)
     return false;
 }
 
-/* NULL if the driver is not registered; `m` has then been freed. */
+/* NULL if the driver is not registered; `m` may then have been freed. */
 static struct plugin *driver_of(struct csi_mounts *m, const char *what)
 {
     struct plugin *p = plugins_find(m->kubelet, m->source.driver);
@@ -193,6 +208,7 @@ static const struct csi_note *find_note(struct csi_mounts *m, const char *uid)
 {
     const struct csi_note *note = csi_notes(m->kubelet, uid, &m->arena);
 
+    note = uid == NULL ? csi_pending_stages(m->kubelet, note, &m->arena) : note;
     while (note != NULL && !(view_equal(note->driver, m->source.driver) &&
                              view_equal(note->handle, m->source.handle))) {
         note = note->next;
@@ -231,7 +247,7 @@ static bool step_label(struct csi_mounts *m)
     return true;
 }
 
-/* False after a failure; `m` has then been freed. */
+/* False after a failure; `m` may then have been freed. */
 static bool note_published(struct csi_mounts *m, bool pending)
 {
     struct kvs_error error = {0};
@@ -378,6 +394,7 @@ static void look_again(struct loop_task *t)
 void csi_mount_open(struct kubelet *k)
 {
     list_init(&k->csi.mounts);
+    list_init(&k->csi.measurements);
     list_init(&k->csi.turns);
     loop_task_init(&k->csi.look, look_again);
 }
@@ -678,11 +695,47 @@ static bool step_own(struct csi_mounts *m)
     return false;
 }
 
+/* --- expansion -------------------------------------------------------------------------------- */
+
+static void grown(void *ctx, const char *why)
+{
+    struct csi_mounts *m = ctx;
+
+    if (why != NULL && !m->again) {
+        mounts_end(m, why);
+    } else {
+        m->step++;
+        go(m);
+    }
+}
+
+static bool step_grow(struct csi_mounts *m)
+{
+    if (m->source.spec == NULL ||
+        !can(plugins_find(m->kubelet, m->source.driver), CSI_CAN_EXPAND)) {
+        return true;
+    }
+    csi_turn_end(m->kubelet, &m->turn);
+    csi_grow(m->pod, m->volume, grown, m);
+    return false;
+}
+
 /* --- the sequence of steps -------------------------------------------------------------------- */
 
 static bool (*const steps[N_STEPS])(struct csi_mounts *m) = {
-    step_driver,         step_label,  step_note, step_attached, step_attachment, step_stage_secret,
-    step_publish_secret, step_tokens, step_turn, step_stage,    step_publish,    step_own,
+    step_driver,
+    step_label,
+    step_note,
+    step_attached,
+    step_attachment,
+    step_stage_secret,
+    step_publish_secret,
+    step_tokens,
+    step_turn,
+    step_stage,
+    step_publish,
+    step_own,
+    [GROW_STEP] = step_grow,
     step_done,
 };
 
@@ -700,7 +753,7 @@ static bool next_volume(struct csi_mounts *m)
     yyjson_mut_val *volumes = kube_json_get(kube_json_get(m->object, "spec"), "volumes");
     yyjson_mut_val *volume;
 
-    while ((volume = yyjson_mut_arr_get(volumes, m->next)) != NULL) {
+    while (m->next < m->end && (volume = yyjson_mut_arr_get(volumes, m->next)) != NULL) {
         yyjson_mut_val *bound = bound_of(m, volume);
         char folder[PATH_BYTES];
 
@@ -773,7 +826,7 @@ static void begin(struct loop_task *t)
     }
 }
 
-static void mounts_begin(struct pod *p, bool again, csi_mounted_fn *done, void *ctx)
+static struct csi_mounts *mounts_begin(struct pod *p, csi_mounted_fn *done, void *ctx)
 {
     yyjson_mut_val *context =
         kube_json_get(kube_json_get(pod_object(p), "spec"), "securityContext");
@@ -782,7 +835,7 @@ static void mounts_begin(struct pod *p, bool again, csi_mounted_fn *done, void *
     kvs_assert(m != NULL); /* the pod would wait forever */
     m->kubelet = p->kubelet;
     m->pod = p;
-    m->again = again;
+    m->end = SIZE_MAX;
     m->done = done;
     m->ctx = ctx;
     m->group = kube_json_get_int(context, "fsGroup", -1);
@@ -795,35 +848,55 @@ static void mounts_begin(struct pod *p, bool again, csi_mounted_fn *done, void *
     loop_timer_init(p->kubelet->loop, &m->late, attached_late);
     loop_task_init(&m->begin, begin);
     loop_task_post(p->kubelet->loop, &m->begin);
+    return m;
 }
 
 void csi_mount(struct pod *p, csi_mounted_fn *done, void *ctx)
 {
-    mounts_begin(p, false, done, ctx);
+    (void)mounts_begin(p, done, ctx);
 }
 
-static void published_again(void *ctx, const char *why)
+static void refreshed(void *ctx, const char *why)
 {
     struct pod *p = ctx;
 
-    kvs_assert(p->publishing);
     if (why != NULL && !p->kubelet->stopping) {
         pod_event(p, KUBELET_WHOLE_POD, true, "FailedMount", why);
     }
-    p->publishing = false;
     pod_release(p);
     pod_step(p); /* its removal may be waiting for this */
 }
 
-void csi_publish_again(struct pod *p)
+static bool is_refreshing(const struct pod *p, size_t at)
 {
-    char folder[PATH_BYTES];
-    struct stat st;
+    LIST_FOREACH(it, &p->kubelet->csi.mounts)
+    {
+        const struct csi_mounts *m = list_entry(it, struct csi_mounts, node);
 
-    folder_path(p, folder, "/volumes/kubernetes.io~csi");
-    if (!p->publishing && stat(folder, &st) == 0) {
-        p->publishing = true;
-        pod_hold(p);
-        mounts_begin(p, true, published_again, p);
+        if (m->pod == p && m->end == at + 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void csi_refresh(struct pod *p)
+{
+    yyjson_mut_val *volumes = kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes");
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(volumes);
+    yyjson_mut_val *volume;
+
+    for (size_t at = 0; (volume = yyjson_mut_arr_iter_next(&it)) != NULL; at++) {
+        bool is_csi = claims_is(volume) ? claims_bound(p, volume) != NULL
+                                        : kube_json_is_set(kube_json_get(volume, "csi"));
+
+        if (is_csi && !is_refreshing(p, at)) {
+            struct csi_mounts *m = mounts_begin(p, refreshed, p);
+
+            m->again = true;
+            m->next = at;
+            m->end = at + 1;
+            pod_hold(p);
+        }
     }
 }

@@ -12,7 +12,14 @@
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/object/meta/object_meta.h"
 
-enum { RETRY_MS = 1000, NOT_FOUND = 404, CONFLICT = 409 };
+enum {
+    RETRY_MS = 1000,
+    NOT_FOUND = 404,
+    CONFLICT = 409,
+    BAD_REQUEST = 400,
+    FORBIDDEN = 403,
+    INVALID = 422
+};
 
 #define CSI_NODES "/apis/storage.k8s.io/v1/csinodes"
 
@@ -50,8 +57,9 @@ static struct csi_member *collect(const struct kubelet *k, struct arena *arena, 
     {
         const struct plugin *p = list_entry(it, struct plugin, node);
         bool is_gone = p->state == PLUGIN_GONE;
+        bool waits = p->state == PLUGIN_NEW || (p->state == PLUGIN_KNOWN && !p->is_joining);
 
-        if (members != NULL && p->state != PLUGIN_NEW && !(is_gone && is_replaced(k, p))) {
+        if (members != NULL && !waits && !(is_gone && is_replaced(k, p))) {
             members[n] =
                 is_gone ? (struct csi_member){.name = p->member.name, .gone = true} : p->member;
             n++;
@@ -87,10 +95,28 @@ static void sync_end(struct kubelet *k)
 
         if (p->state == PLUGIN_GONE) {
             plugin_free(p);
-        } else if (p->state == PLUGIN_KNOWN) {
+        } else if (p->state == PLUGIN_KNOWN && p->is_joining) {
             plugin_accepted(p);
+        } else if (p->state == PLUGIN_KNOWN) {
+            sync_again(k, 1);
         }
     }
+}
+
+static void sync_failed(struct kubelet *k, const struct kube_call *call)
+{
+    unsigned code = call->status == 0 ? call->code : 0;
+
+    LIST_FOREACH(it, &k->csi.plugins)
+    {
+        struct plugin *p = list_entry(it, struct plugin, node);
+
+        if (p->state == PLUGIN_KNOWN && p->is_joining &&
+            (code == BAD_REQUEST || code == FORBIDDEN || code == INVALID)) {
+            plugin_refuse(p, "the API server rejects the driver's entry in the Node or CSINode");
+        }
+    }
+    sync_again(k, code == CONFLICT ? 1 : RETRY_MS);
 }
 
 /* --- CSINode ---------------------------------------------------------------------------------- */
@@ -102,13 +128,7 @@ static void listed(void *ctx, const struct kube_call *call)
     if (kube_call_is_ok(call)) {
         sync_end(k);
     } else {
-        bool lost = call->status == 0 && call->code == CONFLICT;
-
-        if (!lost && !k->stopping) {
-            log_warn(k->log, "cannot update the CSINode", LOG_I64("status", call->status),
-                     LOG_U64("code", call->code));
-        }
-        sync_again(k, lost ? 1 : RETRY_MS);
+        sync_failed(k, call);
     }
 }
 
@@ -216,11 +236,7 @@ static void node_patched(void *ctx, const struct kube_call *call)
         ask_csi_node(k);
         return;
     }
-    if (!k->stopping) {
-        log_warn(k->log, "cannot update the node's CSI annotation", LOG_I64("status", call->status),
-                 LOG_U64("code", call->code));
-    }
-    sync_again(k, RETRY_MS);
+    sync_failed(k, call);
 }
 
 /* Refuses drivers whose topology conflicts with the node's labels. */
@@ -240,6 +256,20 @@ static void refuse_conflicting(struct kubelet *k, yyjson_mut_val *node)
     }
 }
 
+/* One new driver joins in each sync, so that a refusal has a culprit and stops no other. */
+static void choose_joining(struct kubelet *k)
+{
+    bool is_chosen = false;
+
+    LIST_FOREACH(it, &k->csi.plugins)
+    {
+        struct plugin *p = list_entry(it, struct plugin, node);
+
+        p->is_joining = !is_chosen && p->state == PLUGIN_KNOWN;
+        is_chosen = is_chosen || p->is_joining;
+    }
+}
+
 static void sync_begin(struct kubelet *k)
 {
     yyjson_mut_val *node = yyjson_mut_doc_get_root(k->node.object);
@@ -254,6 +284,7 @@ static void sync_begin(struct kubelet *k)
     k->csi.syncing = true;
     k->csi.again = false;
     refuse_conflicting(k, node);
+    choose_joining(k);
     arena_init(&arena, 0);
     buf_init(&path);
     buf_init(&patch);

@@ -14,11 +14,13 @@
 #include "base/file.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/node/kubelet/driver/listing.h"
 #include "kube/object/volume/csi.h"
 
 enum { NOTE_MAX = 64 * 1024, MOUNT_POINT_FIELD = 4 };
 
 #define VOLUMES   "volumes/kubernetes.io~csi"
+#define STAGES    "plugins/kubernetes.io/csi"
 #define NOTE_FILE "vol_data.json"
 #define PENDING   "keelsonPending" /* Kubernetes ignores it */
 
@@ -41,8 +43,8 @@ void csi_stage_folder(const struct kubelet *k,
     char hash[CSI_HASH_BYTES];
 
     csi_hash(handle, hash);
-    (void)snprintf(path, PATH_BYTES, "%s/plugins/kubernetes.io/csi/%.*s/%s", k->options.root_dir,
-                   (int)driver.len, (const char *)driver.data, hash);
+    (void)snprintf(path, PATH_BYTES, "%s/" STAGES "/%.*s/%s", k->options.root_dir, (int)driver.len,
+                   (const char *)driver.data, hash);
 }
 
 /* --- mounts ----------------------------------------------------------------------------------- */
@@ -160,7 +162,7 @@ int csi_note_write(const struct kubelet *k,
         return err;
     }
     buf_init(&text);
-    if (attached && uid != NULL) {
+    if (attached) {
         csi_attachment_id(source->handle, source->driver, node, id);
         add(&text, "attachmentID", view_str(id));
     }
@@ -186,8 +188,7 @@ int csi_note_write(const struct kubelet *k,
     return err;
 }
 
-/* NULL if the note is missing or unreadable. */
-static struct csi_note *read_note(const char *folder, struct arena *arena)
+struct csi_note *csi_note_read(const char *folder, struct arena *arena)
 {
     const struct kube_json_limits limits = kube_json_limits_default();
     const yyjson_alc alc = kube_json_arena(arena);
@@ -223,7 +224,7 @@ bool csi_is_ready(const char *folder, const char *mount)
 
     (void)snprintf(path, sizeof path, "%s/%s", folder, mount);
     arena_init(&arena, 0);
-    note = read_note(folder, &arena);
+    note = csi_note_read(folder, &arena);
     ready = note != NULL && !note->is_pending && csi_is_mounted(path, false);
     arena_fini(&arena);
     return ready;
@@ -248,7 +249,7 @@ static const struct csi_note *notes_of_pod(const struct kubelet *k,
             continue;
         }
         csi_pod_folder(k, uid, view_str(entry->d_name), folder);
-        note = read_note(folder, arena);
+        note = csi_note_read(folder, arena);
         if (note != NULL) {
             note->next = list;
             list = note;
@@ -280,6 +281,38 @@ const struct csi_note *csi_notes(const struct kubelet *k, const char *uid, struc
     if (pods != NULL) {
         (void)closedir(pods);
     }
+    return list;
+}
+
+const struct csi_note *
+csi_pending_stages(const struct kubelet *k, const struct csi_note *list, struct arena *arena)
+{
+    const char *root = k->options.root_dir;
+    struct listing drivers;
+    char path[PATH_BYTES];
+
+    (void)snprintf(path, sizeof path, "%s/" STAGES, root);
+    (void)listing_read(&drivers, path, "");
+    for (size_t i = 0; i < drivers.n; i++) {
+        const char *driver = drivers.entries[i].name;
+        struct listing volumes;
+
+        (void)snprintf(path, sizeof path, "%s/" STAGES "/%s", root, driver);
+        (void)listing_read(&volumes, path, "");
+        for (size_t j = 0; j < volumes.n; j++) {
+            struct csi_note *note;
+
+            (void)snprintf(path, sizeof path, "%s/" STAGES "/%s/%s", root, driver,
+                           volumes.entries[j].name);
+            note = csi_note_read(path, arena);
+            if (note != NULL && note->is_pending) {
+                note->next = list;
+                list = note;
+            }
+        }
+        listing_fini(&volumes);
+    }
+    listing_fini(&drivers);
     return list;
 }
 
@@ -335,7 +368,7 @@ void csi_write_in_use(const struct kubelet *k, struct buf *to)
     size_t n;
 
     arena_init(&arena, 0);
-    names = unique_names(csi_notes(k, NULL, &arena), &arena, &n);
+    names = unique_names(csi_pending_stages(k, csi_notes(k, NULL, &arena), &arena), &arena, &n);
     buf_append_str(to, n > 0 ? "[" : "null");
     for (size_t i = 0; i < n; i++) {
         if (i == 0 || !view_equal(names[i - 1], names[i])) {

@@ -1,14 +1,16 @@
-/* Unmounts the CSI volumes of a terminated pod, one at a time:
+/* Unmounts the CSI volumes of terminated pods. Each call is retried apart from all others:
  *
- *   vol_data.json --> wait for turn --> NodeUnpublishVolume --> if no other pod uses it:
- *     NodeUnstageVolume --> remove the directories
+ *   the pod's note   --> wait for turn --> NodeUnpublishVolume --> remove the directory
+ *   the staging note --> wait for turn --> NodeUnstageVolume   --> remove the directory
  *
- * The note is removed last, so interrupted work is repeated. The calls are idempotent. */
+ * A pod waits only for the first. The last pod of a volume marks the staging note as pending before
+ * its own note is removed, so interrupted work is repeated. The calls are idempotent. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -18,17 +20,39 @@ enum { RETRY_MS = 1000, RETRY_DOUBLINGS = 6 };
 struct csi_release {
     struct list node; /* in k->csi.releases */
     struct kubelet *kubelet;
-    char uid[40];
+    char uid[40];       /* "": it unstages */
     struct arena arena; /* for the note */
     const struct csi_note *note;
     struct csi_turn turn;
     struct loop_timer retry;
     unsigned failures;
     char mount[PATH_BYTES];
-    char stage[PATH_BYTES]; /* the staging directory */
 };
 
-static void release_next(struct csi_release *r);
+static void release_begin(struct kubelet *k, const char *folder, const char *uid);
+
+static bool unstages(const struct csi_release *r)
+{
+    return r->uid[0] == '\0';
+}
+
+static const char *mount_name(const struct csi_release *r)
+{
+    return unstages(r) ? "globalmount" : "mount";
+}
+
+static struct pod *pod_of(const struct csi_release *r)
+{
+    LIST_FOREACH(it, &r->kubelet->pods)
+    {
+        struct pod *p = list_entry(it, struct pod, node);
+
+        if (strcmp(p->worker->uid, r->uid) == 0) {
+            return p;
+        }
+    }
+    return NULL;
+}
 
 /* --- completion ------------------------------------------------------------------------------- */
 
@@ -41,67 +65,44 @@ static void release_free(struct csi_release *r)
     kvs_free(r);
 }
 
-/* Steps the pod, which can now be removed. Without a pod, the next sweep removes the remaining
- * files. */
 static void release_end(struct csi_release *r)
 {
     struct kubelet *k = r->kubelet;
-    char uid[sizeof r->uid];
+    struct pod *p = pod_of(r);
 
-    (void)snprintf(uid, sizeof uid, "%s", r->uid);
+    if (p != NULL) {
+        loop_timer_start(&p->timer, 1);
+    } else if (!unstages(r)) {
+        k->runtime.swept_ms = 0; /* the next poll removes the pod's other files */
+    }
+    csi_turn_end(k, &r->turn);
     release_free(r);
     node_report_soon(k);
-    LIST_FOREACH(it, &k->pods)
-    {
-        struct pod *p = list_entry(it, struct pod, node);
-
-        if (strcmp(p->worker->uid, uid) == 0) {
-            pod_step(p);
-            return;
-        }
-    }
 }
 
 static void release_fail(struct csi_release *r, const char *why)
 {
     unsigned doublings = r->failures < RETRY_DOUBLINGS ? r->failures : RETRY_DOUBLINGS;
+    struct pod *p = pod_of(r);
+    char text[1024];
 
     if (r->kubelet->stopping) {
+        csi_turn_end(r->kubelet, &r->turn);
         return; /* freed soon */
     }
-    log_warn(r->kubelet->log, "cannot unmount volume; will retry", LOG_STR("path", r->mount),
-             LOG_STR("why", why));
+    if (p != NULL) {
+        (void)snprintf(text, sizeof text,
+                       "UnmountVolume.TearDown failed for volume \"%.253s\" : %.600s",
+                       strrchr(r->note->folder, '/') + 1, why);
+        pod_event(p, KUBELET_WHOLE_POD, true, "FailedUnmount", text);
+    }
+    failure_note(r->kubelet, unstages(r) ? "FailedUnstage" : "FailedUnpublish", r->mount, why);
     r->failures++;
     loop_timer_start(&r->retry, (uint64_t)RETRY_MS << doublings);
     csi_turn_end(r->kubelet, &r->turn);
 }
 
-/* --- one volume ------------------------------------------------------------------------------- */
-
-static void release_folders(struct csi_release *r)
-{
-    if (!csi_folder_remove(r->note->folder, "mount")) {
-        release_fail(r, "the driver left a mount or files at the target path");
-        return;
-    }
-    log_info(r->kubelet->log, "volume unmounted", LOG_STR("path", r->mount));
-    r->failures = 0;
-    csi_turn_end(r->kubelet, &r->turn);
-    release_next(r);
-}
-
-static void release_unstaged(void *ctx, const struct csi_result *result)
-{
-    struct csi_release *r = ctx;
-
-    if (result->status != RPC_OK) {
-        release_fail(r, result->text);
-    } else if (!csi_folder_remove(r->stage, "globalmount")) {
-        release_fail(r, "the driver left a mount or files at the staging path");
-    } else {
-        release_folders(r);
-    }
-}
+/* --- one call --------------------------------------------------------------------------------- */
 
 /* True if another pod uses the volume, or is about to. */
 static bool is_shared(const struct csi_release *r)
@@ -120,32 +121,41 @@ static bool is_shared(const struct csi_release *r)
     return shared;
 }
 
-static void release_unpublished(void *ctx, const struct csi_result *result)
+/* The staging note keeps the volume in volumesInUse, and makes the next pod stage it again. */
+static int begin_unstaging(const struct csi_release *r, struct kvs_error *error)
+{
+    const struct csi_note *note = r->note;
+    const struct csi_source source = {
+        .driver = note->driver, .handle = note->handle, .label = note->label};
+    char folder[PATH_BYTES];
+    struct stat st;
+    int err;
+
+    csi_stage_folder(r->kubelet, note->driver, note->handle, folder);
+    if (note->is_inline || stat(folder, &st) != 0 || is_shared(r)) {
+        return 0;
+    }
+    err = csi_note_write(r->kubelet, folder, &source, note->is_attached, true, NULL, error);
+    if (err == 0) {
+        release_begin(r->kubelet, folder, "");
+    }
+    return err;
+}
+
+static void release_answered(void *ctx, const struct csi_result *result)
 {
     struct csi_release *r = ctx;
-    struct plugin *p = plugins_find(r->kubelet, r->note->driver);
-    const struct csi_source source = {.driver = r->note->driver, .handle = r->note->handle};
-    struct kvs_error error = {0};
-    char path[PATH_BYTES + 16];
-    struct stat st;
+    struct kvs_error error = {.msg = "out of memory"};
 
     if (result->status != RPC_OK) {
         release_fail(r, result->text);
-        return;
-    }
-    csi_stage_folder(r->kubelet, r->note->driver, r->note->handle, r->stage);
-    (void)snprintf(path, sizeof path, "%s/globalmount", r->stage);
-    if (r->note->is_inline || stat(r->stage, &st) != 0 || is_shared(r)) {
-        release_folders(r);
-    } else if (p == NULL) {
-        release_fail(r, "its driver is not registered");
-    } else if (csi_note_write(r->kubelet, r->stage, &source, false, true, NULL, &error) != 0) {
-        release_fail(r, error.msg); /* after a failed call, the next pod must stage it again */
+    } else if (!unstages(r) && begin_unstaging(r, &error) != 0) {
+        release_fail(r, error.msg);
+    } else if (!csi_folder_remove(r->note->folder, mount_name(r))) {
+        release_fail(r, "the driver left a mount or files at the path");
     } else {
-        csi_call(p->driver, CSI_UNSTAGE,
-                 &(Csi__NodeUnstageVolumeRequest){.volume_id = r->note->handle.data,
-                                                  .staging_target_path = path},
-                 CSI_CALL_MS, release_unstaged, r);
+        log_info(r->kubelet->log, "volume unmounted", LOG_STR("path", r->mount));
+        release_end(r);
     }
 }
 
@@ -154,67 +164,96 @@ static void release_turn(struct csi_turn *t)
     struct csi_release *r = container_of(t, struct csi_release, turn);
     struct plugin *p = plugins_find(r->kubelet, r->note->driver);
 
-    (void)snprintf(r->mount, sizeof r->mount, "%.1000s/mount", r->note->folder);
-    if (p == NULL) {
+    if (unstages(r) && is_shared(r)) {
+        release_end(r); /* the release of that pod begins again */
+    } else if (p == NULL) {
         release_fail(r, "its driver is not registered");
+    } else if (unstages(r)) {
+        csi_call(p->driver, CSI_UNSTAGE,
+                 &(Csi__NodeUnstageVolumeRequest){.volume_id = r->note->handle.data,
+                                                  .staging_target_path = r->mount},
+                 CSI_CALL_MS, release_answered, r);
     } else {
         csi_call(p->driver, CSI_UNPUBLISH,
                  &(Csi__NodeUnpublishVolumeRequest){.volume_id = r->note->handle.data,
                                                     .target_path = r->mount},
-                 CSI_CALL_MS, release_unpublished, r);
+                 CSI_CALL_MS, release_answered, r);
     }
 }
 
-static void release_next(struct csi_release *r)
+static void release_due(struct loop_timer *t)
 {
-    arena_reset(&r->arena);
-    r->note = csi_notes(r->kubelet, r->uid, &r->arena);
-    if (r->note == NULL) {
-        release_end(r);
-        return;
-    }
-    r->turn.driver = r->note->driver;
-    r->turn.handle = r->note->handle;
-    r->turn.go = release_turn;
+    struct csi_release *r = container_of(t, struct csi_release, retry);
+
     if (csi_turn_take(r->kubelet, &r->turn)) {
         release_turn(&r->turn);
     }
 }
 
-static void release_retry(struct loop_timer *t)
-{
-    release_next(container_of(t, struct csi_release, retry));
-}
-
-/* --- pods ------------------------------------------------------------------------------------- */
-
-bool csi_release(struct kubelet *k, const char *uid)
+static void release_begin(struct kubelet *k, const char *folder, const char *uid)
 {
     struct csi_release *r;
-    struct arena arena;
-    bool clean;
 
     LIST_FOREACH(it, &k->csi.releases)
     {
-        if (strcmp(list_entry(it, struct csi_release, node)->uid, uid) == 0) {
-            return false;
+        if (strcmp(list_entry(it, struct csi_release, node)->note->folder, folder) == 0) {
+            return;
         }
     }
-    arena_init(&arena, 0);
-    clean = csi_notes(k, uid, &arena) == NULL;
-    arena_fini(&arena);
-    r = clean ? NULL : kvs_calloc(1, sizeof *r);
-    if (r == NULL) {
-        return clean;
-    }
+    r = kvs_calloc(1, sizeof *r);
+    kvs_assert(r != NULL); /* the volume would stay mounted */
     r->kubelet = k;
     (void)snprintf(r->uid, sizeof r->uid, "%s", uid);
+    (void)snprintf(r->mount, sizeof r->mount, "%.1000s/%s", folder, mount_name(r));
     arena_init(&r->arena, 0);
     list_init(&r->turn.node);
     list_push_back(&k->csi.releases, &r->node);
-    loop_timer_init(k->loop, &r->retry, release_retry);
+    loop_timer_init(k->loop, &r->retry, release_due);
+    r->note = csi_note_read(folder, &r->arena);
+    if (r->note == NULL) {
+        failure_note(k, "FailedUnmount", folder, "cannot read vol_data.json");
+        release_free(r);
+        return;
+    }
+    r->turn.driver = r->note->driver;
+    r->turn.handle = r->note->handle;
+    r->turn.go = release_turn;
     loop_timer_start(&r->retry, 1);
-    return false;
+}
+
+/* --- pods and drivers ------------------------------------------------------------------------- */
+
+bool csi_release(struct kubelet *k, const char *uid)
+{
+    struct arena arena;
+    bool clean = true;
+
+    arena_init(&arena, 0);
+    for (const struct csi_note *n = csi_notes(k, uid, &arena); n != NULL; n = n->next) {
+        release_begin(k, n->folder, uid);
+        clean = false;
+    }
+    arena_fini(&arena);
+    return clean;
+}
+
+void csi_release_resume(struct kubelet *k, const char *driver)
+{
+    struct arena arena;
+
+    LIST_FOREACH(it, &k->csi.releases)
+    {
+        struct csi_release *r = list_entry(it, struct csi_release, node);
+
+        if (r->retry.active && view_equal_str(r->note->driver, driver)) {
+            loop_timer_start(&r->retry, 1);
+        }
+    }
+    arena_init(&arena, 0);
+    for (const struct csi_note *n = csi_pending_stages(k, NULL, &arena); n != NULL; n = n->next) {
+        release_begin(k, n->folder, "");
+    }
+    arena_fini(&arena);
 }
 
 /* Call after plugins_close, when no call is pending. */

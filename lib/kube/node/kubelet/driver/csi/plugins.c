@@ -1,9 +1,8 @@
-/* Plugins register by creating a socket in ROOT/plugins_registry.
+/* Plugins register by creating a socket in or below ROOT/plugins_registry.
  *
  *   socket --GetInfo--> name, endpoint --NodeGetInfo, NodeGetCapabilities--> KNOWN
  *          <--NotifyRegistrationStatus-- added to the CSINode --> REGISTERED
  *   no socket --> GONE --> removed from the CSINode --> freed */
-#include <dirent.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -15,6 +14,7 @@
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
+#include "kube/node/kubelet/driver/listing.h"
 #include "kube/node/kubelet/driver/volumes/selinux.h"
 
 enum { SCAN_MS = 1000, ANSWER_MS = 10 * 1000, RETRY_MS = 500, RETRY_DOUBLINGS = 8 };
@@ -56,8 +56,8 @@ void plugin_refuse(struct plugin *p, const char *why)
     if (p->state == PLUGIN_GONE) {
         return;
     }
-    log_warn(p->kubelet->log, "plugin registration failed", LOG_STR("socket", p->path),
-             LOG_STR("why", why));
+    failure_note(p->kubelet, "FailedPluginRegistration", p->path, why);
+    p->is_joining = false;
     p->state = PLUGIN_NEW;
     csi_call(p->registration, CSI_NOTIFY, &(Plugin__RegistrationStatus){.error = why}, ANSWER_MS,
              plugin_refused, NULL);
@@ -69,6 +69,7 @@ static void plugin_notified(void *ctx, const struct csi_result *result)
     struct plugin *p = ctx;
 
     if (result->status != RPC_OK && p->state == PLUGIN_REGISTERED) {
+        failure_note(p->kubelet, "FailedPluginRegistration", p->path, result->text);
         plugin_retry_later(p);
     }
 }
@@ -122,6 +123,7 @@ static void plugin_can(void *ctx, const struct csi_result *result)
     }
     p->state = PLUGIN_KNOWN;
     csi_node_sync(p->kubelet);
+    csi_release_resume(p->kubelet, p->member.name);
     pods_step(p->kubelet); /* some may be waiting for this driver */
 }
 
@@ -162,11 +164,16 @@ static void plugin_node_known(void *ctx, const struct csi_result *result)
     }
 }
 
+static const char *endpoint_of(const struct plugin *p, const Plugin__Info *info)
+{
+    return info->endpoint[0] != '\0' ? info->endpoint : p->path;
+}
+
 /* False after an error, which `why` describes. */
 static bool plugin_take(struct plugin *p, const Plugin__Info *info, struct buf *why)
 {
     const char *name = info->name;
-    const char *endpoint = info->endpoint;
+    const char *endpoint = endpoint_of(p, info);
 
     if (strcmp(info->type, "CSIPlugin") != 0) {
         buf_printf(why, "no handler registered for plugin type: %.60s at socket %.150s", info->type,
@@ -196,9 +203,8 @@ static bool hand_over(struct plugin *p, const Plugin__Info *info, struct buf *wh
     if (strcmp(info->type, "DRAPlugin") == 0) {
         return dra_register(p->kubelet, p->path, info, why);
     }
-    return devices_register(p->kubelet, info->name,
-                            info->endpoint[0] != '\0' ? info->endpoint : p->path,
-                            info->supported_versions, info->n_supported_versions, why);
+    return devices_register(p->kubelet, info->name, endpoint_of(p, info), info->supported_versions,
+                            info->n_supported_versions, why);
 }
 
 static void plugin_told(void *ctx, const struct csi_result *result)
@@ -259,7 +265,7 @@ static void plugin_new(struct kubelet *k, const char *path, uint64_t id)
     loop_timer_init(k->loop, &p->retry, plugin_retry);
     loop_timer_init(k->loop, &p->limit, csi_limit_look);
     if (csi_open(k->loop, path, &p->registration) != 0) {
-        log_warn(k->log, "the path of a plugin's socket is too long", LOG_STR("socket", path));
+        failure_note(k, "FailedPluginRegistration", path, "the socket's path is too long");
         kvs_free(p);
         return;
     }
@@ -318,35 +324,43 @@ static void see_socket(struct kubelet *k, const char *path, uint64_t id)
     plugin_new(k, path, id);
 }
 
-static void scan(struct loop_timer *t)
+/* Links to directories are not followed, and the length of a path limits the depth. */
+static void scan_folder(struct kubelet *k, const char *folder) /* NOLINT(misc-no-recursion) */
 {
-    struct kubelet *k = container_of(t, struct kubelet, csi.scan);
-    char folder[PATH_BYTES];
-    const struct dirent *entry;
-    DIR *sockets;
+    struct listing all;
 
-    LIST_FOREACH(it, &k->csi.plugins)
-    {
-        list_entry(it, struct plugin, node)->seen = false;
-    }
-    (void)snprintf(folder, sizeof folder, "%s/plugins_registry", k->options.root_dir);
-    sockets = opendir(folder);
-    while (sockets != NULL && (entry = readdir(sockets)) != NULL) {
+    (void)listing_read(&all, folder, "");
+    for (size_t i = 0; i < all.n; i++) {
         char path[PATH_BYTES];
         struct stat st;
-        int len = snprintf(path, sizeof path, "%.700s/%s", folder, entry->d_name);
+        int len = snprintf(path, sizeof path, "%s/%s", folder, all.entries[i].name);
 
-        if (entry->d_name[0] != '.' && len < PATH_BYTES && lstat(path, &st) == 0 &&
-            S_ISSOCK(st.st_mode)) {
+        if (all.entries[i].name[0] == '.' || len >= PATH_BYTES || lstat(path, &st) != 0) {
+            continue;
+        }
+        if (S_ISDIR(st.st_mode)) {
+            scan_folder(k, path);
+        } else if (stat(path, &st) == 0 && S_ISSOCK(st.st_mode)) {
             const uint64_t id[] = {st.st_ino, (uint64_t)st.st_ctim.tv_sec,
                                    (uint64_t)st.st_ctim.tv_nsec};
 
             see_socket(k, path, checksum64(id, sizeof id, 0));
         }
     }
-    if (sockets != NULL) {
-        (void)closedir(sockets);
+    listing_fini(&all);
+}
+
+static void scan(struct loop_timer *t)
+{
+    struct kubelet *k = container_of(t, struct kubelet, csi.scan);
+    char folder[PATH_BYTES];
+
+    LIST_FOREACH(it, &k->csi.plugins)
+    {
+        list_entry(it, struct plugin, node)->seen = false;
     }
+    (void)snprintf(folder, sizeof folder, "%s/plugins_registry", k->options.root_dir);
+    scan_folder(k, folder);
     LIST_FOREACH_SAFE(it, after, &k->csi.plugins)
     {
         struct plugin *p = list_entry(it, struct plugin, node);

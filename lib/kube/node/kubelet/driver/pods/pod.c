@@ -328,8 +328,7 @@ static void pod_refreshed(struct references_wait *wait)
     if (!p->kubelet->stopping && !p->gone) {
         volumes_refresh(p);
         cgroups_adopt(p);
-        csi_grow(p);
-        csi_publish_again(p);
+        csi_refresh(p);
         loop_timer_start(&p->refresh, p->kubelet->settings.sync_ms);
     }
     pod_release(p);
