@@ -176,6 +176,7 @@ struct kubelet_worker {
     bool over;          /* Succeeded or Failed, or about to be */
     bool failed;        /* whatever its containers' exit codes are */
     bool final;         /* the stored phase is Succeeded or Failed, and cannot change */
+    bool defers_phase;  /* a final phase is not reported yet; the caller sets it */
     bool rejected;      /* by the node: its status has only the reason */
     bool changed;       /* since kubelet_worker_write_status */
     bool ip_is_adopted; /* from the stored status, which may be about an earlier sandbox */

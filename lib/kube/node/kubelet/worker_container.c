@@ -559,6 +559,10 @@ void container_done(struct kubelet_worker *w,
     kvs_assert(!container_is_idle(c) && answer->what == c->doing); /* answered exactly once */
     kvs_assert(c->state != KUBELET_RUNNING || c->doing == KUBELET_STOP);
     c->doing = KUBELET_DO_COUNT;
+    if (worker_is_ending(w) &&
+        (answer->what == KUBELET_LOOK_IMAGE || answer->what == KUBELET_PULL_IMAGE)) {
+        return; /* the image is no longer needed */
+    }
     if (c->outdated && c->state != KUBELET_RUNNING &&
         (answer->what == KUBELET_LOOK_IMAGE || answer->what == KUBELET_PULL_IMAGE ||
          (answer->what == KUBELET_CREATE && !answer->ok))) {

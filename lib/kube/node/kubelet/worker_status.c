@@ -481,6 +481,9 @@ void worker_write_status(const struct kubelet_worker *w,
 {
     const char *phase = kubelet_worker_phase(w);
 
+    if (w->defers_phase && !w->final) {
+        phase = w->initialized && w->sandbox_id != NULL ? "Running" : "Pending";
+    }
     buf_printf(to, "{\"metadata\":{\"uid\":\"%s\"},\"status\":{", uid);
     if (!w->rejected) {
         buf_append_str(to, "\"$setElementOrder/conditions\":[");

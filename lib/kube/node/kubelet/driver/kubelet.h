@@ -112,6 +112,7 @@ struct pod {
     struct loop_timer references_timer;
     struct loop_timer refresh; /* refreshes configMap, secret and similar volumes */
     struct references_wait refresh_wait;
+    struct list pulls;             /* image pulls that the runtime is working on; carry.c */
     struct nfs_mounting *mounting; /* NULL: no NFS volume is being mounted */
     struct resize *resize;         /* NULL: it was never resized */
     struct prober *probers;        /* NULL: it has no probes */
@@ -186,6 +187,8 @@ enum tenure admit_tenure(const struct kubelet *k, const char *uid);
 
 /* Starts the effect. pod_answer is called later. */
 void carry_out(struct pod *p, const struct kubelet_effect *effect);
+/* Answers the pod's image pulls, which have no timeout. They continue without the pod. */
+void carry_abandon_pulls(struct pod *p);
 /* Fetches a container's status from the runtime and passes it to the worker. */
 void carry_inspect(struct pod *p, int container, const char *id);
 
@@ -631,6 +634,7 @@ struct kubelet {
     struct list volume_tasks;     /* external/task.c */
     struct list provider_answers; /* providers.h */
     struct list static_pods;
+    struct list stale_mirrors; /* mirror pods that are being deleted; static.c */
     struct loop_timer static_timer;
     struct loop_timer rotation_timer;
     bool static_loaded;      /* the folder has been read, or there is none */

@@ -340,8 +340,7 @@ void cgroups_resize(struct pod *p,
 static void removal_ended(struct change *c)
 {
     if (c->err != 0) {
-        log_warn(c->kubelet->log, "cannot remove pod cgroup", LOG_STR("path", c->path),
-                 LOG_STR("why", c->error.msg));
+        failure_note(c->kubelet, "FailedRemoveCgroup", c->path, c->error.msg);
     }
 }
 

@@ -66,7 +66,7 @@ static void release_ended(struct cpus *m, struct kubelet_cpus *leaving)
         }
     }
     if (changed && cpus_store(m, &error) != 0) {
-        log_warn(m->kubelet->log, "cannot store the CPU assignments", LOG_STR("why", error.msg));
+        failure_note(m->kubelet, "FailedSaveState", "CPU assignments", error.msg);
     }
 }
 

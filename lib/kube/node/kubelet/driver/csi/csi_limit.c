@@ -22,8 +22,7 @@ static void limit_known(void *ctx, const struct csi_result *result)
         return;
     }
     if (result->status != RPC_OK) {
-        log_warn(p->kubelet->log, "cannot refresh a CSI driver's volume limit",
-                 LOG_STR("driver", p->member.name), LOG_STR("why", result->text));
+        failure_note(p->kubelet, "FailedVolumeLimit", p->member.name, result->text);
     } else if (info->max_volumes_per_node != p->member.info.volumes_max) {
         p->member.info.volumes_max = info->max_volumes_per_node;
         csi_node_sync(p->kubelet);

@@ -33,7 +33,7 @@ static void store(struct kubelet *k)
     struct kvs_error error = {0};
 
     if (devices_store(k, &error) != 0) {
-        log_warn(k->log, "cannot write the device checkpoint", LOG_STR("why", error.msg));
+        failure_note(k, "FailedSaveState", "devices", error.msg);
     }
 }
 
@@ -145,8 +145,7 @@ void device_plugins_close(struct kubelet *k)
 static void lose(struct connection *c, const char *why)
 {
     if (!c->is_replaced) {
-        log_warn(c->kubelet->log, "device plugin disconnected", LOG_STR("resource", c->resource),
-                 LOG_STR("why", why));
+        failure_note(c->kubelet, "DevicePluginDisconnected", c->resource, why);
     }
     connection_free(c, why);
 }

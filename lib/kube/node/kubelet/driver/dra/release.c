@@ -43,8 +43,7 @@ static void unprepared(void *ctx, const struct csi_result *result)
     if (response != NULL && why[0] == '\0') {
         forget(u);
     } else {
-        log_warn(u->dra->kubelet->log, "cannot unprepare a resource claim; will retry",
-                 LOG_STR("claim", u->text[DRA_NAME]), LOG_STR("why", why));
+        failure_note(u->dra->kubelet, "FailedUnprepareDynamicResources", u->text[DRA_NAME], why);
     }
 }
 
@@ -60,6 +59,10 @@ static void release(struct dra_use *u)
         }
     }
     u->is_unpreparing = dra_call(u, "NodeUnprepareResources", unprepared, u);
+    if (!u->is_unpreparing) {
+        failure_note(u->dra->kubelet, "FailedUnprepareDynamicResources", u->text[DRA_NAME],
+                     "its driver is not registered");
+    }
 }
 
 bool dra_holds(const struct pod *p)

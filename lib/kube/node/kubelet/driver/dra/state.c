@@ -130,7 +130,7 @@ void dra_save_or_warn(struct dra *d)
     struct kvs_error error = {0};
 
     if (dra_save(d, &error) != 0) {
-        log_warn(d->kubelet->log, "cannot record resource claims", LOG_STR("why", error.msg));
+        failure_note(d->kubelet, "FailedSaveState", "resource claims", error.msg);
     }
 }
 

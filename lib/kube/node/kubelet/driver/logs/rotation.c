@@ -61,8 +61,7 @@ static void log_reopened(void *ctx, const struct cri_result *result)
     struct rotation *t = ctx;
 
     if (result->status != RPC_OK && !t->kubelet->stopping) {
-        log_warn(t->kubelet->log, "cannot rotate container log", LOG_STR("log", t->path),
-                 LOG_STR("why", result->text));
+        failure_note(t->kubelet, "FailedRotateLog", t->path, result->text);
         if (access(t->path, F_OK) != 0) {
             (void)rename(t->part, t->path);
         }
@@ -88,8 +87,7 @@ static void rotate(struct kubelet *k, const char *path, const char *id)
     (void)snprintf(t->part, sizeof t->part, "%s.%s", path, stamp);
     parts_remove(path, k->settings.log_files - 2);
     if (rename(t->path, t->part) != 0) {
-        log_warn(k->log, "cannot rotate container log", LOG_STR("log", path),
-                 LOG_STR("why", strerror(errno)));
+        failure_note(k, "FailedRotateLog", path, strerror(errno));
         kvs_free(t);
         return;
     }

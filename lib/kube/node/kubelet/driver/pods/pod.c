@@ -105,10 +105,6 @@ static void pod_reported(void *ctx, const struct kube_call *call)
     if (p->stage == POD_DELETING && !kube_call_is_ok(call) && call->code != 404) {
         pod_stage_move(&p->stage, POD_RELEASED);
     }
-    if (call->status == 0 && call->code >= 400 && call->code != 404 && call->code != 409) {
-        log_warn(p->kubelet->log, "the API server rejected a pod status",
-                 LOG_STR("pod", p->worker->name), LOG_U64("code", call->code));
-    }
     kubelet_worker_reported(p->worker, call->status == 0 ? call->code : 0,
                             kubelet_now_ms(p->kubelet));
     pod_step(p);
@@ -174,11 +170,7 @@ static void pod_removed(void *ctx, const struct cri_result *result)
 {
     struct pod *p = ctx;
 
-    if (result->status != RPC_OK && !p->kubelet->stopping) {
-        /* A later poll of the runtime removes sandboxes without a pod. */
-        log_warn(p->kubelet->log, "cannot remove sandbox; will retry",
-                 LOG_STR("pod", p->worker->name), LOG_STR("why", result->text));
-    }
+    (void)result; /* a later poll of the runtime removes sandboxes without a pod */
     if (!p->kubelet->stopping) {
         volumes_clean(p->kubelet, p->worker->uid);
     }
@@ -214,12 +206,14 @@ static void pod_conclude(struct pod *p)
     bool ended = (w->deleting || w->over) && kubelet_worker_is_stopped(w);
     /* Volumes are also released if the pod stays as Succeeded: other pods may be waiting for
      * them. */
-    bool stopped = ended && volumes_release(p) && w->deleting;
-
+    bool unmounted = ended && volumes_release(p);
+    bool has_claims = ended ? !dra_release(p) : dra_holds(p);
+    bool stopped = unmounted && !has_claims && w->deleting;
     /* A final phase lets the claims go to other pods, so it is reported after their release. */
-    if (ended ? !dra_release(p) : has_final_phase(w) && dra_holds(p)) {
-        return;
-    }
+    bool defers_phase = has_claims && has_final_phase(w);
+
+    w->changed = w->changed || w->defers_phase != defers_phase;
+    w->defers_phase = defers_phase;
     if (p->gone) {
         if (stopped && p->n_holds == 0) {
             pod_remove(p);
@@ -250,6 +244,7 @@ void pod_step(struct pod *p)
         return;
     }
     if (p->worker->deleting || p->worker->over) {
+        carry_abandon_pulls(p);
         nfs_cancel(p);
         external_cancel(p);
     }
@@ -409,6 +404,7 @@ pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct sta
     p->key = view_make(p + 1, key.len);
     p->born_ms = loop_now_ms(k->loop);
     list_init(&p->node);
+    list_init(&p->pulls);
     references_init(p);
     loop_timer_init(k->loop, &p->timer, pod_due);
     if (kubelet_worker_new(pod_object(p), kubelet_now_ms(k), &p->worker) != 0) {

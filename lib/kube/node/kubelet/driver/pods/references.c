@@ -356,26 +356,28 @@ static void references_all_cached(struct loop_task *t)
 
 void references_fetch(struct pod *p, struct references_wait *w)
 {
+    bool is_held = p->references_pending > 0;
+
     list_init(&w->node);
     list_push_back(&p->references_waiters, &w->node);
-    if (p->references_pending > 0) {
-        if (!p->references_timer.active) {
-            loop_timer_start(&p->references_timer, PATIENCE_MS);
-        }
-        return;
-    }
     want_all(p);
     LIST_FOREACH(it, &p->references)
     {
         struct reference *s = list_entry(it, struct reference, node);
 
-        if (s->wanted && !is_fresh(s)) {
+        if (s->wanted && !s->asking && !is_fresh(s)) {
             reference_fetch(s);
+        } else if (s->wanted && s->kind == REFERENCE_CLAIM) {
+            ask_bound(s); /* the request for its volume may have failed */
         }
     }
     if (p->references_pending > 0) {
-        pod_hold(p);
-        loop_timer_start(&p->references_timer, PATIENCE_MS);
+        if (!is_held) {
+            pod_hold(p);
+        }
+        if (!p->references_timer.active) {
+            loop_timer_start(&p->references_timer, PATIENCE_MS);
+        }
     } else if (list_empty(&p->references_task.node)) {
         pod_hold(p);
         loop_task_post(p->kubelet->loop, &p->references_task);

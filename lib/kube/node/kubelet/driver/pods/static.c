@@ -17,7 +17,7 @@
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/static_pod.h"
 
-enum { LOOK_MS = 1000, SHOW_AGAIN_MS = 1000, UID_BYTES = 40 };
+enum { LOOK_MS = 1000, SHOW_AGAIN_MS = 1000, DELETE_AGAIN_MS = 2000, UID_BYTES = 40 };
 
 struct static_pod {
     struct list node; /* of kubelet->static_pods */
@@ -77,28 +77,76 @@ static void static_show(struct loop_timer *t)
     api_send(k, "POST", NULL, &path, &body, static_shown, s);
 }
 
-static void mirror_deleted(void *ctx, const struct kube_call *call)
+/* A mirror pod that is being deleted. */
+struct stale_mirror {
+    struct list node; /* in k->stale_mirrors */
+    struct kubelet *kubelet;
+    struct loop_timer retry;
+    char path[PATH_BYTES];
+    char uid[UID_BYTES];
+};
+
+static void stale_free(struct stale_mirror *m)
 {
-    (void)ctx; /* the watch reports the deletion */
-    (void)call;
+    list_remove(&m->node);
+    loop_timer_stop(&m->retry);
+    kvs_free(m);
+}
+
+static void stale_deleted(void *ctx, const struct kube_call *call)
+{
+    struct stale_mirror *m = ctx;
+
+    if (kube_call_is_ok(call) || call->code == 404 || call->code == 409) {
+        stale_free(m);
+    } else {
+        loop_timer_start(&m->retry, DELETE_AGAIN_MS);
+    }
+}
+
+static void stale_delete(struct loop_timer *t)
+{
+    struct stale_mirror *m = container_of(t, struct stale_mirror, retry);
+    struct buf path;
+    struct buf body;
+
+    if (m->kubelet->stopping) {
+        return;
+    }
+    buf_init(&path);
+    buf_init(&body);
+    buf_append_str(&path, m->path);
+    buf_printf(&body,
+               "{\"kind\":\"DeleteOptions\",\"apiVersion\":\"v1\",\"gracePeriodSeconds\":0,"
+               "\"preconditions\":{\"uid\":\"%s\"}}",
+               m->uid);
+    api_send(m->kubelet, "DELETE", NULL, &path, &body, stale_deleted, m);
 }
 
 static void mirror_delete(struct kubelet *k, struct kvs_view key, const char *uid)
 {
     const char *slash = memchr(key.data, '/', key.len);
     size_t namespace = (size_t)(slash - (const char *)key.data);
-    struct buf path;
-    struct buf body;
+    struct stale_mirror *m;
 
-    buf_init(&path);
-    buf_init(&body);
-    buf_printf(&path, "/api/v1/namespaces/%.*s/pods/%.*s", (int)namespace, (const char *)key.data,
-               (int)(key.len - namespace - 1), slash + 1);
-    buf_printf(&body,
-               "{\"kind\":\"DeleteOptions\",\"apiVersion\":\"v1\",\"gracePeriodSeconds\":0,"
-               "\"preconditions\":{\"uid\":\"%s\"}}",
-               uid);
-    api_send(k, "DELETE", NULL, &path, &body, mirror_deleted, k);
+    LIST_FOREACH(it, &k->stale_mirrors)
+    {
+        if (strcmp(list_entry(it, struct stale_mirror, node)->uid, uid) == 0) {
+            return;
+        }
+    }
+    m = kvs_calloc(1, sizeof *m);
+    if (m == NULL) {
+        failure_note(k, "FailedDeleteMirrorPod", uid, "out of memory");
+        return;
+    }
+    m->kubelet = k;
+    (void)snprintf(m->uid, sizeof m->uid, "%s", uid);
+    (void)snprintf(m->path, sizeof m->path, "/api/v1/namespaces/%.*s/pods/%.*s", (int)namespace,
+                   (const char *)key.data, (int)(key.len - namespace - 1), slash + 1);
+    list_push_back(&k->stale_mirrors, &m->node);
+    loop_timer_init(k->loop, &m->retry, stale_delete);
+    stale_delete(&m->retry);
 }
 
 static struct static_pod *static_find(const struct kubelet *k, struct kvs_view key)
@@ -337,6 +385,7 @@ static void static_look(struct loop_timer *t)
 
 void static_open(struct kubelet *k)
 {
+    list_init(&k->stale_mirrors);
     loop_timer_init(k->loop, &k->static_timer, static_look);
     k->static_loaded = k->settings.static_pods == NULL;
     if (!k->static_loaded) {
@@ -347,6 +396,10 @@ void static_open(struct kubelet *k)
 void static_close(struct kubelet *k)
 {
     loop_timer_stop(&k->static_timer);
+    LIST_FOREACH_SAFE(it, after, &k->stale_mirrors)
+    {
+        stale_free(list_entry(it, struct stale_mirror, node));
+    }
     LIST_FOREACH_SAFE(it, after, &k->static_pods)
     {
         static_free(list_entry(it, struct static_pod, node));

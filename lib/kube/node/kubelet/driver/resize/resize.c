@@ -184,7 +184,7 @@ static void cgroup_changed(void *ctx, const char *why)
     r->is_unsure = false;
     settle(r, n_containers(r));
     if (resize_save(r, &error) != 0) { /* a restarted kubelet repeats the resize */
-        log_warn(r->pod->kubelet->log, "cannot record a resize", LOG_STR("why", error.msg));
+        failure_note(r->pod->kubelet, "FailedSaveState", "resizes", error.msg);
     }
     tell(r, "ResizeCompleted", "completed");
     if (r->pod->refresh.active) {

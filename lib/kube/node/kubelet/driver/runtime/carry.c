@@ -29,7 +29,9 @@ enum {
 
 /* An effect in progress. */
 struct work {
-    struct pod *pod;
+    struct kubelet *kubelet;
+    struct pod *pod;  /* NULL: an abandoned pull */
+    struct list node; /* in pod->pulls, during the call */
     enum kubelet_do what;
     int container;
     unsigned attempt;
@@ -50,10 +52,20 @@ struct work {
 
 static struct kubelet *kubelet_of(const struct work *w)
 {
-    return w->pod->kubelet;
+    return w->kubelet;
 }
 
 /* --- completion ------------------------------------------------------------------------------- */
+
+static void work_free(struct work *w)
+{
+    kvs_free(w->id);
+    kvs_free(w->why);
+    yyjson_mut_doc_free(w->providers.doc);
+    yyjson_mut_doc_free(w->pull.edit.doc);
+    kvs_free(w->image);
+    kvs_free(w);
+}
 
 static void work_end(struct work *w, struct kubelet_answer *answer)
 {
@@ -66,12 +78,7 @@ static void work_end(struct work *w, struct kubelet_answer *answer)
         measures_answered(p, answer);
         pod_answer(p, answer);
     }
-    kvs_free(w->id);
-    kvs_free(w->why);
-    yyjson_mut_doc_free(w->providers.doc);
-    yyjson_mut_doc_free(w->pull.edit.doc);
-    kvs_free(w->image);
-    kvs_free(w);
+    work_free(w);
 }
 
 static void work_fail(struct work *w, const char *reason, const char *text)
@@ -197,10 +204,13 @@ static void work_run_sandbox(struct work *w)
 }
 
 /* The containers of a deleted pod are not needed again. Removing its sandbox tears down the network
- * once; stopping it first would do that twice. */
+ * once; stopping it first would do that twice. After a failure, stopping is enough for the pod to
+ * end. */
 static void work_stop_sandbox(struct work *w)
 {
-    enum cri_method how = w->pod->worker->deleting ? CRI_REMOVE_SANDBOX : CRI_STOP_SANDBOX;
+    const struct kubelet_worker *worker = w->pod->worker;
+    enum cri_method how =
+        worker->deleting && worker->failures == 0 ? CRI_REMOVE_SANDBOX : CRI_STOP_SANDBOX;
 
     if (w->id == NULL) {
         work_settle(w, 0, NULL); /* the runtime has lost it */
@@ -296,6 +306,7 @@ static bool work_pull_image(struct work *w)
         err = pulls_try(&w->pull, c, &w->error);
     }
     if (err == 0) {
+        list_push_back(&w->pod->pulls, &w->node);
         runtime_call(kubelet_of(w), CRI_PULL, &request, image_pulled, w);
     } else {
         work_settle(w, err, NULL);
@@ -313,7 +324,9 @@ static void previous_image_known(void *ctx, const struct cri_result *result)
     if (work_has_failed(w, result)) {
         return;
     }
-    err = pulls_begin(&w->pull, w->pod, w->container, w->image, status->image);
+    err = w->pod->worker->deleting || w->pod->worker->over
+              ? KVS_E_CANCELED
+              : pulls_begin(&w->pull, w->pod, w->container, w->image, status->image);
     if (err != 0) {
         work_settle(w, err, NULL);
     } else {
@@ -326,10 +339,55 @@ static void providers_asked(struct providers_query *q)
     work_ask_image(container_of(q, struct work, providers), previous_image_known);
 }
 
+static void abandoned_image_known(void *ctx, const struct cri_result *result)
+{
+    const Cri__ImageStatusResponse *status = result->answer;
+    struct work *w = ctx;
+
+    if (status != NULL && status->image != NULL) {
+        pulls_end(&w->pull, kubelet_of(w), status->image);
+    }
+    work_free(w);
+}
+
+/* The record of who may use the image is still kept. */
+static void abandoned_pull_ended(struct work *w, const struct cri_result *result)
+{
+    if (result->status == RPC_OK) {
+        work_ask_image(w, abandoned_image_known);
+        return;
+    }
+    if (!w->unsure && result->status != RPC_UNAVAILABLE) {
+        pulls_end(&w->pull, kubelet_of(w), NULL);
+    }
+    work_free(w);
+}
+
+void carry_abandon_pulls(struct pod *p)
+{
+    struct list *it;
+
+    while ((it = list_pop_front(&p->pulls)) != NULL) {
+        struct work *pull = list_entry(it, struct work, node);
+        struct work *w = kvs_calloc(1, sizeof *w); /* takes over the hold on the pod */
+
+        kvs_assert(w != NULL);
+        *w = (struct work){
+            .kubelet = p->kubelet, .pod = p, .what = pull->what, .container = pull->container};
+        pull->pod = NULL;
+        work_settle(w, KVS_E_CANCELED, NULL);
+    }
+}
+
 static void image_pulled(void *ctx, const struct cri_result *result)
 {
     struct work *w = ctx;
 
+    if (w->pod == NULL) {
+        abandoned_pull_ended(w, result);
+        return;
+    }
+    list_remove(&w->node);
     if (result->status != RPC_OK && !kubelet_of(w)->stopping) {
         w->tried++;
         /* A pull has no deadline of ours, so a timeout is the registry's. */
@@ -641,6 +699,7 @@ void carry_inspect(struct pod *p, int container, const char *id)
     }
     w = kvs_calloc(1, sizeof *w);
     kvs_assert(w != NULL);
+    w->kubelet = p->kubelet;
     w->pod = p;
     w->what = KUBELET_DO_COUNT;
     w->container = container;
@@ -834,6 +893,7 @@ void carry_out(struct pod *p, const struct kubelet_effect *effect)
     struct work *w = kvs_calloc(1, sizeof *w);
 
     kvs_assert(w != NULL); /* the worker would wait forever */
+    w->kubelet = p->kubelet;
     w->pod = p;
     w->what = effect->what;
     w->container = effect->container;

@@ -10,6 +10,7 @@
 #include "kube/node/kubelet/driver/child.h"
 #include "kube/node/kubelet/provider.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/node/kubelet/driver/server/measures.h"
 
 enum { RUN_MS = 60 * 1000, TOKEN_S = 3600 };
 
@@ -48,6 +49,7 @@ static void answer_expire(struct loop_timer *t)
 
 static void log_failure(const struct answer *a, const char *why)
 {
+    measures_failed(a->kubelet, "FailedCredentialProvider");
     log_warn(a->kubelet->log, "credential provider failed",
              LOG_STR("provider", kube_json_get_str(a->provider, "name").data),
              LOG_STR("image", a->repository), LOG_STR("why", why));

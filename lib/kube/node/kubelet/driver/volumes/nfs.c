@@ -185,8 +185,7 @@ static void unmount_start(struct unmounting *u)
 
     if (child_start(u->kubelet, &u->child, (struct program_options){.argv = argv}, UNMOUNT_MS,
                     &error) != 0) {
-        log_warn(u->kubelet->log, "cannot unmount volume", LOG_STR("path", u->path),
-                 LOG_STR("why", error.msg));
+        failure_note(u->kubelet, "FailedUnmount", u->path, error.msg);
         kvs_free(u);
     }
 }
@@ -199,8 +198,7 @@ static void unmounted(struct child *c, const char *why, struct kvs_view output)
 
     (void)output;
     if (!is_gone && !k->stopping) {
-        log_warn(k->log, "cannot unmount volume", LOG_STR("path", u->path),
-                 LOG_STR("why", cri_text(why)));
+        failure_note(k, "FailedUnmount", u->path, cri_text(why));
     }
     if (!is_gone && !u->is_forced && !k->stopping) {
         u->is_forced = true;

@@ -26,6 +26,16 @@ static const struct own_type {
     {"projected", "kubernetes.io~projected", true},
 };
 
+bool own_volume_is_directory(const char *name)
+{
+    for (size_t i = 0; i < ARRAY_LEN(types); i++) {
+        if (strcmp(types[i].directory, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static const struct own_type *type_of(yyjson_mut_val *volume)
 {
     for (size_t i = 0; i < ARRAY_LEN(types); i++) {

@@ -8,6 +8,9 @@
 /* The path of `volume`. For any other type, returns false and leaves `path` unchanged. */
 bool own_volume_path(const struct pod *p, yyjson_mut_val *volume, char path[PATH_BYTES]);
 
+/* True for the directory of such a type, like "kubernetes.io~secret". */
+bool own_volume_is_directory(const char *name);
+
 /* True for a tmpfs or huge pages. */
 bool own_volume_is_in_memory(yyjson_mut_val *volume);
 

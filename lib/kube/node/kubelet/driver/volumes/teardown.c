@@ -17,6 +17,7 @@
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/external/external.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
+#include "kube/node/kubelet/driver/volumes/own_volume.h"
 #include "kube/node/kubelet/driver/runtime/user_namespace.h"
 
 #define REMOVED ".removed-"
@@ -46,8 +47,7 @@ static void removal_done(struct loop_work *work)
     struct kubelet *k = r->kubelet;
 
     if (r->error != 0) {
-        log_warn(k->log, "cannot remove pod files", LOG_STR("path", r->path),
-                 LOG_STR("why", strerror(r->error)));
+        failure_note(k, "FailedRemovePodFiles", r->path, strerror(r->error));
     }
     kvs_free(r);
     kvs_assert(k->n_removing > 0);
@@ -77,7 +77,7 @@ static void removal_begin(struct kubelet *k, const char *name)
 static bool unmount(struct kubelet *k, const char *path)
 {
     if (!folder_unmount(path)) {
-        log_warn(k->log, "cannot unmount; keeping pod files", LOG_STR("path", path));
+        failure_note(k, "FailedUnmount", path, "cannot unmount; keeping pod files");
         return false;
     }
     return true;
@@ -100,8 +100,9 @@ static void discard(struct kubelet *k, const char *path)
 
 /* --- volumes ---------------------------------------------------------------------------------- */
 
-/* Removes all volumes other than CSI's. Containers may also have created mounts in them. */
-static void discard_volumes(struct kubelet *k, const char *uid)
+/* Removes all volumes other than CSI's, or only those of own_volume.h. Containers may also have
+ * created mounts in them. */
+static void discard_volumes(struct kubelet *k, const char *uid, bool all)
 {
     char folder[PATH_BYTES];
     char path[2 * PATH_BYTES];
@@ -112,7 +113,8 @@ static void discard_volumes(struct kubelet *k, const char *uid)
     volumes = opendir(folder);
     while (volumes != NULL && (entry = readdir(volumes)) != NULL) {
         (void)snprintf(path, sizeof path, "%s/%s", folder, entry->d_name);
-        if (entry->d_name[0] != '.' && strcmp(entry->d_name, DRIVEN) != 0 && unmount(k, path)) {
+        if (entry->d_name[0] != '.' && strcmp(entry->d_name, DRIVEN) != 0 &&
+            (all || own_volume_is_directory(entry->d_name)) && unmount(k, path)) {
             discard(k, path);
         }
     }
@@ -121,26 +123,26 @@ static void discard_volumes(struct kubelet *k, const char *uid)
     }
 }
 
-/* False if a subPath or a volume is still mounted. CSI volumes must not be unpublished then. */
+/* False if a subPath or a volume other than CSI's is still mounted. Volumes wait for the subPaths,
+ * but not for each other. A subPath may be on NFS, and would then block. */
 static bool release_own(struct kubelet *k, const char *uid)
 {
     static const char *const subpaths[] = {"volume-subpaths", "subpaths" /* earlier releases */};
     char path[PATH_BYTES];
-
-    if (!nfs_release(k, uid)) {
-        return false;
-    }
+    bool done = nfs_release(k, uid);
 
     for (size_t i = 0; i < ARRAY_LEN(subpaths); i++) {
         (void)snprintf(path, sizeof path, "%s/pods/%s/%s", k->options.root_dir, uid, subpaths[i]);
-        if (access(path, F_OK) == 0 && (!unmount(k, path) || tree_remove(path) != 0)) {
+        if (access(path, F_OK) == 0 && (!done || !unmount(k, path) || tree_remove(path) != 0)) {
             return false;
         }
     }
-    if (!external_release(k, uid)) {
+    done = external_release(k, uid) && done;
+    discard_volumes(k, uid, done);
+    if (!done) {
+        (void)csi_release(k, uid);
         return false;
     }
-    discard_volumes(k, uid);
     (void)snprintf(path, sizeof path, "%s/pods/%s/" USER_NAMESPACE_FILE, k->options.root_dir, uid);
     (void)unlink(path);
     return true;
@@ -190,8 +192,7 @@ void volumes_clean(struct kubelet *k, const char *uid)
     cgroups_clean(k, uid);
     (void)snprintf(folder, sizeof folder, "%s/pods/%s", k->options.root_dir, uid);
     if (csi_is_mounted(folder, true)) {
-        log_warn(k->log, "keeping pod directory: it still contains a mount",
-                 LOG_STR("folder", folder));
+        failure_note(k, "FailedRemovePodFiles", folder, "it still contains a mount");
     } else {
         discard(k, folder);
     }
