@@ -31,6 +31,7 @@
 #include "kube/node/kubelet/driver/node/machine.h"
 #include "kube/node/kubelet/driver/runtime/retries.h"
 #include "kube/node/kubelet/driver/options.h"
+#include "kube/node/kubelet/driver/pods/stage.h"
 #include "kube/node/kubelet/driver/runtime/support.h"
 #include "kube/object/pod/amounts.h"
 #include "kube/node/kubelet/admit.h"
@@ -63,6 +64,12 @@ void api_send(struct kubelet *k,
 
 #define API_MERGE "application/strategic-merge-patch+json"
 
+/* --- failures.c ------------------------------------------------------------------------------- */
+
+/* Counts a failure by `reason`, a constant, and logs it. Lines about the same subject become rarer,
+ * down to one a minute. Warning events, api_send and runtime_call count their own failures. */
+void failure_note(struct kubelet *k, const char *reason, const char *subject, const char *why);
+
 /* --- pod.c: one pod --------------------------------------------------------------------------- */
 
 /* A caller of references_fetch. */
@@ -88,13 +95,12 @@ struct pod {
     struct kubelet_worker *worker;
     struct loop_timer timer;
     unsigned n_holds;  /* pending callbacks; see pod_hold */
-    uint64_t acted_ms; /* when an effect was last answered; loop clock */
+    uint64_t acted_ms; /* when an effect last changed its sandbox; loop clock */
     uint64_t born_ms;  /* when it was created; loop clock */
     struct pod_timing timing;
-    bool listed; /* seen in the current list of pods */
-    bool known;  /* its state in the runtime has been read */
+    enum pod_stage stage; /* changed only by pod_stage_move */
+    bool listed;          /* seen in the current list of pods */
     bool reporting;
-    bool deleting_object;
     bool gone;               /* its object or manifest was deleted */
     struct static_pod *file; /* its manifest; NULL: it is from the API server */
     char *process;           /* state file of a supervised pod; else NULL */
@@ -106,21 +112,13 @@ struct pod {
     struct loop_timer references_timer;
     struct loop_timer refresh; /* refreshes configMap, secret and similar volumes */
     struct references_wait refresh_wait;
+    struct list pulls;             /* image pulls that the runtime is working on; carry.c */
     struct nfs_mounting *mounting; /* NULL: no NFS volume is being mounted */
     struct resize *resize;         /* NULL: it was never resized */
     struct prober *probers;        /* NULL: it has no probes */
     size_t n_probers;              /* one for each container that it had at creation */
-    bool removing;                 /* its sandbox is being removed; then it is freed */
-    bool released;                 /* its volumes, other than CSI's, have been removed */
     bool has_cgroup;               /* this process has set its cgroup limits */
-    bool growing;                  /* volumes are being expanded; csi_grow.c */
-    bool publishing;               /* volumes are being republished; csi_mount.c */
-    bool admitted;                 /* admission is over; admit.c */
-    bool assigned;                 /* it has its exclusive CPUs and its devices */
-    bool assigning;
-    bool asking_node;
-    bool node_was_asked; /* the Node was fetched to recheck its labels */
-    bool makes_room;     /* preempted for a critical pod */
+    bool makes_room;               /* preempted for a critical pod */
     bool checking_sandbox;
     bool keeps_sandbox; /* the sandbox runs, but the runtime cannot use it */
 };
@@ -189,6 +187,8 @@ enum tenure admit_tenure(const struct kubelet *k, const char *uid);
 
 /* Starts the effect. pod_answer is called later. */
 void carry_out(struct pod *p, const struct kubelet_effect *effect);
+/* Answers the pod's image pulls, which have no timeout. They continue without the pod. */
+void carry_abandon_pulls(struct pod *p);
 /* Fetches a container's status from the runtime and passes it to the worker. */
 void carry_inspect(struct pod *p, int container, const char *id);
 
@@ -239,10 +239,11 @@ struct csi_state {
     struct loop_timer retry; /* retries the sync of the CSINode */
     struct loop_task look;   /* checks whether volumes are attached */
     bool syncing;
-    bool again;           /* the drivers changed during a sync */
-    struct list turns;    /* struct csi_turn: volumes that are being mounted or unmounted */
-    struct list mounts;   /* struct csi_mounts: of starting pods */
-    struct list releases; /* struct csi_release: of terminated pods */
+    bool again;               /* the drivers changed during a sync */
+    struct list turns;        /* struct csi_turn: volumes that are being mounted or unmounted */
+    struct list mounts;       /* struct csi_mounts */
+    struct list measurements; /* csi_usage.c */
+    struct list releases;     /* struct csi_release: of terminated pods */
 };
 
 /* --- services.c ------------------------------------------------------------------------------- */
@@ -383,6 +384,18 @@ KVS_MUST_USE int runtime_open(struct kubelet *k, struct kvs_error *error);
 void runtime_close(struct kubelet *k);
 /* Polls as soon as possible, without waiting for the interval. */
 void runtime_look(struct kubelet *k);
+/* True if containers of this unknown pod may still be running. */
+bool runtime_has_orphan(const struct kubelet *k, const char *uid);
+/* True if no poll has succeeded for so long that the node is not ready. */
+bool runtime_is_stale(const struct kubelet *k);
+
+/* --- calls.c: calls to the runtime ------------------------------------------------------------ */
+
+/* cri_call with the method's timeout. A failure is logged. `done` may be NULL. */
+void runtime_call(
+    struct kubelet *k, enum cri_method method, void *request, cri_done_fn *done, void *ctx);
+/* True while such a call about a sandbox or container, or about "", has not been answered. */
+bool runtime_is_pending(const struct kubelet *k, enum cri_method method, const char *id);
 
 /* --- registries.c ----------------------------------------------------------------------------- */
 
@@ -467,8 +480,12 @@ struct node_state {
     int64_t pressure_since_ms[KUBELET_PRESSURES]; /* last transition of each */
     bool was_ready;
     bool was_ever_ready;
-    bool asked; /* the runtime has been polled at least once */
+    bool asked;              /* the runtime has been polled at least once */
+    unsigned asking;         /* bits (1 << enum cri_method) of the pending calls */
+    uint64_t asked_ms;       /* when the last Status call began; loop clock */
+    char runtime_fault[512]; /* from its last answer; "": none */
     bool registered;
+    bool needs_labels; /* the Node existed, and may lack the standard labels */
     bool reporting;
     bool report_again;    /* the status changed during a report */
     uint64_t reported_ms; /* on the loop's clock */
@@ -484,6 +501,7 @@ struct node_state {
     bool lease_exists;
     uint64_t lease_revision; /* 0: the lease must be read or created */
     struct loop_timer report_timer;
+    struct loop_timer patience_timer; /* ends the wait for the runtime's answers */
     struct loop_timer lease_timer;
     struct kube_reflect *watch;
 };
@@ -500,12 +518,14 @@ struct identity_state {
 
 struct runtime_state {
     struct support support;
+    struct list calls; /* calls.c */
     struct loop_timer timer;
     bool driver_known; /* the runtime has been asked for its cgroup driver */
     bool looking;
     bool again;
-    uint64_t swept_ms; /* time of the last volumes_sweep; 0: none yet */
-    bool removing;     /* a leftover is being stopped or removed */
+    uint64_t swept_ms;  /* time of the last volumes_sweep; 0: none yet */
+    struct buf orphans; /* hashes of the uids of unknown pods that have a sandbox */
+    uint64_t listed_ms; /* end of the last successful poll, or the kubelet's start */
     struct retries retries;
     bool failing; /* the last poll failed */
     uint64_t began_ms;
@@ -539,6 +559,7 @@ struct eviction_state {
     const struct kubelet_threshold *threshold; /* being acted on; NULL: none */
     int64_t waiting_ms;                        /* since when, for an evicted pod; 0: for none */
     bool reclaimed;                            /* unused images were removed for it */
+    bool measuring;                            /* the usage of pods is being collected */
     bool stuck;                                /* no pod can be evicted; logged already */
     char image_path[PATH_BYTES];               /* the runtime's image store; "": unknown */
 };
@@ -564,6 +585,7 @@ struct measures_state {
     struct metrics_family relists;
     struct metrics_family intervals;
     struct metrics_family evictions;
+    struct metrics_family failures;
     uint64_t relist_ns; /* start of the last poll; 0: none yet */
     uint64_t userns_starts;
     uint64_t userns_errors;
@@ -599,6 +621,7 @@ struct kubelet {
     struct devices *devices;
     struct dra *dra;
     struct measures_state measures;
+    struct retries logged_failures;
     struct kube_keymap by_key;
     struct list pods; /* including those that are gone */
     struct kube_reflect *pod_watch;
@@ -611,6 +634,7 @@ struct kubelet {
     struct list volume_tasks;     /* external/task.c */
     struct list provider_answers; /* providers.h */
     struct list static_pods;
+    struct list stale_mirrors; /* mirror pods that are being deleted; static.c */
     struct loop_timer static_timer;
     struct loop_timer rotation_timer;
     bool static_loaded;      /* the folder has been read, or there is none */

@@ -15,8 +15,6 @@
 #include "base/attr.h"
 #include "kube/node/kubelet/driver/logs/log_files.h"
 
-enum { CALL_MS = 10 * 1000 };
-
 void rotation_path(const struct pod *p,
                    const char *container,
                    unsigned attempt,
@@ -63,8 +61,7 @@ static void log_reopened(void *ctx, const struct cri_result *result)
     struct rotation *t = ctx;
 
     if (result->status != RPC_OK && !t->kubelet->stopping) {
-        log_warn(t->kubelet->log, "cannot rotate container log", LOG_STR("log", t->path),
-                 LOG_STR("why", result->text));
+        failure_note(t->kubelet, "FailedRotateLog", t->path, result->text);
         if (access(t->path, F_OK) != 0) {
             (void)rename(t->part, t->path);
         }
@@ -90,18 +87,11 @@ static void rotate(struct kubelet *k, const char *path, const char *id)
     (void)snprintf(t->part, sizeof t->part, "%s.%s", path, stamp);
     parts_remove(path, k->settings.log_files - 2);
     if (rename(t->path, t->part) != 0) {
-        log_warn(k->log, "cannot rotate container log", LOG_STR("log", path),
-                 LOG_STR("why", strerror(errno)));
+        failure_note(k, "FailedRotateLog", path, strerror(errno));
         kvs_free(t);
         return;
     }
-    cri_call(k->cri, CRI_REOPEN_LOG, CRI_CONTAINER(id), CALL_MS, log_reopened, t);
-}
-
-static void log_begun(void *ctx, const struct cri_result *result)
-{
-    (void)ctx;
-    (void)result; /* the next check retries */
+    runtime_call(k, CRI_REOPEN_LOG, CRI_CONTAINER(id), log_reopened, t);
 }
 
 static void look_at(struct pod *p, const struct kubelet_container *c)
@@ -110,13 +100,14 @@ static void look_at(struct pod *p, const struct kubelet_container *c)
     char path[PATH_BYTES];
     struct stat st;
 
-    if (c->state != KUBELET_RUNNING || c->run.id == NULL) {
+    if (c->state != KUBELET_RUNNING || c->run.id == NULL ||
+        runtime_is_pending(k, CRI_REOPEN_LOG, c->run.id)) {
         return;
     }
     rotation_path(p, c->name, c->restarts, path);
     if (stat(path, &st) != 0) {
         /* The log is missing if a kubelet exited between the two steps of a rotation. */
-        cri_call(k->cri, CRI_REOPEN_LOG, CRI_CONTAINER(c->run.id), CALL_MS, log_begun, k);
+        runtime_call(k, CRI_REOPEN_LOG, CRI_CONTAINER(c->run.id), NULL, NULL);
     } else if (st.st_size >= k->settings.log_bytes) {
         rotate(k, path, c->run.id);
     }

@@ -22,9 +22,6 @@
 #include "kube/node/kubelet/driver/volumes/local_device.h"
 
 enum {
-    CALL_MS = 2 * 60 * 1000,
-    SANDBOX_MS = 4 * 60 * 1000,
-    LOOK_MS = 10 * 1000,
     HOOK_MS = 10 * 60 * 1000,
     COMMAND_MS = 7 * 24 * 3600 * 1000,
     CALL_TEXT_MAX = 1024,
@@ -32,7 +29,9 @@ enum {
 
 /* An effect in progress. */
 struct work {
-    struct pod *pod;
+    struct kubelet *kubelet;
+    struct pod *pod;  /* NULL: an abandoned pull */
+    struct list node; /* in pod->pulls, during the call */
     enum kubelet_do what;
     int container;
     unsigned attempt;
@@ -53,10 +52,20 @@ struct work {
 
 static struct kubelet *kubelet_of(const struct work *w)
 {
-    return w->pod->kubelet;
+    return w->kubelet;
 }
 
 /* --- completion ------------------------------------------------------------------------------- */
+
+static void work_free(struct work *w)
+{
+    kvs_free(w->id);
+    kvs_free(w->why);
+    yyjson_mut_doc_free(w->providers.doc);
+    yyjson_mut_doc_free(w->pull.edit.doc);
+    kvs_free(w->image);
+    kvs_free(w);
+}
 
 static void work_end(struct work *w, struct kubelet_answer *answer)
 {
@@ -69,12 +78,7 @@ static void work_end(struct work *w, struct kubelet_answer *answer)
         measures_answered(p, answer);
         pod_answer(p, answer);
     }
-    kvs_free(w->id);
-    kvs_free(w->why);
-    yyjson_mut_doc_free(w->providers.doc);
-    yyjson_mut_doc_free(w->pull.edit.doc);
-    kvs_free(w->image);
-    kvs_free(w);
+    work_free(w);
 }
 
 static void work_fail(struct work *w, const char *reason, const char *text)
@@ -175,8 +179,8 @@ static void sandbox_runs(void *ctx, const struct cri_result *result)
 
         kvs_free(w->id); /* the previous sandbox */
         w->id = kvs_strdup(made->pod_sandbox_id);
-        cri_call(kubelet_of(w)->cri, CRI_SANDBOX_STATUS,
-                 CRI_SANDBOX_QUERY(made->pod_sandbox_id, false), LOOK_MS, sandbox_known, w);
+        runtime_call(kubelet_of(w), CRI_SANDBOX_STATUS,
+                     CRI_SANDBOX_QUERY(made->pod_sandbox_id, false), sandbox_known, w);
     }
 }
 
@@ -192,7 +196,7 @@ static void work_run_sandbox(struct work *w)
         err = config_sandbox(w->pod, w->attempt, &arena, &request.config, &w->error);
     }
     if (err == 0) {
-        cri_call(kubelet_of(w)->cri, CRI_RUN_SANDBOX, &request, SANDBOX_MS, sandbox_runs, w);
+        runtime_call(kubelet_of(w), CRI_RUN_SANDBOX, &request, sandbox_runs, w);
     } else {
         work_settle(w, err, NULL);
     }
@@ -200,15 +204,18 @@ static void work_run_sandbox(struct work *w)
 }
 
 /* The containers of a deleted pod are not needed again. Removing its sandbox tears down the network
- * once; stopping it first would do that twice. */
+ * once; stopping it first would do that twice. After a failure, stopping is enough for the pod to
+ * end. */
 static void work_stop_sandbox(struct work *w)
 {
-    enum cri_method how = w->pod->worker->deleting ? CRI_REMOVE_SANDBOX : CRI_STOP_SANDBOX;
+    const struct kubelet_worker *worker = w->pod->worker;
+    enum cri_method how =
+        worker->deleting && worker->failures == 0 ? CRI_REMOVE_SANDBOX : CRI_STOP_SANDBOX;
 
     if (w->id == NULL) {
         work_settle(w, 0, NULL); /* the runtime has lost it */
     } else {
-        cri_call(kubelet_of(w)->cri, how, CRI_SANDBOX(w->id), CALL_MS, work_done, w);
+        runtime_call(kubelet_of(w), how, CRI_SANDBOX(w->id), work_done, w);
     }
 }
 
@@ -216,7 +223,7 @@ static void work_stop_sandbox(struct work *w)
 
 static void work_ask_image(struct work *w, cri_done_fn *done)
 {
-    cri_call(kubelet_of(w)->cri, CRI_IMAGE_STATUS, CRI_IMAGE(w->image), LOOK_MS, done, w);
+    runtime_call(kubelet_of(w), CRI_IMAGE_STATUS, CRI_IMAGE(w->image), done, w);
 }
 
 static void image_known(void *ctx, const struct cri_result *result)
@@ -299,7 +306,8 @@ static bool work_pull_image(struct work *w)
         err = pulls_try(&w->pull, c, &w->error);
     }
     if (err == 0) {
-        cri_call(kubelet_of(w)->cri, CRI_PULL, &request, 0, image_pulled, w);
+        list_push_back(&w->pod->pulls, &w->node);
+        runtime_call(kubelet_of(w), CRI_PULL, &request, image_pulled, w);
     } else {
         work_settle(w, err, NULL);
     }
@@ -316,7 +324,9 @@ static void previous_image_known(void *ctx, const struct cri_result *result)
     if (work_has_failed(w, result)) {
         return;
     }
-    err = pulls_begin(&w->pull, w->pod, w->container, w->image, status->image);
+    err = w->pod->worker->deleting || w->pod->worker->over
+              ? KVS_E_CANCELED
+              : pulls_begin(&w->pull, w->pod, w->container, w->image, status->image);
     if (err != 0) {
         work_settle(w, err, NULL);
     } else {
@@ -329,10 +339,55 @@ static void providers_asked(struct providers_query *q)
     work_ask_image(container_of(q, struct work, providers), previous_image_known);
 }
 
+static void abandoned_image_known(void *ctx, const struct cri_result *result)
+{
+    const Cri__ImageStatusResponse *status = result->answer;
+    struct work *w = ctx;
+
+    if (status != NULL && status->image != NULL) {
+        pulls_end(&w->pull, kubelet_of(w), status->image);
+    }
+    work_free(w);
+}
+
+/* The record of who may use the image is still kept. */
+static void abandoned_pull_ended(struct work *w, const struct cri_result *result)
+{
+    if (result->status == RPC_OK) {
+        work_ask_image(w, abandoned_image_known);
+        return;
+    }
+    if (!w->unsure && result->status != RPC_UNAVAILABLE) {
+        pulls_end(&w->pull, kubelet_of(w), NULL);
+    }
+    work_free(w);
+}
+
+void carry_abandon_pulls(struct pod *p)
+{
+    struct list *it;
+
+    while ((it = list_pop_front(&p->pulls)) != NULL) {
+        struct work *pull = list_entry(it, struct work, node);
+        struct work *w = kvs_calloc(1, sizeof *w); /* takes over the hold on the pod */
+
+        kvs_assert(w != NULL);
+        *w = (struct work){
+            .kubelet = p->kubelet, .pod = p, .what = pull->what, .container = pull->container};
+        pull->pod = NULL;
+        work_settle(w, KVS_E_CANCELED, NULL);
+    }
+}
+
 static void image_pulled(void *ctx, const struct cri_result *result)
 {
     struct work *w = ctx;
 
+    if (w->pod == NULL) {
+        abandoned_pull_ended(w, result);
+        return;
+    }
+    list_remove(&w->node);
     if (result->status != RPC_OK && !kubelet_of(w)->stopping) {
         w->tried++;
         /* A pull has no deadline of ours, so a timeout is the registry's. */
@@ -381,7 +436,7 @@ static void container_image_known(void *ctx, const struct cri_result *result)
                            ((const Cri__ImageStatusResponse *)result->answer)->image, &arena,
                            &request, &w->error);
     if (err == 0) {
-        cri_call(kubelet_of(w)->cri, CRI_CREATE, &request, CALL_MS, container_made, w);
+        runtime_call(kubelet_of(w), CRI_CREATE, &request, container_made, w);
     } else {
         work_settle(w, err, "CreateContainerConfigError");
     }
@@ -506,8 +561,7 @@ static void container_known(void *ctx, const struct cri_result *result)
 
 static void work_inspect(struct work *w)
 {
-    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), LOOK_MS,
-             container_known, w);
+    runtime_call(kubelet_of(w), CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), container_known, w);
 }
 
 static void container_changed(void *ctx, const struct cri_result *result)
@@ -575,8 +629,7 @@ static void container_begun(void *ctx, const struct cri_result *result)
     }
     work_read_error(w, result, text);
     w->why = kvs_strdup(text);
-    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), LOOK_MS,
-             container_checked, w);
+    runtime_call(kubelet_of(w), CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), container_checked, w);
 }
 
 static void container_removed(void *ctx, const struct cri_result *result)
@@ -590,8 +643,7 @@ static void container_removed(void *ctx, const struct cri_result *result)
 
 static void work_stop_container(struct work *w)
 {
-    cri_call(kubelet_of(w)->cri, CRI_STOP, CRI_STOP_IN(w->id, w->grace_s),
-             CALL_MS + (unsigned)w->grace_s * 1000, container_changed, w);
+    runtime_call(kubelet_of(w), CRI_STOP, CRI_STOP_IN(w->id, w->grace_s), container_changed, w);
 }
 
 static void pre_stop_done(void *ctx, enum kubelet_probe_answer answer, const char *output)
@@ -613,8 +665,7 @@ static void container_halted(void *ctx, const struct cri_result *result)
     struct work *w = ctx;
 
     (void)result;
-    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), LOOK_MS,
-             container_inspected, w);
+    runtime_call(kubelet_of(w), CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), container_inspected, w);
 }
 
 static void container_inspected(void *ctx, const struct cri_result *result)
@@ -626,8 +677,8 @@ static void container_inspected(void *ctx, const struct cri_result *result)
     if (status != NULL && status->status->state == CRI_UNKNOWN && w->what != KUBELET_STOP) {
         /* It may still be running, and no second instance may start next to it. */
         w->what = KUBELET_STOP;
-        cri_call(kubelet_of(w)->cri, CRI_STOP, CRI_STOP_IN(w->id, p->worker->grace_s),
-                 CALL_MS + (unsigned)p->worker->grace_s * 1000, container_halted, w);
+        runtime_call(kubelet_of(w), CRI_STOP, CRI_STOP_IN(w->id, p->worker->grace_s),
+                     container_halted, w);
         return;
     }
     pod_release(p);
@@ -641,17 +692,21 @@ static void container_inspected(void *ctx, const struct cri_result *result)
 
 void carry_inspect(struct pod *p, int container, const char *id)
 {
-    struct work *w = kvs_calloc(1, sizeof *w);
+    struct work *w;
 
+    if (runtime_is_pending(p->kubelet, CRI_CONTAINER_STATUS, id)) {
+        return;
+    }
+    w = kvs_calloc(1, sizeof *w);
     kvs_assert(w != NULL);
+    w->kubelet = p->kubelet;
     w->pod = p;
     w->what = KUBELET_DO_COUNT;
     w->container = container;
     w->id = kvs_strdup(id);
     kvs_assert(w->id != NULL);
     pod_hold(p);
-    cri_call(p->kubelet->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(id), LOOK_MS, container_inspected,
-             w);
+    runtime_call(p->kubelet, CRI_CONTAINER_STATUS, CRI_CONTAINER(id), container_inspected, w);
 }
 
 /* --- volumes ---------------------------------------------------------------------------------- */
@@ -804,10 +859,9 @@ static void work_begin(struct work *w)
     } else if (w->what == KUBELET_LOOK_IMAGE) {
         work_ask_image(w, image_known);
     } else if (w->what == KUBELET_START) {
-        cri_call(kubelet_of(w)->cri, CRI_START, CRI_CONTAINER(w->id), CALL_MS, container_begun, w);
+        runtime_call(kubelet_of(w), CRI_START, CRI_CONTAINER(w->id), container_begun, w);
     } else if (w->what == KUBELET_REMOVE) {
-        cri_call(kubelet_of(w)->cri, CRI_REMOVE, CRI_CONTAINER(w->id), CALL_MS, container_removed,
-                 w);
+        runtime_call(kubelet_of(w), CRI_REMOVE, CRI_CONTAINER(w->id), container_removed, w);
     } else if (w->what == KUBELET_POST_START) {
         work_post_start(w);
     } else if (w->what == KUBELET_PRE_STOP) {
@@ -839,6 +893,7 @@ void carry_out(struct pod *p, const struct kubelet_effect *effect)
     struct work *w = kvs_calloc(1, sizeof *w);
 
     kvs_assert(w != NULL); /* the worker would wait forever */
+    w->kubelet = p->kubelet;
     w->pod = p;
     w->what = effect->what;
     w->container = effect->container;
