@@ -67,7 +67,7 @@ bool program_is_running(const struct program *p)
     return p->process != NULL && !p->process->is_dead;
 }
 
-void program_start(void *program)
+void cluster_start_program(void *program)
 {
     struct program *p = program;
 
@@ -91,18 +91,18 @@ void cluster_boot(unsigned layout)
 {
     features = layouts[layout];
     programs[PROGRAM_CLOUD].is_gone = !cluster_has("cloud");
-    program_start(&programs[PROGRAM_API]);
+    cluster_start_program(&programs[PROGRAM_API]);
     sim_run_for(1000);
     user_start();
     csi_sidecars_start();
     for (size_t i = 0; i <= PROGRAM_PROXY; i++) {
-        program_start(&programs[i]);
+        cluster_start_program(&programs[i]);
     }
     for (unsigned i = 0; i < CLUSTER_NODES; i++) {
         struct program *node = &programs[PROGRAM_KUBELET + i];
 
         node->machine = sim_machine_new(node->name, i);
-        program_start(node);
+        cluster_start_program(node);
     }
     story_play(story_named("boot"), STORY_FIRST);
 }

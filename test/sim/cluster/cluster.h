@@ -40,7 +40,7 @@ struct program *cluster_program(enum program_id id);
 struct program *cluster_node(const char *name);
 bool program_is_running(const struct program *p);
 /* Does nothing if it is running or gone. */
-void program_start(void *program);
+void cluster_start_program(void *program);
 void program_crash(struct program *p);
 
 /* --- components.c: the functions `main` of the control plane ---------------------------------- */

@@ -140,7 +140,7 @@ static void crash(struct sim_process *process)
 
     faults.harms |= process == api_process() ? HARM_REPEATS : 0;
     program_crash(p);
-    sim_after(NULL, lasting(100, 15000), program_start, p);
+    sim_after(NULL, lasting(100, 15000), cluster_start_program, p);
 }
 
 static void crash_self(void *process)
@@ -162,7 +162,7 @@ static void crash_soon(struct program *p)
 static void restart(void *program)
 {
     program_crash(program);
-    program_start(program);
+    cluster_start_program(program);
 }
 
 static void terminate_self(void *program)
@@ -194,7 +194,7 @@ static void double_leader(struct program *p)
     struct program *second =
         cluster_program(is_scheduler ? PROGRAM_SECOND_SCHEDULER : PROGRAM_SECOND_MANAGER);
 
-    program_start(second);
+    cluster_start_program(second);
     if (cluster_has("election")) {
         p->process->link.writes_left = (unsigned)rng_between(sim_rng(), 1, 6);
         p->process->link.trip = freeze;
@@ -215,7 +215,7 @@ static void power_off(struct program *node)
 static void reboot(struct program *node)
 {
     power_off(node);
-    sim_after(NULL, lasting(5000, 250000), program_start, node);
+    sim_after(NULL, lasting(5000, 250000), cluster_start_program, node);
 }
 
 /* Stories rely on n0 and n1. */
