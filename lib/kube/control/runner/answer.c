@@ -11,8 +11,8 @@
 enum { NOT_FOUND = 404, CONFLICT = 409, TEXT_MAX = 1024 };
 
 /* In each period, a key logs one failure and a controller LINES_MAX. A conflict or a missing object
- * is only logged once the key is stuck. */
-enum { LINES_MAX = 30 };
+ * is only logged after USUAL_FAILURES in a row. */
+enum { LINES_MAX = 30, USUAL_FAILURES = 8 };
 #define LOG_PERIOD_NS UINT64_C(30000000000)
 
 /* The message of an event with "%N" or "%M" filled in. */
@@ -36,7 +36,7 @@ static void answer_fill_in(struct control_run *r,
         }
         value = text[++i] == 'N' ? kube_json_get_str(kube_json_get(answer, "metadata"), "name")
                                  : kube_json_get_str(answer, "message");
-        buf_append_view(to, e->call.status != 0 ? view_str(kvs_strerror(e->call.status)) : value);
+        buf_append_view(to, e->call.status != 0 ? view_str(control_unanswered(&e->call)) : value);
     }
 }
 
@@ -113,17 +113,17 @@ static void answer_log(const struct control_effect *e, const char *why)
 {
     const struct control_run *r = e->run;
     struct control_worker *w = r->worker;
-    bool is_usual = w->control->closing || (e->call.status == 0 && !control_is_stuck(&r->sync) &&
-                                            control_refusal_is_usual(&e->call));
-    enum log_level level = !is_usual && answer_may_log(r->key) ? LOG_WARN : LOG_DEBUG;
+    bool is_usual = e->call.status == 0 && control_refusal_is_usual(&e->call);
+    bool is_quiet = w->control->closing || (is_usual && r->key->failures < USUAL_FAILURES);
+    enum log_level level = !is_quiet && answer_may_log(r->key) ? LOG_WARN : LOG_DEBUG;
+    bool is_refusal = e->call.status == 0 && !is_usual && !control_is_question(e);
     char resource[TEXT_MAX];
     char key[TEXT_MAX];
 
     (void)snprintf(resource, sizeof resource, "%.*s", PRINT_VIEW(e->path));
     (void)snprintf(key, sizeof key, "%.*s", PRINT_VIEW(r->key->text));
     LOG_AT(w->control->options.log, level,
-           e->call.status != 0 || e->method == CONTROL_CONSULT ? "a request failed"
-                                                               : "the API server refused a request",
+           is_refusal ? "the API server refused a request" : "a request failed",
            LOG_STR("component", w->controller->name), LOG_STR("key", key), LOG_STR("verb", e->verb),
            LOG_STR("resource", resource), LOG_U64("code", e->call.code), LOG_STR("reason", why),
            LOG_U64("suppressed", w->n_unlogged));

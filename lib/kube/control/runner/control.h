@@ -273,6 +273,9 @@ control_after(struct control_sync *s, struct control_effect *e, struct control_e
  * as surplus replicas, need the same subject. */
 void control_subject(struct control_effect *e, struct kvs_view subject);
 
+/* True if an earlier sync of the key may still carry out an effect with this subject. */
+bool control_is_pending(const struct control_sync *s, struct kvs_view subject);
+
 /* False if a creation with this subject need not be built: it was refused and it is another's turn
  * to be tried again, or the sync has built enough. The key comes again then. */
 bool control_may_create(struct control_sync *s, struct kvs_view subject);

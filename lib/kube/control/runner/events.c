@@ -67,6 +67,7 @@ struct control_events {
     struct control_events_options options;
     struct map entries;
     struct list used;
+    uint64_t named_ns; /* in the last name; events of one instant need different names */
     size_t n_calls;
     uint64_t n_dropped;
     struct list waiting; /* held back by options.qps, oldest first */
@@ -128,8 +129,8 @@ static struct events_entry *events_entry_of(struct control_events *ev,
     hash = checksum64(about->namespace.data, about->namespace.len, hash);
     hash = checksum64(about->kind.data, about->kind.len, hash);
     hash = checksum64(about->field_path.data, about->field_path.len, hash);
+    hash = checksum64(event->type.data, event->type.len, hash);
     if (kind != ENTRY_BUCKET) {
-        hash = checksum64(event->type.data, event->type.len, hash);
         hash = checksum64(event->reason.data, event->reason.len, hash);
     }
     if (kind == ENTRY_EVENT) {
@@ -391,9 +392,10 @@ static int entry_compose(struct events_entry *e, const struct control_event *eve
     }
     (void)snprintf(e->namespace, sizeof e->namespace, "%.*s", (int)namespace.len,
                    (const char *)namespace.data);
+    e->owner->named_ns = now_ns > e->owner->named_ns ? now_ns : e->owner->named_ns + 1;
     (void)snprintf(e->name, sizeof e->name, "%.*s.%" PRIx64,
                    (int)(event->about.name.len < 236 ? event->about.name.len : 236),
-                   (const char *)event->about.name.data, now_ns);
+                   (const char *)event->about.name.data, e->owner->named_ns);
     part = yyjson_mut_obj_add_obj(doc, root, "metadata");
     events_put(doc, part, "name", view_str(e->name));
     events_put(doc, part, "namespace", view_str(e->namespace));

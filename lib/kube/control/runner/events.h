@@ -1,7 +1,8 @@
 /* Events that users see: `kubectl describe`, `kubectl get events`. Equal events of one object are
  * one Event with a count; an object that has too many is cut short, as client-go's recorder does it
- * (25 at once, then one in five minutes). Losing an event is allowed, holding up its cause is not:
- * at most a bounded number is under way, what comes then is dropped and counted in the log.
+ * (25 of a type at once, then one in five minutes). Losing an event is allowed, holding up its
+ * cause is not: at most a bounded number is under way, what comes then is dropped and counted in
+ * the log.
  *
  * Loop thread. */
 #ifndef KUBE_EVENTS_H

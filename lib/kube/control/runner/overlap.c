@@ -28,6 +28,25 @@ bool control_overlap_is_seen(struct control_run *r)
     return true;
 }
 
+bool control_is_pending(const struct control_sync *s, struct kvs_view subject)
+{
+    const struct control_run *r = s->inner;
+    uint64_t id = control_subject_id(subject, 0);
+
+    if (!s->is_overlapping) {
+        return false;
+    }
+    LIST_FOREACH(it, &r->key->behind)
+    {
+        for (const struct control_effect *e = effects_behind(it); e != NULL; e = e->next) {
+            if (e->subject == id && e->state != CONTROL_EFFECT_OVER) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static bool overlap_hold(struct control_run *r)
 {
     struct map pending;

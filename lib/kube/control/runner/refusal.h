@@ -16,4 +16,10 @@ void control_refused(struct log *log,
 /* True for a refusal that follows from a change which this program sees shortly afterwards. */
 bool control_refusal_is_usual(const struct kube_call *answer);
 
+/* Why a call has no answer. The usual text of a timeout would blame the store. */
+static inline const char *control_unanswered(const struct kube_call *call)
+{
+    return call->status == KVS_E_TIMEOUT ? "the request timed out" : kvs_strerror(call->status);
+}
+
 #endif

@@ -124,7 +124,8 @@ static void run_release_key(struct control_run *r)
     if (!k->is_stuck) {
         k->stuck_ns = r->begin_ns;
     }
-    k->is_stuck = r->failed || !is_alone;
+    /* A question is no success yet: the write that follows may fail as before. */
+    k->is_stuck = r->failed || !is_alone || (k->is_stuck && run_asks(r));
     if (is_alone && !r->has_refusal) {
         kvs_free(k->refusal);
         k->refusal = NULL;
