@@ -15,11 +15,13 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/control/runner/control.h"
+#include "kube/control/runner/refusal.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/control/scheduler/driver/driver_int.h"
 #include "kube/object/text/timestamp.h"
 
-enum { NOT_FOUND = 404, CONFLICT = 409, MESSAGE_MAX = 1024 };
+enum { NOT_FOUND = 404, CONFLICT = 409, SERVER_ERROR = 500 };
+enum { MESSAGE_MAX = 1024, LOG_PERIOD_MS = 5000 };
 
 static const char strategic[] = "application/strategic-merge-patch+json";
 
@@ -146,13 +148,16 @@ static void post_text(struct driver_call *c, enum said what, struct buf *text)
 
 /* ---- ends ---- */
 
-/* What the Status says; empty if there is none. */
+/* What the Status says, or why there was no answer; empty if neither is known. */
 static struct kvs_view refusal(struct driver_call *c)
 {
     struct kube_json_limits limits = kube_json_limits_default();
     yyjson_mut_doc *doc;
     yyjson_alc alc;
 
+    if (c->call.status != 0) {
+        return view_str(control_unanswered(&c->call));
+    }
     arena_reset(&c->driver->arena);
     alc = kube_json_arena(&c->driver->arena);
     if (kube_json_read(c->call.json, &limits, &alc, &doc, NULL) != 0) {
@@ -161,21 +166,67 @@ static struct kvs_view refusal(struct driver_call *c)
     return kube_json_get_str(yyjson_mut_doc_get_root(doc), "message");
 }
 
+static bool is_answered_with(const struct driver_call *c, unsigned code)
+{
+    return c->call.status == 0 && c->call.code == code;
+}
+
+static void call_log(struct driver_call *c)
+{
+    struct sched_driver *d = c->driver;
+    uint64_t now_ms = clock_ms(d->options.clock);
+    char object[MESSAGE_MAX];
+    char reason[MESSAGE_MAX];
+    struct kvs_view why;
+
+    if (kube_call_is_ok(&c->call) || is_answered_with(c, NOT_FOUND) || d->closing) {
+        return;
+    }
+    d->n_untold += c->kind == CALL_TELL || c->kind == CALL_MARK || c->kind == CALL_RELEASE;
+    if (now_ms < d->quiet_ms) {
+        return;
+    }
+    d->quiet_ms = now_ms + LOG_PERIOD_MS;
+    why = refusal(c);
+    (void)snprintf(object, sizeof object, "%.*s", PRINT_VIEW(c->pod));
+    (void)snprintf(reason, sizeof reason, "%.*s", PRINT_VIEW(why));
+    log_warn(d->options.log, "a request failed",
+             LOG_STR("component", c->profile == NULL ? NULL : c->profile->name),
+             LOG_STR("key", object), LOG_STR("verb", c->call.method), LOG_U64("code", c->call.code),
+             LOG_STR("reason", reason));
+}
+
+static void carry_failure(struct sched_driver *d, const struct sched_decision *decision);
+
 /* The pod does not get to its node; `what` was refused. */
 static void place_lost(struct driver_call *c, const char *what)
 {
     struct sched_driver *d = c->driver;
     struct buf text;
 
-    d->n_refused++;
     driver_time_attempt(d, c->profile, "error", c->attempt_ns);
     driver_tell(d, false, c->pod, c->uid);
-    if (c->call.status == 0 && c->call.code != NOT_FOUND) {
-        buf_init(&text);
-        buf_append_str(&text, what);
-        buf_append_view(&text, refusal(c));
-        post_text(c, SAID_FAILED, &text);
+    if (is_answered_with(c, NOT_FOUND)) {
+        d->n_refused++;
+        return;
     }
+    buf_init(&text);
+    buf_append_str(&text, what);
+    buf_append_view(&text, refusal(c));
+    /* Without a plain refusal the pod may be bound after all, so its condition is left alone. */
+    if (c->call.status != 0 || c->call.code == CONFLICT || c->call.code > SERVER_ERROR ||
+        d->closing || text.failed) {
+        d->n_refused++;
+        post_text(c, SAID_FAILED, &text);
+        return;
+    }
+    carry_failure(d, &(struct sched_decision){.outcome = SCHED_FAILED,
+                                              .pod = c->pod,
+                                              .uid = c->uid,
+                                              .profile = c->profile,
+                                              .is_error = true,
+                                              .message = buf_view(&text)});
+    buf_fini(&text);
 }
 
 /* Moves the call. */
@@ -202,6 +253,15 @@ void driver_post_scheduled(struct driver_call *c)
 /* The pod that needed the room looks again. */
 static void victim_stays(struct driver_call *c)
 {
+    struct buf text;
+
+    buf_init(&text);
+    buf_printf(&text, "preempting %.*s: ", PRINT_VIEW(c->pod));
+    buf_append_view(&text, refusal(c));
+    c->pod = c->by;
+    c->uid = c->by_uid;
+    post_text(c, SAID_FAILED, &text);
+    c->driver->n_refused++;
     driver_tell(c->driver, true, c->by, c->by_uid);
 }
 
@@ -223,6 +283,7 @@ static bool victim_delete(struct driver_call *c)
     if (call_send(c, "DELETE", "", NULL, &body)) {
         return true;
     }
+    c->call.status = KVS_E_NOMEM;
     victim_stays(c);
     return false;
 }
@@ -253,6 +314,7 @@ static void call_ended(struct kube_call *call)
 
     kvs_assert(d->n_calls > 0);
     d->written = call->revision > d->written ? call->revision : d->written;
+    call_log(c);
     switch (c->kind) {
     case CALL_BIND:
         if (kube_call_is_ok(call)) {
@@ -268,8 +330,7 @@ static void call_ended(struct kube_call *call)
         }
         break;
     case CALL_CLAIM:
-        driver_claim_written(c,
-                             call->status == 0 ? refusal(c) : view_str(kvs_strerror(call->status)));
+        driver_claim_written(c, refusal(c));
         break;
     case CALL_NAME_CLAIM:
         if (!kube_call_is_ok(call)) {

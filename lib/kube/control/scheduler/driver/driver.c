@@ -140,10 +140,16 @@ static void driver_forget(struct sched_driver *d)
     d->sched = NULL;
 }
 
-void driver_restart(struct sched_driver *d)
+static void driver_give_up(struct sched_driver *d, int err)
 {
+    log_warn(d->options.log, "restarting the scheduler", LOG_STR("why", kvs_strerror(err)));
     driver_forget(d);
     loop_timer_start(&d->timer, DRIVER_AGAIN_MS);
+}
+
+void driver_restart(struct sched_driver *d)
+{
+    driver_give_up(d, KVS_E_NOMEM);
 }
 
 static int driver_load(struct sched_driver *d)
@@ -316,8 +322,7 @@ static void driver_turn(struct loop_hook *h)
     err = err != 0 || d->consulting ? err : driver_follow(d);
     err = err != 0 ? err : driver_decide(d);
     if (err != 0) {
-        log_warn(d->options.log, "restarting the scheduler", LOG_STR("why", kvs_strerror(err)));
-        driver_restart(d);
+        driver_give_up(d, err);
         return;
     }
     if (d->sched != NULL) {
@@ -336,6 +341,7 @@ void sched_driver_metrics(const struct sched_driver *d, struct buf *to)
 {
     static const char attempts[] = "scheduler_schedule_attempts_total";
     static const char pending[] = "scheduler_pending_pods";
+    static const char calls[] = "scheduler_async_api_call_execution_total";
     struct sched_waiting waiting = {0};
 
     metrics_head(to, attempts, "counter",
@@ -343,6 +349,8 @@ void sched_driver_metrics(const struct sched_driver *d, struct buf *to)
     metrics_u64(to, attempts, "result=\"scheduled\"", d->n_scheduled);
     metrics_u64(to, attempts, "result=\"unschedulable\"", d->n_unschedulable);
     metrics_u64(to, attempts, "result=\"error\"", d->n_refused);
+    metrics_head(to, calls, "counter", "[ALPHA] Number of API calls, by type and result.");
+    metrics_u64(to, calls, "call_type=\"pod_status_patch\",result=\"error\"", d->n_untold);
     if (d->sched != NULL) {
         sched_count_waiting(d->sched, &waiting);
     }

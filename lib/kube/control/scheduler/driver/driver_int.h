@@ -43,6 +43,8 @@ struct sched_driver {
     uint64_t n_scheduled;        /* since it was opened: bound, */
     uint64_t n_unschedulable;    /* no node for it, */
     uint64_t n_refused;          /* the binding was refused */
+    uint64_t n_untold;           /* writes of a pod's status that failed */
+    uint64_t quiet_ms;           /* no failed call is logged before this time */
     size_t n_calls;              /* under way */
     uint64_t written;            /* revision of the last write to a pod */
     struct kube_cache_wait seen; /* ... until the cache of pods has it, before a new start */
