@@ -72,7 +72,7 @@ static const struct {
     {"half of the target halves", "50 50 50 50", 1000, 10, 0, 4, 2, 5},
     {"a part of a pod is a pod", "510 510 510", 1000, 40, 0, 3, 4, 51},
     {"within the tolerance above", "540 540 540", 1000, 50, 0, 3, 3, 54},
-    {"at its upper end, as floating point has it", "550 550 550", 1000, 50, 0, 3, 4, 55},
+    {"at its upper end", "550 550 550", 1000, 50, 0, 3, 3, 55},
     {"within the tolerance below", "450 450 450", 1000, 50, 0, 3, 3, 45},
     {"just below it", "440 440 440", 1000, 50, 0, 3, 3, 44},
     {"far below it", "10 10 10 10", 1000, 50, 0, 4, 1, 1},

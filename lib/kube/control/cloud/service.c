@@ -27,9 +27,10 @@
 
 /* What was last sent to the provider for a service. A new leader starts without it and resends. */
 struct told {
-    uint64_t service; /* hash of the service in the last ensure request */
-    uint64_t nodes;   /* hash of the nodes */
-    char *ingress;    /* the response, as JSON; NULL: no ensure has succeeded yet */
+    uint64_t service;          /* hash of the service in the last ensure request */
+    uint64_t nodes;            /* hash of the nodes */
+    char *ingress;             /* the response, as JSON; NULL: no ensure has succeeded yet */
+    struct kube_item *ensured; /* the service at the last ensure request; may be NULL */
     unsigned failures;
 };
 
@@ -50,6 +51,7 @@ struct balanced {
 static void told_free(struct told *told)
 {
     if (told != NULL) {
+        kube_item_unref(told->ensured);
         kvs_free(told->ingress);
         kvs_free(told);
     }
@@ -290,6 +292,9 @@ static void serve(struct balanced *v, bool has_finalizer)
         control_event(v->s, v->object, "Normal", "EnsuringLoadBalancer", "Ensuring load balancer");
         ask_with_nodes(v, ENSURE);
         v->told->service = sum;
+        kube_item_unref(v->told->ensured);
+        v->told->ensured =
+            kube_item_ref(kube_cache_get(control_cache(v->s->control, "services"), v->key));
     } else if (v->told->nodes != v->all->targets.sum) {
         ask_with_nodes(v, UPDATE);
     } else {
@@ -364,6 +369,30 @@ static bool has_finalizer(yyjson_mut_val *object)
     return false;
 }
 
+/* Deletes the load balancer of a service that has gone because somebody removed the finalizer.
+ * False if there is none. */
+static bool clean_up_vanished(const struct balanced *now)
+{
+    struct balanced v = *now;
+    struct cloud_answer gone;
+
+    v.told = map_get(&v.all->told, text_id(v.key));
+    if (v.told == NULL || v.told->ensured == NULL ||
+        view_equal(v.told->ensured->uid, kube_meta_uid(v.object))) {
+        return false;
+    }
+    v.object = control_read(v.s, v.told->ensured);
+    if (!cloud_answered(v.s, DELETE, &gone)) {
+        control_consult(v.s, DELETE, arguments(&v));
+    } else if (!gone.is_ok && !gone.is_unsupported) {
+        fail(&v, "DeleteLoadBalancerFailed", "Error deleting load balancer", &gone);
+    } else {
+        forget(&v);
+        control_again(v.s, 0); /* for a new service of this name, without the old one's answers */
+    }
+    return true;
+}
+
 static void sync_service(struct balanced *v)
 {
     struct kvs_view namespace;
@@ -374,6 +403,9 @@ static void sync_service(struct balanced *v)
 
     control_split_key(v->key, &namespace, &name);
     v->object = control_get(v->s, "services", namespace, name);
+    if (v->s->edit.failed || clean_up_vanished(v)) {
+        return;
+    }
     spec = kube_json_get(v->object, "spec");
     is_ours = kube_json_get_str(spec, "loadBalancerClass").len == 0;
     is_finalized = is_ours && has_finalizer(v->object);

@@ -269,7 +269,11 @@ static void attach(struct control_sync *s, const struct attach_wanted *w, struct
     edit_text(&s->edit, spec, "attacher", kube_json_get_str(source, "driver"));
     edit_text(&s->edit, edit_object(&s->edit, spec, "source"), "persistentVolumeName", w->name);
     edit_text(&s->edit, spec, "nodeName", node);
-    (void)control_create(s, "volumeattachments", view_make("", 0), object);
+    control_event_failed(
+        s, control_create(s, "volumeattachments", view_make("", 0), object), w->pods[0],
+        "FailedAttachVolume",
+        sync_print(s, "AttachVolume.Attach failed for volume \"%.*s\" : %%M", PRINT_VIEW(w->name))
+            .data);
     attacher_order(s->state, w->id, node, w->name, s->now_ns);
 }
 
@@ -324,7 +328,7 @@ static struct control_effect *list_attached(struct control_sync *s,
     yyjson_mut_val *patch = edit_new(&s->edit);
 
     for (const struct attach_wanted *w = wanted; w != NULL; w = w->next) {
-        if (!w->is_disk && is_attached(s, w, object)) {
+        if (!w->is_disk && !control_is_pending(s, view_str(w->id)) && is_attached(s, w, object)) {
             attacher_list(s, after, w->unique);
         }
     }
@@ -365,12 +369,16 @@ static bool is_ours(struct control_sync *s, const struct attachment *a)
     return view_equal_str(a->name, id);
 }
 
+/* While the node's list is being written, nobody knows what it has, so nothing is taken from it. */
+static const struct kvs_view listing = VIEW_LITERAL("volumesAttached");
+
 static void attacher_sync(struct control_sync *s, struct kvs_view key)
 {
     const struct kube_cache *cache = control_cache(s->control, "volumeattachments");
     const struct kube_item *node = control_item(s->control, "nodes", view_make("", 0), key);
     const struct attach_wanted *wanted = node != NULL ? wanted_on(s, key) : NULL;
     const struct attacher *state = s->state;
+    bool is_listing = control_is_pending(s, listing);
     struct control_effect *listed;
     yyjson_mut_val *object;
     struct kube_keymap_at at = {0, 0};
@@ -381,7 +389,8 @@ static void attacher_sync(struct control_sync *s, struct kvs_view key)
         return;
     }
     object = control_read(s, node);
-    listed = list_attached(s, wanted, key, object);
+    listed = is_listing ? NULL : list_attached(s, wanted, key, object);
+    control_subject(listed, listing);
     while ((item = kube_keymap_next(&cache->objects, &at, NULL)) != NULL && !s->edit.failed) {
         struct attachment *a = attacher_read(s->state, item);
 
@@ -389,8 +398,8 @@ static void attacher_sync(struct control_sync *s, struct kvs_view key)
             s->edit.failed = true;
         } else if (view_equal(a->node, key) && is_wanted(wanted, a)) {
             a->unwanted_ns = 0;
-        } else if (view_equal(a->node, key) && is_ours(s, a)) {
-            (void)control_after(s, attacher_detach(s, node, object, a), listed);
+        } else if (view_equal(a->node, key) && !is_listing && is_ours(s, a)) {
+            control_subject(control_after(s, attacher_detach(s, node, object, a), listed), a->name);
         }
     }
     for (const struct attach_wanted *w = wanted; w != NULL && !s->edit.failed; w = w->next) {
@@ -450,13 +459,28 @@ static void attacher_map_attachment(struct control_map *m,
     }
 }
 
+/* Whether its volumes need attachments may have changed. */
+static void
+attacher_map_driver(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
+{
+    const struct kube_cache *nodes = control_cache(control_map_control(m), "nodes");
+    struct kube_keymap_at at = {0, 0};
+    const struct kube_item *node;
+
+    (void)old;
+    (void)now;
+    while ((node = kube_keymap_next(&nodes->objects, &at, NULL)) != NULL) {
+        control_map_key(m, node->key);
+    }
+}
+
 static const struct control_watch attacher_watches[] = {
     {"nodes", control_map_self},
     {"pods", attacher_map_pod},
     {"volumeattachments", attacher_map_attachment},
     {"persistentvolumeclaims", control_map_none},
     {"persistentvolumes", control_map_none},
-    {"csidrivers", control_map_none},
+    {"csidrivers", attacher_map_driver},
     {NULL, NULL},
 };
 
@@ -464,6 +488,7 @@ const struct controller controller_attacher = {
     .name = "attachdetach-controller",
     .watches = attacher_watches,
     .sync = attacher_sync,
+    .may_overlap = true,
     .state_size = sizeof(struct attacher),
     .state_fini = attacher_fini,
 };

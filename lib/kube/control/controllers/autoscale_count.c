@@ -70,7 +70,7 @@ static double ratio_of(const struct autoscale_target *t, const struct sum *s)
 
 static bool is_within(struct autoscale_tolerance tolerance, double ratio)
 {
-    return ratio >= 1.0 ? ratio - 1.0 <= tolerance.up : 1.0 - ratio <= tolerance.down;
+    return ratio >= 1.0 - tolerance.down && ratio <= 1.0 + tolerance.up;
 }
 
 static void add(struct sum *to, const struct sum *more)

@@ -26,6 +26,7 @@ struct autoscaler_known {
     int64_t generation; /* at the last evaluation */
     int64_t from;       /* a requested change that has not been observed yet */
     int64_t to;
+    bool has_rescaled;                   /* by the last sync */
     struct kube_label_selector selector; /* of the target's pods */
     struct kvs_view key;                 /* stored after the struct */
 };
@@ -126,6 +127,7 @@ static struct control_effect *write_status(struct autoscaler *a, int64_t desired
     struct kube_edit *e = &a->s->edit;
     yyjson_mut_val *old = kube_json_get(a->object, "status");
     yyjson_mut_val *status = edit_new(e);
+    struct control_effect *written;
 
     edit_copy(e, status, "lastScaleTime", kube_json_get(old, "lastScaleTime"));
     if (is_rescaled) {
@@ -144,7 +146,9 @@ static struct control_effect *write_status(struct autoscaler *a, int64_t desired
             condition_put(a->s, status, &a->conditions[i]);
         }
     }
-    return status_update(a->s, "horizontalpodautoscalers", a->object, status);
+    written = status_update(a->s, "horizontalpodautoscalers", a->object, status);
+    control_event_failed(a->s, written, a->object, "FailedUpdateStatus", "%M");
+    return written;
 }
 
 /* Writes the status and leaves desiredReplicas unchanged. */
@@ -342,6 +346,7 @@ static void rescale(struct autoscaler *a)
                    (long long)a->wanted));
     a->known->from = a->target.scale.replicas;
     a->known->to = a->wanted;
+    a->known->has_rescaled = true;
     (void)control_after(a->s, write_status(a, a->wanted, true), e);
 }
 
@@ -442,10 +447,12 @@ static bool look(struct autoscaler *a)
 {
     yyjson_mut_val *reference = kube_json_get(kube_json_get(a->object, "spec"), "scaleTargetRef");
     struct kvs_view why = view_make("", 0);
+    bool has_rescaled = a->known->has_rescaled;
     enum scale_result result;
 
+    a->known->has_rescaled = false;
     /* Check this first: the sync that receives a response no longer has the refusal. */
-    if (a->s->refusal.len > 0) {
+    if (has_rescaled && a->s->refusal.len > 0) {
         say(a, ABLE, false, "FailedUpdateScale",
             sync_print(a->s, "the HPA controller was unable to update the target scale: %.*s",
                        PRINT_VIEW(a->s->refusal)));
@@ -502,7 +509,7 @@ static void autoscaler_sync(struct control_sync *s, struct kvs_view key)
         return;
     }
     generation = kube_json_get_int(kube_json_get(a.object, "metadata"), "generation", 0);
-    if (s->answer == NULL && s->refusal.len == 0 && a.known->looked_ms > 0 &&
+    if (s->answer == NULL && s->refusal.len == 0 && s->stuck_ms == 0 && a.known->looked_ms > 0 &&
         a.known->generation == generation && a.now_ms < a.known->looked_ms + period_ms) {
         control_again(s, (uint64_t)(a.known->looked_ms + period_ms - a.now_ms));
         return;

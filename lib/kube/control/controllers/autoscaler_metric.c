@@ -8,6 +8,7 @@
 #include "kube/object/text/duration.h"
 #include "kube/object/text/quantity.h"
 #include "kube/object/pod/amounts.h"
+#include "kube/object/pod/resource_claims.h"
 
 /* A resource, of all containers or of one. */
 struct measured {
@@ -30,6 +31,19 @@ bool autoscaler_amount(yyjson_mut_val *amounts, struct kvs_view name, int64_t *r
 static bool is_meant(const struct measured *m, yyjson_mut_val *container)
 {
     return m->container.len == 0 || view_equal(m->container, kube_json_get_str(container, "name"));
+}
+
+static bool has_container(const struct measured *m, yyjson_mut_val *spec)
+{
+    bool has = false;
+
+    KUBE_EACH(container, kube_json_get(spec, "containers")) {
+        has = has || is_meant(m, container);
+    }
+    KUBE_EACH(container, kube_json_get(spec, "initContainers")) {
+        has = has || (is_meant(m, container) && kube_json_is(container, "restartPolicy", "Always"));
+    }
+    return has;
 }
 
 /* False if a container has no request for the resource; `ret_container` is its name. */
@@ -148,6 +162,10 @@ static struct kvs_view count_resource(struct control_sync *s,
 
         all[i] = read_pod(pods->items[i], pods->objects[i]);
         read_use(m, pods->used[i], &all[i]);
+        if (target->percent > 0 && !has_container(m, spec)) {
+            return sync_print(s, "container %.*s not found in Pod %.*s", PRINT_VIEW(m->container),
+                              PRINT_VIEW(pods->items[i]->name));
+        }
         if (target->percent > 0 && m->container.len == 0 &&
             !kube_json_is_empty(kube_json_get(kube_json_get(spec, "resources"), "requests"))) {
             struct kube_amounts requests =
@@ -173,16 +191,23 @@ static struct kvs_view count_resource(struct control_sync *s,
 
 /* --- results ---------------------------------------------------------------------------------- */
 
+static void put_quantity(
+    struct control_sync *s, yyjson_mut_val *to, const char *name, int64_t milli, bool is_binary)
+{
+    const struct kube_quantity q = kube_quantity_make(
+        milli, -3, is_binary ? KUBE_QUANTITY_BINARY_SI : KUBE_QUANTITY_DECIMAL_SI);
+    char text[KUBE_QUANTITY_TEXT_MAX];
+    size_t len = kube_quantity_print(&q, text);
+
+    edit_text(&s->edit, to, name, view_make(text, len));
+}
+
 void autoscaler_put_amount(struct control_sync *s,
                            yyjson_mut_val *to,
                            const char *name,
                            int64_t milli)
 {
-    const struct kube_quantity q = kube_quantity_make(milli, -3, KUBE_QUANTITY_DECIMAL_SI);
-    char text[KUBE_QUANTITY_TEXT_MAX];
-    size_t len = kube_quantity_print(&q, text);
-
-    edit_text(&s->edit, to, name, view_make(text, len));
+    put_quantity(s, to, name, milli, false);
 }
 
 struct autoscaler_metric autoscaler_fail(struct control_sync *s,
@@ -237,7 +262,9 @@ static yyjson_mut_val *resource_status(struct control_sync *s,
         edit_text(&s->edit, part, "container", m->container);
     }
     current = edit_object(&s->edit, part, "current");
-    autoscaler_put_amount(s, current, "averageValue", count->average);
+    put_quantity(s, current, "averageValue", count->average,
+                 view_equal_str(m->resource, "memory") &&
+                     kube_gates_minor(controllers_config(s)->gates) >= 34);
     if (has_percent) {
         edit_int(&s->edit, current, "averageUtilization", count->percent);
     }

@@ -138,6 +138,8 @@ void binder_make_directory(struct control_sync *s, struct binder_claim *c, yyjso
                           make_volume(s, c, storage, name, host));
     control_event_done(s, made, c->object, "ProvisioningSucceeded",
                        "Successfully provisioned volume %N using " VOLUME_DIRECTORY_PROVISIONER);
+    control_event_failed(s, made, c->object, "ProvisioningFailed",
+                         "Error creating the PersistentVolume: %M");
 }
 
 /* --- removing --------------------------------------------------------------------------------- */

@@ -34,6 +34,8 @@ owner_reference(struct control_sync *s, const struct owner_kind *kind, yyjson_mu
 
 /* --- adopting and releasing ------------------------------------------------------------------- */
 
+enum { PATIENCE_MS = 10000 }; /* with references that cannot be changed */
+
 static bool item_has_controller(const struct kube_item *item)
 {
     return item->owner.uid.len > 0;
@@ -96,7 +98,9 @@ static size_t claim_keep(struct control_sync *s,
     size_t kept = 0;
 
     for (size_t i = 0; i < n; i++) {
-        if (!claim_looks_at(c, items[i])) {
+        /* The uid alone does not make a reference the owner's. */
+        if (!claim_looks_at(c, items[i]) || !view_equal_str(items[i]->owner.kind, c->kind->kind) ||
+            !view_equal(items[i]->owner.name, kube_meta_name(c->owner))) {
             continue;
         }
         if (claim_matches(c, items[i])) {
@@ -164,7 +168,10 @@ bool claim_find(struct control_sync *s,
 
     *ret_n = claim_keep(s, c, resource, *ret_items, n, &patches);
     n = claim_adopt(s, c, resource, &orphans);
-    if (patches + n > 0 && !control_is_stuck(s)) {
+    if (patches + n > 0 && s->stuck_ms < PATIENCE_MS) {
+        if (s->stuck_ms > 0) {
+            control_again(s, PATIENCE_MS - s->stuck_ms);
+        }
         return false;
     }
     /* Another pod does as well, but another revision or ReplicaSet would start a rollout. */

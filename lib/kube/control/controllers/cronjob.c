@@ -303,6 +303,11 @@ static bool cronjob_read_schedule(struct cronjob *c)
     struct buf why;
     int err;
 
+    if (schedule.len > 0 && memmem(schedule.data, schedule.len, "TZ", 2) != NULL) {
+        control_event(c->s, c->object, "Warning", "UnsupportedSchedule",
+                      "The schedule \"%.*s\" names a time zone; use spec.timeZone instead",
+                      PRINT_VIEW(schedule));
+    }
     buf_init(&why);
     err = kube_zone_open(zone, &c->zone, &why);
     if (err == KVS_E_INVALID) {

@@ -247,7 +247,7 @@ static void deployment_sync(struct control_sync *s, struct kvs_view key)
         if (kube_meta_is_deleting(d.object)) {
             deployment_count(&d);
             deployment_write_status(&d);
-        } else {
+        } else if (d.is_paused || !deployment_roll_back(&d) || control_is_stuck(s)) {
             deployment_step(&d);
         }
     }

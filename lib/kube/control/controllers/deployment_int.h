@@ -52,6 +52,9 @@ void deployment_create_current(struct deployment *d);
 /* Orders what makes the sets have their sizes. */
 void deployment_write_sets(struct deployment *d);
 
+/* Orders what the annotation deprecated.deployment.rollback.to asks for. False if it is absent. */
+bool deployment_roll_back(struct deployment *d);
+
 /* Deletes the oldest sets without pods beyond the limit of the history. */
 void deployment_forget(struct deployment *d);
 

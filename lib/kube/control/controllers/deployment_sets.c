@@ -16,8 +16,9 @@
 #define REVISION_HISTORY "deployment.kubernetes.io/revision-history"
 #define DESIRED_REPLICAS "deployment.kubernetes.io/desired-replicas"
 #define MAX_REPLICAS     "deployment.kubernetes.io/max-replicas"
+#define ROLLBACK_TO      "deprecated.deployment.rollback.to"
 
-enum { REVISION_HISTORY_MAX = 2000, COLLISIONS_MAX = 1000 };
+enum { REVISION_HISTORY_MAX = 2000, COLLISIONS_MAX = 1000, SET_NAME_MAX = 253 };
 
 /* --- annotations ------------------------------------------------------------------------------ */
 
@@ -53,25 +54,31 @@ annotate_number(struct control_sync *s, yyjson_mut_val *object, const char *key,
 
 /* The deployment's annotations are its replica sets', too, but for those that are about the one
  * object. */
-static bool copy_annotations(struct control_sync *s, yyjson_mut_val *from, yyjson_mut_val *to)
+static bool annotation_is_shared(yyjson_mut_val *key)
 {
     static const char *const own[] = {"kubectl.kubernetes.io/last-applied-configuration",
                                       REVISION,
                                       REVISION_HISTORY,
                                       DESIRED_REPLICAS,
                                       MAX_REPLICAS,
-                                      "deprecated.deployment.rollback.to"};
+                                      ROLLBACK_TO};
+
+    for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
+        if (yyjson_mut_equals_str(key, own[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool copy_annotations(struct control_sync *s, yyjson_mut_val *from, yyjson_mut_val *to)
+{
     yyjson_mut_obj_iter iter = yyjson_mut_obj_iter_with(kube_meta_annotations(from));
     yyjson_mut_val *key;
     bool changed = false;
 
     while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
-        bool is_own = false;
-
-        for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
-            is_own = is_own || yyjson_mut_equals_str(key, own[i]);
-        }
-        if (!is_own) {
+        if (annotation_is_shared(key)) {
             changed = annotate(s, to, kube_json_str(key),
                                kube_json_str(yyjson_mut_obj_iter_get_val(key))) ||
                       changed;
@@ -228,7 +235,11 @@ static struct kvs_view deployment_pick_name(struct deployment *d, char hash[TEMP
         if (!template_hash(s, kube_json_get(d->spec, "template"), i, hash)) {
             break;
         }
-        name = sync_print(s, "%.*s-%s", PRINT_VIEW(kube_meta_name(d->object)), hash);
+        name = kube_meta_name(d->object);
+        if (name.len + 1 + strlen(hash) > SET_NAME_MAX) {
+            name.len = SET_NAME_MAX - 1 - strlen(hash);
+        }
+        name = sync_print(s, "%.*s-%s", PRINT_VIEW(name), hash);
         if (control_item(s->control, "replicasets", kube_meta_namespace(d->object), name) == NULL) {
             edit_count(&s->edit, d->status, "collisionCount", i);
             break;
@@ -279,7 +290,7 @@ void deployment_create_current(struct deployment *d)
     deployment_arrange(d);
     if (d->s->refusal.len > 0) {
         deployment_say_refused(d);
-    } else {
+    } else if (!d->s->is_overlapping) {
         deployment_say_found(
             d, "NewReplicaSetCreated",
             sync_print(d->s, "Created new replica set \"%.*s\"", PRINT_VIEW(name)));
@@ -356,6 +367,54 @@ void deployment_write_sets(struct deployment *d)
 }
 
 /* --- history ---------------------------------------------------------------------------------- */
+
+static void
+deployment_restore(struct deployment *d, yyjson_mut_val *object, const struct deployment_set *set)
+{
+    yyjson_mut_obj_iter iter = yyjson_mut_obj_iter_with(kube_meta_annotations(object));
+    yyjson_mut_val *key;
+
+    edit_copy(&d->s->edit, kube_json_get(object, "spec"), "template", template_of(set->object));
+    kube_json_remove(kube_meta_labels(template_of(object)), TEMPLATE_HASH_LABEL);
+    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+        if (annotation_is_shared(key)) {
+            (void)yyjson_mut_obj_iter_remove(&iter);
+        }
+    }
+    (void)copy_annotations(d->s, set->object, object);
+}
+
+bool deployment_roll_back(struct deployment *d)
+{
+    struct control_sync *s = d->s;
+    int64_t revision = annotation_number(d->object, ROLLBACK_TO, -1);
+    const struct deployment_set *set = NULL;
+    yyjson_mut_val *object;
+
+    if (revision < 0) {
+        return false;
+    }
+    revision = revision == 0 ? deployment_next_revision(d) - 1 : revision;
+    for (size_t i = 0; i < d->n_sets && revision > 0; i++) {
+        set = d->sets[i].revision == revision ? &d->sets[i] : set;
+    }
+    object =
+        control_get(s, "deployments", kube_meta_namespace(d->object), kube_meta_name(d->object));
+    kube_json_remove(kube_meta_annotations(object), ROLLBACK_TO);
+    if (set != NULL && set != d->current) {
+        deployment_restore(d, object, set);
+        control_event_done(s, control_update(s, "deployments", NULL, object), object,
+                           "DeploymentRollback",
+                           sync_print(s, "Rolled back to revision %lld", (long long)revision).data);
+        return true;
+    }
+    control_event(
+        s, object, "Warning",
+        set == NULL ? "DeploymentRollbackRevisionNotFound" : "DeploymentRollbackTemplateUnchanged",
+        "Not rolled back: the revision %s", set == NULL ? "does not exist" : "is the current one");
+    (void)control_update(s, "deployments", NULL, object);
+    return true;
+}
 
 static int revision_order(const void *left, const void *right)
 {

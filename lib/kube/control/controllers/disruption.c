@@ -3,6 +3,7 @@
  *
  *   allowed = healthy pods - those that have to be
  *   has to be: minAvailable, or what the pods' controllers want less maxUnavailable */
+#include "base/map.h"
 #include "base/view.h"
 #include "kube/control/controllers/claim.h"
 #include "kube/control/controllers/condition.h"
@@ -10,6 +11,7 @@
 #include "kube/control/controllers/disruption_target.h"
 #include "kube/control/controllers/scale.h"
 #include "kube/control/controllers/sync.h"
+#include "kube/control/controllers/text_id.h"
 #include "kube/control/controllers/settle.h"
 #include "kube/object/json/intstr.h"
 #include "kube/object/meta/object_meta.h"
@@ -275,6 +277,38 @@ static size_t budget_find_pods(struct control_sync *s, struct budget *b, struct 
     return n;
 }
 
+/* The key "namespace/". A pod with two budgets cannot be evicted; a few such pods are told. */
+static void disruption_warn_of_overlaps(struct control_sync *s, struct kvs_view namespace)
+{
+    enum { WARNINGS_MAX = 16 };
+    const struct control_filter filter = {.namespace = namespace};
+    struct kube_item **budgets;
+    size_t n = control_find(s, "poddisruptionbudgets", &filter, &budgets);
+    size_t n_warnings = 0;
+    struct map by_pod;
+
+    map_init(&by_pod);
+    for (size_t i = 0; i < n && !s->edit.failed; i++) {
+        struct budget b = {.spec = kube_json_get(control_read(s, budgets[i]), "spec")};
+
+        b.n_pods = budget_find_pods(s, &b, namespace);
+        for (size_t p = 0; p < b.n_pods && n_warnings < WARNINGS_MAX; p++) {
+            const struct kube_item *other = map_get(&by_pod, text_id(b.pods[p]->name));
+
+            if (other != NULL) {
+                n_warnings++;
+                control_event(s, control_read(s, b.pods[p]), "Warning",
+                              "MultiplePodDisruptionBudgets",
+                              "The PodDisruptionBudgets %.*s and %.*s both select this pod",
+                              PRINT_VIEW(other->name), PRINT_VIEW(budgets[i]->name));
+            } else if (map_put(&by_pod, text_id(b.pods[p]->name), budgets[i]) != 0) {
+                s->edit.failed = true;
+            }
+        }
+    }
+    map_fini(&by_pod);
+}
+
 static void disruption_sync(struct control_sync *s, struct kvs_view key)
 {
     struct budget b = {0};
@@ -286,6 +320,10 @@ static void disruption_sync(struct control_sync *s, struct kvs_view key)
         return;
     }
     control_split_key(key, &namespace, &name);
+    if (name.len == 0) {
+        disruption_warn_of_overlaps(s, namespace);
+        return;
+    }
     item = control_item(s->control, "poddisruptionbudgets", namespace, name);
     b.object = control_read(s, item);
     if (b.object == NULL) {
@@ -306,17 +344,21 @@ static void disruption_sync(struct control_sync *s, struct kvs_view key)
 
 /* --- changes ---------------------------------------------------------------------------------- */
 
-static void map_budgets(struct control_map *m, const struct kube_item *item)
+/* Returns how many there are. */
+static size_t map_budgets(struct control_map *m, const struct kube_item *item)
 {
     struct kube_cache *budgets = control_cache(control_map_control(m), "poddisruptionbudgets");
     struct kube_keymap_at at =
         kube_keymap_seek(&budgets->objects, view_make(item->key.data, item->namespace.len + 1));
     const struct kube_item *budget;
+    size_t n = 0;
 
     while ((budget = kube_keymap_next(&budgets->objects, &at, NULL)) != NULL &&
            view_equal(budget->namespace, item->namespace)) {
         control_map_key(m, budget->key);
+        n++;
     }
+    return n;
 }
 
 static void
@@ -328,7 +370,9 @@ disruption_map_pod(struct control_map *m, const struct kube_item *old, const str
     if (old == NULL || now == NULL || old->is_ready != now->is_ready ||
         old->is_deleting != now->is_deleting || !claim_labels_equal(old, now) ||
         !view_equal(old->owner.uid, now->owner.uid)) {
-        map_budgets(m, now == NULL ? old : now);
+        if (map_budgets(m, now == NULL ? old : now) > 1 && now != NULL) {
+            control_map_key(m, view_make(now->key.data, now->namespace.len + 1));
+        }
     }
 }
 

@@ -8,6 +8,7 @@
 #include "kube/control/controllers/slices.h"
 #include "kube/control/controllers/text_id.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/text/ip.h"
 
 enum { ROOM_MIN = 64, WAYS = 4 };
 
@@ -284,6 +285,24 @@ static struct kvs_view pod_field(const struct kube_item *pod, struct kvs_view na
     return value;
 }
 
+struct kvs_view endpoint_canonical_ip(struct control_sync *s, struct kvs_view ip)
+{
+    const char *at = ip.data;
+    char text[KUBE_IP_TEXT_MAX];
+    struct kube_ip parsed;
+    bool is_plain = true; /* IPv4 without leading zeros: thousands of pods need no parsing */
+
+    for (size_t i = 0; i + 1 < ip.len && is_plain; i++) {
+        is_plain =
+            at[i] != ':' && (at[i] != '0' || at[i + 1] == '.' || (i > 0 && at[i - 1] != '.'));
+    }
+    if (is_plain || !kube_ip_parse(ip, &parsed) ||
+        view_equal(ip, view_make(text, kube_ip_print(&parsed, text)))) {
+        return ip;
+    }
+    return sync_print(s, "%s", text);
+}
+
 static bool ip_is_v6(struct kvs_view ip)
 {
     return ip.len > 0 && memchr(ip.data, ':', ip.len) != NULL;
@@ -302,7 +321,7 @@ pod_ip(struct control_sync *s, const struct kube_item *pod, struct kvs_view ip, 
     iter = yyjson_mut_arr_iter_with(
         kube_json_get(kube_json_get(control_read(s, pod), "status"), "podIPs"));
     while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        ip = kube_json_get_str(item, "ip");
+        ip = endpoint_canonical_ip(s, kube_json_get_str(item, "ip"));
         if (ip.len > 0 && ip_is_v6(ip) == ipv6) {
             return ip;
         }
@@ -393,7 +412,7 @@ size_t endpoints_find(struct control_sync *s,
     }
     for (size_t i = 0; i < n_pods && !s->edit.failed; i++) {
         struct endpoint_pod pod = pod_recall(s->state, pods[i]);
-        struct kvs_view ip = pod_ip(s, pods[i], pod.ip, ipv6);
+        struct kvs_view ip = pod_ip(s, pods[i], endpoint_canonical_ip(s, pod.ip), ipv6);
 
         if (ip.len == 0 || pod.is_finished ||
             (pods[i]->is_deleting && !with_terminating && !service->publishes_not_ready)) {

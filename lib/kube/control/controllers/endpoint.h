@@ -78,4 +78,7 @@ yyjson_mut_val *endpoint_target(struct control_sync *s, const struct endpoint *e
 yyjson_mut_val *
 endpoint_port(struct control_sync *s, yyjson_mut_val *service_port, int32_t number, bool keep_name);
 
+/* The canonical spelling of an address, which validation asks for: `ip` itself, or in the arena. */
+struct kvs_view endpoint_canonical_ip(struct control_sync *s, struct kvs_view ip);
+
 #endif

@@ -1,6 +1,7 @@
 /* Endpoints that somebody keeps by hand, for a service without a selector, as EndpointSlices. */
 #include "base/view.h"
 #include "kube/control/controllers/controllers.h"
+#include "kube/control/controllers/endpoint.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/control/controllers/slices.h"
 #include "kube/object/meta/object_meta.h"
@@ -19,7 +20,7 @@ static const char *address_type(struct kvs_view ip)
 static yyjson_mut_val *
 mirror_address(struct control_sync *s, yyjson_mut_val *address, bool is_ready)
 {
-    struct kvs_view ip = kube_json_get_str(address, "ip");
+    struct kvs_view ip = endpoint_canonical_ip(s, kube_json_get_str(address, "ip"));
     struct kvs_view hostname = kube_json_get_str(address, "hostname");
     struct kvs_view node = kube_json_get_str(address, "nodeName");
     yyjson_mut_val *target = kube_json_get(address, "targetRef");
@@ -76,7 +77,7 @@ static void mirror_add(struct control_sync *s,
 
     while ((address = yyjson_mut_arr_iter_next(&iter)) != NULL &&
            group->n_endpoints < MIRRORED_MAX) {
-        struct kvs_view ip = kube_json_get_str(address, "ip");
+        struct kvs_view ip = endpoint_canonical_ip(s, kube_json_get_str(address, "ip"));
 
         if (ip.len > 0 && strcmp(address_type(ip), group->address_type) == 0) {
             group->endpoints[group->n_endpoints++] = (struct slice_endpoint){
@@ -98,10 +99,13 @@ mirror_groups(struct control_sync *s, yyjson_mut_val *endpoints, struct slice_gr
     struct slice_group *groups =
         arena_calloc(s->arena, 2 * yyjson_mut_arr_size(subsets) + 1, sizeof *groups);
     yyjson_mut_val *subset;
+    size_t n_skipped = 0;
     size_t n = 0;
 
     s->edit.failed = s->edit.failed || groups == NULL;
     while (!s->edit.failed && (subset = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        n_skipped += yyjson_mut_arr_size(kube_json_get(subset, "addresses")) +
+                     yyjson_mut_arr_size(kube_json_get(subset, "notReadyAddresses"));
         for (size_t i = 0; i < 2 && !s->edit.failed; i++) {
             struct slice_group group = {
                 .address_type = types[i],
@@ -114,11 +118,17 @@ mirror_groups(struct control_sync *s, yyjson_mut_val *endpoints, struct slice_gr
             }
             mirror_add(s, subset, "addresses", true, &group);
             mirror_add(s, subset, "notReadyAddresses", false, &group);
+            n_skipped -= group.n_endpoints;
             if (group.n_endpoints > 0) {
                 group.ports = mirror_ports(s, subset);
                 groups[n++] = group;
             }
         }
+    }
+    if (n_skipped > 0) {
+        control_event(s, endpoints, "Warning", "TooManyAddressesToMirror",
+                      "%zu addresses are in no EndpointSlice: the limit is %d for each subset",
+                      n_skipped, MIRRORED_MAX);
     }
     *ret = groups;
     return n;
@@ -207,4 +217,5 @@ const struct controller controller_endpoint_mirror = {
     .name = "endpoint-slice-mirroring-controller",
     .watches = mirror_watches,
     .sync = mirror_sync,
+    .may_overlap = true,
 };

@@ -303,6 +303,7 @@ static void slice_sync(struct control_sync *s, struct kvs_view key)
         groups_add_family(s, &families[i], types[i], &groups);
     }
     owner = (struct slice_owner){.kind = "Service",
+                                 .object = service.object,
                                  .namespace = service.namespace,
                                  .name = service.name,
                                  .uid = service.uid,
@@ -364,6 +365,7 @@ const struct controller controller_endpoint_slice = {
     .name = "endpoint-slice-controller",
     .watches = slice_watches,
     .sync = slice_sync,
+    .may_overlap = true,
     .state_size = sizeof(struct slice_state),
     .state_fini = slice_state_fini,
 };

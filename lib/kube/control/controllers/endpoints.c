@@ -365,15 +365,21 @@ static void endpoints_write(struct control_sync *s,
                             yyjson_mut_val *object,
                             int64_t trigger_s)
 {
+    struct control_effect *e;
+
     if (item != NULL && kube_json_equal(control_read(s, item), object)) {
         return;
     }
     endpoints_set_trigger(s, object, trigger_s);
     if (item != NULL) {
-        (void)control_update(s, "endpoints", NULL, object);
+        e = control_update(s, "endpoints", NULL, object);
     } else {
-        (void)control_create(s, "endpoints", namespace, object);
+        e = control_create(s, "endpoints", namespace, object);
+        edit_text(&s->edit, kube_meta_get(object), "namespace", namespace); /* for the event */
     }
+    control_event_failed(s, e, object,
+                         item != NULL ? "FailedToUpdateEndpoint" : "FailedToCreateEndpoint",
+                         "Error writing the Endpoints: %M");
 }
 
 static void endpoints_sync(struct control_sync *s, struct kvs_view key)

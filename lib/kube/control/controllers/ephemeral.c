@@ -103,4 +103,5 @@ const struct controller controller_ephemeral_volume = {
     .name = "ephemeral_volume",
     .watches = ephemeral_watches,
     .sync = ephemeral_sync,
+    .may_overlap = true,
 };

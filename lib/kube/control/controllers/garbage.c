@@ -316,6 +316,33 @@ static bool unblock_circle(struct control_sync *s,
     return true;
 }
 
+/* An object that changes all the time is never as the cache shows it. It is enough that it
+ * still has the same owners. False if that is not so. */
+static bool delete_restless(struct control_sync *s,
+                            const struct dependent *d,
+                            yyjson_mut_val *object,
+                            const char *how)
+{
+    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
+    const struct kube_item *item = d->item;
+    struct kvs_view path = control_path(s, d->resource, NULL, item->namespace, item->name);
+    const struct control_answer *answer =
+        control_answer(s, sync_print(s, "%.*s", PRINT_VIEW(path)).data);
+    yyjson_mut_val *live;
+
+    if (answer == NULL) {
+        return true;
+    }
+    if (answer->status != 0 ||
+        kube_json_read_into(s->edit.doc, answer->json, &limits, &live, NULL) != 0 ||
+        !kube_json_equal(kube_meta_owner_references(live), kube_meta_owner_references(object))) {
+        return false;
+    }
+    (void)control_delete(s, control_name(d->resource), item->namespace, item->name, item->uid, -1,
+                         how);
+    return true;
+}
+
 static void delete_object(struct control_sync *s,
                           const struct dependent *d,
                           yyjson_mut_val *object,
@@ -336,6 +363,9 @@ static void delete_object(struct control_sync *s,
         if (unblock_circle(s, d, object, dependents, n)) {
             return; /* the change brings the key back */
         }
+    }
+    if (control_is_stuck(s) && s->refusal.len == 0 && delete_restless(s, d, object, how)) {
+        return;
     }
     (void)control_delete_unchanged(s, control_name(d->resource), d->item, how);
 }

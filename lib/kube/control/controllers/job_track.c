@@ -311,6 +311,10 @@ static struct control_effect *job_write_status(struct job *j, bool is_over)
         return e;
     }
     if (strcmp(j->end.type, "SuccessCriteriaMet") == 0) {
+        if (j->completions >= 0 && j->succeeded > j->completions) {
+            control_event(j->s, j->object, "Warning", "TooManySucceededPods",
+                          "More pods have succeeded than spec.completions asks for");
+        }
         control_event_done(j->s, e, j->object, "Completed", "Job completed");
     } else {
         control_event(j->s, j->object, "Warning", j->end.reason.data, "%.*s",

@@ -352,4 +352,5 @@ const struct controller controller_resource_claim = {
     .name = "resource_claim",
     .watches = watches,
     .sync = key_sync,
+    .may_overlap = true,
 };

@@ -69,7 +69,9 @@ static void report(struct control_sync *s, yyjson_mut_val *object, const struct 
         !view_equal(kube_json_get_str(condition_find(status, "Ready"), "message"),
                     ready->message)) {
         condition_put(s, status, ready);
-        (void)control_update(s, "servicecidrs", "status", object);
+        control_event_failed(s, control_update(s, "servicecidrs", "status", object), object,
+                             "KubernetesServiceCIDRError",
+                             "The condition Ready cannot be written: %M");
     }
 }
 

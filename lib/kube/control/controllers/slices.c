@@ -501,6 +501,15 @@ slice_set_trigger(struct control_sync *s, const struct slice_owner *owner, yyjso
 }
 
 static void
+slice_report(struct control_sync *s, const struct slice_owner *owner, struct control_effect *e)
+{
+    if (owner->object != NULL) {
+        control_event_failed(s, e, owner->object, "FailedToUpdateEndpointSlices",
+                             "Error writing an EndpointSlice: %M");
+    }
+}
+
+static void
 slice_create(struct control_sync *s, const struct slice_owner *owner, struct slice *slice)
 {
     size_t size = owner->service.len + 2;
@@ -516,7 +525,7 @@ slice_create(struct control_sync *s, const struct slice_owner *owner, struct sli
     slice_set_metadata(s, owner, slice->object);
     slice_set_trigger(s, owner, slice->object);
     edit_put(&s->edit, slice->object, "endpoints", slice->endpoints);
-    (void)control_create(s, "endpointslices", owner->namespace, slice->object);
+    slice_report(s, owner, control_create(s, "endpointslices", owner->namespace, slice->object));
 }
 
 /* A slice that nobody needs any more, of the same kind of addresses: it becomes `slice`. */
@@ -554,7 +563,7 @@ static void slice_update(struct control_sync *s,
     }
     if (slice->is_changed || !kube_json_equal(before, kube_json_get(slice->object, "metadata"))) {
         slice_set_trigger(s, owner, slice->object);
-        (void)control_update(s, "endpointslices", NULL, slice->object);
+        slice_report(s, owner, control_update(s, "endpointslices", NULL, slice->object));
     } else {
         slice_remember(memory, slice);
     }
@@ -577,7 +586,8 @@ static void slices_write(struct control_sync *s,
     }
     for (size_t i = 0; i < old->count && !s->edit.failed; i++) {
         if (!old->items[i].is_placed) {
-            (void)control_delete_unchanged(s, "endpointslices", old->items[i].item, NULL);
+            slice_report(s, owner,
+                         control_delete_unchanged(s, "endpointslices", old->items[i].item, NULL));
         }
     }
 }

@@ -14,6 +14,7 @@
 /* Whose slices they are, and what all of them have. */
 struct slice_owner {
     const char *kind;
+    yyjson_mut_val *object; /* gets an event if a write fails; may be NULL */
     struct kvs_view namespace;
     struct kvs_view name;
     struct kvs_view uid;

@@ -114,7 +114,7 @@ size_t template_find(struct control_sync *s,
     }
     wanted = n == 0 ? wanted : template_normal(s, wanted);
     for (size_t i = 0; i < n && !s->edit.failed; i++) {
-        if (template_equal(template_normal(s, templates[i]), wanted)) {
+        if (templates[i] != NULL && template_equal(template_normal(s, templates[i]), wanted)) {
             return i;
         }
     }
