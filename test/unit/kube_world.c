@@ -1,5 +1,6 @@
 #include "kube_world.h"
 
+#include <fnmatch.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -16,7 +17,7 @@
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/patch/patch_merge.h"
 
-enum { NS_PER_MS = 1000000, WINDOW = 4096, TURNS_MAX = 100000 };
+enum { NS_PER_MS = 1000000, WINDOW = 4096, TURNS_MAX = 100000, QUIET_TURNS = 16 };
 
 #define START_S UINT64_C(1767225600) /* 2026-01-01 00:00 UTC */
 
@@ -33,6 +34,9 @@ struct world_call {
     yyjson_mut_doc *doc; /* the status borrows from it */
     unsigned code;
     uint64_t revision;
+    bool is_troubled;
+    uint64_t due_ns;
+    struct list node; /* in world->delayed */
 };
 
 /* --- caches ----------------------------------------------------------------------------------- */
@@ -333,6 +337,10 @@ static void world_call_task(struct loop_task *t)
     if (c->world->refuse != NULL) {
         refused = c->world->refuse(c->world->ctx, c->method, c->path);
     }
+    if (c->is_troubled && c->world->trouble_code != 200) {
+        refused = c->world->trouble_code != 0 ? c->world->trouble_code : 504;
+        call->status = c->world->trouble_code != 0 ? 0 : KVS_E_TIMEOUT;
+    }
     if (refused == 0) {
         world_serve(c);
     } else {
@@ -354,6 +362,36 @@ static void world_call_task(struct loop_task *t)
     kvs_free(c);
 }
 
+static bool world_troubles(const struct world_call *c)
+{
+    struct buf text;
+    bool matches;
+
+    buf_init(&text);
+    buf_printf(&text, "%s %.*s ", c->method, PRINT_VIEW(c->path));
+    buf_append_view(&text, c->body);
+    buf_append_u8(&text, 0);
+    matches = fnmatch(c->world->trouble, (const char *)text.data, 0) == 0;
+    buf_fini(&text);
+    return matches;
+}
+
+/* Lets the delayed calls go on that are due by then. Returns when the next one is. */
+static uint64_t world_release(struct kube_world *w, uint64_t until_ns)
+{
+    while (!list_empty(&w->delayed)) {
+        struct world_call *c = list_entry(w->delayed.next, struct world_call, node);
+
+        if (c->due_ns > until_ns) {
+            return c->due_ns;
+        }
+        list_remove(&c->node);
+        loop_task_post(w->loop, &c->task);
+        w->n_calls++;
+    }
+    return UINT64_MAX;
+}
+
 static int world_submit(struct kube_client *client, struct kube_call *call)
 {
     struct kube_world *w = container_of(client, struct kube_world, client);
@@ -367,6 +405,13 @@ static int world_submit(struct kube_client *client, struct kube_call *call)
     assert_int_equal(arena_copy(&c->arena, call->path, &c->path), 0);
     assert_int_equal(arena_copy(&c->arena, call->body, &c->body), 0);
     loop_task_init(&c->task, world_call_task);
+    c->is_troubled = w->trouble != NULL && world_troubles(c);
+    w->n_troubled += c->is_troubled;
+    if (c->is_troubled && w->trouble_ms > 0) {
+        c->due_ns = w->now_ns + w->trouble_ms * NS_PER_MS;
+        list_push_back(&w->delayed, &c->node);
+        return 0;
+    }
     loop_task_post(w->loop, &c->task);
     w->n_calls++;
     return 0;
@@ -410,6 +455,7 @@ struct kube_world *world_new(void)
     w->now_ns = START_S * 1000 * NS_PER_MS;
     w->revision = 1;
     w->epoch = 1;
+    list_init(&w->delayed);
     rng_init(&w->rng, 1);
     assert_int_equal(loop_new(&w->loop), 0);
     world_open_caches(w);
@@ -426,6 +472,7 @@ void world_free(struct kube_world *w)
     if (w->control != NULL) {
         control_close(w->control, world_closed, w);
         while (w->control != NULL) {
+            (void)world_release(w, UINT64_MAX);
             (void)loop_turn(w->loop, false);
         }
     }
@@ -529,6 +576,8 @@ void world_call(struct kube_world *w, const char *method, const char *path, cons
 
 void world_settle(struct kube_world *w)
 {
+    size_t quiet = 0;
+
     for (size_t n = 0; n < TURNS_MAX; n++) {
         uint64_t before = w->revision;
 
@@ -536,8 +585,11 @@ void world_settle(struct kube_world *w)
         if (w->play != NULL) {
             w->play(w);
         }
-        if (w->n_calls == 0 && before == w->revision &&
-            (w->control == NULL || control_is_idle(w->control))) {
+        quiet = w->n_calls == 0 && before == w->revision ? quiet + 1 : 0;
+        /* Controllers are not idle while they wait for a delayed call. */
+        if (list_empty(&w->delayed)
+                ? quiet > 0 && (w->control == NULL || control_is_idle(w->control))
+                : quiet == QUIET_TURNS) {
             return;
         }
     }
@@ -550,7 +602,9 @@ void world_advance(struct kube_world *w, uint64_t ms)
 
     for (;;) {
         uint64_t due_ns = UINT64_MAX;
+        uint64_t call_ns;
 
+        (void)world_release(w, w->now_ns);
         world_settle(w);
         if (w->control != NULL) {
             (void)control_tick(w->control);
@@ -560,6 +614,8 @@ void world_advance(struct kube_world *w, uint64_t ms)
         if (w->now_ns >= until_ns) {
             return;
         }
+        call_ns = world_release(w, w->now_ns);
+        due_ns = call_ns < due_ns ? call_ns : due_ns;
         if (due_ns > w->now_ns) {
             w->now_ns = due_ns < until_ns ? due_ns : until_ns;
         }

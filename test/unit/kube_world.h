@@ -29,6 +29,13 @@ struct kube_world {
     /* Refuses calls with an HTTP code, if it returns one; may be NULL. */
     unsigned (*refuse)(void *ctx, const char *method, struct kvs_view path);
     void *ctx;
+    /* Calls whose "METHOD PATH BODY" matches this pattern of fnmatch take `trouble_ms`, and then
+     * are refused with `trouble_code`; 200: they succeed; 0: they time out. */
+    const char *trouble;
+    unsigned trouble_code;
+    uint64_t trouble_ms;
+    size_t n_troubled;
+    struct list delayed;
     struct log *log; /* of the controllers; NULL: none */
     /* Runs after each turn of world_settle: kubelets, schedulers of the test. May be NULL. */
     void (*play)(struct kube_world *w);
