@@ -239,9 +239,9 @@ static void read_request(struct sim_call *c, enum csi_method method, const void 
 }
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
-__typeof__(csi_open) __wrap_csi_open;
-__typeof__(csi_free) __wrap_csi_free;
-__typeof__(csi_call) __wrap_csi_call;
+SIM_REPLACES(csi_open);
+SIM_REPLACES(csi_free);
+SIM_REPLACES(csi_call);
 
 int __wrap_csi_open(struct loop *l, const char *path, struct csi **ret_csi)
 {

@@ -61,7 +61,7 @@ struct sim_machine *sim_machine_new(const char *name, unsigned index)
 }
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
-__typeof__(machine_read) __wrap_machine_read;
+SIM_REPLACES(machine_read);
 
 void __wrap_machine_read(struct machine *to, const char *root_dir)
 {

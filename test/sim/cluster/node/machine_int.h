@@ -2,6 +2,7 @@
 #ifndef SIM_CLUSTER_NODE_MACHINE_INT_H
 #define SIM_CLUSTER_NODE_MACHINE_INT_H
 
+#include "../sandbox.h"
 #include "files.h"
 #include "machine.h"
 

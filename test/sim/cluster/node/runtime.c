@@ -455,8 +455,8 @@ static const struct {
 };
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
-__typeof__(cri_open) __wrap_cri_open;
-__typeof__(cri_call) __wrap_cri_call;
+SIM_REPLACES(cri_open);
+SIM_REPLACES(cri_call);
 
 int __wrap_cri_open(struct loop *l, const char *endpoint, struct cri **ret_cri)
 {
