@@ -100,6 +100,7 @@ struct kubelet_container {
     const char *waiting; /* a reason: constant; NULL: ContainerCreating, or PodInitializing */
     char *why;           /* its message; NULL: none */
     int64_t due_ms;      /* no action before this time */
+    uint64_t acted_ms;   /* for the caller: when an effect last changed it in the runtime */
     int64_t stop_by_ms;  /* the end of its grace period, if `stopping` */
     char *resources;     /* JSON members of its status, each with a comma; NULL: none */
     char *health;        /* likewise */
@@ -175,6 +176,7 @@ struct kubelet_worker {
     bool over;          /* Succeeded or Failed, or about to be */
     bool failed;        /* whatever its containers' exit codes are */
     bool final;         /* the stored phase is Succeeded or Failed, and cannot change */
+    bool defers_phase;  /* a final phase is not reported yet; the caller sets it */
     bool rejected;      /* by the node: its status has only the reason */
     bool changed;       /* since kubelet_worker_write_status */
     bool ip_is_adopted; /* from the stored status, which may be about an earlier sandbox */

@@ -10,8 +10,6 @@
 #include "kube/node/kubelet/driver/cpus/cpus_int.h"
 #include "kube/node/kubelet/reserve.h"
 
-enum { CALL_MS = 10 * 1000 };
-
 const struct kubelet_cpus *cpus_exclusive(const struct pod *p, const char *container)
 {
     return p->kubelet->cpus != NULL ? cpus_find(p->kubelet->cpus, p->worker->uid, container) : NULL;
@@ -68,7 +66,7 @@ static void release_ended(struct cpus *m, struct kubelet_cpus *leaving)
         }
     }
     if (changed && cpus_store(m, &error) != 0) {
-        log_warn(m->kubelet->log, "cannot store the CPU assignments", LOG_STR("why", error.msg));
+        failure_note(m->kubelet, "FailedSaveState", "CPU assignments", error.msg);
     }
 }
 
@@ -94,7 +92,7 @@ static void update_done(void *ctx, const struct cri_result *result)
         log_warn(u.kubelet->log, "cannot update a container's CPUs; will retry",
                  LOG_STR("why", result->text));
     }
-    if (--m->n_updating == 0 && m->again) {
+    if (result->status == RPC_OK && m->again) {
         loop_timer_start(&m->timer, 1);
     }
 }
@@ -120,30 +118,27 @@ static void update_container(struct cpus *m, const struct pod *p, const struct k
     hash = checksum64(cpuset.data, cpuset.len, checksum64(c->run.id, strlen(c->run.id), 0));
     if (was_updated(m, hash)) {
         buf_append(&m->updated, &hash, sizeof hash);
+    } else if (runtime_is_pending(m->kubelet, CRI_UPDATE, c->run.id)) {
+        m->again = true; /* an older cpuset must not overwrite a newer one */
     } else if (!cpuset.failed && (u = kvs_malloc(sizeof *u)) != NULL) {
         Cri__LinuxContainerResources resources = {.cpuset_cpus = (const char *)cpuset.data};
 
         *u = (struct update){m->kubelet, hash};
-        m->n_updating++;
-        cri_call(
-            m->kubelet->cri, CRI_UPDATE,
+        runtime_call(
+            m->kubelet, CRI_UPDATE,
             &(Cri__UpdateContainerResourcesRequest){.container_id = c->run.id, .linux = &resources},
-            CALL_MS, update_done, u);
+            update_done, u);
     }
     buf_fini(&cpuset);
 }
 
-/* Passes do not overlap, so that an older cpuset cannot overwrite a newer one. */
 static void reconcile(struct loop_timer *t)
 {
     struct cpus *m = container_of(t, struct cpus, timer);
     struct buf spare = m->previous;
 
     loop_timer_start(t, m->kubelet->settings.cpu_reconcile_ms);
-    m->again = m->n_updating > 0;
-    if (m->again) {
-        return;
-    }
+    m->again = false;
     release_ended(m, &(struct kubelet_cpus){0});
     m->previous = m->updated;
     m->updated = spare;
@@ -152,7 +147,8 @@ static void reconcile(struct loop_timer *t)
     {
         const struct pod *p = list_entry(it, struct pod, node);
 
-        for (size_t i = 0; p->known && p->process == NULL && i < p->worker->n_containers; i++) {
+        for (size_t i = 0; p->stage != POD_NEW && p->process == NULL && i < p->worker->n_containers;
+             i++) {
             const struct kubelet_container *c = &p->worker->containers[i];
 
             if (c->state == KUBELET_RUNNING && c->run.id != NULL) {

@@ -43,8 +43,7 @@ static void unprepared(void *ctx, const struct csi_result *result)
     if (response != NULL && why[0] == '\0') {
         forget(u);
     } else {
-        log_warn(u->dra->kubelet->log, "cannot unprepare a resource claim; will retry",
-                 LOG_STR("claim", u->text[DRA_NAME]), LOG_STR("why", why));
+        failure_note(u->dra->kubelet, "FailedUnprepareDynamicResources", u->text[DRA_NAME], why);
     }
 }
 
@@ -60,6 +59,10 @@ static void release(struct dra_use *u)
         }
     }
     u->is_unpreparing = dra_call(u, "NodeUnprepareResources", unprepared, u);
+    if (!u->is_unpreparing) {
+        failure_note(u->dra->kubelet, "FailedUnprepareDynamicResources", u->text[DRA_NAME],
+                     "its driver is not registered");
+    }
 }
 
 bool dra_holds(const struct pod *p)
@@ -86,7 +89,7 @@ bool dra_release(struct pod *p)
     return !dra_holds(p);
 }
 
-/* Volumes are swept once the containers of unknown pods are gone. */
+/* The first sweep of volumes has found the unknown pods that still have containers. */
 void dra_sweep(struct dra *d)
 {
     bool may_sweep = d->kubelet->pods_loaded && d->kubelet->runtime.swept_ms != 0;
@@ -96,7 +99,9 @@ void dra_sweep(struct dra *d)
         struct dra_use *u = list_entry(it, struct dra_use, node);
         struct pod *p = pod_of(u);
 
-        if (!u->is_unpreparing && (u->is_ended || (may_sweep && p == NULL))) {
+        if (!u->is_unpreparing &&
+            (u->is_ended ||
+             (may_sweep && p == NULL && !runtime_has_orphan(d->kubelet, u->text[DRA_POD])))) {
             release(u);
         } else if (p != NULL) {
             loop_timer_start(&p->timer, 1);

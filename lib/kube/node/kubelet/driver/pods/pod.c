@@ -63,6 +63,9 @@ void pod_event(struct pod *p, int container, bool warning, const char *reason, c
     }
     event.about.api_version = view_str("v1");
     event.about.kind = view_str("Pod");
+    if (warning) {
+        measures_failed(p->kubelet, reason);
+    }
     control_events_post(p->kubelet->events, &event);
     buf_fini(&text);
 }
@@ -99,12 +102,8 @@ static void pod_reported(void *ctx, const struct kube_call *call)
     kvs_assert(p->reporting);
     p->reporting = false;
     pod_release(p);
-    if (!kube_call_is_ok(call) && call->code != 404) {
-        p->deleting_object = false;
-    }
-    if (call->status == 0 && call->code >= 400 && call->code != 404 && call->code != 409) {
-        log_warn(p->kubelet->log, "the API server rejected a pod status",
-                 LOG_STR("pod", p->worker->name), LOG_U64("code", call->code));
+    if (p->stage == POD_DELETING && !kube_call_is_ok(call) && call->code != 404) {
+        pod_stage_move(&p->stage, POD_RELEASED);
     }
     kubelet_worker_reported(p->worker, call->status == 0 ? call->code : 0,
                             kubelet_now_ms(p->kubelet));
@@ -141,7 +140,7 @@ static void pod_delete_object(struct pod *p)
                "{\"kind\":\"DeleteOptions\",\"apiVersion\":\"v1\",\"gracePeriodSeconds\":0,"
                "\"preconditions\":{\"uid\":\"%s\"}}",
                p->worker->uid);
-    p->deleting_object = true;
+    pod_stage_move(&p->stage, POD_DELETING);
     p->reporting = true;
     pod_hold(p);
     api_send(p->kubelet, "DELETE", NULL, &path, &body, pod_reported, p);
@@ -171,11 +170,7 @@ static void pod_removed(void *ctx, const struct cri_result *result)
 {
     struct pod *p = ctx;
 
-    if (result->status != RPC_OK && !p->kubelet->stopping) {
-        /* A later poll of the runtime removes sandboxes without a pod. */
-        log_warn(p->kubelet->log, "cannot remove sandbox; will retry",
-                 LOG_STR("pod", p->worker->name), LOG_STR("why", result->text));
-    }
+    (void)result; /* a later poll of the runtime removes sandboxes without a pod */
     if (!p->kubelet->stopping) {
         volumes_clean(p->kubelet, p->worker->uid);
     }
@@ -185,15 +180,15 @@ static void pod_removed(void *ctx, const struct cri_result *result)
 static void pod_remove(struct pod *p)
 {
     kvs_assert(kube_keymap_get(&p->kubelet->by_key, p->key) != p);
-    p->removing = true;
+    pod_stage_move(&p->stage, POD_REMOVING);
     loop_timer_stop(&p->refresh);
     if (p->worker->sandbox_id == NULL) {
         volumes_clean(p->kubelet, p->worker->uid);
         pod_free(p);
         return;
     }
-    cri_call(p->kubelet->cri, CRI_REMOVE_SANDBOX, CRI_SANDBOX(p->worker->sandbox_id), 0,
-             pod_removed, p);
+    runtime_call(p->kubelet, CRI_REMOVE_SANDBOX, CRI_SANDBOX(p->worker->sandbox_id), pod_removed,
+                 p);
 }
 
 /* --- steps ------------------------------------------------------------------------------------ */
@@ -211,19 +206,22 @@ static void pod_conclude(struct pod *p)
     bool ended = (w->deleting || w->over) && kubelet_worker_is_stopped(w);
     /* Volumes are also released if the pod stays as Succeeded: other pods may be waiting for
      * them. */
-    bool stopped = ended && volumes_release(p) && w->deleting;
-
+    bool unmounted = ended && volumes_release(p);
+    bool has_claims = ended ? !dra_release(p) : dra_holds(p);
+    bool stopped = unmounted && !has_claims && w->deleting;
     /* A final phase lets the claims go to other pods, so it is reported after their release. */
-    if (ended ? !dra_release(p) : has_final_phase(w) && dra_holds(p)) {
-        return;
-    }
+    bool defers_phase = has_claims && has_final_phase(w);
+
+    w->changed = w->changed || w->defers_phase != defers_phase;
+    w->defers_phase = defers_phase;
     if (p->gone) {
-        if (stopped && p->n_holds == 0 && !p->removing) {
+        if (stopped && p->n_holds == 0) {
             pod_remove(p);
         }
     } else if (w->changed && !p->reporting) {
         pod_report(p);
-    } else if (stopped && kubelet_worker_is_reported(w) && !p->reporting && !p->deleting_object) {
+    } else if (stopped && kubelet_worker_is_reported(w) && !p->reporting &&
+               p->stage == POD_RELEASED) {
         pod_delete_object(p);
     }
 }
@@ -241,10 +239,12 @@ void pod_step(struct pod *p)
     int64_t now_ms = kubelet_now_ms(k);
     int64_t due_ms;
 
-    if (!p->known || !is_informed(p) || k->stopping || p->removing || !admit_pod(p)) {
+    if (p->stage == POD_NEW || !is_informed(p) || k->stopping || p->stage == POD_REMOVING ||
+        !admit_pod(p)) {
         return;
     }
     if (p->worker->deleting || p->worker->over) {
+        carry_abandon_pulls(p);
         nfs_cancel(p);
         external_cancel(p);
     }
@@ -266,11 +266,28 @@ static void pod_due(struct loop_timer *t)
     pod_step(container_of(t, struct pod, timer));
 }
 
+/* Lists of the runtime that began before a change are ignored. Effects that change nothing there
+ * do not count, because they may be repeated more often than a slow list ends. */
+static void note_change(struct pod *p, const struct kubelet_answer *answer)
+{
+    uint64_t now_ms = loop_now_ms(p->kubelet->loop);
+
+    if (answer->what == KUBELET_PREPARE || answer->what == KUBELET_LOOK_IMAGE ||
+        answer->what == KUBELET_PULL_IMAGE) {
+        return;
+    }
+    if (answer->container == KUBELET_WHOLE_POD) {
+        p->acted_ms = now_ms;
+    } else if (answer->ok || answer->what == KUBELET_START) {
+        p->worker->containers[answer->container].acted_ms = now_ms;
+    }
+}
+
 void pod_answer(struct pod *p, const struct kubelet_answer *answer)
 {
     struct kubelet *k = p->kubelet;
 
-    p->acted_ms = loop_now_ms(k->loop);
+    note_change(p, answer);
     kubelet_effects_clear(&k->effects);
     kubelet_worker_done(p->worker, answer, kubelet_now_ms(k), &k->effects);
     pod_carry_out(p);
@@ -306,8 +323,7 @@ static void pod_refreshed(struct references_wait *wait)
     if (!p->kubelet->stopping && !p->gone) {
         volumes_refresh(p);
         cgroups_adopt(p);
-        csi_grow(p);
-        csi_publish_again(p);
+        csi_refresh(p);
         loop_timer_start(&p->refresh, p->kubelet->settings.sync_ms);
     }
     pod_release(p);
@@ -323,7 +339,8 @@ static void pod_refresh(struct loop_timer *t)
         p->refresh_wait.done = pod_refreshed;
         references_fetch(p, &p->refresh_wait);
     } else {
-        loop_timer_start(&p->refresh, p->known ? p->kubelet->settings.sync_ms : ADOPT_MS);
+        loop_timer_start(&p->refresh,
+                         p->stage != POD_NEW ? p->kubelet->settings.sync_ms : ADOPT_MS);
     }
 }
 
@@ -387,6 +404,7 @@ pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct sta
     p->key = view_make(p + 1, key.len);
     p->born_ms = loop_now_ms(k->loop);
     list_init(&p->node);
+    list_init(&p->pulls);
     references_init(p);
     loop_timer_init(k->loop, &p->timer, pod_due);
     if (kubelet_worker_new(pod_object(p), kubelet_now_ms(k), &p->worker) != 0) {

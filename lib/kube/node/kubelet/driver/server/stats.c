@@ -20,7 +20,7 @@
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 
 enum {
-    CALL_MS = 10 * 1000,
+    PID_MS = 10 * 1000, /* one stuck sandbox must not hold back the usage of all pods */
     NS_PER_MS = 1000000,
     TREE_KEPT_MS = 60 * 1000,
     PID_KEPT_MS = 3600 * 1000,
@@ -355,8 +355,13 @@ static void images_known(void *ctx, const struct cri_result *result)
 static void sandbox_done(struct measuring *m)
 {
     kvs_assert(m->n_asked > 0);
-    if (--m->n_asked == 0) {
-        cri_call(m->kubelet->cri, CRI_IMAGE_FS, NULL, CALL_MS, images_known, m);
+    if (--m->n_asked > 0) {
+        return;
+    }
+    if (m->done != NULL) { /* eviction measures the image file system itself */
+        images_known(m, &(struct cri_result){0});
+    } else {
+        runtime_call(m->kubelet, CRI_IMAGE_FS, NULL, images_known, m);
     }
 }
 
@@ -398,7 +403,7 @@ static void find_sandbox(struct measuring *m, size_t pod)
     struct asked_sandbox *asked;
     struct kvs_view known;
 
-    if (id[0] == '\0') {
+    if (id[0] == '\0' || m->done != NULL) { /* eviction needs no network usage */
         return;
     }
     if (kube_answer_cache_get(&m->kubelet->measured, view_str(id), (uint64_t)m->node.usage.at_ms,
@@ -410,7 +415,7 @@ static void find_sandbox(struct measuring *m, size_t pod)
     if (asked != NULL) {
         *asked = (struct asked_sandbox){m, pod};
         m->n_asked++;
-        cri_call(m->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(id, true), CALL_MS,
+        cri_call(m->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(id, true), PID_MS,
                  sandbox_told, asked);
     }
 }
@@ -427,7 +432,8 @@ static void find_volumes(struct measuring *m, struct kubelet_pod_usage *pod)
         struct kubelet_volume_usage *v = &pod->volumes[i];
 
         if (csi_has(v->path)) {
-            m->n_asked += csi_measure(m->kubelet, pod->uid, v->path, &v->disk, volume_told, m);
+            m->n_asked += m->done == NULL &&
+                          csi_measure(m->kubelet, pod->uid, v->path, &v->disk, volume_told, m);
             v->path = "";
             v->is_elsewhere = true;
         }
@@ -481,7 +487,7 @@ measure(const struct serve_request *r, const char *type, enum depth depth, stats
         m->with_disks && kube_gates_is_on(&r->kubelet->settings.gates, KUBE_GATE_KubeletPSI);
     m->write = write;
     arena_init(&m->arena, 0);
-    cri_call(r->kubelet->cri, CRI_LIST_STATS, NULL, CALL_MS, measured, m);
+    runtime_call(r->kubelet, CRI_LIST_STATS, NULL, measured, m);
 }
 
 void stats_collect(struct kubelet *k, stats_done_fn *done)
@@ -493,7 +499,7 @@ void stats_collect(struct kubelet *k, stats_done_fn *done)
     m->with_disks = true;
     m->done = done;
     arena_init(&m->arena, 0);
-    cri_call(k->cri, CRI_LIST_STATS, NULL, CALL_MS, measured, m);
+    runtime_call(k, CRI_LIST_STATS, NULL, measured, m);
 }
 
 static int write_resource(struct buf *to, const struct kubelet_node_usage *node)
