@@ -120,7 +120,8 @@ struct pod {
     bool has_cgroup;               /* this process has set its cgroup limits */
     bool makes_room;               /* preempted for a critical pod */
     bool checking_sandbox;
-    bool keeps_sandbox; /* the sandbox runs, but the runtime cannot use it */
+    bool doubts_sandbox; /* a failed call may have created one; the next poll tells */
+    bool keeps_sandbox;  /* the sandbox runs, but the runtime cannot use it */
 };
 
 /* Copies `key` and `json`. `file` as in struct pod. NULL if out of memory or if the pod is

@@ -240,7 +240,7 @@ void pod_step(struct pod *p)
     int64_t due_ms;
 
     if (p->stage == POD_NEW || !is_informed(p) || k->stopping || p->stage == POD_REMOVING ||
-        !admit_pod(p)) {
+        p->doubts_sandbox || !admit_pod(p)) {
         return;
     }
     if (p->worker->deleting || p->worker->over) {
@@ -278,6 +278,7 @@ static void note_change(struct pod *p, const struct kubelet_answer *answer)
     }
     if (answer->container == KUBELET_WHOLE_POD) {
         p->acted_ms = now_ms;
+        p->doubts_sandbox = answer->what == KUBELET_RUN_SANDBOX && !answer->ok;
     } else if (answer->ok || answer->what == KUBELET_START) {
         p->worker->containers[answer->container].acted_ms = now_ms;
     }

@@ -182,6 +182,10 @@ static void see_sandboxes(struct pod *p, const Cri__ListPodSandboxResponse *list
     const Cri__PodSandbox *newest = newest_of(p, list);
     bool ready = newest != NULL && newest->state == CRI_SANDBOX_READY;
 
+    if (p->doubts_sandbox) {
+        p->doubts_sandbox = false;
+        loop_timer_start(&p->timer, 1);
+    }
     if (newest != NULL) {
         p->worker->recursive_mounts =
             support_has_recursive_mounts(&k->runtime.support, newest->runtime_handler);
