@@ -178,6 +178,8 @@ static void read_command(struct sim_container *c, const char *const *words, size
         c->life_ms = c->metadata.attempt < strtoul(words[1], NULL, 10) ? FLAKY_MS : 0;
     } else if (n > 0 && strcmp(words[0], "stubborn") == 0) {
         c->is_stubborn = true;
+    } else if (n > 0 && strcmp(words[0], "absent") == 0) {
+        c->lacks_program = true;
     } else if (n > 0 && strcmp(words[0], "serve") != 0) {
         sim_fail("unknown-command", "%s runs \"%s\"", c->sandbox->pod, words[0]);
     }
@@ -364,12 +366,12 @@ const char *sim_container_start(struct sim_container *c)
     if (c->item.state != CRI_CREATED) {
         return "container is not in created state";
     }
-    if (c->sandbox->item.state != CRI_SANDBOX_READY) {
+    if (c->lacks_program || c->sandbox->item.state != CRI_SANDBOX_READY) {
         c->item.state = CRI_EXITED;
         c->finished_at = wall_ns(m);
         c->exit_code = 128;
         c->reason = "StartError";
-        return "sandbox container is not running";
+        return c->lacks_program ? "executable file not found" : "sandbox container is not running";
     }
     check_order(c);
     for (size_t i = 0; i < c->n_mounts; i++) {

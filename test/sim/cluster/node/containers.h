@@ -39,6 +39,7 @@ struct sim_container {
     size_t n_mounts;
 
     bool is_stubborn;
+    bool lacks_program;
     uint64_t life_ms; /* 0: it runs until it is stopped */
     int own_exit_code;
 

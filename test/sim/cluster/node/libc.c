@@ -1,5 +1,7 @@
 /* The C library's functions for files and mounts, replaced at link time. A process on a simulated
  * machine sees that machine's files; all other callers reach the real functions. */
+#undef _FORTIFY_SOURCE /* its overloads have no single type */
+
 #include <dirent.h>
 #include <fcntl.h>
 #include <fts.h>

@@ -7,6 +7,7 @@
  *   ["stubborn"]                the same, but ignores SIGTERM
  *   ["exit", CODE, SECONDS]     exits by itself
  *   ["flaky", N]                fails its first N attempts, and then serves
+ *   ["absent"]                  cannot be started
  *
  * Commands of probes and hooks are ["true"], ["false"], ["sleep", SECONDS] and ["after", SECONDS],
  * which succeeds once the container has run that long. An image tagged ":missing" cannot be pulled.

@@ -126,7 +126,8 @@ static void add_container(struct spec *s, enum role role, unsigned index)
                role == INIT && rng_percent(s->rng, 80)
                    ? PICK(s, "'exit','0','0'", "'exit','0','4'")
                    : PICK(s, "'serve'", "'serve'", "'serve'", "'stubborn'", "'flaky','1'",
-                          "'flaky','3'", "'exit','0','20'", "'exit','1','0'", "'exit','42','10'"));
+                          "'flaky','3'", "'absent'", "'exit','0','20'", "'exit','1','0'",
+                          "'exit','42','10'"));
     (void)maybe(s, 10, "imagePullPolicy", PICK(s, "'Always'", "'Always'", "'Never'"));
     (void)maybe(s, 10, "terminationMessagePolicy", "'FallbackToLogsOnError'");
     (void)maybe(s, 40, "resources",
