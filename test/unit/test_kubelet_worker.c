@@ -470,6 +470,29 @@ static void a_new_kubelet_goes_on(void **state)
     world_end(&w);
 }
 
+/* The stored status is older than the pod's second sandbox. */
+static void a_new_kubelet_initializes_a_new_sandbox(void **state)
+{
+    static const char pod[] =
+        "{'metadata':{'name':'p','namespace':'n','uid':'u'},'spec':{"
+        "'initContainers':[{'name':'i','image':'x'}],'containers':[{'name':'a','image':'x'}]},"
+        "'status':{'phase':'Pending','startTime':'2023-11-14T22:00:00Z','initContainerStatuses':"
+        "[{'name':'i','containerID':'r://x','state':{'terminated':{'exitCode':0}}}]}}";
+
+    (void)state;
+    for (size_t n_begun = 0; n_begun < 2; n_begun++) {
+        struct world w;
+
+        world_begin(&w, pod);
+        kubelet_worker_see_sandbox(w.worker, "s", NULL, 1, true, START);
+        kubelet_worker_see_progress(w.worker, n_begun, START);
+        world_run(&w, 0);
+        assert_int_equal(strstr(shown(&w.trace), "start(i)") != NULL, n_begun == 0);
+        assert_int_equal(strstr(shown(&w.trace), "start(a)") != NULL, n_begun == 1);
+        world_end(&w);
+    }
+}
+
 /* An earlier kubelet, or the runtime, was interrupted. What never ran does not count, and what did
  * is told. Later containers may be asked about first. */
 static void others_were_interrupted(void **state)
@@ -659,6 +682,7 @@ int main(void)
         cmocka_unit_test(a_pod_is_rejected),
         cmocka_unit_test(a_lost_sandbox_is_replaced),
         cmocka_unit_test(a_new_kubelet_goes_on),
+        cmocka_unit_test(a_new_kubelet_initializes_a_new_sandbox),
         cmocka_unit_test(others_were_interrupted),
         cmocka_unit_test(names_of_images),
         cmocka_unit_test(an_image_is_not_inspected),

@@ -300,6 +300,10 @@ void kubelet_worker_see(struct kubelet_worker *w,
 /* The runtime no longer has the container. */
 void kubelet_worker_miss(struct kubelet_worker *w, size_t container, int64_t now_ms);
 
+/* Call once an adopted pod's containers have been seen. Its sandbox has none from the index
+ * `n_begun` on, so init containers among those have succeeded only in an earlier sandbox. */
+void kubelet_worker_see_progress(struct kubelet_worker *w, size_t n_begun, int64_t now_ms);
+
 /* True if all main containers and sidecars run: nothing starts in the sandbox until one ends. */
 bool kubelet_worker_runs_whole(const struct kubelet_worker *w);
 

@@ -134,6 +134,20 @@ void kubelet_worker_miss(struct kubelet_worker *w, size_t container, int64_t now
     worker_conclude(w, now_ms);
 }
 
+void kubelet_worker_see_progress(struct kubelet_worker *w, size_t n_begun, int64_t now_ms)
+{
+    if (w->attempts < 2 || w->sandbox != KUBELET_SANDBOX_READY || worker_is_ending(w)) {
+        return;
+    }
+    if (n_begun > 0) {
+        w->containers[n_begun - 1].passed = false; /* the stored status may have said so */
+    }
+    for (size_t i = n_begun; i < w->n_containers && container_comes_first(&w->containers[i]); i++) {
+        container_begin_again(w, &w->containers[i], now_ms);
+    }
+    worker_conclude(w, now_ms);
+}
+
 bool kubelet_worker_runs_whole(const struct kubelet_worker *w)
 {
     for (size_t i = 0; i < w->n_containers; i++) {

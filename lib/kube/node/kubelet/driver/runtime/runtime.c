@@ -310,6 +310,23 @@ static void see_missing(struct pod *p)
     }
 }
 
+static void see_progress(struct pod *p, const Cri__ListContainersResponse *list)
+{
+    struct kubelet_worker *w = p->worker;
+    int n_begun = 0;
+
+    for (size_t i = 0; w->sandbox_id != NULL && i < list->n_containers; i++) {
+        const Cri__Container *c = list->containers[i];
+        int at =
+            strcmp(c->pod_sandbox_id, w->sandbox_id) == 0 ? index_of(p, c->metadata->name) : -1;
+
+        if (at >= n_begun && w->containers[at].role != KUBELET_EPHEMERAL) {
+            n_begun = at + 1;
+        }
+    }
+    kubelet_worker_see_progress(w, (size_t)n_begun, kubelet_now_ms(p->kubelet));
+}
+
 static void containers_listed(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
@@ -338,6 +355,7 @@ static void containers_listed(void *ctx, const struct cri_result *result)
             see_missing(p);
             /* The pod is stepped only after the statuses of its containers have been fetched. */
             if (!was_known && p->born_ms <= k->runtime.began_ms && p->n_holds == 0) {
+                see_progress(p, list);
                 pod_stage_move(&p->stage, POD_KNOWN);
             }
         }
