@@ -1,5 +1,7 @@
 /* The C library's functions for files and mounts, replaced at link time. A process on a simulated
  * machine sees that machine's files; all other callers reach the real functions. */
+#undef _FORTIFY_SOURCE /* its overloads have no single type */
+
 #include <dirent.h>
 #include <fcntl.h>
 #include <fts.h>
@@ -20,56 +22,55 @@
 #include "machine_int.h"
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
-#define WRAPPED(name) extern __typeof__(name) __wrap_##name, __real_##name
 
-WRAPPED(access);
-WRAPPED(chmod);
-WRAPPED(chown);
-WRAPPED(close);
-WRAPPED(closedir);
-WRAPPED(dirfd);
-WRAPPED(fchmod);
-WRAPPED(fchown);
-WRAPPED(fchownat);
-WRAPPED(fdopendir);
-WRAPPED(fopen);
-WRAPPED(fstat);
-WRAPPED(fstatat);
-WRAPPED(fsync);
-WRAPPED(ftruncate);
-WRAPPED(fts_close);
-WRAPPED(fts_open);
-WRAPPED(fts_read);
-WRAPPED(lseek);
-WRAPPED(lstat);
-WRAPPED(mkdir);
-WRAPPED(mkdirat);
-WRAPPED(mknod);
-WRAPPED(mount);
-WRAPPED(open);
-WRAPPED(openat);
-WRAPPED(opendir);
-WRAPPED(read);
-WRAPPED(readdir);
-WRAPPED(readlink);
-WRAPPED(readlinkat);
-WRAPPED(realpath);
-WRAPPED(remove);
-WRAPPED(rename);
-WRAPPED(renameat);
-WRAPPED(rewinddir);
-WRAPPED(rmdir);
-WRAPPED(setmntent);
-WRAPPED(stat);
-WRAPPED(statvfs);
-WRAPPED(statx);
-WRAPPED(symlink);
-WRAPPED(symlinkat);
-WRAPPED(syscall);
-WRAPPED(umount2);
-WRAPPED(unlink);
-WRAPPED(unlinkat);
-WRAPPED(write);
+SIM_REPLACES(access);
+SIM_REPLACES(chmod);
+SIM_REPLACES(chown);
+SIM_REPLACES(close);
+SIM_REPLACES(closedir);
+SIM_REPLACES(dirfd);
+SIM_REPLACES(fchmod);
+SIM_REPLACES(fchown);
+SIM_REPLACES(fchownat);
+SIM_REPLACES(fdopendir);
+SIM_REPLACES(fopen);
+SIM_REPLACES(fstat);
+SIM_REPLACES(fstatat);
+SIM_REPLACES(fsync);
+SIM_REPLACES(ftruncate);
+SIM_REPLACES(fts_close);
+SIM_REPLACES(fts_open);
+SIM_REPLACES(fts_read);
+SIM_REPLACES(lseek);
+SIM_REPLACES(lstat);
+SIM_REPLACES(mkdir);
+SIM_REPLACES(mkdirat);
+SIM_REPLACES(mknod);
+SIM_REPLACES(mount);
+SIM_REPLACES(open);
+SIM_REPLACES(openat);
+SIM_REPLACES(opendir);
+SIM_REPLACES(read);
+SIM_REPLACES(readdir);
+SIM_REPLACES(readlink);
+SIM_REPLACES(readlinkat);
+SIM_REPLACES(realpath);
+SIM_REPLACES(remove);
+SIM_REPLACES(rename);
+SIM_REPLACES(renameat);
+SIM_REPLACES(rewinddir);
+SIM_REPLACES(rmdir);
+SIM_REPLACES(setmntent);
+SIM_REPLACES(stat);
+SIM_REPLACES(statvfs);
+SIM_REPLACES(statx);
+SIM_REPLACES(symlink);
+SIM_REPLACES(symlinkat);
+SIM_REPLACES(syscall);
+SIM_REPLACES(umount2);
+SIM_REPLACES(unlink);
+SIM_REPLACES(unlinkat);
+SIM_REPLACES(write);
 
 #define OWN_DESCRIPTORS "/proc/self/fd/"
 
