@@ -288,9 +288,9 @@ static int main_detect(struct arguments *a, struct kvs_error *error)
     if (!by_bridge && !by_prefix) {
         return a->process.has_pods_of_node || strcmp(a->detect, "ClusterCIDR") == 0
                    ? 0
-                   : main_refuse(error, "detect-local-mode",
-                                 "must be ClusterCIDR, NodeCIDR, BridgeInterface or "
-                                 "InterfaceNamePrefix");
+                   : flag_invalid(error, "detect-local-mode", a->detect,
+                                  "must be ClusterCIDR, NodeCIDR, BridgeInterface or "
+                                  "InterfaceNamePrefix");
     }
     if (name[0] == '\0' || strlen(name) >= PROXY_INTERFACE_MAX ||
         strcspn(name, " \t\r\n/\"*+") != strlen(name)) {
@@ -341,6 +341,10 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
         return err;
     }
     main_merge(a);
+    if (a->mode != NULL && a->mode[0] != '\0' && !proxy_driver_has_mode(a->mode)) {
+        return flag_invalid(error, "proxy-mode", a->mode,
+                            "use iptables, nftables, ipvs or userspace");
+    }
     err = main_ipvs(a, error);
     err = err != 0 ? err : main_network(a, error);
     err = err != 0 ? err : process_flags_settle(&a->shared, error);

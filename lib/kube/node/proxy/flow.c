@@ -69,23 +69,20 @@ static int flows_outside(struct proxy_flows *f,
 int proxy_flows_add(struct proxy_flows *f, const struct proxy_port *port)
 {
     struct proxy_flow flow = {.ip = port->cluster_ip, .port = port->port};
-    const struct proxy_targets *from[] = {&port->cluster, &port->local};
     struct proxy_target *targets;
     int err;
 
     if (port->protocol != PROXY_UDP) {
         return 0;
     }
-    targets = arena_calloc(&f->arena, port->cluster.n + port->local.n, sizeof *targets);
+    targets = arena_calloc(&f->arena, port->serving.n, sizeof *targets);
     if (targets == NULL) {
         return KVS_E_NOMEM;
     }
-    for (size_t i = 0; i < ARRAY_LEN(from); i++) {
-        if (from[i]->n > 0) {
-            memcpy(targets + flow.n_targets, from[i]->all, from[i]->n * sizeof *targets);
-            flow.n_targets += from[i]->n;
-        }
+    if (port->serving.n > 0) {
+        memcpy(targets, port->serving.all, port->serving.n * sizeof *targets);
     }
+    flow.n_targets = port->serving.n;
     flow.targets = targets;
     err = flows_push(f, &flow);
     return err != 0 ? err : flows_outside(f, port->service, port->is_six, port->node_port, flow);

@@ -22,6 +22,7 @@ struct wish {
     bool hinted_here; /* its hints name this node */
     bool here;
     bool ending; /* terminating but serving; false: ready */
+    bool any;    /* ready or serving; the other criteria do not count */
 };
 
 /* --- candidate endpoints ---------------------------------------------------------------------- */
@@ -105,6 +106,9 @@ static bool endpoint_is_for(const struct proxy_endpoint *e, const char *zone)
 
 static bool wish_fits(const struct wish *w, const struct proxy_endpoint *e)
 {
+    if (w->any) {
+        return e->is_ready || e->is_serving;
+    }
     return (w->ending ? !e->is_ready && e->is_serving : e->is_ready) && (!w->here || e->is_here) &&
            (!w->hinted_here || e->is_hinted_here) &&
            (w->zone == NULL || endpoint_is_for(e, w->zone));
@@ -217,6 +221,9 @@ static int port_choose(struct proxy_port *p,
     p->has_any = candidates_any(c);
     if (err == 0 && (s->internal_local || s->external_local)) {
         err = targets_find(c, (struct wish){.here = true}, arena, &p->local);
+    }
+    if (err == 0 && p->protocol == PROXY_UDP) {
+        err = targets_choose(c, &(struct wish){.any = true}, arena, &p->serving);
     }
     return err;
 }

@@ -32,6 +32,7 @@ struct proxy_port {
     uint16_t node_port;
     struct proxy_targets cluster; /* of the whole cluster, or of this zone where there are hints */
     struct proxy_targets local;   /* of this node; only set with a Local traffic policy */
+    struct proxy_targets serving; /* for UDP: all that may keep their flows, by any policy */
     bool has_any;                 /* on any node. None: reject; none here: drop */
 };
 

@@ -236,8 +236,8 @@ static void driver_work(struct loop_hook *hook)
     proxy_latency_begin(&d->latency);
     if (err != 0) {
         driver_failed(d, kvs_strerror(err));
-    } else if (d->job.scripts[0].len + d->job.scripts[1].len > 0) {
-        driver_submit(d, false);
+    } else if (d->job.scripts[0].len + d->job.scripts[1].len > 0 || d->world.flows.n > 0) {
+        driver_submit(d, false); /* an endpoint without rules may still have had flows */
     } else {
         driver_settle(d); /* a change that changes no rule */
         if (proxy_world_is_dirty(&d->world)) {
@@ -465,21 +465,26 @@ driver_try(struct proxy_driver *d, const struct proxy_kernel_ops *ops, struct kv
     return err;
 }
 
-static int driver_choose(struct proxy_driver *d, struct kvs_error *error)
+static const struct proxy_kernel_ops *mode_named(const char *name)
 {
-    const char *wanted = d->options.mode == NULL ? "" : d->options.mode;
-    const struct proxy_kernel_ops *first = NULL;
-    int err;
-
-    for (size_t i = 0; i < ARRAY_LEN(driver_modes); i++) {
-        if (strcmp(driver_modes[i]->mode->name, wanted) == 0) {
-            first = driver_modes[i];
+    for (size_t i = 0; name != NULL && i < ARRAY_LEN(driver_modes); i++) {
+        if (strcmp(driver_modes[i]->mode->name, name) == 0) {
+            return driver_modes[i];
         }
     }
-    if (first == NULL && wanted[0] != '\0') {
-        log_warn(d->options.log, "proxy mode is not supported; using the default",
-                 LOG_STR("mode", wanted));
-    }
+    return NULL;
+}
+
+bool proxy_driver_has_mode(const char *name)
+{
+    return mode_named(name) != NULL;
+}
+
+static int driver_choose(struct proxy_driver *d, struct kvs_error *error)
+{
+    const struct proxy_kernel_ops *first = mode_named(d->options.mode);
+    int err;
+
     err = first != NULL ? driver_try(d, first, error) : KVS_E_UNAVAILABLE;
     for (size_t i = 0; i < ARRAY_LEN(driver_modes) && err != 0; i++) {
         if (driver_modes[i] != first) {
