@@ -11,8 +11,6 @@
 #include "kube/node/kubelet/driver/runtime/pipes.h"
 #include "kube/node/kubelet/driver/server/serve.h"
 
-enum { CALL_MS = 10 * 1000 };
-
 struct forward {
     struct kubelet *kubelet;
     struct rpc_call *call;
@@ -137,8 +135,8 @@ static void forward_answered(void *ctx, const struct cri_result *result)
         rpc_fail(p->call, RPC_RESOURCE_EXHAUSTED, "out of memory");
         forward_free(p);
     } else if (p->container != NULL && strcmp(p->kubelet->node.runtime_name, "containerd") == 0) {
-        cri_call(p->kubelet->cri, CRI_STATUS, &(Cri__StatusRequest){.verbose = true}, CALL_MS,
-                 forward_configured, p);
+        runtime_call(p->kubelet, CRI_STATUS, &(Cri__StatusRequest){.verbose = true},
+                     forward_configured, p);
     } else {
         forward_begin(p);
     }
@@ -157,7 +155,7 @@ pass(const struct serve_request *r, enum cri_method method, void *request, const
     p->kubelet = r->kubelet;
     p->call = r->call;
     p->container = container != NULL ? copy_text(r->call, container) : NULL;
-    cri_call(r->kubelet->cri, method, request, CALL_MS, forward_answered, p);
+    runtime_call(r->kubelet, method, request, forward_answered, p);
 }
 
 /* --- requests --------------------------------------------------------------------------------- */
