@@ -118,7 +118,8 @@ const struct field kubelet_fields[] = {
     {"registerWithTaints", GUARD, LIST, AT(TAINTS, taints)},
     /* Not supported. */
     {"apiVersion", IGNORED, TEXT, .values = "\"kubelet.config.k8s.io/v1beta1\""},
-    {"configMapAndSecretChangeDetectionStrategy", IGNORED, TEXT, .values = "\"Get\""},
+    {"configMapAndSecretChangeDetectionStrategy", IGNORED, TEXT, .values = "\"Get\"",
+     .choices = "Get Cache Watch"},
     {"containerLogMaxWorkers", IGNORED, INT, .values = "1"},
     {"contentType", IGNORED, TEXT, .values = "\"application/json\""},
 
@@ -130,7 +131,7 @@ const struct field kubelet_fields[] = {
     {"enableDebuggingHandlers", REFUSED, BOOL, .values = "true"},
     {"enableProfilingHandler", IGNORED, BOOL, .values = "false"},
     {"enableServer", REFUSED, BOOL, .values = "true"},
-    {"hairpinMode", IGNORED, TEXT, .values = ""},
+    {"hairpinMode", IGNORED, TEXT, .values = "", .choices = "promiscuous-bridge hairpin-veth none"},
     {"httpCheckFrequency", IGNORED, TEXT, .values = ""},
     {"imageServiceEndpoint", REFUSED, TEXT, .values = ""},
     {"iptablesDropBit", IGNORED, INT, .values = ""},
@@ -171,7 +172,7 @@ const struct field kubelet_fields[] = {
     {"tlsCurvePreferences", REFUSED, LIST, .values = ""},
     {"topologyManagerPolicy", REFUSED, TEXT, .values = "\"none\""},
     {"topologyManagerPolicyOptions", REFUSED, MAP, .values = ""},
-    {"topologyManagerScope", IGNORED, TEXT, .values = "\"container\""},
+    {"topologyManagerScope", IGNORED, TEXT, .values = "\"container\"", .choices = "container pod"},
     {"tracing", IGNORED, MAP, .values = ""},
     {"volumeStatsAggPeriod", IGNORED, TEXT, .values = ""},
     {0},
@@ -256,6 +257,14 @@ static void write_unsupported(const struct field *f, yyjson_mut_val *value, stru
 
 static int check_value(const struct checker *c, const struct field *f, yyjson_mut_val *value)
 {
+    struct kvs_view text = kube_json_str(value);
+
+    if (f->choices != NULL && text.len > 0 && !is_listed(f->choices, text)) {
+        buf_printf(c->why, "%s: ", f->place);
+        kube_quote(c->why, text);
+        buf_printf(c->why, " is not one of: %s", f->choices);
+        return KVS_E_INVALID;
+    }
     if (f->use == REFUSED && !is_done_anyway(f, value)) {
         write_unsupported(f, value, c->why);
         return KVS_E_INVALID;

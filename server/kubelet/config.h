@@ -46,6 +46,7 @@ struct field {
     /* IGNORED and REFUSED: the values that describe what this kubelet does anyway, as JSON,
      * separated by spaces. Zero values other than false need not be listed. */
     const char *values;
+    const char *choices; /* the valid strings, separated by spaces; NULL: not checked here */
     enum field_form form;
     bool shown;    /* in /configz */
     size_t offset; /* in struct kubelet_settings */

@@ -639,6 +639,12 @@ int settings_check(struct kubelet_settings *s, struct kvs_error *error)
     apply_gates(s);
     buf_init(&why);
     err = apply_reserved_cpus(s, &why);
+    if (err == 0 && s->cgroup_driver[0] != '\0' && strcmp(s->cgroup_driver, "cgroupfs") != 0 &&
+        strcmp(s->cgroup_driver, "systemd") != 0) {
+        buf_printf(&why, "cgroupDriver: \"%.80s\" is neither cgroupfs nor systemd",
+                   s->cgroup_driver);
+        err = KVS_E_INVALID;
+    }
     if (err == 0 && s->merge_eviction) {
         err = merge_eviction(s);
     }

@@ -65,6 +65,23 @@ def case_flags_override_fields(b):
         assert done.returncode == 2 and says in done.stderr, done
 
 
+def case_misspelt_choices(b):
+    kubelet = {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"}
+    proxy = {"apiVersion": "kubeproxy.config.k8s.io/v1alpha1", "kind": "KubeProxyConfiguration"}
+    for program, head, path, right, wrong in (
+            ("kubelet", kubelet, "cgroupDriver", "systemd", "Systemd"),
+            ("kubelet", kubelet, "hairpinMode", "hairpin-veth", "hairpin_veth"),
+            ("kubelet", kubelet, "topologyManagerScope", "pod", "pods"),
+            ("kubelet", kubelet, "configMapAndSecretChangeDetectionStrategy", "Watch", "watch"),
+            ("kube-proxy", proxy, "mode", "nftables", "NFTables"),
+            ("kube-proxy", proxy, "detectLocalMode", "NodeCIDR", "NodeCidr")):
+        for value in right, wrong:
+            config = {**head, path: value}
+            done = run(b, program, "--check-config", f"--kubeconfig={b.server.kubeconfig}",
+                       f"--config={b.write('choices.json', json.dumps(config))}")
+            assert done.returncode == 0 if value == right else done.returncode != 0 and f'"{wrong}"' in done.stderr, done
+
+
 def case_host_guards_as_flags(b):
     kubelet = start(b, flags=["--fail-cgroupv1"])
     if os.path.exists("/sys/fs/cgroup/cgroup.controllers"):

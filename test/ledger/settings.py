@@ -63,12 +63,13 @@ def flags(root):
 
 def kubelet_fields(root):
     samples = {"INT": 7, "TEXT": "7s", "LIST": ["a"], "MAP": {"a": "b"}}
-    rows = re.findall(rf'\{{"([\w.]+)",\s*([A-Z]+),\s*([A-Z]+),\s*(?:\.values = {STRING})?', read(root, "server/kubelet/config.c"))
-    for place, use, kind, values in rows:
+    rows = re.findall(rf'\{{"([\w.]+)",\s*([A-Z]+),\s*([A-Z]+),\s*(?:\.values = {STRING})?(?:,\s*\.choices = {STRING})?',
+                      read(root, "server/kubelet/config.c"))
+    for place, use, kind, values, choices in rows:
         values = values.replace('\\"', '"')
         if kind != "OBJECT" and place not in ENVELOPE:
             yield Entry("KubeletConfiguration", place, {"IGNORED": WARNING, "REFUSED": REFUSED}.get(use, ""), accepted=values,
-                        sample=samples.get(kind, values != "true"))
+                        sample=choices.split()[-1] if choices else samples.get(kind, values != "true"))
 
 
 def table_fields(tables, name, owner, prefix):
