@@ -48,12 +48,14 @@ def pairs(items):
     return {item.key: item.value for item in items}
 
 
-def _serve(service, methods, path):
-    """A server on a unix socket. `methods`: (name, request, function)."""
-    handlers = {name: grpc.unary_unary_rpc_method_handler(function, request.FromString, lambda m: m.SerializeToString())
-                for name, request, function in methods}
+def _serve(services, path):
+    """A server on a unix socket. `services` has the methods of each service: (name, request, function)."""
     server = grpc.server(futures.ThreadPoolExecutor(4))
-    server.add_generic_rpc_handlers((grpc.method_handlers_generic_handler(service, handlers),))
+    for service, methods in services.items():
+        handlers = {name: grpc.unary_unary_rpc_method_handler(function, request.FromString, lambda m: m.SerializeToString())
+                    for name, request, function in methods}
+        server.add_generic_rpc_handlers((grpc.method_handlers_generic_handler(service, handlers),))
+    os.makedirs(os.path.dirname(path), exist_ok=True)
     server.add_insecure_port(f"unix://{path}")
     server.start()
     return server
@@ -71,32 +73,32 @@ class Driver:
         self.volumes_max = 7
         self.failures = {}  # by method: what its next call fails with
         self.late_failures = set()  # methods whose next call does its work, and fails then
+        self.refusals = {}  # by (method, volume): the status code of every such call
+        self.socket = f"{kubelet_root}/plugins_registry/{name}-reg.sock"
+        self.endpoint = f"{kubelet_root}/plugins/{name}/csi.sock"  # "": the registration socket serves the driver too
         self.servers = []
 
     def start(self):
-        folder = f"{self.root}/plugins/{self.name}"
-        os.makedirs(folder, exist_ok=True)
         os.makedirs(self.data, exist_ok=True)
-        self.servers = [
-            _serve("csi.v1.Node", [
-                ("NodeGetInfo", _M["Nothing"], self._info),
-                ("NodeGetCapabilities", _M["Nothing"], self._capabilities),
-                *((method, _M[request], self._logged(method, function)) for method, request, function in (
-                    ("NodeStageVolume", "Stage", self._stage), ("NodeUnstageVolume", "Path", self._unmount),
-                    ("NodePublishVolume", "Publish", self._publish), ("NodeUnpublishVolume", "Path", self._unmount),
-                    ("NodeExpandVolume", "Expand", self._expand), ("NodeGetVolumeStats", "StatsOf", self._stats)))],
-                   f"{folder}/csi.sock"),
-            _serve("pluginregistration.Registration", [
-                ("GetInfo", _M["Nothing"], lambda *_: _M["PluginInfo"](
-                    type="CSIPlugin", name=self.name, endpoint=f"{folder}/csi.sock", supported_versions=["1.0.0"])),
-                ("NotifyRegistrationStatus", _M["Registered"], self._notified)],
-                   f"{self.root}/plugins_registry/{self.name}-reg.sock")]
+        node = {"csi.v1.Node": [
+            ("NodeGetInfo", _M["Nothing"], self._info),
+            ("NodeGetCapabilities", _M["Nothing"], self._capabilities),
+            *((method, _M[request], self._logged(method, function)) for method, request, function in (
+                ("NodeStageVolume", "Stage", self._stage), ("NodeUnstageVolume", "Path", self._unmount),
+                ("NodePublishVolume", "Publish", self._publish), ("NodeUnpublishVolume", "Path", self._unmount),
+                ("NodeExpandVolume", "Expand", self._expand), ("NodeGetVolumeStats", "StatsOf", self._stats)))]}
+        registration = {"pluginregistration.Registration": [
+            ("GetInfo", _M["Nothing"], lambda *_: _M["PluginInfo"](
+                type="CSIPlugin", name=self.name, endpoint=self.endpoint, supported_versions=["1.0.0"])),
+            ("NotifyRegistrationStatus", _M["Registered"], self._notified)]}
+        self.servers = ([_serve(node, self.endpoint), _serve(registration, self.socket)] if self.endpoint
+                        else [_serve(node | registration, self.socket)])
         return self
 
     def stop(self):
         for server in self.servers:
             server.stop(None).wait()
-        for socket in (f"{self.root}/plugins_registry/{self.name}-reg.sock", f"{self.root}/plugins/{self.name}/csi.sock"):
+        for socket in self.socket, self.endpoint:
             if os.path.exists(socket):
                 os.unlink(socket)
 
@@ -118,6 +120,8 @@ class Driver:
     def _logged(self, method, function):
         def handle(request, context):
             self.calls.append((method, request))
+            if code := self.refusals.get((method, request.volume_id)):
+                context.abort(code, "refused by the test")
             if method in self.failures:
                 context.abort(grpc.StatusCode.INTERNAL, self.failures.pop(method))
             answer = function(request, context)

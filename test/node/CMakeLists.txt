@@ -25,6 +25,9 @@ if(TARGET kubelet AND TARGET kube-scheduler AND TARGET kube-controller-manager A
   add_test(NAME node.storage COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/storage --bin ${CMAKE_BINARY_DIR}/bin)
   kvs_label_tests(node 900 node.storage)
   set_tests_properties(node.storage PROPERTIES SKIP_RETURN_CODE 77 COST 100)
+  add_test(NAME node.stuck COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/stuck --bin ${CMAKE_BINARY_DIR}/bin)
+  kvs_label_tests(node 900 node.stuck)
+  set_tests_properties(node.stuck PROPERTIES SKIP_RETURN_CODE 77 COST 50)
 endif()
 if(TARGET kubelet AND TARGET kube-proxy AND TARGET kube-dns AND TARGET kube-controller-manager AND EXISTS /usr/bin/python3 AND
     NOT KVS_TSAN)

@@ -98,6 +98,19 @@ def case_retries(s):
     equal(calls[1:], ["prepare flaky"] * 2 + ["unprepare flaky"] * 2)
 
 
+def case_status_while_a_claim_is_held(s):
+    """Only the phase waits for the driver."""
+    with driver(s):
+        s.pod("p", container("until [ -e /tmp/end ]; do sleep 0.2; done", resources=WHOLE), resourceClaims=claim(s, "c"),
+              restartPolicy="Never")
+        s.wait_ready("p")
+    s.exec("p", "touch /tmp/end", check=False)
+    s.wait(lambda: "terminated" in s.container_status("p")["state"], "the container's exit")
+    equal((s.status("p")["phase"], s.condition("p", "Ready")["status"]), ("Running", "False"))
+    with driver(s):
+        s.wait_phase("p", "Succeeded")
+
+
 def case_deleted_without_a_driver(s):
     with driver(s, "v9", "refused"):
         s.pod("p", container("true", resources=WHOLE), resourceClaims=claim(s, "c"))

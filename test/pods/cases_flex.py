@@ -77,6 +77,7 @@ def case_driver(s):
         s.delete("pods/p")
         s.wait_event("p", "FailedUnmount", "reason: stuck")
         equal(on_node("grep -c $D/volumes/test~bind /proc/mounts"), "4\n")
+        equal(on_node("ls $D/volumes | grep -e empty-dir -e projected || true"), "")
         s.delete("pods/p", gracePeriodSeconds=0)
         s.cluster.restart("kubelet")
         on_node(f"rm {TOP}/stuck")
