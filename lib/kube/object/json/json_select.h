@@ -1,9 +1,10 @@
-/* JSONPath as definitions of custom resources use it, for columns and numbers of replicas:
+/* JSONPath in Kubernetes' dialect, for the columns of custom resources:
  *
- *     .spec.replicas   .metadata.annotations.a\.b   .spec['a.b']   .items[0]  .items[-1]
- *     .items[*].x   .status.conditions[?(@.type=="Ready")].status
+ *     .spec.replicas   .metadata.annotations.a\.b   .spec['a','b']   ..name   .spec.*
+ *     .items[-1]   .items[1:5:2]   .items[*].x   .status.conditions[?(@.type=="Ready")].status
  *
- * If a path matches several values, only the first counts. Any thread. */
+ * If a path matches several values, only the first counts. An error at any of them, such as an
+ * index out of range or a comparison of different types, leaves no value. Any thread. */
 #ifndef KUBE_JSON_SELECT_H
 #define KUBE_JSON_SELECT_H
 

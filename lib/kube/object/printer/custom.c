@@ -1,6 +1,7 @@
 /* Columns of custom resources, as their definitions name them. */
 #include "base/number.h"
 #include "kube/object/custom/custom.h"
+#include "kube/object/custom/go_value.h"
 #include "kube/object/json/json_select.h"
 #include "kube/object/printer/printer_int.h"
 
@@ -32,7 +33,11 @@ static void custom_text(struct kube_row *row, yyjson_mut_val *value)
         return;
     }
     buf_init(&text);
-    if (kube_json_write(&text, value) != 0) {
+    if (yyjson_mut_is_null(value)) {
+        buf_append_str(&text, "<no value>");
+    } else if (yyjson_mut_is_real(value)) {
+        kube_go_real(&text, yyjson_mut_get_real(value));
+    } else if (kube_json_write_go(&text, value) != 0) {
         text.failed = true;
     }
     kube_cell_buf(row, &text);
@@ -44,7 +49,7 @@ static void custom_cell(struct kube_row *row, const struct kube_column *c, const
     yyjson_mut_val *value = kube_json_select(row->object, view_str(path));
     struct kvs_view type = view_str(c->type);
 
-    if (kube_json_is_set(value) && view_equal_str(type, "string")) {
+    if (value != NULL && view_equal_str(type, "string")) {
         custom_text(row, value);
     } else if (yyjson_mut_is_num(value) &&
                (view_equal_str(type, "integer") || view_equal_str(type, "number"))) {

@@ -6,7 +6,6 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/object/json/edit.h"
-#include "kube/object/json/json_select.h"
 #include "kube/object/meta/condition.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/text/names.h"
@@ -58,6 +57,20 @@ static struct kube_custom_scale scale_paths(const struct kube_request *q)
                              : (struct kube_custom_scale){".spec.replicas", ".status.replicas", ""};
 }
 
+/* These paths are names with dots between them, not JSONPath. */
+static yyjson_mut_val *scale_get(yyjson_mut_val *object, const char *path)
+{
+    yyjson_mut_val *value = *path == '.' ? object : NULL;
+
+    while (*path == '.') {
+        size_t len = strcspn(path + 1, ".");
+
+        value = kube_json_get_view(value, view_make(path + 1, len));
+        path += 1 + len;
+    }
+    return value;
+}
+
 /* Sets a number at a path of names, ".spec.replicas", and what it stands in. */
 static int scale_put(struct kube_request *q, yyjson_mut_val *object, int64_t replicas)
 {
@@ -89,8 +102,7 @@ static int scale_selector(struct kube_request *q, yyjson_mut_val *of, struct buf
     int err;
 
     if (q->route->resource->custom != NULL) { /* it is text already */
-        buf_append_view(
-            text, kube_json_str(kube_json_select(of, view_str(scale_paths(q).selector_path))));
+        buf_append_view(text, kube_json_str(scale_get(of, scale_paths(q).selector_path)));
         return text->failed ? KVS_E_NOMEM : 0;
     }
     if (q->route->resource->id == KUBE_RES_REPLICATION_CONTROLLER) {
@@ -135,7 +147,7 @@ static bool scale_copy_number(struct kube_request *q,
                               yyjson_mut_val *object,
                               const char *path)
 {
-    yyjson_mut_val *value = kube_json_select(object, view_str(path));
+    yyjson_mut_val *value = scale_get(object, path);
 
     return !yyjson_mut_is_num(value) ||
            yyjson_mut_obj_add_val(q->doc, to, "replicas", kube_json_copy(q->doc, value));
@@ -147,7 +159,7 @@ static int scale_check_path(struct kube_request *q, yyjson_mut_val *object)
     const char *path = scale_paths(q).spec_path;
     struct buf why;
 
-    if (q->route->resource->custom == NULL || kube_json_select(object, view_str(path)) != NULL) {
+    if (q->route->resource->custom == NULL || scale_get(object, path) != NULL) {
         return 0;
     }
     buf_init(&why);
