@@ -267,8 +267,29 @@ static const char *version_read_selectable(struct definition_reader *r, yyjson_v
     return kept;
 }
 
-static const char *
-version_read_warning(struct definition_reader *r, const struct kube_resource *c, yyjson_val *from)
+/* The newest version that is served and not deprecated; NULL if there is none. */
+static const char *versions_recommended(yyjson_val *versions)
+{
+    yyjson_arr_iter it = yyjson_arr_iter_with(versions);
+    const char *newest = NULL;
+    yyjson_val *version;
+
+    while ((version = yyjson_arr_iter_next(&it)) != NULL) {
+        const char *name = yyjson_get_str(yyjson_obj_get(version, "name"));
+
+        if (name != NULL && yyjson_is_true(yyjson_obj_get(version, "served")) &&
+            !yyjson_is_true(yyjson_obj_get(version, "deprecated")) &&
+            (newest == NULL || kube_version_order(name, newest) < 0)) {
+            newest = name;
+        }
+    }
+    return newest;
+}
+
+static const char *version_read_warning(struct definition_reader *r,
+                                        const struct kube_resource *c,
+                                        const char *recommended,
+                                        yyjson_val *from)
 {
     const char *given = reader_text(r, from, "deprecationWarning");
     const char *kept;
@@ -279,6 +300,9 @@ version_read_warning(struct definition_reader *r, const struct kube_resource *c,
     }
     buf_init(&text);
     buf_printf(&text, "%s/%s %s is deprecated", c->group, c->version, c->kind);
+    if (recommended != NULL && kube_version_order(recommended, c->version) < 0) {
+        buf_printf(&text, "; use %s/%s %s", c->group, recommended, c->kind);
+    }
     r->failed = r->failed || text.failed;
     kept = reader_keep(r, buf_view(&text));
     buf_fini(&text);
@@ -307,6 +331,7 @@ struct definition_facts {
     const char *plural;
     const char *storage;
     const char *name;
+    const char *recommended;
     bool is_namespaced;
     bool is_ending;
     bool is_named;
@@ -337,7 +362,7 @@ static void version_read(struct definition_reader *r,
     c->custom.name = facts->name;
     c->custom.is_preferred = false;
     c->custom.list_kind = reader_text(r, facts->names, "listKind");
-    c->warning = version_read_warning(r, &c->resource, from);
+    c->warning = version_read_warning(r, &c->resource, facts->recommended, from);
     c->custom.has_versions = facts->has_versions;
     c->has_webhook = facts->has_webhook;
     version_read_columns(r, v, from);
@@ -455,6 +480,7 @@ int kube_definitions_put(struct kube_definitions *d, struct rcbuf *json)
     yyjson_val *versions = yyjson_obj_get(spec, "versions");
     struct definition_facts facts = {.json = json,
                                      .names = yyjson_obj_get(status, "acceptedNames"),
+                                     .recommended = versions_recommended(versions),
                                      .has_versions = yyjson_arr_size(versions) > 1};
 
     if (doc == NULL) {

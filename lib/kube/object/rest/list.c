@@ -13,7 +13,8 @@ enum { TOKEN_BYTES_MAX = 4096 };
 
 static const char token_version[] = "meta.k8s.io/v1";
 
-void kube_list_write_meta(const struct kube_list_facts *facts, struct buf *to)
+/* Lists of custom objects have `continue` on their last page, too. */
+static void list_write_meta(const struct kube_list_facts *facts, bool is_custom, struct buf *to)
 {
     buf_printf(to, "{\"resourceVersion\":\"%" PRIu64 "\"", facts->revision);
     if (facts->continue_token.len > 0) {
@@ -23,8 +24,15 @@ void kube_list_write_meta(const struct kube_list_facts *facts, struct buf *to)
         if (facts->remaining > 0) {
             buf_printf(to, ",\"remainingItemCount\":%" PRIu64, facts->remaining);
         }
+    } else if (is_custom) {
+        buf_append_str(to, ",\"continue\":\"\"");
     }
     buf_append_str(to, "}");
+}
+
+void kube_list_write_meta(const struct kube_list_facts *facts, struct buf *to)
+{
+    list_write_meta(facts, false, to);
 }
 
 void kube_list_begin(const struct kube_resource *r,
@@ -36,7 +44,7 @@ void kube_list_begin(const struct kube_resource *r,
     buf_printf(to, "{\"kind\":\"%s%s\",\"apiVersion\":\"%s%s%s\",\"metadata\":",
                is_custom ? r->custom->list_kind : r->kind, is_custom ? "" : "List", r->group,
                r->group[0] == '\0' ? "" : "/", r->version);
-    kube_list_write_meta(facts, to);
+    list_write_meta(facts, is_custom, to);
     buf_append_str(to, ",\"items\":[");
 }
 
