@@ -10,7 +10,7 @@
 #define LEGACY_ISSUER "kubernetes/serviceaccount"
 #define LEGACY        "kubernetes.io/serviceaccount/"
 
-enum { AUDIENCES_MAX = 64, EXTRAS_MAX = 5 };
+enum { EXTRAS_MAX = 5 };
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
@@ -113,7 +113,7 @@ static struct kube_token_object token_object(yyjson_mut_val *own, const char *ke
 static int
 token_read_audiences(struct arena *arena, yyjson_mut_val *value, struct kube_account_token *t)
 {
-    struct kvs_view *list = arena_calloc(arena, AUDIENCES_MAX, sizeof *list);
+    struct kvs_view *list = arena_calloc(arena, yyjson_mut_arr_size(value) + 1, sizeof *list);
     yyjson_mut_arr_iter iter;
     yyjson_mut_val *item;
 
@@ -125,7 +125,7 @@ token_read_audiences(struct arena *arena, yyjson_mut_val *value, struct kube_acc
         list[t->n_audiences++] = kube_json_str(value);
     }
     (void)yyjson_mut_arr_iter_init(value, &iter);
-    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL && t->n_audiences < AUDIENCES_MAX) {
+    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         if (yyjson_mut_is_str(item)) {
             list[t->n_audiences++] = kube_json_str(item);
         }

@@ -13,36 +13,44 @@
 
 #define AUTHENTICATION "authentication.k8s.io"
 
-enum { IMPERSONATED_MAX = 256 }; /* groups and extra values of one request */
+enum { IMPERSONATED_MAX = 1000 }; /* headers of one request; each may cost a webhook call */
 
 /* What the headers Impersonate-* ask for. */
 struct impersonation {
     struct kube_user user;
     struct kvs_view *groups;
     struct kube_user_extra *extra;
-    bool asked;
     const char *constraint; /* the verb that allowed it; NULL: "impersonate" */
 };
 
-static int impersonation_read(struct api_call *c, struct impersonation *i)
+static size_t impersonation_count(const struct api_call *c)
+{
+    struct kvs_view name;
+    struct kvs_view value;
+    size_t at = 0;
+    size_t n = 0;
+
+    while (rpc_call_header_next(c->call, &at, &name, &value)) {
+        n += view_starts_with(name, "impersonate-");
+    }
+    return n;
+}
+
+static int impersonation_read(struct api_call *c, size_t n_headers, struct impersonation *i)
 {
     struct kvs_view name;
     struct kvs_view value;
     struct kvs_view key;
     size_t at = 0;
-    size_t n = 0;
 
-    while (n < IMPERSONATED_MAX && rpc_call_header_next(c->call, &at, &name, &value)) {
+    i->groups = arena_calloc(c->arena, n_headers + 3, sizeof *i->groups);
+    i->extra = arena_calloc(c->arena, n_headers + 1, sizeof *i->extra);
+    if (i->groups == NULL || i->extra == NULL) {
+        return KVS_E_NOMEM;
+    }
+    while (rpc_call_header_next(c->call, &at, &name, &value)) {
         if (!view_cut_prefix(name, "impersonate-", &key)) {
             continue;
-        }
-        if (!i->asked) {
-            i->asked = true;
-            i->groups = arena_calloc(c->arena, IMPERSONATED_MAX + 3, sizeof *i->groups);
-            i->extra = arena_calloc(c->arena, IMPERSONATED_MAX + 1, sizeof *i->extra);
-        }
-        if (i->groups == NULL || i->extra == NULL) {
-            return KVS_E_NOMEM;
         }
         if (view_equal_str(key, "user")) {
             i->user.name = i->user.name.len == 0 ? value : i->user.name; /* the first, as in Go */
@@ -54,7 +62,6 @@ static int impersonation_read(struct api_call *c, struct impersonation *i)
                    user_extra_add(c->arena, i->extra, &i->user.n_extra, key, value) != 0) {
             return KVS_E_NOMEM;
         }
-        n++;
     }
     i->user.groups = i->groups;
     i->user.extra = i->extra;
@@ -287,10 +294,19 @@ static int impersonation_add_groups(struct api_call *c, struct impersonation *i)
 
 int api_impersonate(struct api_call *c, struct kube_status *status)
 {
-    struct impersonation i = {.asked = false};
-    int err = impersonation_read(c, &i);
+    struct impersonation i = {.constraint = NULL};
+    size_t n_headers = impersonation_count(c);
+    int err;
 
-    if (err != 0 || !i.asked) {
+    if (n_headers == 0) {
+        return 0;
+    }
+    if (n_headers > IMPERSONATED_MAX) {
+        kube_status_bad_request(status, "more than %d impersonation headers", IMPERSONATED_MAX);
+        return KVS_E_INVALID;
+    }
+    err = impersonation_read(c, n_headers, &i);
+    if (err != 0) {
         return err;
     }
     if (i.user.name.len == 0) {

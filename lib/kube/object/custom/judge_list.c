@@ -45,24 +45,31 @@ static int compare_names(const void *a, const void *b)
     return view_compare(*(const struct kvs_view *)a, *(const struct kvs_view *)b);
 }
 
-#define KEYS_MAX 16 /* of a list's items; more are ignored */
-
-static size_t sorted_keys(const char *keys, struct kvs_view names[KEYS_MAX])
+/* NULL if out of memory. The caller frees the list. */
+static struct kvs_view *sorted_keys(const char *keys, size_t *ret_n)
 {
+    struct kvs_view *names;
+    struct kvs_view name;
     size_t n = 0;
 
-    while (n < KEYS_MAX && view_next_item(&keys, &names[n])) {
+    for (const char *at = keys; view_next_item(&at, &name);) {
         n++;
     }
+    names = kvs_calloc(n + 1, sizeof *names);
+    if (names == NULL) {
+        return NULL;
+    }
+    for (size_t i = 0; i < n; i++) {
+        (void)view_next_item(&keys, &names[i]);
+    }
     qsort(names, n, sizeof *names, compare_names);
-    return n;
+    *ret_n = n;
+    return names;
 }
 
 /* The item's keys as a map. */
-static void print_keys(struct buf *to, const char *keys, yyjson_mut_val *item)
+static void print_keys(struct buf *to, const struct kvs_view *names, size_t n, yyjson_mut_val *item)
 {
-    struct kvs_view names[KEYS_MAX];
-    size_t n = sorted_keys(keys, names);
     const char *between = "";
 
     buf_append_str(to, "map[string]interface {}{");
@@ -84,11 +91,14 @@ static void print_keys(struct buf *to, const char *keys, yyjson_mut_val *item)
 static int items_init(struct items *all, yyjson_mut_val *list, const char *keys)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
+    size_t n_names = 0;
+    struct kvs_view *names = keys == NULL ? NULL : sorted_keys(keys, &n_names);
 
     buf_init(&all->texts);
     all->n = yyjson_mut_arr_size(list);
     all->items = kvs_calloc(all->n + 1, sizeof *all->items);
-    if (all->items == NULL) {
+    if (all->items == NULL || (keys != NULL && names == NULL)) {
+        kvs_free(names);
         return KVS_E_NOMEM;
     }
     for (size_t i = 0; i < all->n; i++) {
@@ -98,10 +108,11 @@ static int items_init(struct items *all, yyjson_mut_val *list, const char *keys)
         if (keys == NULL) {
             kube_go_value(&all->texts, value);
         } else {
-            print_keys(&all->texts, keys, value);
+            print_keys(&all->texts, names, n_names, value);
         }
         all->items[i].text.len = all->texts.len - all->items[i].begin;
     }
+    kvs_free(names);
     for (size_t i = 0; i < all->n && !all->texts.failed; i++) {
         all->items[i].text.data = all->texts.data + all->items[i].begin;
     }
