@@ -121,7 +121,7 @@ static int tls_load_key_pair(SSL_CTX *ctx, const struct tls_options *o, struct k
     return 0;
 }
 
-static int tls_load_ca(SSL_CTX *ctx, const struct tls_options *o, struct kvs_error *e)
+static int tls_load_ca(SSL_CTX *ctx, const struct tls_options *o, bool server, struct kvs_error *e)
 {
     const char *bundle;
 
@@ -129,15 +129,19 @@ static int tls_load_ca(SSL_CTX *ctx, const struct tls_options *o, struct kvs_err
         return tls_use_ca_text(ctx, o->ca_text) ? 0 : tls_error(e, "CA", NULL);
     }
     if (o->ca_file != NULL) {
-        return tls_use_file(ctx, o->ca_file, tls_use_ca_text) ? 0
-                                                              : tls_error(e, "CA file", o->ca_file);
+        return tls_use_file(ctx, o->ca_file, server ? tls_use_client_ca_text : tls_use_ca_text)
+                   ? 0
+                   : tls_error(e, "CA file", o->ca_file);
     }
     if (o->insecure_skip_verify) {
         return 0; /* reading the system's takes a tenth of a second, and nobody would ask them */
     }
     bundle = ca_bundle_path(X509_get_default_cert_dir());
     if (bundle != NULL) {
-        return SSL_CTX_load_verify_file(ctx, bundle) == 1 ? 0 : tls_error(e, "CA file", bundle);
+        return SSL_CTX_load_verify_file(ctx, bundle) == 1 ||
+                       (!server && tls_use_file(ctx, bundle, tls_use_ca_text))
+                   ? 0
+                   : tls_error(e, "CA file", bundle);
     }
     return SSL_CTX_set_default_verify_paths(ctx) == 1 ? 0 : tls_error(e, "system CA files", NULL);
 }
@@ -169,7 +173,7 @@ tls_set_up_peer(SSL_CTX *ctx, const struct tls_options *o, bool server, struct k
     if (!has_ca && o->proxy_ca_file == NULL) {
         return 0; /* nobody is asked for a certificate */
     }
-    err = has_ca ? tls_load_ca(ctx, o, e) : 0;
+    err = has_ca ? tls_load_ca(ctx, o, server, e) : 0;
     if (err == 0 && o->crl_file != NULL && !tls_use_crl_file(ctx, o->crl_file)) {
         err = tls_error(e, "revocation list", o->crl_file);
     }

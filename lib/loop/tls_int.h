@@ -47,7 +47,8 @@ X509_STORE *tls_context_proxies(const struct tls_context *t);
 /* PEM in memory (tls_pem.c). False: OpenSSL's queue of errors says why. */
 bool tls_use_cert_text(SSL_CTX *ctx, const char *text); /* the chain */
 bool tls_use_key_text(SSL_CTX *ctx, const char *text);
-bool tls_use_ca_text(SSL_CTX *ctx, const char *text); /* those that a server asks for, too */
+bool tls_use_ca_text(SSL_CTX *ctx, const char *text);        /* skips damaged certificates */
+bool tls_use_client_ca_text(SSL_CTX *ctx, const char *text); /* a server's; refuses them */
 /* The same for a file, with one of the above. */
 bool tls_use_file(SSL_CTX *ctx, const char *file, bool (*use)(SSL_CTX *ctx, const char *text));
 /* The CAs of a file, apart from those of the context; clients are asked for certificates of these,

@@ -9,69 +9,110 @@
 
 enum { FILE_BYTES_MAX = 16 << 20 };
 
-static BIO *pem_open(const char *text)
+/* Takes the next block off the text. One that is cut short must not swallow its successor. */
+static BIO *pem_open_block(const char **text)
 {
-    return BIO_new_mem_buf(text, (int)strlen(text));
+    const char *block = *text;
+    const char *next = strstr(block, "\n-----BEGIN ");
+
+    *text = next == NULL ? block + strlen(block) : next + 1;
+    return BIO_new_mem_buf(block, (int)(*text - block));
 }
 
-/* True at the end of a text that had no damaged part; what OpenSSL queued for that is dropped. */
-static bool pem_at_end(void)
+/* Sets `ret_cert` to the next certificate, or to NULL at the end. As in Go, what is not valid PEM
+ * is skipped. Valid PEM with a damaged certificate in it is an error only if `is_strict`. */
+static bool pem_next_cert(const char **text, bool is_strict, X509 **ret_cert)
 {
-    bool at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+    bool ok = true;
 
-    if (at_end) {
-        ERR_clear_error();
+    *ret_cert = NULL;
+    while (ok && *ret_cert == NULL && **text != '\0') {
+        BIO *bio = pem_open_block(text);
+        unsigned char *der = NULL;
+        long len;
+
+        ok = bio != NULL;
+        if (ok && PEM_bytes_read_bio(&der, &len, NULL, PEM_STRING_X509_TRUSTED, bio, NULL,
+                                     (void *)(uintptr_t) "") == 1) {
+            const unsigned char *at = der;
+
+            *ret_cert = d2i_X509_AUX(NULL, &at, len);
+            ok = *ret_cert != NULL || !is_strict;
+        }
+        OPENSSL_free(der);
+        BIO_free(bio);
     }
-    return at_end;
+    return ok;
+}
+
+/* After a success, drops what OpenSSL has queued about skipped blocks. */
+static bool pem_finish(bool ok)
+{
+    if (ok) {
+        ERR_clear_error();
+    } else if (ERR_peek_error() == 0) {
+        ERR_raise(ERR_LIB_PEM, PEM_R_NO_START_LINE);
+    }
+    return ok;
 }
 
 bool tls_use_cert_text(SSL_CTX *ctx, const char *text)
 {
-    BIO *bio = pem_open(text);
-    X509 *cert = bio == NULL ? NULL : PEM_read_bio_X509_AUX(bio, NULL, NULL, NULL);
-    bool ok = cert != NULL && SSL_CTX_use_certificate(ctx, cert) == 1;
+    X509 *cert;
+    bool ok = pem_finish(pem_next_cert(&text, true, &cert) && cert != NULL) &&
+              SSL_CTX_use_certificate(ctx, cert) == 1;
 
     X509_free(cert);
-    while (ok && (cert = PEM_read_bio_X509(bio, NULL, NULL, NULL)) != NULL) {
-        ok = SSL_CTX_add1_chain_cert(ctx, cert) == 1;
+    while (ok && *text != '\0') {
+        ok = pem_next_cert(&text, true, &cert) &&
+             (cert == NULL || SSL_CTX_add1_chain_cert(ctx, cert) == 1);
         X509_free(cert);
     }
-    ok = ok && pem_at_end();
-    BIO_free(bio);
-    return ok;
+    return pem_finish(ok);
 }
 
 bool tls_use_key_text(SSL_CTX *ctx, const char *text)
 {
-    BIO *bio = pem_open(text);
-    EVP_PKEY *key = bio == NULL ? NULL : PEM_read_bio_PrivateKey(bio, NULL, NULL, NULL);
-    bool ok = key != NULL && SSL_CTX_use_PrivateKey(ctx, key) == 1;
+    EVP_PKEY *key = NULL;
+    bool ok;
 
+    while (key == NULL && *text != '\0') {
+        BIO *bio = pem_open_block(&text);
+
+        key = bio == NULL ? NULL : PEM_read_bio_PrivateKey(bio, NULL, NULL, NULL);
+        BIO_free(bio);
+    }
+    ok = pem_finish(key != NULL) && SSL_CTX_use_PrivateKey(ctx, key) == 1;
     EVP_PKEY_free(key);
-    BIO_free(bio);
     return ok;
 }
 
-static bool pem_add_cas(const char *text, X509_STORE *to, SSL_CTX *ctx)
+static bool pem_add_cas(const char *text, bool is_strict, X509_STORE *to, SSL_CTX *ctx)
 {
-    BIO *bio = pem_open(text);
-    bool ok = bio != NULL;
+    bool ok = true;
     unsigned n = 0;
-    X509 *cert;
 
-    while (ok && (cert = PEM_read_bio_X509_AUX(bio, NULL, NULL, NULL)) != NULL) {
-        ok = X509_STORE_add_cert(to, cert) == 1 && SSL_CTX_add_client_CA(ctx, cert) == 1;
-        X509_free(cert);
-        n++;
+    while (ok && *text != '\0') {
+        X509 *cert;
+
+        ok = pem_next_cert(&text, is_strict, &cert);
+        if (cert != NULL) {
+            ok = X509_STORE_add_cert(to, cert) == 1 && SSL_CTX_add_client_CA(ctx, cert) == 1;
+            X509_free(cert);
+            n++;
+        }
     }
-    ok = ok && n > 0 && pem_at_end();
-    BIO_free(bio);
-    return ok;
+    return pem_finish(ok && n > 0);
 }
 
 bool tls_use_ca_text(SSL_CTX *ctx, const char *text)
 {
-    return pem_add_cas(text, SSL_CTX_get_cert_store(ctx), ctx);
+    return pem_add_cas(text, false, SSL_CTX_get_cert_store(ctx), ctx);
+}
+
+bool tls_use_client_ca_text(SSL_CTX *ctx, const char *text)
+{
+    return pem_add_cas(text, true, SSL_CTX_get_cert_store(ctx), ctx);
 }
 
 /* Ended by a 0 byte. */
@@ -103,7 +144,7 @@ X509_STORE *tls_read_ca_file(SSL_CTX *ctx, const char *file)
 
     buf_init(&text);
     if (cas == NULL || !pem_read_file(file, &text) ||
-        !pem_add_cas((const char *)text.data, cas, ctx)) {
+        !pem_add_cas((const char *)text.data, true, cas, ctx)) {
         X509_STORE_free(cas);
         cas = NULL;
     }
