@@ -124,7 +124,7 @@ static int on_header_value_complete(llhttp_t *parser)
         b->data[i] = (uint8_t)tolower(b->data[i]);
     }
     err = call_add_field(h->call, view_make(b->data, h->name_len),
-                         view_make(b->data + h->name_len, b->len - h->name_len));
+                         view_trim(view_make(b->data + h->name_len, b->len - h->name_len), " \t"));
     buf_clear(b);
     h->name_len = 0;
     return err;

@@ -54,7 +54,7 @@ void socket_open(struct rpc_call *c);
 void socket_start(struct rpc_call *c, const struct rpc_stream_ops *ops);
 /* One line as one message, without its end. As rpc_stream_send. */
 KVS_MUST_USE int socket_send(struct rpc_call *c, struct kvs_view line);
-/* Says farewell, and ends the call after what is queued. */
-void socket_close(struct rpc_call *c);
+/* Queues the close frame. */
+void socket_write_close(struct rpc_call *c);
 
 #endif

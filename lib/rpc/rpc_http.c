@@ -76,7 +76,9 @@ static void http_h2_headers(struct rpc_call *c,
             continue;
         }
         out[n] = h2_field(fields[i].name, fields[i].value, strlen(fields[i].value));
-        out[n++].flags = NGHTTP2_NV_FLAG_NONE;
+        /* A value that never repeats would only push the others out of the compression table. */
+        out[n++].flags = strcmp(fields[i].name, "audit-id") == 0 ? NGHTTP2_NV_FLAG_NO_INDEX
+                                                                 : NGHTTP2_NV_FLAG_NONE;
     }
     h2_call_headers(c, out, n, length == 0 || c->head_request);
 }
@@ -281,6 +283,9 @@ void rpc_http_end(struct rpc_call *c)
     kvs_assert(c->held && c->kind == RPC_HTTP && c->started);
     if (c->answered || c->conn == NULL) {
         return;
+    }
+    if (c->socket != NULL) {
+        socket_write_close(c);
     }
     c->answered = true;
     c->flow.out.finished = true;

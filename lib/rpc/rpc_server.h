@@ -310,7 +310,7 @@ struct rpc_http_field {
 
 /* The response will have this field besides its own, whoever answers. Copies. KVS_E_NOMEM;
  * KVS_E_TOO_LONG: more than RPC_HTTP_ADDED_MAX. */
-enum { RPC_HTTP_ADDED_MAX = 4 };
+enum { RPC_HTTP_ADDED_MAX = 10 };
 KVS_MUST_USE int rpc_http_add_field(struct rpc_call *c, const char *name, const char *value);
 
 /* Completes. `content_type` NULL: none. Copies all; moves `body` always. */
@@ -372,6 +372,20 @@ void rpc_http_upgrade(struct rpc_call *c,
 void rpc_http_upgrade_websocket(struct rpc_call *c,
                                 const char *protocol,
                                 const struct rpc_stream_ops *ops);
+
+/* True if a client that wants a WebSocket has sent a key and the version that we speak. */
+bool rpc_http_has_websocket_key(struct rpc_call *c);
+#define RPC_WEBSOCKET_NEEDS "a WebSocket needs Sec-WebSocket-Version: 13 and a Sec-WebSocket-Key"
+
+/* As rpc_http_begin, for a response that is a series of WebSocket messages. The client's pings are
+ * answered and its messages dropped; rpc_http_end sends a close frame. */
+void rpc_http_begin_messages(struct rpc_call *c,
+                             const char *protocol,
+                             const struct rpc_stream_ops *ops);
+
+/* The next `len` bytes are one message. Write them in this turn of the loop, or call rpc_fail.
+ * Errors as rpc_http_write. */
+KVS_MUST_USE int rpc_http_begin_message(struct rpc_call *c, bool is_text, size_t len);
 
 /* ---- gRPC methods for clients that send and get JSON ---- */
 

@@ -191,8 +191,8 @@ struct rpc_call {
     struct rpc_conn *conn; /* NULL: off the wire */
     enum rpc_kind kind;
     struct rpc_method *method;                 /* gRPC only */
-    const struct rpc_json_method *translation; /* HTTP that stands for a gRPC call ... */
-    struct rpc_socket *socket;                 /* ... and has become a WebSocket */
+    const struct rpc_json_method *translation; /* HTTP that stands for a gRPC call */
+    struct rpc_socket *socket;                 /* of a WebSocket whose frames we read */
     struct list json_wait;                     /* in server->json_waiting */
     bool has_json_place;                       /* counted in server->n_json */
     unsigned tag;

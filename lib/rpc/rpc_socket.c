@@ -1,5 +1,6 @@
 /* Streams for JSON clients that want to say more than one thing: a WebSocket, as etcd's gateway has
- * it. Each message of the client is one request, each of ours what would else be a line.
+ * it. Each message of the client is one request, each of ours what would else be a line. A handler
+ * of HTTP requests may use one, too, but only to send.
  *
  *   101 -> first message: the method's handler runs -> more, both ways -> close frame, the end */
 #include "base/alloc.h"
@@ -12,7 +13,8 @@ enum { CLOSE_NORMAL = 1000, CLOSE_PROTOCOL = 1002, CLOSE_TOO_BIG = 1009, PART_MA
 
 struct rpc_socket {
     struct websocket frames;
-    struct buf message;               /* the client's, as far as it has come */
+    struct buf message; /* the client's, as far as it has come */
+    uint16_t close_code;
     bool begun;                       /* the handler has run */
     const struct rpc_stream_ops *ops; /* the handler's; NULL: it has no stream */
 };
@@ -23,6 +25,7 @@ struct rpc_socket *socket_new(void)
 
     if (s != NULL) {
         buf_init(&s->message);
+        s->close_code = CLOSE_NORMAL;
     }
     return s;
 }
@@ -56,18 +59,31 @@ int socket_send(struct rpc_call *c, struct kvs_view line)
     return socket_write(c, WEBSOCKET_TEXT, view_make(line.data, line.len - 1));
 }
 
-static void socket_end(struct rpc_call *c, uint16_t code)
+int rpc_http_begin_message(struct rpc_call *c, bool is_text, size_t len)
 {
+    struct buf head;
+    int err;
+
+    buf_init(&head);
+    websocket_put_head(&head, is_text ? WEBSOCKET_TEXT : WEBSOCKET_BINARY, len);
+    err = head.failed ? KVS_E_NOMEM : rpc_http_write(c, buf_view(&head));
+    buf_fini(&head);
+    return err;
+}
+
+void socket_write_close(struct rpc_call *c)
+{
+    uint16_t code = c->socket->close_code;
     const uint8_t reason[] = {(uint8_t)(code >> 8), (uint8_t)code};
 
     /* A farewell that finds no memory is left out: the connection ends all the same. */
     (void)socket_write(c, WEBSOCKET_CLOSE, view_make(reason, sizeof reason));
-    rpc_http_end(c);
 }
 
-void socket_close(struct rpc_call *c)
+static void socket_end(struct rpc_call *c, uint16_t code)
 {
-    socket_end(c, CLOSE_NORMAL);
+    c->socket->close_code = code;
+    rpc_http_end(c);
 }
 
 /* ---- from the client ---- */
@@ -130,10 +146,12 @@ static void socket_part(struct rpc_call *c, const struct websocket_part *part)
         socket_end(c, CLOSE_NORMAL);
     } else if (c->conn->out_bytes > c->server->limits.send_total_max) {
         rpc_fail(c, RPC_RESOURCE_EXHAUSTED, RPC_TOO_MANY_UNREAD);
-    } else if (part->opcode == WEBSOCKET_BINARY) {
+    } else if (part->opcode == WEBSOCKET_BINARY && c->translation != NULL) {
         socket_collect(c, part);
     } else if (part->opcode == WEBSOCKET_PING && socket_write(c, WEBSOCKET_PONG, part->data) != 0) {
         rpc_fail_err(c, KVS_E_NOMEM);
+    } else if (c->translation == NULL && c->conn != NULL && rpc_queue_is_full(c)) {
+        rpc_stream_pause(c); /* pongs must not pile up for a client that does not read */
     }
 }
 
@@ -177,6 +195,9 @@ static void socket_on_writable(struct rpc_call *c)
 {
     const struct rpc_stream_ops *ops = c->socket->ops;
 
+    if (c->translation == NULL) {
+        rpc_stream_resume(c);
+    }
     if (ops != NULL && ops->on_writable != NULL) {
         ops->on_writable(c);
     }
@@ -210,18 +231,36 @@ static bool socket_offers_token(struct kvs_view protocols)
            memcmp(protocols.data, "Bearer,", strlen("Bearer,")) == 0;
 }
 
+bool rpc_http_has_websocket_key(struct rpc_call *c)
+{
+    struct kvs_view version;
+    struct kvs_view key;
+
+    return rpc_call_header(c, "sec-websocket-version", &version) && view_equal_str(version, "13") &&
+           rpc_call_header(c, "sec-websocket-key", &key) && key.len > 0;
+}
+
+void rpc_http_begin_messages(struct rpc_call *c,
+                             const char *protocol,
+                             const struct rpc_stream_ops *ops)
+{
+    c->socket = socket_new();
+    if (c->socket == NULL) {
+        rpc_http_begin(c, 503, NULL, NULL, 0, ops);
+        rpc_http_end(c);
+        return;
+    }
+    c->socket->ops = ops;
+    rpc_http_upgrade_websocket(c, protocol, &socket_ops);
+}
+
 void socket_open(struct rpc_call *c)
 {
-    struct kvs_view version = {"", 0};
-    struct kvs_view key = {"", 0};
     struct kvs_view protocol = {"", 0};
 
-    (void)rpc_call_header(c, "sec-websocket-version", &version);
-    (void)rpc_call_header(c, "sec-websocket-key", &key);
     (void)rpc_call_header(c, "sec-websocket-protocol", &protocol);
-    if (!view_equal_str(version, "13") || key.len == 0) {
-        rpc_fail(c, RPC_INVALID_ARGUMENT,
-                 "a WebSocket needs Sec-WebSocket-Version: 13 and a Sec-WebSocket-Key");
+    if (!rpc_http_has_websocket_key(c)) {
+        rpc_fail(c, RPC_INVALID_ARGUMENT, RPC_WEBSOCKET_NEEDS);
         return;
     }
     rpc_http_upgrade_websocket(c, socket_offers_token(protocol) ? "Bearer" : NULL, &socket_ops);

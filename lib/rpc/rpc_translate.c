@@ -232,8 +232,6 @@ void translate_finish(struct rpc_call *c, enum rpc_status status, const char *te
     buf_fini(&line);
     if (err == KVS_E_NOMEM) {
         http_fail(c, status, text); /* it has begun: the connection breaks */
-    } else if (c->socket != NULL) {
-        socket_close(c);
     } else {
         rpc_http_end(c);
     }
