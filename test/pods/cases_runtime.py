@@ -1,9 +1,12 @@
 """What the kubelet passes on from the container runtime; runtimes differ in all of it."""
+import base64
+import contextlib
 import json
 import re
 import subprocess
 import urllib.request
 
+from harness.websocket import WebSocket
 from space import IMAGE, container, equal
 
 WEB = "echo reached >/tmp/index.html; exec httpd -f -p 80 -h /tmp"
@@ -30,6 +33,47 @@ def case_port_forward(s):
                 equal(answer.read(), b"reached\n")
         finally:
             forward.kill()
+
+
+@contextlib.contextmanager
+def websockets(s):
+    """Yields a function that opens a WebSocket to a subresource of the pod p."""
+    command = [*s.cluster.kubectl.command, "proxy", "--port=0", "--reject-paths=^$"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as proxy:
+        try:
+            port = int(proxy.stdout.readline().rsplit(":", 1)[1])
+            yield lambda path, protocol: WebSocket(port, f"/api/v1/namespaces/{s.name}/pods/p/{path}", protocol)
+        finally:
+            proxy.kill()
+
+
+def read_channels(link, wanted):
+    """Reads a base64 protocol until each channel has delivered what is wanted of it."""
+    equal(link.status, 101)
+    seen = dict.fromkeys("01234", b"")
+    while not all(text in seen[channel] for channel, text in wanted.items()):
+        message = link.receive()
+        assert message is not None, seen
+        seen[message[0]] += base64.b64decode(message[1:])
+
+
+def case_websocket_clients(s):
+    script = "echo other >/tmp/other; httpd -p 81 -h /tmp; " + WEB
+    s.pod("p", container(script, readinessProbe={"tcpSocket": {"port": 80}, "periodSeconds": 1}))
+    s.wait_ready("p")
+    protocol = "v4.base64.channel.k8s.io"
+    with websockets(s) as connect:
+        with connect("exec?command=sh&stdin=True&stdout=True&stderr=True&tty=True", protocol) as link:
+            link.send("0" + base64.b64encode(b"echo $((6 * 7))\n").decode())
+            read_channels(link, {"1": b"42"})
+        for ports in ("80,81", "80&ports=81"):
+            with connect(f"portforward?ports={ports}", protocol) as link:
+                for channel, page in (("0", b"/"), ("2", b"/other")):
+                    link.send(channel + base64.b64encode(b"GET %s HTTP/1.0\r\n\r\n" % page).decode())
+                read_channels(link, {"0": b"reached", "2": b"other", "3": bytes([81, 0])})
+        for path in ("portforward", "portforward?ports=80,0", "portforward?ports=65536", "exec?command=sh"):
+            with connect(path, protocol) as link:
+                equal((path, link.status), (path, 400))
 
 
 def case_usage_and_images(s):

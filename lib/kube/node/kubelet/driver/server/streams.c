@@ -12,6 +12,7 @@
 #include "kube/node/kubelet/driver/server/serve.h"
 
 enum { CALL_MS = 10 * 1000 };
+enum { PORTS_MAX = 128 }; /* each has two channels, and a channel's number is one byte */
 
 struct forward {
     struct kubelet *kubelet;
@@ -198,6 +199,22 @@ static bool is_on(const struct serve_request *r, const char *name)
     return relay_params_bool(r->query, name);
 }
 
+/* A terminal has only one output. Clients ask for both all the same, which runtimes refuse. */
+static bool wants_stderr(const struct serve_request *r)
+{
+    return is_on(r, "error") && !is_on(r, "tty");
+}
+
+/* If the request names no stream, responds with 400 and returns false. */
+static bool asked_streams(const struct serve_request *r)
+{
+    if (is_on(r, "input") || is_on(r, "output") || wants_stderr(r)) {
+        return true;
+    }
+    serve_text(r->call, 400, "you must specify at least 1 of stdin, stdout, stderr");
+    return false;
+}
+
 /* All values of a query parameter, in order. False if out of memory, or for an invalid escape or a
  * NUL. */
 static bool
@@ -240,9 +257,9 @@ void serve_exec(const struct serve_request *r)
                                 .tty = is_on(r, "tty"),
                                 .stdin = is_on(r, "input"),
                                 .stdout = is_on(r, "output"),
-                                .stderr = is_on(r, "error")};
+                                .stderr = wants_stderr(r)};
 
-    if (request.container_id == NULL) {
+    if (request.container_id == NULL || !asked_streams(r)) {
         return;
     }
     if (!all_options(r, "command", &request.cmd, &request.n_cmd)) {
@@ -258,34 +275,56 @@ void serve_attach(const struct serve_request *r)
                                   .tty = is_on(r, "tty"),
                                   .stdin = is_on(r, "input"),
                                   .stdout = is_on(r, "output"),
-                                  .stderr = is_on(r, "error")};
+                                  .stderr = wants_stderr(r)};
 
-    if (request.container_id != NULL) {
+    if (request.container_id != NULL && asked_streams(r)) {
         pass(r, CRI_ATTACH, &request, NULL);
     }
+}
+
+/* A WebSocket client names its ports in the query, with commas or one by one. If they are not
+ * valid, responds with 400 and returns false. */
+static bool asked_ports(const struct serve_request *r, int32_t ports[PORTS_MAX], size_t *ret_n)
+{
+    const char **lists;
+    size_t n_lists;
+    size_t n = 0;
+    bool ok = all_options(r, "port", &lists, &n_lists);
+
+    for (size_t i = 0; ok && i < n_lists; i++) {
+        struct kvs_view item;
+        int64_t port;
+
+        while (ok && view_next_item(&lists[i], &item)) {
+            ok =
+                n < PORTS_MAX && relay_params_number(item, &port) && port > 0 && port <= UINT16_MAX;
+            if (ok) {
+                ports[n++] = (int32_t)port;
+            }
+        }
+    }
+    if (!ok || n == 0) {
+        serve_text(r->call, 400, "query parameter \"port\" needs 1 to %d numbers from 1 to 65535",
+                   PORTS_MAX);
+        return false;
+    }
+    *ret_n = n;
+    return true;
 }
 
 void serve_port_forward(const struct serve_request *r)
 {
     const struct pod *p = asked_pod(r, r->n_parts == 4);
-    int32_t numbers[64];
-    Cri__PortForwardRequest request = {.port = numbers};
-    const char **ports;
-    size_t n_ports;
+    int32_t ports[PORTS_MAX];
+    Cri__PortForwardRequest request = {.port = ports};
 
-    if (p == NULL) {
+    if (p == NULL ||
+        (rpc_http_wants_websocket(r->call) && !asked_ports(r, ports, &request.n_port))) {
         return;
     }
-    if (p->worker->sandbox != KUBELET_SANDBOX_READY || !all_options(r, "port", &ports, &n_ports)) {
+    if (p->worker->sandbox != KUBELET_SANDBOX_READY) {
         serve_text(r->call, 404, "not able to find pod sandbox for \"%s\"", p->worker->name);
         return;
-    }
-    for (size_t i = 0; i < n_ports && i < ARRAY_LEN(numbers); i++) {
-        int64_t port;
-
-        if (relay_params_number(view_str(ports[i]), &port)) {
-            numbers[request.n_port++] = (int32_t)port;
-        }
     }
     request.pod_sandbox_id = p->worker->sandbox_id;
     pass(r, CRI_PORT_FORWARD, &request, NULL);
