@@ -16,6 +16,7 @@ from harness.processes import free_ports, wait_until
 STEP_S = float(os.environ.get("KEELSON_STEP_S", "30"))
 # Schedulers and controller managers of tests run several at a time: those have no port but where a flag says so.
 os.environ["KEELSON_SCHEDULER_SECURE_PORT"] = os.environ["KEELSON_CONTROLLER_MANAGER_SECURE_PORT"] = "0"
+JSON_TYPES = ("application/json", "application/jwk-set+json")
 
 
 def kubectls():
@@ -115,7 +116,7 @@ class ApiServer:
         data = response.read()
         connection.close()
         kind = response.headers.get("Content-Type", "")
-        return response.status, json.loads(data) if kind.startswith("application/json") else data.decode()
+        return response.status, json.loads(data) if kind.startswith(JSON_TYPES) else data.decode()
 
     def watch(self, path, accept="application/json", timeout_s=STEP_S):
         return Watch(self, path, accept, timeout_s)

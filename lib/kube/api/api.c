@@ -7,8 +7,10 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/api/api_audit.h"
 #include "kube/api/api_auth.h"
 #include "kube/api/api_body.h"
+#include "kube/api/browsers.h"
 #include "kube/api/hooks/convert.h"
 #include "kube/api/users/decide.h"
 #include "kube/api/users/exchange.h"
@@ -261,7 +263,11 @@ static void api_handle(void *ctx, struct rpc_call *call)
     c->call = call;
     c->arena = arena;
     c->begun_ns = clock_ns(loop_clock(c->api->loop));
-    api_arrived(c);
+    if (api_audit_assign_id(c) != 0) {
+        rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory");
+    } else if (c->api->browsers == NULL || !api_browsers_handle(c->api->browsers, call)) {
+        api_arrived(c);
+    }
 }
 
 /* --- life ------------------------------------------------------------------------------------- */
@@ -271,6 +277,7 @@ static void api_free(struct kube_api *api)
     rpc_server_free(api->server);
     api_openapi_free(api->openapi);
     api_usage_free(api->usage);
+    api_browsers_free(api->browsers);
     api_tracer_free(api->tracer);
     api_hooks_free(api->hooks);
     api_converter_free(api->converter);
@@ -282,6 +289,7 @@ static void api_free(struct kube_api *api)
     api_metrics_fini(&api->metrics);
     tls_context_free(api->tls);
     tls_context_free(api->kubelets.tls);
+    tls_context_free(api->kubelets.unverified_tls);
     tls_context_free(api->kubelets.any_tls);
     if (api->cluster_proxy != NULL) {
         tls_context_free(api->cluster_proxy->tls);
@@ -340,8 +348,13 @@ static int api_open_kubelets(struct kube_api *api,
                                     .key_file = options->kubelet_key_file,
                                     .ca_file = options->kubelet_ca_file,
                                     .insecure_skip_verify = options->kubelet_ca_file == NULL};
+    const struct tls_options unverified = {
+        .cert_file = tls.cert_file, .key_file = tls.key_file, .insecure_skip_verify = true};
     int err = tls_context_new_client(&tls, &api->kubelets.tls, error);
 
+    if (err == 0 && tls.ca_file != NULL) {
+        err = tls_context_new_client(&unverified, &api->kubelets.unverified_tls, error);
+    }
     api->kubelets.address_types = options->kubelet_address_types == NULL
                                       ? KUBE_KUBELET_ADDRESS_TYPES
                                       : options->kubelet_address_types;
@@ -429,6 +442,9 @@ int kube_api_open(const struct kube_api_options *options,
     }
     if (err == 0) {
         err = api_decisions_new(api, options, &api->auth->decisions, error);
+    }
+    if (err == 0) {
+        err = api_browsers_new(options, &api->browsers, error);
     }
     if (err == 0) {
         err = api_openapi_new(options->loop, &api->openapi);

@@ -116,6 +116,8 @@ struct kube_api_options {
     struct kube_token_options tokens;
     const struct tls_policy *tls_policy; /* outlives the server, as the next two; NULL: default */
     const char *const *flags;            /* as in struct kube_zpages */
+    const char *cors_origins;            /* regular expressions, with commas; NULL: none */
+    const char *hsts_directives;         /* with commas; NULL: none */
     const char *disabled_metrics;        /* with commas; NULL: none */
     const struct kube_admission_config *admission; /* NULL: the default plugins */
     unsigned streams_max;                          /* of an HTTP/2 connection; 0: the default */

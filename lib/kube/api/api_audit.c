@@ -11,6 +11,8 @@
 
 /* A longer response is omitted from the log. */
 enum { ANSWER_MAX = 64 << 20 };
+/* Anybody can choose an ID, and the headers of a response have to stay small. */
+enum { ECHOED_ID_MAX = 8 << 10 };
 
 struct api_audit {
     struct audit_verdict verdict;
@@ -18,7 +20,6 @@ struct api_audit {
     struct kube_access access;
     struct kube_user user;
     struct kube_user impersonated;
-    char id[KUBE_UID_TEXT_MAX];
     bool started;
     bool heard;
     bool is_partial; /* the response is incomplete */
@@ -58,18 +59,22 @@ static bool audit_write(const struct api_call *c, enum audit_stage stage, struct
 /* --- start of a request ----------------------------------------------------------------------- */
 
 /* Clients may set the audit ID, to find a request in several logs. */
-static const char *audit_id(struct api_call *c, struct api_audit *a)
+int api_audit_assign_id(struct api_call *c)
 {
-    struct kvs_view given;
-    uint64_t random[2];
+    char text[KUBE_UID_TEXT_MAX];
+    struct kvs_view id;
 
-    if (rpc_call_header(c->call, "audit-id", &given) && given.len > 0) {
-        return arena_strndup(c->arena, given.data, given.len);
+    if (!rpc_call_header(c->call, "audit-id", &id) || id.len == 0) {
+        const uint64_t random[] = {rng_next(&c->api->audit_ids), rng_next(&c->api->audit_ids)};
+
+        kube_uid_print((const uint8_t *)random, text);
+        id = view_make(text, sizeof text - 1);
     }
-    random[0] = rng_next(&c->api->audit_ids);
-    random[1] = rng_next(&c->api->audit_ids);
-    kube_uid_print((const uint8_t *)random, a->id);
-    return a->id;
+    c->audit_id = arena_strndup(c->arena, id.data, id.len);
+    if (c->audit_id == NULL) {
+        return KVS_E_NOMEM;
+    }
+    return id.len > ECHOED_ID_MAX ? 0 : rpc_http_add_field(c->call, "audit-id", c->audit_id);
 }
 
 static struct kvs_view audit_uri(struct api_call *c)
@@ -129,7 +134,7 @@ static int audit_open(struct api_call *c,
     audit_sources_write(audit_header(c, "x-forwarded-for"), audit_header(c, "x-real-ip"),
                         view_str(peer == NULL ? "" : peer->address), &a->sources);
     a->event = (struct audit_event){.level = verdict.level,
-                                    .id = audit_id(c, a),
+                                    .id = c->audit_id,
                                     .uri = audit_uri(c),
                                     .access = &a->access,
                                     .user = is_known ? &a->user : NULL,
@@ -137,8 +142,7 @@ static int audit_open(struct api_call *c,
                                     .agent = audit_header(c, "user-agent"),
                                     .received = audit_now(c)};
     c->audit = a;
-    if (a->event.id == NULL || a->sources.failed ||
-        rpc_http_add_field(c->call, "audit-id", a->event.id) != 0) {
+    if (a->sources.failed) {
         audit_free(c);
         return KVS_E_NOMEM;
     }

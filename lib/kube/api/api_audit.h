@@ -3,12 +3,15 @@
  *
  *   api_audit_begin -> user, decision, objects -> [api_audit_start] -> api_audit_end
  *
- * All functions but the first may be called for any call, and do nothing if it is not audited. Loop
- * thread. */
+ * All functions but the first two may be called for any call, and do nothing if it is not audited.
+ * Loop thread. */
 #ifndef KUBE_API_AUDIT_H
 #define KUBE_API_AUDIT_H
 
 #include "kube/api/api_int.h"
+
+/* Gives any call its ID, and its response the header Audit-Id. KVS_E_NOMEM. */
+KVS_MUST_USE int api_audit_assign_id(struct api_call *c);
 
 /* Call it after authentication; `is_known` is false if that failed. KVS_E_NOMEM: a request that
  * cannot be audited is rejected. */

@@ -4,10 +4,13 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/base64.h"
 #include "base/clock.h"
 #include "base/text_file.h"
+#include "base/utf8.h"
 #include "base/view.h"
 #include "kube/api/api_audit.h"
+#include "kube/api/relay/subprotocols.h"
 #include "kube/api/users/decide.h"
 #include "kube/api/users/login.h"
 #include "kube/api/token_usage.h"
@@ -301,6 +304,33 @@ static int auth_by_token(struct api_call *c, struct kvs_view token)
     return err;
 }
 
+/* A token among the subprotocols of a WebSocket. Returns `otherwise` if there is none. */
+static int auth_by_subprotocol(struct api_call *c, int otherwise)
+{
+    struct subprotocols offered = {.call = c->call};
+    struct kvs_view other = {"", 0};
+    struct kvs_view token;
+    struct buf decoded;
+    int err = KVS_E_INVALID;
+
+    if (!rpc_http_wants_websocket(c->call)) {
+        return otherwise;
+    }
+    while (subprotocols_next(&offered, &other)) {
+    }
+    if (offered.n_tokens <= 1 && offered.token.len == 0) {
+        return otherwise;
+    }
+    buf_init(&decoded);
+    /* The response has to name a subprotocol, and that must not be the token. */
+    if (offered.n_tokens == 1 && other.len > 0 && base64url_decode(offered.token, &decoded) &&
+        utf8_is_valid(buf_view(&decoded))) {
+        err = decoded.failed ? KVS_E_NOMEM : arena_copy(c->arena, buf_view(&decoded), &token);
+    }
+    buf_fini(&decoded);
+    return err != 0 ? err : auth_by_token(c, token);
+}
+
 /* Kubernetes' order: a proxy's headers, the certificate, the token. What does not hold is no reason
  * to refuse while another way leads to a user; but who says who he is, and is not, is not anybody.
  */
@@ -321,12 +351,14 @@ static int auth_find_user(struct api_call *c)
         return auth_certificate(c, peer);
     }
     if (auth_bearer(c->call, &token)) {
-        return auth_is_issuer(c, token) ? 0 : auth_by_token(c, token);
+        err = auth_is_issuer(c, token) ? 0 : auth_by_token(c, token);
+        return err == KVS_E_INVALID ? auth_by_subprotocol(c, err) : err;
     }
-    return (has_cert && (!peer->verified || (proxies != NULL && !is_proxy))) ||
-                   !api_login_admits_anonymous(c)
-               ? KVS_E_INVALID
-               : 0;
+    err = (has_cert && (!peer->verified || (proxies != NULL && !is_proxy))) ||
+                  !api_login_admits_anonymous(c)
+              ? KVS_E_INVALID
+              : 0;
+    return auth_by_subprotocol(c, err);
 }
 
 static int auth_identify(struct api_call *c, struct kube_status *status)

@@ -22,9 +22,10 @@ enum { API_WAITS = 1 };
 
 /* How this server speaks to others. */
 struct api_kubelets {
-    struct tls_context *tls;     /* to kubelets, with a certificate */
-    struct tls_context *any_tls; /* to whoever is behind a proxy */
-    const char *address_types;   /* in order of preference; borrowed from the options */
+    struct tls_context *tls;            /* to kubelets, with a certificate */
+    struct tls_context *any_tls;        /* to whoever is behind a proxy */
+    struct tls_context *unverified_tls; /* `tls` without its CA; NULL: that has none */
+    const char *address_types;          /* in order of preference; borrowed from the options */
 };
 
 /* Requests that are over soon, and how many of them there may be at once. */
@@ -55,6 +56,7 @@ struct kube_api {
     struct api_hooks *hooks;           /* hooks/hook.h */
     struct api_converter *converter;   /* hooks/convert.h */
     struct api_policies *policies;     /* hooks/policy.h */
+    struct api_browsers *browsers;     /* browsers.h; NULL: no headers for them */
     struct api_tracer *tracer;         /* tracing.h; NULL: none */
     struct api_extensions *extensions; /* forward/extension.h */
     struct api_plugins *plugins;       /* api_plugins.h; NULL: none */
@@ -102,6 +104,7 @@ enum api_form {
     API_FORM_STREAM = 1u << 2,     /* events of a watch */
     API_FORM_AGGREGATED = 1u << 3, /* discovery of everything at once */
     API_FORM_JSON_ONLY = 1u << 4,
+    API_FORM_CUSTOM = 1u << 5, /* only the metadata of the objects exists as protobuf */
 };
 
 /* Calls `cb` when the cache has seen everything that was acknowledged before; `status` 0 or
@@ -156,6 +159,7 @@ struct api_call {
     const char *warning; /* about its credentials, as a header's value; static; NULL: none */
     uint64_t begun_ns;
     struct api_timing timing;
+    const char *audit_id;
     struct api_audit *audit; /* api_audit.h; NULL: the call is not recorded */
     struct api_limit *limit; /* counts this call; NULL: none does */
     struct api_turn *turn;   /* api_share.h; NULL: it has none */
@@ -168,6 +172,7 @@ struct api_call {
     unsigned *inflight;        /* counts this call; NULL: not yet, or no more */
     struct buf *encoded; /* the response in YAML or protobuf, if a worker has made it; else NULL */
     /* Of an answer in pieces: */
+    const char *subprotocol; /* of its WebSocket, or ""; NULL: it is plain HTTP */
     struct kube_json_indent indent;
     struct buf indented;
     struct gzip *gzip; /* NULL: as it is */

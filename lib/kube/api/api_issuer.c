@@ -40,6 +40,7 @@ static void issuer_write_configuration(const struct kube_api *api, struct buf *t
 bool api_issuer(struct api_call *c)
 {
     static const char configuration[] = "/.well-known/openid-configuration";
+    static const struct rpc_http_field cache = {"cache-control", "no-cache, private"};
     const struct api_auth *a = c->api->auth;
     struct kvs_view path = rpc_call_path(c->call);
     struct buf json;
@@ -57,10 +58,11 @@ bool api_issuer(struct api_call *c)
     buf_init(&json);
     if (view_equal_str(path, JWKS_PATH)) {
         jwt_key_set(a->key, &json);
+        api_reply(c, 200, "application/jwk-set+json", &cache, 1, &json);
     } else {
         issuer_write_configuration(c->api, &json);
+        api_reply_plain(c, 200, &json);
     }
-    api_reply_plain(c, 200, &json);
     buf_fini(&json);
     return true;
 }

@@ -10,8 +10,6 @@
 #include "base/view.h"
 #include "kube/api/api_int.h"
 
-enum { CLAUSES_MAX = 32 }; /* what comes behind them is not looked at */
-
 struct media_clause {
     struct kvs_view type;
     struct kvs_view subtype;
@@ -104,27 +102,6 @@ static bool media_goes_before(const struct media_clause *a, const struct media_c
     return a->weight != b->weight ? a->weight > b->weight : b_any && !a_any;
 }
 
-static size_t media_read(struct kvs_view header, struct media_clause clauses[CLAUSES_MAX])
-{
-    struct media_clause clause;
-    struct kvs_view text;
-    size_t n = 0;
-
-    while (n < CLAUSES_MAX && media_next(&header, ',', &text)) {
-        size_t at = n;
-
-        if (!media_clause(text, &clause)) {
-            continue;
-        }
-        for (; at > 0 && media_goes_before(&clause, &clauses[at - 1]); at--) {
-            clauses[at] = clauses[at - 1];
-        }
-        clauses[at] = clause;
-        n++;
-    }
-    return n;
-}
-
 /* --- choosing --------------------------------------------------------------------------------- */
 
 static const struct {
@@ -197,7 +174,7 @@ media_suits(struct api_call *c, const struct media_clause *m, size_t type, unsig
         return false;
     }
     if (m->as.len + m->group.len + m->version.len == 0) {
-        return true;
+        return !is_proto || (forms & API_FORM_CUSTOM) == 0;
     }
     return (forms & API_FORM_AGGREGATED) != 0 ? media_aggregates(c, m, forms, is_proto)
                                               : media_transforms(c, m, forms, is_proto);
@@ -218,6 +195,25 @@ static bool media_choose(struct api_call *c, const struct media_clause *m, unsig
         }
     }
     return false;
+}
+
+/* Chooses by the best clause of the header that can be served. */
+static bool media_choose_best(struct api_call *c, struct kvs_view header, unsigned forms)
+{
+    struct media_clause best = {.weight = 0};
+    struct media_clause clause;
+    struct kvs_view text;
+    bool found = false;
+    bool is_set = false; /* no failed attempt has changed the call since `best` */
+
+    while (media_next(&header, ',', &text)) {
+        if (media_clause(text, &clause) && (!found || media_goes_before(&clause, &best))) {
+            is_set = media_choose(c, &clause, forms);
+            best = is_set ? clause : best;
+            found = found || is_set;
+        }
+    }
+    return is_set || (found && media_choose(c, &best, forms));
 }
 
 /* People read what curl and browsers show; programs say what they want. */
@@ -250,17 +246,12 @@ static bool media_is_for_people(struct api_call *c)
 
 bool api_accept(struct api_call *c, unsigned forms)
 {
-    struct media_clause clauses[CLAUSES_MAX];
     struct kvs_view header = {NULL, 0};
     bool found;
-    size_t n;
 
     media_reset(c, API_JSON, API_COMPACT);
-    found = !rpc_call_header(c->call, "accept", &header) || header.len == 0;
-    n = found ? 0 : media_read(header, clauses);
-    for (size_t i = 0; i < n && !found; i++) {
-        found = media_choose(c, &clauses[i], forms);
-    }
+    found = !rpc_call_header(c->call, "accept", &header) || header.len == 0 ||
+            media_choose_best(c, header, forms);
     if (!found) {
         media_reset(c, API_JSON, API_INDENTED);
     } else if (c->text == API_COMPACT && media_is_for_people(c)) {
@@ -286,7 +277,10 @@ static unsigned media_forms(const struct kube_route *route)
     case KUBE_ROUTE_GROUPS:
         return API_FORM_AGGREGATED;
     case KUBE_ROUTE_RESOURCE:
-        return API_FORM_METADATA | API_FORM_STREAM | (media_has_table(route) ? API_FORM_TABLE : 0u);
+        return API_FORM_METADATA | API_FORM_STREAM |
+               (media_has_table(route) ? API_FORM_TABLE : 0u) |
+               (route->resource->custom != NULL && route->sub != KUBE_SUB_SCALE ? API_FORM_CUSTOM
+                                                                                : 0u);
     case KUBE_ROUTE_GROUP:
     case KUBE_ROUTE_LIST:
     case KUBE_ROUTE_OTHER:

@@ -95,7 +95,7 @@ static bool is_apply(const struct api_call *c)
     struct kvs_view type;
 
     return rpc_call_header(c->call, "content-type", &type) &&
-           view_equal_str(type, "application/apply-patch+yaml");
+           view_starts_with(type, "application/apply-patch+yaml");
 }
 
 /* Not from the route, which a request that is refused early does not have. */

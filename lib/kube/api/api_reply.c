@@ -385,6 +385,11 @@ void api_begin(struct api_call *c,
     c->has_begun = true;
     buf_init(&c->indented);
     buf_init(&c->coded);
+    if (c->subprotocol != NULL) {
+        api_audit_start(c, 101);
+        rpc_http_begin_messages(c->call, c->subprotocol, ops);
+        return;
+    }
     api_audit_start(c, 200);
     if (reply_takes_gzip(c, bytes)) {
         c->gzip = gzip_new(); /* without memory for it: as it is */
@@ -450,7 +455,7 @@ void api_end(struct api_call *c)
 
 void api_closed(struct api_call *c)
 {
-    api_count(c, 200);
+    api_count(c, c->subprotocol != NULL ? 101 : 200);
     gzip_free(c->gzip);
     buf_fini(&c->indented);
     buf_fini(&c->coded);

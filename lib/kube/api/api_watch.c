@@ -20,6 +20,7 @@
 #include "kube/api/api_int.h"
 #include "kube/api/api_share.h"
 #include "kube/api/api_watch_list.h"
+#include "kube/api/relay/subprotocols.h"
 #include "kube/object/kinds/convert.h"
 
 enum {
@@ -61,24 +62,39 @@ static void api_watch_fresh(struct rpc_call *call);
 
 /* --- frames ----------------------------------------------------------------------------------- */
 
+/* Announces an event of `len` bytes. On a WebSocket, each is one message. */
+static bool api_watch_announce(struct api_watch *w, size_t len)
+{
+    return w->call->subprotocol == NULL ||
+           rpc_http_begin_message(w->call->call, w->call->format != API_PROTO, len) == 0;
+}
+
+/* Nothing may follow an event that is missing or incomplete. */
+static bool api_watch_sent(struct api_watch *w, bool ok)
+{
+    if (!ok && !rpc_call_is_canceled(w->call->call)) {
+        rpc_fail(w->call->call, RPC_INTERNAL, "cannot send an event");
+    }
+    return ok;
+}
+
 /* Of `item`, or of the text `object` if that is NULL. */
 static bool api_watch_proto(struct api_watch *w,
                             const char *type,
                             struct kvs_view object,
                             struct kube_item *item)
 {
+    size_t skip = w->call->subprotocol == NULL ? 0 : 4; /* a message needs no length prefix */
     struct buf event;
     bool ok;
 
     buf_init(&event);
     ok = (item == NULL ? api_proto_event(type, object, &event)
                        : api_proto_item_event(type, api_shape_resource(w->call), item, &event)) &&
-         rpc_http_write(w->call->call, buf_view(&event)) == 0;
+         api_watch_announce(w, event.len - skip) &&
+         rpc_http_write(w->call->call, view_skip(buf_view(&event), skip)) == 0;
     buf_fini(&event);
-    if (!ok) {
-        rpc_http_end(w->call->call); /* better none than one with a gap */
-    }
-    return ok;
+    return api_watch_sent(w, ok);
 }
 
 /* {"type":"ADDED","object":...}; false when nothing more is to be sent. */
@@ -87,15 +103,17 @@ static bool api_watch_frame(struct api_watch *w, const char *type, struct kvs_vi
     struct rpc_call *call = w->call->call;
     char head[48];
     int len;
+    bool ok;
 
     w->call->api->metrics.watch_events++;
     if (w->call->format == API_PROTO) {
         return api_watch_proto(w, type, object, NULL);
     }
     len = snprintf(head, sizeof head, "{\"type\":\"%s\",\"object\":", type);
-
-    return rpc_http_write(call, view_make(head, (size_t)len)) == 0 &&
-           rpc_http_write(call, object) == 0 && rpc_http_write(call, view_str("}\n")) == 0;
+    ok = api_watch_announce(w, (size_t)len + object.len + strlen("}\n")) &&
+         rpc_http_write(call, view_make(head, (size_t)len)) == 0 &&
+         rpc_http_write(call, object) == 0 && rpc_http_write(call, view_str("}\n")) == 0;
+    return api_watch_sent(w, ok);
 }
 
 /* The same bytes go to all who watch. */
@@ -105,15 +123,13 @@ static bool api_watch_shared(struct api_watch *w, const char *type, struct kube_
     char head[48];
     int len = snprintf(head, sizeof head, "{\"type\":\"%s\",\"object\":", type);
     struct rcbuf *json = kube_packed_share(&item->json);
-    bool ok = json != NULL && rpc_http_write_rcbuf(call, view_make(head, (size_t)len), json) == 0 &&
+    bool ok = json != NULL && api_watch_announce(w, (size_t)len + json->len + strlen("}\n")) &&
+              rpc_http_write_rcbuf(call, view_make(head, (size_t)len), json) == 0 &&
               rpc_http_write(call, view_str("}\n")) == 0;
 
     w->call->api->metrics.watch_events++;
-    if (json == NULL) {
-        rpc_http_end(call); /* the event must not be skipped */
-    }
     rcbuf_unref(json);
-    return ok;
+    return api_watch_sent(w, ok);
 }
 
 static bool api_watch_shaped(struct api_watch *w, const char *type, struct kube_item *item)
@@ -628,6 +644,24 @@ static void api_watch_start(struct api_watch *w)
                     any ? w->cache->since : w->revision, api_watch_is_fresh);
 }
 
+/* The subprotocol means nothing to a watch, but a browser that offers some needs one back. */
+static int api_watch_choose_transport(struct api_call *c, struct kube_status *status)
+{
+    struct subprotocols offered = {.call = c->call};
+    struct kvs_view first = {"", 0};
+
+    if (!rpc_http_wants_websocket(c->call)) {
+        return 0;
+    }
+    if (!rpc_http_has_websocket_key(c->call)) {
+        kube_status_bad_request(status, RPC_WEBSOCKET_NEEDS);
+        return KVS_E_INVALID;
+    }
+    (void)subprotocols_next(&offered, &first);
+    c->subprotocol = arena_strndup(c->arena, first.data, first.len);
+    return c->subprotocol == NULL ? KVS_E_NOMEM : 0;
+}
+
 void api_watch(struct api_call *c)
 {
     struct api_watch *w = kvs_calloc(1, sizeof *w);
@@ -655,6 +689,9 @@ void api_watch(struct api_call *c)
     }
     if (err == 0) {
         err = kube_revision_parse(c->query.resource_version, &w->revision, &status);
+    }
+    if (err == 0) {
+        err = api_watch_choose_transport(c, &status);
     }
     if (err == 0) {
         api_watch_start(w);

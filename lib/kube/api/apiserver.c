@@ -384,6 +384,8 @@ static int apiserver_serve(struct apiserver *s)
         .tokens = given->tokens,
         .tls_policy = given->tls_policy,
         .flags = given->flags,
+        .cors_origins = given->cors_origins,
+        .hsts_directives = given->hsts_directives,
         .disabled_metrics = given->disabled_metrics,
         .admission = given->admission,
         .streams_max = given->streams_max,

@@ -47,6 +47,8 @@ struct kube_apiserver_options {
     struct kube_token_options tokens;
     const struct tls_policy *tls_policy;
     const char *const *flags; /* as in struct kube_zpages */
+    const char *cors_origins;
+    const char *hsts_directives;
     const char *disabled_metrics;
     unsigned streams_max;
     unsigned watch_timeout_s;

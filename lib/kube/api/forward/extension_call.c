@@ -159,6 +159,7 @@ static int
 call_write(struct api_call *c, const struct net_addr *target, bool upgrade, struct buf *to)
 {
     struct kvs_view query = rpc_http_query(c->call);
+    struct kvs_view given;
     struct buf path;
     bool ok;
 
@@ -174,6 +175,9 @@ call_write(struct api_call *c, const struct net_addr *target, bool upgrade, stru
     ok = ok && user_put(to, &c->user,
                         kube_gates_is_on(kube_registry_gates(c->api->registry),
                                          KUBE_GATE_RemoteRequestHeaderUID));
+    if (ok && !rpc_call_header(c->call, "audit-id", &given)) {
+        buf_printf(to, "Audit-Id: %s\r\n", c->audit_id);
+    }
     if (ok) {
         relay_request_fields_except(to, c->call, upgrade, kube_front_proxy_names_user,
                                     c->api->auth->proxies);

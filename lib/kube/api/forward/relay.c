@@ -4,7 +4,6 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/view.h"
 #include "kube/api/api_auth.h"
@@ -12,6 +11,7 @@
 #include "kube/access/auth/front_proxy.h"
 #include "kube/api/relay/params.h"
 #include "kube/api/relay/proxy.h"
+#include "kube/api/relay/subprotocols.h"
 
 /* --- errors ----------------------------------------------------------------------------------- */
 
@@ -160,27 +160,13 @@ void api_relays_idle(struct relay_set *set)
 
 /* --- WebSocket clients ------------------------------------------------------------------------ */
 
-static bool relay_speaks_websocket(const struct api_relay *r)
-{
-    struct kvs_view protocol;
-
-    return rpc_http_may_upgrade(r->call->call) &&
-           rpc_call_header(r->call->call, "upgrade", &protocol) && protocol.len == 9 &&
-           strncasecmp(protocol.data, "websocket", 9) == 0;
-}
-
 /* The first of `known`, which ends with NULL, that the client offers. */
 static const char *relay_offered(const struct api_relay *r, const char *const *known)
 {
-    struct kvs_view offered;
+    struct subprotocols offered = {.call = r->call->call};
     struct kvs_view item;
-    const char *at;
 
-    if (!rpc_call_header(r->call->call, "sec-websocket-protocol", &offered)) {
-        return NULL;
-    }
-    at = arena_strndup(r->call->arena, offered.data, offered.len);
-    while (at != NULL && view_next_item(&at, &item)) {
+    while (subprotocols_next(&offered, &item)) {
         for (size_t i = 0; known[i] != NULL; i++) {
             if (view_equal_str(item, known[i])) {
                 return known[i];
@@ -197,7 +183,8 @@ static const char *relay_client_protocol(const struct api_relay *r)
     static const char *const tunnel[] = {BRIDGE_TUNNEL, NULL};
     static const char *const channels[] = {BRIDGE_CHANNELS, NULL};
 
-    if (!r->upgrade || r->call->route.sub == KUBE_SUB_PROXY || !relay_speaks_websocket(r)) {
+    if (!r->upgrade || r->call->route.sub == KUBE_SUB_PROXY ||
+        !rpc_http_wants_websocket(r->call->call)) {
         return NULL;
     }
     return relay_offered(r, r->call->route.sub == KUBE_SUB_PORTFORWARD ? tunnel : channels);
@@ -209,7 +196,7 @@ static const char *relay_log_protocol(const struct api_relay *r)
     static const char *const known[] = {BRIDGE_BYTES, BRIDGE_BASE64, NULL};
     const char *protocol;
 
-    if (r->call->route.sub != KUBE_SUB_LOG || !relay_speaks_websocket(r)) {
+    if (r->call->route.sub != KUBE_SUB_LOG || !rpc_http_wants_websocket(r->call->call)) {
         return NULL;
     }
     protocol = relay_offered(r, known);
@@ -263,6 +250,11 @@ static struct tls_context *relay_tls(const struct api_relay *r)
 {
     const struct api_kubelets *k = &r->call->api->kubelets;
 
+    /* For reading the logs on a node whose certificate has expired. */
+    if (r->target.tls && r->call->route.sub == KUBE_SUB_LOG && k->unverified_tls != NULL &&
+        relay_params_bool(rpc_http_query(r->call->call), "insecureSkipTLSVerifyBackend")) {
+        return k->unverified_tls;
+    }
     return !r->target.tls ? NULL : r->is_kubelet ? k->tls : k->any_tls;
 }
 

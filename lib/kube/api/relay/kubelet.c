@@ -230,6 +230,11 @@ static void log_check(struct kvs_view query, struct kube_errors *errors)
         kube_errors_forbidden(errors, &none,
                               "at most one of `sinceTime` or `sinceSeconds` may be specified");
     }
+    if (relay_params_find(query, "stream", &raw)) {
+        struct kube_path path = kube_path_root("stream");
+
+        kube_errors_forbidden(errors, &path, "may not be specified");
+    }
 }
 
 /* Rejects values that cannot be parsed. */

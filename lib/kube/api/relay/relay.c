@@ -274,7 +274,8 @@ static const struct rpc_stream_ops relay_call_ops = {.on_message = relay_on_mess
 
 /* --- the other server's side ------------------------------------------------------------------ */
 
-/* Headers about the connection to the other server are not forwarded to the client. */
+/* Headers about the connection to the other server are not forwarded to the client. Nor may that
+ * server decide which web pages can read our responses. */
 static bool relay_drops_field(const char *name, bool upgraded)
 {
     static const char *const names[] = {"content-length",   "date",    "keep-alive",
@@ -285,6 +286,9 @@ static bool relay_drops_field(const char *name, bool upgraded)
             return true;
         }
     }
+    if (view_starts_with(view_str(name), "access-control-allow-")) {
+        return true;
+    }
     return !upgraded && (strcmp(name, "connection") == 0 || strcmp(name, "upgrade") == 0);
 }
 
@@ -293,6 +297,7 @@ static size_t relay_fields(const struct relay *r,
                            size_t n_from,
                            struct rpc_http_field *to)
 {
+    bool has_caching = false;
     size_t n = 0;
 
     for (size_t i = 0; i < n_from; i++) {
@@ -304,7 +309,11 @@ static size_t relay_fields(const struct relay *r,
         if (r->options.locate != NULL && strcmp(from[i].name, "location") == 0) {
             to[n].value = r->options.locate(r->owner.ctx, from[i].value);
         }
+        has_caching = has_caching || strcmp(from[i].name, "cache-control") == 0;
         n++;
+    }
+    if (!has_caching && !r->upgraded && n < RPC_HTTP_FIELDS_MAX) {
+        to[n++] = (struct rpc_http_field){"cache-control", "no-cache, private"};
     }
     return n;
 }

@@ -4,6 +4,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/relay/relay.h"
+#include "kube/api/relay/subprotocols.h"
 
 /* HTTP/2 allows bytes that would end the line in HTTP/1.1 and start another request. */
 static bool request_is_path(struct kvs_view path)
@@ -39,10 +40,10 @@ bool relay_request_begin(struct buf *to,
 static bool request_field_stays(struct kvs_view name)
 {
     static const char *const names[] = {
-        "authorization", "connection",        "content-length",     "expect",
-        "host",          "keep-alive",        "proxy-connection",   "te",
-        "trailer",       "transfer-encoding", "proxy-authenticate", "proxy-authorization",
-        "upgrade",       "http2-settings",
+        "authorization", "connection",        "content-length",         "expect",
+        "host",          "keep-alive",        "proxy-connection",       "te",
+        "trailer",       "transfer-encoding", "proxy-authenticate",     "proxy-authorization",
+        "upgrade",       "http2-settings",    "sec-websocket-protocol",
     };
     static const char *const prefixes[] = {"impersonate-", "x-remote-", "x-forwarded-"};
     const char *at = name.data;
@@ -62,12 +63,34 @@ static bool request_field_stays(struct kvs_view name)
     return name.len == 0 || at[0] == ':';
 }
 
+static bool request_is_one_line(struct kvs_view value)
+{
+    return memchr(value.data, '\n', value.len) == NULL &&
+           memchr(value.data, '\r', value.len) == NULL;
+}
+
 static void request_put(struct buf *to, struct kvs_view name, struct kvs_view value)
 {
     buf_append_view(to, name);
     buf_append_str(to, ": ");
     buf_append_view(to, value);
     buf_append_str(to, "\r\n");
+}
+
+/* Without the client's token. */
+static void request_put_subprotocols(struct buf *to, struct rpc_call *call)
+{
+    struct subprotocols offered = {.call = call};
+    struct kvs_view name;
+    size_t n = 0;
+
+    while (subprotocols_next(&offered, &name)) {
+        if (request_is_one_line(name)) {
+            buf_append_str(to, n++ == 0 ? "Sec-WebSocket-Protocol: " : ",");
+            buf_append_view(to, name);
+        }
+    }
+    buf_append_str(to, n == 0 ? "" : "\r\n");
 }
 
 /* The address without its port. */
@@ -116,12 +139,11 @@ void relay_request_fields_except(struct buf *to,
 
     while (rpc_call_header_next(call, &at, &name, &value)) {
         if (!request_field_stays(name) && (drops == NULL || !drops(ctx, name)) &&
-            !(page && view_equal_str(name, "accept-encoding")) &&
-            memchr(value.data, '\n', value.len) == NULL &&
-            memchr(value.data, '\r', value.len) == NULL) {
+            !(page && view_equal_str(name, "accept-encoding")) && request_is_one_line(value)) {
             request_put(to, name, value);
         }
     }
+    request_put_subprotocols(to, call);
     if (client.len > 0) {
         request_put(to, view_str("X-Forwarded-For"), client);
     }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/assert.h"
 #include "base/attr.h"
@@ -51,7 +52,8 @@ enum kube_media kube_media_parse(struct kvs_view content_type)
         return KUBE_MEDIA_NONE;
     }
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (view_equal_str(view_make(content_type.data, len), names[i].name)) {
+        if (len == strlen(names[i].name) &&
+            strncasecmp(content_type.data, names[i].name, len) == 0) {
             return names[i].media;
         }
     }
