@@ -101,6 +101,11 @@ clients: dev ## compare etcd and kvstored through unmodified etcd clients (slow)
 	@tools/etcd-clients $(BUILD)/clients
 	@test/clients/run --server $(BUILD)/dev/bin/kvstored --clients $(BUILD)/clients
 
+.PHONY: python-client
+
+python-client: build ## run the Python client's tests on keelson start: make python-client SUITE=FOLDER [PYTHON=PROGRAM] (root)
+	@test/python-client/run --bin $(BUILD)/bin --suite $(SUITE) $(addprefix --python=,$(PYTHON)) --report $(BUILD)/python-client
+
 SECONDS ?= 3600
 # The released commit for mixed versions, and the folder with its kvstored. With OLD= all members are current.
 RELEASE ?= 4947dd1
