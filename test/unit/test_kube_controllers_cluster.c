@@ -36,6 +36,7 @@ static int sign(void *ctx,
 {
     (void)ctx;
     if (view_equal_str(request->pem, "later")) {
+        (void)snprintf(error->msg, sizeof error->msg, "no CA");
         return KVS_E_TLS;
     }
     if (view_equal_str(request->pem, "no")) {

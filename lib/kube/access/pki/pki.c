@@ -139,7 +139,8 @@ X509 *pki_read_cert(const char *file)
 /* Frees `bio`, which may be NULL. */
 static EVP_PKEY *pki_take_key(BIO *bio)
 {
-    EVP_PKEY *key = bio == NULL ? NULL : PEM_read_bio_PrivateKey(bio, NULL, NULL, NULL);
+    char password[] = ""; /* without one, OpenSSL would ask at the terminal */
+    EVP_PKEY *key = bio == NULL ? NULL : PEM_read_bio_PrivateKey(bio, NULL, NULL, password);
 
     BIO_free(bio);
     return key;
@@ -206,6 +207,12 @@ bool pki_extend(X509 *cert, X509 *issuer, int nid, const char *value)
     return ok;
 }
 
+bool pki_extend_key_id(X509 *cert, X509 *ca)
+{
+    return X509_get0_subject_key_id(ca) == NULL ||
+           pki_extend(cert, ca, NID_authority_key_identifier, "keyid");
+}
+
 static bool pki_set_serial(X509 *cert)
 {
     unsigned char bytes[SERIAL_BYTES];
@@ -257,10 +264,17 @@ X509 *pki_new(EVP_PKEY *key, const char *common_name, const char *organization, 
     return cert;
 }
 
+const EVP_MD *pki_digest(const EVP_PKEY *key)
+{
+    int id = EVP_PKEY_get_base_id(key);
+
+    return id == EVP_PKEY_ED25519 || id == EVP_PKEY_ED448 ? NULL : EVP_sha256();
+}
+
 bool pki_sign(X509 *cert, X509 *issuer, EVP_PKEY *issuer_key)
 {
     return X509_set_issuer_name(cert, X509_get_subject_name(issuer)) == 1 &&
-           X509_sign(cert, issuer_key, EVP_sha256()) > 0;
+           X509_sign(cert, issuer_key, pki_digest(issuer_key)) > 0;
 }
 
 X509 *pki_new_ca(EVP_PKEY *key, const char *common_name)
@@ -330,8 +344,7 @@ bool pki_extend_subject(X509 *cert, X509 *ca, const struct kube_pki_subject *sub
     pki_write_names(subject, &names);
     ok = !names.failed && pki_extend(cert, ca, NID_basic_constraints, "critical,CA:FALSE") &&
          pki_extend(cert, ca, NID_key_usage, "critical,digitalSignature,keyEncipherment") &&
-         pki_extend(cert, ca, NID_ext_key_usage, usage) &&
-         pki_extend(cert, ca, NID_authority_key_identifier, "keyid") &&
+         pki_extend(cert, ca, NID_ext_key_usage, usage) && pki_extend_key_id(cert, ca) &&
          (subject->n_names == 0 ||
           pki_extend(cert, ca, NID_subject_alt_name, (const char *)names.data));
     buf_fini(&names);

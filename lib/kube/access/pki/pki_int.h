@@ -24,6 +24,12 @@ bool pki_exists(const char *file);
 X509 *pki_read_cert(const char *file);
 EVP_PKEY *pki_read_key(const char *file);
 EVP_PKEY *pki_parse_key(struct kvs_view text);
+/* As kube_pki_check_key_file. The caller frees both results, also after an error. */
+int pki_read_pair(const char *cert_file,
+                  const char *key_file,
+                  X509 **ret_cert,
+                  EVP_PKEY **ret_key,
+                  struct kvs_error *error);
 /* A text for OpenSSL to read. */
 BIO *pki_open_text(struct kvs_view text);
 /* What was written to `bio`, which stays. */
@@ -41,6 +47,8 @@ bool pki_has_names(X509 *cert, const struct kube_pki_subject *subject);
 
 /* Adds an extension, given in OpenSSL's words. */
 bool pki_extend(X509 *cert, X509 *issuer, int nid, const char *value);
+/* Names the CA's key, if the CA has an identifier for it. */
+bool pki_extend_key_id(X509 *cert, X509 *ca);
 /* Version, a serial number, times and the key: everything but names, extensions and signature. It
  * holds since `backdated_s` ago, and for `seconds` from now. */
 X509 *pki_new_for(EVP_PKEY *key, int64_t backdated_s, int64_t seconds);
@@ -48,6 +56,8 @@ X509 *pki_new_for(EVP_PKEY *key, int64_t backdated_s, int64_t seconds);
 X509 *pki_new(EVP_PKEY *key, const char *common_name, const char *organization, unsigned days);
 X509 *pki_new_ca(EVP_PKEY *key, const char *common_name);
 bool pki_extend_subject(X509 *cert, X509 *ca, const struct kube_pki_subject *subject);
+/* What the key signs with; NULL for Edwards curves, which take no digest. */
+const EVP_MD *pki_digest(const EVP_PKEY *key);
 bool pki_sign(X509 *cert, X509 *issuer, EVP_PKEY *issuer_key);
 
 /* In seconds since 1970; 0 if it is malformed. */

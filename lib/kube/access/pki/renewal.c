@@ -32,15 +32,17 @@ unsigned pki_own_days(const X509 *cert)
                                NID_authority_key_identifier, NID_subject_alt_name};
     int64_t life_s = cert_end_s(cert) - cert_start_s(cert) - PKI_BACKDATED_S;
     int n = X509_get_ext_count(cert);
+    /* 1 if the CA has no key identifier */
+    int gap = X509_get_ext_by_NID(cert, NID_authority_key_identifier, -1) < 0;
 
     /* The clock is read twice, so there may be a second more. */
-    if (life_s < PKI_DAY_S || life_s % PKI_DAY_S > 1 || (n != 4 && n != 5)) {
+    if (life_s < PKI_DAY_S || life_s % PKI_DAY_S > 1 || (n + gap != 4 && n + gap != 5)) {
         return 0;
     }
     for (int i = 0; i < n; i++) {
         X509_EXTENSION *extension = X509_get_ext(cert, i);
 
-        if (OBJ_obj2nid(X509_EXTENSION_get_object(extension)) != nids[i] ||
+        if (OBJ_obj2nid(X509_EXTENSION_get_object(extension)) != nids[i < 3 ? i : i + gap] ||
             (X509_EXTENSION_get_critical(extension) == 1) != (i < 2)) {
             return 0;
         }

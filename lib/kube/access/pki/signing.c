@@ -1,6 +1,7 @@
 #include "kube/access/pki/signing.h"
 
 #include <arpa/inet.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
@@ -356,8 +357,7 @@ cert_extend(X509 *cert, X509 *ca, const struct kube_pki_request *r, X509_EXTENSI
          (key.len == 1 || pki_extend(cert, ca, NID_key_usage, (const char *)key.data)) &&
          (extended.len == 1 ||
           pki_extend(cert, ca, NID_ext_key_usage, (const char *)extended.data)) &&
-         pki_extend(cert, ca, NID_authority_key_identifier, "keyid") &&
-         (names == NULL || X509_add_ext(cert, names, -1) == 1);
+         pki_extend_key_id(cert, ca) && (names == NULL || X509_add_ext(cert, names, -1) == 1);
     buf_fini(&key);
     buf_fini(&extended);
     return ok;
@@ -379,6 +379,13 @@ static int64_t cert_backdated_s(int64_t seconds)
     return seconds / 4 < BACKDATED_S ? seconds / 4 : BACKDATED_S;
 }
 
+/* A certificate that outlived its CA would be renewed too late. */
+static bool cert_end_with(X509 *cert, const X509 *ca)
+{
+    return ASN1_TIME_compare(X509_get0_notAfter(cert), X509_get0_notAfter(ca)) <= 0 ||
+           X509_set1_notAfter(cert, X509_get0_notAfter(ca)) == 1;
+}
+
 static int cert_make(X509_REQ *from,
                      X509_NAME *subject,
                      X509_EXTENSION *names,
@@ -388,17 +395,22 @@ static int cert_make(X509_REQ *from,
                      struct buf *to,
                      struct kvs_error *error)
 {
-    X509 *ca = pki_read_cert(ca_cert_file);
-    EVP_PKEY *ca_key = pki_read_key(ca_key_file);
     X509 *cert = pki_new_for(X509_REQ_get0_pubkey(from), cert_backdated_s(r->seconds), r->seconds);
-    int err = 0;
+    EVP_PKEY *ca_key;
+    X509 *ca;
+    int err = pki_read_pair(ca_cert_file, ca_key_file, &ca, &ca_key, error);
 
-    if (ca == NULL || ca_key == NULL) {
-        err = pki_error(error, KVS_E_TLS, "%s: cannot read the CA", ca_cert_file);
-    } else if (cert == NULL || X509_set_subject_name(cert, subject) != 1 ||
-               !cert_extend(cert, ca, r, names) || !pki_sign(cert, ca, ca_key) ||
-               !cert_write(cert, to)) {
-        err = pki_error(error, KVS_E_TLS, "cannot create the certificate");
+    if (err == 0 && X509_cmp_current_time(X509_get0_notAfter(ca)) < 0) {
+        err = pki_error(error, KVS_E_TLS, "%.200s: the CA has expired", ca_cert_file);
+    }
+    if (err == 0 && (cert == NULL || X509_set_subject_name(cert, subject) != 1 ||
+                     !cert_end_with(cert, ca) || !cert_extend(cert, ca, r, names) ||
+                     !pki_sign(cert, ca, ca_key) || !cert_write(cert, to))) {
+        const char *reason = ERR_reason_error_string(ERR_peek_error());
+
+        err = pki_error(error, KVS_E_TLS, "%.150s: cannot create the certificate: %s", ca_cert_file,
+                        reason != NULL ? reason : "a usage is not supported");
+        ERR_clear_error();
     }
     X509_free(cert);
     EVP_PKEY_free(ca_key);

@@ -9,7 +9,7 @@
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/sync.h"
 
-enum { SECONDS_MIN = 600 };
+enum { SECONDS_MIN = 600, RETRY_MS = 10000 };
 
 static const char *const signers[] = {
     "kubernetes.io/kube-apiserver-client",
@@ -99,10 +99,13 @@ static void certificate_sync(struct control_sync *s, struct kvs_view name)
     } else if (err == KVS_E_INVALID) {
         certificate_refuse(s, status, error.msg);
     } else {
-        s->edit.failed = true; /* The CA cannot be used now: it is tried again. */
+        /* The condition Failed is final, and the CA may be repaired. */
+        control_event(s, object, "Warning", "SigningFailed", "Cannot sign the request: %s",
+                      error.msg);
+        control_again(s, RETRY_MS);
     }
     buf_fini(&pem);
-    if (!s->edit.failed) {
+    if (!s->edit.failed && (err == 0 || err == KVS_E_INVALID)) {
         (void)control_update(s, "certificatesigningrequests", "status", object);
     }
 }

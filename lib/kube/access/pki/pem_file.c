@@ -1,0 +1,108 @@
+#include "kube/access/pki/pem_file.h"
+
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <string.h>
+
+#include "base/text_file.h"
+#include "kube/access/pki/pki_int.h"
+
+enum { FILE_BYTES_MAX = 16 << 20 };
+
+/* NULL, or what is wrong. */
+static const char *certs_parse(struct kvs_view text, X509 **ret_first)
+{
+    BIO *bio = BIO_new_mem_buf(text.len > 0 ? text.data : "", (int)text.len);
+    X509 *cert;
+
+    if (bio == NULL) {
+        return "out of memory";
+    }
+    while ((cert = PEM_read_bio_X509_AUX(bio, NULL, NULL, NULL)) != NULL) {
+        if (*ret_first == NULL) {
+            *ret_first = cert;
+        } else {
+            X509_free(cert);
+        }
+    }
+    BIO_free(bio);
+    if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) {
+        return "a certificate is damaged";
+    }
+    return *ret_first == NULL ? "no certificate in PEM format" : NULL;
+}
+
+static const char *key_parse(struct kvs_view text, EVP_PKEY **ret_key)
+{
+    static const char mark[] = "ENCRYPTED";
+
+    *ret_key = pki_parse_key(text);
+    if (*ret_key != NULL) {
+        return NULL;
+    }
+    return text.len > 0 && memmem(text.data, text.len, mark, sizeof mark - 1) != NULL
+               ? "the key is encrypted; remove its password with openssl pkey"
+               : "no private key in PEM format";
+}
+
+/* One of `ret_cert` and `ret_key` is NULL. */
+static int
+pem_file_read(const char *file, X509 **ret_cert, EVP_PKEY **ret_key, struct kvs_error *error)
+{
+    struct buf text;
+    int err = KVS_E_TLS;
+
+    buf_init(&text);
+    if (text_file_read(file, FILE_BYTES_MAX, &text, error) == 0) {
+        const char *why = ret_cert != NULL ? certs_parse(buf_view(&text), ret_cert)
+                                           : key_parse(buf_view(&text), ret_key);
+
+        err = why == NULL ? 0 : pki_error(error, KVS_E_TLS, "%.180s: %s", file, why);
+    }
+    buf_fini(&text);
+    ERR_clear_error();
+    return err;
+}
+
+int pki_read_pair(const char *cert_file,
+                  const char *key_file,
+                  X509 **ret_cert,
+                  EVP_PKEY **ret_key,
+                  struct kvs_error *error)
+{
+    int err;
+
+    *ret_cert = NULL;
+    *ret_key = NULL;
+    err = pem_file_read(key_file, NULL, ret_key, error);
+    if (err != 0 || cert_file == NULL) {
+        return err;
+    }
+    err = pem_file_read(cert_file, ret_cert, NULL, error);
+    if (err == 0 && X509_check_private_key(*ret_cert, *ret_key) != 1) {
+        ERR_clear_error();
+        return pki_error(error, KVS_E_TLS, "%.120s: not the key of the first certificate in %s",
+                         key_file, cert_file);
+    }
+    return err;
+}
+
+int kube_pki_check_cert_file(const char *file, struct kvs_error *error)
+{
+    X509 *cert = NULL;
+    int err = pem_file_read(file, &cert, NULL, error);
+
+    X509_free(cert);
+    return err;
+}
+
+int kube_pki_check_key_file(const char *cert_file, const char *key_file, struct kvs_error *error)
+{
+    EVP_PKEY *key;
+    X509 *cert;
+    int err = pki_read_pair(cert_file, key_file, &cert, &key, error);
+
+    EVP_PKEY_free(key);
+    X509_free(cert);
+    return err;
+}
