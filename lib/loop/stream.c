@@ -499,6 +499,8 @@ static void stream_keep_alive(struct stream *s)
 /* The socket is connected: starts reading, and TLS if there is any. */
 static void stream_begin(struct stream *s)
 {
+    int err;
+
     (void)uv_tcp_nodelay(&s->tcp, 1);
     stream_keep_alive(s);
     stream_fill_address(s);
@@ -509,8 +511,9 @@ static void stream_begin(struct stream *s)
         }
         return;
     }
-    if (stream_tls_connected(s) != 0) {
-        stream_fail(s, KVS_E_NOMEM, "out of memory");
+    err = stream_tls_connected(s);
+    if (err != 0) {
+        stream_fail(s, err, err == KVS_E_TLS ? "the TLS server name is too long" : "out of memory");
         return;
     }
     s->state = STREAM_HANDSHAKE;

@@ -67,7 +67,8 @@ static int tls_alpn_select_cb(SSL *ssl,
 
 static int tls_client_setup(struct tls_session *t, const struct tls_options *o, const char *host)
 {
-    const char *name = o->server_name != NULL ? o->server_name : host;
+    const char *given = o->server_name != NULL ? o->server_name : host;
+    const char *name = *given != '\0' ? given : "localhost"; /* "https://:6443" */
     struct in6_addr ip;
     bool is_ip = inet_pton(AF_INET, name, &ip) == 1 || inet_pton(AF_INET6, name, &ip) == 1;
 
@@ -81,7 +82,8 @@ static int tls_client_setup(struct tls_session *t, const struct tls_options *o, 
         return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(t->ssl), name) == 1 ? 0 : KVS_E_NOMEM;
     }
     if (SSL_set_tlsext_host_name(t->ssl, name) != 1 || SSL_set1_host(t->ssl, name) != 1) {
-        return KVS_E_NOMEM;
+        ERR_clear_error();
+        return strlen(name) > TLSEXT_MAXLEN_host_name ? KVS_E_TLS : KVS_E_NOMEM;
     }
     return 0;
 }
