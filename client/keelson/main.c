@@ -47,6 +47,9 @@ int main(int argc, char **argv)
     if (strcmp(first, "__complete") == 0) {
         return subcommand_complete(argc - 1, argv + 1);
     }
+    if (strcmp(first, "--version") == 0) {
+        argv[1] += strlen("--");
+    }
     if (strcmp(first, local_options.name) == 0) {
         line.command = &local_options;
         argc--;

@@ -418,6 +418,9 @@ int main(int argc, char **argv)
     if (argc > 1 && strcmp(argv[1], "__complete") == 0) {
         return completion_answer(argc - 2, argv + 2);
     }
+    if (argc > 1 && strcmp(argv[1], "--version") == 0) {
+        argv[1] += strlen("--");
+    }
     flag_set_add(&ctl.flags, ctl_global_flags);
     code = run(&ctl, argc - 1, argv + 1);
     kvs_client_close(ctl.client);
