@@ -157,8 +157,11 @@ static int main_fail(struct kvs_error *error, const char *what, const char *valu
     return KVS_E_INVALID;
 }
 
-static int main_provider(const struct arguments *a, struct manager *m, struct kvs_error *error)
+static int main_provider(struct arguments *a, struct manager *m, struct kvs_error *error)
 {
+    const struct named_file file = {"--cloud-config", a->provider_file, NAMED_TEXT, NAMED_REQUIRED};
+    int err;
+
     if (a->provider == NULL) {
         return main_fail(error, "--cloud-provider is required: socket", "");
     }
@@ -168,7 +171,8 @@ static int main_provider(const struct arguments *a, struct manager *m, struct kv
     if (a->provider_file == NULL) {
         return main_fail(error, "--cloud-config is required: a file with the socket's path", "");
     }
-    return provider_config_read(a->provider_file, &m->provider_config, error);
+    err = named_files_check(&a->shared.files, &file, 1, error);
+    return err != 0 ? err : provider_config_read(a->provider_file, &m->provider_config, error);
 }
 
 static int main_routes(struct arguments *a, struct kvs_error *error)

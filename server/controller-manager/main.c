@@ -8,6 +8,7 @@
 #include "base/text_file.h"
 #include "base/view.h"
 #include "flags/flags.h"
+#include "kube/access/pki/pki.h"
 #include "kube/control/component/component.h"
 #include "kube/control/controllers/address_pool.h"
 #include "kube/control/controllers/config.h"
@@ -15,12 +16,13 @@
 #include "kube/control/controllers/node_ranges.h"
 #include "kube/object/text/duration.h"
 #include "kube/object/text/ip.h"
+#include "kube/storage/client/kubeconfig.h"
 #include "selection.h"
 #include "shared/component_flags.h"
 #include "signers.h"
 #include "unsupported.h"
 
-enum { ROOT_CA_MAX = 65536 };
+enum { ROOT_CA_MAX = 1000 * 1000 };
 
 struct arguments {
     struct kube_component_options component;
@@ -50,6 +52,7 @@ struct arguments {
 struct manager {
     struct selection selection;
     struct control *control;
+    bool lacks_root_ca;
 };
 
 /* --- work ------------------------------------------------------------------------------------- */
@@ -63,6 +66,10 @@ static int manager_start(void *ctx, const struct kube_component *component)
                                             .seed = component->seed,
                                             .log = component->log};
 
+    if (m->lacks_root_ca) {
+        log_warn(component->log, "there is no CA for kube-root-ca.crt, so pods cannot verify the "
+                                 "API server; set --root-ca-file");
+    }
     return control_open(&options, m->selection.controllers, &m->control);
 }
 
@@ -94,7 +101,8 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
          "controllers to run: * for all except bootstrap-signer and token-cleaner, NAME to add "
          "one, -NAME to remove one"},
         {NULL, "root-ca-file", FLAG_STRING, &a->root_ca_file, "",
-         "CA file to publish in each namespace as ConfigMap kube-root-ca.crt"},
+         "CA file to publish in each namespace as ConfigMap kube-root-ca.crt; default: the CA of "
+         "--kubeconfig"},
         {NULL, "cluster-signing-duration", FLAG_STRING, &a->signing_duration, "8760h",
          "maximum validity of signed certificates"},
         {NULL, "legacy-service-account-token-clean-up-period", FLAG_STRING,
@@ -185,12 +193,43 @@ static int main_rate(const char *flag, const char *text, double *ret_rate, struc
     return *text != '\0' && *end == '\0' && *ret_rate >= 0 ? 0 : main_fail(error, flag, text);
 }
 
-static int main_root_ca(const char *path, struct kvs_view *ret_pem, struct kvs_error *error)
+/* Only the certificates: the file may hold a key, too. A bad kubeconfig is reported when it is
+ * used. */
+static int main_kubeconfig_ca(const char *file, const char *server, struct buf *to)
+{
+    struct kubeconfig config;
+    struct buf text;
+    int err;
+
+    if (kubeconfig_read_for(file, server, &config, NULL) != 0) {
+        return 0;
+    }
+    buf_init(&text);
+    if (config.tls.ca_file != NULL &&
+        text_file_read(config.tls.ca_file, ROOT_CA_MAX, &text, NULL) != 0) {
+        buf_clear(&text);
+    }
+    err = kube_pki_join(view_str(config.tls.ca_text != NULL ? config.tls.ca_text : ""),
+                        buf_view(&text), to);
+    buf_fini(&text);
+    kubeconfig_fini(&config);
+    return err;
+}
+
+static int main_root_ca(struct arguments *a, struct kvs_error *error)
 {
     static struct buf pem;
-    int err = path == NULL || *path == '\0' ? 0 : text_file_read(path, ROOT_CA_MAX, &pem, error);
+    const struct kube_component_options *o = &a->component;
+    const char *kubeconfig = o->kubeconfig != NULL ? o->kubeconfig : o->metrics_kubeconfig;
+    const struct named_file file = {"--root-ca-file", a->root_ca_file, NAMED_CERTS, NAMED_REQUIRED};
+    int err = named_files_check(&a->shared.files, &file, 1, error);
 
-    *ret_pem = buf_view(&pem);
+    if (err == 0 && file.path != NULL && *file.path != '\0') {
+        err = text_file_read(file.path, ROOT_CA_MAX, &pem, error);
+    } else if (err == 0 && kubeconfig != NULL) {
+        err = main_kubeconfig_ca(kubeconfig, o->server, &pem);
+    }
+    a->config.root_ca = pem.len > 0 ? buf_view(&pem) : view_str("");
     return err;
 }
 
@@ -308,9 +347,6 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
                         &c->autoscaler_tolerance, error);
     }
     if (err == 0) {
-        err = main_root_ca(a->root_ca_file, &c->root_ca, error);
-    }
-    if (err == 0) {
         err = main_signing(a, error);
     }
     if (err == 0) {
@@ -337,12 +373,14 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
     c->autoscaler_readiness_delay_ms = a->autoscaler_readiness_delay_ms;
     c->node_monitor_grace_ms = a->monitor_grace_ms;
     c->node_startup_grace_ms = a->startup_grace_ms;
-    return err != 0 ? err : component_flags_settle(&a->shared, error);
+    err = err != 0 ? err : component_flags_settle(&a->shared, error);
+    err = err != 0 ? err : signers_check_files(&a->signers, &a->shared.files, error);
+    return err != 0 ? err : main_root_ca(a, error);
 }
 
 static int main_run(struct arguments *a, struct kvs_error *error)
 {
-    struct manager m = {0};
+    struct manager m = {.lacks_root_ca = a->config.root_ca.len == 0};
     int err = selection_make(&m.selection, a->controllers != NULL ? a->controllers : "*",
                              &a->config, error);
 

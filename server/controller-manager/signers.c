@@ -132,3 +132,29 @@ int signers_settle(struct signers *s, struct controllers_config *config, struct 
     config->sign_ctx = s;
     return 0;
 }
+
+int signers_check_files(const struct signers *s, struct named_files *all, struct kvs_error *error)
+{
+    const struct named_file files[] = {
+        {"--cluster-signing-cert-file", s->all.cert_file, NAMED_CERTS, NAMED_REQUIRED},
+        {"--cluster-signing-key-file", s->all.key_file, NAMED_CERT_KEY, NAMED_REQUIRED},
+        {"--cluster-signing-kube-apiserver-client-cert-file", s->each[0].cert_file, NAMED_CERTS,
+         NAMED_REQUIRED},
+        {"--cluster-signing-kube-apiserver-client-key-file", s->each[0].key_file, NAMED_CERT_KEY,
+         NAMED_REQUIRED},
+        {"--cluster-signing-kubelet-client-cert-file", s->each[1].cert_file, NAMED_CERTS,
+         NAMED_REQUIRED},
+        {"--cluster-signing-kubelet-client-key-file", s->each[1].key_file, NAMED_CERT_KEY,
+         NAMED_REQUIRED},
+        {"--cluster-signing-kubelet-serving-cert-file", s->each[2].cert_file, NAMED_CERTS,
+         NAMED_REQUIRED},
+        {"--cluster-signing-kubelet-serving-key-file", s->each[2].key_file, NAMED_CERT_KEY,
+         NAMED_REQUIRED},
+        {"--cluster-signing-legacy-unknown-cert-file", s->each[3].cert_file, NAMED_CERTS,
+         NAMED_REQUIRED},
+        {"--cluster-signing-legacy-unknown-key-file", s->each[3].key_file, NAMED_CERT_KEY,
+         NAMED_REQUIRED},
+    };
+
+    return named_files_check(all, files, ARRAY_LEN(files), error);
+}

@@ -4,6 +4,7 @@
 
 #include "flags/flags.h"
 #include "kube/control/controllers/config.h"
+#include "shared/named_files.h"
 
 enum { N_SIGNERS = 4 };
 
@@ -25,5 +26,8 @@ void signers_add_flags(struct flag_table *table, struct signers *s);
  * each request, so they can be replaced. KVS_E_INVALID, in words in `error`. */
 KVS_MUST_USE int
 signers_settle(struct signers *s, struct controllers_config *config, struct kvs_error *error);
+
+KVS_MUST_USE int
+signers_check_files(const struct signers *s, struct named_files *all, struct kvs_error *error);
 
 #endif

@@ -1,6 +1,6 @@
 if(TARGET kvs_kube_dns_driver)
   kvs_program(kube-dns SRCS main.c DEPS flags kube_dns_driver)
-  target_link_libraries(kube-dns PRIVATE kvs_server_shared)
+  target_link_libraries(kube-dns PRIVATE kvs_server_shared kvs_server_files)
   install(TARGETS kube-dns)
   install(FILES ${PROJECT_SOURCE_DIR}/man/kube-dns.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 endif()

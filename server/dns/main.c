@@ -8,9 +8,11 @@
 #include "kube/node/dns/driver/server.h"
 #include "kube/object/schema/version.h"
 #include "shared/limits.h"
+#include "shared/named_files.h"
 #include "base/notify.h"
 
 struct arguments {
+    struct named_files files;
     struct dns_server_options server;
     const char *log_level;
     bool validate;
@@ -63,6 +65,17 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
     return err;
 }
 
+static int main_check_files(struct arguments *a, struct kvs_error *error)
+{
+    const struct named_file files[] = {
+        {"--conf", a->server.corefile, NAMED_TEXT, NAMED_REQUIRED},
+        {"--kubeconfig", a->validate ? NULL : a->server.kubeconfig, NAMED_KUBECONFIG,
+         NAMED_REQUIRED},
+    };
+
+    return named_files_check(&a->files, files, ARRAY_LEN(files), error);
+}
+
 int main(int argc, char **argv)
 {
     struct arguments a = {
@@ -78,6 +91,7 @@ int main(int argc, char **argv)
         (void)printf("Kubernetes %s\n", KUBE_VERSION);
         return 0;
     }
+    err = err != 0 ? err : main_check_files(&a, &error);
     if (err == 0 && a.validate) {
         err = dns_server_check(&a.server, &error);
     } else if (err == 0) {
@@ -86,7 +100,7 @@ int main(int argc, char **argv)
         err = dns_server_run(&a.server, &error);
     }
     if (err != 0) {
-        (void)fprintf(stderr, "kube-dns: %s\n", error.msg);
+        named_files_print_error(&a.files, "kube-dns", &error);
     }
     return err == 0 ? 0 : 1;
 }

@@ -5,10 +5,13 @@
 
 #include "flags/flags.h"
 #include "hollow.h"
+#include "kube/object/schema/version.h"
+#include "shared/named_files.h"
 
 static int
 main_parse(struct hollow_options *o, bool *help, int argc, char **argv, struct kvs_error *e)
 {
+    bool version = false;
     const struct flag table[] = {
         {"Cluster", "kubeconfig", FLAG_STRING, &o->kubeconfig, "$KUBECONFIG",
          "kubeconfig of an administrator or a member of system:nodes"},
@@ -46,6 +49,7 @@ main_parse(struct hollow_options *o, bool *help, int argc, char **argv, struct k
          "address to listen on for commands: POST /nodes/node02/stop, .../start, GET /status"},
         {NULL, "control-token-file", FLAG_STRING, &o->control_token_file, "",
          "file to write a new bearer token to; stopping and starting nodes then requires it"},
+        {NULL, "version", FLAG_BOOL, &version, "", "print the version and exit"},
         {NULL, "help", FLAG_BOOL, help, "", "print this text and exit"},
     };
     const struct flags flags = {
@@ -54,6 +58,9 @@ main_parse(struct hollow_options *o, bool *help, int argc, char **argv, struct k
 
     if (err == 0 && *help) {
         flags_print(&flags);
+    } else if (err == 0 && version) {
+        (void)printf("Kubernetes %s\n", KUBE_VERSION);
+        *help = true;
     } else if (err == 0 &&
                (o->kubeconfig == NULL || o->nodes == 0 || o->nodes > 65000 || o->static_ms == 0)) {
         (void)snprintf(e->msg, sizeof e->msg,
@@ -68,6 +75,19 @@ main_parse(struct hollow_options *o, bool *help, int argc, char **argv, struct k
         err = KVS_E_INVALID;
     }
     return err;
+}
+
+static int
+main_check_files(const struct hollow_options *o, struct named_files *all, struct kvs_error *e)
+{
+    const struct named_file files[] = {
+        {"--kubeconfig", o->kubeconfig, NAMED_KUBECONFIG, NAMED_REQUIRED},
+        {"--node-kubeconfigs", o->node_kubeconfigs, NAMED_DIRECTORY, NAMED_REQUIRED},
+        {"--static-pods", o->static_pods, NAMED_ANY, NAMED_EXPECTED},
+        {"--control-token-file", o->control_token_file, NAMED_OUTPUT, NAMED_OPTIONAL},
+    };
+
+    return named_files_check(all, files, ARRAY_LEN(files), e);
 }
 
 int main(int argc, char **argv)
@@ -87,14 +107,16 @@ int main(int argc, char **argv)
                                      .runs_pods = true,
                                      .events = true};
     struct kvs_error error = {0};
+    struct named_files files = {.n = 0};
     bool help = false;
 
     if (main_parse(&options, &help, argc, argv, &error) != 0) {
         (void)fprintf(stderr, "hollow-nodes: %s\n", error.msg);
         return 2;
     }
-    if (!help && hollow_run(&options, &error) != 0) {
-        (void)fprintf(stderr, "hollow-nodes: %s\n", error.msg);
+    if (!help &&
+        (main_check_files(&options, &files, &error) != 0 || hollow_run(&options, &error) != 0)) {
+        named_files_print_error(&files, "hollow-nodes", &error);
         return 1;
     }
     return 0;

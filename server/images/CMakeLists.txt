@@ -9,7 +9,7 @@ if(TARGET kube-dns AND NOT KVS_FUZZ)
     DEPENDS pause.c)
   # No other process shares the libraries of an image, so they are linked in, and only the parts that it uses.
   add_executable(image-dns $<TARGET_OBJECTS:kube-dns>)
-  target_link_libraries(image-dns PRIVATE kvs_kube_dns_driver kvs_server_shared kvs_flags)
+  target_link_libraries(image-dns PRIVATE kvs_kube_dns_driver kvs_server_shared kvs_server_files kvs_flags)
   set_target_properties(image-dns PROPERTIES OUTPUT_NAME kube-dns RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}
     LINKER_LANGUAGE C KVS_STATIC_LIBRARIES "OPENSSL;NGHTTP2;UV;YAML;XXHASH")
   set_property(TARGET image-dns PROPERTY LINK_DEPENDS ${KVS_ARCHIVE_STAMP})

@@ -10,6 +10,7 @@
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "provider_files.h"
 #include "settings.h"
+#include "shared/named_files.h"
 #include "unsupported.h"
 #include "kube/node/kubelet/taints.h"
 
@@ -146,6 +147,9 @@ static int parse(struct kubelet_options *o,
         {NULL, "version", FLAG_BOOL, &o->version, "", "print the version and exit"},
         {NULL, "help", FLAG_BOOL, help, "", "print this text and exit"},
     };
+    const char **paths[] = {
+        &o->kubeconfig,  &o->bootstrap_kubeconfig, &o->config,    &o->pinned_images,
+        &s->static_pods, &s->client_ca_file,       &s->cert_file, &s->key_file};
     struct flag_table table = {.n = 0};
     struct flags flags = {
         .table = table.items, .env_prefix = "KUBELET_", .quiet = quiet, .arena = &s->arena};
@@ -156,6 +160,7 @@ static int parse(struct kubelet_options *o,
     unsupported_add(&table);
     flags.n = table.n;
     err = process_flags_parse(&s->process, &flags, argc, argv, e);
+    named_files_drop_empty(paths, ARRAY_LEN(paths));
     if (err == 0 && *help) {
         flags_print(&flags);
     }
@@ -185,9 +190,54 @@ static int set_cloud(struct kubelet_options *o, struct kvs_error *e)
     return taints != NULL ? 0 : KVS_E_NOMEM;
 }
 
-/* The command line is read twice: it names the configuration file, and overrides it. */
 static int
-configure(struct kubelet_options *o, bool *help, int argc, char **argv, struct kvs_error *e)
+check_config_files(const struct kubelet_options *o, struct named_files *all, struct kvs_error *e)
+{
+    const struct named_file files[] = {
+        {"--config", o->config, NAMED_TEXT, NAMED_REQUIRED},
+        {"--config-dir", o->config_dir, NAMED_DIRECTORY, NAMED_REQUIRED},
+        {"--image-credential-provider-config", o->provider_config, NAMED_ANY, NAMED_REQUIRED},
+        {"--image-credential-provider-bin-dir", o->provider_dir, NAMED_DIRECTORY, NAMED_REQUIRED},
+    };
+
+    return named_files_check(all, files, ARRAY_LEN(files), e);
+}
+
+/* Not for --check-config, which installers run before these files exist. A node that joins replaces
+ * a bad kubeconfig, and kubeadm deletes the bootstrap kubeconfig afterwards. */
+static int
+check_node_files(const struct kubelet_options *o, struct named_files *all, struct kvs_error *e)
+{
+    const struct kubelet_settings *s = &o->settings;
+    bool joins = o->bootstrap_kubeconfig != NULL;
+    const struct named_file files[] = {
+        {"--kubeconfig", o->kubeconfig, joins ? NAMED_OUTPUT : NAMED_KUBECONFIG,
+         joins ? NAMED_OPTIONAL : NAMED_REQUIRED},
+        {"--bootstrap-kubeconfig", o->bootstrap_kubeconfig, NAMED_TEXT, NAMED_OPTIONAL},
+        {"--client-ca-file (authentication.x509.clientCAFile)", s->client_ca_file, NAMED_CERTS,
+         NAMED_REQUIRED},
+        {"--tls-cert-file (tlsCertFile)", s->cert_file, NAMED_CERTS, NAMED_REQUIRED},
+        {"--tls-private-key-file (tlsPrivateKeyFile)", s->key_file, NAMED_CERT_KEY, NAMED_REQUIRED},
+        {"--resolv-conf (resolvConf)", s->resolv_conf, NAMED_TEXT, NAMED_EXPECTED},
+        {"--pod-manifest-path (staticPodPath)", s->static_pods, NAMED_ANY, NAMED_EXPECTED},
+        {"--pinned-images-file", o->pinned_images, NAMED_TEXT, NAMED_EXPECTED},
+        {"--volume-plugin-dir (volumePluginDir)", s->volume_plugin_dir, NAMED_DIRECTORY,
+         NAMED_OPTIONAL},
+        {"--cert-dir", o->cert_dir, NAMED_DIRECTORY, NAMED_OPTIONAL},
+        {"--root-dir", o->root_dir, NAMED_DIRECTORY, NAMED_OPTIONAL},
+        {"--pod-log-dir", o->log_dir, NAMED_DIRECTORY, NAMED_OPTIONAL},
+    };
+
+    return named_files_check(all, files, ARRAY_LEN(files), e);
+}
+
+/* The command line is read twice: it names the configuration file, and overrides it. */
+static int configure(struct kubelet_options *o,
+                     struct named_files *files,
+                     bool *help,
+                     int argc,
+                     char **argv,
+                     struct kvs_error *e)
 {
     const struct flag swap = {.type = FLAG_BOOL, .target = &o->settings.fail_swap_on};
     struct field_flags fields;
@@ -196,7 +246,8 @@ configure(struct kubelet_options *o, bool *help, int argc, char **argv, struct k
     if (err != 0 || *help || o->version) {
         return err;
     }
-    err = settings_read(&o->settings, o->config, o->config_dir, &fields, e);
+    err = check_config_files(o, files, e);
+    err = err != 0 ? err : settings_read(&o->settings, o->config, o->config_dir, &fields, e);
     if (err == 0) {
         err = parse(o, &fields, help, false, argc, argv, e);
     }
@@ -242,19 +293,21 @@ int main(int argc, char **argv)
                                       .cloud_provider = "",
                                       .write_settings = settings_write};
     struct kvs_error error = {0};
+    struct named_files files = {.n = 0};
     bool help = false;
     int status = 0;
 
     settings_init(&options.settings);
-    if (configure(&options, &help, argc, argv, &error) != 0) {
-        (void)fprintf(stderr, "kubelet: %s\n", error.msg);
+    if (configure(&options, &files, &help, argc, argv, &error) != 0) {
+        named_files_print_error(&files, "kubelet", &error);
         status = 2;
     } else if (options.version) {
         (void)printf("Kubernetes %s\n", KUBE_VERSION);
     } else if (!help && !options.check &&
                (host_prepare(&options.settings, &error) != 0 ||
+                check_node_files(&options, &files, &error) != 0 ||
                 kubelet_run(&options, &error) != 0)) {
-        (void)fprintf(stderr, "kubelet: %s\n", error.msg);
+        named_files_print_error(&files, "kubelet", &error);
         status = 1;
     }
     settings_fini(&options.settings);

@@ -13,12 +13,14 @@
 #include "kube/node/proxy/driver/process.h"
 #include "kube/object/schema/version.h"
 #include "shared/limits.h"
+#include "shared/named_files.h"
 #include "base/notify.h"
 #include "flags/process_flags.h"
 
 #define KEY_FOLDER "/var/lib/keelson/wireguard"
 
 struct arguments {
+    struct named_files files;
     struct proxy_process_options process;
     struct proxy_settings settings;
     struct proxy_config config;
@@ -385,8 +387,24 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
     return err != 0 ? err : main_ranges(a, error);
 }
 
+static int main_check_files(struct arguments *a, struct kvs_error *error)
+{
+    bool has_keys = a->settings.network.mode == POD_NETWORK_WIREGUARD;
+    const struct named_file files[] = {
+        {"--kubeconfig (clientConnection.kubeconfig)", a->kubeconfig, NAMED_KUBECONFIG,
+         NAMED_REQUIRED},
+        {"--cni-conf-dir", a->cni_folder, NAMED_DIRECTORY, NAMED_OPTIONAL},
+        {"--cni-bin-dir", a->settings.network.plugin_folder, NAMED_DIRECTORY, NAMED_OPTIONAL},
+        {"--wireguard-key-dir", has_keys ? a->settings.network.key_folder : NULL, NAMED_DIRECTORY,
+         NAMED_OPTIONAL},
+    };
+
+    return named_files_check(&a->files, files, ARRAY_LEN(files), error);
+}
+
 static int main_run(struct arguments *a, struct kvs_error *error)
 {
+    const struct named_file config = {"--config", a->config_file, NAMED_TEXT, NAMED_REQUIRED};
     int err;
 
     if (a->version) {
@@ -396,7 +414,9 @@ static int main_run(struct arguments *a, struct kvs_error *error)
     if (a->cleanup) {
         return proxy_driver_clean(error);
     }
-    err = main_settle(a, error);
+    err = named_files_check(&a->files, &config, 1, error);
+    err = err != 0 ? err : main_settle(a, error);
+    err = err != 0 || a->check ? err : main_check_files(a, error);
     if (err != 0 || a->check) {
         return err;
     }
@@ -439,7 +459,7 @@ int main(int argc, char **argv)
         err = main_run(&a, &error);
     }
     if (err != 0) {
-        (void)fprintf(stderr, "kube-proxy: %s\n", error.msg);
+        named_files_print_error(&a.files, "kube-proxy", &error);
     }
     arena_fini(&a.arena);
     return err == 0 ? 0 : 1;

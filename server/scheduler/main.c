@@ -116,8 +116,14 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
 
 static int main_settle(struct arguments *a, struct kvs_error *error)
 {
-    int err = main_read_config(a, error);
+    const struct named_file files[] = {
+        {"--config", a->config_file, NAMED_TEXT, NAMED_REQUIRED},
+        {"clientConnection.kubeconfig", a->config.kubeconfig, NAMED_KUBECONFIG, NAMED_REQUIRED},
+    };
+    int err = named_files_check(&a->shared.files, &files[0], 1, error);
 
+    err = err != 0 ? err : main_read_config(a, error);
+    err = err != 0 ? err : named_files_check(&a->shared.files, &files[1], 1, error);
     return err != 0 ? err : component_flags_settle(&a->shared, error);
 }
 

@@ -13,8 +13,14 @@ if(TARGET kvs_kube)
   target_link_libraries(kvs_server_config PRIVATE kvs_options PUBLIC kvs_flags kvs_kube kvs_server_shared)
 endif()
 
+# The check of the files that flags name.
+if(TARGET kvs_kube_client)
+  add_library(kvs_server_files STATIC named_files.c)
+  target_link_libraries(kvs_server_files PRIVATE kvs_options PUBLIC kvs_kube_client kvs_kube_pki kvs_server_shared)
+endif()
+
 # The flags and the frame of main() for the scheduler and both controller managers.
 if(TARGET kvs_kube_component)
   add_library(kvs_server_component STATIC component_flags.c)
-  target_link_libraries(kvs_server_component PRIVATE kvs_options PUBLIC kvs_process_flags kvs_server_shared kvs_kube_component)
+  target_link_libraries(kvs_server_component PRIVATE kvs_options PUBLIC kvs_process_flags kvs_server_files kvs_kube_component)
 endif()

@@ -213,11 +213,14 @@ bool component_flags_is_given(const struct component_flags *c, const char *name)
     return false;
 }
 
-/* Installers pass empty values for what they leave unset. */
 static void settle_empty(struct kube_component_options *o)
 {
     struct kube_component_serving *s = &o->serving;
     const char **texts[] = {&o->kubeconfig,
+                            &o->metrics_kubeconfig,
+                            &o->store_tls.ca_file,
+                            &o->store_tls.cert_file,
+                            &o->store_tls.key_file,
                             &o->server,
                             &s->cert_file,
                             &s->key_file,
@@ -227,11 +230,7 @@ static void settle_empty(struct kube_component_options *o)
                             &s->access.authorization_kubeconfig,
                             &s->access.proxies.ca_file};
 
-    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
-        if (*texts[i] != NULL && **texts[i] == '\0') {
-            *texts[i] = NULL;
-        }
-    }
+    named_files_drop_empty(texts, ARRAY_LEN(texts));
 }
 
 static int settle_prefix(struct component_flags *c, struct kvs_error *error)
@@ -322,6 +321,30 @@ int component_flags_settle(struct component_flags *c, struct kvs_error *error)
     return err;
 }
 
+static int check_files(struct component_flags *c, struct kvs_error *error)
+{
+    const struct kube_component_options *o = c->options;
+    const struct kube_component_serving *s = &o->serving;
+    const struct named_file files[] = {
+        {"--kubeconfig", o->kubeconfig, NAMED_KUBECONFIG, NAMED_REQUIRED},
+        {"--metrics-kubeconfig", o->metrics_kubeconfig, NAMED_KUBECONFIG, NAMED_REQUIRED},
+        {"--etcd-cafile", o->store_tls.ca_file, NAMED_CERTS, NAMED_REQUIRED},
+        {"--etcd-certfile", o->store_tls.cert_file, NAMED_CERTS, NAMED_REQUIRED},
+        {"--etcd-keyfile", o->store_tls.key_file, NAMED_CERT_KEY, NAMED_REQUIRED},
+        {"--tls-cert-file", s->cert_file, NAMED_CERTS, NAMED_REQUIRED},
+        {"--tls-private-key-file", s->key_file, NAMED_CERT_KEY, NAMED_REQUIRED},
+        {"--cert-dir", s->cert_dir, NAMED_DIRECTORY, NAMED_OPTIONAL},
+        {"--client-ca-file", s->client_ca_file, NAMED_CERTS, NAMED_REQUIRED},
+        {"--requestheader-client-ca-file", s->access.proxies.ca_file, NAMED_CERTS, NAMED_REQUIRED},
+        {"--authentication-kubeconfig", s->access.authentication_kubeconfig, NAMED_KUBECONFIG,
+         NAMED_REQUIRED},
+        {"--authorization-kubeconfig", s->access.authorization_kubeconfig, NAMED_KUBECONFIG,
+         NAMED_REQUIRED},
+    };
+
+    return named_files_check(&c->files, files, ARRAY_LEN(files), error);
+}
+
 static void notify_ready(void *ctx)
 {
     (void)ctx;
@@ -330,16 +353,19 @@ static void notify_ready(void *ctx)
 
 int component_main_run(struct component_flags *c, struct kvs_error *error)
 {
+    int err = check_files(c, error);
+
+    err = err != 0 ? err : named_files_check_sni(&c->files, &c->process.tls, error);
     c->options->ready = notify_ready;
     (void)signal(SIGPIPE, SIG_IGN);
     limits_raise_files();
-    return kube_component_run(c->options, error);
+    return err != 0 ? err : kube_component_run(c->options, error);
 }
 
 void component_main_end(struct component_flags *c, int err, const struct kvs_error *error)
 {
     if (err != 0) {
-        (void)fprintf(stderr, "%s: %s\n", c->options->name, error->msg);
+        named_files_print_error(&c->files, c->options->name, error);
     }
     arena_fini(&c->arena);
 }

@@ -13,11 +13,13 @@
 
 #include "base/arena.h"
 #include "kube/control/component/component.h"
+#include "shared/named_files.h"
 #include "flags/process_flags.h"
 
 /* Must not move. The options borrow from it until component_main_end. */
 struct component_flags {
     struct kube_component_options *options;
+    struct named_files files;
     struct flag_table table; /* the program adds its own flags here */
     bool given[FLAG_TABLE_MAX];
     struct arena arena;

@@ -10,7 +10,7 @@ from harness.processes import free_ports
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
 VERSIONED = ("kube-apiserver", "kube-controller-manager", "cloud-controller-manager", "kube-scheduler", "kube-proxy", "kube-dns",
-             "kubelet", "keelson-cni", "kvstored")
+             "kubelet", "keelson-cni", "kvstored", "hollow-nodes", "keelson", "kvctl")
 
 
 def run(b, program, *flags):
@@ -28,7 +28,7 @@ def case_version_and_help(b):
     for program in VERSIONED:
         done = run(b, program, "--version")
         assert done.returncode == 0 and any(c.isdigit() for c in done.stdout), done
-    for command in (*VERSIONED, "hollow-nodes", "keelson", "kvctl", "kvstored gateway", "kvstored grpc-proxy"):
+    for command in (*VERSIONED, "kvstored gateway", "kvstored grpc-proxy"):
         done = run(b, *command.split(), "--help")
         assert done.returncode == 0 and "--help" in done.stdout, done
     assert run(b, "kvstored", "--h").stdout == run(b, "kvstored", "--help").stdout

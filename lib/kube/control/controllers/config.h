@@ -30,7 +30,7 @@ typedef int controllers_node_request_fn(const struct controllers_signing *reques
 
 struct controllers_config {
     const struct kube_gates *gates; /* NULL: the defaults */
-    struct kvs_view root_ca;        /* PEM, published in each namespace; empty: nothing is */
+    struct kvs_view root_ca;        /* PEM, published in each namespace; NULL: nothing is */
     /* "10.244.0.0/16,fd00:10:244::/56": nodes get parts of them; NULL: they do not */
     const char *cluster_cidr;
     const char *service_cidr;     /* likewise: no node gets a part that overlaps them; NULL: none */

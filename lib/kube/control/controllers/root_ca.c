@@ -48,11 +48,12 @@ static void root_ca_sync(struct control_sync *s, struct kvs_view namespace)
     struct kvs_view ca = controllers_config(s)->root_ca;
     yyjson_mut_val *map;
 
-    if (ca.len == 0 || !namespace_is_active(s->control, namespace)) {
+    if (ca.data == NULL || !namespace_is_active(s->control, namespace)) {
         return;
     }
     map = control_get(s, "configmaps", namespace, root_ca_name);
-    if (s->edit.failed || root_ca_is_right(map, ca)) {
+    /* Without a CA, pods still need the ConfigMap to start, but its content is left to others. */
+    if (s->edit.failed || (map != NULL && ca.len == 0) || root_ca_is_right(map, ca)) {
         return;
     }
     if (map != NULL) {
