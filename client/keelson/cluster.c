@@ -306,6 +306,8 @@ static void cluster_add_apiserver(struct cluster *c, const struct kube_pki_store
         cluster_arg(p, "--bind-address=127.0.0.1");
     }
     cluster_arg(p, "--secure-port=%u", c->options.port);
+    cluster_arg(p, "--scheduler-health-port=%u", c->options.port + 2);
+    cluster_arg(p, "--controller-manager-health-port=%u", c->options.port + 3);
     cluster_arg(p, "--write-kubeconfig=%s", c->admin_config);
     cluster_arg(p, "--create-manifests=%s", c->addon_dir);
     extra_config_append(&c->extra_config, "apiserver", p);

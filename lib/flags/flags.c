@@ -43,8 +43,8 @@ void flag_table_add(struct flag_table *table, const struct flag *flags, size_t n
 
 bool flag_is_bool(const struct flag *flag)
 {
-    return flag->type == FLAG_BOOL || flag->type == FLAG_NO_EFFECT_BOOL ||
-           flag->type == FLAG_REFUSED_BOOL;
+    return flag->type == FLAG_BOOL || flag->type == FLAG_OPTIONAL ||
+           flag->type == FLAG_NO_EFFECT_BOOL || flag->type == FLAG_REFUSED_BOOL;
 }
 
 static bool flag_is_refused(const struct flag *flag)

@@ -15,6 +15,7 @@ enum flag_type {
     FLAG_LIST,        /* struct flag_list *: one more each time that it is given */
     FLAG_CSV,         /* const char **, NULL at first: repeated values are joined with commas */
     FLAG_BOOL,        /* bool * */
+    FLAG_OPTIONAL,    /* const char **: "true" unless it is given as --name=value */
     FLAG_UINT,        /* unsigned * */
     FLAG_U32,         /* uint32_t * */
     FLAG_U64,         /* uint64_t * */

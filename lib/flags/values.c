@@ -113,6 +113,7 @@ int flag_assign(const struct flag *flag, const char *value)
     switch (flag->type) {
     case FLAG_STRING:
     case FLAG_CSV:
+    case FLAG_OPTIONAL:
         *(const char **)flag->target = value;
         return 0;
     case FLAG_LIST:

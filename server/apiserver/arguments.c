@@ -7,8 +7,10 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "given_files.h"
 #include "kube/api/users/exchange.h"
 #include "kube/object/schema/resource.h"
+#include "kube/object/schema/version.h"
 #include "kube/object/text/ip.h"
 #include "kube/object/text/names.h"
 #include "runtime_config.h"
@@ -217,6 +219,11 @@ static int settle_serving(struct arguments *a, struct kvs_error *error)
     if (a->node_port > UINT16_MAX) {
         return conflict(error, "invalid --kubernetes-service-node-port (maximum 65535)");
     }
+    if (o->health_ports.controller_manager > UINT16_MAX || o->health_ports.scheduler > UINT16_MAX) {
+        return conflict(
+            error,
+            "invalid --controller-manager-health-port or --scheduler-health-port (maximum 65535)");
+    }
     o->port = (uint16_t)a->port;
     o->service_node_port = (uint16_t)a->node_port;
     o->no_endpoints = strcmp(a->reconciler, "none") == 0;
@@ -229,6 +236,47 @@ static int settle_serving(struct arguments *a, struct kvs_error *error)
     hidden = arena_calloc(&a->arena, kube_resource_count(), sizeof *hidden);
     o->not_served = hidden;
     return hidden == NULL ? KVS_E_NOMEM : runtime_config_read(a->runtime_config, hidden, error);
+}
+
+static bool is_wildcard(const char *address)
+{
+    return !is_given(address) || strcmp(address, "0.0.0.0") == 0 || strcmp(address, "::") == 0;
+}
+
+/* A server that listens on one address can only be reached there. */
+static void settle_addresses(struct kube_apiserver_options *o)
+{
+    struct kube_ip ip;
+
+    o->bind_address = is_given(o->bind_address) ? o->bind_address : "0.0.0.0";
+    if (is_wildcard(o->advertise_address)) {
+        bool is_one =
+            !is_wildcard(o->bind_address) && kube_ip_parse(view_str(o->bind_address), &ip);
+
+        o->advertise_address = is_one ? o->bind_address : NULL;
+    }
+}
+
+/* A boolean, or this release's version with a suffix. */
+static int settle_version(struct arguments *a, struct kvs_error *error)
+{
+    const struct flag prints = {.type = FLAG_BOOL, .target = &a->version};
+    const char *version = a->options.version;
+    size_t len = strlen(KUBE_VERSION);
+    bool ok;
+
+    if (version == NULL || flag_assign(&prints, version) == 0) {
+        a->options.version = NULL;
+        return 0;
+    }
+    ok = strcspn(version, "-+") == len && strncmp(version, KUBE_VERSION, len) == 0;
+    for (const char *at = version; ok && *at != '\0'; at++) {
+        ok = isalnum((unsigned char)*at) ||
+             (strchr("-+.", *at) != NULL && isalnum((unsigned char)at[1]));
+    }
+    return ok ? 0
+              : flag_invalid(error, "version", version,
+                             "use no value, or " KUBE_VERSION " with a suffix such as -custom");
 }
 
 static int settle_names(struct arguments *a, struct kvs_error *error)
@@ -343,8 +391,9 @@ static int settle_process(struct arguments *a, struct kvs_error *error)
 int arguments_parse(struct arguments *a, int argc, char **argv, struct kvs_error *error)
 {
     static int (*const steps[])(struct arguments * a, struct kvs_error * error) = {
-        settle_process, settle_gates,  settle_store,  settle_serving,   settle_names,
-        settle_users,   settle_tokens, settle_signer, settle_admission, settle_audit};
+        settle_process,   settle_gates, settle_store,  settle_serving,
+        settle_names,     settle_users, settle_tokens, settle_signer,
+        settle_admission, settle_audit, settle_version};
     struct flag_table table = {.n = 0};
     struct flags flags = {
         .table = table.items, .env_prefix = "KEELSON_APISERVER_", .arena = &a->arena};
@@ -364,6 +413,8 @@ int arguments_parse(struct arguments *a, int argc, char **argv, struct kvs_error
     arguments_add_flags(&table, a);
     flags.n = table.n;
     err = process_flags_parse(&a->process, &flags, argc, argv, error);
+    settle_addresses(&a->options);
+    given_files_settle(a);
     for (size_t i = 0; err == 0 && i < ARRAY_LEN(steps); i++) {
         err = steps[i](a, error);
     }

@@ -5,8 +5,10 @@
 #include "base/arena.h"
 #include "kube/access/admission/config.h"
 #include "kube/api/apiserver.h"
+#include "kube/api/apiserver_files.h"
 #include "shared/log_rotation.h"
 #include "flags/process_flags.h"
+#include "shared/named_files.h"
 
 /* `options` points into the rest, so this must not move. */
 struct arguments {
@@ -20,6 +22,8 @@ struct arguments {
     const char *tracing_file;   /* likewise */
     const char *egress_file;    /* likewise */
     bool version;
+    struct named_files files;
+    struct paths own; /* the files in --cert-dir */
     bool help;
 
     /* As given. */

@@ -40,7 +40,11 @@ static void add_serving(struct flag_table *table, struct arguments *a)
          "address to listen on; several: 127.0.0.1,10.0.0.1"},
         {NULL, "secure-port", FLAG_UINT, &a->port, "6443", "HTTPS port; 0: any free port"},
         {NULL, "advertise-address", FLAG_STRING, &o->advertise_address, "127.0.0.1",
-         "address at which clients reach this server"},
+         "address at which clients reach this server; default: --bind-address, if it is specific"},
+        {NULL, "controller-manager-health-port", FLAG_UINT, &o->health_ports.controller_manager,
+         "10257", "port on 127.0.0.1 that componentstatuses asks if no Lease is renewed; 0: none"},
+        {NULL, "scheduler-health-port", FLAG_UINT, &o->health_ports.scheduler, "10259",
+         "the same for the scheduler"},
         {NULL, "cert-dir", FLAG_STRING, &o->cert_dir, "default.keelson/pki",
          "directory of the CA and certificates; created on the first start"},
         {NULL, "write-kubeconfig", FLAG_STRING, &o->kubeconfig, "",
@@ -281,7 +285,8 @@ static void add_audit(struct flag_table *table, struct arguments *a)
 void arguments_add_flags(struct flag_table *table, struct arguments *a)
 {
     const struct flag last[] = {
-        {"Other", "version", FLAG_BOOL, &a->version, "", "print the version and exit"},
+        {"Other", "version", FLAG_OPTIONAL, &a->options.version, "",
+         "print the version and exit; --version=vX.Y.Z-SUFFIX: report that version in /version"},
         {NULL, "help", FLAG_BOOL, &a->help, "", "print this text and exit"},
     };
 

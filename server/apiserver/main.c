@@ -7,6 +7,7 @@
 #include "arguments.h"
 #include "audit_log.h"
 #include "egress.h"
+#include "given_files.h"
 #include "tracing_file.h"
 #include "kube/object/schema/version.h"
 #include "shared/limits.h"
@@ -22,10 +23,13 @@ static void main_ready(void *ctx, uint16_t port)
 static int main_run(struct arguments *a, struct kvs_error *error)
 {
     struct audit_log *log = NULL;
-    int err = kube_admission_config_read(&a->admission, a->admission_file, error);
+    int err = given_files_check(a, error);
 
     (void)signal(SIGPIPE, SIG_IGN);
     limits_raise_files();
+    if (err == 0) {
+        err = kube_admission_config_read(&a->admission, a->admission_file, error);
+    }
     if (err == 0) {
         err = egress_read(a->egress_file, &a->arena, &a->options.cluster_proxy, error);
     }
@@ -57,7 +61,7 @@ int main(int argc, char **argv)
         status = main_run(&a, &error) == 0 ? 0 : 1;
     }
     if (status != 0) {
-        (void)fprintf(stderr, "kube-apiserver: %s\n", error.msg);
+        named_files_print_error(&a.files, "kube-apiserver", &error);
     }
     arguments_fini(&a);
     return status;

@@ -16,6 +16,7 @@ from harness.processes import free_ports, wait_until
 STEP_S = float(os.environ.get("KEELSON_STEP_S", "30"))
 # Schedulers and controller managers of tests run several at a time: those have no port but where a flag says so.
 os.environ["KEELSON_SCHEDULER_SECURE_PORT"] = os.environ["KEELSON_CONTROLLER_MANAGER_SECURE_PORT"] = "0"
+os.environ["KEELSON_APISERVER_SCHEDULER_HEALTH_PORT"] = os.environ["KEELSON_APISERVER_CONTROLLER_MANAGER_HEALTH_PORT"] = "0"
 
 
 def kubectls():

@@ -1,6 +1,10 @@
 """Flags of the components, and their health."""
+import contextlib
+import http.client
+import json
 import os
 import signal
+import ssl
 import subprocess
 
 from cases_delete import expect, write
@@ -79,6 +83,15 @@ def case_bad_extra_config_and_ports(keelson: Keelson) -> None:
         expect(words in said and not os.path.exists(folder), said)
 
 
+def component_statuses(folder: str) -> list[str]:
+    port = next(word for word in arguments(folder, "kube-apiserver") if word.startswith("--secure-port=")).split("=")[1]
+    context = ssl.create_default_context(cafile=f"{folder}/pki/ca.crt")
+    context.load_cert_chain(f"{folder}/pki/admin.crt", f"{folder}/pki/admin.key")
+    with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", int(port), context=context, timeout=STEP_S)) as connection:
+        connection.request("GET", "/api/v1/componentstatuses")
+        return [item["conditions"][0]["status"] for item in json.load(connection.getresponse())["items"]]
+
+
 def case_status_asks_each_component(keelson: Keelson) -> None:
     """The clusters wait for their timeouts at the same time."""
     cases = {"a": (["kube-scheduler", "kubelet"], 6, ["scheduler: Error", "kubelet: Error", "apiserver: Running"]),
@@ -88,6 +101,7 @@ def case_status_asks_each_component(keelson: Keelson) -> None:
     for name, (parts, _, _) in cases.items():
         keelson.start(f"{keelson.folder}/{name}", *(["--extra-config=store.max-txn-ops=200"] if name == "c" else []))
         expect("Error" not in keelson.run("status", "--dir", name), name)
+        wait_until(lambda name=name: component_statuses(f"{keelson.folder}/{name}") == ["True"] * 3, STEP_S, "componentstatuses")
         pids += [pid_of(f"{keelson.folder}/{name}", part) for part in parts]
     try:
         for pid in pids:

@@ -307,7 +307,8 @@ static int api_listen_all(struct kube_api *api,
         addr.port = api->port;
         api->self = addr;
         if (strcmp(addr.host, "0.0.0.0") == 0 || strcmp(addr.host, "::") == 0) {
-            api->self.host[0] = '\0'; /* loopback */
+            /* Either address listens for both families. */
+            (void)snprintf(api->self.host, sizeof api->self.host, "127.0.0.1");
         }
         at += len + (at[len] == ',');
     }
@@ -390,6 +391,14 @@ static int api_serve(struct kube_api *api, unsigned streams_max)
     return err != 0 ? err : rpc_server_new(api->loop, &limits, api->log, &api->server);
 }
 
+static void api_set_address(struct kube_api *api, const char *host)
+{
+    struct net_addr addr = {.port = api->port};
+
+    (void)snprintf(addr.host, sizeof addr.host, "%s", host);
+    (void)net_addr_text(&addr, api->address);
+}
+
 int kube_api_open(const struct kube_api_options *options,
                   struct kube_api **ret_api,
                   struct kvs_error *error)
@@ -405,6 +414,8 @@ int kube_api_open(const struct kube_api_options *options,
     api->log = options->log;
     api->audit = options->audit;
     api->flags = options->flags;
+    api->version = options->version;
+    api->health_ports = options->health_ports;
     api->disabled_metrics = options->disabled_metrics;
     api->watch_timeout_s = options->watch_timeout_s;
     api->request_timeout_ms = options->request_timeout_ms;
@@ -471,9 +482,7 @@ int kube_api_open(const struct kube_api_options *options,
         api_free(api);
         return err;
     }
-    (void)snprintf(api->address, sizeof api->address, "%s:%u",
-                   options->advertise == NULL ? "127.0.0.1" : options->advertise,
-                   (unsigned)api->port);
+    api_set_address(api, options->advertise == NULL ? "127.0.0.1" : options->advertise);
     *ret_api = api;
     return 0;
 }

@@ -80,6 +80,12 @@ struct kube_cluster_proxy {
     const char *key_file;
 };
 
+/* Where componentstatuses asks for /healthz, on 127.0.0.1; 0: it does not ask. */
+struct kube_health_ports {
+    unsigned controller_manager;
+    unsigned scheduler;
+};
+
 struct kube_api_options {
     struct loop *loop;
     struct kube_registry *registry;
@@ -91,8 +97,10 @@ struct kube_api_options {
     uint32_t request_timeout_ms; /* of all but those; 0: none */
     const char *bind_address;    /* "0.0.0.0"; several: "127.0.0.1,10.0.0.1" */
     uint16_t port;               /* 0: any free one */
-    const char *advertise;       /* host that discovery tells; NULL: 127.0.0.1 */
-    const char *cert_file;       /* the server's */
+    struct kube_health_ports health_ports;
+    const char *version;   /* what /version reports; NULL: KUBE_VERSION */
+    const char *advertise; /* host that discovery tells; NULL: 127.0.0.1 */
+    const char *cert_file; /* the server's */
     const char *key_file;
     const char *client_ca_file;             /* who signs the users' certificates */
     const struct kube_front_proxy *proxies; /* settled; outlives the server. NULL: there are none */

@@ -1,9 +1,11 @@
-/* componentstatuses: deprecated, and still the first thing that many type. Nothing is stored: who
- * leads renews a lease, and the store is asked all the time. */
+/* componentstatuses: deprecated, and still the first thing that many type. Nothing is stored: a
+ * leader renews a lease, a component without one is asked for /healthz, and the store is asked all
+ * the time. */
 
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_int.h"
+#include "kube/api/users/exchange.h"
 #include "kube/object/json/json.h"
 #include "kube/object/text/timestamp.h"
 
@@ -14,6 +16,16 @@ static const struct {
     {"controller-manager", "kube-system/kube-controller-manager"},
     {"scheduler", "kube-system/kube-scheduler"},
     {"etcd-0", NULL},
+};
+
+enum { PROBE_MS = 5000 };
+
+/* In the call's arena. */
+struct component_call {
+    struct api_call *call;
+    struct api_exchange probe;
+    size_t at; /* the component that is being looked at */
+    bool is_well[ARRAY_LEN(components)];
 };
 
 /* Somebody holds the lease and has renewed it in time. */
@@ -43,11 +55,10 @@ static bool component_leads(const struct kube_api *api, const char *lease)
     return leads;
 }
 
-static void component_write(const struct kube_api *api, size_t i, struct buf *to)
+static void component_write(const struct component_call *k, size_t i, struct buf *to)
 {
     const char *lease = components[i].lease;
-    bool is_well =
-        lease == NULL ? kube_registry_is_connected(api->registry) : component_leads(api, lease);
+    bool is_well = k->is_well[i];
 
     buf_printf(to,
                "{\"kind\":\"ComponentStatus\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"%s\""
@@ -57,7 +68,8 @@ static void component_write(const struct kube_api *api, size_t i, struct buf *to
     if (is_well) {
         buf_append_str(to, "ok");
     } else if (lease != NULL) {
-        buf_printf(to, "the Lease %s is not being renewed", lease);
+        buf_printf(to, "the Lease %s is not being renewed, and /healthz does not answer with 200",
+                   lease);
     } else {
         buf_append_str(to, "cannot reach the store");
     }
@@ -73,8 +85,9 @@ static void component_reply(struct api_call *c, struct buf *body)
     api_reply_object(c, 200, fields, ARRAY_LEN(fields), body);
 }
 
-static void component_list(struct api_call *c)
+static void component_list(const struct component_call *k)
 {
+    struct api_call *c = k->call;
     const struct kube_list_facts facts = {0};
     bool is_table = c->format == API_TABLE;
     struct buf body;
@@ -92,7 +105,7 @@ static void component_list(struct api_call *c)
     }
     for (size_t i = 0; i < ARRAY_LEN(components); i++) {
         buf_clear(&one);
-        component_write(c->api, i, &one);
+        component_write(k, i, &one);
         if (is_table) {
             buf_append_str(&body, i == 0 ? "" : ",");
             api_table_row(c, buf_view(&one), &body);
@@ -107,8 +120,9 @@ static void component_list(struct api_call *c)
     component_reply(c, &body);
 }
 
-static void component_get(struct api_call *c)
+static void component_get(const struct component_call *k)
 {
+    struct api_call *c = k->call;
     struct kube_status status;
     struct buf body;
 
@@ -117,7 +131,7 @@ static void component_get(struct api_call *c)
             continue;
         }
         buf_init(&body);
-        component_write(c->api, i, &body);
+        component_write(k, i, &body);
         if (c->format == API_TABLE) {
             api_reply_table(c, 200, buf_view(&body));
             buf_fini(&body);
@@ -132,17 +146,75 @@ static void component_get(struct api_call *c)
     kube_status_fini(&status);
 }
 
+/* True if an answer will follow. */
+static bool component_probe(struct component_call *k)
+{
+    struct kube_api *api = k->call->api;
+    const unsigned ports[ARRAY_LEN(components)] = {api->health_ports.controller_manager,
+                                                   api->health_ports.scheduler};
+    const struct net_addr target = {
+        .host = "127.0.0.1", .port = (uint16_t)ports[k->at], .tls = true};
+    const struct api_exchange_options o = {.loop = api->loop,
+                                           .target = &target,
+                                           .tls = api->kubelets.any_tls,
+                                           .method = VIEW_LITERAL("GET"),
+                                           .path = VIEW_LITERAL("/healthz"),
+                                           .timeout_ms = PROBE_MS,
+                                           .among = &api->asks};
+
+    return target.port != 0 && !api->drained && api_exchange_start(&k->probe, &o) == 0;
+}
+
+static void component_go_on(struct component_call *k)
+{
+    const struct api_call *c = k->call;
+    bool is_list = c->route.action == KUBE_ACTION_LIST;
+
+    for (; k->at < ARRAY_LEN(components); k->at++) {
+        const char *lease = components[k->at].lease;
+
+        if (!is_list && !view_equal_str(c->route.name, components[k->at].name)) {
+            continue;
+        }
+        k->is_well[k->at] = lease == NULL ? kube_registry_is_connected(c->api->registry)
+                                          : component_leads(c->api, lease);
+        if (!k->is_well[k->at] && component_probe(k)) {
+            return;
+        }
+    }
+    api_exchange_fini(&k->probe);
+    if (is_list) {
+        component_list(k);
+    } else {
+        component_get(k);
+    }
+}
+
+static void component_probed(struct api_exchange *x, const char *failure)
+{
+    struct component_call *k = container_of(x, struct component_call, probe);
+    struct kube_api *api = k->call->api;
+
+    k->is_well[k->at++] = failure == NULL && x->code == 200;
+    component_go_on(k);
+    api_close_if_unused(api);
+}
+
 bool api_component(struct api_call *c)
 {
-    if (c->route.resource->id != KUBE_RES_COMPONENT_STATUS) {
+    struct component_call *k;
+
+    if (c->route.resource->id != KUBE_RES_COMPONENT_STATUS ||
+        (c->route.action != KUBE_ACTION_LIST && c->route.action != KUBE_ACTION_GET)) {
         return false;
     }
-    if (c->route.action == KUBE_ACTION_LIST) {
-        component_list(c);
-    } else if (c->route.action == KUBE_ACTION_GET) {
-        component_get(c);
-    } else {
-        return false;
+    k = arena_calloc(c->arena, 1, sizeof *k);
+    if (k == NULL) {
+        api_fail(c);
+        return true;
     }
+    k->call = c;
+    api_exchange_init(&k->probe, component_probed);
+    component_go_on(k);
     return true;
 }

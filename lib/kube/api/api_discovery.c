@@ -208,7 +208,8 @@ static void api_version(struct api_call *c)
         return;
     }
     buf_init(&json);
-    kube_version_write(kube_gates_minor(kube_registry_gates(c->api->registry)), &json);
+    kube_version_write(c->api->version, kube_gates_minor(kube_registry_gates(c->api->registry)),
+                       &json);
     api_reply_plain(c, 200, &json);
     buf_fini(&json);
 }

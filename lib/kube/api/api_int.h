@@ -46,6 +46,8 @@ struct kube_api {
     uint16_t port;
     struct net_addr self; /* where it reaches itself */
     struct list watches;  /* struct api_watch.node */
+    struct kube_health_ports health_ports;
+    const char *version; /* as in the options */
     struct api_openapi *openapi;
     struct api_metrics metrics;
     struct api_kubelets kubelets;

@@ -85,6 +85,7 @@ void kube_apiserver_options_init(struct kube_apiserver_options *options)
         .store = "embedded:default.keelson",
         .bind_address = "0.0.0.0",
         .port = 6443,
+        .health_ports = {.controller_manager = 10257, .scheduler = 10259},
         .cert_dir = "default.keelson/pki",
         .issuer = "https://kubernetes.default.svc.cluster.local",
         .service_ips = KUBE_SERVICE_IPS,
@@ -371,6 +372,8 @@ static int apiserver_serve(struct apiserver *s)
         .bind_address = s->options->bind_address,
         .port = s->options->port,
         .advertise = s->options->advertise_address,
+        .health_ports = given->health_ports,
+        .version = given->version,
         .reads_max = given->reads_max,
         .writes_max = given->writes_max,
         .fairness = given->fairness,
@@ -750,6 +753,9 @@ static int apiserver_open(struct apiserver *s)
     if (err == 0) {
         err = apiserver_certificates(s->options, &s->paths, s->ranges.of[KUBE_ADDRESS_IP].first,
                                      s->error);
+    }
+    if (err == 0 && s->options->check_files != NULL) {
+        err = s->options->check_files(s->options->check_ctx, s->error);
     }
     if (err == 0) {
         apiserver_check_names(s->options, &s->paths, s->log);

@@ -25,6 +25,11 @@ struct kube_apiserver_options {
      * only lets in who has a certificate of the store's own CA (kube/access/pki/pki_store.h). NULL:
      * nobody. */
     const char *store_listen;
+    struct kube_health_ports health_ports;
+    const char *version; /* what /version reports; NULL: KUBE_VERSION */
+    /* Called once the certificates in `cert_dir` exist; an error ends the start. May be NULL. */
+    int (*check_files)(void *ctx, struct kvs_error *error);
+    void *check_ctx;
     const char *bind_address;
     uint16_t port;
     const char *advertise_address;   /* NULL: 127.0.0.1 */

@@ -7,9 +7,11 @@
 
 #include "base/alloc.h"
 #include "base/file.h"
+#include "base/view.h"
 #include "kube/access/pki/identity.h"
 #include "kube/access/pki/pki.h"
 #include "kube/access/pki/renewal.h"
+#include "loop/addr.h"
 
 enum { CERT_DAYS = 365 };
 
@@ -150,9 +152,7 @@ int apiserver_certificates(const struct kube_apiserver_options *o,
     int err;
 
     if (p->all_given) {
-        return o->tokens.signer != NULL || access(o->token_key_file, F_OK) == 0
-                   ? 0
-                   : files_fail(error, o->token_key_file, "no such file");
+        return 0;
     }
     if (apiserver_make_dir(o->cert_dir) != 0) {
         return files_fail(error, o->cert_dir, "not a writable directory");
@@ -187,12 +187,13 @@ int apiserver_kubeconfigs(const struct kube_apiserver_options *o,
                           struct kvs_error *error)
 {
     struct kvs_error why = {0};
-    char url[PATH_LEN_MAX];
+    struct net_addr server = {.port = port, .tls = true};
+    char url[NET_TEXT_MAX];
     int err;
 
-    (void)snprintf(url, sizeof url, "https://%s:%u",
-                   o->advertise_address == NULL ? "127.0.0.1" : o->advertise_address,
-                   (unsigned)port);
+    (void)snprintf(server.host, sizeof server.host, "%s",
+                   o->advertise_address == NULL ? "127.0.0.1" : o->advertise_address);
+    (void)net_addr_url(&server, url);
     err = p->all_given ? 0 : kube_pki_ensure_parts(o->cert_dir, url, &why);
     if (err != 0 && access(p->ca_key, F_OK) == 0) {
         *error = why;
@@ -213,7 +214,7 @@ int apiserver_kubeconfigs(const struct kube_apiserver_options *o,
         return kube_pki_refresh_kubeconfig(o->kubeconfig, p->admin_cert, error);
     }
     /* The administrator is on this machine, whatever address others have been given. */
-    if (strncmp(o->bind_address, "127.0.0.1", strlen("127.0.0.1")) == 0) {
+    if (view_equal_str(view_make(o->bind_address, strcspn(o->bind_address, ",")), "127.0.0.1")) {
         (void)snprintf(url, sizeof url, "https://127.0.0.1:%u", (unsigned)port);
     }
     return kube_pki_write_kubeconfig(o->kubeconfig, url, p->ca_cert, p->admin_cert, p->admin_key,

@@ -40,6 +40,7 @@ struct kube_token_issuer {
     uint32_t retry_ms; /* after a write that failed */
     struct api_follow secrets;
     struct api_follow accounts;
+    struct kube_cache *config_maps;
     struct list queue;      /* struct queued_secret.node */
     struct loop_task turn;  /* takes the next one off the queue */
     struct loop_timer scan; /* queues all token secrets */
@@ -94,7 +95,18 @@ secret_set(struct kube_edit *e, yyjson_mut_val *secret, const char *key, struct 
     kvs_free(text);
 }
 
-static void secret_fill(const struct api_auth *auth,
+/* The CA that the controller manager publishes. The clients' CA is only a guess at the server's. */
+static struct kvs_view issuer_root_ca(const struct kube_token_issuer *t, struct kube_edit *e)
+{
+    const struct kube_item *item =
+        kube_cache_get(t->config_maps, VIEW_LITERAL("kube-system/kube-root-ca.crt"));
+    yyjson_mut_val *map = item == NULL ? NULL : edit_json(e, kube_item_json(item));
+    struct kvs_view ca = kube_json_get_str(kube_json_get(map, "data"), "ca.crt");
+
+    return ca.len > 0 ? ca : buf_view(&t->auth->ca);
+}
+
+static void secret_fill(const struct kube_token_issuer *t,
                         struct kube_edit *e,
                         yyjson_mut_val *secret,
                         const struct kube_item *account)
@@ -110,11 +122,11 @@ static void secret_fill(const struct api_auth *auth,
     buf_init(&payload);
     buf_init(&token);
     kube_account_token_write(&claims, &payload);
-    if (payload.failed || jwt_sign(auth->key, buf_view(&payload), &token) != 0) {
+    if (payload.failed || jwt_sign(t->auth->key, buf_view(&payload), &token) != 0) {
         e->failed = true;
     } else {
         secret_set(e, secret, "token", buf_view(&token));
-        secret_set(e, secret, "ca.crt", buf_view(&auth->ca));
+        secret_set(e, secret, "ca.crt", issuer_root_ca(t, e));
         secret_set(e, secret, "namespace", account->namespace);
         edit_text(e, kube_meta_annotations(secret), ACCOUNT "uid", account->uid);
     }
@@ -168,7 +180,7 @@ static void issuer_fill(struct kube_token_issuer *t, const struct kube_item *ite
         account = secret_account(t, &e, secret);
     }
     if (account != NULL) {
-        secret_fill(t->auth, &e, secret, account);
+        secret_fill(t, &e, secret, account);
     }
     if (secret == NULL || e.failed || (account != NULL && !issuer_write(t, item, secret))) {
         issuer_retry(t, RETRY_MS);
@@ -344,6 +356,7 @@ int kube_token_issuer_open(struct kube_api *api, struct kube_token_issuer **ret_
     t->loop = api->loop;
     t->log = api->log;
     t->server = api->self;
+    t->config_maps = issuer_cache(registry, "configmaps");
     t->retry_ms = RETRY_MS;
     api_exchange_init(&t->write, issuer_written);
     list_init(&t->queue);

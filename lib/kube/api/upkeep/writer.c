@@ -88,7 +88,7 @@ void kube_writer_start(struct kube_writer *w,
         err = kube_registry_submit(w->registry, &w->request);
     }
     if (err != 0) {
-        kube_status_internal(&w->request.status, "out of memory");
+        kube_status_internal(&w->request.status, "%s", kvs_strerror(err));
         writer_done(&w->request);
     }
 }

@@ -3,7 +3,7 @@
 #include "base/metrics.h"
 
 /* goVersion and compiler are what clients print as they find it; they name what this is. */
-void kube_version_write(unsigned minor, struct buf *to)
+void kube_version_write(const char *version, unsigned minor, struct buf *to)
 {
     buf_append_str(to, "{\n  \"major\": \"" KUBE_VERSION_MAJOR "\",\n"
                        "  \"minor\": \"" KUBE_VERSION_MINOR "\",\n");
@@ -11,8 +11,8 @@ void kube_version_write(unsigned minor, struct buf *to)
                "  \"emulationMajor\": \"1\",\n  \"emulationMinor\": \"%u\",\n"
                "  \"minCompatibilityMajor\": \"1\",\n  \"minCompatibilityMinor\": \"%u\",\n",
                minor, minor - 1);
-    buf_append_str(to, "  \"gitVersion\": \"" KUBE_VERSION "\",\n"
-                       "  \"gitCommit\": \"" KUBE_GIT_COMMIT "\",\n"
+    buf_printf(to, "  \"gitVersion\": \"%s\",\n", version != NULL ? version : KUBE_VERSION);
+    buf_append_str(to, "  \"gitCommit\": \"" KUBE_GIT_COMMIT "\",\n"
                        "  \"gitTreeState\": \"clean\",\n"
                        "  \"buildDate\": \"1970-01-01T00:00:00Z\",\n"
                        "  \"goVersion\": \"none\",\n"

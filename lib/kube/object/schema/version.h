@@ -8,8 +8,8 @@
 #define KUBE_VERSION_MINOR "36"
 #define KUBE_VERSION       "v1.36.4"
 
-/* The answer to /version, for the emulated version 1.`minor`. */
-void kube_version_write(unsigned minor, struct buf *to);
+/* The answer to /version, for the emulated version 1.`minor`. `version` NULL: KUBE_VERSION. */
+void kube_version_write(const char *version, unsigned minor, struct buf *to);
 /* The same for Prometheus. */
 void kube_version_metrics(struct buf *to);
 

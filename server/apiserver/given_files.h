@@ -1,0 +1,14 @@
+/* The files that the API server's flags name. */
+#ifndef APISERVER_GIVEN_FILES_H
+#define APISERVER_GIVEN_FILES_H
+
+#include "arguments.h"
+
+/* Empty values become NULL. */
+void given_files_settle(struct arguments *a);
+
+/* Checks the configuration files. Flags may name certificates that the server has yet to create in
+ * --cert-dir, so it checks those later, through a->options.check_files. */
+KVS_MUST_USE int given_files_check(struct arguments *a, struct kvs_error *error);
+
+#endif
