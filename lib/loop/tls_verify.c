@@ -141,6 +141,16 @@ static bool verify_may_have_namesake(X509_STORE_CTX *store)
             error == X509_V_ERR_CERT_SIGNATURE_FAILURE);
 }
 
+/* Of the peer's own certificate, Go checks only the extended key usage, which may also be "any". */
+static bool verify_has_purpose(X509_STORE_CTX *store, X509 *cert, const SSL *ssl)
+{
+    uint32_t wanted = XKU_ANYEKU | (SSL_is_server(ssl) ? XKU_SSL_CLIENT : XKU_SSL_SERVER);
+
+    return X509_STORE_CTX_get_error(store) == X509_V_ERR_INVALID_PURPOSE &&
+           X509_STORE_CTX_get_error_depth(store) == 0 &&
+           (X509_get_extended_key_usage(cert) & wanted) != 0;
+}
+
 int tls_verify_cb(int ok, X509_STORE_CTX *store)
 {
     SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
@@ -151,6 +161,11 @@ int tls_verify_cb(int ok, X509_STORE_CTX *store)
     if (ok != 1 && verify_may_have_namesake(store) && verify_is_by_namesake(store, cert)) {
         X509_STORE_CTX_set_error(store, X509_V_OK);
         return 1; /* it will be asked about again, as of one whose issuer was found */
+    }
+    /* With admit_unverified the checks go on after an error, which must not be cleared here. */
+    if (ok != 1 && t->refusal == NULL && verify_has_purpose(store, cert, ssl)) {
+        X509_STORE_CTX_set_error(store, X509_V_OK);
+        return 1;
     }
     if (ok != 1) {
         t->refusal = verify_text(store, cert);

@@ -232,3 +232,18 @@ def case_foreign_ca_says_why_it_cannot_sign(b: Bench) -> None:
         foreign(b, "ca", "sec1", "/CN=ca", CA)
         b.server.call("PATCH", f"{REQUESTS}/first", {"metadata": {"labels": {"again": "now"}}}, "application/merge-patch+json")
         signed(b, "first")
+
+
+def case_upstream_key_usages(b: Bench) -> None:
+    """Go looks only at the extended key usage of a client's certificate."""
+    ca, other = (foreign(b, name, "sec1", "/CN=ca", CA) for name in ("ca", "other"))
+    strangers = (other, foreign(b, "unknown", "sec1", "/CN=unknown", CA), "")
+    access = [f"--{flag}-kubeconfig={b.server.kubeconfig}" for flag in ("authentication", "authorization")]
+    process, port = serve(b, "kube-scheduler", f"--client-ca-file={ca}.crt", "--authentication-skip-lookup", *access)
+    for usages, signer, is_accepted in (("keyUsage=critical,keyEncipherment\nextendedKeyUsage=clientAuth", ca, True),
+                                        ("keyUsage=keyEncipherment", ca, True), ("extendedKeyUsage=anyExtendedKeyUsage", ca, True),
+                                        ("extendedKeyUsage=serverAuth", ca, False),
+                                        *(("keyUsage=keyEncipherment", stranger, False) for stranger in strangers)):
+        client = foreign(b, "client", "sec1", "/CN=client/O=system:masters", f"{usages}\n{NO_IDS}", signer)
+        assert (fetch(port, cert=client)[0] == 200) == is_accepted, (usages, signer)
+    b.kill(process)  # Kubernetes' scheduler ends with an error on SIGTERM
