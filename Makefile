@@ -6,7 +6,7 @@ BUILD := build
 # What generators write stays as they write it.
 SOURCES = $(shell git ls-files --cached --others --exclude-standard '*.c' '*.h' ':!proto')
 
-.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance envtest etcd-tests clients nemesis damage manifests node node-kills postgres vm ipvs wireguard mixed peers compare kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million imports
+.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance envtest kubectl-tests etcd-tests clients nemesis damage manifests node node-kills postgres vm ipvs wireguard mixed peers compare kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million imports
 
 help: ## list these targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
@@ -86,6 +86,9 @@ conformance: build ## run Kubernetes' end-to-end tests on keelson start: make co
 
 envtest: build ## run controller-runtime's tests on our programs: make envtest SUITE=FOLDER (root)
 	@test/envtest/run --bin $(BUILD)/bin --suite $(SUITE) --report $(BUILD)/envtest
+
+kubectl-tests: build ## run kubectl's shell suite on our programs: make kubectl-tests SUITE=FOLDER [FUNCTIONS=run_pod_tests] (root; slow)
+	@test/kubectl/run --bin $(BUILD)/bin --suite $(SUITE) --report $(BUILD)/kubectl-tests $(FUNCTIONS) || [ $$? = 77 ]
 
 manifests: build ## install and remove published manifests: make manifests FILES="a.yaml b.yaml.gz" [BEFORE=prerequisites.yaml]
 	@test/kube/manifests --bin $(BUILD)/bin $(addprefix --before=,$(BEFORE)) $(FILES)
@@ -171,7 +174,7 @@ need-deps-%:
 	@tools/deps --check $* >$(BUILD)/deps-$*.log || { cat $(BUILD)/deps-$*.log; tools/deps $*; }
 
 # `build` alone does not install what tests need.
-conformance envtest manifests etcd-tests vm ipvs wireguard mixed compare kubeadm sidebyside bench million imports: need-deps
+conformance envtest kubectl-tests manifests etcd-tests vm ipvs wireguard mixed compare kubeadm sidebyside bench million imports: need-deps
 
 ROUNDS ?= 3
 
