@@ -248,6 +248,7 @@ class Sidecars:
         elif claim["status"].get("phase") == "Bound" and claim["status"]["capacity"]["storage"] != size:
             self._call("PATCH", f"/api/v1/persistentvolumes/{name}", {"spec": {"capacity": {"storage": size}}})
             self._call("PATCH", f"/api/v1/namespaces/{metadata['namespace']}/persistentvolumeclaims/{metadata['name']}/status", {
+                "metadata": {"resourceVersion": metadata["resourceVersion"]},  # the kubelet may have finished meanwhile
                 "status": {"conditions": [{"type": "FileSystemResizePending", "status": "True"}]}})
 
     def _provision(self, name, claim, size):
