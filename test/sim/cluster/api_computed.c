@@ -1,5 +1,6 @@
-/* Tokens, and the three metrics APIs. The load is the key "total" of the ConfigMap "load", in
- * thousandths, and the ready pods that are asked about share it equally. */
+/* Tokens, the removal of node directories, and the three metrics APIs. The load is the key "total"
+ * of the ConfigMap "load", in thousandths, and the ready pods that are asked about share it
+ * equally. */
 #include <stdlib.h>
 
 #include "api.h"
@@ -76,6 +77,8 @@ bool api_computed_serve(struct exchange *x)
                    time_text(3607));
     } else if (strstr(path, "metrics.k8s.io") != NULL) {
         code = append_metrics(&body, path);
+    } else if (strstr(path, "/proxy/volumes/") != NULL) {
+        code = 200;
     } else {
         return false;
     }

@@ -129,7 +129,10 @@ void cloud_manager_main(struct sim_process *p, void *program)
     for (size_t i = 0; i < ARRAY_LEN(controllers); i++) {
         w->selection.copies[i] = *controllers[i];
         w->selection.copies[i].config = &config;
-        w->selection.copies[i].period_ms = controllers[i]->period_ms > 0 ? 60000 : 0;
+        w->selection.copies[i].period_ms =
+            controllers[i] == &cloud_controller_node || controllers[i] == &cloud_controller_route
+                ? 60000
+                : controllers[i]->period_ms;
         w->selection.controllers[i] = &w->selection.copies[i];
     }
     w->options = (struct kube_component_options){.name = "cloud-controller-manager",

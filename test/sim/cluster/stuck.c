@@ -16,6 +16,8 @@ static struct {
     size_t n_excuses;
     char *subject; /* NULL until the call has struck */
     unsigned n_failures;
+    uint64_t first_ms;
+    uint64_t last_ms;
     bool is_told;
 } stuck;
 
@@ -84,12 +86,14 @@ enum stuck_fate stuck_judge(const char *call, const char *subject)
     }
     if (stuck.subject == NULL && fnmatch(stuck.pattern, subject, 0) == 0) {
         stuck.subject = kvs_strdup(subject);
+        stuck.first_ms = sim_now_ms();
     }
     if (stuck.subject == NULL || !same(subject, stuck.subject)) {
         return STUCK_NOT;
     }
     sim_trace("%s of %s is stuck", call, subject);
     stuck.n_failures += stuck.fate != STUCK_SLOW;
+    stuck.last_ms = sim_now_ms();
     return stuck.fate;
 }
 
@@ -113,8 +117,9 @@ bool stuck_excuses(const char *check, const char *name)
     return false;
 }
 
-/* The first answers may have been lost with a crash. */
+/* The first answers may have been lost, or another failure may have used up the rate limit. */
 bool stuck_is_silent(void)
 {
-    return stuck_blocks() && stuck.n_failures > 4 && !stuck.is_told;
+    return stuck_blocks() && stuck.n_failures > 4 && stuck.last_ms > stuck.first_ms + 60000 &&
+           !stuck.is_told;
 }

@@ -184,10 +184,14 @@ static void volume_follow(struct control_sync *s,
         (void)volume_say(s, volume, "Bound", view_make("", 0));
     } else if (claim->volume.len > 0) {
         volume_part(s, volume);
-    } else if (claim->is_block != v->is_block) {
-        volume_say_mismatch(s, volume, item);
     } else {
-        control_queue(s, item->key); /* the claim's sync completes the binding */
+        if (claim->is_block != v->is_block) {
+            volume_say_mismatch(s, volume, item);
+        } else {
+            control_queue(s, item->key); /* the claim's sync completes the binding */
+        }
+        /* The claim does not name this volume, so its deletion would not bring the key back. */
+        control_again(s, BINDER_PERIOD_MS);
     }
     claim_face_free(claim);
 }

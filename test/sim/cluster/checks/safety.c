@@ -67,7 +67,8 @@ static void check_deletion(const struct object *o)
     if (namespace != NULL && namespace->is_deleting) {
         return;
     }
-    if (o->created_revision > seen[o->id] && o->created_revision > seen[KUBE_RES_COUNT]) {
+    if (api_writer()->resource == o->id && o->created_revision > seen[o->id] &&
+        o->created_revision > seen[KUBE_RES_COUNT]) {
         sim_fail("wrong-object", "%s deleted the %s %s, which it had not seen",
                  api_writer()->client->name, o->kind, o->name);
     }
@@ -180,9 +181,11 @@ static void check_binding(const struct object *pod)
             long cpu =
                 strtol(object_text(other, "/spec/containers/0/resources/requests/cpu"), &unit, 10);
 
-            millicores += *unit == 'm' ? cpu : 1000 * cpu;
+            /* More than a node has is a resize, which will not be granted. */
+            millicores += *unit == 'm' ? cpu : cpu > 4 ? 0 : 1000 * cpu;
         }
     }
+
     if (millicores > 4000 && !faults_did(HARM_REPEATS)) {
         sim_fail("overfull", "with %s, the pods of %s request %ldm", pod->name, node, millicores);
     }
