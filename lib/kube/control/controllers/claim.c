@@ -113,6 +113,28 @@ static size_t claim_keep(struct control_sync *s,
     return kept;
 }
 
+/* The garbage collector would delete what a deleted owner adopts. So if the owner's cache is older
+ * than the orphan, the API server is asked. After false, the key comes again. */
+static bool
+claim_owner_lives(struct control_sync *s, const struct claim *c, const struct kube_item *orphan)
+{
+    const struct kube_cache *owners = control_cache(s->control, c->kind->resource);
+    yyjson_mut_val *live;
+
+    if (owners->revision >= orphan->revision) {
+        return true;
+    }
+    if (!control_get_live(s, owners->resource, orphan->namespace, kube_meta_name(c->owner),
+                          &live)) {
+        return false;
+    }
+    if (!view_equal(kube_meta_uid(live), kube_meta_uid(c->owner)) || kube_meta_is_deleting(live)) {
+        control_again(s, CONTROL_SLOW_MS);
+        return false;
+    }
+    return true;
+}
+
 static size_t claim_adopt(struct control_sync *s,
                           const struct claim *c,
                           const char *resource,
@@ -126,8 +148,10 @@ static size_t claim_adopt(struct control_sync *s,
 
     for (size_t i = 0; i < n; i++) {
         if (!items[i]->is_deleting && claim_looks_at(c, items[i]) && claim_matches(c, items[i])) {
-            claim_patch(s, resource, items[i], owner_reference(s, c->kind, c->owner),
-                        kube_meta_uid(c->owner));
+            if (claim_owner_lives(s, c, items[i])) {
+                claim_patch(s, resource, items[i], owner_reference(s, c->kind, c->owner),
+                            kube_meta_uid(c->owner));
+            }
             items[patches++] = items[i];
         }
     }

@@ -18,7 +18,7 @@
 #include "kube/control/controllers/sync.h"
 #include "kube/object/meta/object_meta.h"
 
-enum { KEY_MAX = 640 };
+enum { KEY_MAX = 640, UNKNOWN_KIND_MS = 30000 };
 
 static const struct kvs_view orphan = VIEW_LITERAL("orphan");
 static const struct kvs_view foreground = VIEW_LITERAL("foregroundDeletion");
@@ -97,6 +97,7 @@ static enum owner_state owner_look(struct control_sync *s,
     const struct kube_item *owner;
 
     if (cache == NULL || cache->unserved) {
+        control_again(s, UNKNOWN_KIND_MS); /* its definition may be on its way */
         return OWNER_THERE;
     }
     if (r->namespaced && item->namespace.len == 0) {
@@ -323,18 +324,13 @@ static bool delete_restless(struct control_sync *s,
                             yyjson_mut_val *object,
                             const char *how)
 {
-    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
     const struct kube_item *item = d->item;
-    struct kvs_view path = control_path(s, d->resource, NULL, item->namespace, item->name);
-    const struct control_answer *answer =
-        control_answer(s, sync_print(s, "%.*s", PRINT_VIEW(path)).data);
     yyjson_mut_val *live;
 
-    if (answer == NULL) {
+    if (!control_get_live(s, d->resource, item->namespace, item->name, &live)) {
         return true;
     }
-    if (answer->status != 0 ||
-        kube_json_read_into(s->edit.doc, answer->json, &limits, &live, NULL) != 0 ||
+    if (live == NULL ||
         !kube_json_equal(kube_meta_owner_references(live), kube_meta_owner_references(object))) {
         return false;
     }
@@ -525,6 +521,16 @@ static void map_owners(struct control_map *m, const struct kube_item *item, bool
     }
 }
 
+static bool owners_are_equal(const struct kube_item *a, const struct kube_item *b)
+{
+    bool equal = a->n_owners == b->n_owners;
+
+    for (size_t i = 0; equal && i < a->n_owners; i++) {
+        equal = view_equal(a->owners[i].uid, b->owners[i].uid);
+    }
+    return equal;
+}
+
 static void
 garbage_map(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
 {
@@ -545,6 +551,9 @@ garbage_map(struct control_map *m, const struct kube_item *old, const struct kub
     if (now->is_deleting &&
         (item_says(now, "\"foregroundDeletion\"") || item_says(now, "\"orphan\""))) {
         map_object(m, control_name(r), now->key);
+    }
+    if (old != NULL && !owners_are_equal(old, now)) {
+        map_owners(m, old, true); /* a former owner may have been waiting for it */
     }
     map_owners(m, now, false);
 }

@@ -181,17 +181,17 @@ static struct content content_delete(struct control_sync *s, yyjson_mut_val *nam
     return c;
 }
 
-/* What cannot be listed may be there. */
+/* What cannot be listed may be there, and so may what a lagging cache does not show yet. */
 static void
 content_check(struct control_sync *s, struct content *c, const struct kube_item *namespace)
 {
-    size_t at = kube_resource_count();
+    size_t at = 0;
     const struct kube_resource *r;
 
     while ((r = control_next_resource(s->control, &at)) != NULL) {
         enum control_knowledge knowledge =
-            r->namespaced ? control_knows_all(s, r, namespace->name, namespace->revision)
-                          : CONTROL_KNOWN;
+            resource_is_content(r) ? control_knows_all(s, r, namespace->name, namespace->revision)
+                                   : CONTROL_KNOWN;
 
         c->is_partial = c->is_partial || knowledge == CONTROL_PENDING;
         if (knowledge == CONTROL_UNKNOWN) {

@@ -64,6 +64,11 @@ static void claim_sync(struct control_sync *s, struct kvs_view key)
         while (i < n && !pod_uses_claim(s, pods[i], name)) {
             i++;
         }
+        /* The pod that uses it may not be in the cache yet. */
+        if (i == n && control_knows_all(s, control_resource("pods"), filter.namespace,
+                                        item->revision) != CONTROL_KNOWN) {
+            return;
+        }
     }
     if (!s->edit.failed) {
         protect(s, "persistentvolumeclaims", item, control_read(s, item),
@@ -130,8 +135,11 @@ const struct controller controller_volume_protection = {
 
 /* --- attributes classes ----------------------------------------------------------------------- */
 
-static bool class_is_used_by(struct control_sync *s, const char *resource, struct kvs_view name)
+/* Also true while the cache is older than the class's deletion. */
+static bool
+class_is_used_by(struct control_sync *s, const char *resource, const struct kube_item *class)
 {
+    struct kvs_view name = class->name;
     const struct control_filter all = {.field = NULL};
     struct kube_item **items;
     size_t n = control_find(s, resource, &all, &items);
@@ -149,7 +157,7 @@ static bool class_is_used_by(struct control_sync *s, const char *resource, struc
             }
         }
     }
-    return false;
+    return !control_has_seen(s, control_cache(s->control, resource), class->revision);
 }
 
 static void class_sync(struct control_sync *s, struct kvs_view name)
@@ -160,8 +168,8 @@ static void class_sync(struct control_sync *s, struct kvs_view name)
     if (item != NULL) {
         protect(s, "volumeattributesclasses", item, control_read(s, item),
                 VIEW_LITERAL("kubernetes.io/vac-protection"),
-                item->is_deleting && (class_is_used_by(s, "persistentvolumes", name) ||
-                                      class_is_used_by(s, "persistentvolumeclaims", name)));
+                item->is_deleting && (class_is_used_by(s, "persistentvolumes", item) ||
+                                      class_is_used_by(s, "persistentvolumeclaims", item)));
     }
 }
 

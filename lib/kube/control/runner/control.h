@@ -257,6 +257,14 @@ void control_ask(struct control_sync *s, const char *path);
 /* The answer to that; NULL: it has been asked now. For a sync that needs several. */
 const struct control_answer *control_answer(struct control_sync *s, const char *path);
 
+/* Reads an object from the API server, not from its cache. False: it has been asked for now.
+ * Otherwise `ret_object` is set, to NULL if the request has failed or there is no such object. */
+bool control_get_live(struct control_sync *s,
+                      const struct kube_resource *r,
+                      struct kvs_view namespace,
+                      struct kvs_view name,
+                      yyjson_mut_val **ret_object);
+
 /* Asks whom the program has for what is not the API's (struct control_options.consult). `subject`
  * is its word for what is asked, `arguments` may be NULL. */
 void control_consult(struct control_sync *s, const char *subject, yyjson_mut_val *arguments);

@@ -55,6 +55,25 @@ bool control_has_seen(struct control_sync *s, struct kube_cache *cache, uint64_t
     return false;
 }
 
+bool control_get_live(struct control_sync *s,
+                      const struct kube_resource *r,
+                      struct kvs_view namespace,
+                      struct kvs_view name,
+                      yyjson_mut_val **ret_object)
+{
+    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
+    struct kvs_view path = control_path(s, r, NULL, namespace, name);
+    const char *text = arena_strndup(s->arena, path.data, path.len);
+    const struct control_answer *answer = text != NULL ? control_answer(s, text) : NULL;
+
+    s->edit.failed = s->edit.failed || text == NULL;
+    if (answer == NULL || answer->status != 0 || answer->code != OK ||
+        kube_json_read_into(s->edit.doc, answer->json, &limits, ret_object, NULL) != 0) {
+        *ret_object = NULL;
+    }
+    return answer != NULL;
+}
+
 static bool answer_is_empty_list(struct control_sync *s, const struct control_answer *answer)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -104,12 +123,12 @@ enum control_knowledge control_knows_all(struct control_sync *s,
      * also makes Kubernetes' API server fetch the store's current revision. */
     answer = ask_for_one(s, r, namespace);
     if (answer == NULL) {
-        hurry_begin(s->control, cache, revision);
         return CONTROL_PENDING;
     }
     if (answer->status == 0 && answer->code == OK && answer_is_empty_list(s, answer)) {
         return CONTROL_KNOWN;
     }
+    hurry_begin(s->control, cache, revision);
     if (cache->loaded && (answer->status != 0 || answer->code == OK)) {
         control_again(s, BEHIND_RETRY_MS);
         return CONTROL_PENDING;
