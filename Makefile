@@ -71,6 +71,21 @@ growth: need-deps ## check that the API server's work grows linearly with the si
 	@cmake --build --preset steps --target kube-apiserver -j $(JOBS)
 	@test/growth/run --apiserver $(BUILD)/steps/bin/kube-apiserver
 
+.PHONY: cluster-sim cluster-sim-faults cluster-sim-coverage
+
+sim-program-%: need-deps
+	@cmake --preset sim >$(BUILD)/cmake-sim.log 2>&1 || { cat $(BUILD)/cmake-sim.log; exit 1; }
+	@cmake --build --preset sim --target $* -j $(JOBS)
+
+cluster-sim: sim-program-cluster_sim ## simulate whole clusters with faults: SEEDS (100000) seeds from FIRST (0) (slow)
+	@$(BUILD)/sim/test/cluster_sim --seeds $(or $(SEEDS),100000) --first $(or $(FIRST),0) --jobs $(JOBS)
+
+cluster-sim-faults: sim-program-cluster_sim_sabotaged ## check that the cluster simulator finds each deliberate fault
+	@test/sim/cluster/mutants run $(BUILD)/sim/test/cluster_sim_sabotaged
+
+cluster-sim-coverage: sim-program-cluster_sim_covered ## count the lines that SEEDS (2000) seeds of the cluster simulator reach
+	@test/sim/cluster/coverage $(BUILD)/sim $(or $(SEEDS),2000)
+
 oracle: dev ## simulate the Raft core 2,000 times each on our engine and on libraft
 	@cmake --build --preset dev --target oracle
 

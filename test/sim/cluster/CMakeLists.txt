@@ -28,4 +28,31 @@ function(kvs_cluster_sim_program name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 endfunction()
 
-kvs_cluster_sim_program(cluster_sim EXCLUDE_FROM_ALL)
+kvs_cluster_sim_program(cluster_sim)
+add_test(NAME sim.cluster COMMAND cluster_sim --seeds 500)
+add_test(NAME sim.cluster_replay COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/replay $<TARGET_FILE:cluster_sim>)
+add_test(NAME sim.cluster_mutants_fit COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants check)
+kvs_label_tests(sim 1200 sim.cluster sim.cluster_replay sim.cluster_mutants_fit)
+
+set(kube ${PROJECT_SOURCE_DIR}/lib/kube)
+
+file(GLOB_RECURSE measured CONFIGURE_DEPENDS ${kube}/control/*.c ${kube}/node/kubelet/worker*.c)
+kvs_cluster_sim_program(cluster_sim_covered EXCLUDE_FROM_ALL ${measured})
+target_compile_definitions(cluster_sim_covered PRIVATE SIM_COVERAGE)
+target_compile_options(cluster_sim_covered PRIVATE -O0 --coverage)
+target_link_options(cluster_sim_covered PRIVATE --coverage)
+
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS mutants.txt)
+file(STRINGS mutants.txt mutants REGEX "^[a-z]")
+list(TRANSFORM mutants REPLACE " .*" "" OUTPUT_VARIABLE names)
+list(JOIN names "," names)
+list(TRANSFORM mutants REPLACE ".* " "" OUTPUT_VARIABLE files)
+list(REMOVE_DUPLICATES files)
+list(TRANSFORM files PREPEND ${kube}/ OUTPUT_VARIABLE originals)
+list(TRANSFORM files PREPEND ${CMAKE_CURRENT_BINARY_DIR}/sabotaged/ OUTPUT_VARIABLE copies)
+add_custom_command(OUTPUT ${copies}
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants write ${CMAKE_CURRENT_BINARY_DIR}/sabotaged
+  DEPENDS ${originals} mutants mutants.txt VERBATIM)
+kvs_cluster_sim_program(cluster_sim_sabotaged EXCLUDE_FROM_ALL ${copies})
+target_compile_options(cluster_sim_sabotaged PRIVATE -Wno-misleading-indentation)
+target_compile_definitions(cluster_sim_sabotaged PRIVATE SIM_MUTANTS=",${names},")

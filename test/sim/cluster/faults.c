@@ -2,6 +2,7 @@
 
 #include "api.h"
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "cluster.h"
 #include "kube/control/component/component.h"
 #include "node/machine.h"
@@ -98,6 +99,25 @@ static void lose_watches(struct program *p)
 
     api_watch_lose(p->process, pick_resource(), ms);
     store_lose_watches(p->process, ms);
+}
+
+void faults_aim(const char *program, enum kube_resource_id id, bool loses)
+{
+    const struct program *p = cluster_program(0);
+    uint64_t ms = lasting(3000, 15000);
+
+    while (!same(p->name, program)) {
+        kvs_assert(p != cluster_program(PROGRAM_COUNT - 1));
+        p++;
+    }
+    if (loses) {
+        api_watch_lose(p->process, id, ms);
+        store_lose_watches(p->process, ms);
+    } else {
+        p->process->link.lagging = id;
+        p->process->link.lag_ms = ms;
+        sim_after(NULL, ms, heal, p->process);
+    }
 }
 
 static void lose_answers(struct program *p)

@@ -15,6 +15,8 @@ enum harm {
 void faults_choose(void);
 /* May start one. Runs the cluster if the fault is an operator's action. */
 void faults_strike(void);
+/* Makes a program's watch of a resource lag for some seconds, or lose that time. */
+void faults_aim(const char *program, enum kube_resource_id id, bool loses);
 /* Runs the cluster until all have passed. */
 void faults_end(void);
 /* True if a fault so far has one of these bits of enum harm. */

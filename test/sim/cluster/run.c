@@ -5,7 +5,6 @@
 #include "checks/checks.h"
 #include "cluster.h"
 #include "faults.h"
-#include "node/machine.h"
 #include "store.h"
 #include "stuck.h"
 #include "user.h"
@@ -65,11 +64,6 @@ static void run_note_creation(const struct object *old, const struct object *now
     }
 }
 
-static bool pod_exists(const char *uid)
-{
-    return objects_by_uid(uid) != NULL;
-}
-
 static void run_clean_up(uint64_t boot_revision)
 {
     safety_forget_kept();
@@ -78,11 +72,6 @@ static void run_clean_up(uint64_t boot_revision)
     story_do(kvs_strndup((const char *)clean_up.data, clean_up.len));
     settled_expect_empty(boot_revision);
     settled_await();
-    for (enum program_id id = PROGRAM_KUBELET; id < PROGRAM_COUNT; id++) {
-        if (!cluster_program(id)->is_gone) {
-            sim_machine_check_clean(cluster_program(id)->machine, pod_exists);
-        }
-    }
 }
 
 void run_story(const struct story *story)

@@ -7,6 +7,7 @@
 #include "base/view.h"
 #include "checks/checks.h"
 #include "cluster.h"
+#include "faults.h"
 #include "kube/object/text/timestamp.h"
 #include "story.h"
 #include "user.h"
@@ -129,6 +130,10 @@ static void step_do(struct step *s, char *text)
         sim_run_for(1000 * strtoull(text, NULL, 10));
     } else if (same(verb, "await") || same(verb, "allow")) {
         step_wait_for(text, same(verb, "await"));
+    } else if (same(verb, "lag") || same(verb, "lose")) {
+        const char *program = story_word(&text);
+
+        faults_aim(program, user_resource(story_word(&text))->id, same(verb, "lose"));
     } else if (same(verb, "keep")) {
         safety_keep(text);
     } else if (verb[0] != '\0') {

@@ -7,6 +7,7 @@
 #include "checks.h"
 #include "cluster.h"
 #include "neighbours/neighbours.h"
+#include "node/machine.h"
 #include "stuck.h"
 
 enum { POLL_MS = 10000, QUIET_MS = 65000 };
@@ -99,6 +100,9 @@ static void check_node(const struct object *node)
 {
     if (!object_has(node, "Ready") || !program_is_running(cluster_node(node->name))) {
         unsettled("node", node->name, "it is not ready");
+    }
+    if (settled.empty_since > 0) {
+        sim_machine_check_clean(cluster_node(node->name)->machine);
     }
     if (object_get(node, "/spec/taints/0") != NULL) {
         unsettled("node", node->name, "it has the taint %s",

@@ -12,10 +12,15 @@ static const char *with(const char *set, const char *address)
 static void
 compare(const char *check, const struct object *service, const char *is, const char *wanted)
 {
-    bool is_equal = is != NULL && strlen(is) == strlen(wanted);
+    /* With hints, the proxy uses only the near endpoints. */
+    bool has_hints =
+        same(check, "proxy") &&
+        (object_get(service, "/spec/trafficDistribution") != NULL ||
+         object_get(service, "/metadata/annotations/service.kubernetes.io~1topology-mode") != NULL);
+    bool is_equal = is != NULL && (strlen(is) == strlen(wanted) || (has_hints && !same(is, " ")));
 
-    for (const char *at = wanted; is_equal && at[1] != '\0'; at = strchr(at + 1, ' ')) {
-        is_equal = memmem(is, strlen(is), at, strcspn(at + 1, " ") + 2) != NULL;
+    for (const char *at = is; is_equal && at[1] != '\0'; at = strchr(at + 1, ' ')) {
+        is_equal = memmem(wanted, strlen(wanted), at, strcspn(at + 1, " ") + 2) != NULL;
     }
     if (!is_equal) {
         unsettled(check, service->name, "it has [%s], not [%s]", is != NULL ? is : "no rule",

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/view.h"
+#include "checks/checks.h"
 #include "containers.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kubelet/settings.h"
@@ -177,6 +178,11 @@ void sim_machine_power_off(struct sim_machine *m)
 
 /* --- leftovers -------------------------------------------------------------------------------- */
 
+static bool exists(const char *pod_uid)
+{
+    return objects_by_uid(pod_uid) != NULL;
+}
+
 static const struct sim_file *first_in(struct sim_machine *m, const char *path)
 {
     const struct sim_file *folder = sim_files_find(&m->files, path);
@@ -184,15 +190,13 @@ static const struct sim_file *first_in(struct sim_machine *m, const char *path)
     return folder != NULL ? folder->children : NULL;
 }
 
-static void check_cgroups(const struct sim_machine *m,
-                          const struct sim_file *first,
-                          bool (*exists)(const char *pod_uid))
+static void check_cgroups(const struct sim_machine *m, const struct sim_file *first)
 {
     for (const struct sim_file *f = first; f != NULL; f = f->sibling) {
         if (strncmp(f->name, "pod", 3) == 0 && !exists(f->name + 3)) {
-            sim_fail("left-cgroup", "%s: %s", m->name, f->name);
+            unsettled("left-cgroup", m->name, "%s", f->name);
         }
-        check_cgroups(m, f->children, exists);
+        check_cgroups(m, f->children);
     }
 }
 
@@ -217,33 +221,33 @@ static bool is_wanted(struct sim_machine *m, const char *handle)
 }
 
 /* Containers cannot outlast their sandbox, nor mounts their pod's directory. */
-void sim_machine_check_clean(struct sim_machine *m, bool (*exists)(const char *pod_uid))
+void sim_machine_check_clean(struct sim_machine *m)
 {
     LIST_FOREACH(it, &m->sandboxes)
     {
         const struct sim_sandbox *s = list_entry(it, struct sim_sandbox, node);
 
         if (!exists(s->metadata.uid)) {
-            sim_fail("left-sandbox", "%s: %s of %s", m->name, s->item.id, s->pod);
+            unsettled("left-sandbox", m->name, "%s of %s", s->item.id, s->pod);
         }
     }
     for (const struct sim_file *f = first_in(m, PODS); f != NULL; f = f->sibling) {
         if (!exists(f->name)) {
-            sim_fail("left-directory", "%s: " PODS "%s", m->name, f->name);
+            unsettled("left-directory", m->name, PODS "%s", f->name);
         }
     }
     for (const struct sim_file *f = first_in(m, SIM_LOG_DIR); f != NULL; f = f->sibling) {
         if (!exists(strrchr(f->name, '_') + 1)) {
-            sim_fail("left-logs", "%s: " SIM_LOG_DIR "/%s", m->name, f->name);
+            unsettled("left-logs", m->name, SIM_LOG_DIR "/%s", f->name);
         }
     }
-    check_cgroups(m, first_in(m, SIM_CGROUPS), exists);
+    check_cgroups(m, first_in(m, SIM_CGROUPS));
     LIST_FOREACH(it, &m->files.mounts)
     {
         const struct sim_mount *mount = list_entry(it, struct sim_mount, node);
 
         if (mount->kind == SIM_STAGED && !is_wanted(m, mount->handle)) {
-            sim_fail("left-staged", "%s: %s", m->name, mount->handle);
+            unsettled("left-staged", m->name, "%s", mount->handle);
         }
     }
 }

@@ -50,8 +50,8 @@ void sim_machine_kill_sandbox(struct sim_machine *m);
 /* The number of running containers. */
 unsigned sim_machine_runs(const struct sim_machine *m, const char *pod_uid);
 bool sim_machine_has_staged(const struct sim_machine *m, const char *volume_handle);
-/* Fails the run if anything is left of a pod that no longer exists. */
-void sim_machine_check_clean(struct sim_machine *m, bool (*exists)(const char *pod_uid));
+/* Reports what is left of pods that no longer exist as unsettled. */
+void sim_machine_check_clean(struct sim_machine *m);
 
 /* Call once a claim says FileSystemResizePending. A pod that comes to a machine afterwards must not
  * start before NodeExpandVolume. */
