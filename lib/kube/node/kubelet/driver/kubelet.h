@@ -450,6 +450,8 @@ KVS_MUST_USE int node_open(struct kubelet *k);
 void node_status_close(struct kubelet *k);
 /* Reports the status now instead of at the next interval. */
 void node_report_soon(struct kubelet *k);
+/* True if the Node lists the volume as attached and in use, so that it will not be detached. */
+bool node_may_mount(const struct kubelet *k, struct kvs_view unique_name);
 /* Sets the pressure conditions: bits of enum kubelet_pressure. */
 void node_set_pressures(struct kubelet *k, unsigned pressures);
 /* Stores the latest Node object. */
@@ -492,6 +494,8 @@ struct node_state {
     uint64_t reported_ms; /* on the loop's clock */
     uint64_t reported;    /* hash of the last reported status */
     uint64_t reporting_hash;
+    uint64_t reported_revision;
+    uint64_t object_revision;
     struct buf images;      /* status.images, as JSON */
     yyjson_mut_doc *object; /* the latest Node, or the one to be registered */
     struct arena arena;     /* for the amounts */

@@ -276,23 +276,16 @@ static bool step_done(struct csi_mounts *m)
 
 /* True if `list` in the node's status has this volume. `member` is the key that holds an item's
  * name, or NULL for a list of strings. */
-static bool lists(const struct csi_mounts *m, const char *list, const char *member)
+static bool is_attached(const struct csi_mounts *m)
 {
-    yyjson_mut_val *node = yyjson_mut_doc_get_root(m->kubelet->node.object);
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(node, "status"), list));
-    yyjson_mut_val *item;
     struct buf name;
-    bool found = false;
+    bool is;
 
     buf_init(&name);
     csi_write_unique(m->source.driver, m->source.handle, &name);
-    while (!found && (item = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        found = view_equal(member != NULL ? kube_json_get_str(item, member) : kube_json_str(item),
-                           buf_view(&name));
-    }
+    is = node_may_mount(m->kubelet, buf_view(&name));
     buf_fini(&name);
-    return found;
+    return is;
 }
 
 static void get_attachment(struct csi_mounts *m, api_answer_fn *answer)
@@ -360,7 +353,7 @@ static bool step_attached(struct csi_mounts *m)
     if (!m->driver.attaches || m->source.spec == NULL) {
         return true;
     }
-    if (lists(m, "volumesInUse", NULL) && lists(m, "volumesAttached", "name")) {
+    if (is_attached(m)) {
         loop_timer_stop(&m->late);
         m->awaits = false;
         return true;

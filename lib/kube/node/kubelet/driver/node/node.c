@@ -15,6 +15,7 @@
 #include "kube/node/kubelet/taints.h"
 #include "kube/object/schema/version.h"
 #include "kube/object/text/timestamp.h"
+#include "kube/object/volume/disk.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/server/measures.h"
@@ -401,6 +402,7 @@ static void node_reported(void *ctx, const struct kube_call *call)
     if (k->stopping) {
         return;
     }
+    n->reported = 0; /* a report without an answer may have been stored */
     if (kube_call_is_ok(call) || exists) {
         if (!n->registered) {
             log_info(k->log, "the node is registered", LOG_STR("node", k->options.hostname));
@@ -410,6 +412,8 @@ static void node_reported(void *ctx, const struct kube_call *call)
         n->registered = true;
         n->reported = exists ? 0 : n->reporting_hash;
         n->reported_ms = loop_now_ms(k->loop);
+        n->reported_revision = call->revision;
+        csi_mount_resume(k);
         next_ms = exists || n->report_again ? 1 : next_look_ms(k);
     } else if (call->code == 404) {
         /* Registering again would undo a drain: the new Node would be uncordoned. */
@@ -422,6 +426,17 @@ static void node_reported(void *ctx, const struct kube_call *call)
         next_ms = FIRST_LOOKS_MS; /* the API server may be starting, too */
     }
     loop_timer_start(&n->report_timer, next_ms);
+}
+
+/* The cached Node must include the last report, which may have released the volume. */
+bool node_may_mount(const struct kubelet *k, struct kvs_view unique_name)
+{
+    const struct node_state *n = &k->node;
+    yyjson_mut_val *node = yyjson_mut_doc_get_root(n->object);
+
+    return !n->reporting && n->reported != 0 && n->object_revision >= n->reported_revision &&
+           volume_is_listed(node, "volumesInUse", unique_name) &&
+           volume_is_listed(node, "volumesAttached", unique_name);
 }
 
 static void node_report(struct kubelet *k)
@@ -744,6 +759,7 @@ static int node_on_object(void *ctx, const struct kube_reflect_object *o)
         return 0;
     }
     node_see(k, o->json);
+    k->node.object_revision = o->revision;
     if (uid != NULL && strcmp(uid, k->node.uid) != 0) {
         (void)snprintf(k->node.uid, sizeof k->node.uid, "%s", uid);
         loop_timer_start(&k->node.lease_timer, 1); /* the Node owns the lease */
