@@ -102,7 +102,7 @@ static void certificate_sync(struct control_sync *s, struct kvs_view name)
         /* The condition Failed is final, and the CA may be repaired. */
         control_event(s, object, "Warning", "SigningFailed", "Cannot sign the request: %s",
                       error.msg);
-        control_again(s, RETRY_MS);
+        control_retry(s, RETRY_MS);
     }
     buf_fini(&pem);
     if (!s->edit.failed && (err == 0 || err == KVS_E_INVALID)) {

@@ -151,6 +151,12 @@ static void deployment_roll(struct deployment *d)
             d->current->size.size = next;
             return;
         }
+        /* A status from before the last scaling may count pods that have been deleted since. */
+        if (d->current->size.available > 0 &&
+            kube_json_get_int(kube_json_get(d->current->object, "status"), "observedGeneration",
+                              0) < kube_meta_generation(d->current->object)) {
+            return;
+        }
     }
     (void)rolling_shrink(&d->rolling);
 }

@@ -70,7 +70,8 @@ bool control_follow_list(struct control_follow *f)
     return true;
 }
 
-/* After a gap nobody knows what has gone, so everything that the controller watches is looked at.
+/* After a gap nobody knows what has changed, so everything that the controller watches is looked
+ * at.
  */
 static void worker_list(struct control_worker *w)
 {
@@ -183,6 +184,7 @@ static void control_turn(struct loop_hook *h)
     }
     for (size_t i = 0; i < c->n_workers; i++) {
         if (c->workers[i].stale) {
+            control_map_vanished(c);
             worker_list(&c->workers[i]);
         }
     }
@@ -466,6 +468,7 @@ void control_maybe_closed(struct control *c)
         }
         control_close_customs(&c->workers[i]);
     }
+    control_keep_former(c, false);
     control_close_hurries(c);
     control_index_free(c);
     c->n_closing = n;

@@ -294,6 +294,8 @@ bool control_was_refused(const struct control_sync *s, struct kvs_view subject);
 /* Looks at this key again after `after_ms`, or earlier if something happens. The least of several
  * counts. */
 void control_again(struct control_sync *s, uint64_t after_ms);
+/* The same after a failure that was not an effect's, which is counted. Say why in an event. */
+void control_retry(struct control_sync *s, uint64_t after_ms);
 
 /* True if the cache includes all changes up to `revision`. If not, it is made to catch up and this
  * key is looked at again. */

@@ -120,6 +120,13 @@ struct control_map {
 /* By the name that a controller uses; NULL for a custom resource that has gone (read.c). */
 const struct kube_resource *control_named(struct control *c, const char *name);
 
+/* --- gap.c ------------------------------------------------------------------------------------ */
+
+/* Maps the deletions that the caches have missed. All of them must be loaded. */
+void control_map_vanished(struct control *c);
+/* Releases the objects from before a gap, and says whether to keep those of the next one. */
+void control_keep_former(struct control *c, bool keeps);
+
 /* --- custom.c: watches of custom resources, which come and go ----------------------------------
  */
 

@@ -314,6 +314,12 @@ void control_again(struct control_sync *s, uint64_t after_ms)
     }
 }
 
+void control_retry(struct control_sync *s, uint64_t after_ms)
+{
+    effect_run(s)->worker->n_retries++;
+    control_again(s, after_ms);
+}
+
 void control_queue(struct control_sync *s, struct kvs_view key)
 {
     struct control_run *r = effect_run(s);

@@ -201,6 +201,8 @@ static void entry_sent(struct kube_call *call)
         e->told = 0; /* it has expired, or its namespace has: once more from the start */
         e->since_ns = e->last_ns;
         e->count = 1;
+    } else if (!kube_call_is_ok(call) && call->code != 409 && strcmp(call->method, "POST") == 0) {
+        e->told = 0; /* there is nothing to patch yet */
     }
     if (ev->closing) {
         if (ev->n_calls == 0) {

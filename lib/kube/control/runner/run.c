@@ -32,6 +32,8 @@ static void run_sync_key(struct control_run *r)
     struct control_key *k = r->key;
 
     if (!control_overlap_is_seen(r)) {
+        control_answers_free(k->answers); /* they would bring the key back at once */
+        k->answers = NULL;
         return;
     }
     r->sync.refusal = k->refusal != NULL ? view_str(k->refusal) : view_make(NULL, 0);

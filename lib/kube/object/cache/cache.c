@@ -101,6 +101,7 @@ void kube_cache_fini(struct kube_cache *c)
 {
     kvs_assert(list_empty(&c->watches) && c->sleepers.count == 0 && list_empty(&c->waiters));
     cache_forget(c);
+    kube_snapshot_unref(c->former);
     cache_pack_fini(c);
     kvs_free(c->window);
 }
@@ -109,6 +110,9 @@ void kube_cache_fini(struct kube_cache *c)
 
 void kube_cache_reset(struct kube_cache *c)
 {
+    if (c->keeps_former && c->loaded && c->former == NULL) {
+        c->former = kube_cache_snapshot(c);
+    }
     cache_forget(c);
     c->loaded = false;
     c->unserved = false;

@@ -52,7 +52,10 @@ struct kube_cache {
     struct kube_item *packed_last;  /* counted */
     struct kube_keymap objects;     /* values: struct kube_item, counted */
     struct kube_snapshot *snapshot; /* of `objects`, if somebody asked since they changed */
-    struct kube_event *window;      /* ring of `window_size`, a power of two */
+    /* With `keeps_former`, the objects from before a reset. Whoever set that releases them. */
+    struct kube_snapshot *former;
+    bool keeps_former;
+    struct kube_event *window; /* ring of `window_size`, a power of two */
     size_t window_size;
     size_t window_least; /* events that are always kept */
     bool window_grows;   /* up to a quarter of the number of objects; the owner's to set */

@@ -172,6 +172,17 @@ static void follow_wake(void *ctx)
     kube_cache_wake(f->cache);
 }
 
+static bool follow_is_undefined(void *ctx)
+{
+    struct https_follow *f = ctx;
+    const struct kube_resource *r = f->cache->resource;
+    const struct kube_cache *definitions = kube_client_cache(
+        &f->client->client, kube_resource_of(KUBE_RES_CUSTOM_RESOURCE_DEFINITION));
+
+    return r->custom != NULL && definitions != NULL && definitions->loaded &&
+           kube_cache_get(definitions, view_str(r->custom->name)) == NULL;
+}
+
 static const struct kube_reflect_ops follow_ops = {
     .reset = follow_reset,
     .put = follow_put,
@@ -180,6 +191,7 @@ static const struct kube_reflect_ops follow_ops = {
     .deleted = follow_deleted,
     .progress = follow_progress,
     .unserved = follow_unserved,
+    .is_undefined = follow_is_undefined,
     .wake = follow_wake,
 };
 

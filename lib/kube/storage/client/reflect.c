@@ -367,7 +367,11 @@ static void reflect_resume(struct loop_timer *t)
     struct kube_reflect *r = container_of(t, struct kube_reflect, pause);
 
     kvs_assert(r->state == REFLECT_PAUSED);
-    reflect_start(r);
+    if (r->ops->is_undefined != NULL && r->ops->is_undefined(r->ctx)) {
+        reflect_pause(r);
+    } else {
+        reflect_start(r);
+    }
 }
 
 /* A revision that the server does not take (too old, or of another life of the store) is mended by

@@ -37,6 +37,8 @@ struct kube_reflect_ops {
     void (*progress)(void *ctx, uint64_t revision); /* nothing else happened up to there */
     /* The server does not have this built-in resource; it is asked again now and then. Optional. */
     void (*unserved)(void *ctx);
+    /* True while the resource is known not to exist, so that no request is repeated. Optional. */
+    bool (*is_undefined)(void *ctx);
     void (*wake)(void *ctx); /* after one or more of the above */
 };
 
