@@ -76,6 +76,12 @@ static void request_free(struct request *r)
     kvs_free(r);
 }
 
+static void note_unrest(const char *text)
+{
+    api.last_write.at_ms = sim_now_ms();
+    (void)memccpy(api.last_write.text, text, 0, sizeof api.last_write.text - 1);
+}
+
 static void request_note(const struct request *r, unsigned code)
 {
     const struct exchange *x = r->exchange;
@@ -89,8 +95,7 @@ static void request_note(const struct request *r, unsigned code)
                     PRINT_VIEW(buf_view(&r->inner.status.message)));
     sim_trace("%s", text);
     if (!is_heartbeat) {
-        api.last_write.at_ms = sim_now_ms();
-        (void)memccpy(api.last_write.text, text, 0, sizeof api.last_write.text - 1);
+        note_unrest(text);
     }
 }
 
@@ -237,6 +242,8 @@ void api_serve(struct exchange *x)
     arena_init(&r->arena, 0);
     kube_request_init(&r->inner);
     if (!request_route(r)) {
+        /* Asking again and again for what is not served keeps a cluster from being quiet. */
+        note_unrest(sim_text("%s: %s %s", x->client->name, x->method, x->path.data));
         request_done(&r->inner);
     } else if (rng_percent(sim_rng(), x->client->link.error_percent)) {
         kube_status_internal(&r->inner.status, "a passing failure");

@@ -9,6 +9,7 @@
 #include "user.h"
 
 /* store        the managers and the scheduler watch the store, not the API server
+ * https        the opposite; each resource then has its own watch, which can lag alone
  * election     they hold leases
  * cloud        there is a cloud controller manager
  * pool         load balancers get addresses from a range; without this and cloud, the nodes' own
@@ -44,7 +45,8 @@ static const char *features;
 
 bool cluster_has(const char *feature)
 {
-    return strstr(features, feature) != NULL;
+    return same(feature, "https") ? strstr(features, "store") == NULL
+                                  : strstr(features, feature) != NULL;
 }
 
 struct program *cluster_program(enum program_id id)

@@ -6,11 +6,13 @@
 #include "controller-manager/selection.h"
 #include "kube/control/cloud/cloud.h"
 #include "kube/control/component/component.h"
-#include "kube/control/scheduler/driver/driver.h"
+#include "kube/control/scheduler/driver/driver_int.h"
 #include "neighbours/neighbours.h"
 #include "story.h"
 
 #define POD_RANGES "10.244.0.0/21,fd00:244::/60"
+
+enum { CHECK_MS = 5000 };
 
 struct work {
     struct kube_component_options options;
@@ -144,6 +146,18 @@ void cloud_manager_main(struct sim_process *p, void *program)
 
 /* --- the scheduler ---------------------------------------------------------------------------- */
 
+static void scheduler_check(void *ctx)
+{
+    const struct work *w = ctx;
+
+    if (w->driver != NULL) {
+        if (w->driver->sched != NULL) {
+            sched_check(w->driver->sched);
+        }
+        sim_after(sim_current(), CHECK_MS, scheduler_check, ctx);
+    }
+}
+
 static int scheduler_start(void *ctx, const struct kube_component *c)
 {
     struct work *w = ctx;
@@ -159,12 +173,16 @@ static int scheduler_start(void *ctx, const struct kube_component *c)
                                                  .links = &w->links,
                                                  .host = c->host};
 
+    sim_after(sim_current(), CHECK_MS, scheduler_check, w);
     return sched_driver_open(&options, &w->driver);
 }
 
 static void scheduler_stop(void *ctx, void (*done)(void *done_ctx), void *done_ctx)
 {
-    sched_driver_close(((struct work *)ctx)->driver, done, done_ctx);
+    struct work *w = ctx;
+
+    sched_driver_close(w->driver, done, done_ctx);
+    w->driver = NULL;
 }
 
 void scheduler_main(struct sim_process *p, void *program)

@@ -101,10 +101,10 @@ static void lose_watches(struct program *p)
     store_lose_watches(p->process, ms);
 }
 
-void faults_aim(const char *program, enum kube_resource_id id, bool loses)
+void faults_aim(const char *program, enum kube_resource_id id, bool loses, uint64_t least_ms)
 {
     const struct program *p = cluster_program(0);
-    uint64_t ms = lasting(3000, 15000);
+    uint64_t ms = lasting(least_ms + 3000, least_ms + 15000);
 
     while (!same(p->name, program)) {
         kvs_assert(p != cluster_program(PROGRAM_COUNT - 1));
@@ -158,7 +158,8 @@ static void crash(struct sim_process *process)
 {
     struct program *p = program_of(process);
 
-    faults.harms |= process == api_process() ? HARM_REPEATS : 0;
+    /* A slow request outlives its sender. */
+    faults.harms |= process == api_process() || stuck_concerns(":") ? HARM_REPEATS : 0;
     program_crash(p);
     sim_after(NULL, lasting(100, 15000), cluster_start_program, p);
 }
@@ -193,6 +194,7 @@ static void terminate_self(void *program)
 
 static void terminate(struct program *p)
 {
+    faults.harms |= stuck_concerns(":") ? HARM_REPEATS : 0;
     sim_after(p->process, lasting(0, 100), terminate_self, p);
 }
 
@@ -360,6 +362,7 @@ void faults_end(void)
     }
     if (faults.has_operated) {
         story_play(story_named("operator"), STORY_LAST);
+        sim_run_for(20000); /* a lagging cache may still show a taint */
     }
     if (cluster_node("n2")->is_gone && !cluster_has("cloud")) {
         story_do((char[]){"delete nodes n2"});

@@ -16,7 +16,7 @@ void faults_choose(void);
 /* May start one. Runs the cluster if the fault is an operator's action. */
 void faults_strike(void);
 /* Makes a program's watch of a resource lag for some seconds, or lose that time. */
-void faults_aim(const char *program, enum kube_resource_id id, bool loses);
+void faults_aim(const char *program, enum kube_resource_id id, bool loses, uint64_t least_ms);
 /* Runs the cluster until all have passed. */
 void faults_end(void);
 /* True if a fault so far has one of these bits of enum harm. */

@@ -15,7 +15,7 @@
 #include "run.h"
 #include "sandbox.h"
 
-enum { CPU_LIMIT_S = 120 };
+enum { CPU_LIMIT_S = 30 };
 
 static const char usage[] = "usage: cluster_sim [--seeds COUNT (500)] [--first SEED (0)] [--jobs "
                             "COUNT (1)] [--story NAME]\n"
@@ -105,7 +105,7 @@ static _Noreturn void run_layout(uint64_t first_seed)
     sim_begin(layout, options.traces_boot);
     cluster_boot(layout);
     for (uint64_t seed = first_seed; seed - options.first < options.count && goes_on();
-         seed += CLUSTER_LAYOUTS) {
+         seed += CLUSTER_LAYOUTS * options.jobs) {
         run_seed(seed);
     }
     sandbox_exit(0);
@@ -173,7 +173,8 @@ int main(int argc, char **argv)
     if (totals == MAP_FAILED) {
         err(2, "mmap");
     }
-    for (uint64_t i = 0; i < CLUSTER_LAYOUTS && i < options.count && goes_on(); i++) {
+    for (uint64_t i = 0; i < CLUSTER_LAYOUTS * options.jobs && i < options.count && goes_on();
+         i++) {
         if (start_child() == 0) {
             run_layout(options.first + i);
         }

@@ -11,7 +11,7 @@
 #include "cluster.h"
 #include "user.h"
 
-enum { STORIES_MAX = 64, FILE_BYTES_MAX = 1 << 20 };
+enum { STORIES_MAX = 256, FILE_BYTES_MAX = 1 << 20 };
 
 static struct story stories[STORIES_MAX];
 static size_t n_stories;

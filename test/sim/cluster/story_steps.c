@@ -10,6 +10,7 @@
 #include "faults.h"
 #include "kube/object/text/timestamp.h"
 #include "story.h"
+#include "stuck.h"
 #include "user.h"
 
 enum { NAMES_MAX = 64, ALLOW_MS = 40000, POLL_MS = 250 };
@@ -133,7 +134,10 @@ static void step_do(struct step *s, char *text)
     } else if (same(verb, "lag") || same(verb, "lose")) {
         const char *program = story_word(&text);
 
-        faults_aim(program, user_resource(story_word(&text))->id, same(verb, "lose"));
+        s->resource = user_resource(story_word(&text));
+        faults_aim(program, s->resource->id, same(verb, "lose"), 1000 * strtoull(text, NULL, 10));
+    } else if (same(verb, "refuse")) {
+        stuck_begin(text, STUCK_REFUSED);
     } else if (same(verb, "keep")) {
         safety_keep(text);
     } else if (verb[0] != '\0') {

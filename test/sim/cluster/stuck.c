@@ -26,6 +26,12 @@ static bool mentions(struct kvs_view text, const char *word)
     return memmem(text.data, text.len, word, strlen(word)) != NULL;
 }
 
+/* Those can only be refused, and without a text. */
+static bool is_system_call(void)
+{
+    return same(stuck.call, "mount") || same(stuck.call, "unmount");
+}
+
 /* A refusal has to be quoted. For a call that hangs, its object or a timeout has to be named. */
 static void stuck_hear(struct kvs_view text)
 {
@@ -33,7 +39,7 @@ static void stuck_hear(struct kvs_view text)
         const char *resource = strchr(stuck.call, ':');
 
         stuck.is_told = stuck.fate == STUCK_REFUSED
-                            ? mentions(text, STUCK_REASON)
+                            ? mentions(text, is_system_call() ? stuck.call : STUCK_REASON)
                             : mentions(text, stuck.subject) || mentions(text, "eadline") ||
                                   (resource != NULL && mentions(text, resource + 1));
     }
@@ -58,15 +64,15 @@ void stuck_begin(const char *rule, enum stuck_fate fate)
     char *rest = NULL;
     const char *excuse;
 
-    stuck.fate = fate;
     stuck.call = strtok_r(kvs_strdup(rule), " ", &rest);
+    stuck.fate = is_system_call() ? STUCK_REFUSED : fate;
     stuck.pattern = strtok_r(NULL, " ", &rest);
     while ((excuse = strtok_r(NULL, " ", &rest)) != NULL) {
         kvs_assert(stuck.n_excuses < ARRAY_LEN(stuck.excuses));
         stuck.excuses[stuck.n_excuses++] = excuse;
     }
     sim_on_warning(stuck_hear);
-    sim_trace("fault: %s of %s %s for good", stuck.call, stuck.pattern, fates[fate]);
+    sim_trace("fault: %s of %s %s for good", stuck.call, stuck.pattern, fates[stuck.fate]);
 }
 
 void stuck_end(void)
@@ -117,9 +123,10 @@ bool stuck_excuses(const char *check, const char *name)
     return false;
 }
 
-/* The first answers may have been lost, or another failure may have used up the rate limit. */
+/* Only while the call goes on, with pauses that may double: the first answers may have been lost,
+ * or another failure may have used up the rate limit. */
 bool stuck_is_silent(void)
 {
-    return stuck_blocks() && stuck.n_failures > 4 && stuck.last_ms > stuck.first_ms + 60000 &&
-           !stuck.is_told;
+    return stuck_blocks() && stuck.n_failures > 4 &&
+           sim_now_ms() - stuck.last_ms < stuck.last_ms - stuck.first_ms + 60000 && !stuck.is_told;
 }

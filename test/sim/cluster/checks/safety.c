@@ -72,6 +72,9 @@ static void check_deletion(const struct object *o)
         sim_fail("wrong-object", "%s deleted the %s %s, which it had not seen",
                  api_writer()->client->name, o->kind, o->name);
     }
+    if (object_get(o, "/metadata/labels/retained") != NULL) {
+        sim_fail("lost-data", "the %s %s was to be retained", o->kind, o->name);
+    }
     /* Only the garbage collector may delete what a story has marked as precious. */
     if (object_get(o, "/metadata/labels/precious") == NULL) {
         return;

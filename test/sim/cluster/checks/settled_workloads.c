@@ -19,7 +19,8 @@ static struct tally count_pods(const struct object *owner)
     struct tally t = {0};
 
     EACH_OBJECT(pod, KUBE_RES_POD) {
-        if (same(pod->owner, owner->uid)) {
+        if (same(pod->owner, owner->uid) &&
+            object_matches(pod, object_get(owner, "/spec/template/metadata/labels"))) {
             t.all++;
             t.active += object_pod_is_active(pod);
             t.ready += object_pod_is_active(pod) && object_has(pod, "Ready");
