@@ -120,7 +120,7 @@ def case_files_with_the_wrong_content(b: Bench) -> None:
     locked = b.write("locked", openssl("pkey", "-in", f"{ca}.key", "-aes128", "-passout", "pass:secret"))
     for cert, key, cause in ((f"{ca}.crt", f"{other}.key", "not the key of"), (f"{ca}.crt", locked, "is encrypted"),
                              (f"{ca}.crt", f"{ca}.crt", "no private key"), (b.write("empty", ""), f"{ca}.key", "no certificate"),
-                             (b.write("cut", pem + pem[:200]), f"{ca}.key", "damaged"), (b.folder, f"{ca}.key", "Is a directory"),
+                             (b.write("cut", pem[:200]), f"{ca}.key", "damaged"), (b.folder, f"{ca}.key", "Is a directory"),
                              (f"{ca}.crt", "", "together with --cluster-signing-key-file")):
         refused(b, "kube-controller-manager", [f"--kubeconfig={b.server.kubeconfig}", "--secure-port=0", "--controllers=csrsigning",
                                                f"--cluster-signing-cert-file={cert}", f"--cluster-signing-key-file={key}"], cause)

@@ -30,19 +30,15 @@ static bool bundle_add(STACK_OF(X509) * certs, X509 *cert)
 /* Skips text between certificates, and damaged certificates, which nobody can have trusted. */
 static bool bundle_read(STACK_OF(X509) * certs, struct kvs_view pem)
 {
-    static const char begin[] = "-----BEGIN ";
     bool ok = true;
 
     while (ok && pem.len > 0) {
-        const char *next = memmem((const char *)pem.data + 1, pem.len - 1, begin, sizeof begin - 1);
-        size_t len = next == NULL ? pem.len : (size_t)(next - (const char *)pem.data);
-        BIO *bio = BIO_new_mem_buf(pem.data, (int)len);
+        BIO *bio = pki_next_block(&pem);
         X509 *cert = bio == NULL ? NULL : PEM_read_bio_X509(bio, NULL, NULL, NULL);
 
         ok = bio != NULL && (cert == NULL || bundle_add(certs, cert));
         X509_free(cert);
         BIO_free(bio);
-        pem = view_skip(pem, len);
     }
     ERR_clear_error();
     return ok;

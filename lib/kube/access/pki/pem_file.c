@@ -5,31 +5,53 @@
 #include <string.h>
 
 #include "base/text_file.h"
+#include "base/view.h"
 #include "kube/access/pki/pki_int.h"
 
 enum { FILE_BYTES_MAX = 16 << 20 };
 
-/* NULL, or what is wrong. */
+BIO *pki_next_block(struct kvs_view *text)
+{
+    static const char begin[] = "-----BEGIN ";
+    const char *block = text->data;
+    const char *next = memmem(block + 1, text->len - 1, begin, sizeof begin - 1);
+    size_t len = next == NULL ? text->len : (size_t)(next - block);
+
+    *text = view_skip(*text, len);
+    return BIO_new_mem_buf(block, (int)len);
+}
+
+/* NULL, or what is wrong. As in Go, damaged blocks are skipped. */
 static const char *certs_parse(struct kvs_view text, X509 **ret_first)
 {
-    BIO *bio = BIO_new_mem_buf(text.len > 0 ? text.data : "", (int)text.len);
-    X509 *cert;
+    static const char mark[] = "CERTIFICATE-----";
+    bool has_any = text.len > 0 && memmem(text.data, text.len, mark, sizeof mark - 1) != NULL;
 
-    if (bio == NULL) {
-        return "out of memory";
+    while (*ret_first == NULL && text.len > 0) {
+        BIO *bio = pki_next_block(&text);
+
+        *ret_first = bio == NULL ? NULL : PEM_read_bio_X509_AUX(bio, NULL, NULL, NULL);
+        BIO_free(bio);
     }
-    while ((cert = PEM_read_bio_X509_AUX(bio, NULL, NULL, NULL)) != NULL) {
-        if (*ret_first == NULL) {
-            *ret_first = cert;
-        } else {
-            X509_free(cert);
-        }
+    if (*ret_first != NULL) {
+        return NULL;
     }
-    BIO_free(bio);
-    if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) {
-        return "a certificate is damaged";
+    return has_any ? "the certificate is damaged" : "no certificate in PEM format";
+}
+
+EVP_PKEY *pki_parse_key(struct kvs_view text)
+{
+    char password[] = ""; /* without one, OpenSSL would ask at the terminal */
+    EVP_PKEY *key = NULL;
+
+    while (key == NULL && text.len > 0) {
+        BIO *bio = pki_next_block(&text);
+
+        key = bio == NULL ? NULL : PEM_read_bio_PrivateKey(bio, NULL, NULL, password);
+        BIO_free(bio);
     }
-    return *ret_first == NULL ? "no certificate in PEM format" : NULL;
+    ERR_clear_error();
+    return key;
 }
 
 static const char *key_parse(struct kvs_view text, EVP_PKEY **ret_key)
@@ -62,6 +84,24 @@ pem_file_read(const char *file, X509 **ret_cert, EVP_PKEY **ret_key, struct kvs_
     buf_fini(&text);
     ERR_clear_error();
     return err;
+}
+
+X509 *pki_read_cert(const char *file)
+{
+    struct kvs_error error;
+    X509 *cert = NULL;
+
+    (void)pem_file_read(file, &cert, NULL, &error);
+    return cert;
+}
+
+EVP_PKEY *pki_read_key(const char *file)
+{
+    struct kvs_error error;
+    EVP_PKEY *key = NULL;
+
+    (void)pem_file_read(file, NULL, &key, &error);
+    return key;
 }
 
 int pki_read_pair(const char *cert_file,

@@ -5,7 +5,7 @@
 #include "base/attr.h"
 #include "kvstore/err.h"
 
-/* The file has at least one certificate, and no damaged one. Otherwise KVS_E_TLS, and `error` has
+/* The file has at least one intact certificate. Otherwise KVS_E_TLS, and `error` has
  * the file and the cause. */
 KVS_MUST_USE int kube_pki_check_cert_file(const char *file, struct kvs_error *error);
 

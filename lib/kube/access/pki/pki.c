@@ -113,49 +113,6 @@ BIO *pki_open_text(struct kvs_view text)
     return bio;
 }
 
-/* The text of a file for OpenSSL; NULL if it cannot be read. */
-static BIO *pki_open(const char *file)
-{
-    BIO *bio = NULL;
-    struct buf text;
-
-    buf_init(&text);
-    if (text_file_read(file, FILE_BYTES_MAX, &text, NULL) == 0) {
-        bio = pki_open_text(buf_view(&text));
-    }
-    buf_fini(&text);
-    return bio;
-}
-
-X509 *pki_read_cert(const char *file)
-{
-    BIO *bio = pki_open(file);
-    X509 *cert = bio == NULL ? NULL : PEM_read_bio_X509(bio, NULL, NULL, NULL);
-
-    BIO_free(bio);
-    return cert;
-}
-
-/* Frees `bio`, which may be NULL. */
-static EVP_PKEY *pki_take_key(BIO *bio)
-{
-    char password[] = ""; /* without one, OpenSSL would ask at the terminal */
-    EVP_PKEY *key = bio == NULL ? NULL : PEM_read_bio_PrivateKey(bio, NULL, NULL, password);
-
-    BIO_free(bio);
-    return key;
-}
-
-EVP_PKEY *pki_read_key(const char *file)
-{
-    return pki_take_key(pki_open(file));
-}
-
-EVP_PKEY *pki_parse_key(struct kvs_view text)
-{
-    return pki_take_key(pki_open_text(text));
-}
-
 static EVP_PKEY *pki_make_ec(void)
 {
     return EVP_EC_gen("P-256");

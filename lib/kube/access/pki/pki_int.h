@@ -30,6 +30,8 @@ int pki_read_pair(const char *cert_file,
                   X509 **ret_cert,
                   EVP_PKEY **ret_key,
                   struct kvs_error *error);
+/* Takes the next PEM block off a text that is not empty, and borrows it. NULL: out of memory. */
+BIO *pki_next_block(struct kvs_view *text);
 /* A text for OpenSSL to read. */
 BIO *pki_open_text(struct kvs_view text);
 /* What was written to `bio`, which stays. */
