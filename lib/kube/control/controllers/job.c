@@ -7,6 +7,8 @@
  * Facts: Kubernetes 1.32. */
 #include "kube/control/controllers/controllers.h"
 
+#include <string.h>
+
 #include "base/view.h"
 #include "kube/control/controllers/claim.h"
 #include "kube/control/controllers/condition.h"
@@ -269,6 +271,13 @@ job_map_job(struct control_map *m, const struct kube_item *old, const struct kub
     }
 }
 
+static bool pod_may_be_tracked(const struct kube_item *pod)
+{
+    struct kvs_view json = kube_item_json(pod);
+
+    return memmem(json.data, json.len, JOB_FINALIZER, strlen(JOB_FINALIZER)) != NULL;
+}
+
 static void
 job_map_pod(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
 {
@@ -277,9 +286,10 @@ job_map_pod(struct control_map *m, const struct kube_item *old, const struct kub
         claim_controller(control_map_control(m), &owner_job, now) == NULL) {
         job_map_gone(m, now, now->owner.name, now->owner.uid);
     }
-    /* Released now, or before this controller was started: then it shows when somebody waits. */
+    /* Released now, or while this controller did not watch. */
     if (now != NULL && now->owner.uid.len == 0 &&
-        (now->is_deleting || (old != NULL && view_equal_str(old->owner.kind, owner_job.kind)))) {
+        (now->is_deleting || (old != NULL ? view_equal_str(old->owner.kind, owner_job.kind)
+                                          : pod_may_be_tracked(now)))) {
         job_map_gone(m, now, now->name, view_make("", 0));
     }
 }
@@ -287,6 +297,7 @@ job_map_pod(struct control_map *m, const struct kube_item *old, const struct kub
 static const struct control_watch job_watches[] = {
     {"jobs", job_map_job},
     {"pods", job_map_pod},
+    {"namespaces", control_map_none},
     {NULL, NULL},
 };
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "kube/control/controllers/sync.h"
+#include "kube/object/meta/object_meta.h"
 
 static int failure_order(const void *left, const void *right)
 {
@@ -87,11 +88,21 @@ int32_t job_index_last_failure(const struct job *j, int32_t index, int64_t *ret_
     return worst == NULL ? 0 : worst->pod.facts.index_failures + 1;
 }
 
+/* No further pod will come then. A namespace deletes its Jobs only after their pods have gone. */
+static bool job_is_leaving(const struct job *j)
+{
+    const struct kube_item *namespace =
+        control_item(j->s->control, "namespaces", VIEW_LITERAL(""), kube_meta_namespace(j->object));
+
+    return kube_meta_is_deleting(j->object) || (namespace != NULL && namespace->is_deleting);
+}
+
 bool job_index_holds(const struct job *j, const struct job_pod *pod)
 {
     const struct job_pod *worst = job_index_worst(j, pod->index);
 
-    if (worst != pod || j->end.type != NULL || index_set_has(&j->failed_indexes, pod->index)) {
+    if (worst != pod || j->end.type != NULL || job_is_leaving(j) ||
+        index_set_has(&j->failed_indexes, pod->index)) {
         return false;
     }
     for (size_t i = 0; i < j->n_pods; i++) {
