@@ -125,6 +125,10 @@ static void cronjob_keep_active(struct cronjob *c, yyjson_mut_val *before)
         const struct cronjob_run *run = cronjob_find_run(c, kube_json_get_str(reference, "uid"));
         struct kvs_view name = kube_json_get_str(reference, "name");
 
+        if (run == NULL && c->s->stuck_ms > 0 &&
+            kube_json_is(c->spec, "concurrencyPolicy", "Replace")) {
+            continue; /* an earlier sync has replaced it, but has not written the status */
+        }
         if (run == NULL) {
             control_event(c->s, c->object, "Normal", "MissingJob", "Active job went missing: %.*s",
                           PRINT_VIEW(name));
