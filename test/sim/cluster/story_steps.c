@@ -22,6 +22,8 @@ struct step {
     const struct kube_resource *resource;
 };
 
+static bool has_given_up; /* the last wait for a condition */
+
 /* "@(now SECONDS)" or "@(RESOURCE NAME)": a time, or the uid that an object has now. */
 static void append_reference(const struct step *s, char *inside, struct buf *to)
 {
@@ -107,7 +109,8 @@ static void step_wait_for(const char *condition, bool is_required)
     while (!condition_holds(condition) && sim_now_ms() < end_ms) {
         sim_run_for(POLL_MS);
     }
-    if (is_required && !condition_holds(condition)) {
+    has_given_up = !condition_holds(condition);
+    if (is_required && has_given_up) {
         sim_fail("progress", "this never came true: %s", condition);
     }
 }
@@ -139,7 +142,9 @@ static void step_do(struct step *s, char *text)
     } else if (same(verb, "refuse")) {
         stuck_begin(text, STUCK_REFUSED);
     } else if (same(verb, "keep")) {
-        safety_keep(text);
+        if (!has_given_up) {
+            safety_keep(text);
+        }
     } else if (verb[0] != '\0') {
         sim_fail("story", "there is no step \"%s\"", verb);
     }
