@@ -212,6 +212,17 @@ static void replicas_beside_an_orphan(void **state)
     start(&controller_replicaset, "PATCH */orphan *");
     world_advance(world, 15000);
     assert_int_equal(count("replicasets", "\"fullyLabeledReplicas\":3"), 1);
+    assert_int_equal(world_count(world, "pods"), 3);
+}
+
+static void deadline_with_a_pod_that_stays(void **state)
+{
+    (void)state;
+    put("jobs", "x", "", "'spec':{'activeDeadlineSeconds':5," WORKLOAD "}");
+    start(&controller_job, "DELETE */pods/*");
+    world_advance(world, 20000);
+    assert_int_equal(count("jobs", "DeadlineExceeded"), 1);
+    assert_int_equal(count("jobs", "\"active\":1"), code != SUCCEEDS);
 }
 
 static void evictions_beside_one_pod(void **state)
@@ -486,6 +497,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(schedule_beside_an_old_job, set_up, tear_down),
         cmocka_unit_test_setup_teardown(cronjob_status_beside_its_next_job, set_up, tear_down),
         cmocka_unit_test_setup_teardown(deadline_without_pods, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(deadline_with_a_pod_that_stays, set_up, tear_down),
         cmocka_unit_test_setup_teardown(daemons_beside_some_nodes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(ordinals_beside_one_claim, set_up, tear_down),
         cmocka_unit_test_setup_teardown(status_beside_a_revision, set_up, tear_down),

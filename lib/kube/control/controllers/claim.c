@@ -135,6 +135,7 @@ claim_owner_lives(struct control_sync *s, const struct claim *c, const struct ku
     return true;
 }
 
+/* Returns the number of orphans, or SIZE_MAX if the owner may have been deleted. */
 static size_t claim_adopt(struct control_sync *s,
                           const struct claim *c,
                           const char *resource,
@@ -148,10 +149,11 @@ static size_t claim_adopt(struct control_sync *s,
 
     for (size_t i = 0; i < n; i++) {
         if (!items[i]->is_deleting && claim_looks_at(c, items[i]) && claim_matches(c, items[i])) {
-            if (claim_owner_lives(s, c, items[i])) {
-                claim_patch(s, resource, items[i], owner_reference(s, c->kind, c->owner),
-                            kube_meta_uid(c->owner));
+            if (!claim_owner_lives(s, c, items[i])) {
+                return SIZE_MAX;
             }
+            claim_patch(s, resource, items[i], owner_reference(s, c->kind, c->owner),
+                        kube_meta_uid(c->owner));
             items[patches++] = items[i];
         }
     }
@@ -192,14 +194,17 @@ bool claim_find(struct control_sync *s,
 
     *ret_n = claim_keep(s, c, resource, *ret_items, n, &patches);
     n = claim_adopt(s, c, resource, &orphans);
+    if (n == SIZE_MAX) {
+        return false;
+    }
     if (patches + n > 0 && s->stuck_ms < PATIENCE_MS) {
         if (s->stuck_ms > 0) {
             control_again(s, PATIENCE_MS - s->stuck_ms);
         }
         return false;
     }
-    /* Another pod does as well, but another revision or ReplicaSet would start a rollout. */
-    if (n > 0 && strcmp(resource, "pods") != 0) {
+    /* What cannot be adopted counts all the same, or it would be created a second time. */
+    if (n > 0) {
         claim_join(s, ret_items, ret_n, orphans, n);
     }
     return !s->edit.failed;

@@ -37,7 +37,7 @@ struct claim {
 /* The objects of `resource` that are the owner's; in the arena, in order. An owner that is being
  * deleted adopts and releases nothing. False if references have to change first, which is ordered
  * and brings the key back, or after a failure: this sync is over. After 10 s, the key goes on
- * without waiting for the references. */
+ * as if the references had been changed. */
 bool claim_find(struct control_sync *s,
                 const struct claim *claim,
                 const char *resource,

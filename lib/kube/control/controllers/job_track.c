@@ -289,7 +289,8 @@ job_write_indexes(struct job *j, const char *name, const struct index_set *set, 
 
 static void job_write_counts(struct job *j)
 {
-    int64_t ending = j->end.type == NULL ? 0 : j->n_active; /* They are deleted right away. */
+    /* They are deleted right away, unless that has been tried in vain. */
+    int64_t ending = j->end.type == NULL || control_is_stuck(j->s) ? 0 : j->n_active;
 
     edit_count(&j->s->edit, j->status, "active", j->n_active - ending);
     edit_int(&j->s->edit, j->status, "ready", ending > 0 ? 0 : j->n_ready);
