@@ -15,7 +15,7 @@
 #include "run.h"
 #include "sandbox.h"
 
-enum { CPU_LIMIT_S = 30 };
+enum { CPU_LIMIT_S = 30, JOBS_MAX = 1024 };
 
 static const char usage[] = "usage: cluster_sim [--seeds COUNT (500)] [--first SEED (0)] [--jobs "
                             "COUNT (1)] [--story NAME]\n"
@@ -116,8 +116,8 @@ static uint64_t parse_number(const char *text)
     char *end;
     uint64_t number = strtoull(text, &end, 10);
 
-    if (*text < '0' || *text > '9' || *end != '\0') {
-        errx(2, "\"%s\" is not a number\n%s", text, usage);
+    if (*text < '0' || *text > '9' || *end != '\0' || number > INT64_MAX) {
+        errx(2, "\"%s\" is not a number below 2^63\n%s", text, usage);
     }
     return number;
 }
@@ -152,6 +152,9 @@ static void parse(char **arguments)
         } else if (same(flag, "--values")) {
             options.traces = true;
             objects_print_values();
+        } else if (same(flag, "--help")) {
+            puts(usage);
+            sandbox_exit(0);
         } else if (same(flag, "--stop")) {
             options.stops = true;
         } else {
@@ -169,6 +172,9 @@ int main(int argc, char **argv)
     (void)setvbuf(stdout, output, _IOLBF, sizeof output);
     stories_load(SIM_STORIES);
     parse(argv + 1);
+    if (options.count == 0 || options.jobs == 0 || options.jobs > JOBS_MAX) {
+        errx(2, "--seeds must be at least 1, and --jobs from 1 to %d", JOBS_MAX);
+    }
     totals = mmap(NULL, sizeof *totals, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (totals == MAP_FAILED) {
         err(2, "mmap");
@@ -189,5 +195,8 @@ int main(int argc, char **argv)
     printf("%" PRIu64 " seeds, %" PRIu64 " failed; %" PRIu64 " minutes simulated; trace %016" PRIx64
            "\n",
            totals->n_run, totals->n_failed, totals->simulated_ms / 60000, totals->hash);
+    if (totals->n_run == 0 && options.story != NULL) {
+        warnx("none of these seeds plays the story %s; try more seeds", options.story->name);
+    }
     sandbox_exit(totals->n_failed == 0 && totals->n_run > 0 ? 0 : 1);
 }

@@ -19,7 +19,10 @@ static struct tally count_pods(const struct object *owner)
     struct tally t = {0};
 
     EACH_OBJECT(pod, KUBE_RES_POD) {
-        if (same(pod->owner, owner->uid) &&
+        /* A ReplicaSet also counts the pods that it is not allowed to adopt. */
+        bool is_claimed = same(pod->owner, "") && strstr(owner->kind, "Replica") != NULL;
+
+        if ((is_claimed || same(pod->owner, owner->uid)) &&
             object_matches(pod, object_get(owner, "/spec/template/metadata/labels"))) {
             t.all++;
             t.active += object_pod_is_active(pod);

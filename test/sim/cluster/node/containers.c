@@ -245,6 +245,7 @@ struct sim_container *sim_container_new(struct sim_sandbox *s, const Cri__Contai
         }
     }
     c->pod_came_ms = sim_now_ms() - (loop_now_ms(m->process->loop) - pod->born_ms);
+    c->generation = kube_json_get_int(kube_json_get(pod_object(pod), "metadata"), "generation", 0);
     read_command(c, config->command, config->n_command);
     read_spec(c, kube_json_get(pod_object(pod), "spec"));
     return c;
@@ -316,8 +317,9 @@ static void check_order(const struct sim_container *c)
     if (last != NULL && last->item.state == CRI_RUNNING) {
         fail_start(c, "two-instances", "beside", last->item.id);
     }
-    /* A new image restarts a container under any policy. */
-    if (last != NULL && c->runs_once && strcmp(last->image.image, c->image.image) == 0) {
+    /* A new image restarts a container under any policy, even if it is changed back meanwhile. */
+    if (last != NULL && c->runs_once && c->generation == last->generation &&
+        strcmp(last->image.image, c->image.image) == 0) {
         fail_start(c, "never-restarted", "with the policy Never after", last->item.id);
     }
     if ((c->needs & ~c->sandbox->succeeded) != 0) {

@@ -43,8 +43,9 @@ struct sim_container {
     uint64_t life_ms; /* 0: it runs until it is stopped */
     int own_exit_code;
 
-    uint64_t bit;   /* of an init container */
-    uint64_t needs; /* the bits of those before it */
+    uint64_t bit;       /* of an init container */
+    uint64_t needs;     /* the bits of those before it */
+    int64_t generation; /* of its pod, when it was created */
     bool runs_once;
     uint64_t pod_came_ms;
 
