@@ -56,7 +56,7 @@ class Cluster:
     def start_simulated(self, *flags: str) -> None:
         """Starts a cluster without containers on free ports, which `run` shows as the default ones."""
         port = free_row(6)
-        self.shown_as.update({str(port): "6443", str(port + 4): "2379"})
+        self.shown_as.update({str(port): "6443", str(port + 2): "6445", str(port + 3): "6446", str(port + 4): "2379"})
         self.script(f"keelson start --machines 0 --port {port} --store-port {port + 4} {' '.join(flags)}\n"
                     'eval "$(keelson env)"')
 
