@@ -1,5 +1,6 @@
 /* The watch cache: what it holds, what watches see of it, when they expire. */
 #include "kube/object/cache/cache.h"
+#include "kube/object/cache/definitions.h"
 
 #include <limits.h>
 #include <setjmp.h>
@@ -508,6 +509,24 @@ static void test_waiters(void **state)
     assert_int_equal(kube_cache_wanted(&f->cache), 0);
 }
 
+/* A short list comes in one piece, so the gap and the new list are noticed together. */
+static void test_definitions_after_a_gap(void **state)
+{
+    struct fixture *f = *state;
+    struct kube_definitions_follow follow;
+
+    assert_int_equal(kube_definitions_follow_open(&follow, &f->cache, NULL), 0);
+    for (uint64_t revision = 4; revision < 6; revision++) {
+        kube_cache_reset(&f->cache);
+        kube_cache_loaded(&f->cache, revision);
+        kube_cache_wake(&f->cache);
+        assert_true(follow.is_watching);
+        assert_false(kube_cache_watch_expired(&f->cache, &follow.watch));
+    }
+    kube_definitions_follow_stop(&follow);
+    kube_definitions_follow_free(&follow);
+}
+
 /* Takes up to `most` events. */
 static void replay(struct fixture *f, struct kube_cache_watch *w, uint64_t *seen, unsigned most)
 {
@@ -582,6 +601,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_window_grows_with_the_objects, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_reset_expires, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_waiters, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_definitions_after_a_gap, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_replay_is_the_cache, set_up, tear_down),
     };
 

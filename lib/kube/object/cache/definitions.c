@@ -70,7 +70,11 @@ static void follow_readable(struct kube_cache_watch *w)
     if (kube_cache_watch_expired(f->cache, w)) {
         kube_cache_watch_close(w);
         f->is_watching = false;
-        follow_wait(f);
+        if (f->cache->loaded) {
+            follow_waited(&f->wait); /* nothing would wake a new waiter before the next change */
+        } else {
+            follow_wait(f);
+        }
     }
 }
 
