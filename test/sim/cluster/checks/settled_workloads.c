@@ -27,7 +27,7 @@ static struct tally count_pods(const struct object *owner)
             t.all++;
             t.active += object_pod_is_active(pod);
             t.ready += object_pod_is_active(pod) && object_has(pod, "Ready");
-            t.ready_or_leaving += object_has(pod, "Ready");
+            t.ready_or_leaving += !object_pod_is_finished(pod) && object_has(pod, "Ready");
         }
     }
     return t;
