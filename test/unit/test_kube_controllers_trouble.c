@@ -215,6 +215,14 @@ static void replicas_beside_an_orphan(void **state)
     assert_int_equal(world_count(world, "pods"), 3);
 }
 
+static void replicas_after_the_orphan_has_gone(void **state)
+{
+    replicas_beside_an_orphan(state);
+    world_remove(world, "pods", "a/orphan");
+    world_advance(world, 10);
+    assert_int_equal(world_count(world, "pods"), 3);
+}
+
 static void deadline_with_a_pod_that_stays(void **state)
 {
     (void)state;
@@ -503,6 +511,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(status_beside_a_revision, set_up, tear_down),
         cmocka_unit_test_setup_teardown(indexes_beside_the_first_two, set_up, tear_down),
         cmocka_unit_test_setup_teardown(replicas_beside_an_orphan, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(replicas_after_the_orphan_has_gone, set_up, tear_down),
         cmocka_unit_test_setup_teardown(evictions_beside_one_pod, set_up, tear_down),
         cmocka_unit_test_setup_teardown(collection_beside_one_pod, set_up, tear_down),
         cmocka_unit_test_setup_teardown(scaling_beside_the_status, set_up, tear_down),

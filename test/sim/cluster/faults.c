@@ -364,8 +364,8 @@ void faults_end(void)
         story_play(story_named("operator"), STORY_LAST);
         sim_run_for(20000); /* a lagging cache may still show a taint */
     }
-    if (cluster_node("n2")->is_gone && !cluster_has("cloud")) {
-        story_do((char[]){"delete nodes n2"});
+    if (cluster_node("n2")->is_gone) {
+        story_do(kvs_strdup(cluster_has("cloud") ? "await 0 nodes n2" : "delete nodes n2"));
     }
     sim_trace("the faults have passed");
 }

@@ -15,6 +15,7 @@
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/pod_claims.h"
 #include "kube/control/controllers/sync.h"
+#include "kube/object/pod/resource_claims.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/volume/disk.h"
 
@@ -317,6 +318,24 @@ static bool is_attached(struct control_sync *s, const struct attach_wanted *w, y
     return a->is_attached;
 }
 
+/* True if the node lists a volume that is neither wanted nor in use. The kubelet may have mounted
+ * it since, so it is only detached if the Node has not changed. */
+static bool has_idle_volume(const struct attach_wanted *wanted, yyjson_mut_val *node)
+{
+    KUBE_EACH(volume, kube_json_get(kube_json_get(node, "status"), "volumesAttached")) {
+        struct kvs_view name = kube_json_get_str(volume, "name");
+        const struct attach_wanted *w = wanted;
+
+        while (w != NULL && !view_equal(w->unique, name)) {
+            w = w->next;
+        }
+        if (w == NULL && !volume_is_listed(node, "volumesInUse", name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Lists only volumes that pods use: the kubelet must not mount one that is about to be detached. */
 static struct control_effect *list_attached(struct control_sync *s,
                                             const struct attach_wanted *wanted,
@@ -332,7 +351,8 @@ static struct control_effect *list_attached(struct control_sync *s,
             attacher_list(s, after, w->unique);
         }
     }
-    if (attacher_list_disks(s, wanted, node, object, after) && object != NULL) {
+    if ((attacher_list_disks(s, wanted, node, object, after) || has_idle_volume(wanted, object)) &&
+        object != NULL) {
         edit_text(&s->edit, edit_object(&s->edit, patch, "metadata"), "resourceVersion",
                   kube_json_get_str(kube_meta_get(object), "resourceVersion"));
     }

@@ -339,6 +339,11 @@ void claim_map(struct control_map *m,
                const struct kube_item *now)
 {
     control_map_owner(m, kind->kind, old, now);
+    /* An owner may be waiting for its adoption, or count it although that is refused. */
+    if (old != NULL && !old->is_deleting && old->n_labels > 0 && !item_has_controller(old) &&
+        (now == NULL || now->is_deleting || now->is_ready != old->is_ready)) {
+        map_adopters(m, kind, old);
+    }
     if (now == NULL || now->is_deleting || now->n_labels == 0 || item_has_controller(now)) {
         return;
     }
