@@ -7,8 +7,8 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/control/controllers/controllers.h"
-#include "kube/control/controllers/policy_status.h"
-#include "kube/control/controllers/resource_claim.h"
+#include "kube/control/controllers/policy/policy_status.h"
+#include "kube/control/controllers/nodes/resource_claim.h"
 
 /* By the names that --controllers of Kubernetes 1.36 knows, without "-controller", and those of
  * earlier versions where they differ. */

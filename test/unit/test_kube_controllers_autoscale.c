@@ -6,8 +6,8 @@
 
 #include "base/attr.h"
 #include "controller_script.h"
-#include "kube/control/controllers/autoscale_count.h"
-#include "kube/control/controllers/autoscale_limit.h"
+#include "kube/control/controllers/autoscaling/autoscale_count.h"
+#include "kube/control/controllers/autoscaling/autoscale_limit.h"
 #include "kube/control/controllers/controllers.h"
 
 /* --- counting --------------------------------------------------------------------------------- */

@@ -3,7 +3,7 @@
 
 #include "base/view.h"
 #include "controller_script.h"
-#include "kube/control/controllers/address_pool.h"
+#include "kube/control/controllers/network/address_pool.h"
 #include "kube/control/controllers/config.h"
 #include "kube/control/controllers/controllers.h"
 

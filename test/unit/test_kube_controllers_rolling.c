@@ -1,7 +1,7 @@
 /* The sizes of replica sets in a rolling update, whatever the order in which controllers and
  * kubelets get to work: never more pods than wanted and surge, never fewer available than the
  * update allows, and an end. */
-#include "kube/control/controllers/rolling.h"
+#include "kube/control/controllers/workloads/rolling.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -10,8 +10,8 @@
 #include "base/attr.h"
 #include "base/rand.h"
 #include "base/view.h"
-#include "kube/control/controllers/cronjob_time.h"
-#include "kube/control/controllers/index_set.h"
+#include "kube/control/controllers/workloads/cronjob_time.h"
+#include "kube/control/controllers/workloads/index_set.h"
 
 enum { INDEXES = 40, ROUNDS = 500 };
 

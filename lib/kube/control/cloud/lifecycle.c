@@ -5,7 +5,7 @@
 #include "kube/control/cloud/objects.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/sync.h"
-#include "kube/control/controllers/taints.h"
+#include "kube/control/controllers/nodes/taints.h"
 #include "kube/object/meta/object_meta.h"
 
 /* A new instance may not be visible in all of the cloud's APIs yet. */
