@@ -3,7 +3,7 @@
 
 #include "base/attr.h"
 #include "kube/access/flow/flow_int.h"
-#include "kube/object/kinds/flow_standard.h"
+#include "kube/object/kinds/policy/flow_standard.h"
 
 #define ALL_RESOURCES                                                                              \
     "'resourceRules':[{'verbs':['*'],'apiGroups':['*'],'resources':['*'],'namespaces':['*'],"      \

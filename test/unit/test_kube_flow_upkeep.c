@@ -3,7 +3,7 @@
 
 #include "base/attr.h"
 #include "kube/access/flow/upkeep.h"
-#include "kube/object/kinds/flow_standard.h"
+#include "kube/object/kinds/policy/flow_standard.h"
 #include "kube/object/kinds/strategy.h"
 #include "kube_expect.h"
 

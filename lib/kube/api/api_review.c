@@ -7,7 +7,7 @@
 #include "kube/api/api_audit.h"
 #include "kube/api/api_auth.h"
 #include "kube/api/users/decide.h"
-#include "kube/object/kinds/review.h"
+#include "kube/object/kinds/policy/review.h"
 #include "kube/object/meta/object_meta.h"
 
 struct review {

@@ -5,7 +5,7 @@
 #include "kube/api/api_int.h"
 #include "kube/api/api_row.h"
 #include "kube/object/json/json.h"
-#include "kube/object/kinds/autoscaler_annotations.h"
+#include "kube/object/kinds/workloads/autoscaler_annotations.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/printer/printer.h"
 

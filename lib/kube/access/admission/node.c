@@ -4,7 +4,7 @@
 
 #include "base/attr.h"
 #include "kube/access/admission/admission_int.h"
-#include "kube/object/kinds/pod_reference.h"
+#include "kube/object/kinds/pods/pod_reference.h"
 #include "kube/object/meta/object_meta.h"
 
 /* --- TaintNodesByCondition -------------------------------------------------------------------- */

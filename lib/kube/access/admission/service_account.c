@@ -2,7 +2,7 @@
  * cluster's CA and its namespace, in a volume of three sources. */
 #include "base/attr.h"
 #include "kube/access/admission/admission_int.h"
-#include "kube/object/kinds/pod_reference.h"
+#include "kube/object/kinds/pods/pod_reference.h"
 #include "kube/object/meta/object_meta.h"
 
 #define TOKEN_PATH "/var/run/secrets/kubernetes.io/serviceaccount"

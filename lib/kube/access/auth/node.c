@@ -8,7 +8,7 @@
 #include "base/view.h"
 #include "kube/access/auth/authorizer_int.h"
 #include "kube/access/auth/rbac_int.h"
-#include "kube/object/kinds/pod_reference.h"
+#include "kube/object/kinds/pods/pod_reference.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/select/field_selector.h"
 

@@ -6,7 +6,7 @@
 #include "base/alloc.h"
 #include "base/view.h"
 #include "kube/access/flow/flow_int.h"
-#include "kube/object/kinds/flow_standard.h"
+#include "kube/object/kinds/policy/flow_standard.h"
 
 static struct flow_level *find_level(const struct kube_flow *f, struct kvs_view name)
 {

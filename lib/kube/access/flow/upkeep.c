@@ -5,7 +5,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/object/json/edit.h"
-#include "kube/object/kinds/flow_standard.h"
+#include "kube/object/kinds/policy/flow_standard.h"
 #include "kube/object/meta/condition.h"
 
 /* --- the annotation --------------------------------------------------------------------------- */

@@ -8,7 +8,7 @@
 #include "kube/api/upkeep/follow.h"
 #include "kube/api/upkeep/writer.h"
 #include "kube/access/flow/upkeep.h"
-#include "kube/object/kinds/flow_standard.h"
+#include "kube/object/kinds/policy/flow_standard.h"
 #include "kube/object/text/timestamp.h"
 
 enum {

@@ -9,7 +9,7 @@
 #include "kube/object/meta/object_meta.h"
 #include "kube/control/scheduler/class.h"
 #include "kube/control/scheduler/counter.h"
-#include "kube/object/kinds/container_restart.h"
+#include "kube/object/kinds/pods/container_restart.h"
 
 /* ---- host ports, images, claims ---- */
 

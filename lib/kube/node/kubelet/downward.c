@@ -7,7 +7,7 @@
 
 #include "base/arena.h"
 #include "base/view.h"
-#include "kube/object/kinds/subscript.h"
+#include "kube/object/kinds/pods/subscript.h"
 #include "kube/node/kubelet/containers.h"
 #include "kube/object/text/quantity.h"
 #include "kube/object/text/quote.h"

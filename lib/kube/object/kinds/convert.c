@@ -7,7 +7,7 @@
 #include "base/view.h"
 #include "kube/object/codec/decode.h"
 #include "kube/object/json/edit.h"
-#include "kube/object/kinds/autoscaler_annotations.h"
+#include "kube/object/kinds/workloads/autoscaler_annotations.h"
 
 static void convert_api_version(const struct kube_resource *r, char *text, size_t size)
 {

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "kube/object/kinds/pod_int.h"
+#include "kube/object/kinds/pods/pod_int.h"
 #include "kube/object/kinds/warn.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/schema/schema.h"

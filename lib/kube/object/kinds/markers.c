@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "kube/object/codec/decode.h"
-#include "kube/object/kinds/pod_int.h"
+#include "kube/object/kinds/pods/pod_int.h"
 #include "kube/object/kinds/versions.h"
 #include "kube/object/schema/schema.h"
 

@@ -1,4 +1,4 @@
-#include "kube/object/kinds/ip_fields.h"
+#include "kube/object/kinds/network/ip_fields.h"
 #include "kube/object/kinds/markers.h"
 #include "kube/object/kinds/warn.h"
 #include "kube/object/codec/decode.h"

@@ -1,8 +1,8 @@
 /* Validation of the status, by kind. Pods, jobs, nodes and quotas have their own files. */
 #include <string.h>
 
-#include "kube/object/kinds/device.h"
-#include "kube/object/kinds/pod_int.h"
+#include "kube/object/kinds/devices/device.h"
+#include "kube/object/kinds/pods/pod_int.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/texts.h"
 #include "kube/object/kinds/versions.h"

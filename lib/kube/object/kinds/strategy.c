@@ -5,12 +5,12 @@
 #include "kube/object/codec/decode.h"
 #include "kube/object/custom/custom.h"
 #include "kube/object/custom/definition.h"
-#include "kube/object/kinds/custom_object.h"
-#include "kube/object/kinds/device.h"
-#include "kube/object/kinds/service_cidr.h"
+#include "kube/object/kinds/extensions/custom_object.h"
+#include "kube/object/kinds/devices/device.h"
+#include "kube/object/kinds/network/service_cidr.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/strategy_int.h"
-#include "kube/object/kinds/volume.h"
+#include "kube/object/kinds/storage/volume.h"
 
 static const struct kube_strategy strategies[KUBE_RES_COUNT] = {
     [KUBE_RES_POD] = {pod_default, pod_prepare_create, pod_prepare_update, pod_validate,

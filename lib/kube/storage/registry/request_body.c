@@ -16,7 +16,7 @@
 #include "kube/object/json/stored.h"
 #include "kube/object/json/yaml.h"
 #include "kube/object/kinds/convert.h"
-#include "kube/object/kinds/custom_object.h"
+#include "kube/object/kinds/extensions/custom_object.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/storage/registry/registry_int.h"
 #include "kube/object/rest/query.h"

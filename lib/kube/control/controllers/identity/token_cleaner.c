@@ -10,7 +10,7 @@
 #include "kube/control/controllers/config.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/sync.h"
-#include "kube/object/kinds/pod_reference.h"
+#include "kube/object/kinds/pods/pod_reference.h"
 #include "kube/object/meta/object_meta.h"
 
 /* False also if `day` is no date. */
