@@ -8,7 +8,7 @@
 #include "kube/object/schema/version.h"
 #include "kube/object/text/timestamp.h"
 #include "text.h"
-#include "kube/node/kubelet/pod_features.h"
+#include "kube/node/kubelet/admission/pod_features.h"
 
 /* The part of "a;b;c" that is this node's turn. */
 static struct kvs_view turn_of(const char *list, unsigned index)

@@ -6,7 +6,7 @@
 #ifndef HOLLOW_POD_H
 #define HOLLOW_POD_H
 
-#include "kube/node/kubelet/worker.h"
+#include "kube/node/kubelet/worker/worker.h"
 #include "runtime.h"
 
 #define POD_RUNTIME "fakeRuntime"

@@ -9,7 +9,7 @@
 
 #include "base/alloc.h"
 #include "hollow.h"
-#include "kube/node/kubelet/static_pod.h"
+#include "kube/node/kubelet/pod/static_pod.h"
 
 /* A pod is back when a kubelet looks at its pods the next time. At once would be too early for
  * kubectl delete, which could miss that it was gone. */

@@ -10,7 +10,7 @@
 #include "config.h"
 #include "kube/node/kubelet/driver/listing.h"
 #include "kube/node/kubelet/pairs.h"
-#include "kube/node/kubelet/thresholds.h"
+#include "kube/node/kubelet/resources/thresholds.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/json/yaml.h"
 #include "kube/object/patch/patch_merge.h"

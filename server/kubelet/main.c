@@ -12,7 +12,7 @@
 #include "settings.h"
 #include "shared/named_files.h"
 #include "unsupported.h"
-#include "kube/node/kubelet/taints.h"
+#include "kube/node/kubelet/node/taints.h"
 
 static int parse(struct kubelet_options *o,
                  struct field_flags *fields,

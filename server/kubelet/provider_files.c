@@ -9,7 +9,7 @@
 #include "base/view.h"
 #include "config_files.h"
 #include "kube/node/kubelet/driver/listing.h"
-#include "kube/node/kubelet/provider.h"
+#include "kube/node/kubelet/images/provider.h"
 
 static int
 read_file(yyjson_mut_doc *doc, const char *path, yyjson_mut_val *all, struct kvs_error *error)

@@ -10,17 +10,17 @@
 #include "config.h"
 #include "config_files.h"
 #include "field_flags.h"
-#include "kube/node/kubelet/taints.h"
+#include "kube/node/kubelet/node/taints.h"
 #include "kube/object/json/edit.h"
-#include "kube/node/kubelet/cpu_set.h"
+#include "kube/node/kubelet/resources/cpu_set.h"
 #include "kube/node/kubelet/gates.h"
 #include "kube/node/kubelet/pairs.h"
-#include "kube/node/kubelet/reserve.h"
-#include "kube/node/kubelet/sysctl.h"
+#include "kube/node/kubelet/resources/reserve.h"
+#include "kube/node/kubelet/admission/sysctl.h"
 #include "kube/object/text/duration.h"
 #include "kube/object/text/quantity.h"
 #include "shared/limits.h"
-#include "kube/node/kubelet/pull_record.h"
+#include "kube/node/kubelet/images/pull_record.h"
 
 enum {
     PORT = 10250,

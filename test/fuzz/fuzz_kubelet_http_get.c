@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/object/json/edit.h"
-#include "kube/node/kubelet/http_get.h"
+#include "kube/node/kubelet/worker/http_get.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -10,14 +10,14 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/node/kubelet/cpu_set.h"
+#include "kube/node/kubelet/resources/cpu_set.h"
 #include "kube/node/kubelet/devices/checkpoint.h"
 #include "kube/node/kubelet/driver/cpus/cpus_int.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
 #include "kube/node/kubelet/driver/external/external_int.h"
-#include "kube/node/kubelet/env_file.h"
-#include "kube/node/kubelet/pull_record.h"
-#include "kube/node/kubelet/selinux_label.h"
+#include "kube/node/kubelet/pod/env_file.h"
+#include "kube/node/kubelet/images/pull_record.h"
+#include "kube/node/kubelet/pod/selinux_label.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 
 #include "kube_json_text.h"
 
-#include "kube/node/kubelet/lookup.h"
+#include "kube/node/kubelet/pod/lookup.h"
 
 /* Two objects with members by name. */
 struct kubelet_objects {

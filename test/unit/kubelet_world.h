@@ -8,7 +8,7 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/node/kubelet/worker.h"
+#include "kube/node/kubelet/worker/worker.h"
 
 #define START (INT64_C(1700000000) * 1000)
 

@@ -3,9 +3,9 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/admit.h"
-#include "kube/node/kubelet/reserve.h"
-#include "kube/node/kubelet/sysctl.h"
+#include "kube/node/kubelet/admission/admit.h"
+#include "kube/node/kubelet/resources/reserve.h"
+#include "kube/node/kubelet/admission/sysctl.h"
 
 #define GI (INT64_C(1) << 30)
 

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/attr.h"
-#include "kube/node/kubelet/atomic_dir.h"
+#include "kube/node/kubelet/pod/atomic_dir.h"
 #include "kube_expect.h"
 
 #define FILE_OF(name, text, bits)                                                                  \

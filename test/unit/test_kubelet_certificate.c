@@ -2,7 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/certificate.h"
+#include "kube/node/kubelet/node/certificate.h"
 #include "kube_expect.h"
 
 static void asks(void **state)

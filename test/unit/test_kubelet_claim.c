@@ -2,7 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/claim.h"
+#include "kube/node/kubelet/pod/claim.h"
 #include "kube_expect.h"
 
 #define POD_OBJECT   "{'metadata':{'name':'p','uid':'pod-1'}}"

@@ -2,7 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/view.h"
-#include "kube/node/kubelet/cpu_choice.h"
+#include "kube/node/kubelet/resources/cpu_choice.h"
 
 static void expect_cpus(const struct kubelet_cpus *set, const char *expected)
 {

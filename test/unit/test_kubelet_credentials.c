@@ -4,7 +4,7 @@
 #include "base/attr.h"
 #include "base/base64.h"
 #include "base/view.h"
-#include "kube/node/kubelet/credentials.h"
+#include "kube/node/kubelet/images/credentials.h"
 
 struct world {
     yyjson_mut_doc *secret;

@@ -2,8 +2,8 @@
 #include "kubelet_fixture.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/environment.h"
-#include "kube/node/kubelet/service_variables.h"
+#include "kube/node/kubelet/pod/environment.h"
+#include "kube/node/kubelet/pod/service_variables.h"
 #include "kube_expect.h"
 
 static const char config_maps[] =

@@ -2,7 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/eviction.h"
+#include "kube/node/kubelet/resources/eviction.h"
 #include "kube_expect.h"
 
 #define MI (UINT64_C(1) << 20)

@@ -2,8 +2,8 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/host_files.h"
-#include "kube/node/kubelet/resolver.h"
+#include "kube/node/kubelet/pod/host_files.h"
+#include "kube/node/kubelet/pod/resolver.h"
 #include "kube_expect.h"
 
 #define TEN   "aaaaaaaaaa"

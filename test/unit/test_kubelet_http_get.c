@@ -3,7 +3,7 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/node/kubelet/http_get.h"
+#include "kube/node/kubelet/worker/http_get.h"
 
 static void assert_buf(struct buf *b, const char *expected)
 {

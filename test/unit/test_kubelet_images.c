@@ -2,7 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/images.h"
+#include "kube/node/kubelet/images/images.h"
 
 enum { MINUTE = 60 * 1000 };
 

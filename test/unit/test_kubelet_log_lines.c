@@ -2,7 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/log_lines.h"
+#include "kube/node/kubelet/pod/log_lines.h"
 
 #define T1 "2026-12-01T10:00:01.5Z "
 #define T2 "2026-12-01T10:00:02.123456789Z "

@@ -4,12 +4,12 @@
 
 #include "base/attr.h"
 #include "base/rand.h"
-#include "kube/node/kubelet/cgroup.h"
-#include "kube/node/kubelet/environment.h"
-#include "kube/node/kubelet/host_files.h"
-#include "kube/node/kubelet/payload.h"
-#include "kube/node/kubelet/probe.h"
-#include "kube/node/kubelet/resolver.h"
+#include "kube/node/kubelet/resources/cgroup.h"
+#include "kube/node/kubelet/pod/environment.h"
+#include "kube/node/kubelet/pod/host_files.h"
+#include "kube/node/kubelet/pod/payload.h"
+#include "kube/node/kubelet/worker/probe.h"
+#include "kube/node/kubelet/pod/resolver.h"
 
 enum { ROUNDS = 4000 };
 

@@ -2,7 +2,7 @@
 #include "kubelet_fixture.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/payload.h"
+#include "kube/node/kubelet/pod/payload.h"
 #include "kube_expect.h"
 
 static const char config_maps[] =

@@ -3,7 +3,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/worker.h"
+#include "kube/node/kubelet/worker/worker.h"
 
 /* A letter is a container:
  *

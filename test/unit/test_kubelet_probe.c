@@ -2,7 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/probe.h"
+#include "kube/node/kubelet/worker/probe.h"
 #include "kube_expect.h"
 
 enum { START_MS = 1000000, TRIES_MAX = 10000 };

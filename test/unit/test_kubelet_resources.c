@@ -2,7 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/cgroup.h"
+#include "kube/node/kubelet/resources/cgroup.h"
 #include "kube_expect.h"
 
 #define MI (INT64_C(1) << 20)

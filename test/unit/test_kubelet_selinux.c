@@ -2,7 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/selinux_label.h"
+#include "kube/node/kubelet/pod/selinux_label.h"
 
 #define OPTIONS(text) "'securityContext':{'seLinuxOptions':{" text "}}"
 #define LEVEL(level)  OPTIONS("'level':'" level "'")

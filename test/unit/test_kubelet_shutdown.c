@@ -3,8 +3,8 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/node/kubelet/bus_message.h"
-#include "kube/node/kubelet/shutdown.h"
+#include "kube/node/kubelet/node/bus_message.h"
+#include "kube/node/kubelet/node/shutdown.h"
 
 /* --- the order -------------------------------------------------------------------------------- */
 

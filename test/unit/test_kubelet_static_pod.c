@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/view.h"
-#include "kube/node/kubelet/static_pod.h"
+#include "kube/node/kubelet/pod/static_pod.h"
 
 #define POD(metadata) "apiVersion: v1\nkind: Pod\nmetadata: " metadata "\nspec: {containers: []}\n"
 #define TOLERATING(list)                                                                           \

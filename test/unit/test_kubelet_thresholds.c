@@ -2,7 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/reserve.h"
+#include "kube/node/kubelet/resources/reserve.h"
 #include "kube_expect.h"
 
 #define GI (INT64_C(1) << 30)

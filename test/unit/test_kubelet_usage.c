@@ -2,7 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/node/kubelet/usage.h"
+#include "kube/node/kubelet/resources/usage.h"
 #include "kube_expect.h"
 
 static struct kubelet_container_usage containers[] = {

@@ -2,7 +2,7 @@
  * which order, what the status says meanwhile, and what a kubelet that begins anew makes of it. */
 #include "kubelet_world.h"
 
-#include "kube/node/kubelet/image_name.h"
+#include "kube/node/kubelet/images/image_name.h"
 
 /* --- what follows what ------------------------------------------------------------------------ */
 

@@ -36,7 +36,7 @@ kvs_label_tests(sim 1200 sim.cluster sim.cluster_replay sim.cluster_mutants_fit)
 
 set(kube ${PROJECT_SOURCE_DIR}/lib/kube)
 
-file(GLOB_RECURSE measured CONFIGURE_DEPENDS ${kube}/control/*.c ${kube}/node/kubelet/worker*.c)
+file(GLOB_RECURSE measured CONFIGURE_DEPENDS ${kube}/control/*.c ${kube}/node/kubelet/worker/worker*.c)
 kvs_cluster_sim_program(cluster_sim_covered EXCLUDE_FROM_ALL ${measured})
 target_compile_definitions(cluster_sim_covered PRIVATE SIM_COVERAGE)
 target_compile_options(cluster_sim_covered PRIVATE -O0 --coverage)

@@ -8,8 +8,8 @@
 #include "base/arena.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/node/kubelet/container_hash.h"
-#include "kube/node/kubelet/sysctl.h"
+#include "kube/node/kubelet/worker/container_hash.h"
+#include "kube/node/kubelet/admission/sysctl.h"
 #include "kube/object/meta/object_meta.h"
 
 enum { POD_LABELS = 3, CONTAINER_ANNOTATIONS = 4 };

@@ -7,7 +7,7 @@
 #include "base/arena.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/node/kubelet/nul.h"
+#include "kube/node/kubelet/pod/nul.h"
 #include "kube/object/meta/object_meta.h"
 
 #define APPARMOR_ANNOTATION "container.apparmor.security.beta.kubernetes.io/"

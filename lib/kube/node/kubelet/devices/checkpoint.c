@@ -6,7 +6,7 @@
 
 #include "base/base64.h"
 #include "base/view.h"
-#include "kube/node/kubelet/container_hash.h"
+#include "kube/node/kubelet/worker/container_hash.h"
 #include "kube/object/json/json.h"
 
 enum { NO_NUMA_NODE = -1 };

@@ -7,8 +7,8 @@
 
 #include "base/arena.h"
 #include "base/buf.h"
-#include "kube/node/kubelet/shutdown.h"
-#include "kube/node/kubelet/thresholds.h"
+#include "kube/node/kubelet/node/shutdown.h"
+#include "kube/node/kubelet/resources/thresholds.h"
 #include "flags/process_flags.h"
 #include "kube/object/json/json.h"
 #include "kube/object/schema/gates.h"

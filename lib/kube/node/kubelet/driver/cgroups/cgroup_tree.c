@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "kube/node/kubelet/driver/volumes/folder.h"
-#include "kube/node/kubelet/cgroup.h"
+#include "kube/node/kubelet/resources/cgroup.h"
 #include "kube/node/kubelet/driver/cgroups/slices.h"
 
 #define CGROUPS "/sys/fs/cgroup"

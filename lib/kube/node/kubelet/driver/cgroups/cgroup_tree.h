@@ -3,8 +3,8 @@
 #ifndef KUBELET_CGROUP_TREE_H
 #define KUBELET_CGROUP_TREE_H
 
-#include "kube/node/kubelet/resources.h"
-#include "kube/node/kubelet/usage.h"
+#include "kube/node/kubelet/resources/resources.h"
+#include "kube/node/kubelet/resources/usage.h"
 
 /* False if this process may not create cgroups. Then the runtime may not either. */
 bool cgroup_tree_is_writable(void);

@@ -10,7 +10,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
-#include "kube/node/kubelet/cgroup.h"
+#include "kube/node/kubelet/resources/cgroup.h"
 #include "kube/node/kubelet/containers.h"
 
 enum { AGAIN_MS = 60 * 1000 };

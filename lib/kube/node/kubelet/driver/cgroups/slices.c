@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "base/view.h"
-#include "kube/node/kubelet/bus_message.h"
-#include "kube/node/kubelet/cgroup.h"
+#include "kube/node/kubelet/node/bus_message.h"
+#include "kube/node/kubelet/resources/cgroup.h"
 
 #define SOCKET  "/run/systemd/private"
 #define SYSTEMD "org.freedesktop.systemd1"

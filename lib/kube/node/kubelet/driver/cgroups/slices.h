@@ -3,7 +3,7 @@
 #ifndef KUBELET_SLICES_H
 #define KUBELET_SLICES_H
 
-#include "kube/node/kubelet/resources.h"
+#include "kube/node/kubelet/resources/resources.h"
 
 /* Starts the slice `unit` with these limits, or updates the limits if it exists. `version` is the
  * machine's cgroup version. KVS_E_IO; sets `error`. */

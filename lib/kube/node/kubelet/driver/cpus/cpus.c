@@ -8,7 +8,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/containers.h"
 #include "kube/node/kubelet/driver/cpus/cpus_int.h"
-#include "kube/node/kubelet/reserve.h"
+#include "kube/node/kubelet/resources/reserve.h"
 
 const struct kubelet_cpus *cpus_exclusive(const struct pod *p, const char *container)
 {

@@ -4,7 +4,7 @@
 #ifndef KUBELET_CPUS_H
 #define KUBELET_CPUS_H
 
-#include "kube/node/kubelet/cpu_choice.h"
+#include "kube/node/kubelet/resources/cpu_choice.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
 /* KVS_E_INVALID if the reserved CPUs or the stored assignments do not fit the machine; KVS_E_IO,

@@ -15,7 +15,7 @@
 #include "kube/node/kubelet/csi/csi.h"
 #include "kube/node/kubelet/csi/members.h"
 #include "kube/node/kubelet/csi/volume.h"
-#include "kube/node/kubelet/usage.h"
+#include "kube/node/kubelet/resources/usage.h"
 
 enum { CSI_CALL_MS = 2 * 60 * 1000 };
 

@@ -1,7 +1,7 @@
 /* The node's capacity and allocatable resources. */
 #include <stdio.h>
 
-#include "kube/node/kubelet/reserve.h"
+#include "kube/node/kubelet/resources/reserve.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"

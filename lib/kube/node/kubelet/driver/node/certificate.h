@@ -16,7 +16,7 @@
 #include "kube/storage/client/client.h"
 #include "kube/storage/client/https_call.h"
 #include "kube/storage/client/reflect.h"
-#include "kube/node/kubelet/certificate.h"
+#include "kube/node/kubelet/node/certificate.h"
 #include "kube/access/pki/pair.h"
 #include "loop/loop.h"
 

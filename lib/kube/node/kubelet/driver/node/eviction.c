@@ -4,8 +4,8 @@
  *   disk threshold   --> remove unused images, check again
  *   any threshold    --> measure the pods --> evict one --> check again
  *
- * lib/kube/node/kubelet/eviction.h makes the decisions. */
-#include "kube/node/kubelet/eviction.h"
+ * lib/kube/node/kubelet/resources/eviction.h makes the decisions. */
+#include "kube/node/kubelet/resources/eviction.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -13,7 +13,7 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/node/kubelet/bus_message.h"
+#include "kube/node/kubelet/node/bus_message.h"
 #include "loop/ready.h"
 
 #define LOGIND     "org.freedesktop.login1"

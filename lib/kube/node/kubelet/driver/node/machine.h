@@ -5,9 +5,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "kube/node/kubelet/reserve.h"
-#include "kube/node/kubelet/resources.h"
-#include "kube/node/kubelet/usage.h"
+#include "kube/node/kubelet/resources/reserve.h"
+#include "kube/node/kubelet/resources/resources.h"
+#include "kube/node/kubelet/resources/usage.h"
 
 enum { MACHINE_TEXT_MAX = 256 };
 

@@ -11,15 +11,15 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/external/external.h"
-#include "kube/node/kubelet/reserve.h"
-#include "kube/node/kubelet/taints.h"
+#include "kube/node/kubelet/resources/reserve.h"
+#include "kube/node/kubelet/node/taints.h"
 #include "kube/object/schema/version.h"
 #include "kube/object/text/timestamp.h"
 #include "kube/object/volume/disk.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/server/measures.h"
-#include "kube/node/kubelet/pod_features.h"
+#include "kube/node/kubelet/admission/pod_features.h"
 
 enum { RETRY_MS = 1000, FIRST_LOOKS_MS = 100, RENEWALS = 4 };
 enum { PATIENCE_MS = 1000, RUNTIME_DOWN_MS = 30 * 1000 };

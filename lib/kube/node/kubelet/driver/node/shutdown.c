@@ -1,5 +1,5 @@
 /* Graceful node shutdown. logind announces the shutdown and waits while the kubelet holds its lock.
- * lib/kube/node/kubelet/shutdown.c decides which pods stop when. */
+ * lib/kube/node/kubelet/node/shutdown.c decides which pods stop when. */
 #include "base/attr.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/node/logind.h"

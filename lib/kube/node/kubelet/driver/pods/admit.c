@@ -1,6 +1,6 @@
 /* Pod admission. It runs once, before anything is created for the pod. A pod that an earlier
  * kubelet started keeps running, whatever has changed since. */
-#include "kube/node/kubelet/admit.h"
+#include "kube/node/kubelet/admission/admit.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/cpus/cpus.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
-#include "kube/node/kubelet/pod_features.h"
+#include "kube/node/kubelet/admission/pod_features.h"
 
 enum { ROOM_MS = 100 }; /* interval of checks while other pods stop */
 

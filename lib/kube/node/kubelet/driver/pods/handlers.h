@@ -2,7 +2,7 @@
 #ifndef KUBELET_HANDLERS_H
 #define KUBELET_HANDLERS_H
 
-#include "kube/node/kubelet/probe.h"
+#include "kube/node/kubelet/worker/probe.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
 /* `output` is for events and messages. It is valid only during the callback. */

@@ -3,7 +3,7 @@
 #define KUBELET_HANDLERS_INT_H
 
 #include "kube/node/kubelet/driver/pods/handlers.h"
-#include "kube/node/kubelet/http_get.h"
+#include "kube/node/kubelet/worker/http_get.h"
 #include "rpc/rpc_client.h"
 #include "rpc/rpc_exchange.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/attr.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
-#include "kube/node/kubelet/log_lines.h"
+#include "kube/node/kubelet/pod/log_lines.h"
 
 enum { MESSAGE_MAX = 4096, OUTPUT_MAX = 2048, OUTPUT_LINES = 80, LOG_END_BYTES = 64 * 1024 };
 

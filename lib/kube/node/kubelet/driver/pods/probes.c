@@ -1,4 +1,4 @@
-/* Container probes. kube/node/kubelet/probe.h decides when they run and what a result means;
+/* Container probes. kube/node/kubelet/worker/probe.h decides when they run and what a result means;
  * handlers.c runs them. */
 #include "kube/node/kubelet/driver/pods/probes.h"
 

@@ -2,7 +2,7 @@
 #ifndef KUBELET_PROBES_H
 #define KUBELET_PROBES_H
 
-#include "kube/node/kubelet/probe.h"
+#include "kube/node/kubelet/worker/probe.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
 void probes_init(struct pod *p);

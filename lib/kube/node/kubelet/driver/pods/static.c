@@ -15,7 +15,7 @@
 #include "base/view.h"
 #include "kube/object/kinds/strategy.h"
 #include "kube/node/kubelet/driver/kubelet.h"
-#include "kube/node/kubelet/static_pod.h"
+#include "kube/node/kubelet/pod/static_pod.h"
 
 enum { LOOK_MS = 1000, SHOW_AGAIN_MS = 1000, DELETE_AGAIN_MS = 2000, UID_BYTES = 40 };
 

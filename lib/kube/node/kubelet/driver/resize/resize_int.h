@@ -3,7 +3,7 @@
 #define KUBELET_RESIZE_INT_H
 
 #include "kube/node/kubelet/driver/resize/resize.h"
-#include "kube/node/kubelet/sizes.h"
+#include "kube/node/kubelet/resources/sizes.h"
 
 enum { RESIZE_RETRY_MS = 1000 };
 

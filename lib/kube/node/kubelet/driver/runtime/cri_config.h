@@ -2,8 +2,8 @@
 #ifndef KUBELET_CRI_CONFIG_H
 #define KUBELET_CRI_CONFIG_H
 
-#include "kube/node/kubelet/downward.h"
-#include "kube/node/kubelet/resources.h"
+#include "kube/node/kubelet/pod/downward.h"
+#include "kube/node/kubelet/resources/resources.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
 /* The pod as the downward API sees it. The result borrows from `addresses`. */

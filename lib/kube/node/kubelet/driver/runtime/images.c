@@ -11,7 +11,7 @@
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/kubelet.h"
-#include "kube/node/kubelet/image_name.h"
+#include "kube/node/kubelet/images/image_name.h"
 #include "kube/node/kubelet/driver/runtime/pulls.h"
 
 enum { LOOK_EVERY_MS = 5 * 60 * 1000, SOON_MS = 10 * 1000 };

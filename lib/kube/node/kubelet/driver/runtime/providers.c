@@ -6,9 +6,9 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
-#include "kube/node/kubelet/credentials.h"
+#include "kube/node/kubelet/images/credentials.h"
 #include "kube/node/kubelet/driver/child.h"
-#include "kube/node/kubelet/provider.h"
+#include "kube/node/kubelet/images/provider.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 

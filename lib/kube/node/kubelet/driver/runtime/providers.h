@@ -3,7 +3,7 @@
 #define KUBELET_PROVIDERS_H
 
 #include "kube/node/kubelet/driver/kubelet.h"
-#include "kube/node/kubelet/credentials.h"
+#include "kube/node/kubelet/images/credentials.h"
 
 /* Caller's storage; all zero at first. */
 struct providers_query {

@@ -11,7 +11,7 @@
 #include "kube/node/kubelet/driver/listing.h"
 #include "kube/node/kubelet/driver/runtime/providers.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
-#include "kube/node/kubelet/image_name.h"
+#include "kube/node/kubelet/images/image_name.h"
 #include "kube/object/volume/csi.h"
 
 #define RECORDS "pulled"

@@ -7,7 +7,7 @@
 #define KUBELET_PULLS_H
 
 #include "kube/node/kubelet/driver/kubelet.h"
-#include "kube/node/kubelet/pull_record.h"
+#include "kube/node/kubelet/images/pull_record.h"
 
 /* All zero at first. */
 struct pull {

@@ -3,7 +3,7 @@
 #ifndef KUBELET_DISKS_H
 #define KUBELET_DISKS_H
 
-#include "kube/node/kubelet/usage.h"
+#include "kube/node/kubelet/resources/usage.h"
 
 /* The file system of `path`; unknown if there is none. */
 void disks_system(const char *path, struct kubelet_disk *ret_disk);

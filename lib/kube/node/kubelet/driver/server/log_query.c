@@ -8,7 +8,7 @@
 #include "kube/api/relay/params.h"
 #include "kube/node/kubelet/driver/child.h"
 #include "kube/node/kubelet/driver/server/serve.h"
-#include "kube/node/kubelet/nul.h"
+#include "kube/node/kubelet/pod/nul.h"
 #include "kube/object/rest/query.h"
 #include "kube/object/text/timestamp.h"
 

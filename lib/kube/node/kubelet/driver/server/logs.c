@@ -11,7 +11,7 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/node/kubelet/log_lines.h"
+#include "kube/node/kubelet/pod/log_lines.h"
 #include "kube/node/kubelet/driver/server/serve.h"
 
 enum { PIECE_BYTES = 64 * 1024, FOLLOW_MS = 100, QUIET_MS = 1000 };

@@ -11,7 +11,7 @@
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
 #include "kube/node/kubelet/driver/server/disks.h"
-#include "kube/node/kubelet/usage.h"
+#include "kube/node/kubelet/resources/usage.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 #include "kube/node/kubelet/driver/volumes/own_volume.h"
 #include "kube/node/kubelet/driver/pods/probes.h"

@@ -5,7 +5,7 @@
 #define KUBELET_CLAIMS_H
 
 #include "kube/node/kubelet/driver/volumes/folder.h"
-#include "kube/node/kubelet/claim.h"
+#include "kube/node/kubelet/pod/claim.h"
 
 bool claims_is(yyjson_mut_val *volume);
 

@@ -10,7 +10,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/driver/volumes/subpath.h"
-#include "kube/node/kubelet/env_file.h"
+#include "kube/node/kubelet/pod/env_file.h"
 
 /* `found` is an O_PATH descriptor. A container may have put a pipe or a device there, or hold a
  * lease on the file. Returns NULL, or the cause of the failure. */

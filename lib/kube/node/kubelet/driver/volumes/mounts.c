@@ -6,7 +6,7 @@
 #include "base/arena.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
-#include "kube/node/kubelet/host_files.h"
+#include "kube/node/kubelet/pod/host_files.h"
 #include "kube/node/kubelet/driver/volumes/subpath.h"
 #include "kube/node/kubelet/driver/volumes/selinux.h"
 

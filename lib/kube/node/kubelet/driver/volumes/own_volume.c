@@ -10,7 +10,7 @@
 #include "base/attr.h"
 #include "base/tree.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
-#include "kube/node/kubelet/payload.h"
+#include "kube/node/kubelet/pod/payload.h"
 #include "kube/node/kubelet/driver/volumes/huge_volume.h"
 
 /* The directories are the same as in Kubernetes, so either kubelet can take over from the other. */

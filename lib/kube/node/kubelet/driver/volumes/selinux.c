@@ -10,7 +10,7 @@
 #include "kube/node/kubelet/driver/external/external.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 #include "kube/node/kubelet/driver/volumes/own_volume.h"
-#include "kube/node/kubelet/selinux_label.h"
+#include "kube/node/kubelet/pod/selinux_label.h"
 
 enum { FILE_MAX = 64 * 1024 };
 

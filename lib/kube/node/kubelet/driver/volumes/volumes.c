@@ -15,7 +15,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
-#include "kube/node/kubelet/atomic_dir.h"
+#include "kube/node/kubelet/pod/atomic_dir.h"
 #include "kube/node/kubelet/driver/volumes/own_volume.h"
 #include "kube/node/kubelet/driver/external/external.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"

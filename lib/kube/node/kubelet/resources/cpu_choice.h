@@ -1,0 +1,28 @@
+/* Which CPUs a container gets for itself under the static policy. Pure; any thread. */
+#ifndef KUBE_KUBELET_CPU_CHOICE_H
+#define KUBE_KUBELET_CPU_CHOICE_H
+
+#include "kube/node/kubelet/resources/cpu_set.h"
+#include "kube/object/json/json.h"
+
+/* A logical CPU. All numbers are below KUBELET_CPUS_MAX. */
+struct kubelet_cpu {
+    unsigned id;
+    unsigned core; /* the lowest id among its threads */
+    unsigned socket;
+    unsigned numa;
+};
+
+/* The container's CPU request if that is a whole number and the pod is Guaranteed, else 0. */
+int64_t kubelet_exclusive_cpus(yyjson_mut_val *pod, yyjson_mut_val *container);
+
+/* Chooses `count` of the `unused` CPUs of the `n` in `machine`: whole sockets and NUMA nodes first,
+ * then whole cores, then single threads, each from where the fewest are free.
+ * KVS_E_UNAVAILABLE: too few are free. KVS_E_NOMEM. */
+KVS_MUST_USE int kubelet_choose_cpus(const struct kubelet_cpu *machine,
+                                     size_t n,
+                                     const struct kubelet_cpus *unused,
+                                     int64_t count,
+                                     struct kubelet_cpus *ret);
+
+#endif
