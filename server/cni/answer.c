@@ -136,10 +136,7 @@ void answer_fault(const struct cni_call *call, const struct cni_fault *fault, st
 
 bool answer_has(yyjson_mut_val *result, const struct kube_ip *ip)
 {
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(kube_json_get(result, "ips"));
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(item, kube_json_get(result, "ips")) {
         struct kvs_view text = kube_json_get_str(item, "address");
         struct kube_ip_range range;
 

@@ -87,11 +87,9 @@ static int read_environment(const struct cni_call *call, struct cni_fault *fault
 /* Runtimes and plugins in Go match names whatever their case, and containerd writes "HostPort". */
 static yyjson_mut_val *member_of(yyjson_mut_val *object, const char *name)
 {
-    yyjson_mut_obj_iter iter = yyjson_mut_obj_iter_with(object);
     yyjson_mut_val *found = NULL;
-    yyjson_mut_val *key;
 
-    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+    JSON_EACH_KEY(key, object) {
         if (yyjson_mut_get_len(key) == strlen(name) &&
             strcasecmp(yyjson_mut_get_str(key), name) == 0) {
             found = yyjson_mut_obj_iter_get_val(key);
@@ -147,10 +145,8 @@ static int read_version(struct cni_call *call, yyjson_mut_val *config, struct cn
 static int read_subnets(struct cni_call *call, yyjson_mut_val *config, struct cni_fault *fault)
 {
     yyjson_mut_val *list = member_of(config, "subnets");
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
 
-    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(item, list) {
         struct kvs_view text = kube_json_str(item);
         struct kube_ip_range range;
         bool is_six;
@@ -204,14 +200,12 @@ static int read_ports(struct cni_call *call,
                       struct cni_fault *fault)
 {
     yyjson_mut_val *list = member_of(member_of(config, "runtimeConfig"), "portMappings");
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
 
     call->ports = arena_calloc(arena, yyjson_mut_arr_size(list) + 1, sizeof *call->ports);
     if (call->ports == NULL) {
         return cni_fail(fault, CNI_FAILED, "out of memory");
     }
-    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(item, list) {
         if (!read_port(item, &call->ports[call->n_ports])) {
             return cni_fail(fault, CNI_BAD_CONFIG,
                             "runtimeConfig.portMappings[%zu]: needs hostPort and containerPort "

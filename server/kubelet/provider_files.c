@@ -57,10 +57,7 @@ read_all(yyjson_mut_doc *doc, const char *from, yyjson_mut_val *all, struct kvs_
 
 static int check_programs(const struct kubelet_options *o, struct kvs_error *error)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(o->providers);
-    yyjson_mut_val *provider;
-
-    while ((provider = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(provider, o->providers) {
         char path[PATH_MAX];
         struct stat st;
 

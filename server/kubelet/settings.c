@@ -231,15 +231,13 @@ static void read_size(struct reader *r, int64_t *to_bytes)
 /* An empty list leaves a setting that is NULL unset. */
 static void read_list(struct reader *r, const char **to)
 {
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(r->value);
-    yyjson_mut_val *item;
     struct buf list;
 
     if (!yyjson_mut_is_arr(r->value) || (*to == NULL && yyjson_mut_arr_size(r->value) == 0)) {
         return;
     }
     buf_init(&list);
-    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(item, r->value) {
         buf_append_str(&list, list.len > 0 ? "," : "");
         buf_append_view(&list, kube_json_str(item));
     }
@@ -249,15 +247,13 @@ static void read_list(struct reader *r, const char **to)
 /* A gate that is not a boolean gets an empty value, which kubelet_gates_read warns about. */
 static void read_map(struct reader *r, enum field_form form, const char **to)
 {
-    yyjson_mut_obj_iter iter = yyjson_mut_obj_iter_with(r->value);
-    yyjson_mut_val *key;
     struct buf list;
 
     if (!yyjson_mut_is_obj(r->value)) {
         return;
     }
     buf_init(&list);
-    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+    JSON_EACH_KEY(key, r->value) {
         yyjson_mut_val *value = yyjson_mut_obj_iter_get_val(key);
 
         buf_printf(&list, "%s%s%c", list.len > 0 ? "," : "", yyjson_mut_get_str(key),
@@ -287,12 +283,10 @@ static bool is_taint(yyjson_mut_val *taint)
 
 static void read_taints(struct reader *r, const char **to)
 {
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(r->value);
-    yyjson_mut_val *taint;
     struct buf list;
 
     buf_init(&list);
-    while ((taint = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(taint, r->value) {
         struct kvs_view value = kube_json_get_str(taint, "value");
 
         if (!is_taint(taint)) {

@@ -125,15 +125,13 @@ static int reader_texts(const struct reader *r,
                         const struct config_field *field,
                         const char *place)
 {
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(value);
     char all[CONFIG_TEXT_MAX] = "";
     size_t len = 0;
-    yyjson_mut_val *text;
 
     if (!yyjson_mut_is_arr(value)) {
         return config_fail(r, "%s must be a list", place);
     }
-    while ((text = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(text, value) {
         if (!yyjson_mut_is_str(text)) {
             return config_fail(r, "%s must be a list of strings", place);
         }

@@ -45,12 +45,10 @@ static const char *const odd_values[] = {
 static void
 replace_some(struct rng *rng, yyjson_mut_doc *doc, yyjson_mut_val *value, unsigned one_in)
 {
-    yyjson_mut_obj_iter members = yyjson_mut_obj_iter_with(value);
     yyjson_mut_arr_iter items = yyjson_mut_arr_iter_with(value);
-    yyjson_mut_val *key;
     yyjson_mut_val *item;
 
-    while ((key = yyjson_mut_obj_iter_next(&members)) != NULL) {
+    JSON_EACH_KEY(key, value) {
         replace_some(rng, doc, yyjson_mut_obj_iter_get_val(key), one_in);
     }
     while ((item = yyjson_mut_arr_iter_next(&items)) != NULL) {

@@ -56,14 +56,4 @@ bool json_has(yyjson_mut_val *list, const char *text);
 /* The member `name`, which is added as an empty object if it is absent. */
 yyjson_mut_val *json_object(yyjson_mut_val *object, const char *name);
 
-/* Loops over the items of a list, or the members of an object; anything else counts as empty. */
-#define JSON_EACH(item, list)                                                                      \
-    for (yyjson_mut_arr_iter item##_at = yyjson_mut_arr_iter_with(list), *item##_on = &item##_at;  \
-         item##_on != NULL; item##_on = NULL)                                                      \
-        for (yyjson_mut_val * (item); ((item) = yyjson_mut_arr_iter_next(item##_on)) != NULL;)
-#define JSON_EACH_KEY(key, object)                                                                 \
-    for (yyjson_mut_obj_iter key##_at = yyjson_mut_obj_iter_with(object), *key##_on = &key##_at;   \
-         key##_on != NULL; key##_on = NULL)                                                        \
-        for (yyjson_mut_val * (key); ((key) = yyjson_mut_obj_iter_next(key##_on)) != NULL;)
-
 #endif

@@ -117,7 +117,7 @@ static int drivers_check(struct api_call *c,
     yyjson_mut_val *others = kube_json_get(kube_json_get(other, "status"), "devices");
     int err = 0;
 
-    KUBE_EACH(device, kube_json_get(kube_json_get(claim, "status"), "devices")) {
+    JSON_EACH(device, kube_json_get(kube_json_get(claim, "status"), "devices")) {
         if (err == 0 && differs(device, kube_claim_find_device(others, device))) {
             err = driver_check(c, q, kube_json_get_str(device, "driver"));
         }

@@ -5,10 +5,7 @@
 
 static void images_write_list(yyjson_mut_val *list, bool *is_first, struct buf *to)
 {
-    yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *container;
-
-    while ((container = yyjson_mut_arr_iter_next(&at)) != NULL) {
+    JSON_EACH(container, list) {
         buf_append_str(to, *is_first ? "{\"image\":" : ",{\"image\":");
         kube_json_quote(to, kube_json_get_str(container, "image"));
         buf_append_str(to, "}");
@@ -20,12 +17,9 @@ static void images_write_list(yyjson_mut_val *list, bool *is_first, struct buf *
 static void images_write_annotations(yyjson_mut_val *pod, struct buf *to)
 {
     static const char mark[] = ".image-policy.k8s.io/";
-    yyjson_mut_obj_iter at =
-        yyjson_mut_obj_iter_with(kube_json_get(kube_json_get(pod, "metadata"), "annotations"));
-    yyjson_mut_val *key;
     bool is_first = true;
 
-    while ((key = yyjson_mut_obj_iter_next(&at)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(kube_json_get(pod, "metadata"), "annotations")) {
         struct kvs_view name = kube_json_str(key);
 
         if (memmem(name.data, name.len, mark, sizeof mark - 1) != NULL) {

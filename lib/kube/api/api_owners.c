@@ -39,10 +39,7 @@ static int owners_require(struct api_call *c,
 
 static bool was_blocking(yyjson_mut_val *before, yyjson_mut_val *owner)
 {
-    yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(before);
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&at)) != NULL) {
+    JSON_EACH(item, before) {
         if (view_equal(kube_json_get_str(item, "uid"), kube_json_get_str(owner, "uid"))) {
             return kube_json_get_bool(item, "blockOwnerDeletion");
         }

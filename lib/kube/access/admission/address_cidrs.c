@@ -54,13 +54,11 @@ const char *cidrs_refuse(struct kube_admission *a,
                          const struct kube_address_range *own,
                          const struct kube_address *address)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(usable_cidrs(a, own));
     char text[ADDRESS_TEXT_MAX];
-    yyjson_mut_val *cidr;
     struct kube_ip ip;
 
     address_print(address, text);
-    while ((cidr = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(cidr, usable_cidrs(a, own)) {
         if (kube_ip_parse(view_str(text), &ip) && kube_service_cidr_has(kube_json_str(cidr), &ip)) {
             return is_reserved(a, address) ? "provided IP is already allocated" : NULL;
         }

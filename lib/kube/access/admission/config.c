@@ -39,13 +39,10 @@ static const char *text_of(yyjson_mut_val *object, const char *name)
 /* `known` is a comma-separated list. A misspelt security setting must not be ignored. */
 static int reader_members(const struct reader *r, yyjson_mut_val *object, const char *known)
 {
-    yyjson_mut_obj_iter at = yyjson_mut_obj_iter_with(object);
-    yyjson_mut_val *key;
-
     if (!yyjson_mut_is_obj(object)) {
         return reader_fail(r, "expected an object with the fields %s", known);
     }
-    while ((key = yyjson_mut_obj_iter_next(&at)) != NULL) {
+    JSON_EACH_KEY(key, object) {
         const char *names = known;
         struct kvs_view name;
         bool found = false;

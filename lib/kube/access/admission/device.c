@@ -11,7 +11,7 @@ static size_t admin_index(yyjson_mut_val *list)
 {
     size_t i = 0;
 
-    KUBE_EACH(item, list) {
+    JSON_EACH(item, list) {
         if (kube_json_get_bool(item, "adminAccess") ||
             kube_json_get_bool(kube_json_get(item, "exactly"), "adminAccess")) {
             return i;

@@ -51,14 +51,12 @@ static bool is_free_of_families(yyjson_mut_val *spec)
 static void
 say_list(struct families *f, const struct kube_path *path, yyjson_mut_val *list, const char *why)
 {
-    yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
     struct buf text;
 
     buf_init(&text);
     buf_append_str(&text, "[]string{");
-    for (size_t i = 0; (item = yyjson_mut_arr_iter_next(&at)) != NULL; i++) {
-        buf_append_str(&text, i == 0 ? "" : ", ");
+    JSON_EACH(item, list) {
+        buf_append_str(&text, JSON_INDEX(item) == 0 ? "" : ", ");
         kube_quote(&text, kube_json_str(item));
     }
     buf_append_str(&text, "}");
@@ -289,14 +287,12 @@ static void check_cluster(struct families *f)
 {
     struct kube_path spec = kube_path_root("spec");
     struct kube_path path = kube_path_child(&spec, "ipFamilies");
-    yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(kube_json_get(f->spec, "ipFamilies"));
-    yyjson_mut_val *item;
 
     if (kube_json_is(f->spec, "ipFamilyPolicy", "RequireDualStack") && !cluster_has_two(f)) {
         say_policy(f, "this cluster is not configured for dual-stack services");
     }
-    for (size_t i = 0; (item = yyjson_mut_arr_iter_next(&at)) != NULL; i++) {
-        struct kube_path element = kube_path_index(&path, i);
+    JSON_EACH(item, kube_json_get(f->spec, "ipFamilies")) {
+        struct kube_path element = kube_path_index(&path, JSON_INDEX(item));
 
         if (!cluster_has(f, kube_json_str(item))) {
             kube_errors_invalid(&f->errors, &element, kube_bad_string(kube_json_str(item)),

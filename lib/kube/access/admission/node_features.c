@@ -11,10 +11,8 @@ static bool resources_differ(yyjson_mut_val *a, yyjson_mut_val *b)
 static bool resizes_init_container(yyjson_mut_val *spec, yyjson_mut_val *old)
 {
     yyjson_mut_arr_iter now = yyjson_mut_arr_iter_with(kube_json_get(spec, "initContainers"));
-    yyjson_mut_arr_iter before = yyjson_mut_arr_iter_with(kube_json_get(old, "initContainers"));
-    yyjson_mut_val *container;
 
-    while ((container = yyjson_mut_arr_iter_next(&before)) != NULL) {
+    JSON_EACH(container, kube_json_get(old, "initContainers")) {
         if (resources_differ(container, yyjson_mut_arr_iter_next(&now)) &&
             !kube_json_is(container, "restartPolicy", "Always")) {
             return true;
@@ -27,10 +25,8 @@ static void require(struct kube_admission *a, struct kvs_view name, enum kube_ga
 {
     yyjson_mut_val *status =
         kube_json_get(admit_find(a, KUBE_RES_NODE, view_str(""), name), "status");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(status, "declaredFeatures"));
-    yyjson_mut_val *declared;
 
-    while ((declared = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(declared, kube_json_get(status, "declaredFeatures")) {
         if (yyjson_mut_equals_str(declared, kube_gate_name(feature))) {
             return;
         }

@@ -233,12 +233,9 @@ static void check_selinux(struct finding *f)
 
 static bool adds_others(struct finding *f, yyjson_mut_val *container, const struct allowed *list)
 {
-    yyjson_mut_arr_iter at =
-        yyjson_mut_arr_iter_with(kube_json_get(setting(container, "capabilities"), "add"));
-    yyjson_mut_val *item;
     bool adds = false;
 
-    while ((item = yyjson_mut_arr_iter_next(&at)) != NULL) {
+    JSON_EACH(item, kube_json_get(setting(container, "capabilities"), "add")) {
         if (!is_allowed(f, list, kube_json_str(item))) {
             finding_add(f, &f->values, kube_json_str(item));
             adds = true;
@@ -266,12 +263,8 @@ static bool adds_any(struct finding *f, yyjson_mut_val *container)
 
 static bool keeps_capabilities(struct finding *f, yyjson_mut_val *container)
 {
-    yyjson_mut_arr_iter at =
-        yyjson_mut_arr_iter_with(kube_json_get(setting(container, "capabilities"), "drop"));
-    yyjson_mut_val *item;
-
     (void)f;
-    while ((item = yyjson_mut_arr_iter_next(&at)) != NULL) {
+    JSON_EACH(item, kube_json_get(setting(container, "capabilities"), "drop")) {
         if (yyjson_mut_equals_str(item, "ALL")) {
             return false;
         }
@@ -322,11 +315,9 @@ static void check_host_namespaces(struct finding *f)
 
 static bool uses_host_port(struct finding *f, yyjson_mut_val *container)
 {
-    yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(kube_json_get(container, "ports"));
-    yyjson_mut_val *port;
     bool uses = false;
 
-    while ((port = yyjson_mut_arr_iter_next(&at)) != NULL) {
+    JSON_EACH(port, kube_json_get(container, "ports")) {
         int64_t number = kube_json_get_int(port, "hostPort", 0);
         struct buf text;
 
@@ -392,10 +383,7 @@ static void check_handler_hosts(struct finding *f)
 
 static void check_host_paths(struct finding *f)
 {
-    yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(kube_json_get(f->spec, "volumes"));
-    yyjson_mut_val *volume;
-
-    while ((volume = yyjson_mut_arr_iter_next(&at)) != NULL) {
+    JSON_EACH(volume, kube_json_get(f->spec, "volumes")) {
         if (kube_json_is_set(kube_json_get(volume, "hostPath"))) {
             finding_add(f, &f->names, kube_json_get_str(volume, "name"));
         }
@@ -413,10 +401,8 @@ static struct kvs_view restricted_source(const struct finding *f, yyjson_mut_val
         {"downwardAPI", 0}, {"emptyDir", 0},  {"ephemeral", 0},
         {"projected", 0},   {"secret", 0},    {"persistentVolumeClaim", 0},
         {NULL, 0}};
-    yyjson_mut_obj_iter at = yyjson_mut_obj_iter_with(volume);
-    yyjson_mut_val *key;
 
-    while ((key = yyjson_mut_obj_iter_next(&at)) != NULL) {
+    JSON_EACH_KEY(key, volume) {
         if (!is_allowed(f, fields, kube_json_str(key)) &&
             !(f->latest >= 33 && yyjson_mut_equals_str(key, "image")) &&
             kube_json_is_set(yyjson_mut_obj_iter_get_val(key))) {
@@ -428,10 +414,7 @@ static struct kvs_view restricted_source(const struct finding *f, yyjson_mut_val
 
 static void check_volume_types(struct finding *f)
 {
-    yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(kube_json_get(f->spec, "volumes"));
-    yyjson_mut_val *volume;
-
-    while ((volume = yyjson_mut_arr_iter_next(&at)) != NULL) {
+    JSON_EACH(volume, kube_json_get(f->spec, "volumes")) {
         struct kvs_view type = restricted_source(f, volume);
 
         if (type.len > 0) {
@@ -465,10 +448,8 @@ static void check_sysctls(struct finding *f)
         {"net.ipv4.tcp_wmem", 32},
         {NULL, 0},
     };
-    yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(setting(f->spec, "sysctls"));
-    yyjson_mut_val *sysctl;
 
-    while ((sysctl = yyjson_mut_arr_iter_next(&at)) != NULL) {
+    JSON_EACH(sysctl, setting(f->spec, "sysctls")) {
         if (!is_allowed(f, safe, kube_json_get_str(sysctl, "name"))) {
             finding_add(f, &f->values, kube_json_get_str(sysctl, "name"));
         }

@@ -43,10 +43,7 @@ bool finding_in_containers(struct finding *f, finding_test_fn *test)
     f->names = (struct texts){0};
     f->values = (struct texts){0};
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(kube_json_get(f->spec, lists[i]));
-        yyjson_mut_val *container;
-
-        while ((container = yyjson_mut_arr_iter_next(&at)) != NULL) {
+        JSON_EACH(container, kube_json_get(f->spec, lists[i])) {
             if (test(f, container)) {
                 finding_add(f, &f->names, kube_json_get_str(container, "name"));
             }

@@ -291,10 +291,10 @@ static void usage_of_class(struct kube_amounts *to, yyjson_mut_val *claim, yyjso
     if (class == NULL) {
         return;
     }
-    KUBE_EACH(request, kube_claim_requests(claim)) {
+    JSON_EACH(request, kube_claim_requests(claim)) {
         int64_t most = devices_asked(kube_json_get(request, "exactly"), class);
 
-        KUBE_EACH(sub, kube_json_get(request, "firstAvailable")) {
+        JSON_EACH(sub, kube_json_get(request, "firstAvailable")) {
             most = devices_asked(sub, class) > most ? devices_asked(sub, class) : most;
         }
         sum.nano += kube_quantity_make(most, 0, KUBE_QUANTITY_DECIMAL_SI).nano;
@@ -304,9 +304,9 @@ static void usage_of_class(struct kube_amounts *to, yyjson_mut_val *claim, yyjso
 
 static void usage_of_devices(struct kube_amounts *to, yyjson_mut_val *claim)
 {
-    KUBE_EACH(request, kube_claim_requests(claim)) {
+    JSON_EACH(request, kube_claim_requests(claim)) {
         usage_of_class(to, claim, kube_json_get(request, "exactly"));
-        KUBE_EACH(sub, kube_json_get(request, "firstAvailable")) {
+        JSON_EACH(sub, kube_json_get(request, "firstAvailable")) {
             usage_of_class(to, claim, sub);
         }
     }

@@ -53,10 +53,7 @@ static bool toleration_covers(yyjson_mut_val *wide, yyjson_mut_val *narrow)
 
 static bool list_covers(yyjson_mut_val *list, yyjson_mut_val *toleration)
 {
-    yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&at)) != NULL) {
+    JSON_EACH(item, list) {
         if (toleration_covers(item, toleration)) {
             return true;
         }
@@ -241,10 +238,7 @@ static size_t extended_collect(yyjson_mut_val *spec, struct admit_set *set)
     size_t n = 0;
 
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        yyjson_mut_arr_iter containers = yyjson_mut_arr_iter_with(kube_json_get(spec, lists[i]));
-        yyjson_mut_val *item;
-
-        while ((item = yyjson_mut_arr_iter_next(&containers)) != NULL) {
+        JSON_EACH(item, kube_json_get(spec, lists[i])) {
             yyjson_mut_obj_iter at = yyjson_mut_obj_iter_with(
                 kube_json_get(kube_json_get(item, "resources"), "requests"));
 

@@ -85,21 +85,18 @@ static struct audit_names reader_names(struct policy_reader *r,
     size_t n;
     yyjson_mut_val *list = reader_list(r, object, &at, &n);
     struct kvs_view *items = arena_calloc(r->arena, n + 1, sizeof *items);
-    yyjson_mut_arr_iter iter;
-    yyjson_mut_val *item;
 
     r->failed = r->failed || items == NULL;
     if (items == NULL || n == 0) {
         return (struct audit_names){NULL, 0};
     }
-    yyjson_mut_arr_iter_init(list, &iter);
-    for (size_t i = 0; (item = yyjson_mut_arr_iter_next(&iter)) != NULL; i++) {
-        struct kube_path path = kube_path_index(&at, i);
+    JSON_EACH(item, list) {
+        struct kube_path path = kube_path_index(&at, JSON_INDEX(item));
 
         if (!yyjson_mut_is_str(item)) {
             reader_wrong(r, &path, "must be a string");
         }
-        items[i] = reader_copy(r, kube_json_str(item));
+        items[JSON_INDEX(item)] = reader_copy(r, kube_json_str(item));
     }
     return (struct audit_names){items, n};
 }
@@ -238,18 +235,15 @@ static void reader_resources(struct policy_reader *r,
     size_t n;
     yyjson_mut_val *list = reader_list(r, rule, &at, &n);
     struct audit_resources *items = arena_calloc(r->arena, n + 1, sizeof *items);
-    yyjson_mut_arr_iter iter;
-    yyjson_mut_val *item;
 
     r->failed = r->failed || items == NULL;
     if (items == NULL || n == 0) {
         return;
     }
-    yyjson_mut_arr_iter_init(list, &iter);
-    for (size_t i = 0; (item = yyjson_mut_arr_iter_next(&iter)) != NULL; i++) {
-        struct kube_path path = kube_path_index(&at, i);
+    JSON_EACH(item, list) {
+        struct kube_path path = kube_path_index(&at, JSON_INDEX(item));
 
-        reader_resources_item(r, item, &path, &items[i]);
+        reader_resources_item(r, item, &path, &items[JSON_INDEX(item)]);
     }
     to->resources = items;
     to->n_resources = n;
@@ -317,8 +311,6 @@ static void policy_fill(struct policy_reader *r, yyjson_mut_val *root, struct au
         .omitted = reader_stages(r, root, NULL),
         .omits_managed_fields = reader_bool(r, root, NULL, "omitManagedFields", false)};
     yyjson_mut_val *list = reader_list(r, root, &at, &policy->n_rules);
-    yyjson_mut_arr_iter iter;
-    yyjson_mut_val *rule;
 
     reader_look_for_unknown(r, root, NULL, known);
     policy->rules = arena_calloc(r->arena, policy->n_rules + 1, sizeof *policy->rules);
@@ -326,11 +318,10 @@ static void policy_fill(struct policy_reader *r, yyjson_mut_val *root, struct au
     if (policy->rules == NULL || list == NULL) {
         return;
     }
-    yyjson_mut_arr_iter_init(list, &iter);
-    for (size_t i = 0; (rule = yyjson_mut_arr_iter_next(&iter)) != NULL; i++) {
-        struct kube_path path = kube_path_index(&at, i);
+    JSON_EACH(rule, list) {
+        struct kube_path path = kube_path_index(&at, JSON_INDEX(rule));
 
-        reader_rule(r, rule, &path, &general, &policy->rules[i]);
+        reader_rule(r, rule, &path, &general, &policy->rules[JSON_INDEX(rule)]);
     }
 }
 

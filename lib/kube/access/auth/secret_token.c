@@ -43,10 +43,7 @@ bool kube_token_use_is_recorded(yyjson_mut_val *secret, int64_t now_s)
 
 bool kube_token_is_generated(yyjson_mut_val *account, struct kvs_view secret)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(account, "secrets"));
-    yyjson_mut_val *reference;
-
-    while ((reference = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(reference, kube_json_get(account, "secrets")) {
         if (view_equal(kube_json_get_str(reference, "name"), secret)) {
             return true;
         }

@@ -10,15 +10,13 @@
 
 static int read_texts(struct arena *arena, yyjson_mut_val *list, struct flow_texts *ret_texts)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
     struct kvs_view *items = arena_calloc(arena, yyjson_mut_arr_size(list), sizeof *items);
-    yyjson_mut_val *item;
     size_t n = 0;
 
     if (items == NULL) {
         return KVS_E_NOMEM;
     }
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, list) {
         if (arena_copy(arena, kube_json_str(item), &items[n++]) != 0) {
             return KVS_E_NOMEM;
         }

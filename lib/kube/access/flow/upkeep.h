@@ -1,6 +1,6 @@
-/* Decides what the server itself writes: the standard objects (kube/object/kinds/policy/flow_standard.h),
- * and the condition that says whether a flow schema's level exists. No I/O. Any thread that owns
- * the objects. */
+/* Decides what the server itself writes: the standard objects
+ * (kube/object/kinds/policy/flow_standard.h), and the condition that says whether a flow schema's
+ * level exists. No I/O. Any thread that owns the objects. */
 #ifndef KUBE_FLOW_UPKEEP_H
 #define KUBE_FLOW_UPKEEP_H
 

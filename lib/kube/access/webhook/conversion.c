@@ -17,10 +17,8 @@ const char *kube_conversion_version(yyjson_mut_val *webhook)
 {
     static const char *const known[] = {"v1", "v1beta1"};
     yyjson_mut_val *versions = kube_json_get(webhook, "conversionReviewVersions");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(versions);
-    yyjson_mut_val *version;
 
-    while ((version = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(version, versions) {
         for (size_t i = 0; i < ARRAY_LEN(known); i++) {
             if (yyjson_mut_equals_str(version, known[i])) {
                 return known[i];
@@ -165,15 +163,12 @@ static int check_identity(struct reading *r, yyjson_mut_val *before, yyjson_mut_
 /* Labels or annotations must be a map of strings. */
 static int check_texts(struct reading *r, const char *name, yyjson_mut_val *map)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(map);
-    yyjson_mut_val *key;
-
     if (!yyjson_mut_is_obj(map)) {
         reading_complain(r, ABOUT_METADATA);
         buf_printf(r->why, "invalid metadata.%s in converted object: not an object", name);
         return reading_refused(r);
     }
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, map) {
         if (!yyjson_mut_is_str(yyjson_mut_obj_iter_get_val(key))) {
             reading_complain(r, ABOUT_METADATA);
             buf_printf(r->why, "metadata.%s[", name);

@@ -34,11 +34,7 @@ static int hook_read_selector(yyjson_mut_val *config,
 /* The first supported version in admissionReviewVersions decides. */
 static bool hook_wants_beta(yyjson_mut_val *config)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(config, "admissionReviewVersions"));
-    yyjson_mut_val *version;
-
-    while ((version = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(version, kube_json_get(config, "admissionReviewVersions")) {
         if (yyjson_mut_equals_str(version, "v1")) {
             return false;
         }
@@ -132,10 +128,7 @@ void kube_hooks_clear(struct kube_hooks *hooks)
 
 static bool rule_lists(yyjson_mut_val *rule, const char *member, const char *text)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(rule, member));
-    yyjson_mut_val *value;
-
-    while ((value = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(value, kube_json_get(rule, member)) {
         if (yyjson_mut_equals_str(value, "*") || yyjson_mut_equals_str(value, text)) {
             return true;
         }
@@ -161,10 +154,7 @@ static bool resource_fits(struct kvs_view wanted, const char *plural, const char
 
 static bool rule_has_resource(yyjson_mut_val *rule, const char *plural, const char *sub)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(rule, "resources"));
-    yyjson_mut_val *value;
-
-    while ((value = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(value, kube_json_get(rule, "resources")) {
         if (resource_fits(kube_json_str(value), plural, sub)) {
             return true;
         }
@@ -175,10 +165,8 @@ static bool rule_has_resource(yyjson_mut_val *rule, const char *plural, const ch
 static bool rule_has_name(yyjson_mut_val *rule, struct kvs_view name)
 {
     yyjson_mut_val *names = kube_json_get(rule, "resourceNames");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(names);
-    yyjson_mut_val *value;
 
-    while ((value = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(value, names) {
         if (view_equal(kube_json_str(value), name)) {
             return true;
         }
@@ -198,10 +186,7 @@ static bool hook_has_rule(const struct kube_hook *hook,
                           const struct kube_hook_request *request,
                           const struct kube_resource *r)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(hook->config, "rules"));
-    yyjson_mut_val *rule;
-
-    while ((rule = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(rule, kube_json_get(hook->config, "rules")) {
         if (rule_lists(rule, "operations", kube_hook_operation_name(request->operation)) &&
             rule_lists(rule, "apiGroups", r->group) &&
             rule_lists(rule, "apiVersions", r->version) && rule_has_scope(rule, r->namespaced) &&

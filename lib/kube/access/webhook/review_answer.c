@@ -167,10 +167,7 @@ static int answer_patch(const struct kube_hook *hook,
 
 static void answer_warn(yyjson_mut_val *response, struct buf *warnings)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(response, "warnings"));
-    yyjson_mut_val *value;
-
-    while ((value = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(value, kube_json_get(response, "warnings")) {
         buf_append_view(warnings, kube_json_str(value));
         buf_append_u8(warnings, 0);
     }

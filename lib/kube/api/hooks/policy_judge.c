@@ -29,11 +29,7 @@ struct judgement {
 
 static bool binding_does(const struct api_binding *binding, const char *action)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(
-        kube_json_get(kube_json_get(binding->object, "spec"), "validationActions"));
-    yyjson_mut_val *value;
-
-    while ((value = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(value, kube_json_get(kube_json_get(binding->object, "spec"), "validationActions")) {
         if (yyjson_mut_equals_str(value, action)) {
             return true;
         }

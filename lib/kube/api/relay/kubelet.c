@@ -15,12 +15,7 @@ enum { KUBELET_PORT = 10250 };
 
 static struct kvs_view node_address(yyjson_mut_val *addresses, struct kvs_view type)
 {
-    yyjson_mut_val *address;
-    size_t i;
-    size_t n;
-
-    yyjson_mut_arr_foreach(addresses, i, n, address)
-    {
+    JSON_EACH(address, addresses) {
         struct kvs_view text = kube_json_get_str(address, "address");
 
         if (view_equal(kube_json_get_str(address, "type"), type) && text.len > 0) {
@@ -32,16 +27,12 @@ static struct kvs_view node_address(yyjson_mut_val *addresses, struct kvs_view t
 
 static void node_refuse(yyjson_mut_val *addresses, struct kube_status *status)
 {
-    yyjson_mut_val *address;
     struct buf text;
-    size_t i;
-    size_t n;
 
     buf_init(&text);
     buf_append_str(&text, "no preferred addresses found; known addresses: [");
-    yyjson_mut_arr_foreach(addresses, i, n, address)
-    {
-        buf_append_str(&text, i == 0 ? "{" : " {");
+    JSON_EACH(address, addresses) {
+        buf_append_str(&text, JSON_INDEX(address) == 0 ? "{" : " {");
         buf_append_view(&text, kube_json_get_str(address, "type"));
         buf_append_str(&text, " ");
         buf_append_view(&text, kube_json_get_str(address, "address"));
@@ -100,12 +91,7 @@ static const char *const container_lists[] = {"initContainers", "containers",
 static bool container_find(yyjson_mut_val *spec, struct kvs_view wanted, struct kvs_view *ret_name)
 {
     for (size_t list = 0; list < ARRAY_LEN(container_lists); list++) {
-        yyjson_mut_val *container;
-        size_t i;
-        size_t n;
-
-        yyjson_mut_arr_foreach(kube_json_get(spec, container_lists[list]), i, n, container)
-        {
+        JSON_EACH(container, kube_json_get(spec, container_lists[list])) {
             *ret_name = kube_json_get_str(container, "name");
             if (view_equal(*ret_name, wanted)) {
                 return true;
@@ -120,12 +106,7 @@ static void container_choices(yyjson_mut_val *spec, struct buf *to)
     const char *before = "";
 
     for (size_t list = 0; list < ARRAY_LEN(container_lists); list++) {
-        yyjson_mut_val *container;
-        size_t i;
-        size_t n;
-
-        yyjson_mut_arr_foreach(kube_json_get(spec, container_lists[list]), i, n, container)
-        {
+        JSON_EACH(container, kube_json_get(spec, container_lists[list])) {
             buf_append_str(to, before);
             buf_append_view(to, kube_json_get_str(container, "name"));
             before = " ";

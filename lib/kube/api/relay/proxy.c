@@ -119,12 +119,8 @@ int relay_node_target(const struct net_addr *kubelet,
 bool relay_pod_has_ip(yyjson_mut_val *pod, struct kvs_view ip)
 {
     yyjson_mut_val *status = kube_json_get(pod, "status");
-    yyjson_mut_val *entry;
-    size_t i;
-    size_t n;
 
-    yyjson_mut_arr_foreach(kube_json_get(status, "podIPs"), i, n, entry)
-    {
+    JSON_EACH(entry, kube_json_get(status, "podIPs")) {
         if (view_equal(kube_json_get_str(entry, "ip"), ip)) {
             return true;
         }
@@ -134,12 +130,7 @@ bool relay_pod_has_ip(yyjson_mut_val *pod, struct kvs_view ip)
 
 static int64_t pod_first_port(yyjson_mut_val *pod)
 {
-    yyjson_mut_val *container;
-    size_t i;
-    size_t n;
-
-    yyjson_mut_arr_foreach(kube_json_get(kube_json_get(pod, "spec"), "containers"), i, n, container)
-    {
+    JSON_EACH(container, kube_json_get(kube_json_get(pod, "spec"), "containers")) {
         yyjson_mut_val *ports = kube_json_get(container, "ports");
 
         if (yyjson_mut_arr_size(ports) > 0) {
@@ -191,18 +182,14 @@ int relay_service_port(yyjson_mut_val *service,
                        struct kvs_view *ret_port,
                        struct kube_status *status)
 {
-    yyjson_mut_val *port;
     int64_t number;
     struct buf text;
-    size_t i;
-    size_t n;
 
     *ret_port = name->port;
     if (!relay_params_number(name->port, &number)) {
         return 0;
     }
-    yyjson_mut_arr_foreach(kube_json_get(kube_json_get(service, "spec"), "ports"), i, n, port)
-    {
+    JSON_EACH(port, kube_json_get(kube_json_get(service, "spec"), "ports")) {
         if (kube_json_get_int(port, "port", 0) == number) {
             *ret_port = kube_json_get_str(port, "name");
             return 0;
@@ -220,12 +207,7 @@ int relay_service_port(yyjson_mut_val *service,
 /* The port's number in a subset; 0: it has none of that name. */
 static int64_t subset_port(yyjson_mut_val *subset, struct kvs_view name)
 {
-    yyjson_mut_val *port;
-    size_t i;
-    size_t n;
-
-    yyjson_mut_arr_foreach(kube_json_get(subset, "ports"), i, n, port)
-    {
+    JSON_EACH(port, kube_json_get(subset, "ports")) {
         if (view_equal(kube_json_get_str(port, "name"), name)) {
             return kube_json_get_int(port, "port", 0);
         }

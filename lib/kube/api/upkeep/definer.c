@@ -81,10 +81,8 @@ static void definer_has_status(struct kube_definition_writer *w, bool ok)
 /* The name that another resource of the group already uses; NULL: no conflict. */
 static const char *definer_taken(const struct kube_resource *other, yyjson_mut_val *names)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(names, "shortNames"));
     const char *list = other->short_names;
     struct kvs_view taken;
-    yyjson_mut_val *name;
 
     if (kube_json_is(names, "kind", other->kind)) {
         return "Kind";
@@ -97,8 +95,7 @@ static const char *definer_taken(const struct kube_resource *other, yyjson_mut_v
         return "Singular";
     }
     while (view_next_item(&list, &taken)) {
-        it = yyjson_mut_arr_iter_with(kube_json_get(names, "shortNames"));
-        while ((name = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        JSON_EACH(name, kube_json_get(names, "shortNames")) {
             if (view_equal(kube_json_str(name), taken)) {
                 return "ShortNames";
             }

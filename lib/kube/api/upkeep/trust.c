@@ -51,10 +51,7 @@ static bool trust_add_ca(struct kube_edit *e,
 
 static bool list_has(yyjson_mut_val *list, struct kvs_view text)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, list) {
         if (view_equal(kube_json_str(item), text)) {
             return true;
         }

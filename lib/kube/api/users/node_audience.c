@@ -55,10 +55,7 @@ static yyjson_mut_val *claimed_volume(struct search *s, yyjson_mut_val *pod, yyj
 /* `field`: where an item has its request for a token; NULL: it is one. */
 static bool list_names(const struct search *s, yyjson_mut_val *list, const char *field)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, list) {
         yyjson_mut_val *request = field == NULL ? item : kube_json_get(item, field);
 
         if (kube_json_is_set(request) &&

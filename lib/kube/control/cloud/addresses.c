@@ -17,12 +17,7 @@ static void add(struct control_sync *s, yyjson_mut_val *list, yyjson_mut_val *ad
 
 static bool has_address(yyjson_mut_val *list, yyjson_mut_val *address)
 {
-    yyjson_mut_val *one;
-    size_t i;
-    size_t n;
-
-    yyjson_mut_arr_foreach(list, i, n, one)
-    {
+    JSON_EACH(one, list) {
         if (kube_json_equal(one, address)) {
             return true;
         }
@@ -32,12 +27,7 @@ static bool has_address(yyjson_mut_val *list, yyjson_mut_val *address)
 
 bool cloud_is_same_addresses(yyjson_mut_val *a, yyjson_mut_val *b)
 {
-    yyjson_mut_val *address;
-    size_t i;
-    size_t n;
-
-    yyjson_mut_arr_foreach(a, i, n, address)
-    {
+    JSON_EACH(address, a) {
         if (!has_address(b, address)) {
             return false;
         }
@@ -47,12 +37,7 @@ bool cloud_is_same_addresses(yyjson_mut_val *a, yyjson_mut_val *b)
 
 static bool has_type(yyjson_mut_val *list, struct kvs_view type)
 {
-    yyjson_mut_val *address;
-    size_t i;
-    size_t n;
-
-    yyjson_mut_arr_foreach(list, i, n, address)
-    {
+    JSON_EACH(address, list) {
         if (view_equal(kube_json_get_str(address, "type"), type)) {
             return true;
         }
@@ -75,19 +60,14 @@ static bool prefer(struct control_sync *s,
                    yyjson_mut_val *list)
 {
     yyjson_mut_val *preferred;
-    yyjson_mut_val *address;
-    size_t i;
-    size_t n;
 
-    yyjson_mut_arr_foreach(given, i, n, address)
-    {
+    JSON_EACH(address, given) {
         if (is_ip(address, ip)) {
             add(s, list, address);
         }
     }
     preferred = kube_json_copy(s->edit.doc, list);
-    yyjson_mut_arr_foreach(given, i, n, address)
-    {
+    JSON_EACH(address, given) {
         if (!has_type(preferred, kube_json_get_str(address, "type"))) {
             add(s, list, address);
         }
@@ -103,11 +83,8 @@ bool cloud_arrange_addresses(struct control_sync *s,
     yyjson_mut_val *annotations = kube_json_get(kube_json_get(node, "metadata"), "annotations");
     yyjson_mut_val *present = kube_json_get(kube_json_get(node, "status"), "addresses");
     yyjson_mut_val *list = yyjson_mut_arr(s->edit.doc);
-    yyjson_mut_val *address;
     struct kube_ip ip;
     bool is_known = true;
-    size_t i;
-    size_t n;
 
     *ret_addresses = NULL;
     if (yyjson_mut_arr_size(given) == 0) {
@@ -116,13 +93,11 @@ bool cloud_arrange_addresses(struct control_sync *s,
     if (kube_ip_parse(kube_json_get_str(annotations, PROVIDED_IP), &ip)) {
         is_known = prefer(s, given, &ip, list);
     } else {
-        yyjson_mut_arr_foreach(given, i, n, address)
-        {
+        JSON_EACH(address, given) {
             add(s, list, address);
         }
     }
-    yyjson_mut_arr_foreach(present, i, n, address)
-    {
+    JSON_EACH(address, present) {
         if (kube_json_is(address, "type", "Hostname") &&
             !has_type(given, VIEW_LITERAL("Hostname"))) {
             add(s, list, address);

@@ -71,12 +71,7 @@ static yyjson_mut_val *taints_of(yyjson_mut_val *node)
 
 yyjson_mut_val *cloud_find_taint(yyjson_mut_val *node, const char *key)
 {
-    yyjson_mut_val *taint;
-    size_t i;
-    size_t n;
-
-    yyjson_mut_arr_foreach(taints_of(node), i, n, taint)
-    {
+    JSON_EACH(taint, taints_of(node)) {
         if (kube_json_is(taint, "key", key)) {
             return taint;
         }

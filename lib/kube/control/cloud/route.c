@@ -82,14 +82,10 @@ static bool read_ranges(struct node *node, yyjson_mut_val *object)
 {
     yyjson_mut_val *list = kube_json_get(kube_json_get(object, "spec"), "podCIDRs");
     struct node old = *node;
-    yyjson_mut_val *one;
-    size_t i;
-    size_t n;
 
     node->n_ranges = 0;
     memset(node->ranges, 0, sizeof node->ranges);
-    yyjson_mut_arr_foreach(list, i, n, one)
-    {
+    JSON_EACH(one, list) {
         struct kvs_view text = kube_json_str(one);
 
         if (node->n_ranges < RANGES_MAX && text.len > 0 && text.len < KUBE_IP_TEXT_MAX) {
@@ -293,17 +289,13 @@ static void judge(struct pass *p, struct node *node)
 static void compare(struct pass *p, yyjson_mut_val *routes)
 {
     struct node *node;
-    yyjson_mut_val *route;
     bool is_known;
     size_t at = 0;
-    size_t i;
-    size_t n;
 
     while ((node = map_next(&p->all->nodes, &at)) != NULL) {
         memset(node->has_route, 0, sizeof node->has_route);
     }
-    yyjson_mut_arr_foreach(routes, i, n, route)
-    {
+    JSON_EACH(route, routes) {
         if (is_of_cluster(p->s, kube_json_get_str(route, "destinationCIDR")) &&
             (kube_json_get_bool(route, "blackhole") || !note_route(p, route))) {
             delete_route(p, route);

@@ -135,13 +135,9 @@ static yyjson_mut_val *patch_finalizers(struct balanced *v, bool has_ours)
     yyjson_mut_val *patch = edit_new(e);
     yyjson_mut_val *metadata = edit_object(e, patch, "metadata");
     yyjson_mut_val *list = edit_list(e, metadata, "finalizers");
-    yyjson_mut_val *finalizer;
-    size_t i;
-    size_t n;
 
     edit_text(e, metadata, "resourceVersion", kube_meta_resource_version(v->object));
-    yyjson_mut_arr_foreach(kube_json_get(kube_meta_get(v->object), "finalizers"), i, n, finalizer)
-    {
+    JSON_EACH(finalizer, kube_json_get(kube_meta_get(v->object), "finalizers")) {
         if (!view_equal_str(kube_json_str(finalizer), FINALIZER)) {
             edit_push(e, list, kube_json_copy(e->doc, finalizer));
         }
@@ -166,16 +162,11 @@ static yyjson_mut_val *ingress_of(yyjson_mut_val *object)
 /* Compares only ip and hostname: the API server adds other fields. */
 static bool is_same_ingress(yyjson_mut_val *a, yyjson_mut_val *b)
 {
-    yyjson_mut_val *one;
-    size_t i;
-    size_t n;
-
     if (yyjson_mut_arr_size(a) != yyjson_mut_arr_size(b)) {
         return false;
     }
-    yyjson_mut_arr_foreach(a, i, n, one)
-    {
-        yyjson_mut_val *other = yyjson_mut_arr_get(b, i);
+    JSON_EACH(one, a) {
+        yyjson_mut_val *other = yyjson_mut_arr_get(b, JSON_INDEX(one));
 
         if (!view_equal(kube_json_get_str(one, "ip"), kube_json_get_str(other, "ip")) ||
             !view_equal(kube_json_get_str(one, "hostname"), kube_json_get_str(other, "hostname"))) {
@@ -356,12 +347,7 @@ static void clean_up(struct balanced *v)
 
 static bool has_finalizer(yyjson_mut_val *object)
 {
-    yyjson_mut_val *finalizer;
-    size_t i;
-    size_t n;
-
-    yyjson_mut_arr_foreach(kube_json_get(kube_meta_get(object), "finalizers"), i, n, finalizer)
-    {
+    JSON_EACH(finalizer, kube_json_get(kube_meta_get(object), "finalizers")) {
         if (view_equal_str(kube_json_str(finalizer), FINALIZER)) {
             return true;
         }

@@ -177,10 +177,7 @@ static bool path_is_open(const char *patterns, struct kvs_view whole_path)
 
 static bool request_is_of(const struct request *r, const char *group)
 {
-    yyjson_mut_arr_iter groups = yyjson_mut_arr_iter_with(request_user(r, "groups"));
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&groups)) != NULL) {
+    JSON_EACH(item, request_user(r, "groups")) {
         if (yyjson_mut_equals_str(item, group)) {
             return true;
         }

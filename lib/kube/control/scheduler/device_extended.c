@@ -26,11 +26,7 @@ static int asks_read(struct sched *s,
                      bool stays,
                      struct buf *asks)
 {
-    yyjson_mut_obj_iter it =
-        yyjson_mut_obj_iter_with(kube_json_get(kube_json_get(container, "resources"), "requests"));
-    yyjson_mut_val *key;
-
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(kube_json_get(container, "resources"), "requests")) {
         struct kvs_view name = kube_json_str(key);
         struct sched_device_ask ask = {.stays = stays};
 
@@ -38,7 +34,8 @@ static int asks_read(struct sched *s,
             !view_starts_with(name, KUBE_CLASS_RESOURCE_PREFIX)) {
             continue;
         }
-        ask.request = arena_printf(&class->arena, "container-%zu-request-%zu", index, it.idx - 1);
+        ask.request =
+            arena_printf(&class->arena, "container-%zu-request-%zu", index, JSON_INDEX(key));
         ask.container =
             arena_printf(&class->arena, "%.*s", PRINT_VIEW(kube_json_get_str(container, "name")));
         if (ask.request.data == NULL || ask.container.data == NULL ||
@@ -64,12 +61,12 @@ int device_asks_read(struct sched *s, yyjson_mut_val *spec, struct sched_class *
         return 0;
     }
     buf_init(&asks);
-    KUBE_EACH(container, kube_json_get(spec, "initContainers")) {
+    JSON_EACH(container, kube_json_get(spec, "initContainers")) {
         err = err != 0 ? err
                        : asks_read(s, class, container, index++,
                                    kube_json_is(container, "restartPolicy", "Always"), &asks);
     }
-    KUBE_EACH(container, kube_json_get(spec, "containers")) {
+    JSON_EACH(container, kube_json_get(spec, "containers")) {
         err = err != 0 ? err : asks_read(s, class, container, index++, true, &asks);
     }
     if (err == 0 && asks.len <= ASKS_MAX * sizeof *class->device_asks) {
@@ -284,7 +281,7 @@ void device_draft_fini(struct device_draft *draft)
 /* Admission may have added selectors or tolerations. */
 bool device_draft_matches(yyjson_mut_val *draft, yyjson_mut_val *claim)
 {
-    KUBE_EACH(request, kube_claim_requests(draft)) {
+    JSON_EACH(request, kube_claim_requests(draft)) {
         yyjson_mut_val *wanted = kube_json_get(request, "exactly");
         yyjson_mut_val *found = kube_json_get(
             kube_claim_find(kube_claim_requests(claim), "name", kube_json_get_str(request, "name")),

@@ -82,7 +82,7 @@ static int claim_index(struct sched_devices *d, struct device_object *o)
     int err = selector == NULL ? 0 : kube_needs_make(NULL, selector, NULL, NULL, &o->reach);
     size_t n = 0;
 
-    KUBE_EACH(result, kube_json_get(kube_json_get(allocation, "devices"), "results")) {
+    JSON_EACH(result, kube_json_get(kube_json_get(allocation, "devices"), "results")) {
         struct kvs_view pool = pool_key(o, result, kube_json_get_str(result, "pool"));
 
         if (err == 0 && !kube_json_get_bool(result, "adminAccess")) {

@@ -56,7 +56,7 @@ bool device_share_of(const struct device_capacity *capacity,
     if (kube_json_get(policy, "validRange") != NULL) {
         return range_round(kube_json_get(policy, "validRange"), ret);
     }
-    KUBE_EACH(value, kube_json_get(policy, "validValues")) {
+    JSON_EACH(value, kube_json_get(policy, "validValues")) {
         if (ret->nano <= quantity_of(value).nano) {
             *ret = quantity_of(value);
             return true;
@@ -106,7 +106,7 @@ static struct kvs_view counter_key(struct builder *b, struct kvs_view set, yyjso
 
 static void counters_read(struct builder *b, yyjson_mut_val *spec)
 {
-    KUBE_EACH(set, kube_json_get(spec, "sharedCounters")) {
+    JSON_EACH(set, kube_json_get(spec, "sharedCounters")) {
         yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(set, "counters"));
         device_amount *left = allocate(b, it.max, sizeof *left);
         yyjson_mut_val *key;
@@ -124,11 +124,11 @@ static void draws_read(struct builder *b, struct device *d)
     yyjson_mut_val *sets = kube_json_get(d->json, "consumesCounters");
     size_t n = 0;
 
-    KUBE_EACH(set, sets) {
+    JSON_EACH(set, sets) {
         n += yyjson_mut_obj_size(kube_json_get(set, "counters"));
     }
     d->draws = allocate(b, n, sizeof *d->draws);
-    KUBE_EACH(set, sets) {
+    JSON_EACH(set, sets) {
         yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(set, "counters"));
         yyjson_mut_val *key;
 
@@ -181,7 +181,7 @@ static void devices_read(struct builder *b, yyjson_mut_val *spec)
     bool per_device = kube_json_get_bool(spec, "perDeviceNodeSelection");
     struct kube_needs *reach = reach_read(b, spec);
 
-    KUBE_EACH(json, kube_json_get(spec, "devices")) {
+    JSON_EACH(json, kube_json_get(spec, "devices")) {
         bool has_conditions = !kube_json_is_empty(kube_json_get(json, "bindingConditions"));
         struct device *d = allocate(b, 1, sizeof *d);
 

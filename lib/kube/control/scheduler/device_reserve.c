@@ -295,7 +295,7 @@ void sched_claim_write_failed(struct sched *s,
 /* All its users are pods that wait in the queue. */
 static bool claim_is_idle(struct sched *s, const struct device_object *claim)
 {
-    KUBE_EACH(user, kube_claim_users(claim->doc->root)) {
+    JSON_EACH(user, kube_claim_users(claim->doc->root)) {
         const struct sched_pod *pod = device_pod_named(s, claim, user);
 
         if (pod == NULL || pod->node != NULL) {
@@ -334,7 +334,7 @@ static size_t count_true(yyjson_mut_val *types, yyjson_mut_val *conditions)
 {
     size_t n = 0;
 
-    KUBE_EACH(type, types) {
+    JSON_EACH(type, types) {
         n += kube_json_is(kube_claim_find(conditions, "type", kube_json_str(type)), "status",
                           "True");
     }
@@ -350,7 +350,7 @@ enum device_binding device_binding_of(const struct sched *s,
     bool waits = false;
     int64_t since_s;
 
-    KUBE_EACH(result, device_has_binding_conditions(s) ? kube_claim_results(object) : NULL) {
+    JSON_EACH(result, device_has_binding_conditions(s) ? kube_claim_results(object) : NULL) {
         yyjson_mut_val *conditions =
             kube_json_get(kube_claim_find_device(reports, result), "conditions");
         yyjson_mut_val *needed = kube_json_get(result, "bindingConditions");

@@ -70,7 +70,7 @@ static void class_config_write(struct kube_edit *e,
             return;
         }
     }
-    KUBE_EACH(config, kube_json_get(device_spec(class), "config")) {
+    JSON_EACH(config, kube_json_get(device_spec(class), "config")) {
         yyjson_mut_val *copy = config_add(e, devices, config, "FromClass");
 
         for (size_t i = index; i < n; i++) {
@@ -100,7 +100,7 @@ static void configs_write(struct kube_edit *e,
     for (size_t i = 0; i < n; i++) {
         class_config_write(e, devices, chosen, n, i);
     }
-    KUBE_EACH(config, kube_json_get(kube_json_get(device_spec(claim), "devices"), "config")) {
+    JSON_EACH(config, kube_json_get(kube_json_get(device_spec(claim), "devices"), "config")) {
         bool applies = n == 0;
 
         for (size_t i = 0; i < n; i++) {
@@ -117,10 +117,10 @@ static void configs_write(struct kube_edit *e,
 static void
 requirements_merge(struct kube_edit *e, yyjson_mut_val *to, yyjson_mut_val *from, const char *list)
 {
-    KUBE_EACH(requirement, kube_json_get(from, list)) {
+    JSON_EACH(requirement, kube_json_get(from, list)) {
         bool is_known = false;
 
-        KUBE_EACH(other, kube_json_get(to, list)) {
+        JSON_EACH(other, kube_json_get(to, list)) {
             is_known = is_known || kube_json_equal(requirement, other);
         }
         if (!is_known) {

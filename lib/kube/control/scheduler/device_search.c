@@ -39,7 +39,7 @@ bool device_applies(yyjson_mut_val *object, const struct device_option *o)
 {
     yyjson_mut_val *names = kube_json_get(object, "requests");
 
-    KUBE_EACH(name, names) {
+    JSON_EACH(name, names) {
         if (view_equal(kube_json_str(name), o->name) ||
             view_equal(kube_json_str(name), o->request->name)) {
             return true;
@@ -59,7 +59,7 @@ static bool selectors_match(struct device_search *x,
     bool matches = true;
     size_t i = 0;
 
-    KUBE_EACH(selector, kube_json_get(owner, "selectors")) {
+    JSON_EACH(selector, kube_json_get(owner, "selectors")) {
         struct buf why;
 
         if (!matches || !step(x, 1)) {
@@ -118,7 +118,7 @@ static bool suits(struct device_search *x, const struct device_option *o, size_t
 static bool
 is_tolerated(struct device_search *x, const struct device_option *o, const struct device *d)
 {
-    KUBE_EACH(json, kube_json_get(d->json, "taints")) {
+    JSON_EACH(json, kube_json_get(d->json, "taints")) {
         yyjson_mut_val *tolerations = kube_json_get(o->json, "tolerations");
         struct kube_taint taint = kube_taint_read(json);
 
@@ -357,7 +357,7 @@ static void option_add(struct device_search *x,
         kube_keymap_get(&x->sched->devices->classes, kube_json_get_str(json, "deviceClassName"));
     o->is_admin = kube_json_get_bool(json, "adminAccess");
     o->suits = allocate(x, x->candidates.count, 1);
-    KUBE_EACH(constraint, constraints_of(o)) {
+    JSON_EACH(constraint, constraints_of(o)) {
         o->constraints |= step(x, 1) && device_applies(constraint, o) ? bit : 0;
         bit <<= 1;
     }
@@ -391,7 +391,7 @@ request_add(struct device_search *x, struct device_object *claim, yyjson_mut_val
     }
     *r = (struct device_request){
         .claim = claim, .name = kube_json_get_str(json, "name"), .options = options};
-    KUBE_EACH(sub, subs) {
+    JSON_EACH(sub, subs) {
         option_add(x, r, sub,
                    arena_printf(&x->arena, "%.*s/%.*s", PRINT_VIEW(r->name),
                                 PRINT_VIEW(kube_json_get_str(sub, "name"))));
@@ -409,7 +409,7 @@ static void claim_add(struct device_search *x, struct device_object *claim)
 {
     size_t least = 0;
 
-    KUBE_EACH(request, kube_claim_requests(claim->doc->root)) {
+    JSON_EACH(request, kube_claim_requests(claim->doc->root)) {
         least += request_add(x, claim, request);
     }
     if (x->err == 0 && least > KUBE_CLAIM_DEVICES_MAX) {

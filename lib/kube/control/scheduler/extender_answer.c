@@ -18,10 +18,7 @@ enum { SCORE_MAX = 1000000000 };
 /* Go matches names without regard to case, and extenders rely on that. NULL if it is null. */
 static yyjson_mut_val *member(yyjson_mut_val *object, const char *name)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(object);
-    yyjson_mut_val *key;
-
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, object) {
         if (strcasecmp(yyjson_mut_get_str(key), name) == 0 &&
             kube_json_is_set(yyjson_mut_obj_iter_get_val(key))) {
             return yyjson_mut_obj_iter_get_val(key);
@@ -78,13 +75,11 @@ kept_read(struct sched *s, yyjson_mut_val *answer, const uint32_t *places, uint8
     struct sched_question *q = &s->question;
     yyjson_mut_val *names = q->extender->knows_nodes ? member(answer, "NodeNames") : NULL;
     yyjson_mut_val *list = names != NULL ? names : member(member(answer, "Nodes"), "items");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *node;
 
     if (list != NULL && !yyjson_mut_is_arr(list)) {
         return malformed(q->extender, &q->failure);
     }
-    while ((node = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(node, list) {
         struct kvs_view name = names != NULL ? kube_json_str(node) : kube_meta_name(node);
         uint32_t place = place_of(s, places, name);
 
@@ -103,10 +98,7 @@ kept_read(struct sched *s, yyjson_mut_val *answer, const uint32_t *places, uint8
 static int reasons_count(
     struct sched *s, yyjson_mut_val *map, bool resolvable, const uint32_t *places, uint8_t *fates)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(map);
-    yyjson_mut_val *key;
-
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, map) {
         const char *text = yyjson_mut_get_str(yyjson_mut_obj_iter_get_val(key));
         uint32_t place = place_of(s, places, kube_json_str(key));
         sched_verdict verdict;
@@ -150,10 +142,7 @@ static int filter_read(struct sched *s, yyjson_mut_val *answer, const uint32_t *
 
 static void scores_read(struct sched *s, yyjson_mut_val *answer, uint32_t *places)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(answer);
-    yyjson_mut_val *entry;
-
-    while ((entry = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(entry, answer) {
         uint32_t place = place_of(s, places, kube_json_str(member(entry, "Host")));
         int64_t score = yyjson_mut_get_sint(member(entry, "Score"));
 

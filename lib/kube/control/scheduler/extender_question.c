@@ -7,10 +7,7 @@
 
 static bool names_managed(const struct sched_extender *e, yyjson_mut_val *amounts)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(amounts);
-    yyjson_mut_val *key;
-
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, amounts) {
         if (sched_texts_have(&e->managed, kube_json_str(key))) {
             return true;
         }
@@ -20,10 +17,7 @@ static bool names_managed(const struct sched_extender *e, yyjson_mut_val *amount
 
 static bool uses_managed(const struct sched_extender *e, yyjson_mut_val *containers)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(containers);
-    yyjson_mut_val *container;
-
-    while ((container = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(container, containers) {
         yyjson_mut_val *resources = kube_json_get(container, "resources");
 
         if (names_managed(e, kube_json_get(resources, "requests")) ||

@@ -55,7 +55,7 @@ int sched_class_read_devices(struct sched *s, yyjson_mut_val *pod, struct sched_
         return KVS_E_NOMEM;
     }
     kube_keymap_init(&seen);
-    KUBE_EACH(entry, entries) {
+    JSON_EACH(entry, entries) {
         class->gated = class->gated || !kube_claim_name_of(pod, entry, &name);
         if (err == 0 && !class->gated && name.len > 0) {
             struct kvs_view key = arena_printf(
@@ -132,10 +132,10 @@ static int claim_check(struct sched *s, const struct device_object *claim, sched
 {
     int err = 0;
 
-    KUBE_EACH(request, kube_claim_requests(claim->doc->root)) {
+    JSON_EACH(request, kube_claim_requests(claim->doc->root)) {
         yyjson_mut_val *subs = kube_json_get(request, "firstAvailable");
 
-        KUBE_EACH(sub, subs) {
+        JSON_EACH(sub, subs) {
             err = err != 0 ? err : option_check(s, claim, request, sub, verdict);
         }
         if (err == 0 && kube_json_is_empty(subs)) {

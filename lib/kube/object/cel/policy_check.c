@@ -23,10 +23,7 @@ struct check {
 
 static bool list_has(yyjson_mut_val *rule, const char *list, const char *text)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(rule, list));
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, kube_json_get(rule, list)) {
         if (view_equal_str(kube_json_str(item), text)) {
             return true;
         }
@@ -36,10 +33,7 @@ static bool list_has(yyjson_mut_val *rule, const char *list, const char *text)
 
 static bool is_named(yyjson_mut_val *rules, const struct kube_resource *r)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(rules);
-    yyjson_mut_val *rule;
-
-    while ((rule = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(rule, rules) {
         if (list_has(rule, "resources", r->plural) && list_has(rule, "apiGroups", r->group) &&
             list_has(rule, "apiVersions", r->version)) {
             return true;

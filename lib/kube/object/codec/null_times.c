@@ -19,12 +19,10 @@ bool kube_null_times_occur(struct kvs_view json)
 static bool insert(yyjson_mut_doc *doc, yyjson_mut_val *metadata)
 {
     const struct kube_message *m = kube_message_at(KUBE_MESSAGE_META_V1_OBJECTMETA);
-    yyjson_mut_obj_iter members = yyjson_mut_obj_iter_with(metadata);
     int pos = kube_field_find(m, VIEW_LITERAL(MEMBER), 0);
-    yyjson_mut_val *key;
     size_t at = 0;
 
-    while ((key = yyjson_mut_obj_iter_next(&members)) != NULL) {
+    JSON_EACH_KEY(key, metadata) {
         at += kube_field_find(m, kube_json_str(key), 0) < pos;
     }
     return yyjson_mut_obj_insert(metadata, yyjson_mut_str(doc, MEMBER), yyjson_mut_null(doc), at);

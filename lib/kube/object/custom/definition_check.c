@@ -29,12 +29,10 @@ static void check_labels(struct kube_errors *errors,
                          const char *name,
                          const struct kube_path *path)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(names, name));
     struct kube_path in = kube_path_child(path, name);
-    yyjson_mut_val *item;
 
-    for (size_t i = 0; (item = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
-        struct kube_path at = kube_path_index(&in, i);
+    JSON_EACH(item, kube_json_get(names, name)) {
+        struct kube_path at = kube_path_index(&in, JSON_INDEX(item));
 
         kube_name_check_label(errors, &at, kube_json_str(item));
     }
@@ -155,9 +153,7 @@ static void check_review_versions(struct kube_errors *errors,
                                   yyjson_mut_val *versions,
                                   const struct kube_path *path)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(versions);
     bool is_known = false;
-    yyjson_mut_val *item;
     struct buf all;
 
     if (yyjson_mut_arr_size(versions) == 0) {
@@ -167,8 +163,8 @@ static void check_review_versions(struct kube_errors *errors,
     if (kube_definition_is_long(errors, versions, path)) {
         return;
     }
-    for (size_t i = 0; (item = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
-        struct kube_path at = kube_path_index(path, i);
+    JSON_EACH(item, versions) {
+        struct kube_path at = kube_path_index(path, JSON_INDEX(item));
         struct kvs_view text = kube_json_str(item);
 
         is_known = is_known || view_equal_str(text, "v1") || view_equal_str(text, "v1beta1");
@@ -236,15 +232,13 @@ static void check_conversion(const struct definition *d, const struct kube_path 
 static void
 refuse_versions(const struct definition *d, const struct kube_path *path, const char *why)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(d->versions);
     const char *between = "";
-    yyjson_mut_val *version;
     struct buf text;
 
     buf_init(&text);
     buf_append_str(&text, "[]apiextensions.CustomResourceDefinitionVersion");
     buf_append_str(&text, yyjson_mut_arr_size(d->versions) > 0 ? "{" : "(nil)");
-    while ((version = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(version, d->versions) {
         buf_append_str(&text, between);
         kube_quote(&text, kube_json_get_str(version, "name"));
         between = ", ";
@@ -270,18 +264,16 @@ static bool has_version(yyjson_mut_val *versions, struct kvs_view name, const yy
 
 static void check_versions_together(const struct definition *d, const struct kube_path *spec)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(d->versions);
     struct kvs_view first = kube_json_get_str(yyjson_mut_arr_get_first(d->versions), "name");
     struct kube_path path = kube_path_child(spec, "versions");
     struct kube_path first_path = kube_path_child(spec, "version");
     bool are_unique = true;
     size_t n_stored = 0;
-    yyjson_mut_val *version;
 
     if (kube_definition_is_long(d->errors, d->versions, &path)) {
         return;
     }
-    while ((version = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(version, d->versions) {
         n_stored += kube_json_get_bool(version, "storage") ? 1 : 0;
         are_unique =
             are_unique && !has_version(d->versions, kube_json_get_str(version, "name"), version);
@@ -327,10 +319,8 @@ static void refuse_stored(const struct definition *d,
 static void check_stored_versions(const struct definition *d)
 {
     yyjson_mut_val *stored = kube_json_get(kube_json_get(d->object, "status"), "storedVersions");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(d->versions);
     struct kube_path status = kube_path_root("status");
     struct kube_path path = kube_path_child(&status, "storedVersions");
-    yyjson_mut_val *item;
 
     if (yyjson_mut_arr_size(stored) == 0) {
         kube_errors_invalid(d->errors, &path, kube_bad_text(VIEW_LITERAL("[]string(nil)")),
@@ -340,16 +330,15 @@ static void check_stored_versions(const struct definition *d)
     if (kube_definition_is_long(d->errors, stored, &path)) {
         return;
     }
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, d->versions) {
         struct kvs_view name = kube_json_get_str(item, "name");
 
         if (kube_json_get_bool(item, "storage") && !kube_definition_list_has(stored, name, NULL)) {
             refuse_stored(d, stored, name, &path);
         }
     }
-    it = yyjson_mut_arr_iter_with(stored);
-    for (size_t i = 0; (item = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
-        struct kube_path at = kube_path_index(&path, i);
+    JSON_EACH(item, stored) {
+        struct kube_path at = kube_path_index(&path, JSON_INDEX(item));
 
         if (!has_version(d->versions, kube_json_str(item), NULL)) {
             kube_errors_invalid(d->errors, &at, kube_bad_string(kube_json_str(item)),

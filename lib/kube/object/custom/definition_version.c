@@ -52,12 +52,10 @@ bool kube_definition_list_has(yyjson_mut_val *list, struct kvs_view text, const 
 
 void kube_definition_print_list(struct buf *to, yyjson_mut_val *list)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
     const char *between = "";
-    yyjson_mut_val *item;
 
     buf_append_str(to, "[]string{");
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, list) {
         buf_append_str(to, between);
         kube_quote(to, kube_json_str(item));
         between = ", ";
@@ -74,14 +72,12 @@ void kube_definition_split(yyjson_mut_val *versions, struct kube_definition_part
 {
     yyjson_mut_val *first = yyjson_mut_arr_get_first(versions);
     struct kube_definition_parts parts = {.has_status = false};
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(versions);
-    yyjson_mut_val *version;
 
     for (size_t i = 0; i < KUBE_PART_COUNT; i++) {
         parts.is_common[i] = true;
         parts.common[i] = kube_json_get(first, part_names[i].name);
     }
-    while ((version = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(version, versions) {
         parts.has_status = parts.has_status || has_status(kube_json_get(version, "subresources"));
         for (size_t i = 0; i < KUBE_PART_COUNT; i++) {
             yyjson_mut_val *part = kube_json_get(version, part_names[i].name);
@@ -113,9 +109,7 @@ check_root(struct kube_errors *errors, yyjson_mut_val *schema, const struct kube
         "Properties ExternalDocs Example XPreserveUnknownFields XValidations] fields are allowed "
         "at "
         "the root of the schema if the status subresource is enabled";
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(schema);
     struct kvs_view type = kube_json_get_str(schema, "type");
-    yyjson_mut_val *key;
     char wanted[64];
 
     if (type.len > 0 && !view_equal_str(type, "object")) {
@@ -124,7 +118,7 @@ check_root(struct kube_errors *errors, yyjson_mut_val *schema, const struct kube
             "only \"object\" is allowed as the type at the root of the schema if the "
             "status subresource is enabled");
     }
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, schema) {
         struct kvs_view name = kube_json_str(key);
 
         (void)snprintf(wanted, sizeof wanted, " %.*s ", (int)name.len, (const char *)name.data);
@@ -300,11 +294,8 @@ check_column(struct kube_errors *errors, yyjson_mut_val *column, const struct ku
 static void
 check_columns(struct kube_errors *errors, yyjson_mut_val *columns, const struct kube_path *path)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(columns);
-    yyjson_mut_val *column;
-
-    for (size_t i = 0; (column = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
-        struct kube_path at = kube_path_index(path, i);
+    JSON_EACH(column, columns) {
+        struct kube_path at = kube_path_index(path, JSON_INDEX(column));
 
         check_column(errors, column, &at);
     }
@@ -389,16 +380,14 @@ static void check_fields(struct kube_errors *errors,
                          const struct kube_path *path)
 {
     yyjson_mut_val *schema = kube_json_get(validation, "openAPIV3Schema");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(fields);
-    yyjson_mut_val *field;
     int n = 0;
 
     if (kube_definition_is_long(errors, fields, path)) {
         return;
     }
-    for (size_t i = 0; (field = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
+    JSON_EACH(field, fields) {
         struct kvs_view json_path = kube_json_get_str(field, "jsonPath");
-        struct kube_path item = kube_path_index(path, i);
+        struct kube_path item = kube_path_index(path, JSON_INDEX(field));
         struct kube_path at = kube_path_child(&item, "jsonPath");
 
         if (json_path.len == 0) {
@@ -485,11 +474,9 @@ void kube_definition_check_versions(struct kube_errors *errors,
                                     const struct kube_path *spec)
 {
     struct kube_path in = kube_path_child(spec, "versions");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(versions);
-    yyjson_mut_val *version;
 
-    for (size_t i = 0; (version = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
-        struct kube_path at = kube_path_index(&in, i);
+    JSON_EACH(version, versions) {
+        struct kube_path at = kube_path_index(&in, JSON_INDEX(version));
         struct kube_path schema = kube_path_child(&at, "schema");
 
         if (!yyjson_mut_is_obj(
@@ -498,9 +485,8 @@ void kube_definition_check_versions(struct kube_errors *errors,
                                kube_bad_omitted(), "schemas are required");
         }
     }
-    it = yyjson_mut_arr_iter_with(versions);
-    for (size_t i = 0; (version = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
-        struct kube_path at = kube_path_index(&in, i);
+    JSON_EACH(version, versions) {
+        struct kube_path at = kube_path_index(&in, JSON_INDEX(version));
 
         check_version(errors, version, parts, &at);
     }

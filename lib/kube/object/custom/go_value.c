@@ -38,12 +38,10 @@ static void print_number(struct buf *to, yyjson_mut_val *value)
 
 static void print_list(struct buf *to, yyjson_mut_val *list)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *value;
     const char *between = "";
 
     buf_append_str(to, "[]interface {}{");
-    while ((value = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(value, list) {
         buf_append_str(to, between);
         kube_go_value(to, value);
         between = ", ";
@@ -53,12 +51,10 @@ static void print_list(struct buf *to, yyjson_mut_val *list)
 
 static void print_map(struct buf *to, yyjson_mut_val *map)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(map);
-    yyjson_mut_val *key;
     const char *between = "";
 
     buf_append_str(to, "map[string]interface {}{");
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, map) {
         buf_append_str(to, between);
         kube_quote(to, kube_json_str(key));
         buf_append_str(to, ":");

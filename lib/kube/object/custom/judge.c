@@ -275,12 +275,10 @@ static void judge_members(const struct kube_judge *j,
                           bool named,
                           struct kube_verdict *verdict)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(s->value);
     yyjson_mut_obj_iter old = yyjson_mut_obj_iter_with(s->old);
     yyjson_mut_val *old_key = yyjson_mut_obj_iter_next(&old);
-    yyjson_mut_val *key;
 
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, s->value) {
         struct kvs_view name = kube_json_str(key);
         const struct kube_node *member = kube_node_member(node, name);
         struct kube_path at = {.parent = s->path, .name = name};

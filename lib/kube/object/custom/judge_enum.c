@@ -8,14 +8,12 @@ static bool equals(yyjson_mut_val *value, yyjson_val *wanted);
 
 static bool list_equals(yyjson_mut_val *list, yyjson_val *wanted)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
     yyjson_arr_iter other = yyjson_arr_iter_with(wanted);
-    yyjson_mut_val *value;
 
     if (yyjson_mut_arr_size(list) != yyjson_arr_size(wanted)) {
         return false;
     }
-    while ((value = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(value, list) {
         if (!equals(value, yyjson_arr_iter_next(&other))) {
             return false;
         }
@@ -25,13 +23,10 @@ static bool list_equals(yyjson_mut_val *list, yyjson_val *wanted)
 
 static bool object_equals(yyjson_mut_val *object, yyjson_val *wanted)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(object);
-    yyjson_mut_val *key;
-
     if (yyjson_mut_obj_size(object) != yyjson_obj_size(wanted)) {
         return false;
     }
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, object) {
         yyjson_val *other =
             yyjson_obj_getn(wanted, yyjson_mut_get_str(key), yyjson_mut_get_len(key));
 

@@ -178,12 +178,10 @@ static void report_repeats(struct kube_errors *errors,
 static bool
 check_objects(struct kube_errors *errors, yyjson_mut_val *list, const struct kube_path *path)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *value;
     struct buf text;
 
-    for (size_t i = 0; (value = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
-        struct kube_path at = kube_path_index(path, i);
+    JSON_EACH(value, list) {
+        struct kube_path at = kube_path_index(path, JSON_INDEX(value));
 
         if (!yyjson_mut_is_obj(value) && !yyjson_mut_is_null(value)) {
             buf_init(&text);

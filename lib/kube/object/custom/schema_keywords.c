@@ -221,12 +221,10 @@ static void check_keys(const struct keywords *k,
                        const struct kube_path *path)
 {
     yyjson_mut_val *properties = kube_json_get(items, "properties");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(keys);
     struct kube_path items_path = kube_path_child(path, "items");
     struct kube_path in = kube_path_child(&items_path, "properties");
-    yyjson_mut_val *key;
 
-    while ((key = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(key, keys) {
         struct kvs_view name = kube_json_str(key);
         yyjson_mut_val *property = kube_json_get_view(properties, name);
         struct kube_path at = kube_path_key(&in, name);
@@ -353,12 +351,10 @@ static void
 check_rules(const struct keywords *k, yyjson_mut_val *schema, const struct kube_path *path)
 {
     static const char name[] = "x-kubernetes-validations";
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(schema, name));
     struct kube_path in = kube_path_child(path, name);
-    yyjson_mut_val *rule;
 
-    for (size_t i = 0; (rule = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
-        struct kube_path at = kube_path_index(&in, i);
+    JSON_EACH(rule, kube_json_get(schema, name)) {
+        struct kube_path at = kube_path_index(&in, JSON_INDEX(rule));
 
         check_rule(k, rule, &at);
     }
@@ -406,11 +402,9 @@ static void check_properties(const struct keywords *k,
                 {"kind", "in top-level kind"},
                 {"apiVersion", "in top-level apiVersion"}};
     bool is_resource = is_root || kube_json_get_bool(schema, "x-kubernetes-embedded-resource");
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(schema, "properties"));
     struct kube_path in = kube_path_child(path, "properties");
-    yyjson_mut_val *key;
 
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(schema, "properties")) {
         struct kube_path at = kube_path_key(&in, kube_json_str(key));
         struct keywords below = *k;
 

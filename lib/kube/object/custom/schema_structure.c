@@ -47,11 +47,9 @@ void kube_schema_each_branch(yyjson_mut_val *schema,
     }
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
         struct kube_path list = kube_path_child(path, lists[i]);
-        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(schema, lists[i]));
-        yyjson_mut_val *branch;
 
-        for (size_t n = 0; (branch = yyjson_mut_arr_iter_next(&it)) != NULL; n++) {
-            struct kube_path at = kube_path_index(&list, n);
+        JSON_EACH(branch, kube_json_get(schema, lists[i])) {
+            struct kube_path at = kube_path_index(&list, JSON_INDEX(branch));
 
             fn(ctx, branch, &at);
         }
@@ -178,17 +176,16 @@ static void check_branches(struct kube_errors *errors,
 
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
         yyjson_mut_val *list = kube_json_get(schema, lists[i]);
-        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
         struct kube_path in = kube_path_child(path, lists[i]);
-        yyjson_mut_val *branch;
 
         if (i == 0 && may_be_either && is_int_or_string(list)) {
             continue;
         }
-        for (size_t n = 0; (branch = yyjson_mut_arr_iter_next(&it)) != NULL; n++) {
-            struct kube_path at = kube_path_index(&in, n);
+        JSON_EACH(branch, list) {
+            struct kube_path at = kube_path_index(&in, JSON_INDEX(branch));
 
-            check_restriction(errors, branch, &at, i == 1 && n == 0 && may_be_either);
+            check_restriction(errors, branch, &at,
+                              i == 1 && JSON_INDEX(branch) == 0 && may_be_either);
         }
     }
     if (kube_json_get(schema, "not") != NULL) {
@@ -232,16 +229,14 @@ static void check_restriction(struct kube_errors *errors,
 {
     yyjson_mut_val *properties = kube_json_get(schema, "properties");
     yyjson_mut_val *items = kube_json_get(schema, "items");
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(properties);
     struct kube_path in = kube_path_child(path, "properties");
     struct kube_path items_path = kube_path_child(path, "items");
-    yyjson_mut_val *key;
 
     check_branches(errors, schema, path, may_be_either);
     if (items != NULL) {
         check_restriction(errors, items, &items_path, false);
     }
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, properties) {
         struct kube_path at = kube_path_key(&in, kube_json_str(key));
 
         check_restriction(errors, yyjson_mut_obj_iter_get_val(key), &at, false);
@@ -294,10 +289,8 @@ static void check_complete(void *ctx, yyjson_mut_val *restriction, const struct 
     const struct completeness *c = ctx;
     yyjson_mut_val *properties = kube_json_get(c->schema, "properties");
     yyjson_mut_val *items = kube_json_get(restriction, "items");
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(restriction, "properties"));
     struct kube_path in[] = {kube_path_child(c->path, "properties"),
                              kube_path_child(path, "properties")};
-    yyjson_mut_val *key;
 
     kube_schema_each_branch(restriction, path, check_complete, ctx);
     if (items != NULL) {
@@ -305,7 +298,7 @@ static void check_complete(void *ctx, yyjson_mut_val *restriction, const struct 
 
         complete_below(c, kube_json_get(c->schema, "items"), &at[0], items, &at[1]);
     }
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(restriction, "properties")) {
         struct kvs_view name = kube_json_str(key);
         struct kube_path at[] = {kube_path_key(&in[0], name), kube_path_key(&in[1], name)};
 
@@ -375,11 +368,7 @@ check_extensions(struct kube_errors *errors, yyjson_mut_val *schema, const struc
 /* At the root, metadata may restrict only name and generateName. */
 static bool is_plain_metadata(yyjson_mut_val *metadata)
 {
-    yyjson_mut_obj_iter keywords = yyjson_mut_obj_iter_with(metadata);
-    yyjson_mut_obj_iter names = yyjson_mut_obj_iter_with(kube_json_get(metadata, "properties"));
-    yyjson_mut_val *key;
-
-    while ((key = yyjson_mut_obj_iter_next(&keywords)) != NULL) {
+    JSON_EACH_KEY(key, metadata) {
         struct kvs_view name = kube_json_str(key);
 
         if (!view_equal_str(name, "type") && !view_equal_str(name, "default") &&
@@ -387,7 +376,7 @@ static bool is_plain_metadata(yyjson_mut_val *metadata)
             return false;
         }
     }
-    while ((key = yyjson_mut_obj_iter_next(&names)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(metadata, "properties")) {
         struct kvs_view name = kube_json_str(key);
 
         if (!view_equal_str(name, "name") && !view_equal_str(name, "generateName")) {
@@ -436,20 +425,18 @@ static void check_level(struct kube_errors *errors,
                         enum level level,
                         const struct kube_path *path)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(schema, "properties"));
     yyjson_mut_val *items = kube_json_get(schema, "items");
     yyjson_mut_val *values = kube_json_get(schema, "additionalProperties");
     struct kube_path in = kube_path_child(path, "properties");
     struct kube_path items_path = kube_path_child(path, "items");
     struct kube_path values_path = kube_path_child(path, "additionalProperties");
-    yyjson_mut_val *key;
 
     if (items != NULL) {
         check_level(errors, items, LEVEL_ITEM, &items_path);
     } else if (kube_json_is(schema, "type", "array")) {
         require(errors, path, "items", "must be specified");
     }
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(schema, "properties")) {
         struct kube_path at = kube_path_key(&in, kube_json_str(key));
 
         check_level(errors, yyjson_mut_obj_iter_get_val(key), LEVEL_FIELD, &at);

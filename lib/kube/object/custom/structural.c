@@ -259,13 +259,11 @@ static void strip_schema(yyjson_mut_val *schema)
     static const char *const texts[] = {"description", "title", "example", "externalDocs"};
     static const char *const schemas[] = {"items", "additionalProperties", "not"};
     static const char *const lists[] = {"allOf", "anyOf", "oneOf"};
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(schema, "properties"));
-    yyjson_mut_val *key;
 
     if (!yyjson_mut_is_obj(schema)) {
         return;
     }
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(schema, "properties")) {
         strip_schema(yyjson_mut_obj_iter_get_val(key));
     }
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
@@ -281,10 +279,7 @@ static void strip_schema(yyjson_mut_val *schema)
 
 static void strip_list(yyjson_mut_val *list)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *schema;
-
-    while ((schema = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(schema, list) {
         strip_schema(schema);
     }
 }

@@ -112,6 +112,21 @@ int64_t kube_json_get_time(yyjson_mut_val *object, const char *name);
 
 void kube_json_remove(yyjson_mut_val *object, const char *name);
 
+/* Loops that declare their variable: over the items of a list, and over the keys of an object
+ * (yyjson_mut_obj_iter_get_val gives a key's value). Anything else, also NULL, has none. The loop
+ * must not remove any. */
+#define JSON_EACH(item, list)                                                                      \
+    for (yyjson_mut_arr_iter item##_at = yyjson_mut_arr_iter_with(list), *item##_on = &item##_at;  \
+         item##_on != NULL; item##_on = NULL)                                                      \
+        for (yyjson_mut_val * (item); ((item) = yyjson_mut_arr_iter_next(item##_on)) != NULL;)
+#define JSON_EACH_KEY(key, object)                                                                 \
+    for (yyjson_mut_obj_iter key##_at = yyjson_mut_obj_iter_with(object), *key##_on = &key##_at;   \
+         key##_on != NULL; key##_on = NULL)                                                        \
+        for (yyjson_mut_val * (key); ((key) = yyjson_mut_obj_iter_next(key##_on)) != NULL;)
+
+/* Within such a loop, the position of its item or key. */
+#define JSON_INDEX(item) (item##_at.idx - 1)
+
 /* Where a value stands, kept on the stack by whoever walks down and written out only in errors:
  * `spec.containers[0].ports`. */
 enum kube_json_step {

@@ -17,10 +17,7 @@ struct kube_list_slot {
 /* Values that kube_json_equal considers equal have the same hash. */
 static uint64_t value_hash(yyjson_mut_val *value, uint64_t seed)
 {
-    yyjson_mut_arr_iter items = yyjson_mut_arr_iter_with(value);
-    yyjson_mut_obj_iter members = yyjson_mut_obj_iter_with(value);
     uint64_t words[2] = {yyjson_mut_get_type(value), yyjson_mut_get_bool(value)};
-    yyjson_mut_val *next;
 
     if (yyjson_mut_is_str(value)) {
         return checksum64(yyjson_mut_get_str(value), yyjson_mut_get_len(value), seed);
@@ -30,10 +27,10 @@ static uint64_t value_hash(yyjson_mut_val *value, uint64_t seed)
 
         return checksum64(&number, sizeof number, seed);
     }
-    while ((next = yyjson_mut_arr_iter_next(&items)) != NULL) {
+    JSON_EACH(next, value) {
         words[1] = value_hash(next, seed + words[1]);
     }
-    while ((next = yyjson_mut_obj_iter_next(&members)) != NULL) {
+    JSON_EACH_KEY(next, value) {
         words[1] += value_hash(yyjson_mut_obj_iter_get_val(next), value_hash(next, seed));
     }
     return checksum64(words, sizeof words, seed);
@@ -109,10 +106,7 @@ void kube_list_index_fini(struct kube_list_index *index)
 
 static yyjson_mut_val *index_walk(const struct kube_list_index *index, yyjson_mut_val *like)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(index->list);
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, index->list) {
         if (items_match(index->keys, item, like)) {
             return item;
         }

@@ -5,11 +5,9 @@
 /* The reader of the document has limited its depth. */
 bool kube_json_is_zero(yyjson_mut_val *value) /* NOLINT(misc-no-recursion) */
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(value);
     struct kvs_view text = kube_json_str(value);
-    yyjson_mut_val *key;
 
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, value) {
         if (!kube_json_is_zero(yyjson_mut_obj_iter_get_val(key))) {
             return false;
         }

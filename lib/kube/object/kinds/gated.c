@@ -174,19 +174,16 @@ static bool walk_field(struct walk *w,
                        const struct kube_path *parent)
 {
     const struct kube_path path = kube_path_child(parent, kube_field_name(f));
-    yyjson_mut_arr_iter items = yyjson_mut_arr_iter_with(value);
-    yyjson_mut_obj_iter entries = yyjson_mut_obj_iter_with(value);
-    yyjson_mut_val *next;
 
     if (f->shape == KUBE_SHAPE_ONE) {
         return walk(w, kube_field_message(f), value, &path);
     }
-    for (size_t i = 0; (next = yyjson_mut_arr_iter_next(&items)) != NULL; i++) {
-        struct kube_path at = kube_path_index(&path, i);
+    JSON_EACH(next, value) {
+        struct kube_path at = kube_path_index(&path, JSON_INDEX(next));
 
         (void)walk(w, kube_field_message(f), next, &at);
     }
-    while ((next = yyjson_mut_obj_iter_next(&entries)) != NULL) {
+    JSON_EACH_KEY(next, value) {
         struct kube_path at = kube_path_key(&path, kube_json_str(next));
 
         (void)walk(w, kube_field_message(f), yyjson_mut_obj_iter_get_val(next), &at);

@@ -225,10 +225,8 @@ check_claim_resource(struct kube_errors *errors, const struct kube_path *map, st
 static void check_claim_amounts(const struct check *status, const char *name, bool checks_names)
 {
     struct kube_path map = kube_path_child(status->path, name);
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(status->object, name));
-    yyjson_mut_val *key;
 
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(status->object, name)) {
         struct kube_path path = kube_path_key(&map, kube_json_str(key));
         struct kube_quantity q;
 
@@ -249,13 +247,10 @@ static void check_claim(const struct check *status, yyjson_mut_val *object)
     struct kube_path path =
         kube_path_child(status->path, check_since(status, 33) ? "allocatedResourceStatuses"
                                                               : "allocatedResourceStatus");
-    yyjson_mut_obj_iter it =
-        yyjson_mut_obj_iter_with(kube_json_get(status->object, "allocatedResourceStatuses"));
-    yyjson_mut_val *key;
 
     (void)object;
     check_claim_amounts(status, "capacity", false);
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(status->object, "allocatedResourceStatuses")) {
         (void)check_claim_resource(status->errors, &path, kube_json_str(key));
         if (!check_is_among(kube_json_str(yyjson_mut_obj_iter_get_val(key)), states,
                             ARRAY_LEN(states))) {
@@ -271,13 +266,10 @@ static void check_attachment(const struct check *status, yyjson_mut_val *object)
     enum { METADATA_MAX = 256 * 1024, MESSAGE_MAX = 1024 };
     static const char *const errors[] = {"attachError", "detachError"};
     struct kube_path path = kube_path_child(status->path, "attachmentMetadata");
-    yyjson_mut_obj_iter it =
-        yyjson_mut_obj_iter_with(kube_json_get(status->object, "attachmentMetadata"));
-    yyjson_mut_val *key;
     size_t size = 0;
 
     (void)object;
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(status->object, "attachmentMetadata")) {
         size += yyjson_mut_get_len(key) + yyjson_mut_get_len(yyjson_mut_obj_iter_get_val(key));
     }
     if (size > METADATA_MAX) {

@@ -111,10 +111,7 @@ void check_item_once(const struct check *item)
 
 bool check_list_has(yyjson_mut_val *list, const char *text)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, list) {
         if (view_equal_str(kube_json_str(item), text)) {
             return true;
         }

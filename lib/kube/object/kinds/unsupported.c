@@ -83,12 +83,9 @@ static void walk(const struct kube_message *m, /* NOLINT(misc-no-recursion) */
                  struct buf *out)
 {
     size_t id = kube_message_id_of(m);
-    yyjson_mut_arr_iter items = yyjson_mut_arr_iter_with(value);
-    yyjson_mut_obj_iter members = yyjson_mut_obj_iter_with(value);
-    yyjson_mut_val *next;
 
-    for (size_t i = 0; (next = yyjson_mut_arr_iter_next(&items)) != NULL; i++) {
-        struct kube_path at = kube_path_index(path, i);
+    JSON_EACH(next, value) {
+        struct kube_path at = kube_path_index(path, JSON_INDEX(next));
 
         walk(m, next, &at, has_nodes, out);
     }
@@ -98,7 +95,7 @@ static void walk(const struct kube_message *m, /* NOLINT(misc-no-recursion) */
             warn_at(out, path, table[i].field, table[i].warning);
         }
     }
-    while ((next = yyjson_mut_obj_iter_next(&members)) != NULL) {
+    JSON_EACH_KEY(next, value) {
         yyjson_mut_val *inner = yyjson_mut_obj_iter_get_val(next);
         const struct kube_field *f =
             yyjson_mut_is_ctn(inner) ? kube_field_named(m, kube_json_str(next)) : NULL;

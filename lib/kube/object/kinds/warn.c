@@ -81,13 +81,11 @@ const char *warn_of_node_label(struct kvs_view label)
 void warn_of_node_term(struct buf *out, const struct kube_path *path, yyjson_mut_val *term)
 {
     struct kube_path list = kube_path_child(path, "matchExpressions");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(term, "matchExpressions"));
-    yyjson_mut_val *item;
 
-    for (size_t i = 0; (item = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
+    JSON_EACH(item, kube_json_get(term, "matchExpressions")) {
         struct kvs_view label = kube_json_get_str(item, "key");
         const char *why = warn_of_node_label(label);
-        struct kube_path at = kube_path_index(&list, i);
+        struct kube_path at = kube_path_index(&list, JSON_INDEX(item));
         struct kube_path key = kube_path_child(&at, "key");
 
         if (why != NULL) {

@@ -33,11 +33,8 @@ typedef void warn_text_fn(struct buf *out, const struct kube_path *path, struct 
 static void
 warn_each(struct buf *out, const struct kube_path *path, yyjson_mut_val *list, warn_text_fn *fn)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
-
-    for (size_t i = 0; (item = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
-        struct kube_path at = kube_path_index(path, i);
+    JSON_EACH(item, list) {
+        struct kube_path at = kube_path_index(path, JSON_INDEX(item));
 
         fn(out, &at, kube_json_str(item));
     }
@@ -141,8 +138,6 @@ void volume_warn(const struct kube_change *change, yyjson_mut_val *object, struc
     struct kube_path terms = kube_path_child(&required, "nodeSelectorTerms");
     yyjson_mut_val *spec = kube_json_get(object, "spec");
     yyjson_mut_val *selector = kube_json_get(kube_json_get(spec, "nodeAffinity"), "required");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(selector, "nodeSelectorTerms"));
-    yyjson_mut_val *term;
     size_t n = 0;
 
     (void)change;
@@ -155,7 +150,7 @@ void volume_warn(const struct kube_change *change, yyjson_mut_val *object, struc
                 "The Recycle reclaim policy is deprecated. Instead, the recommended approach is to "
                 "use dynamic provisioning.");
     }
-    while ((term = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(term, kube_json_get(selector, "nodeSelectorTerms")) {
         struct kube_path at = kube_path_index(&terms, n++);
 
         warn_of_node_term(out, &at, term);
@@ -187,20 +182,15 @@ void claim_warn(const struct kube_change *change, yyjson_mut_val *object, struct
 void storage_class_warn(const struct kube_change *change, yyjson_mut_val *object, struct buf *out)
 {
     struct kube_path path = kube_path_root("allowedTopologies");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(object, "allowedTopologies"));
-    yyjson_mut_val *term;
 
     (void)change;
-    for (size_t i = 0; (term = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
-        yyjson_mut_arr_iter inner =
-            yyjson_mut_arr_iter_with(kube_json_get(term, "matchLabelExpressions"));
-        struct kube_path at = kube_path_index(&path, i);
+    JSON_EACH(term, kube_json_get(object, "allowedTopologies")) {
+        struct kube_path at = kube_path_index(&path, JSON_INDEX(term));
         struct kube_path list = kube_path_child(&at, "matchLabelExpressions");
-        yyjson_mut_val *expression;
 
-        for (size_t j = 0; (expression = yyjson_mut_arr_iter_next(&inner)) != NULL; j++) {
+        JSON_EACH(expression, kube_json_get(term, "matchLabelExpressions")) {
             const char *why = warn_of_node_label(kube_json_get_str(expression, "key"));
-            struct kube_path item = kube_path_index(&list, j);
+            struct kube_path item = kube_path_index(&list, JSON_INDEX(expression));
 
             if (why != NULL) {
                 warn_at(out, &item, "key", why);
@@ -227,12 +217,9 @@ void node_warn(const struct kube_change *change, yyjson_mut_val *object, struct 
 void runtime_class_warn(const struct kube_change *change, yyjson_mut_val *object, struct buf *out)
 {
     struct kube_path path = kube_path_root("scheduling");
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(
-        kube_json_get(kube_json_get(object, "scheduling"), "nodeSelector"));
-    yyjson_mut_val *key;
 
     (void)change;
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(kube_json_get(object, "scheduling"), "nodeSelector")) {
         const char *why = warn_of_node_label(kube_json_str(key));
 
         if (why != NULL) {
@@ -287,12 +274,10 @@ void storage_capacity_warn(const struct kube_change *change,
     struct kube_path path = kube_path_root("nodeTopology");
     struct kube_path labels = kube_path_child(&path, "matchLabels");
     yyjson_mut_val *selector = kube_json_get(object, "nodeTopology");
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(selector, "matchLabels"));
-    yyjson_mut_val *key;
 
     (void)change;
     warn_of_node_term(out, &path, selector);
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(selector, "matchLabels")) {
         const char *why = warn_of_node_label(kube_json_str(key));
 
         if (why != NULL) {

@@ -27,10 +27,7 @@ static bool is_true(yyjson_mut_val *schema, const char *keyword)
 
 static bool has_text(yyjson_mut_val *list, const char *text)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, list) {
         if (view_equal_str(kube_json_str(item), text)) {
             return true;
         }
@@ -155,17 +152,13 @@ static void simplify(yyjson_mut_val *schema)
 
 void openapi_adapt(struct openapi *o, yyjson_mut_val *schema)
 {
-    yyjson_mut_obj_iter it;
-    yyjson_mut_val *key;
-
     if (!yyjson_mut_is_obj(schema)) {
         return; /* additionalProperties: true */
     }
     if (!o->v3) {
         simplify(schema);
     }
-    it = yyjson_mut_obj_iter_with(kube_json_get(schema, "properties"));
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(schema, "properties")) {
         openapi_adapt(o, yyjson_mut_obj_iter_get_val(key));
     }
     openapi_adapt(o, kube_json_get(schema, "items"));

@@ -36,10 +36,7 @@ static int compare_extensions(const void *left, const void *right)
 
 static yyjson_mut_val *named(yyjson_mut_val *list, const char *member, struct kvs_view name)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, list) {
         if (view_equal(kube_json_get_str(item, member), name)) {
             return item;
         }
@@ -157,10 +154,8 @@ static yyjson_mut_val *aggregated_version(struct kube_edit *e, const struct kube
     yyjson_mut_val *version = edit_new(e);
     yyjson_mut_val *resources = edit_list(e, version, "resources");
     yyjson_mut_val *list = resources_read(e, x->resources);
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(list, "resources"));
-    yyjson_mut_val *from;
 
-    while ((from = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(from, kube_json_get(list, "resources")) {
         put_resource(e, resources, from, x);
     }
     edit_text(e, version, "version", x->version);
@@ -170,10 +165,7 @@ static yyjson_mut_val *aggregated_version(struct kube_edit *e, const struct kube
 
 static yyjson_mut_val *item_of(yyjson_mut_val *items, struct kvs_view group)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(items);
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, items) {
         if (view_equal(kube_json_get_str(kube_json_get(item, "metadata"), "name"), group)) {
             return item;
         }
@@ -187,9 +179,6 @@ extend_aggregated(struct kube_edit *e, yyjson_mut_val *root, const struct kube_e
     yyjson_mut_val *items = edit_list(e, root, "items");
     yyjson_mut_val *item = item_of(items, x->group);
     yyjson_mut_val *versions;
-    size_t i;
-    size_t n;
-    yyjson_mut_val *version;
 
     if (item == NULL) {
         item = edit_new(e);
@@ -197,11 +186,11 @@ extend_aggregated(struct kube_edit *e, yyjson_mut_val *root, const struct kube_e
         edit_push(e, items, item);
     }
     versions = edit_list(e, item, "versions");
-    yyjson_mut_arr_foreach(versions, i, n, version)
-    {
+    JSON_EACH(version, versions) {
         if (view_equal(kube_json_get_str(version, "version"), x->version)) {
             version = aggregated_version(e, x);
-            e->failed = e->failed || yyjson_mut_arr_replace(versions, i, version) == NULL;
+            e->failed =
+                e->failed || yyjson_mut_arr_replace(versions, JSON_INDEX(version), version) == NULL;
             return;
         }
     }

@@ -70,12 +70,8 @@ static yyjson_mut_val *convert_parameter(struct kube_edit *e, yyjson_mut_val *fr
 static void convert_parameters(struct kube_edit *e, yyjson_mut_val *of, yyjson_mut_val *consumes)
 {
     yyjson_mut_val *old = yyjson_mut_obj_remove_key(of, "parameters");
-    size_t i;
-    size_t n;
-    yyjson_mut_val *from;
 
-    yyjson_mut_arr_foreach(old, i, n, from)
-    {
+    JSON_EACH(from, old) {
         if (kube_json_is(from, "in", "body")) {
             yyjson_mut_val *body = edit_new(e);
 

@@ -12,10 +12,7 @@ struct holding {
 
 static bool is_infeasible(yyjson_mut_val *status)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(status, "conditions"));
-    yyjson_mut_val *condition;
-
-    while ((condition = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(condition, kube_json_get(status, "conditions")) {
         if (kube_json_is(condition, "type", "PodResizePending")) {
             return kube_json_is(condition, "reason", "Infeasible");
         }

@@ -43,10 +43,7 @@ const char *kube_pod_qos(yyjson_mut_val *spec)
         qos_add(&sum, spec);
     }
     for (size_t i = 0; !is_pod_level && i < sizeof lists / sizeof lists[0]; i++) {
-        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec, lists[i]));
-        yyjson_mut_val *container;
-
-        while ((container = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        JSON_EACH(container, kube_json_get(spec, lists[i])) {
             qos_add(&sum, container);
         }
     }

@@ -4,7 +4,7 @@
 
 yyjson_mut_val *kube_claim_find(yyjson_mut_val *list, const char *field, struct kvs_view value)
 {
-    KUBE_EACH(item, list) {
+    JSON_EACH(item, list) {
         if (view_equal(kube_json_get_str(item, field), value)) {
             return item;
         }
@@ -77,7 +77,7 @@ yyjson_mut_val *kube_claim_find_device(yyjson_mut_val *list, yyjson_mut_val *lik
 {
     size_t left = 2 * (size_t)KUBE_CLAIM_DEVICES_MAX; /* bounds the work for invalid claims */
 
-    KUBE_EACH(item, list) {
+    JSON_EACH(item, list) {
         if (same(item, like, "device") && same(item, like, "pool") && same(item, like, "driver") &&
             same(item, like, "shareID")) {
             return item;

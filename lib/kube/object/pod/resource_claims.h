@@ -15,12 +15,6 @@ enum {
     KUBE_CLAIM_USERS_MAX = 256,
 };
 
-/* Declares `item` and iterates over a JSON list, which may be NULL. */
-#define KUBE_EACH(item, list)                                                                      \
-    for (yyjson_mut_val *item##_list = (list), *(item) = yyjson_mut_arr_get_first(item##_list);    \
-         (item) != NULL;                                                                           \
-         (item) = (item) == yyjson_mut_arr_get_last(item##_list) ? NULL : (item)->next)
-
 /* The claim that an entry of spec.resourceClaims stands for; empty if the pod needs none. False if
  * it has not been created from its template yet. */
 bool kube_claim_name_of(yyjson_mut_val *pod, yyjson_mut_val *entry, struct kvs_view *ret_name);

@@ -34,10 +34,7 @@ bool kube_toleration_read(yyjson_mut_val *object, struct kube_toleration *ret_to
 
 yyjson_mut_val *kube_tolerations_find(yyjson_mut_val *tolerations, const struct kube_taint *taint)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(tolerations);
-    yyjson_mut_val *object;
-
-    while ((object = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(object, tolerations) {
         struct kube_toleration toleration;
 
         if (kube_toleration_read(object, &toleration) &&

@@ -51,11 +51,7 @@ struct kvs_view volume_disk_name(yyjson_mut_val *spec, struct arena *arena)
 
 bool volume_is_listed(yyjson_mut_val *node, const char *member, struct kvs_view name)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(node, "status"), member));
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, kube_json_get(kube_json_get(node, "status"), member)) {
         if (view_equal(kube_json_str(yyjson_mut_is_obj(item) ? kube_json_get(item, "name") : item),
                        name)) {
             return true;

@@ -13,11 +13,9 @@ static unsigned modes_read(yyjson_mut_val *list)
 {
     static const char *const names[] = {"ReadWriteOnce", "ReadOnlyMany", "ReadWriteMany",
                                         "ReadWriteOncePod"};
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *mode;
     unsigned modes = 0;
 
-    while ((mode = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(mode, list) {
         for (size_t i = 0; i < ARRAY_LEN(names); i++) {
             modes |= view_equal_str(kube_json_str(mode), names[i]) ? 1u << i : 0;
         }
@@ -52,14 +50,11 @@ static bool class_read(yyjson_mut_val *object, struct kvs_view *ret_name)
 
 static int labels_read(struct volume_face *v, yyjson_mut_val *map)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(map);
-    yyjson_mut_val *key;
-
     v->labels = arena_calloc(&v->arena, yyjson_mut_obj_size(map), sizeof *v->labels);
     if (v->labels == NULL) {
         return KVS_E_NOMEM;
     }
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, map) {
         struct kube_label *label = &v->labels[v->n_labels++];
 
         if (arena_copy(&v->arena, kube_json_str(key), &label->key) != 0 ||

@@ -21,8 +21,6 @@ bool config_look_at(struct config_reader *r,
                     const struct kube_path *at,
                     const char *const *known)
 {
-    yyjson_mut_obj_iter iter;
-    yyjson_mut_val *key;
     size_t n = 0;
 
     if (!yyjson_mut_is_obj(object)) {
@@ -32,8 +30,7 @@ bool config_look_at(struct config_reader *r,
     while (known[n] != NULL) {
         n++;
     }
-    yyjson_mut_obj_iter_init(object, &iter);
-    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+    JSON_EACH_KEY(key, object) {
         struct kvs_view name = kube_json_str(key);
         size_t i = 0;
 

@@ -113,12 +113,9 @@ static bool item_may_match(const struct kube_item *item, const char *plural)
     if (!matches) {
         yyjson_mut_val *webhooks = kube_json_get(object, "webhooks");
         yyjson_mut_val *policy = kube_json_get(kube_json_get(object, "spec"), "matchConstraints");
-        yyjson_mut_val *webhook;
-        size_t i, n;
 
         matches = rules_may_match(kube_json_get(policy, "resourceRules"), plural);
-        yyjson_mut_arr_foreach(webhooks, i, n, webhook)
-        {
+        JSON_EACH(webhook, webhooks) {
             matches = matches || rules_may_match(kube_json_get(webhook, "rules"), plural);
         }
     }

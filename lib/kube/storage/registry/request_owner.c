@@ -11,19 +11,17 @@
 int request_unique_owners(struct kube_request *q)
 {
     yyjson_mut_val *owners = kube_meta_owner_references(q->object);
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(owners);
     struct kube_edit e = {.doc = q->doc};
     struct kube_list_index index;
     yyjson_mut_val *repeated = NULL;
     yyjson_mut_val *unique;
-    yyjson_mut_val *owner;
 
     if (yyjson_mut_arr_size(owners) < 2) {
         return 0;
     }
     unique = yyjson_mut_arr(q->doc);
     kube_list_index_init(&index, owners, NULL);
-    while ((owner = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(owner, owners) {
         if (kube_list_index_find(&index, owner) == owner) {
             edit_push(&e, unique, kube_json_copy(q->doc, owner));
         } else {

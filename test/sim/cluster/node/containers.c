@@ -193,10 +193,7 @@ static void read_spec(struct sim_container *c, yyjson_mut_val *spec)
     bool has_rules = false;
 
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec, lists[i]));
-        yyjson_mut_val *item;
-
-        while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        JSON_EACH(item, kube_json_get(spec, lists[i])) {
             bool has_policy = kube_json_get(item, "restartPolicy") != NULL;
             uint64_t bit = i == 0 && !kube_json_is(item, "restartPolicy", "Always") ? inits + 1 : 0;
 

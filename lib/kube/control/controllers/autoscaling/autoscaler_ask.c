@@ -76,12 +76,7 @@ read_answer(struct control_sync *s, const struct control_answer *answer, struct 
 
 static bool has_version(yyjson_mut_val *group, const char *version)
 {
-    yyjson_mut_val *one;
-    size_t i;
-    size_t n;
-
-    yyjson_mut_arr_foreach(kube_json_get(group, "versions"), i, n, one)
-    {
+    JSON_EACH(one, kube_json_get(group, "versions")) {
         if (kube_json_is(one, "version", version)) {
             return true;
         }
@@ -266,13 +261,9 @@ bool autoscaler_ask(struct control_sync *s,
                     yyjson_mut_val *object,
                     const struct autoscaler_target *t)
 {
-    yyjson_mut_val *metric;
     bool is_told = true;
-    size_t i;
-    size_t n;
 
-    yyjson_mut_arr_foreach(kube_json_get(kube_json_get(object, "spec"), "metrics"), i, n, metric)
-    {
+    JSON_EACH(metric, kube_json_get(kube_json_get(object, "spec"), "metrics")) {
         struct place place = find_place(s, object, metric, t);
 
         is_told =

@@ -37,10 +37,10 @@ static bool has_container(const struct measured *m, yyjson_mut_val *spec)
 {
     bool has = false;
 
-    KUBE_EACH(container, kube_json_get(spec, "containers")) {
+    JSON_EACH(container, kube_json_get(spec, "containers")) {
         has = has || is_meant(m, container);
     }
-    KUBE_EACH(container, kube_json_get(spec, "initContainers")) {
+    JSON_EACH(container, kube_json_get(spec, "initContainers")) {
         has = has || (is_meant(m, container) && kube_json_is(container, "restartPolicy", "Always"));
     }
     return has;
@@ -53,12 +53,7 @@ static bool add_requests(const struct measured *m,
                          int64_t *sum,
                          struct kvs_view *ret_container)
 {
-    yyjson_mut_val *container;
-    size_t i;
-    size_t n;
-
-    yyjson_mut_arr_foreach(containers, i, n, container)
-    {
+    JSON_EACH(container, containers) {
         yyjson_mut_val *requests = kube_json_get(kube_json_get(container, "resources"), "requests");
         int64_t one;
 
@@ -79,13 +74,9 @@ static bool add_requests(const struct measured *m,
 static void read_use(const struct measured *m, yyjson_mut_val *figures, struct autoscale_pod *pod)
 {
     yyjson_mut_val *containers = kube_json_get(figures, "containers");
-    yyjson_mut_val *container;
     int64_t window_ns = 0;
-    size_t i;
-    size_t n;
 
-    yyjson_mut_arr_foreach(containers, i, n, container)
-    {
+    JSON_EACH(container, containers) {
         int64_t one;
 
         if (!is_meant(m, container)) {

@@ -27,16 +27,12 @@ yyjson_mut_val **autoscaler_by_pod(struct control_sync *s,
                                    const char *member)
 {
     yyjson_mut_val **all = arena_calloc(s->arena, pods->n + 1, sizeof(yyjson_mut_val *));
-    yyjson_mut_val *one;
-    size_t i;
-    size_t n;
 
     if (all == NULL) {
         s->edit.failed = true;
         return NULL;
     }
-    yyjson_mut_arr_foreach(figures, i, n, one)
-    {
+    JSON_EACH(one, figures) {
         all[find_pod(pods, kube_json_get_str(kube_json_get(one, member), "name"))] = one;
     }
     all[pods->n] = NULL; /* this slot received pods outside the target */
@@ -49,12 +45,7 @@ static void read_use(struct control_sync *s,
                      const struct autoscaler_target *t,
                      struct autoscaler_pods *pods)
 {
-    yyjson_mut_val *metric;
-    size_t i;
-    size_t n;
-
-    yyjson_mut_arr_foreach(kube_json_get(kube_json_get(object, "spec"), "metrics"), i, n, metric)
-    {
+    JSON_EACH(metric, kube_json_get(kube_json_get(object, "spec"), "metrics")) {
         if (kube_json_is(metric, "type", "Resource") ||
             kube_json_is(metric, "type", "ContainerResource")) {
             struct autoscaler_figures figures = autoscaler_told(s, object, metric, t);

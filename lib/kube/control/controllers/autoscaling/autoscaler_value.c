@@ -15,21 +15,13 @@ struct judged {
 /* Prints the struct as Go does, to match upstream's messages. */
 static void append_expressions(struct buf *to, yyjson_mut_val *expressions)
 {
-    yyjson_mut_val *one;
-    yyjson_mut_val *value;
-    size_t i;
-    size_t j;
-    size_t n;
-    size_t n_values;
-
-    yyjson_mut_arr_foreach(expressions, i, n, one)
-    {
+    JSON_EACH(one, expressions) {
         buf_printf(to, "LabelSelectorRequirement{Key:%.*s,Operator:%.*s,Values:[",
                    PRINT_VIEW(kube_json_get_str(one, "key")),
                    PRINT_VIEW(kube_json_get_str(one, "operator")));
-        yyjson_mut_arr_foreach(kube_json_get(one, "values"), j, n_values, value)
-        {
-            buf_printf(to, "%s%.*s", j > 0 ? " " : "", PRINT_VIEW(kube_json_str(value)));
+        JSON_EACH(value, kube_json_get(one, "values")) {
+            buf_printf(to, "%s%.*s", JSON_INDEX(value) > 0 ? " " : "",
+                       PRINT_VIEW(kube_json_str(value)));
         }
         buf_append_str(to, "],},");
     }
@@ -80,14 +72,10 @@ static int64_t count_ready(const struct autoscaler_pods *pods)
 /* The sum of all values, skipping invalid ones. */
 static int64_t add_values(yyjson_mut_val *items)
 {
-    yyjson_mut_val *item;
     int64_t sum = 0;
     int64_t one;
-    size_t i;
-    size_t n;
 
-    yyjson_mut_arr_foreach(items, i, n, item)
-    {
+    JSON_EACH(item, items) {
         if (autoscaler_amount(item, VIEW_LITERAL("value"), &one) &&
             __builtin_add_overflow(sum, one, &sum)) {
             return one > 0 ? INT64_MAX : INT64_MIN;

@@ -29,16 +29,14 @@ static bool is_decided(yyjson_mut_val *status)
 static bool read_user(struct control_sync *s, yyjson_mut_val *spec, struct kube_user *ret_user)
 {
     yyjson_mut_val *list = kube_json_get(spec, "groups");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
     struct kvs_view *groups = arena_calloc(s->arena, yyjson_mut_arr_size(list) + 1, sizeof *groups);
-    yyjson_mut_val *group;
     size_t n = 0;
 
     if (groups == NULL) {
         s->edit.failed = true;
         return false;
     }
-    while ((group = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(group, list) {
         groups[n++] = kube_json_str(group);
     }
     *ret_user = (struct kube_user){
@@ -120,11 +118,7 @@ static bool is_same_host(struct kvs_view a, struct kvs_view b)
 
 static bool node_has_name(yyjson_mut_val *node, struct kvs_view name)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(node, "status"), "addresses"));
-    yyjson_mut_val *address;
-
-    while ((address = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(address, kube_json_get(kube_json_get(node, "status"), "addresses")) {
         if (is_same_host(kube_json_get_str(address, "address"), name)) {
             return true;
         }

@@ -9,12 +9,9 @@ enum { DECIDED_S = 3600, PENDING_S = 24 * 3600 };
 static int64_t request_due(yyjson_mut_val *object)
 {
     static const char *const decisions[] = {"Approved", "Denied", "Failed"};
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(object, "status"), "conditions"));
     int64_t decided_s = 0;
-    yyjson_mut_val *condition;
 
-    while ((condition = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(condition, kube_json_get(kube_json_get(object, "status"), "conditions")) {
         int64_t at_s = kube_json_get_time(condition, "lastUpdateTime");
 
         for (size_t i = 0; i < ARRAY_LEN(decisions); i++) {

@@ -105,15 +105,11 @@ static bool has_endpoint(struct served *v, struct kvs_view node)
                                           .owner = kube_meta_uid(v->object)};
     struct kube_item **slices;
     size_t n_slices = control_find(v->s, "endpointslices", &filter, &slices);
-    yyjson_mut_val *endpoint;
-    size_t i;
-    size_t n;
 
     for (size_t at = 0; at < n_slices; at++) {
         yyjson_mut_val *slice = control_read(v->s, slices[at]);
 
-        yyjson_mut_arr_foreach(kube_json_get(slice, "endpoints"), i, n, endpoint)
-        {
+        JSON_EACH(endpoint, kube_json_get(slice, "endpoints")) {
             yyjson_mut_val *ready = kube_json_get(kube_json_get(endpoint, "conditions"), "ready");
 
             if (view_equal(kube_json_get_str(endpoint, "nodeName"), node) &&
@@ -159,13 +155,9 @@ static size_t read_ingress(yyjson_mut_val *object, struct kube_ip ips[ADDRESSES_
 {
     yyjson_mut_val *ingress =
         kube_json_get(kube_json_get(kube_json_get(object, "status"), "loadBalancer"), "ingress");
-    yyjson_mut_val *one;
     size_t count = 0;
-    size_t i;
-    size_t n;
 
-    yyjson_mut_arr_foreach(ingress, i, n, one)
-    {
+    JSON_EACH(one, ingress) {
         count += count < ADDRESSES_MAX && kube_ip_parse(kube_json_get_str(one, "ip"), &ips[count]);
     }
     return count;

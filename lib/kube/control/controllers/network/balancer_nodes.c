@@ -45,14 +45,11 @@ struct round {
 
 bool balancer_node_read(struct balancer_node *node, yyjson_mut_val *object)
 {
-    yyjson_mut_arr_iter iter =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(object, "status"), "addresses"));
     const struct balancer_node old = *node;
-    yyjson_mut_val *address;
     struct kube_ip ip;
 
     *node = (struct balancer_node){.name = old.name};
-    while ((address = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(address, kube_json_get(kube_json_get(object, "status"), "addresses")) {
         if (kube_json_is(address, "type", "InternalIP") &&
             kube_ip_parse(kube_json_get_str(address, "address"), &ip) &&
             !node->has_ip[!ip.is_four]) {
@@ -72,14 +69,12 @@ static yyjson_mut_val *ingress_of(yyjson_mut_val *object)
 
 static struct kvs_view describe(struct control_sync *s, yyjson_mut_val *ingress)
 {
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(ingress);
     const char *between = "served at ";
-    yyjson_mut_val *one;
     struct kvs_view text;
     struct buf all;
 
     buf_init(&all);
-    while ((one = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(one, ingress) {
         buf_printf(&all, "%s%.*s", between, PRINT_VIEW(kube_json_get_str(one, "ip")));
         between = ", ";
     }
@@ -153,11 +148,9 @@ static struct kvs_view port_name(struct control_sync *s, yyjson_mut_val *port)
 /* Takes those of the ports that are free. */
 static void ports_claim(struct round *r, struct applicant *a, yyjson_mut_val *ports)
 {
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(ports);
-    yyjson_mut_val *port;
     void *old;
 
-    while ((port = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(port, ports) {
         struct kvs_view name = port_name(r->s, port);
 
         if (kube_keymap_get(&r->holders, name) == NULL &&
@@ -182,10 +175,7 @@ static const char *port_user(struct control_sync *s, struct kvs_view name, yyjso
 static bool
 ports_are_free(struct round *r, const struct applicant *a, yyjson_mut_val *api, struct condition *c)
 {
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(kube_json_get(a->spec, "ports"));
-    yyjson_mut_val *port;
-
-    while ((port = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(port, kube_json_get(a->spec, "ports")) {
         struct kvs_view name = port_name(r->s, port);
         const struct applicant *holder = kube_keymap_get(&r->holders, name);
         const char *user = port_user(r->s, name, api);
@@ -222,15 +212,12 @@ static struct choice choice_make(struct control_sync *s, const struct applicant 
     struct kvs_view wishes = kube_json_get_str(kube_meta_annotations(a->object), WANTED);
     struct choice c = {
         .s = s, .ingress = yyjson_mut_arr(s->edit.doc), .ports = yyjson_mut_arr(s->edit.doc)};
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(kube_json_get(a->spec, "ipFamilies"));
-    yyjson_mut_val *one;
 
-    while ((one = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(one, kube_json_get(a->spec, "ipFamilies")) {
         c.has_family[view_equal_str(kube_json_str(one), "IPv6")] = true;
     }
     c.has_family[0] = c.has_family[0] || !c.has_family[1];
-    iter = yyjson_mut_arr_iter_with(kube_json_get(a->spec, "ports"));
-    while ((one = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(one, kube_json_get(a->spec, "ports")) {
         yyjson_mut_val *port = edit_new(&s->edit);
 
         edit_int(&s->edit, port, "port", kube_json_get_int(one, "port", 0));
@@ -277,14 +264,10 @@ static void nodes_with_endpoints(struct round *r, const struct applicant *a, str
     const struct control_filter filter = {.namespace = a->item->namespace, .owner = a->item->uid};
     struct kube_item **slices;
     size_t n = control_find(r->s, "endpointslices", &filter, &slices);
-    yyjson_mut_val *one;
     void *old;
 
     for (size_t i = 0; i < n; i++) {
-        yyjson_mut_arr_iter iter =
-            yyjson_mut_arr_iter_with(kube_json_get(control_read(r->s, slices[i]), "endpoints"));
-
-        while ((one = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        JSON_EACH(one, kube_json_get(control_read(r->s, slices[i]), "endpoints")) {
             struct balancer_node *node =
                 kube_keymap_get(r->nodes, kube_json_get_str(one, "nodeName"));
 

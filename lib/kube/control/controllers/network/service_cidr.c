@@ -13,11 +13,7 @@ static const struct kvs_view finalizer = VIEW_LITERAL("networking.k8s.io/service
 
 static bool covers(yyjson_mut_val *object, const struct kube_ip *ip)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(object, "spec"), "cidrs"));
-    yyjson_mut_val *cidr;
-
-    while ((cidr = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(cidr, kube_json_get(kube_json_get(object, "spec"), "cidrs")) {
         if (kube_service_cidr_has(kube_json_str(cidr), ip)) {
             return true;
         }
@@ -27,10 +23,7 @@ static bool covers(yyjson_mut_val *object, const struct kube_ip *ip)
 
 static bool any_covers(yyjson_mut_val *objects, const struct kube_ip *ip)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(objects);
-    yyjson_mut_val *object;
-
-    while ((object = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(object, objects) {
         if (covers(object, ip)) {
             return true;
         }

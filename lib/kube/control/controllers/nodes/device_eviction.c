@@ -29,7 +29,7 @@ static int64_t taint_due_s(yyjson_mut_val *object, yyjson_mut_val *tolerations)
     if (taint.effect != KUBE_EFFECT_NO_EXECUTE) {
         return NEVER;
     }
-    KUBE_EACH(item, tolerations) {
+    JSON_EACH(item, tolerations) {
         int64_t seconds = kube_json_get_int(item, "tolerationSeconds", NEVER);
         struct kube_toleration t;
 
@@ -53,13 +53,13 @@ static int64_t claim_due_s(yyjson_mut_val *claim, yyjson_mut_val *spec)
 {
     int64_t due_s = NEVER;
 
-    KUBE_EACH(result, kube_claim_results(claim)) {
+    JSON_EACH(result, kube_claim_results(claim)) {
         yyjson_mut_val *device = kube_claim_find(kube_json_get(spec, "devices"), "name",
                                                  kube_json_get_str(result, "device"));
 
         if (view_equal(kube_json_get_str(result, "driver"), kube_json_get_str(spec, "driver")) &&
             view_equal(kube_json_get_str(result, "pool"), pool_of(spec))) {
-            KUBE_EACH(taint, kube_json_get(device, "taints")) {
+            JSON_EACH(taint, kube_json_get(device, "taints")) {
                 due_s = earlier(due_s, taint_due_s(taint, kube_json_get(result, "tolerations")));
             }
         }
@@ -129,7 +129,7 @@ static void slice_sync(struct control_sync *s, yyjson_mut_val *spec)
         int64_t due_s = claim_due_s(claim, spec);
 
         if (due_s <= sync_now_s(s)) {
-            KUBE_EACH(user, kube_claim_users(claim)) {
+            JSON_EACH(user, kube_claim_users(claim)) {
                 user_evict(s, claims[i], user);
             }
         } else if (due_s != NEVER) {

@@ -141,7 +141,7 @@ static void pod_sync(struct control_sync *s, const struct kube_item *item)
     yyjson_mut_val *pod = control_read(s, item);
     yyjson_mut_val *created = NULL;
 
-    KUBE_EACH(entry, kube_json_get(kube_json_get(pod, "spec"), "resourceClaims")) {
+    JSON_EACH(entry, kube_json_get(kube_json_get(pod, "spec"), "resourceClaims")) {
         struct kvs_view name;
         bool is_named = kube_claim_name_of(pod, entry, &name);
         const struct kube_item *claim =
@@ -288,10 +288,10 @@ static void map_claims_of(struct control_map *m, const struct kube_item *item)
         return;
     }
     status = kube_json_get(doc->root, "status");
-    KUBE_EACH(entry, kube_json_get(kube_json_get(doc->root, "spec"), "resourceClaims")) {
+    JSON_EACH(entry, kube_json_get(kube_json_get(doc->root, "spec"), "resourceClaims")) {
         map_claim_of(m, item, entry);
     }
-    KUBE_EACH(entry, kube_json_get(status, "resourceClaimStatuses")) {
+    JSON_EACH(entry, kube_json_get(status, "resourceClaimStatuses")) {
         map_claim_of(m, item, entry);
     }
     map_claim_of(m, item, kube_json_get(status, "extendedResourceClaimStatus"));

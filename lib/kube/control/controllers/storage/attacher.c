@@ -99,11 +99,7 @@ want_disk(struct control_sync *s, struct wanting *w, yyjson_mut_val *spec, yyjso
 
 static void want_inline(struct control_sync *s, struct wanting *w)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(w->pod, "spec"), "volumes"));
-    yyjson_mut_val *volume;
-
-    while ((volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(volume, kube_json_get(kube_json_get(w->pod, "spec"), "volumes")) {
         want_disk(s, w, volume, NULL);
     }
 }
@@ -195,10 +191,8 @@ users_on(struct control_sync *s, struct kvs_view node, yyjson_mut_val *volume)
 bool attacher_is_shareable(const struct attach_wanted *w)
 {
     yyjson_mut_val *modes = kube_json_get(kube_json_get(w->volume, "spec"), "accessModes");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(modes);
-    yyjson_mut_val *mode;
 
-    while ((mode = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(mode, modes) {
         if (view_equal_str(kube_json_str(mode), "ReadWriteMany") ||
             view_equal_str(kube_json_str(mode), "ReadOnlyMany")) {
             return true;
@@ -322,7 +316,7 @@ static bool is_attached(struct control_sync *s, const struct attach_wanted *w, y
  * it since, so it is only detached if the Node has not changed. */
 static bool has_idle_volume(const struct attach_wanted *wanted, yyjson_mut_val *node)
 {
-    KUBE_EACH(volume, kube_json_get(kube_json_get(node, "status"), "volumesAttached")) {
+    JSON_EACH(volume, kube_json_get(kube_json_get(node, "status"), "volumesAttached")) {
         struct kvs_view name = kube_json_get_str(volume, "name");
         const struct attach_wanted *w = wanted;
 

@@ -33,16 +33,13 @@ struct kvs_view attacher_unique(struct control_sync *s, struct kvs_view volume)
 
 static bool is_in_use(struct control_sync *s, yyjson_mut_val *node, struct attachment *a)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(node, "status"), "volumesInUse"));
     struct kvs_view name = attacher_unique(s, a->volume);
-    yyjson_mut_val *item;
 
     if (node == NULL) {
         return !a->was_unused; /* the node may only be unreachable */
     }
     a->was_unused = true;
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, kube_json_get(kube_json_get(node, "status"), "volumesInUse")) {
         if (view_equal(kube_json_str(item), name)) {
             a->was_unused = false;
         }

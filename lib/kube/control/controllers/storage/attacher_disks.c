@@ -71,11 +71,7 @@ static struct hold *hold_of(struct control_sync *s, struct kvs_view node, struct
 
 static void adopt(struct control_sync *s, struct kvs_view node, yyjson_mut_val *object)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(object, "status"), "volumesAttached"));
-    yyjson_mut_val *entry;
-
-    while ((entry = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(entry, kube_json_get(kube_json_get(object, "status"), "volumesAttached")) {
         struct kvs_view disk = kube_json_get_str(entry, "name");
         bool is_disk =
             view_starts_with(disk, VOLUME_ISCSI_PREFIX) || view_starts_with(disk, VOLUME_FC_PREFIX);

@@ -35,11 +35,9 @@ static bool volume_claim(yyjson_mut_val *volume, struct kvs_view pod, char *ret_
 void pod_each_claim(struct control_sync *s, yyjson_mut_val *pod, pod_claim_fn *fn, void *ctx)
 {
     yyjson_mut_val *volumes = kube_json_get(kube_json_get(pod, "spec"), "volumes");
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(volumes);
-    yyjson_mut_val *volume;
     char name[256];
 
-    while ((volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(volume, volumes) {
         if (volume_claim(volume, kube_meta_name(pod), name, sizeof name)) {
             fn(s, view_str(name), ctx);
         }

@@ -103,12 +103,9 @@ static void retain_for_pod(struct statefulset *set,
                            int64_t ordinal,
                            struct control_effect **ret_effects)
 {
-    yyjson_mut_arr_iter iter =
-        yyjson_mut_arr_iter_with(kube_json_get(set->spec, "volumeClaimTemplates"));
-    yyjson_mut_val *template;
     size_t n = 0;
 
-    while ((template = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(template, kube_json_get(set->spec, "volumeClaimTemplates")) {
         const struct kube_item *claim =
             control_item(set->s->control, "persistentvolumeclaims", pod->item->namespace,
                          statefulset_claim_name(set, template, ordinal));

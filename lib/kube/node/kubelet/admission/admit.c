@@ -255,11 +255,7 @@ static bool any_port(yyjson_mut_val *pod, port_fn *fn, void *ctx)
     static const char *const lists[] = {"initContainers", "containers"};
 
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        yyjson_mut_arr_iter containers =
-            yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(pod, "spec"), lists[i]));
-        yyjson_mut_val *container;
-
-        while ((container = yyjson_mut_arr_iter_next(&containers)) != NULL) {
+        JSON_EACH(container, kube_json_get(kube_json_get(pod, "spec"), lists[i])) {
             yyjson_mut_arr_iter ports = yyjson_mut_arr_iter_with(kube_json_get(container, "ports"));
             yyjson_mut_val *port;
 
@@ -296,10 +292,8 @@ static bool is_taken(void *ctx, yyjson_mut_val *port)
 static bool is_untolerated(const struct admission *a)
 {
     yyjson_mut_val *spec = kube_json_get(a->place->node, "spec");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec, "taints"));
-    yyjson_mut_val *item;
 
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, kube_json_get(spec, "taints")) {
         const struct kube_taint taint = {.key = kube_json_get_str(item, "key"),
                                          .value = kube_json_get_str(item, "value"),
                                          .effect =

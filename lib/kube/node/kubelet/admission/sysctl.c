@@ -113,10 +113,8 @@ bool kubelet_sysctls_allow(const char *unsafe, yyjson_mut_val *pod, struct buf *
 {
     yyjson_mut_val *spec = kube_json_get(pod, "spec");
     yyjson_mut_val *list = kube_json_get(kube_json_get(spec, "securityContext"), "sysctls");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
 
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, list) {
         char name[256];
 
         if (!is_allowed(unsafe, spec,

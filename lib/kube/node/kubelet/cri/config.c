@@ -63,25 +63,17 @@ static Cri__PortMapping port_of(yyjson_mut_val *port)
 
 static int take_ports(struct arena *arena, yyjson_mut_val *spec, Cri__PodSandboxConfig *to)
 {
-    yyjson_mut_arr_iter containers;
-    yyjson_mut_val *container;
     size_t most = 0;
 
-    yyjson_mut_arr_iter_init(kube_json_get(spec, "containers"), &containers);
-    while ((container = yyjson_mut_arr_iter_next(&containers)) != NULL) {
+    JSON_EACH(container, kube_json_get(spec, "containers")) {
         most += yyjson_mut_arr_size(kube_json_get(container, "ports"));
     }
     to->port_mappings = pbc_list(arena, most, sizeof **to->port_mappings);
     if (to->port_mappings == NULL) {
         return KVS_E_NOMEM;
     }
-    yyjson_mut_arr_iter_init(kube_json_get(spec, "containers"), &containers);
-    while ((container = yyjson_mut_arr_iter_next(&containers)) != NULL) {
-        yyjson_mut_arr_iter ports;
-        yyjson_mut_val *port;
-
-        yyjson_mut_arr_iter_init(kube_json_get(container, "ports"), &ports);
-        while ((port = yyjson_mut_arr_iter_next(&ports)) != NULL) {
+    JSON_EACH(container, kube_json_get(spec, "containers")) {
+        JSON_EACH(port, kube_json_get(container, "ports")) {
             *to->port_mappings[to->n_port_mappings++] = port_of(port);
         }
     }
@@ -91,14 +83,12 @@ static int take_ports(struct arena *arena, yyjson_mut_val *spec, Cri__PodSandbox
 static int take_sysctls(struct arena *arena, yyjson_mut_val *spec, Cri__LinuxPodSandboxConfig *to)
 {
     yyjson_mut_val *list = kube_json_get(kube_json_get(spec, "securityContext"), "sysctls");
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
 
     to->sysctls = pbc_list(arena, yyjson_mut_arr_size(list), sizeof **to->sysctls);
     if (to->sysctls == NULL) {
         return KVS_E_NOMEM;
     }
-    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(item, list) {
         char room[256];
         struct kvs_view dotted = kubelet_sysctl_with_dots(kube_json_get_str(item, "name"), room);
         const char *name = arena_printf(arena, "%.*s", PRINT_VIEW(dotted)).data;

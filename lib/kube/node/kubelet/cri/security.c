@@ -190,10 +190,7 @@ static bool any_container(yyjson_mut_val *pod,
     yyjson_mut_val *spec = kube_json_get(pod, "spec");
 
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(kube_json_get(spec, lists[i]));
-        yyjson_mut_val *container;
-
-        while ((container = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        JSON_EACH(container, kube_json_get(spec, lists[i])) {
             if (is(pod, container)) {
                 return true;
             }

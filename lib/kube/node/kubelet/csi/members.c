@@ -52,10 +52,7 @@ member_of(const struct csi_member *members, size_t n, struct kvs_view name)
 
 static bool is_listed(yyjson_mut_val *drivers, const char *name)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(drivers);
-    yyjson_mut_val *entry;
-
-    while ((entry = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(entry, drivers) {
         if (kube_json_is(entry, "name", name)) {
             return true;
         }
@@ -71,11 +68,9 @@ bool csi_members_list(struct kube_edit *e,
     yyjson_mut_val *spec = edit_object(e, csi_node, "spec");
     yyjson_mut_val *before = kube_json_get(spec, "drivers");
     yyjson_mut_val *after = yyjson_mut_arr(e->doc);
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(before);
-    yyjson_mut_val *entry;
     bool changed;
 
-    while ((entry = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(entry, before) {
         const struct csi_member *m = member_of(members, n, kube_json_get_str(entry, "name"));
 
         if (m == NULL) {

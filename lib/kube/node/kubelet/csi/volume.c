@@ -13,10 +13,7 @@ enum { POD_FACTS = 6 };
 
 static bool list_has(yyjson_mut_val *list, const char *text)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, list) {
         if (view_equal_str(kube_json_str(item), text)) {
             return true;
         }
@@ -143,9 +140,7 @@ static int read_mount(const struct csi_source *source,
                       Csi__MountVolume *mount)
 {
     yyjson_mut_val *options = kube_json_get(source->spec, "mountOptions");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(options);
     const char **flags = arena_calloc(arena, yyjson_mut_arr_size(options) + 1, sizeof *flags);
-    yyjson_mut_val *option;
     char text[24];
 
     if (flags == NULL) {
@@ -153,7 +148,7 @@ static int read_mount(const struct csi_source *source,
     }
     mount->fs_type = kube_json_get_str(source->source, "fsType").data;
     mount->mount_flags = flags;
-    while ((option = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(option, options) {
         flags[mount->n_mount_flags++] = kube_json_str(option).data;
     }
     if (source->label.len > 0) {
@@ -207,15 +202,13 @@ int csi_read_capability(const struct csi_source *source,
 /* Reserves space for `more` extra entries. */
 static int read_map(yyjson_mut_val *map, size_t more, struct arena *arena, struct csi_pairs *ret)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(map);
     Csi__Entry **items = pbc_list(arena, yyjson_mut_obj_size(map) + more, sizeof **items);
-    yyjson_mut_val *key;
     size_t n = 0;
 
     if (items == NULL) {
         return KVS_E_NOMEM;
     }
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, map) {
         *items[n++] =
             (Csi__Entry){.key = pbc_bytes(kube_json_str(key)),
                          .value = pbc_bytes(kube_json_str(yyjson_mut_obj_iter_get_val(key)))};

@@ -153,14 +153,8 @@ void device_checkpoint_write(const struct device_inventory *all, struct buf *to)
 /* Appends a struct placed for each ID. False if one is not a string. */
 static bool read_ids(yyjson_mut_val *by_numa_node, struct buf *to)
 {
-    yyjson_mut_obj_iter nodes = yyjson_mut_obj_iter_with(by_numa_node);
-    yyjson_mut_val *node;
-
-    while ((node = yyjson_mut_obj_iter_next(&nodes)) != NULL) {
-        yyjson_mut_arr_iter ids = yyjson_mut_arr_iter_with(yyjson_mut_obj_iter_get_val(node));
-        yyjson_mut_val *id;
-
-        while ((id = yyjson_mut_arr_iter_next(&ids)) != NULL) {
+    JSON_EACH_KEY(node, by_numa_node) {
+        JSON_EACH(id, yyjson_mut_obj_iter_get_val(node)) {
             if (!yyjson_mut_is_str(id)) {
                 return false;
             }

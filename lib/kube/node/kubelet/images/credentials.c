@@ -170,10 +170,7 @@ static void take_credential(struct reading *r, struct kvs_view key, yyjson_mut_v
 
 static void take_registries(struct reading *r, yyjson_mut_val *registries)
 {
-    yyjson_mut_obj_iter iter = yyjson_mut_obj_iter_with(registries);
-    yyjson_mut_val *key;
-
-    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+    JSON_EACH_KEY(key, registries) {
         r->has_nul = kubelet_has_nul(kube_json_str(key));
         take_credential(r, kube_json_str(key), yyjson_mut_obj_iter_get_val(key));
     }

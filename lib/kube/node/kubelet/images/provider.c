@@ -42,10 +42,7 @@ static bool read_duration(yyjson_mut_val *value, uint64_t *ret_ms)
 /* `names` ends with NULL. */
 static bool has_only(yyjson_mut_val *object, const char *const *names, struct buf *why)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(object);
-    yyjson_mut_val *key;
-
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, object) {
         const char *const *name = names;
 
         while (*name != NULL && !yyjson_mut_equals_str(key, *name)) {
@@ -63,10 +60,7 @@ static bool has_only(yyjson_mut_val *object, const char *const *names, struct bu
 /* An absent list is empty. */
 static bool is_list_of(yyjson_mut_val *list, bool (*is_valid)(yyjson_mut_val *item))
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, list) {
         if (!is_valid(item)) {
             return false;
         }
@@ -100,10 +94,7 @@ static bool is_file_name(yyjson_mut_val *name)
 
 static bool is_taken(yyjson_mut_val *all, struct kvs_view name)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(all);
-    yyjson_mut_val *other;
-
-    while ((other = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(other, all) {
         if (view_equal(kube_json_get_str(other, "name"), name)) {
             return true;
         }
@@ -213,10 +204,7 @@ int kubelet_providers_take(yyjson_mut_val *config, yyjson_mut_val *all, struct b
 
 bool kubelet_provider_matches(yyjson_mut_val *provider, const char *repository)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(provider, "matchImages"));
-    yyjson_mut_val *pattern;
-
-    while ((pattern = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(pattern, kube_json_get(provider, "matchImages")) {
         if (kubelet_registry_serves(yyjson_mut_get_str(pattern), repository)) {
             return true;
         }
@@ -232,11 +220,7 @@ bool kubelet_provider_annotations(yyjson_mut_val *provider, yyjson_mut_val *acco
 
     buf_append_str(to, "{");
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(
-            kube_json_get(kube_json_get(provider, "tokenAttributes"), lists[i]));
-        yyjson_mut_val *key;
-
-        while ((key = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        JSON_EACH(key, kube_json_get(kube_json_get(provider, "tokenAttributes"), lists[i])) {
             yyjson_mut_val *value = kube_json_get_view(all, kube_json_str(key));
 
             if (value != NULL) {

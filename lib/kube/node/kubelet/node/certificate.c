@@ -123,12 +123,10 @@ read_refusal(struct kubelet_certificate_answer *a, const char *what, yyjson_mut_
 
 static int read_status(struct kubelet_certificate_answer *a, yyjson_mut_val *status)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(status, "conditions"));
-    yyjson_mut_val *condition;
     int err = read_base64(status, "certificate", &a->pem);
 
     a->state = KUBELET_CERTIFICATE_PENDING;
-    while ((condition = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(condition, kube_json_get(status, "conditions")) {
         if (kube_json_is(condition, "type", "Denied")) {
             read_refusal(a, "denied", condition);
             return 0;

@@ -47,11 +47,7 @@ int kubelet_claim_name(yyjson_mut_val *pod,
 
 static bool is_controlled_by(yyjson_mut_val *claim, yyjson_mut_val *pod)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_meta_get(claim), "ownerReferences"));
-    yyjson_mut_val *owner;
-
-    while ((owner = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(owner, kube_json_get(kube_meta_get(claim), "ownerReferences")) {
         if (kube_json_get_bool(owner, "controller") &&
             view_equal(kube_json_get_str(owner, "uid"), kube_meta_uid(pod))) {
             return true;
@@ -63,11 +59,7 @@ static bool is_controlled_by(yyjson_mut_val *claim, yyjson_mut_val *pod)
 /* True if the claim still has the finalizer that protects it while pods use it. */
 static bool is_protected(yyjson_mut_val *claim)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_meta_get(claim), "finalizers"));
-    yyjson_mut_val *finalizer;
-
-    while ((finalizer = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(finalizer, kube_json_get(kube_meta_get(claim), "finalizers")) {
         if (view_equal_str(kube_json_str(finalizer), "kubernetes.io/pvc-protection")) {
             return true;
         }
@@ -243,10 +235,7 @@ int kubelet_claim_path(yyjson_mut_val *claim,
 
 static bool is_listed(yyjson_mut_val *container, const char *list, struct kvs_view name)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(container, list));
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, kube_json_get(container, list)) {
         if (view_equal(kube_json_get_str(item, "name"), name)) {
             return true;
         }
@@ -264,11 +253,7 @@ int kubelet_claim_use(yyjson_mut_val *pod,
     struct kvs_view name = kube_json_get_str(volume, "name");
 
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        yyjson_mut_arr_iter it =
-            yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(pod, "spec"), kinds[i]));
-        yyjson_mut_val *container;
-
-        while ((container = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        JSON_EACH(container, kube_json_get(kube_json_get(pod, "spec"), kinds[i])) {
             if (is_listed(container, wrong, name)) {
                 buf_printf(why, "volume %.*s has volumeMode %s, but is specified in %s",
                            (int)name.len, (const char *)name.data,

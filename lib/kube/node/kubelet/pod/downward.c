@@ -27,9 +27,7 @@ static int entry_order(const void *a, const void *b)
 /* A map as lines of key="value", by key. */
 static int print_map(yyjson_mut_val *map, struct arena *arena, struct kvs_view *ret_value)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(map);
     struct entry *entries = arena_calloc(arena, yyjson_mut_obj_size(map), sizeof *entries);
-    yyjson_mut_val *key;
     struct buf out;
     size_t n = 0;
     int err;
@@ -37,7 +35,7 @@ static int print_map(yyjson_mut_val *map, struct arena *arena, struct kvs_view *
     if (entries == NULL) {
         return KVS_E_NOMEM;
     }
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, map) {
         entries[n].key = kube_json_str(key);
         entries[n++].value = kube_json_str(yyjson_mut_obj_iter_get_val(key));
     }

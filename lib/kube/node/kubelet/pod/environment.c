@@ -337,17 +337,15 @@ int kubelet_words(yyjson_mut_val *container,
                   struct buf *why)
 {
     yyjson_mut_val *list = kube_json_get(container, which);
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
     struct kubelet_words words = {
         .items = arena_calloc(arena, yyjson_mut_arr_size(list), sizeof *words.items),
     };
-    yyjson_mut_val *word;
     size_t total_bytes = 0;
 
     if (words.items == NULL) {
         return KVS_E_NOMEM;
     }
-    while ((word = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(word, list) {
         struct kvs_view *text = &words.items[words.n++];
         int err;
 

@@ -110,19 +110,15 @@ int kubelet_hostname(yyjson_mut_val *pod,
 static void append_aliases(yyjson_mut_val *pod, struct buf *out)
 {
     yyjson_mut_val *aliases = kube_json_get(kube_json_get(pod, "spec"), "hostAliases");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(aliases);
-    yyjson_mut_val *alias;
 
     if (yyjson_mut_arr_size(aliases) > 0) {
         buf_append_str(out, "\n# Entries added by HostAliases.\n");
     }
-    while ((alias = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        yyjson_mut_arr_iter names = yyjson_mut_arr_iter_with(kube_json_get(alias, "hostnames"));
-        yyjson_mut_val *name;
+    JSON_EACH(alias, aliases) {
         const char *between = "\t";
 
         buf_append_view(out, kube_json_get_str(alias, "ip"));
-        while ((name = yyjson_mut_arr_iter_next(&names)) != NULL) {
+        JSON_EACH(name, kube_json_get(alias, "hostnames")) {
             buf_append_str(out, between);
             buf_append_view(out, kube_json_str(name));
         }

@@ -296,10 +296,7 @@ static void add_object(struct gathering *g,
 
 static void add_downward(struct gathering *g, yyjson_mut_val *source)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(source, "items"));
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, kube_json_get(source, "items")) {
         yyjson_mut_val *field = kube_json_get(item, "fieldRef");
         yyjson_mut_val *resource = kube_json_get(item, "resourceFieldRef");
         struct kubelet_file file = {
@@ -359,10 +356,7 @@ static int64_t common_user(yyjson_mut_val *pod)
 
 static void add_projected(struct gathering *g, yyjson_mut_val *volume)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(volume, "sources"));
-    yyjson_mut_val *source;
-
-    while ((source = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(source, kube_json_get(volume, "sources")) {
         yyjson_mut_val *secret = kube_json_get(source, "secret");
         yyjson_mut_val *config_map = kube_json_get(source, "configMap");
         yyjson_mut_val *downward = kube_json_get(source, "downwardAPI");

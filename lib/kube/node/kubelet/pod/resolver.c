@@ -228,15 +228,13 @@ static void apply_policy(struct making *m)
 static void
 add_list(struct making *m, struct kubelet_name_list *to, yyjson_mut_val *config, const char *name)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(config, name));
     struct kubelet_name_list before = *to;
-    yyjson_mut_val *item;
 
     *to = (struct kubelet_name_list){0};
     for (size_t i = 0; i < before.n; i++) {
         add_new(m, to, before.items[i]);
     }
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, kube_json_get(config, name)) {
         add_new(m, to, kube_json_str(item));
     }
 }

@@ -106,10 +106,7 @@ int kubelet_selinux_label(yyjson_mut_val *spec,
     struct kvs_view label = {0};
 
     for (size_t i = 0; i < ARRAY_LEN(lists) && is_eligible(volume_spec); i++) {
-        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec, lists[i]));
-        yyjson_mut_val *container;
-
-        while ((container = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        JSON_EACH(container, kube_json_get(spec, lists[i])) {
             yyjson_mut_val *options = options_for(spec, container, volume);
             struct kvs_view before = label;
             int err = options != NULL ? file_label(options, base, arena, &label, error) : 0;

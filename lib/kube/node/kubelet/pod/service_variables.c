@@ -83,11 +83,9 @@ static void each_port(const struct service *s,
                       yyjson_mut_val *ports,
                       void (*fn)(const struct service *, yyjson_mut_val *, bool))
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(ports);
-    yyjson_mut_val *port;
     bool is_first = true;
 
-    while ((port = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(port, ports) {
         fn(s, port, is_first);
         is_first = false;
     }

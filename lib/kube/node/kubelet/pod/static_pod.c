@@ -37,11 +37,9 @@ int kubelet_manifest_set_uid(struct kubelet_manifest *m, const char *uid)
  */
 static void tolerate_no_execute(struct kube_edit *e, yyjson_mut_val *spec)
 {
-    yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(kube_json_get(spec, "tolerations"));
-    yyjson_mut_val *item;
     bool found = false;
 
-    while ((item = yyjson_mut_arr_iter_next(&at)) != NULL) {
+    JSON_EACH(item, kube_json_get(spec, "tolerations")) {
         if (kube_json_is(item, "operator", "Exists") && kube_json_is(item, "effect", "NoExecute") &&
             kube_json_get_str(item, "key").len == 0 && kube_json_get_str(item, "value").len == 0) {
             kube_json_remove(item, "tolerationSeconds");

@@ -23,11 +23,7 @@ static void use_add(struct use *sum, const struct kubelet_disk *disk)
 /* True if the volume counts as the pod's local ephemeral storage. */
 static bool is_ephemeral(yyjson_mut_val *pod, const struct kubelet_volume_usage *usage)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(pod, "spec"), "volumes"));
-    yyjson_mut_val *volume;
-
-    while ((volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(volume, kube_json_get(kube_json_get(pod, "spec"), "volumes")) {
         if (kube_json_is(volume, "name", usage->name)) {
             return !usage->is_elsewhere && !kube_json_is_set(kube_json_get(volume, "ephemeral")) &&
                    !kube_json_is_set(kube_json_get(volume, "persistentVolumeClaim"));
@@ -250,11 +246,7 @@ static struct kube_quantity size_limit(yyjson_mut_val *volume)
 
 static bool exceeds_volume(const struct kubelet_candidate *c, struct buf *to)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(c->pod, "spec"), "volumes"));
-    yyjson_mut_val *volume;
-
-    while ((volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(volume, kube_json_get(kube_json_get(c->pod, "spec"), "volumes")) {
         struct kube_quantity limit = size_limit(volume);
 
         for (size_t i = 0; i < c->usage->n_volumes && limit.nano > 0; i++) {

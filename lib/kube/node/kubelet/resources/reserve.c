@@ -228,11 +228,7 @@ static void write_others(const struct kube_amounts *own,
                          bool removed,
                          struct buf *to)
 {
-    yyjson_mut_obj_iter iter;
-    yyjson_mut_val *key;
-
-    yyjson_mut_obj_iter_init(from, &iter);
-    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+    JSON_EACH_KEY(key, from) {
         struct kvs_view name = view_make(yyjson_mut_get_str(key), yyjson_mut_get_len(key));
         const char *amount = yyjson_mut_get_str(yyjson_mut_obj_iter_get_val(key));
 

@@ -120,10 +120,7 @@ static void add_all_pages(const struct kubelet_machine *machine,
                           yyjson_mut_val *amounts,
                           struct kubelet_resources *r)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(amounts);
-    yyjson_mut_val *key;
-
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, amounts) {
         struct kube_quantity amount;
 
         if (kube_quantity_parse(kube_json_str(yyjson_mut_obj_iter_get_val(key)), &amount, NULL) ==
@@ -181,12 +178,10 @@ static int64_t
 oom_score_of_served(const struct kubelet_machine *machine, yyjson_mut_val *pod, int64_t own)
 {
     yyjson_mut_val *list = kube_json_get(kube_json_get(pod, "spec"), "containers");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *container;
     int64_t share = memory_share(pod);
     int64_t greatest = INT64_MIN;
 
-    while ((container = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(container, list) {
         int64_t score = oom_score(machine, container, share);
 
         greatest = score > greatest ? score : greatest;

@@ -47,13 +47,11 @@ yyjson_mut_val *kubelet_sizes_reported(struct kube_edit *e, yyjson_mut_val *pod)
     struct kubelet_containers all = kubelet_containers(pod);
     yyjson_mut_val *status = kube_json_get(pod, "status");
     yyjson_mut_val *sizes = kubelet_sizes_of(e, pod);
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(sizes);
     struct kube_list_index statuses[2];
-    yyjson_mut_val *size;
 
     kube_list_index_init(&statuses[0], kube_json_get(status, "initContainerStatuses"), "name");
     kube_list_index_init(&statuses[1], kube_json_get(status, "containerStatuses"), "name");
-    while ((size = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(size, sizes) {
         yyjson_mut_val *container = kubelet_containers_next(&all);
 
         take_reported(e, kube_json_get(size, "pod"), status);
@@ -126,10 +124,7 @@ bool kubelet_size_changes(yyjson_mut_val *a, yyjson_mut_val *b, const char *reso
 
 bool kubelet_resize_restarts(yyjson_mut_val *container, const char *resource)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(container, "resizePolicy"));
-    yyjson_mut_val *policy;
-
-    while ((policy = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(policy, kube_json_get(container, "resizePolicy")) {
         if (kube_json_is(policy, "resourceName", resource)) {
             return kube_json_is(policy, "restartPolicy", "RestartContainer");
         }

@@ -131,10 +131,7 @@ static bool is_header_value(struct kvs_view value)
 
 static bool check_headers(yyjson_mut_val *headers, struct buf *why)
 {
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(headers);
-    yyjson_mut_val *header;
-
-    while ((header = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(header, headers) {
         struct kvs_view name = kube_json_get_str(header, "name");
         bool is_token = consists_of(name, "!#$%&'*+-.^_`|~");
 
@@ -150,10 +147,7 @@ static bool check_headers(yyjson_mut_val *headers, struct buf *why)
 /* The value of the first header of this name. */
 static struct kvs_view header_or(yyjson_mut_val *headers, const char *name, const char *otherwise)
 {
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(headers);
-    yyjson_mut_val *header;
-
-    while ((header = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(header, headers) {
         if (is_word(kube_json_get_str(header, "name"), name)) {
             return kube_json_get_str(header, "value");
         }
@@ -196,8 +190,6 @@ static void append_headers(const struct kubelet_http_get *g, yyjson_mut_val *all
         all, "User-Agent", g->is_hook ? "kube-lifecycle/" RELEASE : "kube-probe/" RELEASE);
 #undef RELEASE
     bool accepts = header_or(all, "Accept", "").len > 0;
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(all);
-    yyjson_mut_val *header;
 
     if (agent.len > 0) {
         append_header(to, VIEW_LITERAL("User-Agent"), agent);
@@ -205,7 +197,7 @@ static void append_headers(const struct kubelet_http_get *g, yyjson_mut_val *all
     if (!accepts && header_or(all, "Accept", "*/*").len > 0) { /* an empty one removes ours */
         append_header(to, VIEW_LITERAL("Accept"), VIEW_LITERAL("*/*"));
     }
-    while ((header = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(header, all) {
         struct kvs_view name = kube_json_get_str(header, "name");
 
         if (is_passed_on(g, name, accepts)) {

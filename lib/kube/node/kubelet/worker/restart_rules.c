@@ -7,13 +7,11 @@ enum { OTHER = KUBELET_RULES_BYTES - 1 };
 static void add_rule(yyjson_mut_val *rule, char table[KUBELET_RULES_BYTES])
 {
     yyjson_mut_val *codes = kube_json_get(rule, "exitCodes");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(codes, "values"));
     bool restarts_all = kube_json_is(rule, "action", "RestartAllContainers");
     bool is_negated = kube_json_is(codes, "operator", "NotIn");
     bool is_listed[KUBELET_RULES_BYTES] = {false};
-    yyjson_mut_val *value;
 
-    while ((value = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(value, kube_json_get(codes, "values")) {
         int64_t code = yyjson_mut_get_sint(value);
 
         if (code >= 0 && code < OTHER) {
@@ -30,11 +28,9 @@ static void add_rule(yyjson_mut_val *rule, char table[KUBELET_RULES_BYTES])
 bool kubelet_rules_read(yyjson_mut_val *container, char table[KUBELET_RULES_BYTES])
 {
     yyjson_mut_val *rules = kube_json_get(container, "restartPolicyRules");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(rules);
-    yyjson_mut_val *rule;
 
     memset(table, KUBELET_NO_RULE, KUBELET_RULES_BYTES);
-    while ((rule = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(rule, rules) {
         add_rule(rule, table);
     }
     return yyjson_mut_arr_size(rules) > 0;

@@ -76,10 +76,7 @@ static const char *read_rules(yyjson_mut_val *container, struct room *r)
 
 static bool is_mounted(yyjson_mut_val *volume, yyjson_mut_val *container)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(container, "volumeMounts"));
-    yyjson_mut_val *mount;
-
-    while ((mount = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(mount, kube_json_get(container, "volumeMounts")) {
         if (view_equal(kube_json_get_str(mount, "name"), kube_json_get_str(volume, "name"))) {
             return true;
         }
@@ -90,11 +87,9 @@ static bool is_mounted(yyjson_mut_val *volume, yyjson_mut_val *container)
 static const char *
 read_volume_images(yyjson_mut_val *spec, yyjson_mut_val *container, struct room *r)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec, "volumes"));
     const char *list = r->at;
-    yyjson_mut_val *volume;
 
-    while ((volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(volume, kube_json_get(spec, "volumes")) {
         yyjson_mut_val *image = kube_json_get(volume, "image");
         const char *name = kube_json_get_str(image, "reference").data;
 
@@ -121,8 +116,6 @@ bool kubelet_wants_recursive(yyjson_mut_val *mount)
 static const char *read_mounts(yyjson_mut_val *container, bool recursive, struct room *r)
 {
     yyjson_mut_val *mounts = kube_json_get(container, "volumeMounts");
-    yyjson_mut_arr_iter iter;
-    yyjson_mut_val *mount;
     const char *text = NULL;
     struct buf json;
 
@@ -130,8 +123,7 @@ static const char *read_mounts(yyjson_mut_val *container, bool recursive, struct
         return NULL;
     }
     buf_init(&json);
-    yyjson_mut_arr_iter_init(mounts, &iter);
-    while ((mount = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(mount, mounts) {
         buf_append_str(&json, json.len == 0 ? "[{\"mountPath\":" : ",{\"mountPath\":");
         buf_append_json(&json, kube_json_get_str(mount, "mountPath"));
         buf_append_str(&json, ",\"name\":");
@@ -191,11 +183,7 @@ static size_t read_containers(yyjson_mut_val *spec, struct kubelet_container *to
     size_t n = 0;
 
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        yyjson_mut_arr_iter iter;
-        yyjson_mut_val *container;
-
-        yyjson_mut_arr_iter_init(kube_json_get(spec, kubelet_role_list(lists[i])), &iter);
-        while ((container = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        JSON_EACH(container, kube_json_get(spec, kubelet_role_list(lists[i]))) {
             read_container(to != NULL ? &to[n] : NULL, spec, container, lists[i], r);
             n++;
         }
@@ -348,11 +336,7 @@ static void adopt_container(struct kubelet_container *c, yyjson_mut_val *status)
 
 static void adopt_containers(struct kubelet_worker *w, yyjson_mut_val *statuses)
 {
-    yyjson_mut_arr_iter iter;
-    yyjson_mut_val *status;
-
-    yyjson_mut_arr_iter_init(statuses, &iter);
-    while ((status = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(status, statuses) {
         for (size_t i = 0; i < w->n_containers; i++) {
             if (kube_json_is(status, "name", w->containers[i].name)) {
                 adopt_container(&w->containers[i], status);
@@ -363,11 +347,7 @@ static void adopt_containers(struct kubelet_worker *w, yyjson_mut_val *statuses)
 
 static void adopt_conditions(struct kubelet_worker *w, yyjson_mut_val *conditions)
 {
-    yyjson_mut_arr_iter iter;
-    yyjson_mut_val *condition;
-
-    yyjson_mut_arr_iter_init(conditions, &iter);
-    while ((condition = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(condition, conditions) {
         bool is = kube_json_is(condition, "status", "True");
         int64_t since_ms = time_ms(condition, "lastTransitionTime");
 
@@ -461,10 +441,7 @@ yyjson_mut_val *worker_find_condition(yyjson_mut_val *status, struct kvs_view ty
 
 static void write_closed_gates(yyjson_mut_val *gates, yyjson_mut_val *status, struct buf *to)
 {
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(gates);
-    yyjson_mut_val *gate;
-
-    while ((gate = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(gate, gates) {
         struct kvs_view type = kube_json_get_str(gate, "conditionType");
         yyjson_mut_val *condition = worker_find_condition(status, type);
         struct kvs_view value = kube_json_get_str(condition, "status");

@@ -10,10 +10,7 @@ static bool is_applied(yyjson_mut_val *patch, yyjson_mut_val *stored);
 
 static bool is_in_list(yyjson_mut_val *item, yyjson_mut_val *stored)
 {
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(stored);
-    yyjson_mut_val *other;
-
-    while ((other = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(other, stored) {
         if (is_applied(item, other)) {
             return true;
         }
@@ -23,10 +20,7 @@ static bool is_in_list(yyjson_mut_val *item, yyjson_mut_val *stored)
 
 static bool has_items(yyjson_mut_val *patch, yyjson_mut_val *stored)
 {
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(patch);
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(item, patch) {
         if (is_in_list(item, stored) == kube_json_is(item, "$patch", "delete")) {
             return false;
         }
@@ -45,10 +39,7 @@ static bool is_dropped(const char *name, yyjson_mut_val *stored)
 
 static bool has_members(yyjson_mut_val *patch, yyjson_mut_val *stored)
 {
-    yyjson_mut_obj_iter iter = yyjson_mut_obj_iter_with(patch);
-    yyjson_mut_val *key;
-
-    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+    JSON_EACH_KEY(key, patch) {
         const char *name = yyjson_mut_get_str(key);
         bool is_directive = name[0] == '$';
 

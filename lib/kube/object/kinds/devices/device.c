@@ -169,11 +169,11 @@ void device_index_name(const struct check *c, struct kube_keymap *names, struct 
 void device_index_requests(const struct check *c, yyjson_mut_val *requests, struct kube_keymap *ret)
 {
     kube_keymap_init(ret);
-    KUBE_EACH(request, requests) {
+    JSON_EACH(request, requests) {
         struct kvs_view name = check_text_of(kube_json_get(request, "name"));
 
         device_index_name(c, ret, name);
-        KUBE_EACH(sub, name.len > POOL_MAX ? NULL : kube_json_get(request, "firstAvailable")) {
+        JSON_EACH(sub, name.len > POOL_MAX ? NULL : kube_json_get(request, "firstAvailable")) {
             device_index_name(c, ret,
                               arena_printf(&c->errors->arena, "%.*s/%.*s", PRINT_VIEW(name),
                                            PRINT_VIEW(kube_json_get_str(sub, "name"))));
@@ -257,7 +257,7 @@ static void check_condition_once(const struct check *c, void *others)
     struct kvs_view type = check_text_of(c->object);
 
     check_item_once(c);
-    KUBE_EACH(other, yyjson_mut_arr_size(others) <= CONDITIONS_MAX ? others : NULL) {
+    JSON_EACH(other, yyjson_mut_arr_size(others) <= CONDITIONS_MAX ? others : NULL) {
         if (view_equal(kube_json_str(other), type)) {
             kube_errors_invalid(c->errors, c->path, kube_bad_string(type),
                                 "bindingFailureConditions must not overlap with bindingConditions");

@@ -19,7 +19,7 @@ static void amount_default(struct kube_edit *e, yyjson_mut_val *request)
 
 void device_claim_default(struct kube_edit *e, yyjson_mut_val *object)
 {
-    KUBE_EACH(request, kube_claim_requests(object)) {
+    JSON_EACH(request, kube_claim_requests(object)) {
         amount_default(e, kube_json_get(request, "exactly"));
         edit_each(e, request, "firstAvailable", amount_default);
     }
@@ -146,15 +146,12 @@ static void check_template_spec(const struct check *spec, void *ctx)
     struct check meta;
     struct kube_path annotations = kube_path_child(&path, "annotations");
     struct kube_path labels = kube_path_child(&path, "labels");
-    yyjson_mut_obj_iter it;
-    yyjson_mut_val *key;
 
     check_enter(spec, "metadata", &path, &meta);
     kube_meta_validate_annotations(kube_json_get(meta.object, "annotations"), &annotations,
                                    spec->errors);
     kube_meta_validate_labels(kube_json_get(meta.object, "labels"), &labels, spec->errors);
-    it = yyjson_mut_obj_iter_with(meta.object);
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, meta.object) {
         const char *name = yyjson_mut_get_str(key);
 
         if (strcmp(name, "labels") != 0 && strcmp(name, "annotations") != 0 &&

@@ -5,12 +5,9 @@
 static void index_container(const struct check *c, void *names)
 {
     struct kvs_view name = check_text_of(kube_json_get(c->object, "name"));
-    yyjson_mut_obj_iter it =
-        yyjson_mut_obj_iter_with(kube_json_get(kube_json_get(c->object, "resources"), "requests"));
-    yyjson_mut_val *key;
 
     device_index_name(c, names, name);
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(kube_json_get(c->object, "resources"), "requests")) {
         device_index_name(c, names,
                           arena_printf(&c->errors->arena, "%.*s %.*s", PRINT_VIEW(name),
                                        PRINT_VIEW(kube_json_str(key))));

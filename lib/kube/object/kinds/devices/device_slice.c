@@ -18,8 +18,8 @@ enum {
 
 void device_slice_prepare(struct kube_edit *e, yyjson_mut_val *object)
 {
-    KUBE_EACH(device, kube_json_get(kube_json_get(object, "spec"), "devices")) {
-        KUBE_EACH(taint, kube_json_get(device, "taints")) {
+    JSON_EACH(device, kube_json_get(kube_json_get(object, "spec"), "devices")) {
+        JSON_EACH(taint, kube_json_get(device, "taints")) {
             if (kube_json_get_str(taint, "timeAdded").len == 0) {
                 edit_text(e, taint, "timeAdded", e->change->now);
             }
@@ -40,10 +40,8 @@ static void check_map(const struct check *c,
                       check_item_fn *check_value)
 {
     struct kube_path path = kube_path_child(c->path, name);
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(c->object, name));
-    yyjson_mut_val *key;
 
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(c->object, name)) {
         struct kube_path at = kube_path_key(&path, kube_json_str(key));
         struct check entry = {.change = c->change,
                               .errors = c->errors,
@@ -240,7 +238,7 @@ static void check_pool(const struct check *c, void *ctx)
 
 static size_t devices_max(const struct check *spec)
 {
-    KUBE_EACH(device, device_is_before_135(spec) ? NULL : kube_json_get(spec->object, "devices")) {
+    JSON_EACH(device, device_is_before_135(spec) ? NULL : kube_json_get(spec->object, "devices")) {
         if (!kube_json_is_empty(kube_json_get(device, "taints")) ||
             !kube_json_is_empty(kube_json_get(device, "consumesCounters"))) {
             return COMPLEX_DEVICES_MAX;

@@ -174,7 +174,7 @@ static bool gains_user(yyjson_mut_val *claim, yyjson_mut_val *old)
     bool gains = false;
 
     kube_list_index_init(&before, kube_claim_users(old), NULL);
-    KUBE_EACH(user, kube_claim_users(claim)) {
+    JSON_EACH(user, kube_claim_users(claim)) {
         gains = gains || kube_list_index_find(&before, user) == NULL;
     }
     kube_list_index_fini(&before);

@@ -102,13 +102,11 @@ void custom_object_check_notation(const struct kube_change *change,
 void custom_object_warn(const struct kube_change *change, yyjson_mut_val *object, struct buf *out)
 {
     static const char *const standard[] = {"kubernetes", "orphan", "foregroundDeletion"};
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_meta_finalizers(object));
     struct kube_list_index before;
-    yyjson_mut_val *item;
 
     kube_list_index_init(&before, change->old == NULL ? NULL : kube_meta_finalizers(change->old),
                          NULL);
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, kube_meta_finalizers(object)) {
         struct kvs_view name = kube_json_str(item);
 
         if (name.len == 0 || memchr(name.data, '/', name.len) != NULL ||

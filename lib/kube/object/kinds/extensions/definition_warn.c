@@ -44,11 +44,7 @@ static void formats_of_schema(struct formats *f, yyjson_mut_val *schema)
 
 static void formats_of_definition(struct formats *f, yyjson_mut_val *definition)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(definition, "spec"), "versions"));
-    yyjson_mut_val *version;
-
-    while ((version = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(version, kube_json_get(kube_json_get(definition, "spec"), "versions")) {
         formats_of_schema(f, kube_json_get(kube_json_get(version, "schema"), "openAPIV3Schema"));
     }
 }

@@ -107,11 +107,8 @@ static void descend(struct search *s,
                     const char *rest,
                     const char *then)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(value);
-    yyjson_mut_val *item;
-
-    for (size_t i = 0; (item = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
-        struct kube_path at = kube_path_index(path, i);
+    JSON_EACH(item, value) {
+        struct kube_path at = kube_path_index(path, JSON_INDEX(item));
 
         descend(s, item, &at, rest, then);
     }

@@ -209,10 +209,8 @@ static void check_amounts(const struct check *resources,
                           struct found *found)
 {
     struct kube_path path = kube_path_child(resources->path, name);
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(list);
-    yyjson_mut_val *key;
 
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, list) {
         struct amount a = {.resources = resources,
                            .path = kube_path_key(&path, kube_json_str(key)),
                            .name = kube_json_str(key),

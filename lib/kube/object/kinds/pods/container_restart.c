@@ -84,12 +84,10 @@ static bool rule_matches(yyjson_mut_val *rule, int64_t exit_code)
 
 bool container_may_restart(yyjson_mut_val *pod_spec, yyjson_mut_val *container, int64_t exit_code)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(container, RULES));
     yyjson_mut_val *owner =
         kube_json_get(container, "restartPolicy") != NULL ? container : pod_spec;
-    yyjson_mut_val *rule;
 
-    while ((rule = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(rule, kube_json_get(container, RULES)) {
         if (rule_matches(rule, exit_code)) {
             return true;
         }
@@ -100,10 +98,7 @@ bool container_may_restart(yyjson_mut_val *pod_spec, yyjson_mut_val *container, 
 
 static void find_restart_all(const struct check *container, void *found)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(container->object, RULES));
-    yyjson_mut_val *rule;
-
-    while ((rule = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(rule, kube_json_get(container->object, RULES)) {
         if (kube_json_is(rule, "action", "RestartAllContainers")) {
             *(bool *)found = true;
         }

@@ -110,14 +110,11 @@ void pod_check_annotations(const struct check *spec,
 {
     struct check map = *spec;
     struct kube_keymap names;
-    yyjson_mut_obj_iter it;
-    yyjson_mut_val *key;
 
     kube_keymap_init(&names);
     map.path = annotations;
     map.object = kube_json_get(metadata, "annotations");
-    it = yyjson_mut_obj_iter_with(map.object);
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, map.object) {
         struct kvs_view name = kube_json_str(key);
         struct kvs_view value = kube_json_str(yyjson_mut_obj_iter_get_val(key));
         struct kube_path path = kube_path_key(annotations, name);
@@ -276,12 +273,10 @@ void pod_check_annotation_changes(const struct check *metadata, yyjson_mut_val *
 {
     yyjson_mut_val *now = kube_json_get(metadata->object, "annotations");
     yyjson_mut_val *before = kube_json_get(old, "annotations");
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(before);
     struct kube_tree_index index;
-    yyjson_mut_val *key;
 
     (void)check_index_map(metadata, &index, now);
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, before) {
         yyjson_mut_val *value = yyjson_mut_obj_iter_get_val(key);
 
         if (is_fixed(key) && !view_equal(kube_json_str(check_lookup(&index, kube_json_str(key))),
@@ -291,8 +286,7 @@ void pod_check_annotation_changes(const struct check *metadata, yyjson_mut_val *
     }
     kube_tree_index_fini(&index);
     (void)check_index_map(metadata, &index, before);
-    it = yyjson_mut_obj_iter_with(now);
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, now) {
         if (is_fixed(key) && check_lookup(&index, kube_json_str(key)) == NULL) {
             say_fixed(metadata, key, true);
         }

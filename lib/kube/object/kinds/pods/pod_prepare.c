@@ -23,10 +23,7 @@ static void term_add_keys(struct kube_edit *e, yyjson_mut_val *term, struct kube
     yyjson_mut_val *selector = kube_json_get(term, "labelSelector");
 
     for (size_t i = 0; selector != NULL && i < ARRAY_LEN(lists); i++) {
-        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(term, lists[i][0]));
-        yyjson_mut_val *key;
-
-        while ((key = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        JSON_EACH(key, kube_json_get(term, lists[i][0])) {
             struct kube_tree_slot *label = kube_tree_index_find(labels, kube_json_str(key));
             struct kvs_view value =
                 kube_json_str(label == NULL ? NULL : kube_tree_slot_value(label));
@@ -64,11 +61,7 @@ void pod_prepare_affinity(struct kube_edit *e, yyjson_mut_val *pod)
         return;
     }
     for (size_t i = 0; i < ARRAY_LEN(kinds) * ARRAY_LEN(lists); i++) {
-        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(
-            kube_json_get(kube_json_get(affinity, kinds[i / 2]), lists[i % 2]));
-        yyjson_mut_val *term;
-
-        while ((term = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        JSON_EACH(term, kube_json_get(kube_json_get(affinity, kinds[i / 2]), lists[i % 2])) {
             term_add_keys(e, i % 2 == 0 ? kube_json_get(term, "podAffinityTerm") : term, &labels);
         }
     }

@@ -49,8 +49,6 @@ static bool path_has(yyjson_mut_val *value, const char *path, const struct kvs_v
 {
     size_t len = strcspn(path, ".");
     const char *rest = path + len + (path[len] == '.');
-    yyjson_mut_arr_iter items = yyjson_mut_arr_iter_with(value);
-    yyjson_mut_val *item;
 
     if (value == NULL) {
         return false;
@@ -63,7 +61,7 @@ static bool path_has(yyjson_mut_val *value, const char *path, const struct kvs_v
     if (path[0] != '[') {
         return path_has(kube_json_get_view(value, view_make(path, len)), rest, name);
     }
-    while ((item = yyjson_mut_arr_iter_next(&items)) != NULL) {
+    JSON_EACH(item, value) {
         if (path_has(item, rest, name)) {
             return true;
         }
@@ -83,11 +81,7 @@ static bool is_ephemeral_claim(struct kvs_view claim, struct kvs_view pod, struc
 
 static bool has_ephemeral_claim(yyjson_mut_val *pod, const struct kvs_view *name)
 {
-    yyjson_mut_arr_iter volumes =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(pod, "spec"), "volumes"));
-    yyjson_mut_val *volume;
-
-    while ((volume = yyjson_mut_arr_iter_next(&volumes)) != NULL) {
+    JSON_EACH(volume, kube_json_get(kube_json_get(pod, "spec"), "volumes")) {
         if (kube_json_is_set(kube_json_get(volume, "ephemeral")) &&
             (name == NULL ||
              is_ephemeral_claim(*name, kube_meta_name(pod), kube_json_get_str(volume, "name")))) {

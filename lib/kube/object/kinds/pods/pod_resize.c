@@ -17,16 +17,13 @@ static void
 prepare_list(struct kube_edit *e, yyjson_mut_val *spec, yyjson_mut_val *old, const char *list)
 {
     yyjson_mut_arr_iter sent = yyjson_mut_arr_iter_with(kube_json_get(spec, list));
-    yyjson_mut_arr_iter it;
     yyjson_mut_val *kept;
-    yyjson_mut_val *container;
 
     if (sent.max == 0 || sent.max != yyjson_mut_arr_size(kube_json_get(old, list))) {
         return;
     }
     kept = kube_json_copy(e->doc, kube_json_get(old, list));
-    it = yyjson_mut_arr_iter_with(kept);
-    while ((container = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(container, kept) {
         yyjson_mut_val *from = yyjson_mut_arr_iter_next(&sent);
 
         if (!is_same_name(container, from)) {
@@ -239,10 +236,7 @@ static void check_changes(const struct check *c, void *ctx)
 /* A kubelet that can resize reports the resources of running containers. */
 static bool node_can_resize(yyjson_mut_val *status)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(status, "containerStatuses"));
-    yyjson_mut_val *one;
-
-    while ((one = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(one, kube_json_get(status, "containerStatuses")) {
         if (kube_json_is_set(kube_json_get(kube_json_get(one, "state"), "running"))) {
             return kube_json_is_set(kube_json_get(one, "resources"));
         }

@@ -174,16 +174,13 @@ void pod_check_security(const struct check *spec)
     struct kube_path path;
     struct check context;
     struct check whole = *spec;
-    yyjson_mut_arr_iter it;
-    yyjson_mut_val *group;
 
     check_enter(spec, "securityContext", &path, &context);
     check_range(&context, "fsGroup", 0, INT32_MAX);
     check_range(&context, "runAsUser", 0, INT32_MAX);
     check_range(&context, "runAsGroup", 0, INT32_MAX);
-    it = yyjson_mut_arr_iter_with(kube_json_get(context.object, "supplementalGroups"));
-    for (size_t i = 0; (group = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
-        check_group(&context, i, group);
+    JSON_EACH(group, kube_json_get(context.object, "supplementalGroups")) {
+        check_group(&context, JSON_INDEX(group), group);
     }
     check_process_namespace(spec, &context);
     check_each(&context, "sysctls", check_sysctl, &whole);
@@ -202,8 +199,6 @@ static void check_escalation(const struct check *context)
 {
     yyjson_mut_val *allowed = kube_json_get(context->object, "allowPrivilegeEscalation");
     yyjson_mut_val *capabilities = kube_json_get(context->object, "capabilities");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(capabilities, "add"));
-    yyjson_mut_val *capability;
 
     if (!yyjson_mut_is_false(allowed)) {
         return;
@@ -212,7 +207,7 @@ static void check_escalation(const struct check *context)
         pod_say_json(context, NULL, context->object,
                      "cannot set `allowPrivilegeEscalation` to false and `privileged` to true");
     }
-    while ((capability = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(capability, kube_json_get(capabilities, "add")) {
         if (view_equal_str(kube_json_str(capability), "CAP_SYS_ADMIN")) {
             pod_say_json(context, NULL, context->object,
                          "cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` "

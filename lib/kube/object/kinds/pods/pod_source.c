@@ -70,13 +70,11 @@ static void check_claim_metadata(const struct check *metadata)
 {
     struct kube_path annotations = kube_path_child(metadata->path, "annotations");
     struct kube_path labels = kube_path_child(metadata->path, "labels");
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(metadata->object);
-    yyjson_mut_val *key;
 
     kube_meta_validate_annotations(kube_json_get(metadata->object, "annotations"), &annotations,
                                    metadata->errors);
     kube_meta_validate_labels(kube_json_get(metadata->object, "labels"), &labels, metadata->errors);
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, metadata->object) {
         const char *name = yyjson_mut_get_str(key);
 
         if (strcmp(name, "annotations") != 0 && strcmp(name, "labels") != 0 &&

@@ -82,10 +82,7 @@ static yyjson_mut_val *terminated_of(yyjson_mut_val *container)
 
 static bool has_terminated(yyjson_mut_val *statuses)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(statuses);
-    yyjson_mut_val *status;
-
-    while ((status = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(status, statuses) {
         if (terminated_of(status) != NULL) {
             return true;
         }

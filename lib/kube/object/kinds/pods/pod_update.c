@@ -28,13 +28,11 @@ static void check_deadline(const struct check *spec, yyjson_mut_val *old)
 /* Existing tolerations must stay, except for their tolerationSeconds. */
 static void check_tolerations_kept(const struct check *spec, yyjson_mut_val *old)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(old, "tolerations"));
     struct kube_list_index kept;
-    yyjson_mut_val *toleration;
 
     kube_list_index_init(&kept, kube_json_get(spec->object, "tolerations"),
                          "key,operator,value,effect");
-    while ((toleration = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(toleration, kube_json_get(old, "tolerations")) {
         if (kube_list_index_find(&kept, toleration) == NULL) {
             check_forbid(spec, "tolerations",
                          "existing toleration can not be modified except its tolerationSeconds");
@@ -82,11 +80,9 @@ static bool check_same_number(const struct check *spec, yyjson_mut_val *old, con
 /* Restores the old images, so that only immutable fields are left to compare. */
 static void edit_images(struct kube_edit *e, yyjson_mut_val *list, yyjson_mut_val *old)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
     yyjson_mut_arr_iter before = yyjson_mut_arr_iter_with(old);
-    yyjson_mut_val *container;
 
-    while ((container = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(container, list) {
         edit_copy(e, container, "image", kube_json_get(yyjson_mut_arr_iter_next(&before), "image"));
     }
 }
@@ -100,10 +96,7 @@ static bool is_gated(yyjson_mut_val *old)
 
 static bool map_only_grew(yyjson_mut_val *map, yyjson_mut_val *old)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(old);
-    yyjson_mut_val *key;
-
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, old) {
         yyjson_mut_val *value = kube_json_get_view(map, kube_json_str(key));
 
         if (value == NULL ||
@@ -132,10 +125,8 @@ static void check_selector_grew(const struct check *spec, yyjson_mut_val *old)
 static bool list_only_grew(const struct check *c, yyjson_mut_val *list, yyjson_mut_val *old)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_arr_iter before = yyjson_mut_arr_iter_with(old);
-    yyjson_mut_val *rule;
 
-    while ((rule = yyjson_mut_arr_iter_next(&before)) != NULL) {
+    JSON_EACH(rule, old) {
         if (!check_equal(c, yyjson_mut_arr_iter_next(&it), rule)) {
             return false;
         }
@@ -168,16 +159,14 @@ static void check_terms_grew(const struct check *required, yyjson_mut_val *old_r
     yyjson_mut_val *old = kube_json_get(old_required, name);
     struct kube_path path = kube_path_child(required->path, name);
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(terms);
-    yyjson_mut_arr_iter before = yyjson_mut_arr_iter_with(old);
-    yyjson_mut_val *was;
 
     if (!kube_json_is_empty(old) && yyjson_mut_arr_size(terms) != yyjson_mut_arr_size(old)) {
         pod_say_json(required, name, terms,
                      "no additions/deletions to non-empty NodeSelectorTerms list are allowed");
         return;
     }
-    for (size_t i = 0; (was = yyjson_mut_arr_iter_next(&before)) != NULL; i++) {
-        struct kube_path at = kube_path_index(&path, i);
+    JSON_EACH(was, old) {
+        struct kube_path at = kube_path_index(&path, JSON_INDEX(was));
         struct check term = *required;
 
         term.path = &at;
@@ -264,10 +253,7 @@ static void print_differences(const struct check *c,
                               bool only_absent,
                               struct buf *out)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(from);
-    yyjson_mut_val *key;
-
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, from) {
         yyjson_mut_val *value = yyjson_mut_obj_iter_get_val(key);
         yyjson_mut_val *other = kube_json_get_view(to, kube_json_str(key));
 
@@ -308,13 +294,11 @@ static void say_not_updatable(const struct check *c, yyjson_mut_val *munged, yyj
 static void check_ephemeral_kept(const struct check *spec, yyjson_mut_val *old)
 {
     static const char list[] = "ephemeralContainers";
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(old, list));
     struct kube_keymap now;
-    yyjson_mut_val *container;
     struct buf text;
 
     check_index(spec, list, "name", &now);
-    while ((container = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(container, kube_json_get(old, list)) {
         struct kvs_view name = kube_json_get_str(container, "name");
         yyjson_mut_val *same = kube_keymap_get(&now, name);
 

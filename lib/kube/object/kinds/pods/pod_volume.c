@@ -66,15 +66,12 @@ static void check_own_claim(const struct check *volume, const struct pod_rules *
     size_t pod = rules->pod_name.len;
     struct kube_path outer = kube_path_child(volume->path, "persistentVolumeClaim");
     struct kube_path path = kube_path_child(&outer, "claimName");
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(rules->spec->object, "volumes"));
-    yyjson_mut_val *other;
 
     if (pod == 0 || claim.len <= pod || memcmp(claim.data, rules->pod_name.data, pod) != 0 ||
         ((const char *)claim.data)[pod] != '-') {
         return;
     }
-    while ((other = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(other, kube_json_get(rules->spec->object, "volumes")) {
         struct kvs_view rest = view_make((const char *)claim.data + pod + 1, claim.len - pod - 1);
 
         if (yyjson_mut_is_obj(kube_json_get(other, "ephemeral")) &&

@@ -10,11 +10,8 @@ static const char no_selector[] = "a null labelSelector results in matching no p
 static void warn_node_selector(struct pod_warnings *w)
 {
     struct kube_path path = kube_path_child(w->spec->path, "nodeSelector");
-    yyjson_mut_obj_iter it =
-        yyjson_mut_obj_iter_with(kube_json_get(w->spec->object, "nodeSelector"));
-    yyjson_mut_val *key;
 
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(w->spec->object, "nodeSelector")) {
         struct kube_path at = kube_path_key(&path, kube_json_str(key));
         const char *why = warn_of_node_label(kube_json_str(key));
 

@@ -65,10 +65,7 @@ static void check_mutable_operations(const struct check *match)
     yyjson_mut_val *rule;
 
     while (is_mutating(match) && (rule = yyjson_mut_arr_iter_next(&rules)) != NULL) {
-        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(rule, "operations"));
-        yyjson_mut_val *operation;
-
-        while ((operation = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        JSON_EACH(operation, kube_json_get(rule, "operations")) {
             if (!check_is_among(check_text_of(operation), allowed, ARRAY_LEN(allowed))) {
                 kube_errors_not_supported(match->errors, &path,
                                           kube_bad_string(check_text_of(operation)), allowed,

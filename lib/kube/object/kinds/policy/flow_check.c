@@ -35,15 +35,13 @@ static void check_verbs(const struct check *rule)
                                         "patch",  "proxy",  "update",           "watch"};
     struct kube_path path = kube_path_child(rule->path, "verbs");
     yyjson_mut_val *list = kube_json_get(rule->object, "verbs");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *verb;
     struct buf text;
 
     if (!check_wildcard(rule, "verbs", "verbs must contain at least one value",
                         "if '*' is present, must not specify other verbs")) {
         return;
     }
-    while ((verb = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(verb, list) {
         if (!check_is_among(check_text_of(verb), verbs, ARRAY_LEN(verbs))) {
             buf_init(&text);
             check_print_list(&text, list);

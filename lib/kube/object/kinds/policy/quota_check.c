@@ -121,12 +121,10 @@ struct limit_order {
 static void check_order(const struct check *limit, const struct limit_order *o)
 {
     struct kube_path path = kube_path_child(limit->path, o->at);
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(limit->object, o->low));
     struct kube_tree_index upper;
-    yyjson_mut_val *key;
 
     (void)check_index_map(limit, &upper, kube_json_get(limit->object, o->high));
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(limit->object, o->low)) {
         struct kvs_view a_text = kube_json_str(yyjson_mut_obj_iter_get_val(key));
         struct kvs_view b_text = kube_json_str(check_lookup(&upper, kube_json_str(key)));
         struct kube_path at = kube_path_key(&path, kube_json_str(key));
@@ -159,12 +157,9 @@ static void check_limit_names(const struct check *limit)
     for (size_t i = 0; i < ARRAY_LEN(limit_maps); i++) {
         struct kube_path path;
         struct check map;
-        yyjson_mut_obj_iter it;
-        yyjson_mut_val *key;
 
         check_enter(limit, limit_maps[i], &path, &map);
-        it = yyjson_mut_obj_iter_with(map.object);
-        while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        JSON_EACH_KEY(key, map.object) {
             struct kvs_view name = kube_json_str(key);
             struct kube_path at = kube_path_key(&path, name);
 
@@ -210,15 +205,12 @@ static void check_ratios(const struct check *limit)
     struct kube_tree_index maxes;
     struct kube_path path;
     struct check map;
-    yyjson_mut_obj_iter it;
-    yyjson_mut_val *key;
     char why[160];
 
     (void)check_index_map(limit, &mins, kube_json_get(limit->object, "min"));
     (void)check_index_map(limit, &maxes, kube_json_get(limit->object, "max"));
     check_enter(limit, "maxLimitRequestRatio", &path, &map);
-    it = yyjson_mut_obj_iter_with(map.object);
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, map.object) {
         struct kvs_view name = kube_json_str(key);
         struct kvs_view text = kube_json_str(yyjson_mut_obj_iter_get_val(key));
         struct kube_path at = kube_path_key(&path, name);
@@ -331,11 +323,9 @@ static bool scope_counts(size_t scope, struct kvs_view resource)
 /* How many of the quota's resources the scope does not support. */
 static size_t scope_misses(const struct check *spec, size_t scope)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(spec->object, "hard"));
-    yyjson_mut_val *key;
     size_t n = 0;
 
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(spec->object, "hard")) {
         n += is_of_quotas(kube_json_str(key)) && !scope_counts(scope, kube_json_str(key));
     }
     return n;
@@ -361,14 +351,12 @@ static void check_conflicts(const struct check *spec, const bool seen[ARRAY_LEN(
 static void check_scopes(const struct check *spec)
 {
     enum { SAID_MAX = 32 }; /* each error quotes the whole list */
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec->object, "scopes"));
     bool seen[ARRAY_LEN(scopes) + 1] = {false};
     size_t misses[ARRAY_LEN(scopes) + 1];
-    yyjson_mut_val *item;
     size_t said = 0;
 
     scopes_miss(spec, misses);
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, kube_json_get(spec->object, "scopes")) {
         size_t scope = scope_find(spec, check_text_of(item));
 
         if (scope == ARRAY_LEN(scopes) && said++ < SAID_MAX) {
@@ -417,16 +405,13 @@ static void check_scope_selector(const struct check *spec)
     struct kube_path path;
     struct check selector;
     struct kube_path list;
-    yyjson_mut_arr_iter it;
-    yyjson_mut_val *item;
     bool seen[ARRAY_LEN(scopes) + 1] = {false};
     size_t misses[ARRAY_LEN(scopes) + 1];
 
     scopes_miss(spec, misses);
     check_enter(spec, "scopeSelector", &path, &selector);
     list = kube_path_child(&path, "matchExpressions");
-    it = yyjson_mut_arr_iter_with(kube_json_get(selector.object, "matchExpressions"));
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, kube_json_get(selector.object, "matchExpressions")) {
         struct check at = {.errors = spec->errors, .path = &list, .object = item};
         struct kvs_view name = check_text_of(kube_json_get(item, "scopeName"));
         size_t scope = scope_find(spec, name);

@@ -82,10 +82,7 @@ static void check_selectors(const struct check *attributes)
 
 static void check_metadata(const struct check *review, bool is_local)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(review->object, "metadata"));
-    yyjson_mut_val *key;
-
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(review->object, "metadata")) {
         if (!yyjson_mut_equals_str(key, "managedFields") &&
             !yyjson_mut_equals_str(key, "namespace") &&
             kube_json_is_set(yyjson_mut_obj_iter_get_val(key))) {
@@ -167,9 +164,7 @@ static bool append_field(struct buf *out, yyjson_mut_val *requirement)
 /* False for an unknown operator. Valid keys and values need no escapes. */
 static bool append_label(struct buf *out, yyjson_mut_val *requirement)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(requirement, "values"));
     const char *gap = kube_json_is(requirement, "operator", "In") ? " in (" : " notin (";
-    yyjson_mut_val *value;
 
     if (!takes_values(requirement) && !takes_none(requirement)) {
         return false;
@@ -177,7 +172,7 @@ static bool append_label(struct buf *out, yyjson_mut_val *requirement)
     buf_append_str(out, out->len > 0 ? "," : "");
     buf_append_str(out, kube_json_is(requirement, "operator", "DoesNotExist") ? "!" : "");
     buf_append_view(out, pod_text(requirement, "key"));
-    while ((value = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(value, kube_json_get(requirement, "values")) {
         buf_append_str(out, gap);
         buf_append_view(out, kube_json_str(value));
         gap = ",";
@@ -213,13 +208,11 @@ void kube_review_selectors(yyjson_mut_val *attributes,
     for (size_t i = 0; i < ARRAY_LEN(selectors); i++) {
         yyjson_mut_val *selector = kube_json_get(attributes, selectors[i]);
         yyjson_mut_val *list = kube_json_get(selector, "requirements");
-        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
         struct kvs_view raw = pod_text(selector, "rawSelector");
-        yyjson_mut_val *item;
         bool is_label = i == 1;
         size_t n_read = 0;
 
-        while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        JSON_EACH(item, list) {
             n_read += is_label ? append_label(labels, item) : append_field(fields, item);
         }
         if (n_read < yyjson_mut_arr_size(list) ||

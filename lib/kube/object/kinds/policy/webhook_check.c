@@ -96,14 +96,12 @@ static void check_hook_name(const struct check *hook)
 static bool conditions_are_kept(const struct check *root, const struct leniency *may)
 {
     yyjson_mut_val *hooks = kube_json_get(root->object, "webhooks");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(hooks);
     yyjson_mut_arr_iter old_it = yyjson_mut_arr_iter_with(may->old);
-    yyjson_mut_val *hook;
 
     if (may->old == NULL || yyjson_mut_arr_size(hooks) != yyjson_mut_arr_size(may->old)) {
         return false;
     }
-    while ((hook = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(hook, hooks) {
         if (!check_equal(root, kube_json_get(hook, "matchConditions"),
                          kube_json_get(yyjson_mut_arr_iter_next(&old_it), "matchConditions"))) {
             return false;

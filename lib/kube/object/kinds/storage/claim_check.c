@@ -16,14 +16,12 @@ void check_access_modes(const struct check *spec, const char *missing)
 {
     struct kube_path path = kube_path_child(spec->path, "accessModes");
     yyjson_mut_val *modes = kube_json_get(spec->object, "accessModes");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(modes);
-    yyjson_mut_val *mode;
     size_t n_others = 0;
 
     if (kube_json_is_empty(modes)) {
         kube_errors_required(spec->errors, &path, missing);
     }
-    while ((mode = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(mode, modes) {
         struct kvs_view text = check_text_of(mode);
 
         if (!check_is_among(text, access_modes, ARRAY_LEN(access_modes))) {

@@ -35,16 +35,14 @@ static void check_class_parameters(const struct check *root)
 {
     enum { PARAMETERS_MAX = 512, BYTES_MAX = 256 * 1024 };
     yyjson_mut_val *map = kube_json_get(root->object, "parameters");
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(map);
     struct kube_path path = kube_path_root("parameters");
-    yyjson_mut_val *key;
     size_t size = 0;
 
     if (yyjson_mut_obj_size(map) > PARAMETERS_MAX) {
         kube_errors_too_long(root->errors, &path, PARAMETERS_MAX);
         return;
     }
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, map) {
         if (kube_json_str(key).len == 0) {
             kube_errors_invalid(root->errors, &path, kube_bad_string(view_str("")),
                                 "field can not be empty.");

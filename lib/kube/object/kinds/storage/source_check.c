@@ -55,11 +55,9 @@ static bool is_reserved(struct kvs_view key)
 static void check_flex(const struct check *source, const struct source_owner *owner)
 {
     struct kube_path options = kube_path_child(source->path, "options");
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(source->object, "options"));
-    yyjson_mut_val *key;
 
     (void)owner;
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, kube_json_get(source->object, "options")) {
         struct kube_path path = kube_path_key(&options, kube_json_str(key));
 
         if (is_reserved(kube_json_str(key))) {

@@ -102,11 +102,9 @@ static bool is_cpu_target(yyjson_mut_val *metric)
 
 static yyjson_mut_val *metrics_of(struct kube_edit *e, yyjson_mut_val *metrics, bool is_status)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(metrics);
     yyjson_mut_val *list = yyjson_mut_arr(e->doc);
-    yyjson_mut_val *metric;
 
-    while ((metric = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(metric, metrics) {
         yyjson_mut_val *made;
 
         if (is_cpu_target(metric)) {

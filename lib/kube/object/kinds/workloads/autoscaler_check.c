@@ -322,11 +322,9 @@ static void check_cpu_target(const struct check *spec)
 /* Without pods, only Object and External metrics can trigger scaling up again. */
 static void check_scale_to_zero(const struct check *spec)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec->object, "metrics"));
     bool can_wake = kube_json_get_int(spec->object, "minReplicas", 1) != 0;
-    yyjson_mut_val *metric;
 
-    while ((metric = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(metric, kube_json_get(spec->object, "metrics")) {
         can_wake = can_wake || kube_json_is(metric, "type", "Object") ||
                    kube_json_is(metric, "type", "External");
     }

@@ -50,11 +50,9 @@ static void check_code(const struct check *code, void *ctx)
 
 static bool is_ordered(yyjson_mut_val *numbers)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(numbers);
     int64_t last = INT64_MIN;
-    yyjson_mut_val *number;
 
-    while ((number = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(number, numbers) {
         if (yyjson_mut_get_sint(number) < last) {
             return false;
         }

@@ -28,11 +28,9 @@ struct update {
 
 static unsigned conditions_of(yyjson_mut_val *status)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(status, "conditions"));
-    yyjson_mut_val *condition;
     unsigned bits = 0;
 
-    while ((condition = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(condition, kube_json_get(status, "conditions")) {
         for (size_t i = 0; i < ARRAY_LEN(types); i++) {
             if (kube_json_is(condition, "type", types[i]) &&
                 kube_json_is(condition, "status", "True")) {

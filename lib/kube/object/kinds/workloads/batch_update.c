@@ -54,11 +54,9 @@ with_resources(struct kube_edit *e, yyjson_mut_val *pod, yyjson_mut_val *from)
 
     e->failed = e->failed || copy == NULL;
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        yyjson_mut_arr_iter to = yyjson_mut_arr_iter_with(kube_json_get(copy, lists[i]));
         yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(from, lists[i]));
-        yyjson_mut_val *container;
 
-        while ((container = yyjson_mut_arr_iter_next(&to)) != NULL) {
+        JSON_EACH(container, kube_json_get(copy, lists[i])) {
             edit_copy(e, container, "resources",
                       kube_json_get(yyjson_mut_arr_iter_next(&it), "resources"));
         }

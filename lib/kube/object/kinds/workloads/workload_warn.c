@@ -63,13 +63,11 @@ void statefulset_warn(const struct kube_change *change, yyjson_mut_val *object, 
     struct kube_path path = kube_path_root("spec");
     struct kube_path list = kube_path_child(&path, "volumeClaimTemplates");
     yyjson_mut_val *spec = kube_json_get(object, "spec");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec, "volumeClaimTemplates"));
-    yyjson_mut_val *claim;
 
     daemonset_warn(change, object, out);
-    for (size_t i = 0; (claim = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
+    JSON_EACH(claim, kube_json_get(spec, "volumeClaimTemplates")) {
         yyjson_mut_val *amounts = kube_json_get(kube_json_get(claim, "spec"), "resources");
-        struct kube_path at = kube_path_index(&list, i);
+        struct kube_path at = kube_path_index(&list, JSON_INDEX(claim));
         struct kube_path resources =
             kube_path_child(&at, change->old == NULL ? "resources" : "Spec.resources");
 

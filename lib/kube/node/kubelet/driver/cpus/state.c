@@ -70,14 +70,8 @@ static void state_path(const struct cpus *m, char path[PATH_BYTES])
 /* Returns NULL, or what is wrong. */
 static const char *take_entries(struct cpus *m, yyjson_mut_val *entries)
 {
-    yyjson_mut_obj_iter pods = yyjson_mut_obj_iter_with(entries);
-    yyjson_mut_val *uid;
-
-    while ((uid = yyjson_mut_obj_iter_next(&pods)) != NULL) {
-        yyjson_mut_obj_iter containers = yyjson_mut_obj_iter_with(yyjson_mut_obj_iter_get_val(uid));
-        yyjson_mut_val *name;
-
-        while ((name = yyjson_mut_obj_iter_next(&containers)) != NULL) {
+    JSON_EACH_KEY(uid, entries) {
+        JSON_EACH_KEY(name, yyjson_mut_obj_iter_get_val(uid)) {
             struct kubelet_cpus cpus;
 
             if (!kubelet_cpus_parse(kube_json_str(yyjson_mut_obj_iter_get_val(name)), &cpus) ||

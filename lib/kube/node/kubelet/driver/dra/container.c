@@ -27,11 +27,7 @@ static bool selects(yyjson_mut_val *claim, const struct dra_use *u, const Dra__D
 
 static bool is_claimed(yyjson_mut_val *container, const struct dra_use *u, const Dra__Device *d)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(container, "resources"), "claims"));
-    yyjson_mut_val *claim;
-
-    while ((claim = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(claim, kube_json_get(kube_json_get(container, "resources"), "claims")) {
         if (selects(claim, u, d)) {
             return true;
         }
@@ -59,7 +55,7 @@ static bool is_mapped(const struct walk *w, const Dra__Device *d)
 {
     yyjson_mut_val *status = kube_claim_extended_status(pod_object(w->pod));
 
-    KUBE_EACH(mapping, kube_json_get(status, "requestMappings")) {
+    JSON_EACH(mapping, kube_json_get(status, "requestMappings")) {
         if (view_equal(kube_json_get_str(mapping, "containerName"),
                        kube_json_get_str(w->container, "name")) &&
             serves(d, kube_json_get_str(mapping, "requestName"))) {
@@ -184,11 +180,8 @@ static void add_health(struct walk w, yyjson_mut_val *claim, struct health_list 
 void dra_add_health(const struct pod *p, int container, struct health_list *list)
 {
     struct walk w = walk_begin(p, container);
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(w.container, "resources"), "claims"));
-    yyjson_mut_val *claim;
 
-    while ((claim = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(claim, kube_json_get(kube_json_get(w.container, "resources"), "claims")) {
         add_health(w, claim, list);
     }
 }

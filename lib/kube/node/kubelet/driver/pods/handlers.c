@@ -85,11 +85,7 @@ static void handler_timeout(struct loop_timer *timer)
 /* Appends the command's words, separated by spaces. */
 static void write_command(const struct handler *t, struct buf *to)
 {
-    yyjson_mut_arr_iter iter =
-        yyjson_mut_arr_iter_with(kube_json_get(handler_action(t, "exec"), "command"));
-    yyjson_mut_val *word;
-
-    while ((word = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(word, kube_json_get(handler_action(t, "exec"), "command")) {
         buf_append_str(to, to->len > 0 ? " " : "");
         buf_append_view(to, kube_json_str(word));
     }
@@ -149,11 +145,8 @@ static void exec_done(void *ctx, const struct cri_result *result)
 static struct kubelet_variables static_variables(const struct handler *t, struct arena *arena)
 {
     struct kubelet_variables variables = kubelet_variables_make(arena);
-    yyjson_mut_arr_iter iter =
-        yyjson_mut_arr_iter_with(kube_json_get(pod_container(t->pod, t->container), "env"));
-    yyjson_mut_val *item;
 
-    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(item, kube_json_get(pod_container(t->pod, t->container), "env")) {
         kubelet_variables_set(&variables, kube_json_get_str(item, "name"),
                               kube_json_get_str(item, "value"));
     }
@@ -166,10 +159,8 @@ static int
 read_command(const struct handler *t, yyjson_mut_val *command, struct arena *arena, const char **to)
 {
     struct kubelet_variables variables = static_variables(t, arena);
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(command);
-    yyjson_mut_val *word;
 
-    while ((word = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(word, command) {
         struct kvs_view text = kube_json_str(word);
         int err = t->is_hook ? 0 : kubelet_expand(arena, text, &variables, NULL, &text);
 
@@ -215,14 +206,11 @@ static int try_exec(struct handler *t)
 static uint16_t port_of(const struct handler *t, yyjson_mut_val *port)
 {
     yyjson_mut_val *ports = kube_json_get(pod_container(t->pod, t->container), "ports");
-    yyjson_mut_arr_iter iter;
-    yyjson_mut_val *item;
 
     if (!yyjson_mut_is_str(port)) {
         return (uint16_t)yyjson_mut_get_uint(port);
     }
-    yyjson_mut_arr_iter_init(ports, &iter);
-    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(item, ports) {
         if (kube_json_is(item, "name", yyjson_mut_get_str(port))) {
             return (uint16_t)kube_json_get_int(item, "containerPort", 0);
         }

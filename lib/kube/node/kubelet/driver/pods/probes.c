@@ -149,11 +149,7 @@ static yyjson_mut_val *reported_status(const struct prober *p)
     yyjson_mut_val *status = kube_json_get(pod_object(p->pod), "status");
 
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        yyjson_mut_arr_iter iter;
-        yyjson_mut_val *item;
-
-        yyjson_mut_arr_iter_init(kube_json_get(status, lists[i]), &iter);
-        while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        JSON_EACH(item, kube_json_get(status, lists[i])) {
             if (kube_json_is(item, "name", container_of_prober(p)->name)) {
                 return item;
             }

@@ -90,18 +90,13 @@ want_reference(struct pod *p, enum reference_kind kind, yyjson_mut_val *referenc
 
 static void want_variables(struct pod *p, yyjson_mut_val *container)
 {
-    yyjson_mut_arr_iter iter;
-    yyjson_mut_val *item;
-
-    yyjson_mut_arr_iter_init(kube_json_get(container, "env"), &iter);
-    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(item, kube_json_get(container, "env")) {
         yyjson_mut_val *from = kube_json_get(item, "valueFrom");
 
         want_reference(p, REFERENCE_CONFIG_MAP, kube_json_get(from, "configMapKeyRef"), "name");
         want_reference(p, REFERENCE_SECRET, kube_json_get(from, "secretKeyRef"), "name");
     }
-    yyjson_mut_arr_iter_init(kube_json_get(container, "envFrom"), &iter);
-    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(item, kube_json_get(container, "envFrom")) {
         want_reference(p, REFERENCE_CONFIG_MAP, kube_json_get(item, "configMapRef"), "name");
         want_reference(p, REFERENCE_SECRET, kube_json_get(item, "secretRef"), "name");
     }
@@ -121,14 +116,10 @@ static void want_claim(struct pod *p, yyjson_mut_val *volume)
 
 static void want_volume(struct pod *p, yyjson_mut_val *volume)
 {
-    yyjson_mut_arr_iter iter;
-    yyjson_mut_val *source;
-
     want_claim(p, volume);
     want_reference(p, REFERENCE_CONFIG_MAP, kube_json_get(volume, "configMap"), "name");
     want_reference(p, REFERENCE_SECRET, kube_json_get(volume, "secret"), "secretName");
-    yyjson_mut_arr_iter_init(kube_json_get(kube_json_get(volume, "projected"), "sources"), &iter);
-    while ((source = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(source, kube_json_get(kube_json_get(volume, "projected"), "sources")) {
         yyjson_mut_val *token = kube_json_get(source, "serviceAccountToken");
 
         want_reference(p, REFERENCE_CONFIG_MAP, kube_json_get(source, "configMap"), "name");
@@ -143,8 +134,6 @@ static void want_volume(struct pod *p, yyjson_mut_val *volume)
 static void want_all(struct pod *p)
 {
     yyjson_mut_val *spec = kube_json_get(pod_object(p), "spec");
-    yyjson_mut_arr_iter iter;
-    yyjson_mut_val *volume;
 
     LIST_FOREACH(it, &p->references)
     {
@@ -153,12 +142,10 @@ static void want_all(struct pod *p)
     for (size_t i = 0; i < p->worker->n_containers; i++) {
         want_variables(p, pod_container(p, (int)i));
     }
-    yyjson_mut_arr_iter_init(kube_json_get(spec, "volumes"), &iter);
-    while ((volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(volume, kube_json_get(spec, "volumes")) {
         want_volume(p, volume);
     }
-    yyjson_mut_arr_iter_init(kube_json_get(spec, "imagePullSecrets"), &iter);
-    while ((volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(volume, kube_json_get(spec, "imagePullSecrets")) {
         want_reference(p, REFERENCE_SECRET, volume, "name");
     }
     if (providers_use_accounts(p->kubelet) &&

@@ -58,10 +58,7 @@ static void log_failure(const struct answer *a, const char *why)
 /* Registries may repeat: the credentials of several providers are tried in turn. */
 static void query_take(struct providers_query *q, const struct answer *a)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(a->provided.registries);
-    yyjson_mut_val *key;
-
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, a->provided.registries) {
         (void)yyjson_mut_obj_add(a->owner.len > 0 ? q->of_account : q->of_node,
                                  kube_json_copy(q->doc, key),
                                  kube_json_copy(q->doc, yyjson_mut_obj_iter_get_val(key)));
@@ -117,8 +114,6 @@ static const char **command_of(const struct answer *a, struct arena *arena)
 {
     yyjson_mut_val *args = kube_json_get(a->provider, "args");
     const char **argv = arena_calloc(arena, yyjson_mut_arr_size(args) + 2, sizeof *argv);
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(args);
-    yyjson_mut_val *arg;
     size_t n = 0;
 
     if (argv == NULL) {
@@ -127,7 +122,7 @@ static const char **command_of(const struct answer *a, struct arena *arena)
     argv[n++] = arena_printf(arena, "%s/%.*s", a->kubelet->options.provider_dir,
                              PRINT_VIEW(kube_json_get_str(a->provider, "name")))
                     .data;
-    while ((arg = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(arg, args) {
         argv[n++] = yyjson_mut_get_str(arg);
     }
     return argv[0] != NULL ? argv : NULL;
@@ -256,10 +251,7 @@ static struct kvs_view account_name(const struct pod *p)
 
 bool providers_use_accounts(const struct kubelet *k)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(k->options.providers);
-    yyjson_mut_val *provider;
-
-    while ((provider = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(provider, k->options.providers) {
         if (kube_json_is_set(kube_json_get(provider, "tokenAttributes"))) {
             return true;
         }

@@ -112,13 +112,9 @@ static void gather_container(struct measuring *m,
 static void gather_volumes(struct measuring *m, const struct pod *p, struct kubelet_pod_usage *to)
 {
     yyjson_mut_val *all = kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes");
-    yyjson_mut_val *volume;
-    size_t i;
-    size_t n;
 
     to->volumes = arena_calloc(&m->arena, yyjson_mut_arr_size(all), sizeof *to->volumes);
-    yyjson_mut_arr_foreach(all, i, n, volume)
-    {
+    JSON_EACH(volume, all) {
         struct kvs_view name = kube_json_get_str(volume, "name");
         char path[PATH_BYTES];
 

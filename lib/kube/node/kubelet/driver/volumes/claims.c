@@ -153,11 +153,7 @@ static int check_host(const struct kubelet_claimed *found, struct kvs_error *err
 
 static bool is_for_one_pod(yyjson_mut_val *bound)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(bound, "spec"), "accessModes"));
-    yyjson_mut_val *mode;
-
-    while ((mode = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(mode, kube_json_get(kube_json_get(bound, "spec"), "accessModes")) {
         if (yyjson_mut_equals_str(mode, "ReadWriteOncePod")) {
             return true;
         }

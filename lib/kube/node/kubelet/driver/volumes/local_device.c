@@ -93,8 +93,6 @@ static bool is_busy(const struct device_mount *m)
 static const char *read_volume(struct device_mount *m, yyjson_mut_val *volume)
 {
     struct kubelet_claimed found;
-    yyjson_mut_arr_iter it;
-    yyjson_mut_val *option;
     const char *type;
     struct stat st;
 
@@ -112,8 +110,7 @@ static const char *read_volume(struct device_mount *m, yyjson_mut_val *volume)
     m->readonly = kube_json_get_bool(kube_json_get(volume, "persistentVolumeClaim"), "readOnly");
     buf_clear(&m->options);
     buf_append_str(&m->options, "defaults,");
-    it = yyjson_mut_arr_iter_with(found.mount_options);
-    while ((option = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(option, found.mount_options) {
         buf_printf(&m->options, "%.*s,", PRINT_VIEW(kube_json_str(option)));
     }
     if (m->options.failed) {

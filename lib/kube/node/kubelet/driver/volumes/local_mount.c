@@ -78,8 +78,6 @@ int claims_mount_local(struct pod *p,
                        char ret_path[PATH_BYTES],
                        struct kvs_error *error)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(found->mount_options);
-    yyjson_mut_val *option;
     unsigned long flags;
     struct statvfs st;
 
@@ -94,7 +92,7 @@ int claims_mount_local(struct pod *p,
     }
     /* A remount drops the restrictions that it does not repeat. These ST_ and MS_ bits agree. */
     flags = st.f_flag & (ST_RDONLY | ST_NOSUID | ST_NODEV | ST_NOEXEC);
-    while ((option = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(option, found->mount_options) {
         take_options(p, cri_text(kube_json_str(option).data), &flags);
     }
     flags |= readonly ? MS_RDONLY : 0;

@@ -81,11 +81,7 @@ write_payload(struct pod *p, yyjson_mut_val *volume, const char *path, struct kv
 
 yyjson_mut_val *volumes_find(const struct pod *p, struct kvs_view name)
 {
-    yyjson_mut_arr_iter iter;
-    yyjson_mut_val *volume;
-
-    yyjson_mut_arr_iter_init(kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes"), &iter);
-    while ((volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(volume, kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes")) {
         if (view_equal(kube_json_get_str(volume, "name"), name)) {
             return volume;
         }
@@ -192,10 +188,8 @@ static const char *unsupported_type(yyjson_mut_val *volume)
         "name",       "emptyDir", "configMap", "secret", "hostPath", "downwardAPI",
         "projected",  "csi",      "ephemeral", "nfs",    "image",    "persistentVolumeClaim",
         "flexVolume", "iscsi",    "fc"};
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(volume);
-    yyjson_mut_val *key;
 
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    JSON_EACH_KEY(key, volume) {
         size_t i = 0;
 
         while (i < ARRAY_LEN(known) && !yyjson_mut_equals_str(key, known[i])) {
@@ -252,10 +246,7 @@ static int prepare_volume(struct pod *p, yyjson_mut_val *volume, struct kvs_erro
 
 static bool is_listed(yyjson_mut_val *list, struct kvs_view name)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, list) {
         if (view_equal(kube_json_get_str(item, "name"), name)) {
             return true;
         }
