@@ -42,14 +42,12 @@ static struct cel_value make_object(struct cel_run *run)
 static struct cel_program *compile(const struct cel_env *env, const char *text)
 {
     struct cel_program *program;
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     if (cel_compile(env, view_str(text), 0, &program, &why) != 0) {
         fprintf(stderr, "%.*s\n", (int)why.len, (char *)why.data);
         exit(1);
     }
-    buf_fini(&why);
     return program;
 }
 

@@ -64,10 +64,9 @@ static void put_service(struct bench *b, unsigned i)
 /* `first`: of the endpoints' addresses, so that another one is another set of them. */
 static void put_slice(struct bench *b, unsigned i, unsigned n_endpoints, unsigned first)
 {
-    struct buf json;
+    BUF(json);
     char key[32];
 
-    buf_init(&json);
     (void)snprintf(key, sizeof key, "ns/slice-%u", i);
     buf_printf(&json,
                "{\"metadata\":{\"namespace\":\"ns\",\"labels\":{\"kubernetes.io/service-name\":"
@@ -81,7 +80,6 @@ static void put_slice(struct bench *b, unsigned i, unsigned n_endpoints, unsigne
     buf_append_str(&json, "]}");
     buf_append_u8(&json, '\0');
     put(b, PROXY_SLICES, key, (const char *)json.data);
-    buf_fini(&json);
 }
 
 /* What the driver does with a change. Returns the kernel's part in seconds. */

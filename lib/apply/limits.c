@@ -193,10 +193,8 @@ int limit_error(enum limit_of of)
 
 const char *limit_text(const struct kvs_limit *l, enum limit_of of, struct arena *arena)
 {
-    const char *text;
-    struct buf b;
+    BUF(b);
 
-    buf_init(&b);
     buf_printf(&b, "%s: at most ", kvs_strerror(limit_error(of)));
     switch (of) {
     case LIMIT_OF_KEYS:
@@ -211,9 +209,7 @@ const char *limit_text(const struct kvs_limit *l, enum limit_of of, struct arena
     }
     buf_append_str(&b, l->user.len > 0 ? " by user " : " under ");
     buf_append_json(&b, l->user.len > 0 ? l->user : l->prefix);
-    text = b.failed ? NULL : arena_strndup(arena, (const char *)b.data, b.len);
-    buf_fini(&b);
-    return text;
+    return b.failed ? NULL : arena_strndup(arena, (const char *)b.data, b.len);
 }
 
 void limit_encode(const struct kvs_limit *l, struct buf *to)

@@ -93,10 +93,9 @@ static int
 key_read(const char *file, enum jws_key_form form, struct auth_jwt *jwt, struct kvs_error *error)
 {
     struct jws_key *key = NULL;
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     err = text_file_read(file, KEY_BYTES_MAX, &text, error);
     if (err == 0 && text.len == 0) {
         err = fail(error, "empty key: ", file);
@@ -117,7 +116,6 @@ key_read(const char *file, enum jws_key_form form, struct auth_jwt *jwt, struct 
     if (text.len > 0) {
         explicit_bzero(text.data, text.len);
     }
-    buf_fini(&text);
     return err;
 }
 
@@ -173,15 +171,13 @@ int auth_jwt_sign(const struct auth_jwt *jwt,
                   struct buf *to)
 {
     uint64_t expires_s = now_s + jwt->ttl_s;
-    struct buf header;
-    struct buf claims;
+    BUF(header);
+    BUF(claims);
     int err;
 
     if (jwt->verify_only) {
         return KVS_E_INVALID;
     }
-    buf_init(&header);
-    buf_init(&claims);
     buf_printf(&header, "{\"alg\":\"%s\",\"typ\":\"JWT\"}", jws_method_name(jwt->method));
     buf_printf(&claims,
                "{\"exp\":%llu,\"revision\":%llu,\"username\":", (unsigned long long)expires_s,
@@ -191,8 +187,6 @@ int auth_jwt_sign(const struct auth_jwt *jwt,
     err = header.failed || claims.failed
               ? KVS_E_NOMEM
               : jws_sign(jwt->method, jwt->key, buf_view(&header), buf_view(&claims), to);
-    buf_fini(&header);
-    buf_fini(&claims);
     return err == KVS_E_TLS ? KVS_E_INTERNAL : err;
 }
 

@@ -31,6 +31,9 @@ void arena_set_chunk(struct arena *a, size_t chunk_bytes);
 /* Frees everything; the arena is as after init. */
 void arena_fini(struct arena *a);
 
+/* Declares an arena without a limit that is freed when it goes out of scope. */
+#define ARENA(name) KVS_CLEANUP(arena_fini) struct arena name = {0}
+
 /* Forgets everything handed out but keeps the newest chunk for reuse. */
 void arena_reset(struct arena *a);
 

@@ -20,6 +20,9 @@ struct buf {
 void buf_init(struct buf *b);
 void buf_fini(struct buf *b);
 
+/* Declares an empty buffer that is freed when it goes out of scope. */
+#define BUF(name) KVS_CLEANUP(buf_fini) struct buf name = {0}
+
 /* Empties the buffer and keeps its memory. */
 void buf_clear(struct buf *b);
 

@@ -30,13 +30,12 @@ void check_mismatch(struct checker *c,
                     const struct cel_type *a,
                     const struct cel_type *b)
 {
-    struct buf text;
+    BUF(text);
     size_t first_len;
 
     if (c->is_untyped) {
         return;
     }
-    buf_init(&text);
     cel_type_print(vars_resolve(&c->vars, a, true), &text);
     buf_append_u8(&text, 0);
     first_len = text.len;
@@ -50,7 +49,6 @@ void check_mismatch(struct checker *c,
         source_error(c->source, at, format, (char *)text.data, (char *)text.data + first_len);
 #pragma GCC diagnostic pop
     }
-    buf_fini(&text);
 }
 
 /* ---- names ---- */
@@ -316,9 +314,8 @@ static const struct cel_type *check_choice(struct checker *c, struct node *node)
         return plain(CEL_TYPE_DYN);
     }
     {
-        struct buf text;
+        BUF(text);
 
-        buf_init(&text);
         for (size_t i = 0; i < 3; i++) {
             buf_append_str(&text, i > 0 ? ", " : "");
             cel_type_print(vars_resolve(&c->vars, types[i], true), &text);
@@ -326,7 +323,6 @@ static const struct cel_type *check_choice(struct checker *c, struct node *node)
         source_error(c->source, node->at,
                      "found no matching overload for '_?_:_' applied to '(%.*s)'", (int)text.len,
                      text.data == NULL ? "" : (char *)text.data);
-        buf_fini(&text);
     }
     return plain(CEL_TYPE_ERROR);
 }

@@ -132,12 +132,11 @@ static const struct cel_type *unknown_function(struct checker *c, struct node *n
 static const struct cel_type *
 no_overload(struct checker *c, struct node *node, const struct call *call)
 {
-    struct buf text;
+    BUF(text);
 
     if (c->is_untyped || c->vars.no_memory) {
         return &cel_type_of[CEL_TYPE_DYN];
     }
-    buf_init(&text);
     for (size_t i = 0; i < node->u.call.n_args; i++) {
         if (i == 0 && !call->has_target) {
             buf_append_str(&text, "(");
@@ -153,7 +152,6 @@ no_overload(struct checker *c, struct node *node, const struct call *call)
     source_error(c->source, node->at, "found no matching overload for '%.*s' applied to '%.*s'",
                  (int)call->name.len, (const char *)call->name.data, (int)text.len,
                  text.data == NULL ? "" : (char *)text.data);
-    buf_fini(&text);
     return &cel_type_of[CEL_TYPE_ERROR];
 }
 
@@ -180,7 +178,7 @@ static bool takes_mixed(const struct checker *c, struct kvs_view name)
 static void keep_pattern(struct checker *c, const struct node *node)
 {
     const struct node *arg = node->u.call.n_args > 1 ? node->u.call.args[1] : NULL;
-    struct buf why;
+    BUF(why);
     int err;
 
     if (node->u.call.n_overloads == 0 || arg == NULL || arg->kind != NODE_CONST ||
@@ -188,14 +186,12 @@ static void keep_pattern(struct checker *c, const struct node *node)
         (node->u.call.overloads[0]->function->flags & CEL_HAS_PATTERN) == 0) {
         return;
     }
-    buf_init(&why);
     err = pattern_keep(c->patterns, c->arena, arg->u.constant.u.text, &why);
     if (err == KVS_E_NOMEM) {
         c->vars.no_memory = true;
     } else if (err != 0 && (c->env->features & CEL_STRICT) != 0) {
         check_refuse_constant(c, node, arg, buf_view(&why));
     }
-    buf_fini(&why);
 }
 
 const struct cel_type *check_call(struct checker *c, struct node *node)

@@ -38,7 +38,7 @@ bool cel_pattern_open(struct cel_run *run,
                       struct cel_pattern *ret_pattern,
                       struct cel_value *ret_error)
 {
-    struct buf why;
+    BUF(why);
     int err;
 
     *ret_pattern = (struct cel_pattern){0};
@@ -48,13 +48,11 @@ bool cel_pattern_open(struct cel_run *run,
             return true;
         }
     }
-    buf_init(&why);
     err = regex_new(text, &ret_pattern->own, &why);
     if (err != 0) {
         *ret_error = err == KVS_E_NOMEM ? cel_no_memory(run)
                                         : cel_fail(run, "%.*s", (int)why.len, (char *)why.data);
     }
-    buf_fini(&why);
     ret_pattern->regex = ret_pattern->own;
     return err == 0;
 }

@@ -67,17 +67,15 @@ static void login_end(struct remote_login *l, int code, const char *text)
 static int token_take(struct remote_login *l, struct kvs_view response)
 {
     struct kvs_auth_resp resp;
-    struct arena arena;
+    ARENA(arena);
     int err;
 
-    arena_init(&arena, 0);
     err = etcd_pb_decode_auth_token_resp(&arena, response, &resp);
     if (err == 0) {
         buf_clear(&l->token);
         buf_append_view(&l->token, resp.token);
         err = l->token.failed ? KVS_E_NOMEM : 0;
     }
-    arena_fini(&arena);
     return err;
 }
 
@@ -100,16 +98,14 @@ static void login_ready_cb(struct endpoint_wait *w, struct endpoint *ep)
 {
     struct remote_login *l = container_of(w, struct remote_login, wait);
     struct kvs_auth_req req = {.user = view_str(l->user), .password = view_str(l->password)};
-    struct buf message;
+    BUF(message);
     int err;
 
-    buf_init(&message);
     etcd_pb_encode_auth_authenticate_req(&message, &req);
     login_show(l->remote, ep); /* without the old token */
     err = message.failed ? KVS_E_NOMEM
                          : rpc_client_unary(ep->rpc, &l->rpc, "/etcdserverpb.Auth/Authenticate",
                                             buf_view(&message), LOGIN_TIMEOUT_MS);
-    buf_fini(&message);
     if (err != 0) {
         login_end(l, err, NULL);
     }

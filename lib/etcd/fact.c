@@ -91,7 +91,7 @@ static int member_fact(struct etcd_facts *f, struct kvs_view key, struct kvs_vie
 {
     struct kvs_member member;
     char id[17];
-    struct buf json;
+    BUF(json);
     bool removed;
     int err = stored_member(key, value, &f->arena, &member, &removed);
 
@@ -102,10 +102,8 @@ static int member_fact(struct etcd_facts *f, struct kvs_view key, struct kvs_vie
     if (removed) {
         return fact_add(f, "members_removed", view_str(id), view_str("removed"));
     }
-    buf_init(&json);
     member_write(&json, &member);
     err = json.failed ? KVS_E_NOMEM : fact_add(f, "members", view_str(id), buf_view(&json));
-    buf_fini(&json);
     return err;
 }
 

@@ -19,7 +19,7 @@ static int password_hash(struct etcd_replay *r,
                          struct arena *arena)
 {
     uint8_t salt[AUTH_SALT_BYTES];
-    struct buf hash;
+    BUF(hash);
     int err;
 
     if (request->auth.password.len > BCRYPT_PASSWORD_BYTES) {
@@ -27,12 +27,10 @@ static int password_hash(struct etcd_replay *r,
     }
     store_be64(salt, request->id);
     store_be64(salt + 8, index);
-    buf_init(&hash);
     err = auth_password_hash_salted(request->auth.password, AUTH_COST_DEFAULT, salt, &hash);
     if (err == 0) {
         err = arena_copy(arena, buf_view(&hash), &request->entry.u.auth.hash);
     }
-    buf_fini(&hash);
     return err;
 }
 

@@ -66,15 +66,13 @@ static const struct pb_message member_message = MESSAGE(member_fields, struct kv
 static int member_read(struct kvs_view json, struct arena *arena, struct kvs_member *ret_member)
 {
     struct kvs_view bytes;
-    struct buf buf;
+    BUF(buf);
     int err;
 
-    buf_init(&buf);
     err = pb_json_read(&member_message, json, &buf);
     if (err == 0) {
         err = arena_copy(arena, buf_view(&buf), &bytes);
     }
-    buf_fini(&buf);
     return err != 0 ? err : pb_decode(arena, bytes, &member_message, ret_member);
 }
 

@@ -12,8 +12,7 @@
 static const char *listed_value(struct arena *arena, const struct flag *flag, const char *given)
 {
     const struct flag_list *list = flag->target;
-    const char *copy;
-    struct buf text;
+    BUF(text);
 
     if (given == NULL) {
         return flag->default_text != NULL && flag->default_text[0] != '\0' ? flag->default_text
@@ -23,14 +22,11 @@ static const char *listed_value(struct arena *arena, const struct flag *flag, co
     if (flag->type != FLAG_LIST) {
         return given;
     }
-    buf_init(&text);
     for (size_t i = 0; i < list->n; i++) {
         buf_printf(&text, "%s%s", i == 0 ? "[" : ",", list->items[i]);
     }
     buf_append_str(&text, "]");
-    copy = text.failed ? NULL : arena_strndup(arena, (const char *)text.data, text.len);
-    buf_fini(&text);
-    return copy;
+    return text.failed ? NULL : arena_strndup(arena, (const char *)text.data, text.len);
 }
 
 static int listed_order(const void *a, const void *b)

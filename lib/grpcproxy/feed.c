@@ -363,14 +363,10 @@ static void asked_on_done(struct rpc_client_call *asked,
 
 static int feed_send(struct feed *feed, const struct kvs_watch_req *req)
 {
-    struct buf b;
-    int err;
+    BUF(b);
 
-    buf_init(&b);
     etcd_pb_encode_watch_req(&b, req);
-    err = b.failed ? KVS_E_NOMEM : rpc_client_send(&feed->asked, buf_view(&b));
-    buf_fini(&b);
-    return err;
+    return b.failed ? KVS_E_NOMEM : rpc_client_send(&feed->asked, buf_view(&b));
 }
 
 void feed_ask_progress(struct follower *w)

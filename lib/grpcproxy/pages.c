@@ -82,14 +82,13 @@ static void health_handle(struct pages *p, struct rpc_call *call)
     struct upstream *upstream = p->way->upstream;
     struct rpc_client *connection = upstream_pick(upstream, upstream_client_of(call));
     struct health_call *h = arena_calloc(rpc_call_arena(call), 1, sizeof *h);
-    struct buf b;
+    BUF(b);
     int err;
 
     if (connection == NULL) {
         health_reply(call, upstream_last_error(upstream));
         return;
     }
-    buf_init(&b);
     etcd_pb_encode_range_req(&b, &req);
     err = h == NULL || b.failed ? KVS_E_NOMEM : 0;
     if (err == 0) {
@@ -98,7 +97,6 @@ static void health_handle(struct pages *p, struct rpc_call *call)
         err = rpc_client_unary(connection, &h->asked, "/etcdserverpb.KV/Range", buf_view(&b),
                                PAGE_HEALTH_MS);
     }
-    buf_fini(&b);
     if (err != 0) {
         rpc_fail_err(call, err);
     }
@@ -156,7 +154,7 @@ static void metrics_handle(struct pages *p, struct rpc_call *call)
     struct upstream_address at;
     struct metrics_call *m = arena_calloc(rpc_call_arena(call), 1, sizeof *m);
     char host[NET_TEXT_MAX];
-    struct buf b;
+    BUF(b);
     int err;
 
     if (m == NULL) {
@@ -166,13 +164,11 @@ static void metrics_handle(struct pages *p, struct rpc_call *call)
     upstream_pick_address(p->way->upstream, upstream_client_of(call), &at);
     m->call = call;
     buf_init(&m->page);
-    buf_init(&b);
     buf_printf(&b, "GET /metrics HTTP/1.1\r\nhost: %s\r\nconnection: close\r\n\r\n",
                net_addr_text(at.addr, host));
     err = b.failed ? KVS_E_NOMEM
                    : rpc_exchange_start(p->way->loop, at.addr, at.tls, buf_view(&b), false,
                                         &metrics_ops, m, &m->exchange);
-    buf_fini(&b);
     if (err != 0) {
         rpc_fail_err(call, err);
     }

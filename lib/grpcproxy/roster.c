@@ -76,11 +76,9 @@ static void roster_on_renewal(struct rpc_client_call *asked, struct kvs_view mes
 {
     struct roster *r = container_of(asked, struct roster, asked);
     struct kvs_lease_keepalive_resp resp;
-    struct arena a;
+    ARENA(a);
 
-    arena_init(&a, 0);
     r->renewed = etcd_pb_decode_lease_keepalive_resp(&a, message, &resp) == 0 && resp.ttl_s > 0;
-    arena_fini(&a);
 }
 
 /* A stream for each renewal: it may go to another member. */
@@ -88,7 +86,7 @@ static void roster_renew(struct roster *r)
 {
     const struct kvs_lease_keepalive_req req = {r->lease};
     struct rpc_client *connection = upstream_pick(r->way->upstream, 0);
-    struct buf b;
+    BUF(b);
     int err;
 
     if (connection == NULL) {
@@ -98,7 +96,6 @@ static void roster_renew(struct roster *r)
     r->renewed = false;
     r->asked.on_done = roster_on_renewed;
     r->asked.on_message = roster_on_renewal;
-    buf_init(&b);
     etcd_pb_encode_lease_keepalive_req(&b, &req);
     err = b.failed
               ? KVS_E_NOMEM
@@ -111,7 +108,6 @@ static void roster_renew(struct roster *r)
     } else {
         rpc_client_cancel(&r->asked);
     }
-    buf_fini(&b);
 }
 
 static void roster_on_put(struct rpc_client_call *asked,
@@ -135,14 +131,11 @@ static void roster_put(struct roster *r)
 {
     const struct roster_entry entry = {view_str(r->address), view_str(r->name)};
     struct kvs_put_req req = {.lease = r->lease};
-    struct arena a;
-    struct buf key;
-    struct buf value;
+    ARENA(a);
+    BUF(key);
+    BUF(value);
     struct buf b;
 
-    arena_init(&a, 0);
-    buf_init(&key);
-    buf_init(&value);
     buf_init(&b);
     roster_write(&entry, r->prefix, &key, &value);
     req.key = buf_view(&key);
@@ -153,9 +146,6 @@ static void roster_put(struct roster *r)
     etcd_pb_encode_put_req(&b, &req);
     r->asked.on_done = roster_on_put;
     roster_ask(r, "/etcdserverpb.KV/Put", &b);
-    buf_fini(&key);
-    buf_fini(&value);
-    arena_fini(&a);
 }
 
 static void roster_on_granted(struct rpc_client_call *asked,
@@ -165,16 +155,14 @@ static void roster_on_granted(struct rpc_client_call *asked,
 {
     struct roster *r = container_of(asked, struct roster, asked);
     struct kvs_lease_grant_resp resp;
-    struct arena a;
+    ARENA(a);
 
-    arena_init(&a, 0);
     if (status == RPC_OK && etcd_pb_decode_lease_grant_resp(&a, response, &resp) == 0) {
         r->lease = resp.id;
         roster_go_on(r, roster_put, 1);
     } else {
         roster_fail(r, text);
     }
-    arena_fini(&a);
 }
 
 static void roster_grant(struct roster *r)

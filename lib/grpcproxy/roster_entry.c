@@ -44,9 +44,8 @@ void roster_write(const struct roster_entry *entry,
                   struct buf *to_key,
                   struct buf *to_value)
 {
-    struct buf metadata;
+    BUF(metadata);
 
-    buf_init(&metadata);
     buf_append_str(&metadata, "{\"name\":");
     buf_append_json(&metadata, entry->name);
     buf_append_str(&metadata, "}");
@@ -59,21 +58,16 @@ void roster_write(const struct roster_entry *entry,
     buf_append_json(to_value, buf_view(&metadata));
     buf_append_str(to_value, "}");
     to_value->failed = to_value->failed || metadata.failed;
-    buf_fini(&metadata);
 }
 
 static bool
 json_read(const struct pb_message *message, struct kvs_view json, struct arena *a, void *ret_m)
 {
     struct kvs_view wire;
-    struct buf b;
-    bool good;
+    BUF(b);
 
-    buf_init(&b);
-    good = pb_json_read(message, json, &b) == 0 && arena_copy(a, buf_view(&b), &wire) == 0 &&
+    return pb_json_read(message, json, &b) == 0 && arena_copy(a, buf_view(&b), &wire) == 0 &&
            pb_decode(a, wire, message, ret_m) == 0;
-    buf_fini(&b);
-    return good;
 }
 
 bool roster_read(struct kvs_view value, struct arena *a, struct roster_entry *ret_entry)

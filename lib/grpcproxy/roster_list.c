@@ -16,7 +16,7 @@ static void list_reply(struct list_call *c, struct roster_entry *entries, size_t
 {
     struct arena *a = rpc_call_arena(c->call);
     struct kvs_member_list_resp resp = {.n_members = n};
-    struct buf b;
+    BUF(b);
 
     resp.members = arena_calloc(a, n, sizeof *resp.members);
     if (resp.members == NULL) {
@@ -28,14 +28,12 @@ static void list_reply(struct list_call *c, struct roster_entry *entries, size_t
         resp.members[i].client_urls = &entries[i].address;
         resp.members[i].n_client_urls = 1;
     }
-    buf_init(&b);
     etcd_pb_encode_member_list_resp(&b, &resp);
     if (b.failed) {
         rpc_fail_err(c->call, KVS_E_NOMEM);
     } else {
         rpc_reply_copy(c->call, buf_view(&b));
     }
-    buf_fini(&b);
 }
 
 static void list_reply_self(struct list_call *c)
@@ -92,10 +90,9 @@ static int list_ask(struct list_call *c, struct rpc_client *connection)
     struct arena *a = rpc_call_arena(c->call);
     struct space entries; /* all keys below the prefix */
     struct kvs_range_req req = {0};
-    struct buf b;
+    BUF(b);
     int err;
 
-    buf_init(&b);
     buf_append_str(&b, c->roster->prefix);
     buf_append_str(&b, "/");
     err = b.failed ? KVS_E_NOMEM : arena_copy(a, buf_view(&b), &req.key);
@@ -113,7 +110,6 @@ static int list_ask(struct list_call *c, struct rpc_client *connection)
                        : rpc_client_unary(connection, &c->asked, "/etcdserverpb.KV/Range",
                                           buf_view(&b), LIST_MS);
     }
-    buf_fini(&b);
     return err;
 }
 

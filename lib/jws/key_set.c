@@ -87,9 +87,8 @@ static EVP_PKEY *pair_of_ec(yyjson_val *key)
         {"P-256", "prime256v1", 32}, {"P-384", "secp384r1", 48}, {"P-521", "secp521r1", 66}};
     OSSL_PARAM_BLD *params = OSSL_PARAM_BLD_new();
     EVP_PKEY *pair = NULL;
-    struct buf point;
+    BUF(point);
 
-    buf_init(&point);
     buf_append_u8(&point, 4); /* both coordinates follow */
     for (size_t i = 0; params != NULL && i < ARRAY_LEN(curves); i++) {
         if (yyjson_equals_str(yyjson_obj_get(key, "crv"), curves[i].name) &&
@@ -102,7 +101,6 @@ static EVP_PKEY *pair_of_ec(yyjson_val *key)
             pair = pair_make("EC", params);
         }
     }
-    buf_fini(&point);
     OSSL_PARAM_BLD_free(params);
     return pair;
 }
@@ -110,14 +108,12 @@ static EVP_PKEY *pair_of_ec(yyjson_val *key)
 static EVP_PKEY *pair_of_ed(yyjson_val *key)
 {
     EVP_PKEY *pair = NULL;
-    struct buf bytes;
+    BUF(bytes);
 
-    buf_init(&bytes);
     if (yyjson_equals_str(yyjson_obj_get(key, "crv"), "Ed25519") &&
         member_decode(key, "x", &bytes)) {
         pair = EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL, bytes.data, bytes.len);
     }
-    buf_fini(&bytes);
     return pair;
 }
 

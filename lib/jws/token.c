@@ -166,18 +166,14 @@ int jws_sign_detached(const struct jws_method *method,
                       struct kvs_view payload,
                       struct buf *to)
 {
-    struct buf text;
-    int err;
+    BUF(text);
 
-    buf_init(&text);
     base64url_encode(header, &text);
     buf_append_view(to, buf_view(&text));
     buf_append_u8(to, '.');
     buf_append_u8(&text, '.');
     base64url_encode(payload, &text);
-    err = text.failed || to->failed ? KVS_E_NOMEM : sign(method, key, buf_view(&text), to);
-    buf_fini(&text);
-    return err;
+    return text.failed || to->failed ? KVS_E_NOMEM : sign(method, key, buf_view(&text), to);
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -246,13 +242,12 @@ int jws_verify(const struct jws_method *method,
 {
     struct kvs_view parts[3];
     struct jws_header header;
-    struct buf part;
+    BUF(part);
     int err = KVS_E_INVALID;
 
     if (!token_split(token, parts) || !jws_key_fits(key, method)) {
         return KVS_E_INVALID;
     }
-    buf_init(&part);
     err = header_read(parts[0], &part, &header);
     if (err == 0 && header.method != method) {
         err = KVS_E_INVALID;
@@ -267,7 +262,6 @@ int jws_verify(const struct jws_method *method,
                   : KVS_E_INVALID;
     }
     err = part.failed ? KVS_E_NOMEM : err;
-    buf_fini(&part);
     if (err == 0 && !base64url_decode(parts[1], to)) {
         err = KVS_E_INVALID;
     }

@@ -61,26 +61,22 @@ static bool
 self_fill(X509 *cert, EVP_PKEY *key, const struct net_addr *hosts, size_t n, unsigned years)
 {
     X509_NAME *name = X509_get_subject_name(cert);
-    struct buf names;
-    bool ok;
+    BUF(names);
 
-    buf_init(&names);
     self_write_names(&names, hosts, n);
-    ok = !names.failed && X509_set_version(cert, X509_VERSION_3) == 1 && self_set_serial(cert) &&
-         X509_NAME_add_entry_by_txt(name, "O", MBSTRING_ASC, (const unsigned char *)"etcd", -1, -1,
-                                    0) == 1 &&
-         X509_set_issuer_name(cert, name) == 1 &&
-         X509_gmtime_adj(X509_getm_notBefore(cert), 0) != NULL &&
-         X509_time_adj_ex(X509_getm_notAfter(cert), (int)years * SELF_SIGNED_DAYS_OF_YEAR, 0,
-                          NULL) != NULL &&
-         X509_set_pubkey(cert, key) == 1 &&
-         self_add_extension(cert, NID_basic_constraints, "critical,CA:FALSE") &&
-         self_add_extension(cert, NID_key_usage, "critical,digitalSignature,keyEncipherment") &&
-         self_add_extension(cert, NID_ext_key_usage, "serverAuth,clientAuth") &&
-         self_add_extension(cert, NID_subject_alt_name, (const char *)names.data) &&
-         X509_sign(cert, key, EVP_sha256()) > 0;
-    buf_fini(&names);
-    return ok;
+    return !names.failed && X509_set_version(cert, X509_VERSION_3) == 1 && self_set_serial(cert) &&
+           X509_NAME_add_entry_by_txt(name, "O", MBSTRING_ASC, (const unsigned char *)"etcd", -1,
+                                      -1, 0) == 1 &&
+           X509_set_issuer_name(cert, name) == 1 &&
+           X509_gmtime_adj(X509_getm_notBefore(cert), 0) != NULL &&
+           X509_time_adj_ex(X509_getm_notAfter(cert), (int)years * SELF_SIGNED_DAYS_OF_YEAR, 0,
+                            NULL) != NULL &&
+           X509_set_pubkey(cert, key) == 1 &&
+           self_add_extension(cert, NID_basic_constraints, "critical,CA:FALSE") &&
+           self_add_extension(cert, NID_key_usage, "critical,digitalSignature,keyEncipherment") &&
+           self_add_extension(cert, NID_ext_key_usage, "serverAuth,clientAuth") &&
+           self_add_extension(cert, NID_subject_alt_name, (const char *)names.data) &&
+           X509_sign(cert, key, EVP_sha256()) > 0;
 }
 
 /* Writes `cert`, or `key` if that is NULL. Sets errno if the file cannot be written. */

@@ -100,12 +100,10 @@ static bool suites_use_as_go(SSL_CTX *ctx, const struct buf *old)
 static bool suites_apply(SSL_CTX *ctx, const char *names, bool as_go, struct kvs_error *error)
 {
     char unknown[SUITE_NAME_MAX] = "";
-    struct buf old;
-    struct buf tls13;
+    BUF(old);
+    BUF(tls13);
     bool ok;
 
-    buf_init(&old);
-    buf_init(&tls13);
     ok = suites_sort(names, as_go, &old, &tls13, unknown) &&
          (as_go ? suites_use_as_go(ctx, &old) : suites_use(ctx, &old, &tls13));
     if (!ok && error != NULL) {
@@ -116,8 +114,6 @@ static bool suites_apply(SSL_CTX *ctx, const char *names, bool as_go, struct kvs
                            : "none of the given cipher suites belongs to an allowed TLS version",
                        unknown);
     }
-    buf_fini(&old);
-    buf_fini(&tls13);
     ERR_clear_error();
     return ok;
 }

@@ -205,13 +205,12 @@ static int sweep_steps(struct batch *b, const struct gen_sweep *s, struct kvs_vi
 {
     struct kvs_view begin = s->begin;
     struct arena arena;
-    struct buf last;
+    BUF(last);
     uint64_t done = 0;
     size_t n = 0;
     int err;
 
     arena_init(&arena, 0);
-    buf_init(&last);
     while ((err = sweep_gather(b, s, begin, &arena, keys, &n)) == 0 && n > 0) {
         for (size_t i = 0; err == 0 && i < n; i++, done++) {
             err = sweep_key(b, keys[i], (struct rev){s->first.main, s->first.sub + (uint32_t)done});
@@ -225,7 +224,6 @@ static int sweep_steps(struct batch *b, const struct gen_sweep *s, struct kvs_vi
             break;
         }
     }
-    buf_fini(&last);
     arena_fini(&arena);
     return err != 0 || done == s->count
                ? err

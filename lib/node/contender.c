@@ -187,15 +187,13 @@ static void contender_join(struct contender *c)
     struct kvs_op put = {.type = KVS_OP_PUT};
     struct kvs_txn_req req = {
         .compares = &absent, .n_compares = 1, .success = &put, .n_success = 1};
-    struct buf key;
+    BUF(key);
     int err;
 
-    buf_init(&key);
     buf_append_view(&key, c->name);
     buf_printf(&key, "%" PRIx64, (uint64_t)c->lease);
     err = key.failed ? KVS_E_NOMEM
                      : arena_copy(rpc_call_arena(c->call->rpc), buf_view(&key), &c->key);
-    buf_fini(&key);
     absent.key = c->key;
     put.u.put = (struct kvs_put_req){.key = c->key, .value = c->value, .lease = c->lease};
     if (c->value.len > 0) {

@@ -45,12 +45,10 @@ static struct kvs_view donor_view(const struct buf *answer)
 
 static void donor_answer(struct kvs_node *k, struct peer_question *question, int status)
 {
-    struct buf answer;
+    BUF(answer);
 
-    buf_init(&answer);
     donor_describe(k, status, &answer);
     peer_question_answer(question, donor_view(&answer));
-    buf_fini(&answer);
 }
 
 static void donor_release(void *ctx, int fd)

@@ -26,12 +26,10 @@ static void join_describe(struct kvs_node *k, struct peer_question *question)
 {
     size_t n_members;
     const struct kvs_member *members = apply_members(node_apply(k->node), &n_members);
-    struct buf out;
+    BUF(out);
 
-    buf_init(&out);
     ident_info_encode(&out, members, n_members, replica_conf(node_replica(k->node)));
     peer_question_answer(question, out.failed ? (struct kvs_view){0} : buf_view(&out));
-    buf_fini(&out);
 }
 
 static void join_read_cb(struct node_read *read)

@@ -35,15 +35,13 @@ static int members_read(const struct kvs_node *k, struct buf *to)
 int kvs_node_members_load(const struct kvs_node *k, struct arena *arena, struct repair_members *ret)
 {
     const struct buf *known = &k->members.bytes;
-    struct buf file;
+    BUF(file);
     int err;
 
-    buf_init(&file);
     err = known->len > 0 ? 0 : members_read(k, &file);
     if (err == 0) {
         err = repair_members_decode(buf_view(known->len > 0 ? known : &file), arena, ret);
     }
-    buf_fini(&file);
     return err;
 }
 
@@ -73,14 +71,12 @@ static int members_write(const struct kvs_node *k)
 static void members_save_run(struct loop_work *w)
 {
     struct kvs_node *k = container_of(w, struct kvs_node, members.work);
-    struct buf file;
+    BUF(file);
 
-    buf_init(&file);
     k->members.error =
         members_read(k, &file) == 0 && view_equal(buf_view(&file), buf_view(&k->members.bytes))
             ? 0
             : members_write(k);
-    buf_fini(&file);
 }
 
 static void members_save_done(struct loop_work *w)
@@ -100,14 +96,12 @@ static void members_encode(struct kvs_node *k, struct buf *to)
     const struct kvs_member *members = apply_members(node_apply(k->node), &n_members);
     size_t n_removed;
     const uint64_t *removed = apply_members_removed(node_apply(k->node), &n_removed);
-    struct buf list;
+    BUF(list);
 
-    buf_init(&list);
     ident_info_encode(&list, members, n_members, replica_conf(node_replica(k->node)));
     if (n_members > 0 && !list.failed) { /* a joining member has none yet */
         repair_members_encode(to, k->cluster_id, k->member_id, removed, n_removed, buf_view(&list));
     }
-    buf_fini(&list);
 }
 
 void kvs_node_members_tick(struct kvs_node *k)

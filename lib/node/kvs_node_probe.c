@@ -144,12 +144,10 @@ void kvs_node_peer_link(void *ctx, uint64_t id, const struct net_addr *addr)
 
 void kvs_node_tell_levels(struct kvs_node *k, struct peer_question *question)
 {
-    struct buf report;
+    BUF(report);
 
-    buf_init(&report);
     node_levels_report(k->node, &report);
     peer_question_answer(question, report.failed ? (struct kvs_view){0} : buf_view(&report));
-    buf_fini(&report);
 }
 
 void kvs_node_end_probes(struct kvs_node *k, void (*then)(struct kvs_node *k))

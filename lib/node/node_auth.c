@@ -168,14 +168,10 @@ bool node_auth_is_change(enum kvs_auth_op op)
 /* What the client is to show from now on. */
 static int answer_token(struct node_auth *a)
 {
-    struct buf token;
-    int err;
+    BUF(token);
 
-    buf_init(&token);
     auth_token_write(a->secret, mvcc_applied_index(a->node->mvcc), &token);
-    err = token.failed ? KVS_E_NOMEM : arena_copy(a->arena, buf_view(&token), &a->resp.token);
-    buf_fini(&token);
-    return err;
+    return token.failed ? KVS_E_NOMEM : arena_copy(a->arena, buf_view(&token), &a->resp.token);
 }
 
 static void auth_write_cb(struct node_write *w)
@@ -245,16 +241,14 @@ static void password_run(struct node_work *w)
  * password was read is told by the revision in it. */
 static int answer_jwt(struct node_auth *a)
 {
-    struct buf token;
+    BUF(token);
     int err;
 
-    buf_init(&token);
     err = auth_jwt_sign(a->node->config.jwt, a->req.user, a->checked, wall_ms(a->node) / 1000,
                         &token);
     if (err == 0) {
         err = arena_copy(a->arena, buf_view(&token), &a->resp.token);
     }
-    buf_fini(&token);
     a->resp.header = node_header(a->node);
     return err;
 }

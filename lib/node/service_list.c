@@ -74,19 +74,17 @@ static int list_send(struct list_call *l, struct list_resp *resp)
     bool is_cut = l->req.limit > 0 && l->req.limit <= l->page;
     struct kvs_range_resp *r = &resp->range_response;
     bool last = !r->more || is_cut || l->req.count_only;
-    struct buf b;
+    BUF(b);
     int err;
 
     r->header = last ? node_header(l->service->node) : (struct kvs_header){0};
     r->count = last ? l->count : 0;
     r->more = last && r->more;
-    buf_init(&b);
     pb_encode(&b, &list_resp_pb, resp);
     err = b.failed ? KVS_E_NOMEM : rpc_stream_send_copy(l->stream.call, buf_view(&b));
     if (err == 0 && !last) {
         err = list_go_on(l, r, b.len);
     }
-    buf_fini(&b);
     if (err == 0 && last) {
         l->ended = true;
         rpc_stream_finish(l->stream.call, RPC_OK, NULL);
@@ -99,11 +97,10 @@ static int list_step(struct list_call *l)
     struct kvs_range_req req = l->req;
     struct list_resp resp;
     struct mvcc_read read;
-    struct arena arena;
+    ARENA(arena);
     int err;
 
     req.limit = l->req.limit > 0 && l->req.limit < l->page ? l->req.limit : l->page;
-    arena_init(&arena, 0);
     mvcc_read_begin(node_mvcc(l->service->node), &read);
     err = mvcc_range(&read, &req, &arena, &resp.range_response);
     if (err == 0) {
@@ -111,7 +108,6 @@ static int list_step(struct list_call *l)
         err = list_send(l, &resp);
     }
     mvcc_read_end(&read);
-    arena_fini(&arena);
     return err;
 }
 

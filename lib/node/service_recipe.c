@@ -223,10 +223,9 @@ static int recipe_range(struct arena *arena,
                         struct kvs_view *ret_from,
                         struct kvs_view *ret_end)
 {
-    struct buf b;
+    BUF(b);
     int err;
 
-    buf_init(&b);
     buf_append_view(&b, name);
     buf_append_str(&b, "/");
     err = b.failed ? KVS_E_NOMEM : arena_copy(arena, buf_view(&b), ret_from);
@@ -234,7 +233,6 @@ static int recipe_range(struct arena *arena,
         b.data[b.len - 1]++;
         err = arena_copy(arena, buf_view(&b), ret_end);
     }
-    buf_fini(&b);
     return err;
 }
 
@@ -311,20 +309,16 @@ static int observer_tell(struct observer *o)
 {
     struct node *n = o->service->node;
     struct recipe_resp resp = {.header = node_header(n), .has_kv = true};
-    struct arena arena;
-    struct buf b;
+    ARENA(arena);
+    BUF(b);
     int err;
 
-    arena_init(&arena, 0);
-    buf_init(&b);
     err = recipe_find_leader(n, o->from, o->end, &arena, &resp.kv);
     if (err == 0 && resp.kv.mod_revision != o->told) {
         o->told = resp.kv.mod_revision;
         pb_encode(&b, &recipe_pb_leader_resp, &resp);
         err = b.failed ? KVS_E_NOMEM : rpc_stream_send_copy(o->stream.call, buf_view(&b));
     }
-    buf_fini(&b);
-    arena_fini(&arena);
     return err == KVS_E_NOT_FOUND || err == KVS_E_CLOSED ? 0 : err;
 }
 

@@ -42,21 +42,17 @@ static int refuse_script(const struct regex_reader *reader, size_t at)
 {
     const char *text = (const char *)reader->out->data;
     size_t begin = at;
-    struct buf script;
-    int err;
+    BUF(script);
 
     while (begin > 0 && text[begin] != ':') {
         begin--;
     }
-    buf_init(&script);
     buf_append_str(&script, "\\p{");
     buf_append(&script, text + begin + 1, at - begin - 1);
-    err = script.failed
-              ? KVS_E_NOMEM
-              : regex_refuse(reader, "invalid character class range", (const char *)script.data,
-                             (const char *)script.data + script.len);
-    buf_fini(&script);
-    return err;
+    return script.failed
+               ? KVS_E_NOMEM
+               : regex_refuse(reader, "invalid character class range", (const char *)script.data,
+                              (const char *)script.data + script.len);
 }
 
 static int compile_failed(const struct regex_reader *reader, int code, size_t at)

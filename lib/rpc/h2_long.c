@@ -249,11 +249,10 @@ static bool long_finish(struct h2_long *l)
 {
     struct field_reader r = {l->block.data, l->block.data + l->block.len};
     unsigned number = 0;
-    struct buf fields;
+    BUF(fields);
     struct buf frames;
     bool ok = true;
 
-    buf_init(&fields);
     buf_init(&frames);
     while (ok && r.at < r.end) {
         ok = long_field(l, &r, &number, &fields);
@@ -262,7 +261,6 @@ static bool long_finish(struct h2_long *l)
         long_write_frames(l, buf_view(&fields), &frames);
     }
     ok = ok && !fields.failed && !frames.failed && !l->values.failed && !l->block.failed;
-    buf_fini(&fields);
     buf_fini(&l->block);
     l->block = frames;
     l->in_block = false;

@@ -42,15 +42,11 @@ void socket_free(struct rpc_socket *s)
 
 static int socket_write(struct rpc_call *c, enum websocket_opcode opcode, struct kvs_view data)
 {
-    struct buf frame;
-    int err;
+    BUF(frame);
 
-    buf_init(&frame);
     websocket_put_head(&frame, opcode, data.len);
     buf_append_view(&frame, data);
-    err = frame.failed ? KVS_E_NOMEM : rpc_http_write(c, buf_view(&frame));
-    buf_fini(&frame);
-    return err;
+    return frame.failed ? KVS_E_NOMEM : rpc_http_write(c, buf_view(&frame));
 }
 
 int socket_send(struct rpc_call *c, struct kvs_view line)
@@ -61,14 +57,10 @@ int socket_send(struct rpc_call *c, struct kvs_view line)
 
 int rpc_http_begin_message(struct rpc_call *c, bool is_text, size_t len)
 {
-    struct buf head;
-    int err;
+    BUF(head);
 
-    buf_init(&head);
     websocket_put_head(&head, is_text ? WEBSOCKET_TEXT : WEBSOCKET_BINARY, len);
-    err = head.failed ? KVS_E_NOMEM : rpc_http_write(c, buf_view(&head));
-    buf_fini(&head);
-    return err;
+    return head.failed ? KVS_E_NOMEM : rpc_http_write(c, buf_view(&head));
 }
 
 void socket_write_close(struct rpc_call *c)
@@ -107,10 +99,9 @@ static void socket_request(struct rpc_call *c, struct kvs_view request)
 static void socket_message(struct rpc_call *c)
 {
     struct buf *message = &c->socket->message;
-    struct buf request;
+    BUF(request);
     int err;
 
-    buf_init(&request);
     err = pb_json_read(c->translation->request, buf_view(message), &request);
     buf_fini(message); /* the next one may be days away */
     buf_init(message);
@@ -121,7 +112,6 @@ static void socket_message(struct rpc_call *c)
     } else {
         socket_request(c, buf_view(&request));
     }
-    buf_fini(&request);
 }
 
 static void socket_collect(struct rpc_call *c, const struct websocket_part *part)

@@ -168,14 +168,11 @@ static int answer_runtime(void)
                                                 .interface = getenv("CNI_IFNAME")};
     struct cni_fault fault = {0};
     struct cni_call call;
-    struct arena arena;
-    struct buf input;
-    struct buf answer;
+    ARENA(arena);
+    BUF(input);
+    BUF(answer);
     int code;
 
-    arena_init(&arena, 0);
-    buf_init(&input);
-    buf_init(&answer);
     if (environment.command != NULL && strcmp(environment.command, "VERSION") != 0) {
         read_input(&input);
     }
@@ -193,9 +190,6 @@ static int answer_runtime(void)
         (void)fwrite(answer.data, 1, answer.len, stdout);
     }
     code = fflush(stdout) == 0 && !answer.failed && code == 0 ? 0 : 1;
-    buf_fini(&answer);
-    buf_fini(&input);
-    arena_fini(&arena);
     return code;
 }
 
@@ -205,12 +199,10 @@ static int restore_host_ports(void)
     struct cni_fault fault = {0};
     struct cni_records records;
     struct cni_call call;
-    struct arena arena;
-    struct buf input;
+    ARENA(arena);
+    BUF(input);
     int code;
 
-    arena_init(&arena, 0);
-    buf_init(&input);
     read_input(&input);
     code = cni_network_read(buf_view(&input), &arena, &call, &fault);
     /* Without the folder there has been no pod. */
@@ -223,8 +215,6 @@ static int restore_host_ports(void)
     if (code != 0) {
         (void)fprintf(stderr, "keelson-cni: %s\n", fault.msg);
     }
-    buf_fini(&input);
-    arena_fini(&arena);
     return code == 0 ? 0 : 1;
 }
 

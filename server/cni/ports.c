@@ -122,9 +122,8 @@ int ports_apply(const struct cni_records *r, const struct cni_call *call, struct
     int code = 0;
 
     for (int six = 0; code == 0 && six < 2; six++) {
-        struct buf script;
+        BUF(script);
 
-        buf_init(&script);
         ports_script(r, call, six != 0, &script);
         buf_append(&script, "", 1);
         if (script.failed ||
@@ -132,7 +131,6 @@ int ports_apply(const struct cni_records *r, const struct cni_call *call, struct
             code = cni_fail(fault, CNI_FAILED, "host ports: %.200s",
                             script.failed ? "out of memory" : error.msg);
         }
-        buf_fini(&script);
     }
     if (code == 0 && call->command == CNI_ADD && call->n_ports > 0 && call->has_subnet[0]) {
         code = route_loopback(call, fault);

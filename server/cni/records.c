@@ -240,18 +240,14 @@ static void print_ports(const struct cni_call *call, bool is_six, struct buf *to
 static int record_write(struct cni_records *r, struct cni_record *record, struct cni_fault *fault)
 {
     char name[KUBE_IP_TEXT_MAX];
-    struct buf text;
-    int code;
+    BUF(text);
 
     (void)kube_ip_print(&record->ip, name);
-    buf_init(&text);
     buf_printf(&text, "%s\r\n%s\r\n%s\r\n%s", record->container, record->interface, record->link,
                record->ports);
-    code = text.failed || text.len >= RECORD_BYTES_MAX
+    return text.failed || text.len >= RECORD_BYTES_MAX
                ? cni_fail(fault, CNI_FAILED, "too many host ports")
                : write_text(r, name, buf_view(&text), fault);
-    buf_fini(&text);
-    return code;
 }
 
 int records_take(struct cni_records *r,
@@ -268,19 +264,17 @@ int records_take(struct cni_records *r,
                                 .link = link};
     const char *last = read_text(r, last_name);
     char name[KUBE_IP_TEXT_MAX];
-    struct buf ports;
+    BUF(ports);
     int code;
 
     if (last == NULL || !find_free(r, range, last, &record.ip)) {
         (void)kube_ip_range_print(range, name);
         return cni_fail(fault, CNI_TRY_AGAIN, "all addresses of %s are in use", name);
     }
-    buf_init(&ports);
     print_ports(call, is_six, &ports);
     record.ports = ports.failed     ? NULL
                    : ports.len == 0 ? ""
                                     : arena_strndup(r->arena, (char *)ports.data, ports.len);
-    buf_fini(&ports);
     code = record.ports == NULL ? cni_fail(fault, CNI_FAILED, "out of memory")
                                 : record_write(r, &record, fault);
     if (code != 0) {

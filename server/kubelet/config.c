@@ -199,16 +199,12 @@ static bool is_listed(const char *list, struct kvs_view word)
 
 static bool is_done_anyway(const struct field *f, yyjson_mut_val *value)
 {
-    struct buf json;
-    bool listed;
+    BUF(json);
 
     if (!yyjson_mut_is_bool(value) && kube_json_is_zero(value)) {
         return true;
     }
-    buf_init(&json);
-    listed = kube_json_write(&json, value) == 0 && is_listed(f->values, buf_view(&json));
-    buf_fini(&json);
-    return listed;
+    return kube_json_write(&json, value) == 0 && is_listed(f->values, buf_view(&json));
 }
 
 static bool has_type(yyjson_mut_val *value, enum field_type type)

@@ -27,16 +27,14 @@ int config_files_parse(yyjson_mut_doc *doc,
 {
     const struct kube_json_limits limits = kube_json_limits_default();
     struct kvs_error why = {0};
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     err = text_file_read(path, KUBE_JSON_BYTES_MAX, &text, error);
     if (err == 0 &&
         (err = kube_yaml_read_into(doc, buf_view(&text), &limits, ret_value, NULL, &why)) != 0) {
         config_files_blame(path, view_str(why.msg), error);
     }
-    buf_fini(&text);
     return err;
 }
 
@@ -74,10 +72,9 @@ static size_t count_documents(yyjson_mut_doc *doc, const char *path)
     struct kvs_view rest = {0};
     struct kvs_view document;
     yyjson_mut_val *value;
-    struct buf text;
+    BUF(text);
     size_t n = 0;
 
-    buf_init(&text);
     if (text_file_read(path, KUBE_JSON_BYTES_MAX, &text, NULL) == 0) {
         rest = buf_view(&text);
     }
@@ -85,7 +82,6 @@ static size_t count_documents(yyjson_mut_doc *doc, const char *path)
         n += kube_yaml_read_into(doc, document, &limits, &value, NULL, NULL) == 0 &&
              !yyjson_mut_is_null(value);
     }
-    buf_fini(&text);
     return n;
 }
 
@@ -94,15 +90,13 @@ static int
 merge_file(yyjson_mut_doc *doc, yyjson_mut_val *config, const char *path, struct kvs_error *error)
 {
     yyjson_mut_val *patch;
-    struct buf warnings;
-    struct buf why;
+    BUF(warnings);
+    BUF(why);
     int err = read_config(doc, path, &patch, error);
 
     if (err != 0) {
         return err;
     }
-    buf_init(&warnings);
-    buf_init(&why);
     if (!kube_json_is(patch, "apiVersion", "kubelet.config.k8s.io/v1beta1")) {
         buf_append_str(&why, "apiVersion must be kubelet.config.k8s.io/v1beta1");
         err = KVS_E_INVALID;
@@ -115,8 +109,6 @@ merge_file(yyjson_mut_doc *doc, yyjson_mut_val *config, const char *path, struct
     if (err != 0) {
         config_files_blame(path, why.len > 0 ? buf_view(&why) : view_str(kvs_strerror(err)), error);
     }
-    buf_fini(&warnings);
-    buf_fini(&why);
     return err;
 }
 

@@ -50,10 +50,9 @@ static bool read_line(const char *path, unsigned skip, char line[LINE_MAX_BYTES]
 
 static int check_kernel(struct kvs_error *error)
 {
-    struct buf wrong;
+    BUF(wrong);
     int err = 0;
 
-    buf_init(&wrong);
     for (size_t i = 0; i < ARRAY_LEN(tunables); i++) {
         char path[LINE_MAX_BYTES];
         char value[LINE_MAX_BYTES];
@@ -69,7 +68,6 @@ static int check_kernel(struct kvs_error *error)
                        "protectKernelDefaults: the kernel must have these settings:%.*s",
                        (int)wrong.len, (const char *)wrong.data);
     }
-    buf_fini(&wrong);
     return err;
 }
 

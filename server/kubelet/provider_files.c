@@ -15,14 +15,12 @@ static int
 read_file(yyjson_mut_doc *doc, const char *path, yyjson_mut_val *all, struct kvs_error *error)
 {
     yyjson_mut_val *config;
-    struct buf why;
+    BUF(why);
     int err = config_files_parse(doc, path, &config, error);
 
-    buf_init(&why);
     if (err == 0 && (err = kubelet_providers_take(config, all, &why)) != 0) {
         config_files_blame(path, buf_view(&why), error);
     }
-    buf_fini(&why);
     return err;
 }
 

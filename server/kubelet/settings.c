@@ -479,18 +479,16 @@ static void print_warnings(struct buf *lines)
 static int read_known(struct reader *r)
 {
     struct buf warnings;
-    struct buf why;
+    BUF(why);
     int err;
 
     buf_init(&warnings);
-    buf_init(&why);
     err = kubelet_config_check(r->config, &warnings, &why);
     print_warnings(&warnings);
     if (err != 0) {
         (void)snprintf(r->error->msg, sizeof r->error->msg, "%.*s", (int)why.len,
                        (const char *)why.data);
     }
-    buf_fini(&why);
     return err;
 }
 
@@ -627,11 +625,10 @@ static int merge_eviction(struct kubelet_settings *s)
 
 int settings_check(struct kubelet_settings *s, struct kvs_error *error)
 {
-    struct buf why;
+    BUF(why);
     int err;
 
     apply_gates(s);
-    buf_init(&why);
     err = apply_reserved_cpus(s, &why);
     if (err == 0 && s->cgroup_driver[0] != '\0' && strcmp(s->cgroup_driver, "cgroupfs") != 0 &&
         strcmp(s->cgroup_driver, "systemd") != 0) {
@@ -651,7 +648,6 @@ int settings_check(struct kubelet_settings *s, struct kvs_error *error)
     if (err != 0) {
         (void)snprintf(error->msg, sizeof error->msg, "%.*s", (int)why.len, (const char *)why.data);
     }
-    buf_fini(&why);
     return err != 0 ? err : process_flags_settle(&s->process, error);
 }
 

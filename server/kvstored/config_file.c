@@ -141,16 +141,14 @@ static int reader_items(struct reader *r, const struct flag *flag, struct buf *a
 
 static int reader_list(struct reader *r, const struct flag *flag, const yaml_event_t *list)
 {
-    struct buf all;
+    BUF(all);
     int err;
 
-    buf_init(&all);
     err = reader_items(r, flag, &all);
     if (err == 0 && all.len > 0) {
         err =
             reader_assign(r, flag, arena_strndup(r->texts, (const char *)all.data, all.len), list);
     }
-    buf_fini(&all);
     return err;
 }
 
@@ -299,10 +297,9 @@ int config_file_load(const char *path,
                      struct kvs_error *ret_error)
 {
     struct reader r = {.path = path, .flags = flags, .texts = texts, .error = ret_error};
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     err = text_file_read(path, FILE_BYTES_MAX, &text, ret_error);
     if (err == 0) {
         err = yaml_events_init(&r.events, view_make(text.data, text.len));
@@ -311,6 +308,5 @@ int config_file_load(const char *path,
         err = reader_document(&r);
         yaml_events_fini(&r.events);
     }
-    buf_fini(&text);
     return err;
 }

@@ -296,10 +296,9 @@ static int config_parse(const struct reader *r,
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
     struct kvs_error why = {.msg = "out of memory"};
     yyjson_mut_val *root;
-    struct buf twice;
+    BUF(twice);
     int err;
 
-    buf_init(&twice);
     err = doc == NULL ? KVS_E_NOMEM : kube_yaml_read_into(doc, text, &limits, &root, &twice, &why);
     if (err != 0) {
         err = config_fail(r, "%s", why.msg);
@@ -308,7 +307,6 @@ static int config_parse(const struct reader *r,
     } else {
         err = config_apply(r, root, kind, fields);
     }
-    buf_fini(&twice);
     yyjson_mut_doc_free(doc);
     return err;
 }
@@ -321,10 +319,9 @@ int config_file_read(const char *flag,
 {
     const struct reader r = {flag, path, error};
     struct kvs_error why = {0};
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     err = text_file_read(path, CONFIG_FILE_MAX, &text, &why);
     if (err != 0) {
         err = error->code = KVS_E_INVALID;
@@ -332,6 +329,5 @@ int config_file_read(const char *flag,
     } else {
         err = config_parse(&r, buf_view(&text), kind, fields);
     }
-    buf_fini(&text);
     return err;
 }

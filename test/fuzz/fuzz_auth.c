@@ -46,32 +46,28 @@ static void fuzz_simple(struct kvs_view text)
     struct kvs_view again;
     uint64_t index;
     uint64_t index_again;
-    struct buf token;
+    BUF(token);
 
     if (!auth_token_read(text, &secret, &index)) {
         return;
     }
     kvs_assert(secret.len == AUTH_SECRET_LEN);
-    buf_init(&token);
     auth_token_write(secret.data, index, &token);
     kvs_assert(auth_token_read(buf_view(&token), &again, &index_again));
     kvs_assert(view_equal(secret, again) && index == index_again);
-    buf_fini(&token);
 }
 
 static bool read_web(const struct auth_jwt *jwt, struct kvs_view token)
 {
     struct auth_claims claims;
-    struct buf memory;
+    BUF(memory);
     bool good;
 
-    buf_init(&memory);
     good = auth_jwt_read(jwt, token, NOW_S, &memory, &claims);
     if (good) {
         kvs_assert(claims.expires_s > NOW_S);
         kvs_assert(claims.user.len == 0 || claims.user.data != NULL);
     }
-    buf_fini(&memory);
     return good;
 }
 
@@ -79,9 +75,8 @@ static void fuzz_claims(const struct auth_jwt *jwt, struct kvs_view claims)
 {
     uint8_t sum[EVP_MAX_MD_SIZE];
     unsigned len = 0;
-    struct buf token;
+    BUF(token);
 
-    buf_init(&token);
     base64url_encode(view_str("{\"alg\":\"HS256\",\"typ\":\"JWT\"}"), &token);
     buf_append_u8(&token, '.');
     base64url_encode(claims, &token);
@@ -90,7 +85,6 @@ static void fuzz_claims(const struct auth_jwt *jwt, struct kvs_view claims)
     buf_append_u8(&token, '.');
     base64url_encode(view_make(sum, len), &token);
     (void)read_web(jwt, buf_view(&token));
-    buf_fini(&token);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

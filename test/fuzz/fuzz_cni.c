@@ -15,9 +15,8 @@ static void check_answer(const struct cni_call *call, const struct cni_fault *fa
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
     yyjson_mut_doc *doc;
-    struct buf answer;
+    BUF(answer);
 
-    buf_init(&answer);
     if (fault->code != 0) {
         answer_fault(call, fault, &answer);
     } else if (call->command == CNI_ADD) {
@@ -27,7 +26,6 @@ static void check_answer(const struct cni_call *call, const struct cni_fault *fa
     }
     kvs_assert(kube_json_read(buf_view(&answer), &limits, kube_json_heap(), &doc, NULL) == 0);
     yyjson_mut_doc_free(doc);
-    buf_fini(&answer);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -38,14 +36,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .container = "c1", .netns = "/var/run/netns/c1", .interface = "eth0"};
     struct cni_fault fault = {0};
     struct cni_call call = {0};
-    struct arena arena;
+    ARENA(arena);
     int code;
 
     if (size == 0) {
         return 0;
     }
     environment.command = commands[data[0] % 4];
-    arena_init(&arena, 0);
     code = cni_call_read(&environment, view_make(data + 1, size - 1), &arena, &call, &fault);
     kvs_assert(code == fault.code && memchr(fault.msg, '\0', sizeof fault.msg) != NULL);
     if (code == 0 && call.command == CNI_DEL) { /* succeeds also with what ADD refuses */
@@ -55,6 +52,5 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         (void)answer_has(call.previous, &ip);
     }
     check_answer(&call, &fault);
-    arena_fini(&arena);
     return 0;
 }

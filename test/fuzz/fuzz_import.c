@@ -93,14 +93,13 @@ static void read_restored(const uint8_t *data, size_t size, struct arena *arena)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct arena arena;
+    ARENA(arena);
     struct etcd_request request;
     uint8_t *copy;
 
     if (size < 2) {
         return 0;
     }
-    arena_init(&arena, 0);
     copy = malloc(size - 1);
     kvs_assert(copy != NULL);
     memcpy(copy, data + 1, size - 1);
@@ -121,6 +120,5 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         import_directory(view_make(copy, size - 1));
     }
     free(copy);
-    arena_fini(&arena);
     return 0;
 }

@@ -36,12 +36,10 @@ static void fuzz_review(struct kvs_view body)
     struct kube_review_answer answer = {0};
     struct kube_status status;
     yyjson_mut_val *patched;
-    struct buf warnings;
-    struct buf why;
+    BUF(warnings);
+    BUF(why);
     int err;
 
-    buf_init(&warnings);
-    buf_init(&why);
     kube_status_init(&status);
     err = kube_review_read(&hook, "uid", body, doc, &answer, &warnings, &status, &why);
     kvs_assert(err != KVS_E_MALFORMED || why.len > 0);
@@ -52,8 +50,6 @@ static void fuzz_review(struct kvs_view body)
         kvs_assert(err != 0 || patched != NULL);
     }
     kube_status_fini(&status);
-    buf_fini(&warnings);
-    buf_fini(&why);
     yyjson_mut_doc_free(doc);
 }
 
@@ -68,10 +64,9 @@ static void fuzz_conversion(struct kvs_view body)
         .version = "v1", .uid = "uid", .to = &to, .items = &item, .n = 1};
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
     yyjson_mut_val *objects;
-    struct buf why;
+    BUF(why);
     int err;
 
-    buf_init(&why);
     kvs_assert(kube_item_new(&to, view_str("a"), view_str(text), 0, &item) == 0);
     err = kube_conversion_read(&review, body, doc, &objects, &why);
     kvs_assert((err == KVS_E_INVALID) == (why.len > 0));
@@ -82,7 +77,6 @@ static void fuzz_conversion(struct kvs_view body)
         kvs_assert(kube_json_is(kube_json_get(object, "metadata"), "name", "a"));
     }
     kube_item_unref(item);
-    buf_fini(&why);
     yyjson_mut_doc_free(doc);
 }
 
@@ -92,26 +86,22 @@ static void fuzz_discovery(struct kvs_view resources)
                                        .version = VIEW_LITERAL("v1"),
                                        .resources = resources,
                                        .is_current = true};
-    struct buf json;
+    BUF(json);
 
-    buf_init(&json);
     kube_discovery_aggregated(NULL, false, "v2", &json);
     kvs_assert(kube_extend_discovery(&json, &extension, 1) == 0);
     kvs_assert(memmem(json.data, json.len, "\"name\":\"apps\"", 13) != NULL);
     kvs_assert(memmem(json.data, json.len, "a.example.com", 13) != NULL);
-    buf_fini(&json);
 }
 
 static void fuzz_document(struct kvs_view document)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
     yyjson_mut_doc *doc;
-    struct buf taken;
-    struct buf v3;
+    BUF(taken);
+    BUF(v3);
     int err;
 
-    buf_init(&taken);
-    buf_init(&v3);
     err = kube_foreign_take(document, view_str("a.example.com"), view_str("v1"), &taken);
     kvs_assert(err == 0 || err == KVS_E_MALFORMED);
     if (err == 0) {
@@ -119,8 +109,6 @@ static void fuzz_document(struct kvs_view document)
         kvs_assert(kube_json_read(buf_view(&v3), &limits, kube_json_heap(), &doc, NULL) == 0);
         yyjson_mut_doc_free(doc);
     }
-    buf_fini(&taken);
-    buf_fini(&v3);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -19,12 +19,10 @@ static struct heard feed(unsigned channels, bool from_client, struct kvs_view da
 {
     struct bridge *b = bridge_new(channels);
     struct heard heard = {.goes_on = true};
-    struct buf to_client;
-    struct buf to_server;
+    BUF(to_client);
+    BUF(to_server);
 
     kvs_assert(b != NULL);
-    buf_init(&to_client);
-    buf_init(&to_server);
     bridge_begin(b, &to_client, &to_server);
     for (size_t at = 0; at < data.len && heard.goes_on; at += step) {
         size_t len = data.len - at < step ? data.len - at : step;
@@ -36,8 +34,6 @@ static struct heard feed(unsigned channels, bool from_client, struct kvs_view da
     heard.to_server = to_server.len;
     bridge_end(b, &to_client);
     kvs_assert(to_client.len >= 4);
-    buf_fini(&to_client);
-    buf_fini(&to_server);
     bridge_free(b);
     return heard;
 }

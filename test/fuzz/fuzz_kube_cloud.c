@@ -45,18 +45,14 @@ static void read_all(struct kvs_view text, size_t step, struct buf *out)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct buf whole;
-    struct buf pieces;
+    BUF(whole);
+    BUF(pieces);
 
     if (size < 2) {
         return 0;
     }
-    buf_init(&whole);
-    buf_init(&pieces);
     read_all(view_make(data + 1, size - 1), size, &whole);
     read_all(view_make(data + 1, size - 1), (size_t)data[0] + 1, &pieces);
     kvs_assert(view_equal(buf_view(&whole), buf_view(&pieces)));
-    buf_fini(&whole);
-    buf_fini(&pieces);
     return 0;
 }

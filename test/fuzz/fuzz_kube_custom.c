@@ -41,11 +41,9 @@ static void fuzz_object(const struct kube_structural *s, yyjson_mut_doc *doc)
 {
     yyjson_mut_val *object = yyjson_mut_doc_get_root(doc);
     struct kube_errors errors;
-    struct buf once;
-    struct buf twice;
+    BUF(once);
+    BUF(twice);
 
-    buf_init(&once);
-    buf_init(&twice);
     kube_errors_init(&errors);
     if (fuzz_normal(s, doc, &once)) {
         kvs_assert(fuzz_normal(s, doc, &twice));
@@ -58,8 +56,6 @@ static void fuzz_object(const struct kube_structural *s, yyjson_mut_doc *doc)
         kvs_assert(!errors.failed);
     }
     kube_errors_fini(&errors);
-    buf_fini(&twice);
-    buf_fini(&once);
 }
 
 static void fuzz_definition(const uint8_t *schema, size_t size)
@@ -69,9 +65,8 @@ static void fuzz_definition(const uint8_t *schema, size_t size)
     struct kube_report report;
     struct kube_errors errors;
     yyjson_mut_doc *doc;
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     buf_append_str(&text, before);
     buf_append(&text, schema, size);
     buf_append_str(&text, "}}]}}");
@@ -91,7 +86,6 @@ static void fuzz_definition(const uint8_t *schema, size_t size)
     kube_errors_fini(&errors);
     kube_report_fini(&report);
     yyjson_mut_doc_free(doc);
-    buf_fini(&text);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -15,31 +15,27 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void fuzz_login(struct kvs_view text)
 {
     struct login_config *config;
-    struct buf why;
+    BUF(why);
     int err;
 
-    buf_init(&why);
     err = login_config_read(text, "https://own.example", &config, &why);
     kvs_assert(err != KVS_E_INVALID || why.len > 0); /* there is always a reason */
     if (err == 0) {
         login_config_free(config);
     }
-    buf_fini(&why);
 }
 
 static void fuzz_deciders(struct kvs_view text)
 {
     struct deciders *deciders;
-    struct buf why;
+    BUF(why);
     int err;
 
-    buf_init(&why);
     err = deciders_read(text, &deciders, &why);
     kvs_assert(err != KVS_E_INVALID || why.len > 0);
     if (err == 0) {
         deciders_free(deciders);
     }
-    buf_fini(&why);
 }
 
 /* Whoever becomes a user has a name, and comes from the issuer. */
@@ -49,9 +45,8 @@ static void fuzz_claims(struct arena *arena, struct kvs_view payload)
         .issuer_url = "https://a", .client_id = "k", .groups_claim = "groups"};
     struct login_config *config;
     struct kube_user user;
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     if (login_config_of_flags(&flags, "https://own.example", &config, &why) == 0) {
         if (login_user(config->issuers, payload, 1, arena, &user, &why) == 0) {
             kvs_assert(user.name.len >= sizeof "https://a#" - 1);
@@ -59,33 +54,28 @@ static void fuzz_claims(struct arena *arena, struct kvs_view payload)
         }
         login_config_free(config);
     }
-    buf_fini(&why);
 }
 
 static void fuzz_keys(struct kvs_view text)
 {
     struct jws_key_set *set;
     struct jws_header header;
-    struct buf memory;
+    BUF(memory);
 
-    buf_init(&memory);
     (void)jws_header_read(text, &memory, &header);
     if (jws_key_set_read(text, &set) == 0) {
         jws_key_set_free(set);
     }
-    buf_fini(&memory);
 }
 
 static void fuzz_answers(struct arena *arena, struct kvs_view text)
 {
     struct review_token_answer answer;
     enum review_verdict verdict;
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     (void)review_token_read(text, arena, &answer, &why);
     (void)review_access_read(text, &verdict, &why);
-    buf_fini(&why);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

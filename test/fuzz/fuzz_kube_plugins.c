@@ -13,19 +13,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void fuzz_answer(const struct pbc_method *method, struct kvs_view bytes)
 {
     const ProtobufCMessageDescriptor *type = pbc_method_types(method)->output;
-    struct arena arena;
-    struct buf again;
+    ARENA(arena);
+    BUF(again);
     void *message;
 
-    arena_init(&arena, 0);
-    buf_init(&again);
     message = pbc_unpack(&arena, type, bytes);
     if (message != NULL) {
         pbc_pack(&again, type, message); /* reads every byte */
         kvs_assert(protobuf_c_message_check(message));
     }
-    buf_fini(&again);
-    arena_fini(&arena);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -107,9 +107,8 @@ static void request_send(const struct request *r, bool is_dry)
     struct kube_request q;
     struct kube_route route;
     struct kube_query query;
-    struct arena arena;
+    ARENA(arena);
 
-    arena_init(&arena, 0);
     kube_request_init(&q);
     if (kube_route_parse(&arena, kube_registry_catalog(world.registry), r->method, path, options,
                          &route, &query, &q.status) == 0 &&
@@ -134,7 +133,6 @@ static void request_send(const struct request *r, bool is_dry)
         abort();
     }
     kube_request_fini(&q);
-    arena_fini(&arena);
 }
 
 static double thread_cpu_s(void)
@@ -260,11 +258,10 @@ size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t size_max, unsi
 {
     struct kvs_view body = view_make(data, size);
     bool is_made = true;
-    struct buf next;
+    BUF(next);
     struct rng rng;
 
     rng_init(&rng, seed);
-    buf_init(&next);
     if (rng_percent(&rng, 3)) {
         mutate_begin(&rng, &next);
     } else {
@@ -278,6 +275,5 @@ size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t size_max, unsi
     } else {
         size = LLVMFuzzerMutate(data, size, size_max);
     }
-    buf_fini(&next);
     return size;
 }

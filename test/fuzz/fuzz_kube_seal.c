@@ -33,23 +33,19 @@ static void fuzz_value(struct kvs_view value)
                                                         &seal_seed};
     const struct seal_key key = {.len = 32};
     Kms__EncryptedObject *e;
-    struct arena arena;
-    struct buf plain;
+    ARENA(arena);
+    BUF(plain);
 
-    arena_init(&arena, 0);
     e = pbc_unpack(&arena, &kms__encrypted_object__descriptor, value);
     if (e != NULL && kms_envelope_check(e) == NULL) {
         kvs_assert(e->encrypted_dek_source.len > 0 && e->key_id.len > 0);
     }
-    arena_fini(&arena);
-    buf_init(&plain);
     for (size_t i = 0; i < ARRAY_LEN(ciphers); i++) {
         size_t before = plain.len;
 
         kvs_assert(ciphers[i]->open(&key, view_str("a"), value, &plain) == 0 ||
                    plain.len == before);
     }
-    buf_fini(&plain);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -23,11 +23,10 @@ static struct kvs_view take(struct kvs_view *rest)
 
 static void check(const struct kubelet_http_get *g, yyjson_mut_val *action)
 {
-    struct buf text;
+    BUF(text);
     size_t lines = 0;
     size_t blanks = 0;
 
-    buf_init(&text);
     if (kubelet_http_get_write(g, action, &text, &text)) {
         for (size_t i = 0; i < text.len; i++) {
             lines += text.data[i] == '\n';
@@ -36,7 +35,6 @@ static void check(const struct kubelet_http_get *g, yyjson_mut_val *action)
         kvs_assert(lines <= 7 && blanks == 2 && memcmp(text.data, "GET /", 5) == 0);
     }
     kvs_assert(strcmp(g->host, "h") == 0 && g->port != 0);
-    buf_fini(&text);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -46,19 +44,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     yyjson_mut_val *action = edit_new(&e);
     yyjson_mut_val *header = edit_new(&e);
     struct kubelet_http_get g;
-    struct buf why;
+    BUF(why);
 
     edit_text(&e, action, "path", take(&rest));
     edit_text(&e, header, "name", take(&rest));
     edit_text(&e, header, "value", take(&rest));
     edit_append(&e, action, "httpHeaders", header);
-    buf_init(&why);
     kubelet_http_get_init(&g, action, "h", 80, false);
     do {
         check(&g, action);
     } while (kubelet_http_get_redirect(&g, 302, take(&rest), &why) == KUBELET_REDIRECT_FOLLOWED);
     kubelet_http_get_fini(&g);
-    buf_fini(&why);
     yyjson_mut_doc_free(e.doc);
     return 0;
 }

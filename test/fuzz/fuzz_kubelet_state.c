@@ -44,17 +44,13 @@ static bool rewrite_cpus(struct kvs_view text, struct buf *to)
 
 static void fuzz(bool (*rewrite)(struct kvs_view text, struct buf *to), struct kvs_view text)
 {
-    struct buf first;
-    struct buf second;
+    BUF(first);
+    BUF(second);
 
-    buf_init(&first);
-    buf_init(&second);
     if (rewrite(text, &first)) {
         kvs_assert(rewrite(buf_view(&first), &second));
         kvs_assert(view_equal(buf_view(&first), buf_view(&second)));
     }
-    buf_fini(&first);
-    buf_fini(&second);
 }
 
 static char root[] = "/tmp/fuzz-kubelet-XXXXXX";

@@ -142,7 +142,7 @@ static void check_store(struct drive_store *s)
     struct apply_input input = {.term = 1};
     struct apply_result result;
     struct apply *apply;
-    struct buf entry;
+    BUF(entry);
     uint64_t hash;
     int err;
 
@@ -155,12 +155,10 @@ static void check_store(struct drive_store *s)
     err = apply_state_hash(apply, &hash);
     kvs_assert(err == 0);
     check_backup(s->m);
-    buf_init(&entry);
     input.index = mvcc_applied_index(s->m) + 1;
     err = apply_encode(&put, &entry);
     err = err != 0 ? err : apply_entry(apply, &input, buf_view(&entry), &result);
     kvs_assert(err == 0 && result.status == 0);
-    buf_fini(&entry);
     apply_free(apply);
 }
 

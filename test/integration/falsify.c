@@ -55,8 +55,8 @@ static int change(struct backend_txn *txn, struct kvs_view key)
     char value[256];
     struct record r;
     struct links links;
-    struct buf hist;
-    struct buf cur;
+    BUF(hist);
+    BUF(cur);
     int err = find(txn, key, &r, &links);
 
     if (err != 0) {
@@ -69,8 +69,6 @@ static int change(struct backend_txn *txn, struct kvs_view key)
     memcpy(value, r.value.data, r.value.len);
     value[0] ^= 1;
     r.value = view_make(value, r.value.len);
-    buf_init(&hist);
-    buf_init(&cur);
     record_rev_encode(r.mod, rev);
     if (backend_has_sums(txn)) {
         version_encode(&r, &links, &hist);
@@ -82,8 +80,6 @@ static int change(struct backend_txn *txn, struct kvs_view key)
     if (err == 0 && cur.len > 0) {
         err = backend_put(txn, BACKEND_CUR, key, buf_view(&cur));
     }
-    buf_fini(&hist);
-    buf_fini(&cur);
     return err;
 }
 

@@ -64,12 +64,10 @@ static void test_every_method(void **state)
     };
     struct auth_claims claims;
     struct auth_jwt *jwt;
-    struct buf memory;
-    struct buf token;
+    BUF(memory);
+    BUF(token);
 
     (void)state;
-    buf_init(&memory);
-    buf_init(&token);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         buf_clear(&token);
         assert_int_equal(open_key(rows[i][0], rows[i][1], NULL, &jwt), 0);
@@ -86,8 +84,6 @@ static void test_every_method(void **state)
             auth_jwt_read(jwt, view_make(token.data, token.len / 2), 1000, &memory, &claims));
         auth_jwt_free(jwt);
     }
-    buf_fini(&memory);
-    buf_fini(&token);
 }
 
 /* A token is signed in the way that was configured, or it is none. */
@@ -98,12 +94,10 @@ static void test_methods_are_not_mixed(void **state)
     struct auth_claims claims;
     struct auth_jwt *ours;
     struct auth_jwt *other;
-    struct buf memory;
-    struct buf token;
+    BUF(memory);
+    BUF(token);
 
     (void)state;
-    buf_init(&memory);
-    buf_init(&token);
     assert_int_equal(open_key("RS256", NULL, "rs.pub", &ours), 0);
     assert_int_equal(auth_jwt_sign(ours, view_str("a"), 1, 0, &token), KVS_E_INVALID);
     assert_false(auth_jwt_read(ours, view_str(none), 0, &memory, &claims));
@@ -119,8 +113,6 @@ static void test_methods_are_not_mixed(void **state)
     assert_true(auth_jwt_read(ours, buf_view(&token), 0, &memory, &claims));
     auth_jwt_free(other);
     auth_jwt_free(ours);
-    buf_fini(&memory);
-    buf_fini(&token);
 }
 
 /* Those who have TLS already often name its files. */
@@ -129,12 +121,10 @@ static void test_public_key_of_a_certificate(void **state)
     struct auth_claims claims;
     struct auth_jwt *signer;
     struct auth_jwt *reader;
-    struct buf memory;
-    struct buf token;
+    BUF(memory);
+    BUF(token);
 
     (void)state;
-    buf_init(&memory);
-    buf_init(&token);
     assert_int_equal(open_key("RS256", "rs", "rs.crt", &signer), 0);
     assert_int_equal(open_key("RS256", NULL, "rs.crt", &reader), 0);
     assert_int_equal(auth_jwt_sign(signer, view_str("a"), 1, 0, &token), 0);
@@ -142,8 +132,6 @@ static void test_public_key_of_a_certificate(void **state)
     assert_true(view_equal_str(claims.user, "a"));
     auth_jwt_free(reader);
     auth_jwt_free(signer);
-    buf_fini(&memory);
-    buf_fini(&token);
 }
 
 static void test_bad_options(void **state)

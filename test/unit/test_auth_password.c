@@ -7,12 +7,10 @@
 
 static void test_hash_and_compare(void **state)
 {
-    struct buf a;
-    struct buf b;
+    BUF(a);
+    BUF(b);
 
     (void)state;
-    buf_init(&a);
-    buf_init(&b);
     assert_int_equal(auth_password_hash(view_str("secret"), 4, &a), 0);
     assert_int_equal(auth_password_hash(view_str("secret"), 4, &b), 0);
     assert_false(view_equal(buf_view(&a), buf_view(&b))); /* salted */
@@ -24,8 +22,6 @@ static void test_hash_and_compare(void **state)
     /* A 0 byte does not end a password early. */
     assert_false(auth_password_matches(view_make("secret\0x", 8), buf_view(&a)));
     assert_int_equal(auth_password_hash(view_make("a\0b", 3), 4, &a), KVS_E_INVALID);
-    buf_fini(&a);
-    buf_fini(&b);
 }
 
 /* Made by etcd 3.4 (bcrypt of Go) for the user `root`, password "r". */
@@ -60,17 +56,15 @@ static void test_token_text(void **state)
     char other[AUTH_SECRET_LEN];
     struct kvs_view back;
     uint64_t index;
-    struct buf text;
+    BUF(text);
 
     (void)state;
-    buf_init(&text);
     assert_int_equal(auth_secret_new(secret), 0);
     assert_int_equal(auth_secret_new(other), 0);
     assert_memory_not_equal(secret, other, sizeof secret);
     auth_token_write(secret, UINT64_MAX, &text);
     assert_true(auth_token_read(buf_view(&text), &back, &index));
     assert_true(view_equal(back, view_make(secret, sizeof secret)) && index == UINT64_MAX);
-    buf_fini(&text);
     assert_false(auth_token_read(view_str(""), &back, &index));
     assert_false(auth_token_read(view_str("abcdefghijklmnop"), &back, &index));
     assert_false(auth_token_read(view_str("abcdefghijklmnop."), &back, &index));

@@ -78,10 +78,9 @@ ranges_make(struct auth_ranges *r, const struct kvs_perm *perms, size_t n, struc
 static void test_table(void **state)
 {
     struct auth_ranges r;
-    struct arena arena;
+    ARENA(arena);
 
     (void)state;
-    arena_init(&arena, 0);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         ranges_make(&r, cases[i].perms, cases[i].n_perms, &arena);
         for (const struct question *q = cases[i].questions; q->key != NULL; q++) {
@@ -90,7 +89,6 @@ static void test_table(void **state)
             }
         }
     }
-    arena_fini(&arena);
 }
 
 /* All keys of at most two letters out of three, in order. */
@@ -133,12 +131,11 @@ static void test_against_counting(void **state)
     char keys[16][3];
     size_t n = all_keys(keys);
     struct rng rng;
-    struct arena arena;
+    ARENA(arena);
     size_t n_covered = 0;
 
     (void)state;
     rng_init(&rng, 7);
-    arena_init(&arena, 0);
     for (int round = 0; round < 20000; round++) {
         struct kvs_perm perms[PERMS_MAX];
         size_t n_perms = rng_below(&rng, PERMS_MAX + 1);
@@ -165,7 +162,6 @@ static void test_against_counting(void **state)
         arena_reset(&arena);
     }
     assert_in_range(n_covered, 1000, 19000);
-    arena_fini(&arena);
 }
 
 int main(void)

@@ -8,16 +8,14 @@ static void all_arguments_are_passed(void **state)
 {
     const char *argv[4 + 40 + 1] = {"sh", "-c", "echo $#", "sh"};
     struct kvs_error error;
-    struct buf output;
+    BUF(output);
 
     (void)state;
     for (size_t i = 4; i + 1 < ARRAY_LEN(argv); i++) {
         argv[i] = "word";
     }
-    buf_init(&output);
     assert_int_equal(program_run(argv, view_str(""), &output, &error), 0);
     assert_true(view_equal_str(buf_view(&output), "40\n"));
-    buf_fini(&output);
 }
 
 int main(void)

@@ -57,10 +57,9 @@ static void encodings(void **state)
         {BYTES("\xff\xfe\x00\xde"), NULL},
         {BYTES("z\xe4"), "z\xe4"}, /* not marked: as it is */
     };
-    struct buf text;
+    BUF(text);
 
     (void)state;
-    buf_init(&text);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kvs_error error = {0};
         int err;
@@ -77,16 +76,14 @@ static void encodings(void **state)
         assert_int_equal(text.len, strlen(cases[i].text));
         assert_memory_equal(text.len == 0 ? "" : (char *)text.data, cases[i].text, text.len);
     }
-    buf_fini(&text);
 }
 
 static void limits(void **state)
 {
     struct kvs_error error = {0};
-    struct buf text;
+    BUF(text);
 
     (void)state;
-    buf_init(&text);
     write_bytes(BYTES("12345"));
     assert_int_equal(text_file_read(path, 5, &text, &error), 0);
     assert_int_equal(text_file_read(path, 4, &text, &error), KVS_E_TOO_LONG);
@@ -94,7 +91,6 @@ static void limits(void **state)
     assert_string_equal(error.msg, "/tmp: Is a directory");
     assert_int_equal(text_file_read("/nowhere", 5, &text, &error), KVS_E_IO);
     assert_string_equal(error.msg, "/nowhere: No such file or directory");
-    buf_fini(&text);
 }
 
 int main(void)

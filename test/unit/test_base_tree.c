@@ -49,7 +49,7 @@ static void removes_any_depth_and_follows_no_link(void **state)
 static void stops_at_bind_mounts(void **state)
 {
     char path[64];
-    struct buf points;
+    BUF(points);
 
     (void)state;
     if (unshare(CLONE_NEWNS) != 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0) {
@@ -61,7 +61,6 @@ static void stops_at_bind_mounts(void **state)
     assert_int_equal(tree_remove("tree/a b"), EBUSY);
     assert_int_equal(access("data/rows", F_OK), 0);
 
-    buf_init(&points);
     (void)snprintf(path, sizeof path, "%s/tre", top);
     assert_true(tree_mounts(path, &points));
     assert_int_equal(points.len, 0);
@@ -70,7 +69,6 @@ static void stops_at_bind_mounts(void **state)
     (void)snprintf(path, sizeof path, "%s/tree/a b", top);
     assert_non_null(strstr((const char *)points.data, path));
     assert_int_equal(umount(path), 0);
-    buf_fini(&points);
 }
 
 int main(void)

@@ -57,10 +57,9 @@ static void invalid(void **state)
         {"\xf0\x8f\xbf\xbf", BAD BAD BAD BAD},
         {"\xf4\x90\x80\x80", BAD BAD BAD BAD},
     };
-    struct buf repaired;
+    BUF(repaired);
 
     (void)state;
-    buf_init(&repaired);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_false(utf8_is_valid(view_str(cases[i][0])));
         buf_clear(&repaired);
@@ -68,7 +67,6 @@ static void invalid(void **state)
         assert_int_equal(repaired.len, strlen(cases[i][1]));
         assert_memory_equal(repaired.data, cases[i][1], repaired.len);
     }
-    buf_fini(&repaired);
 }
 
 static void values_without_an_encoding(void **state)

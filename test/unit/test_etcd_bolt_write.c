@@ -142,18 +142,16 @@ static void test_what_is_written_is_read(void **state)
     for (size_t i = 0; i < ARRAY_LEN(shapes); i++) {
         struct bolt_end counted = file_write(&shapes[i], NULL, NULL);
         struct bolt_end written;
-        struct buf file;
+        BUF(file);
         struct bolt b;
 
         print_message("%s\n", shapes[i].what);
-        buf_init(&file);
         written = file_write(&shapes[i], &counted, &file);
         assert_memory_equal(&written, &counted, sizeof written);
         assert_int_equal(file.len, counted.n_pages * BOLT_PAGE_BYTES);
         assert_int_equal(bolt_open(buf_view(&file), &b), 0);
         bucket_check(&b, &shapes[i]);
         assert_int_equal(pages_visited(&b), pages_present(&file));
-        buf_fini(&file);
     }
 }
 

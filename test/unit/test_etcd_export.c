@@ -63,7 +63,7 @@ static void test_what_came_from_etcd_goes_back(void **state)
     struct fixture *f = *state;
     struct import_source *source;
     FILE *in = fopen(ETCD_FILES "/etcd.db", "rbe");
-    struct buf file;
+    BUF(file);
     struct buf theirs;
     struct buf ours;
     size_t len;
@@ -74,7 +74,6 @@ static void test_what_came_from_etcd_goes_back(void **state)
     assert_int_equal(import_open(ETCD_FILES "/etcd.db", &source, NULL), 0);
     assert_int_equal(import_run(source, f->m, &f->device, NULL), 0);
     import_close(source);
-    buf_init(&file);
     export_all(f, &file);
     file_text(view_make(original, len), &theirs);
     file_text(buf_view(&file), &ours);
@@ -82,22 +81,19 @@ static void test_what_came_from_etcd_goes_back(void **state)
     assert_memory_equal(ours.data, theirs.data, theirs.len);
     buf_fini(&ours);
     buf_fini(&theirs);
-    buf_fini(&file);
 }
 
 static void test_an_empty_store(void **state)
 {
     struct fixture *f = *state;
-    struct buf file;
+    BUF(file);
     struct buf text;
 
-    buf_init(&file);
     export_all(f, &file);
     file_text(buf_view(&file), &text);
     assert_int_equal(text.len, 30);
     assert_memory_equal(text.data, "auth 12 8 authRevision\0\0\0\0\0\0\0\1", 30);
     buf_fini(&text);
-    buf_fini(&file);
 }
 
 /* The last compaction takes three records a step here. */
@@ -105,8 +101,8 @@ static void test_a_compaction_under_way_does_not_show(void **state)
 {
     struct fixture *f = *state;
     char key[600] = {0};
-    struct buf first;
-    struct buf now;
+    BUF(first);
+    BUF(now);
     int steps = 0;
 
     for (int i = 0; i < 60; i++) {
@@ -121,8 +117,6 @@ static void test_a_compaction_under_way_does_not_show(void **state)
     assert_int_equal(fixture_compact(f, mvcc_revision(f->m) - 7), 0);
     mvcc_flush(f->m);
     assert_true(backend_inline_step(&f->device)); /* from here on it is known */
-    buf_init(&first);
-    buf_init(&now);
     export_all(f, &first);
     for (; mvcc_physical_revision(f->m) < mvcc_compact_revision(f->m); steps++) {
         mvcc_tick(f->m, (uint64_t)(steps + 1) * 1000);
@@ -132,8 +126,6 @@ static void test_a_compaction_under_way_does_not_show(void **state)
         assert_memory_equal(now.data, first.data, first.len);
     }
     assert_true(steps > 10);
-    buf_fini(&now);
-    buf_fini(&first);
 }
 
 static void test_a_key_as_long_as_a_request(void **state)
@@ -145,7 +137,7 @@ static void test_a_key_as_long_as_a_request(void **state)
     struct bolt_cursor c;
     struct kvs_view name;
     struct kvs_view value;
-    struct buf file;
+    BUF(file);
     struct bolt b;
 
     assert_non_null(key);
@@ -154,14 +146,12 @@ static void test_a_key_as_long_as_a_request(void **state)
     fixture_put(f, key, "long");
     fixture_put(f, "short", "");
     fixture_store(f);
-    buf_init(&file);
     export_all(f, &file);
     assert_int_equal(bolt_open(buf_view(&file), &b), 0);
     assert_int_equal(bolt_find(&b, "key", &bucket), 0);
     assert_int_equal(bolt_begin(&b, &bucket, &c), 0);
     assert_int_equal(bolt_next(&c, &name, &value, NULL), 0);
     assert_true(value.len > KEY_BYTES && memcmp((const char *)value.data + 4, key, KEY_BYTES) == 0);
-    buf_fini(&file);
     free(key);
 }
 

@@ -88,9 +88,8 @@ static void history_write(struct fixture *f, struct buf *to)
 static void test_history_is_kept(void **state)
 {
     struct fixture *f = *state;
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     import(f);
     mvcc_check(f->m);
     assert_int_equal(mvcc_revision(f->m), 8);
@@ -103,7 +102,6 @@ static void test_history_is_kept(void **state)
                                                  "8 a=6 created 2 version 3 lease 0\n"
                                                  "8 c\n"
                                                  "8 d=7 created 8 version 1 lease 0\n");
-    buf_fini(&text);
 }
 
 static void test_leases_are_kept(void **state)
@@ -185,11 +183,10 @@ static int db_read(struct kvs_view file)
     struct kvs_view value;
     struct etcd_meta meta;
     struct etcd_lease *leases;
-    struct arena arena;
+    ARENA(arena);
     size_t n;
     int err = bolt_open(file, &b);
 
-    arena_init(&arena, 0);
     err = err != 0 ? err : etcd_meta_read(&b, &meta);
     err = err != 0 ? err : etcd_leases_read(&b, &arena, &leases, &n);
     err = err != 0 ? err : bolt_find(&b, "key", &keys);
@@ -199,7 +196,6 @@ static int db_read(struct kvs_view file)
 
         err = etcd_change_read(key, value, &change);
     }
-    arena_fini(&arena);
     return err == KVS_E_NOT_FOUND ? 0 : err;
 }
 
@@ -257,12 +253,11 @@ static void test_either_first_page_will_do(void **state)
 static size_t log_read(const uint8_t *bytes, size_t len, int *ret_err)
 {
     struct etcd_log log;
-    struct arena arena;
+    ARENA(arena);
     struct etcd_request request;
     size_t n;
 
     etcd_log_init(&log, 0);
-    arena_init(&arena, 0);
     *ret_err = etcd_log_add(&log, view_make(bytes, len), true);
     for (size_t i = 0; i < log.n_entries; i++) {
         if (!log.entries[i].configuration) {
@@ -272,7 +267,6 @@ static size_t log_read(const uint8_t *bytes, size_t len, int *ret_err)
         }
     }
     n = log.n_entries;
-    arena_fini(&arena);
     etcd_log_fini(&log);
     return n;
 }
@@ -323,10 +317,9 @@ struct wal_item {
 /* Entries are without data, so nothing of the result borrows from the segment. */
 static void log_of(const struct wal_item *items, uint64_t after, struct etcd_log *ret_log)
 {
-    struct buf segment;
+    BUF(segment);
     uint32_t sum = 0;
 
-    buf_init(&segment);
     for (const struct wal_item *i = items; i->term != 0; i++) {
         uint8_t data[32];
         uint8_t record[64];
@@ -342,7 +335,6 @@ static void log_of(const struct wal_item *items, uint64_t after, struct etcd_log
     }
     etcd_log_init(ret_log, after);
     assert_int_equal(etcd_log_add(ret_log, buf_view(&segment), true), 0);
-    buf_fini(&segment);
 }
 
 static void test_what_a_later_leader_replaced_is_gone(void **state)
@@ -390,10 +382,9 @@ static int restored_read(const char *name, struct arena *arena, struct etcd_rest
 static void test_who_was_restored(void **state)
 {
     struct etcd_restored r;
-    struct arena arena;
+    ARENA(arena);
 
     (void)state;
-    arena_init(&arena, 0);
     assert_int_equal(restored_read("restored.wal", &arena, &r), 0);
     assert_int_equal(r.n_members, 2);
     assert_true(r.cluster_id != 0 && r.members[0].id < r.members[1].id);
@@ -407,17 +398,15 @@ static void test_who_was_restored(void **state)
             view_equal_str(m->peer_urls[0], own ? "http://127.0.0.1:1" : "http://127.0.0.1:2"));
     }
     assert_int_equal(restored_read("etcd.wal", &arena, &r), KVS_E_NOT_FOUND); /* it has run */
-    arena_fini(&arena);
 }
 
 static void test_damage_to_what_was_restored(void **state)
 {
     struct file *f = file_read("restored.wal");
     struct etcd_restored r;
-    struct arena arena;
+    ARENA(arena);
 
     (void)state;
-    arena_init(&arena, 0);
     for (size_t i = 0; i < f->len; i++) {
         f->bytes[i] ^= 0x10;
         if (etcd_restored_parse(view_make(f->bytes, f->len), &arena, &r) == 0) {
@@ -425,7 +414,6 @@ static void test_damage_to_what_was_restored(void **state)
         }
         f->bytes[i] ^= 0x10;
     }
-    arena_fini(&arena);
     free(f);
 }
 

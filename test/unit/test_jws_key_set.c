@@ -25,12 +25,10 @@
 static struct jws_key_set *set_of(const char *keys)
 {
     struct jws_key_set *set;
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     buf_printf(&text, "{\"keys\":[%s]}", keys);
     assert_int_equal(jws_key_set_read(buf_view(&text), &set), 0);
-    buf_fini(&text);
     return set;
 }
 
@@ -38,16 +36,14 @@ static struct jws_key_set *set_of(const char *keys)
 static int verify(const struct jws_key_set *set, const char *token, struct buf *payload)
 {
     struct jws_header header;
-    struct buf memory;
+    BUF(memory);
     int err;
 
-    buf_init(&memory);
     buf_clear(payload);
     err = jws_header_read(view_str(token), &memory, &header);
     if (err == 0) {
         err = jws_key_set_verify(set, header.method, header.key, view_str(token), payload);
     }
-    buf_fini(&memory);
     return err;
 }
 
@@ -55,16 +51,14 @@ static void test_published_examples(void **state)
 {
     struct jws_key_set *both = set_of(EC_KEY "," ED_KEY);
     struct jws_key_set *one = set_of(ED_KEY);
-    struct buf payload;
+    BUF(payload);
 
     (void)state;
-    buf_init(&payload);
     assert_int_equal(verify(both, EC_TOKEN, &payload), 0);
     assert_memory_equal(payload.data, "{\"iss\":\"joe\",", 13);
     assert_int_equal(verify(both, ED_TOKEN, &payload), 0);
     assert_true(view_equal_str(buf_view(&payload), "Example of Ed25519 signing"));
     assert_int_equal(verify(one, EC_TOKEN, &payload), KVS_E_INVALID);
-    buf_fini(&payload);
     jws_key_set_free(both);
     jws_key_set_free(one);
 }
@@ -75,7 +69,7 @@ static struct jws_key *rsa_new(const char *name, struct jws_key_set **ret_set)
     EVP_PKEY *pair = EVP_RSA_gen(2048);
     BIO *bio = BIO_new(BIO_s_mem());
     struct jws_key *key;
-    struct buf text;
+    BUF(text);
     char *pem;
     long len;
 
@@ -84,12 +78,10 @@ static struct jws_key *rsa_new(const char *name, struct jws_key_set **ret_set)
     assert_int_equal(jws_key_read(view_make(pem, (size_t)len), JWS_PRIVATE, &key), 0);
     BIO_free(bio);
     EVP_PKEY_free(pair);
-    buf_init(&text);
     buf_append_str(&text, "{\"keys\":[");
     jws_key_set_write_item(key, jws_method_find(view_str("RS256")), view_str(name), &text);
     buf_append_str(&text, "]}");
     assert_int_equal(jws_key_set_read(buf_view(&text), ret_set), 0);
-    buf_fini(&text);
     return key;
 }
 
@@ -108,12 +100,10 @@ static void test_names_choose(void **state)
     };
     struct jws_key_set *set;
     struct jws_key *key = rsa_new("a", &set);
-    struct buf payload;
-    struct buf token;
+    BUF(payload);
+    BUF(token);
 
     (void)state;
-    buf_init(&payload);
-    buf_init(&token);
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         buf_clear(&token);
         assert_int_equal(jws_sign(jws_method_find(view_str("RS512")), key, view_str(rows[i].header),
@@ -124,8 +114,6 @@ static void test_names_choose(void **state)
             fail_msg("%s", rows[i].header);
         }
     }
-    buf_fini(&payload);
-    buf_fini(&token);
     jws_key_free(key);
     jws_key_set_free(set);
 }
@@ -135,20 +123,16 @@ static void test_public_key_is_no_secret(void **state)
 {
     struct jws_key_set *set = set_of(ED_KEY);
     struct jws_key *secret;
-    struct buf payload;
-    struct buf token;
+    BUF(payload);
+    BUF(token);
 
     (void)state;
-    buf_init(&payload);
-    buf_init(&token);
     assert_int_equal(jws_key_read(view_str(ED_KEY), JWS_SECRET, &secret), 0);
     assert_int_equal(jws_sign(jws_method_find(view_str("HS256")), secret,
                               view_str("{\"alg\":\"HS256\"}"), view_str("{}"), &token),
                      0);
     buf_append_u8(&token, 0);
     assert_int_equal(verify(set, (const char *)token.data, &payload), KVS_E_INVALID);
-    buf_fini(&payload);
-    buf_fini(&token);
     jws_key_free(secret);
     jws_key_set_free(set);
 }

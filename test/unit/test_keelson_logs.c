@@ -54,18 +54,16 @@ static void lines(void **state)
         size_t len = strlen(cases[i].line);
         char *line = malloc(len + 1);
         int64_t time_ns;
-        struct buf text;
+        BUF(text);
 
         assert_non_null(line);
         memcpy(line, cases[i].line, len);
         line = realloc(line, len > 0 ? len : 1);
-        buf_init(&text);
         time_ns = log_line_time(view_make(line, len));
         log_line_show(&text, time_ns == LOG_LINE_NO_TIME ? 0 : time_ns, "a", view_make(line, len));
         buf_append_u8(&text, 0);
         assert_false(text.failed);
         assert_string_equal((const char *)text.data, cases[i].shown);
-        buf_fini(&text);
         free(line);
     }
 }

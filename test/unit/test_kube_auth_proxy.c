@@ -148,12 +148,10 @@ static void users(void **state)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kube_header headers[HEADERS_MAX];
         struct kube_user user;
-        struct arena arena;
-        struct buf text;
+        ARENA(arena);
+        BUF(text);
         int err;
 
-        arena_init(&arena, 0);
-        buf_init(&text);
         err = kube_front_proxy_user(&p, &arena, headers, read_headers(cases[i].headers, headers),
                                     &user);
         assert_int_equal(err, cases[i].user == NULL ? KVS_E_INVALID : 0);
@@ -161,8 +159,6 @@ static void users(void **state)
             print_user(&user, &text);
             assert_string_equal((const char *)text.data, cases[i].user);
         }
-        buf_fini(&text);
-        arena_fini(&arena);
     }
 }
 

@@ -40,17 +40,15 @@ static void scripts(void **state)
 
 static void requests(void **state)
 {
-    struct buf text;
+    BUF(text);
 
     (void)state;
-    buf_init(&text);
     cloud_message_write(&text, 7, VIEW_LITERAL("routes.list"), VIEW_LITERAL("{\"a\":1}"));
     cloud_message_write(&text, 8, VIEW_LITERAL("routes.list"), view_make("", 0));
     buf_append_u8(&text, '\0');
     assert_string_equal((char *)text.data,
                         "{\"jsonrpc\":\"2.0\",\"id\":7,\"method\":\"routes.list\",\"params\":"
                         "{\"a\":1}}\n{\"jsonrpc\":\"2.0\",\"id\":8,\"method\":\"routes.list\"}\n");
-    buf_fini(&text);
 }
 
 static void answers(void **state)
@@ -107,10 +105,9 @@ static void lines(void **state)
     for (size_t step = 1; step < sizeof text; step++) {
         struct cloud_lines l = {.is_whole = false};
         struct kvs_view line;
-        struct buf out;
+        BUF(out);
         int err;
 
-        buf_init(&out);
         for (size_t at = 0; at < sizeof text - 1; at += step) {
             size_t left = sizeof text - 1 - at;
             struct kvs_view piece = view_make(text + at, left < step ? left : step);
@@ -122,7 +119,6 @@ static void lines(void **state)
             assert_int_equal(err, KVS_E_AGAIN);
         }
         assert_true(view_equal_str(buf_view(&out), "one||two and more|three|"));
-        buf_fini(&out);
         cloud_lines_fini(&l);
     }
 }

@@ -22,16 +22,14 @@ static int pack_security(const char *pod_text, struct buf *to, struct kvs_error 
     yyjson_mut_val *pod = yyjson_mut_doc_get_root(doc);
     yyjson_mut_val *containers = kube_json_get(kube_json_get(pod, "spec"), "containers");
     Cri__LinuxContainerSecurityContext *context;
-    struct arena arena;
+    ARENA(arena);
     int err;
 
-    arena_init(&arena, 0);
     err = cri_container_security(&node, pod, yyjson_mut_arr_get_first(containers), NULL, &arena,
                                  &context, error);
     if (err == 0) {
         pbc_pack(to, &cri__linux_container_security_context__descriptor, context);
     }
-    arena_fini(&arena);
     yyjson_mut_doc_free(doc);
     return err;
 }
@@ -68,13 +66,11 @@ static void security_on_the_wire(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kvs_error error = {0};
-        struct buf wire;
+        BUF(wire);
 
         print_message("%s\n", cases[i].pod);
-        buf_init(&wire);
         assert_int_equal(pack_security(cases[i].pod, &wire, &error), 0);
         assert_non_null(memmem(wire.data, wire.len, cases[i].bytes.data, cases[i].bytes.len));
-        buf_fini(&wire);
     }
 }
 
@@ -118,15 +114,13 @@ static void only_two_conditions_count(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const Cri__StatusResponse *status;
-        struct arena arena;
+        ARENA(arena);
         char why[200] = "";
 
-        arena_init(&arena, 0);
         status = pbc_unpack(&arena, &cri__status_response__descriptor, cases[i].answer);
         assert_non_null(status);
         cri_why_not_ready(status, why, sizeof why);
         assert_string_equal(why, cases[i].why);
-        arena_fini(&arena);
     }
 }
 
@@ -135,10 +129,9 @@ static void absent_parts_of_answers(void **state)
     const struct kvs_view nothing = VIEW_LITERAL("");
     const Cri__ContainerStatusResponse *container;
     const Cri__ImageStatusResponse *image;
-    struct arena arena;
+    ARENA(arena);
 
     (void)state;
-    arena_init(&arena, 0);
     for (size_t i = 0; i < CRI_METHOD_COUNT; i++) {
         assert_non_null(pbc_unpack(&arena, pbc_method_types(&cri_methods[i])->output, nothing));
     }
@@ -151,7 +144,6 @@ static void absent_parts_of_answers(void **state)
     image = pbc_unpack(&arena, &cri__image_status_response__descriptor, view_make("\12\2\52\0", 4));
     assert_int_equal(image->image->uid->value, 0);
     assert_null(pbc_unpack(&arena, &cri__image_status_response__descriptor, view_make("\12\2", 2)));
-    arena_fini(&arena);
 }
 
 int main(void)

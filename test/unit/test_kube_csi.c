@@ -69,9 +69,8 @@ static void describe(const char *driver_text,
     struct csi_driver driver;
     struct csi_source source;
     struct csi_pairs context;
-    struct arena arena;
+    ARENA(arena);
 
-    arena_init(&arena, 0);
     csi_driver_read(yyjson_mut_doc_get_root(object), &driver);
     assert_true(csi_source_read(yyjson_mut_doc_get_root(pod), yyjson_mut_doc_get_root(volume),
                                 yyjson_mut_doc_get_root(bound), &arena, &source));
@@ -92,7 +91,6 @@ static void describe(const char *driver_text,
                    source.readonly ? " readonly" : "", driver.attaches ? " attached" : "");
         write_pairs(to, &context);
     }
-    arena_fini(&arena);
     yyjson_mut_doc_free(object);
     yyjson_mut_doc_free(pod);
     yyjson_mut_doc_free(volume);
@@ -167,17 +165,15 @@ static void access_types(void **state)
     static const uint8_t as_files[] = {5 << 3 | 2, 6, 2 << 3 | 2, 0, 3 << 3 | 2, 2, 1 << 3, 1};
     Csi__VolumeCapability capability = {.block = &block, .access_mode = &access};
     Csi__NodePublishVolumeRequest request = {.volume_capability = &capability};
-    struct buf text;
+    BUF(text);
 
     (void)state;
-    buf_init(&text);
     pbc_pack(&text, pbc_method_types(&csi_methods[CSI_PUBLISH])->input, &request);
     assert_true(view_equal(buf_view(&text), view_make(as_device, sizeof as_device)));
     buf_clear(&text);
     capability = (Csi__VolumeCapability){.mount = &mount, .access_mode = &access};
     pbc_pack(&text, pbc_method_types(&csi_methods[CSI_PUBLISH])->input, &request);
     assert_true(view_equal(buf_view(&text), view_make(as_files, sizeof as_files)));
-    buf_fini(&text);
 }
 
 static void secrets(void **state)
@@ -185,17 +181,15 @@ static void secrets(void **state)
     yyjson_mut_doc *good = doc_of("{'data':{'a':'eHkA','b':''}}");
     yyjson_mut_doc *bad = doc_of("{'data':{'a':'!'}}");
     struct csi_pairs pairs;
-    struct arena arena;
+    ARENA(arena);
 
     (void)state;
-    arena_init(&arena, 0);
     assert_int_equal(csi_read_secret(yyjson_mut_doc_get_root(good), &arena, &pairs), 0);
     assert_int_equal(pairs.n, 2);
     assert_true(view_equal(pbc_view(pairs.items[0]->value), view_make("xy\0", 3)));
     assert_int_equal(pairs.items[1]->value.len, 0);
     assert_int_equal(csi_read_secret(yyjson_mut_doc_get_root(bad), &arena, &pairs),
                      KVS_E_MALFORMED);
-    arena_fini(&arena);
     yyjson_mut_doc_free(good);
     yyjson_mut_doc_free(bad);
 }

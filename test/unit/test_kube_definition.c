@@ -54,15 +54,13 @@ static yyjson_mut_doc *changed(const char *patch)
 
     if (patch[0] != '\0') {
         yyjson_mut_doc *steps;
-        struct buf why;
+        BUF(why);
 
-        buf_init(&why);
         assert_true(snprintf(list, sizeof list, "[{%s}]", patch) < (int)sizeof list);
         steps = doc_of(list);
         if (kube_patch_json(doc, root, yyjson_mut_doc_get_root(steps), &root, &why) != 0) {
             fail_msg("%s: %.*s", patch, (int)why.len, (const char *)why.data);
         }
-        buf_fini(&why);
         yyjson_mut_doc_set_root(doc, root);
         yyjson_mut_doc_free(steps);
     }
@@ -84,10 +82,9 @@ static void assert_errors(const char *patch, const char *old_patch, const char *
     yyjson_mut_doc *doc = changed(patch);
     yyjson_mut_doc *old = old_patch == NULL ? NULL : changed(old_patch);
     struct kube_errors errors;
-    struct buf got;
+    BUF(got);
 
     kube_errors_init(&errors);
-    buf_init(&got);
     kube_definition_validate(yyjson_mut_doc_get_root(doc),
                              old == NULL ? NULL : yyjson_mut_doc_get_root(old), &errors);
     assert_false(errors.failed);
@@ -96,7 +93,6 @@ static void assert_errors(const char *patch, const char *old_patch, const char *
     if (strcmp((const char *)got.data, want) != 0) {
         fail_msg("%s\n  got  %s\n  want %s", patch, (const char *)got.data, want);
     }
-    buf_fini(&got);
     kube_errors_fini(&errors);
     yyjson_mut_doc_free(old);
     yyjson_mut_doc_free(doc);

@@ -44,14 +44,12 @@ static void test_mistakes(void **state)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct buf text = text_of(rows[i].config);
         struct deciders *deciders;
-        struct buf why;
+        BUF(why);
 
-        buf_init(&why);
         assert_int_equal(deciders_read(buf_view(&text), &deciders, &why), KVS_E_INVALID);
         buf_append_u8(&why, 0);
         assert_string_equal((const char *)why.data, rows[i].why);
         buf_fini(&text);
-        buf_fini(&why);
     }
 }
 
@@ -72,15 +70,13 @@ static struct deciders *deciders_when(const char *condition)
 {
     struct buf head = text_of(KIND HOOK(",'matchConditions':[{'expression':'"));
     struct deciders *deciders;
-    struct buf why;
+    BUF(why);
 
     head.len -= 2; /* the ends of the webhook and of its entry */
     buf_printf(&head, "%s\"}]}}]}", condition);
-    buf_init(&why);
     if (deciders_read(buf_view(&head), &deciders, &why) != 0) {
         fail_msg("%s: %.*s", condition, (int)why.len, (const char *)why.data);
     }
-    buf_fini(&why);
     buf_fini(&head);
     return deciders;
 }
@@ -107,14 +103,12 @@ static void test_conditions(void **state)
         struct deciders *deciders = deciders_when(rows[i].condition);
         yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
         yyjson_mut_val *spec = review_access_spec(doc, &jane, rows[i].access);
-        struct buf why;
+        BUF(why);
         bool matches;
 
-        buf_init(&why);
         assert_int_equal(decider_matches(deciders->items, spec, &matches, &why), rows[i].err);
         assert_int_equal(matches, rows[i].matches);
         assert_int_equal(why.len > 0, rows[i].err != 0);
-        buf_fini(&why);
         yyjson_mut_doc_free(doc);
         deciders_free(deciders);
     }
@@ -126,13 +120,11 @@ static void test_questions(void **state)
         "{'kind':'SubjectAccessReview','apiVersion':'authorization.k8s.io/v1beta1','metadata':"
         "{},'spec':{'resourceAttributes':{'namespace':'x','verb':'get',"
         "'version':'v1','resource':'pods','name':'p'},'user':'jane','group':['dev']}}");
-    struct buf text;
+    BUF(text);
 
     (void)state;
-    buf_init(&text);
     assert_int_equal(review_access_write("v1beta1", &jane, &get_pod, &text), 0);
     assert_true(view_equal(buf_view(&text), buf_view(&want)));
-    buf_fini(&text);
     buf_fini(&want);
 }
 
@@ -157,13 +149,11 @@ static void test_answers(void **state)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct buf text = text_of(rows[i].answer);
         enum review_verdict verdict = 0;
-        struct buf reason;
+        BUF(reason);
 
-        buf_init(&reason);
         assert_int_equal(review_access_read(buf_view(&text), &verdict, &reason), rows[i].err);
         assert_int_equal(verdict, rows[i].verdict);
         assert_true(view_equal_str(buf_view(&reason), rows[i].reason));
-        buf_fini(&reason);
         buf_fini(&text);
     }
 }

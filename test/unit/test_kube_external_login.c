@@ -57,14 +57,12 @@ static void test_mistakes(void **state)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct buf text = text_of(rows[i].config);
         struct login_config *config;
-        struct buf why;
+        BUF(why);
 
-        buf_init(&why);
         assert_int_equal(login_config_read(buf_view(&text), OWN, &config, &why), KVS_E_INVALID);
         buf_append_u8(&why, 0);
         assert_string_equal((const char *)why.data, rows[i].why);
         buf_fini(&text);
-        buf_fini(&why);
     }
 }
 
@@ -76,11 +74,9 @@ static void try_claims(const char *config_text, const char *claims, const char *
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
     struct login_config *config;
     struct kube_user user;
-    struct arena arena;
-    struct buf why;
+    ARENA(arena);
+    BUF(why);
 
-    arena_init(&arena, 0);
-    buf_init(&why);
     if (login_config_read(buf_view(&text), OWN, &config, &why) != 0) {
         fail_msg("%s: %.*s", config_text, (int)why.len, (const char *)why.data);
     }
@@ -91,8 +87,6 @@ static void try_claims(const char *config_text, const char *claims, const char *
         buf_append_u8(&why, 0);
         assert_string_equal((const char *)why.data, want);
     }
-    buf_fini(&why);
-    arena_fini(&arena);
     login_config_free(config);
     yyjson_mut_doc_free(doc);
     buf_fini(&payload);
@@ -177,11 +171,9 @@ static void test_flags(void **state)
                                           .username_prefix = rows[i].prefix};
         struct login_config *config;
         struct kube_user user;
-        struct arena arena;
-        struct buf why;
+        ARENA(arena);
+        BUF(why);
 
-        arena_init(&arena, 0);
-        buf_init(&why);
         assert_int_equal(login_config_of_flags(&flags, OWN, &config, &why), 0);
         assert_int_equal(
             login_user(config->issuers, buf_view(&payload), NOW_S, &arena, &user, &why), 0);
@@ -190,8 +182,6 @@ static void test_flags(void **state)
                             "https://a.example/.well-known/openid-configuration");
         assert_true(login_takes(config->issuers, jws_method_find(view_str("RS256"))));
         assert_false(login_takes(config->issuers, jws_method_find(view_str("ES256"))));
-        buf_fini(&why);
-        arena_fini(&arena);
         login_config_free(config);
     }
     buf_fini(&payload);

@@ -58,7 +58,7 @@ struct run {
 static void run_open(struct run *run, unsigned seats, const char *response)
 {
     struct buf level;
-    struct buf text;
+    BUF(text);
     struct buf schema = text_of(
         "{'metadata':{'name':'s'},'spec':{'matchingPrecedence':5,'priorityLevelConfiguration':{"
         "'name':'l'},'distinguisherMethod':{'type':'ByUser'},'rules':[{'subjects':[{'kind':'User',"
@@ -68,7 +68,6 @@ static void run_open(struct run *run, unsigned seats, const char *response)
 
     *run = (struct run){.now_ns = 1000 * MS};
     buf_init(&run->outcome);
-    buf_init(&text);
     buf_printf(&text,
                "{'metadata':{'name':'l'},'spec':{'type':'Limited','limited':{"
                "'nominalConcurrencyShares':%u,'borrowingLimitPercent':0,'limitResponse':{%s}}}}",
@@ -81,7 +80,6 @@ static void run_open(struct run *run, unsigned seats, const char *response)
                                          &(struct kvs_view){schema.data, schema.len}, 1,
                                          run->now_ns),
                      0);
-    buf_fini(&text);
     buf_fini(&level);
     buf_fini(&schema);
 }

@@ -44,16 +44,14 @@ static void test_revise(void **state)
 {
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct buf text;
-        struct buf spec;
+        BUF(text);
+        BUF(spec);
         yyjson_mut_doc *doc;
         yyjson_mut_val *object;
         bool changed;
         size_t n;
 
         assert_true(kube_flow_standard_find(cases[i].plural, view_str(cases[i].name), &n));
-        buf_init(&text);
-        buf_init(&spec);
         kube_flow_standard_spec(n, &spec);
         buf_printf(&text, "{'metadata':{'name':'%s',%s},'spec':%.*s}", cases[i].name,
                    cases[i].metadata, cases[i].spec == NULL ? (int)spec.len : 1000,
@@ -72,8 +70,6 @@ static void test_revise(void **state)
             fail_msg("%s: %d, %.*s", cases[i].what, changed, (int)text.len, (char *)text.data);
         }
         yyjson_mut_doc_free(doc);
-        buf_fini(&text);
-        buf_fini(&spec);
     }
 }
 
@@ -91,10 +87,9 @@ static void test_left_over(void **state)
 {
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(left_over); i++) {
-        struct buf text;
+        BUF(text);
         yyjson_mut_doc *doc;
 
-        buf_init(&text);
         buf_printf(&text,
                    "{'metadata':{'name':'%s','annotations':{'" KUBE_FLOW_AUTOUPDATE "':'%s'}}}",
                    left_over[i].name, left_over[i].annotation);
@@ -103,7 +98,6 @@ static void test_left_over(void **state)
         assert_int_equal(kube_flow_is_left_over("flowschemas", yyjson_mut_doc_get_root(doc)),
                          left_over[i].goes);
         yyjson_mut_doc_free(doc);
-        buf_fini(&text);
     }
 }
 
@@ -123,9 +117,8 @@ static void test_standard_is_valid(void **state)
             .doc = doc,
             .now = VIEW_LITERAL("2026-01-01T00:00:00Z")};
         struct kube_errors errors;
-        struct buf text;
+        BUF(text);
 
-        buf_init(&text);
         kube_errors_init(&errors);
         assert_int_equal(kube_strategy_default(&change, object), 0);
         kube_strategy_validate(&change, object, &errors);
@@ -133,7 +126,6 @@ static void test_standard_is_valid(void **state)
         assert_text(&text, "");
         assert_true(kube_json_equal(before, object));
         kube_errors_fini(&errors);
-        buf_fini(&text);
         yyjson_mut_doc_free(doc);
     }
 }
@@ -145,11 +137,10 @@ static void test_dangling(void **state)
     yyjson_mut_val *schema = yyjson_mut_doc_get_root(doc);
     const struct kvs_view now = VIEW_LITERAL("2026-01-01T00:00:00Z");
     yyjson_mut_val *status;
-    struct buf text;
+    BUF(text);
     bool no_memory;
 
     (void)state;
-    buf_init(&text);
     status = kube_flow_dangling(doc, schema, false, now, &no_memory);
     assert_int_equal(kube_json_write(&text, status), 0);
     assert_text(
@@ -163,7 +154,6 @@ static void test_dangling(void **state)
     assert_true(yyjson_mut_obj_add_val(doc, schema, "status", kube_json_get(status, "status")));
     assert_null(kube_flow_dangling(doc, schema, false, now, &no_memory));
     assert_non_null(kube_flow_dangling(doc, schema, true, now, &no_memory));
-    buf_fini(&text);
     yyjson_mut_doc_free(doc);
 }
 

@@ -38,16 +38,14 @@ static void test_markers(void **state)
         struct kube_change change = {.resource = resource_of(s->resource),
                                      .doc = kube_json_new(kube_json_heap())};
         struct kube_errors errors;
-        struct buf got;
+        BUF(got);
 
         change.old = s->old == NULL ? NULL : object_of(&change, s->old, false);
         kube_errors_init(&errors);
-        buf_init(&got);
         markers_validate(&change, object_of(&change, s->object, false), &errors);
         kube_errors_print(&errors, &got);
         buf_append_u8(&got, 0);
         assert_string_equal(got.data, s->expected);
-        buf_fini(&got);
         kube_errors_fini(&errors);
         yyjson_mut_doc_free(change.doc);
     }
@@ -69,13 +67,11 @@ static void test_go_values(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(samples); i++) {
-        struct buf got;
+        BUF(got);
 
-        buf_init(&got);
         kube_go_value_to_json(view_str(samples[i][0]), &got);
         buf_append_u8(&got, 0);
         assert_string_equal(got.data, samples[i][1]);
-        buf_fini(&got);
     }
 }
 

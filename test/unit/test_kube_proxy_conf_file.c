@@ -65,7 +65,7 @@ static int count_signs(const struct place *p)
 static void containerd_notices_a_change(void **state)
 {
     struct place p;
-    struct buf there;
+    BUF(there);
 
     (void)state;
     begin(&p);
@@ -75,10 +75,8 @@ static void containerd_notices_a_change(void **state)
     assert_int_equal(count_signs(&p), 0);
     write_file(&p, "two", true);
     assert_int_equal(count_signs(&p), 1);
-    buf_init(&there);
     assert_int_equal(text_file_read(p.file, 100, &there, NULL), 0);
     assert_true(view_equal_str(buf_view(&there), "two"));
-    buf_fini(&there);
     end(&p);
 }
 

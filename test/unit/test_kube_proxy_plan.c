@@ -179,7 +179,7 @@ static void case_plan(const struct plan_case *c, const struct proxy_node *node, 
     struct proxy_slice *slices[3];
     struct proxy_service *service;
     struct proxy_plan plan;
-    struct arena arena;
+    ARENA(arena);
     size_t n = 0;
 
     assert_int_equal(proxy_service_read(yyjson_doc_get_root(doc), &service), 0);
@@ -190,12 +190,10 @@ static void case_plan(const struct plan_case *c, const struct proxy_node *node, 
         assert_true(view_equal_str(slices[n]->service, "ns/web"));
         yyjson_doc_free(doc);
     }
-    arena_init(&arena, 0);
     assert_int_equal(proxy_plan(view_str("ns/web"), service,
                                 (const struct proxy_slice *const *)slices, n, node, &arena, &plan),
                      0);
     plan_print(to, &plan);
-    arena_fini(&arena);
     proxy_service_free(service);
     while (n > 0) {
         proxy_slice_free(slices[--n]);
@@ -205,16 +203,14 @@ static void case_plan(const struct plan_case *c, const struct proxy_node *node, 
 static void test_cases(void **state)
 {
     const struct proxy_node node = {.name = "me", .zone = "east"};
-    struct buf got;
+    BUF(got);
 
     (void)state;
-    buf_init(&got);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         print_message("%s\n", cases[i].name);
         case_plan(&cases[i], &node, &got);
         assert_text(&got, cases[i].expected);
     }
-    buf_fini(&got);
 }
 
 /* What modes need to know of a service beyond its endpoints. */

@@ -119,13 +119,12 @@ static void script_run(const struct proxy_mode *mode)
                                 .is_four = true},
                          .bits = 16}}}};
     struct script s = {0};
-    struct buf text;
+    BUF(text);
     char path[256];
     char line[1024];
     char list[1024];
 
     (void)snprintf(path, sizeof path, PROXY_SCRIPTS "/%s.txt", mode->name);
-    buf_init(&text);
     buf_init(&s.got);
     assert_int_equal(text_file_read(path, 1 << 20, &text, NULL), 0);
     buf_append_u8(&text, '\0');
@@ -146,7 +145,6 @@ static void script_run(const struct proxy_mode *mode)
     }
     proxy_world_fini(&s.world);
     buf_fini(&s.got);
-    buf_fini(&text);
 }
 
 static void test_nftables(void **state)

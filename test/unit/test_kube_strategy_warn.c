@@ -11,9 +11,8 @@ static void check_warnings(const struct sample *s)
                                  .gates = &gates,
                                  .doc = kube_json_new(kube_json_heap())};
     yyjson_mut_val *object = object_of(&change, s->object, s->old == NULL);
-    struct buf got;
+    BUF(got);
 
-    buf_init(&got);
     change.old = s->old == NULL ? NULL : object_of(&change, s->old, false);
     kube_strategy_warn(&change, object, &got);
     assert_false(got.failed);
@@ -24,7 +23,6 @@ static void check_warnings(const struct sample *s)
     if (strcmp((const char *)got.data, s->expected) != 0) {
         fail_msg("%s %s:\n%s\nnot\n%s", s->resource, s->object, got.data, s->expected);
     }
-    buf_fini(&got);
     yyjson_mut_doc_free(change.doc);
 }
 
@@ -256,14 +254,12 @@ static void test_many_ports(void **state)
     struct kube_json_limits limits = kube_json_limits_default();
     struct kube_change change = {.resource = resource_of("v1/pods"),
                                  .doc = kube_json_new(kube_json_heap())};
-    struct buf text;
-    struct buf got;
+    BUF(text);
+    BUF(got);
     yyjson_mut_val *pod;
     size_t n = 0;
 
     (void)state;
-    buf_init(&text);
-    buf_init(&got);
     buf_append_str(&text, "{\"metadata\":{\"name\":\"p\"},\"spec\":{\"containers\":[{\"ports\":[0");
     for (size_t i = 0; i < MANY; i++) {
         buf_append_str(&text, ",{\"containerPort\":1}");
@@ -275,8 +271,6 @@ static void test_many_ports(void **state)
         n += got.data[i] == 0 ? 1 : 0;
     }
     assert_in_range(n, 1, TEXTS_MAX);
-    buf_fini(&text);
-    buf_fini(&got);
     yyjson_mut_doc_free(change.doc);
 }
 

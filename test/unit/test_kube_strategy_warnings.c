@@ -85,11 +85,10 @@ static bool check_warnings(const struct sample *s)
                                  .gates = &gates,
                                  .doc = kube_json_new(kube_json_heap())};
     yyjson_mut_val *object;
-    struct buf got;
+    BUF(got);
     bool right;
 
     assert_non_null(change.doc);
-    buf_init(&got);
     object = object_of(&change, s->object, false);
     if (s->old != NULL) {
         change.old = object_of(&change, s->old, false);
@@ -103,7 +102,6 @@ static bool check_warnings(const struct sample *s)
     if (!right) {
         print_error("%s %s:\n%s\nnot\n%s\n", s->resource, s->object, got.data, s->expected);
     }
-    buf_fini(&got);
     yyjson_mut_doc_free(change.doc);
     return right;
 }

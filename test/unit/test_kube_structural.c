@@ -109,10 +109,9 @@ static void test_normal_form(void **state)
         yyjson_mut_doc *doc = doc_of(cases[i].json);
         yyjson_mut_val *object = yyjson_mut_doc_get_root(doc);
         struct kube_report report;
-        struct buf findings;
+        BUF(findings);
 
         kube_report_init(&report, true);
-        buf_init(&findings);
         if (cases[i].schema != NULL) {
             s = structural_of(cases[i].schema);
         } else {
@@ -130,7 +129,6 @@ static void test_normal_form(void **state)
         assert_int_equal(kube_structural_prune(s, doc, object, &report), 0);
         assert_int_equal(kube_structural_default(s, doc, object), 0);
         assert_json(object, cases[i].want);
-        buf_fini(&findings);
         kube_report_fini(&report);
         yyjson_mut_doc_free(doc);
         kube_structural_free(s);
@@ -338,10 +336,9 @@ static void test_validation(void **state)
          "validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"},
     };
     char json[1024];
-    struct buf got;
+    BUF(got);
 
     (void)state;
-    buf_init(&got);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         (void)snprintf(json, sizeof json, "{'spec':{'engine':'fast'%s}}", cases[i].members);
         errors_of(SPEC(ENGINE), json, NULL, &got);
@@ -349,15 +346,13 @@ static void test_validation(void **state)
         assert_string_equal((const char *)got.data, cases[i].errors);
         buf_clear(&got);
     }
-    buf_fini(&got);
 }
 
 static void test_required_and_enum(void **state)
 {
-    struct buf got;
+    BUF(got);
 
     (void)state;
-    buf_init(&got);
     errors_of(SPEC(ENGINE), "{'spec':{}}", NULL, &got);
     buf_append_str(&got, "\n");
     errors_of(SPEC(ENGINE), "{'spec':{'engine':'x'}}", NULL, &got);
@@ -366,7 +361,6 @@ static void test_required_and_enum(void **state)
                         "spec.engine: Required value\n"
                         "spec.engine: Unsupported value: \"x\": supported values: \"fast\", "
                         "\"safe\"");
-    buf_fini(&got);
 }
 
 /* What was wrong and has not changed may stay. */
@@ -389,17 +383,15 @@ static void test_updates(void **state)
         {"{'spec':{'engine':'fast','tags':['a','b']}}",
          "{'spec':{'engine':'fast','tags':['a','a']}}", "spec.tags[1]: Duplicate value: \"a\""},
     };
-    struct buf got;
+    BUF(got);
 
     (void)state;
-    buf_init(&got);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         errors_of(SPEC(ENGINE), cases[i].json, cases[i].old, &got);
         buf_append_u8(&got, 0);
         assert_string_equal((const char *)got.data, cases[i].errors);
         buf_clear(&got);
     }
-    buf_fini(&got);
 }
 
 /* Each with texts that fit and texts that do not. */
@@ -448,12 +440,11 @@ static void test_formats(void **state)
             const char *text = n < 4 ? cases[i].right[n] : cases[i].wrong[n - 4];
             char schema[120];
             char json[120];
-            struct buf got;
+            BUF(got);
 
             if (text == NULL) {
                 continue;
             }
-            buf_init(&got);
             (void)snprintf(schema, sizeof schema, SPEC("{'type':'string','format':'%s'}"),
                            cases[i].format);
             (void)snprintf(json, sizeof json, "{'spec':'%s'}", text);
@@ -461,7 +452,6 @@ static void test_formats(void **state)
             if ((got.len == 0) != (n < 4)) {
                 fail_msg("%s: %s", cases[i].format, text);
             }
-            buf_fini(&got);
         }
     }
 }
@@ -519,12 +509,10 @@ static void test_out_of_memory(void **state)
 /* Go matches this pattern in linear time; here it would take longer than anybody waits. */
 static void test_costs_are_limited(void **state)
 {
-    struct buf json;
-    struct buf got;
+    BUF(json);
+    BUF(got);
 
     (void)state;
-    buf_init(&json);
-    buf_init(&got);
     buf_append_str(&json, "{'spec':[");
     for (int i = 0; i < 1000; i++) {
         buf_append_str(&json,
@@ -538,8 +526,6 @@ static void test_costs_are_limited(void **state)
     assert_non_null(strstr((const char *)got.data,
                            "spec[1] in body should match '^(a+)+$', but matching takes too long"));
     assert_non_null(strstr((const char *)got.data, "<nil>: Invalid value: \"\": takes too long"));
-    buf_fini(&got);
-    buf_fini(&json);
 }
 
 static void test_what_is_no_schema(void **state)

@@ -94,9 +94,8 @@ static void
 check_member(const char *what, const struct buf *got, const char *name, const char *want)
 {
     yyjson_mut_doc *doc;
-    struct buf member;
+    BUF(member);
 
-    buf_init(&member);
     assert_false(got->failed);
     assert_int_equal(got->len > 0, want != NULL);
     if (want != NULL) {
@@ -113,7 +112,6 @@ check_member(const char *what, const struct buf *got, const char *name, const ch
         yyjson_mut_doc_free(doc);
         buf_fini(&text);
     }
-    buf_fini(&member);
 }
 
 static void figures(void **state)
@@ -126,19 +124,15 @@ static void figures(void **state)
         struct usage_page *before =
             cases[i].before == NULL ? NULL : read_page(cases[i].before, NULL);
         struct usage_page *now = read_page(cases[i].now, before);
-        struct buf of_pod;
-        struct buf of_node;
+        BUF(of_pod);
+        BUF(of_node);
 
         usage_page_free(before);
-        buf_init(&of_pod);
-        buf_init(&of_node);
         assert_int_equal(usage_write_pod(now, pod, NOW_S, &of_pod), cases[i].pod != NULL);
         assert_int_equal(usage_write_node(now, node, NOW_S, &of_node), cases[i].node != NULL);
         assert_int_equal(usage_page_is_complete(now), cases[i].node != NULL);
         check_member(cases[i].what, &of_pod, "containers", cases[i].pod);
         check_member(cases[i].what, &of_node, "usage", cases[i].node);
-        buf_fini(&of_pod);
-        buf_fini(&of_node);
         usage_page_free(now);
     }
     kube_item_unref(pod);
@@ -156,13 +150,11 @@ static void objects(void **state)
         "'namespace':'n','creationTimestamp':'2020-09-13T12:30:00Z','labels':{'a':'1','b':''}},"
         "'timestamp':'2020-09-13T12:28:35Z','window':'15.25s','containers':[{'name':'a',"
         "'usage':{'cpu':'65573770n','memory':'1'}}]}");
-    struct buf got;
+    BUF(got);
 
     (void)state;
-    buf_init(&got);
     assert_true(usage_write_pod(now, pod, NOW_S, &got));
     assert_text(&got, (const char *)want.data);
-    buf_fini(&got);
     buf_fini(&want);
     usage_page_free(before);
     usage_page_free(now);

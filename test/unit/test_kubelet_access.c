@@ -31,12 +31,10 @@ static void requests(void **state)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kube_delegated_access a =
             kube_delegated_access_of(view_str(cases[i].method), view_str(cases[i].path));
-        struct buf got;
+        BUF(got);
 
-        buf_init(&got);
         buf_printf(&got, "%s %s", a.verb, a.subresource);
         assert_text(&got, cases[i].expected);
-        buf_fini(&got);
     }
 }
 
@@ -65,10 +63,9 @@ static void users(void **state)
         {"{}", 0, ""},
         {"nothing", KVS_E_MALFORMED, ""},
     };
-    struct buf got;
+    BUF(got);
 
     (void)state;
-    buf_init(&got);
     kube_delegated_user_of_certificate(&got, "bob", groups, ARRAY_LEN(groups));
     assert_text(&got,
                 "{\"user\":\"bob\",\"groups\":[\"ops\",\"a \\\"b\\\"\",\"system:authenticated\"]}");
@@ -79,7 +76,6 @@ static void users(void **state)
         assert_quoted(&got, cases[i].expected);
         buf_fini(&review);
     }
-    buf_fini(&got);
 }
 
 static void reviews(void **state)
@@ -95,10 +91,9 @@ static void reviews(void **state)
         {"{}", false},
     };
     const struct kube_delegated_access access = {.verb = "get", .subresource = "metrics"};
-    struct buf got;
+    BUF(got);
 
     (void)state;
-    buf_init(&got);
     kube_delegated_token_review(&got, view_str("a\"b"));
     assert_text(&got, "{\"apiVersion\":\"authentication.k8s.io/v1\",\"kind\":\"TokenReview\","
                       "\"spec\":{\"token\":\"a\\\"b\"}}");
@@ -117,7 +112,6 @@ static void reviews(void **state)
         assert_int_equal(allowed, cases[i].allowed);
         buf_fini(&review);
     }
-    buf_fini(&got);
 }
 
 static void answers(void **state)

@@ -49,14 +49,12 @@ static int remove_folder(void **state)
     char link[128];
     char version[64] = {0};
     char path[160];
-    struct buf why;
+    BUF(why);
     bool changed;
     int err;
 
     (void)state;
-    buf_init(&why);
     err = atomic_dir_write(folder, &no_payload, (struct kube_time){0}, &changed, &why);
-    buf_fini(&why);
     (void)snprintf(link, sizeof link, "%s/..data", folder);
     if (err != 0 || readlink(link, version, sizeof version - 1) < 0 || unlink(link) != 0) {
         return -1;
@@ -67,15 +65,13 @@ static int remove_folder(void **state)
 
 static int write_volume(const struct kubelet_payload *payload, int64_t now, bool *ret_changed)
 {
-    struct buf why;
+    BUF(why);
     int err;
 
-    buf_init(&why);
     err = atomic_dir_write(folder, payload, (struct kube_time){.seconds = now}, ret_changed, &why);
     if (err != 0) {
         print_message("%.*s\n", (int)why.len, (const char *)why.data);
     }
-    buf_fini(&why);
     return err;
 }
 
@@ -250,11 +246,10 @@ static void refused(void **state)
 {
     static const char *const paths[] = {"",     "/etc/x", "..", "../x",   "a/../../x",
                                         "a//b", "a/./b",  "a/", "..data", "."};
-    struct buf why;
+    BUF(why);
     bool changed;
 
     (void)state;
-    buf_init(&why);
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
         struct kubelet_file file = {.path = view_str(paths[i]), .mode = 0644, .owner = -1};
         const struct kubelet_payload payload = {.files = &file, .n = 1, .group = -1};
@@ -267,7 +262,6 @@ static void refused(void **state)
         atomic_dir_write("/nowhere/at/all", &old_payload, (struct kube_time){0}, &changed, &why),
         KVS_E_IO);
     assert_text(&why, "open /nowhere/at/all/: No such file or directory");
-    buf_fini(&why);
 }
 
 /* A file where another path needs a folder: nothing of it shows, the old files stay. */

@@ -27,14 +27,12 @@ static void asks(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct buf want = text_of(cases[i].expected);
-        struct buf got;
+        BUF(got);
 
-        buf_init(&got);
         assert_int_equal(
             kubelet_certificate_ask(&got, cases[i].kind, view_str(cases[i].name), view_str("yes")),
             0);
         assert_text(&got, (const char *)want.data);
-        buf_fini(&got);
         buf_fini(&want);
     }
 }

@@ -80,15 +80,13 @@ static void claims(void **state)
         struct kvs_view name;
         struct kvs_view volume_name;
         yyjson_mut_doc *volume;
-        struct arena arena;
-        struct buf text;
+        ARENA(arena);
+        BUF(text);
         char json[200];
         int err;
 
         (void)snprintf(json, sizeof json, "{'name':'v',%s}", cases[i].volume);
         volume = doc_of(json);
-        arena_init(&arena, 0);
-        buf_init(&text);
         assert_int_equal(kubelet_claim_name(yyjson_mut_doc_get_root(pod),
                                             yyjson_mut_doc_get_root(volume), &arena, &name),
                          0);
@@ -113,8 +111,6 @@ static void claims(void **state)
             assert_int_equal(err, KVS_E_UNAVAILABLE);
         }
         assert_text(&text, cases[i].result);
-        buf_fini(&text);
-        arena_fini(&arena);
         yyjson_mut_doc_free(volume);
         yyjson_mut_doc_free(claim);
         yyjson_mut_doc_free(bound);
@@ -146,17 +142,15 @@ static void uses(void **state)
         const struct kubelet_claimed found = {.is_block = i % 2 == 0};
         const char *expected = found.is_block ? cases[i / 2].of_device : cases[i / 2].of_files;
         yyjson_mut_doc *pod;
-        struct buf why;
+        BUF(why);
         char json[200];
 
         (void)snprintf(json, sizeof json, "{'spec':{%s}}", cases[i / 2].containers);
         pod = doc_of(json);
-        buf_init(&why);
         assert_int_equal(kubelet_claim_use(yyjson_mut_doc_get_root(pod),
                                            yyjson_mut_doc_get_root(volume), &found, &why),
                          expected[0] != '\0' ? KVS_E_UNAVAILABLE : 0);
         assert_text(&why, expected);
-        buf_fini(&why);
         yyjson_mut_doc_free(pod);
     }
     yyjson_mut_doc_free(volume);

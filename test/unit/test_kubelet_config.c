@@ -98,15 +98,13 @@ static void files(void **state)
         yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
         yyjson_mut_val *config = NULL;
         struct kvs_error error;
-        struct buf why;
+        BUF(why);
         bool stops = cases[i].why[0] != '\0' && strchr(cases[i].why, '\n') == NULL;
 
-        buf_init(&why);
         assert_int_equal(
             kube_yaml_read_into(doc, view_str(cases[i].yaml), &limits, &config, NULL, &error), 0);
         assert_int_equal(kubelet_config_check(config, &why, &why), stops ? KVS_E_INVALID : 0);
         assert_text(&why, cases[i].why);
-        buf_fini(&why);
         yyjson_mut_doc_free(doc);
     }
 }
@@ -167,14 +165,12 @@ static void configz_shows_the_file(void **state)
 {
     struct buf expected = text_of("{'kubeletconfig':{" SHOWN_FIELDS "}}");
     struct kubelet_settings s;
-    struct buf page;
+    BUF(page);
 
     (void)state;
     read_settings("{'kind':'KubeletConfiguration'," SHOWN_FIELDS "}", &s);
-    buf_init(&page);
     assert_int_equal(settings_write(&s, &page), 0);
     assert_text(&page, (const char *)expected.data);
-    buf_fini(&page);
     buf_fini(&expected);
     settings_fini(&s);
 }

@@ -6,13 +6,11 @@
 
 static void expect_cpus(const struct kubelet_cpus *set, const char *expected)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     kubelet_cpus_print(set, &text);
     buf_append_u8(&text, 0);
     assert_string_equal(text.data, expected);
-    buf_fini(&text);
 }
 
 static void lists(void **state)

@@ -82,14 +82,11 @@ static void are_found(void **state)
         yyjson_mut_doc *pod = doc_of("{'spec':{'imagePullSecrets':[{'name':'s'},{'name':'t'}]}}");
         yyjson_mut_doc *node = doc_of("{" USER("n.example/a", "node") "}");
         struct kubelet_credentials found;
-        struct buf missing;
-        struct arena arena;
-        struct buf text;
+        BUF(missing);
+        ARENA(arena);
+        BUF(text);
 
         print_message("%s %s\n", cases[i].image, cases[i].config);
-        arena_init(&arena, 0);
-        buf_init(&missing);
-        buf_init(&text);
         assert_int_equal(kubelet_credentials(yyjson_mut_doc_get_root(pod), &objects,
                                              yyjson_mut_doc_get_root(node), cases[i].image, &arena,
                                              &found, &missing),
@@ -100,9 +97,6 @@ static void are_found(void **state)
         buf_append_u8(&text, 0);
         assert_string_equal((const char *)text.data, cases[i].expected);
         assert_true(view_equal_str(buf_view(&missing), "t"));
-        buf_fini(&text);
-        buf_fini(&missing);
-        arena_fini(&arena);
         yyjson_mut_doc_free(node);
         yyjson_mut_doc_free(pod);
         yyjson_mut_doc_free(w.secret);

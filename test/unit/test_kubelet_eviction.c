@@ -69,10 +69,9 @@ static void thresholds(void **state)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_eviction e = {.met_ms = {0}};
         struct kubelet_thresholds t;
-        struct buf text;
+        BUF(text);
 
         print_message("%s\n", cases[i].what);
-        buf_init(&text);
         assert_int_equal(kubelet_thresholds_read(&cases[i].texts, &t, &text), 0);
         for (int step = 0; step < STEPS; step++) {
             const struct kubelet_observation observed[KUBELET_SIGNAL_COUNT] = {
@@ -90,7 +89,6 @@ static void thresholds(void **state)
                        (pressures & KUBELET_PID_PRESSURE) ? "P" : "");
         }
         assert_text(&text, cases[i].steps);
-        buf_fini(&text);
     }
 }
 
@@ -100,17 +98,15 @@ static void unknown_amounts(void **state)
     const struct kubelet_observation observed[KUBELET_SIGNAL_COUNT] = {{0}};
     struct kubelet_eviction e = {.met_ms = {0}};
     struct kubelet_thresholds t;
-    struct buf why;
+    BUF(why);
 
     (void)state;
-    buf_init(&why);
     assert_int_equal(
         kubelet_thresholds_read(&(struct kubelet_eviction_texts){KUBELET_EVICTION_HARD, "", "", ""},
                                 &t, &why),
         0);
     assert_null(kubelet_eviction_look(&e, &t, observed, 1));
     assert_int_equal(kubelet_eviction_pressures(&e, 1000, 1), 0);
-    buf_fini(&why);
 }
 
 /* --- who -------------------------------------------------------------------------------------- */
@@ -296,9 +292,8 @@ static void messages(void **state)
         struct kubelet_candidate candidate;
         struct kubelet_thresholds t;
         struct used_pod pod;
-        struct buf text;
+        BUF(text);
 
-        buf_init(&text);
         assert_int_equal(
             kubelet_thresholds_read(&(struct kubelet_eviction_texts){cases[i].hard, "", "", ""}, &t,
                                     &text),
@@ -307,7 +302,6 @@ static void messages(void **state)
         candidate = candidate_of(&pod, &cases[i].pod, 0);
         kubelet_eviction_message(&candidate, &t.items[0], observed, &text);
         assert_text(&text, cases[i].message);
-        buf_fini(&text);
         yyjson_mut_doc_free(pod.doc);
     }
 }
@@ -385,15 +379,13 @@ static void limits(void **state)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct used_pod pod;
         struct kubelet_candidate candidate = candidate_of(&pod, &cases[i].pod, 0);
-        struct buf text;
+        BUF(text);
 
         print_message("%s\n", cases[i].pod.pod);
-        buf_init(&text);
         assert_int_equal(kubelet_limits_disk(candidate.pod), cases[i].has);
         assert_int_equal(kubelet_exceeds_disk(&candidate, cases[i].own_disk, &text) != NULL,
                          cases[i].message[0] != '\0');
         assert_text(&text, cases[i].message);
-        buf_fini(&text);
         yyjson_mut_doc_free(pod.doc);
     }
 }

@@ -41,12 +41,10 @@ static void names(void **state)
          "requested)",
          KVS_E_INVALID},
     };
-    struct arena arena;
-    struct buf text;
+    ARENA(arena);
+    BUF(text);
 
     (void)state;
-    arena_init(&arena, 0);
-    buf_init(&text);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *doc = doc_of(cases[i].pod);
         struct kubelet_hostname h;
@@ -64,8 +62,6 @@ static void names(void **state)
         assert_text(&text, cases[i].expected);
         yyjson_mut_doc_free(doc);
     }
-    buf_fini(&text);
-    arena_fini(&arena);
 }
 
 /* --- /etc/hosts ------------------------------------------------------------------------------- */
@@ -99,12 +95,10 @@ static void hosts(void **state)
         {POD("p", "'hostNetwork':true," ALIASES), 1, "1.1.1.1 node\n",
          "# Kubernetes-managed hosts file (host network).\n1.1.1.1 node\n" ALIASED},
     };
-    struct arena arena;
-    struct buf text;
+    ARENA(arena);
+    BUF(text);
 
     (void)state;
-    arena_init(&arena, 0);
-    buf_init(&text);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *doc = doc_of(cases[i].pod);
         yyjson_mut_val *pod = yyjson_mut_doc_get_root(doc);
@@ -119,8 +113,6 @@ static void hosts(void **state)
         assert_text(&text, cases[i].expected);
         yyjson_mut_doc_free(doc);
     }
-    buf_fini(&text);
-    arena_fini(&arena);
 }
 
 /* --- /etc/resolv.conf ------------------------------------------------------------------------- */
@@ -180,12 +172,10 @@ static void resolvers(void **state)
         {"'dnsPolicy':'Default'", "search .\nnameserver 1.1.1.1", 1,
          "nameserver 1.1.1.1\nsearch .\n"},
     };
-    struct arena arena;
-    struct buf text;
+    ARENA(arena);
+    BUF(text);
 
     (void)state;
-    arena_init(&arena, 0);
-    buf_init(&text);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const struct kubelet_resolver_settings settings = {
             .resolv_conf =
@@ -214,8 +204,6 @@ static void resolvers(void **state)
         assert_text(&text, cases[i].expected);
         yyjson_mut_doc_free(doc);
     }
-    buf_fini(&text);
-    arena_fini(&arena);
 }
 
 /* 33 short domains, and 10 that are 2,109 bytes together. */
@@ -227,14 +215,11 @@ static void searches_have_limits(void **state)
         size_t kept;
     } cases[] = {{32, 3, 32}, {33, 3, 32}, {10, 210, 9}, {9, 210, 9}, {300, 3, 32}};
     yyjson_mut_doc *doc = doc_of(POD("p", "'dnsPolicy':'Default'"));
-    struct arena arena;
-    struct buf text;
-    struct buf why;
+    ARENA(arena);
+    BUF(text);
+    BUF(why);
 
     (void)state;
-    arena_init(&arena, 0);
-    buf_init(&text);
-    buf_init(&why);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_resolver_settings settings = {0};
         struct kubelet_resolver r;
@@ -251,9 +236,6 @@ static void searches_have_limits(void **state)
         buf_clear(&text);
     }
     yyjson_mut_doc_free(doc);
-    buf_fini(&why);
-    buf_fini(&text);
-    arena_fini(&arena);
 }
 
 static void bad_file(void **state)
@@ -261,18 +243,14 @@ static void bad_file(void **state)
     const struct kubelet_resolver_settings settings = {.resolv_conf = view_str("nameserver \n")};
     yyjson_mut_doc *doc = doc_of(POD("p", ""));
     struct kubelet_resolver r;
-    struct arena arena;
-    struct buf why;
+    ARENA(arena);
+    BUF(why);
 
     (void)state;
-    arena_init(&arena, 0);
-    buf_init(&why);
     assert_int_equal(kubelet_resolver(yyjson_mut_doc_get_root(doc), &settings, &arena, &r, &why),
                      KVS_E_MALFORMED);
     assert_text(&why, "nameserver list is empty ");
     yyjson_mut_doc_free(doc);
-    buf_fini(&why);
-    arena_fini(&arena);
 }
 
 /* --- memory ----------------------------------------------------------------------------------- */
@@ -291,17 +269,13 @@ static int both_once(void)
     yyjson_mut_val *pod = yyjson_mut_doc_get_root(held_pod);
     struct kubelet_hostname h;
     struct kubelet_resolver r;
-    struct arena arena;
-    struct buf why;
+    ARENA(arena);
+    BUF(why);
     int err;
 
-    arena_init(&arena, 0);
     arena_set_chunk(&arena, 1); /* an allocation for each piece */
-    buf_init(&why);
     err = kubelet_hostname(pod, view_str("c"), &arena, &h, &why);
     err = err != 0 ? err : kubelet_resolver(pod, &settings, &arena, &r, &why);
-    buf_fini(&why);
-    arena_fini(&arena);
     return err;
 }
 

@@ -13,15 +13,13 @@
 static void plain_logs_stay_as_they_are(void **state)
 {
     struct kubelet_log_lines lines = {.plain = true, .left_bytes = 6};
-    struct buf out;
+    BUF(out);
 
     (void)state;
-    buf_init(&out);
     assert_true(kubelet_log_lines_feed(&lines, view_str("one\n"), &out));
     assert_false(kubelet_log_lines_feed(&lines, view_str("two\n"), &out));
     buf_append_u8(&out, 0);
     assert_string_equal((const char *)out.data, "one\ntw");
-    buf_fini(&out);
 }
 
 static void logs_of_docker_are_read(void **state)
@@ -31,14 +29,12 @@ static void logs_of_docker_are_read(void **state)
         "{\"log\":\"cut\n"
         "{\"log\":\"b\\n\",\"stream\":\"stderr\",\"time\":\"2026-12-01T10:00:02Z\"}\n";
     struct kubelet_log_lines lines = {.timestamps = true, .left_bytes = -1};
-    struct buf out;
+    BUF(out);
 
     (void)state;
-    buf_init(&out);
     assert_true(kubelet_log_lines_feed(&lines, view_str(log), &out));
     buf_append_u8(&out, 0);
     assert_string_equal((const char *)out.data, "2026-12-01T10:00:01.500000000Z a <b\n");
-    buf_fini(&out);
 }
 
 /* However it is cut into pieces, the same comes out. */
@@ -65,9 +61,8 @@ static void logs_are_what_was_written(void **state)
             struct kubelet_log_lines lines = {.timestamps = cases[i].timestamps,
                                               .since.seconds = cases[i].since_s,
                                               .left_bytes = cases[i].limit};
-            struct buf out;
+            BUF(out);
 
-            buf_init(&out);
             for (size_t at = 0; at < sizeof LOG - 1; at += piece) {
                 size_t len = sizeof LOG - 1 - at < piece ? sizeof LOG - 1 - at : piece;
 
@@ -77,7 +72,6 @@ static void logs_are_what_was_written(void **state)
             }
             buf_append_u8(&out, 0);
             assert_string_equal((const char *)out.data, cases[i].expected);
-            buf_fini(&out);
             kubelet_log_lines_fini(&lines);
         }
     }
@@ -127,13 +121,11 @@ static void the_last_word_is_the_end_of_the_output(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct buf out;
+        BUF(out);
 
-        buf_init(&out);
         kubelet_log_lines_last(view_str(cases[i].log), cases[i].lines, cases[i].most, &out);
         buf_append_u8(&out, 0);
         assert_string_equal((const char *)out.data, cases[i].expected);
-        buf_fini(&out);
     }
 }
 

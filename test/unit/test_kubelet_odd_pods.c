@@ -97,12 +97,10 @@ static void decide_all(yyjson_mut_val *pod, const struct kubelet_lookup *objects
     struct kubelet_resolver resolver;
     struct kubelet_probes probes;
     struct kvs_view path;
-    struct arena arena;
-    struct buf text;
+    ARENA(arena);
+    BUF(text);
     int err;
 
-    arena_init(&arena, 0);
-    buf_init(&text);
     if (succeeds(kubelet_environment(&needs, &arena, &environment, &text), &text)) {
         succeeds(kubelet_words(container, "args", &environment.variables, &arena, &words, &text),
                  &text);
@@ -124,8 +122,6 @@ static void decide_all(yyjson_mut_val *pod, const struct kubelet_lookup *objects
     kubelet_probes_start(&probes, 0, 0);
     (void)kubelet_probes_next_ms(&probes);
     assert_false(text.failed);
-    buf_fini(&text);
-    arena_fini(&arena);
 }
 
 static void any_pod_is_decided(void **state)

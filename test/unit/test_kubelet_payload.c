@@ -137,22 +137,16 @@ static void volumes(void **state)
         {one_user, SOURCES(TOKEN("")), "token:600:7?,3600|"},
         {two_users, SOURCES(TOKEN("")), "token:644:-1?,3600|"},
     };
-    struct arena arena;
-    struct buf text;
-    struct buf why;
+    ARENA(arena);
+    BUF(text);
+    BUF(why);
 
     (void)state;
-    arena_init(&arena, 0);
-    buf_init(&text);
-    buf_init(&why);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         print_message("%s\n", cases[i].volume);
         assert_int_equal(run(cases[i].pod, cases[i].volume, &arena, &text, &why), 0);
         assert_text(&text, cases[i].expected);
     }
-    buf_fini(&why);
-    buf_fini(&text);
-    arena_fini(&arena);
 }
 
 static void refused(void **state)
@@ -197,22 +191,16 @@ static void refused(void **state)
         {"{'emptyDir':{}}", KVS_E_UNSUPPORTED,
          "the volume is not a configMap, secret, downwardAPI or projected volume"},
     };
-    struct arena arena;
-    struct buf text;
-    struct buf why;
+    ARENA(arena);
+    BUF(text);
+    BUF(why);
 
     (void)state;
-    arena_init(&arena, 0);
-    buf_init(&text);
-    buf_init(&why);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         print_message("%s\n", cases[i].volume);
         assert_int_equal(run(plain, cases[i].volume, &arena, &text, &why), cases[i].err);
         assert_text(&why, cases[i].why);
     }
-    buf_fini(&why);
-    buf_fini(&text);
-    arena_fini(&arena);
 }
 
 /* --- memory ----------------------------------------------------------------------------------- */
@@ -226,18 +214,12 @@ static int payload_once(void)
     const struct kubelet_lookup lookup = {find_object, &held};
     const struct kubelet_pod as_seen = {.pod = yyjson_mut_doc_get_root(held_pod)};
     struct kubelet_payload payload;
-    struct arena arena;
-    struct buf why;
-    int err;
+    ARENA(arena);
+    BUF(why);
 
-    arena_init(&arena, 0);
     arena_set_chunk(&arena, 1); /* an allocation for each piece */
-    buf_init(&why);
-    err = kubelet_payload(&as_seen, &lookup, yyjson_mut_doc_get_root(held_volume), &arena, &payload,
-                          &why);
-    buf_fini(&why);
-    arena_fini(&arena);
-    return err;
+    return kubelet_payload(&as_seen, &lookup, yyjson_mut_doc_get_root(held_volume), &arena,
+                           &payload, &why);
 }
 
 static void out_of_memory(void **state)

@@ -72,12 +72,10 @@ static void assert_phase(const char *containers, const char *policy, const char 
     const char *mains = slash != NULL ? slash + 1 : containers;
     struct kubelet_worker *w;
     yyjson_mut_doc *doc;
-    struct buf status;
-    struct buf pod;
+    BUF(status);
+    BUF(pod);
 
     print_message("%s %s\n", containers, policy);
-    buf_init(&pod);
-    buf_init(&status);
     buf_printf(&pod,
                "{'metadata':{'name':'p','namespace':'n','uid':'u'},'spec':{"
                "'restartPolicy':'%s',",
@@ -97,8 +95,6 @@ static void assert_phase(const char *containers, const char *policy, const char 
     assert_string_equal(kubelet_worker_phase(w), expected);
     kubelet_worker_free(w);
     yyjson_mut_doc_free(doc);
-    buf_fini(&status);
-    buf_fini(&pod);
 }
 
 static void phases(void **state)

@@ -88,10 +88,9 @@ static void paths(void **state)
         {KUBELET_CGROUPFS, "/..", KUBELET_BURSTABLE, "x", NULL},
         {KUBELET_SYSTEMD, "/", KUBELET_BURSTABLE, "a/b", NULL},
     };
-    struct arena arena;
+    ARENA(arena);
 
     (void)state;
-    arena_init(&arena, 0);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kvs_view path = {0};
         int err = kubelet_cgroup_path(cases[i].driver, view_str(cases[i].root), cases[i].class,
@@ -103,7 +102,6 @@ static void paths(void **state)
             assert_string_equal(path.data, cases[i].path);
         }
     }
-    arena_fini(&arena);
 }
 
 /* --- containers ------------------------------------------------------------------------------- */
@@ -159,12 +157,11 @@ static void containers(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct buf text;
+        BUF(text);
         yyjson_mut_doc *doc;
         yyjson_mut_val *pod;
         struct kubelet_resources r;
 
-        buf_init(&text);
         buf_printf(&text, "{'spec':{'containers':[{'resources':%s}]}}", cases[i].resources);
         buf_append_u8(&text, '\0');
         print_message("%s\n", cases[i].resources);
@@ -180,7 +177,6 @@ static void containers(void **state)
         assert_int_equal(r.oom_score_adj, cases[i].r.oom_score_adj);
         assert_memory_equal(r.page_bytes, cases[i].r.page_bytes, sizeof r.page_bytes);
         yyjson_mut_doc_free(doc);
-        buf_fini(&text);
     }
 }
 
@@ -284,12 +280,10 @@ static void pods(void **state)
           "cpu.weight=1|cpu.max=max "
           "20000|pids.max=100|hugetlb.64KB.max=0|hugetlb.2MB.max=4194304|"}},
     };
-    struct arena arena;
-    struct buf text;
+    ARENA(arena);
+    BUF(text);
 
     (void)state;
-    arena_init(&arena, 0);
-    buf_init(&text);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *doc = doc_of(cases[i].pod);
         struct kubelet_resources r;
@@ -303,8 +297,6 @@ static void pods(void **state)
         }
         yyjson_mut_doc_free(doc);
     }
-    buf_fini(&text);
-    arena_fini(&arena);
 }
 
 static void classes_of_pods(void **state)
@@ -327,21 +319,18 @@ static void classes_of_pods(void **state)
     };
     yyjson_mut_doc *docs[ARRAY_LEN(texts)];
     yyjson_mut_val *all[ARRAY_LEN(texts)];
-    struct arena arena;
-    struct buf text;
+    ARENA(arena);
+    BUF(text);
 
     (void)state;
-    arena_init(&arena, 0);
-    buf_init(&text);
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         docs[i] = doc_of(texts[i]);
         all[i] = yyjson_mut_doc_get_root(docs[i]);
     }
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_resources r;
-        struct buf expected;
+        BUF(expected);
 
-        buf_init(&expected);
         assert_int_equal(
             kubelet_class_resources(&machine, cases[i].class, all, cases[i].n_pods, &arena, &r), 0);
         print_files(&text, &machine, &r, 2);
@@ -351,13 +340,10 @@ static void classes_of_pods(void **state)
                    cases[i].files);
         buf_append_u8(&expected, '\0');
         assert_text(&text, (const char *)expected.data);
-        buf_fini(&expected);
     }
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         yyjson_mut_doc_free(docs[i]);
     }
-    buf_fini(&text);
-    arena_fini(&arena);
 }
 
 static void the_whole_node(void **state)
@@ -365,19 +351,15 @@ static void the_whole_node(void **state)
     yyjson_mut_doc *doc = doc_of("{'cpu':'4','memory':'7Gi','hugepages-2Mi':'10Mi','pods':'110'}");
     struct kubelet_resources r;
     struct kube_amounts amounts;
-    struct arena arena;
-    struct buf text;
+    ARENA(arena);
+    BUF(text);
 
     (void)state;
-    arena_init(&arena, 0);
     amounts = kube_amounts_read(&arena, yyjson_mut_doc_get_root(doc));
     r = kubelet_node_resources(&machine, &amounts);
-    arena_fini(&arena);
-    buf_init(&text);
     print_files(&text, &machine, &r, 1);
     assert_text(&text, "cpu.shares=4096|memory.limit_in_bytes=7516192768|"
                        "hugetlb.2MB.limit_in_bytes=10485760|hugetlb.1GB.limit_in_bytes=0|");
-    buf_fini(&text);
     yyjson_mut_doc_free(doc);
 }
 
@@ -386,7 +368,7 @@ static int pod_once(void)
     static const char text[] = "{\"spec\":{\"containers\":[{\"resources\":{\"requests\":"
                                "{\"cpu\":\"1\"}}}]}}";
     struct kube_json_limits limits = kube_json_limits_default();
-    struct arena arena;
+    ARENA(arena);
     yyjson_mut_doc *doc;
     struct kubelet_resources r;
     struct kvs_view path;
@@ -395,14 +377,12 @@ static int pod_once(void)
     if (err != 0) {
         return err;
     }
-    arena_init(&arena, 0);
     arena_set_chunk(&arena, 1); /* an allocation for each piece */
     err = kubelet_pod_resources(&machine, yyjson_mut_doc_get_root(doc), &arena, &r);
     if (err == 0) {
         err = kubelet_cgroup_path(KUBELET_SYSTEMD, view_str("/"), KUBELET_BURSTABLE, view_str("u"),
                                   &arena, &path);
     }
-    arena_fini(&arena);
     yyjson_mut_doc_free(doc);
     return err;
 }

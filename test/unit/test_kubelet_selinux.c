@@ -39,16 +39,14 @@ static void labels(void **state)
         yyjson_mut_doc *volume = doc_of(cases[i].volume);
         struct kvs_error error = {0};
         struct kvs_view label = {0};
-        struct arena arena;
+        ARENA(arena);
         int err;
 
-        arena_init(&arena, 0);
         err = kubelet_selinux_label(spec->root, view_str("v"), volume->root, view_str("u:r:t:s0"),
                                     &arena, &label, &error);
         assert_string_equal(err != 0 ? error.msg
                                      : arena_printf(&arena, "%.*s", PRINT_VIEW(label)).data,
                             cases[i].expected);
-        arena_fini(&arena);
         yyjson_mut_doc_free(spec);
         yyjson_mut_doc_free(volume);
     }

@@ -34,10 +34,9 @@ static void stages(void **state)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const struct kubelet_shutdown_periods *periods = &cases[i].periods;
         struct kubelet_shutdown s = {0};
-        struct buf begun;
+        BUF(begun);
 
         print_message("%s\n", cases[i].what);
-        buf_init(&begun);
         assert_false(kubelet_shutdown_step(&s, periods, 0, 0, 0));
         kubelet_shutdown_begin(&s, periods, 0);
         buf_printf(&begun, "0:%d %ds", (int)s.stage,
@@ -51,7 +50,6 @@ static void stages(void **state)
         }
         buf_append_u8(&begun, 0);
         assert_string_equal((const char *)begun.data, cases[i].begun);
-        buf_fini(&begun);
     }
 }
 
@@ -78,10 +76,9 @@ static void a_call_is_written(void **state)
                                          .number = -1,
                                          .has_number = true};
     struct bus_message m;
-    struct buf text;
+    BUF(text);
 
     (void)state;
-    buf_init(&text);
     bus_write_call(&call, 5, &text);
     for (size_t len = 0; len < text.len; len++) {
         assert_int_equal(bus_read(view_make(text.data, len), &m), 0);
@@ -93,7 +90,6 @@ static void a_call_is_written(void **state)
     assert_true(view_equal_str(m.signature, "ssi"));
     assert_true(view_equal_str(bus_get_text(&m), "ab"));
     assert_int_equal(m.body.len, 20);
-    buf_fini(&text);
 }
 
 static void answers_are_read(void **state)

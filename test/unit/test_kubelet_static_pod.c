@@ -120,14 +120,12 @@ static void test_mirror_pod(void **state)
     struct fixture *f = *state;
     yyjson_doc *wanted = yyjson_read(expected, strlen(expected), 0);
     yyjson_doc *written;
-    struct buf path;
-    struct buf body;
+    BUF(path);
+    BUF(body);
 
     put(f, "a.yaml", POD("{name: a, ownerReferences: [{name: other}]}"));
     assert_true(scan(f, f->directory));
     assert_int_equal(kubelet_manifest_set_uid(&f->found[0], "u1"), 0);
-    buf_init(&path);
-    buf_init(&body);
     kubelet_mirror_write(&f->found[0], "node-uid", &path, &body);
     assert_true(view_equal_str(buf_view(&path), "/api/v1/namespaces/default/pods"));
     written = yyjson_read((const char *)body.data, body.len, 0);
@@ -137,8 +135,6 @@ static void test_mirror_pod(void **state)
     assert_string_equal(kubelet_mirrored_uid(yyjson_doc_get_root(written)), "u1");
     yyjson_doc_free(written);
     yyjson_doc_free(wanted);
-    buf_fini(&path);
-    buf_fini(&body);
 }
 
 static void test_own_tolerations_are_kept(void **state)

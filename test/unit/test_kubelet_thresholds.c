@@ -93,9 +93,8 @@ static void thresholds(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_thresholds t = {.n = 0};
-        struct buf text;
+        BUF(text);
 
-        buf_init(&text);
         if (kubelet_thresholds_read(&cases[i].texts, &t, &text) == 0) {
             assert_int_equal(text.len, 0);
             write_thresholds(&t, &text);
@@ -103,7 +102,6 @@ static void thresholds(void **state)
             assert_int_equal(t.n, 0);
         }
         assert_text(&text, cases[i].result);
-        buf_fini(&text);
     }
 }
 
@@ -153,11 +151,9 @@ static void reserves(void **state)
         struct kubelet_reserves r = {cases[i].kube, cases[i].system, &t};
         struct kube_amounts capacity;
         struct kube_amounts left;
-        struct arena arena;
-        struct buf text;
+        ARENA(arena);
+        BUF(text);
 
-        arena_init(&arena, 0);
-        buf_init(&text);
         assert_int_equal(
             kubelet_thresholds_read(&(struct kubelet_eviction_texts){cases[i].hard, "", "", ""}, &t,
                                     &text),
@@ -167,8 +163,6 @@ static void reserves(void **state)
             kubelet_amounts_write(&left, &text);
         }
         assert_text(&text, cases[i].left);
-        buf_fini(&text);
-        arena_fini(&arena);
     }
 }
 
@@ -188,27 +182,23 @@ static void others_resources(void **state)
         {"{'status':{'capacity':{'cpu':'2'},'allocatable':{'cpu':'1','a.b/c':'3'}}}",
          "{'cpu':'1','a.b/c':null}"},
     };
-    struct arena arena;
+    ARENA(arena);
     struct kube_amounts own;
 
     (void)state;
-    arena_init(&arena, 0);
     own = kube_amounts_make(&arena);
     kube_amounts_add(&own, view_str("cpu"), kube_quantity_make(1, 0, KUBE_QUANTITY_DECIMAL_SI));
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *status = doc_of(cases[i].status);
         struct buf expected = text_of(cases[i].expected);
-        struct buf text;
+        BUF(text);
 
-        buf_init(&text);
         kubelet_allocatable_write(&own, yyjson_mut_doc_get_root(status), &text);
         assert_int_equal(text.len, expected.len);
         assert_memory_equal(text.data, expected.data, text.len);
-        buf_fini(&text);
         buf_fini(&expected);
         yyjson_mut_doc_free(status);
     }
-    arena_fini(&arena);
 }
 
 int main(void)

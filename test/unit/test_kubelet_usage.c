@@ -61,10 +61,9 @@ static void summary(void **state)
         "'memory':{'time':'2020-09-13T12:28:20Z','usageBytes':300,'workingSetBytes':200,"
         "'rssBytes':100}}]}");
     struct kubelet_pod_usage one = pods[0];
-    struct buf got;
+    BUF(got);
 
     (void)state;
-    buf_init(&got);
     one.n_containers = 1;
     one.usage = containers[0].usage;
     one.usage.nano_cores = 7;
@@ -77,7 +76,6 @@ static void summary(void **state)
     assert_int_equal(kubelet_usage_summary(&got, &idle), 0);
     buf_append_u8(&got, '\0');
     assert_non_null(strstr((const char *)got.data, "\"pods\":[]"));
-    buf_fini(&got);
 }
 
 static const struct kubelet_disk disk = {.capacity_bytes = 1000,
@@ -117,12 +115,11 @@ static void disks(void **state)
         "'fs':{'time':'1970-01-01T00:00:00Z'," DISK("300", "10") "}",
         "'runtime':{'imageFs':{'time':'1970-01-01T00:00:00Z'," DISK("300", "10") "}}",
     };
-    struct buf got;
+    BUF(got);
 
     (void)state;
     container.written = (struct kubelet_disk){.used_bytes = 5, .inodes_used = 1, .is_known = true};
     container.logs = (struct kubelet_disk){.used_bytes = 7, .inodes_used = 2, .is_known = true};
-    buf_init(&got);
     assert_int_equal(kubelet_usage_summary(&got, &one), 0);
     buf_append_u8(&got, '\0');
     for (size_t i = 0; i < ARRAY_LEN(expected); i++) {
@@ -133,7 +130,6 @@ static void disks(void **state)
         }
         buf_fini(&want);
     }
-    buf_fini(&got);
 }
 
 static void links(void **state)
@@ -148,12 +144,10 @@ static void links(void **state)
     struct kubelet_pod_usage pod = {
         .namespace = "n", .name = "p", .sandbox_id = "5b", .usage.at_ms = 1600000100000};
     struct kubelet_node_usage one = {.name = "n1", .pods = &pod, .n_pods = 1};
-    struct arena arena;
-    struct buf got;
+    ARENA(arena);
+    BUF(got);
 
     (void)state;
-    arena_init(&arena, 0);
-    buf_init(&got);
     assert_int_equal(kubelet_usage_links(text, &arena, &pod.links), 0);
     assert_int_equal(pod.links.n, 2);
     assert_string_equal(pod.links.items[0].name, "eth0");
@@ -167,8 +161,6 @@ static void links(void **state)
     assert_non_null(strstr((const char *)got.data,
                            "\ncontainer_network_transmit_packets_total{namespace=\"n\",pod=\"p\","
                            "name=\"5b\",interface=\"eth0\"} 15 1600000100000\n"));
-    buf_fini(&got);
-    arena_fini(&arena);
 }
 
 static void rates(void **state)
@@ -250,10 +242,9 @@ static void resource(void **state)
 
 static void cadvisor(void **state)
 {
-    struct buf got;
+    BUF(got);
 
     (void)state;
-    buf_init(&got);
     kubelet_usage_cadvisor(&got, &node);
     buf_append_u8(&got, '\0');
     assert_non_null(
@@ -266,7 +257,6 @@ static void cadvisor(void **state)
     assert_non_null(strstr((const char *)got.data,
                            "\ncontainer_memory_working_set_bytes{id=\"/\"} 400 1600000101000\n"));
     assert_non_null(strstr((const char *)got.data, "\nmachine_cpu_cores 4\n"));
-    buf_fini(&got);
 }
 
 /* `ctx`: names and contents of files, ended by NULL. */

@@ -110,10 +110,9 @@ static void crashes_wait_longer(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct buf starts;
+        BUF(starts);
         struct world w;
 
-        buf_init(&starts);
         world_begin(&w, SPEC("'containers':[" C("a") "]"));
         w.plans[0] = cases[i].plan;
         world_run(&w, cases[i].seconds);
@@ -127,7 +126,6 @@ static void crashes_wait_longer(void **state)
             }
         }
         assert_string_equal(shown(&starts), cases[i].starts);
-        buf_fini(&starts);
         world_end(&w);
     }
 }
@@ -230,7 +228,7 @@ static void statuses(void **state)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         char pod[400];
         char part[400];
-        struct buf status;
+        BUF(status);
         struct world w;
 
         print_message("%s\n", cases[i].what);
@@ -248,13 +246,11 @@ static void statuses(void **state)
         w.start_error = cases[i].start_error;
         w.plans[0] = cases[i].plan;
         world_run(&w, cases[i].seconds);
-        buf_init(&status);
         kubelet_worker_write_status(w.worker, "u", "r", "10.0.0.1", &status);
         if (strstr(shown(&status), part) == NULL) {
             fail_msg("%s\nis not in\n%s", part, strstr(shown(&status), "containerStatuses"));
         }
         assert_false(w.worker->changed);
-        buf_fini(&status);
         world_end(&w);
     }
 }

@@ -92,14 +92,12 @@ static void test_errors(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct regex *r = NULL;
-        struct buf why;
+        BUF(why);
 
-        buf_init(&why);
         assert_int_equal(regex_new(view_str(cases[i].pattern), &r, &why), KVS_E_INVALID);
         buf_append_u8(&why, 0);
         assert_string_equal((const char *)why.data + strlen("error parsing regexp: "),
                             cases[i].error);
-        buf_fini(&why);
     }
 }
 

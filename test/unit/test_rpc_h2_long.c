@@ -99,9 +99,8 @@ static void long_paths_arrive(void **state)
     raw_open(&fx, &raw);
     raw_preface(&raw);
     for (uint32_t i = 0; i < ARRAY_LEN(lengths); i++) {
-        struct buf b;
+        BUF(b);
 
-        buf_init(&b);
         want(lengths[i]);
         request(deflater, 2 * i + 1, &b);
         for (size_t at = 0; at < b.len;) { /* cut anywhere */
@@ -114,7 +113,6 @@ static void long_paths_arrive(void **state)
         }
         fixture_wait(&fx, n_right + n_wrong == i + 1 || raw.closed);
         assert_int_equal(n_right, i + 1);
-        buf_fini(&b);
     }
     nghttp2_hd_deflate_del(deflater);
     raw_close(&fx, &raw);
@@ -127,11 +125,10 @@ static void too_long_is_an_answer(void **state)
 {
     nghttp2_hd_deflater *deflater;
     struct raw raw;
-    struct buf b;
+    BUF(b);
 
     (void)state;
     assert_int_equal(nghttp2_hd_deflate_new(&deflater, 4096), 0);
-    buf_init(&b);
     raw_open(&fx, &raw);
     raw_preface(&raw);
     want(1100000);
@@ -147,7 +144,6 @@ static void too_long_is_an_answer(void **state)
     assert_int_equal(n_right, 1);
     nghttp2_hd_deflate_del(deflater);
     raw_close(&fx, &raw);
-    buf_fini(&b);
     free(wanted);
     wanted = NULL;
 }

@@ -21,18 +21,14 @@ static void chat_message(struct rpc_call *c, struct kvs_view message)
 {
     struct kvs_lease_keepalive_req req;
     struct kvs_lease_keepalive_resp resp = {0};
-    struct arena arena;
-    struct buf b;
+    ARENA(arena);
+    BUF(b);
 
     n_messages++;
-    arena_init(&arena, 0);
-    buf_init(&b);
     assert_int_equal(etcd_pb_decode_lease_keepalive_req(&arena, message, &req), 0);
     resp.id = req.id;
     etcd_pb_encode_lease_keepalive_resp(&b, &resp);
     assert_int_equal(rpc_stream_send_copy(c, buf_view(&b)), 0);
-    buf_fini(&b);
-    arena_fini(&arena);
     if (pauses) {
         rpc_stream_pause(c);
         paused = c;
@@ -115,12 +111,10 @@ static void put_frame(struct buf *b, unsigned first, const char *text)
 
 static void say_frame(struct raw *raw, unsigned first, const char *text)
 {
-    struct buf b;
+    BUF(b);
 
-    buf_init(&b);
     put_frame(&b, first, text);
     raw_send(raw, b.data, b.len);
-    buf_fini(&b);
 }
 
 static void open_socket(struct raw *raw)
@@ -154,10 +148,9 @@ static void every_message_is_a_request(void **state)
 /* The request, a message in two frames and a ping between them, cut in two anywhere. */
 static void pieces_do_not_matter(void **state)
 {
-    struct buf b;
+    BUF(b);
 
     (void)state;
-    buf_init(&b);
     buf_append_str(&b, HELLO);
     put_frame(&b, OPCODE_TEXT, "{\"I");
     put_frame(&b, FIN | OPCODE_PING, "x");
@@ -174,18 +167,16 @@ static void pieces_do_not_matter(void **state)
         assert_true(raw_has(&raw, "\x8a\x01x"));
         raw_close(&fx, &raw);
     }
-    buf_fini(&b);
 }
 
 /* A stream that pauses gets the rest when it goes on, also what had come already. */
 static void a_pause_loses_nothing(void **state)
 {
-    struct buf b;
+    BUF(b);
     struct raw raw;
 
     (void)state;
     pauses = true;
-    buf_init(&b);
     for (int i = 0; i < 3; i++) {
         put_frame(&b, FIN | OPCODE_TEXT, "{\"ID\":3}");
     }
@@ -198,7 +189,6 @@ static void a_pause_loses_nothing(void **state)
         paused = i < 3 ? NULL : paused;
     }
     raw_close(&fx, &raw);
-    buf_fini(&b);
 }
 
 static void expect_end(unsigned first, const char *text, const char *answer)

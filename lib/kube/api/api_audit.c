@@ -261,13 +261,11 @@ static void audit_keep(struct api_audit *a, struct kvs_view json, struct buf *to
 
 static void audit_keep_request(struct api_audit *a, yyjson_mut_val *object)
 {
-    struct buf json;
+    BUF(json);
 
-    buf_init(&json);
     if (kube_json_write(&json, object) == 0 && !json.failed) {
         audit_keep(a, buf_view(&json), &a->request);
     }
-    buf_fini(&json);
 }
 
 void api_audit_heard(struct api_call *c, yyjson_mut_val *object)
@@ -357,9 +355,8 @@ static struct kvs_view audit_whole(const struct buf *json)
 static void audit_answered(struct api_call *c, enum audit_stage stage, unsigned code)
 {
     struct api_audit *a = c->audit;
-    struct buf status;
+    BUF(status);
 
-    buf_init(&status);
     audit_status_write(audit_whole(&a->status), code, &status);
     a->event.status = audit_whole(&status);
     a->event.request_object = audit_whole(&a->request);
@@ -368,7 +365,6 @@ static void audit_answered(struct api_call *c, enum audit_stage stage, unsigned 
         log_error(c->api->log, "out of memory; an audit event was dropped",
                   LOG_STR("audit-id", a->event.id));
     }
-    buf_fini(&status);
 }
 
 void api_audit_start(struct api_call *c, unsigned code)

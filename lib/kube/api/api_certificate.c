@@ -61,19 +61,17 @@ static void certificate_check_pem(struct certificate *c)
 {
     struct kube_path path = kube_path_child(&c->path, "request");
     struct kvs_error error = {0};
-    struct buf shown;
+    BUF(shown);
 
     if (kube_pki_check_request(c->pem, &error) == 0) {
         return;
     }
-    buf_init(&shown);
     certificate_print_bytes(&shown, c->pem);
     if (shown.failed) {
         c->errors.failed = true;
     } else {
         kube_errors_invalid(&c->errors, &path, kube_bad_text(buf_view(&shown)), error.msg);
     }
-    buf_fini(&shown);
 }
 
 /* --- usages ----------------------------------------------------------------------------------- */
@@ -162,9 +160,8 @@ static void signer_say_label(struct certificate *c,
                              struct kvs_view label,
                              const char *why)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     buf_printf(&text, "validating label \"%.*s\": %s", (int)label.len, (const char *)label.data,
                why);
     buf_append_u8(&text, 0);
@@ -173,7 +170,6 @@ static void signer_say_label(struct certificate *c,
     } else {
         kube_errors_invalid(&c->errors, path, kube_bad_string(segment), (const char *)text.data);
     }
-    buf_fini(&text);
 }
 
 /* Checks each dot-separated label with `grammar`, up to the first invalid one. Returns the number

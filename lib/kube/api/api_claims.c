@@ -48,9 +48,8 @@ static int refuse(struct api_call *c,
     bool of_driver = access->name.len > 0;
     struct kube_path path = kube_path_root(of_driver ? "status.devices" : "status.allocation");
     struct kube_errors errors;
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     buf_printf(&why,
                "changing %s requires resource=\"resourceclaims/%.*s\", verb=\"%.*s\" permission: "
                "resourceclaims.resource.k8s.io ",
@@ -66,7 +65,6 @@ static int refuse(struct api_call *c,
     kube_errors_forbidden(&errors, &path, why.failed ? "" : (const char *)why.data);
     kube_status_invalid(&q->status, q->route->resource, q->route->name, &errors);
     kube_errors_fini(&errors);
-    buf_fini(&why);
     return KVS_E_INVALID;
 }
 

@@ -7,9 +7,8 @@
 static void issuer_write_jwks_uri(const struct kube_api *api, struct buf *to)
 {
     const struct kube_token_options *o = &api->auth->tokens;
-    struct buf uri;
+    BUF(uri);
 
-    buf_init(&uri);
     if (o->jwks_uri != NULL) {
         buf_append_str(&uri, o->jwks_uri);
     } else if (o->external_host == NULL) {
@@ -21,7 +20,6 @@ static void issuer_write_jwks_uri(const struct kube_api *api, struct buf *to)
     }
     kube_json_quote(to, buf_view(&uri));
     to->failed = to->failed || uri.failed;
-    buf_fini(&uri);
 }
 
 static void issuer_write_configuration(const struct kube_api *api, struct buf *to)
@@ -43,7 +41,7 @@ bool api_issuer(struct api_call *c)
     static const struct rpc_http_field cache = {"cache-control", "no-cache, private"};
     const struct api_auth *a = c->api->auth;
     struct kvs_view path = rpc_call_path(c->call);
-    struct buf json;
+    BUF(json);
 
     if (path.len > 1 && ((const char *)path.data)[path.len - 1] == '/') {
         path.len--;
@@ -55,7 +53,6 @@ bool api_issuer(struct api_call *c)
     if (api_refuse_method(c)) {
         return true;
     }
-    buf_init(&json);
     if (view_equal_str(path, JWKS_PATH)) {
         jwt_key_set(a->key, &json);
         api_reply(c, 200, "application/jwk-set+json", &cache, 1, &json);
@@ -63,6 +60,5 @@ bool api_issuer(struct api_call *c)
         issuer_write_configuration(c->api, &json);
         api_reply_plain(c, 200, &json);
     }
-    buf_fini(&json);
     return true;
 }

@@ -30,7 +30,7 @@ bool api_late_refuse(struct api_call *c)
 {
     struct kube_status status;
     struct kvs_view text;
-    struct buf why;
+    BUF(why);
     bool refused;
     int64_t ns;
 
@@ -39,7 +39,6 @@ bool api_late_refuse(struct api_call *c)
         text.len == 0) {
         return false;
     }
-    buf_init(&why);
     refused = kube_duration_parse(text, &ns, &why) != 0;
     if (refused) {
         buf_append_u8(&why, 0);
@@ -49,7 +48,6 @@ bool api_late_refuse(struct api_call *c)
         api_reply_status(c, &status);
         kube_status_fini(&status);
     }
-    buf_fini(&why);
     return refused;
 }
 

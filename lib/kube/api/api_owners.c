@@ -24,16 +24,14 @@ static int owners_require(struct api_call *c,
                           const char *refusal)
 {
     struct api_decision decision;
-    struct buf reason;
+    BUF(reason);
     int err;
 
-    buf_init(&reason);
     err = api_decide(c, &c->user, access, &reason, &decision);
     if (err == 0 && !decision.allowed) {
         buf_printf(&reason, ", %s", decision.error == NULL ? "<nil>" : decision.error);
         err = owners_forbid(q, refusal, buf_view(&reason));
     }
-    buf_fini(&reason);
     return err;
 }
 

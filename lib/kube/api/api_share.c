@@ -232,19 +232,17 @@ static size_t stored_bytes(const struct api_call *c)
             : kube_catalog_find(kube_registry_catalog(registry), a->group, a->version, a->resource);
     const struct kube_cache *cache = r == NULL ? NULL : kube_registry_cache(registry, r);
     const struct kube_item *item;
-    struct buf key;
+    BUF(key);
 
     if (cache == NULL) {
         return 0;
     }
-    buf_init(&key);
     if (r->namespaced) {
         buf_append_view(&key, a->namespace);
         buf_append_u8(&key, '/');
     }
     buf_append_view(&key, a->name);
     item = key.failed ? NULL : kube_cache_get(cache, buf_view(&key));
-    buf_fini(&key);
     return item == NULL ? 0 : item->json.len;
 }
 

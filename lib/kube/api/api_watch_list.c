@@ -37,10 +37,9 @@ static void blueprint_write(const struct api_call *c, struct buf *to)
 
 void api_watch_list_annotations(const struct api_call *c, struct buf *to)
 {
-    struct buf list;
+    BUF(list);
     uint8_t *encoded;
 
-    buf_init(&list);
     blueprint_write(c, &list);
     buf_append_str(to, "{\"k8s.io/initial-events-end\":\"true\","
                        "\"kubernetes.io/initial-events-list-blueprint\":\"");
@@ -51,5 +50,4 @@ void api_watch_list_annotations(const struct api_call *c, struct buf *to)
     }
     buf_append_str(to, "\"}");
     to->failed = to->failed || list.failed;
-    buf_fini(&list);
 }

@@ -69,10 +69,9 @@ void api_yaml_list(struct kvs_view head, bool is_empty, struct buf *to, struct b
 {
     yyjson_mut_val *behind;
     yyjson_mut_doc *doc;
-    struct buf whole;
+    BUF(whole);
     const char *list;
 
-    buf_init(&whole);
     buf_append_view(&whole, head);
     buf_append_str(&whole, "]}");
     doc = whole.failed ? NULL : yaml_read(buf_view(&whole), to);
@@ -87,7 +86,6 @@ void api_yaml_list(struct kvs_view head, bool is_empty, struct buf *to, struct b
         }
     }
     yyjson_mut_doc_free(doc);
-    buf_fini(&whole);
 }
 
 void api_yaml_item(struct kvs_view json, bool is_typed, struct buf *to)

@@ -35,10 +35,9 @@ static bool contains(struct kvs_view text, const char *part)
 static int
 browsers_add_origin(struct api_browsers *b, struct kvs_view pattern, struct kvs_error *error)
 {
-    struct buf why;
+    BUF(why);
     int err = KVS_E_INVALID;
 
-    buf_init(&why);
     /* A bare example.com would also match example.com.evil.test. */
     if ((contains(pattern, "^") || contains(pattern, "//")) &&
         (contains(pattern, "$") || contains(pattern, ":"))) {
@@ -50,7 +49,6 @@ browsers_add_origin(struct api_browsers *b, struct kvs_view pattern, struct kvs_
     if (err == KVS_E_INVALID) {
         err = browsers_refuse(error, "cors-allowed-origins", pattern, buf_view(&why));
     }
-    buf_fini(&why);
     return err;
 }
 

@@ -138,13 +138,11 @@ static void event_refuse(struct kube_request *q, const struct buf *reasons, size
 
 int event_rate_take(struct event_rate *rate, struct kube_request *q, uint64_t now_ms)
 {
-    struct buf reasons;
-    struct buf memory;
+    BUF(reasons);
+    BUF(memory);
     size_t n_empty = 0;
     int err = 0;
 
-    buf_init(&reasons);
-    buf_init(&memory);
     for (size_t i = 0; err == 0 && i < rate->n; i++) {
         const struct kube_event_limit *limit = rate->limiters[i].limit;
         struct kvs_view key = event_key(limit->scope, q, &memory);
@@ -162,7 +160,5 @@ int event_rate_take(struct event_rate *rate, struct kube_request *q, uint64_t no
         event_refuse(q, &reasons, n_empty);
         err = KVS_E_INVALID;
     }
-    buf_fini(&memory);
-    buf_fini(&reasons);
     return err;
 }

@@ -68,15 +68,13 @@ secret_account(const struct kube_token_issuer *t, struct kube_edit *e, yyjson_mu
 {
     struct kvs_view uid = kube_json_get_str(kube_meta_annotations(secret), ACCOUNT "uid");
     const struct kube_item *account;
-    struct buf key;
+    BUF(key);
 
-    buf_init(&key);
     buf_append_view(&key, kube_meta_namespace(secret));
     buf_append_str(&key, "/");
     buf_append_view(&key, kube_json_get_str(kube_meta_annotations(secret), ACCOUNT "name"));
     account = key.failed ? NULL : kube_cache_get(t->accounts.cache, buf_view(&key));
     e->failed = e->failed || key.failed;
-    buf_fini(&key);
     return account != NULL && (uid.len == 0 || view_equal(uid, account->uid)) ? account : NULL;
 }
 
@@ -116,11 +114,9 @@ static void secret_fill(const struct kube_token_issuer *t,
         .namespace = account->namespace,
         .account = {.name = account->name, .uid = account->uid},
         .secret = {.name = kube_meta_name(secret)}};
-    struct buf payload;
-    struct buf token;
+    BUF(payload);
+    BUF(token);
 
-    buf_init(&payload);
-    buf_init(&token);
     kube_account_token_write(&claims, &payload);
     if (payload.failed || jwt_sign(t->auth->key, buf_view(&payload), &token) != 0) {
         e->failed = true;
@@ -130,8 +126,6 @@ static void secret_fill(const struct kube_token_issuer *t,
         secret_set(e, secret, "namespace", account->namespace);
         edit_text(e, kube_meta_annotations(secret), ACCOUNT "uid", account->uid);
     }
-    buf_fini(&payload);
-    buf_fini(&token);
 }
 
 /* Through the server's own port, so that it is authorized, admitted and audited like any write. */
@@ -143,13 +137,10 @@ issuer_write(struct kube_token_issuer *t, const struct kube_item *item, yyjson_m
                                      .tls = t->tls,
                                      .method = VIEW_LITERAL("PUT"),
                                      .timeout_ms = WRITE_MS};
-    struct buf path;
-    struct buf field;
-    struct buf body;
+    BUF(path);
+    BUF(field);
+    BUF(body);
 
-    buf_init(&path);
-    buf_init(&field);
-    buf_init(&body);
     buf_printf(&path, "/api/v1/namespaces/%.*s/secrets/%.*s", (int)item->namespace.len,
                (const char *)item->namespace.data, (int)item->name.len,
                (const char *)item->name.data);
@@ -162,9 +153,6 @@ issuer_write(struct kube_token_issuer *t, const struct kube_item *item, yyjson_m
         o.body = buf_view(&body);
         t->busy = api_exchange_start(&t->write, &o) == 0;
     }
-    buf_fini(&path);
-    buf_fini(&field);
-    buf_fini(&body);
     return t->busy;
 }
 

@@ -54,15 +54,13 @@ static void tracer_send(struct loop_timer *timer)
     Otlp__ResourceSpans spans = {.resource = &resource,
                                  .scope_spans = pbc_bytes(buf_view(&t->pending))};
     Otlp__ExportRequest request = {.resource_spans = &spans};
-    struct buf bytes;
+    BUF(bytes);
 
-    buf_init(&bytes);
     pbc_pack(&bytes, &otlp__export_request__descriptor, &request);
     t->is_sending = !bytes.failed && !t->pending.failed &&
                     rpc_client_unary(t->client, &t->call,
                                      "/opentelemetry.proto.collector.trace.v1.TraceService/Export",
                                      buf_view(&bytes), TIMEOUT_MS) == 0;
-    buf_fini(&bytes);
     buf_fini(&t->pending);
     buf_init(&t->pending);
 }
@@ -176,14 +174,12 @@ void api_trace(const struct api_call *c, unsigned code)
     bool has_parent = read_parent(c, &parent);
     bool is_sampled =
         has_parent ? (parent.flags & 1) != 0 : rng_next(&t->rng) % 1000000 < t->per_million;
-    struct buf name;
-    struct buf target;
+    BUF(name);
+    BUF(target);
 
     if (!is_sampled || t->pending.len > PENDING_MAX) {
         return;
     }
-    buf_init(&name);
-    buf_init(&target);
     append_ascii(&name, "", rpc_http_method(c->call));
     if (c->access.is_resource) {
         append_route(&name, &c->access);
@@ -191,8 +187,6 @@ void api_trace(const struct api_call *c, unsigned code)
     append_ascii(&target, "", rpc_call_path(c->call));
     append_ascii(&target, "?", rpc_http_query(c->call));
     span_add(c, code, has_parent ? &parent : NULL, buf_view(&name), buf_view(&target));
-    buf_fini(&name);
-    buf_fini(&target);
 }
 
 /* --- lifecycle -------------------------------------------------------------------------------- */

@@ -29,10 +29,8 @@ static size_t warning_cut(struct kvs_view text, size_t max, size_t *ret_count)
 static const char *warning_value(struct kvs_view text, struct arena *arena)
 {
     const char *at = text.data;
-    const char *value;
-    struct buf out;
+    BUF(out);
 
-    buf_init(&out);
     buf_append_str(&out, "299 - \"");
     for (size_t i = 0; i < text.len; i++) {
         if (at[i] == '"' || at[i] == '\\') {
@@ -41,9 +39,7 @@ static const char *warning_value(struct kvs_view text, struct arena *arena)
         buf_append_u8(&out, (uint8_t)at[i]);
     }
     buf_append_str(&out, "\"");
-    value = out.failed ? NULL : arena_strndup(arena, (const char *)out.data, out.len);
-    buf_fini(&out);
-    return value;
+    return out.failed ? NULL : arena_strndup(arena, (const char *)out.data, out.len);
 }
 
 /* Collects the distinct texts, in order, and counts their characters. */

@@ -188,8 +188,8 @@ static void scheduler_stop(void *ctx, void (*done)(void *done_ctx), void *done_c
 void scheduler_main(struct sim_process *p, void *program)
 {
     struct work *w = sim_alloc(sizeof *w);
-    struct buf profiles = {0};
-    struct buf extenders = {0};
+    BUF(profiles);
+    BUF(extenders);
 
     if (cluster_has("profiles")) {
         story_json("$scheduler_profiles", &profiles);
@@ -200,8 +200,6 @@ void scheduler_main(struct sim_process *p, void *program)
         sched_links_init(&w->links, w->profiles, &w->error) != 0) {
         sim_fail("start", "%s", w->error.msg);
     }
-    buf_fini(&profiles);
-    buf_fini(&extenders);
     w->options = (struct kube_component_options){.name = "kube-scheduler",
                                                  .resources = sched_driver_resources,
                                                  .later_resources = sched_driver_later_resources,

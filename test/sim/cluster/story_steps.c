@@ -44,8 +44,8 @@ static void append_reference(const struct step *s, char *inside, struct buf *to)
 static void
 step_request(const struct step *s, const char *method, const char *name, const char *yaml)
 {
-    struct buf filled = {0};
-    struct buf json = {0};
+    BUF(filled);
+    BUF(json);
     struct kvs_view answer;
     const char *mark;
     unsigned code;
@@ -67,8 +67,6 @@ step_request(const struct step *s, const char *method, const char *name, const c
     if ((code == 400 || code == 405 || code == 415 || code == 422) && !s->may_be_invalid) {
         sim_fail("story", "%.*s: %s", PRINT_VIEW(answer), filled.data);
     }
-    buf_fini(&filled);
-    buf_fini(&json);
 }
 
 /* `text` is "PATTERN[/SUBRESOURCE] BODY". For a drain, the pattern is the node. */

@@ -246,15 +246,13 @@ static int reader_load(const struct reader *r, const char *path, yyjson_mut_val 
 {
     const struct kube_json_limits limits = kube_json_limits_default();
     struct kvs_error why = {.msg = "out of memory"};
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     err = text_file_read(path, KUBE_JSON_BYTES_MAX, &text, &why);
     if (err == 0) {
         err = kube_yaml_read_into(r->config->doc, buf_view(&text), &limits, ret_root, NULL, &why);
     }
-    buf_fini(&text);
     return err == 0 ? 0 : reader_fail(r, "%s", why.msg);
 }
 

@@ -51,9 +51,8 @@ static bool is_free_of_families(yyjson_mut_val *spec)
 static void
 say_list(struct families *f, const struct kube_path *path, yyjson_mut_val *list, const char *why)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     buf_append_str(&text, "[]string{");
     JSON_EACH(item, list) {
         buf_append_str(&text, JSON_INDEX(item) == 0 ? "" : ", ");
@@ -62,7 +61,6 @@ say_list(struct families *f, const struct kube_path *path, yyjson_mut_val *list,
     buf_append_str(&text, "}");
     f->errors.failed = f->errors.failed || text.failed;
     kube_errors_invalid(&f->errors, path, kube_bad_text(buf_view(&text)), why);
-    buf_fini(&text);
 }
 
 static void say_ips(struct families *f, const char *why)

@@ -53,8 +53,7 @@ int kube_ip_address_make(const struct kube_address *address,
     uint8_t random[16];
     struct kvs_view namespace;
     struct kvs_view name;
-    struct buf json;
-    int err;
+    BUF(json);
 
     for (size_t i = 0; i < sizeof random; i++) {
         random[i] = (uint8_t)rng_below(rng, UINT8_MAX + 1);
@@ -62,7 +61,6 @@ int kube_ip_address_make(const struct kube_address *address,
     kube_uid_print(random, uid);
     address_print(address, text);
     split(service, &namespace, &name);
-    buf_init(&json);
     buf_printf(&json,
                "{\"kind\":\"IPAddress\",\"apiVersion\":\"networking.k8s.io/v1\",\"metadata\":{"
                "\"name\":\"%s\",\"uid\":\"%s\",\"creationTimestamp\":\"%.*s\",\"labels\":{"
@@ -73,9 +71,7 @@ int kube_ip_address_make(const struct kube_address *address,
     buf_append_str(&json, ",\"name\":");
     kube_json_quote(&json, name);
     buf_append_str(&json, "}}}");
-    err = json.failed ? KVS_E_NOMEM : arena_copy(arena, buf_view(&json), ret_json);
-    buf_fini(&json);
-    return err;
+    return json.failed ? KVS_E_NOMEM : arena_copy(arena, buf_view(&json), ret_json);
 }
 
 bool kube_ip_address_is_of(const struct kube_item *item, struct kvs_view service)

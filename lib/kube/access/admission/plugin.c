@@ -91,21 +91,16 @@ const struct kube_item *admit_get(struct kube_admission *a,
                                   struct kvs_view namespace,
                                   struct kvs_view name)
 {
-    const struct kube_item *item;
-    struct buf key;
+    BUF(key);
 
-    buf_init(&key);
     buf_append_view(&key, namespace);
     buf_append_str(&key, namespace.len == 0 ? "" : "/");
     buf_append_view(&key, name);
     if (key.failed) {
         a->edit.failed = true;
-        buf_fini(&key);
         return NULL;
     }
-    item = kube_cache_get(admit_cache(a, id), buf_view(&key));
-    buf_fini(&key);
-    return item;
+    return kube_cache_get(admit_cache(a, id), buf_view(&key));
 }
 
 yyjson_mut_val *admit_find(struct kube_admission *a,

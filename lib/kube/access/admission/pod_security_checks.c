@@ -608,9 +608,8 @@ void security_evaluate(struct security_standard standard,
 {
     int64_t minor = standard.is_pinned && standard.minor < latest ? standard.minor : latest;
     size_t start = to->len;
-    struct arena arena;
+    ARENA(arena);
 
-    arena_init(&arena, 0);
     for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
         struct finding f = {.spec = kube_json_get(pod, "spec"),
                             .annotations = kube_meta_annotations(pod),
@@ -634,5 +633,4 @@ void security_evaluate(struct security_standard standard,
         to->failed = to->failed || f.detail.failed;
         buf_fini(&f.detail);
     }
-    arena_fini(&arena);
 }

@@ -12,17 +12,15 @@ enum { AGENT_MAX = 1024 };
 /* URLs and headers may contain any bytes, but a log line must be valid JSON. */
 static void write_text(struct buf *to, struct kvs_view text)
 {
-    struct buf clean;
+    BUF(clean);
 
     if (text.len == 0 || utf8_is_valid(text)) {
         kube_json_quote(to, text.len == 0 ? view_make("", 0) : text);
         return;
     }
-    buf_init(&clean);
     utf8_append_valid(&clean, text);
     kube_json_quote(to, buf_view(&clean));
     to->failed = to->failed || clean.failed;
-    buf_fini(&clean);
 }
 
 /* `head` precedes the value: `,"verb":`. */
@@ -132,7 +130,7 @@ static void write_reference(struct buf *to, const struct audit_event *e)
 
 static void write_agent(struct buf *to, struct kvs_view agent)
 {
-    struct buf cut;
+    BUF(cut);
 
     if (agent.len <= AGENT_MAX) {
         if (agent.len > 0) {
@@ -140,12 +138,10 @@ static void write_agent(struct buf *to, struct kvs_view agent)
         }
         return;
     }
-    buf_init(&cut);
     buf_append(&cut, agent.data, AGENT_MAX);
     buf_append_str(&cut, "...TRUNCATED");
     write_member(to, ",\"userAgent\":", buf_view(&cut));
     to->failed = to->failed || cut.failed;
-    buf_fini(&cut);
 }
 
 static void write_annotations(struct buf *to, const struct audit_event *e)

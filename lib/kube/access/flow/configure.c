@@ -130,10 +130,9 @@ static int want_mandatory(struct kube_flow *f, struct schema_list *schemas, uint
 {
     const char *plural = schemas == NULL ? "prioritylevelconfigurations" : "flowschemas";
     struct kube_flow_standard s;
-    struct buf json;
+    BUF(json);
     int err = 0;
 
-    buf_init(&json);
     for (size_t i = 0; err == 0 && kube_flow_standard_at(i, &s); i++) {
         if (!s.is_mandatory || strcmp(s.plural, plural) != 0 || !is_missing(f, schemas, s.name)) {
             continue;
@@ -144,7 +143,6 @@ static int want_mandatory(struct kube_flow *f, struct schema_list *schemas, uint
         buf_append_str(&json, "}");
         err = json.failed ? KVS_E_NOMEM : want_object(f, schemas, buf_view(&json), now_ns);
     }
-    buf_fini(&json);
     return err;
 }
 

@@ -183,9 +183,8 @@ static void dump_time(struct request_dump *d, uint64_t at_ns)
 static void dump_details(struct request_dump *d, const struct kube_flow_request *r)
 {
     const struct kube_access *a = r->access;
-    struct buf version;
+    BUF(version);
 
-    buf_init(&version);
     if (a->is_resource) {
         buf_append_view(&version, a->group);
         buf_append_str(&version, a->group.len > 0 ? "/" : "");
@@ -199,7 +198,6 @@ static void dump_details(struct request_dump *d, const struct kube_flow_request 
     table_cell(&d->t, buf_view(&version));
     table_cell(&d->t, a->resource);
     table_cell(&d->t, a->sub);
-    buf_fini(&version);
 }
 
 /* `place` is -1 for a running request. */

@@ -46,16 +46,14 @@ static void set_autoupdate(struct kube_edit *e, yyjson_mut_val *object, bool val
 static yyjson_mut_val *standard_spec(struct kube_edit *e, size_t i)
 {
     yyjson_mut_val *spec = NULL;
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     kube_flow_standard_spec(i, &text);
     if (text.failed) {
         e->failed = true;
     } else {
         spec = edit_json(e, buf_view(&text));
     }
-    buf_fini(&text);
     return spec;
 }
 

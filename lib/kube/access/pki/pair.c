@@ -141,7 +141,7 @@ int kube_pki_store_pair(const char *dir,
     char when[32];
     time_t now = time(NULL);
     struct tm parts;
-    struct buf text;
+    BUF(text);
     int err;
 
     if (realpath(dir, whole) == NULL) {
@@ -151,12 +151,10 @@ int kube_pki_store_pair(const char *dir,
     if ((size_t)snprintf(file, sizeof file, "%s/%s-%s.pem", whole, name, when) >= sizeof file) {
         return pki_error(error, KVS_E_INVALID, "%s: file name too long", dir);
     }
-    buf_init(&text);
     buf_append_view(&text, cert);
     buf_append_str(&text,
                    cert.len > 0 && ((const char *)cert.data)[cert.len - 1] != '\n' ? "\n" : "");
     buf_append_view(&text, key);
     err = pki_write_file(file, 0600, &text, false, error);
-    buf_fini(&text);
     return err != 0 ? err : move_link(whole, name, file, error);
 }

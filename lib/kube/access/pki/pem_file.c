@@ -71,17 +71,15 @@ static const char *key_parse(struct kvs_view text, EVP_PKEY **ret_key)
 static int
 pem_file_read(const char *file, X509 **ret_cert, EVP_PKEY **ret_key, struct kvs_error *error)
 {
-    struct buf text;
+    BUF(text);
     int err = KVS_E_TLS;
 
-    buf_init(&text);
     if (text_file_read(file, FILE_BYTES_MAX, &text, error) == 0) {
         const char *why = ret_cert != NULL ? certs_parse(buf_view(&text), ret_cert)
                                            : key_parse(buf_view(&text), ret_key);
 
         err = why == NULL ? 0 : pki_error(error, KVS_E_TLS, "%.180s: %s", file, why);
     }
-    buf_fini(&text);
     ERR_clear_error();
     return err;
 }

@@ -23,17 +23,15 @@ enum { FILE_BYTES_MAX = 4 << 20 };
 /* Appends a file in base64. */
 static int pki_append_file(struct buf *to, const char *file, struct kvs_error *error)
 {
-    struct buf text;
+    BUF(text);
     uint8_t *room;
     int err;
 
-    buf_init(&text);
     err = text_file_read(file, FILE_BYTES_MAX, &text, error);
     room = err == 0 ? buf_reserve(to, (text.len + 2) / 3 * 4 + 1) : NULL;
     if (room != NULL) {
         to->len += (size_t)EVP_EncodeBlock(room, text.data, (int)text.len);
     }
-    buf_fini(&text);
     return err == 0 && room == NULL ? pki_error(error, KVS_E_NOMEM, "out of memory") : err;
 }
 
@@ -45,10 +43,9 @@ int kube_pki_write_kubeconfig(const char *file,
                               const char *user,
                               struct kvs_error *error)
 {
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     buf_printf(&text,
                KUBECONFIG_START "%s\n"
                                 "clusters:\n- name: keelson\n  cluster:\n    server: %s\n"
@@ -67,21 +64,16 @@ int kube_pki_write_kubeconfig(const char *file,
         buf_append_str(&text, "\n");
         err = pki_write_file(file, 0600, &text, false, error);
     }
-    buf_fini(&text);
     return err;
 }
 
 bool kube_pki_may_write_kubeconfig(const char *file)
 {
-    struct buf text;
-    bool may;
+    BUF(text);
 
-    buf_init(&text);
-    may = !pki_exists(file) ||
-          (text_file_read(file, FILE_BYTES_MAX, &text, NULL) == 0 &&
-           (text.len == 0 || view_starts_with(buf_view(&text), KUBECONFIG_START)));
-    buf_fini(&text);
-    return may;
+    return !pki_exists(file) ||
+           (text_file_read(file, FILE_BYTES_MAX, &text, NULL) == 0 &&
+            (text.len == 0 || view_starts_with(buf_view(&text), KUBECONFIG_START)));
 }
 
 /* --- a renewed certificate -------------------------------------------------------------------- */
@@ -89,12 +81,11 @@ bool kube_pki_may_write_kubeconfig(const char *file)
 /* True if `data` is, in base64, another of our certificates for the same key and subject. */
 static bool is_outdated(struct kvs_view data, X509 *current)
 {
-    struct buf pem;
+    BUF(pem);
     BIO *bio = NULL;
     X509 *cert;
     bool outdated;
 
-    buf_init(&pem);
     if (buf_reserve(&pem, data.len + 2) != NULL && base64_decode_bare(pem.data, data, &pem.len)) {
         bio = pki_open_text(buf_view(&pem));
     }
@@ -104,7 +95,6 @@ static bool is_outdated(struct kvs_view data, X509 *current)
                EVP_PKEY_eq(X509_get0_pubkey(cert), X509_get0_pubkey(current)) == 1;
     X509_free(cert);
     BIO_free(bio);
-    buf_fini(&pem);
     return outdated;
 }
 
@@ -160,12 +150,10 @@ static int replace_content(const char *file, struct kvs_view text, struct kvs_er
 
 int kube_pki_refresh_kubeconfig(const char *file, const char *cert_file, struct kvs_error *error)
 {
-    struct buf text;
-    struct buf changed;
+    BUF(text);
+    BUF(changed);
     int err = 0;
 
-    buf_init(&text);
-    buf_init(&changed);
     if (text_file_read(file, FILE_BYTES_MAX, &text, NULL) == 0) {
         buf_append_u8(&text, 0);
         err = text.failed ? pki_error(error, KVS_E_NOMEM, "out of memory")
@@ -174,7 +162,5 @@ int kube_pki_refresh_kubeconfig(const char *file, const char *cert_file, struct 
     if (err == 0 && changed.len > 0) {
         err = replace_content(file, buf_view(&changed), error);
     }
-    buf_fini(&changed);
-    buf_fini(&text);
     return err;
 }

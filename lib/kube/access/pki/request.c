@@ -31,13 +31,12 @@ static bool request_add_names(X509_REQ *request, const struct kube_pki_subject *
 {
     STACK_OF(X509_EXTENSION) *extensions = NULL;
     X509_EXTENSION *names;
-    struct buf text;
+    BUF(text);
     bool ok;
 
     if (subject->n_names == 0) {
         return true;
     }
-    buf_init(&text);
     pki_write_names(subject, &text);
     names = text.failed
                 ? NULL
@@ -46,7 +45,6 @@ static bool request_add_names(X509_REQ *request, const struct kube_pki_subject *
          X509_REQ_add_extensions(request, extensions) == 1;
     sk_X509_EXTENSION_pop_free(extensions, X509_EXTENSION_free);
     X509_EXTENSION_free(names);
-    buf_fini(&text);
     return ok;
 }
 
@@ -119,10 +117,9 @@ int kube_pki_request_name(struct kvs_view key_text,
     int len = key == NULL ? -1 : i2d_PUBKEY(key, &der);
     unsigned char hash[EVP_MAX_MD_SIZE];
     unsigned hash_len = 0;
-    struct buf parts;
+    BUF(parts);
     int err = 0;
 
-    buf_init(&parts);
     if (len > 0) {
         name_add(&parts, view_make(der, (size_t)len));
     }
@@ -138,7 +135,6 @@ int kube_pki_request_name(struct kvs_view key_text,
         buf_append_str(to, "node-csr-");
         base64url_encode(view_make(hash, hash_len), to);
     }
-    buf_fini(&parts);
     OPENSSL_free(der);
     EVP_PKEY_free(key);
     return err;

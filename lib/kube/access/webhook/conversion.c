@@ -262,13 +262,12 @@ static int check_review(struct reading *r,
                         const char *version)
 {
     struct kvs_view uid = kube_json_get_str(response, "uid");
-    struct buf text;
+    BUF(text);
     int err = 0;
 
     if (strcmp(version, "v1") != 0) {
         return 0;
     }
-    buf_init(&text);
     if (!kube_json_is(answer, "apiVersion", GROUP "/v1") ||
         !kube_json_is(answer, "kind", "ConversionReview")) {
         buf_append_str(&text,
@@ -282,20 +281,17 @@ static int check_review(struct reading *r,
         buf_append_u8(&text, 0);
         err = text.failed ? KVS_E_NOMEM : reading_failed(r, (const char *)text.data);
     }
-    buf_fini(&text);
     return err;
 }
 
 static int check_result(struct reading *r, yyjson_mut_val *result)
 {
     struct kvs_view message = kube_json_get_str(result, "message");
-    struct buf text;
-    int err;
+    BUF(text);
 
     if (kube_json_is(result, "status", "Success")) {
         return 0;
     }
-    buf_init(&text);
     if (message.len > 0) {
         buf_append_view(&text, message);
     } else {
@@ -304,9 +300,7 @@ static int check_result(struct reading *r, yyjson_mut_val *result)
         buf_append_str(&text, "', not 'Success'");
     }
     buf_append_u8(&text, 0);
-    err = text.failed ? KVS_E_NOMEM : reading_failed(r, (const char *)text.data);
-    buf_fini(&text);
-    return err;
+    return text.failed ? KVS_E_NOMEM : reading_failed(r, (const char *)text.data);
 }
 
 static int read_objects(struct reading *r, yyjson_mut_val *objects)

@@ -60,12 +60,11 @@ answer_refuse(const struct kube_hook *hook, yyjson_mut_val *result, struct kube_
 {
     int64_t code = kube_json_get_int(result, "code", 0);
     struct kvs_view said = kube_json_get_str(result, "message");
-    struct buf text;
+    BUF(text);
 
     if (said.len == 0) {
         said = kube_json_get_str(result, "reason");
     }
-    buf_init(&text);
     buf_printf(&text, "admission webhook \"%.*s\" denied the request%s", (int)hook->name.len,
                (const char *)hook->name.data, said.len == 0 ? " without explanation" : ": ");
     buf_append_view(&text, said);
@@ -73,7 +72,6 @@ answer_refuse(const struct kube_hook *hook, yyjson_mut_val *result, struct kube_
                       code < FAILURE_LEAST || code > FAILURE_MOST ? FAILURE_LEAST : (unsigned)code,
                       buf_view(&text));
     told_details(status, result);
-    buf_fini(&text);
     return KVS_E_INVALID;
 }
 

@@ -126,7 +126,7 @@ static void call_on_refuse(void *ctx, unsigned code, struct kvs_view text)
 {
     struct extension_call *f = ctx;
     struct api_extension *e;
-    struct buf why;
+    BUF(why);
 
     if (code == RELAY_GONE) {
         api_drop(f->call);
@@ -140,11 +140,9 @@ static void call_on_refuse(void *ctx, unsigned code, struct kvs_view text)
     if (e != NULL) {
         extension_check(e);
     }
-    buf_init(&why);
     buf_append_str(&why, "error trying to reach service: ");
     buf_append_view(&why, text);
     call_refuse(f->call, buf_view(&why));
-    buf_fini(&why);
 }
 
 static void call_on_ended(void *ctx, unsigned code)
@@ -160,10 +158,9 @@ call_write(struct api_call *c, const struct net_addr *target, bool upgrade, stru
 {
     struct kvs_view query = rpc_http_query(c->call);
     struct kvs_view given;
-    struct buf path;
+    BUF(path);
     bool ok;
 
-    buf_init(&path);
     buf_append_view(&path, rpc_call_path(c->call));
     if (query.len > 0) {
         buf_append_str(&path, "?");
@@ -171,7 +168,6 @@ call_write(struct api_call *c, const struct net_addr *target, bool upgrade, stru
     }
     ok = !path.failed && relay_request_begin(to, rpc_http_method(c->call), buf_view(&path), target);
     to->failed = to->failed || path.failed;
-    buf_fini(&path);
     ok = ok && user_put(to, &c->user,
                         kube_gates_is_on(kube_registry_gates(c->api->registry),
                                          KUBE_GATE_RemoteRequestHeaderUID));
@@ -193,7 +189,7 @@ static int call_go(struct api_extension *e, struct api_call *c)
     bool upgrade = rpc_http_may_upgrade(c->call);
     struct net_addr target;
     const char *reason;
-    struct buf request;
+    BUF(request);
     int err;
 
     if (f == NULL) {
@@ -205,7 +201,6 @@ static int call_go(struct api_extension *e, struct api_call *c)
     if (err != 0) {
         return err;
     }
-    buf_init(&request);
     err = call_write(c, &target, upgrade, &request);
     if (err == 0) {
         const struct relay_options o = {
@@ -224,7 +219,6 @@ static int call_go(struct api_extension *e, struct api_call *c)
             api_flow_leave(c);
         }
     }
-    buf_fini(&request);
     return err;
 }
 
@@ -248,10 +242,9 @@ static struct api_extension *extensions_of_group(struct api_extensions *x, struc
 
 static void call_tell_group(struct api_extension *e, struct api_call *c)
 {
-    struct buf json;
+    BUF(json);
     int err;
 
-    buf_init(&json);
     kube_discovery_groups(kube_registry_catalog(c->api->registry), &json);
     err = api_extensions_tell(e->set, &json);
     if (err == 0) {
@@ -264,7 +257,6 @@ static void call_tell_group(struct api_extension *e, struct api_call *c)
     } else {
         api_reply_plain(c, 200, &json);
     }
-    buf_fini(&json);
 }
 
 bool extension_replaces_ours(const struct api_extension *e)

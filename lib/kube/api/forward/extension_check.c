@@ -247,12 +247,10 @@ static const struct rpc_exchange_ops check_ops = {
 static int check_ask(struct api_extension *e, const struct net_addr *target)
 {
     struct api_extensions *x = e->set;
-    struct buf request;
-    struct buf path;
+    BUF(request);
+    BUF(path);
     int err = KVS_E_INVALID;
 
-    buf_init(&request);
-    buf_init(&path);
     buf_printf(&path, "/apis/%.*s/%.*s", (int)e->group.len, (const char *)e->group.data,
                (int)e->version.len, (const char *)e->version.data);
     if (!path.failed && relay_request_begin(&request, view_str("GET"), buf_view(&path), target)) {
@@ -264,8 +262,6 @@ static int check_ask(struct api_extension *e, const struct net_addr *target)
                   : rpc_exchange_start_via(x->api->loop, x->api->cluster_proxy, target, e->tls,
                                            buf_view(&request), false, &check_ops, e, &e->exchange);
     }
-    buf_fini(&request);
-    buf_fini(&path);
     return err;
 }
 
@@ -275,13 +271,12 @@ static void check_due(struct loop_timer *t)
     struct api_extensions *x = e->set;
     struct net_addr target;
     const char *reason = "";
-    struct buf why;
+    BUF(why);
     int err;
 
     if (e->exchange != NULL) {
         return;
     }
-    buf_init(&why);
     err = api_backend_find(x->api, &e->backend, rng_next(&x->chance), &target, &reason, &why);
     if (err == 0 && e->tls == NULL) {
         err = KVS_E_INVALID;
@@ -301,7 +296,6 @@ static void check_due(struct loop_timer *t)
     } else {
         loop_timer_start(&e->timer, RETRY_MAX_MS);
     }
-    buf_fini(&why);
 }
 
 void extension_check(struct api_extension *e)

@@ -27,20 +27,18 @@ static bool relay_reply_bare(struct api_relay *r)
     struct api_call *c = r->call;
     struct kvs_view query = rpc_http_query(c->call);
     struct rpc_http_field field = {"location", NULL};
-    struct buf location;
+    BUF(location);
     struct buf none;
 
     if (r->status.code != 204 && r->status.code != 301) {
         return false;
     }
-    buf_init(&location);
     buf_init(&none);
     buf_printf(&location, "%.*s/%s%.*s", (int)r->prefix.len, (const char *)r->prefix.data,
                query.len > 0 ? "?" : "", (int)query.len, (const char *)query.data);
     buf_append_u8(&location, 0);
     field.value = location.failed ? "" : (const char *)location.data;
     api_reply(c, r->status.code, NULL, &field, r->status.code == 301 ? 1 : 0, &none);
-    buf_fini(&location);
     kube_status_fini(&r->status);
     return true;
 }
@@ -80,9 +78,8 @@ static void relay_explain(struct api_relay *r, unsigned code, struct kvs_view te
 static void relay_explain_dial(struct api_relay *r, struct kvs_view why)
 {
     char target[NET_TEXT_MAX];
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     if (r->call->route.sub == KUBE_SUB_LOG) {
         buf_printf(&text, "Get \"%s%.*s\": ", net_addr_url(&r->target, target), (int)r->path.len,
                    (const char *)r->path.data);
@@ -97,7 +94,6 @@ static void relay_explain_dial(struct api_relay *r, struct kvs_view why)
     } else {
         kube_status_plain(&r->status, 500, buf_view(&text));
     }
-    buf_fini(&text);
 }
 
 /* --- relay callbacks -------------------------------------------------------------------------- */
@@ -134,13 +130,11 @@ static const char *relay_on_locate(void *ctx, const char *location)
     struct kvs_view asked = {"", 0};
     char target[NET_TEXT_MAX];
     const char *text;
-    struct buf to;
+    BUF(to);
 
     (void)rpc_call_header(r->call->call, "host", &asked);
-    buf_init(&to);
     relay_locate(&to, location, view_str(net_addr_text(&r->target, target)), asked, r->prefix);
     text = to.failed ? NULL : arena_strndup(r->call->arena, (const char *)to.data, to.len);
-    buf_fini(&to);
     return text == NULL ? location : text;
 }
 
@@ -289,13 +283,11 @@ static void relay_go(struct api_relay *r)
                               .refuses_redirects = r->upgrade, /* CVE-2020-8559 */
                               .type = is_log ? "text/plain" : NULL,
                               .locate = r->prefix.len == 0 ? NULL : relay_on_locate};
-    struct buf request;
+    BUF(request);
     int err;
 
     r->client_protocol = relay_client_protocol(r);
-    buf_init(&request);
     if (!relay_write_request(r, &request)) {
-        buf_fini(&request);
         kube_status_bad_request(&r->status, "invalid character in path");
         relay_done(r);
         return;
@@ -306,7 +298,6 @@ static void relay_go(struct api_relay *r)
     request.failed = request.failed || (o.client_protocol != NULL && o.bridge == NULL) ||
                      (o.locate != NULL && o.links == NULL);
     err = request.failed ? KVS_E_NOMEM : relay_start(r->call->call, &o, &owner);
-    buf_fini(&request);
     if (err != 0) {
         bridge_free(o.bridge);
         relay_links_free(o.links);

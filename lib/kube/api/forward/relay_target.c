@@ -22,16 +22,14 @@ target_look_up(struct api_relay *r, const struct kube_resource *resource, struct
     yyjson_alc alc = kube_json_arena(c->arena);
     const struct kube_item *item;
     yyjson_mut_doc *doc;
-    struct buf key;
+    BUF(key);
 
-    buf_init(&key);
     if (resource->namespaced) {
         buf_append_view(&key, c->route.namespace);
         buf_append_str(&key, "/");
     }
     buf_append_view(&key, name);
     item = kube_cache_get(kube_registry_cache(c->api->registry, resource), buf_view(&key));
-    buf_fini(&key);
     if (item == NULL || kube_json_read(kube_item_json(item), &limits, &alc, &doc, NULL) != 0) {
         return NULL;
     }
@@ -167,8 +165,7 @@ static int target_proxy_path(struct api_relay *r)
     struct kvs_view method = rpc_http_method(call);
     struct kvs_view query = rpc_http_query(call);
     struct kvs_view rest;
-    struct buf path;
-    int err;
+    BUF(path);
 
     if (!relay_path_split(rpc_call_path(call), r->call->route.resource->namespaced, &r->prefix,
                           &rest)) {
@@ -181,15 +178,12 @@ static int target_proxy_path(struct api_relay *r)
         kube_status_plain(&r->status, 301, view_str(""));
         return KVS_E_INVALID;
     }
-    buf_init(&path);
     buf_append_view(&path, rest.len == 0 ? view_str("/") : rest);
     if (query.len > 0) {
         buf_append_str(&path, "?");
         buf_append_view(&path, query);
     }
-    err = path.failed ? KVS_E_NOMEM : arena_copy(r->call->arena, buf_view(&path), &r->path);
-    buf_fini(&path);
-    return err;
+    return path.failed ? KVS_E_NOMEM : arena_copy(r->call->arena, buf_view(&path), &r->path);
 }
 
 static int target_proxy(struct api_relay *r)
@@ -223,7 +217,7 @@ int api_relay_find(struct api_relay *r)
     bool is_log = c->route.sub == KUBE_SUB_LOG;
     yyjson_mut_val *pod;
     struct kvs_view node;
-    struct buf path;
+    BUF(path);
     int err;
 
     if (c->route.sub == KUBE_SUB_PROXY) {
@@ -233,13 +227,11 @@ int api_relay_find(struct api_relay *r)
     if (pod == NULL) {
         return KVS_E_INVALID;
     }
-    buf_init(&path);
     err = is_log ? relay_log_path(pod, query, c->arena, &path, &r->status)
                  : relay_stream_path(c->route.sub, pod, query, c->arena, &path, &r->status);
     if (err == 0) {
         err = arena_copy(c->arena, buf_view(&path), &r->path);
     }
-    buf_fini(&path);
     node = kube_json_get_str(kube_json_get(pod, "spec"), "nodeName");
     if (err == 0 && node.len == 0) {
         if (is_log) {

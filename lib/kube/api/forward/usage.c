@@ -102,13 +102,11 @@ static void usage_reply_list(struct usage_call *u)
     const struct kube_list_facts facts = {0};
     struct api_call *c = u->call;
     struct buf body;
-    struct buf type;
-    struct buf one;
+    BUF(type);
+    BUF(one);
     size_t n = 0;
 
     buf_init(&body);
-    buf_init(&type);
-    buf_init(&one);
     kube_list_type(c->route.resource, &type);
     if (c->format == API_TABLE) {
         api_table_begin(c, &facts, &body);
@@ -130,8 +128,6 @@ static void usage_reply_list(struct usage_call *u)
     }
     body.failed = body.failed || one.failed || type.failed;
     buf_append_str(&body, "]}");
-    buf_fini(&one);
-    buf_fini(&type);
     usage_reply(u, n, &body);
 }
 
@@ -232,7 +228,7 @@ static int usage_find(struct usage_call *u, struct kube_status *status)
 {
     struct api_call *c = u->call;
     struct kube_filter filter;
-    struct buf key;
+    BUF(key);
     int err;
 
     if (c->route.action == KUBE_ACTION_LIST) {
@@ -244,16 +240,13 @@ static int usage_find(struct usage_call *u, struct kube_status *status)
         return err;
     }
     u->items = arena_calloc(c->arena, 1, sizeof(void *));
-    buf_init(&key);
     buf_append_view(&key, c->route.namespace);
     buf_append_str(&key, c->route.namespace.len > 0 ? "/" : "");
     buf_append_view(&key, c->route.name);
     if (u->items == NULL || key.failed) {
-        buf_fini(&key);
         return KVS_E_NOMEM;
     }
     u->items[0] = kube_cache_get(usage_cache(u), buf_view(&key));
-    buf_fini(&key);
     if (u->items[0] == NULL) {
         kube_status_not_found(status, usage_subject(u), c->route.name);
         return KVS_E_INVALID;

@@ -296,20 +296,17 @@ static int node_start(struct usage_node *n, const struct net_addr *target)
                                                 .on_writable = node_on_writable,
                                                 .on_end = node_on_end};
     struct kube_api *api = n->usage->api;
-    struct buf request;
-    int err;
+    BUF(request);
 
-    buf_init(&request);
     if (!relay_request_begin(&request, view_str("GET"), view_str("/metrics/resource"), target)) {
         request.failed = true;
     }
     buf_append_str(&request, "Connection: close\r\n\r\n");
-    err = request.failed ? KVS_E_NOMEM
-                         : rpc_exchange_start_via(api->loop, api->cluster_proxy, target,
-                                                  target->tls ? api->kubelets.tls : NULL,
-                                                  buf_view(&request), false, &ops, n, &n->exchange);
-    buf_fini(&request);
-    return err;
+    return request.failed
+               ? KVS_E_NOMEM
+               : rpc_exchange_start_via(api->loop, api->cluster_proxy, target,
+                                        target->tls ? api->kubelets.tls : NULL, buf_view(&request),
+                                        false, &ops, n, &n->exchange);
 }
 
 static void node_ask(struct usage_node *n)

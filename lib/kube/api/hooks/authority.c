@@ -54,10 +54,9 @@ static void authority_decide(void *ctx,
 {
     struct api_decision decision = {.allowed = false};
     struct api_call *c = ctx;
-    struct buf reason;
+    BUF(reason);
     int err;
 
-    buf_init(&reason);
     err = authority_ask(c, check, &reason, &decision);
     if (err == API_WAITS) {
         c->go_on = NULL; /* a call waits for one thing at a time */
@@ -68,7 +67,6 @@ static void authority_decide(void *ctx,
     } else {
         ret_decision->allowed = decision.allowed;
     }
-    buf_fini(&reason);
 }
 
 const struct kube_cel_authorizer *api_authority_new(struct api_call *c,

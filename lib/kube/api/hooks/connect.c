@@ -69,16 +69,14 @@ static void put_option(struct kube_edit *e,
 static void put_path(struct kube_edit *e, yyjson_mut_val *options, struct api_call *c)
 {
     struct kvs_view path = rpc_call_path(c->call);
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     if (c->route.rest.len > 0 || ((const char *)path.data)[path.len - 1] == '/') {
         buf_append_str(&text, "/");
         buf_append_view(&text, c->route.rest);
         edit_text(e, options, "path", buf_view(&text));
     }
     e->failed = e->failed || text.failed;
-    buf_fini(&text);
 }
 
 static int read_options(struct connect *k)

@@ -188,10 +188,9 @@ static void question_end(struct api_ask *a)
     struct convert_question *q = container_of(a, struct convert_question, ask);
     struct kube_api *api = q->converter->api;
     struct list *node;
-    struct buf why;
+    BUF(why);
     int err = a->error.code;
 
-    buf_init(&why);
     if (err == 0) {
         err = question_read(q, &why);
     } else if (err != KVS_E_NOMEM) {
@@ -206,7 +205,6 @@ static void question_end(struct api_ask *a)
         }
         c->cb(c);
     }
-    buf_fini(&why);
     question_free(q);
     api_close_if_unused(api);
 }
@@ -275,14 +273,13 @@ static int question_send(struct convert_question *q, struct buf *why)
 {
     const struct kube_conversion_review review = question_review(q);
     yyjson_mut_val *webhook = yyjson_mut_doc_get_root(q->hook->doc);
-    struct buf body;
+    BUF(body);
     int err;
 
     if (review.version == NULL) {
         buf_append_str(why, "no supported conversion review versions");
         return KVS_E_INVALID;
     }
-    buf_init(&body);
     err = kube_conversion_write(&review, &body);
     if (err == 0) {
         err =
@@ -292,7 +289,6 @@ static int question_send(struct convert_question *q, struct buf *why)
             question_explain(q, why);
         }
     }
-    buf_fini(&body);
     return err;
 }
 
@@ -331,7 +327,7 @@ static int convert_start(struct kube_converter *self, struct kube_conversion *c)
 {
     struct api_converter *all = container_of(self, struct api_converter, converter);
     struct convert_question *under_way = convert_find(all, c);
-    struct buf why;
+    BUF(why);
     int err;
 
     if (all->stopped) {
@@ -342,10 +338,8 @@ static int convert_start(struct kube_converter *self, struct kube_conversion *c)
         list_push_back(&under_way->waiting, &c->node);
         return 0;
     }
-    buf_init(&why);
     err = convert_ask(all, c, &why);
     err = err == 0 ? 0 : convert_status(c->status, err, &why);
-    buf_fini(&why);
     return err;
 }
 

@@ -115,14 +115,13 @@ run_meets_conditions(struct hook_run *run, size_t at, const struct kube_resource
     const struct kube_hook *hook = &run->table->hooks.items[at];
     struct kube_cel_policy_input input;
     struct kube_status status;
-    struct buf why;
+    BUF(why);
     bool matches = false;
     int err;
 
     if (run->table->conditions[at] == NULL) {
         return true;
     }
-    buf_init(&why);
     err = api_policy_input(run->hooks->api, run->q, &run->request, resource, &input);
     if (err == 0) {
         err = kube_cel_policy_matches(run->table->conditions[at], &input, &matches, &why);
@@ -136,7 +135,6 @@ run_meets_conditions(struct hook_run *run, size_t at, const struct kube_resource
     } else if (err != 0 && err != KVS_E_INVALID) {
         run->err = err;
     }
-    buf_fini(&why);
     return matches;
 }
 

@@ -16,20 +16,18 @@ static void convert_clear(struct hook_convert *c)
 static int
 convert_add(struct hook_convert *c, const struct kube_resource *from, yyjson_mut_val *object)
 {
-    struct buf json;
+    BUF(json);
     int err;
 
     if (object == NULL) {
         return 0;
     }
-    buf_init(&json);
     err = kube_json_write(&json, object);
     if (err == 0) {
         err =
             kube_item_new(from, kube_meta_name(object), buf_view(&json), 0, &c->items[c->n_items]);
     }
     c->n_items += err == 0;
-    buf_fini(&json);
     return err;
 }
 

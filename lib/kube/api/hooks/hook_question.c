@@ -119,7 +119,7 @@ static int question_patch(struct hook_question *question, yyjson_mut_val *ops)
     const struct kube_hook *hook = &question->run->table->hooks.items[question->at];
     struct hook_convert *c = &question->convert;
     yyjson_mut_val *before; /* patches work in place */
-    struct buf why;
+    BUF(why);
     int err;
 
     if (question->shape.object == NULL) {
@@ -133,7 +133,6 @@ static int question_patch(struct hook_question *question, yyjson_mut_val *ops)
     if (before == NULL) {
         return KVS_E_NOMEM;
     }
-    buf_init(&why);
     err = kube_patch_json(c->q->doc, question->shape.object, ops, &c->object, &why);
     question->has_changed = err == 0 && !kube_json_equal(before, c->object);
     if (err == 0 && !yyjson_mut_is_obj(c->object)) {
@@ -144,7 +143,6 @@ static int question_patch(struct hook_question *question, yyjson_mut_val *ops)
         kube_status_internal(&c->status, "%.*s", (int)why.len, (const char *)why.data);
         err = KVS_E_INVALID;
     }
-    buf_fini(&why);
     if (err != 0 || question->run->request.type != NULL) {
         return err;
     }
@@ -157,10 +155,9 @@ static int question_answered(struct hook_question *question)
     struct hook_run *run = question->run;
     const struct kube_hook *hook = &run->table->hooks.items[question->at];
     struct kube_review_answer answer;
-    struct buf why;
+    BUF(why);
     int err;
 
-    buf_init(&why);
     err = kube_review_read(hook, question->uid, question->ask.answer, run->q->doc, &answer,
                            &run->q->warnings, &question->convert.status, &why);
     if (err == 0 && !kube_json_is_empty(answer.patch)) {
@@ -175,7 +172,6 @@ static int question_answered(struct hook_question *question)
     } else if (err < 0) {
         question_refuse(question, err == KVS_E_INVALID ? err : KVS_E_NOMEM);
     }
-    buf_fini(&why);
     return err;
 }
 
@@ -223,10 +219,9 @@ static int question_send(struct hook_question *question)
 {
     struct hook_run *run = question->run;
     const struct kube_hook *hook = &run->table->hooks.items[question->at];
-    struct buf body;
+    BUF(body);
     int err;
 
-    buf_init(&body);
     err = question_write(question, &body);
     if (err == 0) {
         err = api_ask_start(&question->ask, run->hooks->api,
@@ -234,7 +229,6 @@ static int question_send(struct hook_question *question)
                             &run->table->tls[question->at], hook->timeout_s,
                             rng_next(&run->hooks->rng), buf_view(&body));
     }
-    buf_fini(&body);
     if (err == KVS_E_NOMEM) {
         run->err = err;
     } else if (err != 0) {

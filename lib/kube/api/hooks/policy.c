@@ -22,13 +22,12 @@ scope_read(yyjson_mut_val *match, const char *name, bool else_all, struct kube_h
     yyjson_mut_val *rules = kube_json_get(match, name);
     bool has_rules = yyjson_mut_arr_size(rules) > 0;
     yyjson_mut_val *selector;
-    struct buf text;
+    BUF(text);
     int err = 0;
 
     if (!has_rules && !else_all) {
         return 0;
     }
-    buf_init(&text);
     buf_printf(&text, "{\"webhooks\":[{\"matchPolicy\":\"%s\",\"rules\":%s",
                kube_json_is(match, "matchPolicy", "Exact") ? "Exact" : "Equivalent",
                has_rules ? "" : all);
@@ -46,7 +45,6 @@ scope_read(yyjson_mut_val *match, const char *name, bool else_all, struct kube_h
     if (err == 0) {
         err = text.failed ? KVS_E_NOMEM : kube_hooks_add(ret_hooks, buf_view(&text));
     }
-    buf_fini(&text);
     return err;
 }
 

@@ -50,13 +50,12 @@ static int require(struct kube_request *q,
     const struct kube_path path = kube_path_child(&spec, field);
     struct api_decision decision;
     struct kube_errors errors;
-    struct buf text;
+    BUF(text);
     int err = api_decide(q->hook_ctx, q->user, access, NULL, &decision);
 
     if (err != 0 || decision.allowed) {
         return err;
     }
-    buf_init(&text);
     buf_printf(&text, "user %.*s must have \"%s\" permission on %s", (int)q->user->name.len,
                (const char *)q->user->name.data, (const char *)access->verb.data, what);
     buf_append_u8(&text, 0);
@@ -64,7 +63,6 @@ static int require(struct kube_request *q,
     kube_errors_forbidden(&errors, &path, text.failed ? "" : (const char *)text.data);
     kube_status_invalid(&q->status, q->route->resource, kube_meta_name(q->object), &errors);
     kube_errors_fini(&errors);
-    buf_fini(&text);
     return KVS_E_INVALID;
 }
 

@@ -48,13 +48,12 @@ int policy_annotations_add(struct policy_annotations *a,
                            struct kvs_view value)
 {
     struct entry entry;
-    struct buf name;
+    BUF(name);
     int err = KVS_E_NOMEM;
 
     if (a->bytes > ALL_BYTES_MAX) {
         return 0;
     }
-    buf_init(&name);
     buf_append_view(&name, policy);
     buf_printf(&name, "/%s", key);
     if (!name.failed && arena_copy(&a->arena, buf_view(&name), &entry.key) == 0 &&
@@ -63,7 +62,6 @@ int policy_annotations_add(struct policy_annotations *a,
         buf_append(&a->entries, &entry, sizeof entry);
         err = a->entries.failed ? KVS_E_NOMEM : 0;
     }
-    buf_fini(&name);
     return err;
 }
 
@@ -80,13 +78,12 @@ void policy_annotations_write(struct policy_annotations *a, struct buf *to)
 {
     struct entry *entries = (void *)a->entries.data;
     size_t n = a->entries.len / sizeof *entries;
-    struct buf joined;
+    BUF(joined);
 
     if (n == 0) {
         return;
     }
     qsort(entries, n, sizeof *entries, entry_order);
-    buf_init(&joined);
     for (size_t i = 0; i < n; i++) {
         if (i == 0 || entry_order(&entries[i - 1], &entries[i]) != 0) {
             buf_append_str(&joined, joined.len > 0 ? ", " : "");
@@ -101,5 +98,4 @@ void policy_annotations_write(struct policy_annotations *a, struct buf *to)
             buf_clear(&joined);
         }
     }
-    buf_fini(&joined);
 }

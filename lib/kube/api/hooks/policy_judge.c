@@ -101,14 +101,13 @@ static int judge_deny(struct judgement *j, const char *reason, struct kvs_view w
     struct kvs_view policy = kube_meta_name(j->binding->policy->object);
     struct kvs_view binding = kube_meta_name(j->binding->object);
     struct kube_status *status = &j->q->status;
-    struct buf text;
+    BUF(text);
     int err;
 
     if (j->is_denied) {
         return 0;
     }
     j->is_denied = true;
-    buf_init(&text);
     buf_printf(&text, "ValidatingAdmissionPolicy '%.*s' with binding '%.*s' denied request: ",
                (int)policy.len, (const char *)policy.data, (int)binding.len,
                (const char *)binding.data);
@@ -125,7 +124,6 @@ static int judge_deny(struct judgement *j, const char *reason, struct kvs_view w
         status->causes[0].reason = "";
         status->n_causes = 1;
     }
-    buf_fini(&text);
     return err;
 }
 
@@ -164,17 +162,13 @@ static int judge_once(void *ctx, yyjson_mut_val *params)
 /* The policy cannot be evaluated without its parameters, regardless of the binding's actions. */
 static int judge_unbound(struct judgement *j, const char *why)
 {
-    struct buf text;
-    int err;
+    BUF(text);
 
     if (policy_ignores_failure(j->binding)) {
         return 0;
     }
-    buf_init(&text);
     buf_printf(&text, "failed to configure binding: %s", why);
-    err = text.failed ? KVS_E_NOMEM : judge_deny(j, "Invalid", buf_view(&text));
-    buf_fini(&text);
-    return err;
+    return text.failed ? KVS_E_NOMEM : judge_deny(j, "Invalid", buf_view(&text));
 }
 
 static int judge_with_params(struct judgement *j)
@@ -203,16 +197,14 @@ static int judge_request(struct kube_request *q,
                                        .query = q->query,
                                        .options = q->options,
                                        .dry_run = q->dry_run};
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     err = kube_review_write(&review, &text);
     if (err == 0) {
         err = kube_json_read_into(q->doc, buf_view(&text), &limits, ret_request, NULL);
         *ret_request = kube_json_get(*ret_request, "request");
     }
-    buf_fini(&text);
     return err == 0 ? 0 : KVS_E_NOMEM;
 }
 

@@ -27,9 +27,8 @@ static struct kvs_view node_address(yyjson_mut_val *addresses, struct kvs_view t
 
 static void node_refuse(yyjson_mut_val *addresses, struct kube_status *status)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     buf_append_str(&text, "no preferred addresses found; known addresses: [");
     JSON_EACH(address, addresses) {
         buf_append_str(&text, JSON_INDEX(address) == 0 ? "{" : " {");
@@ -40,7 +39,6 @@ static void node_refuse(yyjson_mut_val *addresses, struct kube_status *status)
     }
     buf_append_str(&text, "]");
     kube_status_plain(status, 500, buf_view(&text));
-    buf_fini(&text);
 }
 
 /* The node chooses this text, and it is used in request lines; a slash would make it a unix
@@ -122,7 +120,7 @@ int relay_container(yyjson_mut_val *pod,
     yyjson_mut_val *spec = kube_json_get(pod, "spec");
     yyjson_mut_val *containers = kube_json_get(spec, "containers");
     struct kvs_view name = kube_json_get_str(kube_json_get(pod, "metadata"), "name");
-    struct buf choices;
+    BUF(choices);
 
     if (wanted.len > 0) {
         if (container_find(spec, wanted, ret_container)) {
@@ -136,14 +134,12 @@ int relay_container(yyjson_mut_val *pod,
         *ret_container = kube_json_get_str(yyjson_mut_arr_get_first(containers), "name");
         return 0;
     }
-    buf_init(&choices);
     container_choices(spec, &choices);
     kube_status_bad_request(status,
                             "a container name must be specified for pod %.*s, choose one of: "
                             "[%.*s]",
                             (int)name.len, (const char *)name.data, (int)choices.len,
                             (const char *)choices.data);
-    buf_fini(&choices);
     return KVS_E_INVALID;
 }
 
@@ -223,7 +219,7 @@ static int log_check_form(struct kvs_view query, struct arena *arena, struct kub
 {
     struct kvs_view raw;
     struct kube_time time;
-    struct buf why;
+    BUF(why);
     int64_t number;
     int err;
 
@@ -239,12 +235,10 @@ static int log_check_form(struct kvs_view query, struct arena *arena, struct kub
     if (err != 0 || raw.len == 0) {
         return err;
     }
-    buf_init(&why);
     err = kube_time_parse(raw, &time, &why);
     if (err != 0) {
         kube_status_bad_request(status, "%.*s", (int)why.len, (const char *)why.data);
     }
-    buf_fini(&why);
     return err;
 }
 

@@ -167,13 +167,11 @@ int relay_pod_target(yyjson_mut_val *pod,
 
 static int service_refuse(struct kube_status *status, const char *what, struct kvs_view name)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     buf_append_str(&text, what);
     kube_quote(&text, name);
     kube_status_unavailable(status, buf_view(&text));
-    buf_fini(&text);
     return KVS_E_INVALID;
 }
 
@@ -183,7 +181,7 @@ int relay_service_port(yyjson_mut_val *service,
                        struct kube_status *status)
 {
     int64_t number;
-    struct buf text;
+    BUF(text);
 
     *ret_port = name->port;
     if (!relay_params_number(name->port, &number)) {
@@ -195,12 +193,10 @@ int relay_service_port(yyjson_mut_val *service,
             return 0;
         }
     }
-    buf_init(&text);
     buf_printf(&text, "no service port %.*s found for service ", (int)name->port.len,
                (const char *)name->port.data);
     buf_append_u8(&text, 0);
     (void)service_refuse(status, text.failed ? "" : (const char *)text.data, name->name);
-    buf_fini(&text);
     return KVS_E_INVALID;
 }
 

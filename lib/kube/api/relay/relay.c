@@ -152,15 +152,13 @@ static void relay_begin_bridge(struct relay *r)
 
 static void relay_end_bridge(struct relay *r)
 {
-    struct buf to_client;
+    BUF(to_client);
 
-    buf_init(&to_client);
     bridge_end(r->options.bridge, &to_client);
     if (to_client.failed ||
         (to_client.len > 0 && rpc_http_write(r->call, buf_view(&to_client)) == KVS_E_NOMEM)) {
         rpc_fail(r->call, RPC_RESOURCE_EXHAUSTED, "out of memory");
     }
-    buf_fini(&to_client);
 }
 
 /* --- pages ------------------------------------------------------------------------------------ */
@@ -182,17 +180,13 @@ static bool relay_is_page(const struct rpc_http_field *fields, size_t n)
 /* `ends`: this is the last piece. KVS_E_NOMEM. */
 static int relay_write_page(struct relay *r, struct kvs_view data, bool ends)
 {
-    struct buf out;
-    int err;
+    BUF(out);
 
-    buf_init(&out);
     relay_links_feed(r->options.links, data, &out);
     if (ends) {
         relay_links_end(r->options.links, &out);
     }
-    err = out.failed ? KVS_E_NOMEM : out.len > 0 ? rpc_http_write(r->call, buf_view(&out)) : 0;
-    buf_fini(&out);
-    return err;
+    return out.failed ? KVS_E_NOMEM : out.len > 0 ? rpc_http_write(r->call, buf_view(&out)) : 0;
 }
 
 /* --- the client's side ------------------------------------------------------------------------ */

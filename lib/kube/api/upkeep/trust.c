@@ -33,19 +33,15 @@ static bool trust_add_ca(struct kube_edit *e,
                          const char *file,
                          struct kvs_error *error)
 {
-    struct buf own;
-    struct buf all;
+    BUF(own);
+    BUF(all);
 
-    buf_init(&own);
-    buf_init(&all);
     if (text_file_read(file, CA_BYTES_MAX, &own, error) != 0 ||
         kube_pki_join(kube_json_get_str(present, name), buf_view(&own), &all) != 0) {
         e->failed = true;
     } else if (all.len > 0) {
         edit_text(e, data, name, buf_view(&all));
     }
-    buf_fini(&own);
-    buf_fini(&all);
     return !e->failed;
 }
 
@@ -69,7 +65,7 @@ static void trust_add_list(struct kube_edit *e,
     const struct kube_json_limits limits = kube_json_limits_default();
     yyjson_mut_val *list = NULL;
     struct kvs_view item;
-    struct buf text;
+    BUF(text);
 
     if (kube_json_read_into(e->doc, kube_json_get_str(present, name), &limits, &list, NULL) != 0 ||
         !yyjson_mut_is_arr(list)) {
@@ -80,13 +76,11 @@ static void trust_add_list(struct kube_edit *e,
             edit_push(e, list, yyjson_mut_strncpy(e->doc, item.data, item.len));
         }
     }
-    buf_init(&text);
     if (list == NULL || kube_json_write(&text, list) != 0) {
         e->failed = true;
     } else {
         edit_text(e, data, name, buf_view(&text));
     }
-    buf_fini(&text);
 }
 
 /* Merges this server's settings into the data `present`. NULL after a failure. */

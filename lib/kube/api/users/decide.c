@@ -35,12 +35,10 @@ static uint32_t decider_keep_ms(void *ctx, struct kvs_view answer)
 {
     const struct decider *decider = ctx;
     enum review_verdict verdict;
-    struct buf reason;
+    BUF(reason);
     int err;
 
-    buf_init(&reason);
     err = review_access_read(answer, &verdict, &reason);
-    buf_fini(&reason);
     return err != 0                    ? 0
            : verdict == REVIEW_ALLOWED ? decider->allowed_ttl_ms
                                        : decider->denied_ttl_ms;
@@ -95,11 +93,10 @@ static int decisions_parse(const struct kube_decision_options *o,
                            struct kvs_error *error)
 {
     struct decider_flags flags = o->flags;
-    struct buf why;
+    BUF(why);
     int err;
 
     flags.modes = flags.modes == NULL ? "Node,RBAC" : flags.modes;
-    buf_init(&why);
     err = o->config_file == NULL ? deciders_of_flags(&flags, ret_deciders, &why)
                                  : deciders_read(text, ret_deciders, &why);
     if (err != 0) {
@@ -108,7 +105,6 @@ static int decisions_parse(const struct kube_decision_options *o,
                        o->config_file == NULL ? "--authorization-mode" : o->config_file,
                        (int)why.len, why.len == 0 ? "" : (const char *)why.data);
     }
-    buf_fini(&why);
     return err;
 }
 
@@ -116,10 +112,9 @@ int api_decisions_check(const struct kube_decision_options *o, struct kvs_error 
 {
     struct deciders *deciders = NULL;
     struct kubeconfig webhook;
-    struct buf text;
+    BUF(text);
     int err = 0;
 
-    buf_init(&text);
     if (o->config_file != NULL) {
         err = text_file_read(o->config_file, KUBE_JSON_BYTES_MAX, &text, error);
     }
@@ -140,7 +135,6 @@ int api_decisions_check(const struct kube_decision_options *o, struct kvs_error 
         }
     }
     deciders_free(deciders);
-    buf_fini(&text);
     return err;
 }
 
@@ -284,10 +278,9 @@ static int question_matches(struct question *q,
 static int question_hear(struct question *q, const struct decider *decider, struct kvs_view answer)
 {
     enum review_verdict verdict = REVIEW_NO_OPINION;
-    struct buf reason;
+    BUF(reason);
     int err;
 
-    buf_init(&reason);
     err = review_access_read(answer, &verdict, &reason);
     if (err == KVS_E_INVALID) {
         err = question_failed(q, decider, buf_view(&reason));
@@ -302,18 +295,16 @@ static int question_hear(struct question *q, const struct decider *decider, stru
             buf_append_view(q->reason, buf_view(&reason));
         }
     }
-    buf_fini(&reason);
     return err;
 }
 
 static int question_ask(struct question *q, const struct decider *decider, struct api_reviewer *r)
 {
     struct kvs_view answer = {"", 0};
-    struct buf text;
+    BUF(text);
     bool matches;
     int err;
 
-    buf_init(&text);
     err = question_matches(q, decider, &matches, &text);
     if (err == KVS_E_INVALID) {
         err = question_failed(q, decider, buf_view(&text));
@@ -332,7 +323,6 @@ static int question_ask(struct question *q, const struct decider *decider, struc
             err = question_hear(q, decider, answer);
         }
     }
-    buf_fini(&text);
     return err;
 }
 

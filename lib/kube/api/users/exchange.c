@@ -25,12 +25,10 @@ int api_exchange_target(struct kvs_view url, struct net_addr *ret_target, struct
     struct kube_url parts;
     char where[NET_TEXT_MAX];
     const char *end;
-    struct buf why;
+    BUF(why);
     bool ok;
 
-    buf_init(&why);
     ok = kube_url_parse(url, &parts, &why);
-    buf_fini(&why);
     if (!ok || parts.host.len == 0 || parts.host.len + 16 > sizeof where) {
         return KVS_E_INVALID;
     }
@@ -119,18 +117,16 @@ int api_exchange_start(struct api_exchange *x, const struct api_exchange_options
 {
     static const struct rpc_exchange_ops ops = {
         .on_head = exchange_on_head, .on_data = exchange_on_data, .on_end = exchange_on_end};
-    struct buf request;
+    BUF(request);
     int err;
 
     buf_clear(&x->body);
     x->code = 0;
-    buf_init(&request);
     err = exchange_write(options, &request);
     if (err == 0) {
         err = rpc_exchange_start_via(options->loop, options->via, options->target, options->tls,
                                      buf_view(&request), false, &ops, x, &x->connection);
     }
-    buf_fini(&request);
     if (err == 0) {
         loop_timer_init(options->loop, &x->timer, exchange_late);
         loop_timer_start(&x->timer, options->timeout_ms);

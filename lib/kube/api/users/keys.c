@@ -212,10 +212,9 @@ int api_keys_verify(struct api_keys *k,
                     struct buf *why)
 {
     struct jws_header header;
-    struct buf memory;
+    BUF(memory);
     int err;
 
-    buf_init(&memory);
     err = jws_header_read(token, &memory, &header);
     if (err == 0 && !login_takes(k->issuer, header.method)) {
         buf_printf(why,
@@ -238,6 +237,5 @@ int api_keys_verify(struct api_keys *k,
                                                  "failed to verify id token signature");
         }
     }
-    buf_fini(&memory);
     return err;
 }

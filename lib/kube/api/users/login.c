@@ -75,12 +75,10 @@ static int login_parse_flags(const struct kube_login_options *o,
                              struct kvs_error *error)
 {
     struct login_flags flags = o->oidc;
-    struct buf text;
-    struct buf why;
+    BUF(text);
+    BUF(why);
     int err = 0;
 
-    buf_init(&text);
-    buf_init(&why);
     if (o->oidc_ca_file != NULL) {
         err = text_file_read(o->oidc_ca_file, CA_BYTES_MAX, &text, error);
         buf_append_u8(&text, 0);
@@ -91,8 +89,6 @@ static int login_parse_flags(const struct kube_login_options *o,
         err = login_config_of_flags(&flags, issuer, ret_config, &why);
         err = err != 0 ? login_fail(err, NULL, &why, error) : 0;
     }
-    buf_fini(&text);
-    buf_fini(&why);
     return err;
 }
 
@@ -103,17 +99,15 @@ static int login_parse(const struct kube_login_options *o,
                        struct login_config **ret_config,
                        struct kvs_error *error)
 {
-    struct buf why;
+    BUF(why);
     int err;
 
     *ret_config = NULL;
     if (o->config_file == NULL) {
         return o->oidc.issuer_url == NULL ? 0 : login_parse_flags(o, issuer, ret_config, error);
     }
-    buf_init(&why);
     err = login_config_read(text, issuer, ret_config, &why);
     err = err != 0 ? login_fail(err, o->config_file, &why, error) : 0;
-    buf_fini(&why);
     return err;
 }
 
@@ -121,10 +115,9 @@ int api_login_check(const struct kube_login_options *o, const char *issuer, stru
 {
     struct login_config *config = NULL;
     struct kubeconfig webhook;
-    struct buf text;
+    BUF(text);
     int err = 0;
 
-    buf_init(&text);
     if (o->config_file != NULL) {
         err = text_file_read(o->config_file, KUBE_JSON_BYTES_MAX, &text, error);
     }
@@ -132,7 +125,6 @@ int api_login_check(const struct kube_login_options *o, const char *issuer, stru
         err = login_parse(o, issuer, buf_view(&text), &config, error);
     }
     login_config_free(config);
-    buf_fini(&text);
     if (err == 0 && o->webhook_file != NULL) {
         err = kubeconfig_read(o->webhook_file, &webhook, error);
         if (err == 0) {
@@ -255,16 +247,14 @@ static int login_add_group(struct arena *arena, struct kube_user *user)
 static const struct login_issuer *login_issuer(const struct api_login *l, struct kvs_view token)
 {
     const struct login_issuer *issuer = NULL;
-    struct buf payload;
+    BUF(payload);
 
     if (l->config == NULL || l->config->n_issuers == 0) {
         return NULL;
     }
-    buf_init(&payload);
     if (jws_peek(token, &payload) == 0) {
         issuer = login_find(l->config, buf_view(&payload));
     }
-    buf_fini(&payload);
     return issuer;
 }
 
@@ -276,17 +266,15 @@ static int login_by_issuer(struct api_call *c,
 {
     const struct api_login *l = c->api->auth->login;
     const struct clock *clock = clock_system();
-    struct buf payload;
+    BUF(payload);
     int err;
 
-    buf_init(&payload);
     err = api_keys_verify(l->keys[issuer - l->config->issuers], c, token, &payload, why);
     if (err == 0) {
         err =
             login_user(issuer, buf_view(&payload),
                        (int64_t)(clock->wall_ns(clock->ctx) / 1000000000), c->arena, ret_user, why);
     }
-    buf_fini(&payload);
     return err;
 }
 

@@ -33,9 +33,8 @@ static yyjson_mut_val *spec_of(struct search *s, enum kube_resource_id id, struc
 static yyjson_mut_val *claimed_volume(struct search *s, yyjson_mut_val *pod, yyjson_mut_val *volume)
 {
     yyjson_mut_val *claim;
-    struct buf key;
+    BUF(key);
 
-    buf_init(&key);
     buf_append_view(&key, kube_meta_namespace(pod));
     buf_append_str(&key, "/");
     if (kube_json_is_set(kube_json_get(volume, "ephemeral"))) {
@@ -48,7 +47,6 @@ static yyjson_mut_val *claimed_volume(struct search *s, yyjson_mut_val *pod, yyj
     }
     s->failed = s->failed || key.failed;
     claim = spec_of(s, KUBE_RES_PERSISTENT_VOLUME_CLAIM, buf_view(&key));
-    buf_fini(&key);
     return spec_of(s, KUBE_RES_PERSISTENT_VOLUME, kube_json_get_str(claim, "volumeName"));
 }
 

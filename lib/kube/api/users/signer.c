@@ -118,12 +118,11 @@ static void fetch_done(struct rpc_client_call *call,
                        struct kvs_view response)
 {
     struct api_signer *s = container_of(call, struct api_signer, call);
-    struct arena arena;
+    ARENA(arena);
 
     if (s->is_closing) {
         return;
     }
-    arena_init(&arena, 0);
     if (status != RPC_OK) {
         fetch_end(s, text, 0);
     } else if (s->lifetime_max_s == 0) {
@@ -131,7 +130,6 @@ static void fetch_done(struct rpc_client_call *call,
     } else {
         got_keys(s, pbc_unpack(&arena, &signer__keys_response__descriptor, response));
     }
-    arena_fini(&arena);
 }
 
 static void fetch_begin(struct loop_timer *timer)
@@ -149,18 +147,16 @@ static bool has_unknown_key(struct api_call *c, struct kvs_view token)
     const struct jwt_key *key = c->api->auth->key;
     struct kube_account_token claims;
     struct jws_header header;
-    struct buf text;
+    BUF(text);
     bool is_hidden;
     bool is_unknown;
 
-    buf_init(&text);
     is_unknown = jws_header_read(token, &text, &header) == 0 &&
                  (key == NULL || !jwt_key_has(key, header.key, &is_hidden));
     buf_clear(&text);
     is_unknown = is_unknown && jws_peek(token, &text) == 0 &&
                  kube_account_token_read(c->arena, buf_view(&text), &claims) == 0 &&
                  view_equal_str(claims.issuer, c->api->auth->issuer);
-    buf_fini(&text);
     return is_unknown;
 }
 
@@ -233,34 +229,28 @@ static void signing_done(struct rpc_client_call *call,
                          struct kvs_view response)
 {
     struct api_signing *signing = container_of(call, struct api_signing, call);
-    struct arena arena;
+    ARENA(arena);
 
-    arena_init(&arena, 0);
     signing->done(signing,
                   status != RPC_OK
                       ? text
                       : signing_join(signing, pbc_unpack(&arena, &signer__sign_response__descriptor,
                                                          response)));
-    arena_fini(&arena);
 }
 
 int api_signer_sign(struct api_signer *s, struct api_signing *signing)
 {
     Signer__SignRequest request = {.claims = {0}};
-    struct buf bytes;
-    int err;
+    BUF(bytes);
 
-    buf_init(&bytes);
     base64url_encode(signing->payload, signing->token);
     request.claims = pbc_bytes(buf_view(signing->token));
     pbc_pack(&bytes, &signer__sign_request__descriptor, &request);
     signing->call = (struct rpc_client_call){.on_done = signing_done, .ctx = s};
-    err = bytes.failed || signing->token->failed
-              ? KVS_E_NOMEM
-              : rpc_client_unary(s->client, &signing->call, SERVICE "Sign", buf_view(&bytes),
-                                 TIMEOUT_MS);
-    buf_fini(&bytes);
-    return err;
+    return bytes.failed || signing->token->failed
+               ? KVS_E_NOMEM
+               : rpc_client_unary(s->client, &signing->call, SERVICE "Sign", buf_view(&bytes),
+                                  TIMEOUT_MS);
 }
 
 /* --- lifecycle -------------------------------------------------------------------------------- */

@@ -196,7 +196,7 @@ static void settle_status(struct balanced *v)
 static void hear_ensured(struct balanced *v, const struct cloud_answer *answer)
 {
     yyjson_mut_val *ingress = kube_json_get(answer->result, "ingress");
-    struct buf text;
+    BUF(text);
 
     if (!answer->is_ok) {
         v->told->service = 0;
@@ -204,7 +204,6 @@ static void hear_ensured(struct balanced *v, const struct cloud_answer *answer)
              "Error syncing load balancer: failed to ensure load balancer", answer);
         return;
     }
-    buf_init(&text);
     if (yyjson_mut_arr_size(ingress) == 0) {
         buf_append_str(&text, "null");
     } else if (kube_json_write(&text, ingress) != 0) {
@@ -212,7 +211,6 @@ static void hear_ensured(struct balanced *v, const struct cloud_answer *answer)
     }
     kvs_free(v->told->ingress);
     v->told->ingress = text.failed ? NULL : kvs_strndup((const char *)text.data, text.len);
-    buf_fini(&text);
     if (v->told->ingress == NULL) {
         v->s->edit.failed = true;
         return;
@@ -243,16 +241,12 @@ static void hear_updated(struct balanced *v, const struct cloud_answer *answer)
 
 static uint64_t sum_of(struct balanced *v)
 {
-    struct buf text;
-    uint64_t sum;
+    BUF(text);
 
-    buf_init(&text);
     if (kube_json_write(&text, cloud_show_service(v->s, v->object)) != 0 || text.failed) {
         v->s->edit.failed = true;
     }
-    sum = text_id(buf_view(&text));
-    buf_fini(&text);
-    return sum;
+    return text_id(buf_view(&text));
 }
 
 static void serve(struct balanced *v, bool has_finalizer)

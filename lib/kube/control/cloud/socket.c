@@ -193,18 +193,16 @@ static int socket_connect(struct socket *s)
 
 static int socket_send(struct socket *s, uint64_t id, const struct kube_call *c)
 {
-    struct buf text;
+    BUF(text);
     int err = socket_connect(s);
 
     if (err == 0 && stream_queued(s->stream) > QUEUE_MAX) {
         return KVS_E_BUSY;
     }
-    buf_init(&text);
     cloud_message_write(&text, id, cloud_call_method(c), c->body);
     if (err == 0) {
         err = text.failed ? KVS_E_NOMEM : stream_write(s->stream, text.data, text.len);
     }
-    buf_fini(&text);
     return err;
 }
 

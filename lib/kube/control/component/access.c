@@ -251,7 +251,7 @@ static void request_review_token(struct request *r, struct kvs_view token)
 {
     struct component_access *a = r->access;
     struct kvs_view known;
-    struct buf body;
+    BUF(body);
 
     if (kube_answer_cache_get(&a->users, token, loop_now_ms(a->options.loop), &known)) {
         buf_append_view(&r->user, known);
@@ -259,11 +259,9 @@ static void request_review_token(struct request *r, struct kvs_view token)
         return;
     }
     buf_append_view(&r->question, token);
-    buf_init(&body);
     kube_delegated_token_review(&body, token);
     review_send(r, a->authentication, "/apis/authentication.k8s.io/v1/tokenreviews", &body,
                 token_reviewed);
-    buf_fini(&body);
 }
 
 static bool bearer_token(struct rpc_call *call, struct kvs_view *ret_token)

@@ -151,10 +151,9 @@ static void answer_refuse(struct control_effect *e, const char *why)
 static void answer_fail(struct control_effect *e)
 {
     bool has_lost = e->call.status == 0 && e->call.code == CONFLICT && e->method != CONTROL_CREATE;
-    struct buf message;
+    BUF(message);
     const char *why;
 
-    buf_init(&message);
     answer_fill_in(e->run, e, VIEW_LITERAL("%M"), &message);
     buf_append_u8(&message, 0);
     why = message.failed ? "" : (const char *)message.data;
@@ -167,7 +166,6 @@ static void answer_fail(struct control_effect *e)
             answer_refuse(e, why);
         }
     }
-    buf_fini(&message);
 }
 
 bool control_judge(struct control_effect *e)

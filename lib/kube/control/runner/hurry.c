@@ -89,9 +89,8 @@ static const struct control_answer *
 ask_for_one(struct control_sync *s, const struct kube_resource *r, struct kvs_view namespace)
 {
     const struct control_answer *answer = NULL;
-    struct buf path;
+    BUF(path);
 
-    buf_init(&path);
     buf_append_view(&path, control_path(s, r, NULL, namespace, view_make("", 0)));
     buf_append_str(&path, "?limit=1");
     buf_append_u8(&path, 0);
@@ -100,7 +99,6 @@ ask_for_one(struct control_sync *s, const struct kube_resource *r, struct kvs_vi
     } else {
         answer = control_answer(s, (const char *)path.data);
     }
-    buf_fini(&path);
     return answer;
 }
 

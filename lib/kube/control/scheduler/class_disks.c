@@ -37,19 +37,15 @@ static int
 disk_add(struct sched_class *class, size_t kind, yyjson_mut_val *source, struct kvs_view server)
 {
     struct sched_disk *disk = &class->disks[class->n_disks++];
-    struct buf id;
-    int err;
+    BUF(id);
 
-    buf_init(&id);
     buf_append_u8(&id, (uint8_t)kind);
     for (size_t i = 0; i < 2 && kinds[kind].id[i] != NULL; i++) {
         kube_json_quote(&id, kube_json_get_str(source, kinds[kind].id[i]));
     }
     buf_append_view(&id, server);
     disk->may_share = kinds[kind].may_share && kube_json_get_bool(source, "readOnly");
-    err = id.failed ? KVS_E_NOMEM : arena_copy(&class->arena, buf_view(&id), &disk->id);
-    buf_fini(&id);
-    return err;
+    return id.failed ? KVS_E_NOMEM : arena_copy(&class->arena, buf_view(&id), &disk->id);
 }
 
 /* Only counts if `class` is NULL. */

@@ -54,13 +54,12 @@ int device_asks_read(struct sched *s, yyjson_mut_val *spec, struct sched_class *
 {
     struct kvs_view copy = {NULL, 0};
     size_t index = 0;
-    struct buf asks;
+    BUF(asks);
     int err = 0;
 
     if (class->n_extras == 0 || !kube_gates_is_on(s->gates, KUBE_GATE_DRAExtendedResource)) {
         return 0;
     }
-    buf_init(&asks);
     JSON_EACH(container, kube_json_get(spec, "initContainers")) {
         err = err != 0 ? err
                        : asks_read(s, class, container, index++,
@@ -74,7 +73,6 @@ int device_asks_read(struct sched *s, yyjson_mut_val *spec, struct sched_class *
     }
     class->device_asks = copy.data;
     class->n_device_asks = copy.len / sizeof *class->device_asks;
-    buf_fini(&asks);
     return err;
 }
 

@@ -60,12 +60,11 @@ static bool selectors_match(struct device_search *x,
     size_t i = 0;
 
     JSON_EACH(selector, kube_json_get(owner, "selectors")) {
-        struct buf why;
+        BUF(why);
 
         if (!matches || !step(x, 1)) {
             return false;
         }
-        buf_init(&why);
         x->err = kube_cel_devices_match(
             x->sched->devices->cel, kube_json_get_str(kube_json_get(selector, "cel"), "expression"),
             kube_json_get_str(d->slice, "driver"), d->json, &x->steps, &matches, &why);
@@ -73,7 +72,6 @@ static bool selectors_match(struct device_search *x,
             buf_printf(&x->why, "%s %.*s: selector #%zu: %.*s", kind, PRINT_VIEW(name), i,
                        PRINT_VIEW(buf_view(&why)));
         }
-        buf_fini(&why);
         i++;
     }
     return matches && x->err == 0;

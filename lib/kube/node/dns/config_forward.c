@@ -54,11 +54,10 @@ static int forward_add_file(struct config_reader *r,
                             const struct corefile_word *w)
 {
     size_t n_before = o->n_to;
-    struct buf text;
+    BUF(text);
     char *at;
     int err;
 
-    buf_init(&text);
     err = r->source->import(r->source->ctx, w->text, &text, r->error);
     buf_append_u8(&text, 0);
     at = text.failed ? NULL : (char *)text.data;
@@ -75,7 +74,6 @@ static int forward_add_file(struct config_reader *r,
         }
         at += len + (at[len] == '\n' ? 1 : 0);
     }
-    buf_fini(&text);
     return err != 0 || o->n_to > n_before
                ? err
                : corefile_fail(r->error, w, "no nameservers found in %s", w->text);

@@ -11,15 +11,13 @@ static int cluster_text(struct config_reader *r,
                         size_t from,
                         const char **text)
 {
-    struct buf joined;
+    BUF(joined);
     const char *copy;
 
-    buf_init(&joined);
     for (size_t i = from; i < line->n_words; i++) {
         buf_printf(&joined, "%s%s", i > from ? " " : "", line->words[i].text);
     }
     copy = joined.failed ? NULL : arena_strndup(r->arena, (const char *)joined.data, joined.len);
-    buf_fini(&joined);
     if (copy == NULL) {
         return config_nomem(r);
     }

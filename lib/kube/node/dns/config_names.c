@@ -56,7 +56,7 @@ static int hosts_line(struct config_reader *r,
 int config_hosts(struct config_reader *r, struct dns_block *b, const struct corefile_plugin *p)
 {
     struct dns_hosts_options *h = &b->hosts;
-    struct buf lines;
+    BUF(lines);
     int err = 0;
 
     *h = (struct dns_hosts_options){.is_on = true,
@@ -68,14 +68,12 @@ int config_hosts(struct config_reader *r, struct dns_block *b, const struct core
     if (p->head.n_words > 2) {
         err = config_zones(r, p->head.words + 2, p->head.n_words - 2, &h->zones);
     }
-    buf_init(&lines);
     for (size_t i = 0; i < p->n_lines && err == 0; i++) {
         err = hosts_line(r, p, &p->lines[i], h, &lines);
     }
     h->lines = lines.failed ? NULL
                             : arena_strndup(r->arena, lines.len > 0 ? (const char *)lines.data : "",
                                             lines.len);
-    buf_fini(&lines);
     return err == 0 && h->lines == NULL ? config_nomem(r) : err;
 }
 

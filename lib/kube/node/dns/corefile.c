@@ -166,11 +166,10 @@ static int parser_lex(struct parser *p, const char *file, struct kvs_view text, 
 {
     struct lexer l = {p, file, text.data, (const char *)text.data + text.len, 1};
     const void *words = NULL;
-    struct buf word;
+    BUF(word);
     size_t n = 0;
     int err = 0;
 
-    buf_init(&word);
     for (lexer_skip(&l); err == 0 && l.at < l.end; lexer_skip(&l)) {
         struct corefile_word *w = list_add(p->arena, &words, &n, sizeof *w);
 
@@ -194,7 +193,6 @@ static int parser_lex(struct parser *p, const char *file, struct kvs_view text, 
             err = corefile_fail(p->error, w, "the file is not text: it contains a zero byte");
         }
     }
-    buf_fini(&word);
     *ret = (struct cursor){words, n, 0};
     return err;
 }
@@ -266,18 +264,16 @@ static int parser_push(struct parser *p, const struct corefile_word *where, stru
 static int parser_import_file(struct parser *p, const struct corefile_word *what)
 {
     struct cursor words;
-    struct buf text;
+    BUF(text);
     int err;
 
     if (p->source->import == NULL) {
         return corefile_fail(p->error, what, "cannot import %s", what->text);
     }
-    buf_init(&text);
     err = p->source->import(p->source->ctx, what->text, &text, p->error);
     if (err == 0) {
         err = parser_lex(p, what->text, buf_view(&text), &words);
     }
-    buf_fini(&text);
     return err != 0 ? err : parser_push(p, what, words);
 }
 

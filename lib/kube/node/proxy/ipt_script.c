@@ -288,9 +288,8 @@ static void ipt_begin(unsigned mode,
                       const struct proxy_found *found,
                       struct buf *to)
 {
-    struct buf rules;
+    BUF(rules);
 
-    buf_init(&rules);
     for (size_t i = 0; i < ARRAY_LEN(ipt_commons); i++) {
         if ((ipt_commons[i].modes & mode) != 0 && strcmp(ipt_commons[i].table, table) == 0) {
             buf_printf(to, ":%s - [0:0]\n", ipt_commons[i].chain);
@@ -319,7 +318,6 @@ static void ipt_begin(unsigned mode,
         }
     }
     to->failed = to->failed || rules.failed;
-    buf_fini(&rules);
 }
 
 /* --- scripts ---------------------------------------------------------------------------------- */

@@ -642,9 +642,8 @@ static void nft_begin(const struct proxy_settings *s,
                       bool is_six,
                       struct buf *to)
 {
-    struct buf rules;
+    BUF(rules);
 
-    buf_init(&rules);
     buf_printf(to, "add table %s kube-proxy\n", nft_family(is_six));
     if (found->remove_all) {
         buf_printf(to, "delete table %s kube-proxy\nadd table %s kube-proxy\n", nft_family(is_six),
@@ -667,7 +666,6 @@ static void nft_begin(const struct proxy_settings *s,
         nft_rules(to, is_six, view_str(nft_commons[i].chain), buf_view(&rules));
     }
     to->failed = to->failed || rules.failed;
-    buf_fini(&rules);
 }
 
 static void nft_script(const struct proxy_change *changes,

@@ -321,11 +321,10 @@ static int service_plan(struct proxy_world *w, struct world_service *s, struct a
 
 static int world_plan(struct proxy_world *w)
 {
-    struct arena arena;
+    ARENA(arena);
     struct list *node;
     int err = 0;
 
-    arena_init(&arena, 0);
     arena_set_chunk(&arena, PLAN_CHUNK_BYTES);
     while (err == 0 && (node = list_pop_front(&w->dirty)) != NULL) {
         struct world_service *s = list_entry(node, struct world_service, node);
@@ -337,7 +336,6 @@ static int world_plan(struct proxy_world *w)
         }
         service_settle(w, s);
     }
-    arena_fini(&arena);
     return err;
 }
 
@@ -356,7 +354,7 @@ int proxy_world_script(struct proxy_world *w,
                        struct buf scripts[2])
 {
     const struct proxy_change *changes = NULL;
-    struct arena arena;
+    ARENA(arena);
     size_t n = 0;
     int err;
 
@@ -364,7 +362,6 @@ int proxy_world_script(struct proxy_world *w,
     err = world_plan(w);
     proxy_flows_sort(&w->flows);
     memset(w->n_changes, 0, sizeof w->n_changes);
-    arena_init(&arena, 0);
     if (err == 0) {
         err = proxy_ruleset_changes(&w->rules, &arena, &changes, &n);
     }
@@ -377,7 +374,6 @@ int proxy_world_script(struct proxy_world *w,
     for (size_t i = 0; i < n; i++) {
         w->frees = w->frees || changes[i].type != PROXY_ADDED;
     }
-    arena_fini(&arena);
     return err;
 }
 

@@ -386,11 +386,10 @@ struct checker {
 static void expression_check(struct checker *c, const struct kube_path *path, struct kvs_view text)
 {
     struct cel_program *program = NULL;
-    struct buf why;
+    BUF(why);
     int err;
 
     c->devices = c->devices != NULL ? c->devices : kube_cel_devices_new();
-    buf_init(&why);
     buf_append_str(&why, "compilation failed: ");
     err = c->devices == NULL ? KVS_E_NOMEM
                              : cel_compile(c->devices->env, text, CEL_ESTIMATED, &program, &why);
@@ -410,7 +409,6 @@ static void expression_check(struct checker *c, const struct kube_path *path, st
         kube_errors_forbidden(c->errors, path, "too complex, exceeds cost limit");
     }
     cel_program_free(program);
-    buf_fini(&why);
 }
 
 /* Follows the members that lead to selectors in any of the three kinds. */

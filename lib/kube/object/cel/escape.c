@@ -57,19 +57,17 @@ bool kube_cel_escape(struct kvs_view name, struct buf *out)
 static const struct kube_node *find(const struct kube_node *node, struct kvs_view escaped)
 {
     const struct kube_node *found = NULL;
-    struct buf name;
+    BUF(name);
 
     if (memmem(escaped.data, escaped.len, "__", 2) == NULL) {
         return kube_node_member(node, escaped); /* reserved words, too */
     }
-    buf_init(&name);
     for (size_t i = 0; i < node->n_members && found == NULL; i++) {
         buf_clear(&name);
         if (kube_cel_escape(node->members[i].name, &name) && view_equal(buf_view(&name), escaped)) {
             found = &node->members[i].node;
         }
     }
-    buf_fini(&name);
     return found;
 }
 

@@ -49,9 +49,8 @@ bool kube_cel_field_path(const struct kube_node *node, struct kvs_view path, str
 {
     const char *at = path.len == 0 ? "" : path.data;
     const char *end = at + path.len;
-    struct buf name;
+    BUF(name);
 
-    buf_init(&name);
     while (node != NULL && at != NULL && at < end) {
         bool is_named = node->n_members > 0;
 
@@ -63,6 +62,5 @@ bool kube_cel_field_path(const struct kube_node *node, struct kvs_view path, str
         buf_append_str(to, is_named ? "" : "]");
         node = is_named ? kube_node_member(node, buf_view(&name)) : node->values;
     }
-    buf_fini(&name);
     return node != NULL && at != NULL;
 }

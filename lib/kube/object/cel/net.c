@@ -139,14 +139,12 @@ static struct cel_value ip_of_string(struct cel_run *run, const struct cel_value
 static struct cel_value is_ip(struct cel_run *run, const struct cel_value *args, size_t n)
 {
     struct kube_ip ip;
-    struct buf why;
+    BUF(why);
     bool is_one;
 
     (void)run;
     (void)n;
-    buf_init(&why);
     is_one = parse_ip(args[0].u.text, &ip, &why);
-    buf_fini(&why);
     return cel_bool(is_one);
 }
 
@@ -278,14 +276,12 @@ static struct cel_value range_of_string(struct cel_run *run, const struct cel_va
 static struct cel_value is_range(struct cel_run *run, const struct cel_value *args, size_t n)
 {
     struct kube_ip_range r;
-    struct buf why;
+    BUF(why);
     bool is_one;
 
     (void)run;
     (void)n;
-    buf_init(&why);
     is_one = parse_range(args[0].u.text, &r, &why);
-    buf_fini(&why);
     return cel_bool(is_one);
 }
 

@@ -117,10 +117,9 @@ static int policy_compile(struct kube_cel_policy *p,
     const struct cel_env *env = use == USE_APPLY || use == USE_PATCH ? p->mutation_env
                                 : use == USE_MESSAGE && p->is_strict ? p->message_env
                                                                      : p->env;
-    struct buf why;
+    BUF(why);
     int err;
 
-    buf_init(&why);
     buf_append_str(&why, "compilation failed: ");
     *ret_program = NULL;
     err = cel_compile(env, view_str(text), 0, ret_program, &why);
@@ -140,7 +139,6 @@ static int policy_compile(struct kube_cel_policy *p,
                                 (const char *)why.data);
         }
     }
-    buf_fini(&why);
     return err == KVS_E_INVALID ? 0 : err;
 }
 

@@ -144,10 +144,9 @@ static int validation_check(const struct check *c,
                             yyjson_mut_val *checking)
 {
     static const char *const fields[] = {"expression", "messageExpression"};
-    struct buf text;
+    BUF(text);
     int err = 0;
 
-    buf_init(&text);
     for (size_t i = 0; err == 0 && i < ARRAY_LEN(fields); i++) {
         buf_clear(&text);
         err = expression_check(c, kube_json_get_str(validation, fields[i]), &text);
@@ -161,7 +160,6 @@ static int validation_check(const struct check *c,
             edit_append(e, checking, "expressionWarnings", warning);
         }
     }
-    buf_fini(&text);
     return err;
 }
 
@@ -172,10 +170,9 @@ int kube_cel_policy_check(yyjson_mut_val *spec,
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec, "validations"));
     struct check c = {0};
-    struct arena arena;
+    ARENA(arena);
     int err;
 
-    arena_init(&arena, 0);
     err = check_open(&c, spec, catalog, &arena);
     for (size_t i = 0; err == 0 && i < it.max; i++) {
         err = validation_check(&c, yyjson_mut_arr_iter_next(&it), i, e, checking);
@@ -183,6 +180,5 @@ int kube_cel_policy_check(yyjson_mut_val *spec,
     for (size_t i = 0; i < c.n; i++) {
         kube_cel_policy_free(c.kinds[i].policy);
     }
-    arena_fini(&arena);
     return err == 0 && e->failed ? KVS_E_NOMEM : err;
 }

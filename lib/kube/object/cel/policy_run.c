@@ -299,16 +299,14 @@ int kube_cel_policy_judge(const struct kube_cel_policy *policy,
     const struct policy_listener listener = {.found = found, .ctx = ctx};
     struct policy_run r;
     struct arena arena;
-    struct buf message;
+    BUF(message);
     int err = KVS_E_NOMEM;
 
-    buf_init(&message);
     arena_init(&arena, RUN_MEMORY_MAX);
     if (run_begin(&r, policy, input, &arena)) {
         err = policy_ask(&r, &listener, &message);
     }
     arena_fini(&arena);
-    buf_fini(&message);
     return err;
 }
 

@@ -57,9 +57,8 @@ static const struct cel_type *field_type(const struct kube_field *f, struct aren
 static const struct kube_field *field_find(const struct kube_message *m, struct kvs_view name)
 {
     const struct kube_field *found = kube_field_named(m, name);
-    struct buf escaped;
+    BUF(escaped);
 
-    buf_init(&escaped);
     for (size_t i = 0; found == NULL && i < m->n_flat; i++) {
         buf_clear(&escaped);
         if (kube_cel_escape(view_str(kube_field_name(kube_field_flat(m, i))), &escaped) &&
@@ -67,7 +66,6 @@ static const struct kube_field *field_find(const struct kube_message *m, struct 
             found = kube_field_flat(m, i);
         }
     }
-    buf_fini(&escaped);
     return found;
 }
 

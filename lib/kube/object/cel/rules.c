@@ -71,9 +71,8 @@ static void refuse(struct compiler *c,
                    const char *why)
 {
     struct kube_path at = kube_path_child(path, member);
-    struct buf value;
+    BUF(value);
 
-    buf_init(&value);
     buf_append_str(&value, "apiextensions.ValidationRule{Rule:");
     kube_quote(&value, rule->text);
     buf_append_str(&value, ", Message:");
@@ -88,7 +87,6 @@ static void refuse(struct compiler *c,
     } else {
         kube_errors_invalid(c->errors, &at, kube_bad_text(buf_view(&value)), why);
     }
-    buf_fini(&value);
 }
 
 static void refuse_cost(struct compiler *c,
@@ -117,7 +115,7 @@ static void
 charge(struct compiler *c, const struct kube_path *path, const char *what, uint64_t cost)
 {
     size_t at = c->n_dearest;
-    struct buf text;
+    BUF(text);
 
     c->total = cost > UINT64_MAX - c->total ? UINT64_MAX : c->total + cost;
     if (cost > RULE_COST_MAX) {
@@ -126,7 +124,6 @@ charge(struct compiler *c, const struct kube_path *path, const char *what, uint6
     if (cost < SCHEMA_COST_MAX / 100) {
         return;
     }
-    buf_init(&text);
     kube_path_print(path, &text);
     for (; at > 0 && c->dearest[at - 1].cost < cost; at--) {
         c->dearest[at] = c->dearest[at - 1];
@@ -135,7 +132,6 @@ charge(struct compiler *c, const struct kube_path *path, const char *what, uint6
         text.failed ? NULL : arena_strndup(&c->rules->arena, (char *)text.data, text.len), cost};
     c->no_memory = c->no_memory || text.failed || c->dearest[at].path == NULL;
     c->n_dearest += c->n_dearest < DEAREST_MAX ? 1 : 0;
-    buf_fini(&text);
 }
 
 static void refuse_total(struct compiler *c, const struct kube_path *path)
@@ -181,10 +177,9 @@ static struct cel_program *compile(struct compiler *c,
                                    const char **ret_error)
 {
     struct cel_program *program = NULL;
-    struct buf why;
+    BUF(why);
     int err;
 
-    buf_init(&why);
     buf_append_str(&why, "compilation failed: ");
     err = cel_compile(env, text, CEL_ESTIMATED, &program, &why);
     if (err == KVS_E_NOMEM || why.failed) {
@@ -196,7 +191,6 @@ static struct cel_program *compile(struct compiler *c,
         cel_program_free(program);
         program = NULL;
     }
-    buf_fini(&why);
     return program;
 }
 
@@ -231,7 +225,7 @@ static void check_comparing(struct compiler *c,
 {
     struct kube_path at = kube_path_child(path, "rule");
     struct kube_path option = kube_path_child(path, "optionalOldSelf");
-    struct buf why;
+    BUF(why);
 
     if (!rule->is_transition && rule->has_option) {
         kube_errors_invalid(c->errors, &option, kube_bad_bool(rule->takes_no_old),
@@ -240,7 +234,6 @@ static void check_comparing(struct compiler *c,
     if (!rule->is_transition || place->alone == NULL) {
         return;
     }
-    buf_init(&why);
     buf_append_str(&why,
                    "oldSelf cannot be used on the uncorrelatable portion of the schema within ");
     kube_path_print(place->alone, &why);
@@ -248,7 +241,6 @@ static void check_comparing(struct compiler *c,
     kube_errors_invalid(c->errors, &at, kube_bad_string(rule->text),
                         why.failed ? "" : (char *)why.data);
     c->no_memory = c->no_memory || why.failed;
-    buf_fini(&why);
 }
 
 static void compile_field_path(struct compiler *c,
@@ -257,9 +249,8 @@ static void compile_field_path(struct compiler *c,
                                const struct kube_path *path)
 {
     struct kube_path at = kube_path_child(path, "fieldPath");
-    struct buf place;
+    BUF(place);
 
-    buf_init(&place);
     if (!kube_cel_field_path(node, rule->field_path, &place)) {
         kube_errors_invalid(c->errors, &at, kube_bad_string(rule->field_path),
                             "fieldPath must be a valid path");
@@ -267,7 +258,6 @@ static void compile_field_path(struct compiler *c,
                                                             &rule->place) != 0)) {
         c->no_memory = true;
     }
-    buf_fini(&place);
 }
 
 static void compile_rule(struct compiler *c,

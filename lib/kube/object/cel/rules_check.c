@@ -61,9 +61,8 @@ static void say(struct check *c,
                 const char *after,
                 struct kvs_view rule)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     buf_append_str(&text, before);
     buf_append_view(&text, what);
     buf_append_str(&text, after);
@@ -71,7 +70,6 @@ static void say(struct check *c,
     buf_append_u8(&text, 0);
     kube_errors_invalid(c->errors, path, shown(r->node), text.failed ? "" : (char *)text.data);
     c->errors->failed = c->errors->failed || text.failed;
-    buf_fini(&text);
 }
 
 static void run_out(struct check *c, const struct rule_node *r, const struct kube_path *path)
@@ -154,9 +152,8 @@ static void broken(struct check *c,
     char *text = why.data == NULL ? NULL : arena_strndup(&c->arena, why.data, why.len);
     struct kube_path at;
     const struct kube_path *place = rule->place.len > 0 ? &at : path;
-    struct buf whole;
+    BUF(whole);
 
-    buf_init(&whole);
     if (path != NULL) {
         kube_path_print(path, &whole);
     }
@@ -176,7 +173,6 @@ static void broken(struct check *c,
     } else {
         kube_errors_invalid(errors, place, shown(r->node), text);
     }
-    buf_fini(&whole);
 }
 
 static void check_rule(struct check *c,

@@ -59,14 +59,12 @@ static struct cel_value url(struct cel_run *run, const struct cel_value *args, s
 static struct cel_value is_url(struct cel_run *run, const struct cel_value *args, size_t n)
 {
     struct kube_url u;
-    struct buf why;
+    BUF(why);
     bool is_one;
 
     (void)run;
     (void)n;
-    buf_init(&why);
     is_one = parse(args[0].u.text, &u, &why);
-    buf_fini(&why);
     return cel_bool(is_one);
 }
 
@@ -74,14 +72,12 @@ struct cel_value kube_cel_url_refusal(struct cel_run *run, struct kvs_view text)
 {
     struct cel_value reason = cel_null();
     struct kube_url u;
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     if (!parse(text, &u, &why)) {
         reason =
             why.failed ? cel_no_memory(run) : kube_cel_text(run, (char *)why.data, why.len - 1);
     }
-    buf_fini(&why);
     return reason;
 }
 

@@ -7,9 +7,8 @@
 static void default_names(struct kube_edit *e, yyjson_mut_val *names)
 {
     struct kvs_view kind = kube_json_get_str(names, "kind");
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     buf_append_view(&text, kind);
     kube_name_lower(&text);
     if (kind.len > 0 && kube_json_get_str(names, "singular").len == 0) {
@@ -22,7 +21,6 @@ static void default_names(struct kube_edit *e, yyjson_mut_val *names)
         edit_text(e, names, "listKind", buf_view(&text));
     }
     e->failed = e->failed || text.failed;
-    buf_fini(&text);
 }
 
 void kube_definition_default(struct kube_edit *e, yyjson_mut_val *object)

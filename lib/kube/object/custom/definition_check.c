@@ -93,9 +93,8 @@ static void check_own_name(const struct definition *d)
     struct kvs_view group = kube_json_get_str(d->spec, "group");
     static const char *const fields[] = {"generateName", "name"};
     struct kube_path metadata = kube_path_root("metadata");
-    struct buf wanted;
+    BUF(wanted);
 
-    buf_init(&wanted);
     buf_append_view(&wanted, plural);
     buf_append_str(&wanted, ".");
     buf_append_view(&wanted, group);
@@ -109,7 +108,6 @@ static void check_own_name(const struct definition *d)
                                 "must be spec.names.plural+\".\"+spec.group");
         }
     }
-    buf_fini(&wanted);
 }
 
 static void check_group(const struct definition *d, const struct kube_path *spec)
@@ -233,9 +231,8 @@ static void
 refuse_versions(const struct definition *d, const struct kube_path *path, const char *why)
 {
     const char *between = "";
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     buf_append_str(&text, "[]apiextensions.CustomResourceDefinitionVersion");
     buf_append_str(&text, yyjson_mut_arr_size(d->versions) > 0 ? "{" : "(nil)");
     JSON_EACH(version, d->versions) {
@@ -246,7 +243,6 @@ refuse_versions(const struct definition *d, const struct kube_path *path, const 
     buf_append_str(&text, yyjson_mut_arr_size(d->versions) > 0 ? "}" : "");
     kube_errors_invalid(d->errors, path, kube_bad_text(buf_view(&text)), why);
     d->errors->failed = d->errors->failed || text.failed;
-    buf_fini(&text);
 }
 
 static bool has_version(yyjson_mut_val *versions, struct kvs_view name, const yyjson_mut_val *end)
@@ -297,11 +293,9 @@ static void refuse_stored(const struct definition *d,
                           struct kvs_view missing,
                           const struct kube_path *path)
 {
-    struct buf text;
-    struct buf why;
+    BUF(text);
+    BUF(why);
 
-    buf_init(&text);
-    buf_init(&why);
     kube_definition_print_list(&text, stored);
     buf_append_str(&why, "must have the storage version ");
     buf_append_view(&why, missing);
@@ -312,8 +306,6 @@ static void refuse_stored(const struct definition *d,
         kube_errors_invalid(d->errors, path, kube_bad_text(buf_view(&text)),
                             (const char *)why.data);
     }
-    buf_fini(&text);
-    buf_fini(&why);
 }
 
 static void check_stored_versions(const struct definition *d)
@@ -366,20 +358,18 @@ static enum approval approval_of(yyjson_mut_val *object, struct kvs_view *ret_te
 {
     struct kube_url url = {0};
     enum approval state = APPROVAL_INVALID;
-    struct buf why;
+    BUF(why);
 
     *ret_text = VIEW_LITERAL("");
     (void)kube_meta_annotation(object, VIEW_LITERAL(APPROVAL), ret_text);
     if (ret_text->len == 0) {
         return APPROVAL_MISSING;
     }
-    buf_init(&why);
     if (ret_text->len >= 10 && memcmp(ret_text->data, "unapproved", 10) == 0) {
         state = APPROVAL_BYPASSED;
     } else if (kube_url_parse(*ret_text, &url, &why) && url.host.len > 0 && url.scheme.len > 0) {
         state = APPROVAL_GIVEN;
     }
-    buf_fini(&why);
     return state;
 }
 

@@ -94,10 +94,8 @@ static const char *reader_words(struct definition_reader *r, yyjson_val *object,
 {
     yyjson_arr_iter it = yyjson_arr_iter_with(yyjson_obj_get(object, name));
     yyjson_val *value;
-    const char *kept;
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     while ((value = yyjson_arr_iter_next(&it)) != NULL) {
         if (yyjson_is_str(value)) {
             buf_append_str(&text, text.len == 0 ? "" : ",");
@@ -105,9 +103,7 @@ static const char *reader_words(struct definition_reader *r, yyjson_val *object,
         }
     }
     r->failed = r->failed || text.failed;
-    kept = reader_keep(r, buf_view(&text));
-    buf_fini(&text);
-    return kept;
+    return reader_keep(r, buf_view(&text));
 }
 
 /* ---- versions ---- */
@@ -250,11 +246,9 @@ version_read_subresources(struct definition_reader *r, struct kube_defined *c, y
 static const char *version_read_selectable(struct definition_reader *r, yyjson_val *from)
 {
     yyjson_arr_iter it = yyjson_arr_iter_with(yyjson_obj_get(from, "selectableFields"));
-    const char *kept;
     yyjson_val *value;
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     while ((value = yyjson_arr_iter_next(&it)) != NULL) {
         const char *path = reader_text(r, value, "jsonPath");
 
@@ -262,9 +256,7 @@ static const char *version_read_selectable(struct definition_reader *r, yyjson_v
         buf_append_str(&text, path[0] == '.' ? path + 1 : path);
     }
     r->failed = r->failed || text.failed;
-    kept = reader_keep(r, buf_view(&text));
-    buf_fini(&text);
-    return kept;
+    return reader_keep(r, buf_view(&text));
 }
 
 /* The newest version that is served and not deprecated; NULL if there is none. */
@@ -292,21 +284,17 @@ static const char *version_read_warning(struct definition_reader *r,
                                         yyjson_val *from)
 {
     const char *given = reader_text(r, from, "deprecationWarning");
-    const char *kept;
-    struct buf text;
+    BUF(text);
 
     if (!yyjson_is_true(yyjson_obj_get(from, "deprecated")) || given[0] != '\0') {
         return given[0] == '\0' ? NULL : given;
     }
-    buf_init(&text);
     buf_printf(&text, "%s/%s %s is deprecated", c->group, c->version, c->kind);
     if (recommended != NULL && kube_version_order(recommended, c->version) < 0) {
         buf_printf(&text, "; use %s/%s %s", c->group, recommended, c->kind);
     }
     r->failed = r->failed || text.failed;
-    kept = reader_keep(r, buf_view(&text));
-    buf_fini(&text);
-    return kept;
+    return reader_keep(r, buf_view(&text));
 }
 
 /* A definition can add a version to APIService or CustomResourceDefinition. Its objects then share
@@ -459,15 +447,11 @@ static bool definition_is(yyjson_val *status, const char *type)
 static const char *
 reader_join(struct definition_reader *r, const char *a, const char *between, const char *b)
 {
-    struct buf text;
-    const char *kept;
+    BUF(text);
 
-    buf_init(&text);
     buf_printf(&text, "%s%s%s", a, between, b);
     r->failed = r->failed || text.failed;
-    kept = reader_keep(r, buf_view(&text));
-    buf_fini(&text);
-    return kept;
+    return reader_keep(r, buf_view(&text));
 }
 
 int kube_definitions_put(struct kube_definitions *d, struct rcbuf *json)

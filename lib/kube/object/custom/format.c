@@ -62,14 +62,10 @@ static bool is_cidr(struct kvs_view text)
 static bool is_uri(struct kvs_view text)
 {
     struct kube_url url;
-    struct buf why;
-    bool is_valid;
+    BUF(why);
 
-    buf_init(&why);
-    is_valid = text.len > 0 && kube_url_parse(text, &url, &why) &&
-               (url.scheme.len > 0 || *(const char *)text.data == '/' || view_equal_str(text, "*"));
-    buf_fini(&why);
-    return is_valid;
+    return text.len > 0 && kube_url_parse(text, &url, &why) &&
+           (url.scheme.len > 0 || *(const char *)text.data == '/' || view_equal_str(text, "*"));
 }
 
 /* At most 255 bytes, 63 in each label. */

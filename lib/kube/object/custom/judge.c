@@ -42,14 +42,12 @@ static void judge_below(const struct kube_judge *j,
 static void
 refuse_junction(const struct kube_judge *j, const struct kube_subject *s, const char *what)
 {
-    struct buf place;
-    struct buf text;
+    BUF(place);
+    BUF(text);
 
     if (j->errors == NULL) {
         return;
     }
-    buf_init(&place);
-    buf_init(&text);
     kube_judge_print_place(j, s->path, &place);
     kube_quote(&text, buf_view(&place));
     buf_append_str(&text, what);
@@ -61,8 +59,6 @@ refuse_junction(const struct kube_judge *j, const struct kube_subject *s, const 
                             (const char *)text.data);
         kube_judge_unrepeat(j->errors);
     }
-    buf_fini(&text);
-    buf_fini(&place);
 }
 
 static struct kube_verdict judge_silently(const struct kube_judge *j,

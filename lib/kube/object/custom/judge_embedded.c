@@ -10,7 +10,7 @@ check_api_version(struct kube_errors *errors, struct kvs_view text, const struct
 {
     const char *slash = text.len == 0 ? NULL : memchr(text.data, '/', text.len);
     size_t behind = slash == NULL ? 0 : text.len - (size_t)(slash - (const char *)text.data) - 1;
-    struct buf why;
+    BUF(why);
 
     if (text.len == 0) {
         kube_errors_invalid(errors, path, kube_bad_string(text), "must not be empty");
@@ -19,7 +19,6 @@ check_api_version(struct kube_errors *errors, struct kvs_view text, const struct
     if (slash == NULL || memchr(slash + 1, '/', behind) == NULL) {
         return;
     }
-    buf_init(&why);
     buf_append_str(&why, "unexpected GroupVersion string: ");
     buf_append_view(&why, text);
     buf_append_u8(&why, 0);
@@ -28,7 +27,6 @@ check_api_version(struct kube_errors *errors, struct kvs_view text, const struct
     } else {
         kube_errors_invalid(errors, path, kube_bad_string(text), (const char *)why.data);
     }
-    buf_fini(&why);
 }
 
 static void

@@ -80,13 +80,11 @@ refuse_enum(struct kube_errors *errors, const struct kube_subject *s, yyjson_val
 {
     yyjson_arr_iter it = yyjson_arr_iter_with(allowed);
     size_t n = yyjson_arr_size(allowed);
-    struct arena arena;
+    ARENA(arena);
     const char **texts;
-    struct buf value;
+    BUF(value);
     bool is_complete;
 
-    arena_init(&arena, 0);
-    buf_init(&value);
     texts = arena_calloc(&arena, n, sizeof *texts);
     is_complete = texts != NULL;
     for (size_t i = 0; is_complete && i < n; i++) {
@@ -98,8 +96,6 @@ refuse_enum(struct kube_errors *errors, const struct kube_subject *s, yyjson_val
         kube_judge_unrepeat(errors);
     }
     errors->failed = errors->failed || !is_complete || value.failed;
-    buf_fini(&value);
-    arena_fini(&arena);
 }
 
 void kube_judge_enum(const struct kube_judge *j,

@@ -30,7 +30,7 @@ void kube_judge_print_place(const struct kube_judge *j,
                             struct buf *to)
 {
     size_t begin = to->len;
-    struct buf base;
+    BUF(base);
     size_t skip;
 
     if (path == j->base) {
@@ -40,12 +40,10 @@ void kube_judge_print_place(const struct kube_judge *j,
     if (j->base == NULL || to->failed) {
         return;
     }
-    buf_init(&base);
     kube_path_print(j->base, &base);
     skip = base.len + (to->data[begin + base.len] == '.' ? 1 : 0);
     memmove(to->data + begin, to->data + begin + skip, to->len - begin - skip);
     to->len -= skip;
-    buf_fini(&base);
 }
 
 void kube_judge_refuse(const struct kube_judge *j,
@@ -54,12 +52,11 @@ void kube_judge_refuse(const struct kube_judge *j,
                        struct kube_bad_value value,
                        const char *what)
 {
-    struct buf detail;
+    BUF(detail);
 
     if (j->errors == NULL) {
         return;
     }
-    buf_init(&detail);
     kube_judge_print_place(j, path, &detail);
     buf_append_str(&detail, " in body ");
     buf_append_str(&detail, what);
@@ -70,7 +67,6 @@ void kube_judge_refuse(const struct kube_judge *j,
         kube_errors_add(j->errors, type, path, value, (const char *)detail.data);
         kube_judge_unrepeat(j->errors);
     }
-    buf_fini(&detail);
 }
 
 /* ---- types ---- */
@@ -197,12 +193,11 @@ static void refuse_text(const struct kube_judge *j,
                         struct kvs_view expected,
                         const char *rest)
 {
-    struct buf text;
+    BUF(text);
 
     if (j->errors == NULL) {
         return;
     }
-    buf_init(&text);
     buf_append_str(&text, what);
     buf_append_view(&text, expected);
     buf_append_str(&text, rest);
@@ -213,7 +208,6 @@ static void refuse_text(const struct kube_judge *j,
         kube_judge_refuse(j, type, s->path, kube_bad_string(kube_json_str(s->value)),
                           (const char *)text.data);
     }
-    buf_fini(&text);
 }
 
 static bool length_fits(const struct kube_judge *j,
@@ -328,14 +322,12 @@ static void refuse_number(const struct kube_judge *j,
                           yyjson_val *limit)
 {
     double number = yyjson_get_num(limit);
-    struct buf value;
-    struct buf text;
+    BUF(value);
+    BUF(text);
 
     if (j->errors == NULL) {
         return;
     }
-    buf_init(&value);
-    buf_init(&text);
     buf_append_str(&text, what);
     if (yyjson_mut_is_int(s->value) && is_whole_number(number)) {
         buf_printf(&text, "%lld", (long long)number);
@@ -349,8 +341,6 @@ static void refuse_number(const struct kube_judge *j,
         kube_judge_refuse(j, KUBE_ERROR_INVALID, s->path, kube_go_bad_value(&value, s->value),
                           (const char *)text.data);
     }
-    buf_fini(&text);
-    buf_fini(&value);
 }
 
 static void judge_number(const struct kube_judge *j,

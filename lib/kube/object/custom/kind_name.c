@@ -13,9 +13,8 @@ void kube_name_refuse(struct kube_errors *errors,
                       const char *before,
                       const struct kube_name_messages *messages)
 {
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     buf_append_str(&why, before);
     for (size_t i = 0; i < messages->count; i++) {
         buf_append_str(&why, i > 0 ? "," : "");
@@ -27,7 +26,6 @@ void kube_name_refuse(struct kube_errors *errors,
     } else {
         kube_errors_invalid(errors, path, kube_bad_string(text), (const char *)why.data);
     }
-    buf_fini(&why);
 }
 
 void kube_name_check_label(struct kube_errors *errors,
@@ -47,9 +45,8 @@ void kube_name_check_kind(struct kube_errors *errors,
                           struct kvs_view text)
 {
     struct kube_name_messages messages;
-    struct buf lower;
+    BUF(lower);
 
-    buf_init(&lower);
     buf_append_view(&lower, text);
     kube_name_lower(&lower);
     if (lower.failed) {
@@ -58,5 +55,4 @@ void kube_name_check_kind(struct kube_errors *errors,
         kube_name_refuse(errors, path, text,
                          "may have mixed case, but should otherwise match: ", &messages);
     }
-    buf_fini(&lower);
 }

@@ -97,9 +97,8 @@ prune_metadata(struct pruner *p, yyjson_mut_val *value, const struct kube_json_p
 static int
 refuse(struct pruner *p, yyjson_mut_val *value, const struct kube_json_path *path, const char *why)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     kube_json_path_write(&text, path, false);
     buf_append_str(&text, ": Invalid value: ");
     kube_go_value(&text, value);
@@ -109,7 +108,6 @@ refuse(struct pruner *p, yyjson_mut_val *value, const struct kube_json_path *pat
     buf_clear(&p->report->error);
     buf_append_view(&p->report->error, buf_view(&text));
     p->report->error.failed = p->report->error.failed || text.failed;
-    buf_fini(&text);
     return p->report->error.failed ? KVS_E_NOMEM : KVS_E_INVALID;
 }
 

@@ -47,15 +47,13 @@ static int compile_pattern(struct kube_compiler *c,
                            struct kvs_view text,
                            struct regex **ret_regex)
 {
-    struct buf why;
+    BUF(why);
     int err;
 
-    buf_init(&why);
     err = regex_new(text, ret_regex, &why);
     if (err == KVS_E_INVALID) {
         err = kube_compile_refuse(c, path, "%.*s", (int)why.len, (const char *)why.data);
     }
-    buf_fini(&why);
     return err;
 }
 

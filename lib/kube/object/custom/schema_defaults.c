@@ -13,12 +13,10 @@ struct default_check {
 
 static void refuse_default(const struct default_check *c, const char *why)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     kube_errors_invalid(c->errors, c->path, kube_go_bad_value(&text, c->value), why);
     c->errors->failed = c->errors->failed || text.failed;
-    buf_fini(&text);
 }
 
 /* Reports the decoder's error for embedded metadata. */

@@ -58,12 +58,11 @@ check_type_name(const struct keywords *k, yyjson_mut_val *schema, const struct k
 static void
 check_default(const struct keywords *k, yyjson_mut_val *schema, const struct kube_path *path)
 {
-    struct buf why;
+    BUF(why);
 
     if (k->no_defaults == NULL || !kube_json_is_set(kube_json_get(schema, "default"))) {
         return;
     }
-    buf_init(&why);
     buf_printf(&why, "must not be set %s", k->no_defaults);
     buf_append_u8(&why, 0);
     if (why.failed) {
@@ -71,7 +70,6 @@ check_default(const struct keywords *k, yyjson_mut_val *schema, const struct kub
     } else {
         forbid(k, path, "default", (const char *)why.data);
     }
-    buf_fini(&why);
 }
 
 static void
@@ -205,14 +203,12 @@ static void refuse_keys(const struct keywords *k,
                         const struct kube_path *path,
                         const char *why)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     kube_definition_print_list(&text, keys);
     kube_schema_refuse(k->errors, KUBE_ERROR_INVALID, path, LIST_KEYS,
                        kube_bad_text(buf_view(&text)), why);
     k->errors->failed = k->errors->failed || text.failed;
-    buf_fini(&text);
 }
 
 static void check_keys(const struct keywords *k,

@@ -124,13 +124,12 @@ check_pattern(struct kube_errors *errors, yyjson_mut_val *schema, const struct k
 {
     struct kvs_view pattern = kube_json_get_str(schema, "pattern");
     struct regex *regex = NULL;
-    struct buf why;
+    BUF(why);
     int err;
 
     if (pattern.len == 0) {
         return;
     }
-    buf_init(&why);
     buf_append_str(&why, "must be a valid regular expression, but isn't: ");
     err = regex_new(pattern, &regex, &why);
     buf_append_u8(&why, 0);
@@ -141,7 +140,6 @@ check_pattern(struct kube_errors *errors, yyjson_mut_val *schema, const struct k
                            (const char *)why.data);
     }
     regex_free(regex);
-    buf_fini(&why);
 }
 
 /* {"type": "integer"} and {"type": "string"}, in this order: what int-or-string stands for. */
@@ -266,13 +264,12 @@ static void complete_below(const struct completeness *outer,
                            const struct kube_path *path)
 {
     struct completeness below = {outer->errors, schema, schema_path};
-    struct buf why;
+    BUF(why);
 
     if (schema != NULL) {
         check_complete(&below, restriction, path);
         return;
     }
-    buf_init(&why);
     buf_append_str(&why, "because it is defined in ");
     kube_path_print(path, &why);
     buf_append_u8(&why, 0);
@@ -281,7 +278,6 @@ static void complete_below(const struct completeness *outer,
     } else {
         kube_errors_required(outer->errors, schema_path, (const char *)why.data);
     }
-    buf_fini(&why);
 }
 
 static void check_complete(void *ctx, yyjson_mut_val *restriction, const struct kube_path *path)

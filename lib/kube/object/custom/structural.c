@@ -17,7 +17,7 @@ int kube_compile_refuse(struct kube_compiler *c,
                         const char *format,
                         ...)
 {
-    struct buf where;
+    BUF(where);
     char what[160];
     va_list args;
 
@@ -27,12 +27,10 @@ int kube_compile_refuse(struct kube_compiler *c,
     va_start(args, format);
     (void)vsnprintf(what, sizeof what, format, args);
     va_end(args);
-    buf_init(&where);
     kube_json_path_write(&where, path, false);
     c->error->code = KVS_E_INVALID;
     (void)snprintf(c->error->msg, sizeof c->error->msg, "%.*s%s%s", (int)where.len,
                    (const char *)where.data, where.len > 0 ? ": " : "", what);
-    buf_fini(&where);
     return KVS_E_INVALID;
 }
 
@@ -88,13 +86,12 @@ static int compile_list_keys(struct kube_compiler *c, struct kube_node *node)
     yyjson_val *keys = yyjson_obj_get(node->source, "x-kubernetes-list-map-keys");
     yyjson_arr_iter it = yyjson_arr_iter_with(keys);
     yyjson_val *key;
-    struct buf joined;
+    BUF(joined);
 
     node->list_keys = "";
     if (yyjson_arr_size(keys) == 0) {
         return 0;
     }
-    buf_init(&joined);
     while ((key = yyjson_arr_iter_next(&it)) != NULL) {
         buf_append_str(&joined, joined.len > 0 ? "," : "");
         buf_append_view(&joined, kube_source_text(key));
@@ -102,7 +99,6 @@ static int compile_list_keys(struct kube_compiler *c, struct kube_node *node)
     buf_append_u8(&joined, 0);
     node->list_keys =
         joined.failed ? NULL : arena_strndup(c->arena, (const char *)joined.data, joined.len - 1);
-    buf_fini(&joined);
     return node->list_keys == NULL ? KVS_E_NOMEM : 0;
 }
 

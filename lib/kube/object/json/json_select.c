@@ -202,10 +202,9 @@ step_member(struct walk *w, struct kvs_view *path, const struct values *in, stru
 {
     struct kvs_view name = take_until(path, ".[], \t\r\n$@{}");
     bool is_any = view_equal_str(name, "*");
-    struct buf room;
+    BUF(room);
     bool ok;
 
-    buf_init(&room);
     ok = unescape(&name, false, &room);
     for (size_t i = 0; ok && i < in->n; i++) {
         yyjson_mut_val *value = values_at(in, i);
@@ -215,7 +214,6 @@ step_member(struct walk *w, struct kvs_view *path, const struct values *in, stru
              (is_any ? for_children(w, out, value, values_add)
                      : member == NULL || values_add(w, out, member));
     }
-    buf_fini(&room);
     return ok;
 }
 

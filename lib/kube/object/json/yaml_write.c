@@ -127,14 +127,10 @@ static bool yaml_write_text(struct yaml_writer *w, struct kvs_view text)
 
 static bool yaml_write_number(struct yaml_writer *w, yyjson_mut_val *value)
 {
-    struct buf text;
-    bool ok;
+    BUF(text);
 
-    buf_init(&text);
-    ok = kube_json_write(&text, value) == 0 &&
-         yaml_write_scalar(w, buf_view(&text), YAML_PLAIN_SCALAR_STYLE);
-    buf_fini(&text);
-    return ok;
+    return kube_json_write(&text, value) == 0 &&
+           yaml_write_scalar(w, buf_view(&text), YAML_PLAIN_SCALAR_STYLE);
 }
 
 static bool yaml_write_members(struct yaml_writer *w, yyjson_mut_val *object, size_t n)

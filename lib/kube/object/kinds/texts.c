@@ -72,9 +72,8 @@ void check_say_joined(const struct check *c,
                       const struct kube_name_messages *messages,
                       const char *between)
 {
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     for (size_t i = 0; i < messages->count; i++) {
         buf_append_str(&why, i == 0 ? "" : between);
         buf_append_str(&why, messages->text[i]);
@@ -85,7 +84,6 @@ void check_say_joined(const struct check *c,
     } else {
         kube_errors_invalid(c->errors, c->path, kube_bad_string(text), (const char *)why.data);
     }
-    buf_fini(&why);
 }
 
 /* --- lists ------------------------------------------------------------------------------------ */
@@ -161,10 +159,9 @@ void check_annotated_list(const struct check *annotations,
 void check_say_list(const struct check *c, const char *name, const char *type, const char *why)
 {
     static const char plain[] = "[]string";
-    struct buf list;
+    BUF(list);
     struct buf text;
 
-    buf_init(&list);
     buf_init(&text);
     check_print_list(&list, kube_json_get(c->object, name));
     buf_append_str(&text, "[]");
@@ -174,7 +171,6 @@ void check_say_list(const struct check *c, const char *name, const char *type, c
     } else {
         buf_append(&text, list.data + sizeof plain - 1, list.len - (sizeof plain - 1));
     }
-    buf_fini(&list);
     check_say_text(c, name, &text, why);
 }
 

@@ -62,17 +62,13 @@ static const struct unsupported table[] = {
 
 static bool is_usual(const struct unsupported *u, yyjson_mut_val *value)
 {
-    struct buf json;
-    bool is;
+    BUF(json);
 
     if (kube_json_is_zero(value) && (u->usual == NULL || !yyjson_mut_is_bool(value))) {
         return true;
     }
-    buf_init(&json);
-    is = u->usual != NULL && kube_json_write(&json, value) == 0 &&
-         view_equal_str(buf_view(&json), u->usual);
-    buf_fini(&json);
-    return is;
+    return u->usual != NULL && kube_json_write(&json, value) == 0 &&
+           view_equal_str(buf_view(&json), u->usual);
 }
 
 /* The reader of the object has limited its depth. */

@@ -39,10 +39,8 @@ void kube_typed_atomics(const struct kube_typed *t,
                         struct buf *to)
 {
     struct typed_at root = typed_root(t, type);
-    struct buf path;
+    BUF(path);
 
-    buf_init(&path);
     find_atomics(&root, object, &path, to);
     to->failed = to->failed || path.failed;
-    buf_fini(&path);
 }

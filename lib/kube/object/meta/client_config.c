@@ -57,9 +57,8 @@ static void check_url(const struct target *t)
 {
     struct kvs_view text = kube_json_get_str(t->object, "url");
     struct kube_url url;
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     buf_append_str(&why, "url must be a valid URL: ");
     if (kube_url_parse(text.len > 0 ? text : view_str(""), &url, &why)) {
         check_parts(t, &url);
@@ -70,7 +69,6 @@ static void check_url(const struct target *t)
         t->errors->failed = t->errors->failed || why.failed;
         need(t, "url", why.failed ? "" : (const char *)why.data);
     }
-    buf_fini(&why);
 }
 
 /* ---- a service ---- */

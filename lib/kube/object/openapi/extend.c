@@ -47,16 +47,14 @@ static yyjson_mut_val *named(yyjson_mut_val *list, const char *member, struct kv
 static yyjson_mut_val *version_pair(struct kube_edit *e, const struct kube_extension *x)
 {
     yyjson_mut_val *pair = edit_new(e);
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     buf_append_view(&text, x->group);
     buf_append_str(&text, "/");
     buf_append_view(&text, x->version);
     e->failed = e->failed || text.failed;
     edit_text(e, pair, "groupVersion", buf_view(&text));
     edit_text(e, pair, "version", x->version);
-    buf_fini(&text);
     return pair;
 }
 

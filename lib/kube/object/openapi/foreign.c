@@ -111,7 +111,7 @@ int kube_foreign_take(struct kvs_view document,
     struct taker t = {0};
     yyjson_mut_val *object;
     yyjson_mut_doc *doc;
-    struct buf root;
+    BUF(root);
     int err = kube_json_read(document, &limits, kube_json_heap(), &doc, NULL);
 
     if (err != 0) {
@@ -121,7 +121,6 @@ int kube_foreign_take(struct kvs_view document,
     t.definitions = kube_json_get(object, "definitions");
     t.keys = kvs_calloc(yyjson_mut_obj_size(t.definitions) + 1, sizeof(yyjson_mut_val *));
     map_init(&t.known);
-    buf_init(&root);
     buf_append_str(&root, "/apis/");
     buf_append_view(&root, group);
     buf_append_str(&root, "/");
@@ -132,7 +131,6 @@ int kube_foreign_take(struct kvs_view document,
         err = kube_json_is(object, "swagger", "2.0") ? take_all(&t, object, buf_view(&root), to)
                                                      : KVS_E_MALFORMED;
     }
-    buf_fini(&root);
     map_fini(&t.known);
     kvs_free(t.keys);
     yyjson_mut_doc_free(doc);

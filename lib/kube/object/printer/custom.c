@@ -75,16 +75,14 @@ static void custom_cells(struct kube_row *row)
 
 static const char *custom_description(struct arena *arena, const struct kube_custom_column *c)
 {
-    struct buf text;
+    BUF(text);
     const char *kept;
 
     if (c->description[0] != '\0') {
         return c->description;
     }
-    buf_init(&text);
     buf_printf(&text, "Custom resource definition column (in JSONPath format): %s", c->path);
     kept = text.failed ? NULL : arena_strndup(arena, (const char *)text.data, text.len);
-    buf_fini(&text);
     return kept == NULL ? "" : kept;
 }
 

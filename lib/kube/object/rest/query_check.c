@@ -70,17 +70,15 @@ static void check_dry_run(const struct kube_query *q, struct kube_errors *errors
 {
     static const char *const values[] = {"All"};
     const struct kube_path path = kube_path_root("dryRun");
-    struct buf list;
+    BUF(list);
 
     if (q->bad_dry_run.data == NULL) {
         return;
     }
-    buf_init(&list);
     kube_quote_strings(&list, &q->bad_dry_run, 1);
     errors->failed = errors->failed || list.failed;
     kube_errors_not_supported(errors, &path, kube_bad_text(buf_view(&list)), values,
                               ARRAY_LEN(values));
-    buf_fini(&list);
 }
 
 static void check_propagation(const struct kube_query *q, struct kube_errors *errors)

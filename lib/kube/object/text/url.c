@@ -178,11 +178,10 @@ static bool url_parse(struct kvs_view text, struct kube_url *url, struct buf *wh
 bool kube_url_parse(struct kvs_view text, struct kube_url *ret_url, struct buf *why)
 {
     struct kube_url url = {.fragment = {0}};
-    struct buf reason;
+    BUF(reason);
     bool ok;
 
     (void)url_cut(&text, '#', &url.fragment);
-    buf_init(&reason);
     ok = url_parse(text, &url, &reason);
     if (ok) {
         *ret_url = url;
@@ -194,6 +193,5 @@ bool kube_url_parse(struct kvs_view text, struct kube_url *ret_url, struct buf *
         buf_append_u8(why, '\0');
         why->failed = why->failed || reason.failed;
     }
-    buf_fini(&reason);
     return ok;
 }

@@ -32,7 +32,7 @@ struct kvs_view volume_disk_name(yyjson_mut_val *spec, struct arena *arena)
 {
     yyjson_mut_val *iscsi = kube_json_get(spec, "iscsi");
     struct kvs_view name = {0};
-    struct buf text;
+    BUF(text);
 
     if (kube_json_is_set(iscsi)) {
         return arena_printf(arena, VOLUME_ISCSI_PREFIX "%.*s:%.*s:%" PRId64,
@@ -40,12 +40,10 @@ struct kvs_view volume_disk_name(yyjson_mut_val *spec, struct arena *arena)
                             PRINT_VIEW(kube_json_get_str(iscsi, "iqn")),
                             kube_json_get_int(iscsi, "lun", 0));
     }
-    buf_init(&text);
     write_fc(kube_json_get(spec, "fc"), &text);
     if (!text.failed) {
         name = arena_printf(arena, "%.*s", PRINT_VIEW(buf_view(&text)));
     }
-    buf_fini(&text);
     return name;
 }
 

@@ -30,9 +30,8 @@ static void call_end(struct direct_call *dc)
 {
     struct kube_direct_calls *all = dc->all;
     struct kube_call *c = dc->call;
-    struct buf refusal;
+    BUF(refusal);
 
-    buf_init(&refusal);
     c->code = dc->request.code;
     c->json = buf_view(&dc->request.json);
     if (dc->request.status.code != 0) {
@@ -42,7 +41,6 @@ static void call_end(struct direct_call *dc)
     }
     c->revision = dc->request.write.done ? dc->request.write.revision : 0;
     c->cb(c);
-    buf_fini(&refusal);
     call_free(dc);
     kvs_assert(all->n > 0);
     if (--all->n == 0) {
@@ -83,17 +81,13 @@ static void call_has_servers(struct kube_store_list *servers)
 static int call_list_servers(struct direct_call *dc)
 {
     struct kube_registry *registry = dc->all->registry;
-    struct buf prefix;
-    int err;
+    BUF(prefix);
 
-    buf_init(&prefix);
     buf_printf(&prefix, "%s" KUBE_SERVERS_PREFIX, kube_registry_prefix(registry));
     dc->servers.cb = call_has_servers;
-    err = prefix.failed
-              ? KVS_E_NOMEM
-              : kube_store_list(kube_registry_store(registry), buf_view(&prefix), &dc->servers);
-    buf_fini(&prefix);
-    return err;
+    return prefix.failed
+               ? KVS_E_NOMEM
+               : kube_store_list(kube_registry_store(registry), buf_view(&prefix), &dc->servers);
 }
 
 static enum kube_media call_media(const struct kube_call *c)

@@ -81,13 +81,12 @@ int kube_https_call(struct kube_https *https,
                                          .body = call->body,
                                          .timeout_ms = CALL_TIMEOUT_MS};
     struct https_call *h;
-    struct buf bearer;
+    BUF(bearer);
     int err;
 
     if (*closing) {
         return KVS_E_CLOSED;
     }
-    buf_init(&bearer);
     if (call->body.len > 0) {
         fields[question.n_fields++] = (struct rpc_metadata){
             "content-type",
@@ -99,14 +98,12 @@ int kube_https_call(struct kube_https *https,
     }
     h = bearer.failed ? NULL : kvs_calloc(1, sizeof *h);
     if (h == NULL) {
-        buf_fini(&bearer);
         return KVS_E_NOMEM;
     }
     h->http.call.on_done = https_answered;
     h->closing = closing;
     h->call = call;
     err = kube_https_start(https, &h->http, &question);
-    buf_fini(&bearer);
     if (err != 0) {
         kvs_free(h);
         return err;

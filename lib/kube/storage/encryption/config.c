@@ -310,11 +310,10 @@ int seal_config_read(struct kvs_view text, struct seal_config **ret_config, stru
     const struct kube_json_limits limits = kube_json_limits_default();
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
     struct seal_config *config = kvs_calloc(1, sizeof *config);
-    struct buf duplicates;
+    BUF(duplicates);
     yyjson_mut_val *root;
     int err = KVS_E_NOMEM;
 
-    buf_init(&duplicates);
     if (config != NULL) {
         arena_init(&config->arena, 0);
     }
@@ -327,7 +326,6 @@ int seal_config_read(struct kvs_view text, struct seal_config **ret_config, stru
             err = config_build(root, config, error);
         }
     }
-    buf_fini(&duplicates);
     yyjson_mut_doc_free(doc);
     if (err != 0) {
         seal_config_free(config);

@@ -130,17 +130,15 @@ static void
 kms_encrypted(struct kms_call *c, enum rpc_status status, const char *text, struct kvs_view answer)
 {
     struct seal_kms *k = c->kms;
-    struct arena arena;
+    ARENA(arena);
     const char *wrong = text;
 
-    arena_init(&arena, 0);
     if (status == RPC_OK) {
         const Kms__EncryptResponse *a =
             pbc_unpack(&arena, &kms__encrypt_response__descriptor, answer);
 
         wrong = a != NULL ? kms_install(k, a) : "cannot decode the response";
     }
-    arena_fini(&arena);
     if (wrong != NULL) {
         kms_unwell(k, wrong);
     } else {
@@ -153,11 +151,10 @@ static void kms_renew(struct seal_kms *k)
     char uid[UID_TEXT];
     Kms__EncryptRequest q = {.plaintext = {.data = k->next.bytes, .len = SEAL_SEED_BYTES},
                              .uid = uid};
-    struct buf request;
+    BUF(request);
     int err;
 
     kms_uid(uid, sizeof uid);
-    buf_init(&request);
     k->next.len = SEAL_SEED_BYTES;
     err = seal_random(k->next.bytes, SEAL_SEED_BYTES);
     if (err == 0) {
@@ -168,7 +165,6 @@ static void kms_renew(struct seal_kms *k)
     if (request.len > 0) {
         OPENSSL_cleanse(request.data, request.len);
     }
-    buf_fini(&request);
     if (err != 0) {
         kms_unwell(k, kvs_strerror(err));
     }
@@ -212,10 +208,9 @@ kms_told(struct kms_call *c, enum rpc_status status, const char *text, struct kv
 {
     struct seal_kms *k = c->kms;
     const Kms__StatusResponse *s = NULL;
-    struct arena arena;
+    ARENA(arena);
     const char *wrong = text;
 
-    arena_init(&arena, 0);
     if (status == RPC_OK) {
         s = pbc_unpack(&arena, &kms__status_response__descriptor, answer);
         wrong = s != NULL ? kms_judge(s) : "cannot decode the Status response";
@@ -225,7 +220,6 @@ kms_told(struct kms_call *c, enum rpc_status status, const char *text, struct kv
     } else {
         kms_take_status(k, s);
     }
-    arena_fini(&arena);
 }
 
 static void kms_poll(struct loop_timer *t)
@@ -326,13 +320,12 @@ int seal_kms_seal(struct seal_kms *k,
                   struct buf *to)
 {
     Kms__EncryptedObject e = {0};
-    struct buf data;
+    BUF(data);
     int err;
 
     if (!seal_kms_is_ready(k)) {
         return KVS_E_UNAVAILABLE;
     }
-    buf_init(&data);
     err = seal_seed.seal(&k->current.key, context, plain, &data);
     if (err == 0) {
         e.encrypted_data = pbc_bytes(buf_view(&data));
@@ -342,6 +335,5 @@ int seal_kms_seal(struct seal_kms *k,
         kms_count_key(&k->counts, buf_view(&k->current.key_id), KMS_TO_STORE);
         err = to->failed ? KVS_E_NOMEM : 0;
     }
-    buf_fini(&data);
     return err;
 }

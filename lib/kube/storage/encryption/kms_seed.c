@@ -143,11 +143,10 @@ void kms_seeds_free(struct seal_kms *k)
 static const char *seed_take(struct kms_seed *s, struct kvs_view answer)
 {
     const Kms__DecryptResponse *a;
-    struct arena arena;
+    ARENA(arena);
     const char *wrong = "the decrypted key has an invalid length";
     size_t len;
 
-    arena_init(&arena, 0);
     a = pbc_unpack(&arena, &kms__decrypt_response__descriptor, answer);
     if (a == NULL) {
         wrong = "cannot decode the response";
@@ -163,7 +162,6 @@ static const char *seed_take(struct kms_seed *s, struct kvs_view answer)
             OPENSSL_cleanse(a->plaintext.data, len);
         }
     }
-    arena_fini(&arena);
     return wrong;
 }
 
@@ -200,15 +198,13 @@ static int seed_ask(struct seal_kms *k, struct kms_seed *s, const Kms__Encrypted
                              .key_id = e->key_id,
                              .annotations = e->annotations,
                              .n_annotations = e->n_annotations};
-    struct buf request;
+    BUF(request);
     int err;
 
     kms_uid(uid, sizeof uid);
-    buf_init(&request);
     pbc_pack(&request, &kms__decrypt_request__descriptor, &q);
     s->call.done = seed_done;
     err = request.failed ? KVS_E_NOMEM : kms_call(k, &s->call, KMS_DECRYPT, buf_view(&request));
-    buf_fini(&request);
     s->state = KMS_SEED_ASKED;
     k->counts.misses++;
     return err;
@@ -263,15 +259,13 @@ bool seal_kms_has_key(struct seal_kms *k, struct kvs_view envelope)
 {
     const struct kms_seed *s;
     Kms__EncryptedObject *e = NULL;
-    struct arena arena;
+    ARENA(arena);
     int err;
 
-    arena_init(&arena, 0);
     err = seed_envelope(&arena, envelope, &e);
     if (err == 0) {
         err = seed_get(k, e, &s);
     }
-    arena_fini(&arena);
     return err != KVS_E_AGAIN;
 }
 
@@ -284,10 +278,9 @@ int seal_kms_open(struct seal_kms *k,
     const struct kms_current *current = &k->current;
     const struct kms_seed *s = NULL;
     Kms__EncryptedObject *e = NULL;
-    struct arena arena;
+    ARENA(arena);
     int err;
 
-    arena_init(&arena, 0);
     err = seed_envelope(&arena, envelope, &e);
     if (err == 0) {
         err = seed_get(k, e, &s);
@@ -302,6 +295,5 @@ int seal_kms_open(struct seal_kms *k,
             current->is_set && (e->encrypted_dek_source_type != KMS_SOURCE_SEED ||
                                 !view_equal(pbc_view(e->key_id), buf_view(&current->key_id)));
     }
-    arena_fini(&arena);
     return err;
 }

@@ -180,10 +180,9 @@ static int sealer_read(struct kube_sealer *s, bool *ret_same, struct kvs_error *
     uint8_t digest[SEAL_DIGEST_BYTES];
     struct kvs_error why = {0};
     struct seal_config *config;
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     err = text_file_read(s->options.path, FILE_BYTES_MAX, &text, error);
     if (err == 0 && EVP_Digest(text.data, text.len, digest, NULL, EVP_sha256(), NULL) != 1) {
         err = KVS_E_NOMEM;
@@ -200,7 +199,6 @@ static int sealer_read(struct kube_sealer *s, bool *ret_same, struct kvs_error *
             err = sealer_prepare(s, config);
         }
     }
-    buf_fini(&text);
     return err;
 }
 

@@ -155,10 +155,9 @@ bool kube_direct_allows(struct kube_registry *r,
                         struct kube_status *ret_status)
 {
     unsigned plugins = KUBE_PLUGINS_DEFAULT;
-    struct buf reason;
+    BUF(reason);
     bool allows;
 
-    buf_init(&reason);
     servers_read(servers, &plugins, &reason);
     hooks_read(r, resource->plural, &reason);
     allows = reason.len == 0 && !reason.failed;
@@ -170,6 +169,5 @@ bool kube_direct_allows(struct kube_registry *r,
         buf_append_str(&reason, "; add --kubeconfig, so that writes go through an API server");
         kube_status_unavailable(ret_status, buf_view(&reason));
     }
-    buf_fini(&reason);
     return allows;
 }

@@ -27,14 +27,13 @@ static int merge(struct kube_request *q,
         type->custom != NULL ? NULL : kube_kind_message(request_kind_of(type));
     struct kube_typed t = {.arena = q->arena, .doc = q->doc};
     int err = message != NULL ? 0 : kube_custom_schema(kube_defined_of(type), &t.custom);
-    struct buf cause;
+    BUF(cause);
 
     if (err != 0) {
         return err;
     }
     (void)yyjson_mut_obj_remove_key(patch, "apiVersion");
     (void)yyjson_mut_obj_remove_key(patch, "kind");
-    buf_init(&cause);
     err = kube_typed_validate(&t, message, patch, &cause);
     if (err == 0) {
         kube_typed_atomics(&t, message, patch, &cause);
@@ -48,7 +47,6 @@ static int merge(struct kube_request *q,
         err = refuse(
             why, "error applying patch: failed to convert patch object to typed object: ", &cause);
     }
-    buf_fini(&cause);
     return err;
 }
 
@@ -57,10 +55,9 @@ static int
 patch_json(struct kube_request *q, yyjson_mut_val *patch, yyjson_mut_val **object, struct buf *why)
 {
     struct kvs_view rest;
-    struct buf cause;
+    BUF(cause);
     int err;
 
-    buf_init(&cause);
     err = kube_patch_json(q->doc, *object, patch, object, &cause);
     if (err == KVS_E_INVALID && view_cut_prefix(buf_view(&cause), "testing value ", &rest)) {
         *object = NULL;
@@ -68,7 +65,6 @@ patch_json(struct kube_request *q, yyjson_mut_val *patch, yyjson_mut_val **objec
     } else if (err != 0 && err != KVS_E_NOMEM) {
         err = refuse(why, "JSON Patch: ", &cause);
     }
-    buf_fini(&cause);
     return err;
 }
 

@@ -72,18 +72,16 @@ int request_check_action(struct kube_request *q)
 /* Keeps the hooks' result, so that a retry does not call them again. */
 static int action_keep(struct kube_request *q)
 {
-    struct buf text;
+    BUF(text);
     int err;
 
     if (q->hook == NULL) {
         return 0;
     }
-    buf_init(&text);
     err = kube_json_write(&text, q->object);
     if (err == 0) {
         err = arena_copy(q->arena, buf_view(&text), &q->asked);
     }
-    buf_fini(&text);
     q->hook = NULL;
     return err;
 }

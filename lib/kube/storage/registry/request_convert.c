@@ -101,13 +101,12 @@ bool request_is_converted(const struct kube_request *q, struct kube_item *item)
 
 static int convert_take_new(struct kube_request *q)
 {
-    struct buf json;
+    BUF(json);
     int err = request_normalise(q, q->route->resource, q->object);
 
     kube_item_unref(q->source);
     q->source = NULL;
     (void)yyjson_mut_obj_remove_key(kube_json_get(q->object, "metadata"), "resourceVersion");
-    buf_init(&json);
     if (err == 0) {
         err = kube_json_write(&json, q->object);
     }
@@ -115,7 +114,6 @@ static int convert_take_new(struct kube_request *q)
         err =
             kube_item_new(q->route->resource, request_key_below(q), buf_view(&json), 0, &q->source);
     }
-    buf_fini(&json);
     return err;
 }
 

@@ -12,19 +12,15 @@ enum {
 /* Continues at a key below the filter's namespace. */
 static int scan_seek(struct kube_scan *s, struct kvs_view start)
 {
-    struct buf key;
-    int err;
+    BUF(key);
 
-    buf_init(&key);
     if (s->filter->namespace.len > 0) {
         buf_append_view(&key, s->filter->namespace);
         buf_append_str(&key, "/");
     }
     buf_append_view(&key, start);
     s->at = kube_keymap_seek(s->objects, buf_view(&key));
-    err = key.failed ? KVS_E_NOMEM : 0;
-    buf_fini(&key);
-    return err;
+    return key.failed ? KVS_E_NOMEM : 0;
 }
 
 int kube_scan_open(struct kube_scan *s,

@@ -178,12 +178,10 @@ static bool has_rivals(struct autoscaler *a)
     struct kube_keymap_at at = kube_keymap_seek(&a->all->known, namespace);
     struct kvs_view message;
     struct autoscaler_known *k;
-    struct buf selector;
-    struct buf names;
+    BUF(selector);
+    BUF(names);
     size_t n = 0;
 
-    buf_init(&selector);
-    buf_init(&names);
     while ((k = kube_keymap_next(&a->all->known, &at, NULL)) != NULL &&
            k->key.len > namespace.len &&
            view_equal(view_make(k->key.data, namespace.len), namespace)) {
@@ -201,8 +199,6 @@ static bool has_rivals(struct autoscaler *a)
                       PRINT_VIEW(message));
     }
     a->s->edit.failed = a->s->edit.failed || selector.failed || names.failed;
-    buf_fini(&selector);
-    buf_fini(&names);
     return n > 1;
 }
 
@@ -389,10 +385,9 @@ static bool read_selector(struct autoscaler *a)
 {
     struct kube_label_selector *selector = &a->known->selector;
     struct kvs_view message = VIEW_LITERAL("selector is required");
-    struct buf why;
+    BUF(why);
     int err;
 
-    buf_init(&why);
     kube_label_selector_fini(selector);
     err = scale_selector(a->s, &a->target.scale, selector, &why);
     if (err == KVS_E_NOT_FOUND) {
@@ -412,7 +407,6 @@ static bool read_selector(struct autoscaler *a)
     }
     a->s->edit.failed = a->s->edit.failed || err == KVS_E_NOMEM;
     a->target.selector = *selector;
-    buf_fini(&why);
     return err == 0;
 }
 

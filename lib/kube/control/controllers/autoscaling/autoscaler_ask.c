@@ -138,16 +138,14 @@ static void append_escaped(struct buf *to, struct kvs_view text)
 static void
 append_selector(struct buf *path, const char *name, const struct kube_label_selector *selector)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     kube_label_selector_print(selector, &text);
     if (text.len > 0) {
         buf_printf(path, "%c%s=", memchr(path->data, '?', path->len) == NULL ? '?' : '&', name);
         append_escaped(path, buf_view(&text));
     }
     path->failed = path->failed || text.failed;
-    buf_fini(&text);
 }
 
 /* The metric's own selector, which chooses among values with the same name. */
@@ -228,12 +226,11 @@ static struct place find_place(struct control_sync *s,
     enum source source = source_of(metric);
     struct place place = {NULL, {"", 0}};
     const char *version = find_version(s, source, &place.refusal);
-    struct buf path;
+    BUF(path);
 
     if (version == NULL) {
         return place;
     }
-    buf_init(&path);
     buf_printf(&path, "/apis/%s/%s/namespaces/%.*s", sources[source].group, version,
                PRINT_VIEW(kube_meta_namespace(object)));
     if (append_question(s, &path, source, metric, t)) {
@@ -251,7 +248,6 @@ static struct place find_place(struct control_sync *s,
                                    PRINT_VIEW(kind), PRINT_VIEW(group));
     }
     s->edit.failed = s->edit.failed || path.failed;
-    buf_fini(&path);
     return place;
 }
 

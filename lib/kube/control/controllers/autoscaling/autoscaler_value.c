@@ -32,14 +32,13 @@ static struct kvs_view print_selector(struct control_sync *s, yyjson_mut_val *se
     yyjson_mut_val *key;
     yyjson_mut_val *value;
     struct kvs_view kept;
-    struct buf text;
+    BUF(text);
     size_t i;
     size_t n;
 
     if (selector == NULL) {
         return VIEW_LITERAL("nil");
     }
-    buf_init(&text);
     buf_append_str(&text, "&LabelSelector{MatchLabels:map[string]string{");
     yyjson_mut_obj_foreach(kube_json_get(selector, "matchLabels"), i, n, key, value)
     {
@@ -51,7 +50,6 @@ static struct kvs_view print_selector(struct control_sync *s, yyjson_mut_val *se
     buf_append_str(&text, "},}");
     kept = sync_print(s, "%.*s", PRINT_VIEW(buf_view(&text)));
     s->edit.failed = s->edit.failed || text.failed;
-    buf_fini(&text);
     return kept;
 }
 

@@ -37,16 +37,14 @@ static void info_add_signature(struct control_sync *s,
                                const struct kube_bootstrap_secret *token)
 {
     struct kvs_view content = kube_json_get_str(data, "kubeconfig");
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     if (jwt_sign_detached(token->id, token->key, content, &text) != 0) {
         s->edit.failed = true;
     } else {
         edit_map(&s->edit, data, sync_print(s, SIGNATURE "%.*s", PRINT_VIEW(token->id)),
                  buf_view(&text));
     }
-    buf_fini(&text);
 }
 
 /* Signs with every valid token, and schedules a sync for when the first one expires. */

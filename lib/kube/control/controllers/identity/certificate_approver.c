@@ -191,14 +191,13 @@ static void approver_sync(struct control_sync *s, struct kvs_view name)
     const struct controllers_config *config = controllers_config(s);
     yyjson_mut_val *object = control_get(s, "certificatesigningrequests", view_make("", 0), name);
     struct controllers_signing request;
-    struct buf node;
+    BUF(node);
 
     if (object == NULL || config->node_request == NULL ||
         is_decided(kube_json_get(object, "status")) ||
         !certificate_read(s, kube_json_get(object, "spec"), &request)) {
         return;
     }
-    buf_init(&node);
     if (config->node_request(&request, &node) == 0) {
         decide(s, object, buf_view(&node));
     } else if (config->serving_request != NULL && config->serving_request(&request, &node) == 0) {
@@ -208,7 +207,6 @@ static void approver_sync(struct control_sync *s, struct kvs_view name)
         }
     }
     s->edit.failed = s->edit.failed || node.failed;
-    buf_fini(&node);
 }
 
 static void approver_fini(void *state)

@@ -70,18 +70,14 @@ static yyjson_mut_val *ingress_of(yyjson_mut_val *object)
 static struct kvs_view describe(struct control_sync *s, yyjson_mut_val *ingress)
 {
     const char *between = "served at ";
-    struct kvs_view text;
-    struct buf all;
+    BUF(all);
 
-    buf_init(&all);
     JSON_EACH(one, ingress) {
         buf_printf(&all, "%s%.*s", between, PRINT_VIEW(kube_json_get_str(one, "ip")));
         between = ", ";
     }
     s->edit.failed = s->edit.failed || all.failed;
-    text = sync_print(s, "%.*s", (int)all.len, all.len > 0 ? (const char *)all.data : "");
-    buf_fini(&all);
-    return text;
+    return sync_print(s, "%.*s", (int)all.len, all.len > 0 ? (const char *)all.data : "");
 }
 
 /* False once another provider has replaced the addresses. */

@@ -57,16 +57,14 @@ void driver_write_claim(struct sched_driver *d, const struct sched_decision *dec
         driver_call_new(d, is_pod ? CALL_NAME_CLAIM : CALL_CLAIM, w->key, w->version, decision);
     struct kvs_view namespace;
     struct kvs_view name;
-    struct buf path;
-    struct buf body;
+    BUF(path);
+    BUF(body);
 
     if (c == NULL) {
         driver_restart(d);
         return;
     }
     control_split_key(w->key, &namespace, &name);
-    buf_init(&path);
-    buf_init(&body);
     buf_printf(&path, "%s/namespaces/%.*s/%s", is_pod ? "/api/v1" : "/apis/resource.k8s.io/v1",
                PRINT_VIEW(namespace), is_pod ? "pods" : "resourceclaims");
     if (requests[w->kind].sub != NULL) {
@@ -75,8 +73,6 @@ void driver_write_claim(struct sched_driver *d, const struct sched_decision *dec
     buf_append_view(&body, w->body);
     driver_call_begun(
         c, driver_call_send(c, requests[w->kind].method, &path, requests[w->kind].type, &body));
-    buf_fini(&path);
-    buf_fini(&body);
 }
 
 void driver_claim_written(struct driver_call *c, struct kvs_view message)

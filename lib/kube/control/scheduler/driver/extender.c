@@ -56,12 +56,11 @@ static void exchange_on_end(void *ctx, int err, const char *text)
     struct exchange *x = ctx;
     struct sched_driver *d = x->driver;
     const char *verb = x->extender->verbs[x->verb];
-    struct buf failure;
+    BUF(failure);
 
     kvs_assert((x->binding != NULL) == (x->verb == SCHED_VERB_BIND));
     loop_timer_stop(&x->timer);
     list_remove(&x->node);
-    buf_init(&failure);
     failure.failed = x->body.failed;
     if (err != 0) {
         buf_printf(&failure, "Post \"%s/%s\": %s", x->extender->url, verb, text);
@@ -79,7 +78,6 @@ static void exchange_on_end(void *ctx, int err, const char *text)
     } else {
         question_ended(x, &failure);
     }
-    buf_fini(&failure);
     buf_fini(&x->body);
     kvs_free(x);
     driver_call_ended(d);
@@ -136,9 +134,8 @@ static void exchange_start(struct sched_driver *d,
     const struct sched_link *link = &d->options.links->at[e - d->options.sched.config->extenders];
     struct exchange *x = kvs_calloc(1, sizeof *x);
     char host[NET_TEXT_MAX];
-    struct buf request;
+    BUF(request);
 
-    buf_init(&request);
     buf_printf(&request,
                "POST %s/%s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\n"
                "Content-Length: %zu\r\nConnection: close\r\n\r\n",
@@ -161,7 +158,6 @@ static void exchange_start(struct sched_driver *d,
         loop_timer_start(&x->timer, e->timeout_ms);
         d->n_calls++;
     }
-    buf_fini(&request);
     buf_fini(body);
 }
 

@@ -105,20 +105,16 @@ void driver_prepare(struct sched_driver *d, const struct sched_decision *decisio
     for (size_t i = 0; i < decision->n_choices && d->sched != NULL; i++) {
         struct driver_call *c =
             driver_call_new(d, CALL_PREPARE, decision->pod, decision->uid, decision);
-        struct buf path;
-        struct buf body;
+        BUF(path);
+        BUF(body);
         bool sent;
 
         if (c == NULL) {
             driver_restart(d);
             return;
         }
-        buf_init(&path);
-        buf_init(&body);
         sent = choice_write(d, decision, &decision->choices[i], &path, &body) &&
                driver_call_send(c, "PATCH", &path, "application/merge-patch+json", &body);
-        buf_fini(&path);
-        buf_fini(&body);
         driver_call_begun(c, sent);
         if (!sent) {
             return; /* the pod was requeued, which invalidates the decision */

@@ -136,20 +136,16 @@ static int follow_kind(struct dns_server *s, enum dns_kind kind, const char *sel
     const struct kube_resource *resource = kube_resource_find(
         view_str(follow_resources[kind].group), view_str(follow_resources[kind].version),
         view_str(follow_resources[kind].plural));
-    struct buf query;
-    int err;
+    BUF(query);
 
     *f = (struct dns_follow){.server = s, .kind = kind};
-    buf_init(&query);
     if (selector != NULL) {
         selector_query(selector, &query);
     }
-    err = query.failed ? KVS_E_NOMEM
-                       : kube_reflect_open(s->loop, s->log, s->https, resource,
-                                           selector != NULL ? (const char *)query.data : NULL,
-                                           &follow_ops, f, &f->reflect);
-    buf_fini(&query);
-    return err;
+    return query.failed ? KVS_E_NOMEM
+                        : kube_reflect_open(s->loop, s->log, s->https, resource,
+                                            selector != NULL ? (const char *)query.data : NULL,
+                                            &follow_ops, f, &f->reflect);
 }
 
 int follow_open(struct dns_server *s, struct kvs_error *error)

@@ -28,17 +28,15 @@ struct reading {
 /* Appends a file and a newline. */
 static int read_more(const char *path, struct buf *to, struct kvs_error *error)
 {
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     err = text_file_read(path, FILE_BYTES_MAX, &text, error);
     if (err == 0) {
         buf_append_view(to, buf_view(&text));
         buf_append_u8(to, '\n');
         err = to->failed ? KVS_E_NOMEM : 0;
     }
-    buf_fini(&text);
     return err;
 }
 
@@ -76,17 +74,15 @@ int setup_read_config(const struct dns_server_options *o,
                                      .environment = setup_environment,
                                      .import = setup_import,
                                      .ctx = &reading};
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     err = text_file_read(o->corefile, FILE_BYTES_MAX, &text, error);
     if (err == 0) {
         reading.hash = checksum64(text.data, text.len, 0);
         source.text = buf_view(&text);
         err = dns_config_read(&source, (uint16_t)o->port, ret_config, error);
     }
-    buf_fini(&text);
     *ret_hash = reading.hash;
     return err;
 }
@@ -99,16 +95,14 @@ static void site_read_hosts(struct dns_server *s, struct dns_site_state *site, b
     const struct dns_hosts_options *o = &site->site.block->hosts;
     struct dns_hosts hosts;
     struct kvs_error error;
-    struct buf text;
+    BUF(text);
     uint64_t hash;
 
-    buf_init(&text);
     if (text_file_read(o->file, FILE_BYTES_MAX, &text, &error) != 0) {
         buf_clear(&text);
     }
     hash = checksum64(text.data, text.len, 1);
     if (!first && hash == site->hosts_hash) {
-        buf_fini(&text);
         return;
     }
     dns_hosts_init(&hosts);
@@ -121,7 +115,6 @@ static void site_read_hosts(struct dns_server *s, struct dns_site_state *site, b
         dns_hosts_fini(&hosts);
         log_warn(s->log, "not enough memory to read the hosts file", LOG_STR("file", o->file));
     }
-    buf_fini(&text);
 }
 
 void setup_refresh_hosts(struct dns_server *s, struct dns_setup *setup)

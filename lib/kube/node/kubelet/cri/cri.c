@@ -135,16 +135,14 @@ static void call_failed(struct loop_task *t)
 static void call_answer(struct cri_call *c, struct kvs_view response)
 {
     struct cri_result result = {.status = RPC_OK, .text = ""};
-    struct arena arena;
+    ARENA(arena);
 
-    arena_init(&arena, 0);
     result.answer = pbc_unpack(&arena, pbc_method_types(&cri_methods[c->method])->output, response);
     if (result.answer == NULL) {
         result.status = RPC_INTERNAL;
         result.text = "cannot decode the runtime's response";
     }
     call_end(c, &result);
-    arena_fini(&arena);
 }
 
 static void call_send(struct cri_call *c);

@@ -49,32 +49,28 @@ static void call_done(struct rpc_client_call *call,
     struct csi_call *c = container_of(call, struct csi_call, call);
     const ProtobufCMessageDescriptor *type = pbc_method_types(&c->method)->output;
     struct csi_result result = {.status = status, .text = text};
-    struct arena arena;
+    ARENA(arena);
 
-    arena_init(&arena, 0);
     result.answer = status == RPC_OK ? pbc_unpack(&arena, type, response) : NULL;
     if (status == RPC_OK && result.answer == NULL) {
         result = (struct csi_result){.status = RPC_INTERNAL,
                                      .text = "cannot decode the plugin's response"};
     }
     call_end(c, &result);
-    arena_fini(&arena);
 }
 
 static void call_message(struct rpc_client_call *call, struct kvs_view bytes)
 {
     struct csi_call *c = container_of(call, struct csi_call, call);
     const void *message;
-    struct arena arena;
+    ARENA(arena);
 
-    arena_init(&arena, 0);
     message = pbc_unpack(&arena, pbc_method_types(&c->method)->output, bytes);
     if (message != NULL) {
         c->on_message(c->ctx, message);
     } else {
         rpc_client_cancel(call);
     }
-    arena_fini(&arena);
 }
 
 static struct csi_call *
@@ -107,15 +103,13 @@ void csi_call_method(struct csi *csi,
 {
     char path[PATH_MAX_BYTES];
     struct csi_call *c = call_new(method, done, ctx, path);
-    struct buf bytes;
+    BUF(bytes);
 
-    buf_init(&bytes);
     pbc_pack(&bytes, pbc_method_types(&method)->input, request);
     if (bytes.failed ||
         rpc_client_unary(csi->client, &c->call, path, buf_view(&bytes), timeout_ms) != 0) {
         call_fail_later(csi, c);
     }
-    buf_fini(&bytes);
 }
 
 void csi_call(struct csi *csi,

@@ -113,7 +113,7 @@ static void patch_ids(struct kube_edit *e,
     struct kvs_view before = {NULL, 0};
     yyjson_mut_val *ids;
     yyjson_mut_val *annotations;
-    struct buf text;
+    BUF(text);
 
     (void)kube_meta_annotation(node, VIEW_LITERAL(CSI_NODE_IDS), &before);
     ids = ids_of(e, before);
@@ -123,7 +123,6 @@ static void patch_ids(struct kube_edit *e,
             edit_map(e, ids, view_str(members[i].name), view_str(members[i].info.id));
         }
     }
-    buf_init(&text);
     e->failed = kube_json_write_go(&text, ids) != 0 || e->failed;
     if (!e->failed && !view_equal(buf_view(&text), before) &&
         (before.len > 0 || yyjson_mut_obj_size(ids) > 0)) {
@@ -134,7 +133,6 @@ static void patch_ids(struct kube_edit *e,
             edit_put(e, annotations, CSI_NODE_IDS, yyjson_mut_null(e->doc));
         }
     }
-    buf_fini(&text);
 }
 
 static void patch_labels(struct kube_edit *e,

@@ -57,10 +57,9 @@ static void write_text(struct writing *w, const char *text)
 static void write_ids(struct writing *w, const struct device_grant *g)
 {
     struct placed *all;
-    struct buf memory;
+    BUF(memory);
     size_t n;
 
-    buf_init(&memory);
     for (const struct device *d = g->devices; d < g->devices + g->n_devices; d++) {
         for (size_t i = 0; i == 0 || i < d->n_numa_nodes; i++) {
             buf_append(
@@ -86,7 +85,6 @@ static void write_ids(struct writing *w, const struct device_grant *g)
         }
     }
     w->dump.failed = w->dump.failed || memory.failed;
-    buf_fini(&memory);
 }
 
 static void write_response(struct writing *w, struct kvs_view response)
@@ -190,7 +188,7 @@ static int add_devices(struct device_grant *g, struct placed *all, size_t n)
 static int read_response(struct device_grant *g, struct kvs_view text)
 {
     uint8_t *bytes = arena_alloc(&g->arena, text.len / 4 * 3 + 3);
-    struct arena scratch;
+    ARENA(scratch);
     size_t bad_at;
     bool ok;
 
@@ -198,10 +196,8 @@ static int read_response(struct device_grant *g, struct kvs_view text)
         return KVS_E_NOMEM;
     }
     g->response.data = bytes;
-    arena_init(&scratch, 0);
     ok = base64_decode(bytes, text, &g->response.len, &bad_at) &&
          pbc_unpack(&scratch, &dp__container_allocate_response__descriptor, g->response) != NULL;
-    arena_fini(&scratch);
     return ok ? 0 : KVS_E_MALFORMED;
 }
 
@@ -211,10 +207,9 @@ static int read_grant(yyjson_mut_val *entry, struct device_inventory *all)
     const char *container = kube_json_get_str(entry, "ContainerName").data;
     const char *resource = kube_json_get_str(entry, "ResourceName").data;
     struct device_grant *g = NULL;
-    struct buf ids;
+    BUF(ids);
     int err = KVS_E_MALFORMED;
 
-    buf_init(&ids);
     if (uid != NULL && container != NULL && resource != NULL &&
         read_ids(kube_json_get(entry, "DeviceIDs"), &ids)) {
         size_t n = ids.len / sizeof(struct placed);
@@ -231,7 +226,6 @@ static int read_grant(yyjson_mut_val *entry, struct device_inventory *all)
     } else {
         device_grant_free(g);
     }
-    buf_fini(&ids);
     return err;
 }
 

@@ -13,13 +13,12 @@ static void child_end(struct child *c)
 {
     bool is_over = program_written(&c->program) > OUTPUT_MAX;
     struct kvs_error error = {0};
-    struct buf output;
+    BUF(output);
     int err;
 
     list_remove(&c->node);
     loop_timer_stop(&c->deadline);
     loop_timer_stop(&c->size_check);
-    buf_init(&output);
     err = program_finish(&c->program, c->name, is_over ? NULL : &output, &error);
     if (is_over) {
         c->killed = too_much;
@@ -30,7 +29,6 @@ static void child_end(struct child *c)
                        c->killed != NULL ? c->killed : kvs_strerror(err));
     }
     c->done(c, err != 0 ? error.msg : NULL, buf_view(&output));
-    buf_fini(&output);
 }
 
 static void children_reap(void *ctx, int signum)

@@ -46,21 +46,17 @@ static const char *full_name(struct reading *r, const char *image)
         memchr(last != NULL ? last : image, ':', len - (last != NULL ? (size_t)(last - image) : 0));
     bool has_host = memchr(image, '.', first) != NULL || memchr(image, ':', first) != NULL ||
                     (first == strlen("localhost") && memcmp(image, "localhost", first) == 0);
-    struct buf name;
-    const char *made;
+    BUF(name);
 
     r->is_default = !has_host || strncmp(image, "docker.io/", 10) == 0 ||
                     strncmp(image, DEFAULT_REGISTRY "/", sizeof DEFAULT_REGISTRY) == 0;
     len = tag != NULL ? (size_t)(tag - image) : len;
-    buf_init(&name);
     buf_printf(&name, "%s%.*s",
                has_host        ? ""
                : slash != NULL ? "docker.io/"
                                : "docker.io/library/",
                (int)len, image);
-    made = name.failed ? NULL : copy(r, buf_view(&name));
-    buf_fini(&name);
-    return made;
+    return name.failed ? NULL : copy(r, buf_view(&name));
 }
 
 /* "https://index.docker.io/v1/" is the same as "index.docker.io". */
@@ -117,10 +113,9 @@ bool kubelet_registry_serves(const char *registry, const char *image)
 static void take_auth(struct reading *r, struct kvs_view auth, struct kubelet_credential *to)
 {
     struct kvs_view bytes;
-    struct buf why;
+    BUF(why);
     const char *colon;
 
-    buf_init(&why);
     if (kubelet_decode(r->arena, auth, &bytes, &why) == 0 && bytes.len > 0 &&
         (colon = memchr(bytes.data, ':', bytes.len)) != NULL) {
         size_t user = (size_t)(colon - (const char *)bytes.data);
@@ -128,7 +123,6 @@ static void take_auth(struct reading *r, struct kvs_view auth, struct kubelet_cr
         to->username = copy(r, view_make(bytes.data, user));
         to->password = copy(r, view_make(colon + 1, bytes.len - user - 1));
     }
-    buf_fini(&why);
 }
 
 static void take_credential(struct reading *r, struct kvs_view key, yyjson_mut_val *value)
@@ -184,16 +178,14 @@ static void take_secret(struct reading *r, yyjson_mut_val *secret, const char *n
     yyjson_mut_doc *doc = NULL;
     struct kvs_error error = {0};
     yyjson_mut_val *registries;
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     if (text.len > 0 && kubelet_decode(r->arena, text, &text, &why) == 0 &&
         kube_json_read(text, &limits, kube_json_heap(), &doc, &error) == 0) {
         registries = yyjson_mut_doc_get_root(doc);
         take_registries(r, has_auths ? kube_json_get(registries, "auths") : registries);
     }
     yyjson_mut_doc_free(doc);
-    buf_fini(&why);
 }
 
 int kubelet_credentials(yyjson_mut_val *pod,
@@ -214,15 +206,13 @@ int kubelet_credentials(yyjson_mut_val *pod,
     while (r.err == 0 && (reference = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         struct kvs_view name = kube_json_get_str(reference, "name");
         yyjson_mut_val *secret = NULL;
-        struct buf why;
+        BUF(why);
 
-        buf_init(&why);
         if (objects->find(objects->ctx, KUBELET_SECRET, name, &secret, &why) != 0 ||
             secret == NULL) {
             buf_append_str(missing, missing->len > 0 ? ", " : "");
             buf_append_view(missing, name);
         }
-        buf_fini(&why);
         r.secret = secret;
         take_secret(&r, secret, ".dockerconfigjson", true);
         take_secret(&r, secret, ".dockercfg", false);

@@ -72,9 +72,8 @@ bool kubelet_pull_must_verify(const char *policy,
 static void add_hash(struct kube_edit *e, yyjson_mut_val *to, const struct kubelet_credential *c)
 {
     char hash[CSI_HASH_BYTES];
-    struct buf json;
+    BUF(json);
 
-    buf_init(&json);
     buf_append_str(&json, "{\"username\":");
     kube_json_quote(&json, view_str(c->username));
     buf_append_str(&json, ",\"password\":");
@@ -83,7 +82,6 @@ static void add_hash(struct kube_edit *e, yyjson_mut_val *to, const struct kubel
     csi_hash(buf_view(&json), hash);
     edit_text(e, to, "credentialHash", view_str(hash));
     e->failed = e->failed || json.failed;
-    buf_fini(&json);
 }
 
 yyjson_mut_val *kubelet_puller(struct kube_edit *e, const struct kubelet_credential *c)

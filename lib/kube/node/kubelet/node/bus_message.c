@@ -129,11 +129,9 @@ void bus_write_call(const struct bus_call *call, uint32_t serial, struct buf *to
 {
     char signature[SIGNATURE_BYTES];
     size_t begin = to->len;
-    struct buf fields;
-    struct buf body;
+    BUF(fields);
+    BUF(body);
 
-    buf_init(&fields);
-    buf_init(&body);
     write_body(call, &body, signature);
     /* The fields start at a multiple of eight, so they can be built in a separate buffer. */
     write_text_field(&fields, 0, FIELD_PATH, "o", call->path);
@@ -152,8 +150,6 @@ void bus_write_call(const struct bus_call *call, uint32_t serial, struct buf *to
     write_pad(to, begin, 8);
     buf_append_view(to, buf_view(&body));
     to->failed = to->failed || fields.failed || body.failed;
-    buf_fini(&fields);
-    buf_fini(&body);
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */

@@ -51,10 +51,9 @@ int kubelet_taints_check(const char *list, struct kvs_error *error)
 {
     struct kubelet_variables seen; /* serves as a set */
     struct kubelet_taint taint;
-    struct arena arena;
+    ARENA(arena);
     int err = 0;
 
-    arena_init(&arena, 0);
     seen = kubelet_variables_make(&arena);
     while (err == 0 && kubelet_next_taint(&list, &taint)) {
         struct kvs_view name =
@@ -73,6 +72,5 @@ int kubelet_taints_check(const char *list, struct kvs_error *error)
             kubelet_variables_set(&seen, name, view_str(""));
         }
     }
-    arena_fini(&arena);
     return err;
 }

@@ -28,9 +28,8 @@ static int entry_order(const void *a, const void *b)
 static int print_map(yyjson_mut_val *map, struct arena *arena, struct kvs_view *ret_value)
 {
     struct entry *entries = arena_calloc(arena, yyjson_mut_obj_size(map), sizeof *entries);
-    struct buf out;
+    BUF(out);
     size_t n = 0;
-    int err;
 
     if (entries == NULL) {
         return KVS_E_NOMEM;
@@ -40,16 +39,13 @@ static int print_map(yyjson_mut_val *map, struct arena *arena, struct kvs_view *
         entries[n++].value = kube_json_str(yyjson_mut_obj_iter_get_val(key));
     }
     qsort(entries, n, sizeof *entries, entry_order);
-    buf_init(&out);
     for (size_t i = 0; i < n; i++) {
         buf_append_str(&out, i == 0 ? "" : "\n");
         buf_append_view(&out, entries[i].key);
         buf_append_str(&out, "=");
         kube_quote(&out, entries[i].value);
     }
-    err = out.failed ? KVS_E_NOMEM : arena_copy(arena, buf_view(&out), ret_value);
-    buf_fini(&out);
-    return err;
+    return out.failed ? KVS_E_NOMEM : arena_copy(arena, buf_view(&out), ret_value);
 }
 
 /* Reads one label or annotation; KVS_E_NOT_FOUND if `path` has no subscript. */

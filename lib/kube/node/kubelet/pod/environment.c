@@ -62,11 +62,9 @@ static int name_order(const void *a, const void *b)
 static int report_bad(struct assembly *a, struct source *s)
 {
     struct kvs_view space = namespace_of(a);
-    struct buf text;
-    int err;
+    BUF(text);
 
     qsort(s->bad, s->n_bad, sizeof *s->bad, name_order);
-    buf_init(&text);
     buf_append_str(&text, "Keys [");
     for (size_t i = 0; i < s->n_bad; i++) {
         buf_append_str(&text, i == 0 ? "" : ", ");
@@ -76,11 +74,9 @@ static int report_bad(struct assembly *a, struct source *s)
                "] from the EnvFrom %s %.*s/%.*s were skipped since they are considered invalid "
                "environment variable names.",
                s->kind_name, PRINT_VIEW(space), PRINT_VIEW(s->name));
-    err = text.failed ? KVS_E_NOMEM
-                      : kubelet_warn(&a->warnings, a->arena, "InvalidEnvironmentVariableNames",
-                                     buf_view(&text));
-    buf_fini(&text);
-    return err;
+    return text.failed ? KVS_E_NOMEM
+                       : kubelet_warn(&a->warnings, a->arena, "InvalidEnvironmentVariableNames",
+                                      buf_view(&text));
 }
 
 static int add_entry(struct assembly *a, struct source *s, yyjson_mut_val *key)
@@ -220,13 +216,11 @@ static int find_in_file(struct assembly *a,
 
 static int file_value(struct assembly *a, yyjson_mut_val *reference, struct kvs_view *ret_value)
 {
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     err = a->needs->read_file(a->needs->objects.ctx, reference, &text, a->why);
     err = err != 0 ? err : find_in_file(a, reference, buf_view(&text), ret_value);
-    buf_fini(&text);
     return err;
 }
 

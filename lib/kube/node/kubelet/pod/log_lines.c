@@ -168,16 +168,14 @@ void kubelet_log_lines_last(struct kvs_view end, int64_t lines, size_t most, str
     struct kubelet_log_lines l = {.left_bytes = -1};
     int64_t from = kubelet_log_lines_from_end(end, true, &lines);
     size_t skipped = from > 0 ? (size_t)from : 0;
-    struct buf text;
+    BUF(text);
     size_t len;
 
-    buf_init(&text);
     (void)kubelet_log_lines_feed(&l, view_make((const char *)end.data + skipped, end.len - skipped),
                                  &text);
     len = text.len < most ? text.len : most;
     if (len > 0) {
         buf_append(to, text.data + text.len - len, len);
     }
-    buf_fini(&text);
     kubelet_log_lines_fini(&l);
 }

@@ -108,11 +108,10 @@ static void scan_file(const struct kubelet_manifest_scan *scan, const char *name
     struct kubelet_manifest m = {.doc = NULL};
     struct kvs_error error = {0};
     char path[PATH_MAX];
-    struct buf text;
+    BUF(text);
     int err;
 
     (void)snprintf(path, sizeof path, "%s/%s", scan->directory, name);
-    buf_init(&text);
     err = text_file_read(path, KUBE_JSON_BYTES_MAX, &text, &error);
     if (err == 0) {
         err = manifest_parse(&m, buf_view(&text), &error);
@@ -128,7 +127,6 @@ static void scan_file(const struct kubelet_manifest_scan *scan, const char *name
                  LOG_STR("why", error.msg[0] != '\0' ? error.msg : kvs_strerror(err)));
     }
     yyjson_mut_doc_free(m.doc);
-    buf_fini(&text);
 }
 
 bool kubelet_manifests_scan(const struct kubelet_manifest_scan *scan)

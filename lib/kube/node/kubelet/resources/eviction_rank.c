@@ -139,10 +139,9 @@ int kubelet_eviction_rank(struct kubelet_candidate *candidates,
                           enum kubelet_signal signal,
                           bool own_image_disk)
 {
-    struct arena arena;
+    ARENA(arena);
     struct rank *ranks;
 
-    arena_init(&arena, 0);
     ranks = arena_calloc(&arena, n, sizeof *ranks);
     for (size_t i = 0; i < n && ranks != NULL; i++) {
         ranks[i] = rank_of(&candidates[i], signal, own_image_disk, &arena);
@@ -154,7 +153,6 @@ int kubelet_eviction_rank(struct kubelet_candidate *candidates,
     for (size_t i = 0; i < n && ranks != NULL; i++) {
         candidates[i] = ranks[i].candidate;
     }
-    arena_fini(&arena);
     return ranks == NULL ? KVS_E_NOMEM : 0;
 }
 
@@ -270,10 +268,9 @@ static bool exceeds_total(const struct kubelet_candidate *c, struct buf *to)
     struct use use = use_of(c, true, true);
     const struct kube_amount *limit;
     struct kube_amounts limits;
-    struct arena arena;
+    ARENA(arena);
     bool exceeds;
 
-    arena_init(&arena, 0);
     limits = kube_amounts_of_pod(&arena, c->pod, "limits", false);
     limit = kube_amounts_find(&limits, VIEW_LITERAL("ephemeral-storage"));
     exceeds = limit != NULL && (int64_t)use.bytes > kube_quantity_value(&limit->value);
@@ -283,7 +280,6 @@ static bool exceeds_total(const struct kubelet_candidate *c, struct buf *to)
         kube_amount_print(&limit->value, to);
         buf_append_str(to, ". ");
     }
-    arena_fini(&arena);
     return exceeds;
 }
 

@@ -23,18 +23,16 @@ static void add_pages(const struct kubelet_capacity *capacity, struct kube_amoun
         const struct kubelet_page_pool *pool = &capacity->pools[i];
         const struct kube_quantity size = bytes(pool->page_bytes);
         struct kvs_view name = {0};
-        struct buf text;
+        BUF(text);
 
         if (pool->page_bytes == 2 << 20 || pool->page_bytes == 1 << 30) {
             *(pool->page_bytes == 2 << 20 ? &of_2_mib : &of_1_gib) = pool->total_bytes;
             continue;
         }
-        buf_init(&text);
         buf_append_str(&text, "hugepages-");
         kube_amount_print(&size, &text);
         to->failed =
             to->failed || text.failed || arena_copy(to->arena, buf_view(&text), &name) != 0;
-        buf_fini(&text);
         kube_amounts_add(to, name, bytes(pool->total_bytes));
     }
     kube_amounts_add(to, VIEW_LITERAL("hugepages-1Gi"), bytes(of_1_gib));

@@ -151,15 +151,13 @@ static int64_t memory_share(yyjson_mut_val *pod)
                yyjson_mut_arr_size(kube_json_get(spec, "initContainers"));
     int64_t rest = value_in(pod_level(pod, "requests"), "memory");
     struct kube_amounts requests;
-    struct arena arena;
+    ARENA(arena);
 
     if (rest == 0 || n == 0) {
         return 0;
     }
-    arena_init(&arena, 0);
     requests = kube_amounts_of_containers(&arena, spec, "requests");
     rest -= kubelet_request_of(&requests, view_str("memory"));
-    arena_fini(&arena);
     return rest > 0 ? rest / (int64_t)n : 0;
 }
 

@@ -65,12 +65,11 @@ void kubelet_usage_cgroup(int version,
 {
     const struct source *all = sources[version - 1];
     const char *loaded = "";
-    struct buf text;
+    BUF(text);
     uint64_t quota;
     bool is_limited;
 
     *ret_usage = (struct kubelet_cgroup_usage){0};
-    buf_init(&text);
     load(read_file, ctx, &all[KUBELET_CGROUP_VALUES], &text);
     is_limited = find_number(&text, &all[KUBELET_CGROUP_VALUES], &quota);
     for (size_t i = is_limited ? 0 : KUBELET_CACHE_BYTES; i < KUBELET_CGROUP_VALUES; i++) {
@@ -80,7 +79,6 @@ void kubelet_usage_cgroup(int version,
         }
         ret_usage->is_known[i] = find_number(&text, &all[i], &ret_usage->values[i]);
     }
-    buf_fini(&text);
 }
 
 /* "ID", "crio-ID", "cri-containerd-ID.scope", "docker-ID.scope"; not CRI-O's monitor beside it. */

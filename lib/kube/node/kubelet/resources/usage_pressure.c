@@ -38,9 +38,8 @@ void kubelet_usage_pressure(kubelet_cgroup_read_fn *read_file,
                             struct kubelet_psi ret[KUBELET_PSI_COUNT])
 {
     static const char *const files[] = {"cpu.pressure", "memory.pressure", "io.pressure"};
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     for (size_t i = 0; i < KUBELET_PSI_COUNT; i++) {
         ret[i] = (struct kubelet_psi){0};
         buf_clear(&text);
@@ -52,5 +51,4 @@ void kubelet_usage_pressure(kubelet_cgroup_read_fn *read_file,
             (void)read_stall((const char *)text.data, "full", &ret[i].full);
         }
     }
-    buf_fini(&text);
 }

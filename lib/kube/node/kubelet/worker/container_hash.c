@@ -26,10 +26,8 @@ uint32_t kubelet_dump_hash(const char *dump)
 bool kubelet_container_hash(yyjson_mut_val *container, char ret_hash[KUBELET_HASH_BYTES])
 {
     uint32_t hash = UINT32_C(2166136261);
-    struct buf json;
-    bool ok;
+    BUF(json);
 
-    buf_init(&json);
     buf_append_str(&json, "{\"image\":");
     buf_append_json(&json, kube_json_get_str(container, "image"));
     buf_append_str(&json, ",\"name\":");
@@ -43,9 +41,7 @@ bool kubelet_container_hash(yyjson_mut_val *container, char ret_hash[KUBELET_HAS
         hash_add(&hash, number);
     }
     (void)snprintf(ret_hash, KUBELET_HASH_BYTES, "%" PRIx32, hash);
-    ok = !json.failed;
-    buf_fini(&json);
-    return ok;
+    return !json.failed;
 }
 
 bool kubelet_container_has_hash(yyjson_mut_val *container, const char *hash)

@@ -80,16 +80,14 @@ void kubelet_http_get_init(struct kubelet_http_get *g,
 {
     struct kvs_view path = kube_json_get_str(action, "path");
     struct kube_url url = {.path = path};
-    struct buf why;
+    BUF(why);
     bool is_url;
 
     *g = (struct kubelet_http_get){
         .port = port, .tls = kube_json_is(action, "scheme", "HTTPS"), .is_hook = is_hook};
     (void)snprintf(g->host, sizeof g->host, "%s", host);
     buf_init(&g->target);
-    buf_init(&why);
     is_url = path.len > 0 && kube_url_parse(path, &url, &why);
-    buf_fini(&why);
     if (!begins_with_slash(url.path)) {
         buf_append_u8(&g->target, '/');
     }
@@ -358,15 +356,13 @@ enum kubelet_redirect kubelet_http_get_redirect(struct kubelet_http_get *g,
 {
     bool redirects = (status >= 301 && status <= 303) || status == 307 || status == 308;
     struct kube_url url;
-    struct buf reason;
+    BUF(reason);
     bool is_url;
 
     if (!redirects || location.len == 0) {
         return KUBELET_REDIRECT_NONE;
     }
-    buf_init(&reason);
     is_url = kube_url_parse(location, &url, &reason);
-    buf_fini(&reason);
     if (!is_url) {
         buf_append_str(why, "failed to parse Location header ");
         kube_quote(why, location);

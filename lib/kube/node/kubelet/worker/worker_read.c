@@ -117,12 +117,11 @@ static const char *read_mounts(yyjson_mut_val *container, bool recursive, struct
 {
     yyjson_mut_val *mounts = kube_json_get(container, "volumeMounts");
     const char *text = NULL;
-    struct buf json;
+    BUF(json);
 
     if (yyjson_mut_arr_size(mounts) == 0) {
         return NULL;
     }
-    buf_init(&json);
     JSON_EACH(mount, mounts) {
         buf_append_str(&json, json.len == 0 ? "[{\"mountPath\":" : ",{\"mountPath\":");
         buf_append_json(&json, kube_json_get_str(mount, "mountPath"));
@@ -138,7 +137,6 @@ static const char *read_mounts(yyjson_mut_val *container, bool recursive, struct
     if (!json.failed) {
         text = room_text(r, buf_view(&json));
     }
-    buf_fini(&json);
     return text;
 }
 
@@ -289,14 +287,12 @@ static void take_terminated(struct kubelet_run *run, yyjson_mut_val *terminated)
 
 static void take_user(struct kubelet_run *run, yyjson_mut_val *user)
 {
-    struct buf json;
+    BUF(json);
 
-    buf_init(&json);
     if (user != NULL && kube_json_write(&json, user) == 0) {
         buf_append_u8(&json, 0);
         worker_set_text(&run->user, json.failed ? NULL : (const char *)json.data);
     }
-    buf_fini(&json);
 }
 
 /* A container that was waiting starts its wait again. */
@@ -463,9 +459,8 @@ static void update_gates(struct kubelet_worker *w, yyjson_mut_val *pod)
 {
     yyjson_mut_val *gates = kube_json_get(kube_json_get(pod, "spec"), "readinessGates");
     const char *before = w->closed_gates != NULL ? w->closed_gates : "";
-    struct buf closed;
+    BUF(closed);
 
-    buf_init(&closed);
     write_closed_gates(gates, kube_json_get(pod, "status"), &closed);
     if (!view_equal_str(buf_view(&closed), before)) {
         buf_append_u8(&closed, 0);
@@ -474,7 +469,6 @@ static void update_gates(struct kubelet_worker *w, yyjson_mut_val *pod)
             w->changed = w->changed || w->containers_ready;
         }
     }
-    buf_fini(&closed);
 }
 
 /* --- the pod ---------------------------------------------------------------------------------- */

@@ -80,13 +80,12 @@ void kubelet_worker_reconcile(struct kubelet_worker *w,
 {
     const struct kube_json_limits limits = kube_json_limits_default();
     yyjson_mut_doc *doc = NULL;
-    struct buf patch;
+    BUF(patch);
 
     w->scheduled_known = is_scheduled(status);
     if (w->changed) {
         return;
     }
-    buf_init(&patch);
     worker_write_status(w, w->uid, runtime, host_ip, &patch);
     if (!patch.failed &&
         kube_json_read(buf_view(&patch), &limits, kube_json_heap(), &doc, NULL) == 0 &&
@@ -96,7 +95,6 @@ void kubelet_worker_reconcile(struct kubelet_worker *w,
         w->report_ms = now_ms + WORKER_SYNC_MS; /* the watch may only lag behind our own report */
     }
     yyjson_mut_doc_free(doc);
-    buf_fini(&patch);
 }
 
 void kubelet_worker_reported(struct kubelet_worker *w, unsigned code, int64_t now_ms)

@@ -14,17 +14,15 @@ enum { MESSAGES_MAX = 12 * 1024 }; /* of all containers of a pod together */
 static void write_cut(struct buf *to, const char *text, size_t bytes_max)
 {
     struct kvs_view cut = text != NULL ? view_make(text, strnlen(text, bytes_max)) : view_str("");
-    struct buf repaired;
+    BUF(repaired);
 
     if (utf8_is_valid(cut)) {
         buf_append_json(to, cut);
         return;
     }
-    buf_init(&repaired);
     utf8_append_valid(&repaired, cut);
     buf_append_json(to, buf_view(&repaired));
     to->failed = to->failed || repaired.failed;
-    buf_fini(&repaired);
 }
 
 static void write_text(struct buf *to, const char *text)
@@ -335,9 +333,8 @@ static void write_readiness(const struct kubelet_worker *w, const char *over, st
     struct condition containers = {"ContainersReady", w->containers_ready,
                                    w->since.containers_ready_ms, over, NULL};
     struct condition ready;
-    struct buf unready;
+    BUF(unready);
 
-    buf_init(&unready);
     if (!containers.is && over == NULL) {
         write_names(w, false, &unready);
         containers.reason = "ContainersNotReady";
@@ -351,23 +348,20 @@ static void write_readiness(const struct kubelet_worker *w, const char *over, st
     }
     write_condition(w->generation, &ready, to);
     write_condition(w->generation, &containers, to);
-    buf_fini(&unready);
 }
 
 static void write_initialized(const struct kubelet_worker *w, bool succeeded, struct buf *to)
 {
     struct condition c = {"Initialized", w->initialized, w->since.initialized_ms,
                           succeeded ? "PodCompleted" : NULL, NULL};
-    struct buf incomplete;
+    BUF(incomplete);
 
-    buf_init(&incomplete);
     if (!c.is) {
         write_names(w, true, &incomplete);
         c.reason = "ContainersNotInitialized";
         c.message = incomplete.failed ? NULL : (const char *)incomplete.data;
     }
     write_condition(w->generation, &c, to);
-    buf_fini(&incomplete);
 }
 
 static void write_restarting(const struct kubelet_worker *w, const char *over, struct buf *to)

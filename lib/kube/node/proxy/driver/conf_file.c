@@ -20,14 +20,10 @@ static int file_fail(const char *path, int why, struct kvs_error *error)
 
 static bool file_says(const char *path, struct kvs_view text)
 {
-    struct buf there;
-    bool is_so;
+    BUF(there);
 
-    buf_init(&there);
-    is_so = text_file_read(path, FILE_BYTES_MAX, &there, NULL) == 0 &&
-            view_equal(buf_view(&there), text);
-    buf_fini(&there);
-    return is_so;
+    return text_file_read(path, FILE_BYTES_MAX, &there, NULL) == 0 &&
+           view_equal(buf_view(&there), text);
 }
 
 int conf_file_write(const char *folder,

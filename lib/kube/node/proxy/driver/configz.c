@@ -23,9 +23,8 @@ static void put_duration(struct kube_edit *e, yyjson_mut_val *object, const char
 static void put_pods(struct kube_edit *e, yyjson_mut_val *root, const struct proxy_settings *s)
 {
     char range[KUBE_IP_TEXT_MAX];
-    struct buf all;
+    BUF(all);
 
-    buf_init(&all);
     for (int six = 0; six < 2; six++) {
         if (s->pods.has[six]) {
             (void)kube_ip_range_print(&s->pods.of[six], range);
@@ -34,7 +33,6 @@ static void put_pods(struct kube_edit *e, yyjson_mut_val *root, const struct pro
     }
     e->failed = e->failed || all.failed;
     edit_text(e, root, "clusterCIDR", buf_view(&all));
-    buf_fini(&all);
 }
 
 static void

@@ -65,16 +65,14 @@ static void driver_failed(struct proxy_driver *d, const char *why)
 /* Called after the rules are written, so that no traffic arrives before it can be handled. */
 static void driver_announce(struct proxy_driver *d)
 {
-    struct buf ips;
+    BUF(ips);
 
-    buf_init(&ips);
     proxy_world_announced(&d->world, &ips);
     if (ips.failed || proxy_announcer_set(d->announcer, (const void *)ips.data,
                                           ips.len / sizeof(struct kube_ip)) != 0) {
         log_warn(d->options.log,
                  "out of memory; still announcing the previous load balancer addresses");
     }
-    buf_fini(&ips);
 }
 
 /* Call when the kernel's rules match the last script. */
@@ -224,15 +222,13 @@ static bool driver_may_write(const struct proxy_driver *d)
 static void driver_work(struct loop_hook *hook)
 {
     struct proxy_driver *d = container_of(hook, struct proxy_driver, hook);
-    struct arena arena;
+    ARENA(arena);
     int err;
 
     if (!driver_knows_pods(d) || !driver_may_write(d)) {
         return;
     }
-    arena_init(&arena, 0);
     err = driver_script(d, &arena);
-    arena_fini(&arena);
     proxy_latency_begin(&d->latency);
     if (err != 0) {
         driver_failed(d, kvs_strerror(err));

@@ -24,17 +24,13 @@ static int forward_list(bool is_six, struct buf *ret_rules, struct kvs_error *er
 static int forward_change(bool is_six, struct buf *rules, struct kvs_error *error)
 {
     const char *const argv[] = {forward_restores[is_six], "-w", "5", "--noflush", NULL};
-    struct buf script;
-    int err;
+    BUF(script);
 
-    buf_init(&script);
     buf_append_str(&script, "*filter\n");
     buf_append_view(&script, buf_view(rules));
     buf_append_str(&script, "COMMIT\n");
-    err = script.failed || rules->failed ? KVS_E_NOMEM
-                                         : program_run(argv, buf_view(&script), NULL, error);
-    buf_fini(&script);
-    return err;
+    return script.failed || rules->failed ? KVS_E_NOMEM
+                                          : program_run(argv, buf_view(&script), NULL, error);
 }
 
 /* Appends the rules for one family that are not in `there`. */
@@ -56,12 +52,10 @@ static void forward_lacking(const struct kube_ip_range *pods, const char *there,
 
 int forward_accept(const struct proxy_ranges *pods, struct kvs_error *error)
 {
-    struct buf there;
-    struct buf rules;
+    BUF(there);
+    BUF(rules);
     int err = 0;
 
-    buf_init(&there);
-    buf_init(&rules);
     for (int six = 0; six < 2 && err == 0; six++) {
         buf_clear(&there);
         buf_clear(&rules);
@@ -72,19 +66,15 @@ int forward_accept(const struct proxy_ranges *pods, struct kvs_error *error)
             err = rules.len > 0 ? forward_change(six != 0, &rules, error) : 0;
         }
     }
-    buf_fini(&there);
-    buf_fini(&rules);
     return err;
 }
 
 void forward_clean(void)
 {
     struct kvs_error error;
-    struct buf there;
-    struct buf rules;
+    BUF(there);
+    BUF(rules);
 
-    buf_init(&there);
-    buf_init(&rules);
     for (int six = 0; six < 2; six++) {
         buf_clear(&there);
         buf_clear(&rules);
@@ -103,6 +93,4 @@ void forward_clean(void)
             (void)forward_change(six != 0, &rules, &error); /* they are gone already */
         }
     }
-    buf_fini(&there);
-    buf_fini(&rules);
 }

@@ -33,10 +33,9 @@ int iptables_try(const struct proxy_mode *mode,
                  struct kvs_error *error)
 {
     static const struct proxy_found nothing = {0};
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     ipt_script(mode->chains, NULL, 0, is_six, settings, &nothing, &text);
     buf_append_u8(&text, '\0');
     err =
@@ -44,7 +43,6 @@ int iptables_try(const struct proxy_mode *mode,
     if (err == 0) {
         err = iptables_save(is_six, "nat", &text, error);
     }
-    buf_fini(&text);
     return err;
 }
 
@@ -131,14 +129,10 @@ static bool chain_has(bool is_six, const char *table, const char *chain, const c
     const char *const argv[] = {
         is_six ? "ip6tables" : "iptables", LOCK_WAIT, "-t", table, "-S", chain, NULL};
     struct kvs_error error;
-    struct buf text;
-    bool has;
+    BUF(text);
 
-    buf_init(&text);
-    has = program_run(argv, view_make("", 0), &text, &error) == 0 &&
-          memmem(text.data, text.len, what, strlen(what)) != NULL;
-    buf_fini(&text);
-    return has;
+    return program_run(argv, view_make("", 0), &text, &error) == 0 &&
+           memmem(text.data, text.len, what, strlen(what)) != NULL;
 }
 
 bool iptables_has(bool is_six, const char *chain, const char *what)
@@ -170,14 +164,10 @@ static bool chain_goes(const char *table, struct kvs_view chain, struct kept now
 static bool table_says(bool is_six, const char *table, const char *what)
 {
     struct kvs_error error;
-    struct buf saved;
-    bool says;
+    BUF(saved);
 
-    buf_init(&saved);
-    says = iptables_save(is_six, table, &saved, &error) == 0 && saved.len > 0 &&
+    return iptables_save(is_six, table, &saved, &error) == 0 && saved.len > 0 &&
            memmem(saved.data, saved.len, what, strlen(what)) != NULL;
-    buf_fini(&saved);
-    return says;
 }
 
 /* True for the lines of a listing that an empty table of iptables has. */
@@ -206,11 +196,10 @@ static void remove_if_empty(bool is_six, const char *table)
     struct kvs_error error;
     struct kvs_view text;
     struct kvs_view line;
-    struct buf listing;
+    BUF(listing);
     char command[64];
     bool is_empty;
 
-    buf_init(&listing);
     (void)snprintf(command, sizeof command, "list table %s %s", family, table);
     is_empty = !table_says(is_six, table, "\n-A ") &&
                nft_run(is_six, false, command, &listing, &error) == 0 && !listing.failed;
@@ -220,17 +209,15 @@ static void remove_if_empty(bool is_six, const char *table)
     }
     (void)snprintf(command, sizeof command, "delete table %s %s", family, table);
     (void)(is_empty && nft_run(is_six, false, command, NULL, &error) == 0);
-    buf_fini(&listing);
 }
 
 /* Appends commands that remove a table's chains and the jumps to them. False: there are none. */
 static bool clean_script(struct kvs_view saved, const char *table, struct kept now, struct buf *to)
 {
     struct kvs_view line;
-    struct buf last;
+    BUF(last);
     bool has_any;
 
-    buf_init(&last);
     while (words_line(&saved, &line)) {
         const char *text = line.data;
         const char *target = memmem(text, line.len, "-j KUBE-", 8);
@@ -249,18 +236,15 @@ static bool clean_script(struct kvs_view saved, const char *table, struct kept n
     has_any = last.len > 0;
     buf_append_view(to, buf_view(&last));
     to->failed = to->failed || last.failed;
-    buf_fini(&last);
     return has_any;
 }
 
 static void clean_table(bool is_six, const char *table, struct kept now)
 {
     struct kvs_error error;
-    struct buf saved;
-    struct buf script;
+    BUF(saved);
+    BUF(script);
 
-    buf_init(&saved);
-    buf_init(&script);
     buf_printf(&script, "*%s\n", table);
     if (iptables_save(is_six, table, &saved, &error) == 0 &&
         clean_script(buf_view(&saved), table, now, &script)) {
@@ -271,8 +255,6 @@ static void clean_table(bool is_six, const char *table, struct kept now)
             remove_if_empty(is_six, table);
         }
     }
-    buf_fini(&script);
-    buf_fini(&saved);
 }
 
 void iptables_clean(unsigned now, bool is_final)

@@ -99,18 +99,16 @@ static void line_expand(const struct proxy_settings *settings,
 
 static int addresses_clear(struct proxy_kernel *k, bool is_six, struct buf *added)
 {
-    struct buf listed;
+    BUF(listed);
     int err;
 
     ip_list_sort(added);
-    buf_init(&listed);
     err = device_list(&k->device, is_six, &listed);
     for (size_t i = 0; i < listed.len / sizeof(struct kube_ip) && err == 0; i++) {
         const struct kube_ip *ip = &((const struct kube_ip *)(void *)listed.data)[i];
 
         err = ip_list_has(added, ip) ? 0 : device_drop(&k->device, ip);
     }
-    buf_fini(&listed);
     return err;
 }
 
@@ -119,10 +117,9 @@ run_addresses(struct proxy_kernel *k, bool is_six, struct kvs_view text, struct 
 {
     bool is_anew = false;
     struct kvs_view line;
-    struct buf added;
+    BUF(added);
     int err = 0;
 
-    buf_init(&added);
     while (err == 0 && words_line(&text, &line)) {
         struct kvs_view verb;
         struct kvs_view word;
@@ -141,7 +138,6 @@ run_addresses(struct proxy_kernel *k, bool is_six, struct kvs_view text, struct 
     if (err == 0 && is_anew) {
         err = addresses_clear(k, is_six, &added);
     }
-    buf_fini(&added);
     return err == 0 ? 0 : kernel_fail(device_name, err, error);
 }
 
@@ -158,19 +154,15 @@ static int run_sets(struct kvs_view text, struct kvs_error *error)
 static int
 run_rules(bool is_six, struct kvs_view head, struct kvs_view text, struct kvs_error *error)
 {
-    struct buf script;
-    int err;
+    BUF(script);
 
-    buf_init(&script);
     buf_append_view(&script, head);
     buf_append_str(&script, "\n");
     buf_append_view(&script, text);
     buf_append(&script, "COMMIT\n", 8);
-    err = script.failed ? KVS_E_NOMEM
-                        : (buf_append_u8(&script, '\0'),
-                           iptables_restore(is_six, false, (const char *)script.data, error));
-    buf_fini(&script);
-    return err;
+    return script.failed ? KVS_E_NOMEM
+                         : (buf_append_u8(&script, '\0'),
+                            iptables_restore(is_six, false, (const char *)script.data, error));
 }
 
 static int run_part(struct proxy_kernel *k,
@@ -191,14 +183,13 @@ kernel_run(struct proxy_kernel *k, bool is_six, const char *script, struct kvs_e
     struct kvs_view text = view_str(script);
     struct kvs_view head = {0};
     struct kvs_view line;
-    struct buf part;
+    BUF(part);
     int err = 0;
 
     if (strstr(script, "\nanew\n") != NULL) {
         err = ip_list_of_node(device_name, is_six, &k->own[is_six]);
         err = err == 0 ? 0 : kernel_fail("this node's addresses", err, error);
     }
-    buf_init(&part);
     while (err == 0 && words_line(&text, &line)) {
         if (head.len == 0) {
             head = line;
@@ -210,7 +201,6 @@ kernel_run(struct proxy_kernel *k, bool is_six, const char *script, struct kvs_e
             head = view_make(NULL, 0);
         }
     }
-    buf_fini(&part);
     return err;
 }
 
@@ -226,14 +216,10 @@ kernel_find(struct proxy_kernel *k, bool is_six, struct arena *arena, struct pro
 /* Node ports are set up for each node address, and those can change. */
 static bool own_is_same(const struct proxy_kernel *k, bool is_six)
 {
-    struct buf own;
-    bool is_same;
+    BUF(own);
 
-    buf_init(&own);
-    is_same = ip_list_of_node(device_name, is_six, &own) != 0 ||
-              view_equal(buf_view(&own), buf_view(&k->own[is_six]));
-    buf_fini(&own);
-    return is_same;
+    return ip_list_of_node(device_name, is_six, &own) != 0 ||
+           view_equal(buf_view(&own), buf_view(&k->own[is_six]));
 }
 
 static bool kernel_stands(struct proxy_kernel *k, struct kvs_error *why)
@@ -422,11 +408,9 @@ static bool clean_has_balancer(const struct virtual_server *s)
 /* Removes servers at the interface's addresses and in our sets. Others may not be ours. */
 static void clean_servers(struct virtual_link *v, struct device *d, bool is_six)
 {
-    struct buf servers;
-    struct buf ips;
+    BUF(servers);
+    BUF(ips);
 
-    buf_init(&servers);
-    buf_init(&ips);
     if (virtual_list(v, is_six, &servers) == 0 && device_list(d, is_six, &ips) == 0) {
         ip_list_sort(&ips);
         for (size_t i = 0; i < servers.len / sizeof(struct virtual_server); i++) {
@@ -438,8 +422,6 @@ static void clean_servers(struct virtual_link *v, struct device *d, bool is_six)
             }
         }
     }
-    buf_fini(&ips);
-    buf_fini(&servers);
 }
 
 static void clean_sets(void)
@@ -448,9 +430,8 @@ static void clean_sets(void)
     struct kvs_error error;
     struct kvs_view text;
     struct kvs_view line;
-    struct buf names;
+    BUF(names);
 
-    buf_init(&names);
     if (program_run(list, view_make("", 0), &names, &error) == 0) {
         text = buf_view(&names);
         while (words_line(&text, &line)) {
@@ -463,7 +444,6 @@ static void clean_sets(void)
             }
         }
     }
-    buf_fini(&names);
 }
 
 /* The interface shows that this mode was used. The iptables mode's cleanup removes the chains. */

@@ -23,20 +23,16 @@ static int kernel_try(bool is_six, const struct proxy_settings *settings, struct
     static const struct proxy_found nothing = {.remove_all = true};
     const char *family = is_six ? "ip6" : "ip";
     const char *ip = is_six ? "fd00::1" : "10.0.0.1";
-    struct buf script;
-    int err;
+    BUF(script);
 
-    buf_init(&script);
     proxy_nftables.script(NULL, 0, is_six, settings, &nothing, &script);
     buf_printf(&script,
                "add rule %s kube-proxy services meta l4proto tcp dnat %s to numgen random mod 2 "
                "map { 0 : %s . 80, 1 : %s . 81 }\n",
                family, family, ip, ip);
     buf_append_u8(&script, '\0');
-    err =
-        script.failed ? KVS_E_NOMEM : nft_run(is_six, true, (const char *)script.data, NULL, error);
-    buf_fini(&script);
-    return err;
+    return script.failed ? KVS_E_NOMEM
+                         : nft_run(is_six, true, (const char *)script.data, NULL, error);
 }
 
 static void kernel_close(struct proxy_kernel *k)
@@ -133,16 +129,14 @@ static int kernel_list(bool is_six,
                        size_t *ret_n)
 {
     struct kvs_error error;
-    struct buf listing;
+    BUF(listing);
     char *text;
 
-    buf_init(&listing);
     if (nft_run(is_six, false, command, &listing, &error) != 0) {
         buf_clear(&listing); /* nothing to list */
     }
     buf_append_u8(&listing, '\0');
     text = listing.failed ? NULL : arena_strndup(arena, (const char *)listing.data, listing.len);
-    buf_fini(&listing);
     *ret_names = text == NULL
                      ? NULL
                      : arena_calloc(arena, listing_names(text, what, NULL), sizeof **ret_names);

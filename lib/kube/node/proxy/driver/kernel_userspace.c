@@ -192,10 +192,9 @@ kernel_prepare(struct proxy_kernel *k, bool is_six, struct buf *script, struct k
     struct kvs_view text = buf_view(script);
     struct kvs_view line;
     bool is_ours = false;
-    struct buf rest;
+    BUF(rest);
     int err = 0;
 
-    buf_init(&rest);
     while (err == 0 && words_line(&text, &line)) {
         if (view_equal_str(line, "*listeners")) {
             is_ours = true;
@@ -217,7 +216,6 @@ kernel_prepare(struct proxy_kernel *k, bool is_six, struct buf *script, struct k
         error->code = err;
         (void)snprintf(error->msg, sizeof error->msg, "%s", kvs_strerror(err));
     }
-    buf_fini(&rest);
     return err;
 }
 

@@ -84,10 +84,9 @@ static int bridges_remove(bool is_configured)
     char room[NETLINK_MESSAGE_BYTES];
     const struct link *all;
     struct device d;
-    struct buf links;
+    BUF(links);
     int why = device_open(&d, "cni0");
 
-    buf_init(&links);
     if (why == 0) {
         why = netlink_ask(
             &d.netlink,
@@ -102,7 +101,6 @@ static int bridges_remove(bool is_configured)
             why = bridge_remove(&d, &all[i], all, n);
         }
     }
-    buf_fini(&links);
     device_close(&d);
     return why;
 }

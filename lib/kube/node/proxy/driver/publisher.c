@@ -44,13 +44,12 @@ void proxy_publisher_send(struct proxy_publisher *p, const struct pod_published 
                                          .wait_for_ready = true};
     struct publisher_request *r;
     char path[PATH_BYTES];
-    struct buf body;
+    BUF(body);
 
     if (p->request != NULL && pod_published_equal(&p->request->published, published)) {
         return;
     }
     proxy_publisher_fini(p);
-    buf_init(&body);
     pod_published_patch(published, &body);
     (void)snprintf(path, sizeof path, "/api/v1/nodes/%s", p->node);
     question.path = view_str(path);
@@ -65,7 +64,6 @@ void proxy_publisher_send(struct proxy_publisher *p, const struct pod_published 
             kvs_free(r);
         }
     }
-    buf_fini(&body);
 }
 
 void proxy_publisher_fini(struct proxy_publisher *p)

@@ -73,10 +73,9 @@ static int server_settle(struct servers *all,
                          size_t n,
                          bool *is_there)
 {
-    struct buf listed;
+    BUF(listed);
     int err;
 
-    buf_init(&listed);
     err = virtual_list_targets(&all->link, s, &listed);
     for (size_t i = 0; i < listed.len / sizeof(struct virtual_target) && err == 0; i++) {
         const struct virtual_target *t = &((const struct virtual_target *)(void *)listed.data)[i];
@@ -91,7 +90,6 @@ static int server_settle(struct servers *all,
     for (size_t i = 0; i < n && err == 0; i++) {
         err = is_there[i] ? 0 : virtual_add_target(&all->link, s, &wanted[i]);
     }
-    buf_fini(&listed);
     return err;
 }
 
@@ -160,10 +158,9 @@ static bool server_is_excluded(const struct proxy_ipvs_settings *s, const struct
 static int servers_clear(struct servers *all, bool is_six, struct buf *served)
 {
     size_t size = sizeof(struct virtual_server);
-    struct buf listed;
+    BUF(listed);
     int err;
 
-    buf_init(&listed);
     err = virtual_list(&all->link, is_six, &listed);
     if (served->len > 0) {
         qsort(served->data, served->len / size, size, server_compare);
@@ -177,18 +174,16 @@ static int servers_clear(struct servers *all, bool is_six, struct buf *served)
             err = virtual_remove(&all->link, s);
         }
     }
-    buf_fini(&listed);
     return err;
 }
 
 int servers_run(struct servers *all, bool is_six, struct kvs_view text, struct kvs_error *error)
 {
     bool is_anew = false;
-    struct buf served;
+    BUF(served);
     struct kvs_view line;
     int err = 0;
 
-    buf_init(&served);
     while (err == 0 && words_line(&text, &line)) {
         if (view_equal_str(line, "anew")) {
             is_anew = true;
@@ -207,7 +202,6 @@ int servers_run(struct servers *all, bool is_six, struct kvs_view text, struct k
         err = servers_clear(all, is_six, &served);
         err = err == 0 ? 0 : servers_fail("removing old virtual servers", err, error);
     }
-    buf_fini(&served);
     return err == 0 ? 0 : error->code;
 }
 
@@ -218,9 +212,8 @@ void servers_drain(struct servers *all)
     buf_init(&all->draining);
     for (size_t i = 0; i < before.len / sizeof(struct virtual_server); i++) {
         const struct virtual_server *s = &((const struct virtual_server *)(void *)before.data)[i];
-        struct buf listed;
+        BUF(listed);
 
-        buf_init(&listed);
         if (virtual_list_targets(&all->link, s, &listed) == 0) {
             for (size_t j = 0; j < listed.len / sizeof(struct virtual_target); j++) {
                 const struct virtual_target *t =
@@ -231,7 +224,6 @@ void servers_drain(struct servers *all)
                 }
             }
         }
-        buf_fini(&listed);
     }
     buf_fini(&before);
 }

@@ -222,11 +222,10 @@ static void neighbours_sort(struct buf *all)
 static int vxlan_settle(struct device *d, const struct pod_network_plan *plan)
 {
     struct neighbours there = {.index = d->index};
-    struct buf wanted;
+    BUF(wanted);
     int err;
 
     buf_init(&there.all);
-    buf_init(&wanted);
     for (size_t i = 0; i < plan->n_routes; i++) {
         const struct pod_route *r = &plan->routes[i];
 
@@ -247,7 +246,6 @@ static int vxlan_settle(struct device *d, const struct pod_network_plan *plan)
     err = err != 0 ? err : neighbours_change(d, &there.all, &wanted, false);
     err = err != 0 ? err : neighbours_change(d, &wanted, &there.all, true);
     buf_fini(&there.all);
-    buf_fini(&wanted);
     return err;
 }
 

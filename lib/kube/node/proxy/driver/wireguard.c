@@ -42,7 +42,7 @@ static int key_make(const char *folder, const char *path)
 static int key_read(const char *folder, struct pod_key *ret_key, struct kvs_error *error)
 {
     char path[PATH_MAX];
-    struct buf text;
+    BUF(text);
     int err = snprintf(path, sizeof path, "%s/private.key", folder) >= PATH_MAX ? ENAMETOOLONG
               : access(path, F_OK) != 0 ? key_make(folder, path)
                                         : 0;
@@ -51,14 +51,12 @@ static int key_read(const char *folder, struct pod_key *ret_key, struct kvs_erro
         (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", path, strerror(err));
         return KVS_E_IO;
     }
-    buf_init(&text);
     err = text_file_read(path, KEY_FILE_MAX, &text, error);
     if (err == 0 && !pod_key_parse(view_trim_space(buf_view(&text)), ret_key)) {
         (void)snprintf(error->msg, sizeof error->msg,
                        "%.150s is not a WireGuard key; delete it to get a new one", path);
         err = KVS_E_INVALID;
     }
-    buf_fini(&text);
     /* Clamped (RFC 7748) as the kernel stores it: only then does it see that a key is unchanged. */
     ret_key->bytes[0] &= 248;
     ret_key->bytes[POD_KEY_BYTES - 1] = (ret_key->bytes[POD_KEY_BYTES - 1] & 127) | 64;

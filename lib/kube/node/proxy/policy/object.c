@@ -87,16 +87,14 @@ static int read_selector(yyjson_val *value, struct kube_label_selector *ret_sele
 static int read_selector_text(struct arena *arena, yyjson_val *value, struct kvs_view *ret_text)
 {
     struct kube_label_selector selector;
-    struct buf text;
+    BUF(text);
     int err = read_selector(value, &selector);
 
     if (err != 0) {
         return err;
     }
-    buf_init(&text);
     kube_label_selector_print(&selector, &text);
     err = text.failed ? KVS_E_NOMEM : arena_copy(arena, buf_view(&text), ret_text);
-    buf_fini(&text);
     kube_label_selector_fini(&selector);
     return err;
 }
@@ -123,10 +121,9 @@ static int block_read(struct arena *arena, yyjson_val *block, struct policy_peer
 static int peer_name(struct arena *arena, struct policy_peer *peer)
 {
     char name[5 + CHAIN_HASH_MAX + 1] = "pods-";
-    struct buf text;
+    BUF(text);
     bool failed;
 
-    buf_init(&text);
     buf_append_view(&text, peer->namespace);
     buf_append_str(&text, "\n");
     buf_append_view(&text, peer->namespaces);
@@ -134,7 +131,6 @@ static int peer_name(struct arena *arena, struct policy_peer *peer)
     buf_append_view(&text, peer->pods);
     chain_hash(buf_view(&text), CHAIN_HASH_MAX, name + 5);
     failed = text.failed;
-    buf_fini(&text);
     peer->set = failed ? NULL : arena_strndup(arena, name, sizeof name - 1);
     return peer->set == NULL ? KVS_E_NOMEM : 0;
 }

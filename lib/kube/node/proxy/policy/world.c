@@ -263,11 +263,10 @@ void policy_world_set_node(struct policy_world *w, yyjson_val *node)
 
 static int world_plan(struct policy_world *w)
 {
-    struct arena arena;
+    ARENA(arena);
     struct list *node;
     int err = 0;
 
-    arena_init(&arena, 0);
     arena_set_chunk(&arena, PLAN_CHUNK_BYTES);
     if (w->chooses) {
         w->has_trials = true;
@@ -277,7 +276,6 @@ static int world_plan(struct policy_world *w)
         arena_reset(&arena);
         err = world_pod_hold(w, list_entry(node, struct world_pod, dirty), &arena);
     }
-    arena_fini(&arena);
     return err;
 }
 
@@ -285,17 +283,15 @@ int policy_world_script(struct policy_world *w, struct buf scripts[2])
 {
     const struct proxy_change *changes = NULL;
     struct proxy_change *sorted;
-    struct arena arena;
+    ARENA(arena);
     size_t n = 0;
     int err = world_plan(w);
 
-    arena_init(&arena, 0);
     if (err == 0) {
         err = proxy_ruleset_changes(&w->rules, &arena, &changes, &n);
     }
     sorted = err != 0 ? NULL : arena_calloc(&arena, n, sizeof *sorted);
     if (sorted == NULL) {
-        arena_fini(&arena);
         return KVS_E_NOMEM;
     }
     if (n > 0) {
@@ -308,7 +304,6 @@ int policy_world_script(struct policy_world *w, struct buf scripts[2])
         policy_print_script(sorted, n, six != 0, &scripts[six]);
         err = scripts[six].failed ? KVS_E_NOMEM : err;
     }
-    arena_fini(&arena);
     w->is_dirty = false;
     return err;
 }

@@ -199,10 +199,9 @@ void device_check_reference(const struct check *c, void *ctx)
 
 void device_check_raw(const struct check *c, void *ctx)
 {
-    struct buf text;
+    BUF(text);
 
     (void)ctx;
-    buf_init(&text);
     if (!kube_json_is_set(c->object)) {
         kube_errors_required(c->errors, c->path, "");
     } else if (kube_json_write(&text, c->object) != 0 || text.failed) {
@@ -213,7 +212,6 @@ void device_check_raw(const struct check *c, void *ctx)
         kube_errors_invalid(c->errors, c->path, kube_bad_string(VIEW_LITERAL("<value omitted>")),
                             "must be a valid JSON object");
     }
-    buf_fini(&text);
 }
 
 void device_check_config(const struct check *c, void *ctx)

@@ -172,10 +172,9 @@ static void check_reach(const struct check *c, bool of_slice)
 {
     static const char *const fields[] = {"nodeName", "nodeSelector", "allNodes",
                                          "perDeviceNodeSelection"};
-    struct buf set;
+    BUF(set);
     size_t n = 0;
 
-    buf_init(&set);
     for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
         if (check_reach_field(c, fields[i], of_slice)) {
             buf_printf(&set, "%s`%s`", n++ == 0 ? "{" : ", ", fields[i]);
@@ -188,7 +187,6 @@ static void check_reach(const struct check *c, bool of_slice)
         kube_errors_invalid(c->errors, c->path, kube_bad_string(buf_view(&set)),
                             of_slice ? SLICE_REACH ", but multiple fields are set" : DEVICE_REACH);
     }
-    buf_fini(&set);
 }
 
 /* --- the slice -------------------------------------------------------------------------------- */

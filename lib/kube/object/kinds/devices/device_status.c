@@ -64,9 +64,8 @@ static struct kvs_view identity_of(const struct check *c)
                                              {",\"Device\":", "device"},
                                              {",\"ShareID\":", "shareID"}};
     struct kvs_view copy = VIEW_LITERAL("");
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     for (size_t i = 0; i < ARRAY_LEN(members); i++) {
         buf_append_str(&text, members[i][0]);
         kube_json_quote(&text, check_text_of(kube_json_get(c->object, members[i][1])));
@@ -75,7 +74,6 @@ static struct kvs_view identity_of(const struct check *c)
     if (text.failed || arena_copy(&c->errors->arena, buf_view(&text), &copy) != 0) {
         c->errors->failed = true;
     }
-    buf_fini(&text);
     return copy;
 }
 

@@ -39,11 +39,9 @@ static void service_check_name(const struct check *root, const struct check *spe
         kube_json_get_str(kube_json_get(root->object, "metadata"), "generateName");
     struct kube_path path;
     struct check metadata;
-    struct buf wanted;
-    struct buf why;
+    BUF(wanted);
+    BUF(why);
 
-    buf_init(&wanted);
-    buf_init(&why);
     buf_append_view(&wanted, version);
     buf_append_str(&wanted, ".");
     buf_append_view(&wanted, group);
@@ -56,8 +54,6 @@ static void service_check_name(const struct check *root, const struct check *spe
                   kube_bad_string(prefix.len > 0 ? prefix : name),
                   why.failed ? "" : (const char *)why.data);
     }
-    buf_fini(&wanted);
-    buf_fini(&why);
 }
 
 static void service_check_priority(const struct check *spec, const char *name, int64_t max)

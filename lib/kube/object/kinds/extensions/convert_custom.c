@@ -37,15 +37,13 @@ static int shape_keep(const struct kube_resource *r,
 {
     uint64_t definition = kube_defined_of(r)->checksum;
     struct kube_item *shape = NULL;
-    struct buf json;
+    BUF(json);
     int err;
 
-    buf_init(&json);
     err = kube_json_write(&json, object);
     if (err == 0 && !view_equal(buf_view(&json), kube_item_json(item))) {
         err = kube_item_new(r, item->key, buf_view(&json), item->revision, &shape);
     }
-    buf_fini(&json);
     if (err == 0 && shape != NULL && is_final) {
         err = kube_item_set_shape(shape, r, definition, NULL);
     }

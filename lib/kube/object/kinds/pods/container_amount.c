@@ -258,9 +258,8 @@ static void say_no_claim(const struct check *claim, const struct pod_rules *rule
     struct kube_keymap_at at = kube_keymap_seek(&rules->claims, view_str(""));
     struct kvs_view name;
     const char *between = ": ";
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     buf_append_str(&why, "must be one of the names in pod.spec.resourceClaims");
     if (rules->claims.count == 0) {
         buf_append_str(&why, " which is empty");
@@ -277,7 +276,6 @@ static void say_no_claim(const struct check *claim, const struct pod_rules *rule
         kube_errors_add(claim->errors, KUBE_ERROR_NOT_FOUND, claim->path,
                         kube_bad_string(pod_text(claim->object, "name")), (const char *)why.data);
     }
-    buf_fini(&why);
 }
 
 /* Either a whole claim or some of its requests: never both, and no duplicates. */

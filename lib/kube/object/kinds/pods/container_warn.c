@@ -26,17 +26,15 @@ static void warn_variable(const struct check *variable, void *ctx)
 {
     struct pod_warnings *w = ctx;
     struct kvs_view name = pod_text(variable->object, "name");
-    struct buf reference;
+    BUF(reference);
 
     if (!check_seen(variable, "name")) {
         return;
     }
-    buf_init(&reference);
     if (!builds_on_itself(variable->object, name, &reference)) {
         warn_quoting(w->out, variable->path, "hides previous definition of", name,
                      ", which may be dropped when using apply");
     }
-    buf_fini(&reference);
 }
 
 /* --- one container ---------------------------------------------------------------------------- */
@@ -63,10 +61,9 @@ static void warn_annotation(struct pod_warnings *w,
                             const char *prefix,
                             const char *text)
 {
-    struct buf key;
+    BUF(key);
     struct kube_path path;
 
-    buf_init(&key);
     buf_append_str(&key, prefix);
     buf_append_view(&key, pod_text(container->object, "name"));
     buf_append_u8(&key, 0);
@@ -76,7 +73,6 @@ static void warn_annotation(struct pod_warnings *w,
         path = kube_path_key(w->annotated, view_str((const char *)key.data));
         warn_at(w->out, &path, NULL, text);
     }
-    buf_fini(&key);
 }
 
 static void warn_profiles(struct pod_warnings *w, const struct check *container)
@@ -226,12 +222,11 @@ static void warn_port_name(const struct check *port, void *ctx)
     struct kvs_view name = pod_text(port->object, "name");
     char *first = kube_keymap_get(&names->first, name);
     void *before = NULL;
-    struct buf text;
+    BUF(text);
 
     if (name.len == 0) {
         return;
     }
-    buf_init(&text);
     if (first != NULL) {
         kube_path_print(port->path, names->out);
         buf_printf(names->out,
@@ -248,7 +243,6 @@ static void warn_port_name(const struct check *port, void *ctx)
             port->errors->failed = true;
         }
     }
-    buf_fini(&text);
 }
 
 static void warn_port_names(const struct check *container, void *names)

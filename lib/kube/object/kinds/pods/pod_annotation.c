@@ -83,7 +83,7 @@ static void check_app_armor(const struct check *spec,
                             struct kvs_view name,
                             struct kvs_view profile)
 {
-    struct buf why;
+    BUF(why);
 
     if (!has_container(spec, names, name)) {
         kube_errors_invalid(spec->errors, path, kube_bad_string(name), "container not found");
@@ -92,7 +92,6 @@ static void check_app_armor(const struct check *spec,
         view_equal_str(profile, "unconfined") || view_starts_with(profile, "localhost/")) {
         return;
     }
-    buf_init(&why);
     buf_append_str(&why, "invalid AppArmor profile name: ");
     kube_quote(&why, profile);
     buf_append_u8(&why, 0);
@@ -101,7 +100,6 @@ static void check_app_armor(const struct check *spec,
     } else {
         kube_errors_invalid(spec->errors, path, kube_bad_string(profile), (const char *)why.data);
     }
-    buf_fini(&why);
 }
 
 void pod_check_annotations(const struct check *spec,

@@ -33,9 +33,8 @@ void pod_say_here(const struct check *c, struct kube_bad_value value, const char
 
 void pod_say_json(const struct check *c, const char *name, yyjson_mut_val *value, const char *why)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     if (value == NULL) {
         buf_append_str(&text, "null");
     } else if (kube_json_write(&text, value) != 0) {
@@ -48,7 +47,6 @@ void pod_say_json(const struct check *c, const char *name, yyjson_mut_val *value
     } else {
         pod_say_here(c, kube_bad_text(buf_view(&text)), why);
     }
-    buf_fini(&text);
 }
 
 void pod_required_name(const struct check *c, const char *name, kube_name_fn grammar)

@@ -87,9 +87,8 @@ struct armor {
 static void armor_annotate(struct armor *a, yyjson_mut_val *profile)
 {
     yyjson_mut_doc *doc = a->edit->doc;
-    struct buf value;
+    BUF(value);
 
-    buf_init(&value);
     if (kube_json_is(profile, "type", "Unconfined")) {
         buf_append_str(&value, "unconfined");
     } else if (kube_json_is(profile, "type", "RuntimeDefault")) {
@@ -107,7 +106,6 @@ static void armor_annotate(struct armor *a, yyjson_mut_val *profile)
                              yyjson_mut_strncpy(doc, (const char *)value.data, value.len)))) {
         a->edit->failed = true;
     }
-    buf_fini(&value);
 }
 
 /* NULL if the annotation has no valid equivalent as a field. */

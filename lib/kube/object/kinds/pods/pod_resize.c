@@ -82,9 +82,8 @@ static struct difference compare(const struct check *c, yyjson_mut_val *old)
     yyjson_mut_val *before = kube_json_get(old, "resources");
     struct difference d = {.of_others = !check_equal(c, kube_json_get(now, "claims"),
                                                      kube_json_get(before, "claims"))};
-    struct arena arena;
+    ARENA(arena);
 
-    arena_init(&arena, 0);
     for (size_t i = 0; i < ARRAY_LEN(amount_lists); i++) {
         struct kube_amounts had = kube_amounts_read(&arena, kube_json_get(before, amount_lists[i]));
         struct kube_amounts has = kube_amounts_read(&arena, kube_json_get(now, amount_lists[i]));
@@ -93,7 +92,6 @@ static struct difference compare(const struct check *c, yyjson_mut_val *old)
         (void)compare_amounts(&has, &had, &d);
         c->errors->failed = c->errors->failed || had.failed || has.failed;
     }
-    arena_fini(&arena);
     return d;
 }
 

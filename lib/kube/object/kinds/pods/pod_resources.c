@@ -41,13 +41,12 @@ void pod_level_default(struct kube_edit *e, yyjson_mut_val *spec)
 {
     yyjson_mut_val *resources = kube_json_get(spec, "resources");
     struct kube_amounts limits;
-    struct arena arena;
+    ARENA(arena);
 
     if (!kube_pod_has_own_amounts(spec) ||
         !kube_gates_is_on(e->change->gates, KUBE_GATE_PodLevelResources)) {
         return;
     }
-    arena_init(&arena, 0);
     fill(e, resources, "limits", kube_amounts_of_containers(&arena, spec, "limits"), true);
     limits = kube_amounts_read(&arena, kube_json_get(resources, "limits"));
     if (limits.n > 0) {
@@ -55,7 +54,6 @@ void pod_level_default(struct kube_edit *e, yyjson_mut_val *spec)
     }
     fill(e, resources, "requests", limits, false);
     fill(e, resources, "requests", limits, true);
-    arena_fini(&arena);
 }
 
 /* --- validation ------------------------------------------------------------------------------- */
@@ -123,7 +121,7 @@ void pod_level_check(const struct pod_rules *rules)
     struct kube_amounts limits;
     struct check resources;
     struct kube_path path;
-    struct arena arena;
+    ARENA(arena);
 
     if (!kube_json_is_set(kube_json_get(spec.object, "resources"))) {
         return;
@@ -137,11 +135,9 @@ void pod_level_check(const struct pod_rules *rules)
         check_forbid(&resources, "claims", "claims may not be set for Resources at pod-level");
     }
     pod_check_resources(&resources, rules);
-    arena_init(&arena, 0);
     check_sum(&resources, spec.object, false, &arena);
     check_sum(&resources, spec.object, true, &arena);
     limits = kube_amounts_read(&arena, kube_json_get(resources.object, "limits"));
     spec.path = &path; /* Kubernetes reports these as spec.resources.containers */
     check_each(&spec, "containers", check_container_limits, &limits);
-    arena_fini(&arena);
 }

@@ -270,9 +270,8 @@ static void print_differences(const struct check *c,
  * the members in JSON. */
 static void say_not_updatable(const struct check *c, yyjson_mut_val *munged, yyjson_mut_val *old)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     buf_append_str(
         &text,
         "pod updates may not change fields other than `spec.containers[*].image`,"
@@ -287,7 +286,6 @@ static void say_not_updatable(const struct check *c, yyjson_mut_val *munged, yyj
     } else {
         kube_errors_forbidden(c->errors, c->path, (const char *)text.data);
     }
-    buf_fini(&text);
 }
 
 /* Ephemeral containers may be added; those that are there stay as they are. */

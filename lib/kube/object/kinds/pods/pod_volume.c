@@ -10,15 +10,13 @@ static bool claim_name(struct kube_errors *errors,
                        struct kvs_view volume,
                        struct kvs_view *ret_name)
 {
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     buf_append_view(&text, pod);
     buf_append_u8(&text, '-');
     buf_append_view(&text, volume);
     err = text.failed ? KVS_E_NOMEM : arena_copy(&errors->arena, buf_view(&text), ret_name);
-    buf_fini(&text);
     errors->failed = errors->failed || err != 0;
     return err == 0;
 }

@@ -40,10 +40,9 @@ static void print_toleration(struct buf *out, yyjson_mut_val *toleration, bool w
 
 static void check_toleration_once(const struct check *toleration, void *ctx)
 {
-    struct buf text;
+    BUF(text);
 
     (void)ctx;
-    buf_init(&text);
     print_toleration(&text, toleration->object, false);
     if (text.failed) {
         toleration->errors->failed = true;
@@ -52,7 +51,6 @@ static void check_toleration_once(const struct check *toleration, void *ctx)
         print_toleration(&text, toleration->object, true);
         kube_errors_duplicate(toleration->errors, toleration->path, kube_bad_text(buf_view(&text)));
     }
-    buf_fini(&text);
 }
 
 void runtime_class_validate(const struct kube_change *change,

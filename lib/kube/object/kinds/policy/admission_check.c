@@ -21,9 +21,8 @@ struct resources {
 static void say_covered(const struct check *item, struct kvs_view resource, struct kvs_view sub)
 {
     struct kvs_view text = check_text_of(item->object);
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     buf_append_str(&why, "if '");
     buf_append_view(&why, resource);
     buf_append_u8(&why, '/');
@@ -37,7 +36,6 @@ static void say_covered(const struct check *item, struct kvs_view resource, stru
         kube_errors_invalid(item->errors, item->path, kube_bad_string(text),
                             (const char *)why.data);
     }
-    buf_fini(&why);
 }
 
 static void note(const struct check *item, struct kube_keymap *map, struct kvs_view key)

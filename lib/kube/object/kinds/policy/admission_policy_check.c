@@ -117,14 +117,12 @@ static void check_param_kind_name(const struct check *kind)
 {
     struct kvs_view text = kube_json_get_str(kind->object, "kind");
     struct kube_name_messages messages;
-    struct buf lower;
-    struct buf why;
+    BUF(lower);
+    BUF(why);
 
     if (!check_required(kind, "kind")) {
         return;
     }
-    buf_init(&lower);
-    buf_init(&why);
     buf_append_view(&lower, text);
     for (size_t i = 0; i < lower.len; i++) {
         lower.data[i] = (uint8_t)tolower(lower.data[i]);
@@ -138,8 +136,6 @@ static void check_param_kind_name(const struct check *kind)
         check_say(kind, "kind", kube_bad_string(text), why.failed ? "" : (const char *)why.data);
     }
     kind->errors->failed = kind->errors->failed || lower.failed || why.failed;
-    buf_fini(&lower);
-    buf_fini(&why);
 }
 
 static void check_param_version(const struct check *kind)
@@ -218,9 +214,8 @@ static void check_audit_annotation(const struct check *annotation, void *ctx)
     struct kvs_view value = kube_json_get_str(annotation->object, "valueExpression");
     struct kvs_view key = check_text_of(kube_json_get(annotation->object, "key"));
     struct kube_path path = kube_path_child(annotation->path, "key");
-    struct buf name;
+    BUF(name);
 
-    buf_init(&name);
     buf_append_view(&name, kube_meta_name(ctx));
     buf_append_u8(&name, '/');
     buf_append_view(&name, key);
@@ -229,7 +224,6 @@ static void check_audit_annotation(const struct check *annotation, void *ctx)
     } else {
         check_text(annotation, "key", buf_view(&name), kube_name_qualified);
     }
-    buf_fini(&name);
     if (is_blank(kube_json_get(annotation->object, "valueExpression"))) {
         check_need(annotation, "valueExpression", "valueExpression is not specified");
     } else if (view_trim_space(value).len > VALUE_MAX_BYTES) {

@@ -86,7 +86,7 @@ static void check_topology(const struct check *term, void *ctx)
     struct kube_path path = kube_path_child(term->path, name);
     yyjson_mut_val *list = kube_json_get(term->object, name);
     size_t *n_empty = ctx;
-    struct buf text;
+    BUF(text);
 
     if (kube_json_is_empty(list)) {
         for (size_t i = 0; i < *n_empty; i++) {
@@ -96,13 +96,11 @@ static void check_topology(const struct check *term, void *ctx)
         return;
     }
     check_each(term, name, check_topology_expression, NULL);
-    buf_init(&text);
     if (kube_json_write(&text, list) != 0) {
         term->errors->failed = true;
     } else if (check_seen_text(term, buf_view(&text))) {
         kube_errors_duplicate(term->errors, &path, kube_bad_string(view_str("")));
     }
-    buf_fini(&text);
 }
 
 void storage_class_validate(const struct kube_change *change,

@@ -66,7 +66,7 @@ static struct kvs_view files_overlap(const struct files *f, struct kvs_view path
     const char *at = path.data;
     struct kube_keymap_at place;
     struct kvs_view next = {NULL, 0};
-    struct buf below;
+    BUF(below);
 
     for (size_t len = path.len; len > 0; len--) {
         struct kvs_view above = view_make(at, len);
@@ -75,7 +75,6 @@ static struct kvs_view files_overlap(const struct files *f, struct kvs_view path
             return above;
         }
     }
-    buf_init(&below);
     buf_append_view(&below, path);
     buf_append_str(&below, "/");
     if (!below.failed) {
@@ -85,7 +84,6 @@ static struct kvs_view files_overlap(const struct files *f, struct kvs_view path
             next = view_make(NULL, 0);
         }
     }
-    buf_fini(&below);
     return next;
 }
 

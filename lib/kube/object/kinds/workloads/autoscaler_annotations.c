@@ -163,18 +163,16 @@ annotate(struct kube_edit *e, yyjson_mut_val *object, const char *key, struct kv
 static void
 annotate_json(struct kube_edit *e, yyjson_mut_val *object, const char *key, yyjson_mut_val *value)
 {
-    struct buf text;
+    BUF(text);
 
     if (e->failed || kube_json_is_empty(value)) {
         return;
     }
-    buf_init(&text);
     if (kube_json_write(&text, value) != 0) {
         e->failed = true;
     } else {
         annotate(e, object, key, buf_view(&text));
     }
-    buf_fini(&text);
 }
 
 void autoscaler_annotations_remove(yyjson_mut_val *object)

@@ -22,13 +22,12 @@ static void check_schedule(const struct check *spec)
 {
     struct kvs_view schedule = kube_json_get_str(spec->object, "schedule");
     struct kube_cron cron;
-    struct buf why;
+    BUF(why);
     int err;
 
     if (!check_required(spec, "schedule")) {
         return;
     }
-    buf_init(&why);
     err = kube_cron_parse(schedule, &cron, &why);
     if (err == 0) {
         kube_cron_fini(&cron);
@@ -40,7 +39,6 @@ static void check_schedule(const struct check *spec)
     } else if (err != 0) {
         check_say(spec, "schedule", kube_bad_string(schedule), (const char *)why.data);
     }
-    buf_fini(&why);
     if (!contains(schedule, "TZ")) {
         return;
     }

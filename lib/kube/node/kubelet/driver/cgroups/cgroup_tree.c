@@ -41,18 +41,14 @@ bool cgroup_tree_is_writable(void)
 bool cgroup_tree_has_controller(const char *name)
 {
     char file[FILE_PATH_BYTES];
-    struct buf names;
-    bool has;
+    BUF(names);
 
     locate(name, "", version() == 1 ? "cgroup.procs" : "cgroup.controllers", file);
     if (version() == 1) {
         return access(file, F_OK) == 0;
     }
-    buf_init(&names);
-    has = folder_read(file, STAT_BYTES, &names) &&
-          memmem(names.data, names.len, name, strlen(name)) != NULL;
-    buf_fini(&names);
-    return has;
+    return folder_read(file, STAT_BYTES, &names) &&
+           memmem(names.data, names.len, name, strlen(name)) != NULL;
 }
 
 int cgroup_tree_swap_version(const char *path)
@@ -214,18 +210,14 @@ read_number(const char *controller, const char *path, const char *name, const ch
 {
     char file[FILE_PATH_BYTES];
     const char *at = NULL;
-    struct buf text;
-    uint64_t n;
+    BUF(text);
 
     locate(controller, path, name, file);
-    buf_init(&text);
     if (folder_read(file, STAT_BYTES, &text)) {
         buf_append_u8(&text, 0);
         at = text.failed ? NULL : strstr((const char *)text.data, key);
     }
-    n = at != NULL ? strtoull(at + strlen(key), NULL, 10) : 0;
-    buf_fini(&text);
-    return n;
+    return at != NULL ? strtoull(at + strlen(key), NULL, 10) : 0;
 }
 
 uint64_t cgroup_tree_processes(const char *path)

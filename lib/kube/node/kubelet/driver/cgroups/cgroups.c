@@ -44,17 +44,15 @@ static void
 path_of(const struct kubelet *k, enum kubelet_qos class, const char *uid, char ret[PATH_BYTES])
 {
     struct kvs_view path;
-    struct arena arena;
+    ARENA(arena);
 
     ret[0] = '\0';
-    arena_init(&arena, 0);
     if (kubelet_cgroup_path(is_systemd(k) ? KUBELET_SYSTEMD : KUBELET_CGROUPFS,
                             view_str(k->settings.cgroup_root), class, view_str(uid), &arena,
                             &path) == 0 &&
         path.len < PATH_BYTES) {
         memcpy(ret, path.data, path.len + 1);
     }
-    arena_fini(&arena);
 }
 
 /* --- the queue -------------------------------------------------------------------------------- */
@@ -137,11 +135,9 @@ static void shared_ended(struct change *c)
 static int class_limits(struct kubelet *k, enum kubelet_qos class, struct kubelet_resources *ret)
 {
     const struct kubelet_machine machine = config_machine(k);
-    struct arena arena;
-    struct buf pods;
-    int err;
+    ARENA(arena);
+    BUF(pods);
 
-    buf_init(&pods);
     LIST_FOREACH(it, &k->pods)
     {
         const struct pod *p = list_entry(it, struct pod, node);
@@ -151,13 +147,9 @@ static int class_limits(struct kubelet *k, enum kubelet_qos class, struct kubele
             buf_append(&pods, (const void *)&object, sizeof(yyjson_mut_val *));
         }
     }
-    arena_init(&arena, 0);
-    err = pods.failed ? KVS_E_NOMEM
-                      : kubelet_class_resources(&machine, class, (yyjson_mut_val **)pods.data,
-                                                pods.len / sizeof(yyjson_mut_val *), &arena, ret);
-    arena_fini(&arena);
-    buf_fini(&pods);
-    return err;
+    return pods.failed ? KVS_E_NOMEM
+                       : kubelet_class_resources(&machine, class, (yyjson_mut_val **)pods.data,
+                                                 pods.len / sizeof(yyjson_mut_val *), &arena, ret);
 }
 
 static void update_burstable(struct kubelet *k)
@@ -234,17 +226,15 @@ static bool has_limits(const struct pod *p)
 
 static bool wants_pages(const struct pod *p)
 {
-    struct arena arena;
+    ARENA(arena);
     struct kube_amounts limits;
     bool wants = false;
 
-    arena_init(&arena, 0);
     limits = kube_amounts_of_pod(&arena, pod_object(p), "limits", false);
     for (size_t i = 0; i < limits.n; i++) {
         wants = wants || (view_starts_with(limits.items[i].name, "hugepages-") &&
                           limits.items[i].value.nano > 0);
     }
-    arena_fini(&arena);
     return wants;
 }
 
@@ -286,7 +276,7 @@ void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx)
     struct kubelet *k = p->kubelet;
     const struct kubelet_machine machine = config_machine(k);
     struct change c = {.ended = pod_ended, .pod = p, .done = done, .ctx = ctx};
-    struct arena arena;
+    ARENA(arena);
 
     if (k->node.machine.n_pools > 0 && !(k->cgroups.limits_pages && k->settings.cgroups_per_qos) &&
         wants_pages(p)) {
@@ -299,9 +289,7 @@ void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx)
         done(ctx, NULL);
         return;
     }
-    arena_init(&arena, 0);
     c.err = kubelet_pod_resources(&machine, pod_object(p), &arena, &c.limits);
-    arena_fini(&arena);
     update_burstable(k);
     pod_hold(p);
     queue(k, kubelet_qos(pod_object(p)), p->worker->uid, c);

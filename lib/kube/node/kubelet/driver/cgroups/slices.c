@@ -110,16 +110,14 @@ static void disconnect(struct connection *c)
 static bool call(struct connection *c, struct bus_call request)
 {
     struct bus_message m = {0};
-    struct buf out;
+    BUF(out);
     bool ok;
 
     request.service = SYSTEMD;
     request.path = "/org/freedesktop/systemd1";
     request.interface = SYSTEMD ".Manager";
-    buf_init(&out);
     bus_write_call(&request, ++c->serial, &out);
     ok = out.failed ? fail(c, view_str("out of memory")) : send_all(c, buf_view(&out));
-    buf_fini(&out);
     while (ok && (m.type == BUS_SIGNAL || m.answers != c->serial)) {
         ok = read_message(c, &m);
     }

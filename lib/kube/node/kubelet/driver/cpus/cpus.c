@@ -35,15 +35,13 @@ int cpus_configure(const struct pod *p,
                    struct arena *arena,
                    Cri__LinuxContainerResources *to)
 {
-    struct buf text;
+    BUF(text);
 
     if (p->kubelet->cpus == NULL) {
         return 0;
     }
-    buf_init(&text);
     print_cpuset(p, container, &text);
     to->cpuset_cpus = text.failed ? NULL : arena_strndup(arena, (const char *)text.data, text.len);
-    buf_fini(&text);
     return to->cpuset_cpus != NULL ? 0 : KVS_E_NOMEM;
 }
 
@@ -110,10 +108,9 @@ static bool was_updated(const struct cpus *m, uint64_t hash)
 static void update_container(struct cpus *m, const struct pod *p, const struct kubelet_container *c)
 {
     struct update *u = NULL;
-    struct buf cpuset;
+    BUF(cpuset);
     uint64_t hash;
 
-    buf_init(&cpuset);
     print_cpuset(p, c->name, &cpuset);
     hash = checksum64(cpuset.data, cpuset.len, checksum64(c->run.id, strlen(c->run.id), 0));
     if (was_updated(m, hash)) {
@@ -129,7 +126,6 @@ static void update_container(struct cpus *m, const struct pod *p, const struct k
             &(Cri__UpdateContainerResourcesRequest){.container_id = c->run.id, .linux = &resources},
             update_done, u);
     }
-    buf_fini(&cpuset);
 }
 
 static void reconcile(struct loop_timer *t)

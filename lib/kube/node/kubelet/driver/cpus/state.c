@@ -96,19 +96,17 @@ int cpus_load(struct cpus *m, struct kvs_error *error)
     yyjson_mut_doc *doc = NULL;
     const char *fault = "it cannot be read as JSON";
     char path[PATH_BYTES];
-    struct buf text;
+    BUF(text);
 
     state_path(m, path);
     if (access(path, F_OK) != 0) {
         return 0;
     }
-    buf_init(&text);
     if (text_file_read(path, KUBE_JSON_BYTES_MAX, &text, NULL) == 0 &&
         kube_json_read(buf_view(&text), &limits, kube_json_heap(), &doc, NULL) == 0) {
         fault = take_entries(m, kube_json_get(yyjson_mut_doc_get_root(doc), "entries"));
     }
     yyjson_mut_doc_free(doc);
-    buf_fini(&text);
     if (fault != NULL) {
         (void)snprintf(error->msg, sizeof error->msg,
                        "%.120s: %s; drain the node and delete this file", path, fault);
@@ -121,13 +119,11 @@ static void edit_cpus(struct kube_edit *e,
                       const char *name,
                       const struct kubelet_cpus *cpus)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     kubelet_cpus_print(cpus, &text);
     e->failed = e->failed || text.failed;
     edit_text(e, object, name, buf_view(&text));
-    buf_fini(&text);
 }
 
 /* Kubernetes' kubelet takes a checksum of 0 to mean that there is none. */
@@ -156,17 +152,15 @@ static int write_state(const struct cpus *m, struct buf *to)
 int cpus_store(const struct cpus *m, struct kvs_error *error)
 {
     char path[PATH_BYTES];
-    struct buf text;
+    BUF(text);
     int err;
 
     state_path(m, path);
-    buf_init(&text);
     err = write_state(m, &text);
     if (err == 0) {
         errno =
             file_replace(path, buf_view(&text), &(struct file_options){.mode = 0600, .sync = true});
         err = errno != 0 ? folder_fail(error, path) : 0;
     }
-    buf_fini(&text);
     return err;
 }

@@ -13,13 +13,9 @@ enum { LIST_BYTES = 32 * 1024 };
 
 static bool read_list(const char *path, struct kubelet_cpus *ret)
 {
-    struct buf text;
-    bool ok;
+    BUF(text);
 
-    buf_init(&text);
-    ok = folder_read(path, LIST_BYTES, &text) && kubelet_cpus_parse(buf_view(&text), ret);
-    buf_fini(&text);
-    return ok;
+    return folder_read(path, LIST_BYTES, &text) && kubelet_cpus_parse(buf_view(&text), ret);
 }
 
 /* The lowest CPU that shares a core or a socket with `cpu`. It serves as that group's number. */

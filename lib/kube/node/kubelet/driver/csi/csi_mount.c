@@ -161,7 +161,7 @@ static void driver_known(void *ctx, const struct kube_call *call)
     struct csi_mounts *m = ctx;
     bool missing = call->status == 0 && call->code == NOT_FOUND;
     yyjson_mut_val *object = missing ? NULL : take(m, call, "the CSIDriver");
-    struct buf why;
+    BUF(why);
 
     if (object == NULL && !missing) {
         return;
@@ -172,14 +172,12 @@ static void driver_known(void *ctx, const struct kube_call *call)
         go(m);
         return;
     }
-    buf_init(&why);
     if (csi_driver_takes(&m->driver, &m->source, &why)) {
         m->step++;
         go(m);
     } else {
         mounts_fail(m, "MountVolume.NewMounter", "%.*s", (int)why.len, (const char *)why.data);
     }
-    buf_fini(&why);
 }
 
 static bool step_driver(struct csi_mounts *m)
@@ -278,14 +276,10 @@ static bool step_done(struct csi_mounts *m)
  * name, or NULL for a list of strings. */
 static bool is_attached(const struct csi_mounts *m)
 {
-    struct buf name;
-    bool is;
+    BUF(name);
 
-    buf_init(&name);
     csi_write_unique(m->source.driver, m->source.handle, &name);
-    is = node_may_mount(m->kubelet, buf_view(&name));
-    buf_fini(&name);
-    return is;
+    return node_may_mount(m->kubelet, buf_view(&name));
 }
 
 static void get_attachment(struct csi_mounts *m, api_answer_fn *answer)

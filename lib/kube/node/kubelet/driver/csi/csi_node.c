@@ -155,13 +155,12 @@ static void list_members(struct kubelet *k, struct kube_edit *e, yyjson_mut_val 
 {
     bool is_new = object == NULL;
     struct csi_member *members;
-    struct arena arena;
+    ARENA(arena);
     struct buf path;
     struct buf body;
     size_t n;
     bool changed;
 
-    arena_init(&arena, 0);
     members = collect(k, &arena, &n);
     object = is_new ? new_csi_node(k, e) : object;
     changed = csi_members_list(e, object, members, n);
@@ -176,7 +175,6 @@ static void list_members(struct kubelet *k, struct kube_edit *e, yyjson_mut_val 
         body.failed = kube_json_write(&body, object) != 0 || body.failed;
         api_send(k, is_new ? "POST" : "PUT", NULL, &path, &body, listed, k);
     }
-    arena_fini(&arena);
 }
 
 /* The CSINode may belong to an earlier node of the same name, and be about to be garbage
@@ -245,14 +243,12 @@ static void refuse_conflicting(struct kubelet *k, yyjson_mut_val *node)
     LIST_FOREACH(it, &k->csi.plugins)
     {
         struct plugin *p = list_entry(it, struct plugin, node);
-        struct buf why;
+        BUF(why);
 
-        buf_init(&why);
         if (p->state == PLUGIN_KNOWN && !csi_member_fits(node, &p->member.info, &why)) {
             buf_append_u8(&why, 0);
             plugin_refuse(p, why.failed ? "out of memory" : (const char *)why.data);
         }
-        buf_fini(&why);
     }
 }
 
@@ -275,9 +271,9 @@ static void sync_begin(struct kubelet *k)
     yyjson_mut_val *node = yyjson_mut_doc_get_root(k->node.object);
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
     struct csi_member *members;
-    struct arena arena;
-    struct buf path;
-    struct buf patch;
+    ARENA(arena);
+    BUF(path);
+    BUF(patch);
     size_t n;
 
     kvs_assert(!k->csi.syncing);
@@ -285,9 +281,6 @@ static void sync_begin(struct kubelet *k)
     k->csi.again = false;
     refuse_conflicting(k, node);
     choose_joining(k);
-    arena_init(&arena, 0);
-    buf_init(&path);
-    buf_init(&patch);
     members = collect(k, &arena, &n);
     e.failed = e.doc == NULL || members == NULL;
     if (!e.failed) {
@@ -301,10 +294,7 @@ static void sync_begin(struct kubelet *k)
     } else {
         ask_csi_node(k);
     }
-    buf_fini(&path);
-    buf_fini(&patch);
     yyjson_mut_doc_free(e.doc);
-    arena_fini(&arena);
 }
 
 void csi_node_sync(struct kubelet *k)

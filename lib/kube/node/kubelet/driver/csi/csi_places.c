@@ -155,13 +155,12 @@ int csi_note_write(const struct kubelet *k,
 {
     struct kvs_view node = view_str(k->options.hostname);
     char id[CSI_ID_BYTES];
-    struct buf text;
+    BUF(text);
     int err = folder_make_all(folder, error);
 
     if (err != 0) {
         return err;
     }
-    buf_init(&text);
     if (attached) {
         csi_attachment_id(source->handle, source->driver, node, id);
         add(&text, "attachmentID", view_str(id));
@@ -184,7 +183,6 @@ int csi_note_write(const struct kubelet *k,
     }
     buf_append_str(&text, "}\n");
     err = text.failed ? KVS_E_NOMEM : replace_note(folder, buf_view(&text), error);
-    buf_fini(&text);
     return err;
 }
 
@@ -196,10 +194,9 @@ struct csi_note *csi_note_read(const char *folder, struct arena *arena)
     yyjson_mut_doc *doc = NULL;
     yyjson_mut_val *root;
     char path[PATH_BYTES + 32];
-    struct buf text;
+    BUF(text);
 
     (void)snprintf(path, sizeof path, "%s/" NOTE_FILE, folder);
-    buf_init(&text);
     if (note != NULL && folder_read(path, NOTE_MAX, &text) &&
         kube_json_read(buf_view(&text), &limits, &alc, &doc, NULL) == 0) {
         root = yyjson_mut_doc_get_root(doc);
@@ -211,7 +208,6 @@ struct csi_note *csi_note_read(const char *folder, struct arena *arena)
         note->is_inline = kube_json_is(root, "volumeLifecycleMode", "Ephemeral");
         note->is_attached = !note->is_inline && kube_json_get(root, "attachmentID") != NULL;
     }
-    buf_fini(&text);
     return note != NULL && note->folder != NULL && note->handle.len > 0 ? note : NULL;
 }
 
@@ -219,15 +215,11 @@ bool csi_is_ready(const char *folder, const char *mount)
 {
     const struct csi_note *note;
     char path[PATH_BYTES + 32];
-    struct arena arena;
-    bool ready;
+    ARENA(arena);
 
     (void)snprintf(path, sizeof path, "%s/%s", folder, mount);
-    arena_init(&arena, 0);
     note = csi_note_read(folder, &arena);
-    ready = note != NULL && !note->is_pending && csi_is_mounted(path, false);
-    arena_fini(&arena);
-    return ready;
+    return note != NULL && !note->is_pending && csi_is_mounted(path, false);
 }
 
 static const struct csi_note *notes_of_pod(const struct kubelet *k,
@@ -347,12 +339,10 @@ unique_names(const struct csi_note *notes, struct arena *arena, size_t *ret_n)
     names = arena_calloc(arena, n + 1, sizeof *names);
     n = 0;
     for (; notes != NULL && names != NULL; notes = notes->next) {
-        struct buf name;
+        BUF(name);
 
-        buf_init(&name);
         csi_write_unique(notes->driver, notes->handle, &name);
         n += notes->is_attached && arena_copy(arena, buf_view(&name), &names[n]) == 0;
-        buf_fini(&name);
     }
     if (n > 0) {
         qsort(names, n, sizeof *names, by_name);
@@ -364,10 +354,9 @@ unique_names(const struct csi_note *notes, struct arena *arena, size_t *ret_n)
 void csi_write_in_use(const struct kubelet *k, struct buf *to)
 {
     struct kvs_view *names;
-    struct arena arena;
+    ARENA(arena);
     size_t n;
 
-    arena_init(&arena, 0);
     names = unique_names(csi_pending_stages(k, csi_notes(k, NULL, &arena), &arena), &arena, &n);
     buf_append_str(to, n > 0 ? "[" : "null");
     for (size_t i = 0; i < n; i++) {
@@ -377,5 +366,4 @@ void csi_write_in_use(const struct kubelet *k, struct buf *to)
         }
     }
     buf_append_str(to, n > 0 ? "]" : "");
-    arena_fini(&arena);
 }

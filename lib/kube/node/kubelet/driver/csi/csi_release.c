@@ -108,16 +108,14 @@ static void release_fail(struct csi_release *r, const char *why)
 static bool is_shared(const struct csi_release *r)
 {
     const struct csi_note *other;
-    struct arena arena;
+    ARENA(arena);
     bool shared = false;
 
-    arena_init(&arena, 0);
     for (other = csi_notes(r->kubelet, NULL, &arena); other != NULL; other = other->next) {
         shared = shared || (strcmp(other->folder, r->note->folder) != 0 &&
                             view_equal(other->handle, r->note->handle) &&
                             view_equal(other->driver, r->note->driver));
     }
-    arena_fini(&arena);
     return shared;
 }
 
@@ -225,21 +223,19 @@ static void release_begin(struct kubelet *k, const char *folder, const char *uid
 
 bool csi_release(struct kubelet *k, const char *uid)
 {
-    struct arena arena;
+    ARENA(arena);
     bool clean = true;
 
-    arena_init(&arena, 0);
     for (const struct csi_note *n = csi_notes(k, uid, &arena); n != NULL; n = n->next) {
         release_begin(k, n->folder, uid);
         clean = false;
     }
-    arena_fini(&arena);
     return clean;
 }
 
 void csi_release_resume(struct kubelet *k, const char *driver)
 {
-    struct arena arena;
+    ARENA(arena);
 
     LIST_FOREACH(it, &k->csi.releases)
     {
@@ -249,11 +245,9 @@ void csi_release_resume(struct kubelet *k, const char *driver)
             loop_timer_start(&r->retry, 1);
         }
     }
-    arena_init(&arena, 0);
     for (const struct csi_note *n = csi_pending_stages(k, NULL, &arena); n != NULL; n = n->next) {
         release_begin(k, n->folder, "");
     }
-    arena_fini(&arena);
 }
 
 /* Call after plugins_close, when no call is pending. */

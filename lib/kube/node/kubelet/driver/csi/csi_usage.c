@@ -117,13 +117,12 @@ bool csi_measure(struct kubelet *k,
     struct measuring_volume *m = NULL;
     const struct csi_note *note;
     struct plugin *p = NULL;
-    struct arena arena;
+    ARENA(arena);
 
     if (is_late(k, path)) {
         recall(k, path, disk);
         return false;
     }
-    arena_init(&arena, 0);
     note = note_at(csi_notes(k, uid, &arena), path);
     p = note != NULL ? plugins_find(k, note->driver) : NULL;
     if (p != NULL && (p->can & 1U << CSI_CAN_TELL_USAGE) != 0) {
@@ -140,6 +139,5 @@ bool csi_measure(struct kubelet *k,
             &(Csi__NodeGetVolumeStatsRequest){.volume_id = note->handle.data, .volume_path = path},
             CSI_CALL_MS, volume_measured, m);
     }
-    arena_fini(&arena);
     return m != NULL;
 }

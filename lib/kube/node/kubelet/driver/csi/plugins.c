@@ -212,13 +212,12 @@ static void plugin_told(void *ctx, const struct csi_result *result)
     struct plugin *p = ctx;
     const Plugin__Info *info = result->answer;
     bool is_device;
-    struct buf why;
+    BUF(why);
 
     if (plugin_has_failed(p, result)) {
         return;
     }
     is_device = strcmp(info->type, "DevicePlugin") == 0 || strcmp(info->type, "DRAPlugin") == 0;
-    buf_init(&why);
     arena_reset(&p->arena);
     p->member = (struct csi_member){0};
     if (is_device && hand_over(p, info, &why)) {
@@ -229,7 +228,6 @@ static void plugin_told(void *ctx, const struct csi_result *result)
         buf_append_u8(&why, 0);
         plugin_refuse(p, why.failed ? "out of memory" : (const char *)why.data);
     }
-    buf_fini(&why);
 }
 
 static void plugin_ask(struct plugin *p)

@@ -140,15 +140,11 @@ static Dp__Ids *ids_of(const struct device_grant *g, struct arena *arena)
 
 static bool keep_response(struct device_grant *g, const Dp__AllocateResponse *response)
 {
-    struct arena scratch;
-    bool ok;
+    ARENA(scratch);
 
-    arena_init(&scratch, 0);
-    ok = response->n_containers > 0 &&
-         arena_copy(&g->arena, pbc_view(response->containers[0]), &g->response) == 0 &&
-         pbc_unpack(&scratch, &dp__container_allocate_response__descriptor, g->response) != NULL;
-    arena_fini(&scratch);
-    return ok;
+    return response->n_containers > 0 &&
+           arena_copy(&g->arena, pbc_view(response->containers[0]), &g->response) == 0 &&
+           pbc_unpack(&scratch, &dp__container_allocate_response__descriptor, g->response) != NULL;
 }
 
 static void allocated(void *ctx, const struct csi_result *result)
@@ -220,9 +216,8 @@ static void choose(struct allocation *a, const Dp__ContainerIds *preferred)
     const struct device_resource *r = a->need.plugin->resource;
     bool is_leaving = devices_release_ended(a->pod->kubelet, r->name);
     struct device_candidates c;
-    struct arena arena;
+    ARENA(arena);
 
-    arena_init(&arena, 0);
     if (inventory_candidates(inventory_of(a->pod), r, a->pod->worker->uid, &arena, &c) != 0) {
         allocation_end(a, KVS_E_NOMEM, "out of memory");
     } else if (!a->need.plugin->has_listed &&
@@ -246,7 +241,6 @@ static void choose(struct allocation *a, const Dp__ContainerIds *preferred)
         }
         call_allocate(a, &c, &arena);
     }
-    arena_fini(&arena);
 }
 
 static void preference_known(void *ctx, const struct csi_result *result)
@@ -300,7 +294,7 @@ static void prepare(struct allocation *a)
     while ((g = next_to_prepare(a)) != NULL) {
         const struct device_plugin *plugin =
             inventory_find(inventory_of(a->pod), view_str(g->resource))->plugin;
-        struct arena arena;
+        ARENA(arena);
         Dp__Ids *ids;
 
         if (!plugin->has_listed || (plugin->needs_pre_start && plugin->client == NULL)) {
@@ -318,7 +312,6 @@ static void prepare(struct allocation *a)
         if (!plugin->needs_pre_start) {
             continue;
         }
-        arena_init(&arena, 0);
         ids = ids_of(g, &arena);
         if (ids != NULL) {
             csi_call_method(plugin->client, DEVICE_METHOD("PreStartContainer"), ids, PRE_START_MS,
@@ -326,7 +319,6 @@ static void prepare(struct allocation *a)
         } else {
             allocation_end(a, KVS_E_NOMEM, "out of memory");
         }
-        arena_fini(&arena);
         return;
     }
     allocation_end(a, 0, NULL);

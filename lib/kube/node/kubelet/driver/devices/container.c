@@ -10,20 +10,16 @@
 static const Dp__ContainerAllocateResponse *
 responses_of(const struct pod *p, const char *container, struct arena *arena)
 {
-    const Dp__ContainerAllocateResponse *merged;
     const struct device_grant *g = NULL;
-    struct buf bytes;
+    BUF(bytes);
 
-    buf_init(&bytes);
     while ((g = inventory_next_grant(&p->kubelet->devices->inventory, p->worker->uid, container,
                                      g)) != NULL) {
         buf_append_view(&bytes, g->response);
     }
-    merged = bytes.failed ? NULL
-                          : pbc_unpack(arena, &dp__container_allocate_response__descriptor,
-                                       buf_view(&bytes));
-    buf_fini(&bytes);
-    return merged;
+    return bytes.failed
+               ? NULL
+               : pbc_unpack(arena, &dp__container_allocate_response__descriptor, buf_view(&bytes));
 }
 
 int devices_add_variables(const struct pod *p, const char *container, struct kubelet_variables *to)

@@ -46,18 +46,14 @@ static void checkpoint_path(const struct kubelet *k, char path[PATH_BYTES])
 int devices_store(struct kubelet *k, struct kvs_error *error)
 {
     char path[PATH_BYTES];
-    struct buf text;
-    int err;
+    BUF(text);
 
     checkpoint_path(k, path);
-    buf_init(&text);
     device_checkpoint_write(&k->devices->inventory, &text);
     errno = text.failed ? ENOMEM
                         : file_replace(path, buf_view(&text),
                                        &(struct file_options){.mode = 0600, .sync = true});
-    err = errno != 0 ? folder_fail(error, path) : 0;
-    buf_fini(&text);
-    return err;
+    return errno != 0 ? folder_fail(error, path) : 0;
 }
 
 static int checkpoint_load(struct kubelet *k)

@@ -302,14 +302,13 @@ void device_plugin_register(void *kubelet, struct rpc_call *call)
     const Dp__RegisterRequest *request;
     struct connection *c = NULL;
     char socket[PATH_BYTES];
-    struct buf why;
+    BUF(why);
 
     if (!devices_is_on(call, DEVICES_REGISTRATION)) {
         return;
     }
     request =
         pbc_unpack(rpc_call_arena(call), &dp__register_request__descriptor, rpc_call_request(call));
-    buf_init(&why);
     if (request == NULL || strstr(request->endpoint, "../") != NULL) {
         buf_append_str(&why, "the request is malformed, or its endpoint is outside the directory");
     } else if (has_version(&request->version, 1, &why)) {
@@ -323,5 +322,4 @@ void device_plugin_register(void *kubelet, struct rpc_call *call)
     } else {
         rpc_fail(call, RPC_UNKNOWN, why.failed ? "out of memory" : (const char *)why.data);
     }
-    buf_fini(&why);
 }

@@ -23,9 +23,8 @@ static void *new_list(struct reply *r, size_t n, size_t size)
 
 static void reply_send(const struct reply *r, const ProtobufCMessageDescriptor *type, void *message)
 {
-    struct buf bytes;
+    BUF(bytes);
 
-    buf_init(&bytes);
     if (!r->failed) {
         pbc_pack(&bytes, type, message);
     }
@@ -34,7 +33,6 @@ static void reply_send(const struct reply *r, const ProtobufCMessageDescriptor *
     } else {
         rpc_reply_copy(r->call, buf_view(&bytes));
     }
-    buf_fini(&bytes);
 }
 
 /* As in Kubernetes, a device has an item for each of its NUMA nodes. */

@@ -45,13 +45,11 @@ void dra_use_free(struct dra_use *u)
 
 bool dra_use_set(struct dra_use *u, Dra__Prepared *prepared)
 {
-    struct buf bytes;
+    BUF(bytes);
 
-    buf_init(&bytes);
     pbc_pack(&bytes, &dra__prepared__descriptor, prepared);
     u->prepared =
         bytes.failed ? NULL : pbc_unpack(&u->arena, &dra__prepared__descriptor, buf_view(&bytes));
-    buf_fini(&bytes);
     return u->prepared != NULL;
 }
 
@@ -96,13 +94,11 @@ static void write_use(const struct dra_use *u, struct buf *to)
 int dra_save(struct dra *d, struct kvs_error *error)
 {
     char path[PATH_BYTES];
-    struct buf text;
-    int err;
+    BUF(text);
 
     if (!d->timer.active && !d->kubelet->stopping) {
         loop_timer_start(&d->timer, DRA_CHECK_MS);
     }
-    buf_init(&text);
     buf_append_str(&text, "{\"drivers\":[");
     LIST_FOREACH(it, &d->drivers)
     {
@@ -120,9 +116,7 @@ int dra_save(struct dra *d, struct kvs_error *error)
     errno = text.failed ? ENOMEM
                         : file_replace(path, buf_view(&text),
                                        &(struct file_options){.mode = 0600, .sync = true});
-    err = errno != 0 ? folder_fail(error, path) : 0;
-    buf_fini(&text);
-    return err;
+    return errno != 0 ? folder_fail(error, path) : 0;
 }
 
 void dra_save_or_warn(struct dra *d)
@@ -139,7 +133,7 @@ static bool read_use(struct dra *d, yyjson_mut_val *item)
     struct kvs_view text[DRA_TEXTS];
     struct kvs_view bytes;
     struct dra_use *u;
-    struct buf why;
+    BUF(why);
 
     for (size_t i = 0; i < DRA_TEXTS; i++) {
         text[i] = kube_json_get_str(item, keys[i]);
@@ -151,11 +145,9 @@ static bool read_use(struct dra *d, yyjson_mut_val *item)
     if (u == NULL || kube_json_get(item, "prepared") == NULL) {
         return u != NULL;
     }
-    buf_init(&why);
     if (kubelet_decode(&u->arena, kube_json_get_str(item, "prepared"), &bytes, &why) == 0) {
         u->prepared = pbc_unpack(&u->arena, &dra__prepared__descriptor, bytes);
     }
-    buf_fini(&why);
     return u->prepared != NULL;
 }
 
@@ -181,19 +173,17 @@ static int load(struct dra *d, struct kvs_error *error)
                                             .depth_max = KUBE_JSON_DEPTH_MAX};
     yyjson_mut_doc *doc = NULL;
     char path[PATH_BYTES];
-    struct buf text;
+    BUF(text);
     bool ok;
 
     state_path(d, path);
     if (access(path, F_OK) != 0) {
         return 0;
     }
-    buf_init(&text);
     ok = text_file_read(path, STATE_BYTES_MAX, &text, NULL) == 0 &&
          kube_json_read(buf_view(&text), &limits, kube_json_heap(), &doc, NULL) == 0 &&
          read_state(d, yyjson_mut_doc_get_root(doc));
     yyjson_mut_doc_free(doc);
-    buf_fini(&text);
     if (!ok) {
         (void)snprintf(error->msg, sizeof error->msg,
                        "cannot read %.150s: drain the node and remove the file", path);

@@ -10,16 +10,12 @@
 static int capacity_share(struct kubelet *k)
 {
     const struct kube_json_limits limits = kube_json_limits_default();
-    struct buf text;
-    int err;
+    BUF(text);
 
-    buf_init(&text);
     kubelet_amounts_write(&k->node.allocatable_amounts, &text);
-    err = text.failed ? KVS_E_NOMEM
-                      : kube_json_read(buf_view(&text), &limits, kube_json_heap(),
-                                       &k->node.allocatable, NULL);
-    buf_fini(&text);
-    return err;
+    return text.failed ? KVS_E_NOMEM
+                       : kube_json_read(buf_view(&text), &limits, kube_json_heap(),
+                                        &k->node.allocatable, NULL);
 }
 
 /* Unlike the allocatable amount, this limit includes the eviction thresholds, so that a pod is
@@ -65,12 +61,11 @@ int capacity_open(struct kubelet *k, struct kvs_error *error)
         .pools = m->pools,
         .n_pools = m->n_pools,
         .pods_max = by_core > 0 && by_core < s->max_pods ? by_core : s->max_pods};
-    struct buf why;
+    BUF(why);
     int err;
 
     k->cgroups.limits_pages = m->n_pools > 0 && cgroup_tree_has_controller("hugetlb");
     arena_init(&n->arena, 0);
-    buf_init(&why);
     err = kubelet_capacity_amounts(&machine, &n->arena, &n->capacity);
     if (err == 0) {
         err = kubelet_allocatable_amounts(&n->capacity,
@@ -89,7 +84,6 @@ int capacity_open(struct kubelet *k, struct kvs_error *error)
     if (why.len > 0) {
         (void)snprintf(error->msg, sizeof error->msg, "%.*s", (int)why.len, (const char *)why.data);
     }
-    buf_fini(&why);
     return err;
 }
 

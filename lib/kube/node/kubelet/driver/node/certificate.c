@@ -66,9 +66,8 @@ static int prepare_key(struct certificate *c, struct kvs_error *error)
 static void read_current(struct certificate *c)
 {
     struct kvs_error why = {0};
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     c->life = (struct kube_pki_life){0, 0};
     if (text_file_read(c->file, FILE_BYTES_MAX, &text, NULL) == 0 &&
         kube_pki_check_pair(buf_view(&text), buf_view(&text), &c->subject, &c->life, &why) != 0) {
@@ -78,7 +77,6 @@ static void read_current(struct certificate *c)
     if (c->life.until_s <= now_s(c)) {
         c->life = (struct kube_pki_life){0, 0};
     }
-    buf_fini(&text);
 }
 
 /* --- timers ----------------------------------------------------------------------------------- */
@@ -360,12 +358,10 @@ static void certificate_answered(struct kube_call *call)
 /* The request has a fixed name only when the node is joining. */
 static int certificate_write_request(struct certificate *c, struct buf *to, struct kvs_error *error)
 {
-    struct buf name;
-    struct buf pem;
+    BUF(name);
+    BUF(pem);
     int err;
 
-    buf_init(&name);
-    buf_init(&pem);
     err = prepare_key(c, error);
     if (err == 0) {
         err = kube_pki_new_request(buf_view(&c->key), &c->subject, &pem, error);
@@ -379,23 +375,19 @@ static int certificate_write_request(struct certificate *c, struct buf *to, stru
                        name.len > 0 ? (const char *)name.data : "");
         err = kubelet_certificate_ask(to, c->kind, buf_view(&name), buf_view(&pem));
     }
-    buf_fini(&name);
-    buf_fini(&pem);
     return err;
 }
 
 static void certificate_ask(struct certificate *c)
 {
     struct kvs_error error = {0};
-    struct buf body;
+    BUF(body);
 
-    buf_init(&body);
     if (certificate_write_request(c, &body, &error) != 0 ||
         certificate_send(c, "POST", buf_view(&body)) != 0) {
         certificate_pause(c, "cannot request a certificate",
                           error.msg[0] != '\0' ? error.msg : "out of memory");
     }
-    buf_fini(&body);
 }
 
 /* --- open and close --------------------------------------------------------------------------- */

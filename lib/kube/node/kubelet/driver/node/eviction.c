@@ -148,15 +148,13 @@ static bool evict_limited(struct kubelet *k,
 
     for (size_t i = 0; i < n; i++) {
         const char *signal;
-        struct buf why;
+        BUF(why);
 
-        buf_init(&why);
         signal = kubelet_exceeds_disk(&candidates[i], own_disk, &why);
         if (signal != NULL) {
             evict(pods[candidates[i].at], signal, &why, false, AT_ONCE_S);
             any = true;
         }
-        buf_fini(&why);
     }
     return any;
 }
@@ -168,7 +166,7 @@ static bool evict_first(struct kubelet *k,
                         struct pod *const *pods)
 {
     const struct kubelet_threshold *t = k->eviction.threshold;
-    struct buf why;
+    BUF(why);
 
     if (n == 0 || kubelet_eviction_rank(candidates, n, t->signal, has_own_image_disk(k)) != 0) {
         if (!k->eviction.stuck) {
@@ -178,18 +176,16 @@ static bool evict_first(struct kubelet *k,
         k->eviction.stuck = true;
         return false;
     }
-    buf_init(&why);
     kubelet_eviction_message(&candidates[0], t, k->eviction.observed, &why);
     evict(pods[candidates[0].at], kubelet_signal_name(t->signal), &why, true,
           t->soft ? k->settings.eviction_grace_s : AT_ONCE_S);
-    buf_fini(&why);
     return true;
 }
 
 static void pods_measured(struct kubelet *k, const struct kubelet_node_usage *node)
 {
     struct kubelet_candidate *candidates;
-    struct arena arena;
+    ARENA(arena);
     struct pod **pods;
     bool any = false;
     size_t n;
@@ -199,13 +195,11 @@ static void pods_measured(struct kubelet *k, const struct kubelet_node_usage *no
         look_again(k, LOOK_EVERY_MS);
         return;
     }
-    arena_init(&arena, 0);
     candidates = candidates_of(k, node, &arena, &pods, &n);
     if (candidates != NULL) {
         any = evict_limited(k, candidates, n, pods) ||
               (k->eviction.threshold != NULL && evict_first(k, candidates, n, pods));
     }
-    arena_fini(&arena);
     look_again(k, any ? GONE_MS : LOOK_EVERY_MS);
 }
 

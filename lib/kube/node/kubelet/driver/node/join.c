@@ -33,12 +33,10 @@ static int read_part(const char *text, const char *file, struct buf *to, struct 
 static int check_certificate(const struct tls_options *tls, int64_t now_s, struct kvs_error *error)
 {
     struct kube_pki_life life;
-    struct buf cert;
-    struct buf key;
+    BUF(cert);
+    BUF(key);
     int err;
 
-    buf_init(&cert);
-    buf_init(&key);
     err = read_part(tls->cert_text, tls->cert_file, &cert, error);
     if (err == 0) {
         err = read_part(tls->key_text, tls->key_file, &key, error);
@@ -50,8 +48,6 @@ static int check_certificate(const struct tls_options *tls, int64_t now_s, struc
         (void)snprintf(error->msg, sizeof error->msg, "its client certificate has expired");
         err = KVS_E_INVALID;
     }
-    buf_fini(&cert);
-    buf_fini(&key);
     return err;
 }
 
@@ -120,14 +116,10 @@ static void write_ca(struct buf *to, const struct tls_options *tls)
 
 static bool file_has(const char *file, struct kvs_view text)
 {
-    struct buf there;
-    bool same;
+    BUF(there);
 
-    buf_init(&there);
-    same = text_file_read(file, FILE_BYTES_MAX, &there, NULL) == 0 &&
+    return text_file_read(file, FILE_BYTES_MAX, &there, NULL) == 0 &&
            view_equal(buf_view(&there), text);
-    buf_fini(&there);
-    return same;
 }
 
 /* Writes a kubeconfig for the same server, with the certificate and key in the file `pair`. */
@@ -137,10 +129,9 @@ static int write_kubeconfig(const char *file,
                             struct kvs_error *error)
 {
     char url[NET_TEXT_MAX];
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     buf_printf(&text,
                "apiVersion: v1\nkind: Config\ncurrent-context: default-context\n"
                "clusters:\n- name: default-cluster\n  cluster:\n    server: %s%s\n",
@@ -157,7 +148,6 @@ static int write_kubeconfig(const char *file,
         err = kube_pki_keep_original(file, error);
         err = err != 0 ? err : kube_pki_write_secret(file, buf_view(&text), error);
     }
-    buf_fini(&text);
     return err;
 }
 

@@ -130,17 +130,15 @@ static void send_text(struct logind *l, const void *data, size_t len)
 
 static void call(struct logind *l, enum step step)
 {
-    struct buf message;
+    BUF(message);
 
     l->step = (uint8_t)step;
-    buf_init(&message);
     bus_write_call(&calls[step], ++l->serial, &message);
     if (message.failed) {
         fail(l, "out of memory");
     } else {
         send_text(l, message.data, message.len);
     }
-    buf_fini(&message);
 }
 
 /* --- the maximum delay ------------------------------------------------------------------------ */

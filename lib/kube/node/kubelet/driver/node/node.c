@@ -249,9 +249,8 @@ static void write_amounts(const struct kubelet *k, struct buf *to)
 {
     struct kube_amounts capacity;
     struct kube_amounts allocatable;
-    struct arena arena;
+    ARENA(arena);
 
-    arena_init(&arena, 0);
     capacity = with_devices(k, &k->node.capacity, false, &arena);
     allocatable = with_devices(k, &k->node.allocatable_amounts, true, &arena);
     buf_append_str(to, "\"capacity\":");
@@ -259,7 +258,6 @@ static void write_amounts(const struct kubelet *k, struct buf *to)
     buf_append_str(to, ",\"allocatable\":");
     kubelet_allocatable_write(&allocatable, yyjson_mut_doc_get_root(k->node.object), to);
     to->failed = to->failed || capacity.failed || allocatable.failed;
-    arena_fini(&arena);
 }
 
 static void write_status(const struct kubelet *k, int64_t now_ms, struct buf *to)
@@ -351,14 +349,10 @@ void node_set_pressures(struct kubelet *k, unsigned now)
 
 static uint64_t status_hash(const struct kubelet *k)
 {
-    struct buf text;
-    uint64_t hash;
+    BUF(text);
 
-    buf_init(&text);
     write_status(k, 0, &text);
-    hash = checksum64(text.data, text.len, 0);
-    buf_fini(&text);
-    return hash;
+    return checksum64(text.data, text.len, 0);
 }
 
 static void node_labelled(void *ctx, const struct kube_call *call)
@@ -807,12 +801,10 @@ static const struct kube_reflect_ops node_ops = {
 /* Until the watch delivers the Node, static pods use the object that will be registered. */
 static void node_foresee(struct kubelet *k)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     write_object(k, &text);
     node_see(k, buf_view(&text));
-    buf_fini(&text);
 }
 
 /* --- open and close --------------------------------------------------------------------------- */

@@ -197,9 +197,8 @@ static void check_pod(struct pod *p)
     struct kubelet_verdict verdict = {0};
     yyjson_mut_val **objects;
     struct pod **pods;
-    struct arena arena;
+    ARENA(arena);
 
-    arena_init(&arena, 0);
     pods = admitted_pods(p, &arena, &objects, &place.n_pods);
     place.pods = objects;
     if (k->shutdown.now.stage != KUBELET_UP) {
@@ -215,7 +214,6 @@ static void check_pod(struct pod *p)
     if (admit_act(p, pods, &verdict)) {
         pod_stage_move(&p->stage, POD_ADMITTED);
     }
-    arena_fini(&arena);
 }
 
 struct kubelet_verdict

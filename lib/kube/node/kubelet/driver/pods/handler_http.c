@@ -9,13 +9,11 @@ static void http_send(struct handler *t);
 
 static void http_fail(struct handler *t, struct kvs_view why)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     kubelet_http_get_name(&t->get, &text);
     buf_append_view(&text, why);
     handler_set_result(t, KUBELET_PROBE_FAILED, "%.*s", PRINT_VIEW(buf_view(&text)));
-    buf_fini(&text);
 }
 
 static struct kvs_view location_of(const struct rpc_http_field *fields, size_t n_fields)
@@ -46,9 +44,8 @@ static void
 http_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, size_t n_fields)
 {
     struct handler *t = ctx;
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     switch (kubelet_http_get_redirect(&t->get, status, location_of(fields, n_fields), &why)) {
     case KUBELET_REDIRECT_FOLLOWED:
         t->redirected = true;
@@ -60,7 +57,6 @@ http_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, si
         http_judge(t, status);
         break;
     }
-    buf_fini(&why);
     if (!t->warns) {
         rpc_exchange_close(t->exchange);
     }
@@ -129,11 +125,9 @@ static const struct rpc_exchange_ops http_ops = {
 static void http_send(struct handler *t)
 {
     struct kubelet *k = t->pod->kubelet;
-    struct buf request;
-    struct buf why;
+    BUF(request);
+    BUF(why);
 
-    buf_init(&request);
-    buf_init(&why);
     t->address.port = t->get.port;
     if (!kubelet_http_get_write(&t->get, handler_action(t, "httpGet"), &request, &why)) {
         http_fail(t, buf_view(&why));
@@ -144,8 +138,6 @@ static void http_send(struct handler *t)
         handler_set_result(t, KUBELET_PROBE_BROKEN, "the request could not be made");
         handler_finish(t);
     }
-    buf_fini(&request);
-    buf_fini(&why);
 }
 
 void try_http(struct handler *t)

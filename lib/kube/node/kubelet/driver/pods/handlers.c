@@ -94,14 +94,13 @@ static void write_command(const struct handler *t, struct buf *to)
 static void exec_ended(struct handler *t, int exit_code, struct kvs_view out, struct kvs_view err)
 {
     const struct kubelet_worker *w = t->pod->worker;
-    struct buf command;
+    BUF(command);
 
     if (exit_code == 0 || !t->is_hook) {
         handler_set_result(t, exit_code == 0 ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED, "%.*s%.*s",
                            PRINT_VIEW(out), PRINT_VIEW(err));
         return;
     }
-    buf_init(&command);
     write_command(t, &command);
     handler_set_result(
         t, KUBELET_PROBE_FAILED,
@@ -109,19 +108,16 @@ static void exec_ended(struct handler *t, int exit_code, struct kvs_view out, st
         "error: command exited with %d: %.*s%.*s",
         PRINT_VIEW(buf_view(&command)), w->containers[t->container].name, w->name, w->namespace,
         w->uid, exit_code, PRINT_VIEW(out), PRINT_VIEW(err));
-    buf_fini(&command);
 }
 
 static void exec_timed_out(struct handler *t)
 {
-    struct buf command;
+    BUF(command);
 
-    buf_init(&command);
     write_command(t, &command);
     handler_set_result(t, KUBELET_PROBE_FAILED,
                        "command timed out: \"%.*s\" timed out after %" PRId64 "s",
                        PRINT_VIEW(buf_view(&command)), t->timeout_ms / 1000);
-    buf_fini(&command);
 }
 
 static void exec_done(void *ctx, const struct cri_result *result)
@@ -184,11 +180,10 @@ static int try_exec(struct handler *t)
     Cri__ExecSyncRequest request = {.container_id = t->pod->worker->containers[t->container].run.id,
                                     .timeout = (t->timeout_ms + 999) / 1000};
     size_t n = yyjson_mut_arr_size(command);
-    struct arena arena;
+    ARENA(arena);
     const char **words;
     int err;
 
-    arena_init(&arena, 0);
     words = arena_calloc(&arena, n + 1, sizeof *words);
     err = words != NULL ? read_command(t, command, &arena, words) : KVS_E_NOMEM;
     if (err == 0) {
@@ -196,7 +191,6 @@ static int try_exec(struct handler *t)
         request.n_cmd = n;
         runtime_call(t->pod->kubelet, CRI_EXEC_SYNC, &request, exec_done, t);
     }
-    arena_fini(&arena);
     return err;
 }
 

@@ -23,14 +23,12 @@ static void read_output(const struct pod *p, const char *name, unsigned attempt,
 {
     char path[PATH_BYTES];
     char real[PATH_MAX]; /* with Docker, the log is a symbolic link */
-    struct buf log;
+    BUF(log);
 
-    buf_init(&log);
     rotation_path(p, name, attempt, path);
     if (realpath(path, real) != NULL && folder_read_end(real, LOG_END_BYTES, &log)) {
         kubelet_log_lines_last(buf_view(&log), OUTPUT_LINES, OUTPUT_MAX, to);
     }
-    buf_fini(&log);
 }
 
 /* Kubernetes' kubelet gives the file a random name, which only the runtime's list of mounts
@@ -58,9 +56,8 @@ void message_read(const struct pod *p, int container, const Cri__ContainerStatus
     const char *name = p->worker->containers[container].name;
     const char *reason = cri_text(c->message);
     char path[PATH_BYTES];
-    struct buf own;
+    BUF(own);
 
-    buf_init(&own);
     find_file(p, name, c, path);
     (void)folder_read_end(path, MESSAGE_MAX, &own);
     if (own.len == 0 && wants_output(p, container, c)) {
@@ -76,5 +73,4 @@ void message_read(const struct pod *p, int container, const Cri__ContainerStatus
         buf_append_str(to, ": ");
     }
     buf_append_view(to, buf_view(&own));
-    buf_fini(&own);
 }

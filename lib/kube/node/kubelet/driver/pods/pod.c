@@ -52,9 +52,8 @@ void pod_event(struct pod *p, int container, bool warning, const char *reason, c
                                   .type = view_str(warning ? "Warning" : "Normal"),
                                   .reason = view_str(reason)};
     char path[300];
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     utf8_append_valid(&text, view_str(message)); /* it may quote a container's output */
     event.message = buf_view(&text);
     if (c != NULL) {
@@ -67,7 +66,6 @@ void pod_event(struct pod *p, int container, bool warning, const char *reason, c
         measures_failed(p->kubelet, reason);
     }
     control_events_post(p->kubelet->events, &event);
-    buf_fini(&text);
 }
 
 /* All pods share the list of effects. Each caller clears it first. */

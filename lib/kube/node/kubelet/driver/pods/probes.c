@@ -38,14 +38,12 @@ static void prober_kill(struct prober *p, enum kubelet_probe_kind kind)
 {
     const struct kubelet_container *c = container_of_prober(p);
     int64_t grace_s = p->probes.each[kind].grace_s;
-    struct buf message;
+    BUF(message);
 
-    buf_init(&message);
     kubelet_probe_kill_message(kind, view_str(c->name), c->role == KUBELET_SIDECAR,
                                c->restart != KUBELET_NO_RESTART, &message);
     buf_append_u8(&message, 0);
     pod_kill(p->pod, p->container, message.failed ? "" : (const char *)message.data, grace_s);
-    buf_fini(&message);
 }
 
 static void prober_schedule(struct prober *p)
@@ -72,15 +70,13 @@ static void prober_tell(struct prober *p,
                         const char *output)
 {
     const char *reason;
-    struct buf message;
+    BUF(message);
 
-    buf_init(&message);
     reason = kubelet_probe_event(kind, answer, view_str(output), &message);
     buf_append_u8(&message, 0);
     if (!message.failed) {
         pod_event(p->pod, p->container, true, reason, (const char *)message.data);
     }
-    buf_fini(&message);
 }
 
 static void prober_answered(void *ctx, enum kubelet_probe_answer answer, const char *output)

@@ -105,13 +105,11 @@ static void want_variables(struct pod *p, yyjson_mut_val *container)
 static void want_claim(struct pod *p, yyjson_mut_val *volume)
 {
     struct kvs_view name;
-    struct arena arena;
+    ARENA(arena);
 
-    arena_init(&arena, 0);
     if (kubelet_claim_name(pod_object(p), volume, &arena, &name) == 0 && name.len > 0) {
         (void)want(p, REFERENCE_CLAIM, name, 0);
     }
-    arena_fini(&arena);
 }
 
 static void want_volume(struct pod *p, yyjson_mut_val *volume)

@@ -225,17 +225,15 @@ static bool is_taken(const struct kubelet *k, const char *key)
 static void static_run(struct static_pod *s)
 {
     struct kubelet *k = s->kubelet;
-    struct buf json;
+    BUF(json);
     void *old;
 
     if (is_taken(k, s->manifest.key)) {
         return;
     }
-    buf_init(&json);
     if (kube_json_write(&json, yyjson_mut_doc_get_root(s->manifest.doc)) == 0) {
         s->pod = pod_new(k, view_str(s->manifest.key), buf_view(&json), s);
     }
-    buf_fini(&json);
     if (s->pod == NULL) {
         return;
     }

@@ -124,10 +124,9 @@ static void update_container(struct resize *r, size_t at)
 {
     const struct kubelet_container *c = &r->pod->worker->containers[at];
     Cri__LinuxContainerResources resources;
-    struct arena arena;
+    ARENA(arena);
     int err;
 
-    arena_init(&arena, 0);
     err = config_resources(r->pod, (int)at, &arena, &resources);
     if (err != 0) {
         fail(r, kvs_strerror(err));
@@ -139,7 +138,6 @@ static void update_container(struct resize *r, size_t at)
             &(Cri__UpdateContainerResourcesRequest){.container_id = c->run.id, .linux = &resources},
             container_updated, r);
     }
-    arena_fini(&arena);
 }
 
 /* True if the container has its allocated size. */
@@ -307,7 +305,7 @@ static void advance(struct resize *r, struct arena *arena)
 void resize_step(struct pod *p)
 {
     struct resize *r = p->resize;
-    struct arena arena;
+    ARENA(arena);
 
     if (r == NULL) {
         return;
@@ -317,8 +315,6 @@ void resize_step(struct pod *p)
         (void)show(r, KUBELET_RESIZE_IN_PROGRESS, NULL, "");
         return;
     }
-    arena_init(&arena, 0);
     advance(r, &arena);
-    arena_fini(&arena);
     resize_show(p);
 }

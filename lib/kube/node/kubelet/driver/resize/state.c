@@ -22,22 +22,19 @@ yyjson_mut_val *resize_pod_with(const struct pod *p, yyjson_mut_val *sizes, stru
 
 void resize_show(struct pod *p)
 {
-    struct arena arena;
+    ARENA(arena);
 
-    arena_init(&arena, 0);
     kubelet_worker_show_resources(p->worker, &p->kubelet->settings.gates, pod_object(p),
                                   p->resize != NULL ? resize_pod_with(p, p->resize->actual, &arena)
                                                     : pod_object(p));
-    arena_fini(&arena);
 }
 
 int resize_save(const struct resize *r, struct kvs_error *error)
 {
     char path[PATH_BYTES];
-    struct buf text;
+    BUF(text);
     int err;
 
-    buf_init(&text);
     buf_printf(&text, "{\"generation\":%lld,\"done\":%s,\"allocated\":", (long long)r->generation,
                r->phase == RESIZE_DONE ? "true" : "false");
     err = kube_json_write(&text, r->allocated);
@@ -53,7 +50,6 @@ int resize_save(const struct resize *r, struct kvs_error *error)
             file_replace(path, buf_view(&text), &(struct file_options){.mode = 0600, .sync = true});
         err = errno != 0 ? folder_fail(error, path) : 0;
     }
-    buf_fini(&text);
     return err;
 }
 
@@ -75,16 +71,14 @@ static bool load(struct resize *r)
     size_t n = yyjson_mut_arr_size(r->wanted);
     yyjson_mut_val *root = NULL;
     char path[PATH_BYTES];
-    struct buf text;
+    BUF(text);
     bool ok;
 
-    buf_init(&text);
     folder_path(r->pod, path, "/sizes.json");
     ok = folder_read(path, KUBE_JSON_BYTES_MAX, &text) &&
          kube_json_read_into(r->edit.doc, buf_view(&text), &limits, &root, NULL) == 0 &&
          is_sizes(kube_json_get(root, "allocated"), n) &&
          is_sizes(kube_json_get(root, "actual"), n);
-    buf_fini(&text);
     if (ok) {
         r->allocated = kube_json_get(root, "allocated");
         r->actual = kube_json_get(root, "actual");

@@ -187,10 +187,9 @@ static void sandbox_runs(void *ctx, const struct cri_result *result)
 static void work_run_sandbox(struct work *w)
 {
     Cri__RunPodSandboxRequest request = {0};
-    struct arena arena;
+    ARENA(arena);
     int err;
 
-    arena_init(&arena, 0);
     err = config_runtime_handler(w->pod, &request.runtime_handler, &w->error);
     if (err == 0) {
         err = config_sandbox(w->pod, w->attempt, &arena, &request.config, &w->error);
@@ -200,7 +199,6 @@ static void work_run_sandbox(struct work *w)
     } else {
         work_settle(w, err, NULL);
     }
-    arena_fini(&arena);
 }
 
 /* The containers of a deleted pod are not needed again. Removing its sandbox tears down the network
@@ -258,10 +256,9 @@ static int find_credentials(struct work *w,
                             struct kubelet_credentials *ret)
 {
     const struct kubelet_lookup objects = references_lookup(w->pod);
-    struct buf missing;
+    BUF(missing);
     int err;
 
-    buf_init(&missing);
     err = kubelet_credentials(pod_object(w->pod), &objects, registries_read(kubelet_of(w), arena),
                               image, arena, ret, &missing);
     if (err == 0 && missing.len > 0 && w->tried == 0) {
@@ -273,7 +270,6 @@ static int find_credentials(struct work *w,
                        (int)(missing.len < 400 ? missing.len : 400), (const char *)missing.data);
         pod_event(w->pod, KUBELET_WHOLE_POD, true, "FailedToRetrieveImagePullSecret", text);
     }
-    buf_fini(&missing);
     return err != 0 ? err : providers_append(&w->providers, arena, ret);
 }
 
@@ -284,17 +280,15 @@ static bool work_pull_image(struct work *w)
     Cri__PullImageRequest request = {.image = &image};
     struct kubelet_credentials credentials;
     Cri__AuthConfig auth;
-    struct arena arena;
+    ARENA(arena);
     int err;
 
-    arena_init(&arena, 0);
     err = config_sandbox(w->pod, w->pod->worker->attempts - 1, &arena, &request.sandbox_config,
                          &w->error);
     if (err == 0) {
         err = find_credentials(w, image.image, &arena, &credentials);
     }
     if (err == 0 && w->tried > 0 && w->tried >= credentials.n) {
-        arena_fini(&arena);
         return false;
     }
     if (err == 0 && credentials.n > 0) {
@@ -311,7 +305,6 @@ static bool work_pull_image(struct work *w)
     } else {
         work_settle(w, err, NULL);
     }
-    arena_fini(&arena);
     return true;
 }
 
@@ -421,7 +414,7 @@ static void container_image_known(void *ctx, const struct cri_result *result)
 {
     struct work *w = ctx;
     Cri__CreateContainerRequest request = {0};
-    struct arena arena;
+    ARENA(arena);
     int err;
 
     if (work_has_failed(w, result)) {
@@ -431,7 +424,6 @@ static void container_image_known(void *ctx, const struct cri_result *result)
         work_fail(w, NULL, "the image has changed"); /* the new one has not been checked */
         return;
     }
-    arena_init(&arena, 0);
     err = config_container(w->pod, w->container, w->attempt,
                            ((const Cri__ImageStatusResponse *)result->answer)->image, &arena,
                            &request, &w->error);
@@ -440,7 +432,6 @@ static void container_image_known(void *ctx, const struct cri_result *result)
     } else {
         work_settle(w, err, "CreateContainerConfigError");
     }
-    arena_fini(&arena);
 }
 
 static void devices_ready(void *ctx, int err, const char *why)
@@ -522,11 +513,9 @@ static const char *write_user(const Cri__LinuxContainerUser *user, struct buf *t
 static void see(struct pod *p, int container, const Cri__ContainerStatus *c)
 {
     struct kubelet_seen seen;
-    struct buf message;
-    struct buf user;
+    BUF(message);
+    BUF(user);
 
-    buf_init(&message);
-    buf_init(&user);
     seen = seen_of(p, container, c, &message);
     seen.user = write_user(c->user->linux, &user);
     log_info(p->kubelet->log, "state of a container", LOG_STR("pod", p->worker->name),
@@ -534,8 +523,6 @@ static void see(struct pod *p, int container, const Cri__ContainerStatus *c)
              LOG_U64("attempt", c->metadata->attempt), LOG_STR("state", state_name(c->state)),
              LOG_I64("exit-code", c->exit_code), LOG_STR("reason", cri_text(c->reason)));
     kubelet_worker_see(p->worker, (size_t)container, &seen, kubelet_now_ms(p->kubelet));
-    buf_fini(&message);
-    buf_fini(&user);
 }
 
 /* The container was started or stopped. The worker gets its new status along with the answer. */

@@ -116,16 +116,14 @@ config_dns(struct pod *p, struct arena *arena, Cri__DNSConfig *to, struct kvs_er
                                                  .n_node_ips = 1};
     const char *list = s->cluster_dns;
     struct kubelet_resolver resolver;
-    struct buf host;
-    struct buf why;
+    BUF(host);
+    BUF(why);
     int err;
 
     while (settings.n_cluster_dns < ARRAY_LEN(servers) &&
            view_next_item(&list, &servers[settings.n_cluster_dns])) {
         settings.n_cluster_dns++;
     }
-    buf_init(&host);
-    buf_init(&why);
     (void)folder_read(s->resolv_conf, RESOLV_CONF_MAX, &host);
     settings.resolv_conf = host.len > 0 ? buf_view(&host) : view_str("");
     err =
@@ -138,8 +136,6 @@ config_dns(struct pod *p, struct arena *arena, Cri__DNSConfig *to, struct kvs_er
         }
         err = take_dns(arena, &resolver, to);
     }
-    buf_fini(&host);
-    buf_fini(&why);
     return err;
 }
 
@@ -151,15 +147,13 @@ static int config_hostname(const struct pod *p,
 {
     struct kvs_view domain = view_str(p->kubelet->settings.cluster_domain);
     struct kubelet_hostname hostname = {.kernel = view_str("")};
-    struct buf why;
+    BUF(why);
     int err = 0;
 
-    buf_init(&why);
     if (!p->worker->host_network) {
         err = copy_error(kubelet_hostname(pod_object(p), domain, arena, &hostname, &why), &why,
                          error);
     }
-    buf_fini(&why);
     if (err == 0) {
         *ret_hostname = arena_strndup(arena, hostname.kernel.data, hostname.kernel.len);
         err = *ret_hostname == NULL ? KVS_E_NOMEM : 0;
@@ -172,10 +166,9 @@ int config_runtime_handler(struct pod *p, const char **ret_handler, struct kvs_e
     struct kvs_view name =
         kube_json_get_str(kube_json_get(pod_object(p), "spec"), "runtimeClassName");
     yyjson_mut_val *class = NULL;
-    struct buf why;
+    BUF(why);
     int err = 0;
 
-    buf_init(&why);
     if (name.len > 0) {
         err = references_object(p, REFERENCE_RUNTIME_CLASS, name, &class, &why);
     }
@@ -195,7 +188,6 @@ int config_runtime_handler(struct pod *p, const char **ret_handler, struct kvs_e
         p->worker->recursive_mounts =
             support_has_recursive_mounts(&p->kubelet->runtime.support, *ret_handler);
     }
-    buf_fini(&why);
     return err;
 }
 

@@ -134,13 +134,12 @@ static bool read_pinned(const struct kubelet *k, struct buf *to)
     const char *path = k->options.pinned_images;
     struct kvs_error error = {.msg = "out of memory"};
     char *rest = NULL;
-    struct buf text;
+    BUF(text);
     bool ok;
 
     if (path == NULL || (access(path, F_OK) != 0 && errno == ENOENT)) {
         return true;
     }
-    buf_init(&text);
     ok = text_file_read(path, PINNED_BYTES_MAX, &text, &error) == 0;
     buf_append_u8(&text, 0);
     ok = ok && !text.failed;
@@ -158,7 +157,6 @@ static bool read_pinned(const struct kubelet *k, struct buf *to)
                      LOG_STR("image", name));
         }
     }
-    buf_fini(&text);
     if (!ok || to->failed) {
         log_warn(k->log, "no image is removed: cannot read --pinned-images-file",
                  LOG_STR("reason", error.msg));
@@ -200,10 +198,9 @@ static void images_listed(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
     const Cri__ListImagesResponse *list = result->answer;
-    struct buf pinned;
+    BUF(pinned);
     bool keep_all;
 
-    buf_init(&pinned);
     pin_volumes(k, &pinned);
     keep_all = !read_pinned(k, &pinned) || pinned.failed;
     for (size_t i = 0; list != NULL && i < list->n_images; i++) {
@@ -213,7 +210,6 @@ static void images_listed(void *ctx, const struct cri_result *result)
                            keep_all || is_used(k, image) || is_pinned(&pinned, image),
                            k->images.now_ms);
     }
-    buf_fini(&pinned);
     arena_fini(&k->images.arena);
     if (list == NULL || k->stopping) {
         look_again(k, SOON_MS);

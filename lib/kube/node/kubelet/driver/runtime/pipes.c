@@ -180,16 +180,14 @@ static void command_ended(void *ctx)
 static int noted_process(const struct pipes *p, const char *name)
 {
     char path[PATH_BYTES + 160];
-    struct buf text;
+    BUF(text);
     int pid = 0;
 
-    buf_init(&text);
     (void)snprintf(path, sizeof path, "%s/%s.pid", p->task, name);
     if (folder_read(path, 16, &text) && text.len > 0) {
         buf_append_u8(&text, 0);
         pid = text.failed ? 0 : (int)strtol((const char *)text.data, NULL, 10);
     }
-    buf_fini(&text);
     return pid;
 }
 

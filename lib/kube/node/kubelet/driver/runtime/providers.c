@@ -162,12 +162,10 @@ static bool answer_run(struct answer *a)
     const char *annotations = a->owner.len > 0 ? strchr((const char *)a->owner.data, '{') : "";
     struct kvs_error error = {.msg = "out of memory"};
     struct program_options options;
-    struct arena arena;
-    struct buf request;
+    ARENA(arena);
+    BUF(request);
     bool runs;
 
-    arena_init(&arena, 0);
-    buf_init(&request);
     kubelet_provider_request(a->provider, a->repository, a->token, view_str(annotations), &request);
     options = (struct program_options){.argv = command_of(a, &arena),
                                        .environment = environment_of(a, &arena),
@@ -178,8 +176,6 @@ static bool answer_run(struct answer *a)
     if (!runs) {
         log_failure(a, error.msg);
     }
-    buf_fini(&request);
-    arena_fini(&arena);
     return runs;
 }
 
@@ -262,12 +258,10 @@ bool providers_use_accounts(const struct kubelet *k)
 yyjson_mut_val *providers_account(const struct pod *p)
 {
     yyjson_mut_val *account = NULL;
-    struct buf why;
+    BUF(why);
     int err;
 
-    buf_init(&why);
     err = references_object(p, REFERENCE_ACCOUNT, account_name(p), &account, &why);
-    buf_fini(&why);
     return err == 0 ? account : NULL;
 }
 
@@ -299,13 +293,11 @@ static void query_continue(struct providers_query *q)
     while (q->repository != NULL &&
            (provider = yyjson_mut_arr_get(q->pod->kubelet->options.providers, q->next++)) != NULL) {
         struct answer *a = NULL;
-        struct buf owner;
+        BUF(owner);
 
-        buf_init(&owner);
         if (kubelet_provider_matches(provider, q->repository) && write_owner(q, provider, &owner)) {
             a = answer_for(q->pod, provider, q->repository, &owner);
         }
-        buf_fini(&owner);
 
         if (a != NULL && a->is_pending) {
             list_push_back(&a->waiters, &q->node);
@@ -326,15 +318,13 @@ void providers_ask(struct pod *p,
     *q = (struct providers_query){.pod = p, .done = done};
     q->doc = p->kubelet->options.providers != NULL ? kube_json_new(kube_json_heap()) : NULL;
     if (q->doc != NULL) {
-        struct arena arena;
+        ARENA(arena);
 
-        arena_init(&arena, 0);
         q->repository =
             yyjson_mut_get_str(yyjson_mut_strcpy(q->doc, kubelet_repository(image, &arena)));
         q->of_node = yyjson_mut_obj(q->doc);
         q->of_account = yyjson_mut_obj(q->doc);
         q->account = yyjson_mut_val_mut_copy(q->doc, providers_account(p));
-        arena_fini(&arena);
     }
     query_continue(q);
 }

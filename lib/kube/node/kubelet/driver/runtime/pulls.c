@@ -65,13 +65,12 @@ static int save(struct kube_edit *e,
                 struct kvs_error *error)
 {
     char folder[PATH_BYTES];
-    struct buf json;
+    BUF(json);
     int err;
 
     (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(path, '/') - path), path);
     edit_text(e, object, "apiVersion", view_str("kubelet.config.k8s.io/v1beta1"));
     edit_text(e, object, "kind", view_str(kind));
-    buf_init(&json);
     err = e->failed ? KVS_E_NOMEM : kube_json_write(&json, object);
     if (err == 0) {
         (void)file_make_dirs(folder, 0700);
@@ -79,7 +78,6 @@ static int save(struct kube_edit *e,
             file_replace(path, buf_view(&json), &(struct file_options){.mode = 0600, .sync = true});
         err = errno == 0 ? 0 : folder_fail(error, path);
     }
-    buf_fini(&json);
     return err;
 }
 
@@ -145,16 +143,14 @@ static bool record_pull(struct pull *pull, const struct kubelet *k, const char *
     char path[PATH_BYTES];
     yyjson_mut_val *record = load(&pull->edit, record_path(k, id, path));
     const char *repository;
-    struct arena arena;
+    ARENA(arena);
     bool ok;
 
-    arena_init(&arena, 0);
     repository = kubelet_repository(pull->name, &arena);
     if (repository != NULL && !kubelet_pull_record_allows(record, pull->puller)) {
         kubelet_pull_record_add(&pull->edit, record, repository, pull->puller);
     }
     ok = save_record(k, &pull->edit, id, record); /* also if unchanged: a sweep goes by its time */
-    arena_fini(&arena);
     return ok;
 }
 
@@ -170,18 +166,14 @@ void pulls_end(struct pull *pull, const struct kubelet *k, const Cri__Image *ima
 static bool may_have_brought(yyjson_mut_val *intent, const Cri__Image *image)
 {
     const char *name = cri_text(kube_json_get_str(intent, "image").data);
-    struct buf full;
-    bool found;
+    BUF(full);
 
     if (kube_json_is(intent, "previousImageRef", image->id) ||
         kubelet_image_name_fault(name) != NULL) {
         return false;
     }
-    buf_init(&full);
     kubelet_image_name_full(name, &full);
-    found = full.failed || cri_image_is_named(image, (const char *)full.data);
-    buf_fini(&full);
-    return found;
+    return full.failed || cri_image_is_named(image, (const char *)full.data);
 }
 
 /* False for a preloaded image. One from an unfinished pull gets a record that allows nobody;
@@ -219,16 +211,14 @@ static bool has_pulled(struct pod *p,
     const struct kubelet_credential own = {.account = providers_account(p)};
     bool found = kubelet_pull_record_allows(record, kubelet_puller(e, &own));
     struct kubelet_credentials all;
-    struct buf missing;
+    BUF(missing);
 
-    buf_init(&missing);
     if (!found &&
         kubelet_credentials(pod_object(p), &objects, NULL, name, arena, &all, &missing) == 0) {
         for (size_t i = 0; i < all.n && !found; i++) {
             found = kubelet_pull_record_allows(record, kubelet_puller(e, &all.items[i]));
         }
     }
-    buf_fini(&missing);
     return found;
 }
 
@@ -245,13 +235,12 @@ bool pulls_allow(struct pod *p, const char *name, const Cri__Image *image)
     struct kube_edit e = {0};
     char path[PATH_BYTES];
     const char *repository;
-    struct arena arena;
+    ARENA(arena);
     bool allows;
 
     if (!is_on(k)) {
         return true;
     }
-    arena_init(&arena, 0);
     e.doc = kube_json_new(kube_json_heap());
     repository = kubelet_repository(name, &arena);
     allows = e.doc != NULL && repository != NULL &&
@@ -259,7 +248,6 @@ bool pulls_allow(struct pod *p, const char *name, const Cri__Image *image)
                                         repository, was_pulled(k, &e, image)) ||
               has_pulled(p, name, load(&e, record_path(k, image->id, path)), &e, &arena));
     yyjson_mut_doc_free(e.doc);
-    arena_fini(&arena);
     return allows;
 }
 
@@ -289,12 +277,11 @@ void pulls_sweep(const struct kubelet *k, const Cri__ListImagesResponse *list, i
 {
     struct kube_edit e = {.doc = is_on(k) ? kube_json_new(kube_json_heap()) : NULL};
     char name[NAME_BYTES];
-    struct buf kept;
+    BUF(kept);
 
     if (e.doc == NULL) {
         return;
     }
-    buf_init(&kept);
     for (size_t i = 0; i < list->n_images; i++) {
         if (was_pulled(k, &e, list->images[i])) {
             buf_append_str(&kept, name_for(list->images[i]->id, name));
@@ -304,6 +291,5 @@ void pulls_sweep(const struct kubelet *k, const Cri__ListImagesResponse *list, i
         remove_older(k, RECORDS, listed_ms, buf_view(&kept));
         remove_older(k, INTENTS, k->node.began_ms, view_str(""));
     }
-    buf_fini(&kept);
     yyjson_mut_doc_free(e.doc);
 }

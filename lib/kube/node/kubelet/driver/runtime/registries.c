@@ -16,9 +16,8 @@ read_config(const struct kubelet *k, const char *folder, const char *name, struc
     yyjson_mut_doc *doc = NULL;
     yyjson_mut_val *root = NULL;
     char path[PATH_BYTES];
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     if (folder != NULL && snprintf(path, sizeof path, "%s/%s", folder, name) < PATH_BYTES &&
         folder_read(path, CONFIG_MAX, &text)) {
         if (kube_json_read(buf_view(&text), &limits, &alc, &doc, NULL) == 0 &&
@@ -29,7 +28,6 @@ read_config(const struct kubelet *k, const char *folder, const char *name, struc
                      LOG_STR("path", path));
         }
     }
-    buf_fini(&text);
     return root;
 }
 

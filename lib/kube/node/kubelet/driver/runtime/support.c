@@ -84,27 +84,19 @@ void support_write_handlers(const struct support *s, struct buf *to)
 
 bool support_has_apparmor(void)
 {
-    struct buf text;
-    bool enabled;
+    BUF(text);
 
-    buf_init(&text);
-    enabled = access("/sys/kernel/security/apparmor", F_OK) == 0 &&
-              folder_read("/sys/module/apparmor/parameters/enabled", 1, &text) &&
-              view_equal_str(buf_view(&text), "Y");
-    buf_fini(&text);
-    return enabled;
+    return access("/sys/kernel/security/apparmor", F_OK) == 0 &&
+           folder_read("/sys/module/apparmor/parameters/enabled", 1, &text) &&
+           view_equal_str(buf_view(&text), "Y");
 }
 
 /* Until a policy is loaded, every process has the label "kernel". */
 bool support_has_selinux(void)
 {
-    struct buf label;
-    bool enabled;
+    BUF(label);
 
-    buf_init(&label);
-    enabled = access("/sys/fs/selinux/enforce", F_OK) == 0 &&
-              folder_read("/proc/self/attr/current", PATH_BYTES, &label) && label.len > 0 &&
-              memchr(label.data, ':', label.len) != NULL;
-    buf_fini(&label);
-    return enabled;
+    return access("/sys/fs/selinux/enforce", F_OK) == 0 &&
+           folder_read("/proc/self/attr/current", PATH_BYTES, &label) && label.len > 0 &&
+           memchr(label.data, ':', label.len) != NULL;
 }

@@ -66,14 +66,13 @@ static int read_subordinate(const char *path, struct id_range *ret, struct kvs_e
 {
     static const char user[] = "kubelet:";
     char *rest = NULL;
-    struct buf text;
+    BUF(text);
     int err;
 
     *ret = (struct id_range){0};
     if (access(path, F_OK) != 0 && errno == ENOENT) {
         return 0;
     }
-    buf_init(&text);
     err = text_file_read(path, SUBORDINATE_BYTES_MAX, &text, error);
     buf_append_u8(&text, 0);
     err = text.failed ? KVS_E_NOMEM : err;
@@ -90,7 +89,6 @@ static int read_subordinate(const char *path, struct id_range *ret, struct kvs_e
             err = fail(error, path, "the user kubelet needs exactly one range, above 65535");
         }
     }
-    buf_fini(&text);
     return err;
 }
 

@@ -146,7 +146,7 @@ static void reader_go_on(struct reader *r)
         return;
     }
     while (more && n > 0 && !rpc_queue_is_full(r->call)) {
-        struct buf out;
+        BUF(out);
 
         n = read(r->fd, piece, sizeof piece);
         if (n > 0) {
@@ -155,12 +155,10 @@ static void reader_go_on(struct reader *r)
             n = 1;
             continue;
         }
-        buf_init(&out);
         more = n <= 0 || kubelet_log_lines_feed(&r->lines, view_make(piece, (size_t)n), &out);
         if (out.len > 0 && rpc_http_write(r->call, buf_view(&out)) != 0) {
             more = false;
         }
-        buf_fini(&out);
     }
     if (!more || (n <= 0 && !runs && !r->rotated)) {
         r->ended = true;

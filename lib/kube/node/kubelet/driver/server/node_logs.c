@@ -161,9 +161,8 @@ static void send_listing(struct rpc_call *call, const char *path)
 /* The links of a listing are relative, so its address has to end with a slash. */
 static void redirect_to_listing(struct rpc_call *call, const char *name)
 {
-    struct buf location;
+    BUF(location);
 
-    buf_init(&location);
     append_link(&location, name);
     buf_append_str(&location, "/");
     buf_append_u8(&location, 0);
@@ -172,7 +171,6 @@ static void redirect_to_listing(struct rpc_call *call, const char *name)
     } else {
         serve_text(call, 301, "Moved Permanently\n");
     }
-    buf_fini(&location);
 }
 
 /* --- requests --------------------------------------------------------------------------------- */

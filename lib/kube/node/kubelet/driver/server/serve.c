@@ -245,12 +245,10 @@ static int serve_open_tls(struct kubelet *k, struct kvs_error *error)
                               .ca_file = k->settings.client_ca_file,
                               .policy = &k->settings.process.tls,
                               .admit_unverified = true};
-    struct buf cert;
-    struct buf key;
+    BUF(cert);
+    BUF(key);
     int err = 0;
 
-    buf_init(&cert);
-    buf_init(&key);
     if (tls.cert_file == NULL) {
         err = kube_pki_temporary(&subject, &cert, &key, error);
         tls.key_file = NULL;
@@ -260,8 +258,6 @@ static int serve_open_tls(struct kubelet *k, struct kvs_error *error)
     if (err == 0) {
         err = tls_context_new_server(&tls, &k->tls, error);
     }
-    buf_fini(&cert);
-    buf_fini(&key);
     return err;
 }
 

@@ -224,14 +224,13 @@ static void measuring_fail(struct measuring *m, enum rpc_status status, const ch
 
 static void reply(struct measuring *m)
 {
-    struct buf body;
+    BUF(body);
 
     if (m->done != NULL) {
         m->done(m->kubelet, &m->node);
         measuring_free(m);
         return;
     }
-    buf_init(&body);
     if (m->kubelet->stopping || rpc_call_is_canceled(m->call)) {
         rpc_fail(m->call, RPC_UNAVAILABLE, "the kubelet is stopping");
     } else if (m->write(&body, &m->node) != 0) {
@@ -239,7 +238,6 @@ static void reply(struct measuring *m)
     } else {
         serve_body(m->call, 200, m->type, &body);
     }
-    buf_fini(&body);
     measuring_free(m);
 }
 

@@ -73,13 +73,12 @@ static int pass_on(struct forward *p)
                                     .upgrade = rpc_http_may_upgrade(p->call)};
     struct net_addr target;
     struct kvs_view path;
-    struct buf request;
+    BUF(request);
     int err = split_url(p->url, &target, &path);
 
     if (err != 0) {
         return err;
     }
-    buf_init(&request);
     if (relay_request_begin(&request, rpc_http_method(p->call), path, &target)) {
         relay_request_fields(&request, p->call, options.upgrade);
         relay_request_end(&request, p->call);
@@ -89,7 +88,6 @@ static int pass_on(struct forward *p)
     } else {
         err = KVS_E_ADDRESS;
     }
-    buf_fini(&request);
     return err;
 }
 

@@ -45,14 +45,10 @@ static bool parse_group(struct kvs_view text, int64_t *ret_group)
 bool claims_group(const struct pod *p, struct kvs_view name, int64_t *ret_group)
 {
     char path[PATH_BYTES];
-    struct buf text;
-    bool has;
+    BUF(text);
 
     folder_path(p, path, "/claims/%.*s.gid", (int)name.len, (const char *)name.data);
-    buf_init(&text);
-    has = folder_read(path, PATH_BYTES, &text) && parse_group(buf_view(&text), ret_group);
-    buf_fini(&text);
-    return has;
+    return folder_read(path, PATH_BYTES, &text) && parse_group(buf_view(&text), ret_group);
 }
 
 static int keep_group(struct pod *p,
@@ -221,16 +217,10 @@ static void claims_say(const struct pod *p,
 
 bool claims_known(struct pod *p, yyjson_mut_val *volume, struct kubelet_claimed *ret)
 {
-    struct arena arena;
-    struct buf why;
-    bool known;
+    ARENA(arena);
+    BUF(why);
 
-    arena_init(&arena, 0);
-    buf_init(&why);
-    known = claims_is(volume) && claims_find(p, volume, &arena, ret, &why) == 0;
-    buf_fini(&why);
-    arena_fini(&arena);
-    return known;
+    return claims_is(volume) && claims_find(p, volume, &arena, ret, &why) == 0;
 }
 
 yyjson_mut_val *claims_bound(struct pod *p, yyjson_mut_val *volume)
@@ -328,12 +318,10 @@ static bool is_taken(const struct pod *p, yyjson_mut_val *volume, struct arena *
 int claims_prepare(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)
 {
     struct kubelet_claimed found;
-    struct arena arena;
-    struct buf why;
+    ARENA(arena);
+    BUF(why);
     int err;
 
-    arena_init(&arena, 0);
-    buf_init(&why);
     err = claims_find(p, volume, &arena, &found, &why);
     if (err != 0) {
         claims_say(p, volume, &why, error);
@@ -362,7 +350,5 @@ int claims_prepare(struct pod *p, yyjson_mut_val *volume, struct kvs_error *erro
     if (err == 0) {
         err = keep_group(p, volume, &found, error);
     }
-    buf_fini(&why);
-    arena_fini(&arena);
     return err;
 }

@@ -102,10 +102,9 @@ bool folder_read_end(const char *path, size_t most, struct buf *to)
 
 bool folder_unmount(const char *path)
 {
-    struct buf points;
+    BUF(points);
     bool ok;
 
-    buf_init(&points);
     ok = tree_mounts(path, &points);
     for (size_t at = 0; ok && at < points.len; at += strlen((char *)points.data + at) + 1) {
         const char *point = (const char *)points.data + at;
@@ -118,6 +117,5 @@ bool folder_unmount(const char *path)
         buf_clear(&points);
         ok = tree_mounts(path, &points) && points.len == 0;
     }
-    buf_fini(&points);
     return ok;
 }

@@ -77,10 +77,9 @@ static int part_of(const struct mounting *m, yyjson_mut_val *mount, const char *
 {
     struct kvs_view expression = kube_json_get_str(mount, "subPathExpr");
     struct kvs_view part = kube_json_get_str(mount, "subPath");
-    struct buf why;
+    BUF(why);
     int err = 0;
 
-    buf_init(&why);
     if (expression.len > 0) {
         err = kubelet_expand_path(m->arena, expression, m->variables, &part, &why);
     }
@@ -88,7 +87,6 @@ static int part_of(const struct mounting *m, yyjson_mut_val *mount, const char *
         (void)snprintf(m->error->msg, sizeof m->error->msg, "%.*s", (int)why.len,
                        why.len > 0 ? (const char *)why.data : "");
     }
-    buf_fini(&why);
     if (err == 0) {
         *ret_part = arena_strndup(m->arena, part.len > 0 ? part.data : "", part.len);
         err = *ret_part == NULL ? KVS_E_NOMEM
@@ -205,15 +203,13 @@ static int mount_hosts(struct mounting *m)
 {
     struct pod *p = m->pod;
     char path[PATH_BYTES];
-    struct buf host;
-    struct buf text;
+    BUF(host);
+    BUF(text);
     int err = 0;
 
     if (has_own_hosts(m->to)) {
         return 0;
     }
-    buf_init(&host);
-    buf_init(&text);
     if (p->worker->host_network) {
         (void)folder_read("/etc/hosts", HOSTS_MAX, &host);
         kubelet_hosts_file_of_node(pod_object(p), buf_view(&host), &text);
@@ -233,8 +229,6 @@ static int mount_hosts(struct mounting *m)
     if (err == 0) {
         err = text.failed ? KVS_E_NOMEM : folder_write(path, 0644, buf_view(&text), m->error);
     }
-    buf_fini(&host);
-    buf_fini(&text);
     return err != 0 ? err : mounts_add(m, "/etc/hosts", path, NULL);
 }
 

@@ -83,12 +83,10 @@ static int mount_start(struct nfs_mounting *m, const struct share *share, struct
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(share->options);
     yyjson_mut_val *option;
     struct kvs_view item;
-    struct buf options;
-    struct buf source;
+    BUF(options);
+    BUF(source);
     int err = KVS_E_INVALID;
 
-    buf_init(&options);
-    buf_init(&source);
     buf_append_str(&options, "defaults");
     for (const char *rest = cri_text(share->option_text); view_next_item(&rest, &item);) {
         buf_printf(&options, "%s%.*s", item.len > 0 ? "," : "", PRINT_VIEW(item));
@@ -110,8 +108,6 @@ static int mount_start(struct nfs_mounting *m, const struct share *share, struct
         err = child_start(m->pod->kubelet, &m->child, (struct program_options){.argv = argv},
                           MOUNT_MS, error);
     }
-    buf_fini(&options);
-    buf_fini(&source);
     return err;
 }
 
@@ -236,10 +232,9 @@ static const char *last_of(const struct buf *points)
 /* Finds the next mount point to unmount: a subPath before its volume. "" if there is none. */
 static bool find_mount(const char *pod_folder, const char *volumes, char ret_path[PATH_BYTES])
 {
-    struct buf points;
+    BUF(points);
     bool ok;
 
-    buf_init(&points);
     ok = tree_mounts(volumes, &points);
     if (ok && points.len > 0) {
         const char *type = strrchr(volumes, '/');
@@ -252,7 +247,6 @@ static bool find_mount(const char *pod_folder, const char *volumes, char ret_pat
         ok = name[0] == '\0' || access(subpaths, F_OK) != 0 || tree_mounts(subpaths, &points);
     }
     (void)snprintf(ret_path, PATH_BYTES, "%s", ok ? cri_text(last_of(&points)) : "");
-    buf_fini(&points);
     return ok;
 }
 

@@ -107,12 +107,10 @@ static int tmpfs_size(const struct pod *p, yyjson_mut_val *volume, int64_t *ret_
     const struct kubelet_machine machine = config_machine(p->kubelet);
     yyjson_mut_val *allocatable = yyjson_mut_doc_get_root(p->kubelet->node.allocatable);
     struct kubelet_resources pod = {0};
-    struct arena arena;
+    ARENA(arena);
     int err;
 
-    arena_init(&arena, 0);
     err = kubelet_pod_resources(&machine, pod_object(p), &arena, &pod);
-    arena_fini(&arena);
     *ret_bytes = least_of(least_of(bytes_in(allocatable, "memory"), pod.memory_bytes),
                           bytes_in(kube_json_get(volume, "emptyDir"), "sizeLimit"));
     return err;

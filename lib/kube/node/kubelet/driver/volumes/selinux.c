@@ -38,20 +38,16 @@ int selinux_mount_label(const struct pod *p,
                         struct kvs_view *ret_label,
                         struct kvs_error *error)
 {
-    struct buf contexts;
-    int err;
+    BUF(contexts);
 
     *ret_label = view_str("");
     if (!support_has_selinux()) {
         return 0;
     }
-    buf_init(&contexts);
     read_contexts(&contexts);
-    err = kubelet_selinux_label(
+    return kubelet_selinux_label(
         kube_json_get(pod_object(p), "spec"), kube_json_get_str(volume, "name"), volume_spec,
         kubelet_selinux_setting(buf_view(&contexts), "file"), arena, ret_label, error);
-    buf_fini(&contexts);
-    return err;
 }
 
 /* Also true if the claim cannot be resolved: relabelling the node's own files could break it. */

@@ -52,13 +52,11 @@ write_payload(struct pod *p, yyjson_mut_val *volume, const char *path, struct kv
     struct kvs_view addresses[3];
     struct kubelet_pod pod = config_downward_pod(p, addresses);
     struct kubelet_payload payload;
-    struct arena arena;
-    struct buf why;
+    ARENA(arena);
+    BUF(why);
     bool changed;
     int err;
 
-    arena_init(&arena, 0);
-    buf_init(&why);
     err = kubelet_payload(&pod, &objects, volume, &arena, &payload, &why);
     if (err == 0) {
         err = fill_tokens(p, &payload, &why);
@@ -72,8 +70,6 @@ write_payload(struct pod *p, yyjson_mut_val *volume, const char *path, struct kv
         (void)snprintf(error->msg, sizeof error->msg, "%.*s", (int)why.len,
                        why.len > 0 ? (const char *)why.data : "");
     }
-    buf_fini(&why);
-    arena_fini(&arena);
     return err;
 }
 
