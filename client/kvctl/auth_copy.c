@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "kvstore/node.h"
 #include "page.h"
 
@@ -123,10 +124,8 @@ static int download_chunk(void *ctx, struct kvs_view blob, uint64_t remaining_by
 
 static int download_failed(const char *folder, int number, struct kvs_error *ret_error)
 {
-    ret_error->code = KVS_E_IO;
-    (void)snprintf(ret_error->msg, sizeof ret_error->msg,
-                   "cannot store a snapshot in %s (TMPDIR): %s", folder, strerror(number));
-    return ret_error->code;
+    return error_set(ret_error, KVS_E_IO, "cannot store a snapshot in %s (TMPDIR): %s", folder,
+                     strerror(number));
 }
 
 static int download(struct download *d,

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/duration.h"
+#include "base/error.h"
 #include "base/number.h"
 #include "base/text_file.h"
 #include "base/view.h"
@@ -31,9 +32,7 @@ struct options {
 
 static int fail(struct kvs_error *error, const char *what, const char *about)
 {
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, "--auth-token=jwt: %.60s%.170s", what, about);
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, "--auth-token=jwt: %s%s", what, about);
 }
 
 static int option_take(struct options *o, char *item, struct kvs_error *error)

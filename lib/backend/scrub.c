@@ -7,13 +7,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <unistd.h>
 
 #include "backend/backend_int.h"
 #include "backend/pages.h"
 #include "base/alloc.h"
 #include "base/bytes.h"
+#include "base/error.h"
 #include "base/view.h"
 
 struct backend_scrub {
@@ -234,9 +234,7 @@ static int scrub_step(struct backend_scrub *s, uint64_t bytes)
 static int scrub_report(const struct backend_scrub *s, int err, struct kvs_error *ret_error)
 {
     if (err != 0 && err != KVS_E_AGAIN && ret_error != NULL) {
-        ret_error->code = err;
-        (void)snprintf(ret_error->msg, sizeof ret_error->msg, "%s",
-                       err == KVS_E_NOMEM ? kvs_strerror(err) : s->pages.fault);
+        error_set(ret_error, err, "%s", err == KVS_E_NOMEM ? kvs_strerror(err) : s->pages.fault);
     }
     return err;
 }

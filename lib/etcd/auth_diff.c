@@ -2,6 +2,7 @@
 
 #include "auth/password.h"
 #include "base/base64.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "etcd/auth.h"
 #include "etcd/source.h"
@@ -189,11 +190,10 @@ static int file_read(const char *path, struct auth_store *to, struct kvs_error *
         err = import_is_directory(source) ? KVS_E_INVALID : etcd_auth_read(&source->bolt, to);
     }
     import_close(source);
-    return err == 0
-               ? 0
-               : import_error(ret_error, err,
-                              "cannot read users and roles from a snapshot in etcd's format: %s",
-                              kvs_strerror(err));
+    return err == 0 ? 0
+                    : error_set(ret_error, err,
+                                "cannot read users and roles from a snapshot in etcd's format: %s",
+                                kvs_strerror(err));
 }
 
 int etcd_auth_diff(const char *wanted_path,

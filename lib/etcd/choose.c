@@ -1,5 +1,6 @@
 /* Raft's rule for elections: the log with the later last term is newer, then the longer one. The
  * newest log of any majority has every committed entry. */
+#include "base/error.h"
 #include "etcd/choose.h"
 
 #include <stdlib.h>
@@ -83,13 +84,12 @@ source_position(const struct import_source *s, struct position *p, struct kvs_er
 
     if (etcd_meta_read(&s->bolt, &meta) != 0 ||
         etcd_bucket_scan(&s->bolt, "members", member_read, p) != 0) {
-        return import_error(ret_error, KVS_E_DAMAGED, "the etcd database in %s is damaged",
-                            s->path);
+        return error_set(ret_error, KVS_E_DAMAGED, "the etcd database in %s is damaged", s->path);
     }
     p->db_index = meta.index;
     err = etcd_log_files_read(s, meta.index, &files, ret_error);
     if (err == 0 && log_position(&files.log, p) != 0) {
-        err = import_error(ret_error, KVS_E_DAMAGED, "etcd's log in %s is damaged", s->wal);
+        err = error_set(ret_error, KVS_E_DAMAGED, "etcd's log in %s is damaged", s->wal);
     }
     etcd_log_files_fini(&files);
     return err;
@@ -106,10 +106,10 @@ path_position(const char *path, bool alone, struct position *p, struct kvs_error
         err = source_position(s, p, ret_error);
     } else if (err == 0 || err == KVS_E_NOT_FOUND) {
         err = alone ? 0
-                    : import_error(ret_error, KVS_E_INVALID,
-                                   "%s is not an etcd data directory; multiple arguments must all "
-                                   "be etcd data directories",
-                                   path);
+                    : error_set(ret_error, KVS_E_INVALID,
+                                "%s is not an etcd data directory; multiple arguments must all "
+                                "be etcd data directories",
+                                path);
     }
     import_close(s);
     return err;
@@ -144,17 +144,17 @@ int etcd_choose(const char *const *paths,
     int err = 0;
 
     if (n_paths == 0) {
-        return import_error(ret_error, KVS_E_INVALID, "no data directory given");
+        return error_set(ret_error, KVS_E_INVALID, "no data directory given");
     }
     all = kvs_calloc(n_paths, sizeof *all);
     if (all == NULL) {
-        return import_error(ret_error, KVS_E_NOMEM, "out of memory");
+        return error_set(ret_error, KVS_E_NOMEM, "out of memory");
     }
     for (size_t i = 0; i < n_paths && err == 0; i++) {
         err = path_position(paths[i], n_paths == 1, &all[i], ret_error);
         if (err == 0 && all[i].cluster_id != all[0].cluster_id) {
-            err = import_error(ret_error, KVS_E_INVALID, "%s and %s belong to different clusters",
-                               paths[0], paths[i]);
+            err = error_set(ret_error, KVS_E_INVALID, "%s and %s belong to different clusters",
+                            paths[0], paths[i]);
         }
         newest = is_newer(&all[i], &all[newest]) ? i : newest;
     }

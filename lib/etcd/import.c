@@ -6,6 +6,7 @@
  *
  * Entries are numbered anew. A log's end that etcd may not have committed is applied as well: its
  * own leader would commit it after a restart, and clients may have been told that it is there. */
+#include "base/error.h"
 #include "etcd/import.h"
 
 #include "apply/apply.h"
@@ -35,8 +36,8 @@ struct import {
 
 static int import_fail(const struct import *i, int err, const char *what)
 {
-    return import_error(i->error, err, "cannot import %s: %s: %s", i->source->path, what,
-                        kvs_strerror(err));
+    return error_set(i->error, err, "cannot import %s: %s: %s", i->source->path, what,
+                     kvs_strerror(err));
 }
 
 static int import_store(struct import *i)
@@ -160,10 +161,10 @@ static int import_leases(struct import *i)
 /* A snapshot file needs no log, so this advice always works. */
 static int import_needs_etcd(const struct import *i, const char *what)
 {
-    return import_error(i->error, KVS_E_INVALID,
-                        "cannot determine how etcd would apply %s at the end of its log: start "
-                        "etcd again, run `kvctl snapshot save FILE`, and restore from that file",
-                        what);
+    return error_set(i->error, KVS_E_INVALID,
+                     "cannot determine how etcd would apply %s at the end of its log: start "
+                     "etcd again, run `kvctl snapshot save FILE`, and restore from that file",
+                     what);
 }
 
 static int

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 
 #define SEGMENT_CHARS 37 /* SEQUENCE-INDEX.wal */
 
@@ -64,10 +65,10 @@ static int segments_find(const struct import_source *source,
         return err;
     }
     if (s->n_segments == 0) {
-        return import_error(ret_error, KVS_E_NOT_FOUND,
-                            "%s has no log; if etcd kept it elsewhere (--wal-dir), make %s a link "
-                            "to that directory",
-                            source->path, source->wal);
+        return error_set(ret_error, KVS_E_NOT_FOUND,
+                         "%s has no log; if etcd kept it elsewhere (--wal-dir), make %s a link "
+                         "to that directory",
+                         source->path, source->wal);
     }
     qsort(s->segments, s->n_segments, sizeof *s->segments, segment_compare);
     return 0;
@@ -93,8 +94,8 @@ static int segments_read(const struct import_source *source,
             err = etcd_log_add(&s->log, s->segments[at].map.bytes, at + 1 == s->n_segments);
         }
         if (err != 0) {
-            return import_error(ret_error, err, "cannot read etcd's log %s: %s", path,
-                                kvs_strerror(err));
+            return error_set(ret_error, err, "cannot read etcd's log %s: %s", path,
+                             kvs_strerror(err));
         }
     }
     return 0;

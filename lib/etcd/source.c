@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -11,22 +10,10 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/view.h"
 
 #define SOURCE_PATH_MAX 4096
-
-int import_error(struct kvs_error *ret_error, int code, const char *format, ...)
-{
-    va_list args;
-
-    if (ret_error != NULL) {
-        ret_error->code = code;
-        va_start(args, format);
-        (void)vsnprintf(ret_error->msg, sizeof ret_error->msg, format, args);
-        va_end(args);
-    }
-    return code;
-}
 
 static int source_errno(void)
 {
@@ -89,7 +76,7 @@ static int source_find(struct import_source *s, struct kvs_error *ret_error)
             continue;
         }
         if (err != 0) {
-            return import_error(ret_error, err, "cannot read %s: %s", path, kvs_strerror(err));
+            return error_set(ret_error, err, "cannot read %s: %s", path, kvs_strerror(err));
         }
         (void)snprintf(path, sizeof path, "%s%s/wal", s->path, members[i]);
         s->wal = kvs_strdup(path);
@@ -106,15 +93,15 @@ static int source_open(struct import_source *s, struct kvs_error *ret_error)
         return err;
     }
     if (s->wal != NULL && flock(s->db.fd, LOCK_SH | LOCK_NB) != 0) {
-        return import_error(ret_error, KVS_E_LOCKED,
-                            "etcd is running on %s: stop it, or use a snapshot of it", s->path);
+        return error_set(ret_error, KVS_E_LOCKED,
+                         "etcd is running on %s: stop it, or use a snapshot of it", s->path);
     }
     if (s->wal == NULL && bolt_recognise(s->db.bytes) != 0) {
         return KVS_E_NOT_FOUND;
     }
     err = bolt_open(s->db.bytes, &s->bolt);
-    return err != 0 ? import_error(ret_error, err,
-                                   "the etcd database in %s is damaged or incomplete", s->path)
+    return err != 0 ? error_set(ret_error, err, "the etcd database in %s is damaged or incomplete",
+                                s->path)
                     : 0;
 }
 

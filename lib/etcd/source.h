@@ -21,7 +21,4 @@ struct import_source {
 KVS_MUST_USE int import_map_open(const char *path, struct import_map *ret_map);
 void import_map_close(struct import_map *map);
 
-/* Writes the message into `ret_error` (may be NULL) and returns `code`. */
-int import_error(struct kvs_error *ret_error, int code, const char *format, ...) KVS_PRINTF(3, 4);
-
 #endif

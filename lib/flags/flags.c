@@ -2,36 +2,22 @@
 
 #include <ctype.h>
 #include <err.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/arena.h"
 #include "base/assert.h"
+#include "base/error.h"
 #include "base/nearest.h"
 
 extern char **environ;
 
 enum { FLAG_NAME_MAX = 64 };
 
-static int flags_fail(struct kvs_error *ret_error, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static int flags_fail(struct kvs_error *ret_error, const char *format, ...)
-{
-    va_list args;
-
-    ret_error->code = KVS_E_INVALID;
-    va_start(args, format);
-    (void)vsnprintf(ret_error->msg, sizeof ret_error->msg, format, args);
-    va_end(args);
-    return KVS_E_INVALID;
-}
-
 int flag_invalid(struct kvs_error *error, const char *name, const char *value, const char *why)
 {
-    return flags_fail(error, "invalid --%s \"%.80s\": %s", name, value, why);
+    return error_set(error, KVS_E_INVALID, "invalid --%s \"%s\": %s", name, value, why);
 }
 
 void flag_table_add(struct flag_table *table, const struct flag *flags, size_t n)
@@ -117,9 +103,10 @@ static int flags_fail_value(const struct flag *flag,
                             const char *name,
                             struct kvs_error *ret_error)
 {
-    return flag_is_refused(flag)
-               ? flags_fail(ret_error, "%s%s is not supported: %s", prefix, name, flag->help)
-               : flags_fail(ret_error, "invalid value \"%s\" for %s%s", value, prefix, name);
+    return flag_is_refused(flag) ? error_set(ret_error, KVS_E_INVALID, "%s%s is not supported: %s",
+                                             prefix, name, flag->help)
+                                 : error_set(ret_error, KVS_E_INVALID,
+                                             "invalid value \"%s\" for %s%s", value, prefix, name);
 }
 
 /* --- environment ------------------------------------------------------------------------------ */
@@ -218,8 +205,9 @@ static int flags_fail_env(const struct flags *f,
     if (nearest != NULL) {
         flag_env_name(f->env_prefix, flags_find(f, nearest, strlen(nearest)), known);
     }
-    return flags_fail(ret_error, "unknown environment variable %.*s%s%s%s", (int)len, name,
-                      nearest != NULL ? "; did you mean " : "", known, nearest != NULL ? "?" : "");
+    return error_set(ret_error, KVS_E_INVALID, "unknown environment variable %.*s%s%s%s", (int)len,
+                     name, nearest != NULL ? "; did you mean " : "", known,
+                     nearest != NULL ? "?" : "");
 }
 
 static int flags_check_unknown_env(const struct flags *f, struct kvs_error *ret_error)
@@ -370,16 +358,17 @@ static int flags_fail_take(const struct flags_fault *fault, struct kvs_error *re
 
     switch (fault->wrong) {
     case FLAGS_NO_VALUE:
-        return flags_fail(ret_error, "flag needs an argument: -%s", fault->flag->name);
+        return error_set(ret_error, KVS_E_INVALID, "flag needs an argument: -%s",
+                         fault->flag->name);
     case FLAGS_BAD_VALUE:
         return flags_fail_value(fault->flag, fault->value, "--", fault->flag->name, ret_error);
     case FLAGS_UNKNOWN:
         break;
     }
-    return flags_fail(ret_error, "flag provided but not defined: -%.*s%s%s%s",
-                      (int)fault->len - dashes, fault->word + dashes,
-                      has_nearest ? "; did you mean --" : "", has_nearest ? fault->nearest : "",
-                      has_nearest ? "?" : "");
+    return error_set(ret_error, KVS_E_INVALID, "flag provided but not defined: -%.*s%s%s%s",
+                     (int)fault->len - dashes, fault->word + dashes,
+                     has_nearest ? "; did you mean --" : "", has_nearest ? fault->nearest : "",
+                     has_nearest ? "?" : "");
 }
 
 static int
@@ -390,7 +379,7 @@ flags_parse_arg(const struct flags *f, int argc, char **argv, int *at, struct kv
     struct flags_fault fault;
 
     if (dashes == 0 || arg[dashes] == '\0' || arg[dashes] == '=') {
-        return flags_fail(ret_error, "'%s' is not a valid flag", arg);
+        return error_set(ret_error, KVS_E_INVALID, "'%s' is not a valid flag", arg);
     }
     return flags_take(f, argc, argv, at, &fault) == 0 ? 0 : flags_fail_take(&fault, ret_error);
 }

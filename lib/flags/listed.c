@@ -1,11 +1,11 @@
 /* Records a program's flags for its page /flagz. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/arena.h"
 #include "base/assert.h"
 #include "base/buf.h"
+#include "base/error.h"
 #include "flags/process_flags.h"
 
 /* NULL if out of memory. */
@@ -54,8 +54,7 @@ int process_flags_parse(
         qsort(listed, f->n, 2 * sizeof *listed, listed_order);
         p->listed = listed;
     } else if (err == KVS_E_NOMEM) {
-        error->code = err;
-        (void)snprintf(error->msg, sizeof error->msg, "out of memory");
+        error_set(error, err, "out of memory");
     }
     return err;
 }

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/tls_policy.h"
 #include "base/view.h"
 #include "loop/tls_int.h"
@@ -25,12 +26,7 @@ enum named_match { MATCH_NONE, MATCH_CERT_WILDCARD, MATCH_GIVEN_WILDCARD, MATCH_
 
 static int named_invalid(struct kvs_error *error, const char *entry, const char *why)
 {
-    if (error != NULL) {
-        error->code = KVS_E_INVALID;
-        (void)snprintf(error->msg, sizeof error->msg, "invalid --tls-sni-cert-key \"%.120s\": %s",
-                       entry, why);
-    }
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, "invalid --tls-sni-cert-key \"%s\": %s", entry, why);
 }
 
 static bool names_have_address(const char *names)

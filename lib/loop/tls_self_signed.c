@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/error.h"
 #include "base/file.h"
 #include "base/view.h"
 #include "loop/tls_int.h"
@@ -170,12 +171,8 @@ int tls_self_signed(const char *dir,
         X509_free(cert);
         EVP_PKEY_free(key);
         if (!ok) {
-            if (error != NULL) {
-                error->code = KVS_E_TLS;
-                (void)snprintf(error->msg, sizeof error->msg,
-                               "cannot create a self-signed certificate in %.150s: %s", dir,
-                               errno != 0 ? strerror(errno) : "TLS library failed");
-            }
+            error_set(error, KVS_E_TLS, "cannot create a self-signed certificate in %s: %s", dir,
+                      errno != 0 ? strerror(errno) : "TLS library failed");
             ERR_clear_error();
             return KVS_E_TLS;
         }

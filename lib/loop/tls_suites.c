@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/error.h"
 #include "base/tls_policy.h"
 #include "base/view.h"
 #include "loop/tls_int.h"
@@ -107,12 +108,11 @@ static bool suites_apply(SSL_CTX *ctx, const char *names, bool as_go, struct kvs
     ok = suites_sort(names, as_go, &old, &tls13, unknown) &&
          (as_go ? suites_use_as_go(ctx, &old) : suites_use(ctx, &old, &tls13));
     if (!ok && error != NULL) {
-        error->code = KVS_E_TLS;
-        (void)snprintf(error->msg, sizeof error->msg,
-                       unknown[0] != '\0'
-                           ? "unexpected TLS cipher suite \"%s\""
-                           : "none of the given cipher suites belongs to an allowed TLS version",
-                       unknown);
+        error_set(error, KVS_E_TLS,
+                  unknown[0] != '\0'
+                      ? "unexpected TLS cipher suite \"%s\""
+                      : "none of the given cipher suites belongs to an allowed TLS version",
+                  unknown);
     }
     ERR_clear_error();
     return ok;

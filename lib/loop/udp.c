@@ -2,11 +2,11 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "loop/loop_int.h"
 
 enum {
@@ -325,11 +325,8 @@ int udp_listen(struct loop *l,
     }
     err = udp_start(u, addr);
     if (err != 0) {
-        if (error != NULL) {
-            error->code = KVS_E_ADDRESS;
-            (void)snprintf(error->msg, sizeof error->msg, "listen udp %.150s: %.80s",
-                           net_addr_text(addr, text), uv_strerror(err));
-        }
+        error_set(error, KVS_E_ADDRESS, "listen udp %s: %s", net_addr_text(addr, text),
+                  uv_strerror(err));
         udp_free(u);
         return KVS_E_ADDRESS;
     }

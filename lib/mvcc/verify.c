@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "mvcc/mvcc_int.h"
 
 #define SCRUB_FIRST_MS 10000
@@ -42,12 +43,7 @@ void verify_at_next_start(const char *dir)
 
 int verify_describe(struct kvs_error *ret_error, int err, const char *path, const char *what)
 {
-    if (ret_error != NULL) {
-        ret_error->code = err;
-        (void)snprintf(ret_error->msg, sizeof ret_error->msg, "%.130s: %.30s: %.90s", path,
-                       kvs_strerror(err), what);
-    }
-    return err;
+    return error_set(ret_error, err, "%s: %s: %s", path, kvs_strerror(err), what);
 }
 
 int verify_file(const char *path, bool whole, struct kvs_error *ret_error)

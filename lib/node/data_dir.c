@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/attr.h"
+#include "base/error.h"
 #include "node/kvs_node.h"
 #include "replica/disk.h"
 #include "replica/wal.h"
@@ -67,10 +68,10 @@ static int data_dir_etcd_segment(void *ctx, const char *name)
 
 static int data_dir_of_etcd(const char *dir, const char *etcds, struct kvs_error *ret_error)
 {
-    return kvs_node_error(ret_error, KVS_E_INVALID,
-                          "%s belongs to etcd. To import its data, stop that etcd, run kvctl "
-                          "snapshot restore %s --data-dir NEW, and start kvstored with NEW",
-                          etcds, dir);
+    return error_set(ret_error, KVS_E_INVALID,
+                     "%s belongs to etcd. To import its data, stop that etcd, run kvctl "
+                     "snapshot restore %s --data-dir NEW, and start kvstored with NEW",
+                     etcds, dir);
 }
 
 int data_dir_check(struct log *log, const char *dir, const char *wal, struct kvs_error *ret_error)
@@ -83,16 +84,14 @@ int data_dir_check(struct log *log, const char *dir, const char *wal, struct kvs
     }
     for (size_t i = 0; i < ARRAY_LEN(data_dir_foreign); i++) {
         if (data_dir_has(dir, data_dir_foreign[i].entry)) {
-            return data_dir_foreign[i].text == NULL
-                       ? data_dir_of_etcd(dir, dir, ret_error)
-                       : kvs_node_error(ret_error, KVS_E_INVALID, "%s %s", dir,
-                                        data_dir_foreign[i].text);
+            return data_dir_foreign[i].text == NULL ? data_dir_of_etcd(dir, dir, ret_error)
+                                                    : error_set(ret_error, KVS_E_INVALID, "%s %s",
+                                                                dir, data_dir_foreign[i].text);
         }
     }
     if (wal_exists(disk, dir)) {
-        return kvs_node_error(ret_error, KVS_E_INVALID,
-                              "%s is the log inside a data directory; use its parent directory",
-                              dir);
+        return error_set(ret_error, KVS_E_INVALID,
+                         "%s is the log inside a data directory; use its parent directory", dir);
     }
     if (disk->list(disk->ctx, wal, data_dir_etcd_segment, NULL) == KVS_E_INVALID) {
         return data_dir_of_etcd(dir, wal, ret_error);

@@ -1,12 +1,12 @@
 #include "node/kvs_node.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/error.h"
 #include "node/local.h"
 
 /* How long kvs_node_wait_ready sleeps at a time when asked to wait for ever. */
@@ -49,19 +49,6 @@ void kvs_node_options_init_sized(struct kvs_node_options *options, size_t size)
 void(kvs_node_options_init)(struct kvs_node_options *options)
 {
     kvs_node_options_init_sized(options, KVS_NODE_OPTIONS_FIRST);
-}
-
-int kvs_node_error(struct kvs_error *ret_error, int code, const char *format, ...)
-{
-    va_list args;
-
-    if (ret_error != NULL) {
-        ret_error->code = code;
-        va_start(args, format);
-        (void)vsnprintf(ret_error->msg, sizeof ret_error->msg, format, args);
-        va_end(args);
-    }
-    return code;
 }
 
 /* --- options --- */
@@ -139,41 +126,41 @@ static bool options_is_empty(const char *text)
 static int options_check(const struct kvs_node_options *o, struct kvs_error *ret_error)
 {
     if (!kvs_node_options_known(o)) {
-        return kvs_node_error(ret_error, KVS_E_INVALID,
-                              "options not initialised; call kvs_node_options_init first");
+        return error_set(ret_error, KVS_E_INVALID,
+                         "options not initialised; call kvs_node_options_init first");
     }
     if (options_is_empty(o->data_dir)) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, "no data directory given");
+        return error_set(ret_error, KVS_E_INVALID, "no data directory given");
     }
     if (options_is_empty(o->name) || strlen(o->name) > OPTIONS_NAME_MAX) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, "the member name is empty or too long");
+        return error_set(ret_error, KVS_E_INVALID, "the member name is empty or too long");
     }
     if (o->initial_cluster_token == NULL) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, "no cluster token given");
+        return error_set(ret_error, KVS_E_INVALID, "no cluster token given");
     }
     if ((unsigned)o->log_level > KVS_LOG_ERROR) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, "invalid log level %d", (int)o->log_level);
+        return error_set(ret_error, KVS_E_INVALID, "invalid log level %d", (int)o->log_level);
     }
     if (o->heartbeat_ms == 0 || o->election_ms < 5 * o->heartbeat_ms) {
-        return kvs_node_error(ret_error, KVS_E_INVALID,
-                              "--election-timeout[%ums] should be at least as 5 times as "
-                              "--heartbeat-interval[%ums]",
-                              o->election_ms, o->heartbeat_ms);
+        return error_set(ret_error, KVS_E_INVALID,
+                         "--election-timeout[%ums] should be at least as 5 times as "
+                         "--heartbeat-interval[%ums]",
+                         o->election_ms, o->heartbeat_ms);
     }
     if (o->election_ms > 50000) {
-        return kvs_node_error(ret_error, KVS_E_INVALID,
-                              "--election-timeout[%ums] is too long, and should be set less than "
-                              "50000ms",
-                              o->election_ms);
+        return error_set(ret_error, KVS_E_INVALID,
+                         "--election-timeout[%ums] is too long, and should be set less than "
+                         "50000ms",
+                         o->election_ms);
     }
     if (o->max_request_bytes > KVS_NODE_REQUEST_BYTES_MAX) {
-        return kvs_node_error(ret_error, KVS_E_INVALID,
-                              "--max-request-bytes[%u] is too large (maximum %d)",
-                              (unsigned)o->max_request_bytes, KVS_NODE_REQUEST_BYTES_MAX);
+        return error_set(ret_error, KVS_E_INVALID,
+                         "--max-request-bytes[%u] is too large (maximum %d)",
+                         (unsigned)o->max_request_bytes, KVS_NODE_REQUEST_BYTES_MAX);
     }
     if (o->watch_progress_notify_ms < 100) {
-        return kvs_node_error(ret_error, KVS_E_INVALID,
-                              "--watch-progress-notify-interval must be at least 100ms");
+        return error_set(ret_error, KVS_E_INVALID,
+                         "--watch-progress-notify-interval must be at least 100ms");
     }
     return 0;
 }
@@ -284,7 +271,7 @@ int kvs_node_open(const struct kvs_node_options *options,
     }
     k = kvs_node_new(options);
     if (k == NULL) {
-        return kvs_node_error(ret_error, KVS_E_NOMEM, "out of memory");
+        return error_set(ret_error, KVS_E_NOMEM, "out of memory");
     }
     err = kvs_node_bring_up(k, ret_error);
     if (err == 0 && pthread_create(&k->thread, NULL, kvs_node_main, k) != 0) {
@@ -293,7 +280,7 @@ int kvs_node_open(const struct kvs_node_options *options,
             kvs_node_begin_stop(k, KVS_E_AGAIN);
             loop_run(k->loop);
         }
-        err = kvs_node_error(ret_error, KVS_E_AGAIN, "cannot start a thread");
+        err = error_set(ret_error, KVS_E_AGAIN, "cannot start a thread");
     }
     if (err != 0) {
         kvs_node_tear_down(k);
@@ -344,7 +331,7 @@ int kvs_node_wait(struct kvs_node *k, struct kvs_error *ret_error)
         k->thread_runs = false;
     }
     if (k->exit_code != 0) {
-        return kvs_node_error(ret_error, k->exit_code, "%s", k->exit_text);
+        return error_set(ret_error, k->exit_code, "%s", k->exit_text);
     }
     return 0;
 }

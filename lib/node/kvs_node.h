@@ -303,9 +303,6 @@ void kvs_node_shut_door(struct kvs_node *k);
 void kvs_node_run_tasks(struct kvs_node *k);
 void kvs_node_end_local_streams(struct kvs_node *k);
 
-/* Writes `format` into `ret_error` (may be NULL) and returns `code`. */
-int kvs_node_error(struct kvs_error *ret_error, int code, const char *format, ...) KVS_PRINTF(3, 4);
-
 /* The size of the options in programs that know only their first version. */
 #define KVS_NODE_OPTIONS_FIRST offsetof(struct kvs_node_options, client_access)
 

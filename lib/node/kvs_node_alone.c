@@ -2,6 +2,7 @@
  * whether a majority had it or not; then the others are recorded as removed, so that they stop if
  * they come back, and the log begins anew behind that. Started with the flag again after a crash,
  * it does the same again. */
+#include "base/error.h"
 #include "base/view.h"
 #include "node/kvs_node.h"
 
@@ -148,9 +149,8 @@ int kvs_node_go_alone(struct kvs_node *k,
         err = alone_begin_log(k, log);
     }
     if (err != 0) {
-        return kvs_node_error(ret_error, err,
-                              "cannot create a one-member cluster from this member: %s",
-                              kvs_strerror(err));
+        return error_set(ret_error, err, "cannot create a one-member cluster from this member: %s",
+                         kvs_strerror(err));
     }
     log_warn(
         k->log,

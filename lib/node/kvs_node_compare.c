@@ -11,6 +11,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/error.h"
 #include "node/kvs_node.h"
 
 enum {
@@ -369,10 +370,10 @@ static int compare_first_verdict(const struct compare *c, struct kvs_error *ret_
         differ += c->peers[i].comparable && c->peers[i].hash != own->hash ? 1 : 0;
     }
     if (differ >= agree) {
-        return kvs_node_error(ret_error, KVS_E_CORRUPT,
-                              "%" PRIx64 " found data inconsistency with peers: %u of them have "
-                              "other data at revision %" PRId64 "; replace this member",
-                              c->k->member_id, differ, own->revision);
+        return error_set(ret_error, KVS_E_CORRUPT,
+                         "%" PRIx64 " found data inconsistency with peers: %u of them have "
+                         "other data at revision %" PRId64 "; replace this member",
+                         c->k->member_id, differ, own->revision);
     }
     log_info(c->k->log, "initial corruption checking passed", LOG_I64("revision", own->revision),
              LOG_U64("equal-members", agree - 1), LOG_U64("different-members", differ));

@@ -5,6 +5,7 @@
 
 #include "auth/password.h"
 #include "base/duration.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "node/kvs_node.h"
 
@@ -35,9 +36,8 @@ config_check_guards(const struct tls_options *o, const char *flags, struct kvs_e
 
     return !guarded || o->require_peer_cert
                ? 0
-               : kvs_node_error(ret_error, KVS_E_INVALID,
-                                "allowed names and revocation lists have no effect without %s",
-                                flags);
+               : error_set(ret_error, KVS_E_INVALID,
+                           "allowed names and revocation lists have no effect without %s", flags);
 }
 
 static int
@@ -50,8 +50,8 @@ config_tls_version(const char *text, enum tls_version *ret_version, struct kvs_e
     } else if (strcmp(text, "TLS1.3") == 0) {
         *ret_version = TLS_VERSION_1_3;
     } else {
-        return kvs_node_error(ret_error, KVS_E_INVALID,
-                              "unexpected TLS version \"%s\" (must be TLS1.2 or TLS1.3)", text);
+        return error_set(ret_error, KVS_E_INVALID,
+                         "unexpected TLS version \"%s\" (must be TLS1.2 or TLS1.3)", text);
     }
     return 0;
 }
@@ -67,8 +67,7 @@ static int config_tls_limits(const struct kvs_tls_limits *limits,
         err = config_tls_version(limits->max_version, &o->max_version, ret_error);
     }
     if (err == 0 && o->max_version != TLS_VERSION_DEFAULT && o->min_version > o->max_version) {
-        return kvs_node_error(ret_error, KVS_E_INVALID,
-                              "the minimum TLS version is above the maximum");
+        return error_set(ret_error, KVS_E_INVALID, "the minimum TLS version is above the maximum");
     }
     return err;
 }
@@ -165,12 +164,12 @@ int kvs_node_addresses(const char *urls,
         char one[NET_TEXT_MAX];
 
         if (n == KVS_NODE_LISTENERS_MAX || url.len >= sizeof one) {
-            return kvs_node_error(ret_error, KVS_E_ADDRESS, "too many or too long URLs: %s", urls);
+            return error_set(ret_error, KVS_E_ADDRESS, "too many or too long URLs: %s", urls);
         }
         memcpy(one, url.data, url.len);
         one[url.len] = '\0';
         if (net_addr_parse(one, &addresses[n++]) != 0) {
-            return kvs_node_error(ret_error, KVS_E_ADDRESS, "bad URL \"%s\"", one);
+            return error_set(ret_error, KVS_E_ADDRESS, "bad URL \"%s\"", one);
         }
     }
     *ret_n = n;
@@ -184,7 +183,7 @@ int kvs_node_advertised(struct kvs_node *k, struct kvs_error *ret_error)
     }
     if (ident_parse_urls(k->options.advertise_client_urls, &k->arena, &k->advertised,
                          &k->n_advertised) != 0) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, "bad --advertise-client-urls");
+        return error_set(ret_error, KVS_E_INVALID, "bad --advertise-client-urls");
     }
     return 0;
 }
@@ -248,13 +247,12 @@ config_compaction(const struct kvs_node *k, struct node_config *config, struct k
     bool periodic = mode == NULL || strcmp(mode, "periodic") == 0;
 
     if (!periodic && strcmp(mode, "revision") != 0) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, "unknown --auto-compaction-mode \"%s\"",
-                              mode);
+        return error_set(ret_error, KVS_E_INVALID, "unknown --auto-compaction-mode \"%s\"", mode);
     }
     if (retention != NULL && *retention != '\0' &&
         !config_retention(retention, periodic, k->log, &config->compaction_retention)) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, "bad --auto-compaction-retention \"%s\"",
-                              retention);
+        return error_set(ret_error, KVS_E_INVALID, "bad --auto-compaction-retention \"%s\"",
+                         retention);
     }
     if (config->compaction_retention > 0) {
         config->compaction_mode = periodic ? NODE_COMPACT_PERIODIC : NODE_COMPACT_REVISION;
@@ -270,8 +268,8 @@ static int config_auth(const struct kvs_node_options *o,
     unsigned cost = o->bcrypt_cost != 0 ? o->bcrypt_cost : AUTH_COST_DEFAULT;
 
     if (cost < AUTH_COST_MIN || cost > AUTH_COST_MAX) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, "--bcrypt-cost[%u] must be from %d to %d",
-                              cost, AUTH_COST_MIN, AUTH_COST_MAX);
+        return error_set(ret_error, KVS_E_INVALID, "--bcrypt-cost[%u] must be from %d to %d", cost,
+                         AUTH_COST_MIN, AUTH_COST_MAX);
     }
     config->bcrypt_cost = cost;
     config->token_ttl_ms =
@@ -290,10 +288,10 @@ int kvs_node_load_jwt(struct kvs_node *k, struct kvs_error *ret_error)
         return 0;
     }
     if (strncmp(text, "jwt", 3) != 0 || (text[3] != ',' && text[3] != '\0')) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, "unknown --auth-token \"%s\"", text);
+        return error_set(ret_error, KVS_E_INVALID, "unknown --auth-token \"%s\"", text);
     }
     err = auth_jwt_open(text, &k->jwt, &error);
-    return err != 0 ? kvs_node_error(ret_error, err, "%s", error.msg) : 0;
+    return err != 0 ? error_set(ret_error, err, "%s", error.msg) : 0;
 }
 
 int kvs_node_config(const struct kvs_node *k,

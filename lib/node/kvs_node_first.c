@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "node/ident_info.h"
 #include "node/kvs_node.h"
 
@@ -51,16 +52,16 @@ static int first_find_self(const struct kvs_node_options *o,
     size_t n_urls = 0;
 
     if (peers != NULL && ident_parse_urls(peers, arena, &urls, &n_urls) != 0) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, "bad --initial-advertise-peer-urls");
+        return error_set(ret_error, KVS_E_INVALID, "bad --initial-advertise-peer-urls");
     }
     if (self == NULL) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, KVS_NODE_NOT_FOUND_TEXT, o->name);
+        return error_set(ret_error, KVS_E_INVALID, KVS_NODE_NOT_FOUND_TEXT, o->name);
     }
     if (n_urls > 0 && !ident_has_urls(self, urls, n_urls)) {
-        return kvs_node_error(ret_error, KVS_E_INVALID,
-                              "--initial-cluster has other URLs for \"%s\" than "
-                              "--initial-advertise-peer-urls=%s",
-                              o->name, peers);
+        return error_set(ret_error, KVS_E_INVALID,
+                         "--initial-cluster has other URLs for \"%s\" than "
+                         "--initial-advertise-peer-urls=%s",
+                         o->name, peers);
     }
     *ret_member_id = self->id;
     return 0;
@@ -79,7 +80,7 @@ int kvs_node_first_members(const struct kvs_node_options *o,
                   : ident_parse_cluster(text, o->initial_cluster_token, arena, ret_cluster, &error);
 
     if (err != 0) {
-        return kvs_node_error(ret_error, err, "%s", error.msg);
+        return error_set(ret_error, err, "%s", error.msg);
     }
     return first_find_self(o, arena, ret_cluster, ret_member_id, ret_error);
 }

@@ -3,6 +3,7 @@
  * made durable before anything is started). */
 #include <inttypes.h>
 
+#include "base/error.h"
 #include "node/kvs_node.h"
 
 int kvs_node_identify_new(struct kvs_node *k, struct kvs_error *ret_error)
@@ -24,15 +25,15 @@ static int identity_check_log(const struct kvs_node_log *log,
     bool is_new = log->found.last_index == 0 && log->found.hard.term == 0;
 
     if (is_new && stored_index > 0) {
-        return kvs_node_error(ret_error, KVS_E_DAMAGED,
-                              "the store has entries up to %" PRIu64 ", but the log is missing",
-                              stored_index);
+        return error_set(ret_error, KVS_E_DAMAGED,
+                         "the store has entries up to %" PRIu64 ", but the log is missing",
+                         stored_index);
     }
     if (log->found.base_index > stored_index && log->found.last_index > 1) {
-        return kvs_node_error(ret_error, KVS_E_DAMAGED,
-                              "entries are missing: the log starts after entry %" PRIu64
-                              ", but the store ends at entry %" PRIu64,
-                              log->found.base_index, stored_index);
+        return error_set(ret_error, KVS_E_DAMAGED,
+                         "entries are missing: the log starts after entry %" PRIu64
+                         ", but the store ends at entry %" PRIu64,
+                         log->found.base_index, stored_index);
     }
     return 0;
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "node/ident_info.h"
 #include "node/kvs_node.h"
@@ -71,18 +72,18 @@ static int join_find_self(struct kvs_node *k, struct kvs_error *ret_error)
     size_t n_urls;
 
     if (peers == NULL || ident_parse_urls(peers, &k->arena, &urls, &n_urls) != 0) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, "bad --initial-advertise-peer-urls");
+        return error_set(ret_error, KVS_E_INVALID, "bad --initial-advertise-peer-urls");
     }
     self = ident_find_urls(&k->cluster, urls, n_urls);
     if (self == NULL) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, KVS_NODE_NOT_FOUND_TEXT, k->options.name);
+        return error_set(ret_error, KVS_E_INVALID, KVS_NODE_NOT_FOUND_TEXT, k->options.name);
     }
     if (self->name.len > 0 || k->cluster.votes[self - k->cluster.members]) {
-        return kvs_node_error(ret_error, KVS_E_MEMBER_EXISTS,
-                              "member %" PRIx64
-                              " has already been bootstrapped, but there is no data in %s; remove "
-                              "it from the cluster and add it again",
-                              self->id, k->options.data_dir);
+        return error_set(ret_error, KVS_E_MEMBER_EXISTS,
+                         "member %" PRIx64
+                         " has already been bootstrapped, but there is no data in %s; remove "
+                         "it from the cluster and add it again",
+                         self->id, k->options.data_dir);
     }
     k->member_id = self->id;
     return 0;
@@ -139,7 +140,7 @@ int kvs_node_identify_joining(struct kvs_node *k, struct kvs_error *ret_error)
     int err = text == NULL ? KVS_E_NOMEM : ident_parse_cluster(text, "", &k->arena, &named, &error);
 
     if (err != 0) {
-        return kvs_node_error(ret_error, err, "%s", error.msg);
+        return error_set(ret_error, err, "%s", error.msg);
     }
     self = ident_find_name(&named, k->options.name);
     err = KVS_E_CONNECT;
@@ -151,7 +152,7 @@ int kvs_node_identify_joining(struct kvs_node *k, struct kvs_error *ret_error)
         }
     }
     if (err != 0) {
-        return kvs_node_error(ret_error, err, "no cluster member answered: %s", kvs_strerror(err));
+        return error_set(ret_error, err, "no cluster member answered: %s", kvs_strerror(err));
     }
     return join_find_self(k, ret_error);
 }

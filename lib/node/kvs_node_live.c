@@ -4,6 +4,7 @@
 #include <sys/random.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "node/kvs_node.h"
 
 static void live_on_wake(void *ctx, struct list *message)
@@ -83,7 +84,7 @@ static void live_stopped(void *ctx, int code, const char *text)
     k->failed = code;
     /* Raft reports a loss of entries with the same code. That is no case for a repair. */
     if (code == KVS_E_DAMAGED && mvcc_failure(node_mvcc(k->node)) == code && !k->stopping) {
-        (void)kvs_node_error(&k->damage, code, "%s", text);
+        (void)error_set(&k->damage, code, "%s", text);
     } else {
         atomic_store(&k->ends, true);
     }

@@ -15,6 +15,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "node/data_dir.h"
 #include "node/kvs_node.h"
@@ -41,11 +42,11 @@ static int open_make_dir(struct kvs_node *k, const char *path, struct kvs_error 
         (void)mkdir(parent, 0700); /* the last one tells */
     }
     if (mkdir(path, 0700) != 0 && errno != EEXIST) {
-        return kvs_node_error(ret_error, KVS_E_IO, "cannot create directory %s: %s", path,
-                              strerror(errno));
+        return error_set(ret_error, KVS_E_IO, "cannot create directory %s: %s", path,
+                         strerror(errno));
     }
     if (stat(path, &st) != 0 || !S_ISDIR(st.st_mode)) {
-        return kvs_node_error(ret_error, KVS_E_IO, "%s is not a directory", path);
+        return error_set(ret_error, KVS_E_IO, "%s is not a directory", path);
     }
     if ((st.st_mode & 077) != 0) {
         log_warn(k->log, "other users can access the data directory; mode 0700 is recommended",
@@ -65,8 +66,8 @@ static int open_check_restored(const struct kvs_node_options *o,
     (void)snprintf(path, sizeof path, "%s/" KVS_NODE_RESTORE_PART, o->data_dir);
     return wal_exists(disk_posix(), wal_dir) || stat(path, &st) != 0
                ? 0
-               : kvs_node_error(ret_error, KVS_E_DAMAGED,
-                                "%s: a snapshot restore was interrupted; run it again", path);
+               : error_set(ret_error, KVS_E_DAMAGED,
+                           "%s: a snapshot restore was interrupted; run it again", path);
 }
 
 static int
@@ -78,7 +79,7 @@ open_paths_make(struct kvs_node *k, struct kvs_node_paths *p, struct kvs_error *
     int err;
 
     if (len < 0 || (size_t)len >= sizeof p->store) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, "the data directory's path is too long");
+        return error_set(ret_error, KVS_E_INVALID, "the data directory's path is too long");
     }
     if (o->wal_dir != NULL && *o->wal_dir != '\0') {
         len = snprintf(p->wal, sizeof p->wal, "%s", o->wal_dir);
@@ -86,7 +87,7 @@ open_paths_make(struct kvs_node *k, struct kvs_node_paths *p, struct kvs_error *
         len = snprintf(p->wal, sizeof p->wal, "%s/wal", o->data_dir);
     }
     if (len < 0 || (size_t)len >= sizeof p->wal) {
-        return kvs_node_error(ret_error, KVS_E_INVALID, "the log directory's path is too long");
+        return error_set(ret_error, KVS_E_INVALID, "the log directory's path is too long");
     }
     err = stat(p->store, &st) == 0 || wal_exists(disk_posix(), p->wal)
               ? 0
@@ -113,11 +114,9 @@ static int open_lock(struct kvs_node *k, struct kvs_error *ret_error)
                                                    : KVS_E_INVALID;
 
     if (err == KVS_E_LOCKED) {
-        return kvs_node_error(ret_error, err, "%s is in use by another process",
-                              k->options.data_dir);
+        return error_set(ret_error, err, "%s is in use by another process", k->options.data_dir);
     }
-    return err == 0 ? 0
-                    : kvs_node_error(ret_error, err, "cannot lock %s: %s", path, kvs_strerror(err));
+    return err == 0 ? 0 : error_set(ret_error, err, "cannot lock %s: %s", path, kvs_strerror(err));
 }
 
 static int open_store(struct kvs_node *k, const char *dir, struct kvs_error *ret_error)
@@ -261,11 +260,11 @@ static int open_listen(
         uint16_t port = 0;
 
         if (addresses[i].tls && tls == NULL) {
-            return kvs_node_error(ret_error, KVS_E_INVALID,
-                                  "client TLS key/cert (--cert-file, --key-file) must be provided "
-                                  "for %s secure url %s, or --auto-tls",
-                                  tag == SERVICE_METRICS_PORT ? "metrics" : "client",
-                                  net_addr_url(&addresses[i], url));
+            return error_set(ret_error, KVS_E_INVALID,
+                             "client TLS key/cert (--cert-file, --key-file) must be provided "
+                             "for %s secure url %s, or --auto-tls",
+                             tag == SERVICE_METRICS_PORT ? "metrics" : "client",
+                             net_addr_url(&addresses[i], url));
         }
         err = rpc_listen(k->rpc, &addresses[i], tls, flags, tag, &port, ret_error);
         if (err == 0 && k->client_port == 0) {
@@ -360,10 +359,9 @@ open_check_cluster(struct kvs_node *k, const char *store_dir, struct kvs_error *
     if (id == 0 || id == k->cluster_id) {
         return 0;
     }
-    return kvs_node_error(ret_error, KVS_E_DAMAGED,
-                          "the store belongs to cluster %" PRIx64 ", but the log to %" PRIx64
-                          ": %s",
-                          id, k->cluster_id, store_dir);
+    return error_set(ret_error, KVS_E_DAMAGED,
+                     "the store belongs to cluster %" PRIx64 ", but the log to %" PRIx64 ": %s", id,
+                     k->cluster_id, store_dir);
 }
 
 static int open_running(struct kvs_node *k,
@@ -450,7 +448,7 @@ static int open_all(struct kvs_node *k, struct kvs_node_log *log, struct kvs_err
 static int open_failed(struct kvs_node *k, int err, const char *text, struct kvs_error *ret_error)
 {
     if (err == KVS_E_DAMAGED && k->lock != NULL) {
-        (void)kvs_node_error(&k->damage, err, "%s", text);
+        (void)error_set(&k->damage, err, "%s", text);
     }
     if (k->loop != NULL) {
         kvs_node_begin_stop(k, err);
@@ -459,7 +457,7 @@ static int open_failed(struct kvs_node *k, int err, const char *text, struct kvs
         }
     }
     return k->damage.code != 0 ? kvs_node_plan_repair(k, ret_error)
-                               : kvs_node_error(ret_error, err, "%s", text);
+                               : error_set(ret_error, err, "%s", text);
 }
 
 int kvs_node_bring_up(struct kvs_node *k, struct kvs_error *ret_error)

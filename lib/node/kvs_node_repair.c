@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "node/ident_info.h"
 #include "node/repair_files.h"
@@ -146,10 +147,10 @@ static int plan_store(struct repair *r, const struct wal_recovered *found, struc
     if (obstacle == NULL) {
         return 0;
     }
-    return kvs_node_error(error, KVS_E_DAMAGED,
-                          "%s%s: stored data is damaged, and %s; restore a backup with: kvctl "
-                          "snapshot restore FILE --data-dir NEW",
-                          cut ? "..." : "", cut ? path + len - MESSAGE_PATH_MAX : path, obstacle);
+    return error_set(error, KVS_E_DAMAGED,
+                     "%s%s: stored data is damaged, and %s; restore a backup with: kvctl "
+                     "snapshot restore FILE --data-dir NEW",
+                     cut ? "..." : "", cut ? path + len - MESSAGE_PATH_MAX : path, obstacle);
 }
 
 /* `error` names the file and the damage. */
@@ -166,10 +167,10 @@ static int plan_log(struct repair *r, const struct wal_recovered *found, struct 
     if (obstacle == NULL) {
         return 0;
     }
-    return kvs_node_error(error, KVS_E_DAMAGED,
-                          "%s%s; replace this member or, if it is the only one, run: kvctl "
-                          "snapshot restore BACKUP --data-dir NEW",
-                          cut ? "..." : "", damage.msg + (cut ? len - MESSAGE_DAMAGE_MAX : 0));
+    return error_set(error, KVS_E_DAMAGED,
+                     "%s%s; replace this member or, if it is the only one, run: kvctl "
+                     "snapshot restore BACKUP --data-dir NEW",
+                     cut ? "..." : "", damage.msg + (cut ? len - MESSAGE_DAMAGE_MAX : 0));
 }
 
 static int plan_make(struct repair *r, struct kvs_error *error)
@@ -211,7 +212,7 @@ int kvs_node_plan_repair(struct kvs_node *k, struct kvs_error *ret_error)
     kvs_node_reset(k);
     k->repair = kvs_calloc(1, sizeof *k->repair);
     if (k->repair == NULL) {
-        return kvs_node_error(ret_error, KVS_E_NOMEM, "out of memory");
+        return error_set(ret_error, KVS_E_NOMEM, "out of memory");
     }
     k->repair->k = k;
     arena_init(&k->repair->arena, 0);
@@ -219,7 +220,7 @@ int kvs_node_plan_repair(struct kvs_node *k, struct kvs_error *ret_error)
     err = plan_make(k->repair, &error);
     if (err != 0) {
         kvs_node_drop_repair(k);
-        return kvs_node_error(ret_error, err, "%s", error.msg);
+        return error_set(ret_error, err, "%s", error.msg);
     }
     return 0;
 }
@@ -403,7 +404,7 @@ int kvs_node_repair(struct kvs_node *k, struct kvs_error *ret_error)
                  LOG_HEX("member-id", k->member_id));
     }
     if (err != 0) {
-        return kvs_node_error(ret_error, err, "%s", kvs_strerror(err));
+        return error_set(ret_error, err, "%s", kvs_strerror(err));
     }
     k->damage.code = 0;
     k->n_repairs++;

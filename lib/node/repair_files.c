@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "apply/stored.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "replica/wal_format.h"
 
@@ -108,7 +109,7 @@ int repair_files_verify(const struct kvs_node_paths *paths,
     if (err == 0 && found_id != cluster_id) {
         err = KVS_E_CLUSTER_ID_MISMATCH;
     }
-    return err != 0 ? kvs_node_error(ret_error, err, "%s: %s", path, kvs_strerror(err)) : 0;
+    return err != 0 ? error_set(ret_error, err, "%s: %s", path, kvs_strerror(err)) : 0;
 }
 
 int repair_files_replace_store(const struct kvs_node_paths *paths, uint64_t size_bytes, bool keep)
@@ -219,8 +220,8 @@ static int log_create(const struct wal_options *options,
 static int log_error_of(const char *wal, int err, struct kvs_error *ret_error)
 {
     return err == 0 ? 0
-                    : kvs_node_error(ret_error, err, "%s: cannot replace the log: %s", wal,
-                                     kvs_strerror(err));
+                    : error_set(ret_error, err, "%s: cannot replace the log: %s", wal,
+                                kvs_strerror(err));
 }
 
 int repair_files_replace_log(const struct kvs_node_paths *paths,

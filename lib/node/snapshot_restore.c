@@ -21,6 +21,7 @@
 #include "backend/device.h"
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/error.h"
 #include "etcd/import.h"
 #include "etcd/restored.h"
 #include "node/digest.h"
@@ -48,7 +49,7 @@ struct restore {
 
 static int restore_fail(const struct restore *r, int err, const char *what, const char *path)
 {
-    return kvs_node_error(r->error, err, "%s %s: %s", what, path, kvs_strerror(err));
+    return error_set(r->error, err, "%s %s: %s", what, path, kvs_strerror(err));
 }
 
 /* A file or folder in the data directory. Its name was found short enough: restore_check. */
@@ -82,12 +83,11 @@ static int file_measure(struct restore_file *f, bool skip_hash_check, struct res
     f->has_sum = st.st_size % 512 == DIGEST_SHA256_BYTES;
     f->data_bytes = (uint64_t)st.st_size - (f->has_sum ? DIGEST_SHA256_BYTES : 0);
     if (f->data_bytes == 0) {
-        return kvs_node_error(r->error, KVS_E_DAMAGED, "%s is empty", f->path);
+        return error_set(r->error, KVS_E_DAMAGED, "%s is empty", f->path);
     }
     if (!f->has_sum && !skip_hash_check) {
-        return kvs_node_error(r->error, KVS_E_DAMAGED,
-                              "%s is not a complete snapshot: it does not end with a checksum",
-                              f->path);
+        return error_set(r->error, KVS_E_DAMAGED,
+                         "%s is not a complete snapshot: it does not end with a checksum", f->path);
     }
     return 0;
 }
@@ -152,8 +152,8 @@ static int file_check_sum(struct restore_file *f, struct restore *r)
 
     digest_final(f->digest, sum);
     if (err == 0 && memcmp(sum, f->buffer, sizeof sum) != 0) {
-        err = kvs_node_error(r->error, KVS_E_DAMAGED,
-                             "%s is damaged or incomplete: its checksum does not match", f->path);
+        err = error_set(r->error, KVS_E_DAMAGED,
+                        "%s is damaged or incomplete: its checksum does not match", f->path);
     }
     return err;
 }
@@ -173,8 +173,8 @@ static int restore_copy(struct restore *r, const char *path, const char *to_path
     }
     f.from = open(path, O_RDONLY | O_CLOEXEC);
     if (f.from < 0) {
-        err = kvs_node_error(r->error, errno == ENOENT ? KVS_E_NOT_FOUND : KVS_E_IO, "open %s: %s",
-                             path, strerror(errno));
+        err = error_set(r->error, errno == ENOENT ? KVS_E_NOT_FOUND : KVS_E_IO, "open %s: %s", path,
+                        strerror(errno));
         goto out;
     }
     err = file_measure(&f, skip_hash_check, r);
@@ -331,8 +331,8 @@ static int restore_check_empty(const struct restore *r, const char *what, const 
     int err = r->disk->list(r->disk->ctx, path, refuse_entry, NULL);
 
     return err != 0 && err != KVS_E_NOT_FOUND
-               ? kvs_node_error(r->error, KVS_E_INVALID, "%s \"%s\" not empty or could not be read",
-                                what, path)
+               ? error_set(r->error, KVS_E_INVALID, "%s \"%s\" not empty or could not be read",
+                           what, path)
                : 0;
 }
 
@@ -343,16 +343,15 @@ static int restore_check(struct restore *r)
     int err;
 
     if (!kvs_node_options_known(o)) {
-        return kvs_node_error(r->error, KVS_E_INVALID,
-                              "options not initialised; call kvs_node_options_init first");
+        return error_set(r->error, KVS_E_INVALID,
+                         "options not initialised; call kvs_node_options_init first");
     }
     if (o->data_dir == NULL || *o->data_dir == '\0' ||
         strlen(o->data_dir) > RESTORE_PATH_MAX - 64) {
-        return kvs_node_error(r->error, KVS_E_INVALID,
-                              "the data directory's path is empty or too long");
+        return error_set(r->error, KVS_E_INVALID, "the data directory's path is empty or too long");
     }
     if (name == NULL || *name == '\0' || o->initial_cluster_token == NULL) {
-        return kvs_node_error(r->error, KVS_E_INVALID, "no member name or no cluster token given");
+        return error_set(r->error, KVS_E_INVALID, "no member name or no cluster token given");
     }
     err = kvs_node_first_members(o, &r->arena, &r->cluster, &r->member_id, r->error);
     if (err != 0) {
@@ -373,8 +372,8 @@ static int restore_make_dir(const struct restore *r, const char *path, bool *ret
     }
     *ret_made = mkdir(path, 0700) == 0;
     return !*ret_made && errno != EEXIST
-               ? kvs_node_error(r->error, KVS_E_IO, "cannot create directory %s: %s", path,
-                                strerror(errno))
+               ? error_set(r->error, KVS_E_IO, "cannot create directory %s: %s", path,
+                           strerror(errno))
                : 0;
 }
 
@@ -418,8 +417,7 @@ static int restore_own(struct restore *r, const char *path)
     }
     err = mvcc_snapshot_verify(data, NULL);
     if (err == KVS_E_DAMAGED) {
-        return kvs_node_error(r->error, err, "%s is damaged, or not a kvstored or etcd snapshot",
-                              path);
+        return error_set(r->error, err, "%s is damaged, or not a kvstored or etcd snapshot", path);
     }
     return err != 0 ? restore_fail(r, err, "cannot read", path) : 0;
 }
@@ -527,8 +525,8 @@ int kvs_snapshot_restore_as(const char *path,
     }
     memcpy(&r.how, how, how->size < sizeof r.how ? how->size : sizeof r.how);
     if (r.how.bump_revision < 0 || (r.how.bump_revision > 0 && !r.how.mark_compacted)) {
-        return kvs_node_error(ret_error, KVS_E_INVALID,
-                              "a revision bump must be positive and requires mark_compacted");
+        return error_set(ret_error, KVS_E_INVALID,
+                         "a revision bump must be positive and requires mark_compacted");
     }
     arena_init(&r.arena, 0);
     err = restore_check(&r);
@@ -538,7 +536,7 @@ int kvs_snapshot_restore_as(const char *path,
     import_close(r.etcd);
     arena_fini(&r.arena);
     if (err != 0 && ret_error != NULL && ret_error->msg[0] == '\0') {
-        (void)kvs_node_error(ret_error, err, "%s", kvs_strerror(err));
+        (void)error_set(ret_error, err, "%s", kvs_strerror(err));
     }
     return err;
 }
@@ -552,8 +550,8 @@ static int restore_put_aside(const char *dir, struct kvs_error *ret_error)
     (void)snprintf(from, sizeof from, "%s/member", dir);
     (void)snprintf(to, sizeof to, "%s/" KVS_NODE_TAKEN_OVER, dir);
     return rename(from, to) == 0 ? 0
-                                 : kvs_node_error(ret_error, KVS_E_IO, "cannot rename %s to %s: %s",
-                                                  from, to, strerror(errno));
+                                 : error_set(ret_error, KVS_E_IO, "cannot rename %s to %s: %s",
+                                             from, to, strerror(errno));
 }
 
 int kvs_node_take_over(const struct kvs_node_options *options,

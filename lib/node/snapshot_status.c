@@ -1,5 +1,6 @@
 /* What a snapshot file holds, without a node. */
 #include "base/assert.h"
+#include "base/error.h"
 #include "etcd/auth_diff.h"
 #include "etcd/choose.h"
 #include "etcd/import.h"
@@ -19,7 +20,7 @@ summary_of_etcd(const char *path, struct import_summary *ret_summary, struct kvs
     }
     err = import_summarise(source, ret_summary);
     import_close(source);
-    return err != 0 ? kvs_node_error(ret_error, err, "%s: %s", path, kvs_strerror(err)) : 0;
+    return err != 0 ? error_set(ret_error, err, "%s: %s", path, kvs_strerror(err)) : 0;
 }
 
 int kvs_snapshot_etcd_hash(const char *path, uint32_t *ret_hash)
@@ -65,7 +66,7 @@ int kvs_snapshot_status(const char *path,
     }
     err = mvcc_snapshot_inspect(path, &s);
     if (err != 0) {
-        return kvs_node_error(ret_error, err, "%s: %s", path, kvs_strerror(err));
+        return error_set(ret_error, err, "%s: %s", path, kvs_strerror(err));
     }
     kvs_assert(s.revision > 0);
     *ret_status = (struct kvs_snapshot_status){
@@ -81,9 +82,9 @@ int kvs_snapshot_choose(const char *const *paths,
     struct kvs_error error = {0};
     int err = etcd_choose(paths, n_paths, ret_choice, &error);
 
-    return err == 0 ? 0
-                    : kvs_node_error(ret_error, err, "%s",
-                                     error.code != 0 ? error.msg : kvs_strerror(err));
+    return err == 0
+               ? 0
+               : error_set(ret_error, err, "%s", error.code != 0 ? error.msg : kvs_strerror(err));
 }
 
 int kvs_snapshot_auth_diff(const char *wanted_path,

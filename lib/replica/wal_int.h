@@ -110,7 +110,4 @@ wal_recover(struct wal *w, struct wal_recovered *ret_recovered, struct kvs_error
 
 /* --- wal_open.c ----------------------------------------------------------------------------- */
 
-/* Fills `ret_error` (may be NULL); returns `code`. */
-int wal_error(struct kvs_error *ret_error, int code, const char *format, ...) KVS_PRINTF(3, 4);
-
 #endif

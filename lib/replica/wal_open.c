@@ -1,29 +1,15 @@
 /* Opening the log: options, the folder and its lock, which segments there are, the first one of a
  * new log. What they say is found out in wal_recover.c. */
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "replica/wal_int.h"
 
 enum {
     WAL_OPEN_FOUND = 1, /* ends a listing; no KVS_E_* */
 };
-
-int wal_error(struct kvs_error *ret_error, int code, const char *format, ...)
-{
-    va_list args;
-
-    if (ret_error != NULL) {
-        ret_error->code = code;
-        va_start(args, format);
-        (void)vsnprintf(ret_error->msg, sizeof ret_error->msg, format, args);
-        va_end(args);
-    }
-    return code;
-}
 
 static int options_complete(struct wal_options *o)
 {
@@ -86,7 +72,7 @@ static int list_segments(struct wal *w, struct kvs_error *ret_error)
     int rv = w->disk->list(w->disk->ctx, w->dir, list_name, w);
 
     if (rv != 0) {
-        return wal_error(ret_error, rv, "%s: cannot list the segments: %s", w->dir,
+        return error_set(ret_error, rv, "%s: cannot list the segments: %s", w->dir,
                          kvs_strerror(rv));
     }
     if (w->n_segments > 1) {
@@ -96,7 +82,7 @@ static int list_segments(struct wal *w, struct kvs_error *ret_error)
         uint64_t expected = w->segments[i - 1].number + 1;
 
         if (w->segments[i].number != expected) {
-            return wal_error(ret_error, KVS_E_DAMAGED, "%s: segment missing",
+            return error_set(ret_error, KVS_E_DAMAGED, "%s: segment missing",
                              wal_path_segment(w, expected));
         }
     }
@@ -128,7 +114,7 @@ static int create(struct wal *w, struct wal_recovered *ret, struct kvs_error *re
 
     rv = rv != 0 ? rv : wal_rotate(w, 0);
     if (rv != 0) {
-        return wal_error(ret_error, rv, "%s: create: %s", w->dir, kvs_strerror(rv));
+        return error_set(ret_error, rv, "%s: create: %s", w->dir, kvs_strerror(rv));
     }
     ret->created = true;
     return 0;
@@ -142,7 +128,7 @@ static int open_dir(struct wal *w, struct kvs_error *ret_error)
         rv = w->disk->lock(w->disk->ctx, wal_path(w, WAL_LOCK_NAME), &w->lock);
     }
     if (rv != 0) {
-        return wal_error(ret_error, rv, "%s: %s", w->dir, kvs_strerror(rv));
+        return error_set(ret_error, rv, "%s: %s", w->dir, kvs_strerror(rv));
     }
     return list_segments(w, ret_error);
 }
@@ -171,11 +157,11 @@ int wal_open(const struct wal_options *options,
     int rv = options_complete(&complete);
 
     if (rv != 0) {
-        return wal_error(ret_error, rv, "invalid log options");
+        return error_set(ret_error, rv, "invalid log options");
     }
     w = wal_new(&complete);
     if (w == NULL) {
-        return wal_error(ret_error, KVS_E_NOMEM, "%s", kvs_strerror(KVS_E_NOMEM));
+        return error_set(ret_error, KVS_E_NOMEM, "%s", kvs_strerror(KVS_E_NOMEM));
     }
     rv = open_dir(w, ret_error);
     if (rv == 0) {

@@ -11,6 +11,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/error.h"
 #include "base/log.h"
 #include "replica/wal_int.h"
 #include "replica/wal_reader.h"
@@ -57,13 +58,13 @@ static const char *segment_path(struct recovery *v)
 
 static int damaged(struct recovery *v, uint64_t offset, const char *what)
 {
-    return wal_error(v->error, KVS_E_DAMAGED, "%s: offset %llu: %s", segment_path(v),
+    return error_set(v->error, KVS_E_DAMAGED, "%s: offset %llu: %s", segment_path(v),
                      (unsigned long long)offset, what);
 }
 
 static int failed(struct recovery *v, int err, const char *what)
 {
-    return wal_error(v->error, err, "%s: %s: %s", segment_path(v), what, kvs_strerror(err));
+    return error_set(v->error, err, "%s: %s: %s", segment_path(v), what, kvs_strerror(err));
 }
 
 /* --- first pass: what each record says ------------------------------------------------------ */
@@ -263,7 +264,7 @@ static int header_check(struct recovery *v, const struct wal_header *h)
     }
     if ((options->cluster_id != 0 && options->cluster_id != h->cluster_id) ||
         (options->member_id != 0 && options->member_id != h->member_id)) {
-        return wal_error(v->error, KVS_E_DAMAGED, "%s: belongs to member %llx of cluster %llx",
+        return error_set(v->error, KVS_E_DAMAGED, "%s: belongs to member %llx of cluster %llx",
                          segment_path(v), (unsigned long long)h->member_id,
                          (unsigned long long)h->cluster_id);
     }
@@ -435,7 +436,7 @@ static int end_mend(struct recovery *v, struct wal_recovered *ret)
         return failed(v, rv, "read");
     }
     if (tail.damaged) {
-        return wal_error(v->error, KVS_E_DAMAGED,
+        return error_set(v->error, KVS_E_DAMAGED,
                          "%s: offset %llu: bad record, although it was synced before the one at "
                          "%llu was written",
                          segment_path(v), (unsigned long long)f->end,

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/view.h"
 #include "given_files.h"
 #include "kube/api/users/exchange.h"
@@ -19,9 +20,7 @@ enum { HOUR_MS = 3600000, AUDIT_MEGABYTES = 100 };
 
 static int conflict(struct kvs_error *error, const char *text)
 {
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, "%s", text);
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, "%s", text);
 }
 
 static bool version_is_known(const char *version)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/list.h"
 #include "base/mbox.h"
 
@@ -136,16 +137,11 @@ void audit_log_write(void *ctx, struct kvs_blob text)
 static int log_start(struct audit_log *log, struct kvs_error *error)
 {
     if (log->is_file && log_open_file(log) != 0) {
-        error->code = KVS_E_IO;
-        (void)snprintf(error->msg, sizeof error->msg, "--audit-log-path: %.150s: %s", log->path,
-                       strerror(errno));
-        return KVS_E_IO;
+        return error_set(error, KVS_E_IO, "--audit-log-path: %s: %s", log->path, strerror(errno));
     }
     log->lines = mbox_new(NULL, NULL);
     if (log->lines == NULL || pthread_create(&log->writer, NULL, log_run, log) != 0) {
-        error->code = KVS_E_NOMEM;
-        (void)snprintf(error->msg, sizeof error->msg, "cannot start a thread for the audit log");
-        return KVS_E_NOMEM;
+        return error_set(error, KVS_E_NOMEM, "cannot start a thread for the audit log");
     }
     return 0;
 }

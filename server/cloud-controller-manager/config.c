@@ -1,8 +1,9 @@
 #include "config.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <sys/un.h>
+
+#include "base/error.h"
 
 #define FLAG "--cloud-config"
 
@@ -13,9 +14,7 @@ enum {
 
 static int fail(struct kvs_error *error, const char *path, const char *what)
 {
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, FLAG ": %.100s: %s", path, what);
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, FLAG ": %s: %s", path, what);
 }
 
 int provider_config_read(const char *path, struct provider_config *config, struct kvs_error *error)

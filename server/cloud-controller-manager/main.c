@@ -1,9 +1,9 @@
 /* cloud-controller-manager: what a cloud does for a cluster, as a program, with Kubernetes' flags
  * where they mean something. The controllers are in lib/kube/control/cloud; how they run is in
  * lib/kube/control/runner. */
-#include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/view.h"
 #include "config.h"
 #include "flags/flags.h"
@@ -152,9 +152,7 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
 
 static int main_fail(struct kvs_error *error, const char *what, const char *value)
 {
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, "%s%.150s", what, value);
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, "%s%s", what, value);
 }
 
 static int main_provider(struct arguments *a, struct manager *m, struct kvs_error *error)

@@ -1,9 +1,9 @@
 #include "selection.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/view.h"
 
 static const struct {
@@ -35,10 +35,8 @@ static size_t find(struct kvs_view name)
 
 static int fail(struct kvs_error *error, const char *what, struct kvs_view name)
 {
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, "--controllers: %s%.*s", what,
-                   name.len < 100 ? (int)name.len : 100, (const char *)name.data);
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, "--controllers: %s%.*s", what,
+                     name.len < 100 ? (int)name.len : 100, (const char *)name.data);
 }
 
 /* Of several words on a controller the first counts, as in kube-controller-manager. */

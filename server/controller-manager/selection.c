@@ -1,10 +1,9 @@
 #include "selection.h"
 
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/policy/policy_status.h"
@@ -147,18 +146,6 @@ static const char *selection_why_missing(const char *name, size_t len)
     return NULL;
 }
 
-static int selection_error(struct kvs_error *error, const char *format, ...) KVS_PRINTF(2, 3);
-static int selection_error(struct kvs_error *error, const char *format, ...)
-{
-    va_list args;
-
-    error->code = KVS_E_INVALID;
-    va_start(args, format);
-    (void)vsnprintf(error->msg, sizeof error->msg, format, args);
-    va_end(args);
-    return KVS_E_INVALID;
-}
-
 enum choice { CHOICE_NONE, CHOICE_ON, CHOICE_OFF };
 
 /* One word of the list. Of several on a controller the first counts. */
@@ -178,10 +165,11 @@ selection_read(struct kvs_view word, enum choice choices[SELECTION_MAX], struct 
         return 0;
     }
     if (reason != NULL) {
-        return selection_error(error, "--controllers: \"%.*s\" is not supported: %s", (int)len,
-                               name, reason);
+        return error_set(error, KVS_E_INVALID, "--controllers: \"%.*s\" is not supported: %s",
+                         (int)len, name, reason);
     }
-    return selection_error(error, "--controllers: unknown controller \"%.*s\"", (int)len, name);
+    return error_set(error, KVS_E_INVALID, "--controllers: unknown controller \"%.*s\"", (int)len,
+                     name);
 }
 
 int selection_make(struct selection *s,
@@ -211,7 +199,7 @@ int selection_make(struct selection *s,
         }
     }
     s->controllers[n] = NULL;
-    return n > 0 ? 0 : selection_error(error, "--controllers: no controllers selected");
+    return n > 0 ? 0 : error_set(error, KVS_E_INVALID, "--controllers: no controllers selected");
 }
 
 const char *selection_account(const char *name)

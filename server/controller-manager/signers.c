@@ -1,8 +1,7 @@
 #include "signers.h"
 
-#include <stdio.h>
-
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/access/pki/signing.h"
 
@@ -119,10 +118,8 @@ int signers_settle(struct signers *s, struct controllers_config *config, struct 
             problem = "cannot be combined with --cluster-signing-{cert,key}-file";
         }
         if (problem != NULL) {
-            error->code = KVS_E_INVALID;
-            (void)snprintf(error->msg, sizeof error->msg, "--cluster-signing-%s-{cert,key}-file %s",
-                           known[i].in_flags, problem);
-            return KVS_E_INVALID;
+            return error_set(error, KVS_E_INVALID, "--cluster-signing-%s-{cert,key}-file %s",
+                             known[i].in_flags, problem);
         }
     }
     config->node_request = signers_node_request;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "flags/flags.h"
 #include "kube/node/dns/driver/server.h"
 #include "kube/object/schema/version.h"
@@ -56,10 +57,9 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
     }
     level = log_level_parse(a->log_level);
     if (err == 0 && (level < 0 || o->port == 0 || o->port > UINT16_MAX)) {
-        error->code = err = KVS_E_INVALID;
-        (void)snprintf(error->msg, sizeof error->msg, "%s",
-                       level < 0 ? "--log-level must be debug, info, warn or error"
-                                 : "--dns.port must be a number from 1 to 65535");
+        error_set(error, err = KVS_E_INVALID, "%s",
+                  level < 0 ? "--log-level must be debug, info, warn or error"
+                            : "--dns.port must be a number from 1 to 65535");
     }
     o->log_level = (enum log_level)level;
     return err;

@@ -9,6 +9,7 @@
 #include <sys/vfs.h>
 
 #include "base/attr.h"
+#include "base/error.h"
 #include "shared/limits.h"
 #include "kube/node/kubelet/driver/node/util_chains.h"
 
@@ -77,15 +78,12 @@ static int check_swap(struct kvs_error *error)
 
     /* A kernel without the file cannot swap. */
     if (!read_line("/proc/swaps", 1, device) && errno != ENOENT) {
-        (void)snprintf(error->msg, sizeof error->msg, "failSwapOn: /proc/swaps: %s",
-                       strerror(errno));
-        return KVS_E_INVALID;
+        return error_set(error, KVS_E_INVALID, "failSwapOn: /proc/swaps: %s", strerror(errno));
     }
     if (device[0] != '\0') {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "failSwapOn: swap is on (%.*s); turn it off, or set failSwapOn to false",
-                       (int)strcspn(device, " \t"), device);
-        return KVS_E_INVALID;
+        return error_set(error, KVS_E_INVALID,
+                         "failSwapOn: swap is on (%.*s); turn it off, or set failSwapOn to false",
+                         (int)strcspn(device, " \t"), device);
     }
     return 0;
 }
@@ -102,9 +100,7 @@ static int check_cgroups(struct kvs_error *error)
     if (has_cgroup_v2()) {
         return 0;
     }
-    (void)snprintf(error->msg, sizeof error->msg,
-                   "failCgroupV1: this machine does not use cgroup v2");
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, "failCgroupV1: this machine does not use cgroup v2");
 }
 
 int host_prepare(const struct kubelet_settings *s, struct kvs_error *error)

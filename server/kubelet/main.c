@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/view.h"
 #include "field_flags.h"
 #include "flags/flags.h"
@@ -177,10 +178,9 @@ static int set_cloud(struct kubelet_options *o, struct kvs_error *e)
         return 0;
     }
     if (strcmp(o->cloud_provider, "external") != 0) {
-        (void)snprintf(e->msg, sizeof e->msg,
-                       "--cloud-provider: \"%.100s\" is not supported, only external",
-                       o->cloud_provider);
-        return KVS_E_INVALID;
+        return error_set(e, KVS_E_INVALID,
+                         "--cloud-provider: \"%s\" is not supported, only external",
+                         o->cloud_provider);
     }
     taints = arena_alloc(&o->settings.arena, len);
     if (taints != NULL) {
@@ -252,16 +252,14 @@ static int configure(struct kubelet_options *o,
         err = parse(o, &fields, help, false, argc, argv, e);
     }
     if (err == 0 && o->fail_swap_on != NULL && flag_assign(&swap, o->fail_swap_on) != 0) {
-        (void)snprintf(e->msg, sizeof e->msg,
-                       "--fail-swap-on: \"%.100s\" is neither true nor false", o->fail_swap_on);
-        err = KVS_E_INVALID;
+        err = error_set(e, KVS_E_INVALID, "--fail-swap-on: \"%s\" is neither true nor false",
+                        o->fail_swap_on);
     }
     if (err == 0 && o->authorization_mode != NULL &&
         !settings_set_mode(&o->settings, view_str(o->authorization_mode))) {
-        (void)snprintf(e->msg, sizeof e->msg,
-                       "--authorization-mode: \"%.100s\" is neither Webhook nor AlwaysAllow",
-                       o->authorization_mode);
-        err = KVS_E_INVALID;
+        err = error_set(e, KVS_E_INVALID,
+                        "--authorization-mode: \"%s\" is neither Webhook nor AlwaysAllow",
+                        o->authorization_mode);
     }
     if (err == 0) {
         err = settings_check(&o->settings, e);
@@ -277,8 +275,7 @@ static int configure(struct kubelet_options *o,
         err = kubelet_taints_check(o->taints, e);
     }
     if (err == 0 && o->kubeconfig == NULL && !o->check) {
-        (void)snprintf(e->msg, sizeof e->msg, "--kubeconfig is required");
-        err = KVS_E_INVALID;
+        err = error_set(e, KVS_E_INVALID, "--kubeconfig is required");
     }
     return err;
 }

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "base/view.h"
 #include "config_files.h"
 #include "kube/node/kubelet/driver/listing.h"
@@ -87,10 +88,10 @@ int provider_files_read(struct kubelet_options *o, struct kvs_error *error)
     int err;
 
     if (has_config != (o->provider_dir != NULL && o->provider_dir[0] != '\0')) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "--image-credential-provider-config and --image-credential-provider-bin-dir "
-                       "must be set together");
-        return KVS_E_INVALID;
+        return error_set(
+            error, KVS_E_INVALID,
+            "--image-credential-provider-config and --image-credential-provider-bin-dir "
+            "must be set together");
     }
     if (!has_config) {
         return 0;

@@ -1,10 +1,10 @@
 #include "config.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/view.h"
 #include "config_file.h"
 #include "config_flags.h"
@@ -18,20 +18,6 @@ static const char default_peer_urls[] = "http://localhost:2380";
 static const char *const config_guarded[] = {"CLIENT_CERT",      "CLIENT_CRL", "PEER_CERT",
                                              "PEER_CLIENT_CERT", "PEER_CRL",   "PEER_TRUST",
                                              "TRUSTED_CA",       NULL};
-
-static int config_fail(struct kvs_error *ret_error, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static int config_fail(struct kvs_error *ret_error, const char *format, ...)
-{
-    va_list args;
-
-    ret_error->code = KVS_E_INVALID;
-    va_start(args, format);
-    (void)vsnprintf(ret_error->msg, sizeof ret_error->msg, format, args);
-    va_end(args);
-    return KVS_E_INVALID;
-}
 
 /* --- checks ----------------------------------------------------------------------------------- */
 
@@ -47,12 +33,13 @@ static int config_apply_log(struct config *c, struct kvs_error *ret_error)
             c->node.log_level = i < KVS_LOG_ERROR ? (enum kvs_log_level)i : KVS_LOG_ERROR;
             c->node.log_console = strcmp(c->log_format, "console") == 0;
             if (!c->node.log_console && strcmp(c->log_format, "json") != 0) {
-                return config_fail(ret_error, "unknown log format \"%s\"", c->log_format);
+                return error_set(ret_error, KVS_E_INVALID, "unknown log format \"%s\"",
+                                 c->log_format);
             }
             return 0;
         }
     }
-    return config_fail(ret_error, "unrecognized level: \"%s\"", c->log_level);
+    return error_set(ret_error, KVS_E_INVALID, "unrecognized level: \"%s\"", c->log_level);
 }
 
 static int config_apply_auth(const struct config *c, struct kvs_error *ret_error)
@@ -61,12 +48,13 @@ static int config_apply_auth(const struct config *c, struct kvs_error *ret_error
 
     if (strcmp(c->node.auth_token, "simple") != 0 &&
         (len != strlen("jwt") || strncmp(c->node.auth_token, "jwt", len) != 0)) {
-        return config_fail(ret_error, "unknown --auth-token \"%s\": use 'simple' or 'jwt,...'",
-                           c->node.auth_token);
+        return error_set(ret_error, KVS_E_INVALID,
+                         "unknown --auth-token \"%s\": use 'simple' or 'jwt,...'",
+                         c->node.auth_token);
     }
     if (c->node.bcrypt_cost < BCRYPT_COST_LEAST || c->node.bcrypt_cost > BCRYPT_COST_MOST) {
-        return config_fail(ret_error, "--bcrypt-cost must be between %d and %d", BCRYPT_COST_LEAST,
-                           BCRYPT_COST_MOST);
+        return error_set(ret_error, KVS_E_INVALID, "--bcrypt-cost must be between %d and %d",
+                         BCRYPT_COST_LEAST, BCRYPT_COST_MOST);
     }
     return 0;
 }
@@ -79,15 +67,15 @@ static int config_apply_member(struct config *c, struct kvs_error *ret_error)
     if (o->data_dir == NULL || *o->data_dir == '\0') {
         len = snprintf(c->data_dir, sizeof c->data_dir, "%s.etcd", o->name);
         if (len < 0 || (size_t)len >= sizeof c->data_dir) {
-            return config_fail(ret_error, "the name is too long");
+            return error_set(ret_error, KVS_E_INVALID, "the name is too long");
         }
         o->data_dir = c->data_dir;
     }
     if (strcmp(c->initial_cluster_state, "existing") == 0) {
         o->initial_cluster_existing = true;
     } else if (strcmp(c->initial_cluster_state, "new") != 0) {
-        return config_fail(ret_error, "unknown initial-cluster-state \"%s\"",
-                           c->initial_cluster_state);
+        return error_set(ret_error, KVS_E_INVALID, "unknown initial-cluster-state \"%s\"",
+                         c->initial_cluster_state);
     }
     return 0;
 }
@@ -95,9 +83,9 @@ static int config_apply_member(struct config *c, struct kvs_error *ret_error)
 static int config_apply_urls(struct kvs_node_options *o, struct kvs_error *ret_error)
 {
     if (o->listen_client_urls != default_client_urls && o->advertise_client_urls == NULL) {
-        return config_fail(ret_error,
-                           "--advertise-client-urls is required when --listen-client-urls is set "
-                           "explicitly");
+        return error_set(ret_error, KVS_E_INVALID,
+                         "--advertise-client-urls is required when --listen-client-urls is set "
+                         "explicitly");
     }
     if (o->advertise_client_urls == NULL) {
         o->advertise_client_urls = default_client_urls;
@@ -127,8 +115,8 @@ static int config_apply_gates(struct config *c,
         bool on = view_equal(value, view_str("true"));
 
         if (!on && !view_equal(value, view_str("false"))) {
-            return config_fail(ret_error, "--feature-gates: %.*s must be true or false",
-                               (int)name_len, at);
+            return error_set(ret_error, KVS_E_INVALID,
+                             "--feature-gates: %.*s must be true or false", (int)name_len, at);
         }
         if (view_equal(view_make(at, name_len), view_str(check))) {
             c->node.initial_corrupt_check = on;
@@ -150,7 +138,7 @@ static int config_apply(struct config *c, struct kvs_error *ret_error)
         err = config_apply_auth(c, ret_error);
     }
     if (err == 0 && strcmp(c->metrics, "basic") != 0 && strcmp(c->metrics, "extensive") != 0) {
-        err = config_fail(ret_error, "unknown --metrics \"%s\"", c->metrics);
+        err = error_set(ret_error, KVS_E_INVALID, "unknown --metrics \"%s\"", c->metrics);
     }
     c->node.extensive_metrics = strcmp(c->metrics, "extensive") == 0;
     return err != 0 ? err : config_apply_log(c, ret_error);

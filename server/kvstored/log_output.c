@@ -4,12 +4,12 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "shared/log_rotation.h"
 
@@ -35,10 +35,8 @@ struct log_output {
 
 static int output_fail(struct kvs_error *ret_error, int code, const char *path, const char *why)
 {
-    ret_error->code = code;
-    (void)snprintf(ret_error->msg, sizeof ret_error->msg, "--log-outputs: %.120s%s%s", path,
-                   *path != '\0' ? ": " : "", why);
-    return code;
+    return error_set(ret_error, code, "--log-outputs: %s%s%s", path, *path != '\0' ? ": " : "",
+                     why);
 }
 
 static int file_open(struct log_file *f)

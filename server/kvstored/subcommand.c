@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "base/error.h"
 #include "base/view.h"
 #include "base/notify.h"
 
@@ -13,9 +14,7 @@ enum { SUBCOMMAND_ARGS_MAX = 64 };
 
 int subcommand_fail(struct kvs_error *ret_error, const char *what, const char *value)
 {
-    ret_error->code = KVS_E_INVALID;
-    (void)snprintf(ret_error->msg, sizeof ret_error->msg, "%s: %.100s", what, value);
-    return KVS_E_INVALID;
+    return error_set(ret_error, KVS_E_INVALID, "%s: %s", what, value);
 }
 
 /* ---- the command line ---- */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/arena.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "config.h"
 #include "flags/flags.h"
@@ -177,9 +178,7 @@ static void main_ready(void)
 
 static int main_refuse(struct kvs_error *error, const char *flag, const char *value)
 {
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, "--%s: %.200s", flag, value);
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, "--%s: %s", flag, value);
 }
 
 static int main_ranges(struct arguments *a, struct kvs_error *error)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "flags/flags.h"
 #include "gzip/file.h"
@@ -24,12 +25,10 @@ enum {
 
 static int parse_fail(const char *json, struct kvs_error *ret_error)
 {
-    ret_error->code = KVS_E_INVALID;
-    (void)snprintf(ret_error->msg, sizeof ret_error->msg,
-                   "--log-rotation-config-json must be like {\"maxsize\": 100, \"maxage\": 0, "
-                   "\"maxbackups\": 0, \"localtime\": false, \"compress\": false}, not %.60s",
-                   json);
-    return KVS_E_INVALID;
+    return error_set(ret_error, KVS_E_INVALID,
+                     "--log-rotation-config-json must be like {\"maxsize\": 100, \"maxage\": 0, "
+                     "\"maxbackups\": 0, \"localtime\": false, \"compress\": false}, not %s",
+                     json);
 }
 
 static int parse_member(const struct flag *members, size_t n, const char *name, const char *value)

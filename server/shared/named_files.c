@@ -10,15 +10,9 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/error.h"
 #include "kube/access/pki/pem_file.h"
 #include "kube/storage/client/kubeconfig.h"
-
-static int fail(const char *path, const char *why, const char *more, struct kvs_error *error)
-{
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, "%.150s: %s%s", path, why, more);
-    return KVS_E_INVALID;
-}
 
 static bool is_given(const struct named_file *f)
 {
@@ -80,7 +74,7 @@ static int check_file(const struct named_file *f, const char *cert_file, struct 
     if (reason != 0 && f->need == NAMED_EXPECTED) {
         warnx("warning: %s: %s: %s", f->setting, f->path, strerror(reason));
     } else if (reason != 0 && (reason != ENOENT || f->need == NAMED_REQUIRED)) {
-        return fail(f->path, strerror(reason), "", error);
+        return error_set(error, KVS_E_INVALID, "%s: %s", f->path, strerror(reason));
     }
     if (!is_regular(f->path)) {
         return 0;
@@ -113,8 +107,8 @@ int named_files_check(struct named_files *all,
             const struct named_file *alone = is_given(f) ? f : cert;
 
             all->failed = alone->setting;
-            return fail(alone->path, "must be given together with ",
-                        alone == f ? cert->setting : f->setting, error);
+            return error_set(error, KVS_E_INVALID, "%s: must be given together with %s",
+                             alone->path, alone == f ? cert->setting : f->setting);
         }
         if (is_given(f)) {
             all->items[all->n++] = *f;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/file.h"
 #include "base/view.h"
 #include "kube/access/pki/identity.h"
@@ -137,13 +138,6 @@ static int ensure_clients(const struct kube_apiserver_options *o,
     return err;
 }
 
-static int files_fail(struct kvs_error *error, const char *path, const char *why)
-{
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", path, why);
-    return KVS_E_INVALID;
-}
-
 int apiserver_certificates(const struct kube_apiserver_options *o,
                            const struct paths *p,
                            uint32_t service_ip,
@@ -155,7 +149,7 @@ int apiserver_certificates(const struct kube_apiserver_options *o,
         return 0;
     }
     if (apiserver_make_dir(o->cert_dir) != 0) {
-        return files_fail(error, o->cert_dir, "not a writable directory");
+        return error_set(error, KVS_E_INVALID, "%s: not a writable directory", o->cert_dir);
     }
     err = kube_pki_ensure_ca(p->ca_cert, p->ca_key, "kubernetes", error);
     if (err == 0 && uses_own(o->tls_cert_file, p->server_cert)) {

@@ -1,8 +1,7 @@
 #include "kube/api/browsers.h"
 
-#include <stdio.h>
-
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/utf8.h"
 #include "base/view.h"
 #include "regex/regex.h"
@@ -21,10 +20,8 @@ static int browsers_refuse(struct kvs_error *error,
                            struct kvs_view item,
                            struct kvs_view why)
 {
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, "--%s: \"%.*s\": %.*s", flag, PRINT_VIEW(item),
-                   PRINT_VIEW(why));
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, "--%s: \"%.*s\": %.*s", flag, PRINT_VIEW(item),
+                     PRINT_VIEW(why));
 }
 
 static bool contains(struct kvs_view text, const char *part)

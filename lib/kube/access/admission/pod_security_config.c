@@ -1,8 +1,8 @@
 /* Levels and versions as text, and the PodSecurityConfiguration. */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/access/admission/pod_security_int.h"
 #include "kube/object/text/names.h"
@@ -73,11 +73,9 @@ void security_print(struct buf *to, struct security_standard standard)
 static int
 config_refuse(struct kvs_error *error, const char *field, struct kvs_view value, const char *why)
 {
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, "PodSecurityConfiguration: %s: \"%.*s\": %s",
-                   field, (int)(value.len > 64 ? 64 : value.len),
-                   value.len == 0 ? "" : (const char *)value.data, why);
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, "PodSecurityConfiguration: %s: \"%.*s\": %s", field,
+                     (int)(value.len > 64 ? 64 : value.len),
+                     value.len == 0 ? "" : (const char *)value.data, why);
 }
 
 /* A misspelled field would silently weaken the policy. */

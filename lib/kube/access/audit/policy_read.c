@@ -1,8 +1,8 @@
 /* Parses a policy file. All errors are reported at once, each with its field path. */
-#include <stdio.h>
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/access/audit/policy_int.h"
 #include "kube/object/json/yaml.h"
@@ -281,10 +281,8 @@ static void reader_rule(struct policy_reader *r,
 
 static int policy_fail(struct kvs_error *error, const char *what, struct kvs_view why)
 {
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, "%s%.*s", what, (int)why.len,
-                   why.len == 0 ? "" : (const char *)why.data);
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, "%s%.*s", what, (int)why.len,
+                     why.len == 0 ? "" : (const char *)why.data);
 }
 
 static int policy_check_kind(yyjson_mut_val *root, struct kvs_error *error)

@@ -1,10 +1,10 @@
 #include "kube/access/auth/front_proxy.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/access/auth/user_extra.h"
 
@@ -16,13 +16,6 @@ struct reading {
 };
 
 /* --- configuration ---------------------------------------------------------------------------- */
-
-static int proxy_error(struct kvs_error *error, const char *flag, const char *why)
-{
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, "--%s: %s", flag, why);
-    return KVS_E_INVALID;
-}
 
 static bool list_has(const char *list, const char *text, bool any_case)
 {
@@ -61,11 +54,12 @@ int kube_front_proxy_settle(struct kube_front_proxy *p,
             *lists[i].list = own ? lists[i].own : "";
         }
         if (list_has(*lists[i].list, "", false)) {
-            return proxy_error(error, lists[i].flag, "the list has an empty item");
+            return error_set(error, KVS_E_INVALID, "--%s: the list has an empty item",
+                             lists[i].flag);
         }
     }
     if (*p->uid_headers != '\0' && !list_has(p->uid_headers, "X-Remote-Uid", true)) {
-        return proxy_error(error, lists[2].flag, "must include X-Remote-Uid");
+        return error_set(error, KVS_E_INVALID, "--%s: must include X-Remote-Uid", lists[2].flag);
     }
     return 0;
 }

@@ -3,6 +3,7 @@
 #include <openssl/pem.h>
 #include <time.h>
 
+#include "base/error.h"
 #include "kube/access/pki/pki_int.h"
 
 static X509 *authority_parse(struct kvs_view text)
@@ -23,7 +24,7 @@ static int authority_finish(X509 *cert, bool is_made, struct buf *to, struct kvs
 
     BIO_free(bio);
     X509_free(cert);
-    return ok ? 0 : pki_error(error, KVS_E_TLS, "cannot create a certificate");
+    return ok ? 0 : error_set(error, KVS_E_TLS, "cannot create a certificate");
 }
 
 int kube_pki_new_authority(struct kvs_view key,

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/access/pki/pki_int.h"
 #include "kube/access/pki/signing.h"
@@ -81,14 +82,14 @@ static int block_check(const char *type,
     X509 *cert;
 
     if (strcmp(type, PEM_STRING_X509) != 0) {
-        return pki_error(error, KVS_E_INVALID, "only CERTIFICATE PEM blocks are allowed");
+        return error_set(error, KVS_E_INVALID, "only CERTIFICATE PEM blocks are allowed");
     }
     if (header[0] != '\0') {
-        return pki_error(error, KVS_E_INVALID, "no PEM block headers are permitted");
+        return error_set(error, KVS_E_INVALID, "no PEM block headers are permitted");
     }
     cert = d2i_X509(NULL, &der, len);
     X509_free(cert);
-    return cert != NULL ? 0 : pki_error(error, KVS_E_INVALID, "x509: malformed certificate");
+    return cert != NULL ? 0 : error_set(error, KVS_E_INVALID, "x509: malformed certificate");
 }
 
 int kube_pki_check_certificates(struct kvs_view pem, struct kvs_error *error)
@@ -111,5 +112,5 @@ int kube_pki_check_certificates(struct kvs_view pem, struct kvs_error *error)
     ERR_clear_error();
     return err != 0 || n > 0
                ? err
-               : pki_error(error, KVS_E_INVALID, "must contain at least one CERTIFICATE PEM block");
+               : error_set(error, KVS_E_INVALID, "must contain at least one CERTIFICATE PEM block");
 }

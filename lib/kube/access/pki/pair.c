@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/access/pki/pki_int.h"
 
@@ -61,14 +62,14 @@ int kube_pki_check_pair(struct kvs_view cert_text,
     int err = 0;
 
     if (cert == NULL) {
-        err = pki_error(error, KVS_E_TLS, "there is no certificate");
+        err = error_set(error, KVS_E_TLS, "there is no certificate");
     } else if (key == NULL) {
-        err = pki_error(error, KVS_E_TLS, "there is no private key");
+        err = error_set(error, KVS_E_TLS, "there is no private key");
     } else if (X509_check_private_key(cert, key) != 1) {
-        err = pki_error(error, KVS_E_TLS, "the private key does not match the certificate");
+        err = error_set(error, KVS_E_TLS, "the private key does not match the certificate");
     } else if (subject != NULL && !is_subject(cert, subject)) {
         err =
-            pki_error(error, KVS_E_INVALID, "the certificate is not for %s", subject->common_name);
+            error_set(error, KVS_E_INVALID, "the certificate is not for %s", subject->common_name);
     } else {
         *ret_life = (struct kube_pki_life){.from_s = pki_seconds(X509_get0_notBefore(cert)),
                                            .until_s = pki_seconds(X509_get0_notAfter(cert))};
@@ -102,7 +103,7 @@ int kube_pki_keep_original(const char *file, struct kvs_error *error)
             return 0;
         }
         if (errno != EEXIST) {
-            return pki_error(error, KVS_E_IO, "%s: %s", kept, strerror(errno));
+            return error_errno(error, kept);
         }
     }
 }
@@ -117,7 +118,7 @@ static int move_link(const char *dir, const char *name, const char *target, stru
     if ((size_t)snprintf(next, sizeof next, "%s/%s-updated.pem", dir, name) >= sizeof next ||
         (size_t)snprintf(current, sizeof current, "%s/%s-current.pem", dir, name) >=
             sizeof current) {
-        return pki_error(error, KVS_E_INVALID, "%s: file name too long", dir);
+        return error_set(error, KVS_E_INVALID, "%s: file name too long", dir);
     }
     err = kube_pki_keep_original(current, error);
     if (err != 0) {
@@ -125,7 +126,7 @@ static int move_link(const char *dir, const char *name, const char *target, stru
     }
     (void)unlink(next); /* left by a process that was killed here */
     if (symlink(target, next) != 0 || rename(next, current) != 0) {
-        return pki_error(error, KVS_E_IO, "%s: %s", current, strerror(errno));
+        return error_errno(error, current);
     }
     return 0;
 }
@@ -145,11 +146,11 @@ int kube_pki_store_pair(const char *dir,
     int err;
 
     if (realpath(dir, whole) == NULL) {
-        return pki_error(error, KVS_E_IO, "%s: %s", dir, strerror(errno));
+        return error_errno(error, dir);
     }
     (void)strftime(when, sizeof when, "%Y-%m-%d-%H-%M-%S", localtime_r(&now, &parts));
     if ((size_t)snprintf(file, sizeof file, "%s/%s-%s.pem", whole, name, when) >= sizeof file) {
-        return pki_error(error, KVS_E_INVALID, "%s: file name too long", dir);
+        return error_set(error, KVS_E_INVALID, "%s: file name too long", dir);
     }
     buf_append_view(&text, cert);
     buf_append_str(&text,

@@ -4,6 +4,7 @@
 #include <openssl/pem.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/access/pki/pki_int.h"
@@ -78,7 +79,7 @@ pem_file_read(const char *file, X509 **ret_cert, EVP_PKEY **ret_key, struct kvs_
         const char *why = ret_cert != NULL ? certs_parse(buf_view(&text), ret_cert)
                                            : key_parse(buf_view(&text), ret_key);
 
-        err = why == NULL ? 0 : pki_error(error, KVS_E_TLS, "%.180s: %s", file, why);
+        err = why == NULL ? 0 : error_set(error, KVS_E_TLS, "%s: %s", file, why);
     }
     ERR_clear_error();
     return err;
@@ -119,7 +120,7 @@ int pki_read_pair(const char *cert_file,
     err = pem_file_read(cert_file, ret_cert, NULL, error);
     if (err == 0 && X509_check_private_key(*ret_cert, *ret_key) != 1) {
         ERR_clear_error();
-        return pki_error(error, KVS_E_TLS, "%.120s: not the key of the first certificate in %s",
+        return error_set(error, KVS_E_TLS, "%s: not the key of the first certificate in %s",
                          key_file, cert_file);
     }
     return err;

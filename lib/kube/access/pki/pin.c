@@ -4,6 +4,7 @@
 #include <openssl/ssl.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "kube/access/pki/pki_int.h"
 
 bool kube_pki_pin(struct kvs_view cert, uint8_t ret_pin[KUBE_PKI_PIN_BYTES])
@@ -47,9 +48,9 @@ int kube_pki_fetch_pinned(int fd,
     int err = 0;
 
     if (ssl == NULL || SSL_set_fd(ssl, fd) != 1 || SSL_connect(ssl) != 1) {
-        err = pki_error(error, KVS_E_TLS, "the TLS handshake failed");
+        err = error_set(error, KVS_E_TLS, "the TLS handshake failed");
     } else if (!pin_append_match(ssl, pin, to)) {
-        err = pki_error(error, KVS_E_NOT_FOUND, "the server's CA does not match the token");
+        err = error_set(error, KVS_E_NOT_FOUND, "the server's CA does not match the token");
     }
     SSL_free(ssl);
     SSL_CTX_free(context);

@@ -4,13 +4,12 @@
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/file.h"
 #include "base/text_file.h"
 #include "kube/access/pki/pki_int.h"
@@ -21,19 +20,6 @@ enum {
     RSA_BITS = 2048,
     FILE_BYTES_MAX = 1 << 20,
 };
-
-int pki_error(struct kvs_error *error, int code, const char *format, ...)
-{
-    va_list args;
-
-    if (error != NULL) {
-        error->code = code;
-        va_start(args, format);
-        (void)vsnprintf(error->msg, sizeof error->msg, format, args);
-        va_end(args);
-    }
-    return code;
-}
 
 bool pki_exists(const char *file)
 {
@@ -53,10 +39,10 @@ int pki_write_file(
     int reason;
 
     if (text->failed) {
-        return pki_error(error, KVS_E_NOMEM, "out of memory");
+        return error_set(error, KVS_E_NOMEM, "out of memory");
     }
     reason = file_replace(file, buf_view(text), &options);
-    return reason == 0 ? 0 : pki_error(error, KVS_E_IO, "%s: %s", file, strerror(reason));
+    return reason == 0 ? 0 : error_set(error, KVS_E_IO, "%s: %s", file, strerror(reason));
 }
 
 static int
@@ -80,7 +66,7 @@ static int pki_write_key(const char *file, EVP_PKEY *key, struct kvs_error *erro
     int err;
 
     if (bio == NULL || PEM_write_bio_PrivateKey(bio, key, NULL, NULL, 0, NULL, NULL) != 1) {
-        err = pki_error(error, KVS_E_TLS, "%s: cannot encode the key", file);
+        err = error_set(error, KVS_E_TLS, "%s: cannot encode the key", file);
     } else {
         err = pki_write_bio(file, 0600, bio, true, error);
     }
@@ -94,7 +80,7 @@ int pki_write_cert(const char *file, X509 *cert, bool once, struct kvs_error *er
     int err;
 
     if (bio == NULL || PEM_write_bio_X509(bio, cert) != 1) {
-        err = pki_error(error, KVS_E_TLS, "%s: cannot encode the certificate", file);
+        err = error_set(error, KVS_E_TLS, "%s: cannot encode the certificate", file);
     } else {
         err = pki_write_bio(file, 0644, bio, once, error);
     }
@@ -134,7 +120,7 @@ pki_ensure_private(const char *file, EVP_PKEY *(*make)(void), struct kvs_error *
         int err;
 
         key = make();
-        err = key == NULL ? pki_error(error, KVS_E_TLS, "%s: cannot create the key", file)
+        err = key == NULL ? error_set(error, KVS_E_TLS, "%s: cannot create the key", file)
                           : pki_write_key(file, key, error);
         EVP_PKEY_free(key);
         if (err != 0) {
@@ -143,7 +129,7 @@ pki_ensure_private(const char *file, EVP_PKEY *(*make)(void), struct kvs_error *
     }
     key = pki_read_key(file);
     if (key == NULL) {
-        (void)pki_error(error, KVS_E_TLS, "cannot read %s", file);
+        (void)error_set(error, KVS_E_TLS, "cannot read %s", file);
     }
     return key;
 }
@@ -266,7 +252,7 @@ int kube_pki_ensure_ca(const char *cert_file,
     }
     cert = pki_new_ca(key, common_name);
     if (cert == NULL) {
-        err = pki_error(error, KVS_E_TLS, "%s: cannot create the CA", cert_file);
+        err = error_set(error, KVS_E_TLS, "%s: cannot create the CA", cert_file);
     } else {
         err = pki_write_cert(cert_file, cert, true, error);
     }
@@ -353,14 +339,14 @@ static int pki_issue(X509 *ca,
     int err = KVS_E_TLS;
 
     if (ca_key == NULL || X509_check_private_key(ca, ca_key) != 1) {
-        (void)pki_error(error, err,
+        (void)error_set(error, err,
                         "cannot create %s: %s is missing, unreadable or not the CA's key",
                         cert_file, ca_key_file);
     } else if ((key = pki_ensure_private(key_file, pki_make_ec, error)) != NULL) {
         cert = pki_new(key, subject->common_name, subject->organization, subject->days);
         err = cert != NULL && pki_extend_subject(cert, ca, subject) && pki_sign(cert, ca, ca_key)
                   ? pki_write_cert(cert_file, cert, false, error)
-                  : pki_error(error, KVS_E_TLS, "%s: cannot create the certificate", cert_file);
+                  : error_set(error, KVS_E_TLS, "%s: cannot create the certificate", cert_file);
     }
     X509_free(cert);
     EVP_PKEY_free(key);
@@ -382,10 +368,10 @@ int kube_pki_ensure(const char *ca_cert_file,
 
     if (exists && cert == NULL) {
         err =
-            pki_error(error, KVS_E_TLS,
+            error_set(error, KVS_E_TLS,
                       "%s: cannot read a certificate; delete the file to get a new one", cert_file);
     } else if (!exists && ca == NULL) {
-        err = pki_error(error, KVS_E_TLS, "%s: cannot read the CA", ca_cert_file);
+        err = error_set(error, KVS_E_TLS, "%s: cannot read the CA", ca_cert_file);
     } else if (!exists || (pki_exists(ca_key_file) && pki_is_stale(cert, ca, key_file, subject))) {
         err = pki_issue(ca, ca_key_file, cert_file, key_file, subject, error);
     }
@@ -436,7 +422,7 @@ int kube_pki_temporary(const struct kube_pki_subject *subject,
     X509_free(ca);
     EVP_PKEY_free(key);
     EVP_PKEY_free(ca_key);
-    return ok ? 0 : pki_error(error, KVS_E_TLS, "cannot create a certificate");
+    return ok ? 0 : error_set(error, KVS_E_TLS, "cannot create a certificate");
 }
 
 int kube_pki_ensure_key(const char *private_file, const char *public_file, struct kvs_error *error)
@@ -454,7 +440,7 @@ int kube_pki_ensure_key(const char *private_file, const char *public_file, struc
     }
     bio = BIO_new(BIO_s_mem());
     if (bio == NULL || PEM_write_bio_PUBKEY(bio, key) != 1) {
-        err = pki_error(error, KVS_E_TLS, "%s: cannot encode the key", public_file);
+        err = error_set(error, KVS_E_TLS, "%s: cannot encode the key", public_file);
     } else {
         err = pki_write_bio(public_file, 0644, bio, true, error);
     }

@@ -16,9 +16,6 @@ enum {
     PKI_DAY_S = 24 * 3600,
 };
 
-/* Returns `code`; `error` may be NULL. */
-int pki_error(struct kvs_error *error, int code, const char *format, ...) KVS_PRINTF(3, 4);
-
 /* Also true for a file that cannot be read, and for a dangling link. */
 bool pki_exists(const char *file);
 X509 *pki_read_cert(const char *file);

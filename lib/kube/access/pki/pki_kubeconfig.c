@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/base64.h"
+#include "base/error.h"
 #include "base/file.h"
 #include "base/text_file.h"
 #include "base/view.h"
@@ -32,7 +33,7 @@ static int pki_append_file(struct buf *to, const char *file, struct kvs_error *e
     if (room != NULL) {
         to->len += (size_t)EVP_EncodeBlock(room, text.data, (int)text.len);
     }
-    return err == 0 && room == NULL ? pki_error(error, KVS_E_NOMEM, "out of memory") : err;
+    return err == 0 && room == NULL ? error_set(error, KVS_E_NOMEM, "out of memory") : err;
 }
 
 int kube_pki_write_kubeconfig(const char *file,
@@ -125,7 +126,7 @@ replace_outdated(const char *text, const char *cert_file, struct buf *to, struct
         buf_append_str(to, text);
     }
     X509_free(current);
-    return err == 0 && to->failed ? pki_error(error, KVS_E_NOMEM, "out of memory") : err;
+    return err == 0 && to->failed ? error_set(error, KVS_E_NOMEM, "out of memory") : err;
 }
 
 /* Keeps links, the mode and, for root, the owner: other users may have been given access. */
@@ -145,7 +146,7 @@ static int replace_content(const char *file, struct kvs_view text, struct kvs_er
         options.gid = old.st_gid;
         reason = file_replace(real, text, &options);
     }
-    return reason == 0 ? 0 : pki_error(error, KVS_E_IO, "%s: %s", file, strerror(reason));
+    return reason == 0 ? 0 : error_set(error, KVS_E_IO, "%s: %s", file, strerror(reason));
 }
 
 int kube_pki_refresh_kubeconfig(const char *file, const char *cert_file, struct kvs_error *error)
@@ -156,7 +157,7 @@ int kube_pki_refresh_kubeconfig(const char *file, const char *cert_file, struct 
 
     if (text_file_read(file, FILE_BYTES_MAX, &text, NULL) == 0) {
         buf_append_u8(&text, 0);
-        err = text.failed ? pki_error(error, KVS_E_NOMEM, "out of memory")
+        err = text.failed ? error_set(error, KVS_E_NOMEM, "out of memory")
                           : replace_outdated((const char *)text.data, cert_file, &changed, error);
     }
     if (err == 0 && changed.len > 0) {

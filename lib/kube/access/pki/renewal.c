@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/access/pki/pki_int.h"
 
@@ -97,7 +98,7 @@ static int reissue(X509 *old, X509 *ca, EVP_PKEY *ca_key, const char *file, stru
     }
     err = ok && pki_sign(cert, ca, ca_key)
               ? pki_write_cert(file, cert, false, error)
-              : pki_error(error, KVS_E_TLS, "%s: cannot create the certificate", file);
+              : error_set(error, KVS_E_TLS, "%s: cannot create the certificate", file);
     X509_free(cert);
     return err;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/access/pki/pki_int.h"
 
@@ -18,7 +19,7 @@ int kube_pki_new_key(struct buf *to, struct kvs_error *error)
     if (key == NULL || bio == NULL ||
         PEM_write_bio_PrivateKey(bio, key, NULL, NULL, 0, NULL, NULL) != 1 ||
         !pki_append_bio(bio, to)) {
-        err = pki_error(error, KVS_E_TLS, "cannot create a key");
+        err = error_set(error, KVS_E_TLS, "cannot create a key");
     }
     BIO_free(bio);
     EVP_PKEY_free(key);
@@ -72,10 +73,10 @@ int kube_pki_new_request(struct kvs_view key_text,
     int err = 0;
 
     if (key == NULL) {
-        err = pki_error(error, KVS_E_INVALID, "there is no private key");
+        err = error_set(error, KVS_E_INVALID, "there is no private key");
     } else if (request == NULL || bio == NULL || !request_make(request, key, subject, bio) ||
                !pki_append_bio(bio, to)) {
-        err = pki_error(error, KVS_E_TLS, "cannot create the certificate request");
+        err = error_set(error, KVS_E_TLS, "cannot create the certificate request");
     }
     BIO_free(bio);
     X509_REQ_free(request);
@@ -130,7 +131,7 @@ int kube_pki_request_name(struct kvs_view key_text,
     }
     if (len <= 0 || parts.failed ||
         EVP_Digest(parts.data, parts.len, hash, &hash_len, EVP_sha512_256(), NULL) != 1) {
-        err = pki_error(error, KVS_E_TLS, "cannot name the certificate request");
+        err = error_set(error, KVS_E_TLS, "cannot name the certificate request");
     } else {
         buf_append_str(to, "node-csr-");
         base64url_encode(view_make(hash, hash_len), to);

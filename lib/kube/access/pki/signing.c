@@ -7,6 +7,7 @@
 #include <openssl/x509v3.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/access/pki/pki_int.h"
 
@@ -82,13 +83,13 @@ static int usages_check(const struct kube_pki_request *r,
 
         if (!view_equal_str(usage, purpose) && !view_equal_str(usage, "digital signature") &&
             !view_equal_str(usage, "key encipherment")) {
-            return pki_error(error, KVS_E_INVALID, "invalid usage for %s certificate: %.*s", what,
+            return error_set(error, KVS_E_INVALID, "invalid usage for %s certificate: %.*s", what,
                              (int)usage.len, (const char *)usage.data);
         }
     }
     return usages_have(r, purpose)
                ? 0
-               : pki_error(error, KVS_E_INVALID, "missing required usage for %s certificate: %s",
+               : error_set(error, KVS_E_INVALID, "missing required usage for %s certificate: %s",
                            what, purpose);
 }
 
@@ -98,7 +99,7 @@ usages_check_node(const struct kube_pki_request *r, const char *purpose, struct 
 {
     return usages_check(r, purpose, "", NULL) == 0 && usages_have(r, "digital signature")
                ? 0
-               : pki_error(error, KVS_E_INVALID,
+               : error_set(error, KVS_E_INVALID,
                            "usages did not match [%s digital signature key encipherment]", purpose);
 }
 
@@ -132,10 +133,10 @@ static int subject_add(X509_NAME *to, const X509_NAME_ENTRY *entry, struct kvs_e
     int err = 0;
 
     if (len < 0 || memchr(text, '\0', (size_t)len) != NULL) {
-        err = pki_error(error, KVS_E_INVALID, "the subject contains a name that is not text");
+        err = error_set(error, KVS_E_INVALID, "the subject contains a name that is not text");
     } else if (is_kept(nid) &&
                X509_NAME_add_entry_by_NID(to, nid, V_ASN1_UTF8STRING, text, len, -1, 0) != 1) {
-        err = pki_error(error, KVS_E_NOMEM, "out of memory");
+        err = error_set(error, KVS_E_NOMEM, "out of memory");
     }
     OPENSSL_free(text);
     return err;
@@ -147,11 +148,11 @@ static int subject_read(const X509_REQ *from, X509_NAME **ret_subject, struct kv
 {
     X509_NAME *wanted = X509_REQ_get_subject_name(from);
     X509_NAME *subject = X509_NAME_new();
-    int err = subject == NULL ? pki_error(error, KVS_E_NOMEM, "out of memory") : 0;
+    int err = subject == NULL ? error_set(error, KVS_E_NOMEM, "out of memory") : 0;
     int at = X509_NAME_get_index_by_NID(wanted, NID_commonName, -1);
 
     if (at >= 0 && X509_NAME_get_index_by_NID(wanted, NID_commonName, at) >= 0) {
-        err = pki_error(error, KVS_E_INVALID, "the subject has more than one common name");
+        err = error_set(error, KVS_E_INVALID, "the subject has more than one common name");
     }
     for (int i = 0; err == 0 && i < X509_NAME_entry_count(wanted); i++) {
         err = subject_add(subject, X509_NAME_get_entry(wanted, i), error);
@@ -198,10 +199,10 @@ static int node_check(X509_NAME *subject, struct kvs_error *error)
 
     if (!view_equal_str(subject_next(subject, NID_organizationName, &group), "system:nodes") ||
         X509_NAME_get_index_by_NID(subject, NID_organizationName, group) >= 0) {
-        return pki_error(error, KVS_E_INVALID, "subject organization is not system:nodes");
+        return error_set(error, KVS_E_INVALID, "subject organization is not system:nodes");
     }
     if (name.len < sizeof node || memcmp(name.data, node, sizeof node - 1) != 0) {
-        return pki_error(error, KVS_E_INVALID,
+        return error_set(error, KVS_E_INVALID,
                          "subject common name does not begin with system:node:");
     }
     return 0;
@@ -210,7 +211,7 @@ static int node_check(X509_NAME *subject, struct kvs_error *error)
 static int masters_check(struct kvs_view signer, X509_NAME *subject, struct kvs_error *error)
 {
     return subject_in_group(subject, "system:masters")
-               ? pki_error(error, KVS_E_INVALID,
+               ? error_set(error, KVS_E_INVALID,
                            "use of %.*s signer with system:masters group is not allowed",
                            (int)signer.len, (const char *)signer.data)
                : 0;
@@ -243,13 +244,13 @@ static int names_check(unsigned kinds, unsigned allowed, struct kvs_error *error
 
     for (size_t i = 0; i < ARRAY_LEN(all); i++) {
         if ((kinds & ~allowed & 1U << all[i].kind) != 0) {
-            return pki_error(error, KVS_E_INVALID, "%s subjectAltNames are not allowed",
+            return error_set(error, KVS_E_INVALID, "%s subjectAltNames are not allowed",
                              all[i].name);
         }
     }
     return (kinds & ~allowed) == 0
                ? 0
-               : pki_error(error, KVS_E_INVALID, "subjectAltNames of this kind are not allowed");
+               : error_set(error, KVS_E_INVALID, "subjectAltNames of this kind are not allowed");
 }
 
 /* What the signer gives. `names`: request_names. */
@@ -274,7 +275,7 @@ static int request_check(const struct kube_pki_request *r,
     if (view_equal_str(r->signer, "kubernetes.io/kubelet-serving")) {
         err = node_check(subject, error);
         if (err == 0 && (names & NAMES_OF_SERVERS) == 0) {
-            err = pki_error(error, KVS_E_INVALID, "DNS or IP subjectAltName is required");
+            err = error_set(error, KVS_E_INVALID, "DNS or IP subjectAltName is required");
         }
         err = err == 0 ? names_check(names, NAMES_OF_SERVERS, error) : err;
         return err == 0 ? usages_check_node(r, "server auth", error) : err;
@@ -311,13 +312,13 @@ static X509_REQ *request_parse(struct kvs_view pem, struct kvs_error *error)
 
     if (bio == NULL || PEM_read_bio(bio, &name, &header, &der, &len) != 1 ||
         strcmp(name, PEM_STRING_X509_REQ) != 0) {
-        (void)pki_error(error, KVS_E_INVALID, "PEM block type must be CERTIFICATE REQUEST");
+        (void)error_set(error, KVS_E_INVALID, "PEM block type must be CERTIFICATE REQUEST");
     } else {
         const unsigned char *at = der;
 
         request = d2i_X509_REQ(NULL, &at, len);
         if (request == NULL || at != der + len) {
-            (void)pki_error(error, KVS_E_INVALID,
+            (void)error_set(error, KVS_E_INVALID,
                             "the PEM block does not contain a certificate request");
             X509_REQ_free(request);
             request = NULL;
@@ -336,7 +337,7 @@ static X509_REQ *request_read(struct kvs_view pem, struct kvs_error *error)
     EVP_PKEY *key = request == NULL ? NULL : X509_REQ_get0_pubkey(request);
 
     if (request != NULL && (key == NULL || X509_REQ_verify(request, key) != 1)) {
-        (void)pki_error(error, KVS_E_INVALID, "%s", key_failure(key));
+        (void)error_set(error, KVS_E_INVALID, "%s", key_failure(key));
         X509_REQ_free(request);
         return NULL;
     }
@@ -401,14 +402,14 @@ static int cert_make(X509_REQ *from,
     int err = pki_read_pair(ca_cert_file, ca_key_file, &ca, &ca_key, error);
 
     if (err == 0 && X509_cmp_current_time(X509_get0_notAfter(ca)) < 0) {
-        err = pki_error(error, KVS_E_TLS, "%.200s: the CA has expired", ca_cert_file);
+        err = error_set(error, KVS_E_TLS, "%.200s: the CA has expired", ca_cert_file);
     }
     if (err == 0 && (cert == NULL || X509_set_subject_name(cert, subject) != 1 ||
                      !cert_end_with(cert, ca) || !cert_extend(cert, ca, r, names) ||
                      !pki_sign(cert, ca, ca_key) || !cert_write(cert, to))) {
         const char *reason = ERR_reason_error_string(ERR_peek_error());
 
-        err = pki_error(error, KVS_E_TLS, "%.150s: cannot create the certificate: %s", ca_cert_file,
+        err = error_set(error, KVS_E_TLS, "%.150s: cannot create the certificate: %s", ca_cert_file,
                         reason != NULL ? reason : "a usage is not supported");
         ERR_clear_error();
     }

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/text_file.h"
@@ -100,10 +101,9 @@ static int decisions_parse(const struct kube_decision_options *o,
     err = o->config_file == NULL ? deciders_of_flags(&flags, ret_deciders, &why)
                                  : deciders_read(text, ret_deciders, &why);
     if (err != 0) {
-        error->code = err;
-        (void)snprintf(error->msg, sizeof error->msg, "%.80s: %.*s",
-                       o->config_file == NULL ? "--authorization-mode" : o->config_file,
-                       (int)why.len, why.len == 0 ? "" : (const char *)why.data);
+        error_set(error, err, "%.80s: %.*s",
+                  o->config_file == NULL ? "--authorization-mode" : o->config_file, (int)why.len,
+                  why.len == 0 ? "" : (const char *)why.data);
     }
     return err;
 }

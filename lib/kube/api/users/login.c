@@ -1,11 +1,11 @@
 #include "kube/api/users/login.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/clock.h"
+#include "base/error.h"
 #include "base/log.h"
 #include "base/text_file.h"
 #include "base/view.h"
@@ -62,11 +62,8 @@ static int login_use(struct api_login *l, struct login_config *config, struct kv
 
 static int login_fail(int err, const char *file, const struct buf *why, struct kvs_error *error)
 {
-    error->code = err;
-    (void)snprintf(error->msg, sizeof error->msg, "%.80s%s%.*s", file == NULL ? "" : file,
-                   file == NULL ? "" : ": ", (int)why->len,
-                   why->len == 0 ? "" : (const char *)why->data);
-    return err;
+    return error_set(error, err, "%.80s%s%.*s", file == NULL ? "" : file, file == NULL ? "" : ": ",
+                     (int)why->len, why->len == 0 ? "" : (const char *)why->data);
 }
 
 static int login_parse_flags(const struct kube_login_options *o,

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/object/json/json.h"
 
@@ -23,13 +24,6 @@ void cloud_message_write(struct buf *to,
         buf_append_view(to, params);
     }
     buf_append_str(to, "}\n");
-}
-
-static int malformed(struct kvs_error *error, const char *what)
-{
-    error->code = KVS_E_MALFORMED;
-    (void)snprintf(error->msg, sizeof error->msg, "%s", what);
-    return KVS_E_MALFORMED;
 }
 
 static int take_error(yyjson_mut_val *why, struct cloud_message *m)
@@ -53,17 +47,18 @@ static int take(yyjson_mut_val *root, struct cloud_message *m, struct kvs_error 
     yyjson_mut_val *why = kube_json_get(root, "error");
 
     if (!yyjson_mut_is_uint(id)) {
-        return malformed(error, "the response has no valid \"id\"");
+        return error_set(error, KVS_E_MALFORMED, "the response has no valid \"id\"");
     }
     m->id = yyjson_mut_get_uint(id);
     if (kube_json_is_set(why)) {
         return take_error(why, m);
     }
     if (result == NULL) {
-        return malformed(error, "the response has neither \"result\" nor \"error\"");
+        return error_set(error, KVS_E_MALFORMED,
+                         "the response has neither \"result\" nor \"error\"");
     }
     if (!yyjson_mut_is_obj(result) && !yyjson_mut_is_null(result)) {
-        return malformed(error, "\"result\" is neither an object nor null");
+        return error_set(error, KVS_E_MALFORMED, "\"result\" is neither an object nor null");
     }
     return kube_json_write(&m->json, result) != 0 || m->json.failed ? KVS_E_NOMEM : 0;
 }

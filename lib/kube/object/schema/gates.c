@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/metrics.h"
 #include "base/view.h"
 
@@ -137,11 +138,8 @@ static int read_version(const char *text, struct kube_gates *gates, struct kvs_e
             return 0;
         }
     }
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg,
-                   "invalid --emulated-version \"%s\": use 1.%d to 1.%d", text, KUBE_MINOR_OLDEST,
-                   KUBE_MINOR_LATEST);
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, "invalid --emulated-version \"%s\": use 1.%d to 1.%d",
+                     text, KUBE_MINOR_OLDEST, KUBE_MINOR_LATEST);
 }
 
 int kube_gates_parse(const char *version,
@@ -173,11 +171,8 @@ int kube_gates_parse(const char *version,
                             &result, name,
                             view_trim(view_between(equals == NULL ? end : equals + 1, end), " "));
         if (problem != NULL) {
-            error->code = KVS_E_INVALID;
-            (void)snprintf(error->msg, sizeof error->msg,
-                           "invalid --feature-gates: the gate \"%.*s\" %s", (int)name.len,
-                           (const char *)name.data, problem);
-            return KVS_E_INVALID;
+            return error_set(error, KVS_E_INVALID, "invalid --feature-gates: the gate \"%.*s\" %s",
+                             (int)name.len, (const char *)name.data, problem);
         }
     }
     *gates = result;

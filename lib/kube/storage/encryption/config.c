@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/object/json/yaml.h"
 #include "kube/storage/encryption/config_int.h"
@@ -239,10 +240,8 @@ seal_config_rule(const struct seal_config *config, struct kvs_view group, struct
 
 static int config_fail(struct kvs_error *error, const char *what, struct kvs_view why)
 {
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, "%s%.*s", what, (int)why.len,
-                   why.len == 0 ? "" : (const char *)why.data);
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, "%s%.*s", what, (int)why.len,
+                     why.len == 0 ? "" : (const char *)why.data);
 }
 
 static int config_check_kind(yyjson_mut_val *root, struct kvs_error *error)

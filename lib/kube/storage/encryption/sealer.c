@@ -2,11 +2,11 @@
  * not stop writes. The first one takes effect at once: a plugin may be a pod that needs this server
  * in order to start. */
 #include <openssl/evp.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/storage/encryption/sealer_int.h"
@@ -192,9 +192,8 @@ static int sealer_read(struct kube_sealer *s, bool *ret_same, struct kvs_error *
         memcpy(s->digest, digest, sizeof digest);
         err = seal_config_read(buf_view(&text), &config, &why);
         if (err != 0) {
-            error->code = err;
-            (void)snprintf(error->msg, sizeof error->msg, "%.80s: %.170s", s->options.path,
-                           err == KVS_E_NOMEM ? "out of memory" : why.msg);
+            error_set(error, err, "%s: %s", s->options.path,
+                      err == KVS_E_NOMEM ? "out of memory" : why.msg);
         } else {
             err = sealer_prepare(s, config);
         }

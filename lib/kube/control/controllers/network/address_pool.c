@@ -1,9 +1,9 @@
 #include "kube/control/controllers/network/address_pool.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/view.h"
 
 enum { BYTE_BITS = 8, FOUR_AT_BITS = 96 };
@@ -89,11 +89,10 @@ int address_pool_init(struct address_pool *p, const char *ranges, struct kvs_err
         }
         p->spans = more;
         if (!read_span(item, &p->spans[p->n_spans])) {
-            error->code = KVS_E_INVALID;
-            (void)snprintf(error->msg, sizeof error->msg,
-                           "%.*s is not an address range, such as 192.0.2.10-192.0.2.20 or "
-                           "192.0.2.16/28",
-                           item.len < 64 ? (int)item.len : 64, (const char *)item.data);
+            error_set(error, KVS_E_INVALID,
+                      "%.*s is not an address range, such as 192.0.2.10-192.0.2.20 or "
+                      "192.0.2.16/28",
+                      item.len < 64 ? (int)item.len : 64, (const char *)item.data);
             address_pool_fini(p);
             return KVS_E_INVALID;
         }

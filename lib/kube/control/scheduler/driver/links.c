@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "loop/tls.h"
 
 static bool link_parse(const char *url, struct sched_link *link)
@@ -42,8 +43,7 @@ static int link_init(const struct sched_extender *e, struct sched_link *link, st
                                     .server_name = e->server_name};
 
     if (!link_parse(e->url, link)) {
-        (void)snprintf(why->msg, sizeof why->msg, "urlPrefix must be http[s]://HOST[:PORT][/PATH]");
-        return KVS_E_INVALID;
+        return error_set(why, KVS_E_INVALID, "urlPrefix must be http[s]://HOST[:PORT][/PATH]");
     }
     return link->target.tls ? tls_context_new_client(&tls, &link->tls, why) : 0;
 }
@@ -57,10 +57,7 @@ int sched_links_init(struct sched_links *links,
         int err = link_init(&config->extenders[i], &links->at[i], &why);
 
         if (err != 0) {
-            error->code = err;
-            (void)snprintf(error->msg, sizeof error->msg, "extender \"%.80s\": %.160s",
-                           config->extenders[i].url, why.msg);
-            return err;
+            return error_set(error, err, "extender \"%s\": %s", config->extenders[i].url, why.msg);
         }
     }
     return 0;

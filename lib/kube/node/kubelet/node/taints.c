@@ -1,8 +1,8 @@
 #include "kube/node/kubelet/node/taints.h"
 
-#include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/node/kubelet/pod/variables.h"
 #include "kube/object/text/names.h"
@@ -41,10 +41,9 @@ bool kubelet_taint_is_valid(const struct kubelet_taint *taint)
 
 static int refuse(const struct kubelet_taint *taint, const char *why, struct kvs_error *error)
 {
-    (void)snprintf(error->msg, sizeof error->msg, "the taint \"%.*s\" %s",
-                   (int)(taint->key.len < 100 ? taint->key.len : 100),
-                   (const char *)taint->key.data, why);
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, "the taint \"%.*s\" %s",
+                     (int)(taint->key.len < 100 ? taint->key.len : 100),
+                     (const char *)taint->key.data, why);
 }
 
 int kubelet_taints_check(const char *list, struct kvs_error *error)

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/error.h"
 #include "base/view.h"
 
 enum { PATH_MAX_BYTES = 180 };
@@ -42,8 +43,7 @@ static int check(yyjson_mut_val *value, const struct step *at, struct kvs_error 
         char path[PATH_MAX_BYTES] = "";
 
         write_path(at, path);
-        (void)snprintf(error->msg, sizeof error->msg, "%s contains a NUL byte", path);
-        return KVS_E_INVALID;
+        return error_set(error, KVS_E_INVALID, "%s contains a NUL byte", path);
     }
     for (; err == 0 && (child = yyjson_mut_arr_iter_next(&items)) != NULL; next.index++) {
         err = check(child, &next, error);

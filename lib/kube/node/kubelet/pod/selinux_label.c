@@ -1,8 +1,7 @@
 #include "kube/node/kubelet/pod/selinux_label.h"
 
-#include <stdio.h>
-
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/view.h"
 
 #define NAME_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
@@ -75,9 +74,8 @@ static int file_label(yyjson_mut_val *options,
     }
     /* The API server does not validate these, and a quote would start another mount option. */
     if (!consists_of(user, NAME_BYTES) || !consists_of(level, NAME_BYTES ":,")) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "failed to construct SELinux label: invalid user or level");
-        return KVS_E_INVALID;
+        return error_set(error, KVS_E_INVALID,
+                         "failed to construct SELinux label: invalid user or level");
     }
     user = user.len > 0 ? user : base_user;
     *ret_label = arena_printf(arena, "%.*s:%.*s:%.*s:%.*s", PRINT_VIEW(user), PRINT_VIEW(role),
@@ -115,10 +113,8 @@ int kubelet_selinux_label(yyjson_mut_val *spec,
                 return err;
             }
             if (before.data != NULL && !view_equal(before, label)) {
-                (void)snprintf(error->msg, sizeof error->msg,
-                               "multiple SELinux labels found: %.*s,%.*s", PRINT_VIEW(before),
-                               PRINT_VIEW(label));
-                return KVS_E_INVALID;
+                return error_set(error, KVS_E_INVALID, "multiple SELinux labels found: %.*s,%.*s",
+                                 PRINT_VIEW(before), PRINT_VIEW(label));
             }
         }
     }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/checksum.h"
+#include "base/error.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/object/json/edit.h"
@@ -93,8 +94,7 @@ static int manifest_parse(struct kubelet_manifest *m, struct kvs_view text, stru
     }
     if (!kube_json_is(pod, "kind", "Pod") || !kube_json_is(pod, "apiVersion", "v1") ||
         kube_meta_name(pod).len == 0) {
-        (void)snprintf(error->msg, sizeof error->msg, "not a v1 Pod with a name");
-        return KVS_E_INVALID;
+        return error_set(error, KVS_E_INVALID, "not a v1 Pod with a name");
     }
     yyjson_mut_doc_set_root(m->doc, pod);
     (void)snprintf(m->hash, sizeof m->hash, "%016llx%016llx",

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/file.h"
 #include "base/text_file.h"
 #include "base/view.h"
@@ -13,9 +14,7 @@ enum { FILE_BYTES_MAX = 1 << 20 };
 
 static int file_fail(const char *path, int why, struct kvs_error *error)
 {
-    error->code = KVS_E_IO;
-    (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", path, strerror(why));
-    return KVS_E_IO;
+    return error_set(error, KVS_E_IO, "%s: %s", path, strerror(why));
 }
 
 static bool file_says(const char *path, struct kvs_view text)

@@ -8,6 +8,7 @@
 #include <sys/utsname.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/node/proxy/driver/device.h"
 #include "kube/node/proxy/driver/ip_list.h"
@@ -30,9 +31,7 @@ struct proxy_kernel {
 
 static int kernel_fail(const char *what, int why, struct kvs_error *error)
 {
-    error->code = KVS_E_INTERNAL;
-    (void)snprintf(error->msg, sizeof error->msg, "%.150s: %s", what, strerror(why));
-    return KVS_E_INTERNAL;
+    return error_set(error, KVS_E_INTERNAL, "%s: %s", what, strerror(why));
 }
 
 /* True if the address is in the node port ranges, or its family has none. */
@@ -285,13 +284,6 @@ static void kernel_tune(const struct proxy_kernel_options *options)
     }
 }
 
-static int kernel_lacks(const char *what, struct kvs_error *error)
-{
-    error->code = KVS_E_UNAVAILABLE;
-    (void)snprintf(error->msg, sizeof error->msg, "%s", what);
-    return KVS_E_UNAVAILABLE;
-}
-
 /* Checks the mode's requirements, and loads kernel modules as needed. */
 static int kernel_try(struct proxy_kernel *k, struct kvs_error *error)
 {
@@ -309,12 +301,12 @@ static int kernel_try(struct proxy_kernel *k, struct kvs_error *error)
         why = virtual_open(&k->servers.link);
     }
     if (why != 0) {
-        return kernel_lacks("the kernel has no IPVS (module ip_vs)", error);
+        return error_set(error, KVS_E_UNAVAILABLE, "the kernel has no IPVS (module ip_vs)");
     }
     if (!virtual_has_scheduler(&k->servers.link, s->scheduler)) {
         (void)snprintf(text, sizeof text, "the kernel has no scheduler %s (module ip_vs_%s)",
                        s->scheduler, s->scheduler);
-        return kernel_lacks(text, error);
+        return error_set(error, KVS_E_UNAVAILABLE, "%s", text);
     }
     if (program_run(list, view_make("", 0), NULL, error) != 0) {
         error->code = KVS_E_UNAVAILABLE;
@@ -324,7 +316,8 @@ static int kernel_try(struct proxy_kernel *k, struct kvs_error *error)
         return KVS_E_UNAVAILABLE;
     }
     if (device_open(&k->device, device_name) != 0 || device_make(&k->device) != 0) {
-        return kernel_lacks("the kernel has no dummy interfaces (module dummy)", error);
+        return error_set(error, KVS_E_UNAVAILABLE,
+                         "the kernel has no dummy interfaces (module dummy)");
     }
     return 0;
 }

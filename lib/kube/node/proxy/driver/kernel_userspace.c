@@ -4,10 +4,10 @@
  *
  * Invariant: between `prepare` and `written`, ports are only opened. Unwanted ones are closed once
  * no rule redirects to them. */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/node/proxy/driver/carrier.h"
 #include "kube/node/proxy/driver/datagrams.h"
@@ -213,8 +213,7 @@ kernel_prepare(struct proxy_kernel *k, bool is_six, struct buf *script, struct k
         buf_clear(script);
         buf_append_view(script, buf_view(&rest));
     } else {
-        error->code = err;
-        (void)snprintf(error->msg, sizeof error->msg, "%s", kvs_strerror(err));
+        error_set(error, err, "%s", kvs_strerror(err));
     }
     return err;
 }

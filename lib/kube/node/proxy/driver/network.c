@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/program.h"
 #include "base/view.h"
 #include "kube/storage/client/reflect.h"
@@ -268,10 +269,8 @@ static const char *network_find_plugin(const char *given, struct kvs_error *erro
     }
     has_plugin = folder != NULL && !is_ipvs && folder_has(folder, "keelson-cni");
     if (given != NULL && !has_plugin && !folder_has(given, "bridge")) {
-        error->code = KVS_E_UNAVAILABLE;
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "%.150s needs %sbridge, host-local and portmap", given,
-                       is_ipvs ? "in ipvs mode: " : "keelson-cni, or ");
+        error_set(error, KVS_E_UNAVAILABLE, "%s needs %sbridge, host-local and portmap", given,
+                  is_ipvs ? "in ipvs mode: " : "keelson-cni, or ");
     }
     return has_plugin ? folder : NULL;
 }

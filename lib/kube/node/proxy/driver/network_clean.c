@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "kube/node/proxy/driver/device.h"
 #include "kube/node/proxy/driver/forward.h"
 #include "kube/node/proxy/driver/network.h"
@@ -125,9 +126,8 @@ int proxy_network_clean(struct kvs_error *error)
     why = tunnel_remove(NULL);
     why = why != 0 ? why : bridges_remove(is_there[0] || is_there[1]);
     if (why != 0) {
-        error->code = KVS_E_UNAVAILABLE;
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "failed to remove the devices of the pod network: %s", strerror(why));
+        error_set(error, KVS_E_UNAVAILABLE, "failed to remove the devices of the pod network: %s",
+                  strerror(why));
     }
     for (size_t i = 0; i < ARRAY_LEN(tables) && error->code == 0; i++) {
         (void)snprintf(script, sizeof script, "delete table %s", tables[i]);

@@ -4,9 +4,9 @@
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <nftables/libnftables.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "kube/node/proxy/driver/netlink.h"
 
 /* A context for one command or script: the library's cache takes megabytes with 1,000 services, and
@@ -33,10 +33,8 @@ static int nft_fail(struct nft_ctx *nft, bool is_six, struct kvs_error *error)
 
     text += strncmp(text, "Error: ", 7) == 0 ? 7 : 0;
     len = strcspn(text, "\n");
-    error->code = KVS_E_INTERNAL;
-    (void)snprintf(error->msg, sizeof error->msg, "%s: %.*s",
-                   is_six ? "nftables, IPv6" : "nftables", len > 180 ? 180 : (int)len, text);
-    return KVS_E_INTERNAL;
+    return error_set(error, KVS_E_INTERNAL, "%s: %.*s", is_six ? "nftables, IPv6" : "nftables",
+                     len > 180 ? 180 : (int)len, text);
 }
 
 int nft_run(bool is_six, bool dry, const char *script, struct buf *output, struct kvs_error *error)

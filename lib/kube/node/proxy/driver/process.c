@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "kube/node/proxy/driver/driver.h"
 #include "kube/node/proxy/driver/limits.h"
 #include "kube/node/proxy/driver/serving.h"
@@ -76,10 +77,8 @@ process_address(const char *text, unsigned port, struct net_addr *ret_addr, stru
         net_addr_parse(with_port, ret_addr) == 0) {
         return 0;
     }
-    error->code = KVS_E_ADDRESS;
-    (void)snprintf(error->msg, sizeof error->msg,
-                   "invalid address \"%.100s\": must be like 0.0.0.0:10256", text);
-    return KVS_E_ADDRESS;
+    return error_set(error, KVS_E_ADDRESS, "invalid address \"%s\": must be like 0.0.0.0:10256",
+                     text);
 }
 
 static int process_open(struct process *p, struct kvs_error *error)

@@ -2,12 +2,12 @@
 
 #include <errno.h>
 #include <linux/rtnetlink.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
 #include "base/buf.h"
+#include "base/error.h"
 #include "kube/node/proxy/driver/netlink.h"
 
 /* Our routes in the kernel: an array of struct pod_route. */
@@ -107,9 +107,8 @@ static void refused(const struct pod_route *route, int why, struct kvs_error *er
     if (why != 0 && error->code == 0) {
         (void)kube_ip_range_print(&route->to, to);
         (void)kube_ip_print(&route->via, via);
-        error->code = KVS_E_UNAVAILABLE;
-        (void)snprintf(error->msg, sizeof error->msg, "%s via %s: %s", to, via,
-                       why == EEXIST ? "a conflicting route exists" : strerror(why));
+        error_set(error, KVS_E_UNAVAILABLE, "%s via %s: %s", to, via,
+                  why == EEXIST ? "a conflicting route exists" : strerror(why));
     }
 }
 
@@ -169,8 +168,8 @@ int routes_apply(const struct pod_route *routes,
     if (why == 0) {
         routes_settle(&s, &there, routes, n_routes, tunnel, error);
     } else {
-        error->code = why == ENOMEM ? KVS_E_NOMEM : KVS_E_UNAVAILABLE;
-        (void)snprintf(error->msg, sizeof error->msg, "netlink: %s", strerror(why));
+        error_set(error, why == ENOMEM ? KVS_E_NOMEM : KVS_E_UNAVAILABLE, "netlink: %s",
+                  strerror(why));
     }
     buf_fini(&there.routes);
     netlink_close(&s);

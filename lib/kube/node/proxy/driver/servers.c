@@ -6,15 +6,14 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/node/proxy/fate.h"
 #include "kube/node/proxy/words.h"
 
 static int servers_fail(const char *what, int why, struct kvs_error *error)
 {
-    error->code = KVS_E_INTERNAL;
-    (void)snprintf(error->msg, sizeof error->msg, "%.150s: %s", what, strerror(why));
-    return KVS_E_INTERNAL;
+    return error_set(error, KVS_E_INTERNAL, "%s: %s", what, strerror(why));
 }
 
 static int server_compare(const void *a, const void *b)

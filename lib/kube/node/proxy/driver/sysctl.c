@@ -8,15 +8,16 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/error.h"
+
 enum { VALUE_MAX = 32, PATH_MAX_LEN = 128 };
 
 static int sysctl_fail(const char *name, struct kvs_error *error)
 {
     int why = errno;
 
-    error->code = why == ENOENT ? KVS_E_NOT_FOUND : KVS_E_UNAVAILABLE;
-    (void)snprintf(error->msg, sizeof error->msg, "/proc/sys/%s: %s", name, strerror(why));
-    return error->code;
+    return error_set(error, why == ENOENT ? KVS_E_NOT_FOUND : KVS_E_UNAVAILABLE, "/proc/sys/%s: %s",
+                     name, strerror(why));
 }
 
 int sysctl_get(const char *name, uint64_t *ret_value, struct kvs_error *error)

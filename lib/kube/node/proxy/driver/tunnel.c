@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "kube/node/proxy/driver/device.h"
 #include "kube/node/proxy/driver/wireguard.h"
 
@@ -293,9 +294,7 @@ int tunnel_apply(const struct pod_network_plan *plan,
     if (why == 0) {
         return 0;
     }
-    error->code = KVS_E_UNAVAILABLE;
-    (void)snprintf(error->msg, sizeof error->msg, "%s: %s",
-                   t->device != NULL ? t->device : "removing the old device",
-                   why == EOPNOTSUPP ? "the kernel lacks this kind of device" : strerror(why));
-    return KVS_E_UNAVAILABLE;
+    return error_set(error, KVS_E_UNAVAILABLE, "%s: %s",
+                     t->device != NULL ? t->device : "removing the old device",
+                     why == EOPNOTSUPP ? "the kernel lacks this kind of device" : strerror(why));
 }

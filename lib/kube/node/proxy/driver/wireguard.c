@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/base64.h"
+#include "base/error.h"
 #include "base/file.h"
 #include "base/text_file.h"
 #include "base/view.h"
@@ -48,14 +49,12 @@ static int key_read(const char *folder, struct pod_key *ret_key, struct kvs_erro
                                         : 0;
 
     if (err != 0) {
-        (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", path, strerror(err));
-        return KVS_E_IO;
+        return error_set(error, KVS_E_IO, "%s: %s", path, strerror(err));
     }
     err = text_file_read(path, KEY_FILE_MAX, &text, error);
     if (err == 0 && !pod_key_parse(view_trim_space(buf_view(&text)), ret_key)) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "%.150s is not a WireGuard key; delete it to get a new one", path);
-        err = KVS_E_INVALID;
+        err = error_set(error, KVS_E_INVALID,
+                        "%s is not a WireGuard key; delete it to get a new one", path);
     }
     /* Clamped (RFC 7748) as the kernel stores it: only then does it see that a key is unchanged. */
     ret_key->bytes[0] &= 248;

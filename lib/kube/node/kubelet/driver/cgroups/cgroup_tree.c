@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/resources/cgroup.h"
 #include "kube/node/kubelet/driver/cgroups/slices.h"
@@ -112,15 +113,13 @@ set_limit(const char *path, const struct kubelet_cgroup_file *limit, struct kvs_
     locate(limit->controller, path, limit->name, file);
     err = write_value(file, limit->value);
     if (err == ENOENT) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "%s is not enforced: the cgroup controller %s is not available", limit->name,
-                       limit->controller);
-        return KVS_E_UNSUPPORTED;
+        return error_set(error, KVS_E_UNSUPPORTED,
+                         "%s is not enforced: the cgroup controller %s is not available",
+                         limit->name, limit->controller);
     }
     if (err != 0) {
-        (void)snprintf(error->msg, sizeof error->msg, "cannot write %s to %.140s: %s", limit->value,
-                       file, strerror(err));
-        return KVS_E_IO;
+        return error_set(error, KVS_E_IO, "cannot write %s to %s: %s", limit->value, file,
+                         strerror(err));
     }
     return 0;
 }

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/checksum.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/node/kubelet/containers.h"
 #include "kube/node/kubelet/driver/cpus/cpus_int.h"
@@ -241,10 +242,9 @@ static int reserve(struct cpus *m, struct kvs_error *error)
                                   &reserved);
     }
     if (err == KVS_E_UNAVAILABLE) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "the reserved CPUs are not among the machine's %zu online CPUs",
-                       m->n_machine);
-        return KVS_E_INVALID;
+        return error_set(error, KVS_E_INVALID,
+                         "the reserved CPUs are not among the machine's %zu online CPUs",
+                         m->n_machine);
     }
     m->assignable = m->online;
     kubelet_cpus_remove(&m->assignable, &reserved);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "kube/node/kubelet/driver/cpus/cpus_int.h"
 #include "kube/node/kubelet/driver/listing.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
@@ -51,10 +52,9 @@ static unsigned numa_node_of(unsigned cpu)
 int cpus_read_machine(struct cpus *m, struct kvs_error *error)
 {
     if (!read_list(CPUS "/online", &m->online) || kubelet_cpus_count(&m->online) == 0) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "cannot read " CPUS "/online, or it has more than %d CPUs",
-                       KUBELET_CPUS_MAX);
-        return KVS_E_IO;
+        return error_set(error, KVS_E_IO,
+                         "cannot read " CPUS "/online, or it has more than %d CPUs",
+                         KUBELET_CPUS_MAX);
     }
     m->machine = kvs_calloc(kubelet_cpus_count(&m->online), sizeof *m->machine);
     for (unsigned cpu = 0; m->machine != NULL && cpu < KUBELET_CPUS_MAX; cpu++) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/dra/dra_int.h"
 #include "kube/object/meta/object_meta.h"
@@ -262,9 +263,8 @@ static int add_use(struct dra *d, const struct kvs_view text[DRA_TEXTS], struct 
     const struct dra_use *u = dra_use_new(d, text);
 
     if (u != NULL && dra_find_driver(d, u->text[DRA_DRIVER]) == NULL) {
-        (void)snprintf(error->msg, sizeof error->msg, "DRA driver %s is not registered",
-                       u->text[DRA_DRIVER]);
-        return KVS_E_INVALID;
+        return error_set(error, KVS_E_INVALID, "DRA driver %s is not registered",
+                         u->text[DRA_DRIVER]);
     }
     return u == NULL ? KVS_E_NOMEM : 0;
 }

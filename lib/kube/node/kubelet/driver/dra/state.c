@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/base64.h"
+#include "base/error.h"
 #include "base/file.h"
 #include "base/text_file.h"
 #include "base/view.h"
@@ -185,9 +186,8 @@ static int load(struct dra *d, struct kvs_error *error)
          read_state(d, yyjson_mut_doc_get_root(doc));
     yyjson_mut_doc_free(doc);
     if (!ok) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "cannot read %.150s: drain the node and remove the file", path);
-        return KVS_E_INVALID;
+        return error_set(error, KVS_E_INVALID, "cannot read %s: drain the node and remove the file",
+                         path);
     }
     loop_timer_start(&d->timer, DRA_CHECK_MS);
     return 0;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
@@ -264,8 +265,7 @@ static int certificate_keep(struct certificate *c, struct kvs_error *error)
     if (err == 0 && life.until_s <= now_s(c)) {
         /* It was issued for an earlier attempt to join. A new key gives a new request. */
         certificate_forget_key(c);
-        (void)snprintf(error->msg, sizeof error->msg, "the certificate has expired");
-        err = KVS_E_INVALID;
+        err = error_set(error, KVS_E_INVALID, "the certificate has expired");
     }
     if (err == 0) {
         err = kube_pki_store_pair(c->dir, c->kind->file, cert, key, error);

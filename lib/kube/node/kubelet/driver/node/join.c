@@ -1,11 +1,11 @@
 /* TLS bootstrapping, as kubeadm prepares it. The token in the bootstrap kubeconfig can only request
  * a node certificate. The result is the node's kubeconfig, which refers to the certificate file. */
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/base64.h"
+#include "base/error.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/node/certificate.h"
@@ -24,8 +24,7 @@ static int read_part(const char *text, const char *file, struct buf *to, struct 
         return to->failed ? KVS_E_NOMEM : 0;
     }
     if (file == NULL) {
-        (void)snprintf(error->msg, sizeof error->msg, "it has no client certificate");
-        return KVS_E_INVALID;
+        return error_set(error, KVS_E_INVALID, "it has no client certificate");
     }
     return text_file_read(file, FILE_BYTES_MAX, to, error);
 }
@@ -45,8 +44,7 @@ static int check_certificate(const struct tls_options *tls, int64_t now_s, struc
         err = kube_pki_check_pair(buf_view(&cert), buf_view(&key), NULL, &life, error);
     }
     if (err == 0 && life.until_s <= now_s) {
-        (void)snprintf(error->msg, sizeof error->msg, "its client certificate has expired");
-        err = KVS_E_INVALID;
+        err = error_set(error, KVS_E_INVALID, "its client certificate has expired");
     }
     return err;
 }

@@ -1,5 +1,6 @@
 /* Builds the CRI configuration of sandboxes and containers: DNS, command, environment, resources
  * and mounts. */
+#include "base/error.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
 
 #include <inttypes.h>
@@ -412,9 +413,8 @@ static int find_target(const struct pod *p,
         }
     }
     if (name.len > 0) {
-        (void)snprintf(error->msg, sizeof error->msg, "unable to find target container %.63s",
-                       (const char *)name.data);
-        return KVS_E_INVALID;
+        return error_set(error, KVS_E_INVALID, "unable to find target container %.63s",
+                         (const char *)name.data);
     }
     return 0;
 }

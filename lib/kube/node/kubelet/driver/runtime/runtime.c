@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/checksum.h"
+#include "base/error.h"
 #include "kube/node/kubelet/driver/logs/log_files.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 
@@ -507,9 +508,8 @@ int runtime_open(struct kubelet *k, struct kvs_error *error)
     err = cri_open(k->loop, url, &k->cri);
 
     if (err != 0) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "container runtime endpoint \"%.150s\": must be unix:///PATH", endpoint);
-        return err;
+        return error_set(error, err, "container runtime endpoint \"%s\": must be unix:///PATH",
+                         endpoint);
     }
     loop_timer_init(k->loop, &k->runtime.timer, look);
     loop_timer_start(&k->runtime.timer, 1);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "base/file.h"
 #include "base/text_file.h"
 #include "kube/node/kubelet/driver/listing.h"
@@ -21,8 +22,7 @@ struct id_range {
 
 static int fail(struct kvs_error *error, const char *path, const char *why)
 {
-    (void)snprintf(error->msg, sizeof error->msg, "user namespace: %.130s: %.100s", path, why);
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID, "user namespace: %s: %s", path, why);
 }
 
 static bool is_valid(struct id_range r)

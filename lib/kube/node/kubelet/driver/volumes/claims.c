@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/volumes/directories.h"
@@ -110,26 +111,23 @@ static int check_local(const struct kubelet_claimed *found, struct kvs_error *er
         return directories_make(path, error);
     }
     if (stat(path, &st) != 0) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "MountVolume.NewMounter initialization failed for volume \"%.60s\" : path "
-                       "\"%.100s\" does not exist",
-                       (const char *)found->volume.data, path);
-        return KVS_E_UNAVAILABLE;
+        return error_set(error, KVS_E_UNAVAILABLE,
+                         "MountVolume.NewMounter initialization failed for volume \"%.60s\" : path "
+                         "\"%.100s\" does not exist",
+                         (const char *)found->volume.data, path);
     }
     if (found->is_block && !S_ISBLK(st.st_mode)) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "MapVolume.SetUpDevice failed for volume \"%.60s\" : \"%.100s\" is "
-                       "not a block device",
-                       (const char *)found->volume.data, path);
-        return KVS_E_UNAVAILABLE;
+        return error_set(error, KVS_E_UNAVAILABLE,
+                         "MapVolume.SetUpDevice failed for volume \"%.60s\" : \"%.100s\" is "
+                         "not a block device",
+                         (const char *)found->volume.data, path);
     }
     if (!found->is_block && !S_ISDIR(st.st_mode) && !S_ISBLK(st.st_mode)) {
-        (void)snprintf(
-            error->msg, sizeof error->msg,
+        return error_set(
+            error, KVS_E_UNAVAILABLE,
             "MountVolume.SetUp failed for volume \"%.60s\" : \"%.80s\" is not a directory "
             "or a block device",
             (const char *)found->volume.data, path);
-        return KVS_E_UNAVAILABLE;
     }
     return 0;
 }
@@ -326,11 +324,10 @@ int claims_prepare(struct pod *p, yyjson_mut_val *volume, struct kvs_error *erro
     if (err != 0) {
         claims_say(p, volume, &why, error);
     } else if (found.is_exclusive && is_taken(p, volume, &arena)) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "MountVolume.SetUp failed for volume \"%.60s\" : volume uses the "
-                       "ReadWriteOncePod access mode and is already in use by another pod",
-                       (const char *)found.volume.data);
-        err = KVS_E_UNAVAILABLE;
+        err = error_set(error, KVS_E_UNAVAILABLE,
+                        "MountVolume.SetUp failed for volume \"%.60s\" : volume uses the "
+                        "ReadWriteOncePod access mode and is already in use by another pod",
+                        (const char *)found.volume.data);
     } else if (found.csi != NULL) {
         err = link_driven(p, volume, &found, error);
     } else if (found.external != NULL) {

@@ -9,13 +9,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "base/file.h"
 #include "base/tree.h"
 
 int folder_fail(struct kvs_error *error, const char *path)
 {
-    (void)snprintf(error->msg, sizeof error->msg, "%.180s: %s", path, strerror(errno));
-    return KVS_E_IO;
+    return error_errno(error, path);
 }
 
 void folder_path(const struct pod *p, char path[PATH_BYTES], const char *format, ...)
@@ -33,10 +33,9 @@ void folder_path(const struct pod *p, char path[PATH_BYTES], const char *format,
 int folder_check_path(struct kvs_view path, struct kvs_error *error)
 {
     if (path.len >= PATH_BYTES || (path.len > 0 && memchr(path.data, '\0', path.len) != NULL)) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "path \"%.100s\" has a NUL character or more than %d bytes",
-                       (const char *)path.data, PATH_BYTES - 1);
-        return KVS_E_INVALID;
+        return error_set(error, KVS_E_INVALID,
+                         "path \"%.100s\" has a NUL character or more than %d bytes",
+                         (const char *)path.data, PATH_BYTES - 1);
     }
     return 0;
 }

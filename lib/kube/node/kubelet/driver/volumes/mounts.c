@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/arena.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/pod/host_files.h"
@@ -55,17 +56,15 @@ mounts_add(struct mounting *m, const char *target, const char *source, yyjson_mu
 static int check_part(const char *part, struct kvs_error *error)
 {
     if (part[0] == '/') {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "error SubPath `%.150s` must not be an absolute path", part);
-        return KVS_E_INVALID;
+        return error_set(error, KVS_E_INVALID, "error SubPath `%s` must not be an absolute path",
+                         part);
     }
     for (const char *at = part; *at != '\0'; at += strspn(at, "/")) {
         size_t len = strcspn(at, "/");
 
         if (view_equal_str(view_make(at, len), "..")) {
-            (void)snprintf(error->msg, sizeof error->msg,
-                           "unable to provision SubPath `%.150s`: must not contain '..'", part);
-            return KVS_E_INVALID;
+            return error_set(error, KVS_E_INVALID,
+                             "unable to provision SubPath `%s`: must not contain '..'", part);
         }
         at += len;
     }

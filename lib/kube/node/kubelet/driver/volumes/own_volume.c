@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/tree.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
 #include "kube/node/kubelet/pod/payload.h"
@@ -143,8 +144,7 @@ static int mount_tmpfs(const char *path, int64_t bytes, int64_t group, struct kv
     if (mount("tmpfs", path, "tmpfs", 0, options) == 0) {
         return 0;
     }
-    (void)snprintf(error->msg, sizeof error->msg, "cannot mount a tmpfs: %s", strerror(errno));
-    return KVS_E_IO;
+    return error_set(error, KVS_E_IO, "cannot mount a tmpfs: %s", strerror(errno));
 }
 
 /* The directory is renamed into place last, so one that exists is complete and is never changed
@@ -183,10 +183,9 @@ int own_volume_make(struct pod *p, yyjson_mut_val *volume, struct kvs_error *err
     int err = 0;
 
     if (medium.len > 0 && !own_volume_is_in_memory(volume)) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "storage medium \"%.60s\" is not supported by this kubelet",
-                       (const char *)medium.data);
-        return KVS_E_UNSUPPORTED;
+        return error_set(error, KVS_E_UNSUPPORTED,
+                         "storage medium \"%.60s\" is not supported by this kubelet",
+                         (const char *)medium.data);
     }
     if (kubelet_has_payload(volume) && find_old(p, volume, path)) {
         return 0; /* containers may be using it */

@@ -3,6 +3,7 @@
  * result is mounted where no container can change it:
  *
  *   ROOT/pods/UID/volume-subpaths/VOLUME/CONTAINER/NUMBER */
+#include "base/error.h"
 #include "kube/node/kubelet/driver/volumes/subpath.h"
 
 #include <errno.h>
@@ -83,14 +84,12 @@ int subpath_mount(const char *volume, const char *path, const char *target, stru
     }
     (void)snprintf(source, sizeof source, "/proc/self/fd/%d", found);
     if (found < 0 && errno == EXDEV) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "failed to prepare subPath: \"%.150s\" leads out of its volume", path);
-        err = KVS_E_INVALID;
+        err = error_set(error, KVS_E_INVALID,
+                        "failed to prepare subPath: \"%s\" leads out of its volume", path);
     } else if (found < 0 || !make_target(target, found) ||
                mount(source, target, NULL, MS_BIND, NULL) != 0) {
-        (void)snprintf(error->msg, sizeof error->msg, "failed to prepare subPath \"%.150s\": %s",
-                       path, strerror(errno));
-        err = KVS_E_IO;
+        err = error_set(error, KVS_E_IO, "failed to prepare subPath \"%s\": %s", path,
+                        strerror(errno));
     }
     if (found >= 0) {
         (void)close(found);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
@@ -167,9 +168,8 @@ int volumes_check_host(yyjson_mut_val *host, struct kvs_error *error)
     for (size_t i = 0; i < ARRAY_LEN(types) && err == 0; i++) {
         if (kube_json_is(host, "type", types[i].type) &&
             (stat(path, &st) != 0 || (st.st_mode & S_IFMT) != types[i].mode)) {
-            (void)snprintf(error->msg, sizeof error->msg,
-                           "hostPath type check failed: %.150s is not %s", path, types[i].what);
-            err = KVS_E_INVALID;
+            err = error_set(error, KVS_E_INVALID, "hostPath type check failed: %s is not %s", path,
+                            types[i].what);
         }
     }
     return err;
@@ -206,10 +206,9 @@ static int set_up(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error
     int err;
 
     if (type != NULL) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "volumes of type %.40s are not supported by this kubelet; use a CSI driver",
-                       type);
-        return KVS_E_UNSUPPORTED;
+        return error_set(error, KVS_E_UNSUPPORTED,
+                         "volumes of type %s are not supported by this kubelet; use a CSI driver",
+                         type);
     }
     if (host != NULL) {
         return volumes_check_host(host, error);
@@ -352,9 +351,8 @@ static int check_mounted(struct pod *p, yyjson_mut_val *volume, struct kvs_error
 
     volumes_source(p, name, path);
     if (kube_json_get(volume, "hostPath") == NULL && is_missing(p, volume, path)) {
-        (void)snprintf(error->msg, sizeof error->msg, "the volume \"%.*s\" is not mounted",
-                       PRINT_VIEW(name));
-        return KVS_E_UNAVAILABLE;
+        return error_set(error, KVS_E_UNAVAILABLE, "the volume \"%.*s\" is not mounted",
+                         PRINT_VIEW(name));
     }
     return 0;
 }
@@ -365,9 +363,8 @@ int volumes_ensure(struct pod *p, struct kvs_view name, struct kvs_error *error)
     struct kvs_error ignored = {0};
 
     if (volume == NULL) {
-        (void)snprintf(error->msg, sizeof error->msg, "cannot find volume \"%.63s\" to mount",
-                       cri_text(name.data));
-        return KVS_E_INVALID;
+        return error_set(error, KVS_E_INVALID, "cannot find volume \"%.63s\" to mount",
+                         cri_text(name.data));
     }
     if (!is_set_up(p, volume)) {
         int err = prepare_volume(p, volume, error);
