@@ -1,10 +1,13 @@
 #include "base/alloc.h"
 
+#include <errno.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 
@@ -24,15 +27,32 @@ static const struct kvs_allocator alloc_libc = {alloc_libc_realloc, alloc_libc_f
 
 /* Process-wide by design: replaced only before anything is allocated. */
 static struct kvs_allocator alloc_current = {alloc_libc_realloc, alloc_libc_free, NULL};
+static bool alloc_exits;
 
 void kvs_alloc_set(const struct kvs_allocator *allocator)
 {
     alloc_current = allocator != NULL ? *allocator : alloc_libc;
 }
 
+void kvs_alloc_exit_on_failure(void)
+{
+    alloc_exits = true;
+}
+
+static void *alloc_failed(size_t size)
+{
+    if (alloc_exits) {
+        /* The log needs memory, and stderr has no buffer. */
+        (void)fprintf(stderr, "%s: out of memory: cannot allocate %zu bytes\n",
+                      program_invocation_short_name, size);
+        _exit(1);
+    }
+    return NULL;
+}
+
 void *kvs_malloc(size_t size)
 {
-    return alloc_current.realloc(alloc_current.ctx, NULL, size > 0 ? size : 1);
+    return kvs_realloc(NULL, size);
 }
 
 void *kvs_calloc(size_t count, size_t size)
@@ -40,7 +60,7 @@ void *kvs_calloc(size_t count, size_t size)
     void *memory;
 
     if (size > 0 && count > SIZE_MAX / size) {
-        return NULL;
+        return alloc_failed(SIZE_MAX);
     }
     memory = kvs_malloc(count * size);
     if (memory != NULL) {
@@ -51,7 +71,9 @@ void *kvs_calloc(size_t count, size_t size)
 
 void *kvs_realloc(void *old, size_t size)
 {
-    return alloc_current.realloc(alloc_current.ctx, old, size > 0 ? size : 1);
+    void *memory = alloc_current.realloc(alloc_current.ctx, old, size > 0 ? size : 1);
+
+    return memory != NULL ? memory : alloc_failed(size);
 }
 
 char *kvs_strndup(const char *text, size_t len)
@@ -95,7 +117,7 @@ void *kvs_bulk_alloc(size_t size)
     mapping = mmap(NULL, size + KVS_BULK_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS,
                    -1, 0);
     if (mapping == MAP_FAILED) {
-        return NULL;
+        return alloc_failed(size);
     }
     /* A huge page begins at a multiple of its size. */
     before = -(uintptr_t)mapping % KVS_BULK_BYTES;

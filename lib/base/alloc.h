@@ -16,6 +16,11 @@ struct kvs_allocator {
  * allocated. NULL restores the C library's. */
 void kvs_alloc_set(const struct kvs_allocator *allocator);
 
+/* From now on no allocation returns NULL: the process prints the size to stderr and exits with
+ * status 1 instead. For programs that are built to be restarted at any moment, before they start
+ * threads. An arena with a limit still refuses what exceeds it. */
+void kvs_alloc_exit_on_failure(void);
+
 /* NULL when there is no memory (or `size` overflows). `size` 0 is treated as 1. Any thread. */
 KVS_MUST_USE void *kvs_malloc(size_t size);
 KVS_MUST_USE void *kvs_calloc(size_t count, size_t size);
