@@ -54,7 +54,11 @@ if(KVS_COVERAGE)
   add_link_options(--coverage)
 endif()
 
-find_program(CCACHE ccache)
+# A build directory keeps its first choice: if ccache were taken up when it is installed, every command would change and run again.
+# In depend mode, a file that is not in the cache is preprocessed once instead of twice.
+if(NOT DEFINED CACHE{CCACHE})
+  find_program(CCACHE ccache)
+endif()
 if(CCACHE)
-  set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
+  set(CMAKE_C_COMPILER_LAUNCHER env CCACHE_DEPEND=1 ${CCACHE})
 endif()
