@@ -2,34 +2,26 @@
  * LimitPodHardAntiAffinityTopology, AlwaysDeny, and --allow-privileged=false. */
 #include "kube/access/admission/admission_int.h"
 #include "kube/access/admission/config.h"
+#include "kube/object/pod/containers.h"
 
-static const char *const container_lists[] = {"initContainers", "containers",
-                                              "ephemeralContainers"};
-
-static yyjson_mut_arr_iter items_of(yyjson_mut_val *object, const char *list)
+static struct corev1_pod_spec spec_of(yyjson_mut_val *pod)
 {
-    return yyjson_mut_arr_iter_with(kube_json_get(object, list));
+    return FIELD(JSON_AS(corev1_pod, pod), spec);
 }
 
 /* --- AlwaysPullImages ------------------------------------------------------------------------- */
 
 static struct admit_set images_of(struct kube_admission *a, yyjson_mut_val *pod)
 {
-    yyjson_mut_val *spec = kube_json_get(pod, "spec");
-    yyjson_mut_val *container;
     struct admit_set images;
     size_t n = 0;
 
-    for (size_t i = 0; i < ARRAY_LEN(container_lists); i++) {
-        n += yyjson_mut_arr_size(kube_json_get(spec, container_lists[i]));
+    POD_EACH_CONTAINER(container, spec_of(pod)) {
+        n++;
     }
     images = admit_set_new(a, n);
-    for (size_t i = 0; i < ARRAY_LEN(container_lists); i++) {
-        yyjson_mut_arr_iter at = items_of(spec, container_lists[i]);
-
-        while ((container = yyjson_mut_arr_iter_next(&at)) != NULL) {
-            admit_set_add(&images, kube_json_get_str(container, "image"));
-        }
+    POD_EACH_CONTAINER(container, spec_of(pod)) {
+        admit_set_add(&images, FIELD_TEXT(container, image));
     }
     admit_set_sort(&images);
     return images;
@@ -54,18 +46,13 @@ static bool pull_concerns(struct kube_admission *a)
     return false;
 }
 
-static void pull_always(struct kube_edit *e, yyjson_mut_val *container)
-{
-    edit_text(e, container, "imagePullPolicy", view_str("Always"));
-}
-
 void admit_pull_mutate(struct kube_admission *a)
 {
     if (!pull_concerns(a)) {
         return;
     }
-    for (size_t i = 0; i < ARRAY_LEN(container_lists); i++) {
-        edit_each(&a->edit, kube_json_get(a->object, "spec"), container_lists[i], pull_always);
+    POD_EACH_CONTAINER(container, spec_of(a->object)) {
+        edit_text(&a->edit, container.json, "imagePullPolicy", view_str("Always"));
     }
 }
 
@@ -75,18 +62,14 @@ void admit_pull_validate(struct kube_admission *a)
     if (!pull_concerns(a)) {
         return;
     }
-    for (size_t i = 0; i < ARRAY_LEN(container_lists); i++) {
-        yyjson_mut_arr_iter at = items_of(kube_json_get(a->object, "spec"), container_lists[i]);
-        yyjson_mut_val *container;
-
-        for (size_t n = 0; (container = yyjson_mut_arr_iter_next(&at)) != NULL; n++) {
-            if (!kube_json_is(container, "imagePullPolicy", "Always")) {
-                admit_forbid(a,
-                             "spec.%s[%zu].imagePullPolicy: Unsupported value: \"%s\": supported "
-                             "values: \"Always\"",
-                             container_lists[i], n, admit_member(a, container, "imagePullPolicy"));
-                return;
-            }
+    POD_EACH_CONTAINER(container, spec_of(a->object)) {
+        if (!field_is(FIELD(container, imagePullPolicy), "Always")) {
+            admit_forbid(a,
+                         "spec.%s[%zu].imagePullPolicy: Unsupported value: \"%s\": supported "
+                         "values: \"Always\"",
+                         POD_CONTAINER_LIST(container), POD_CONTAINER_INDEX(container),
+                         admit_text(a, FIELD_TEXT(container, imagePullPolicy)));
+            return;
         }
     }
 }
@@ -96,21 +79,19 @@ void admit_pull_validate(struct kube_admission *a)
 /* A service may keep the external IPs that it already has. */
 void admit_external_ips(struct kube_admission *a)
 {
-    yyjson_mut_arr_iter at = items_of(kube_json_get(a->old, "spec"), "externalIPs");
+    struct field_text_items had = FIELD(JSON_AS(corev1_service, a->old), spec, externalIPs);
     struct admit_set before;
-    yyjson_mut_val *ip;
 
     if (!admit_is(a, KUBE_RES_SERVICE)) {
         return;
     }
-    before = admit_set_new(a, at.max);
-    while ((ip = yyjson_mut_arr_iter_next(&at)) != NULL) {
-        admit_set_add(&before, kube_json_str(ip));
+    before = admit_set_new(a, yyjson_mut_arr_size(had.json));
+    ITEMS_EACH(ip, had) {
+        admit_set_add(&before, field_text(ip));
     }
     admit_set_sort(&before);
-    at = items_of(kube_json_get(a->object, "spec"), "externalIPs");
-    while (a->err == 0 && (ip = yyjson_mut_arr_iter_next(&at)) != NULL) {
-        if (!admit_set_has(&before, kube_json_str(ip))) {
+    FIELD_EACH(ip, JSON_AS(corev1_service, a->object), spec, externalIPs) {
+        if (a->err == 0 && !admit_set_has(&before, field_text(ip))) {
             admit_forbid(a, "Use of external IPs is denied by admission control");
         }
     }
@@ -119,18 +100,15 @@ void admit_external_ips(struct kube_admission *a)
 void admit_anti_affinity(struct kube_admission *a)
 {
     static const char hostname[] = "kubernetes.io/hostname";
-    yyjson_mut_val *affinity = kube_json_get(kube_json_get(a->object, "spec"), "affinity");
-    yyjson_mut_arr_iter at = items_of(kube_json_get(affinity, "podAntiAffinity"),
-                                      "requiredDuringSchedulingIgnoredDuringExecution");
-    yyjson_mut_val *term;
+    struct corev1_pod_anti_affinity anti = FIELD(spec_of(a->object), affinity, podAntiAffinity);
 
-    while (a->err == 0 && admit_is(a, KUBE_RES_POD) &&
-           (term = yyjson_mut_arr_iter_next(&at)) != NULL) {
-        if (!kube_json_is(term, "topologyKey", hostname)) {
+    FIELD_EACH(term, anti, requiredDuringSchedulingIgnoredDuringExecution) {
+        if (a->err == 0 && admit_is(a, KUBE_RES_POD) &&
+            !field_is(FIELD(term, topologyKey), hostname)) {
             admit_forbid(a,
                          "affinity.PodAntiAffinity.RequiredDuringScheduling has TopologyKey %s but "
                          "only key %s is allowed",
-                         admit_member(a, term, "topologyKey"), hostname);
+                         admit_text(a, FIELD_TEXT(term, topologyKey)), hostname);
         }
     }
 }
@@ -154,31 +132,22 @@ static const char *const pod_spec_paths[][SPEC_DEPTH_MAX + 1] = {
     [KUBE_POD_SPEC_IN_JOB_TEMPLATE] = {"spec", "jobTemplate", "spec", "template", "spec"},
 };
 
-static bool is_host_process(yyjson_mut_val *owner)
+static void privileged_find(struct corev1_pod_spec spec,
+                            const struct kube_path *path,
+                            struct kube_errors *errors)
 {
-    return kube_json_get_bool(
-        kube_json_get(kube_json_get(owner, "securityContext"), "windowsOptions"), "hostProcess");
-}
+    bool host_process = FIELD_IS_TRUE(spec, securityContext, windowsOptions, hostProcess);
 
-static void
-privileged_find(yyjson_mut_val *spec, const struct kube_path *path, struct kube_errors *errors)
-{
-    bool host_process = is_host_process(spec);
+    POD_EACH_CONTAINER(container, spec) {
+        const struct kube_path list = kube_path_child(path, POD_CONTAINER_LIST(container));
+        const struct kube_path item = kube_path_index(&list, POD_CONTAINER_INDEX(container));
+        const struct kube_path context = kube_path_child(&item, "securityContext");
+        const struct kube_path field = kube_path_child(&context, "privileged");
 
-    for (size_t i = 0; i < ARRAY_LEN(container_lists); i++) {
-        const struct kube_path list = kube_path_child(path, container_lists[i]);
-        yyjson_mut_arr_iter at = items_of(spec, container_lists[i]);
-        yyjson_mut_val *container;
-
-        for (size_t n = 0; (container = yyjson_mut_arr_iter_next(&at)) != NULL; n++) {
-            const struct kube_path item = kube_path_index(&list, n);
-            const struct kube_path context = kube_path_child(&item, "securityContext");
-            const struct kube_path field = kube_path_child(&context, "privileged");
-
-            host_process = host_process || is_host_process(container);
-            if (kube_json_get_bool(kube_json_get(container, "securityContext"), "privileged")) {
-                kube_errors_forbidden(errors, &field, "disallowed by cluster policy");
-            }
+        host_process =
+            host_process || FIELD_IS_TRUE(container, securityContext, windowsOptions, hostProcess);
+        if (FIELD_IS_TRUE(container, securityContext, privileged)) {
+            kube_errors_forbidden(errors, &field, "disallowed by cluster policy");
         }
     }
     if (host_process) {
@@ -204,7 +173,7 @@ static void privileged_check(struct kube_admission *a, const char *const *steps)
         before = kube_json_get(before, steps[i]);
     }
     kube_errors_init(&errors);
-    privileged_find(spec, path, &errors);
+    privileged_find(JSON_AS(corev1_pod_spec, spec), path, &errors);
     if (errors.count > 0 && (before == NULL || !kube_json_equal(spec, before))) {
         a->err = arena_copy(a->arena, admit_name(a), &name) != 0 ? KVS_E_NOMEM : KVS_E_INVALID;
         if (a->err == KVS_E_INVALID) {

@@ -4,6 +4,7 @@
 
 #include "base/attr.h"
 #include "kube/access/admission/admission_int.h"
+#include "kube/object/json/fields.h"
 #include "kube/object/kinds/pods/pod_reference.h"
 #include "kube/object/meta/object_meta.h"
 
@@ -42,11 +43,9 @@ static bool values_differ(yyjson_mut_val *a, yyjson_mut_val *b)
     return !kube_json_equal(a, b);
 }
 
-static bool field_changed(const struct kube_admission *a, const char *part, const char *field)
-{
-    return values_differ(kube_json_get(kube_json_get(a->object, part), field),
-                         kube_json_get(kube_json_get(a->old, part), field));
-}
+#define CHANGED(a, type, ...)                                                                      \
+    values_differ(FIELD(JSON_AS(type, (a)->object), __VA_ARGS__).json,                             \
+                  FIELD(JSON_AS(type, (a)->old), __VA_ARGS__).json)
 
 /* The name that the object will have; generateName does not count. */
 static struct kvs_view exact_name(const struct kube_admission *a)
@@ -56,29 +55,31 @@ static struct kvs_view exact_name(const struct kube_admission *a)
 
 /* --- pods ------------------------------------------------------------------------------------- */
 
-static void node_check_owner(struct kube_admission *a, const char *node, yyjson_mut_val *owner)
+static void
+node_check_owner(struct kube_admission *a, const char *node, struct metav1_owner_reference owner)
 {
     yyjson_mut_val *found;
 
-    if (!kube_json_is(owner, "apiVersion", "v1") || !kube_json_is(owner, "kind", "Node") ||
-        !kube_json_is(owner, "name", node)) {
+    if (!field_is(FIELD(owner, apiVersion), "v1") || !field_is(FIELD(owner, kind), "Node") ||
+        !field_is(FIELD(owner, name), node)) {
         admit_forbid(a, "node \"%s\" can only create pods with an owner reference set to itself",
                      node);
-    } else if (!kube_json_get_bool(owner, "controller")) {
+    } else if (!FIELD_IS_TRUE(owner, controller)) {
         admit_forbid(a,
                      "node \"%s\" can only create pods with a controller owner reference set to "
                      "itself",
                      node);
-    } else if (kube_json_get_bool(owner, "blockOwnerDeletion")) {
+    } else if (FIELD_IS_TRUE(owner, blockOwnerDeletion)) {
         admit_forbid(a, "node \"%s\" must not set blockOwnerDeletion on an owner reference", node);
     } else {
         found = admit_find(a, KUBE_RES_NODE, view_str(""), view_str(node));
         if (found == NULL) {
             admit_forbid_stale(a, "error looking up node %s to verify uid: node \"%s\" not found",
                                node, node);
-        } else if (!view_equal(kube_meta_uid(found), kube_json_get_str(owner, "uid"))) {
+        } else if (!view_equal(kube_meta_uid(found), FIELD_TEXT(owner, uid))) {
             admit_forbid_stale(a, "node %s UID mismatch: expected %s got %s", node,
-                               admit_member(a, owner, "uid"), admit_text(a, kube_meta_uid(found)));
+                               admit_text(a, FIELD_TEXT(owner, uid)),
+                               admit_text(a, kube_meta_uid(found)));
         }
     }
 }
@@ -109,15 +110,13 @@ static void node_check_references(struct kube_admission *a, const char *node)
 /* From 1.34 on, volumes that need other API objects are refused too. */
 static void node_check_volumes(struct kube_admission *a, const char *node)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(a->object, "spec"), "volumes"));
-    yyjson_mut_val *volume;
+    if (kube_gates_minor(a->gates) < 34) {
+        return;
+    }
+    FIELD_EACH(volume, JSON_AS(corev1_pod, a->object), spec, volumes) {
+        bool is_csi = FIELD_IS_SET(volume, csi);
 
-    while (a->err == 0 && kube_gates_minor(a->gates) >= 34 &&
-           (volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        bool is_csi = kube_json_is_set(kube_json_get(volume, "csi"));
-
-        if (is_csi || kube_json_is_set(kube_json_get(volume, "glusterfs"))) {
+        if (a->err == 0 && (is_csi || FIELD_IS_SET(volume, glusterfs))) {
             admit_forbid(a, "node \"%s\" can not create pods that reference %s", node,
                          is_csi ? "csidrivers (via CSI volumes)"
                                 : "endpoints (via glusterFS volumes)");
@@ -135,14 +134,15 @@ static void node_create_pod(struct kube_admission *a, const char *node)
             "pod does not have \"kubernetes.io/config.mirror\" annotation, node \"%s\" can "
             "only create mirror pods",
             node);
-    } else if (!kube_json_is(kube_json_get(a->object, "spec"), "nodeName", node)) {
+    } else if (!field_is(FIELD(JSON_AS(corev1_pod, a->object), spec, nodeName), node)) {
         admit_forbid(a, "node \"%s\" can only create pods with spec.nodeName set to itself", node);
     } else if (yyjson_mut_arr_size(owners) > 1) {
         admit_forbid(a,
                      "node \"%s\" can only create pods with a single owner reference set to itself",
                      node);
     } else {
-        node_check_owner(a, node, yyjson_mut_arr_get_first(owners));
+        node_check_owner(a, node,
+                         JSON_AS(metav1_owner_reference, yyjson_mut_arr_get_first(owners)));
     }
     if (a->err == 0) {
         node_check_references(a, node);
@@ -152,16 +152,16 @@ static void node_create_pod(struct kube_admission *a, const char *node)
 
 static void node_pod_status(struct kube_admission *a, const char *node)
 {
-    if (!kube_json_is(kube_json_get(a->old, "spec"), "nodeName", node)) {
+    if (!field_is(FIELD(JSON_AS(corev1_pod, a->old), spec, nodeName), node)) {
         admit_forbid(a,
                      "node \"%s\" can only update pod status for pods with spec.nodeName set to "
                      "itself",
                      node);
-    } else if (field_changed(a, "metadata", "labels")) {
+    } else if (CHANGED(a, corev1_pod, metadata, labels)) {
         admit_forbid(a, "node \"%s\" cannot update labels through pod status", node);
-    } else if (field_changed(a, "status", "resourceClaimStatuses")) {
+    } else if (CHANGED(a, corev1_pod, status, resourceClaimStatuses)) {
         admit_forbid(a, "node \"%s\" cannot update resource claim statuses", node);
-    } else if (field_changed(a, "status", "extendedResourceClaimStatus")) {
+    } else if (CHANGED(a, corev1_pod, status, extendedResourceClaimStatus)) {
         admit_forbid(a, "node \"%s\" cannot update extended resource claim status", node);
     }
 }
@@ -178,7 +178,7 @@ static void node_pod(struct kube_admission *a, const char *node)
     } else if (a->operation == KUBE_OPERATION_CREATE && a->route->sub == KUBE_SUB_NONE) {
         node_create_pod(a, node);
     } else if (a->operation == KUBE_OPERATION_DELETE || a->route->sub == KUBE_SUB_EVICTION) {
-        if (!kube_json_is(kube_json_get(a->old, "spec"), "nodeName", node)) {
+        if (!field_is(FIELD(JSON_AS(corev1_pod, a->old), spec, nodeName), node)) {
             admit_forbid(a, "node \"%s\" can only %s pods with spec.nodeName set to itself", node,
                          a->operation == KUBE_OPERATION_DELETE ? "delete" : "evict");
         }
@@ -307,17 +307,16 @@ static void node_check_labels(struct kube_admission *a, const char *node)
 static void node_itself(struct kube_admission *a, const char *node)
 {
     bool is_update = a->operation == KUBE_OPERATION_UPDATE;
-    bool sets_source =
-        kube_json_is_set(kube_json_get(kube_json_get(a->object, "spec"), "configSource"));
+    bool sets_source = FIELD_IS_SET(JSON_AS(corev1_node, a->object), spec, configSource);
 
     if (!view_equal_str(exact_name(a), node)) {
         admit_forbid(a, "node \"%s\" is not allowed to modify node \"%s\"", node,
                      admit_text(a, exact_name(a)));
-    } else if (sets_source && (!is_update || field_changed(a, "spec", "configSource"))) {
+    } else if (sets_source && (!is_update || CHANGED(a, corev1_node, spec, configSource))) {
         admit_forbid(a, "node \"%s\" is not allowed to set a new configSource", node);
-    } else if (is_update && field_changed(a, "spec", "taints")) {
+    } else if (is_update && CHANGED(a, corev1_node, spec, taints)) {
         admit_forbid(a, "node \"%s\" is not allowed to modify taints", node);
-    } else if (is_update && field_changed(a, "metadata", "ownerReferences")) {
+    } else if (is_update && CHANGED(a, corev1_node, metadata, ownerReferences)) {
         /* The garbage collector would delete the node, which could register again without its
          * taints (CVE-2025-5187). */
         admit_forbid(a, "node \"%s\" is not allowed to modify ownerReferences", node);
@@ -394,7 +393,9 @@ static void node_slice(struct kube_admission *a, const char *node)
     bool creates = a->operation == KUBE_OPERATION_CREATE;
 
     if (a->operation != KUBE_OPERATION_UPDATE &&
-        !kube_json_is(kube_json_get(creates ? a->object : a->old, "spec"), "nodeName", node)) {
+        !field_is(
+            FIELD(JSON_AS(resourcev1_resource_slice, creates ? a->object : a->old), spec, nodeName),
+            node)) {
         admit_forbid(a, "can only %s ResourceSlice with the same NodeName as the requesting node",
                      creates ? "create" : "delete");
     }

@@ -6,6 +6,7 @@
 #include "base/view.h"
 #include "kube/access/admission/pod_security_finding.h"
 #include "kube/access/admission/pod_security_int.h"
+#include "kube/object/json/fields.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/text/quote.h"
 
@@ -25,33 +26,26 @@ static bool is_allowed(const struct finding *f, const struct allowed *list, stru
     return false;
 }
 
-/* A field of the security context of a container or of a pod's spec. */
-static yyjson_mut_val *setting(yyjson_mut_val *holder, const char *name)
-{
-    return kube_json_get(kube_json_get(holder, "securityContext"), name);
-}
-
 /* From 1.25 on, checks of Linux settings leave Windows pods alone. */
 static bool is_for_windows(const struct finding *f)
 {
-    return f->minor >= 25 && kube_json_is(kube_json_get(f->spec, "os"), "name", "windows");
+    return f->minor >= 25 && field_is(FIELD(f->spec, os, name), "windows");
 }
 
 /* From 1.35 on, root in a user namespace does not count as root. */
 static bool has_own_users(const struct finding *f)
 {
-    return f->minor >= 35 && yyjson_mut_is_false(kube_json_get(f->spec, "hostUsers"));
+    return f->minor >= 35 && FIELD_IS_FALSE(f->spec, hostUsers);
 }
 
 /* --- AppArmor, seccomp and SELinux ------------------------------------------------------------ */
 
-static bool profile_is_loose(struct finding *f, yyjson_mut_val *profile)
+static bool profile_is_loose(struct finding *f, struct field_text type)
 {
-    bool is_loose = kube_json_is_set(profile) && !kube_json_is(profile, "type", "RuntimeDefault") &&
-                    !kube_json_is(profile, "type", "Localhost");
+    bool is_loose = !field_is(type, "RuntimeDefault") && !field_is(type, "Localhost");
 
     if (is_loose) {
-        finding_add(f, &f->values, kube_json_get_str(profile, "type"));
+        finding_add(f, &f->values, field_text(type));
     }
     return is_loose;
 }
@@ -73,19 +67,17 @@ static void add_annotation(struct finding *f, struct texts *to, yyjson_mut_val *
     finding_add_buf(f, to, &text);
 }
 
-static bool has_loose_app_armor(struct finding *f, yyjson_mut_val *holder)
+static bool has_loose_app_armor(struct finding *f, const struct common_settings *s)
 {
-    return profile_is_loose(f, setting(holder, "appArmorProfile"));
+    return kube_json_is_set(s->app_armor.json) && profile_is_loose(f, FIELD(s->app_armor, type));
 }
 
 static void check_app_armor(struct finding *f)
 {
-    yyjson_mut_obj_iter at = yyjson_mut_obj_iter_with(f->annotations);
     bool in_fields = finding_in_pod(f, has_loose_app_armor);
     struct texts annotations = {0};
-    yyjson_mut_val *key;
 
-    while ((key = yyjson_mut_obj_iter_next(&at)) != NULL) {
+    JSON_EACH_KEY(key, f->annotations) {
         if (view_starts_with(kube_json_str(key),
                              "container.apparmor.security.beta.kubernetes.io/") &&
             annotation_is_loose(kube_json_str(yyjson_mut_obj_iter_get_val(key)), "")) {
@@ -110,22 +102,20 @@ static void check_app_armor(struct finding *f)
     }
 }
 
-static bool is_any(struct finding *f, yyjson_mut_val *container)
+static bool is_any(struct finding *f, struct corev1_container container)
 {
     (void)f;
-    return container != NULL;
+    return container.json != NULL;
 }
 
 static void check_seccomp_annotations(struct finding *f)
 {
     static const char prefix[] = "container.seccomp.security.alpha.kubernetes.io/";
     const size_t skip = sizeof prefix - 1;
-    yyjson_mut_obj_iter at = yyjson_mut_obj_iter_with(f->annotations);
-    yyjson_mut_val *key;
 
     (void)finding_in_containers(f, is_any);
     texts_sort(&f->names);
-    while ((key = yyjson_mut_obj_iter_next(&at)) != NULL) {
+    JSON_EACH_KEY(key, f->annotations) {
         struct kvs_view name = kube_json_str(key);
         bool counts =
             view_equal_str(name, "seccomp.security.alpha.kubernetes.io/pod") ||
@@ -144,9 +134,9 @@ static void check_seccomp_annotations(struct finding *f)
     }
 }
 
-static bool has_loose_seccomp(struct finding *f, yyjson_mut_val *holder)
+static bool has_loose_seccomp(struct finding *f, const struct common_settings *s)
 {
-    return profile_is_loose(f, setting(holder, "seccompProfile"));
+    return kube_json_is_set(s->seccomp.json) && profile_is_loose(f, FIELD(s->seccomp, type));
 }
 
 static void check_seccomp(struct finding *f)
@@ -160,10 +150,10 @@ static void check_seccomp(struct finding *f)
     }
 }
 
-static bool lacks_seccomp(struct finding *f, yyjson_mut_val *container)
+static bool lacks_seccomp(struct finding *f, struct corev1_container container)
 {
-    return !kube_json_is_set(setting(container, "seccompProfile")) &&
-           !kube_json_is_set(setting(f->spec, "seccompProfile"));
+    return !FIELD_IS_SET(container, securityContext, seccompProfile) &&
+           !FIELD_IS_SET(f->spec, securityContext, seccompProfile);
 }
 
 static void check_seccomp_is_set(struct finding *f)
@@ -179,19 +169,19 @@ static void check_seccomp_is_set(struct finding *f)
     }
 }
 
-static bool has_selinux_user(struct finding *f, yyjson_mut_val *holder)
+static bool has_selinux_user(struct finding *f, const struct common_settings *s)
 {
     (void)f;
-    return kube_json_get_str(setting(holder, "seLinuxOptions"), "user").len > 0;
+    return FIELD_TEXT(s->selinux, user).len > 0;
 }
 
-static bool has_selinux_role(struct finding *f, yyjson_mut_val *holder)
+static bool has_selinux_role(struct finding *f, const struct common_settings *s)
 {
     (void)f;
-    return kube_json_get_str(setting(holder, "seLinuxOptions"), "role").len > 0;
+    return FIELD_TEXT(s->selinux, role).len > 0;
 }
 
-static bool has_loose_selinux(struct finding *f, yyjson_mut_val *holder)
+static bool has_loose_selinux(struct finding *f, const struct common_settings *s)
 {
     static const struct allowed types[] = {{"", 0},
                                            {"container_t", 0},
@@ -199,13 +189,13 @@ static bool has_loose_selinux(struct finding *f, yyjson_mut_val *holder)
                                            {"container_kvm_t", 0},
                                            {"container_engine_t", 31},
                                            {NULL, 0}};
-    struct kvs_view type = kube_json_get_str(setting(holder, "seLinuxOptions"), "type");
+    struct kvs_view type = FIELD_TEXT(s->selinux, type);
 
     if (!is_allowed(f, types, type)) {
         finding_add(f, &f->values, type);
         return true;
     }
-    return has_selinux_user(f, holder) || has_selinux_role(f, holder);
+    return has_selinux_user(f, s) || has_selinux_role(f, s);
 }
 
 static void check_selinux(struct finding *f)
@@ -231,20 +221,21 @@ static void check_selinux(struct finding *f)
 
 /* --- capabilities ----------------------------------------------------------------------------- */
 
-static bool adds_others(struct finding *f, yyjson_mut_val *container, const struct allowed *list)
+static bool
+adds_others(struct finding *f, struct corev1_container container, const struct allowed *list)
 {
     bool adds = false;
 
-    JSON_EACH(item, kube_json_get(setting(container, "capabilities"), "add")) {
-        if (!is_allowed(f, list, kube_json_str(item))) {
-            finding_add(f, &f->values, kube_json_str(item));
+    FIELD_EACH(item, container, securityContext, capabilities, add) {
+        if (!is_allowed(f, list, field_text(item))) {
+            finding_add(f, &f->values, field_text(item));
             adds = true;
         }
     }
     return adds;
 }
 
-static bool adds_unusual(struct finding *f, yyjson_mut_val *container)
+static bool adds_unusual(struct finding *f, struct corev1_container container)
 {
     static const struct allowed usual[] = {
         {"AUDIT_WRITE", 0}, {"CHOWN", 0},  {"DAC_OVERRIDE", 0},     {"FOWNER", 0},  {"FSETID", 0},
@@ -254,18 +245,18 @@ static bool adds_unusual(struct finding *f, yyjson_mut_val *container)
     return adds_others(f, container, usual);
 }
 
-static bool adds_any(struct finding *f, yyjson_mut_val *container)
+static bool adds_any(struct finding *f, struct corev1_container container)
 {
     static const struct allowed only[] = {{"NET_BIND_SERVICE", 0}, {NULL, 0}};
 
     return adds_others(f, container, only);
 }
 
-static bool keeps_capabilities(struct finding *f, yyjson_mut_val *container)
+static bool keeps_capabilities(struct finding *f, struct corev1_container container)
 {
     (void)f;
-    JSON_EACH(item, kube_json_get(setting(container, "capabilities"), "drop")) {
-        if (yyjson_mut_equals_str(item, "ALL")) {
+    FIELD_EACH(item, container, securityContext, capabilities, drop) {
+        if (field_is(item, "ALL")) {
             return false;
         }
     }
@@ -304,21 +295,24 @@ static void check_no_capabilities(struct finding *f)
 
 static void check_host_namespaces(struct finding *f)
 {
-    static const char *const fields[] = {"hostNetwork", "hostPID", "hostIPC"};
-
-    for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
-        if (kube_json_get_bool(f->spec, fields[i])) {
-            buf_printf(&f->detail, "%s%s=true", f->detail.len > 0 ? ", " : "", fields[i]);
-        }
+    if (FIELD_IS_TRUE(f->spec, hostNetwork)) {
+        finding_add(f, &f->values, view_str("hostNetwork=true"));
     }
+    if (FIELD_IS_TRUE(f->spec, hostPID)) {
+        finding_add(f, &f->values, view_str("hostPID=true"));
+    }
+    if (FIELD_IS_TRUE(f->spec, hostIPC)) {
+        finding_add(f, &f->values, view_str("hostIPC=true"));
+    }
+    finding_say_list(f, &f->values, "");
 }
 
-static bool uses_host_port(struct finding *f, yyjson_mut_val *container)
+static bool uses_host_port(struct finding *f, struct corev1_container container)
 {
     bool uses = false;
 
-    JSON_EACH(port, kube_json_get(container, "ports")) {
-        int64_t number = kube_json_get_int(port, "hostPort", 0);
+    FIELD_EACH(port, container, ports) {
+        int64_t number = field_int(FIELD(port, hostPort), 0);
         struct buf text;
 
         if (number != 0) {
@@ -342,30 +336,31 @@ static void check_host_ports(struct finding *f)
     }
 }
 
-static bool handler_names_host(struct finding *f, yyjson_mut_val *handler, const char *action)
+static void add_host(struct finding *f, struct kvs_view host)
 {
-    struct kvs_view host = kube_json_get_str(kube_json_get(handler, action), "host");
-
     if (host.len > 0) {
         finding_add(f, &f->values, host);
     }
-    return host.len > 0;
 }
 
-static bool calls_other_host(struct finding *f, yyjson_mut_val *container)
+static bool calls_other_host(struct finding *f, struct corev1_container container)
 {
-    yyjson_mut_val *hooks = kube_json_get(container, "lifecycle");
-    yyjson_mut_val *const handlers[] = {
-        kube_json_get(container, "livenessProbe"), kube_json_get(container, "readinessProbe"),
-        kube_json_get(container, "startupProbe"), kube_json_get(hooks, "postStart"),
-        kube_json_get(hooks, "preStop")};
-    bool calls = false;
+    const struct corev1_probe probes[] = {FIELD(container, livenessProbe),
+                                          FIELD(container, readinessProbe),
+                                          FIELD(container, startupProbe)};
+    const struct corev1_lifecycle_handler hooks[] = {FIELD(container, lifecycle, postStart),
+                                                     FIELD(container, lifecycle, preStop)};
+    size_t n_before = f->values.n;
 
-    for (size_t i = 0; i < ARRAY_LEN(handlers); i++) {
-        calls = handler_names_host(f, handlers[i], "httpGet") || calls;
-        calls = handler_names_host(f, handlers[i], "tcpSocket") || calls;
+    for (size_t i = 0; i < ARRAY_LEN(probes); i++) {
+        add_host(f, FIELD_TEXT(probes[i], httpGet, host));
+        add_host(f, FIELD_TEXT(probes[i], tcpSocket, host));
     }
-    return calls;
+    for (size_t i = 0; i < ARRAY_LEN(hooks); i++) {
+        add_host(f, FIELD_TEXT(hooks[i], httpGet, host));
+        add_host(f, FIELD_TEXT(hooks[i], tcpSocket, host));
+    }
+    return f->values.n > n_before;
 }
 
 static void check_handler_hosts(struct finding *f)
@@ -383,9 +378,9 @@ static void check_handler_hosts(struct finding *f)
 
 static void check_host_paths(struct finding *f)
 {
-    JSON_EACH(volume, kube_json_get(f->spec, "volumes")) {
-        if (kube_json_is_set(kube_json_get(volume, "hostPath"))) {
-            finding_add(f, &f->names, kube_json_get_str(volume, "name"));
+    FIELD_EACH(volume, f->spec, volumes) {
+        if (FIELD_IS_SET(volume, hostPath)) {
+            finding_add(f, &f->names, FIELD_TEXT(volume, name));
         }
     }
     if (f->names.n > 0) {
@@ -394,7 +389,7 @@ static void check_host_paths(struct finding *f)
 }
 
 /* Empty if the volume has no source of a restricted type. */
-static struct kvs_view restricted_source(const struct finding *f, yyjson_mut_val *volume)
+static struct kvs_view restricted_source(const struct finding *f, struct corev1_volume volume)
 {
     static const struct allowed fields[] = {
         {"name", 0},        {"configMap", 0}, {"csi", 0},
@@ -402,7 +397,7 @@ static struct kvs_view restricted_source(const struct finding *f, yyjson_mut_val
         {"projected", 0},   {"secret", 0},    {"persistentVolumeClaim", 0},
         {NULL, 0}};
 
-    JSON_EACH_KEY(key, volume) {
+    JSON_EACH_KEY(key, volume.json) {
         if (!is_allowed(f, fields, kube_json_str(key)) &&
             !(f->latest >= 33 && yyjson_mut_equals_str(key, "image")) &&
             kube_json_is_set(yyjson_mut_obj_iter_get_val(key))) {
@@ -414,11 +409,11 @@ static struct kvs_view restricted_source(const struct finding *f, yyjson_mut_val
 
 static void check_volume_types(struct finding *f)
 {
-    JSON_EACH(volume, kube_json_get(f->spec, "volumes")) {
+    FIELD_EACH(volume, f->spec, volumes) {
         struct kvs_view type = restricted_source(f, volume);
 
         if (type.len > 0) {
-            finding_add(f, &f->names, kube_json_get_str(volume, "name"));
+            finding_add(f, &f->names, FIELD_TEXT(volume, name));
             finding_add(f, &f->values, type);
         }
     }
@@ -449,9 +444,9 @@ static void check_sysctls(struct finding *f)
         {NULL, 0},
     };
 
-    JSON_EACH(sysctl, setting(f->spec, "sysctls")) {
-        if (!is_allowed(f, safe, kube_json_get_str(sysctl, "name"))) {
-            finding_add(f, &f->values, kube_json_get_str(sysctl, "name"));
+    FIELD_EACH(sysctl, f->spec, securityContext, sysctls) {
+        if (!is_allowed(f, safe, FIELD_TEXT(sysctl, name))) {
+            finding_add(f, &f->values, FIELD_TEXT(sysctl, name));
         }
     }
     finding_say_list(f, &f->values, "");
@@ -459,10 +454,10 @@ static void check_sysctls(struct finding *f)
 
 /* --- privileges ------------------------------------------------------------------------------- */
 
-static bool is_privileged(struct finding *f, yyjson_mut_val *container)
+static bool is_privileged(struct finding *f, struct corev1_container container)
 {
     (void)f;
-    return yyjson_mut_is_true(setting(container, "privileged"));
+    return FIELD_IS_TRUE(container, securityContext, privileged);
 }
 
 static void check_privileged(struct finding *f)
@@ -473,13 +468,13 @@ static void check_privileged(struct finding *f)
     }
 }
 
-static bool unmasks_proc(struct finding *f, yyjson_mut_val *container)
+static bool unmasks_proc(struct finding *f, struct corev1_container container)
 {
-    yyjson_mut_val *type = setting(container, "procMount");
-    bool unmasks = kube_json_is_set(type) && !yyjson_mut_equals_str(type, "Default");
+    struct field_text type = FIELD(container, securityContext, procMount);
+    bool unmasks = kube_json_is_set(type.json) && !field_is(type, "Default");
 
     if (unmasks) {
-        finding_add(f, &f->values, kube_json_str(type));
+        finding_add(f, &f->values, field_text(type));
     }
     return unmasks;
 }
@@ -500,10 +495,10 @@ static void check_host_proc_mount(struct finding *f)
     }
 }
 
-static bool is_host_process(struct finding *f, yyjson_mut_val *holder)
+static bool is_host_process(struct finding *f, const struct common_settings *s)
 {
     (void)f;
-    return kube_json_get_bool(setting(holder, "windowsOptions"), "hostProcess");
+    return FIELD_IS_TRUE(s->windows, hostProcess);
 }
 
 static void check_host_process(struct finding *f)
@@ -514,10 +509,10 @@ static void check_host_process(struct finding *f)
     }
 }
 
-static bool may_escalate(struct finding *f, yyjson_mut_val *container)
+static bool may_escalate(struct finding *f, struct corev1_container container)
 {
     return !is_for_windows(f) &&
-           !yyjson_mut_is_false(setting(container, "allowPrivilegeEscalation"));
+           !FIELD_IS_FALSE(container, securityContext, allowPrivilegeEscalation);
 }
 
 static void check_escalation(struct finding *f)
@@ -528,16 +523,16 @@ static void check_escalation(struct finding *f)
     }
 }
 
-static bool allows_root(struct finding *f, yyjson_mut_val *holder)
+static bool allows_root(struct finding *f, const struct common_settings *s)
 {
     (void)f;
-    return yyjson_mut_is_false(setting(holder, "runAsNonRoot"));
+    return field_is_false(s->non_root);
 }
 
-static bool lacks_non_root(struct finding *f, yyjson_mut_val *container)
+static bool lacks_non_root(struct finding *f, struct corev1_container container)
 {
-    return !yyjson_mut_is_true(setting(container, "runAsNonRoot")) &&
-           !yyjson_mut_is_true(setting(f->spec, "runAsNonRoot"));
+    return !FIELD_IS_TRUE(container, securityContext, runAsNonRoot) &&
+           !FIELD_IS_TRUE(f->spec, securityContext, runAsNonRoot);
 }
 
 static void check_non_root(struct finding *f)
@@ -554,10 +549,10 @@ static void check_non_root(struct finding *f)
     }
 }
 
-static bool runs_as_root(struct finding *f, yyjson_mut_val *holder)
+static bool runs_as_root(struct finding *f, const struct common_settings *s)
 {
     (void)f;
-    return kube_json_get_int(kube_json_get(holder, "securityContext"), "runAsUser", -1) == 0;
+    return field_int(s->user, -1) == 0;
 }
 
 static void check_user(struct finding *f)
@@ -611,7 +606,7 @@ void security_evaluate(struct security_standard standard,
     ARENA(arena);
 
     for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
-        struct finding f = {.spec = kube_json_get(pod, "spec"),
+        struct finding f = {.spec = FIELD(JSON_AS(corev1_pod, pod), spec),
                             .annotations = kube_meta_annotations(pod),
                             .minor = minor,
                             .latest = latest,

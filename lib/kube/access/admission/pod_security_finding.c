@@ -5,6 +5,7 @@
 
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/object/pod/containers.h"
 
 void finding_add(struct finding *f, struct texts *to, struct kvs_view text)
 {
@@ -35,29 +36,43 @@ void finding_add_buf(struct finding *f, struct texts *to, struct buf *text)
     buf_fini(text);
 }
 
-bool finding_in_containers(struct finding *f, finding_test_fn *test)
+static void finding_reset(struct finding *f)
 {
-    static const char *const lists[] = {"initContainers", "containers", "ephemeralContainers"};
-
     f->in_pod = false;
     f->names = (struct texts){0};
     f->values = (struct texts){0};
-    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        JSON_EACH(container, kube_json_get(f->spec, lists[i])) {
-            if (test(f, container)) {
-                finding_add(f, &f->names, kube_json_get_str(container, "name"));
-            }
+}
+
+bool finding_in_containers(struct finding *f, finding_test_fn *test)
+{
+    finding_reset(f);
+    POD_EACH_CONTAINER(container, f->spec) {
+        if (test(f, container)) {
+            finding_add(f, &f->names, FIELD_TEXT(container, name));
         }
     }
     return f->names.n > 0;
 }
 
-bool finding_in_pod(struct finding *f, finding_test_fn *test)
-{
-    bool in_containers = finding_in_containers(f, test);
+#define COMMON_SETTINGS(context)                                                                   \
+    (&(struct common_settings){FIELD(context, appArmorProfile), FIELD(context, seccompProfile),    \
+                               FIELD(context, seLinuxOptions), FIELD(context, windowsOptions),     \
+                               FIELD(context, runAsNonRoot), FIELD(context, runAsUser)})
 
-    f->in_pod = test(f, f->spec);
-    return f->in_pod || in_containers;
+bool finding_in_pod(struct finding *f, finding_settings_fn *test)
+{
+    struct corev1_pod_security_context of_pod = FIELD(f->spec, securityContext);
+
+    finding_reset(f);
+    POD_EACH_CONTAINER(container, f->spec) {
+        struct corev1_security_context own = FIELD(container, securityContext);
+
+        if (test(f, COMMON_SETTINGS(own))) {
+            finding_add(f, &f->names, FIELD_TEXT(container, name));
+        }
+    }
+    f->in_pod = test(f, COMMON_SETTINGS(of_pod));
+    return f->in_pod || f->names.n > 0;
 }
 
 static int text_order(const void *a, const void *b)

@@ -4,7 +4,7 @@
 
 #include "base/arena.h"
 #include "base/buf.h"
-#include "kube/object/json/json.h"
+#include "kube/object/json/fields.h"
 
 /* A list of borrowed strings. All zeros: empty. */
 struct texts {
@@ -13,7 +13,7 @@ struct texts {
 };
 
 struct finding {
-    yyjson_mut_val *spec;        /* in: of the pod */
+    struct corev1_pod_spec spec; /* in: of the pod */
     yyjson_mut_val *annotations; /* in */
     int64_t minor;               /* in: the version of the standard */
     int64_t latest;              /* in: the emulated version */
@@ -25,13 +25,24 @@ struct finding {
     struct texts values;         /* their offending values */
 };
 
-/* True if a container, or the pod's spec, is at fault. May add to f->values. */
-typedef bool finding_test_fn(struct finding *f, yyjson_mut_val *holder);
+/* The settings that the security contexts of pods and of containers have in common. */
+struct common_settings {
+    struct corev1_app_armor_profile app_armor;
+    struct corev1_seccomp_profile seccomp;
+    struct corev1_se_linux_options selinux;
+    struct corev1_windows_security_context_options windows;
+    struct field_bool non_root;
+    struct field_int user;
+};
+
+/* True if a container, or a security context, is at fault. May add to f->values. */
+typedef bool finding_test_fn(struct finding *f, struct corev1_container container);
+typedef bool finding_settings_fn(struct finding *f, const struct common_settings *settings);
 
 /* Resets the finding and tests every container. True if any is at fault. */
 bool finding_in_containers(struct finding *f, finding_test_fn *test);
 /* The same, and also tests the pod's spec. */
-bool finding_in_pod(struct finding *f, finding_test_fn *test);
+bool finding_in_pod(struct finding *f, finding_settings_fn *test);
 
 void finding_add(struct finding *f, struct texts *to, struct kvs_view text);
 /* Adds a copy of `text`, and frees the buffer. */

@@ -8,6 +8,7 @@
 #include "base/view.h"
 #include "kube/access/auth/authorizer_int.h"
 #include "kube/access/auth/rbac_int.h"
+#include "kube/object/json/fields.h"
 #include "kube/object/kinds/pods/pod_reference.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/select/field_selector.h"
@@ -118,10 +119,10 @@ static bool node_gets_one(const struct node_question *q)
 /* The volume's claimRef decides. A claim's volumeName is only a wish that any user can write. */
 static bool node_has_volume(const struct node_question *q, yyjson_mut_val *volume)
 {
-    yyjson_mut_val *claim = kube_json_get(kube_json_get(volume, "spec"), "claimRef");
+    struct corev1_object_reference claim =
+        FIELD(JSON_AS(corev1_persistent_volume, volume), spec, claimRef);
 
-    return node_any_pod(q, kube_json_get_str(claim, "namespace"), POD_CLAIM,
-                        kube_json_get_str(claim, "name"));
+    return node_any_pod(q, FIELD_TEXT(claim, namespace), POD_CLAIM, FIELD_TEXT(claim, name));
 }
 
 static bool node_mounts_with(const struct node_question *q)
@@ -220,9 +221,9 @@ static bool node_attachment(const struct node_question *q)
         return false;
     }
     if (item != NULL && rbac_parse(item, &doc) == 0) {
-        yyjson_mut_val *spec = kube_json_get(yyjson_mut_doc_get_root(doc), "spec");
+        struct storagev1_volume_attachment object = {.json = yyjson_mut_doc_get_root(doc)};
 
-        own = view_equal(kube_json_get_str(spec, "nodeName"), q->node);
+        own = view_equal(FIELD_TEXT(object, spec, nodeName), q->node);
         yyjson_mut_doc_free(doc);
     }
     return own || node_unrelated(q);

@@ -4,6 +4,8 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
+#include "kube/object/json/fields.h"
+#include "kube/object/meta/object_meta.h"
 
 enum { TIMEOUT_S = 10 };
 
@@ -17,55 +19,56 @@ const char *kube_hook_operation_name(enum kube_hook_operation operation)
 /* ---- reading --------------------------------------------------------------------------------- */
 
 /* An invalid selector selects everything, so that a webhook that enforces a rule is not skipped. */
-static int hook_read_selector(yyjson_mut_val *config,
-                              const char *name,
+static int hook_read_selector(struct metav1_label_selector value,
                               struct kube_label_selector *ret_selector)
 {
-    yyjson_mut_val *value = kube_json_get(config, name);
     int err = KVS_E_INVALID;
 
-    if (yyjson_mut_is_obj(value)) {
-        err = kube_label_selector_read(value, ret_selector, NULL);
+    if (yyjson_mut_is_obj(value.json)) {
+        err = kube_label_selector_read(value.json, ret_selector, NULL);
     }
     return err == KVS_E_INVALID ? kube_label_selector_parse(view_make("", 0), ret_selector, NULL)
                                 : err;
 }
 
 /* The first supported version in admissionReviewVersions decides. */
-static bool hook_wants_beta(yyjson_mut_val *config)
+static bool hook_wants_beta(struct admissionregistrationv1_mutating_webhook config)
 {
-    JSON_EACH(version, kube_json_get(config, "admissionReviewVersions")) {
-        if (yyjson_mut_equals_str(version, "v1")) {
+    FIELD_EACH(version, config, admissionReviewVersions) {
+        if (field_is(version, "v1")) {
             return false;
         }
-        if (yyjson_mut_equals_str(version, "v1beta1")) {
+        if (field_is(version, "v1beta1")) {
             return true;
         }
     }
     return false;
 }
 
-static int hook_read(struct kube_hook *hook, yyjson_mut_val *config, bool mutates)
+/* A mutating webhook has all fields of a validating one. */
+static int hook_read(struct kube_hook *hook,
+                     struct admissionregistrationv1_mutating_webhook config,
+                     bool mutates)
 {
-    int64_t timeout_s = kube_json_get_int(config, "timeoutSeconds", TIMEOUT_S);
+    int64_t timeout_s = field_int(FIELD(config, timeoutSeconds), TIMEOUT_S);
     int err;
 
     *hook = (struct kube_hook){
-        .name = kube_json_get_str(config, "name"),
-        .config = config,
+        .name = FIELD_TEXT(config, name),
+        .config = config.json,
         .timeout_s = timeout_s < 1 || timeout_s > 30 ? TIMEOUT_S : (unsigned)timeout_s,
-        .ignores_failure = kube_json_is(config, "failurePolicy", "Ignore"),
-        .has_side_effects = !kube_json_is(config, "sideEffects", "None") &&
-                            !kube_json_is(config, "sideEffects", "NoneOnDryRun"),
-        .is_exact = kube_json_is(config, "matchPolicy", "Exact"),
-        .runs_again = kube_json_is(config, "reinvocationPolicy", "IfNeeded"),
+        .ignores_failure = field_is(FIELD(config, failurePolicy), "Ignore"),
+        .has_side_effects = !field_is(FIELD(config, sideEffects), "None") &&
+                            !field_is(FIELD(config, sideEffects), "NoneOnDryRun"),
+        .is_exact = field_is(FIELD(config, matchPolicy), "Exact"),
+        .runs_again = field_is(FIELD(config, reinvocationPolicy), "IfNeeded"),
         .mutates = mutates,
         .wants_beta = hook_wants_beta(config)};
-    err = hook_read_selector(config, "namespaceSelector", &hook->namespaces);
+    err = hook_read_selector(FIELD(config, namespaceSelector), &hook->namespaces);
     if (err != 0) {
         return err;
     }
-    err = hook_read_selector(config, "objectSelector", &hook->objects);
+    err = hook_read_selector(FIELD(config, objectSelector), &hook->objects);
     if (err != 0) {
         kube_label_selector_fini(&hook->namespaces);
     }
@@ -103,7 +106,7 @@ int kube_hooks_add(struct kube_hooks *hooks, struct kvs_view json)
     hooks->items = items;
     it = yyjson_mut_arr_iter_with(list);
     while (err == 0 && (config = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        err = hook_read(&items[hooks->n], config,
+        err = hook_read(&items[hooks->n], JSON_AS(admissionregistrationv1_mutating_webhook, config),
                         kube_json_is(root, "kind", "MutatingWebhookConfiguration"));
         hooks->n += err == 0;
     }
@@ -126,10 +129,10 @@ void kube_hooks_clear(struct kube_hooks *hooks)
 
 /* ---- rules ----------------------------------------------------------------------------------- */
 
-static bool rule_lists(yyjson_mut_val *rule, const char *member, const char *text)
+static bool rule_lists(struct field_text_items list, const char *text)
 {
-    JSON_EACH(value, kube_json_get(rule, member)) {
-        if (yyjson_mut_equals_str(value, "*") || yyjson_mut_equals_str(value, text)) {
+    ITEMS_EACH(value, list) {
+        if (field_is(value, "*") || field_is(value, text)) {
             return true;
         }
     }
@@ -152,32 +155,28 @@ static bool resource_fits(struct kvs_view wanted, const char *plural, const char
            (view_equal_str(second, "*") || view_equal_str(second, sub));
 }
 
-static bool rule_has_resource(yyjson_mut_val *rule, const char *plural, const char *sub)
+static bool rule_has_resource(struct field_text_items list, const char *plural, const char *sub)
 {
-    JSON_EACH(value, kube_json_get(rule, "resources")) {
-        if (resource_fits(kube_json_str(value), plural, sub)) {
+    ITEMS_EACH(value, list) {
+        if (resource_fits(field_text(value), plural, sub)) {
             return true;
         }
     }
     return false;
 }
 
-static bool rule_has_name(yyjson_mut_val *rule, struct kvs_view name)
+static bool rule_has_name(struct field_text_items names, struct kvs_view name)
 {
-    yyjson_mut_val *names = kube_json_get(rule, "resourceNames");
-
-    JSON_EACH(value, names) {
-        if (view_equal(kube_json_str(value), name)) {
+    ITEMS_EACH(value, names) {
+        if (view_equal(field_text(value), name)) {
             return true;
         }
     }
-    return yyjson_mut_arr_size(names) == 0;
+    return yyjson_mut_arr_size(names.json) == 0;
 }
 
-static bool rule_has_scope(yyjson_mut_val *rule, bool namespaced)
+static bool rule_has_scope(struct kvs_view scope, bool namespaced)
 {
-    struct kvs_view scope = kube_json_get_str(rule, "scope");
-
     return scope.len == 0 || view_equal_str(scope, "*") ||
            view_equal_str(scope, namespaced ? "Namespaced" : "Cluster");
 }
@@ -186,12 +185,17 @@ static bool hook_has_rule(const struct kube_hook *hook,
                           const struct kube_hook_request *request,
                           const struct kube_resource *r)
 {
-    JSON_EACH(rule, kube_json_get(hook->config, "rules")) {
-        if (rule_lists(rule, "operations", kube_hook_operation_name(request->operation)) &&
-            rule_lists(rule, "apiGroups", r->group) &&
-            rule_lists(rule, "apiVersions", r->version) && rule_has_scope(rule, r->namespaced) &&
-            rule_has_resource(rule, r->plural, request->subresource) &&
-            rule_has_name(rule, request->name)) {
+    /* The rules of admission policies come here too, and may also have names. */
+    struct admissionregistrationv1_named_rule_with_operations_items rules = {
+        .json = FIELD(JSON_AS(admissionregistrationv1_mutating_webhook, hook->config), rules).json};
+
+    ITEMS_EACH(rule, rules) {
+        if (rule_lists(FIELD(rule, operations), kube_hook_operation_name(request->operation)) &&
+            rule_lists(FIELD(rule, apiGroups), r->group) &&
+            rule_lists(FIELD(rule, apiVersions), r->version) &&
+            rule_has_scope(FIELD_TEXT(rule, scope), r->namespaced) &&
+            rule_has_resource(FIELD(rule, resources), r->plural, request->subresource) &&
+            rule_has_name(FIELD(rule, resourceNames), request->name)) {
             return true;
         }
     }
@@ -244,11 +248,6 @@ bool kube_hook_shape_of(const struct kube_hook_request *request,
 
 /* ---- selectors ------------------------------------------------------------------------------- */
 
-static yyjson_mut_val *labels_of(yyjson_mut_val *object)
-{
-    return kube_json_get(kube_json_get(object, "metadata"), "labels");
-}
-
 /* A namespace is selected by its own labels. Other cluster-scoped objects are always selected. */
 static bool hook_selects_namespace(const struct kube_hook *hook,
                                    const struct kube_hook_request *request)
@@ -264,7 +263,7 @@ static bool hook_selects_namespace(const struct kube_hook *hook,
     return request->resource->id != KUBE_RES_NAMESPACE ||
            kube_label_selector_matches(
                &hook->namespaces,
-               labels_of(request->object != NULL ? request->object : request->old));
+               kube_meta_labels(request->object != NULL ? request->object : request->old));
 }
 
 static bool hook_selects_object(const struct kube_hook *hook,
@@ -272,9 +271,9 @@ static bool hook_selects_object(const struct kube_hook *hook,
 {
     return kube_label_selector_is_everything(&hook->objects) ||
            (request->object != NULL &&
-            kube_label_selector_matches(&hook->objects, labels_of(request->object))) ||
+            kube_label_selector_matches(&hook->objects, kube_meta_labels(request->object))) ||
            (request->old != NULL &&
-            kube_label_selector_matches(&hook->objects, labels_of(request->old)));
+            kube_label_selector_matches(&hook->objects, kube_meta_labels(request->old)));
 }
 
 bool kube_hook_matches(const struct kube_hook *hook,

@@ -4,6 +4,7 @@
 
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/object/json/fields.h"
 
 static const char safe[] =
     "kernel.shm_rmid_forced,net.ipv4.ip_local_port_range,net.ipv4.ip_local_reserved_ports,"
@@ -75,10 +76,9 @@ int kubelet_sysctls_check(const char *unsafe, struct buf *why)
 }
 
 static bool
-is_allowed(const char *unsafe, yyjson_mut_val *spec, struct kvs_view name, struct buf *why)
+is_allowed(const char *unsafe, struct corev1_pod_spec spec, struct kvs_view name, struct buf *why)
 {
     const char *namespace = namespace_of(name);
-    const char *shared = NULL;
 
     buf_append_str(why, "forbidden sysctl: ");
     buf_append_json(why, name);
@@ -86,8 +86,8 @@ is_allowed(const char *unsafe, yyjson_mut_val *spec, struct kvs_view name, struc
         buf_append_str(why, " not allowlisted");
         return false;
     }
-    shared = strcmp(namespace, "net") == 0 ? "hostNetwork" : "hostIPC";
-    if (kube_json_get_bool(spec, shared)) {
+    if (strcmp(namespace, "net") == 0 ? FIELD_IS_TRUE(spec, hostNetwork)
+                                      : FIELD_IS_TRUE(spec, hostIPC)) {
         buf_printf(why, " not allowed with host %s enabled", namespace);
         return false;
     }
@@ -111,14 +111,13 @@ struct kvs_view kubelet_sysctl_with_dots(struct kvs_view name, char to[256])
 
 bool kubelet_sysctls_allow(const char *unsafe, yyjson_mut_val *pod, struct buf *why)
 {
-    yyjson_mut_val *spec = kube_json_get(pod, "spec");
-    yyjson_mut_val *list = kube_json_get(kube_json_get(spec, "securityContext"), "sysctls");
+    struct corev1_pod_spec spec = FIELD(JSON_AS(corev1_pod, pod), spec);
 
-    JSON_EACH(item, list) {
+    FIELD_EACH(item, spec, securityContext, sysctls) {
         char name[256];
 
-        if (!is_allowed(unsafe, spec,
-                        kubelet_sysctl_with_dots(kube_json_get_str(item, "name"), name), why)) {
+        if (!is_allowed(unsafe, spec, kubelet_sysctl_with_dots(FIELD_TEXT(item, name), name),
+                        why)) {
             return false;
         }
     }

@@ -1,14 +1,15 @@
 #include "kube/node/kubelet/cri/security.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/arena.h"
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/node/kubelet/pod/nul.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/pod/containers.h"
 
 #define APPARMOR_ANNOTATION "container.apparmor.security.beta.kubernetes.io/"
 #define LOCALHOST           "localhost/"
@@ -30,8 +31,8 @@ static const char *readonly[] = {"/proc/bus", "/proc/fs", "/proc/irq", "/proc/sy
 /* A security context under construction, with the messages that it points to. */
 struct making {
     const struct cri_confinement *node;
-    yyjson_mut_val *pod;
-    yyjson_mut_val *container; /* NULL: the sandbox */
+    struct corev1_pod pod;
+    struct corev1_container container; /* absent: the sandbox */
     struct arena *arena;
     struct kvs_error *error;
     int err;
@@ -46,63 +47,28 @@ struct making {
 
 /* --- settings --------------------------------------------------------------------------------- */
 
-static const char *text_of(yyjson_mut_val *object, const char *name)
+#define TEXT_OF(...) cri_text(FIELD_TEXT(__VA_ARGS__).data)
+
+#define OF_POD(m, name) FIELD((m)->pod, spec, securityContext, name)
+
+/* The container's, else the pod's. */
+#define SETTING(m, name)                                                                           \
+    (FIELD_IS_SET((m)->container, securityContext, name)                                           \
+         ? FIELD((m)->container, securityContext, name)                                            \
+         : OF_POD(m, name))
+
+static Cri__Int64Value *number_of(struct field_int value, Cri__Int64Value *to)
 {
-    return cri_text(kube_json_get_str(object, name).data);
+    to->value = field_int(value, 0);
+    return kube_json_is_set(value.json) ? to : NULL;
 }
 
-static yyjson_mut_val *of_pod(const struct making *m, const char *name)
+static const char **texts_of(struct making *m, struct field_text_items list, size_t *ret_n)
 {
-    return kube_json_get(kube_json_get(kube_json_get(m->pod, "spec"), "securityContext"), name);
-}
+    const char **items = arena_calloc(m->arena, yyjson_mut_arr_size(list.json), sizeof *items);
 
-/* The container's, else the pod's; NULL: neither sets it. */
-static yyjson_mut_val *setting(const struct making *m, const char *name)
-{
-    yyjson_mut_val *value = kube_json_get(kube_json_get(m->container, "securityContext"), name);
-
-    if (!kube_json_is_set(value)) {
-        value = of_pod(m, name);
-    }
-    return kube_json_is_set(value) ? value : NULL;
-}
-
-static void KVS_PRINTF(2, 3) refuse(struct making *m, const char *format, ...)
-{
-    va_list args;
-
-    va_start(args, format);
-    (void)vsnprintf(m->error->msg, sizeof m->error->msg, format, args);
-    va_end(args);
-    m->err = KVS_E_INVALID;
-}
-
-static void *allocate(struct making *m, size_t n, size_t size)
-{
-    void *items = arena_calloc(m->arena, n, size);
-
-    if (items == NULL) {
-        m->err = KVS_E_NOMEM;
-    }
-    return items;
-}
-
-static Cri__Int64Value *number_of(const struct making *m, const char *name, Cri__Int64Value *to)
-{
-    yyjson_mut_val *value = setting(m, name);
-
-    to->value = yyjson_mut_get_sint(value);
-    return value != NULL ? to : NULL;
-}
-
-static const char **texts_of(struct making *m, yyjson_mut_val *list, size_t *ret_n)
-{
-    const char **items = allocate(m, yyjson_mut_arr_size(list), sizeof *items);
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
-
-    while (items != NULL && (item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        items[(*ret_n)++] = yyjson_mut_get_str(item);
+    ITEMS_EACH(item, list) {
+        items[(*ret_n)++] = field_text(item).data;
     }
     return items;
 }
@@ -111,19 +77,18 @@ static const char **texts_of(struct making *m, yyjson_mut_val *list, size_t *ret
 
 static int64_t *groups_of(struct making *m, size_t *ret_n)
 {
-    yyjson_mut_val *more = of_pod(m, "supplementalGroups");
-    yyjson_mut_val *group = of_pod(m, "fsGroup");
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(more);
-    int64_t *groups =
-        allocate(m, yyjson_mut_arr_size(more) + 1 + m->node->n_volume_groups, sizeof *groups);
+    struct field_int_items more = OF_POD(m, supplementalGroups);
+    struct field_int fs_group = OF_POD(m, fsGroup);
+    int64_t *groups = arena_calloc(
+        m->arena, yyjson_mut_arr_size(more.json) + 1 + m->node->n_volume_groups, sizeof *groups);
 
-    if (groups != NULL && kube_json_is_set(group)) {
-        groups[(*ret_n)++] = yyjson_mut_get_sint(group);
+    if (kube_json_is_set(fs_group.json)) {
+        groups[(*ret_n)++] = field_int(fs_group, 0);
     }
-    while (groups != NULL && (group = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        groups[(*ret_n)++] = yyjson_mut_get_sint(group);
+    ITEMS_EACH(group, more) {
+        groups[(*ret_n)++] = field_int(group, 0);
     }
-    for (size_t i = 0; groups != NULL && i < m->node->n_volume_groups; i++) {
+    for (size_t i = 0; i < m->node->n_volume_groups; i++) {
         size_t at = 0;
 
         while (at < *ret_n && groups[at] != m->node->volume_groups[i]) {
@@ -138,33 +103,36 @@ static int64_t *groups_of(struct making *m, size_t *ret_n)
 
 static Cri__SupplementalGroupsPolicy groups_policy_of(struct making *m)
 {
-    if (!view_equal_str(kube_json_str(of_pod(m, "supplementalGroupsPolicy")), "Strict")) {
+    if (!field_is(OF_POD(m, supplementalGroupsPolicy), "Strict")) {
         return CRI__SUPPLEMENTAL_GROUPS_POLICY__Merge;
     }
     if (!m->node->strict_groups) {
-        refuse(m, "supplementalGroupsPolicy Strict is not supported by the container runtime");
+        m->err =
+            error_set(m->error, KVS_E_INVALID,
+                      "supplementalGroupsPolicy Strict is not supported by the container runtime");
     }
     return CRI__SUPPLEMENTAL_GROUPS_POLICY__Strict;
 }
 
 static Cri__NamespaceOption *namespaces_of(struct making *m)
 {
-    yyjson_mut_val *spec = kube_json_get(m->pod, "spec");
+    struct corev1_pod_spec spec = FIELD(m->pod, spec);
     Cri__NamespaceOption *to = &m->namespaces; /* zero is the pod's namespace */
 
     to->userns_options = m->node->users;
-    if (yyjson_mut_is_false(kube_json_get(spec, "hostUsers")) && to->userns_options == NULL) {
-        refuse(m, "spec.hostUsers is false, but user namespaces are not available");
+    if (FIELD_IS_FALSE(spec, hostUsers) && to->userns_options == NULL) {
+        m->err = error_set(m->error, KVS_E_INVALID,
+                           "spec.hostUsers is false, but user namespaces are not available");
     }
-    if (kube_json_get_bool(spec, "hostNetwork")) {
+    if (FIELD_IS_TRUE(spec, hostNetwork)) {
         to->network = CRI__NAMESPACE_MODE__NODE;
     }
-    if (kube_json_get_bool(spec, "hostIPC")) {
+    if (FIELD_IS_TRUE(spec, hostIPC)) {
         to->ipc = CRI__NAMESPACE_MODE__NODE;
     }
-    if (kube_json_get_bool(spec, "hostPID")) {
+    if (FIELD_IS_TRUE(spec, hostPID)) {
         to->pid = CRI__NAMESPACE_MODE__NODE;
-    } else if (!kube_json_get_bool(spec, "shareProcessNamespace")) {
+    } else if (!FIELD_IS_TRUE(spec, shareProcessNamespace)) {
         to->pid = CRI__NAMESPACE_MODE__CONTAINER;
     }
     return to;
@@ -172,38 +140,16 @@ static Cri__NamespaceOption *namespaces_of(struct making *m)
 
 static Cri__SELinuxOption *selinux_of(struct making *m)
 {
-    yyjson_mut_val *options = setting(m, "seLinuxOptions");
+    struct corev1_se_linux_options options = SETTING(m, seLinuxOptions);
 
-    m->selinux = (Cri__SELinuxOption){.user = text_of(options, "user"),
-                                      .role = text_of(options, "role"),
-                                      .type = text_of(options, "type"),
-                                      .level = text_of(options, "level")};
-    return options != NULL ? &m->selinux : NULL;
+    m->selinux = (Cri__SELinuxOption){.user = TEXT_OF(options, user),
+                                      .role = TEXT_OF(options, role),
+                                      .type = TEXT_OF(options, type),
+                                      .level = TEXT_OF(options, level)};
+    return kube_json_is_set(options.json) ? &m->selinux : NULL;
 }
 
 /* --- sandboxes -------------------------------------------------------------------------------- */
-
-static bool any_container(yyjson_mut_val *pod,
-                          bool (*is)(yyjson_mut_val *pod, yyjson_mut_val *container))
-{
-    static const char *const lists[] = {"initContainers", "containers", "ephemeralContainers"};
-    yyjson_mut_val *spec = kube_json_get(pod, "spec");
-
-    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        JSON_EACH(container, kube_json_get(spec, lists[i])) {
-            if (is(pod, container)) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-static bool is_privileged(yyjson_mut_val *pod, yyjson_mut_val *container)
-{
-    (void)pod;
-    return kube_json_get_bool(kube_json_get(container, "securityContext"), "privileged");
-}
 
 int cri_sandbox_security(const struct cri_confinement *node,
                          yyjson_mut_val *pod,
@@ -214,18 +160,18 @@ int cri_sandbox_security(const struct cri_confinement *node,
     struct making *m = arena_alloc(arena, sizeof *m);
     Cri__LinuxSandboxSecurityContext *to = arena_calloc(arena, 1, sizeof *to);
 
-    if (m == NULL || to == NULL) {
-        return KVS_E_NOMEM;
+    *m = (struct making){.node = node, .pod.json = pod, .arena = arena, .error = error};
+    POD_EACH_CONTAINER(container, FIELD(m->pod, spec)) {
+        to->privileged |= FIELD_IS_TRUE(container, securityContext, privileged);
     }
-    *m = (struct making){.node = node, .pod = pod, .arena = arena, .error = error};
-    to->privileged = any_container(pod, is_privileged);
     to->namespace_options = namespaces_of(m);
     to->selinux_options = selinux_of(m);
     to->supplemental_groups = groups_of(m, &to->n_supplemental_groups);
     to->supplemental_groups_policy = groups_policy_of(m);
-    to->run_as_user = number_of(m, "runAsUser", &m->user);
+    to->run_as_user = number_of(SETTING(m, runAsUser), &m->user);
     /* Runtimes refuse a group without a user, and the user of the pause image is not known. */
-    to->run_as_group = to->run_as_user != NULL ? number_of(m, "runAsGroup", &m->group) : NULL;
+    to->run_as_group =
+        to->run_as_user != NULL ? number_of(SETTING(m, runAsGroup), &m->group) : NULL;
     m->seccomp.profile_type = CRI__PROFILE_TYPE__RuntimeDefault;
     to->seccomp = &m->seccomp;
     *ret = to;
@@ -234,12 +180,12 @@ int cri_sandbox_security(const struct cri_confinement *node,
 
 /* --- profiles --------------------------------------------------------------------------------- */
 
-static Cri__ProfileType profile_type_of(yyjson_mut_val *profile)
+static Cri__ProfileType profile_type_of(struct field_text type)
 {
-    if (kube_json_is(profile, "type", "Unconfined")) {
+    if (field_is(type, "Unconfined")) {
         return CRI__PROFILE_TYPE__Unconfined;
     }
-    if (kube_json_is(profile, "type", "Localhost")) {
+    if (field_is(type, "Localhost")) {
         return CRI__PROFILE_TYPE__Localhost;
     }
     return CRI__PROFILE_TYPE__RuntimeDefault;
@@ -247,44 +193,36 @@ static Cri__ProfileType profile_type_of(yyjson_mut_val *profile)
 
 static Cri__SecurityProfile *seccomp_of(struct making *m)
 {
-    yyjson_mut_val *profile = setting(m, "seccompProfile");
+    struct corev1_seccomp_profile profile = SETTING(m, seccompProfile);
     Cri__SecurityProfile *to = &m->seccomp;
 
-    to->profile_type = profile_type_of(profile);
-    if (profile == NULL && !m->node->seccomp_default) {
+    to->profile_type = profile_type_of(FIELD(profile, type));
+    if (!kube_json_is_set(profile.json) && !m->node->seccomp_default) {
         to->profile_type = CRI__PROFILE_TYPE__Unconfined;
     }
     if (to->profile_type == CRI__PROFILE_TYPE__Localhost) {
         to->localhost_ref = arena_printf(m->arena, "%s/seccomp/%s", m->node->root_dir,
-                                         text_of(profile, "localhostProfile"))
+                                         TEXT_OF(profile, localhostProfile))
                                 .data;
-        if (to->localhost_ref == NULL) {
-            m->err = KVS_E_NOMEM;
-        }
     }
     return to;
 }
 
 /* The container's field takes precedence, then its annotation, then the pod's field. `ret_name` is
  * the name of a Localhost profile. False if none is set. */
-static bool find_apparmor(yyjson_mut_val *pod,
-                          yyjson_mut_val *container,
-                          Cri__ProfileType *ret_type,
-                          struct kvs_view *ret_name)
+static bool
+find_apparmor(const struct making *m, Cri__ProfileType *ret_type, struct kvs_view *ret_name)
 {
-    yyjson_mut_val *own =
-        kube_json_get(kube_json_get(container, "securityContext"), "appArmorProfile");
-    yyjson_mut_val *profile =
-        setting(&(struct making){.pod = pod, .container = container}, "appArmorProfile");
+    struct corev1_app_armor_profile profile = SETTING(m, appArmorProfile);
     char key[sizeof APPARMOR_ANNOTATION + 64];
     struct kvs_view text;
 
-    (void)snprintf(key, sizeof key, APPARMOR_ANNOTATION "%s", text_of(container, "name"));
-    text = kube_json_get_str(kube_meta_annotations(pod), key);
-    if (kube_json_is_set(own) || text.len == 0) {
-        *ret_type = profile_type_of(profile);
-        *ret_name = kube_json_get_str(profile, "localhostProfile");
-        return profile != NULL;
+    (void)snprintf(key, sizeof key, APPARMOR_ANNOTATION "%s", TEXT_OF(m->container, name));
+    text = kube_json_get_str(kube_meta_annotations(m->pod.json), key);
+    if (FIELD_IS_SET(m->container, securityContext, appArmorProfile) || text.len == 0) {
+        *ret_type = profile_type_of(FIELD(profile, type));
+        *ret_name = FIELD_TEXT(profile, localhostProfile);
+        return kube_json_is_set(profile.json);
     }
     *ret_name = view_str("");
     if (strncmp(text.data, LOCALHOST, strlen(LOCALHOST)) == 0) {
@@ -299,17 +237,19 @@ static bool find_apparmor(yyjson_mut_val *pod,
     return true;
 }
 
-static bool needs_apparmor(yyjson_mut_val *pod, yyjson_mut_val *container)
+bool cri_needs_apparmor(yyjson_mut_val *pod)
 {
+    struct making m = {.pod.json = pod};
     Cri__ProfileType type;
     struct kvs_view name;
 
-    return find_apparmor(pod, container, &type, &name) && type != CRI__PROFILE_TYPE__Unconfined;
-}
-
-bool cri_needs_apparmor(yyjson_mut_val *pod)
-{
-    return any_container(pod, needs_apparmor);
+    POD_EACH_CONTAINER(container, FIELD(m.pod, spec)) {
+        m.container = container;
+        if (find_apparmor(&m, &type, &name) && type != CRI__PROFILE_TYPE__Unconfined) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Some runtimes read only the deprecated text, `apparmor_profile`. */
@@ -317,24 +257,23 @@ static void take_apparmor(struct making *m, Cri__LinuxContainerSecurityContext *
 {
     struct kvs_view name;
 
-    if (!find_apparmor(m->pod, m->container, &m->apparmor.profile_type, &name)) {
+    if (!find_apparmor(m, &m->apparmor.profile_type, &name)) {
         return;
     }
     to->apparmor = &m->apparmor;
     if (m->apparmor.profile_type == CRI__PROFILE_TYPE__Unconfined) {
         to->apparmor_profile = "unconfined";
     } else if (!m->node->apparmor) {
-        refuse(m, CRI_NO_APPARMOR);
+        m->err = error_set(m->error, KVS_E_INVALID, CRI_NO_APPARMOR);
     } else if (m->apparmor.profile_type == CRI__PROFILE_TYPE__RuntimeDefault) {
         to->apparmor_profile = "runtime/default";
     } else if (name.len == 0 || kubelet_has_nul(name)) {
-        refuse(m, "Cannot enforce AppArmor: the profile's name is empty or contains a NUL byte");
+        m->err = error_set(
+            m->error, KVS_E_INVALID,
+            "Cannot enforce AppArmor: the profile's name is empty or contains a NUL byte");
     } else {
         m->apparmor.localhost_ref = name.data;
         to->apparmor_profile = arena_printf(m->arena, LOCALHOST "%s", (const char *)name.data).data;
-        if (to->apparmor_profile == NULL) {
-            m->err = KVS_E_NOMEM;
-        }
     }
 }
 
@@ -342,16 +281,13 @@ static void take_apparmor(struct making *m, Cri__LinuxContainerSecurityContext *
 
 static void check_mounts(struct making *m)
 {
-    yyjson_mut_arr_iter iter =
-        yyjson_mut_arr_iter_with(kube_json_get(m->container, "volumeMounts"));
-    yyjson_mut_val *mount;
-
-    while (!m->node->recursive_mounts && (mount = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        if (kube_json_is(mount, "recursiveReadOnly", "Enabled")) {
-            refuse(m,
-                   "failed to resolve recursive read-only mode: volume \"%s\" requested recursive "
-                   "read-only mode, but it is not supported by the runtime",
-                   text_of(mount, "name"));
+    FIELD_EACH(mount, m->container, volumeMounts) {
+        if (!m->node->recursive_mounts && field_is(FIELD(mount, recursiveReadOnly), "Enabled")) {
+            m->err = error_set(
+                m->error, KVS_E_INVALID,
+                "failed to resolve recursive read-only mode: volume \"%s\" requested recursive "
+                "read-only mode, but it is not supported by the runtime",
+                TEXT_OF(mount, name));
         }
     }
 }
@@ -360,8 +296,8 @@ static void check_mounts(struct making *m)
 static void
 take_user(struct making *m, const Cri__Image *image, Cri__LinuxContainerSecurityContext *to)
 {
-    to->run_as_user = number_of(m, "runAsUser", &m->user);
-    to->run_as_group = number_of(m, "runAsGroup", &m->group);
+    to->run_as_user = number_of(SETTING(m, runAsUser), &m->user);
+    to->run_as_group = number_of(SETTING(m, runAsGroup), &m->group);
     if (to->run_as_user != NULL) {
         return;
     }
@@ -377,7 +313,7 @@ static void check_non_root(struct making *m, const Cri__LinuxContainerSecurityCo
 {
     char why[200];
 
-    if (!yyjson_mut_is_true(setting(m, "runAsNonRoot")) ||
+    if (!field_is_true(SETTING(m, runAsNonRoot)) ||
         (c->run_as_user != NULL && c->run_as_user->value != 0)) {
         return;
     }
@@ -388,23 +324,23 @@ static void check_non_root(struct making *m, const Cri__LinuxContainerSecurityCo
                        c->run_as_username);
     } else {
         (void)snprintf(why, sizeof why, "%s",
-                       setting(m, "runAsUser") != NULL
+                       kube_json_is_set(SETTING(m, runAsUser).json)
                            ? "container's runAsUser breaks non-root policy"
                            : "container has runAsNonRoot and image will run as root");
     }
-    refuse(m, "%s (pod: \"%s_%s(%s)\", container: %s)", why,
-           (const char *)kube_meta_name(m->pod).data,
-           (const char *)kube_meta_namespace(m->pod).data, (const char *)kube_meta_uid(m->pod).data,
-           text_of(m->container, "name"));
+    m->err = error_set(m->error, KVS_E_INVALID, "%s (pod: \"%s_%s(%s)\", container: %s)", why,
+                       (const char *)kube_meta_name(m->pod.json).data,
+                       (const char *)kube_meta_namespace(m->pod.json).data,
+                       (const char *)kube_meta_uid(m->pod.json).data, TEXT_OF(m->container, name));
 }
 
-static Cri__Capability *capabilities_of(struct making *m, yyjson_mut_val *lists)
+static Cri__Capability *capabilities_of(struct making *m, struct corev1_capabilities lists)
 {
     Cri__Capability *to = &m->capabilities;
 
-    to->add_capabilities = texts_of(m, kube_json_get(lists, "add"), &to->n_add_capabilities);
-    to->drop_capabilities = texts_of(m, kube_json_get(lists, "drop"), &to->n_drop_capabilities);
-    return kube_json_is_set(lists) ? to : NULL;
+    to->add_capabilities = texts_of(m, FIELD(lists, add), &to->n_add_capabilities);
+    to->drop_capabilities = texts_of(m, FIELD(lists, drop), &to->n_drop_capabilities);
+    return kube_json_is_set(lists.json) ? to : NULL;
 }
 
 int cri_container_security(const struct cri_confinement *node,
@@ -415,26 +351,24 @@ int cri_container_security(const struct cri_confinement *node,
                            Cri__LinuxContainerSecurityContext **ret,
                            struct kvs_error *error)
 {
-    yyjson_mut_val *context = kube_json_get(container, "securityContext");
+    struct corev1_security_context context =
+        FIELD(JSON_AS(corev1_container, container), securityContext);
     struct making *m = arena_alloc(arena, sizeof *m);
     Cri__LinuxContainerSecurityContext *to = arena_calloc(arena, 1, sizeof *to);
 
-    if (m == NULL || to == NULL) {
-        return KVS_E_NOMEM;
-    }
     *m = (struct making){
-        .node = node, .pod = pod, .container = container, .arena = arena, .error = error};
-    to->privileged = is_privileged(pod, container);
-    to->readonly_rootfs = kube_json_get_bool(context, "readOnlyRootFilesystem");
-    to->no_new_privs = yyjson_mut_is_false(kube_json_get(context, "allowPrivilegeEscalation"));
-    to->capabilities = capabilities_of(m, kube_json_get(context, "capabilities"));
+        .node = node, .pod.json = pod, .container.json = container, .arena = arena, .error = error};
+    to->privileged = FIELD_IS_TRUE(context, privileged);
+    to->readonly_rootfs = FIELD_IS_TRUE(context, readOnlyRootFilesystem);
+    to->no_new_privs = FIELD_IS_FALSE(context, allowPrivilegeEscalation);
+    to->capabilities = capabilities_of(m, FIELD(context, capabilities));
     to->namespace_options = namespaces_of(m);
     to->selinux_options = selinux_of(m);
     to->supplemental_groups = groups_of(m, &to->n_supplemental_groups);
     to->supplemental_groups_policy = groups_policy_of(m);
     to->seccomp = seccomp_of(m);
     /* Runtimes skip these for privileged containers. No API server has validated a static pod. */
-    if (node->users == NULL || !kube_json_is(context, "procMount", "Unmasked")) {
+    if (node->users == NULL || !field_is(FIELD(context, procMount), "Unmasked")) {
         to->masked_paths = masked;
         to->n_masked_paths = ARRAY_LEN(masked);
         to->readonly_paths = readonly;
