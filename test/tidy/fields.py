@@ -16,7 +16,8 @@ READ_AS = {"kube_json_get_str": TEXT, "kube_json_is": TEXT, "edit_text": TEXT, "
 RETURN_THE_FIELD = ("kube_json_get", "yyjson_obj_get", "yyjson_mut_obj_get", "edit_object", "edit_list")
 TOKEN = re.compile(r'''"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[(){},;]''')
 # A function that takes an object, not a list, and then the name of one of its fields.
-ACCESSOR = re.compile(r"\b(\w+)\(([^()]*?)yyjson_(?:mut_)?val \*(?!list|items|entries)\w+,\s*const char \*(?:name|field|member|list)\b")
+ACCESSOR = re.compile(r"\b(\w+)\(([^()]*?)yyjson_(?:mut_)?val \*(?!list|items|entries)\w+,"
+                      r"\s*const char \*(?:name|field|member|list)\b")
 
 
 def read_schema(text):
