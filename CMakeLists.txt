@@ -59,3 +59,8 @@ foreach(target ${programs} kvstored kvctl kvstore kvstore_static kvsbench)
     add_dependencies(programs ${target})
   endif()
 endforeach()
+
+# `make run`: what `keelson start` can run, and the two commands.
+list(FILTER programs EXCLUDE REGEX "bench$|^cloud-")
+add_custom_target(cluster-programs)
+add_dependencies(cluster-programs ${programs} kvstored kvctl)

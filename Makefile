@@ -6,27 +6,38 @@ BUILD := build
 # What generators write stays as they write it.
 SOURCES = $(shell git ls-files --cached --others --exclude-standard '*.c' '*.h' ':!proto')
 
-.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance envtest kubectl-tests etcd-tests clients nemesis damage manifests node node-kills postgres vm ipvs wireguard mixed peers compare kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million imports
+# Configures a preset. After the first time Ninja does that itself, unless presets, packages or the commit have changed.
+configure = log=$(BUILD)/$1/cmake.log; \
+	[ -e $$log ] && [ -z "$$(find CMakePresets.json $(wildcard /var/lib/dpkg/status .git/logs/HEAD) -newer $$log)" ] || \
+	{ mkdir -p $(BUILD)/$1 && cmake --preset $1 >$$log 2>&1 || { cat $$log; rm $$log; exit 1; }; }
 
-help: ## list these targets
-	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
+.PHONY: $(shell sed -n 's/^\([a-z0-9-]*\):.*/\1/p' Makefile)
 
-run: build ## build and start a cluster with three store nodes on loopback; Ctrl-C stops it
+# Prints the targets that match a pattern, with their descriptions.
+describe = sed -En 's/^($1):.*\#\# /\1\t/p' Makefile | expand -t 22
+
+help:
+	@$(call describe,run|build|test|unit|test-all|coverage|lint|install|clean|help-all)
+
+run: quick ## build and start a cluster with three store nodes on loopback; Ctrl-C stops it
 	@$(BUILD)/bin/keelson start --foreground --nodes 3 --dir $(BUILD)/cluster
 
-run-store: build ## start a three-node store without Kubernetes or TLS; Ctrl-C stops it
+run-store: quick ## start a three-node store without Kubernetes or TLS; Ctrl-C stops it
 	@tools/run-cluster $(BUILD)/bin
 
-build: need-deps-build ## build optimised programs and libraries; the programs are in build/bin
-	@cmake --preset release >$(BUILD)/cmake-release.log 2>&1 || { cat $(BUILD)/cmake-release.log; exit 1; }
+quick: need-deps-build ## build what make run starts, with light optimisation; build/bin then leads to these programs
+	@$(call configure,quick)
+	@cmake --build --preset quick --target cluster-programs -j $(JOBS)
+	@ln -sfn quick/bin $(BUILD)/bin
+
+build: need-deps-build ## build programs and libraries with full optimisation; build/bin then leads to these programs
+	@$(call configure,release)
 	@cmake --build --preset release --target programs -j $(JOBS)
-	@mkdir -p $(BUILD) && ln -sfn release/bin $(BUILD)/bin
+	@ln -sfn release/bin $(BUILD)/bin
 
 dev: need-deps ## build with sanitizers and debug information; the programs are in build/dev/bin
-	@cmake --preset dev >$(BUILD)/cmake-dev.log 2>&1 || { cat $(BUILD)/cmake-dev.log; exit 1; }
+	@$(call configure,dev)
 	@cmake --build --preset dev -j $(JOBS)
-
-.PHONY: console console-test lint-console
 
 console: $(BUILD)/console/LICENSES.txt ## build the page of keelson dashboard in build/console (needs Node.js)
 
@@ -42,49 +53,63 @@ console-test: need-deps build console ## run all browser tests of the console, i
 lint-console: console/node_modules/.package-lock.json
 	@cd console && npm run --silent lint && echo "tsc, eslint, prettier: no findings"
 
-test: dev console ## run the test suite, with sanitizers
+test: dev ## run the quick tests, with sanitizers; root is needed only to install packages
+	@tools/run-tests $(BUILD)/dev $(JOBS) -L quick
+
+UNITS = $(basename $(notdir $(wildcard test/unit/test_$(NAME)*.c)))
+
+unit: need-deps ## build and run only the unit tests test/unit/test_NAME*.c: make unit NAME=kube_controllers_workloads
+	@$(call configure,dev)
+	@cmake --build --preset dev -j $(JOBS) --target $(or $(UNITS),$(error there is no test/unit/test_$(NAME)*.c))
+	@ctest --test-dir $(BUILD)/dev/test/unit --output-on-failure --no-tests=error -j $$((4 * $(JOBS))) -R '^unit\.$(NAME)'
+
+test-all: dev console ## run the quick tests and those with containers, machines, packages and a browser (root)
 	@$(MAKE) --no-print-directory --keep-going -j2 suite released
 
+coverage: need-deps console ## run the tests of test-all; print the coverage of each module, and unreached functions (root)
+	@$(call configure,cov)
+	@cmake --build --preset cov -j $(JOBS)
+	@rm -rf $(BUILD)/cov/profiles && mkdir -m 777 $(BUILD)/cov/profiles
+	@tools/run-tests $(BUILD)/cov $(JOBS) -LE 'sabotage|tidy'; status=$$?; tools/coverage $(BUILD)/cov && exit $$status
+
 suite:
-	@ctest --test-dir $(BUILD)/dev --output-on-failure -j $(JOBS) --no-tests=error
+	@tools/run-tests $(BUILD)/dev $(JOBS)
 
 # In the gaps that tests leave, which wait for timers and processes. Optimising shows warnings that the other builds do
 # not, so the programs are compiled; with LTO, linking them would take longer than that, and no test runs them.
 released:
-	@cmake --preset release >$(BUILD)/cmake-release.log 2>&1 || { cat $(BUILD)/cmake-release.log; exit 1; }
+	@$(call configure,release)
 	@nice -n 19 ninja -C $(BUILD)/release -j $(JOBS) $$(ninja -C $(BUILD)/release -t inputs programs | grep '\.c\.o$$')
 	@nice -n 19 cmake --build --preset release -j $(JOBS) --target sim-2000
 
 # Without what looks for faults of logic in one thread, once more, in programs that have them.
 tsan: need-deps ## run most of the test suite under ThreadSanitizer
-	@cmake --preset tsan >$(BUILD)/cmake-tsan.log 2>&1 || { cat $(BUILD)/cmake-tsan.log; exit 1; }
+	@$(call configure,tsan)
 	@cmake --build --preset tsan -j $(JOBS)
-	@ctest --test-dir $(BUILD)/tsan --output-on-failure -j $(JOBS) --no-tests=error -LE 'sabotage|tidy'
+	@tools/run-tests $(BUILD)/tsan $(JOBS) -LE 'sabotage|tidy'
 
 memcheck: need-deps ## run the unit tests under valgrind
-	@cmake --preset memcheck >$(BUILD)/cmake-memcheck.log 2>&1 || { cat $(BUILD)/cmake-memcheck.log; exit 1; }
+	@$(call configure,memcheck)
 	@cmake --build --preset memcheck --target memcheck-programs -j $(JOBS)
 	@ctest --test-dir $(BUILD)/memcheck -C memcheck -L memcheck --output-on-failure -j $(JOBS) --no-tests=error
 
 growth: need-deps ## check that the API server's work grows linearly with the size of a request
-	@cmake --preset steps >$(BUILD)/cmake-steps.log 2>&1 || { cat $(BUILD)/cmake-steps.log; exit 1; }
+	@$(call configure,steps)
 	@cmake --build --preset steps --target kube-apiserver -j $(JOBS)
 	@test/growth/run --apiserver $(BUILD)/steps/bin/kube-apiserver
 
-.PHONY: cluster-sim cluster-sim-faults cluster-sim-coverage
-
 sim-program-%: need-deps
-	@cmake --preset sim >$(BUILD)/cmake-sim.log 2>&1 || { cat $(BUILD)/cmake-sim.log; exit 1; }
-	@cmake --build --preset sim --target $* -j $(JOBS)
+	@$(call configure,quick)
+	@cmake --build --preset quick --target $* -j $(JOBS)
 
 cluster-sim: sim-program-cluster_sim ## simulate whole clusters with faults: SEEDS (100000) seeds from FIRST (0) (slow)
-	@$(BUILD)/sim/test/cluster_sim --seeds $(or $(SEEDS),100000) --first $(or $(FIRST),0) --jobs $(JOBS)
+	@$(BUILD)/quick/test/cluster_sim --seeds $(or $(SEEDS),100000) --first $(or $(FIRST),0) --jobs $(JOBS)
 
 cluster-sim-faults: sim-program-cluster_sim_sabotaged ## check that the cluster simulator finds each deliberate fault
-	@test/sim/cluster/mutants run $(BUILD)/sim/test/cluster_sim_sabotaged
+	@test/sim/cluster/mutants run $(BUILD)/quick/test/cluster_sim_sabotaged
 
 cluster-sim-coverage: sim-program-cluster_sim_covered ## count the lines that SEEDS (2000) seeds of the cluster simulator reach
-	@test/sim/cluster/coverage $(BUILD)/sim $(or $(SEEDS),2000)
+	@test/sim/cluster/coverage $(BUILD)/quick $(or $(SEEDS),2000)
 
 oracle: dev ## simulate the Raft core 2,000 times each on our engine and on libraft
 	@cmake --build --preset dev --target oracle
@@ -119,8 +144,6 @@ clients: dev ## compare etcd and kvstored through unmodified etcd clients (slow)
 	@tools/etcd-clients $(BUILD)/clients
 	@test/clients/run --server $(BUILD)/dev/bin/kvstored --clients $(BUILD)/clients
 
-.PHONY: python-client
-
 python-client: build ## run the Python client's tests on keelson start: make python-client SUITE=FOLDER [PYTHON=PROGRAM] (root)
 	@test/python-client/run --bin $(BUILD)/bin --suite $(SUITE) $(addprefix --python=,$(PYTHON)) --report $(BUILD)/python-client
 
@@ -130,7 +153,7 @@ RELEASE ?= 4947dd1
 OLD ?= $(BUILD)/releases/keelson-$(RELEASE)
 
 nemesis: need-deps ## run the store under partitions, kills and full disks, and check its history; SECONDS (3600), SEED (random)
-	@cmake --preset release >$(BUILD)/cmake-release.log 2>&1 || { cat $(BUILD)/cmake-release.log; exit 1; }
+	@$(call configure,release)
 	@cmake --build --preset release --target kvstored skew -j $(JOBS)
 	@$(if $(filter file,$(origin OLD)),tools/earlier-release $(RELEASE) $(OLD))
 	@test/nemesis/run --server $(BUILD)/release/bin/kvstored --skew $(BUILD)/release/test/libskew.so --seconds $(SECONDS) \
@@ -139,7 +162,7 @@ nemesis: need-deps ## run the store under partitions, kills and full disks, and 
 CASES ?= 3000
 
 damage: need-deps ## corrupt the store's files and backups, and check the result; CASES (3000), first SEED (0)
-	@cmake --preset release >$(BUILD)/cmake-release.log 2>&1 || { cat $(BUILD)/cmake-release.log; exit 1; }
+	@$(call configure,release)
 	@cmake --build --preset release --target kvstored kvctl -j $(JOBS)
 	@test/damage/run --server $(BUILD)/release/bin/kvstored --cases $(CASES) $(addprefix --first=,$(SEED))
 
@@ -211,13 +234,11 @@ bench: build ## benchmark the store against etcd 3.5, then the control plane and
 	@bench/controllers --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(BENCH_REAL) $(BUILD)/bin
 	@bench/node --rounds $(ROUNDS) $(BENCH_REAL) $(BUILD)/bin || [ $$? = 77 ] # skipped without root or containerd
 
-.PHONY: full-scale
-
 full-scale: build need-deps ## check Kubernetes' scalability objectives with NODES (5000) simulated nodes; DIR keeps the cluster
 	@bench/full $(addprefix --nodes=,$(NODES)) $(addprefix --dir=,$(DIR)) $(BUILD)/bin
 
 fuzzers: need-deps
-	@cmake --preset fuzz >$(BUILD)/cmake-fuzz.log 2>&1 || { cat $(BUILD)/cmake-fuzz.log; exit 1; }
+	@$(call configure,fuzz)
 	@cmake --build --preset fuzz -j $(JOBS) --target fuzzers
 
 fuzz: fuzzers ## run all fuzz targets, or those in TARGETS="import auth", for FUZZ_SECONDS (30) each
@@ -229,18 +250,16 @@ format: ## run clang-format on all C files
 check-format:
 	@clang-format --dry-run -Werror $(SOURCES)
 
-lint: need-deps lint-console ## run clang-tidy, flake8, shellcheck and mypy on the files that tools/lint --list prints; check console/
-	@cmake --preset dev >$(BUILD)/cmake-dev.log 2>&1 || { cat $(BUILD)/cmake-dev.log; exit 1; }
+lint: need-deps lint-console ## run clang-tidy, flake8, shellcheck and mypy, and the console's linters
+	@$(call configure,dev)
 	@tools/lint --build $(BUILD)/dev --jobs $(JOBS)
 
 tidy: need-deps ## run clang-tidy on all C files of lib, server and client (slow)
-	@cmake --preset dev >$(BUILD)/cmake-dev.log
+	@$(call configure,dev)
 	@run-clang-tidy -quiet -p $(BUILD)/dev -j $(JOBS) "$(CURDIR)/(lib|server|client)/.*\.c$$"
 
 install: build ## install programs, library, headers and man pages in PREFIX (/usr/local)
 	@cmake --install $(BUILD)/release --prefix $${PREFIX:-/usr/local}
-
-.PHONY: combined
 
 combined: build ## build the servers as packages have them: one shared library, and launchers
 	@cmake --build --preset release --target combined -j $(JOBS)
@@ -253,8 +272,6 @@ packages: need-deps-packages combined console ## build Debian packages in build/
 NATIVE := $(if $(filter aarch64,$(shell uname -m)),arm64,amd64)
 FOREIGN = $(filter-out $(NATIVE),amd64 arm64)
 ARCH ?= amd64 arm64
-
-.PHONY: dist dist-test cross cross-test need-debian-12
 
 dist: need-debian-12 need-deps-packages console $(addprefix dist-programs-,$(ARCH)) ## build archives, packages and images in build/dist; ARCH (amd64 arm64)
 	@tools/dist $(ARCH)
@@ -273,7 +290,7 @@ sysroot-%:
 	@tools/debian-unpack $(BUILD)/$@ bookworm $* $$(tools/deps --libraries) libc6-dev libcmocka-dev containerd runc tzdata
 
 cross: need-debian-12 need-deps-cross sysroot-$(FOREIGN)
-	@cmake --preset cross >$(BUILD)/cmake-cross.log 2>&1 || { cat $(BUILD)/cmake-cross.log; exit 1; }
+	@$(call configure,cross)
 	@cmake --build --preset cross --target programs combined -j $(JOBS)
 
 cross-test: cross console ## run the unit tests and a cluster of the arm64 build under qemu (on arm64: of the amd64 build)
@@ -282,8 +299,6 @@ cross-test: cross console ## run the unit tests and a cluster of the arm64 build
 
 dist-test: need-deps ## install what make dist built on fresh Debian 12 and 13 machines, and run pods (root)
 	@test/install/dist $(BUILD)/dist
-
-.PHONY: cluster cluster-bench cluster-conformance cluster-packages
 
 # Where the next targets find packages and the archive; for those of `make dist`, DIST=build/dist.
 DIST ?= $(BUILD)/cluster-dist
@@ -311,3 +326,6 @@ imports: build ## import random histories from etcd 3.4 and 3.5, and compare eac
 
 clean: ## remove build/
 	rm -rf $(BUILD)
+
+help-all: ## list all targets
+	@$(call describe,[a-z-]+)

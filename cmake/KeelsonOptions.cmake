@@ -3,7 +3,7 @@ option(KVS_ASAN "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(KVS_TSAN "ThreadSanitizer" OFF)
 option(KVS_VALGRIND "To be run under valgrind: a smaller address space" OFF)
 option(KVS_FUZZ "libFuzzer targets (clang)" OFF)
-option(KVS_COVERAGE "gcov instrumentation" OFF)
+option(KVS_COVERAGE "Programs count the lines that they run, for tools/coverage (clang)" OFF)
 option(KVS_STEPS "Programs count their basic blocks, for test/growth" OFF)
 option(KVS_WERROR "Warnings are errors" OFF)
 option(KVS_HARDEN "Stack protector, fortify, RELRO" OFF)
@@ -50,8 +50,16 @@ if(KVS_STEPS)
   add_link_options(-Wl,--wrap=memmem,--wrap=memchr,--wrap=memmove,--wrap=memcpy,--wrap=strlen)
 endif()
 if(KVS_COVERAGE)
-  add_compile_options(--coverage)
-  add_link_options(--coverage)
+  # The counters are in a file that all processes of a program map, so a process that a test kills loses none.
+  add_compile_options(-fprofile-instr-generate=${PROJECT_BINARY_DIR}/profiles/%m%c.profraw -fcoverage-mapping
+    "SHELL:-mllvm -runtime-counter-relocation")
+  add_link_options(-fprofile-instr-generate)
+endif()
+
+# For the hundreds of test programs. lld takes less than half the time, but cannot read the objects of GCC's LTO.
+find_program(LLD ld.lld)
+if(LLD AND NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION AND NOT CMAKE_CROSSCOMPILING)
+  set(KVS_QUICK_LINKER -fuse-ld=lld)
 endif()
 
 # A build directory keeps its first choice: if ccache were taken up when it is installed, every command would change and run again.

@@ -6,7 +6,7 @@ if(TARGET kvs_rpc AND CMOCKA_FOUND)
   set_target_properties(test_codec_oracle PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
   add_test(NAME unit.codec_oracle COMMAND test_codec_oracle)
-  kvs_label_tests(unit 120 unit.codec_oracle)
+  kvs_label_tests("unit;quick" 120 unit.codec_oracle)
 endif()
 # Kubernetes' codec against upstream's golden objects, and its tables against their generator.
 if(TARGET kvs_kube)
@@ -17,6 +17,6 @@ if(TARGET kvs_kube)
   add_test(NAME unit.kube_golden COMMAND test_kube_golden)
   add_test(NAME unit.kube_schema_current
     COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/tools/kube-schema --check)
-  kvs_label_tests(unit 120 unit.kube_golden unit.kube_schema_current)
+  kvs_label_tests("unit;quick" 120 unit.kube_golden unit.kube_schema_current)
   set_tests_properties(unit.kube_golden unit.kube_schema_current PROPERTIES SKIP_RETURN_CODE 77)
 endif()

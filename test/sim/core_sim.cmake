@@ -36,7 +36,7 @@ add_test(NAME sim.core_random COMMAND core_sim --seeds ${lives})
 add_test(NAME sim.core_repeatable COMMAND core_sim --repeat 42)
 # A life of single-entry messages that settles slowly, but does.
 add_test(NAME sim.core_slow_settling COMMAND core_sim --seed 1033142)
-kvs_label_tests(sim 120 sim.core_random sim.core_repeatable sim.core_slow_settling)
+kvs_label_tests("sim;quick" 120 sim.core_random sim.core_repeatable sim.core_slow_settling)
 
 set(core_scenarios
   change-not-first-in-batch two-changes-rolled-back append-below-compaction
@@ -59,7 +59,7 @@ if(KVS_RAFT_CORE STREQUAL "libraft")
 endif()
 foreach(scenario ${core_scenarios})
   add_test(NAME sim.core_${scenario} COMMAND core_sim --scenario ${scenario})
-  kvs_label_tests(sim 60 sim.core_${scenario})
+  kvs_label_tests("sim;quick" 60 sim.core_${scenario})
 endforeach()
 
 if(TARGET core_sim_libraft)

@@ -19,7 +19,7 @@ endif()
 add_test(NAME sim.node_random COMMAND node_sim --seeds ${lives} --jobs 2)
 add_test(NAME sim.node_repeatable COMMAND node_sim --repeat 42)
 add_test(NAME sim.node_repeatable_with_damage COMMAND node_sim --repeat 41)
-kvs_label_tests(sim 180 sim.node_random sim.node_repeatable sim.node_repeatable_with_damage)
+kvs_label_tests("sim;quick" 180 sim.node_random sim.node_repeatable sim.node_repeatable_with_damage)
 
 # Lives that once failed. What a seed lives through changes with the code; what it showed has a unit
 # test as well (test_node_peers, test_replica_guests).
@@ -27,7 +27,7 @@ kvs_label_tests(sim 180 sim.node_random sim.node_repeatable sim.node_repeatable_
 #   20004         slept while the others were replaced: refused its leader
 foreach(seed 23638 20270 20004)
   add_test(NAME sim.node_seed_${seed} COMMAND node_sim --seed ${seed})
-  kvs_label_tests(sim 180 sim.node_seed_${seed})
+  kvs_label_tests("sim;quick" 180 sim.node_seed_${seed})
 endforeach()
 
 # --- sabotage ---
