@@ -1,4 +1,5 @@
 /* Input and output are files in memory, so that neither side ever waits for the other. */
+#include "base/error.h"
 #include "base/program.h"
 
 #include <errno.h>
@@ -58,13 +59,6 @@ static int program_spawn(struct program *p, const struct program_options *o)
     return err;
 }
 
-static int program_fail(const char *name, const char *why, struct kvs_error *error)
-{
-    error->code = KVS_E_INTERNAL;
-    (void)snprintf(error->msg, sizeof error->msg, "%s: %.200s", name, why);
-    return KVS_E_INTERNAL;
-}
-
 /* Waits for the end, and tells the program's first line of complaint. */
 static int program_wait(const char *name, pid_t pid, int complaints, struct kvs_error *error)
 {
@@ -74,7 +68,7 @@ static int program_wait(const char *name, pid_t pid, int complaints, struct kvs_
 
     while (waitpid(pid, &status, 0) < 0) {
         if (errno != EINTR) {
-            return program_fail(name, strerror(errno), error);
+            return error_set(error, KVS_E_INTERNAL, "%s: %s", name, strerror(errno));
         }
     }
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
@@ -88,7 +82,7 @@ static int program_wait(const char *name, pid_t pid, int complaints, struct kvs_
                        WIFEXITED(status) ? "exit status" : "signal",
                        WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
     }
-    return program_fail(name, text, error);
+    return error_set(error, KVS_E_INTERNAL, "%s: %s", name, text);
 }
 
 static void program_close(const struct program *p)
@@ -117,7 +111,7 @@ int program_start(struct program *p, const struct program_options *options, stru
         int why = program_spawn(p, options);
 
         if (why != 0) {
-            (void)program_fail(options->argv[0], strerror(why), error);
+            (void)error_set(error, KVS_E_INTERNAL, "%s: %s", options->argv[0], strerror(why));
             err = why == ENOENT ? KVS_E_NOT_FOUND : KVS_E_INTERNAL;
         }
     }

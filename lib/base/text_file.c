@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/utf8.h"
 
 enum { READ_BYTES = 4096 };
@@ -60,11 +61,7 @@ bool text_decode(struct buf *text)
 
 static int text_fail(struct kvs_error *error, int code, const char *path, const char *why)
 {
-    if (error != NULL) {
-        error->code = code;
-        (void)snprintf(error->msg, sizeof error->msg, "%.150s: %s", path, why);
-    }
-    return code;
+    return error_set(error, code, "%s: %s", path, why);
 }
 
 int text_file_read(const char *path, size_t bytes_max, struct buf *to, struct kvs_error *error)

@@ -1,23 +1,18 @@
 #include "yaml/events.h"
 
 #include <stdbool.h>
-#include <stdio.h>
 #include <string.h>
+
+#include "base/error.h"
 
 enum { DIRECTIVES_MAX = 32, TAG_PREFIX_MAX = 256 };
 
 int yaml_events_fail(struct kvs_error *error, int code, size_t line, const char *text)
 {
-    if (error == NULL) {
-        return code;
-    }
-    error->code = code;
     if (line > 0) {
-        (void)snprintf(error->msg, sizeof error->msg, "yaml: line %zu: %s", line, text);
-    } else {
-        (void)snprintf(error->msg, sizeof error->msg, "yaml: %s", text);
+        return error_set(error, code, "yaml: line %zu: %s", line, text);
     }
-    return code;
+    return error_set(error, code, "yaml: %s", text);
 }
 
 /* libyaml compares each directive with all others, and copies a prefix into each tag that uses it.

@@ -365,11 +365,10 @@ static int settle_gates(struct arguments *a, struct kvs_error *error)
 
         if (gates->is_switched[r->gate] && kube_gates_is_on(gates, r->gate) &&
             !kube_resource_is_enabled(r, gates)) {
-            err = error->code = KVS_E_INVALID;
-            (void)snprintf(error->msg, sizeof error->msg,
-                           "invalid --feature-gates: the gate \"%s\" needs a later "
-                           "--emulated-version, which serves %s",
-                           kube_gate_name(r->gate), r->plural);
+            err = error_set(error, KVS_E_INVALID,
+                            "invalid --feature-gates: the gate \"%s\" needs a later "
+                            "--emulated-version, which serves %s",
+                            kube_gate_name(r->gate), r->plural);
         }
     }
     return err;

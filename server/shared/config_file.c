@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/nearest.h"
 #include "base/text_file.h"
 #include "flags/flags.h"
@@ -324,8 +325,7 @@ int config_file_read(const char *flag,
 
     err = text_file_read(path, CONFIG_FILE_MAX, &text, &why);
     if (err != 0) {
-        err = error->code = KVS_E_INVALID;
-        (void)snprintf(error->msg, sizeof error->msg, "%s: %.230s", flag, why.msg);
+        err = error_set(error, KVS_E_INVALID, "%s: %s", flag, why.msg);
     } else {
         err = config_parse(&r, buf_view(&text), kind, fields);
     }

@@ -59,9 +59,7 @@ static int check_kubeconfig(const char *path, struct kvs_error *error)
     tls_context_free(tls);
     kubeconfig_fini(&config);
     if (err != 0) {
-        const struct kvs_error why = *error;
-
-        (void)snprintf(error->msg, sizeof error->msg, "%.90s: %.160s", path, why.msg);
+        error_set(error, err, "%s: %s", path, error->msg);
     }
     return err;
 }

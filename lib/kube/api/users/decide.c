@@ -127,10 +127,7 @@ int api_decisions_check(const struct kube_decision_options *o, struct kvs_error 
             if (err == 0) {
                 kubeconfig_fini(&webhook);
             } else if (o->config_file != NULL) {
-                const struct kvs_error why = *error;
-
-                (void)snprintf(error->msg, sizeof error->msg,
-                               "--authorization-config: kubeConfigFile: %.210s", why.msg);
+                error_set(error, err, "--authorization-config: kubeConfigFile: %s", error->msg);
             }
         }
     }
