@@ -1,5 +1,5 @@
-/* Runs the public conformance tests of the expression language. They lie beside the project, not in
- * it. */
+/* Runs the public conformance tests of the expression language. They are not in the project;
+ * lib/cel/README.md says where to get them. */
 #ifndef CEL_CONFORMANCE_H
 #define CEL_CONFORMANCE_H
 
@@ -28,7 +28,7 @@ static inline const char *folder(void)
 {
     const char *given = getenv("KEELSON_CEL_DATA");
 
-    return given != NULL ? given : CEL_DATA;
+    return given != NULL ? given : "";
 }
 
 /* ---- values ---- */
@@ -319,19 +319,13 @@ static inline void run_file(const struct cel_env *env, const char *name, struct 
 
 enum { CONFORMANCE_SKIPPED = 77 }; /* the exit status without the files */
 
-/* Says so if the files are not there. */
+/* Says so if no folder is given. A folder that lacks the files fails the test. */
 static inline bool conformance_is_missing(void)
 {
-    char path[1000];
-    FILE *file;
-
-    snprintf(path, sizeof path, "%s/basic.textproto", folder());
-    file = fopen(path, "r");
-    if (file == NULL) {
-        print_message("skipped: %s is not there (KEELSON_CEL_DATA names another folder)\n", path);
+    if (*folder() == '\0') {
+        print_message("skipped: set KEELSON_CEL_DATA to the folder with cel-spec's test files\n");
         return true;
     }
-    fclose(file);
     return false;
 }
 
