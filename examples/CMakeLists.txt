@@ -6,7 +6,7 @@ if(NOT CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
 endif()
 project(kvstore-examples LANGUAGES C)
 set(CMAKE_C_STANDARD 11)
-find_package(kvstore REQUIRED)
+find_package(kvstore 0.1 REQUIRED)
 
 add_executable(embedded embedded.c)
 add_executable(watcher watcher.c)

@@ -94,7 +94,7 @@ endif()
 configure_file(kvstore.pc.in kvstore.pc @ONLY)
 configure_file(kvstore-config.cmake.in kvstore-config.cmake @ONLY)
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/kvstore-config-version.cmake
-  COMPATIBILITY SameMinorVersion)
+  COMPATIBILITY SameMajorVersion)
 install(TARGETS kvstore COMPONENT library)
 install(FILES ${archive} DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library)
 install(FILES ${PROJECT_SOURCE_DIR}/man/libkvstore.3

@@ -3,7 +3,6 @@ if(TARGET kvs_kube_pki)
        ${CMAKE_CURRENT_SOURCE_DIR}/dashboard/*.c)
   kvs_program(keelson SRCS ${sources} ../kvctl/sha256.c DEPS flags kube kube_client kube_encryption kube_pki kube_relay server_shared)
   target_include_directories(keelson PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-  set_property(SOURCE host/cmd_status.c APPEND PROPERTY COMPILE_DEFINITIONS KEELSON_VERSION="${PROJECT_VERSION}")
   install(TARGETS keelson)
   # The dashboard's page, if `make console` has built it.
   install(DIRECTORY ${PROJECT_SOURCE_DIR}/build/console DESTINATION share/keelson OPTIONAL)

@@ -6,6 +6,7 @@
 #include "base/attr.h"
 #include "base/nearest.h"
 #include "kube/object/schema/version.h"
+#include "flags/release.h"
 
 enum { LETTERS_MAX = 16 };
 
@@ -13,14 +14,14 @@ static int run_version(const char *const *words, size_t n_words)
 {
     (void)words;
     (void)n_words;
-    (void)printf("keelson, Kubernetes %s\n", KUBE_VERSION);
+    (void)printf("keelson, Kubernetes %s\nKeelson %s\n", KUBE_VERSION, release_version());
     return 0;
 }
 
 static const struct subcommand version_command = {
     .name = "version",
     .summary = "print the version",
-    .description = "Prints the version of Kubernetes that these programs implement.",
+    .description = "Prints the version of Kubernetes that Keelson implements, and its own.",
     .max_words = SUBCOMMAND_WORDS_MAX,
     .run = run_version};
 

@@ -12,6 +12,7 @@
 #include "kube/object/schema/version.h"
 #include "shared/limits.h"
 #include "base/notify.h"
+#include "flags/release.h"
 
 static void main_ready(void *ctx, uint16_t port)
 {
@@ -56,7 +57,7 @@ int main(int argc, char **argv)
 
     a.options.ready = main_ready;
     if (status == 0 && !a.help && a.version) {
-        (void)printf("Kubernetes %s\n", KUBE_VERSION);
+        (void)printf("Kubernetes %s%s\n", KUBE_VERSION, release_suffix());
     } else if (status == 0 && !a.help) {
         status = main_run(&a, &error) == 0 ? 0 : 1;
     }

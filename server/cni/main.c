@@ -8,6 +8,7 @@
 #include "flags/flags.h"
 #include "kube/object/schema/version.h"
 #include "ports.h"
+#include "flags/release.h"
 
 /* --- commands --------------------------------------------------------------------------------- */
 
@@ -243,7 +244,7 @@ int main(int argc, char **argv)
         return 0;
     }
     if (version) {
-        (void)printf("keelson-cni %s\n", KUBE_VERSION);
+        (void)printf("keelson-cni %s%s\n", KUBE_VERSION, release_suffix());
         return 0;
     }
     return restore ? restore_host_ports() : answer_runtime();

@@ -11,6 +11,7 @@
 #include "shared/limits.h"
 #include "shared/named_files.h"
 #include "base/notify.h"
+#include "flags/release.h"
 
 struct arguments {
     struct named_files files;
@@ -88,7 +89,7 @@ int main(int argc, char **argv)
         return 0;
     }
     if (err == 0 && a.version) {
-        (void)printf("Kubernetes %s\n", KUBE_VERSION);
+        (void)printf("Kubernetes %s%s\n", KUBE_VERSION, release_suffix());
         return 0;
     }
     err = err != 0 ? err : main_check_files(&a, &error);

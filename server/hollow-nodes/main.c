@@ -7,6 +7,7 @@
 #include "hollow.h"
 #include "kube/object/schema/version.h"
 #include "shared/named_files.h"
+#include "flags/release.h"
 
 static int
 main_parse(struct hollow_options *o, bool *help, int argc, char **argv, struct kvs_error *e)
@@ -59,7 +60,7 @@ main_parse(struct hollow_options *o, bool *help, int argc, char **argv, struct k
     if (err == 0 && *help) {
         flags_print(&flags);
     } else if (err == 0 && version) {
-        (void)printf("Kubernetes %s\n", KUBE_VERSION);
+        (void)printf("Kubernetes %s%s\n", KUBE_VERSION, release_suffix());
         *help = true;
     } else if (err == 0 &&
                (o->kubeconfig == NULL || o->nodes == 0 || o->nodes > 65000 || o->static_ms == 0)) {

@@ -14,6 +14,7 @@
 #include "shared/named_files.h"
 #include "unsupported.h"
 #include "kube/node/kubelet/node/taints.h"
+#include "flags/release.h"
 
 static int parse(struct kubelet_options *o,
                  struct field_flags *fields,
@@ -299,7 +300,7 @@ int main(int argc, char **argv)
         named_files_print_error(&files, "kubelet", &error);
         status = 2;
     } else if (options.version) {
-        (void)printf("Kubernetes %s\n", KUBE_VERSION);
+        (void)printf("Kubernetes %s%s\n", KUBE_VERSION, release_suffix());
     } else if (!help && !options.check &&
                (host_prepare(&options.settings, &error) != 0 ||
                 check_node_files(&options, &files, &error) != 0 ||

@@ -14,6 +14,7 @@
 #include "shared/limits.h"
 #include "base/notify.h"
 #include "warnings.h"
+#include "flags/release.h"
 
 /* The one global: what a signal stops. Set once, before the handlers are. */
 static struct kvs_node *main_node;
@@ -96,7 +97,7 @@ int main(int argc, char **argv)
         warnings_drop(&warnings);
     }
     if (config.version) {
-        (void)printf("kvstored Version: %s\n", kvs_version());
+        (void)printf("kvstored Version: %s\nKeelson %s\n", kvs_version(), release_version());
         return 0;
     }
     if (config.help) {

@@ -17,6 +17,7 @@
 #include "shared/named_files.h"
 #include "base/notify.h"
 #include "flags/process_flags.h"
+#include "flags/release.h"
 
 #define KEY_FOLDER "/var/lib/keelson/wireguard"
 
@@ -411,7 +412,7 @@ static int main_run(struct arguments *a, struct kvs_error *error)
     int err;
 
     if (a->version) {
-        (void)printf("Kubernetes %s\n", KUBE_VERSION);
+        (void)printf("Kubernetes %s%s\n", KUBE_VERSION, release_suffix());
         return 0;
     }
     if (a->cleanup) {

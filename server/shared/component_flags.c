@@ -10,6 +10,7 @@
 #include "kube/object/schema/version.h"
 #include "kube/object/text/names.h"
 #include "shared/limits.h"
+#include "flags/release.h"
 
 enum { LEASE_MS = 15000, RENEW_MS = 10000, RETRY_MS = 2000, CACHE_MS = 10000 };
 
@@ -197,7 +198,7 @@ int component_flags_parse(struct component_flags *c,
     if (c->help) {
         flags_print(&flags);
     } else if (c->version) {
-        (void)printf("Kubernetes %s\n", KUBE_VERSION);
+        (void)printf("Kubernetes %s%s\n", KUBE_VERSION, release_suffix());
     }
     c->done = c->help || c->version;
     return 0;

@@ -2,6 +2,8 @@
 import datetime
 import json
 import os
+import pathlib
+import re
 import subprocess
 
 from harness.bench import listens
@@ -25,9 +27,19 @@ def components(b):
 
 
 def case_version_and_help(b):
+    source = pathlib.Path(__file__).resolve().parents[2]
+    release = re.search(r"project\(keelson VERSION (\S+)", (source / "CMakeLists.txt").read_text())[1]
+    assert f"\n| {release} | " in (source / "docs/releases.md").read_text(), f"the table of releases lacks {release}"
+    kubernetes = re.search(r'define KUBE_VERSION +"(.*)"', (source / "lib/kube/object/schema/version.h").read_text())[1]
+    # Scripts read the first line. For the kubelet, kubeadm accepts only that line, and only a semantic version in it.
+    forms = {"keelson": f"keelson, Kubernetes {kubernetes}\nKeelson {release}\n",
+             "keelson-cni": f"keelson-cni {kubernetes}+keelson.{release}\n",
+             "kvctl": f"kvctl version: {release}\nAPI version: 3.6\n",
+             "kvstored": f"kvstored Version: 3.6.0\nKeelson {release}\n"}
     for program in VERSIONED:
         done = run(b, program, "--version")
-        assert done.returncode == 0 and any(c.isdigit() for c in done.stdout), done
+        assert done.returncode == 0 and done.stdout == forms.get(program, f"Kubernetes {kubernetes}+keelson.{release}\n"), done
+    assert run(b, "keelson", "version").stdout == forms["keelson"]
     for command in (*VERSIONED, "kvstored gateway", "kvstored grpc-proxy"):
         done = run(b, *command.split(), "--help")
         assert done.returncode == 0 and "--help" in done.stdout, done

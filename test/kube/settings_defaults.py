@@ -133,7 +133,9 @@ def case_defaults_probe_outlives_its_client(b: Bench) -> None:
 
 
 def case_defaults_reported_version(b: Bench) -> None:
-    version = run(b, "kube-apiserver", "--version").stdout.split()[1]
+    printed = run(b, "kube-apiserver", "--version").stdout.split()[1]
+    assert run(b, "kube-apiserver", f"--version={printed}-custom", "--help").returncode == 0  # as kubectl's shell suite does
+    version = printed.partition("+")[0]
     assert json.loads(fetch(start_server(b, f"--version={version}-a.1+b"), "/version")[1])["gitVersion"] == f"{version}-a.1+b"
     for wrong in ("v1.2.3", f"{version}1", f"{version}-", f'{version}-a"'):
         assert "invalid --version" in run(b, "kube-apiserver", f"--version={wrong}", "--help").stderr

@@ -14,6 +14,7 @@
 #include "programs.h"
 #include "sync.h"
 #include "units.h"
+#include "flags/release.h"
 
 enum { CALL_MS = 3000, DAY_S = 24 * 3600, CERTIFICATE_WARNING_DAYS = 30, CA_WARNING_DAYS = 365 };
 
@@ -140,7 +141,7 @@ bool cmd_host_status(void)
     if (*json_str(h.machine, "pending") != '\0') {
         return fail("keelson %s has not finished", json_str(h.machine, "pending"));
     }
-    (void)printf("version: %s (%s)\n", KEELSON_VERSION, programs_current());
+    (void)printf("version: %s (%s)\n", release_version(), programs_current());
     ok = print_components(&h);
     ok = print_node(&h) && ok;
     ok = print_certificates(&h) && ok;
