@@ -1,9 +1,11 @@
-"""docs/cluster/unsupported.md"""
+"""docs/cluster/unsupported.md, and the pages of flags beside it."""
 import itertools
 
 from entry import STORED, UNSUPPORTED, WARNING
 
-PATH = "docs/cluster/unsupported.md"
+PATH = "docs/cluster/unsupported{}.md"
+# The end of a page's name, and its subject. One page would be longer than the manual allows.
+PARTS = {"-control-plane": "the control plane", "-nodes": "the kubelet and kube-proxy", "-store": "the store"}
 HEAD = """# Unsupported fields and settings
 
 <!-- Written by test/ledger/check --write. Do not edit. -->
@@ -12,8 +14,6 @@ This page lists every `spec` field, configuration field and flag that Keelson kn
 gets a warning, or is dropped as by Kubernetes 1.36.
 The page is generated from the [ledger](../../test/ledger/README.md), whose check sends each of them to the program.
 All other fields and flags have a test of their effect. [Compatibility](compatibility.md) summarizes the missing features.
-
-A value in parentheses is what Keelson does anyway. It is accepted without a message, and so is an empty value.
 """
 API = """
 ## API objects
@@ -28,8 +28,16 @@ Refused and dropped fields do not work in Kubernetes 1.36 either. Most belong to
 SETTINGS = """
 ## Configuration files and flags
 
+"""
+PART_HEAD = """# Unsupported settings of {}
+
+<!-- Written by test/ledger/check --write. Do not edit. -->
+
 Warnings are written to standard error or to the log at startup. The program does not start with a refused setting or an
 unknown flag. The kubelet also warns about a feature gate that cannot be changed.
+
+An accepted value is what Keelson does anyway. It causes no message, and neither does an empty value.
+[Unsupported fields and settings](unsupported.md) has the other lists.
 """
 STORED_HEAD = """
 ## Stored for other programs
@@ -44,19 +52,38 @@ def table(columns, entries, middle):
 
     lines = ["", f"| {' | '.join(columns)} |", "|---|---|---|"]
     for (_, owner, text), rows in itertools.groupby(sorted(entries, key=key), key):
-        names = sorted(f"`{row.name}`" + (f" (`{row.accepted}`)" if row.accepted else "") for row in rows)
+        names = sorted(f"`{row.name}`" for row in rows)
         lines.append(f"| {owner} | {text} | {', '.join(names)} |")
     return "\n".join(lines) + "\n"
 
 
-def text(entries, api_types):
+def part_of(owner):
+    if owner.startswith("kv"):
+        return "-store"
+    return "-nodes" if owner.lower().startswith(("kubelet", "kube-proxy", "kubeproxy")) else "-control-plane"
+
+
+def part_text(part, settings):
+    text = PART_HEAD.format(PARTS[part])
+    entries = sorted((entry for entry in settings if part_of(entry.owner) == part), key=lambda e: (e.owner.lower(), e.name))
+    for owner, rows in itertools.groupby(entries, lambda entry: entry.owner):
+        text += f"\n## {owner}\n\n| setting | what happens | accepted values |\n|---|---|---|\n"
+        for row in rows:
+            accepted = f"`{row.accepted}` " if row.accepted else ""
+            text += f"| `{row.name}` | {row.group} | {accepted}|\n"
+    return text
+
+
+def texts(entries, api_types):
+    """{path: text}"""
     unsupported = [entry for entry in entries if entry.group in UNSUPPORTED]
-    return "".join((
+    settings = [entry for entry in unsupported if entry.owner not in api_types]
+    main = "".join((
         HEAD, API,
         table(("type", "what happens", "fields"), [entry for entry in unsupported if entry.owner in api_types],
               lambda entry: f"warning: {entry.note}" if entry.group == WARNING else entry.group),
         SETTINGS,
-        table(("file or program", "what happens", "settings"), [entry for entry in unsupported if entry.owner not in api_types],
-              lambda entry: entry.group),
+        *(f"- [Settings of {subject}](unsupported{part}.md)\n" for part, subject in PARTS.items()),
         STORED_HEAD,
         table(("type", "for", "fields"), [entry for entry in entries if entry.group == STORED], lambda entry: entry.note)))
+    return {PATH.format(""): main} | {PATH.format(part): part_text(part, settings) for part in PARTS}
