@@ -296,10 +296,14 @@ static int exchange_connect(struct rpc_exchange *e,
         return stream_connect(l, &e->target, tls, alpn, &exchange_stream_ops, e, &e->stream);
     }
     err = stream_await(l, e->target.host, tls, alpn, &exchange_stream_ops, e, &e->stream);
-    if (err == 0 && rpc_tunnel_open(l, proxy, &e->target, e->stream, &owner, &e->tunnel) != 0) {
-        exchange_fail(e, KVS_E_NOMEM, "out of memory");
+    if (err != 0) {
+        return err;
     }
-    return err;
+    err = rpc_tunnel_open(l, proxy, &e->target, e->stream, &owner, &e->tunnel);
+    if (err != 0) {
+        exchange_fail(e, err, kvs_strerror(err));
+    }
+    return 0;
 }
 
 int rpc_exchange_start_via(struct loop *l,

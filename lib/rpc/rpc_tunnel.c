@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/view.h"
 #include "loop/stream_pair.h"
+#include "rpc/http_request.h"
 
 struct rpc_tunnel {
     struct rpc_tunnel_owner owner;
@@ -132,19 +133,21 @@ int rpc_tunnel_open(struct loop *l,
                                                 .on_end = proxy_on_end};
     struct rpc_tunnel *t = kvs_calloc(1, sizeof *t);
     char address[NET_TEXT_MAX];
-    char request[2 * NET_TEXT_MAX + 40];
-    int err;
+    BUF(request);
+    int err = KVS_E_ADDRESS;
 
     if (t == NULL) {
         return KVS_E_NOMEM;
     }
     t->owner = *owner;
     t->waiting = waiting;
-    (void)net_addr_text(target, address);
-    (void)snprintf(request, sizeof request, "CONNECT %s HTTP/1.1\r\nHost: %s\r\n\r\n", address,
-                   address);
-    err = rpc_exchange_start(l, &proxy->address, proxy->tls, view_str(request), false, &ops, t,
-                             &t->proxy);
+    if (http_request_begin(&request, VIEW_LITERAL("CONNECT"),
+                           view_str(net_addr_text(target, address)), target)) {
+        buf_append_str(&request, "\r\n");
+        err = request.failed ? KVS_E_NOMEM
+                             : rpc_exchange_start(l, &proxy->address, proxy->tls,
+                                                  buf_view(&request), false, &ops, t, &t->proxy);
+    }
     if (err != 0) {
         kvs_free(t);
         return err;

@@ -167,7 +167,7 @@ report_request(const struct report *r, struct question q, struct net_addr *ret_t
     *ret_target = r->dashboard->upstream.config.server;
     ok = q.url == NULL ? upstream_begin(&r->dashboard->upstream, &text, method, q.path)
                        : net_addr_parse(q.url, ret_target) == 0 &&
-                             relay_request_begin(&text, method, view_str(q.path), ret_target);
+                             http_request_begin(&text, method, view_str(q.path), ret_target);
     if (ok && q.body != NULL) {
         buf_printf(&text, "Content-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s",
                    strlen(q.body), q.body);

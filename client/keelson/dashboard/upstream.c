@@ -215,8 +215,8 @@ bool upstream_begin(const struct upstream *u,
                     struct kvs_view method,
                     const char *path)
 {
-    if (!relay_request_begin(to, method, view_str(textf("%s%s", u->config.prefix, path)),
-                             &u->config.server)) {
+    if (!http_request_begin(to, method, view_str(textf("%s%s", u->config.prefix, path)),
+                            &u->config.server)) {
         return false;
     }
     buf_append_str(to, "User-Agent: keelson-dashboard/" KUBE_VERSION "\r\n");

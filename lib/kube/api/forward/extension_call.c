@@ -166,7 +166,7 @@ call_write(struct api_call *c, const struct net_addr *target, bool upgrade, stru
         buf_append_str(&path, "?");
         buf_append_view(&path, query);
     }
-    ok = !path.failed && relay_request_begin(to, rpc_http_method(c->call), buf_view(&path), target);
+    ok = !path.failed && http_request_begin(to, rpc_http_method(c->call), buf_view(&path), target);
     to->failed = to->failed || path.failed;
     ok = ok && user_put(to, &c->user,
                         kube_gates_is_on(kube_registry_gates(c->api->registry),

@@ -253,7 +253,7 @@ static int check_ask(struct api_extension *e, const struct net_addr *target)
 
     buf_printf(&path, "/apis/%.*s/%.*s", (int)e->group.len, (const char *)e->group.data,
                (int)e->version.len, (const char *)e->version.data);
-    if (!path.failed && relay_request_begin(&request, view_str("GET"), buf_view(&path), target)) {
+    if (!path.failed && http_request_begin(&request, view_str("GET"), buf_view(&path), target)) {
         buf_append_str(&request,
                        "Accept: application/json\r\nConnection: close\r\n" EXTENSION_OUR_NAME
                        "\r\n");

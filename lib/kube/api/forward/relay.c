@@ -222,7 +222,7 @@ static bool relay_write_request(const struct api_relay *r, struct buf *to)
     bool is_log = r->call->route.sub == KUBE_SUB_LOG;
     struct kvs_view method = r->client_protocol == NULL ? rpc_http_method(call) : view_str("POST");
 
-    if (!relay_request_begin(to, method, r->path, &r->target)) {
+    if (!http_request_begin(to, method, r->path, &r->target)) {
         return false;
     }
     if (r->client_protocol != NULL) {

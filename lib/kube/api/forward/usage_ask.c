@@ -298,7 +298,7 @@ static int node_start(struct usage_node *n, const struct net_addr *target)
     struct kube_api *api = n->usage->api;
     BUF(request);
 
-    if (!relay_request_begin(&request, view_str("GET"), view_str("/metrics/resource"), target)) {
+    if (!http_request_begin(&request, view_str("GET"), view_str("/metrics/resource"), target)) {
         request.failed = true;
     }
     buf_append_str(&request, "Connection: close\r\n\r\n");

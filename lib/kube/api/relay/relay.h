@@ -11,6 +11,7 @@
 #include "base/buf.h"
 #include "kube/api/relay/bridge.h"
 #include "kube/api/relay/links.h"
+#include "rpc/http_request.h"
 #include "rpc/rpc_exchange.h"
 #include "rpc/rpc_server.h"
 
@@ -75,11 +76,6 @@ void relay_pause_input(struct rpc_call *call, bool paused);
 /* True while input of the client is on its way to the other server. */
 bool relay_is_sending(struct rpc_call *call);
 
-/* Appends a request line and the fields that every request has. False if `path` is invalid. */
-KVS_MUST_USE bool relay_request_begin(struct buf *to,
-                                      struct kvs_view method,
-                                      struct kvs_view path,
-                                      const struct net_addr *target);
 /* Appends the client's header fields, except those about its connection and its identity: the other
  * server must not get its token. */
 void relay_request_fields(struct buf *to, struct rpc_call *call, bool upgrade);

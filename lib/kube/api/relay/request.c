@@ -6,36 +6,6 @@
 #include "kube/api/relay/relay.h"
 #include "kube/api/relay/subprotocols.h"
 
-/* HTTP/2 allows bytes that would end the line in HTTP/1.1 and start another request. */
-static bool request_is_path(struct kvs_view path)
-{
-    const unsigned char *at = path.data;
-
-    for (size_t i = 0; i < path.len; i++) {
-        if (at[i] <= ' ' || at[i] == 0x7f) {
-            return false;
-        }
-    }
-    return path.len > 0;
-}
-
-bool relay_request_begin(struct buf *to,
-                         struct kvs_view method,
-                         struct kvs_view path,
-                         const struct net_addr *target)
-{
-    char host[NET_TEXT_MAX];
-
-    if (!request_is_path(path)) {
-        return false;
-    }
-    buf_append_view(to, method);
-    buf_append_str(to, " ");
-    buf_append_view(to, path);
-    buf_printf(to, " HTTP/1.1\r\nHost: %s\r\n", net_addr_text(target, host));
-    return true;
-}
-
 /* True for fields about the connection or the user, which are not forwarded. */
 static bool request_field_stays(struct kvs_view name)
 {
@@ -63,20 +33,6 @@ static bool request_field_stays(struct kvs_view name)
     return name.len == 0 || at[0] == ':';
 }
 
-static bool request_is_one_line(struct kvs_view value)
-{
-    return memchr(value.data, '\n', value.len) == NULL &&
-           memchr(value.data, '\r', value.len) == NULL;
-}
-
-static void request_put(struct buf *to, struct kvs_view name, struct kvs_view value)
-{
-    buf_append_view(to, name);
-    buf_append_str(to, ": ");
-    buf_append_view(to, value);
-    buf_append_str(to, "\r\n");
-}
-
 /* Without the client's token. */
 static void request_put_subprotocols(struct buf *to, struct rpc_call *call)
 {
@@ -85,7 +41,7 @@ static void request_put_subprotocols(struct buf *to, struct rpc_call *call)
     size_t n = 0;
 
     while (subprotocols_next(&offered, &name)) {
-        if (request_is_one_line(name)) {
+        if (http_is_one_line(name)) {
             buf_append_str(to, n++ == 0 ? "Sec-WebSocket-Protocol: " : ",");
             buf_append_view(to, name);
         }
@@ -139,19 +95,19 @@ void relay_request_fields_except(struct buf *to,
 
     while (rpc_call_header_next(call, &at, &name, &value)) {
         if (!request_field_stays(name) && (drops == NULL || !drops(ctx, name)) &&
-            !(page && view_equal_str(name, "accept-encoding")) && request_is_one_line(value)) {
-            request_put(to, name, value);
+            !(page && view_equal_str(name, "accept-encoding"))) {
+            (void)http_request_field(to, name, value);
         }
     }
     request_put_subprotocols(to, call);
     if (client.len > 0) {
-        request_put(to, view_str("X-Forwarded-For"), client);
+        (void)http_request_field(to, view_str("X-Forwarded-For"), client);
     }
     if (upgrade && rpc_call_header(call, "upgrade", &protocol)) {
-        request_put(to, view_str("Connection"), view_str("Upgrade"));
-        request_put(to, view_str("Upgrade"), protocol);
+        (void)http_request_field(to, view_str("Connection"), view_str("Upgrade"));
+        (void)http_request_field(to, view_str("Upgrade"), protocol);
     } else {
-        request_put(to, view_str("Connection"), view_str("close"));
+        (void)http_request_field(to, view_str("Connection"), view_str("close"));
     }
 }
 

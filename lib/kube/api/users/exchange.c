@@ -101,7 +101,7 @@ static void exchange_late(struct loop_timer *t)
 
 static int exchange_write(const struct api_exchange_options *o, struct buf *to)
 {
-    if (!relay_request_begin(to, o->method, o->path, o->target)) {
+    if (!http_request_begin(to, o->method, o->path, o->target)) {
         return KVS_E_INVALID;
     }
     buf_append_view(to, o->field);

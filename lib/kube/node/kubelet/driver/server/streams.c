@@ -79,7 +79,7 @@ static int pass_on(struct forward *p)
     if (err != 0) {
         return err;
     }
-    if (relay_request_begin(&request, rpc_http_method(p->call), path, &target)) {
+    if (http_request_begin(&request, rpc_http_method(p->call), path, &target)) {
         relay_request_fields(&request, p->call, options.upgrade);
         relay_request_end(&request, p->call);
         options.target = &target;
