@@ -7,11 +7,12 @@
 #include "base/metrics.h"
 #include "base/view.h"
 #include "rpc/etcd_pb.h"
-#include "rpc/rpc_exchange.h"
+#include "rpc/http_fetch.h"
 #include "rpc/rpc_metrics.h"
 
 enum {
-    PAGE_HEALTH_MS = 1000,            /* as etcd's proxy */
+    PAGE_HEALTH_MS = 1000, /* as etcd's proxy */
+    PAGE_METRICS_MS = 60000,
     PAGE_MAX_BYTES = 64 * 1024 * 1024 /* of a member's metrics */
 };
 
@@ -106,55 +107,33 @@ static void health_handle(struct pages *p, struct rpc_call *call)
 
 struct metrics_call { /* in the call's arena */
     struct rpc_call *call;
-    struct rpc_exchange *exchange;
-    unsigned status;
-    struct buf page;
+    struct http_fetch fetch;
 };
 
-static void
-metrics_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, size_t n_fields)
+static void metrics_fetched(struct http_fetch *fetch, const char *failure)
 {
-    struct metrics_call *m = ctx;
-
-    (void)fields;
-    (void)n_fields;
-    m->status = status;
-}
-
-static void metrics_on_data(void *ctx, struct kvs_view data)
-{
-    struct metrics_call *m = ctx;
-
-    buf_append_view(&m->page, data);
-    if (m->page.failed || m->page.len > PAGE_MAX_BYTES) {
-        rpc_exchange_cut(m->exchange, "response too large");
-    }
-}
-
-static void metrics_on_end(void *ctx, int err, const char *text)
-{
-    struct metrics_call *m = ctx;
+    struct metrics_call *m = container_of(fetch, struct metrics_call, fetch);
     struct buf b;
 
-    if (err == 0) {
-        page_reply(m->call, m->status, exposition, &m->page);
+    if (failure == NULL) {
+        page_reply(m->call, fetch->code, exposition, &fetch->body);
         return;
     }
-    buf_fini(&m->page);
+    http_fetch_fini(fetch);
     buf_init(&b);
-    buf_printf(&b, "cannot get the metrics of a member: %s\n", text);
+    buf_printf(&b, "cannot get the metrics of a member: %s\n", failure);
     page_reply(m->call, 502, plain, &b);
 }
-
-static const struct rpc_exchange_ops metrics_ops = {
-    .on_head = metrics_on_head, .on_data = metrics_on_data, .on_end = metrics_on_end};
 
 static void metrics_handle(struct pages *p, struct rpc_call *call)
 {
     struct upstream_address at;
     struct metrics_call *m = arena_calloc(rpc_call_arena(call), 1, sizeof *m);
-    char host[NET_TEXT_MAX];
-    BUF(b);
+    struct http_fetch_options o = {.loop = p->way->loop,
+                                   .method = VIEW_LITERAL("GET"),
+                                   .path = VIEW_LITERAL("/metrics"),
+                                   .bytes_max = PAGE_MAX_BYTES,
+                                   .timeout_ms = PAGE_METRICS_MS};
     int err;
 
     if (m == NULL) {
@@ -163,12 +142,10 @@ static void metrics_handle(struct pages *p, struct rpc_call *call)
     }
     upstream_pick_address(p->way->upstream, upstream_client_of(call), &at);
     m->call = call;
-    buf_init(&m->page);
-    buf_printf(&b, "GET /metrics HTTP/1.1\r\nhost: %s\r\nconnection: close\r\n\r\n",
-               net_addr_text(at.addr, host));
-    err = b.failed ? KVS_E_NOMEM
-                   : rpc_exchange_start(p->way->loop, at.addr, at.tls, buf_view(&b), false,
-                                        &metrics_ops, m, &m->exchange);
+    o.target = at.addr;
+    o.tls = at.tls;
+    http_fetch_init(&m->fetch, metrics_fetched);
+    err = http_fetch_start(&m->fetch, &o);
     if (err != 0) {
         rpc_fail_err(call, err);
     }

@@ -12,7 +12,8 @@ struct rpc_tunnel_owner {
     void *ctx;
 };
 
-/* `waiting` is from stream_await, and is connected once the proxy has agreed. KVS_E_NOMEM. */
+/* `waiting` is from stream_await, and is connected once the proxy has agreed. KVS_E_ADDRESS,
+ * KVS_E_NOMEM. */
 KVS_MUST_USE int rpc_tunnel_open(struct loop *l,
                                  const struct rpc_proxy *proxy,
                                  const struct net_addr *target,

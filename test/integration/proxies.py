@@ -150,6 +150,7 @@ def a_member_sends_an_event_once(server):
             answer = streams[0].receive(10 * SLOW)
             assert answer.watch_id == -1 and answer.header.revision >= first + 3, answer
             assert figure(f"http://{proxy.endpoint}/proxy/metrics", "etcd_grpc_proxy_events_coalescing_total") >= 3 * (watchers - 1)
+            assert figure(f"http://{proxy.endpoint}/metrics", "etcd_server_has_leader") == 1
         for client, stream in zip(clients, streams):
             stream.close()
             client.close()

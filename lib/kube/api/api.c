@@ -13,7 +13,6 @@
 #include "kube/api/browsers.h"
 #include "kube/api/hooks/convert.h"
 #include "kube/api/users/decide.h"
-#include "kube/api/users/exchange.h"
 #include "kube/api/forward/extension.h"
 #include "kube/api/api_flow.h"
 #include "kube/api/hooks/hook.h"
@@ -27,6 +26,7 @@
 #include "kube/api/users/signer.h"
 #include "kube/api/tracing.h"
 #include "loop/stream.h"
+#include "rpc/http_fetch.h"
 
 enum {
     /* What is somewhat too large is read all the same: it is refused with a Status then. */
@@ -534,7 +534,7 @@ static void api_drained(void *ctx)
     /* They end later. */
     LIST_FOREACH(it, &api->asks)
     {
-        api_exchange_cut(container_of(it, struct api_exchange, node), "the server is stopping");
+        http_fetch_cut(container_of(it, struct http_fetch, node), "the server is stopping");
     }
     api_close_if_unused(api);
 }

@@ -5,9 +5,9 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_int.h"
-#include "kube/api/users/exchange.h"
 #include "kube/object/json/json.h"
 #include "kube/object/text/timestamp.h"
+#include "rpc/http_fetch.h"
 
 static const struct {
     const char *name;
@@ -23,7 +23,7 @@ enum { PROBE_MS = 5000 };
 /* In the call's arena. */
 struct component_call {
     struct api_call *call;
-    struct api_exchange probe;
+    struct http_fetch probe;
     size_t at; /* the component that is being looked at */
     bool is_well[ARRAY_LEN(components)];
 };
@@ -154,15 +154,15 @@ static bool component_probe(struct component_call *k)
                                                    api->health_ports.scheduler};
     const struct net_addr target = {
         .host = "127.0.0.1", .port = (uint16_t)ports[k->at], .tls = true};
-    const struct api_exchange_options o = {.loop = api->loop,
-                                           .target = &target,
-                                           .tls = api->kubelets.any_tls,
-                                           .method = VIEW_LITERAL("GET"),
-                                           .path = VIEW_LITERAL("/healthz"),
-                                           .timeout_ms = PROBE_MS,
-                                           .among = &api->asks};
+    const struct http_fetch_options o = {.loop = api->loop,
+                                         .target = &target,
+                                         .tls = api->kubelets.any_tls,
+                                         .method = VIEW_LITERAL("GET"),
+                                         .path = VIEW_LITERAL("/healthz"),
+                                         .timeout_ms = PROBE_MS,
+                                         .among = &api->asks};
 
-    return target.port != 0 && !api->drained && api_exchange_start(&k->probe, &o) == 0;
+    return target.port != 0 && !api->drained && http_fetch_start(&k->probe, &o) == 0;
 }
 
 static void component_go_on(struct component_call *k)
@@ -182,7 +182,7 @@ static void component_go_on(struct component_call *k)
             return;
         }
     }
-    api_exchange_fini(&k->probe);
+    http_fetch_fini(&k->probe);
     if (is_list) {
         component_list(k);
     } else {
@@ -190,7 +190,7 @@ static void component_go_on(struct component_call *k)
     }
 }
 
-static void component_probed(struct api_exchange *x, const char *failure)
+static void component_probed(struct http_fetch *x, const char *failure)
 {
     struct component_call *k = container_of(x, struct component_call, probe);
     struct kube_api *api = k->call->api;
@@ -214,7 +214,7 @@ bool api_component(struct api_call *c)
         return true;
     }
     k->call = c;
-    api_exchange_init(&k->probe, component_probed);
+    http_fetch_init(&k->probe, component_probed);
     component_go_on(k);
     return true;
 }

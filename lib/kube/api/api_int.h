@@ -65,7 +65,7 @@ struct kube_api {
     const char *const *flags;          /* as in struct kube_zpages */
     const char *disabled_metrics;      /* with commas; NULL: none */
     unsigned watch_timeout_s;          /* 0: the default */
-    struct list asks;                  /* questions about users: struct api_exchange.node */
+    struct list asks;                  /* questions about users: struct http_fetch.node */
     unsigned n_waiting;                /* calls that wait for such an answer, or for a worker */
     uint64_t n_reviewers;              /* that there have been */
     struct api_flow *flow;             /* api_flow.h; NULL: the limits hold instead */

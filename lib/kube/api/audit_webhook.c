@@ -27,7 +27,6 @@ struct audit_webhook {
     struct log *log;
     struct kubeconfig config;
     struct tls_context *tls; /* NULL: no TLS */
-    struct buf fields;       /* header lines of each request */
     char path[512];
 
     struct list queue;
@@ -41,7 +40,7 @@ struct audit_webhook {
     struct buf batch; /* being sent, or waiting for a retry; empty: none */
     size_t n_batch;
     unsigned tries;
-    struct api_exchange exchange;
+    struct http_fetch exchange;
     struct loop_timer timer; /* of the next batch or retry */
 
     struct loop_timer deadline; /* of closing */
@@ -59,9 +58,8 @@ static void webhook_free(struct audit_webhook *w)
     }
     loop_timer_stop(&w->timer);
     loop_timer_stop(&w->deadline);
-    api_exchange_fini(&w->exchange);
+    http_fetch_fini(&w->exchange);
     buf_fini(&w->batch);
-    buf_fini(&w->fields);
     tls_context_free(w->tls);
     kubeconfig_fini(&w->config);
     kvs_free(w);
@@ -111,7 +109,7 @@ static void webhook_batch_over(struct audit_webhook *w, const char *failure)
     webhook_schedule(w);
 }
 
-static void webhook_answered(struct api_exchange *x, const char *failure)
+static void webhook_answered(struct http_fetch *x, const char *failure)
 {
     struct audit_webhook *w = container_of(x, struct audit_webhook, exchange);
     bool may_pass = failure != NULL || x->code == 429 || x->code >= 500;
@@ -150,15 +148,16 @@ static void webhook_fill_batch(struct audit_webhook *w)
 
 static void webhook_send(struct audit_webhook *w)
 {
-    const struct api_exchange_options o = {.loop = w->loop,
-                                           .target = &w->config.server,
-                                           .tls = w->tls,
-                                           .method = VIEW_LITERAL("POST"),
-                                           .path = view_str(w->path),
-                                           .field = buf_view(&w->fields),
-                                           .body = buf_view(&w->batch),
-                                           .timeout_ms = TIMEOUT_MS};
-    int err = w->batch.failed ? KVS_E_NOMEM : api_exchange_start(&w->exchange, &o);
+    const struct http_fetch_options o = {.loop = w->loop,
+                                         .target = &w->config.server,
+                                         .tls = w->tls,
+                                         .method = VIEW_LITERAL("POST"),
+                                         .path = view_str(w->path),
+                                         .agent = "kube-apiserver",
+                                         .token = w->config.token,
+                                         .body = buf_view(&w->batch),
+                                         .timeout_ms = TIMEOUT_MS};
+    int err = w->batch.failed ? KVS_E_NOMEM : http_fetch_start(&w->exchange, &o);
 
     w->tries++;
     if (err != 0) {
@@ -214,7 +213,7 @@ static void webhook_late(struct loop_timer *t)
     struct audit_webhook *w = container_of(t, struct audit_webhook, deadline);
 
     w->is_late = true;
-    api_exchange_cut(&w->exchange, "the server is stopping");
+    http_fetch_cut(&w->exchange, "the server is stopping");
 }
 
 int audit_webhook_open(const struct audit_webhook_options *options,
@@ -237,18 +236,12 @@ int audit_webhook_open(const struct audit_webhook_options *options,
     w->tokens_ms = loop_now_ms(loop);
     list_init(&w->queue);
     buf_init(&w->batch);
-    buf_init(&w->fields);
-    api_exchange_init(&w->exchange, webhook_answered);
+    http_fetch_init(&w->exchange, webhook_answered);
     loop_timer_init(loop, &w->timer, webhook_due);
     loop_timer_init(loop, &w->deadline, webhook_late);
     (void)snprintf(w->path, sizeof w->path, "/%.500s", w->config.prefix);
     api_exchange_clean_path(w->path);
-    buf_append_str(&w->fields, "User-Agent: kube-apiserver\r\n");
-    if (w->config.token != NULL) {
-        buf_printf(&w->fields, "Authorization: Bearer %s\r\n", w->config.token);
-    }
-    err = w->fields.failed ? KVS_E_NOMEM : 0;
-    if (err == 0 && w->config.server.tls) {
+    if (w->config.server.tls) {
         err = tls_context_new_client(&w->config.tls, &w->tls, error);
     }
     if (err != 0) {

@@ -7,11 +7,11 @@
 #include "base/base64.h"
 #include "base/view.h"
 #include "kube/api/api_auth.h"
-#include "kube/api/users/exchange.h"
 #include "kube/api/upkeep/follow.h"
 #include "kube/access/auth/secret_token.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/meta/object_meta.h"
+#include "rpc/http_fetch.h"
 
 #define ACCOUNT "kubernetes.io/service-account."
 
@@ -34,7 +34,7 @@ struct kube_token_issuer {
     struct log *log;
     struct net_addr server;
     struct tls_context *tls;
-    struct api_exchange write;
+    struct http_fetch write;
     bool busy;
     bool closing;
     uint32_t retry_ms; /* after a write that failed */
@@ -132,26 +132,23 @@ static void secret_fill(const struct kube_token_issuer *t,
 static bool
 issuer_write(struct kube_token_issuer *t, const struct kube_item *item, yyjson_mut_val *secret)
 {
-    struct api_exchange_options o = {.loop = t->loop,
-                                     .target = &t->server,
-                                     .tls = t->tls,
-                                     .method = VIEW_LITERAL("PUT"),
-                                     .timeout_ms = WRITE_MS};
+    struct http_fetch_options o = {.loop = t->loop,
+                                   .target = &t->server,
+                                   .tls = t->tls,
+                                   .method = VIEW_LITERAL("PUT"),
+                                   .agent = "kube-apiserver/tokens-controller",
+                                   .token = t->auth->issuer_token,
+                                   .timeout_ms = WRITE_MS};
     BUF(path);
-    BUF(field);
     BUF(body);
 
     buf_printf(&path, "/api/v1/namespaces/%.*s/secrets/%.*s", (int)item->namespace.len,
                (const char *)item->namespace.data, (int)item->name.len,
                (const char *)item->name.data);
-    buf_printf(&field,
-               "Authorization: Bearer %s\r\nUser-Agent: kube-apiserver/tokens-controller\r\n",
-               t->auth->issuer_token);
-    if (kube_json_write(&body, secret) == 0 && !path.failed && !field.failed) {
+    if (kube_json_write(&body, secret) == 0 && !path.failed) {
         o.path = buf_view(&path);
-        o.field = buf_view(&field);
         o.body = buf_view(&body);
-        t->busy = api_exchange_start(&t->write, &o) == 0;
+        t->busy = http_fetch_start(&t->write, &o) == 0;
     }
     return t->busy;
 }
@@ -254,7 +251,7 @@ static void issuer_free(struct kube_token_issuer *t)
     void *ctx = t->close_ctx;
 
     issuer_clear(t);
-    api_exchange_fini(&t->write);
+    http_fetch_fini(&t->write);
     tls_context_free(t->tls);
     api_auth_unref(t->auth);
     kvs_free(t);
@@ -298,7 +295,7 @@ static void issuer_turn(struct loop_task *task)
 }
 
 /* A conflict or a deletion needs no retry: the cache delivers the change. */
-static void issuer_written(struct api_exchange *x, const char *failure)
+static void issuer_written(struct http_fetch *x, const char *failure)
 {
     struct kube_token_issuer *t = container_of(x, struct kube_token_issuer, write);
 
@@ -346,7 +343,7 @@ int kube_token_issuer_open(struct kube_api *api, struct kube_token_issuer **ret_
     t->server = api->self;
     t->config_maps = issuer_cache(registry, "configmaps");
     t->retry_ms = RETRY_MS;
-    api_exchange_init(&t->write, issuer_written);
+    http_fetch_init(&t->write, issuer_written);
     list_init(&t->queue);
     loop_task_init(&t->turn, issuer_turn);
     loop_timer_init(kube_registry_loop(registry), &t->scan, issuer_scan);
@@ -361,7 +358,7 @@ int kube_token_issuer_open(struct kube_api *api, struct kube_token_issuer **ret_
 void kube_token_issuer_close(struct kube_token_issuer *t, void (*cb)(void *ctx), void *ctx)
 {
     t->closing = true;
-    api_exchange_cut(&t->write, "the server is stopping");
+    http_fetch_cut(&t->write, "the server is stopping");
     t->close_cb = cb;
     t->close_ctx = ctx;
     loop_timer_stop(&t->scan);

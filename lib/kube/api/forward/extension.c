@@ -45,7 +45,6 @@ static int extension_new(struct api_extensions *x, yyjson_mut_doc *doc)
                                       .port = kube_json_get_int(service, "port", 443)};
     e->is_seen = true;
     buf_init(&e->resources);
-    buf_init(&e->body);
     buf_init(&e->document);
     list_push_back(&x->all, &e->node);
     extension_check(e);

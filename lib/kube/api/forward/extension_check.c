@@ -11,7 +11,6 @@
 #include "base/view.h"
 #include "kube/api/forward/extension_int.h"
 #include "kube/object/text/timestamp.h"
-#include "rpc/rpc_exchange.h"
 
 enum {
     PERIOD_MS = 30000,
@@ -21,14 +20,17 @@ enum {
     ANSWER_MAX = 1 << 20,
 };
 
+const struct rpc_http_field extension_our_name[] = {{"X-Remote-User", "system:kube-aggregator"},
+                                                    {"X-Remote-Group", KUBE_GROUP_MASTERS},
+                                                    {NULL, NULL}};
+
 static void extension_free(struct api_extension *e)
 {
     list_remove(&e->node);
     loop_timer_stop(&e->timer);
-    loop_timer_stop(&e->deadline);
     tls_context_free(e->tls);
     buf_fini(&e->resources);
-    buf_fini(&e->body);
+    http_fetch_fini(&e->check);
     buf_fini(&e->document);
     yyjson_mut_doc_free(e->doc);
     kvs_free(e);
@@ -36,7 +38,7 @@ static void extension_free(struct api_extension *e)
 
 void extension_free_if_gone(struct api_extension *e)
 {
-    if (e->gone && e->exchange == NULL && !e->is_asked) {
+    if (e->gone && e->check.connection == NULL && !e->is_asked) {
         extension_free(e);
     }
 }
@@ -48,11 +50,9 @@ void extension_drop(struct api_extension *e)
     e->gone = true;
     loop_timer_stop(&e->timer);
     e->set->documents += e->document.len > 0;
-    if (e->exchange != NULL) {
-        rpc_exchange_cut(e->exchange, why);
-    }
+    http_fetch_cut(&e->check, why);
     if (e->is_asked) {
-        api_exchange_cut(&e->asking, why);
+        http_fetch_cut(&e->asking, why);
     }
     extension_free_if_gone(e);
 }
@@ -164,28 +164,7 @@ void extensions_writer_init(struct api_extensions *x)
 
 /* --- the request ------------------------------------------------------------------------------ */
 
-static void
-check_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, size_t n_fields)
-{
-    struct api_extension *e = ctx;
-
-    (void)fields;
-    (void)n_fields;
-    e->code = status;
-}
-
-static void check_on_data(void *ctx, struct kvs_view data)
-{
-    struct api_extension *e = ctx;
-
-    if (e->body.len + data.len > ANSWER_MAX) {
-        rpc_exchange_cut(e->exchange, "the response is too large");
-        return;
-    }
-    buf_append_view(&e->body, data);
-}
-
-static void check_judge(struct api_extension *e, int err, const char *text)
+static void check_judge(struct api_extension *e, const char *failure)
 {
     char url[200];
     char why[EXTENSION_WHY_MAX];
@@ -195,74 +174,58 @@ static void check_judge(struct api_extension *e, int err, const char *text)
                    (int)e->backend.namespace.len, (const char *)e->backend.namespace.data,
                    (long long)e->backend.port, (int)e->group.len, (const char *)e->group.data,
                    (int)e->version.len, (const char *)e->version.data);
-    if (err == 0 && e->code / 100 == 2 && !e->body.failed) {
+    if (failure == NULL && e->check.code / 100 == 2) {
         struct buf old = e->resources;
 
-        e->resources = e->body;
-        e->body = old;
+        e->resources = e->check.body;
+        e->check.body = old;
         extension_found(e, "Passed", "all checks passed");
         extension_ask_document(e);
         return;
     }
-    if (err == 0) {
+    if (failure == NULL) {
         (void)snprintf(why, sizeof why,
                        "failing or missing response from %s: bad status from %s: %u", url, url,
-                       e->code);
+                       e->check.code);
     } else {
         (void)snprintf(why, sizeof why, "failing or missing response from %s: Get \"%s\": %s", url,
-                       url, text);
+                       url, failure);
     }
     extension_found(e, "FailedDiscoveryCheck", why);
 }
 
-static void check_on_end(void *ctx, int err, const char *text)
+static void check_ended(struct http_fetch *check, const char *failure)
 {
-    struct api_extension *e = ctx;
+    struct api_extension *e = container_of(check, struct api_extension, check);
     struct api_extensions *x = e->set;
 
     kvs_assert(x->n_checks > 0);
-    e->exchange = NULL;
     x->n_checks--;
-    loop_timer_stop(&e->deadline);
     if (e->gone) {
         extension_free_if_gone(e);
     } else {
-        check_judge(e, err, text);
+        check_judge(e, failure);
     }
     if (x->stopped) {
         api_close_if_unused(x->api);
     }
 }
 
-static void check_late(struct loop_timer *t)
-{
-    struct api_extension *e = container_of(t, struct api_extension, deadline);
-
-    rpc_exchange_cut(e->exchange, "context deadline exceeded");
-}
-
-static const struct rpc_exchange_ops check_ops = {
-    .on_head = check_on_head, .on_data = check_on_data, .on_end = check_on_end};
-
 static int check_ask(struct api_extension *e, const struct net_addr *target)
 {
-    struct api_extensions *x = e->set;
-    BUF(request);
+    struct http_fetch_options o = {.loop = e->set->api->loop,
+                                   .via = e->set->api->cluster_proxy,
+                                   .target = target,
+                                   .tls = e->tls,
+                                   .method = VIEW_LITERAL("GET"),
+                                   .fields = extension_our_name,
+                                   .bytes_max = ANSWER_MAX,
+                                   .timeout_ms = ANSWER_MS};
     BUF(path);
-    int err = KVS_E_INVALID;
 
-    buf_printf(&path, "/apis/%.*s/%.*s", (int)e->group.len, (const char *)e->group.data,
-               (int)e->version.len, (const char *)e->version.data);
-    if (!path.failed && http_request_begin(&request, view_str("GET"), buf_view(&path), target)) {
-        buf_append_str(&request,
-                       "Accept: application/json\r\nConnection: close\r\n" EXTENSION_OUR_NAME
-                       "\r\n");
-        err = request.failed
-                  ? KVS_E_NOMEM
-                  : rpc_exchange_start_via(x->api->loop, x->api->cluster_proxy, target, e->tls,
-                                           buf_view(&request), false, &check_ops, e, &e->exchange);
-    }
-    return err;
+    buf_printf(&path, "/apis/%.*s/%.*s", PRINT_VIEW(e->group), PRINT_VIEW(e->version));
+    o.path = buf_view(&path);
+    return path.failed ? KVS_E_NOMEM : http_fetch_start(&e->check, &o);
 }
 
 static void check_due(struct loop_timer *t)
@@ -274,7 +237,7 @@ static void check_due(struct loop_timer *t)
     BUF(why);
     int err;
 
-    if (e->exchange != NULL) {
+    if (e->check.connection != NULL) {
         return;
     }
     err = api_backend_find(x->api, &e->backend, rng_next(&x->chance), &target, &reason, &why);
@@ -283,14 +246,12 @@ static void check_due(struct loop_timer *t)
         reason = "FailedDiscoveryCheck";
         buf_append_str(&why, "the certificates in caBundle cannot be read");
     }
-    buf_clear(&e->body);
     if (err == 0) {
         err = check_ask(e, &target);
     }
     buf_append_u8(&why, 0);
     if (err == 0) {
         x->n_checks++;
-        loop_timer_start(&e->deadline, ANSWER_MS);
     } else if (err == KVS_E_INVALID && !why.failed) {
         extension_found(e, reason, (const char *)why.data);
     } else {
@@ -302,10 +263,10 @@ void extension_check(struct api_extension *e)
 {
     if (e->delay_ms == 0) { /* the first time */
         loop_timer_init(e->set->api->loop, &e->timer, check_due);
-        loop_timer_init(e->set->api->loop, &e->deadline, check_late);
+        http_fetch_init(&e->check, check_ended);
         e->delay_ms = RETRY_MIN_MS;
     }
-    if (!e->gone && e->exchange == NULL) {
+    if (!e->gone && e->check.connection == NULL) {
         loop_timer_start(&e->timer, 0);
     }
 }

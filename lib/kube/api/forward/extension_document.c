@@ -30,7 +30,7 @@ static int document_take(struct api_extension *e)
     return err;
 }
 
-static void document_answered(struct api_exchange *a, const char *failure)
+static void document_answered(struct http_fetch *a, const char *failure)
 {
     struct api_extension *e = container_of(a, struct api_extension, asking);
     struct api_extensions *x = e->set;
@@ -60,22 +60,22 @@ void extension_ask_document(struct api_extension *e)
     struct api_extensions *x = e->set;
     struct net_addr target;
     const char *reason;
-    const struct api_exchange_options options = {.loop = x->api->loop,
-                                                 .via = x->api->cluster_proxy,
-                                                 .target = &target,
-                                                 .tls = e->tls,
-                                                 .method = VIEW_LITERAL("GET"),
-                                                 .path = VIEW_LITERAL("/openapi/v2"),
-                                                 .field = VIEW_LITERAL(EXTENSION_OUR_NAME),
-                                                 .timeout_ms = DOCUMENT_MS};
+    const struct http_fetch_options options = {.loop = x->api->loop,
+                                               .via = x->api->cluster_proxy,
+                                               .target = &target,
+                                               .tls = e->tls,
+                                               .method = VIEW_LITERAL("GET"),
+                                               .path = VIEW_LITERAL("/openapi/v2"),
+                                               .fields = extension_our_name,
+                                               .timeout_ms = DOCUMENT_MS};
 
     if (e->is_asked || e->gone || extension_replaces_ours(e) ||
         (e->document.len > 0 && loop_now_ms(x->api->loop) - e->document_ms < AGAIN_MS) ||
         api_backend_find(x->api, &e->backend, rng_next(&x->chance), &target, &reason, NULL) != 0) {
         return;
     }
-    api_exchange_init(&e->asking, document_answered);
-    e->is_asked = api_exchange_start(&e->asking, &options) == 0;
+    http_fetch_init(&e->asking, document_answered);
+    e->is_asked = http_fetch_start(&e->asking, &options) == 0;
     x->n_checks += e->is_asked;
 }
 

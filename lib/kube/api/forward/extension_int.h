@@ -5,18 +5,17 @@
 #include "base/list.h"
 #include "base/rand.h"
 #include "kube/api/forward/backend.h"
-#include "kube/api/users/exchange.h"
 #include "kube/api/forward/extension.h"
 #include "kube/api/upkeep/follow.h"
 #include "kube/api/upkeep/writer.h"
 #include "kube/object/meta/condition.h"
 #include "kube/object/meta/object_meta.h"
+#include "rpc/http_fetch.h"
 
 enum { EXTENSION_WHY_MAX = 600 };
 
 /* The user headers of this server's own requests. */
-#define EXTENSION_OUR_NAME                                                                         \
-    "X-Remote-User: system:kube-aggregator\r\nX-Remote-Group: " KUBE_GROUP_MASTERS "\r\n"
+extern const struct rpc_http_field extension_our_name[];
 
 /* An APIService that names a service. */
 struct api_extension {
@@ -38,15 +37,12 @@ struct api_extension {
     struct buf resources; /* its APIResourceList */
     /* The check: */
     struct loop_timer timer;
-    struct rpc_exchange *exchange; /* NULL: no check in progress */
-    struct loop_timer deadline;
-    unsigned code;
-    struct buf body;
+    struct http_fetch check;
     unsigned delay_ms; /* until the next check */
     /* Its OpenAPI document (kube_foreign_take), and when it was fetched: */
     struct buf document; /* empty: nothing yet */
     uint64_t document_ms;
-    struct api_exchange asking;
+    struct http_fetch asking;
     bool is_asked;
 };
 

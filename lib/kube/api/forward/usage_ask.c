@@ -8,7 +8,7 @@
 #include "base/view.h"
 #include "kube/object/json/json.h"
 #include "kube/api/relay/kubelet.h"
-#include "rpc/rpc_exchange.h"
+#include "rpc/http_fetch.h"
 
 enum {
     ASKED_MAX = 64, /* kubelets at a time */
@@ -28,7 +28,7 @@ static const size_t bytes_max = (size_t)128 << 20;
 enum usage_state {
     IDLE,
     QUEUED,  /* in usage->queue */
-    ASKED,   /* `exchange` is in progress; `timer` ends it */
+    ASKED,   /* `fetch` is in progress */
     RESTING, /* until `timer` */
 };
 
@@ -44,9 +44,7 @@ struct usage_node {
     struct loop_timer timer;
     enum usage_state state;
     struct usage_page *page; /* NULL: none */
-    struct rpc_exchange *exchange;
-    struct buf body;
-    unsigned code;
+    struct http_fetch fetch;
     bool is_second;       /* of two pages */
     uint64_t told_ms;     /* of the page; loop time, like the others */
     uint64_t failed_ms;   /* of the last failure; 0: it has responded since */
@@ -80,7 +78,7 @@ static void node_free(struct usage_node *n)
 {
     node_forget_page(n);
     loop_timer_stop(&n->timer);
-    buf_fini(&n->body);
+    http_fetch_fini(&n->fetch);
     kvs_free(n);
 }
 
@@ -127,7 +125,6 @@ static struct usage_node *usage_node_of(struct api_usage *u, struct kvs_view nam
     n->usage = u;
     list_init(&n->queued);
     list_init(&n->waiters);
-    buf_init(&n->body);
     loop_timer_init(u->api->loop, &n->timer, node_on_timer);
     if (kube_keymap_put(&u->nodes, n->name, n, &old) != 0) {
         kvs_free(n);
@@ -194,7 +191,7 @@ static void node_read(struct usage_node *n)
     int64_t now_ms = (int64_t)(clock->wall_ns(clock->ctx) / 1000000);
     struct usage_page *page;
 
-    if (usage_page_read(buf_view(&n->body), now_ms, n->page, &page) != 0) {
+    if (usage_page_read(buf_view(&n->fetch.body), now_ms, n->page, &page) != 0) {
         node_fail(n, "out of memory");
         return;
     }
@@ -217,49 +214,23 @@ static void node_read(struct usage_node *n)
     loop_timer_start(&n->timer, REST_MS);
 }
 
-static void
-node_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, size_t n_fields)
+static void node_answered(struct http_fetch *fetch, const char *failure)
 {
-    (void)fields;
-    (void)n_fields;
-    ((struct usage_node *)ctx)->code = status;
-}
-
-static void node_on_data(void *ctx, struct kvs_view data)
-{
-    struct usage_node *n = ctx;
-
-    if (n->body.len + data.len > BODY_MAX) {
-        rpc_exchange_cut(n->exchange, "the response is too large");
-    } else {
-        buf_append_view(&n->body, data);
-    }
-}
-
-static void node_on_writable(void *ctx)
-{
-    (void)ctx;
-}
-
-static void node_on_end(void *ctx, int err, const char *text)
-{
-    struct usage_node *n = ctx;
+    struct usage_node *n = container_of(fetch, struct usage_node, fetch);
     struct api_usage *u = n->usage;
     char status[64];
 
     kvs_assert(n->state == ASKED && u->n_asked > 0);
-    n->exchange = NULL;
     u->n_asked--;
-    loop_timer_stop(&n->timer);
-    if (err != 0) {
-        node_fail(n, text);
-    } else if (n->code != 200 || n->body.failed) {
-        (void)snprintf(status, sizeof status, "/metrics/resource: status %u", n->code);
-        node_fail(n, n->body.failed ? "out of memory" : status);
+    if (failure != NULL) {
+        node_fail(n, failure);
+    } else if (fetch->code != 200) {
+        (void)snprintf(status, sizeof status, "/metrics/resource: status %u", fetch->code);
+        node_fail(n, status);
     } else {
         node_read(n);
     }
-    buf_fini(&n->body);
+    http_fetch_fini(&n->fetch);
     usage_ask_next(u);
     api_close_if_unused(u->api);
 }
@@ -291,22 +262,19 @@ static int node_find(struct usage_node *n, struct net_addr *ret, struct kube_sta
 
 static int node_start(struct usage_node *n, const struct net_addr *target)
 {
-    static const struct rpc_exchange_ops ops = {.on_head = node_on_head,
-                                                .on_data = node_on_data,
-                                                .on_writable = node_on_writable,
-                                                .on_end = node_on_end};
     struct kube_api *api = n->usage->api;
-    BUF(request);
+    const struct http_fetch_options o = {.loop = api->loop,
+                                         .via = api->cluster_proxy,
+                                         .target = target,
+                                         .tls = target->tls ? api->kubelets.tls : NULL,
+                                         .method = VIEW_LITERAL("GET"),
+                                         .path = VIEW_LITERAL("/metrics/resource"),
+                                         .bytes_max = BODY_MAX,
+                                         .timeout_ms = ANSWER_MS,
+                                         .timeout_text = "the request timed out"};
 
-    if (!http_request_begin(&request, view_str("GET"), view_str("/metrics/resource"), target)) {
-        request.failed = true;
-    }
-    buf_append_str(&request, "Connection: close\r\n\r\n");
-    return request.failed
-               ? KVS_E_NOMEM
-               : rpc_exchange_start_via(api->loop, api->cluster_proxy, target,
-                                        target->tls ? api->kubelets.tls : NULL, buf_view(&request),
-                                        false, &ops, n, &n->exchange);
+    http_fetch_init(&n->fetch, node_answered);
+    return http_fetch_start(&n->fetch, &o);
 }
 
 static void node_ask(struct usage_node *n)
@@ -327,9 +295,7 @@ static void node_ask(struct usage_node *n)
     }
     if (err == 0) {
         n->state = ASKED;
-        n->code = 0;
         n->usage->n_asked++;
-        loop_timer_start(&n->timer, ANSWER_MS);
     } else {
         buf_append_u8(&status.message, 0);
         node_fail(n, err == KVS_E_INVALID && !status.message.failed
@@ -352,12 +318,8 @@ static void node_on_timer(struct loop_timer *t)
 {
     struct usage_node *n = container_of(t, struct usage_node, timer);
 
-    if (n->state == ASKED) {
-        rpc_exchange_cut(n->exchange, "the request timed out");
-    } else {
-        node_enqueue(n);
-        usage_ask_next(n->usage);
-    }
+    node_enqueue(n);
+    usage_ask_next(n->usage);
 }
 
 /* --- requests for metrics --------------------------------------------------------------------- */
@@ -451,7 +413,7 @@ void api_usage_stop(struct api_usage *u)
     u->stopping = true;
     while ((n = kube_keymap_next(&u->nodes, &at, NULL)) != NULL) {
         if (n->state == ASKED) {
-            rpc_exchange_cut(n->exchange, "the API server is stopping");
+            http_fetch_cut(&n->fetch, "the API server is stopping");
         }
     }
 }

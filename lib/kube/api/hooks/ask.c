@@ -92,7 +92,7 @@ static void ask_count(const struct api_ask *a, unsigned code)
     api_metrics_posted(&a->api->metrics, view_make(host, strcspn(host, "/?")), code);
 }
 
-static void ask_ended(struct api_exchange *x, const char *failure)
+static void ask_ended(struct http_fetch *x, const char *failure)
 {
     struct api_ask *a = container_of(x, struct api_ask, exchange);
     char why[64];
@@ -110,7 +110,7 @@ static void ask_ended(struct api_exchange *x, const char *failure)
 
 void api_ask_cut(struct api_ask *a)
 {
-    api_exchange_cut(&a->exchange, "context deadline exceeded");
+    http_fetch_cut(&a->exchange, "context deadline exceeded");
 }
 
 /* --- the request ------------------------------------------------------------------------------ */
@@ -118,12 +118,12 @@ void api_ask_cut(struct api_ask *a)
 void api_ask_init(struct api_ask *a, void (*cb)(struct api_ask *a))
 {
     *a = (struct api_ask){.cb = cb};
-    api_exchange_init(&a->exchange, ask_ended);
+    http_fetch_init(&a->exchange, ask_ended);
 }
 
 void api_ask_fini(struct api_ask *a)
 {
-    api_exchange_fini(&a->exchange);
+    http_fetch_fini(&a->exchange);
 }
 
 int api_ask_start(struct api_ask *a,
@@ -135,13 +135,12 @@ int api_ask_start(struct api_ask *a,
                   struct kvs_view body)
 {
     struct net_addr target;
-    struct api_exchange_options o = {.loop = api->loop,
-                                     .target = &target,
-                                     .method = VIEW_LITERAL("POST"),
-                                     .field =
-                                         VIEW_LITERAL("User-Agent: kube-apiserver-admission\r\n"),
-                                     .body = body,
-                                     .timeout_ms = timeout_s * 1000};
+    struct http_fetch_options o = {.loop = api->loop,
+                                   .target = &target,
+                                   .method = VIEW_LITERAL("POST"),
+                                   .agent = "kube-apiserver-admission",
+                                   .body = body,
+                                   .timeout_ms = timeout_s * 1000};
     const char *path;
     int err = ask_find(a, api, client, timeout_s, chance, &target);
 
@@ -157,6 +156,6 @@ int api_ask_start(struct api_ask *a,
     o.tls = *tls;
     o.via = yyjson_mut_is_obj(kube_json_get(client, "service")) ? api->cluster_proxy : NULL;
     a->api = api;
-    err = api_exchange_start(&a->exchange, &o);
+    err = http_fetch_start(&a->exchange, &o);
     return err == KVS_E_INVALID ? ask_failed(a, err, "invalid URL") : err;
 }

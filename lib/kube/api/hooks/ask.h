@@ -17,7 +17,7 @@ struct api_ask {
     struct kvs_error error;        /* out: the failure, in Kubernetes' words */
 
     struct kube_api *api;
-    struct api_exchange exchange;
+    struct http_fetch exchange;
 };
 
 void api_ask_init(struct api_ask *a, void (*cb)(struct api_ask *a));

@@ -20,7 +20,7 @@ struct api_keys {
     struct kube_api *api;
     const struct login_issuer *issuer;
     struct tls_context *tls;
-    struct api_exchange exchange;
+    struct http_fetch exchange;
     struct loop_timer timer; /* until the next fetch */
     struct buf place;        /* URL of the keys; empty: not known */
     bool is_asking;
@@ -36,7 +36,7 @@ static void keys_end(struct api_keys *k)
     loop_timer_stop(&k->timer);
     jws_key_set_free(k->set);
     tls_context_free(k->tls);
-    api_exchange_fini(&k->exchange);
+    http_fetch_fini(&k->exchange);
     buf_fini(&k->place);
     kvs_free(k);
 }
@@ -68,16 +68,16 @@ static void keys_settled(struct api_keys *k, const char *failure)
 static int keys_ask(struct api_keys *k, struct kvs_view url)
 {
     struct net_addr target;
-    struct api_exchange_options o = {.loop = k->api->loop,
-                                     .target = &target,
-                                     .tls = k->tls,
-                                     .method = VIEW_LITERAL("GET"),
-                                     .field = VIEW_LITERAL("User-Agent: kube-apiserver\r\n"),
-                                     .timeout_ms = FETCH_TIMEOUT_MS,
-                                     .among = &k->api->asks};
+    struct http_fetch_options o = {.loop = k->api->loop,
+                                   .target = &target,
+                                   .tls = k->tls,
+                                   .method = VIEW_LITERAL("GET"),
+                                   .agent = "kube-apiserver",
+                                   .timeout_ms = FETCH_TIMEOUT_MS,
+                                   .among = &k->api->asks};
     int err = api_exchange_target(url, &target, &o.path);
 
-    return err == 0 ? api_exchange_start(&k->exchange, &o) : err;
+    return err == 0 ? http_fetch_start(&k->exchange, &o) : err;
 }
 
 /* Reads jwks_uri from the discovery document. Returns an error text, or NULL. */
@@ -117,7 +117,7 @@ static const char *keys_read_set(struct api_keys *k)
     return NULL;
 }
 
-static void keys_answered(struct api_exchange *x, const char *failure)
+static void keys_answered(struct http_fetch *x, const char *failure)
 {
     struct api_keys *k = container_of(x, struct api_keys, exchange);
     char why[64];
@@ -172,7 +172,7 @@ int api_keys_new(struct kube_api *api,
     }
     k->api = api;
     k->issuer = issuer;
-    api_exchange_init(&k->exchange, keys_answered);
+    http_fetch_init(&k->exchange, keys_answered);
     buf_init(&k->place);
     list_init(&k->waiting);
     loop_timer_init(api->loop, &k->timer, keys_fetch);
@@ -197,7 +197,7 @@ void api_keys_free(struct api_keys *k)
     }
     k->is_released = true;
     loop_timer_stop(&k->timer);
-    api_exchange_cut(&k->exchange, "the issuer's configuration has changed");
+    http_fetch_cut(&k->exchange, "the issuer's configuration has changed");
 }
 
 static bool keys_may_fetch(const struct api_keys *k)

@@ -25,7 +25,6 @@ struct api_reviewer {
     struct api_reviewer_options options;
     struct kubeconfig config;
     struct tls_context *tls; /* NULL: no TLS */
-    struct buf fields;       /* headers of each request */
     char path[600];
     char url[900];    /* for messages */
     uint64_t id;      /* identifies its responses in calls */
@@ -39,7 +38,7 @@ struct review {
     struct name_entry entry; /* name: the request body */
     struct list node;        /* of reviewer.known */
     struct api_reviewer *reviewer;
-    struct api_exchange exchange;
+    struct http_fetch exchange;
     struct loop_timer pause;
     unsigned tries;
     struct list waiting; /* struct api_wait.node */
@@ -54,7 +53,7 @@ static void review_free(struct review *v)
 {
     name_table_remove(&v->reviewer->reviews, &v->entry);
     loop_timer_stop(&v->pause);
-    api_exchange_fini(&v->exchange);
+    http_fetch_fini(&v->exchange);
     buf_fini(&v->answer);
     kvs_free(v);
 }
@@ -73,7 +72,6 @@ static void reviewer_end(struct api_reviewer *r)
     name_table_fini(&r->reviews);
     kubeconfig_fini(&r->config);
     tls_context_free(r->tls);
-    buf_fini(&r->fields);
     kvs_free(r);
 }
 
@@ -88,13 +86,6 @@ static int reviewer_set_up(struct api_reviewer *r, struct kvs_error *error)
     (void)snprintf(r->path, sizeof r->path, "%s?timeout=%us", path, r->options.timeout_ms / 1000);
     (void)snprintf(r->url, sizeof r->url, "%s://%s%s", c->server.tls ? "https" : "http",
                    net_addr_text(&c->server, host), r->path);
-    buf_append_str(&r->fields, "User-Agent: kube-apiserver\r\n");
-    if (c->token != NULL) {
-        buf_printf(&r->fields, "Authorization: Bearer %s\r\n", c->token);
-    }
-    if (r->fields.failed) {
-        return KVS_E_NOMEM;
-    }
     return c->server.tls ? tls_context_new_client(&c->tls, &r->tls, error) : 0;
 }
 
@@ -113,7 +104,6 @@ int api_reviewer_new(struct kube_api *api,
     r->options = *options;
     r->id = ++api->n_reviewers;
     list_init(&r->known);
-    buf_init(&r->fields);
     err = kubeconfig_read(options->kubeconfig, &r->config, error);
     if (err != 0) {
         kvs_free(r);
@@ -207,17 +197,18 @@ static void review_failed(struct review *v, const char *why)
 static int review_send(struct review *v)
 {
     struct api_reviewer *r = v->reviewer;
-    const struct api_exchange_options o = {.loop = r->api->loop,
-                                           .target = &r->config.server,
-                                           .tls = r->tls,
-                                           .method = VIEW_LITERAL("POST"),
-                                           .path = view_str(r->path),
-                                           .field = buf_view(&r->fields),
-                                           .body = v->entry.name,
-                                           .timeout_ms = r->options.timeout_ms,
-                                           .among = &r->api->asks};
+    const struct http_fetch_options o = {.loop = r->api->loop,
+                                         .target = &r->config.server,
+                                         .tls = r->tls,
+                                         .method = VIEW_LITERAL("POST"),
+                                         .path = view_str(r->path),
+                                         .agent = "kube-apiserver",
+                                         .token = r->config.token,
+                                         .body = v->entry.name,
+                                         .timeout_ms = r->options.timeout_ms,
+                                         .among = &r->api->asks};
 
-    return api_exchange_start(&v->exchange, &o);
+    return http_fetch_start(&v->exchange, &o);
 }
 
 static void review_again(struct loop_timer *t)
@@ -248,7 +239,7 @@ static bool review_retries(struct review *v)
     return true;
 }
 
-static void review_ended(struct api_exchange *x, const char *failure)
+static void review_ended(struct http_fetch *x, const char *failure)
 {
     struct review *v = container_of(x, struct review, exchange);
     char host[NET_TEXT_MAX];
@@ -279,7 +270,7 @@ static struct review *review_new(struct api_reviewer *r, struct kvs_view questio
     v->entry.name = view_make(v->question, question.len);
     v->reviewer = r;
     v->tries = 1;
-    api_exchange_init(&v->exchange, review_ended);
+    http_fetch_init(&v->exchange, review_ended);
     buf_init(&v->answer);
     list_init(&v->node);
     list_init(&v->waiting);

@@ -7,7 +7,7 @@
 #include "sandbox.h"
 #include "stuck.h"
 
-SIM_REPLACES(rpc_exchange_start);
+SIM_REPLACES(rpc_exchange_start_via);
 SIM_REPLACES(rpc_exchange_cut);
 
 struct rpc_exchange {
@@ -54,14 +54,15 @@ static void exchange_end(void *ctx)
     buf_fini(&e->answer);
 }
 
-int __wrap_rpc_exchange_start(struct loop *l,
-                              const struct net_addr *target,
-                              struct tls_context *tls,
-                              struct kvs_view request,
-                              bool is_head,
-                              const struct rpc_exchange_ops *ops,
-                              void *ctx,
-                              struct rpc_exchange **ret_exchange)
+int __wrap_rpc_exchange_start_via(struct loop *l,
+                                  const struct rpc_proxy *proxy,
+                                  const struct net_addr *target,
+                                  struct tls_context *tls,
+                                  struct kvs_view request,
+                                  bool is_head,
+                                  const struct rpc_exchange_ops *ops,
+                                  void *ctx,
+                                  struct rpc_exchange **ret_exchange)
 {
     struct kvs_view body = view_between(memmem(request.data, request.len, "\r\n\r\n", 4),
                                         (const char *)request.data + request.len);
@@ -71,6 +72,7 @@ int __wrap_rpc_exchange_start(struct loop *l,
     struct rpc_exchange *e = sim_alloc(sizeof *e);
 
     (void)l;
+    (void)proxy;
     (void)target;
     (void)tls;
     (void)is_head;

@@ -7,20 +7,16 @@
 #include "base/view.h"
 #include "kube/control/runner/control.h"
 #include "kube/control/scheduler/driver/driver_int.h"
-#include "rpc/rpc_exchange.h"
+#include "rpc/http_fetch.h"
 
 enum { ANSWER_MAX = 256 << 20 }; /* a filter response may repeat thousands of nodes */
 
 struct exchange {
-    struct list node; /* sched_driver.exchanges */
+    struct http_fetch fetch; /* its node is in sched_driver.exchanges */
     struct sched_driver *driver;
     const struct sched_extender *extender;
     enum sched_verb verb;
     struct driver_call *binding; /* NULL: not a binding */
-    struct rpc_exchange *connection;
-    struct loop_timer timer;
-    unsigned code;
-    struct buf body;
 };
 
 /* --- responses -------------------------------------------------------------------------------- */
@@ -28,7 +24,7 @@ struct exchange {
 static void binding_ended(struct exchange *x, struct buf *failure)
 {
     if (failure->len == 0 &&
-        (sched_binding_check(x->extender, buf_view(&x->body), failure) == KVS_E_NOMEM)) {
+        (sched_binding_check(x->extender, buf_view(&x->fetch.body), failure) == KVS_E_NOMEM)) {
         failure->failed = true;
     }
     if (failure->failed) {
@@ -45,77 +41,49 @@ static void question_ended(struct exchange *x, const struct buf *failure)
     struct sched_driver *d = x->driver;
 
     kvs_assert(d->sched == NULL || d->consulting);
-    if (d->sched != NULL &&
-        (failure->failed || sched_answer(d->sched, buf_view(&x->body), buf_view(failure)) != 0)) {
+    if (d->sched != NULL && (failure->failed || sched_answer(d->sched, buf_view(&x->fetch.body),
+                                                             buf_view(failure)) != 0)) {
         driver_restart(d);
     }
 }
 
-static void exchange_on_end(void *ctx, int err, const char *text)
+static void exchange_ended(struct http_fetch *fetch, const char *text)
 {
-    struct exchange *x = ctx;
+    struct exchange *x = container_of(fetch, struct exchange, fetch);
     struct sched_driver *d = x->driver;
     const char *verb = x->extender->verbs[x->verb];
     BUF(failure);
 
     kvs_assert((x->binding != NULL) == (x->verb == SCHED_VERB_BIND));
-    loop_timer_stop(&x->timer);
-    list_remove(&x->node);
-    failure.failed = x->body.failed;
-    if (err != 0) {
+    if (text != NULL) {
         buf_printf(&failure, "Post \"%s/%s\": %s", x->extender->url, verb, text);
-    } else if (x->code != 200) {
+    } else if (fetch->code != 200) {
         buf_printf(&failure, "failed %s with extender at URL %s/%s, code %u", verb,
-                   x->extender->url, verb, x->code);
+                   x->extender->url, verb, fetch->code);
     }
     if (failure.len > 0 && !d->closing) {
         log_warn(d->options.log, "calling an extender failed", LOG_STR("url", x->extender->url),
-                 LOG_STR("verb", verb), LOG_U64("code", x->code),
-                 LOG_STR("why", err != 0 ? text : "the status is not 200"));
+                 LOG_STR("verb", verb), LOG_U64("code", fetch->code),
+                 LOG_STR("why", text != NULL ? text : "the status is not 200"));
     }
     if (x->binding != NULL) {
         binding_ended(x, &failure);
     } else {
         question_ended(x, &failure);
     }
-    buf_fini(&x->body);
+    http_fetch_fini(fetch);
     kvs_free(x);
     driver_call_ended(d);
-}
-
-static void
-exchange_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, size_t n_fields)
-{
-    (void)fields;
-    (void)n_fields;
-    ((struct exchange *)ctx)->code = status;
-}
-
-static void exchange_on_data(void *ctx, struct kvs_view data)
-{
-    struct exchange *x = ctx;
-
-    if (x->body.len + data.len > ANSWER_MAX) {
-        rpc_exchange_cut(x->connection, "the response is too large");
-    } else {
-        buf_append_view(&x->body, data);
-    }
-}
-
-static void exchange_late(struct loop_timer *t)
-{
-    rpc_exchange_cut(container_of(t, struct exchange, timer)->connection,
-                     "context deadline exceeded (Client.Timeout exceeded while awaiting headers)");
 }
 
 void driver_cut_questions(struct sched_driver *d)
 {
     LIST_FOREACH(it, &d->exchanges)
     {
-        struct exchange *x = list_entry(it, struct exchange, node);
+        struct exchange *x = list_entry(it, struct exchange, fetch.node);
 
         if (x->binding == NULL) {
-            rpc_exchange_cut(x->connection, "the scheduler is stopping");
+            http_fetch_cut(&x->fetch, "the scheduler is stopping");
         }
     }
 }
@@ -129,33 +97,32 @@ static void exchange_start(struct sched_driver *d,
                            struct driver_call *binding,
                            struct buf *body)
 {
-    static const struct rpc_exchange_ops ops = {
-        .on_head = exchange_on_head, .on_data = exchange_on_data, .on_end = exchange_on_end};
     const struct sched_link *link = &d->options.links->at[e - d->options.sched.config->extenders];
     struct exchange *x = kvs_calloc(1, sizeof *x);
-    char host[NET_TEXT_MAX];
-    BUF(request);
+    struct http_fetch_options o = {
+        .loop = d->options.loop,
+        .target = &link->target,
+        .tls = link->tls,
+        .method = VIEW_LITERAL("POST"),
+        .body = buf_view(body),
+        .bytes_max = ANSWER_MAX,
+        .timeout_ms = e->timeout_ms,
+        .timeout_text =
+            "context deadline exceeded (Client.Timeout exceeded while awaiting headers)",
+        .among = &d->exchanges};
+    BUF(path);
 
-    buf_printf(&request,
-               "POST %s/%s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\n"
-               "Content-Length: %zu\r\nConnection: close\r\n\r\n",
-               link->path, e->verbs[verb], net_addr_text(&link->target, host), body->len);
-    buf_append_view(&request, buf_view(body));
-    if (x == NULL || body->failed || request.failed ||
-        rpc_exchange_start(d->options.loop, &link->target, link->tls, buf_view(&request), false,
-                           &ops, x, &x->connection) != 0) {
+    buf_printf(&path, "%s/%s", link->path, e->verbs[verb]);
+    o.path = buf_view(&path);
+    if (x != NULL) {
+        *x = (struct exchange){.driver = d, .extender = e, .verb = verb, .binding = binding};
+        http_fetch_init(&x->fetch, exchange_ended);
+    }
+    if (x == NULL || body->failed || path.failed || http_fetch_start(&x->fetch, &o) != 0) {
         kvs_free(x);
         kvs_free(binding);
         driver_restart(d);
     } else {
-        x->driver = d;
-        x->extender = e;
-        x->verb = verb;
-        x->binding = binding;
-        buf_init(&x->body);
-        list_push_back(&d->exchanges, &x->node);
-        loop_timer_init(d->options.loop, &x->timer, exchange_late);
-        loop_timer_start(&x->timer, e->timeout_ms);
         d->n_calls++;
     }
     buf_fini(body);
