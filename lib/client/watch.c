@@ -13,6 +13,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "base/view.h"
 #include "client/client_int.h"
 #include "client/watch_int.h"
@@ -221,10 +222,7 @@ static void watch_retry_cb(struct loop_timer *t)
 
 static void watch_retry_later(struct kvs_watch *w)
 {
-    w->delay_ms = w->delay_ms == 0 ? RETRY_MIN_MS : w->delay_ms * 2;
-    if (w->delay_ms > RETRY_MAX_MS) {
-        w->delay_ms = RETRY_MAX_MS;
-    }
+    w->delay_ms = backoff_next(w->delay_ms, RETRY_MIN_MS, RETRY_MAX_MS);
     loop_timer_start(&w->retry, w->delay_ms / 2 + rng_below(&w->client->rng, w->delay_ms));
 }
 

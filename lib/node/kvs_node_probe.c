@@ -3,6 +3,7 @@
  * because each release reacts to that in its own way (docs/internals/format.md, "Levels"). */
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "node/kvs_node.h"
 #include "node/node_level.h"
 
@@ -42,7 +43,7 @@ static void probe_free(struct probe *p)
 static void probe_later(struct probe *p)
 {
     loop_timer_start(&p->pause, p->pause_ms);
-    p->pause_ms = p->pause_ms * 2 < PROBE_PAUSE_MS_MAX ? p->pause_ms * 2 : PROBE_PAUSE_MS_MAX;
+    p->pause_ms = backoff_next(p->pause_ms, PROBE_PAUSE_MS_MIN, PROBE_PAUSE_MS_MAX);
 }
 
 /* False: the level is still open. */

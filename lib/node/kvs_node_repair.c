@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/backoff.h"
 #include "base/error.h"
 #include "base/view.h"
 #include "node/ident_info.h"
@@ -347,10 +348,7 @@ static int repair_wait(struct kvs_node *k, uint64_t until_ms)
 
 static unsigned repair_double(unsigned ms, unsigned min_ms, unsigned max_ms)
 {
-    if (ms < min_ms) {
-        return min_ms;
-    }
-    return ms < max_ms / 2 ? 2 * ms : max_ms;
+    return ms < min_ms ? min_ms : backoff_next(ms, min_ms, max_ms);
 }
 
 static int repair_until_done(struct repair *r)

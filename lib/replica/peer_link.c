@@ -4,6 +4,7 @@
  *   snapshot:  IDLE -> DIALLING -> UP -> IDLE; frames wait while it is DIALLING */
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "replica/peer_transport_int.h"
 
 static void link_timer_cb(struct loop_timer *timer)
@@ -79,7 +80,7 @@ static void link_pause(struct peer_link *l)
 
     l->state = PEER_LINK_PAUSE;
     if (!l->introduce) { /* Else it listens and waits for our introduction. */
-        l->pause_ms = pause_ms * 2 < PEER_DIAL_MS_MAX ? pause_ms * 2 : PEER_DIAL_MS_MAX;
+        l->pause_ms = backoff_next(l->pause_ms, PEER_DIAL_MS_MIN, PEER_DIAL_MS_MAX);
     }
     loop_timer_start(&l->timer, rng_between(&t->rng, pause_ms / 2, pause_ms));
 }

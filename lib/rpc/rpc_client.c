@@ -1,4 +1,5 @@
 /* The client's connection: connecting, waiting after failures, keepalive, and the end. */
+#include "base/backoff.h"
 #include "rpc/rpc_client.h"
 
 #include <stdio.h>
@@ -288,8 +289,7 @@ static void client_backoff(struct rpc_client *c, bool at_once)
     if (!at_once) {
         client_fail_impatient(c);
     }
-    c->backoff_ms = c->backoff_ms == 0 ? o->backoff_min_ms : c->backoff_ms * 2;
-    c->backoff_ms = c->backoff_ms > o->backoff_max_ms ? o->backoff_max_ms : c->backoff_ms;
+    c->backoff_ms = backoff_next(c->backoff_ms, o->backoff_min_ms, o->backoff_max_ms);
     /* Spread, so that the clients of a restarted server do not come back all at once. */
     wait_ms =
         at_once ? 1

@@ -4,6 +4,7 @@
 #include <sys/random.h>
 
 #include "base/alloc.h"
+#include "base/backoff.h"
 #include "base/base64.h"
 #include "base/view.h"
 #include "kube/api/api_auth.h"
@@ -307,7 +308,7 @@ static void issuer_written(struct http_fetch *x, const char *failure)
                  LOG_U64("status", x->code), LOG_STR("reason", failure != NULL ? failure : ""));
         if (!t->scan.active) {
             issuer_retry(t, t->retry_ms);
-            t->retry_ms = t->retry_ms < RETRY_MAX_MS / 2 ? 2 * t->retry_ms : RETRY_MAX_MS;
+            t->retry_ms = backoff_next(t->retry_ms, RETRY_MS, RETRY_MAX_MS);
         }
     }
     issuer_wake(t);

@@ -1,5 +1,6 @@
 /* Computes Retry-After for rejected requests. It grows with the rate of rejections, like TCP's
  * backoff. The times are kube-apiserver's. */
+#include "base/backoff.h"
 #include "kube/access/flow/series.h"
 
 /* The number of rejections in the last `seconds` complete seconds. */
@@ -35,7 +36,7 @@ unsigned flow_retry_refused(struct flow_retry *r, uint64_t now_s)
         retry_forget(r, now_s);
         n = retry_count(r, r->after_s);
         if (n >= 3 * (uint64_t)r->after_s && now_s - r->raised_s >= r->after_s) {
-            r->after_s = r->after_s * 2 > FLOW_RETRY_MAX_S ? FLOW_RETRY_MAX_S : r->after_s * 2;
+            r->after_s = backoff_next(r->after_s, 1, FLOW_RETRY_MAX_S);
             r->raised_s = now_s;
         } else if (n < r->after_s && r->after_s > 1) {
             r->after_s--;

@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
+#include "base/backoff.h"
 #include "base/view.h"
 #include "kube/api/forward/extension_int.h"
 #include "kube/object/text/timestamp.h"
@@ -63,9 +64,7 @@ static void extension_found(struct api_extension *e, const char *reason, const c
 {
     bool available = strcmp(reason, "Passed") == 0;
 
-    e->delay_ms = available                                                    ? PERIOD_MS
-                  : e->delay_ms * 2 > RETRY_MAX_MS || e->delay_ms == PERIOD_MS ? RETRY_MAX_MS
-                                                                               : e->delay_ms * 2;
+    e->delay_ms = available ? PERIOD_MS : backoff_next(e->delay_ms, RETRY_MIN_MS, RETRY_MAX_MS);
     if (!available && e->is_available) {
         e->delay_ms = RETRY_MIN_MS;
     }

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/backoff.h"
 #include "kube/control/cloud/ask.h"
 #include "kube/control/cloud/objects.h"
 #include "kube/control/cloud/targets.h"
@@ -115,14 +116,8 @@ static void ask_with_nodes(struct balanced *v, const char *method)
 static void
 fail(struct balanced *v, const char *reason, const char *what, const struct cloud_answer *refusal)
 {
-    uint64_t after_ms = CLOUD_RETRY_MS;
-
-    for (unsigned i = 0; i < v->told->failures && after_ms < CLOUD_RETRY_MAX_MS; i++) {
-        after_ms *= 2;
-    }
-    v->told->failures++;
     control_event(v->s, v->object, "Warning", reason, "%s: %.*s", what, PRINT_VIEW(refusal->why));
-    control_again(v->s, after_ms < CLOUD_RETRY_MAX_MS ? after_ms : CLOUD_RETRY_MAX_MS);
+    control_again(v->s, backoff_after(v->told->failures++, CLOUD_RETRY_MS, CLOUD_RETRY_MAX_MS));
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */

@@ -2,6 +2,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/backoff.h"
 #include "base/view.h"
 #include "kube/storage/client/https_call.h"
 #include "kube/object/json/json.h"
@@ -27,7 +28,7 @@ struct component_client_ca {
 static void ca_retry(struct component_client_ca *ca)
 {
     loop_timer_start(&ca->timer, ca->retry_ms);
-    ca->retry_ms = ca->retry_ms < REFRESH_MS / 2 ? 2 * ca->retry_ms : REFRESH_MS;
+    ca->retry_ms = backoff_next(ca->retry_ms, RETRY_MIN_MS, REFRESH_MS);
 }
 
 static int ca_use(struct component_client_ca *ca, struct kvs_view json, struct kvs_error *error)

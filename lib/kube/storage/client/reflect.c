@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "base/view.h"
 #include "kube/storage/client/cut.h"
 
@@ -356,8 +357,7 @@ static void reflect_free(struct kube_reflect *r)
 
 static void reflect_pause(struct kube_reflect *r)
 {
-    r->pause_ms = r->pause_ms == 0 ? PAUSE_LEAST_MS : r->pause_ms * 2;
-    r->pause_ms = r->pause_ms > PAUSE_MOST_MS ? PAUSE_MOST_MS : r->pause_ms;
+    r->pause_ms = backoff_next(r->pause_ms, PAUSE_LEAST_MS, PAUSE_MOST_MS);
     r->state = REFLECT_PAUSED;
     loop_timer_start(&r->pause, r->pause_ms);
 }

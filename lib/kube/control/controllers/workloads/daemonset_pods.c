@@ -1,4 +1,5 @@
 /* Pods of a daemon set: one on each node that is meant, and how a new template gets there. */
+#include "base/backoff.h"
 #include "kube/control/controllers/workloads/daemonset_int.h"
 
 #include <stdlib.h>
@@ -157,7 +158,7 @@ static bool daemon_backs_off(struct daemonset *d, const struct daemon_node *n)
         return true;
     }
     f->last_s = now_s;
-    f->wait_s = 2 * f->wait_s < FAILURE_WAIT_MAX_S ? 2 * f->wait_s : FAILURE_WAIT_MAX_S;
+    f->wait_s = backoff_next((uint32_t)f->wait_s, 1, FAILURE_WAIT_MAX_S);
     return false;
 }
 

@@ -1,4 +1,5 @@
 /* Pods of a job: how many, when, and under which index. */
+#include "base/backoff.h"
 #include "kube/control/controllers/workloads/job_int.h"
 
 #include <stdlib.h>
@@ -18,12 +19,9 @@ enum { BACKOFF_MIN_S = 10, BACKOFF_MAX_S = 600 };
  * looked at again when it is time. */
 static bool job_backs_off(struct job *j, int64_t failures, int64_t last_s)
 {
-    int64_t wait_s = BACKOFF_MIN_S;
+    int64_t wait_s =
+        backoff_after(failures > 1 ? (uint64_t)failures - 1 : 0, BACKOFF_MIN_S, BACKOFF_MAX_S);
 
-    for (int64_t i = 1; i < failures && wait_s < BACKOFF_MAX_S; i++) {
-        wait_s *= 2;
-    }
-    wait_s = wait_s < BACKOFF_MAX_S ? wait_s : BACKOFF_MAX_S;
     if (failures == 0 || sync_now_s(j->s) >= last_s + wait_s) {
         return false;
     }

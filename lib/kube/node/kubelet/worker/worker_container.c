@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "kube/node/kubelet/images/image_name.h"
 #include "kube/node/kubelet/worker/worker_int.h"
 #include "kube/object/text/duration.h"
@@ -32,11 +33,9 @@ static int64_t backoff_end(const struct kubelet_backoff *b, int64_t at_ms)
 
 static void backoff_extend(struct kubelet_backoff *b, int64_t at_ms, int64_t now_ms)
 {
-    uint32_t twice = b->wait_ms * 2;
+    uint32_t last_ms = backoff_is_old(b, at_ms) ? 0 : b->wait_ms;
 
-    b->wait_ms = b->wait_ms == 0 || backoff_is_old(b, at_ms) ? BACKOFF_FIRST_MS
-                 : twice > BACKOFF_MOST_MS                   ? BACKOFF_MOST_MS
-                                                             : twice;
+    b->wait_ms = backoff_next(last_ms, BACKOFF_FIRST_MS, BACKOFF_MOST_MS);
     b->since_ms = now_ms;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/backoff.h"
 #include "base/view.h"
 #include "kube/node/proxy/driver/conntrack.h"
 #include "kube/node/proxy/driver/driver_int.h"
@@ -59,7 +60,7 @@ static void driver_failed(struct proxy_driver *d, const char *why)
     d->afresh = !d->has_begun;
     driver_restart(d);
     loop_timer_start(&d->pause, d->pause_ms);
-    d->pause_ms = d->pause_ms * 2 > PAUSE_MOST_MS ? PAUSE_MOST_MS : d->pause_ms * 2;
+    d->pause_ms = backoff_next(d->pause_ms, PAUSE_LEAST_MS, PAUSE_MOST_MS);
 }
 
 /* Called after the rules are written, so that no traffic arrives before it can be handled. */

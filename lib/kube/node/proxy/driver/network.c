@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/backoff.h"
 #include "base/error.h"
 #include "base/program.h"
 #include "base/view.h"
@@ -212,11 +213,9 @@ static void network_done(struct proxy_errand *errand)
                  LOG_U64("routes", n->job.plan.n_routes));
     }
     is_well = is_well && n->publisher.request == NULL; /* it may fail */
-    n->again_ms = is_well                            ? AGAIN_LEAST_MS
-                  : n->again_ms > n->options.sync_ms ? n->again_ms
-                                                     : n->again_ms * 2;
-    loop_timer_start(&n->look, is_well || n->again_ms > n->options.sync_ms ? n->options.sync_ms
-                                                                           : n->again_ms);
+    n->again_ms =
+        is_well ? AGAIN_LEAST_MS : backoff_next(n->again_ms, AGAIN_LEAST_MS, n->options.sync_ms);
+    loop_timer_start(&n->look, is_well ? n->options.sync_ms : n->again_ms);
     arena_reset(&n->job.arena);
     loop_hook_mark(&n->hook);
 }

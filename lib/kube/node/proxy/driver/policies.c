@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "base/backoff.h"
 #include "base/view.h"
 #include "kube/storage/client/reflect.h"
 #include "kube/node/proxy/driver/nft.h"
@@ -93,7 +94,7 @@ static void policies_failed(struct proxy_policies *p, const char *why)
               LOG_STR("error", why), LOG_DURATION("pause", (uint64_t)p->pause_ms * 1000000));
     policy_world_forget(&p->world);
     loop_timer_start(&p->pause, p->pause_ms);
-    p->pause_ms = p->pause_ms * 2 > PAUSE_MOST_MS ? PAUSE_MOST_MS : p->pause_ms * 2;
+    p->pause_ms = backoff_next(p->pause_ms, PAUSE_LEAST_MS, PAUSE_MOST_MS);
 }
 
 static void policies_report(void *ctx, struct kvs_view key, bool is_too_large)

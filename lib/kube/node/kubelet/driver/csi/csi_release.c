@@ -12,10 +12,11 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
+#include "base/backoff.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 
-enum { RETRY_MS = 1000, RETRY_DOUBLINGS = 6 };
+enum { RETRY_MS = 1000, RETRY_MAX_MS = 64 * 1000 };
 
 struct csi_release {
     struct list node; /* in k->csi.releases */
@@ -82,7 +83,6 @@ static void release_end(struct csi_release *r)
 
 static void release_fail(struct csi_release *r, const char *why)
 {
-    unsigned doublings = r->failures < RETRY_DOUBLINGS ? r->failures : RETRY_DOUBLINGS;
     struct pod *p = pod_of(r);
     char text[1024];
 
@@ -97,8 +97,7 @@ static void release_fail(struct csi_release *r, const char *why)
         pod_event(p, KUBELET_WHOLE_POD, true, "FailedUnmount", text);
     }
     failure_note(r->kubelet, unstages(r) ? "FailedUnstage" : "FailedUnpublish", r->mount, why);
-    r->failures++;
-    loop_timer_start(&r->retry, (uint64_t)RETRY_MS << doublings);
+    loop_timer_start(&r->retry, backoff_after(r->failures++, RETRY_MS, RETRY_MAX_MS));
     csi_turn_end(r->kubelet, &r->turn);
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/backoff.h"
 #include "base/checksum.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -17,7 +18,7 @@
 #include "kube/node/kubelet/driver/listing.h"
 #include "kube/node/kubelet/driver/volumes/selinux.h"
 
-enum { SCAN_MS = 1000, ANSWER_MS = 10 * 1000, RETRY_MS = 500, RETRY_DOUBLINGS = 8 };
+enum { SCAN_MS = 1000, ANSWER_MS = 10 * 1000, RETRY_MS = 500, RETRY_MAX_MS = 128 * 1000 };
 
 static void plugin_ask(struct plugin *p);
 
@@ -39,10 +40,7 @@ struct plugin *plugins_find(struct kubelet *k, struct kvs_view driver)
 
 static void plugin_retry_later(struct plugin *p)
 {
-    unsigned doublings = p->failures < RETRY_DOUBLINGS ? p->failures : RETRY_DOUBLINGS;
-
-    p->failures++;
-    loop_timer_start(&p->retry, (uint64_t)RETRY_MS << doublings);
+    loop_timer_start(&p->retry, backoff_after(p->failures++, RETRY_MS, RETRY_MAX_MS));
 }
 
 static void plugin_refused(void *ctx, const struct csi_result *result)

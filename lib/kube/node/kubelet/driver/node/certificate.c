@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/backoff.h"
 #include "base/error.h"
 #include "base/text_file.h"
 #include "base/view.h"
@@ -117,8 +118,7 @@ static void certificate_check(struct certificate *c)
 
 static void certificate_pause(struct certificate *c, const char *what, const char *why)
 {
-    c->pause_ms = c->pause_ms == 0 ? PAUSE_MIN_MS : c->pause_ms * 2;
-    c->pause_ms = c->pause_ms > PAUSE_MAX_MS ? PAUSE_MAX_MS : c->pause_ms;
+    c->pause_ms = backoff_next(c->pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS);
     c->state = CERTIFICATE_PAUSED;
     c->n_failures++;
     log_warn(c->log, what, LOG_STR("certificate", c->kind->file), LOG_STR("reason", why),

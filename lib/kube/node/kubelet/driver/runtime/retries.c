@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/checksum.h"
 
 enum { FIRST_MS = 1000, MOST_MS = 64 * 1000 };
@@ -17,12 +18,11 @@ bool retries_take(struct retries *r, const char *id, uint64_t now_ms)
         }
     }
     if (found->id != hash) {
-        *found = (struct retry){.id = hash, .wait_ms = FIRST_MS};
+        *found = (struct retry){.id = hash};
     } else if (now_ms < found->due_ms) {
         return false;
-    } else if (found->wait_ms < MOST_MS) {
-        found->wait_ms *= 2;
     }
+    found->wait_ms = backoff_next(found->wait_ms, FIRST_MS, MOST_MS);
     found->due_ms = now_ms + found->wait_ms;
     return true;
 }
