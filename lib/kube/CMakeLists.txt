@@ -36,6 +36,7 @@ add_subdirectory(storage/encryption)
 add_subdirectory(storage/registry)
 add_subdirectory(storage/client)
 
+add_subdirectory(api/pages)
 add_subdirectory(api/relay)
 add_subdirectory(api/usage)
 add_subdirectory(api)

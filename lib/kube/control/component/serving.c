@@ -8,15 +8,12 @@
 #include "base/attr.h"
 #include "base/metrics_filter.h"
 #include "base/view.h"
+#include "kube/api/pages/pages.h"
 #include "kube/control/component/access.h"
 #include "kube/control/component/client_ca.h"
-#include "kube/access/pki/pki.h"
 #include "kube/object/rest/status.h"
-#include "kube/object/rest/zpages.h"
 #include "loop/tls.h"
 #include "rpc/rpc_server.h"
-
-enum { CERT_DAYS = 365 };
 
 struct component_serving {
     struct component_serving_options options;
@@ -28,44 +25,21 @@ struct component_serving {
 
 /* --- requests --------------------------------------------------------------------------------- */
 
-static void serving_reply(struct rpc_call *call, unsigned code, const char *type, struct buf *body)
-{
-    static const struct rpc_http_field fields[] = {{"x-content-type-options", "nosniff"},
-                                                   {"cache-control", "no-cache, private"}};
-
-    if (body->failed) {
-        buf_fini(body);
-        rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory");
-        return;
-    }
-    rpc_http_reply(call, code, type, fields, ARRAY_LEN(fields), buf_take(body));
-}
-
 static void serving_refuse(struct rpc_call *call, const struct kube_status *status)
 {
     struct buf body;
 
     buf_init(&body);
     kube_status_write(status, &body);
-    serving_reply(call, status->code, "application/json", &body);
+    kube_page_reply(call, KUBE_PAGE_UNCACHED, status->code, "application/json", &body);
 }
 
 static bool serving_zpage(const struct component_serving_options *o, struct rpc_call *call)
 {
     const struct kube_zpages z = {o->name, o->gates, o->where->flags,
                                   "/flagz,/healthz,/livez,/metrics,/readyz"};
-    struct kvs_view accept = {"", 0};
-    const char *type;
-    struct buf body;
-    unsigned code;
 
-    buf_init(&body);
-    (void)rpc_call_header(call, "accept", &accept);
-    code = kube_zpage(&z, rpc_call_path(call), accept, &type, &body);
-    if (code != 0) {
-        serving_reply(call, code, type, &body);
-    }
-    return code != 0;
+    return kube_page_reply_z(call, KUBE_PAGE_UNCACHED, &z);
 }
 
 static void serving_answer(void *ctx, struct rpc_call *call, const struct kube_status *refusal)
@@ -87,14 +61,16 @@ static void serving_answer(void *ctx, struct rpc_call *call, const struct kube_s
     if (view_equal_str(path, "/metrics")) {
         o->metrics(o->ctx, &body);
         metrics_filter(&body, o->where->disabled_metrics);
-        serving_reply(call, 200, "text/plain; version=0.0.4; charset=utf-8", &body);
+        kube_page_reply(call, KUBE_PAGE_UNCACHED, 200, "text/plain; version=0.0.4; charset=utf-8",
+                        &body);
         return;
     }
     code = kube_health(o->checks, o->ctx, path, rpc_http_query(call), &body);
     if (code == 0) {
         buf_append_str(&body, "404 page not found\n");
     }
-    serving_reply(call, code == 0 ? 404 : code, "text/plain; charset=utf-8", &body);
+    kube_page_reply(call, KUBE_PAGE_UNCACHED, code == 0 ? 404 : code, "text/plain; charset=utf-8",
+                    &body);
 }
 
 static void serving_handle(void *ctx, struct rpc_call *call)
@@ -127,11 +103,6 @@ static int serving_make_tls(struct component_serving *s, struct kvs_error *error
 {
     const struct kube_component_serving *where = s->options.where;
     const char *const names[] = {"localhost", "127.0.0.1", "::1"};
-    const struct kube_pki_subject subject = {.common_name = s->options.name,
-                                             .names = names,
-                                             .n_names = ARRAY_LEN(names),
-                                             .server = true,
-                                             .days = CERT_DAYS};
     struct tls_options tls = {.cert_file = where->cert_file,
                               .key_file = where->key_file,
                               .ca_file = where->client_ca_file,
@@ -139,28 +110,16 @@ static int serving_make_tls(struct component_serving *s, struct kvs_error *error
                               .admit_unverified = true,
                               .policy = where->tls_policy};
     struct tls_self_signed files;
-    struct buf cert;
-    struct buf key;
     int err = 0;
 
-    buf_init(&cert);
-    buf_init(&key);
     if (where->cert_file == NULL && where->cert_dir != NULL) {
         err = serving_find_pair(&s->options, &files, error);
         tls.cert_file = files.cert;
         tls.key_file = files.key;
-    } else if (where->cert_file == NULL) {
-        err = kube_pki_temporary(&subject, &cert, &key, error);
-        tls.key_file = NULL;
-        tls.cert_text = (const char *)cert.data;
-        tls.key_text = (const char *)key.data;
     }
-    if (err == 0) {
-        err = tls_context_new_server(&tls, &s->tls, error);
-    }
-    buf_fini(&cert);
-    buf_fini(&key);
-    return err;
+    return err != 0
+               ? err
+               : kube_pages_tls(&tls, s->options.name, names, ARRAY_LEN(names), &s->tls, error);
 }
 
 static int serving_open_access(struct component_serving *s, struct kvs_error *error)
@@ -195,15 +154,12 @@ int component_serving_open(const struct component_serving_options *options,
                            struct kvs_error *error)
 {
     struct component_serving *s = kvs_calloc(1, sizeof *s);
-    struct net_addr addr = {.port = (uint16_t)options->where->port, .tls = true};
-    uint16_t port;
     int err;
 
     if (s == NULL) {
         return KVS_E_NOMEM;
     }
     s->options = *options;
-    (void)snprintf(addr.host, sizeof addr.host, "%s", options->where->address);
     err = serving_make_tls(s, error);
     if (err == 0) {
         err = serving_open_access(s, error);
@@ -213,7 +169,8 @@ int component_serving_open(const struct component_serving_options *options,
     }
     if (err == 0) {
         rpc_http(s->server, serving_handle, s);
-        err = rpc_listen(s->server, &addr, s->tls, RPC_LISTEN_HTTP, 0, &port, error);
+        err = kube_pages_listen(s->server, options->where->address, options->where->port, s->tls, 0,
+                                error);
     }
     if (err != 0) {
         component_serving_free(s);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "kube/api/pages/pages.h"
 #include "kube/node/dns/driver/server_int.h"
 #include "rpc/rpc_server.h"
 
@@ -17,16 +18,6 @@ struct dns_pages {
     size_t n;
 };
 
-static void page_reply(struct rpc_call *call, unsigned code, const char *type, struct buf *body)
-{
-    if (body->failed) {
-        buf_fini(body);
-        rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory");
-        return;
-    }
-    rpc_http_reply(call, code, type, NULL, 0, buf_take(body));
-}
-
 static void pages_handle(void *ctx, struct rpc_call *call)
 {
     static const char *const paths[PAGE_COUNT] = {"/health", "/ready", "/metrics"};
@@ -39,18 +30,19 @@ static void pages_handle(void *ctx, struct rpc_call *call)
     buf_init(&body);
     if (!view_equal_str(rpc_call_path(call), paths[page])) {
         buf_append_str(&body, "404 page not found\n");
-        page_reply(call, 404, plain, &body);
+        kube_page_reply(call, KUBE_PAGE_BARE, 404, plain, &body);
     } else if (page == PAGE_METRICS) {
         counts_write(s, &body);
-        page_reply(call, 200, "text/plain; version=0.0.4; charset=utf-8", &body);
+        kube_page_reply(call, KUBE_PAGE_BARE, 200, "text/plain; version=0.0.4; charset=utf-8",
+                        &body);
     } else if (page == PAGE_HEALTH) {
         buf_append_str(&body, s->stopping ? "Shutting down" : "OK");
-        page_reply(call, s->stopping ? 503 : 200, plain, &body);
+        kube_page_reply(call, KUBE_PAGE_BARE, s->stopping ? 503 : 200, plain, &body);
     } else {
         bool ready = s->serving && !s->stopping && follow_is_loaded(s);
 
         buf_append_str(&body, ready ? "OK" : "kubernetes");
-        page_reply(call, ready ? 200 : 503, plain, &body);
+        kube_page_reply(call, KUBE_PAGE_BARE, ready ? 200 : 503, plain, &body);
     }
 }
 
@@ -79,11 +71,8 @@ static int pages_listen(struct dns_pages *p, struct kvs_error *error)
     }
     rpc_http(p->rpc, pages_handle, p);
     for (size_t i = 0; i < p->n && err == 0; i++) {
-        struct net_addr addr = {.port = p->places[i].port};
-        uint16_t port;
-
-        memcpy(addr.host, p->places[i].host, sizeof p->places[i].host);
-        err = rpc_listen(p->rpc, &addr, NULL, RPC_LISTEN_HTTP, p->pages[i], &port, error);
+        err = kube_pages_listen(p->rpc, p->places[i].host, p->places[i].port, NULL, p->pages[i],
+                                error);
     }
     return err;
 }

@@ -8,9 +8,9 @@
 #include "base/metrics.h"
 #include "base/metrics_filter.h"
 #include "base/view.h"
+#include "kube/api/pages/pages.h"
 #include "kube/node/proxy/driver/configz.h"
 #include "kube/object/schema/version.h"
-#include "kube/object/rest/zpages.h"
 #include "loop/requests.h"
 #include "rpc/rpc_server.h"
 
@@ -20,18 +20,6 @@ struct proxy_serving {
     struct proxy_serving_options options;
     struct rpc_server *server;
 };
-
-static void serving_reply(struct rpc_call *call, unsigned code, const char *type, struct buf *body)
-{
-    static const struct rpc_http_field fields[] = {{"x-content-type-options", "nosniff"}};
-
-    if (body->failed) {
-        buf_fini(body);
-        rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory");
-        return;
-    }
-    rpc_http_reply(call, code, type, fields, ARRAY_LEN(fields), buf_take(body));
-}
 
 /* As Go prints a time. */
 static void time_print(uint64_t wall_ns, char ret_text[TIME_MAX])
@@ -64,8 +52,8 @@ static void serving_health(const struct proxy_serving *s, struct rpc_call *call,
     buf_init(&body);
     buf_printf(&body, "{\"lastUpdated\": \"%s\",\"currentTime\": \"%s\", \"nodeEligible\": %s}",
                updated, now, is_eligible ? "true" : "false");
-    serving_reply(call, is_late || (!is_eligible && !is_live) ? 503 : 200, "application/json",
-                  &body);
+    kube_page_reply(call, KUBE_PAGE_NOSNIFF, is_late || (!is_eligible && !is_live) ? 503 : 200,
+                    "application/json", &body);
 }
 
 static void serving_metrics(const struct proxy_serving *s, struct buf *body)
@@ -81,18 +69,8 @@ static bool serving_zpage(const struct proxy_serving *s, struct rpc_call *call)
 {
     const struct kube_zpages z = {"kube-proxy", NULL, s->options.process->flags,
                                   "/configz,/flagz,/healthz,/metrics,/proxyMode"};
-    struct kvs_view accept = {"", 0};
-    const char *type;
-    struct buf body;
-    unsigned code;
 
-    buf_init(&body);
-    (void)rpc_call_header(call, "accept", &accept);
-    code = kube_zpage(&z, rpc_call_path(call), accept, &type, &body);
-    if (code != 0) {
-        serving_reply(call, code, type, &body);
-    }
-    return code != 0;
+    return kube_page_reply_z(call, KUBE_PAGE_NOSNIFF, &z);
 }
 
 static void serving_handle(void *ctx, struct rpc_call *call)
@@ -127,7 +105,7 @@ static void serving_handle(void *ctx, struct rpc_call *call)
         code = 404;
         buf_append_str(&body, "404 page not found\n");
     }
-    serving_reply(call, code, type, &body);
+    kube_page_reply(call, KUBE_PAGE_NOSNIFF, code, type, &body);
 }
 
 static int serving_listen(struct proxy_serving *s,

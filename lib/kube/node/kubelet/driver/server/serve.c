@@ -1,5 +1,6 @@
 /* The HTTP servers. 127.0.0.1:10248 serves /healthz without authentication. Port 10250 serves logs,
  * streams, metrics and pods over TLS, to clients that access.c allows. */
+#include "kube/api/pages/pages.h"
 #include "kube/node/kubelet/driver/server/serve.h"
 
 #include <stdarg.h>
@@ -11,23 +12,16 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/directories.h"
 #include "kube/object/json/edit.h"
-#include "kube/access/pki/pki.h"
 #include "kube/api/relay/params.h"
-#include "kube/object/rest/zpages.h"
 #include "loop/tls.h"
 
-enum { CERT_DAYS = 365, TAG_HEALTHZ = 1 };
+enum { TAG_HEALTHZ = 1 };
 
 /* --- responses -------------------------------------------------------------------------------- */
 
 void serve_body(struct rpc_call *call, unsigned code, const char *type, struct buf *body)
 {
-    if (body->failed) {
-        buf_fini(body);
-        rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory");
-        return;
-    }
-    rpc_http_reply(call, code, type, NULL, 0, buf_take(body));
+    kube_page_reply(call, KUBE_PAGE_BARE, code, type, body);
 }
 
 void serve_text(struct rpc_call *call, unsigned code, const char *format, ...)
@@ -183,18 +177,8 @@ static bool serve_zpage(const struct kubelet *k, struct rpc_call *call)
 {
     const struct kube_zpages z = {"kubelet", &k->settings.gates, k->settings.process.listed,
                                   "/configz,/flagz,/healthz,/metrics,/pods,/stats"};
-    struct kvs_view accept = {"", 0};
-    const char *type;
-    struct buf body;
-    unsigned code;
 
-    buf_init(&body);
-    (void)rpc_call_header(call, "accept", &accept);
-    code = kube_zpage(&z, rpc_call_path(call), accept, &type, &body);
-    if (code != 0) {
-        serve_body(call, code, type, &body);
-    }
-    return code != 0;
+    return kube_page_reply_z(call, KUBE_PAGE_BARE, &z);
 }
 
 static void serve_allowed(struct kubelet *k, struct rpc_call *call)
@@ -235,50 +219,19 @@ static void serve_handle(void *ctx, struct rpc_call *call)
 static int serve_open_tls(struct kubelet *k, struct kvs_error *error)
 {
     const char *names[] = {k->options.hostname, k->node.machine.address, "localhost", "127.0.0.1"};
-    const struct kube_pki_subject subject = {.common_name = k->options.hostname,
-                                             .names = names,
-                                             .n_names = ARRAY_LEN(names),
-                                             .server = true,
-                                             .days = CERT_DAYS};
     struct tls_options tls = {.cert_file = k->settings.cert_file,
                               .key_file = k->settings.key_file,
                               .ca_file = k->settings.client_ca_file,
                               .policy = &k->settings.process.tls,
                               .admit_unverified = true};
-    BUF(cert);
-    BUF(key);
-    int err = 0;
 
-    if (tls.cert_file == NULL) {
-        err = kube_pki_temporary(&subject, &cert, &key, error);
-        tls.key_file = NULL;
-        tls.cert_text = (const char *)cert.data;
-        tls.key_text = (const char *)key.data;
-    }
-    if (err == 0) {
-        err = tls_context_new_server(&tls, &k->tls, error);
-    }
-    return err;
+    return kube_pages_tls(&tls, k->options.hostname, names, ARRAY_LEN(names), &k->tls, error);
 }
 
 static int serve_open_probe_tls(struct kubelet *k, struct kvs_error *error)
 {
     return tls_context_new_client(&(struct tls_options){.insecure_skip_verify = true},
                                   &k->probe_tls, error);
-}
-
-static int serve_listen(struct kubelet *k,
-                        const char *host,
-                        unsigned port,
-                        struct tls_context *tls,
-                        unsigned tag,
-                        struct kvs_error *error)
-{
-    struct net_addr addr = {.port = (uint16_t)port, .tls = tls != NULL};
-    uint16_t used;
-
-    (void)snprintf(addr.host, sizeof addr.host, "%s", host);
-    return rpc_listen(k->server, &addr, tls, RPC_LISTEN_HTTP, tag, &used, error);
 }
 
 static void serve_no_relays(struct relay_set *set)
@@ -297,7 +250,8 @@ int serve_open(struct kubelet *k, struct kvs_error *error)
     }
     rpc_http(k->server, serve_handle, k);
     if (s->healthz_port != 0) {
-        err = serve_listen(k, s->healthz_address, s->healthz_port, NULL, TAG_HEALTHZ, error);
+        err = kube_pages_listen(k->server, s->healthz_address, s->healthz_port, NULL, TAG_HEALTHZ,
+                                error);
     }
     if (err == 0) {
         err = serve_open_tls(k, error);
@@ -305,7 +259,7 @@ int serve_open(struct kubelet *k, struct kvs_error *error)
     if (err == 0) {
         err = serve_open_probe_tls(k, error);
     }
-    return err != 0 ? err : serve_listen(k, s->address, s->port, k->tls, 0, error);
+    return err != 0 ? err : kube_pages_listen(k->server, s->address, s->port, k->tls, 0, error);
 }
 
 void serve_close(struct kubelet *k)
