@@ -182,10 +182,10 @@ def case_server_side_apply(server):
     code, yaml = server.call("POST", CONFIGMAPS, "metadata:\n  name: from-yaml\ndata: {p: 'q'}\n", "application/yaml")
     expect(code == 201 and yaml["data"] == {"p": "q"}, yaml)
     refused(apply("one", "a: [b"), 400, "BadRequest", "error decoding YAML: error converting YAML to JSON: yaml: ")
-    refused(apply("one", "kind: Secret\napiVersion: v1"), 400, "BadRequest", "invalid object type: v1, Kind=Secret")
+    refused(apply("one", "kind: Secret\napiVersion: v1"), 400, "BadRequest", "invalid object type: /v1, Kind=Secret")
     refused(apply("one", body("{}"), at=f"{CONFIGMAPS}/b"), 400, "BadRequest", "does not match the name on the URL (b)")
     code, wrong = apply("one", body("{}\nspam: 1"))
-    expect(code == 500 and wrong["message"] == "failed to create typed patch object (/a; v1, Kind=ConfigMap): "
+    expect(code == 500 and wrong["message"] == "failed to create typed patch object (/a; /v1, Kind=ConfigMap): "
            ".spam: field not declared in schema", wrong)
 
 

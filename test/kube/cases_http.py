@@ -201,7 +201,7 @@ def case_watch_by_its_old_path(server):
 
 def case_options_that_are_not(server):
     refused(server.call("POST", f"{CONFIGMAPS}?dryRun=x", make("a")), 422, "Invalid",
-            'CreateOptions.meta.k8s.io "" is invalid: dryRun: Unsupported value: []string{"x"}: supported values: "All"')
+            'CreateOptions.meta.k8s.io "" is invalid: dryRun: Unsupported value: ["x"]: supported values: "All"')
     expect(server.call("GET", f"{CONFIGMAPS}/a")[0] == 404, "nothing was made")
     refused(server.call("DELETE", f"{CONFIGMAPS}?propagationPolicy=x"), 422, "Invalid", 'DeleteOptions.meta.k8s.io "" is invalid')
     expect(server.call("GET", f"{CONFIGMAPS}?dryRun=x")[0] == 200, "who reads may say so")

@@ -64,7 +64,7 @@ def _tables(server):
     kubectl(server, "create role r --verb=get --resource=pods")
     says(server, "get roles", r"^NAME +CREATED AT\nr +20\d\d-\d\d-\d\dT[0-9:]+Z\n$")
     kubectl(server, "create quota q --hard=pods=1")
-    says(server, "get quota", r"^NAME +AGE +REQUEST +LIMIT\nq ")
+    says(server, "get quota", r"^NAME +REQUEST +LIMIT +AGE\nq ")
     says(server, "get namespace default", r"^NAME +STATUS +AGE\ndefault +(Active +)?\d+s\n$")
 
 

@@ -321,7 +321,7 @@ static void lists(void **state)
     check_histories(histories, ARRAY_LEN(histories));
 }
 
-#define WRONG_TYPE(text) "failed to create typed patch object (/p; v1, Kind=Pod): " text
+#define WRONG_TYPE(text) "failed to create typed patch object (/p; /v1, Kind=Pod): " text
 
 static void refusals(void **state)
 {
@@ -331,7 +331,7 @@ static void refusals(void **state)
           {.manager = "a",
            .body = "{'apiVersion':'v1','kind':'Node'}",
            .code = 400,
-           .message = "invalid object type: v1, Kind=Node"},
+           .message = "invalid object type: /v1, Kind=Node"},
           {.manager = "a", .body = "{}", .code = 400, .message = "invalid object type: /, Kind="},
           {.manager = "a",
            .body = "{'apiVersion':'v1','kind':'Pod','metadata':{'managedFields':[]}}",

@@ -481,7 +481,7 @@ static void without_memory(void **state)
 {
     static const struct row rows[] = {
         {"resourcequotas", MADE ",'status':{'hard':{'pods':'1','limits.cpu':'1'},'used':{}}",
-         "'x','10m','pods: 0/1','limits.cpu: 0/1'"},
+         "'x','pods: 0/1','limits.cpu: 0/1','10m'"},
         {"nodes", "'metadata':{'name':'x','labels':{'node-role.kubernetes.io/a':''}}",
          "'x','Unknown','a','<unknown>','','<none>','<none>','<unknown>','<unknown>','<unknown>'"},
         {"networkpolicies", MADE ",'spec':{'podSelector':{'matchLabels':{'a':'b'}}}",

@@ -229,7 +229,7 @@ static void test_numbers(void **state)
 
         parse(&p, cases[i].method, cases[i].path, cases[i].query);
         assert_int_equal(p.err, 0);
-        err = kube_query_check(&p.query, p.route.action, &p.status);
+        err = kube_query_check(&p.query, p.route.action, 32, &p.status);
         assert_int_equal(err, cases[i].ok ? 0 : KVS_E_INVALID);
         assert_int_equal(p.status.code, cases[i].ok ? 0 : 400);
         done(&p);
@@ -270,7 +270,7 @@ static void test_options(void **state)
 
         parse(&p, cases[i].method, cases[i].path, cases[i].query);
         assert_int_equal(p.err, 0);
-        err = kube_query_check(&p.query, p.route.action, &p.status);
+        err = kube_query_check(&p.query, p.route.action, 32, &p.status);
         assert_int_equal(err, cases[i].message == NULL ? 0 : KVS_E_INVALID);
         if (cases[i].message != NULL) {
             assert_int_equal(p.status.code, 422);

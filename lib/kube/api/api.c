@@ -75,9 +75,10 @@ static void api_dispatch(struct api_call *c, struct kube_status *status)
 
 static bool api_check_options(const struct api_call *c, struct kube_status *status)
 {
+    unsigned minor = kube_gates_minor(kube_registry_gates(c->api->registry));
     int err = c->route.kind != KUBE_ROUTE_RESOURCE
                   ? 0
-                  : kube_query_check(&c->query, c->route.action, status);
+                  : kube_query_check(&c->query, c->route.action, minor, status);
 
     if (err == KVS_E_NOMEM) {
         kube_status_internal(status, "out of memory");

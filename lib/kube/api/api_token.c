@@ -378,10 +378,10 @@ static int token_bind(struct token_call *t)
             return token_bind_to(t, i, ref);
         }
     }
-    kube_status_bad_request(&t->request.status,
-                            "cannot bind token to object of type %.*s, Kind=%.*s", (int)version.len,
-                            version.len == 0 ? "" : (const char *)version.data, (int)kind.len,
-                            kind.len == 0 ? "" : (const char *)kind.data);
+    kube_status_bad_request(
+        &t->request.status, "cannot bind token to object of type %s%.*s, Kind=%.*s",
+        version.len > 0 && memchr(version.data, '/', version.len) != NULL ? "" : "/",
+        PRINT_VIEW(version), PRINT_VIEW(kind));
     return KVS_E_INVALID;
 }
 

@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/view.h"
+#include "kube/object/patch/patch_json.h"
 
 enum { FAILURE_LEAST = 400, FAILURE_MOST = 999 /* HTTP has three digits */ };
 
@@ -141,6 +142,7 @@ static int answer_patch(const struct kube_hook *hook,
     uint8_t *patch;
     size_t len;
     size_t bad_at;
+    BUF(fault);
     int err = KVS_E_MALFORMED;
 
     if (text.len == 0 || !hook->mutates) {
@@ -159,6 +161,11 @@ static int answer_patch(const struct kube_hook *hook,
         err = kube_json_read_into(doc, view_make(patch, len), &limits, &answer->patch, NULL);
     }
     kvs_free(patch);
+    if (err == 0 && !kube_patch_json_is_list(answer->patch, &fault)) {
+        buf_append_str(why, "received undecodable patch in webhook response: ");
+        buf_append_view(why, buf_view(&fault));
+        return KVS_E_MALFORMED;
+    }
     return err == 0 || err == KVS_E_NOMEM ? err
                                           : answer_malformed(why, "the patch is not a JSON patch");
 }

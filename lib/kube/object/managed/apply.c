@@ -30,7 +30,10 @@ struct applying {
 
 static void apply_print_kind(struct buf *to, struct kvs_view api_version, struct kvs_view kind)
 {
-    buf_append_view(to, api_version.len == 0 ? VIEW_LITERAL("/") : api_version);
+    if (api_version.len == 0 || memchr(api_version.data, '/', api_version.len) == NULL) {
+        buf_append_str(to, "/"); /* after the empty name of the core group */
+    }
+    buf_append_view(to, api_version);
     buf_append_str(to, ", Kind=");
     buf_append_view(to, kind);
 }

@@ -591,28 +591,34 @@ static const char *patch_type_name(yyjson_mut_val *value)
                                        : "number";
 }
 
-static int patch_malformed(struct json_patch *p, yyjson_mut_val *value, const char *type)
+static bool patch_malformed(struct buf *why, yyjson_mut_val *value, const char *type)
 {
-    if (p->why != NULL) {
-        buf_printf(p->why, "json: cannot unmarshal %s into Go value of type jsonpatch.%s",
+    if (why != NULL) {
+        buf_printf(why, "json: cannot unmarshal %s into Go value of type jsonpatch.%s",
                    patch_type_name(value), type);
     }
-    return KVS_E_MALFORMED;
+    return false;
+}
+
+bool kube_patch_json_is_list(yyjson_mut_val *patch, struct buf *why)
+{
+    if (patch != NULL && !yyjson_mut_is_arr(patch) && !yyjson_mut_is_null(patch)) {
+        return patch_malformed(why, patch, "Patch");
+    }
+    JSON_EACH(op, patch) {
+        if (!yyjson_mut_is_obj(op) && !yyjson_mut_is_null(op)) {
+            return patch_malformed(why, op, "Operation");
+        }
+    }
+    return true;
 }
 
 static int patch_check(struct json_patch *p, yyjson_mut_val *patch)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(patch);
     size_t n = yyjson_mut_arr_size(patch);
-    yyjson_mut_val *op;
 
-    if (patch != NULL && !yyjson_mut_is_arr(patch) && !yyjson_mut_is_null(patch)) {
-        return patch_malformed(p, patch, "Patch");
-    }
-    while ((op = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        if (!yyjson_mut_is_obj(op) && !yyjson_mut_is_null(op)) {
-            return patch_malformed(p, op, "Operation");
-        }
+    if (!kube_patch_json_is_list(patch, p->why)) {
+        return KVS_E_MALFORMED;
     }
     if (n > KUBE_PATCH_JSON_OPS_MAX) {
         if (p->why != NULL) {

@@ -20,6 +20,9 @@
 /* Maximum members and list items that a patch may visit. */
 #define KUBE_PATCH_JSON_STEPS_MAX 10000000
 
+/* False, with the reason appended to `why` (may be NULL), if `patch` is not a list of objects. */
+bool kube_patch_json_is_list(yyjson_mut_val *patch, struct buf *why);
+
 /* Applies `patch` to `root`, an object or list of `doc`, in place, and sets `ret_root` (another
  * value after a replace of the whole). `patch` may belong to another document; what is needed of
  * it is copied. On failure `root` may be changed in part: the caller drops it.

@@ -29,8 +29,11 @@ KVS_MUST_USE int kube_query_parse(struct arena *arena,
 bool kube_query_has(struct arena *arena, struct kvs_view query, const char *name);
 
 /* Are the options such that `action` may have them? KVS_E_INVALID with `status` set (400 for what
- * is no number, 422 for what is no value of the option); KVS_E_NOMEM. */
-KVS_MUST_USE int
-kube_query_check(const struct kube_query *q, enum kube_action action, struct kube_status *status);
+ * is no number, 422 for what is no value of the option), worded as by Kubernetes 1.`minor`;
+ * KVS_E_NOMEM. */
+KVS_MUST_USE int kube_query_check(const struct kube_query *q,
+                                  enum kube_action action,
+                                  unsigned minor,
+                                  struct kube_status *status);
 
 #endif

@@ -102,6 +102,7 @@ static void check_propagation(const struct kube_query *q, struct kube_errors *er
 
 int kube_query_check(const struct kube_query *q,
                      enum kube_action action,
+                     unsigned minor,
                      struct kube_status *status)
 {
     static const char *const validations[] = {"", "Ignore", "Strict", "Warn"};
@@ -115,6 +116,7 @@ int kube_query_check(const struct kube_query *q,
         return err;
     }
     kube_errors_init(&errors);
+    errors.minor = minor;
     if (is_deletion) {
         check_propagation(q, &errors);
     }

@@ -558,7 +558,8 @@ int request_read_options(struct kube_request *q,
     int err;
 
     request_options_as_query(options, &query);
-    err = kube_query_check(&query, KUBE_ACTION_DELETE, &q->status);
+    err = kube_query_check(&query, KUBE_ACTION_DELETE, kube_gates_minor(&q->registry->gates),
+                           &q->status);
     if (err != 0) {
         return err;
     }

@@ -448,11 +448,16 @@ static void print_member(struct buf *out, const char *label, yyjson_mut_val *o, 
     kube_quote(out, kube_json_get_str(o, name));
 }
 
-static void say_value_with_exists(const struct check *toleration)
+static void say_value_with_exists(const struct check *toleration, struct kvs_view value)
 {
+    static const char why[] = "value must be empty when `operator` is 'Exists'";
     yyjson_mut_val *seconds = kube_json_get(toleration->object, "tolerationSeconds");
     struct buf text;
 
+    if (toleration->errors->minor >= 34) {
+        check_say(toleration, "operator", kube_bad_string(value), why);
+        return;
+    }
     buf_init(&text);
     print_member(&text, "core.Toleration{Key:", toleration->object, "key");
     print_member(&text, ", Operator:", toleration->object, "operator");
@@ -460,8 +465,7 @@ static void say_value_with_exists(const struct check *toleration)
     print_member(&text, ", Effect:", toleration->object, "effect");
     buf_append_str(&text, ", TolerationSeconds:(*int64)");
     buf_append_str(&text, yyjson_mut_is_int(seconds) ? "<PTR>}" : "(nil)}");
-    check_say_text(toleration, "operator", &text,
-                   "value must be empty when `operator` is 'Exists'");
+    check_say_text(toleration, "operator", &text, why);
 }
 
 static void check_operator(const struct check *toleration)
@@ -482,7 +486,7 @@ static void check_operator(const struct check *toleration)
     } else if (!view_equal_str(op, "Exists")) {
         check_one_of(toleration, "operator", operators, ARRAY_LEN(operators));
     } else if (value.len > 0) {
-        say_value_with_exists(toleration);
+        say_value_with_exists(toleration, value);
     }
 }
 
