@@ -1,15 +1,25 @@
 """Raw requests that a real kube-apiserver has answered: ours answers the same, but for what http/differences.txt explains."""
 import fnmatch
-import glob
 import os
 import sys
 
 from cases_api import expect
+from harness.upstream import UpstreamApiServer
 
 HERE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "http")
 sys.path.insert(0, HERE)
 
 import answers  # noqa: E402
+
+
+def is_recording(server):
+    return isinstance(server, UpstreamApiServer) and bool(os.environ.get("RECORD"))
+
+
+def write_recording(server, folder, blocks):
+    version = server.call("GET", "/version")[1]["gitVersion"]
+    with open(os.path.join(folder, "recorded.txt"), "w", encoding="utf-8") as f:
+        f.writelines([f"# Recorded on kube-apiserver {version} (Kubernetes, Apache License 2.0). See README.md.\n\n", *blocks])
 
 
 def read(name):
@@ -18,9 +28,10 @@ def read(name):
 
 
 class Differences:
-    """Lines "NAME | PLACES | reason"; each has to be of use."""
+    """Lines "NAME | PLACES | reason"; each has to be of use. None applies to Kubernetes' own server."""
 
-    def __init__(self, text):
+    def __init__(self, server, text):
+        text = "" if isinstance(server, UpstreamApiServer) else text
         lines = [line.split(" | ") for line in text.splitlines() if line and not line.startswith("#")]
         expect(all(len(line) == 3 and line[2] for line in lines), "NAME | PLACES | reason")
         self.known = [(name, set(places.split())) for name, places, _ in lines]
@@ -41,13 +52,12 @@ class Differences:
                              for place in places if (i, place) not in self.used]
 
 
-def case_recorded_answers(server):
-    known = Differences(read("differences.txt"))
-    recorded = [answers.read_answers(read(os.path.basename(path))) for path in glob.glob(f"{HERE}/kubernetes-*.txt")]
-    expect(recorded, "there are answers")
-    for request in answers.read_requests(read("requests.txt")):
-        ours = answers.ask(server.connect, request)
-        for theirs in recorded:
-            places = answers.differences(ours, theirs[request.name])
-            known.judge(request.name, places, f"ours   {ours}\n  theirs {theirs[request.name]}")
+def case_upstream134_recorded_answers(server):
+    found = {request.name: answers.ask(server.connect, request) for request in answers.read_requests(read("requests.txt"))}
+    if is_recording(server):
+        write_recording(server, HERE, (answers.write_answer(*item) for item in found.items()))
+    known = Differences(server, read("differences.txt"))
+    recorded = answers.read_answers(read("recorded.txt"))
+    for name, ours in found.items():
+        known.judge(name, answers.differences(ours, recorded[name]), f"ours   {ours}\n  theirs {recorded[name]}")
     expect(not known.failures(), "\n".join(known.failures()))

@@ -1,11 +1,10 @@
 """Admission in tables: webhooks as a real kube-apiserver has treated them, but for what admission/differences.txt explains, and
 policies as Kubernetes 1.32 has them."""
-import glob
 import os
 import sys
 
 from cases_api import expect
-from cases_recorded import Differences
+from cases_recorded import Differences, is_recording, write_recording
 
 HERE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "admission")
 sys.path.insert(0, HERE)
@@ -19,14 +18,15 @@ def read(name):
         return f.read()
 
 
-def case_webhooks_as_recorded(server):
-    known = Differences(read("differences.txt"))
-    recorded = [admission_table.read_steps(read(os.path.basename(path))) for path in glob.glob(f"{HERE}/kubernetes-*.txt")]
-    expect(recorded, "there are recordings")
-    for step in admission_table.webhook_steps(server.connect, server.folder):
-        for theirs in recorded:
-            places = admission_table.differences(step.lines, theirs[step.name])
-            known.judge(step.name, places, "\n  ".join(["ours", *step.lines, "theirs", *theirs[step.name]]))
+def case_upstream134_webhooks_as_recorded(server):
+    steps = admission_table.webhook_steps(server.connect, server.folder)
+    if is_recording(server):
+        write_recording(server, HERE, map(admission_table.write_step, steps))
+    known = Differences(server, read("differences.txt"))
+    recorded = admission_table.read_steps(read("recorded.txt"))
+    for step in steps:
+        places = admission_table.differences(step.lines, recorded[step.name])
+        known.judge(step.name, places, "\n  ".join(["ours", *step.lines, "theirs", *recorded[step.name]]))
     expect(not known.failures(), "\n".join(known.failures()))
 
 

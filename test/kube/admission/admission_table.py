@@ -5,7 +5,6 @@ import concurrent.futures
 import functools
 import json
 import os
-import re
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -28,7 +27,6 @@ PATCHES = {"merge": "merge-patch+json", "json": "json-patch+json", "strategic": 
            "apply": "apply-patch+yaml"}
 OURS = ("name", "answer", "reply", "in")  # members of a hook in the table that its configuration does not have
 OBJECT_MAX = 700  # characters of an object that a recording has whole
-LATER = "failed to call webhook: |received invalid webhook response: "  # words that Kubernetes has since 1.23
 WAIT_S = 60
 GROUP = "team"  # of users that cases name
 Connect = Callable[[Optional[str]], Any]
@@ -171,10 +169,7 @@ def shortened(value: Any) -> Any:
 
 
 def question(asked: dict) -> dict:
-    """What a webhook was asked, without what is said twice or is another one each time. Since 1.22 new objects have their
-    namespace before anybody is asked."""
-    if asked["operation"] == "CREATE" and asked.get("namespace") and asked["kind"]["kind"] != "Namespace":
-        asked["object"]["metadata"].setdefault("namespace", asked["namespace"])
+    """What a webhook was asked, without what is said twice or is another one each time."""
     found = {k: shortened(v) for k, v in answers.steady(asked).items()}
     for name, twin in (("requestKind", "kind"), ("requestResource", "resource"), ("requestSubResource", "subResource")):
         if found.get(name) == found.get(twin):
@@ -191,7 +186,7 @@ def seen_of(answer: answers.Answer, asked: list[tuple[str, dict]], url: str) -> 
     first = [a for a in asked if a[0][0] == "m"]
     rest = sorted((a for a in asked if a[0][0] != "m"), key=lambda a: a[0])  # they are asked at the same time
     lines += [f"asked {name} {json.dumps(question(of), ensure_ascii=False, sort_keys=True)}" for name, of in first + rest]
-    return [re.sub(LATER, "", answers.steady_text(line)).replace(url, "https://HOOKS") for line in lines]
+    return [answers.steady_text(line).replace(url, "https://HOOKS") for line in lines]
 
 
 def run_case(connect: Connect, case: dict, server: Optional[Hooks]) -> list[Step]:

@@ -249,7 +249,7 @@ cases:
 - case: fail-unknown-review-first
   validating: [{admissionReviewVersions: [v7, v1]}]
 - case: fail-first-of-two
-  validating: [{answer: {allowed: false}}, {clientConfig: *nowhere}]
+  validating: [{answer: {allowed: false}, reply: {seconds: 0.5}}, {clientConfig: *nowhere}]
 - case: fail-mutating-ends-it
   mutating: [{answer: {allowed: false}}, {}]
   validating: [{}]
@@ -285,7 +285,9 @@ cases:
 - case: deny-with-metadata
   validating: [{answer: {allowed: false, status: {metadata: {resourceVersion: "5", continue: x}, message: "no"}}}]
 - case: deny-two
-  validating: [{answer: {allowed: false, status: {message: first}}}, {answer: {allowed: false, status: {message: second}}}]
+  validating:
+  - {answer: {allowed: false, status: {message: first}}, reply: {seconds: 0.5}}
+  - {answer: {allowed: false, status: {message: second}}}
 - case: deny-with-lines
   validating: [{answer: {allowed: false, status: {message: "one\ntwo \"three\" \u00e9"}}}]
 - case: deny-by-mutating
@@ -323,6 +325,8 @@ cases:
   mutating: [{answer: {patch: [{op: twist, path: /data/x}]}}]
 - case: patch-that-is-an-object
   mutating: [{answer: {patch: '{"data":{"y":"2"}}'}}]
+- case: patch-that-is-an-object-ignored
+  mutating: [{failurePolicy: Ignore, answer: {patch: '{"data":{"y":"2"}}'}}]
 - case: patch-that-is-no-json
   mutating: [{answer: {patch: "a: b"}}]
 - case: patch-without-type
