@@ -12,17 +12,18 @@ def _is_ready(node):
 
 
 class ControlPlane:
-    """A context manager. Its folder goes with it. `theirs` are parts of which Kubernetes' own program in the folder
-    `upstream` is started instead of ours."""
+    """A context manager. Its folder goes with it, unless the `server` is the caller's. `theirs` are parts of which
+    Kubernetes' own program in the folder `upstream` is started instead of ours."""
 
     n_nodes = 3
 
     def __init__(self, binaries, api_flags=("--disable-admission-plugins", "ServiceAccount"), node_flags=("--nodes=3",),
-                 upstream=None, theirs=()):
+                 upstream=None, theirs=(), server=None):
         self.binaries = binaries
         self.upstream = upstream
         self.theirs = theirs
-        self.server = ApiServer(f"{binaries}/kube-apiserver", flags=api_flags)
+        self.owns_server = server is None
+        self.server = server or ApiServer(f"{binaries}/kube-apiserver", flags=api_flags)
         self.node_flags = list(node_flags)
         self.folder = self.server.folder
         self.parts = {}
@@ -120,4 +121,5 @@ class ControlPlane:
             if process.poll() is None:
                 process.kill()
                 process.wait()
-        self.server.remove()
+        if self.owns_server:
+            self.server.remove()

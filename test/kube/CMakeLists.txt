@@ -32,16 +32,6 @@ if(TARGET cloud-controller-manager AND TARGET hollow-nodes AND EXISTS /usr/bin/p
   add_test(NAME kube.cloud COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cloud ${CMAKE_BINARY_DIR}/bin)
   kvs_label_tests(kube 600 kube.cloud)
 endif()
-# Recorded kubectl scenarios: with the kubectl of the PATH; the target `replay` takes every one at hand. Their commands have
-# time limits of their own, which are not for ThreadSanitizer.
-if(TARGET kube-controller-manager AND EXISTS /usr/bin/python3 AND NOT KVS_TSAN)
-  set(replay /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/replay/run --bin $<TARGET_FILE_DIR:kube-apiserver>)
-  add_test(NAME kube.replay COMMAND ${replay})
-  kvs_label_tests(kube 1500 kube.replay)
-  set_tests_properties(kube.replay PROPERTIES SKIP_RETURN_CODE 77 COST 400)
-  add_custom_target(replay COMMAND ${replay} --all-clients USES_TERMINAL
-    DEPENDS kube-apiserver kube-scheduler kube-controller-manager hollow-nodes)
-endif()
 find_program(KUBECTL kubectl)
 if(TARGET keelson AND TARGET kube-controller-manager AND KUBECTL AND EXISTS /usr/bin/python3)
   add_test(NAME kube.walkthrough COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/walkthrough ${CMAKE_BINARY_DIR}/bin)

@@ -97,8 +97,6 @@ def cases_in(root, path):
         raise NoCase(f"{path} does not exist")
     if path.startswith("test/unit/"):
         return c_cases(root, path) if path.endswith(".c") else listed_cases(root, path)
-    if path.startswith("test/kube/replay/scenarios/"):  # each file is one case
-        return {"all": words("\n".join(re.findall(r"^[^#].*", read(root, path), re.M)))}
     return python_cases(root, path)
 
 

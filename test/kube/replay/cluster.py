@@ -1,14 +1,13 @@
-"""The cluster that scenarios run on, and what a client of it finds: kubeconfig, users, a home."""
+"""What scenarios run on: the rest of a cluster around a case's API server, and a client's environment."""
 import os
+import pathlib
 
 from harness.control_plane import ControlPlane
-from harness.kube import STEP_S
+from harness.kube import STEP_S, make_client
 from harness.processes import wait_until
 
+NAMESPACE = "replay"
 _HERE = os.path.dirname(os.path.abspath(__file__))
-_TOKENS = """admin-of-this-test,admin,1,"system:masters"
-alice-of-this-test,alice,2,"developers"
-"""
 _KUBECONFIG = """apiVersion: v1
 kind: Config
 clusters:
@@ -16,56 +15,57 @@ clusters:
   cluster: {{certificate-authority: {pki}/ca.crt, server: "https://127.0.0.1:{port}"}}
 contexts:
 - name: kubernetes-admin@kubernetes
-  context: {{cluster: kubernetes, user: kubernetes-admin}}
+  context: {{cluster: kubernetes, user: kubernetes-admin, namespace: {namespace}}}
 current-context: kubernetes-admin@kubernetes
 users:
 - name: kubernetes-admin
-  user: {{token: admin-of-this-test}}
+  user: {{client-certificate: {pki}/admin.crt, client-key: {pki}/admin.key}}
 - name: alice
-  user: {{token: alice-of-this-test}}
+  user: {{client-certificate: {pki}/alice.crt, client-key: {pki}/alice.key}}
+- name: stranger
+  user: {{token: wrong}}
 """
-_NAMESPACES = {"default", "kube-system", "kube-public", "kube-node-lease"}
-# As the recorded cluster had them.
 _NODES = ["--nodes=3", "--labels=disktype=ssd;disktype=hdd;disktype=hdd", "--ephemeral-storage=0"]
-
-# Kubernetes first looks at an autoscaler after 15 s: the records end before.
-os.environ["KEELSON_CONTROLLER_MANAGER_CONTROLLERS"] = "*,-horizontal-pod-autoscaler"
+# An autoscaler's status would depend on when the controller first looks at it.
+_FLAGS = {"kube-controller-manager": ["--controllers=*,-horizontal-pod-autoscaler-controller"], "kube-scheduler": []}
 
 
 class Cluster(ControlPlane):
-    """With all that the scenarios leave in its folder."""
+    """Controllers and scheduler are Kubernetes' own if the API server is. The nodes are always our simulated ones."""
 
-    def __init__(self, binaries, client):
-        super().__init__(binaries, api_flags=(), node_flags=_NODES)
-        self.programs = f"{self.folder}/bin"
-        os.mkdir(self.programs)
-        os.symlink(client.path, f"{self.programs}/kubectl")
-        os.symlink(f"{_HERE}/await", f"{self.programs}/await")
+    def __init__(self, server):
+        upstream = getattr(server, "upstream", None)
+        super().__init__(os.path.dirname(server.binary), node_flags=_NODES, upstream=upstream, theirs=_FLAGS if upstream else (),
+                         server=server)
 
     def start(self):
-        tokens = f"{self.folder}/tokens"
-        with open(tokens, "w", encoding="utf-8") as f:
-            f.write(_TOKENS)
-        self.server.flags.append(f"--token-auth-file={tokens}")
-        super().start()
+        if self.upstream:
+            self.start_part("kube-controller-manager", [*self._upstream_manager_flags(), "--authentication-skip-lookup",
+                                                        "--allocate-node-cidrs=false"])
+            self.start_part("kube-scheduler", [*self._upstream_scheduler_flags(), "--authentication-skip-lookup"])
+            self.start_nodes()
+        else:
+            self.server.stop()
+            super().start()
+        wait_until(self._is_settled, 4 * STEP_S, "nodes without taints, and the default objects of the namespace")
 
-    def wait_until_idle(self):
-        """Until all that scenarios have left is gone."""
-        try:
-            wait_until(lambda: not self._left_behind(), STEP_S * 2, "deleting the namespaces of finished scenarios")
-        except TimeoutError as error:
-            raise TimeoutError(f"{error}: {self._left_behind()}") from None
+    def start_part(self, name, flags):
+        super().start_part(name, [*flags, *_FLAGS[name], f"--emulated-version={self.server.version}"] if name in _FLAGS else flags)
 
-    def _left_behind(self):
-        """The status of each namespace that a scenario created."""
-        items = self.server.call("GET", "/api/v1/namespaces")[1]["items"]
-        return {item["metadata"]["name"]: item["status"] for item in items if item["metadata"]["name"] not in _NAMESPACES}
+    def _is_settled(self):
+        paths = [f"/api/v1/namespaces/{namespace}/{name}" for namespace in (NAMESPACE, "kube-system")
+                 for name in ("configmaps/kube-root-ca.crt", "serviceaccounts/default")]
+        return (self._has_nodes() and all(self.server.call("GET", path)[0] == 200 for path in paths)
+                and not any(node["spec"].get("taints") for node in self.server.call("GET", "/api/v1/nodes")[1]["items"]))
 
-    def environment(self, folder):
-        """What a scenario in `folder` sees: a kubeconfig of its own, and the client as kubectl."""
-        kubeconfig = f"{folder}.kubeconfig"
-        with open(kubeconfig, "w", encoding="utf-8") as f:
-            f.write(_KUBECONFIG.format(pki=self.server.pki, port=self.server.port))
-        return {"PATH": f"{self.programs}:/usr/local/bin:/usr/bin:/bin", "KUBECONFIG": kubeconfig,
-                "HOME": self.folder, "TMPDIR": os.environ.get("TMPDIR", "/tmp"), "TZ": "UTC",
-                "LANG": "C.UTF-8", "TERM": "dumb"}
+
+def client_environment(server, kubectl):
+    """Makes a home with a kubeconfig, and with `kubectl` and `await` in the PATH."""
+    home = pathlib.Path(server.folder, "home")
+    (home / "bin").mkdir(parents=True)
+    (home / "bin/kubectl").symlink_to(kubectl)
+    (home / "bin/await").symlink_to(f"{_HERE}/await")
+    make_client(server.pki, "alice", "developers")
+    (home / "kubeconfig").write_text(_KUBECONFIG.format(pki=server.pki, port=server.port, namespace=NAMESPACE), "utf-8")
+    return {"PATH": f"{home}/bin:/usr/local/bin:/usr/bin:/bin", "KUBECONFIG": f"{home}/kubeconfig", "HOME": str(home),
+            "TMPDIR": server.folder, "TZ": "UTC", "LANG": "C.UTF-8", "TERM": "dumb", "GOGC": "off"}

@@ -145,49 +145,12 @@ def _as_expected(expected, lines):
     return same
 
 
-def _hunk(expected, same, change, context):
-    """One change with `context` lines before it. Marked lines are left as they are."""
-    a, b, c, d = change
-    start = max(0, a - context)
-    return ([" " + line for line in expected[start:a]]
-            + [(" " if line in MARKED else "-") + line for line in expected[a:b]] + ["+" + line for line in same[c:d]])
-
-
-def hunks(expected, lines):
-    """What turns `expected` into what allows `lines`, as in the list of differences. As a change is made wherever its
-    old lines are, it comes with as many of those before it as it takes."""
-    same = _as_expected(expected, lines)
-    codes = difflib.SequenceMatcher(None, expected[1:], same[1:], False).get_opcodes()
-    changes = [tuple(n + 1 for n in code[1:]) for code in codes if code[0] != "equal"]
-    changes = [change for change in changes
-               if change[0] == change[1] or any(line not in MARKED for line in expected[change[0]:change[1]])]
-    if same[0] != expected[0]:
-        changes.insert(0, (0, 1, 0, 1))
-    first = None
-    for context in (0, 1, 2, 4, 8, 16):
-        found = []
-        for change in changes:
-            hunk = _hunk(expected, same, change, max(context, 1 if change[0] == change[1] else 0))
-            if hunk not in found:
-                found.append(hunk)
-        first = first or found
-        if matches(functools.reduce(lambda record, hunk: with_hunk(record, hunk) or record, found, expected), lines):
-            return found
-    return first  # There is no telling the places apart: somebody has to look.
-
-
-def with_hunk(record, hunk):
-    """The record with a change made wherever its old lines are, or None where they are not."""
-    old = [line[1:] for line in hunk if line[0] != "+"]
-    new = [line[1:] for line in hunk if line[0] != "-"]
-    changed, at = [], 0
-    is_changed = False
-    while at < len(record):
-        if old and record[at:at + len(old)] == old:
-            changed += new
-            at += len(old)
-            is_changed = True
-        else:
-            changed.append(record[at])
-            at += 1
-    return changed if is_changed else None
+def updated(record, lines):
+    """A record that allows `lines`. It keeps the placeholders and marked lines of `record` where they still fit."""
+    if matches(record, lines):
+        return record
+    same = _as_expected(record, lines)
+    result = []
+    for _, a, b, c, d in difflib.SequenceMatcher(None, record, same, False).get_opcodes():
+        result += record[a:b] if a < b and all(line in MARKED for line in record[a:b]) else same[c:d]
+    return result if matches(result, lines) else same

@@ -1,113 +1,44 @@
-"""Recorded scenarios, and the list of what differs from them: the two kinds of files of this folder, read.
+"""Reads and writes the files in scenarios/. README.md has the format.
 
 A record is a list of lines: "@ STATUS", standard output, and standard error with "! " in front.
 """
-import os
+import pathlib
 import re
 
-import matching
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-_STATUS = re.compile(r"^@(\d+\.\d+)? (\d+(?:,\d+)*)$")
-_FROM = re.compile(r"^@(\d+\.\d+)$")
-_HUNK_END = ".."
-
-
-def version_key(text):
-    return tuple(int(part) for part in text.split("."))
+def lines_of(text: str) -> list[str]:
+    """Without empty lines at the end."""
+    return text.rstrip().splitlines()
 
 
 class Command:
-    """One command line of a scenario, with what clients printed."""
+    """A command line, what it printed on Kubernetes, and the differences of ours. The record is empty if it only prepares."""
 
-    def __init__(self, scenario, text, again):
-        self.scenario = scenario
-        self.text = text
-        self.name = text.split("\n")[0] + (f" #{again}" if again > 1 else "")
-        self.records = []  # (oldest version of kubectl, lines), oldest first
+    def __init__(self, block: str) -> None:
+        block, *self.differences = re.split(r"\n(?=@ours )", block.rstrip())
+        self.text, *record = re.split(r"\n(?=@ [\d,]+$)", block, maxsplit=1, flags=re.M)
+        self.record = lines_of("".join(record))
 
-    def record(self, client):
-        """What a kubectl of the version `client`, such as "1.32", is expected to print; None: nothing is known."""
-        fitting = [lines for version, lines in self.records if version_key(version) <= version_key(client)]
-        return fitting[-1] if fitting else None
+    def __str__(self) -> str:
+        return "\n".join([f"$ {self.text}", *self.record, *self.differences])
+
+    def our_record(self) -> list[str]:
+        text = "".join(f"\n{line}" for line in self.record) + "\n"
+        for difference in self.differences:
+            reason, *change = lines_of(difference)
+            old, new = ("".join(f"\n{line[1:]}" for line in change if line[0] != other) + "\n" for other in "+-")
+            if old not in text:
+                raise AssertionError(f"$ {self.text}\nthe record lacks the lines of {reason}")
+            text = text.replace(old, new)
+        return lines_of(text[1:])
 
 
 class Scenario:
-    """A file of scenarios/. `tags` are the words of its line "#: ..."."""
+    def __init__(self, path: pathlib.Path) -> None:
+        self.path = path
+        self.head, *blocks = re.split(r"^\$ ", path.read_text("utf-8"), flags=re.M)
+        self.needs_cluster = "#: cluster" in self.head
+        self.commands = [Command(block) for block in blocks]
 
-    def __init__(self, name):
-        self.name = name
-        self.tags = set()
-        self.commands = []
-        with open(f"{HERE}/scenarios/{name}.txt", encoding="utf-8") as f:
-            lines = f.read().split("\n")
-        seen = {}
-        body = None
-        for line in lines:
-            status = _STATUS.match(line)
-            if not self.commands and line.startswith("#: "):
-                self.tags = set(line[3:].split())
-            elif line.startswith("$ "):
-                body = [line[2:]]
-                self.commands.append(body)
-            elif status and body is not None:
-                body.append(("@", status[1] or "0.0", [f"@ {status[2]}"]))
-            elif body is not None:
-                (body if isinstance(body[-1], str) else body[-1][2]).append(line)
-        self.commands = [self._command(body, seen) for body in self.commands]
-
-    def _command(self, body, seen):
-        text = "\n".join(part for part in body if isinstance(part, str)).rstrip("\n")
-        first = text.split("\n")[0]
-        seen[first] = seen.get(first, 0) + 1
-        command = Command(self.name, text, seen[first])
-        command.records = [(part[1], trimmed(part[2])) for part in body if not isinstance(part, str)]
-        return command
-
-
-def trimmed(lines):
-    """Without empty lines at the end."""
-    end = len(lines)
-    while end > 0 and not lines[end - 1].strip():
-        end -= 1
-    return lines[:end]
-
-
-def scenarios():
-    return [Scenario(name[:-4]) for name in sorted(os.listdir(f"{HERE}/scenarios")) if name.endswith(".txt")]
-
-
-class Differences:
-    """differences.txt: by command, the reasons and the changes of its record, each for clients of some version on."""
-
-    def __init__(self, path=f"{HERE}/differences.txt"):
-        self.by_command = {}  # [(reason, [(oldest version, changes)])]
-        reason, blocks, hunks = None, None, None
-        with open(path, encoding="utf-8") as f:
-            lines = f.read().split("\n")
-        for line in lines:
-            version = _FROM.match(line)
-            if line.startswith("== "):
-                reason, hunks = line[3:], None
-            elif line.startswith("$ "):
-                blocks = []
-                self.by_command.setdefault(line[2:], []).append((reason, blocks))
-                hunks = [[]]
-                blocks.append(("0.0", hunks))
-            elif version and hunks is not None:
-                hunks = [[]]
-                blocks.append((version[1], hunks))
-            elif line == _HUNK_END:
-                hunks.append([])
-            elif hunks is not None and line[:1] in ("+", "-", " "):
-                hunks[-1].append(line)
-
-    def applied(self, command, record, client):
-        """The record as it is for this cluster, and the reasons for what has changed."""
-        reasons = []
-        for reason, blocks in self.by_command.get(f"{command.scenario}: {command.name}", []):
-            hunks = [hunks for version, hunks in blocks if version_key(version) <= version_key(client)][-1]
-            for hunk in filter(None, hunks):
-                record = matching.with_hunk(record, hunk) or record
-                reasons.append(reason)
-        return record, sorted(set(reasons))
+    def write(self) -> None:
+        self.path.write_text(self.head + "\n\n".join(map(str, self.commands)) + "\n", "utf-8")
