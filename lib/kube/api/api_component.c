@@ -133,7 +133,10 @@ static void component_get(const struct component_call *k)
         buf_init(&body);
         component_write(k, i, &body);
         if (c->format == API_TABLE) {
-            api_reply_table(c, 200, buf_view(&body));
+            BUF(table);
+
+            api_table_object(c, buf_view(&body), &table);
+            component_reply(c, &table);
             buf_fini(&body);
         } else {
             component_reply(c, &body);
