@@ -14,6 +14,7 @@
 
 #include <cmocka.h>
 
+#include "base/alloc.h"
 #include "kube/control/controllers/controllers.h"
 #include "unit/kube_world.h"
 
@@ -78,6 +79,7 @@ int main(int argc, char **argv)
     uint64_t revision;
     double begun;
 
+    kvs_alloc_exit_on_failure();
     for (unsigned i = 0; i < pods; i++) {
         put_pod(w, i, "", true);
     }

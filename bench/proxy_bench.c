@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/alloc.h"
 #include "base/view.h"
 #include "kube/node/proxy/driver/kernel.h"
 #include "kube/node/proxy/world.h"
@@ -146,6 +147,7 @@ int main(int argc, char **argv)
     double cpu;
     double kernel;
 
+    kvs_alloc_exit_on_failure();
     must(unshare(CLONE_NEWNET), "needs root, for a network namespace of its own");
     must(system("ip link set lo up && ip route add default dev lo"), "needs ip");
     must(b.ops->open(&(struct proxy_kernel_options){.settings = &settings}, &b.kernel, &error),

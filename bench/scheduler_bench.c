@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/object/json/json.h"
@@ -142,6 +143,7 @@ int main(int argc, char **argv)
          "\"requiredDuringSchedulingIgnoredDuringExecution\":[" TERM("apart", HOST) "]}}"},
     };
 
+    kvs_alloc_exit_on_failure();
     b.n_nodes = argc > 1 ? strtoull(argv[1], NULL, 10) : b.n_nodes;
     b.n_pods = argc > 2 ? strtoull(argv[2], NULL, 10) : b.n_pods;
     open_cluster(&b);

@@ -3,6 +3,7 @@
  * lib/kube/control/runner. */
 #include <string.h>
 
+#include "base/alloc.h"
 #include "base/error.h"
 #include "base/view.h"
 #include "config.h"
@@ -274,6 +275,7 @@ int main(int argc, char **argv)
     int status = 2; /* invalid flags or configuration: a restart would not help */
     int err;
 
+    kvs_alloc_exit_on_failure();
     component_flags_init(&a.shared, &a.component);
     err = main_parse(&a, argc, argv, &error);
     if (err == 0 && !a.shared.done) {

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "answer.h"
+#include "base/alloc.h"
 #include "flags/flags.h"
 #include "kube/object/schema/version.h"
 #include "ports.h"
@@ -234,6 +235,7 @@ int main(int argc, char **argv)
         .table = table, .n = ARRAY_LEN(table), .env_prefix = "KEELSON_CNI_"};
     struct kvs_error error = {0};
 
+    kvs_alloc_exit_on_failure();
     if (flags_parse(&flags, argc, argv, &error) != 0) {
         (void)fprintf(stderr, "keelson-cni: %s\n", error.msg);
         return 2;

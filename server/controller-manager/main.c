@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/alloc.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "flags/flags.h"
@@ -416,6 +417,7 @@ int main(int argc, char **argv)
     struct kvs_error error = {0};
     int err;
 
+    kvs_alloc_exit_on_failure();
     component_flags_init(&a.shared, &a.component);
     err = main_parse(&a, argc, argv, &error);
     if (err == 0 && !a.shared.done) {

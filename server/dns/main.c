@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/alloc.h"
 #include "base/error.h"
 #include "flags/flags.h"
 #include "kube/node/dns/driver/server.h"
@@ -83,8 +84,10 @@ int main(int argc, char **argv)
         .server = {.corefile = "Corefile", .port = 53, .ready = main_ready, .print = main_print},
         .log_level = "info"};
     struct kvs_error error = {0};
-    int err = main_parse(&a, argc, argv, &error);
+    int err;
 
+    kvs_alloc_exit_on_failure();
+    err = main_parse(&a, argc, argv, &error);
     if (err == 0 && a.help) {
         return 0;
     }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/alloc.h"
 #include "flags/flags.h"
 #include "hollow.h"
 #include "kube/object/schema/version.h"
@@ -111,6 +112,7 @@ int main(int argc, char **argv)
     struct named_files files = {.n = 0};
     bool help = false;
 
+    kvs_alloc_exit_on_failure();
     if (main_parse(&options, &help, argc, argv, &error) != 0) {
         (void)fprintf(stderr, "hollow-nodes: %s\n", error.msg);
         return 2;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/alloc.h"
 #include "base/error.h"
 #include "base/view.h"
 #include "field_flags.h"
@@ -295,6 +296,7 @@ int main(int argc, char **argv)
     bool help = false;
     int status = 0;
 
+    kvs_alloc_exit_on_failure();
     settings_init(&options.settings);
     if (configure(&options, &files, &help, argc, argv, &error) != 0) {
         named_files_print_error(&files, "kubelet", &error);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/alloc.h"
 #include "base/arena.h"
 #include "base/error.h"
 #include "base/view.h"
@@ -457,6 +458,7 @@ int main(int argc, char **argv)
     struct kvs_error error = {0};
     int err;
 
+    kvs_alloc_exit_on_failure();
     arena_init(&a.arena, 0);
     err = main_parse(&a, argc, argv, &error);
     if (err == 0 && !a.help) {

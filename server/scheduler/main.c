@@ -1,6 +1,7 @@
 /* kube-scheduler: the scheduler as a program, with Kubernetes' flags where they mean something.
  * What it thinks is in lib/kube/control/scheduler, what it does in
  * lib/kube/control/scheduler/driver. */
+#include "base/alloc.h"
 #include "config.h"
 #include "flags/flags.h"
 #include "kube/control/component/component.h"
@@ -151,6 +152,7 @@ int main(int argc, char **argv)
     struct kvs_error error = {0};
     int err;
 
+    kvs_alloc_exit_on_failure();
     component_flags_init(&a.shared, &a.component);
     err = main_parse(&a, argc, argv, &error);
     if (err == 0 && !a.shared.done) {

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/alloc.h"
 #include "cluster.h"
 #include "mutant.h"
 #include "objects.h"
@@ -168,6 +169,7 @@ int main(int argc, char **argv)
     static char output[1 << 16];
     uint64_t n_running = 0;
 
+    kvs_alloc_exit_on_failure();
     (void)argc;
     (void)setvbuf(stdout, output, _IOLBF, sizeof output);
     stories_load(SIM_STORIES);
