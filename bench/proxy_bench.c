@@ -45,7 +45,7 @@ static void put(struct bench *b, enum proxy_kind kind, const char *key, const ch
 {
     yyjson_doc *doc = yyjson_read(json, strlen(json), 0);
 
-    must(proxy_world_put(&b->world, kind, view_str(key), yyjson_doc_get_root(doc)), "no memory");
+    proxy_world_put(&b->world, kind, view_str(key), yyjson_doc_get_root(doc));
     yyjson_doc_free(doc);
 }
 
@@ -91,7 +91,7 @@ static double sync_rules(struct bench *b, const struct proxy_found *found)
 
     buf_clear(&b->scripts[0]);
     buf_clear(&b->scripts[1]);
-    must(proxy_world_script(&b->world, found, b->scripts), "no memory");
+    proxy_world_script(&b->world, found, b->scripts);
     buf_append_u8(&b->scripts[0], '\0');
     began = seconds(CLOCK_MONOTONIC);
     must(b->ops->run(b->kernel, false, (const char *)b->scripts[0].data, &error), error.msg);

@@ -202,9 +202,6 @@ static int read_ports(struct cni_call *call,
     yyjson_mut_val *list = member_of(member_of(config, "runtimeConfig"), "portMappings");
 
     call->ports = arena_calloc(arena, yyjson_mut_arr_size(list) + 1, sizeof *call->ports);
-    if (call->ports == NULL) {
-        return cni_fail(fault, CNI_FAILED, "out of memory");
-    }
     JSON_EACH(item, list) {
         if (!read_port(item, &call->ports[call->n_ports])) {
             return cni_fail(fault, CNI_BAD_CONFIG,

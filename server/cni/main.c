@@ -191,8 +191,7 @@ static int answer_runtime(void)
     if (answer.len > 0) {
         (void)fwrite(answer.data, 1, answer.len, stdout);
     }
-    code = fflush(stdout) == 0 && !answer.failed && code == 0 ? 0 : 1;
-    return code;
+    return fflush(stdout) == 0 && code == 0 ? 0 : 1;
 }
 
 static int restore_host_ports(void)

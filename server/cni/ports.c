@@ -126,10 +126,8 @@ int ports_apply(const struct cni_records *r, const struct cni_call *call, struct
 
         ports_script(r, call, six != 0, &script);
         buf_append(&script, "", 1);
-        if (script.failed ||
-            nft_run(six != 0, false, (const char *)script.data, NULL, &error) != 0) {
-            code = cni_fail(fault, CNI_FAILED, "host ports: %.200s",
-                            script.failed ? "out of memory" : error.msg);
+        if (nft_run(six != 0, false, (const char *)script.data, NULL, &error) != 0) {
+            code = cni_fail(fault, CNI_FAILED, "host ports: %.200s", error.msg);
         }
     }
     if (code == 0 && call->command == CNI_ADD && call->n_ports > 0 && call->has_subnet[0]) {

@@ -27,7 +27,7 @@ static void path_of(const struct cni_records *r, const char *name, char ret_path
     (void)snprintf(ret_path, RECORDS_PATH_MAX, "%.1260s/%.100s", r->folder, name);
 }
 
-/* "" if there is nothing to read. NULL without memory. */
+/* "" if there is nothing to read. */
 static char *read_text(const struct cni_records *r, const char *name)
 {
     char text[RECORD_BYTES_MAX];
@@ -78,18 +78,15 @@ static void record_free(struct cni_records *r, struct cni_record *record)
     record->is_free = true;
 }
 
-static int record_read(struct cni_records *r, const char *name)
+static void record_read(struct cni_records *r, const char *name)
 {
     struct cni_record *record = &r->all[r->n];
     char *at;
 
     if (!kube_ip_parse(view_str(name), &record->ip)) {
-        return 0; /* the lock, and what host-local has given last */
+        return; /* the lock, and what host-local has given last */
     }
     at = read_text(r, name);
-    if (at == NULL) {
-        return ENOMEM;
-    }
     record->container = next_line(&at);
     record->interface = next_line(&at);
     record->link = next_line(&at);
@@ -99,7 +96,6 @@ static int record_read(struct cni_records *r, const char *name)
         (record->link[0] != '\0' && if_nametoindex(record->link) == 0)) {
         record_free(r, record);
     }
-    return 0;
 }
 
 static int compare_records(const void *a, const void *b)
@@ -115,9 +111,8 @@ static int records_read(struct cni_records *r, struct cni_fault *fault)
     int err = n < 0 ? errno : 0;
 
     r->all = arena_calloc(r->arena, (size_t)(n < 0 ? 0 : n) + 2, sizeof *r->all);
-    err = r->all == NULL ? ENOMEM : err;
     for (int i = 0; i < n; i++) {
-        err = err != 0 ? err : record_read(r, names[i]->d_name);
+        record_read(r, names[i]->d_name);
         free(names[i]);
     }
     free(names);
@@ -245,9 +240,8 @@ static int record_write(struct cni_records *r, struct cni_record *record, struct
     (void)kube_ip_print(&record->ip, name);
     buf_printf(&text, "%s\r\n%s\r\n%s\r\n%s", record->container, record->interface, record->link,
                record->ports);
-    return text.failed || text.len >= RECORD_BYTES_MAX
-               ? cni_fail(fault, CNI_FAILED, "too many host ports")
-               : write_text(r, name, buf_view(&text), fault);
+    return text.len >= RECORD_BYTES_MAX ? cni_fail(fault, CNI_FAILED, "too many host ports")
+                                        : write_text(r, name, buf_view(&text), fault);
 }
 
 int records_take(struct cni_records *r,
@@ -267,16 +261,13 @@ int records_take(struct cni_records *r,
     BUF(ports);
     int code;
 
-    if (last == NULL || !find_free(r, range, last, &record.ip)) {
+    if (!find_free(r, range, last, &record.ip)) {
         (void)kube_ip_range_print(range, name);
         return cni_fail(fault, CNI_TRY_AGAIN, "all addresses of %s are in use", name);
     }
     print_ports(call, is_six, &ports);
-    record.ports = ports.failed     ? NULL
-                   : ports.len == 0 ? ""
-                                    : arena_strndup(r->arena, (char *)ports.data, ports.len);
-    code = record.ports == NULL ? cni_fail(fault, CNI_FAILED, "out of memory")
-                                : record_write(r, &record, fault);
+    record.ports = ports.len == 0 ? "" : arena_strndup(r->arena, (char *)ports.data, ports.len);
+    code = record_write(r, &record, fault);
     if (code != 0) {
         return code;
     }

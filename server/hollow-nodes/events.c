@@ -179,10 +179,7 @@ void events_tell(struct events *events,
     /* Names are the time in nanoseconds; two of one moment differ all the same. */
     events->number = (uint64_t)now_ms * 1000000 > events->number ? (uint64_t)now_ms * 1000000
                                                                  : events->number + 1;
-    if (recents_add(&events->recents, hash, now_ms, events->number, &r) != 0) {
-        events->dropped++;
-        return;
-    }
+    r = recents_add(&events->recents, hash, now_ms, events->number);
     event_create(events, r, n, about, warning, reason, message);
 }
 

@@ -119,13 +119,13 @@ struct link {
 /* After nodes_open. Errors as kube_https_open. */
 KVS_MUST_USE int links_open(struct hollow *h, struct kvs_error *error);
 void links_close(struct hollow *h);
-/* Follows the objects whose `node_field` may name one of the link's nodes. KVS_E_NOMEM. */
-KVS_MUST_USE int link_watch(struct link *link,
-                            const char *plural,
-                            const char *node_field,
-                            const struct kube_reflect_ops *ops,
-                            struct kube_reflect **ret_watch);
-KVS_MUST_USE int link_watch_services(struct link *link, uint64_t revision);
+/* Follows the objects whose `node_field` may name one of the link's nodes. */
+void link_watch(struct link *link,
+                const char *plural,
+                const char *node_field,
+                const struct kube_reflect_ops *ops,
+                struct kube_reflect **ret_watch);
+void link_watch_services(struct link *link, uint64_t revision);
 /* For struct kube_reflect_ops. */
 void link_ignore(void *ctx);
 void link_ignore_revision(void *ctx, uint64_t revision);
@@ -166,7 +166,7 @@ struct node {
 };
 
 int nodes_open(struct hollow *h);
-KVS_MUST_USE int nodes_follow(struct link *link);
+void nodes_follow(struct link *link);
 void nodes_close(struct hollow *h);
 /* NULL if it is none of ours. */
 struct node *nodes_find(const struct hollow *h, struct kvs_view name);
@@ -228,8 +228,8 @@ void hollow_pod_advance(struct hollow_pod *hp);
 /* A volume cannot be made. */
 void hollow_pod_tell_mount(struct hollow_pod *hp, const char *volume, const char *why);
 
-/* pod_watch.c: which pods there are. KVS_E_NOMEM. */
-KVS_MUST_USE int pods_follow(struct link *link);
+/* pod_watch.c: which pods there are. */
+void pods_follow(struct link *link);
 void pods_close(struct link *link);
 /* After node_start: its pods go on. */
 void pods_resume(struct node *n);

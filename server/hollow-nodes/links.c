@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "hollow.h"
 
@@ -13,11 +14,11 @@ static const struct kube_resource *core_resource(const char *plural)
     return kube_resource_find(view_str(""), view_str("v1"), view_str(plural));
 }
 
-int link_watch(struct link *link,
-               const char *plural,
-               const char *node_field,
-               const struct kube_reflect_ops *ops,
-               struct kube_reflect **ret_watch)
+void link_watch(struct link *link,
+                const char *plural,
+                const char *node_field,
+                const struct kube_reflect_ops *ops,
+                struct kube_reflect **ret_watch)
 {
     struct hollow *h = link->hollow;
     char query[NODE_NAME_MAX + 64];
@@ -25,8 +26,8 @@ int link_watch(struct link *link,
     (void)snprintf(query, sizeof query, "fieldSelector=%s%s%s", node_field,
                    link->n_nodes == 1 ? "%3D" : "!%3D",
                    link->n_nodes == 1 ? link->nodes->name : "");
-    return kube_reflect_open(h->loop, h->log, link->https, core_resource(plural), query, ops, link,
-                             ret_watch);
+    must(kube_reflect_open(h->loop, h->log, link->https, core_resource(plural), query, ops, link,
+                           ret_watch));
 }
 
 void link_ignore(void *ctx)
@@ -50,7 +51,7 @@ static int link_on_service(void *ctx, const struct kube_reflect_object *o)
 }
 
 /* The first list is skipped: real nodes do not all start in the same second. */
-int link_watch_services(struct link *link, uint64_t revision)
+void link_watch_services(struct link *link, uint64_t revision)
 {
     static const struct kube_reflect_ops ops = {.reset = link_ignore,
                                                 .put = link_on_service,
@@ -61,8 +62,8 @@ int link_watch_services(struct link *link, uint64_t revision)
                                                 .wake = link_ignore};
     struct hollow *h = link->hollow;
 
-    return kube_reflect_open_after(h->loop, h->log, link->https, core_resource("services"), NULL,
-                                   revision, &ops, link, &link->service_watch);
+    must(kube_reflect_open_after(h->loop, h->log, link->https, core_resource("services"), NULL,
+                                 revision, &ops, link, &link->service_watch));
 }
 
 static int link_open(struct link *link, struct kvs_error *error)
@@ -81,10 +82,14 @@ static int link_open(struct link *link, struct kvs_error *error)
     }
     err = kube_https_open(h->loop, h->log, link->is_own ? file : h->options.kubeconfig,
                           HOLLOW_AGENT, &link->https, error);
-    if (err == 0 && link->is_own) {
+    if (err != 0) {
+        return err;
+    }
+    if (link->is_own) {
         kube_https_set_backoff(link->https, RECONNECT_MS);
     }
-    return err != 0 ? err : nodes_follow(link);
+    nodes_follow(link);
+    return 0;
 }
 
 int links_open(struct hollow *h, struct kvs_error *error)
@@ -94,9 +99,6 @@ int links_open(struct hollow *h, struct kvs_error *error)
 
     h->n_links = own ? h->n_nodes : 1;
     h->links = kvs_calloc(h->n_links, sizeof *h->links);
-    if (h->links == NULL) {
-        return KVS_E_NOMEM;
-    }
     h->calls.limit += own ? (unsigned)h->n_nodes : 0;
     for (size_t i = 0; err == 0 && i < h->n_links; i++) {
         h->links[i] = (struct link){

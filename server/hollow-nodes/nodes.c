@@ -372,12 +372,12 @@ static int node_on_deleted(void *ctx, const struct kube_reflect_object *o)
 static void node_on_loaded(void *ctx, uint64_t revision)
 {
     struct link *link = ctx;
-    struct hollow *h = link->hollow;
 
-    if (link->pod_watch == NULL &&
-        (pods_follow(link) != 0 || (link->is_own && link_watch_services(link, revision) != 0))) {
-        log_error(h->log, "out of memory");
-        loop_stop(h->loop);
+    if (link->pod_watch == NULL) {
+        pods_follow(link);
+        if (link->is_own) {
+            link_watch_services(link, revision);
+        }
     }
 }
 
@@ -431,9 +431,9 @@ int nodes_open(struct hollow *h)
     return 0;
 }
 
-int nodes_follow(struct link *link)
+void nodes_follow(struct link *link)
 {
-    return link_watch(link, "nodes", "metadata.name", &node_ops, &link->node_watch);
+    link_watch(link, "nodes", "metadata.name", &node_ops, &link->node_watch);
 }
 
 void nodes_close(struct hollow *h)

@@ -140,9 +140,9 @@ static const struct kube_reflect_ops pod_ops = {
     .wake = link_ignore,
 };
 
-int pods_follow(struct link *link)
+void pods_follow(struct link *link)
 {
-    return link_watch(link, "pods", "spec.nodeName", &pod_ops, &link->pod_watch);
+    link_watch(link, "pods", "spec.nodeName", &pod_ops, &link->pod_watch);
 }
 
 void pods_close(struct link *link)

@@ -1,5 +1,7 @@
 #include "recent.h"
 
+#include "base/must.h"
+
 void recents_init(struct recents *r)
 {
     map_init(&r->by_hash);
@@ -36,20 +38,15 @@ static struct recent *recents_place(struct recents *r, uint64_t hash)
     return recent;
 }
 
-int recents_add(
-    struct recents *r, uint64_t hash, int64_t now_ms, uint64_t number, struct recent **ret)
+struct recent *recents_add(struct recents *r, uint64_t hash, int64_t now_ms, uint64_t number)
 {
     struct recent *recent = recents_place(r, hash);
-    int err;
 
     *recent = (struct recent){
         .hash = hash, .first_ms = now_ms, .last_ms = now_ms, .number = number, .count = 1};
     list_push_back(&r->by_age, &recent->node);
-    err = map_put(&r->by_hash, hash, recent);
-    if (err == 0) {
-        *ret = recent;
-    }
-    return err;
+    must(map_put(&r->by_hash, hash, recent));
+    return recent;
 }
 
 void recents_again(struct recents *r, struct recent *recent, int64_t now_ms)

@@ -34,9 +34,8 @@ void recents_fini(struct recents *r);
 /* What was told with this hash since `since_ms`; else NULL. */
 struct recent *recents_find(struct recents *r, uint64_t hash, int64_t since_ms);
 
-/* Remembers an event that is told for the first time, with a count of 1. KVS_E_NOMEM. */
-KVS_MUST_USE int
-recents_add(struct recents *r, uint64_t hash, int64_t now_ms, uint64_t number, struct recent **ret);
+/* Remembers an event that is told for the first time, with a count of 1. */
+struct recent *recents_add(struct recents *r, uint64_t hash, int64_t now_ms, uint64_t number);
 
 /* Told once more. */
 void recents_again(struct recents *r, struct recent *recent, int64_t now_ms);

@@ -169,13 +169,12 @@ int config_files_read(yyjson_mut_doc *doc,
                       yyjson_mut_val **ret_config,
                       struct kvs_error *error)
 {
-    int err;
+    int err = 0;
 
     if (file != NULL) {
         err = read_config(doc, file, ret_config, error);
     } else {
         *ret_config = yyjson_mut_obj(doc);
-        err = *ret_config != NULL ? 0 : KVS_E_NOMEM;
     }
     if (err != 0 || directory == NULL || directory[0] == '\0') {
         return err;

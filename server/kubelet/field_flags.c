@@ -54,7 +54,7 @@ void field_flags_add(struct flag_table *table, struct field_flags *f)
     }
 }
 
-/* NULL: it is not an integer, or e->failed. */
+/* NULL: it is not an integer. */
 static yyjson_mut_val *value_make(struct kube_edit *e, enum flag_type type, const char *text)
 {
     int64_t number = 0;
@@ -74,7 +74,6 @@ static yyjson_mut_val *value_make(struct kube_edit *e, enum flag_type type, cons
         value =
             type == FLAG_I64 ? yyjson_mut_sint(e->doc, number) : yyjson_mut_strcpy(e->doc, text);
     }
-    e->failed = e->failed || value == NULL;
     return value;
 }
 
@@ -82,12 +81,11 @@ static yyjson_mut_val *value_make(struct kube_edit *e, enum flag_type type, cons
 static void
 field_set(struct kube_edit *e, yyjson_mut_val *object, const char *path, yyjson_mut_val *value)
 {
-    for (const char *dot; (dot = strchr(path, '.')) != NULL && !e->failed; path = dot + 1) {
+    for (const char *dot; (dot = strchr(path, '.')) != NULL; path = dot + 1) {
         const char *name =
             yyjson_mut_get_str(yyjson_mut_strncpy(e->doc, path, (size_t)(dot - path)));
 
-        e->failed = name == NULL;
-        object = e->failed ? NULL : edit_object(e, object, name);
+        object = edit_object(e, object, name);
     }
     edit_put(e, object, path, value);
 }
@@ -106,7 +104,7 @@ int field_flags_merge(const struct field_flags *f,
             continue;
         }
         value = value_make(&e, fields[i].type, f->values[i]);
-        if (value == NULL && !e.failed) {
+        if (value == NULL) {
             return flag_invalid(error, fields[i].name, f->values[i], "must be an integer");
         }
         field_set(&e, config, fields[i].help, value);

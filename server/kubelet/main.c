@@ -185,11 +185,9 @@ static int set_cloud(struct kubelet_options *o, struct kvs_error *e)
                          o->cloud_provider);
     }
     taints = arena_alloc(&o->settings.arena, len);
-    if (taints != NULL) {
-        (void)snprintf(taints, len, "%s%s%s", o->taints, o->taints[0] != '\0' ? "," : "", taint);
-        o->taints = taints;
-    }
-    return taints != NULL ? 0 : KVS_E_NOMEM;
+    (void)snprintf(taints, len, "%s%s%s", o->taints, o->taints[0] != '\0' ? "," : "", taint);
+    o->taints = taints;
+    return 0;
 }
 
 static int

@@ -98,7 +98,6 @@ int provider_files_read(struct kubelet_options *o, struct kvs_error *error)
     }
     doc = kube_json_new(&alc);
     o->providers = yyjson_mut_arr(doc);
-    err =
-        o->providers != NULL ? read_all(doc, o->provider_config, o->providers, error) : KVS_E_NOMEM;
+    err = read_all(doc, o->provider_config, o->providers, error);
     return err != 0 ? err : check_programs(o, error);
 }

@@ -6,7 +6,7 @@
 #include "kvstore/err.h"
 
 /* Sets `providers` from the file or directory `provider_config`, and checks that each program
- * exists. KVS_E_IO, KVS_E_MALFORMED, KVS_E_INVALID, KVS_E_NOMEM; sets `error`. */
+ * exists. KVS_E_IO, KVS_E_MALFORMED, KVS_E_INVALID; sets `error`. */
 KVS_MUST_USE int provider_files_read(struct kubelet_options *o, struct kvs_error *error);
 
 #endif

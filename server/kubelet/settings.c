@@ -159,23 +159,13 @@ static void read_bad(struct reader *r, const char *place, const char *what)
 
 static void read_copy(struct reader *r, struct kvs_view text, const char **to)
 {
-    const char *copy = arena_strndup(&r->settings->arena, text.len > 0 ? text.data : "", text.len);
-
-    if (copy == NULL) {
-        r->err = KVS_E_NOMEM;
-    } else {
-        *to = copy;
-    }
+    *to = arena_strndup(&r->settings->arena, text.len > 0 ? text.data : "", text.len);
 }
 
 /* Frees `list`. */
 static void read_keep(struct reader *r, struct buf *list, const char **to)
 {
-    if (list->failed) {
-        r->err = KVS_E_NOMEM;
-    } else {
-        read_copy(r, buf_view(list), to);
-    }
+    read_copy(r, buf_view(list), to);
     buf_fini(list);
 }
 
@@ -501,7 +491,7 @@ int settings_read(struct kubelet_settings *s,
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
     struct kvs_error why = {0};
     struct reader r = {.settings = s, .error = &why};
-    int err = doc != NULL ? config_files_read(doc, file, directory, &r.config, error) : KVS_E_NOMEM;
+    int err = config_files_read(doc, file, directory, &r.config, error);
 
     if (err == 0) {
         err = field_flags_merge(flags, doc, r.config, error);
@@ -561,7 +551,7 @@ static void apply_gates(struct kubelet_settings *s)
 }
 
 /* Sets the cpu of a reservation; 0 removes it. */
-static int reserve_cpus(struct kubelet_settings *s, const char **list, unsigned count)
+static void reserve_cpus(struct kubelet_settings *s, const char **list, unsigned count)
 {
     struct reader r = {.settings = s};
     const char *rest = *list;
@@ -580,7 +570,6 @@ static int reserve_cpus(struct kubelet_settings *s, const char **list, unsigned 
         }
     }
     read_keep(&r, &text, list);
-    return r.err;
 }
 
 static int apply_reserved_cpus(struct kubelet_settings *s, struct buf *why)
@@ -589,9 +578,9 @@ static int apply_reserved_cpus(struct kubelet_settings *s, struct buf *why)
     unsigned count =
         kubelet_cpus_parse(view_str(s->reserved_cpus), &cpus) ? kubelet_cpus_count(&cpus) : 0;
 
-    if (count > 0 && (reserve_cpus(s, &s->kube_reserved, 0) != 0 ||
-                      reserve_cpus(s, &s->system_reserved, count) != 0)) {
-        return KVS_E_NOMEM;
+    if (count > 0) {
+        reserve_cpus(s, &s->kube_reserved, 0);
+        reserve_cpus(s, &s->system_reserved, count);
     }
     if (strcmp(s->cpu_policy, "static") == 0 &&
         kubelet_reserved_cpus(s->kube_reserved, s->system_reserved) == 0) {
@@ -602,7 +591,7 @@ static int apply_reserved_cpus(struct kubelet_settings *s, struct buf *why)
     return 0;
 }
 
-static int merge_eviction(struct kubelet_settings *s)
+static void merge_eviction(struct kubelet_settings *s)
 {
     struct reader r = {.settings = s};
     const char *defaults = KUBELET_EVICTION_HARD;
@@ -620,7 +609,6 @@ static int merge_eviction(struct kubelet_settings *s)
         }
     }
     read_keep(&r, &text, &s->eviction.hard);
-    return r.err;
 }
 
 int settings_check(struct kubelet_settings *s, struct kvs_error *error)
@@ -637,7 +625,7 @@ int settings_check(struct kubelet_settings *s, struct kvs_error *error)
         err = KVS_E_INVALID;
     }
     if (err == 0 && s->merge_eviction) {
-        err = merge_eviction(s);
+        merge_eviction(s);
     }
     if (err == 0) {
         err = kubelet_thresholds_read(&s->eviction, &s->thresholds, &why);
@@ -759,9 +747,6 @@ int settings_write(const struct kubelet_settings *s, struct buf *to)
     yyjson_mut_val *config;
     int err;
 
-    if (e.doc == NULL) {
-        return KVS_E_NOMEM;
-    }
     top = edit_new(&e);
     config = edit_object(&e, top, "kubeletconfig");
     for (const struct field *f = kubelet_fields; f->place != NULL; f++) {

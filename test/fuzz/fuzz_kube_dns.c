@@ -34,8 +34,7 @@ static void world_init(struct world *w)
     *w = (struct world){.self = {.is_four = true}};
     dns_cluster_init(&w->cluster);
     for (unsigned i = 0; i < DNS_KIND_COUNT; i++) {
-        kvs_assert(dns_cluster_put(&w->cluster, (enum dns_kind)i, view_str(keys[i]),
-                                   yyjson_doc_get_root(doc)) == 0);
+        dns_cluster_put(&w->cluster, (enum dns_kind)i, view_str(keys[i]), yyjson_doc_get_root(doc));
         dns_cluster_end_list(&w->cluster, (enum dns_kind)i);
     }
     yyjson_doc_free(doc);

@@ -74,9 +74,9 @@ static void run(struct sched *s, struct kvs_view answers)
             sched_question_write(s, no_object, NULL, &text);
             kvs_assert(kube_json_read(buf_view(&text), &limits, kube_json_heap(), &doc, NULL) == 0);
             yyjson_mut_doc_free(doc);
-            kvs_assert(sched_answer(s, part_next(&answers), view_make("", 0)) == 0);
+            sched_answer(s, part_next(&answers), view_make("", 0));
         } else if (decided && d.outcome == SCHED_BIND && d.extender != NULL) {
-            kvs_assert(sched_binding_check(d.extender, part_next(&answers), &text) != KVS_E_NOMEM);
+            sched_binding_check(d.extender, part_next(&answers), &text);
         }
         buf_fini(&text);
     }

@@ -531,58 +531,6 @@ static void script_order(struct script *s, char *line, bool is_done)
     }
 }
 
-/* An allocator that gives nothing any more after some calls. */
-struct stingy {
-    size_t left;
-    bool refused;
-};
-
-static void *stingy_realloc(void *ctx, void *old, size_t size)
-{
-    struct stingy *stingy = ctx;
-
-    if (stingy->left == 0) {
-        stingy->refused = true;
-        return NULL;
-    }
-    stingy->left--;
-    return realloc(old, size);
-}
-
-static void stingy_free(void *ctx, void *memory)
-{
-    (void)ctx;
-    free(memory);
-}
-
-/* The same sync without enough memory, ever later: it fails, or it does without. */
-static void script_starve(struct script *s, struct kvs_view key)
-{
-    struct stingy stingy;
-    const struct kvs_allocator allocator = {stingy_realloc, stingy_free, &stingy};
-    size_t n = 0;
-
-    do {
-        void *state = kvs_calloc(1, s->controller->state_size);
-        struct buf out;
-        int err;
-
-        assert_non_null(state);
-        buf_init(&out);
-        stingy = (struct stingy){.left = n++};
-        kvs_alloc_set(&allocator);
-        err = control_explain_answered(&s->world->client, s->controller, state, key,
-                                       s->world->now_ns, s->world->answer, &out);
-        kvs_alloc_set(NULL);
-        assert_true(err == 0 || (err == KVS_E_NOMEM && stingy.refused));
-        buf_fini(&out);
-        if (s->controller->state_fini != NULL) {
-            s->controller->state_fini(state);
-        }
-        kvs_free(state);
-    } while (stingy.refused);
-}
-
 static void script_sync(struct script *s, const char *key, bool is_done)
 {
     char *text;
@@ -594,7 +542,6 @@ static void script_sync(struct script *s, const char *key, bool is_done)
     assert_non_null(s->controller);
     key = strcmp(key, "-") == 0 ? "" : key;
     s->world->answer = s->n_answers == 0 ? NULL : &s->answers[s->n_answers - 1];
-    script_starve(s, view_str(key));
     text = world_explain(s->world, s->controller, s->state, key);
     s->n_answers = 0;
     rest = text;

@@ -187,7 +187,7 @@ dns_text_put(struct dns_cluster *c, enum dns_kind kind, const char *key, const c
     }
     doc = yyjson_read(text, strlen(text), 0);
     assert_non_null(doc);
-    assert_int_equal(dns_cluster_put(c, kind, view_str(key), yyjson_doc_get_root(doc)), 0);
+    dns_cluster_put(c, kind, view_str(key), yyjson_doc_get_root(doc));
     yyjson_doc_free(doc);
     kvs_free(text);
 }

@@ -32,7 +32,7 @@ static struct recent *tell(struct recents *r, uint64_t hash, int64_t now_ms)
     if (recent != NULL) {
         recents_again(r, recent, now_ms);
     } else {
-        assert_int_equal(recents_add(r, hash, now_ms, hash, &recent), 0);
+        recent = recents_add(r, hash, now_ms, hash);
     }
     return recent;
 }

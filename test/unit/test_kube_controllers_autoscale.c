@@ -369,7 +369,7 @@ static void limiting(void **state)
         struct autoscale_memory memory = {0};
         int64_t current = limits[i].from;
 
-        assert_int_equal(autoscale_begin(&memory, current, NOW_MS), 0);
+        autoscale_begin(&memory, current, NOW_MS);
         for (const struct step *s = limits[i].steps; s < limits[i].steps + STEPS_MAX && s->at_s > 0;
              s++) {
             const char *able = s->able == NULL ? "ReadyForNewScale" : s->able;
@@ -377,7 +377,7 @@ static void limiting(void **state)
             int64_t now_ms = NOW_MS + s->at_s * 1000;
             struct autoscale_verdict v;
 
-            assert_int_equal(autoscale_limit(&memory, &l, current, s->want, now_ms, &v), 0);
+            autoscale_limit(&memory, &l, current, s->want, now_ms, &v);
             if (v.replicas != s->get || strcmp(v.able_reason, able) != 0 ||
                 strcmp(v.limit_reason, limited) != 0 || v.is_limited != (s->limited != NULL)) {
                 n_wrong++;
@@ -385,7 +385,7 @@ static void limiting(void **state)
                             (long long)v.replicas, v.able_reason, v.limit_reason);
             }
             if (v.replicas != current) {
-                assert_int_equal(autoscale_remember(&memory, current, v.replicas, now_ms), 0);
+                autoscale_remember(&memory, current, v.replicas, now_ms);
             }
             current = v.replicas;
         }
@@ -403,7 +403,7 @@ static void memory_is_bounded(void **state)
 
     (void)state;
     for (int64_t i = 0; i < 10000; i++) {
-        assert_int_equal(autoscale_limit(&memory, &l, 3, 3, NOW_MS + i * 15000, &v), 0);
+        autoscale_limit(&memory, &l, 3, 3, NOW_MS + i * 15000, &v);
     }
     assert_true(memory.wanted.capacity <= 256);
     autoscale_memory_fini(&memory);

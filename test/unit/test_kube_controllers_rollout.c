@@ -514,98 +514,9 @@ static void rolls_in_spite_of_refusals(void **state)
     assert_rolled_out(w, 10);
 }
 
-/* --- without memory --------------------------------------------------------------------------- */
-
-static int allocations_left;
-
-static void *limited_realloc(void *ctx, void *old, size_t size)
-{
-    (void)ctx;
-    return allocations_left-- > 0 ? realloc(old, size) : NULL;
-}
-
-static void limited_free(void *ctx, void *memory)
-{
-    (void)ctx;
-    free(memory);
-}
-
-static void look_without_memory(struct kube_world *w, const struct controller *c, const char *key)
-{
-    static const struct kvs_allocator limited = {limited_realloc, limited_free, NULL};
-    void *memory = c->state_size == 0 ? NULL : calloc(1, c->state_size);
-    struct buf out;
-    int n = 0;
-    int err;
-
-    do {
-        buf_init(&out);
-        allocations_left = n++;
-        kvs_alloc_set(&limited);
-        err = control_explain(&w->client, c, memory, view_str(key), w->now_ns, &out);
-        kvs_alloc_set(NULL);
-        assert_true(err == 0 || err == KVS_E_NOMEM);
-        if (err == 0) {
-            assert_true(out.len > 0); /* There was something to do. */
-        }
-        buf_fini(&out);
-    } while (err != 0);
-    assert_true(n > 3);
-    if (c->state_fini != NULL) {
-        c->state_fini(memory);
-    }
-    free(memory);
-}
-
-#define META(name, more)                                                                           \
-    "'metadata':{'name':'" name "','namespace':'a','uid':'u-" name "','creationTimestamp':"        \
-    "'2025-12-31T00:00:00Z'" more "}"
-#define PODS(more)                                                                                 \
-    "'template':{'metadata':{'labels':{'app':'x'}},'spec':{'containers':[{'name':'c','image':"     \
-    "'i'}]" more "}}"
-#define SET(kind, more)                                                                            \
-    "{'apiVersion':'apps/v1','kind':'" kind                                                        \
-    "'," META("x", "") ",'spec':{" more "'selector':{"                                             \
-                       "'matchLabels':{'app':'x'}}," PODS("") "}}"
-
-/* Whatever allocation fails, a sync says so and has done no harm. */
-static void looks_without_memory(void **state)
-{
-    static const struct {
-        const struct controller *controller;
-        const char *object;
-    } cases[] = {
-        {&controller_deployment, SET("Deployment", "'replicas':3,")},
-        {&controller_replicaset, SET("ReplicaSet", "'replicas':3,'minReadySeconds':5,")},
-        {&controller_statefulset,
-         SET("StatefulSet", "'replicas':2,'volumeClaimTemplates':[{'metadata':{'name':'d'}}],")},
-        {&controller_daemonset, SET("DaemonSet", "")},
-        {&controller_job,
-         "{'apiVersion':'batch/v1','kind':'Job'," META(
-             "x", "") ",'spec':{"
-                      "'completions':5,'parallelism':5,'completionMode':'Indexed','selector':{"
-                      "'matchLabels':{'app':'x'}}," PODS(",'restartPolicy':'Never'") "}}"},
-        {&controller_cronjob,
-         "{'apiVersion':'batch/v1','kind':'CronJob'," META(
-             "x", "") ",'spec':{'schedule':'0 * * * *','timeZone':'Europe/Berlin',"
-                      "'jobTemplate':{'spec':{" PODS(",'restartPolicy':'Never'") "}}}}"},
-    };
-    struct kube_world *w = world_new();
-
-    (void)state;
-    world_put(w, "{'apiVersion':'v1','kind':'Node','metadata':{'name':'n1'},'spec':{'taints':[{"
-                 "'key':'node.kubernetes.io/not-ready','effect':'NoExecute'}]}}");
-    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        world_put(w, cases[i].object);
-        look_without_memory(w, cases[i].controller, "a/x");
-    }
-    world_free(w);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(looks_without_memory),
         cmocka_unit_test_setup_teardown(survives_refusals, set_up, tear_down),
         cmocka_unit_test_setup_teardown(rolls_in_spite_of_refusals, set_up, tear_down),
         cmocka_unit_test_setup_teardown(rolls_within_limits, set_up, tear_down),

@@ -455,61 +455,6 @@ static void test_truncation(void **state)
     dns_cluster_fini(&f.cluster);
 }
 
-/* Every allocation fails once: what was known stays, and nothing is lost. */
-struct failing {
-    unsigned left;
-};
-
-static void *failing_realloc(void *ctx, void *old, size_t size)
-{
-    struct failing *f = ctx;
-
-    return f->left > 0 && --f->left == 0 ? NULL : realloc(old, size);
-}
-
-static void failing_free(void *ctx, void *memory)
-{
-    (void)ctx;
-    free(memory);
-}
-
-static void test_no_memory(void **state)
-{
-    static const char json[] =
-        "{\"metadata\":{\"labels\":{\"kubernetes.io/service-name\":\"fresh\"}},"
-        "\"endpoints\":[{\"addresses\":[\"10.3.3.3\"]}],"
-        "\"spec\":{\"clusterIP\":\"10.4.4.4\"},"
-        "\"status\":{\"podIPs\":[{\"ip\":\"10.5.5.5\"}]}}";
-    struct failing failing = {0};
-    const struct kvs_allocator allocator = {failing_realloc, failing_free, &failing};
-    yyjson_doc *doc = yyjson_read(json, sizeof json - 1, 0);
-    unsigned n_failed = 0;
-
-    (void)state;
-    kvs_alloc_set(&allocator);
-    for (unsigned kind = 0; kind < DNS_KIND_COUNT; kind++) {
-        for (unsigned i = 1;; i++) {
-            struct dns_cluster c;
-            int err;
-
-            dns_cluster_init(&c);
-            failing.left = i;
-            err = dns_cluster_put(&c, (enum dns_kind)kind, view_str("ns/fresh"),
-                                  yyjson_doc_get_root(doc));
-            failing.left = 0;
-            n_failed += err != 0;
-            assert_true(err == 0 || err == KVS_E_NOMEM);
-            dns_cluster_fini(&c);
-            if (err == 0) {
-                break;
-            }
-        }
-    }
-    kvs_alloc_set(NULL);
-    yyjson_doc_free(doc);
-    assert_true(n_failed >= 2 * DNS_KIND_COUNT);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -517,7 +462,6 @@ int main(void)
         cmocka_unit_test(test_options),     cmocka_unit_test(test_pod_names),
         cmocka_unit_test(test_own_service), cmocka_unit_test(test_lists),
         cmocka_unit_test(test_not_loaded),  cmocka_unit_test(test_truncation),
-        cmocka_unit_test(test_no_memory),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -63,7 +63,7 @@ static void test_endpoints(void **state)
         size_t n;
 
         buf_init(&got);
-        assert_int_equal(words_endpoints(view_str(rows[i].line), &all, &n), 0);
+        all = words_endpoints(view_str(rows[i].line), &n);
         for (size_t j = 0; j < n; j++) {
             char ip[KUBE_IP_TEXT_MAX];
 

@@ -40,7 +40,7 @@ static void put(struct network *n, const char *name, const char *ranges, const c
 
     (void)snprintf(text, sizeof text, "{spec: {%s}, status: {addresses: [%s]}}", ranges, addresses);
     doc = object_read(text);
-    assert_int_equal(pod_network_put(&n->nodes, view_str(name), yyjson_doc_get_root(doc)), 0);
+    pod_network_put(&n->nodes, view_str(name), yyjson_doc_get_root(doc));
     yyjson_doc_free(doc);
 }
 
@@ -52,7 +52,7 @@ static const char *routes(struct network *n)
     size_t len = 0;
 
     arena_reset(&n->arena);
-    assert_int_equal(pod_network_plan(&n->nodes, 1400, &n->arena, &n->plan), 0);
+    n->plan = pod_network_plan(&n->nodes, 1400, &n->arena);
     text[0] = '\0';
     for (size_t i = 0; i < n->plan.n_routes; i++) {
         (void)kube_ip_range_print(&n->plan.routes[i].to, to);

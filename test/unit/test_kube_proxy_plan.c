@@ -182,17 +182,16 @@ static void case_plan(const struct plan_case *c, const struct proxy_node *node, 
     ARENA(arena);
     size_t n = 0;
 
-    assert_int_equal(proxy_service_read(yyjson_doc_get_root(doc), &service), 0);
+    service = proxy_service_read(yyjson_doc_get_root(doc));
     yyjson_doc_free(doc);
     for (; n < 3 && c->slices[n] != NULL; n++) {
         doc = object_read(c->slices[n]);
-        assert_int_equal(proxy_slice_read(yyjson_doc_get_root(doc), node, &slices[n]), 0);
+        slices[n] = proxy_slice_read(yyjson_doc_get_root(doc), node);
         assert_true(view_equal_str(slices[n]->service, "ns/web"));
         yyjson_doc_free(doc);
     }
-    assert_int_equal(proxy_plan(view_str("ns/web"), service,
-                                (const struct proxy_slice *const *)slices, n, node, &arena, &plan),
-                     0);
+    proxy_plan(view_str("ns/web"), service, (const struct proxy_slice *const *)slices, n, node,
+               &arena, &plan);
     plan_print(to, &plan);
     proxy_service_free(service);
     while (n > 0) {
@@ -227,7 +226,7 @@ static void test_service(void **state)
     char text[KUBE_IP_TEXT_MAX];
 
     (void)state;
-    assert_int_equal(proxy_service_read(yyjson_doc_get_root(doc), &s), 0);
+    s = proxy_service_read(yyjson_doc_get_root(doc));
     yyjson_doc_free(doc);
     assert_int_equal(s->n_ports, 1);
     assert_int_equal(s->ports[0].node_port, 30080);

@@ -12,7 +12,6 @@
 
 #include "proxy_objects.h"
 
-#include "base/alloc.h"
 #include "base/text_file.h"
 #include "kube/node/proxy/policy/world.h"
 #include "nft_model.h"
@@ -333,92 +332,6 @@ static void test_rejected_policy_stops_no_other(void **state)
     cluster_close(&c);
 }
 
-/* --- without memory --------------------------------------------------------------------------- */
-
-static size_t countdown; /* 0: nothing fails */
-
-static void *failing_realloc(void *ctx, void *old, size_t size)
-{
-    (void)ctx;
-    return countdown > 0 && --countdown == 0 ? NULL : realloc(old, size);
-}
-
-static void failing_free(void *ctx, void *memory)
-{
-    (void)ctx;
-    free(memory);
-}
-
-/* As the driver does it; an object that was refused comes again. True if memory was missing. */
-static bool cluster_live(struct cluster *c, yyjson_doc *const docs[4])
-{
-    static const char *const keys[] = {"x", "x/a", "x/b", "x/p"};
-    static const enum policy_kind kinds[] = {POLICY_NAMESPACES, POLICY_PODS, POLICY_PODS,
-                                             POLICY_POLICIES};
-    struct buf scripts[2];
-    bool failed = false;
-
-    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
-        while (policy_world_put(&c->world, kinds[i], view_str(keys[i]),
-                                yyjson_doc_get_root(docs[i])) != 0) {
-            failed = true;
-        }
-    }
-    buf_init(&scripts[0]);
-    buf_init(&scripts[1]);
-    while (policy_world_script(&c->world, scripts) != 0) {
-        failed = true;
-        policy_world_forget(&c->world);
-        buf_fini(&scripts[0]);
-        buf_fini(&scripts[1]);
-    }
-    assert_int_equal(countdown == 0, failed);
-    countdown = 0;
-    buf_append_u8(&scripts[0], '\0');
-    nft_model_run(c->kernel, (const char *)scripts[0].data);
-    policy_world_written(&c->world);
-    buf_fini(&scripts[0]);
-    buf_fini(&scripts[1]);
-    return failed;
-}
-
-static void test_nomem(void **state)
-{
-    static const struct kvs_allocator failing = {failing_realloc, failing_free, NULL};
-    static const struct nft_packet allowed = {"10.1.1.2", "10.1.1.1", "tcp", 80, false};
-    static const struct nft_packet denied = {"10.1.1.2", "10.1.1.1", "tcp", 81, false};
-    yyjson_doc *docs[] = {
-        object_read("{metadata: {labels: {team: red}}}"),
-        object_read(
-            "{spec: {nodeName: me, containers: [{ports: [{name: http, containerPort: 80}]}]}, "
-            "status: {podIP: 10.1.1.1}}"),
-        object_read(
-            "{metadata: {labels: {app: db}}, spec: {nodeName: me}, status: {podIP: 10.1.1.2}}"),
-        object_read(
-            "{spec: {podSelector: {}, ingress: [{from: [{podSelector: {matchLabels: {app: db}}, "
-            "namespaceSelector: {matchLabels: {team: red}}}], ports: [{port: http}]}]}}")};
-    bool failed = true;
-    size_t n = 0;
-
-    (void)state;
-    kvs_alloc_set(&failing);
-    while (failed) {
-        struct cluster c;
-
-        cluster_open(&c);
-        countdown = ++n;
-        failed = cluster_live(&c, docs);
-        assert_true(nft_model_passes(c.kernel, &allowed));
-        assert_false(nft_model_passes(c.kernel, &denied));
-        cluster_close(&c);
-    }
-    kvs_alloc_set(NULL);
-    assert_true(n > 60); /* it began to fail at all */
-    for (size_t i = 0; i < ARRAY_LEN(docs); i++) {
-        yyjson_doc_free(docs[i]);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -426,7 +339,6 @@ int main(void)
         cmocka_unit_test(test_cases_in_a_row),
         cmocka_unit_test(test_no_work_for_nothing),
         cmocka_unit_test(test_rejected_policy_stops_no_other),
-        cmocka_unit_test(test_nomem),
     };
 
     return cmocka_run_group_tests(tests, cases_read, cases_free);

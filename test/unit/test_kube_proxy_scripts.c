@@ -72,8 +72,7 @@ static void script_object(struct script *s, char *line)
         struct kvs_view key = view_str(strsep(&rest, " "));
         yyjson_doc *doc = object_read(rest);
 
-        assert_int_equal(proxy_world_put(&s->world, kind_of(word), key, yyjson_doc_get_root(doc)),
-                         0);
+        proxy_world_put(&s->world, kind_of(word), key, yyjson_doc_get_root(doc));
         yyjson_doc_free(doc);
     }
 }
@@ -84,7 +83,7 @@ static void script_write(struct script *s)
 
     buf_init(&scripts[0]);
     buf_init(&scripts[1]);
-    assert_int_equal(proxy_world_script(&s->world, s->begins ? s->found : NULL, scripts), 0);
+    proxy_world_script(&s->world, s->begins ? s->found : NULL, scripts);
     proxy_world_written(&s->world);
     s->begins = false;
     buf_append_view(&s->got, buf_view(&scripts[0]));

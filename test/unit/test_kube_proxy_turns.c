@@ -34,7 +34,7 @@ static void turns_set(struct proxy_turns *t, const struct step *s)
     for (size_t i = 0; i < n; i++) {
         all[i] = (struct proxy_target){.ip = ip_of((unsigned char)s->set[i]), .port = 80};
     }
-    assert_int_equal(proxy_turns_set(t, all, n, (uint32_t)s->affinity_s), 0);
+    proxy_turns_set(t, all, n, (uint32_t)s->affinity_s);
 }
 
 static char turns_ask(struct proxy_turns *t, const struct step *s)

@@ -1,11 +1,10 @@
-/* What the proxy's world keeps through lists that begin anew, lack of memory, and UDP clients that
+/* What the proxy's world keeps through lists that begin anew, refused scripts, and UDP clients that
  * do not pause. */
 #include "proxy_objects.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/alloc.h"
 #include "kube/node/proxy/world.h"
 #include "kube_expect.h"
 
@@ -18,13 +17,12 @@
 
 static const struct proxy_settings settings = {.masquerade_mark = 0x4000};
 
-static int put(struct proxy_world *w, enum proxy_kind kind, const char *key, const char *yaml)
+static void put(struct proxy_world *w, enum proxy_kind kind, const char *key, const char *yaml)
 {
     yyjson_doc *doc = object_read(yaml);
-    int err = proxy_world_put(w, kind, view_str(key), yyjson_doc_get_root(doc));
 
+    proxy_world_put(w, kind, view_str(key), yyjson_doc_get_root(doc));
     yyjson_doc_free(doc);
-    return err;
 }
 
 /* Counts the lines of what is written that have `word`. */
@@ -35,7 +33,7 @@ static size_t write_lines(struct proxy_world *w, const char *word)
 
     buf_init(&scripts[0]);
     buf_init(&scripts[1]);
-    assert_int_equal(proxy_world_script(w, NULL, scripts), 0);
+    proxy_world_script(w, NULL, scripts);
     buf_append_u8(&scripts[0], '\0');
     for (const char *at = (const char *)scripts[0].data; (at = strstr(at, word)) != NULL; at++) {
         n++;
@@ -72,12 +70,11 @@ static void test_who_is_a_pod(void **state)
         (void)snprintf(of_case.pod_interface, sizeof of_case.pod_interface, "%s",
                        cases[i / 2].interface);
         proxy_world_init(&w, cases[i / 2].mode, &of_case, "me");
-        assert_int_equal(put(&w, PROXY_SERVICES, "ns/a",
-                             "{spec: {clusterIPs: [10.0.0.1], externalIPs: [192.0.2.1], "
-                             "externalTrafficPolicy: Local, type: LoadBalancer, ports: [{port: 53, "
-                             "protocol: UDP}]}}"),
-                         0);
-        assert_int_equal(put(&w, PROXY_SLICES, "ns/a-1", SLICE("a", "10.1.0.1")), 0);
+        put(&w, PROXY_SERVICES, "ns/a",
+            "{spec: {clusterIPs: [10.0.0.1], externalIPs: [192.0.2.1], "
+            "externalTrafficPolicy: Local, type: LoadBalancer, ports: [{port: 53, "
+            "protocol: UDP}]}}");
+        put(&w, PROXY_SLICES, "ns/a-1", SLICE("a", "10.1.0.1"));
         assert_int_equal(write_lines(&w, i % 2 == 0 ? cases[i / 2].other : cases[i / 2].pod), 1);
         proxy_world_fini(&w);
     }
@@ -90,16 +87,16 @@ static void test_list(void **state)
 
     (void)state;
     proxy_world_init(&w, &proxy_nftables, &settings, "me");
-    assert_int_equal(put(&w, PROXY_SERVICES, "ns/a", SERVICE("10.0.0.1")), 0);
-    assert_int_equal(put(&w, PROXY_SERVICES, "ns/b", SERVICE("10.0.0.2")), 0);
-    assert_int_equal(put(&w, PROXY_SLICES, "ns/a-1", SLICE("a", "10.1.0.1")), 0);
-    assert_int_equal(put(&w, PROXY_SLICES, "ns/b-1", SLICE("b", "10.1.0.2")), 0);
+    put(&w, PROXY_SERVICES, "ns/a", SERVICE("10.0.0.1"));
+    put(&w, PROXY_SERVICES, "ns/b", SERVICE("10.0.0.2"));
+    put(&w, PROXY_SLICES, "ns/a-1", SLICE("a", "10.1.0.1"));
+    put(&w, PROXY_SLICES, "ns/b-1", SLICE("b", "10.1.0.2"));
     assert_int_equal(write_lines(&w, "dnat to"), 2);
     proxy_world_list(&w, PROXY_SERVICES);
     proxy_world_list(&w, PROXY_SLICES);
     assert_int_equal(write_lines(&w, "\n"), 0);
-    assert_int_equal(put(&w, PROXY_SERVICES, "ns/a", SERVICE("10.0.0.1")), 0);
-    assert_int_equal(put(&w, PROXY_SLICES, "ns/a-1", SLICE("a", "10.1.0.1")), 0);
+    put(&w, PROXY_SERVICES, "ns/a", SERVICE("10.0.0.1"));
+    put(&w, PROXY_SLICES, "ns/a-1", SLICE("a", "10.1.0.1"));
     assert_int_equal(write_lines(&w, "\n"), 0);
     proxy_world_listed(&w, PROXY_SERVICES);
     proxy_world_listed(&w, PROXY_SLICES);
@@ -132,8 +129,8 @@ static void test_flows(void **state)
 
     (void)state;
     proxy_world_init(&w, &proxy_nftables, &settings, "me");
-    assert_int_equal(put(&w, PROXY_SERVICES, "ns/a", SERVICE("10.0.0.1")), 0);
-    assert_int_equal(put(&w, PROXY_SLICES, "ns/a-1", SLICE("a", "10.1.0.1")), 0);
+    put(&w, PROXY_SERVICES, "ns/a", SERVICE("10.0.0.1"));
+    put(&w, PROXY_SLICES, "ns/a-1", SLICE("a", "10.1.0.1"));
     (void)write_lines(&w, "\n");
     assert_false(is_stale(&w, "10.0.0.1", 53, false, "10.1.0.1", 5353));
     assert_true(is_stale(&w, "10.0.0.1", 53, false, "10.1.0.9", 5353));
@@ -147,7 +144,7 @@ static void test_flows(void **state)
     assert_false(is_stale(&w, "10.0.0.1", 54, false, "10.1.0.9", 5353));
 
     /* Another address: nobody answers at the old one. */
-    assert_int_equal(put(&w, PROXY_SERVICES, "ns/a", SERVICE("10.0.0.2")), 0);
+    put(&w, PROXY_SERVICES, "ns/a", SERVICE("10.0.0.2"));
     (void)write_lines(&w, "\n");
     assert_true(is_stale(&w, "10.0.0.1", 53, false, "10.1.0.1", 5353));
     assert_false(is_stale(&w, "10.0.0.2", 53, false, "10.1.0.1", 5353));
@@ -161,89 +158,27 @@ static void test_flows(void **state)
     proxy_world_fini(&w);
 }
 
-/* --- without memory --------------------------------------------------------------------------- */
-
-static size_t countdown; /* 0: nothing fails */
-
-static void *failing_realloc(void *ctx, void *old, size_t size)
+/* After the kernel has refused a script, everything is written again. */
+static void test_forget(void **state)
 {
-    (void)ctx;
-    return countdown > 0 && --countdown == 0 ? NULL : realloc(old, size);
-}
-
-static void failing_free(void *ctx, void *memory)
-{
-    (void)ctx;
-    free(memory);
-}
-
-/* Everything that a client of the world does; an object that was refused comes again. */
-static void world_live(struct proxy_world *w, yyjson_doc *const *objects, bool *ret_failed)
-{
-    struct buf scripts[2];
-    int err = 0;
-
-    for (size_t i = 0; i < 4; i++) {
-        enum proxy_kind kind = i < 2 ? PROXY_SERVICES : PROXY_SLICES;
-        struct kvs_view key = view_str(i % 2 == 0 ? "ns/a" : "ns/b");
-
-        while (proxy_world_put(w, kind, key, yyjson_doc_get_root(objects[i])) != 0) {
-            *ret_failed = true;
-        }
-    }
-    buf_init(&scripts[0]);
-    buf_init(&scripts[1]);
-    do {
-        buf_clear(&scripts[0]);
-        buf_clear(&scripts[1]);
-        scripts[0].failed = scripts[1].failed = false;
-        err = proxy_world_script(w, NULL, scripts);
-        if (err != 0) {
-            *ret_failed = true;
-            proxy_world_forget(w);
-        }
-    } while (err != 0);
-    proxy_world_written(w);
-    buf_fini(&scripts[0]);
-    buf_fini(&scripts[1]);
-}
-
-static void test_nomem(void **state)
-{
-    static const struct kvs_allocator failing = {failing_realloc, failing_free, NULL};
-    yyjson_doc *objects[] = {object_read(SERVICE("10.0.0.1")), object_read(SERVICE("10.0.0.2")),
-                             object_read(SLICE("a", "10.1.0.1")),
-                             object_read(SLICE("b", "10.1.0.2"))};
     const struct proxy_mode *const modes[] = {&proxy_nftables, &proxy_iptables};
-    size_t n_failures = 0;
 
     (void)state;
-    kvs_alloc_set(&failing);
     for (size_t m = 0; m < ARRAY_LEN(modes); m++) {
-        bool failed = true;
+        const char *rule = m == 0 ? "dnat to" : "--to-destination";
+        struct kvs_view at = view_make("", 0);
+        struct proxy_health h;
+        struct proxy_world w;
 
-        for (size_t n = 1; failed; n++) {
-            struct proxy_world w;
-            struct kvs_view at = view_make("", 0);
-            struct proxy_health h;
-
-            failed = false;
-            proxy_world_init(&w, modes[m], &settings, "me");
-            countdown = n;
-            world_live(&w, objects, &failed);
-            countdown = 0;
-            n_failures += failed;
-            assert_false(proxy_world_is_dirty(&w) && !failed);
-            assert_false(proxy_world_health(&w, &at, &h));
-            proxy_world_forget(&w);
-            assert_int_equal(write_lines(&w, m == 0 ? "dnat to" : "--to-destination"), 2);
-            proxy_world_fini(&w);
-        }
-    }
-    kvs_alloc_set(NULL);
-    assert_true(n_failures > 40);
-    for (size_t i = 0; i < ARRAY_LEN(objects); i++) {
-        yyjson_doc_free(objects[i]);
+        proxy_world_init(&w, modes[m], &settings, "me");
+        put(&w, PROXY_SERVICES, "ns/a", SERVICE("10.0.0.1"));
+        put(&w, PROXY_SLICES, "ns/a", SLICE("a", "10.1.0.1"));
+        assert_int_equal(write_lines(&w, rule), 1);
+        assert_false(proxy_world_is_dirty(&w));
+        assert_false(proxy_world_health(&w, &at, &h));
+        proxy_world_forget(&w);
+        assert_int_equal(write_lines(&w, rule), 1);
+        proxy_world_fini(&w);
     }
 }
 
@@ -251,7 +186,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_who_is_a_pod),
                                        cmocka_unit_test(test_list), cmocka_unit_test(test_flows),
-                                       cmocka_unit_test(test_nomem)};
+                                       cmocka_unit_test(test_forget)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

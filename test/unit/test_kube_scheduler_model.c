@@ -1,5 +1,5 @@
 /* Random clusters. A scheduler that has seen every change on the way has to decide as one that sees
- * the result for the first time; and memory may end anywhere.
+ * the result for the first time.
  *
  * SCHEDULER_SEEDS and SCHEDULER_STEPS say how much. */
 #include "scheduler_cases.h"
@@ -321,87 +321,10 @@ static void random_clusters(void **state)
     }
 }
 
-/* ---- memory ends ---- */
-
-static struct model few; /* objects that are made beforehand */
-
-static int apply_one(struct sched *s, enum sched_kind kind, const char *key, yyjson_mut_val *object)
-{
-    return sched_apply(s, kind, view_str(key), object, 0);
-}
-
-static int without_memory(void)
-{
-    struct sched_options options = {.seed = 1, .percentage_of_nodes = 100};
-    struct sched_decision d;
-    struct sched *s;
-    bool decided = true;
-    int err = sched_new(&options, &s);
-
-    if (err != 0) {
-        return err;
-    }
-    err = apply_one(s, SCHED_NAMESPACE, "default", few.namespaces[0]);
-    for (unsigned i = 0; err == 0 && i < 3; i++) {
-        char key[16];
-
-        (void)snprintf(key, sizeof key, "n%u", i);
-        err = apply_one(s, SCHED_NODE, key, few.nodes[i]);
-    }
-    for (unsigned i = 0; err == 0 && i < 6; i++) {
-        char key[16];
-
-        (void)snprintf(key, sizeof key, "default/p%u", i);
-        err = apply_one(s, SCHED_POD, key, few.pods[i]);
-    }
-    while (err == 0 && decided) {
-        err = sched_next(s, 0, &d, &decided);
-    }
-    err = err != 0 ? err : apply_one(s, SCHED_NODE, "n0", few.nodes[3]);
-    err = err != 0 ? err : apply_one(s, SCHED_POD, "default/p0", NULL);
-    sched_free(s);
-    return err;
-}
-
-static void memory_ends(void **state)
-{
-    static const char *const pods[] = {
-        "{name: p0, at: n0, labels: {app: a}, asks: {cpu: 4, example.com/x: 1}}",
-        "{name: p1, at: n1, labels: {app: b}, ports: [{hostPort: 80}], apart: [{topologyKey: zone, "
-        "labelSelector: {matchLabels: {app: c}}}]}",
-        "{name: p2, labels: {app: c}, priority: 5, asks: {cpu: 3}}",
-        "{name: p3, labels: {app: a}, near: [{topologyKey: zone, labelSelector: {matchLabels: "
-        "{app: a}}}], likes: [{weight: 3, podAffinityTerm: {topologyKey: disk, labelSelector: "
-        "{}}}]}",
-        "{name: p4, labels: {app: a}, spread: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: "
-        "DoNotSchedule, labelSelector: {matchLabels: {app: a}}}]}",
-        "{name: p5, asks: {cpu: 90}}",
-    };
-
-    (void)state;
-    few.doc = kube_json_new(kube_json_heap());
-    rng_init(&few.rng, 3);
-    few.namespaces[0] = random_namespace(&few, 0);
-    for (unsigned i = 0; i < 4; i++) {
-        few.nodes[i] = random_node(&few, i == 3 ? 0 : i);
-    }
-    for (unsigned i = 0; i < 6; i++) {
-        struct buf text;
-
-        buf_init(&text);
-        buf_append_str(&text, pods[i]);
-        few.pods[i] = pod_of(few.doc, yaml(&few, &text));
-        buf_fini(&text);
-    }
-    fail_each_allocation(without_memory);
-    yyjson_mut_doc_free(few.doc);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(random_clusters),
-        cmocka_unit_test(memory_ends),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -197,7 +197,7 @@ static void begin(struct admitting *a, const struct admit_case *c)
     arena_init(&a->arena, 0);
     a->docs[PODS_MAX] = doc_of(c->pod);
     a->docs[PODS_MAX + 1] = doc_of(node);
-    assert_int_equal(kubelet_capacity_amounts(&machine, &a->arena, &a->amounts), 0);
+    a->amounts = kubelet_capacity_amounts(&machine, &a->arena);
     a->place = (struct kubelet_place){.name = "n1",
                                       .node = yyjson_mut_doc_get_root(a->docs[PODS_MAX + 1]),
                                       .allocatable = &a->amounts,
@@ -241,33 +241,6 @@ static void verdicts(void **state)
         assert_string_equal(victims, cases[i].victims != NULL ? cases[i].victims : "");
         end(&a);
     }
-}
-
-/* The pod that pushes others aside, without memory. */
-static int admit_once(void)
-{
-    static const struct admit_case last = {.pod = STATIC(ASKS("'cpu':'1'")),
-                                           .others = {POD(ASKS("'cpu':'1500m'"))}};
-    static const struct kvs_allocator plenty = {countdown_realloc, countdown_free, NULL};
-    size_t countdown = alloc_countdown;
-    struct kubelet_verdict v = {0};
-    struct admitting a;
-    int err;
-
-    alloc_countdown = 0;
-    kvs_alloc_set(&plenty);
-    begin(&a, &last);
-    alloc_countdown = countdown;
-    err = kubelet_admit(&a.place, yyjson_mut_doc_get_root(a.docs[PODS_MAX]), &a.arena, &v);
-    assert_int_equal(v.n_victims, err == 0);
-    end(&a);
-    return err;
-}
-
-static void without_memory(void **state)
-{
-    (void)state;
-    fail_each_allocation(admit_once);
 }
 
 /* --- kernel settings -------------------------------------------------------------------------- */
@@ -349,7 +322,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(verdicts),
-        cmocka_unit_test(without_memory),
         cmocka_unit_test(sysctls),
         cmocka_unit_test(unsafe_sysctls),
     };

@@ -87,9 +87,8 @@ static void claims(void **state)
 
         (void)snprintf(json, sizeof json, "{'name':'v',%s}", cases[i].volume);
         volume = doc_of(json);
-        assert_int_equal(kubelet_claim_name(yyjson_mut_doc_get_root(pod),
-                                            yyjson_mut_doc_get_root(volume), &arena, &name),
-                         0);
+        name = kubelet_claim_name(yyjson_mut_doc_get_root(pod), yyjson_mut_doc_get_root(volume),
+                                  &arena);
         err = name.len == 0
                   ? KVS_E_NOT_FOUND
                   : kubelet_claim_volume(yyjson_mut_doc_get_root(pod),

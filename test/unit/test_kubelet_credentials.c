@@ -87,10 +87,8 @@ static void are_found(void **state)
         BUF(text);
 
         print_message("%s %s\n", cases[i].image, cases[i].config);
-        assert_int_equal(kubelet_credentials(yyjson_mut_doc_get_root(pod), &objects,
-                                             yyjson_mut_doc_get_root(node), cases[i].image, &arena,
-                                             &found, &missing),
-                         0);
+        kubelet_credentials(yyjson_mut_doc_get_root(pod), &objects, yyjson_mut_doc_get_root(node),
+                            cases[i].image, &arena, &found, &missing);
         for (size_t j = 0; j < found.n; j++) {
             buf_printf(&text, "%s:%s ", found.items[j].username, found.items[j].password);
         }

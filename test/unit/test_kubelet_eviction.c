@@ -236,8 +236,7 @@ static void ranks(void **state)
         for (; n < PODS && cases[i].pods[n].pod != NULL; n++) {
             candidates[n] = candidate_of(&pods[n], &cases[i].pods[n], n);
         }
-        assert_int_equal(kubelet_eviction_rank(candidates, n, cases[i].signal, cases[i].own_disk),
-                         0);
+        kubelet_eviction_rank(candidates, n, cases[i].signal, cases[i].own_disk);
         for (size_t j = 0; j < n; j++) {
             order[j] = (char)('0' + candidates[j].at);
             yyjson_mut_doc_free(pods[j].doc);

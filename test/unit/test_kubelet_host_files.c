@@ -253,48 +253,12 @@ static void bad_file(void **state)
     yyjson_mut_doc_free(doc);
 }
 
-/* --- memory ----------------------------------------------------------------------------------- */
-
-static yyjson_mut_doc *held_pod;
-
-static int both_once(void)
-{
-    static const struct kvs_view cluster_dns = {"10.96.0.10", 10};
-    const struct kubelet_resolver_settings settings = {
-        .resolv_conf = view_str(of_node),
-        .cluster_dns = &cluster_dns,
-        .n_cluster_dns = 1,
-        .cluster_domain = view_str("cluster.local"),
-    };
-    yyjson_mut_val *pod = yyjson_mut_doc_get_root(held_pod);
-    struct kubelet_hostname h;
-    struct kubelet_resolver r;
-    ARENA(arena);
-    BUF(why);
-    int err;
-
-    arena_set_chunk(&arena, 1); /* an allocation for each piece */
-    err = kubelet_hostname(pod, view_str("c"), &arena, &h, &why);
-    err = err != 0 ? err : kubelet_resolver(pod, &settings, &arena, &r, &why);
-    return err;
-}
-
-static void out_of_memory(void **state)
-{
-    (void)state;
-    held_pod =
-        doc_of(POD("p", "'subdomain':'s','setHostnameAsFQDN':true,'dnsConfig':{'nameservers':"
-                        "['1','2','3','4'],'options':[{'name':'a','value':'b'}]}"));
-    fail_each_allocation(both_once);
-    yyjson_mut_doc_free(held_pod);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(names),     cmocka_unit_test(hosts),
         cmocka_unit_test(resolvers), cmocka_unit_test(searches_have_limits),
-        cmocka_unit_test(bad_file),  cmocka_unit_test(out_of_memory),
+        cmocka_unit_test(bad_file),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

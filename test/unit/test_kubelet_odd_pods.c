@@ -92,7 +92,6 @@ static void decide_all(yyjson_mut_val *pod, const struct kubelet_lookup *objects
     struct kubelet_environment environment;
     struct kubelet_words words;
     struct kubelet_payload payload;
-    struct kubelet_resources resources;
     struct kubelet_hostname hostname;
     struct kubelet_resolver resolver;
     struct kubelet_probes probes;
@@ -107,7 +106,7 @@ static void decide_all(yyjson_mut_val *pod, const struct kubelet_lookup *objects
     }
     succeeds(kubelet_payload(&as_seen, objects, volume, &arena, &payload, &text), &text);
     (void)kubelet_container_resources(&machine, pod, container);
-    assert_int_equal(kubelet_pod_resources(&machine, pod, &arena, &resources), 0);
+    (void)kubelet_pod_resources(&machine, pod, &arena);
     err = kubelet_cgroup_path(KUBELET_SYSTEMD, view_str("/"), kubelet_qos(pod),
                               kube_json_get_str(kube_json_get(pod, "metadata"), "uid"), &arena,
                               &path);

@@ -203,45 +203,11 @@ static void refused(void **state)
     }
 }
 
-/* --- memory ----------------------------------------------------------------------------------- */
-
-static struct kubelet_objects held;
-static yyjson_mut_doc *held_pod;
-static yyjson_mut_doc *held_volume;
-
-static int payload_once(void)
-{
-    const struct kubelet_lookup lookup = {find_object, &held};
-    const struct kubelet_pod as_seen = {.pod = yyjson_mut_doc_get_root(held_pod)};
-    struct kubelet_payload payload;
-    ARENA(arena);
-    BUF(why);
-
-    arena_set_chunk(&arena, 1); /* an allocation for each piece */
-    return kubelet_payload(&as_seen, &lookup, yyjson_mut_doc_get_root(held_volume), &arena,
-                           &payload, &why);
-}
-
-static void out_of_memory(void **state)
-{
-    (void)state;
-    held = (struct kubelet_objects){{doc_of(config_maps), doc_of(secrets)}};
-    held_pod = doc_of(plain);
-    held_volume = doc_of(SOURCES(
-        "{'configMap':{'name':'app'}},{'secret':{'name':'login'}},"
-        "{'downwardAPI':{'items':[{'path':'l','fieldRef':{'fieldPath':'metadata.labels'}}]}}"));
-    fail_each_allocation(payload_once);
-    yyjson_mut_doc_free(held_volume);
-    yyjson_mut_doc_free(held_pod);
-    free_objects(&held);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(volumes),
         cmocka_unit_test(refused),
-        cmocka_unit_test(out_of_memory),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

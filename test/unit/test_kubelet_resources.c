@@ -289,8 +289,7 @@ static void pods(void **state)
         struct kubelet_resources r;
 
         print_message("%s\n", cases[i].pod);
-        assert_int_equal(
-            kubelet_pod_resources(cases[i].machine, yyjson_mut_doc_get_root(doc), &arena, &r), 0);
+        r = kubelet_pod_resources(cases[i].machine, yyjson_mut_doc_get_root(doc), &arena);
         for (int version = 1; version <= 2; version++) {
             print_files(&text, cases[i].machine, &r, version);
             assert_text(&text, cases[i].files[version - 1]);
@@ -331,8 +330,7 @@ static void classes_of_pods(void **state)
         struct kubelet_resources r;
         BUF(expected);
 
-        assert_int_equal(
-            kubelet_class_resources(&machine, cases[i].class, all, cases[i].n_pods, &arena, &r), 0);
+        r = kubelet_class_resources(&machine, cases[i].class, all, cases[i].n_pods, &arena);
         print_files(&text, &machine, &r, 2);
         buf_printf(&expected,
                    "%shugetlb.2MB.max=4611686018427387904|"
@@ -363,43 +361,13 @@ static void the_whole_node(void **state)
     yyjson_mut_doc_free(doc);
 }
 
-static int pod_once(void)
-{
-    static const char text[] = "{\"spec\":{\"containers\":[{\"resources\":{\"requests\":"
-                               "{\"cpu\":\"1\"}}}]}}";
-    struct kube_json_limits limits = kube_json_limits_default();
-    ARENA(arena);
-    yyjson_mut_doc *doc;
-    struct kubelet_resources r;
-    struct kvs_view path;
-    int err = kube_json_read(view_str(text), &limits, kube_json_heap(), &doc, NULL);
-
-    if (err != 0) {
-        return err;
-    }
-    arena_set_chunk(&arena, 1); /* an allocation for each piece */
-    err = kubelet_pod_resources(&machine, yyjson_mut_doc_get_root(doc), &arena, &r);
-    if (err == 0) {
-        err = kubelet_cgroup_path(KUBELET_SYSTEMD, view_str("/"), KUBELET_BURSTABLE, view_str("u"),
-                                  &arena, &path);
-    }
-    yyjson_mut_doc_free(doc);
-    return err;
-}
-
-static void out_of_memory(void **state)
-{
-    (void)state;
-    fail_each_allocation(pod_once);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(classes),        cmocka_unit_test(paths),
         cmocka_unit_test(containers),     cmocka_unit_test(who_goes_first),
         cmocka_unit_test(pods),           cmocka_unit_test(classes_of_pods),
-        cmocka_unit_test(the_whole_node), cmocka_unit_test(out_of_memory),
+        cmocka_unit_test(the_whole_node),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -158,7 +158,7 @@ static void reserves(void **state)
             kubelet_thresholds_read(&(struct kubelet_eviction_texts){cases[i].hard, "", "", ""}, &t,
                                     &text),
             0);
-        assert_int_equal(kubelet_capacity_amounts(&machine, &arena, &capacity), 0);
+        capacity = kubelet_capacity_amounts(&machine, &arena);
         if (kubelet_allocatable_amounts(&capacity, &r, &arena, &left, &text) == 0) {
             kubelet_amounts_write(&left, &text);
         }

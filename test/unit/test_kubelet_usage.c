@@ -148,7 +148,7 @@ static void links(void **state)
     BUF(got);
 
     (void)state;
-    assert_int_equal(kubelet_usage_links(text, &arena, &pod.links), 0);
+    pod.links = kubelet_usage_links(text, &arena);
     assert_int_equal(pod.links.n, 2);
     assert_string_equal(pod.links.items[0].name, "eth0");
     assert_true(pod.links.items[0].received[KUBELET_LINK_BYTES] == UINT64_MAX);

@@ -86,7 +86,8 @@ static int source_put(void *ctx, const struct kube_reflect_object *o)
 {
     struct proxy_source *s = ctx;
 
-    return proxy_world_put(&s->proxy->world, s->kind, o->key, o->root);
+    proxy_world_put(&s->proxy->world, s->kind, o->key, o->root);
+    return 0;
 }
 
 static void source_loaded(void *ctx, uint64_t revision)
@@ -120,7 +121,7 @@ static void source_wake(void *ctx)
 
     if (p->sources[PROXY_SERVICES].is_loaded && p->sources[PROXY_SLICES].is_loaded &&
         (!p->has_written || proxy_world_is_dirty(&p->world))) {
-        kvs_assert(proxy_world_script(&p->world, p->has_written ? NULL : found, scripts) == 0);
+        proxy_world_script(&p->world, p->has_written ? NULL : found, scripts);
         proxy_world_written(&p->world);
         p->has_written = true;
     }

@@ -33,9 +33,6 @@ bool cloud_answered(struct control_sync *s, const char *subject, struct cloud_an
     err = answer->status != 0
               ? answer->status
               : kube_json_read_into(s->edit.doc, answer->json, &limits, &value, NULL);
-    if (err == KVS_E_NOMEM) {
-        s->edit.failed = true;
-    }
     *ret_answer = (struct cloud_answer){.is_ok = err == 0 && answer->code == 200,
                                         .is_unsupported = err == KVS_E_UNSUPPORTED,
                                         .result = value};

@@ -26,7 +26,7 @@ void cloud_message_write(struct buf *to,
     buf_append_str(to, "}\n");
 }
 
-static int take_error(yyjson_mut_val *why, struct cloud_message *m)
+static void take_error(yyjson_mut_val *why, struct cloud_message *m)
 {
     struct kvs_view text = kube_json_get_str(why, "message");
 
@@ -37,7 +37,6 @@ static int take_error(yyjson_mut_val *why, struct cloud_message *m)
     buf_append_str(&m->json, "{\"message\":");
     buf_append_json(&m->json, text);
     buf_append_str(&m->json, "}");
-    return m->json.failed ? KVS_E_NOMEM : 0;
 }
 
 static int take(yyjson_mut_val *root, struct cloud_message *m, struct kvs_error *error)
@@ -51,7 +50,8 @@ static int take(yyjson_mut_val *root, struct cloud_message *m, struct kvs_error 
     }
     m->id = yyjson_mut_get_uint(id);
     if (kube_json_is_set(why)) {
-        return take_error(why, m);
+        take_error(why, m);
+        return 0;
     }
     if (result == NULL) {
         return error_set(error, KVS_E_MALFORMED,
@@ -60,7 +60,7 @@ static int take(yyjson_mut_val *root, struct cloud_message *m, struct kvs_error 
     if (!yyjson_mut_is_obj(result) && !yyjson_mut_is_null(result)) {
         return error_set(error, KVS_E_MALFORMED, "\"result\" is neither an object nor null");
     }
-    return kube_json_write(&m->json, result) != 0 || m->json.failed ? KVS_E_NOMEM : 0;
+    return kube_json_write(&m->json, result);
 }
 
 int cloud_message_read(struct kvs_view line,
@@ -108,9 +108,6 @@ int cloud_lines_next(struct cloud_lines *l, struct kvs_view *data, struct kvs_vi
         return 0;
     }
     buf_append(&l->begun, from, len);
-    if (l->begun.failed) {
-        return KVS_E_NOMEM;
-    }
     l->is_whole = end != NULL;
     *ret_line = buf_view(&l->begun);
     return l->is_whole ? 0 : KVS_E_AGAIN;

@@ -33,7 +33,7 @@ struct cloud_message {
 };
 
 /* Parses a response without its newline. The caller frees `ret_message->json` with buf_fini, also
- * after an error. KVS_E_MALFORMED: not a valid response; sets `error`. KVS_E_NOMEM. */
+ * after an error. KVS_E_MALFORMED: not a valid response; sets `error`. */
 KVS_MUST_USE int cloud_message_read(struct kvs_view line,
                                     struct cloud_message *ret_message,
                                     struct kvs_error *error);
@@ -47,7 +47,7 @@ struct cloud_lines {
 void cloud_lines_fini(struct cloud_lines *l);
 
 /* Returns the next complete line, valid until the next call, and advances `data`. KVS_E_AGAIN:
- * `data` is consumed; KVS_E_TOO_LONG: a line exceeds CLOUD_MESSAGE_MAX; KVS_E_NOMEM. */
+ * `data` is consumed; KVS_E_TOO_LONG: a line exceeds CLOUD_MESSAGE_MAX. */
 KVS_MUST_USE int
 cloud_lines_next(struct cloud_lines *l, struct kvs_view *data, struct kvs_view *ret_line);
 

@@ -9,6 +9,7 @@
 
 #include "base/alloc.h"
 #include "base/map.h"
+#include "base/must.h"
 #include "kube/control/cloud/ask.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/sync.h"
@@ -63,15 +64,11 @@ static void routes_fini(void *state)
 
 /* --- one node --------------------------------------------------------------------------------- */
 
-static struct node *node_new(struct control_sync *s, struct routes *all, struct kvs_view name)
+static struct node *node_new(struct routes *all, struct kvs_view name)
 {
     struct node *node = kvs_calloc(1, sizeof *node + name.len);
 
-    if (node == NULL || map_put(&all->nodes, text_id(name), node) != 0) {
-        kvs_free(node);
-        s->edit.failed = true;
-        return NULL;
-    }
+    must(map_put(&all->nodes, text_id(name), node));
     memcpy(node + 1, name.data, name.len);
     node->name = view_make(node + 1, name.len);
     return node;
@@ -135,12 +132,12 @@ static void sync_node(struct control_sync *s, struct routes *all, struct kvs_vie
         return;
     }
     if (node == NULL) {
-        node = node_new(s, all, name);
+        node = node_new(all, name);
     }
-    if (node != NULL && read_ranges(node, object)) {
+    if (read_ranges(node, object)) {
         node->verdict = NOT_LOOKED_AT;
         control_queue(s, view_make("", 0));
-    } else if (node != NULL && node->verdict != NOT_LOOKED_AT) {
+    } else if (node->verdict != NOT_LOOKED_AT) {
         settle_condition(s, object, node->verdict == HAS_ROUTES);
     }
 }

@@ -12,6 +12,7 @@
 
 #include "base/alloc.h"
 #include "base/backoff.h"
+#include "base/must.h"
 #include "kube/control/cloud/ask.h"
 #include "kube/control/cloud/objects.h"
 #include "kube/control/cloud/targets.h"
@@ -71,19 +72,14 @@ static void services_fini(void *state)
     cloud_targets_fini(&all->targets);
 }
 
-/* Finds or creates `v->told`. False if out of memory. */
-static bool remember(struct balanced *v)
+/* Finds or creates `v->told`. */
+static void remember(struct balanced *v)
 {
     v->told = map_get(&v->all->told, text_id(v->key));
     if (v->told == NULL) {
         v->told = kvs_calloc(1, sizeof *v->told);
-        if (v->told == NULL || map_put(&v->all->told, text_id(v->key), v->told) != 0) {
-            kvs_free(v->told);
-            v->s->edit.failed = true;
-            return false;
-        }
+        must(map_put(&v->all->told, text_id(v->key), v->told));
     }
-    return true;
 }
 
 /* --- requests --------------------------------------------------------------------------------- */
@@ -238,7 +234,7 @@ static uint64_t sum_of(struct balanced *v)
 {
     BUF(text);
 
-    if (kube_json_write(&text, cloud_show_service(v->s, v->object)) != 0 || text.failed) {
+    if (kube_json_write(&text, cloud_show_service(v->s, v->object)) != 0) {
         v->s->edit.failed = true;
     }
     return text_id(buf_view(&text));
@@ -253,9 +249,7 @@ static void serve(struct balanced *v, bool has_finalizer)
         (void)write_patch(v, patch_finalizers(v, true)); /* the update triggers another sync */
         return;
     }
-    if (!remember(v)) {
-        return;
-    }
+    remember(v);
     if (cloud_answered(v->s, ENSURE, &answer)) {
         hear_ensured(v, &answer);
         return;
@@ -296,9 +290,7 @@ static void clean_up(struct balanced *v)
     struct control_effect *patched;
     yyjson_mut_val *patch;
 
-    if (!remember(v)) {
-        return;
-    }
+    remember(v);
     if (!cloud_answered(v->s, GET, &there)) {
         control_consult(v->s, GET, arguments(v));
         return;

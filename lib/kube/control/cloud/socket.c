@@ -111,8 +111,7 @@ static bool hear(struct socket *s, struct kvs_view line)
     int err = cloud_message_read(line, &m, &error);
 
     if (err != 0) {
-        log_error(s->log, "invalid response from the cloud provider",
-                  LOG_STR("why", err == KVS_E_NOMEM ? "out of memory" : error.msg));
+        log_error(s->log, "invalid response from the cloud provider", LOG_STR("why", error.msg));
         buf_fini(&m.json);
         return false;
     }
@@ -201,7 +200,7 @@ static int socket_send(struct socket *s, uint64_t id, const struct kube_call *c)
     }
     cloud_message_write(&text, id, cloud_call_method(c), c->body);
     if (err == 0) {
-        err = text.failed ? KVS_E_NOMEM : stream_write(s->stream, text.data, text.len);
+        err = stream_write(s->stream, text.data, text.len);
     }
     return err;
 }
@@ -216,9 +215,6 @@ static int socket_call(struct cloud_provider *p, struct kube_call *c)
         return KVS_E_CLOSED;
     }
     r = kvs_calloc(1, sizeof *r);
-    if (r == NULL) {
-        return KVS_E_NOMEM;
-    }
     r->socket = s;
     r->call = c;
     r->id = ++s->last_id;
@@ -277,12 +273,8 @@ int cloud_socket_open(const struct cloud_socket_options *options,
                                                   .cancel = socket_cancel,
                                                   .close = socket_close};
     struct socket *s = kvs_calloc(1, sizeof *s);
-    int err;
+    int err = net_addr_unix(options->path, &s->address);
 
-    if (s == NULL) {
-        return KVS_E_NOMEM;
-    }
-    err = net_addr_unix(options->path, &s->address);
     if (err != 0) {
         kvs_free(s);
         return err;

@@ -14,7 +14,7 @@ struct cloud_socket_options {
     uint64_t timeout_ms; /* for a response */
 };
 
-/* KVS_E_ADDRESS: not a valid socket path; KVS_E_NOMEM. */
+/* KVS_E_ADDRESS: not a valid socket path. */
 KVS_MUST_USE int cloud_socket_open(const struct cloud_socket_options *options,
                                    struct cloud_provider **ret_provider);
 

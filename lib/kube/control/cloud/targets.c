@@ -1,6 +1,7 @@
 #include "kube/control/cloud/targets.h"
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "kube/control/cloud/objects.h"
 #include "kube/control/controllers/text_id.h"
 
@@ -55,11 +56,7 @@ bool cloud_targets_note(struct control_sync *s, struct cloud_targets *t, struct 
     }
     if (target == NULL) {
         target = kvs_calloc(1, sizeof *target);
-        if (target == NULL || map_put(&t->nodes, text_id(name), target) != 0) {
-            kvs_free(target);
-            s->edit.failed = true;
-            return false;
-        }
+        must(map_put(&t->nodes, text_id(name), target));
     }
     t->sum += sum - target->sum;
     target->sum = sum;

@@ -333,10 +333,6 @@ void component_access_check(struct component_access *access, struct rpc_call *ca
     struct request *r = kvs_calloc(1, sizeof *r);
     struct kvs_view method = rpc_http_method(call);
 
-    if (r == NULL) {
-        rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory");
-        return;
-    }
     r->access = access;
     r->call = call;
     for (size_t i = 0; i < method.len && i < VERB_MAX - 1; i++) {
@@ -366,9 +362,6 @@ int component_access_open(const struct component_access_options *options,
     struct component_access *a = kvs_calloc(1, sizeof *a);
     int err;
 
-    if (a == NULL) {
-        return KVS_E_NOMEM;
-    }
     a->options = *options;
     kube_answer_cache_init(&a->users);
     kube_answer_cache_init(&a->rights);

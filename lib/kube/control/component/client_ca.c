@@ -92,9 +92,6 @@ int component_client_ca_open(const struct component_client_ca_options *options,
     struct component_client_ca *ca = kvs_calloc(1, sizeof *ca);
     int err;
 
-    if (ca == NULL) {
-        return KVS_E_NOMEM;
-    }
     ca->options = *options;
     ca->retry_ms = RETRY_MIN_MS;
     loop_timer_init(options->loop, &ca->timer, ca_read);

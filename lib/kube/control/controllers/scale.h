@@ -34,7 +34,7 @@ enum scale_result scale_read(struct control_sync *s,
                              struct kvs_view *ret_why);
 
 /* The selector of its pods; free it with kube_label_selector_fini. KVS_E_NOT_FOUND: it has none;
- * KVS_E_INVALID, with the cause appended to `why`; KVS_E_NOMEM. */
+ * KVS_E_INVALID, with the cause appended to `why`. */
 KVS_MUST_USE int scale_selector(struct control_sync *s,
                                 const struct scale *scale,
                                 struct kube_label_selector *ret_selector,

@@ -26,10 +26,6 @@ struct kvs_view sync_print(struct control_sync *s, const char *format, ...)
     va_start(args, format);
     text = arena_vprintf(s->arena, format, args);
     va_end(args);
-    if (text.data == NULL) {
-        s->edit.failed = true;
-        return view_make("", 0);
-    }
     return text;
 }
 

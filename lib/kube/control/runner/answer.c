@@ -65,11 +65,6 @@ static void answer_keep(struct control_run *r, const struct control_effect *e)
     struct control_answer *answer = kvs_calloc(1, sizeof *answer + len + e->path.len + 1);
     char *text = (char *)(answer + 1);
 
-    if (answer == NULL) {
-        r->failed = true;
-        control_tell_no_memory(r->key);
-        return;
-    }
     *answer = (struct control_answer){r->key->answers, text + len, e->call.status, e->call.code,
                                       view_make(text, len)};
     if (len > 0) {
@@ -134,7 +129,6 @@ static void answer_refuse(struct control_effect *e, const char *why)
 {
     struct control_run *r = e->run;
 
-    /* Without memory, the next sync does not get to know why. */
     if (!r->has_refusal && why[0] != '\0') {
         kvs_free(r->key->refusal);
         r->key->refusal = kvs_strdup(why);
@@ -156,7 +150,7 @@ static void answer_fail(struct control_effect *e)
 
     answer_fill_in(e->run, e, VIEW_LITERAL("%M"), &message);
     buf_append_u8(&message, 0);
-    why = message.failed ? "" : (const char *)message.data;
+    why = (const char *)message.data;
     answer_log(e, why);
     if (control_is_question(e)) {
         e->run->worker->n_retries++; /* The controller decides when. */

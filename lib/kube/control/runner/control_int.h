@@ -351,8 +351,8 @@ void control_tell_no_memory(struct control_key *k);
 
 /* True if the caches show what the runs behind have written; otherwise the key comes again. */
 bool control_overlap_is_seen(struct control_run *r);
-/* Leaves each subject to one run of the key. False if there is no memory. */
-bool control_overlap_divide(struct control_run *r);
+/* Leaves each subject to one run of the key. */
+void control_overlap_divide(struct control_run *r);
 
 /* --- turns.c ---------------------------------------------------------------------------------- */
 

@@ -53,9 +53,6 @@ worker_follow_custom(struct control_worker *w, control_map_fn *map, const struct
         return cache != NULL;
     }
     x = kvs_calloc(1, sizeof *x);
-    if (x == NULL) {
-        return false;
-    }
     x->follow = (struct control_follow){.worker = w, .cache = cache, .map = map};
     list_init(&x->wait.node);
     list_push_back(&w->customs, &x->node);

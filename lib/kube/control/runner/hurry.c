@@ -32,9 +32,6 @@ static void hurry_begin(struct control *c, struct kube_cache *cache, uint64_t re
         }
     }
     h = kvs_calloc(1, sizeof *h);
-    if (h == NULL) {
-        return; /* the next sync tries again */
-    }
     h->cache = cache;
     h->wait.cb = hurry_end;
     list_push_back(&c->hurries, &h->node);
@@ -64,9 +61,8 @@ bool control_get_live(struct control_sync *s,
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
     struct kvs_view path = control_path(s, r, NULL, namespace, name);
     const char *text = arena_strndup(s->arena, path.data, path.len);
-    const struct control_answer *answer = text != NULL ? control_answer(s, text) : NULL;
+    const struct control_answer *answer = control_answer(s, text);
 
-    s->edit.failed = s->edit.failed || text == NULL;
     if (answer == NULL || answer->status != 0 || answer->code != OK ||
         kube_json_read_into(s->edit.doc, answer->json, &limits, ret_object, NULL) != 0) {
         *ret_object = NULL;
@@ -88,18 +84,12 @@ static bool answer_is_empty_list(struct control_sync *s, const struct control_an
 static const struct control_answer *
 ask_for_one(struct control_sync *s, const struct kube_resource *r, struct kvs_view namespace)
 {
-    const struct control_answer *answer = NULL;
     BUF(path);
 
     buf_append_view(&path, control_path(s, r, NULL, namespace, view_make("", 0)));
     buf_append_str(&path, "?limit=1");
     buf_append_u8(&path, 0);
-    if (path.failed) {
-        s->edit.failed = true;
-    } else {
-        answer = control_answer(s, (const char *)path.data);
-    }
-    return answer;
+    return control_answer(s, (const char *)path.data);
 }
 
 enum control_knowledge control_knows_all(struct control_sync *s,
@@ -111,7 +101,7 @@ enum control_knowledge control_knows_all(struct control_sync *s,
     const struct control_answer *answer;
 
     if (cache == NULL) {
-        s->edit.failed = true; /* out of memory */
+        s->edit.failed = true;
         return CONTROL_PENDING;
     }
     if (cache->loaded && cache->revision >= revision) {

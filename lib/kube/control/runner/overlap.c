@@ -2,6 +2,7 @@
  * about to send, is not ordered twice. Of the rest it keeps only what the new sync wants too but
  * cannot start itself. */
 #include "base/attr.h"
+#include "base/must.h"
 #include "kube/control/runner/control_int.h"
 
 static struct control_effect *effects_behind(struct list *node)
@@ -47,17 +48,16 @@ bool control_is_pending(const struct control_sync *s, struct kvs_view subject)
     return false;
 }
 
-static bool overlap_hold(struct control_run *r)
+static void overlap_hold(struct control_run *r)
 {
     struct map pending;
-    bool ok = true;
 
     map_init(&pending);
     LIST_FOREACH(it, &r->key->behind)
     {
-        for (struct control_effect *e = effects_behind(it); e != NULL && ok; e = e->next) {
+        for (struct control_effect *e = effects_behind(it); e != NULL; e = e->next) {
             if (e->state == CONTROL_EFFECT_READY || e->state == CONTROL_EFFECT_SENT) {
-                ok = map_put(&pending, e->subject, e) == 0;
+                must(map_put(&pending, e->subject, e));
             }
         }
     }
@@ -67,17 +67,17 @@ static bool overlap_hold(struct control_run *r)
         }
     }
     map_fini(&pending);
-    return ok;
 }
 
-static bool overlap_withdraw(struct control_run *r)
+static void overlap_withdraw(struct control_run *r)
 {
     struct map held;
-    bool ok = true;
 
     map_init(&held);
-    for (struct control_effect *e = r->effects; e != NULL && ok; e = e->next) {
-        ok = e->state != CONTROL_EFFECT_OVER || map_put(&held, e->subject, e) == 0;
+    for (struct control_effect *e = r->effects; e != NULL; e = e->next) {
+        if (e->state == CONTROL_EFFECT_OVER) {
+            must(map_put(&held, e->subject, e));
+        }
     }
     for (const struct control_effect *e = r->effects; e != NULL; e = e->next) {
         if (e->state != CONTROL_EFFECT_OVER) {
@@ -93,10 +93,12 @@ static bool overlap_withdraw(struct control_run *r)
         }
     }
     map_fini(&held);
-    return ok;
 }
 
-bool control_overlap_divide(struct control_run *r)
+void control_overlap_divide(struct control_run *r)
 {
-    return list_empty(&r->key->behind) || (overlap_hold(r) && overlap_withdraw(r));
+    if (!list_empty(&r->key->behind)) {
+        overlap_hold(r);
+        overlap_withdraw(r);
+    }
 }

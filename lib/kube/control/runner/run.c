@@ -218,10 +218,11 @@ void control_run_step(struct control_run *r)
 void control_run_start(struct control_run *r)
 {
     kvs_assert(r->key->state == CONTROL_KEY_BUSY && r->key->worker == r->worker);
-    if (r->sync.edit.failed || (r->has_looked && !control_overlap_divide(r))) {
+    if (r->sync.edit.failed) {
         r->failed = true;
         control_tell_no_memory(r->key);
     } else if (r->has_looked) {
+        control_overlap_divide(r);
         for (struct control_said *said = r->said; said != NULL; said = said->next) {
             control_events_post(r->worker->events, &said->event);
         }

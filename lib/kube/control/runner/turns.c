@@ -2,6 +2,7 @@
  * tried. A key therefore remembers which have failed. Each sync tries one of these again, in a lane
  * of its own, and leaves out the others. If it succeeds, all get a new start. */
 #include "base/alloc.h"
+#include "base/must.h"
 #include "kube/control/runner/control_int.h"
 
 enum { REFUSED_MAX = 8192, CREATED_BYTES_MAX = 1 << 20 };
@@ -131,11 +132,11 @@ void control_turns_note(const struct control_effect *e, bool is_acceptable)
         return;
     }
     if (f == NULL) {
-        f = k->refused.count < REFUSED_MAX ? kvs_calloc(1, sizeof *f) : NULL;
-        if (f == NULL || map_put(&k->refused, e->subject, f) != 0) {
-            kvs_free(f);
+        if (k->refused.count >= REFUSED_MAX) {
             return;
         }
+        f = kvs_calloc(1, sizeof *f);
+        must(map_put(&k->refused, e->subject, f));
     }
     *f = (struct refused){e->subject, f->failures + 1, true};
 }

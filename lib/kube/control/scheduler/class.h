@@ -123,8 +123,7 @@ sched_class_read_requests(struct sched *s, yyjson_mut_val *spec, struct sched_cl
 
 /* Of a pod's volume: it names a disk that pods cannot freely share. */
 bool sched_is_disk(yyjson_mut_val *volume);
-/* KVS_E_NOMEM. */
-KVS_MUST_USE int sched_class_read_disks(yyjson_mut_val *spec, struct sched_class *class);
+void sched_class_read_disks(yyjson_mut_val *spec, struct sched_class *class);
 
 /* "nginx" is "nginx:latest". KVS_E_NOMEM. */
 KVS_MUST_USE int

@@ -1,4 +1,5 @@
 /* Inline disk volumes that two pods on a node cannot both write to. */
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/object/json/json.h"
 #include "kube/control/scheduler/class.h"
@@ -33,7 +34,7 @@ bool sched_is_disk(yyjson_mut_val *volume)
     return kind_of(volume, &source) < ARRAY_LEN(kinds);
 }
 
-static int
+static void
 disk_add(struct sched_class *class, size_t kind, yyjson_mut_val *source, struct kvs_view server)
 {
     struct sched_disk *disk = &class->disks[class->n_disks++];
@@ -45,17 +46,16 @@ disk_add(struct sched_class *class, size_t kind, yyjson_mut_val *source, struct 
     }
     buf_append_view(&id, server);
     disk->may_share = kinds[kind].may_share && kube_json_get_bool(source, "readOnly");
-    return id.failed ? KVS_E_NOMEM : arena_copy(&class->arena, buf_view(&id), &disk->id);
+    disk->id = arena_dup(&class->arena, buf_view(&id));
 }
 
 /* Only counts if `class` is NULL. */
-static int disks_walk(yyjson_mut_val *volumes, struct sched_class *class, size_t *count)
+static void disks_walk(yyjson_mut_val *volumes, struct sched_class *class, size_t *count)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(volumes);
     yyjson_mut_val *volume;
-    int err = 0;
 
-    while (err == 0 && (volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    while ((volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
         yyjson_mut_val *source;
         size_t kind = kind_of(volume, &source);
         yyjson_mut_arr_iter servers = yyjson_mut_arr_iter_with(NULL);
@@ -66,22 +66,21 @@ static int disks_walk(yyjson_mut_val *volumes, struct sched_class *class, size_t
             n = servers.max;
         }
         *count += n;
-        for (size_t i = 0; class != NULL && err == 0 && i < n; i++) {
-            err = disk_add(class, kind, source, kube_json_str(yyjson_mut_arr_iter_next(&servers)));
+        for (size_t i = 0; class != NULL && i < n; i++) {
+            disk_add(class, kind, source, kube_json_str(yyjson_mut_arr_iter_next(&servers)));
         }
     }
-    return err;
 }
 
-int sched_class_read_disks(yyjson_mut_val *spec, struct sched_class *class)
+void sched_class_read_disks(yyjson_mut_val *spec, struct sched_class *class)
 {
     yyjson_mut_val *volumes = kube_json_get(spec, "volumes");
     size_t count = 0;
-    int err = disks_walk(volumes, NULL, &count);
 
-    if (err != 0 || count == 0) {
-        return err;
+    disks_walk(volumes, NULL, &count);
+    if (count == 0) {
+        return;
     }
     class->disks = arena_calloc(&class->arena, count, sizeof *class->disks);
-    return class->disks == NULL ? KVS_E_NOMEM : disks_walk(volumes, class, &count);
+    disks_walk(volumes, class, &count);
 }

@@ -281,9 +281,10 @@ int sched_class_read(struct sched *s, yyjson_mut_val *pod, struct sched_class *c
         kube_needs_read(spec, &class->needs) != 0 ||
         sched_class_read_requests(s, spec, class) != 0 || all_containers_read(spec, class) != 0 ||
         claims_read(spec, kube_meta_name(pod), class) != 0 ||
-        sched_class_read_disks(spec, class) != 0 || sched_class_read_devices(s, pod, class) != 0 ||
         all_wishes_read(kube_json_get(spec, "affinity"), class) != 0) {
         return KVS_E_NOMEM;
     }
+    sched_class_read_disks(spec, class);
+    sched_class_read_devices(s, pod, class);
     return spreads_read(kube_json_get(spec, "topologySpreadConstraints"), class);
 }

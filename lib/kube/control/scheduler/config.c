@@ -39,9 +39,6 @@ static void profiles_read(const struct setting *list)
     size_t n = given > 0 ? given : 1;
 
     config->profiles = arena_calloc(&config->arena, n, sizeof *config->profiles);
-    if (config->profiles == NULL) {
-        setting_no_memory(list);
-    }
     for (size_t i = 0; i < n && list->reader->error.code == 0; i++) {
         struct setting from = setting_at(list, i);
 
@@ -57,9 +54,7 @@ static struct setting list_parse(struct setting_reader *r, const char *name, str
     int err = json.len == 0 ? 0 : kube_json_read_into(r->doc, json, &limits, &s.value, NULL);
 
     (void)snprintf(s.path, sizeof s.path, "%s", name);
-    if (err == KVS_E_NOMEM) {
-        setting_no_memory(&s);
-    } else if (err != 0) {
+    if (err != 0) {
         setting_fail(&s, "is not JSON");
     }
     return s;
@@ -74,19 +69,13 @@ int sched_config_read(struct kvs_view profiles,
     struct setting_reader r = {.config = kvs_calloc(1, sizeof *r.config),
                                .doc = kube_json_new(kube_json_heap()),
                                .warnings = warnings};
-    struct setting list = {.reader = &r};
+    struct setting list;
 
-    if (r.config != NULL) {
-        arena_init(&r.config->arena, 0);
-    }
-    if (r.config == NULL || r.doc == NULL) {
-        setting_no_memory(&list);
-    } else {
-        list = list_parse(&r, "profiles", profiles);
-        profiles_read(&list);
-        list = list_parse(&r, "extenders", extenders);
-        sched_config_extenders(&list);
-    }
+    arena_init(&r.config->arena, 0);
+    list = list_parse(&r, "profiles", profiles);
+    profiles_read(&list);
+    list = list_parse(&r, "extenders", extenders);
+    sched_config_extenders(&list);
     yyjson_mut_doc_free(r.doc);
     if (r.error.code == 0) {
         *ret_config = r.config;

@@ -115,7 +115,7 @@ struct sched_config {
 
 /* Parses the JSON of the members `profiles` and `extenders`; empty means absent. Appends a line to
  * `warnings` (may be NULL) for each setting that has no effect or is unsafe. KVS_E_INVALID with the
- * field's path in `error` (may be NULL), KVS_E_NOMEM. */
+ * field's path in `error` (may be NULL). */
 KVS_MUST_USE int sched_config_read(struct kvs_view profiles,
                                    struct kvs_view extenders,
                                    struct buf *warnings,

@@ -153,7 +153,7 @@ static void affinity_read(const struct setting *args, struct sched_profile *p)
         return;
     }
     if (kube_needs_make(NULL, required.value, preferred.value, NULL, &p->added_affinity) != 0) {
-        setting_no_memory(args);
+        setting_fail(&added, "cannot be read");
         return;
     }
     terms = setting_take(&required, "nodeSelectorTerms");

@@ -26,9 +26,7 @@ static const char *pem_read(const struct setting *object, const char *name)
     size_t bad_at;
     size_t len;
 
-    if (text.len > 0 && pem == NULL) {
-        setting_no_memory(&s);
-    } else if (pem != NULL && !base64_decode(pem, text, &len, &bad_at)) {
+    if (pem != NULL && !base64_decode(pem, text, &len, &bad_at)) {
         setting_fail(&s, "must be base64-encoded");
     }
     return (const char *)pem;
@@ -128,10 +126,6 @@ static void extender_read(const struct setting *from, struct sched_extender *e)
         len--;
     }
     e->url = arena_strndup(&from->reader->config->arena, url, len);
-    if (e->url == NULL) {
-        setting_no_memory(from);
-        return;
-    }
     for (size_t i = 0; i < SCHED_VERB_COUNT; i++) {
         e->verbs[i] = url_part_read(from, verbs[i]);
     }

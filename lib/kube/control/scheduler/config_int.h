@@ -23,7 +23,6 @@ struct setting {
 /* Records "PATH TEXT" as the error, unless one is set already, or as a warning. */
 void KVS_PRINTF(2, 3) setting_fail(const struct setting *s, const char *format, ...);
 void setting_warn(const struct setting *s, const char *text);
-void setting_no_memory(const struct setting *s);
 
 /* Takes a member out of an object. */
 struct setting setting_take(const struct setting *object, const char *name);

@@ -29,11 +29,6 @@ void setting_warn(const struct setting *s, const char *text)
     }
 }
 
-void setting_no_memory(const struct setting *s)
-{
-    s->reader->error = (struct kvs_error){.code = KVS_E_NOMEM, .msg = "out of memory"};
-}
-
 static bool is_there(const struct setting *s)
 {
     return s->value != NULL && s->reader->error.code == 0;
@@ -90,14 +85,8 @@ struct setting setting_at(const struct setting *list, size_t i)
 
 void *setting_array(const struct setting *list, size_t max, size_t size, size_t *ret_n)
 {
-    size_t n = setting_count(list, max);
-    void *array = n == 0 ? NULL : arena_calloc(&list->reader->config->arena, n, size);
-
-    if (n > 0 && array == NULL) {
-        setting_no_memory(list);
-    }
-    *ret_n = array == NULL ? 0 : n;
-    return array;
+    *ret_n = setting_count(list, max);
+    return *ret_n == 0 ? NULL : arena_calloc(&list->reader->config->arena, *ret_n, size);
 }
 
 const char *setting_as_text(const struct setting *s)
@@ -111,12 +100,7 @@ const char *setting_as_text(const struct setting *s)
         setting_fail(s, "must be a string");
         return "";
     }
-    text = arena_strndup(&s->reader->config->arena, text, strlen(text));
-    if (text == NULL) {
-        setting_no_memory(s);
-        return "";
-    }
-    return text;
+    return arena_strndup(&s->reader->config->arena, text, strlen(text));
 }
 
 const char *setting_text(const struct setting *object, const char *name)
@@ -193,10 +177,6 @@ void setting_add_text(const struct setting *s, struct sched_texts *to, const cha
     if ((to->n & (to->n - 1)) == 0) { /* full at each power of two */
         const char **at = arena_calloc(&s->reader->config->arena, to->n * 2 + 1, sizeof *at);
 
-        if (at == NULL) {
-            setting_no_memory(s);
-            return;
-        }
         for (size_t i = 0; i < to->n; i++) {
             at[i] = to->at[i];
         }

@@ -65,7 +65,7 @@ static int decide_bind(struct sched *s,
     pod->assumed = true;
     err = err != 0 ? err : sched_hint_came(s, pod->class, now_ms);
     if (err == 0 && s->n_wants > 0) {
-        err = sched_prepare(s, pod, now_ms, d);
+        sched_prepare(s, pod, now_ms, d);
     }
     err = err != 0 ? err : sched_devices_reserve(&s->question.cycle, now_ms, d);
     /* Where there was room for one there may be room for another. */

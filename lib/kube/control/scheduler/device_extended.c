@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/checksum.h"
+#include "base/must.h"
 #include "kube/control/scheduler/devices_int.h"
 
 enum { ASKS_MAX = 256, POD_NAME_MAX = 31 };
@@ -19,12 +20,12 @@ struct sched_device_ask {
 
 /* --- what a pod asks for ---------------------------------------------------------------------- */
 
-static int asks_read(struct sched *s,
-                     struct sched_class *class,
-                     yyjson_mut_val *container,
-                     size_t index,
-                     bool stays,
-                     struct buf *asks)
+static void asks_read(struct sched *s,
+                      struct sched_class *class,
+                      yyjson_mut_val *container,
+                      size_t index,
+                      bool stays,
+                      struct buf *asks)
 {
     JSON_EACH_KEY(key, kube_json_get(kube_json_get(container, "resources"), "requests")) {
         struct kvs_view name = kube_json_str(key);
@@ -38,42 +39,35 @@ static int asks_read(struct sched *s,
             arena_printf(&class->arena, "container-%zu-request-%zu", index, JSON_INDEX(key));
         ask.container =
             arena_printf(&class->arena, "%.*s", PRINT_VIEW(kube_json_get_str(container, "name")));
-        if (ask.request.data == NULL || ask.container.data == NULL ||
-            sched_resource_get(s, name, &ask.resource) != 0) {
-            return KVS_E_NOMEM;
-        }
+        must(sched_resource_get(s, name, &ask.resource));
         ask.count = sched_amount(ask.resource, kube_json_str(yyjson_mut_obj_iter_get_val(key)));
         if (ask.count > 0) {
             buf_append(asks, &ask, sizeof ask);
         }
     }
-    return asks->failed ? KVS_E_NOMEM : 0;
 }
 
-int device_asks_read(struct sched *s, yyjson_mut_val *spec, struct sched_class *class)
+void device_asks_read(struct sched *s, yyjson_mut_val *spec, struct sched_class *class)
 {
     struct kvs_view copy = {NULL, 0};
     size_t index = 0;
     BUF(asks);
-    int err = 0;
 
     if (class->n_extras == 0 || !kube_gates_is_on(s->gates, KUBE_GATE_DRAExtendedResource)) {
-        return 0;
+        return;
     }
     JSON_EACH(container, kube_json_get(spec, "initContainers")) {
-        err = err != 0 ? err
-                       : asks_read(s, class, container, index++,
-                                   kube_json_is(container, "restartPolicy", "Always"), &asks);
+        asks_read(s, class, container, index++, kube_json_is(container, "restartPolicy", "Always"),
+                  &asks);
     }
     JSON_EACH(container, kube_json_get(spec, "containers")) {
-        err = err != 0 ? err : asks_read(s, class, container, index++, true, &asks);
+        asks_read(s, class, container, index++, true, &asks);
     }
-    if (err == 0 && asks.len <= ASKS_MAX * sizeof *class->device_asks) {
-        err = arena_copy(&class->arena, buf_view(&asks), &copy);
+    if (asks.len <= ASKS_MAX * sizeof *class->device_asks) {
+        copy = arena_dup(&class->arena, buf_view(&asks));
     }
     class->device_asks = copy.data;
     class->n_device_asks = copy.len / sizeof *class->device_asks;
-    return err;
 }
 
 /* --- which class provides it ------------------------------------------------------------------ */
@@ -249,9 +243,6 @@ int device_draft_init(struct device_draft *draft,
     }
     w.end = w.begin + c->class->n_device_asks;
     w.edit.doc = draft->claim.doc = kube_json_new(kube_json_heap());
-    if (w.edit.doc == NULL) {
-        return KVS_E_NOMEM;
-    }
     draft->claim.key = key_of(c->pod, draft->key);
     (void)kube_claim_split(draft->claim.key, &namespace, &name);
     claim = edit_json(&w.edit, view_str(frame));

@@ -1,4 +1,5 @@
 /* DeviceClasses, ResourceSlices and ResourceClaims, and the indexes over them. */
+#include "base/must.h"
 #include "kube/control/scheduler/devices_int.h"
 #include "kube/control/scheduler/hint.h"
 #include "kube/object/cel/device.h"
@@ -20,24 +21,20 @@ void *device_index_next(const struct kube_keymap *index,
     return value != NULL && view_has_prefix(key, prefix) ? value : NULL;
 }
 
-static int entry_add(struct sched_devices *d,
-                     struct device_object *o,
-                     struct kube_keymap *index,
-                     struct kvs_view key,
-                     struct kvs_view pool,
-                     void *value)
+static void entry_add(struct sched_devices *d,
+                      struct device_object *o,
+                      struct kube_keymap *index,
+                      struct kvs_view key,
+                      struct kvs_view pool,
+                      void *value)
 {
     struct device_entry *entry = arena_alloc(&o->arena, sizeof *entry);
     void *before;
 
-    if (entry == NULL || key.data == NULL || pool.data == NULL ||
-        kube_keymap_put(index, key, value, &before) != 0) {
-        return KVS_E_NOMEM;
-    }
+    must(kube_keymap_put(index, key, value, &before));
     *entry = (struct device_entry){o->entries, index, key, pool};
     o->entries = entry;
     device_pool_free(kube_keymap_remove(&d->pools, pool));
-    return 0;
 }
 
 static void entries_drop(struct sched_devices *d, struct device_object *o)
@@ -58,21 +55,18 @@ pool_key(struct device_object *o, yyjson_mut_val *with_driver, struct kvs_view p
                         PRINT_VIEW(kube_json_get_str(with_driver, "driver")), PRINT_VIEW(pool));
 }
 
-static int slice_index(struct sched_devices *d, struct device_object *o)
+static void slice_index(struct sched_devices *d, struct device_object *o)
 {
     yyjson_mut_val *spec = device_spec(o);
     struct kvs_view node = kube_json_get_str(spec, "nodeName");
-    int err;
 
     o->pool = pool_key(o, spec, kube_json_get_str(kube_json_get(spec, "pool"), "name"));
-    err = entry_add(d, o, &d->by_pool,
-                    arena_printf(&o->arena, "%.*s%.*s", PRINT_VIEW(o->pool), PRINT_VIEW(o->key)),
-                    o->pool, o);
-    return err != 0 ? err
-                    : entry_add(d, o, &d->by_node,
-                                arena_printf(&o->arena, "%.*s %.*s", PRINT_VIEW(node),
-                                             PRINT_VIEW(o->key)),
-                                o->pool, o);
+    entry_add(d, o, &d->by_pool,
+              arena_printf(&o->arena, "%.*s%.*s", PRINT_VIEW(o->pool), PRINT_VIEW(o->key)), o->pool,
+              o);
+    entry_add(d, o, &d->by_node,
+              arena_printf(&o->arena, "%.*s %.*s", PRINT_VIEW(node), PRINT_VIEW(o->key)), o->pool,
+              o);
 }
 
 static int claim_index(struct sched_devices *d, struct device_object *o)
@@ -86,7 +80,7 @@ static int claim_index(struct sched_devices *d, struct device_object *o)
         struct kvs_view pool = pool_key(o, result, kube_json_get_str(result, "pool"));
 
         if (err == 0 && !kube_json_get_bool(result, "adminAccess")) {
-            err = entry_add(
+            entry_add(
                 d, o, &d->holds,
                 arena_printf(&o->arena, "%.*s%.*s %zu", PRINT_VIEW(pool), PRINT_VIEW(o->key), n++),
                 pool, result);
@@ -95,17 +89,12 @@ static int claim_index(struct sched_devices *d, struct device_object *o)
     return err;
 }
 
-/* NULL if out of memory. */
 static yyjson_mut_doc *doc_of(yyjson_mut_val *value)
 {
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
-    yyjson_mut_val *copy = doc == NULL ? NULL : kube_json_copy(doc, value);
 
-    if (copy == NULL) {
-        yyjson_mut_doc_free(doc);
-        return NULL;
-    }
-    yyjson_mut_doc_set_root(doc, copy);
+    kvs_assert(value != NULL);
+    yyjson_mut_doc_set_root(doc, kube_json_copy(doc, value));
     return doc;
 }
 
@@ -113,7 +102,7 @@ int device_hold(struct sched_devices *d, struct device_object *claim, yyjson_mut
 {
     kvs_assert(device_allocation(claim) == NULL);
     claim->pending = doc_of(allocation);
-    return claim->pending == NULL ? KVS_E_NOMEM : claim_index(d, claim);
+    return claim_index(d, claim);
 }
 
 void device_let_go(struct sched_devices *d, struct device_object *claim)
@@ -143,16 +132,10 @@ static struct device_object *object_add(struct kube_keymap *map, struct kvs_view
 {
     struct device_object *o = kvs_calloc(1, sizeof *o + key.len);
 
-    if (o == NULL) {
-        return NULL;
-    }
     o->key = view_make(memcpy(o + 1, key.data, key.len), key.len);
     arena_init(&o->arena, 0);
     buf_init(&o->refusal);
-    if (sched_keep(map, o->key, o) != 0) {
-        kvs_free(o);
-        return NULL;
-    }
+    must(sched_keep(map, o->key, o));
     return o;
 }
 
@@ -160,12 +143,9 @@ struct device_object *device_draft_keep(struct sched_devices *d, const struct de
 {
     struct device_object *o = object_add(&d->claims, draft->key);
 
-    if (o == NULL) {
-        return NULL;
-    }
     o->is_draft = true;
     o->doc = doc_of(draft->doc->root);
-    return o->doc == NULL ? NULL : o;
+    return o;
 }
 
 void device_claim_forget(struct sched_devices *d, struct device_object *claim)
@@ -199,11 +179,10 @@ static int object_set(struct sched_devices *d,
     yyjson_mut_doc_free(o->doc);
     kube_meta_remove(object, "managedFields");
     o->doc = doc_of(object);
-    if (o->doc == NULL) {
-        return KVS_E_NOMEM;
-    }
-    if (kind != SCHED_DEVICE_CLASS) {
-        err = kind == SCHED_DEVICE_SLICE ? slice_index(d, o) : claim_renew(d, o);
+    if (kind == SCHED_DEVICE_SLICE) {
+        slice_index(d, o);
+    } else if (kind != SCHED_DEVICE_CLASS) {
+        err = claim_renew(d, o);
     }
     d->has_freed = d->has_freed || kind != SCHED_DEVICE_CLAIM || (was_held && o->entries == NULL);
     return err;
@@ -225,9 +204,6 @@ int device_setup(struct sched *s)
         return 0;
     }
     d = kvs_calloc(1, sizeof *d);
-    if (d == NULL) {
-        return KVS_E_NOMEM;
-    }
     s->devices = d;
     list_init(&d->idle);
     list_init(&d->stirred);
@@ -285,14 +261,20 @@ int sched_devices_apply(struct sched *s,
     }
     if (object != NULL) {
         o = o != NULL ? o : object_add(map, key);
-        err = o == NULL ? KVS_E_NOMEM : object_set(s->devices, kind, o, object);
+        err = object_set(s->devices, kind, o, object);
     }
-    err = err != 0 || owner == NULL ? err : sched_queue_wake(s, owner, now_ms);
+    if (err == 0 && owner != NULL) {
+        must(sched_queue_wake(s, owner, now_ms));
+    }
     if (err != 0 || kind == SCHED_DEVICE_SLICE) {
         return err;
     }
-    return kind == SCHED_DEVICE_CLASS ? sched_hint_device_class(s, now_ms)
-                                      : sched_hint_device_claim(s, key, now_ms);
+    if (kind == SCHED_DEVICE_CLASS) {
+        must(sched_hint_device_class(s, now_ms));
+    } else {
+        must(sched_hint_device_claim(s, key, now_ms));
+    }
+    return 0;
 }
 
 bool sched_devices_are_wanted(const struct sched *s)

@@ -1,6 +1,7 @@
 /* A pool's devices, and what the allocations leave of them and of their shared counters. */
 #include <stdlib.h>
 
+#include "base/must.h"
 #include "kube/control/scheduler/devices_int.h"
 
 struct builder {
@@ -8,7 +9,7 @@ struct builder {
     struct device_pool *pool;
     struct kube_keymap counters; /* "set counter" -> device_amount */
     struct kube_keymap names;    /* -> struct device */
-    bool failed;                 /* out of memory */
+    bool failed;                 /* a node selector cannot be read */
 };
 
 /* Zero if absent. */
@@ -78,41 +79,30 @@ void device_use(struct device *d, int change)
 
 /* --- building --------------------------------------------------------------------------------- */
 
-static void *allocate(struct builder *b, size_t n, size_t size)
-{
-    void *memory = arena_calloc(&b->pool->arena, n, size);
-
-    b->failed = b->failed || memory == NULL;
-    return memory;
-}
-
 /* A name that is used twice makes the pool invalid. */
 static void name_once(struct builder *b, struct kube_keymap *map, struct kvs_view name, void *value)
 {
     void *before = NULL;
 
-    b->failed = b->failed || kube_keymap_put(map, name, value, &before) != 0;
+    must(kube_keymap_put(map, name, value, &before));
     b->pool->is_invalid = b->pool->is_invalid || before != NULL;
 }
 
 static struct kvs_view counter_key(struct builder *b, struct kvs_view set, yyjson_mut_val *name)
 {
-    struct kvs_view key = arena_printf(&b->pool->arena, "%.*s %.*s", PRINT_VIEW(set),
-                                       PRINT_VIEW(kube_json_str(name)));
-
-    b->failed = b->failed || key.data == NULL;
-    return key;
+    return arena_printf(&b->pool->arena, "%.*s %.*s", PRINT_VIEW(set),
+                        PRINT_VIEW(kube_json_str(name)));
 }
 
 static void counters_read(struct builder *b, yyjson_mut_val *spec)
 {
     JSON_EACH(set, kube_json_get(spec, "sharedCounters")) {
         yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(set, "counters"));
-        device_amount *left = allocate(b, it.max, sizeof *left);
+        device_amount *left = arena_calloc(&b->pool->arena, it.max, sizeof *left);
         yyjson_mut_val *key;
 
         name_once(b, &b->counters, kube_json_get_str(set, "name"), set);
-        while (left != NULL && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
             *left = amount_in(yyjson_mut_obj_iter_get_val(key));
             name_once(b, &b->counters, counter_key(b, kube_json_get_str(set, "name"), key), left++);
         }
@@ -127,12 +117,12 @@ static void draws_read(struct builder *b, struct device *d)
     JSON_EACH(set, sets) {
         n += yyjson_mut_obj_size(kube_json_get(set, "counters"));
     }
-    d->draws = allocate(b, n, sizeof *d->draws);
+    d->draws = arena_calloc(&b->pool->arena, n, sizeof *d->draws);
     JSON_EACH(set, sets) {
         yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(set, "counters"));
         yyjson_mut_val *key;
 
-        while (d->draws != NULL && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
             device_amount *left = kube_keymap_get(
                 &b->counters, counter_key(b, kube_json_get_str(set, "counterSet"), key));
 
@@ -151,8 +141,8 @@ static void capacities_read(struct builder *b, struct device *d)
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(d->json, "capacity"));
     yyjson_mut_val *key;
 
-    d->capacities = allocate(b, it.max, sizeof *d->capacities);
-    while (d->capacities != NULL && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    d->capacities = arena_calloc(&b->pool->arena, it.max, sizeof *d->capacities);
+    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
         yyjson_mut_val *json = yyjson_mut_obj_iter_get_val(key);
 
         d->capacities[d->n_capacities++] =
@@ -165,11 +155,10 @@ static struct kube_needs *reach_read(struct builder *b, yyjson_mut_val *place)
     yyjson_mut_val *selector = kube_json_get(place, "nodeSelector");
     struct kube_needs *needs = NULL;
 
-    if (selector != NULL && (kube_needs_make(NULL, selector, NULL, NULL, &needs) != 0 ||
-                             pointers_add(&b->pool->needs, needs) != 0)) {
-        kube_needs_unref(needs);
+    if (selector != NULL && kube_needs_make(NULL, selector, NULL, NULL, &needs) != 0) {
         b->failed = true;
-        return NULL;
+    } else if (needs != NULL) {
+        must(pointers_add(&b->pool->needs, needs));
     }
     return needs;
 }
@@ -183,11 +172,8 @@ static void devices_read(struct builder *b, yyjson_mut_val *spec)
 
     JSON_EACH(json, kube_json_get(spec, "devices")) {
         bool has_conditions = !kube_json_is_empty(kube_json_get(json, "bindingConditions"));
-        struct device *d = allocate(b, 1, sizeof *d);
+        struct device *d = arena_calloc(&b->pool->arena, 1, sizeof *d);
 
-        if (d == NULL) {
-            return;
-        }
         *d = (struct device){.json = json, .slice = spec, .place = per_device ? json : spec};
         d->node = kube_json_get_str(d->place, "nodeName");
         d->reach = per_device ? reach_read(b, json) : reach;
@@ -202,7 +188,7 @@ static void devices_read(struct builder *b, yyjson_mut_val *spec)
             continue;
         }
         b->pool->has_conditions = b->pool->has_conditions || has_conditions;
-        b->failed = b->failed || pointers_add(&b->pool->devices, d) != 0;
+        must(pointers_add(&b->pool->devices, d));
     }
 }
 
@@ -272,15 +258,12 @@ void device_pool_free(struct device_pool *pool)
     kvs_free(pool);
 }
 
-/* Borrows `key` from one of the pool's slices. NULL if out of memory. */
+/* Borrows `key` from one of the pool's slices. NULL if a node selector cannot be read. */
 static struct device_pool *pool_build(struct sched *s, struct kvs_view key)
 {
     struct device_pool *pool = kvs_calloc(1, sizeof *pool);
     struct builder b = {.sched = s, .pool = pool};
 
-    if (pool == NULL) {
-        return NULL;
-    }
     pool->key = key;
     arena_init(&pool->arena, 0);
     (void)each_slice(&b, generation_read);
@@ -291,10 +274,11 @@ static struct device_pool *pool_build(struct sched *s, struct kvs_view key)
     holds_read(&b);
     kube_keymap_fini(&b.counters);
     kube_keymap_fini(&b.names);
-    if (b.failed || sched_keep(&s->devices->pools, key, pool) != 0) {
+    if (b.failed) {
         device_pool_free(pool);
         return NULL;
     }
+    must(sched_keep(&s->devices->pools, key, pool));
     return pool;
 }
 
@@ -309,9 +293,10 @@ static int pools_add(struct sched *s, struct kvs_view prefix, struct pointers *t
         struct device_pool *pool = kube_keymap_get(&s->devices->pools, slice->pool);
 
         pool = pool != NULL ? pool : pool_build(s, slice->pool);
-        if (pool == NULL || pointers_add(to, pool) != 0) {
+        if (pool == NULL) {
             return KVS_E_NOMEM;
         }
+        must(pointers_add(to, pool));
     }
     return 0;
 }
@@ -333,8 +318,7 @@ int device_pools_of(struct sched *s, const struct sched_node *n, struct pointers
     buf_clear(&s->scratch);
     buf_append_view(&s->scratch, n->name);
     buf_append_u8(&s->scratch, ' ');
-    if (s->scratch.failed || pools_add(s, buf_view(&s->scratch), to) != 0 ||
-        pools_add(s, VIEW_LITERAL(" "), to) != 0) {
+    if (pools_add(s, buf_view(&s->scratch), to) != 0 || pools_add(s, VIEW_LITERAL(" "), to) != 0) {
         return KVS_E_NOMEM;
     }
     if (to->count > 1) {

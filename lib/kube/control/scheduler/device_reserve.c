@@ -2,6 +2,7 @@
  * allocation and the pod as a user; the pod is bound when all claims are seen like that. */
 #include <stdio.h>
 
+#include "base/must.h"
 #include "kube/control/scheduler/devices_int.h"
 #include "kube/control/scheduler/hint.h"
 
@@ -42,7 +43,7 @@ static int allocations_hold(struct sched_cycle *c, const struct sched_reservatio
     struct device_search x;
 
     device_search(c, c->pod->node, UINT64_MAX, &x); /* it has succeeded before */
-    e.failed = allocations == NULL || !x.found;
+    e.failed = !x.found;
     for (size_t i = 0; !e.failed && i < r->n; i++) {
         if (device_allocation(r->claims[i]) == NULL) {
             edit_push(&e, allocations, device_result(&e, &x, r->claims[i]));
@@ -80,9 +81,6 @@ static int reservation_new(struct sched_cycle *c, const struct device_draft *dra
         kvs_calloc(1, sizeof *r + (c->class->n_device_claims + 1) * sizeof(struct device_object *));
     struct device_object *claim;
 
-    if (r == NULL) {
-        return KVS_E_NOMEM;
-    }
     r->pod = c->pod;
     r->until_ms = now_ms + c->class->profile->device_timeout_ms;
     (void)snprintf(r->serial, sizeof r->serial, "%llu",
@@ -95,16 +93,11 @@ static int reservation_new(struct sched_cycle *c, const struct device_draft *dra
     }
     if (draft->status != NULL && c->extended_claim == NULL) {
         c->extended_claim = device_draft_keep(devices, &draft->claim);
-        if (c->extended_claim == NULL) {
-            return KVS_E_NOMEM;
-        }
     }
     while ((claim = device_cycle_claim(c, r->n)) != NULL) {
         r->claims[r->n++] = claim;
         buf_clear(&claim->refusal);
-        if (pointers_add(&claim->waiters, r) != 0) {
-            return KVS_E_NOMEM;
-        }
+        must(pointers_add(&claim->waiters, r));
     }
     return r->pod_patch.failed ? KVS_E_NOMEM : allocations_hold(c, r);
 }
@@ -226,16 +219,13 @@ static int claim_write(struct sched_devices *devices,
     struct kvs_view version = kube_meta_resource_version(claim->doc->root);
     yyjson_mut_val *body = claim->doc->root;
 
-    if (e.doc == NULL) {
-        return KVS_E_NOMEM;
-    }
     if (fill != NULL) {
         body = edit_new(&e);
         edit_text(&e, edit_object(&e, body, "metadata"), "resourceVersion", version);
         fill(&e, body, claim);
     }
     buf_clear(&devices->patch);
-    e.failed = e.failed || kube_json_write(&devices->patch, body) != 0 || devices->patch.failed;
+    e.failed = e.failed || kube_json_write(&devices->patch, body) != 0;
     yyjson_mut_doc_free(e.doc);
     claim->is_writing = true;
     d->write = (struct sched_write){kind, claim->key, version, buf_view(&devices->patch)};
@@ -415,7 +405,7 @@ static int reservation_fail(struct sched *s,
     d->is_error = true;
     d->node = VIEW_LITERAL("");
     d->message = buf_view(&s->message);
-    return s->message.failed ? KVS_E_NOMEM : sched_unbind(s, pod->key, pod->uid, now_ms);
+    return sched_unbind(s, pod->key, pod->uid, now_ms);
 }
 
 static int reservation_advance(struct sched *s,
@@ -495,7 +485,7 @@ int sched_devices_next(struct sched *s,
     }
     if (err == 0 && devices->has_freed) {
         devices->has_freed = false;
-        err = sched_hint_devices(s, now_ms);
+        must(sched_hint_devices(s, now_ms));
     }
     return err;
 }

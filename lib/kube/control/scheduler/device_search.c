@@ -1,5 +1,6 @@
 /* The allocator: a depth-first search for the first combination of a node's devices that satisfies
  * all requests. The problem is NP-hard, so the search counts its steps and gives up at a limit. */
+#include "base/must.h"
 #include "kube/control/scheduler/devices_int.h"
 #include "kube/object/cel/device.h"
 
@@ -10,14 +11,6 @@ static bool step(struct device_search *x, size_t n)
 {
     x->steps += n;
     return x->err == 0 && x->steps <= x->steps_max;
-}
-
-static void *allocate(struct device_search *x, size_t n, size_t size)
-{
-    void *memory = arena_calloc(&x->arena, n, size);
-
-    x->err = memory == NULL ? KVS_E_NOMEM : x->err;
-    return memory;
 }
 
 /* Starts the text of an error; the caller appends the rest. */
@@ -318,7 +311,7 @@ static void pool_add(struct device_search *x, const struct device_pool *pool)
             x->unusable = x->unusable == NULL || pool->is_invalid ? pool : x->unusable;
             return;
         }
-        x->err = pointers_add(&x->candidates, d);
+        must(pointers_add(&x->candidates, d));
     }
 }
 
@@ -347,14 +340,13 @@ static void option_add(struct device_search *x,
     uint32_t bit = 1;
 
     *o = (struct device_option){.request = r, .json = json, .name = name};
-    x->err = name.data == NULL ? KVS_E_NOMEM : x->err;
     if (!step(x, 1 + x->candidates.count / 16)) {
         return;
     }
     o->class =
         kube_keymap_get(&x->sched->devices->classes, kube_json_get_str(json, "deviceClassName"));
     o->is_admin = kube_json_get_bool(json, "adminAccess");
-    o->suits = allocate(x, x->candidates.count, 1);
+    o->suits = arena_calloc(&x->arena, x->candidates.count, 1);
     JSON_EACH(constraint, constraints_of(o)) {
         o->constraints |= step(x, 1) && device_applies(constraint, o) ? bit : 0;
         bit <<= 1;
@@ -379,14 +371,12 @@ static size_t
 request_add(struct device_search *x, struct device_object *claim, yyjson_mut_val *json)
 {
     yyjson_mut_val *subs = kube_json_get(json, "firstAvailable");
-    struct device_option *options = allocate(x, yyjson_mut_arr_size(subs) + 1, sizeof *options);
-    struct device_request *r = allocate(x, 1, sizeof *r);
+    struct device_option *options =
+        arena_calloc(&x->arena, yyjson_mut_arr_size(subs) + 1, sizeof *options);
+    struct device_request *r = arena_calloc(&x->arena, 1, sizeof *r);
     size_t least = INT32_MAX;
 
-    if (r == NULL || options == NULL || pointers_add(&x->requests, r) != 0) {
-        x->err = KVS_E_NOMEM;
-        return 0;
-    }
+    must(pointers_add(&x->requests, r));
     *r = (struct device_request){
         .claim = claim, .name = kube_json_get_str(json, "name"), .options = options};
     JSON_EACH(sub, subs) {
@@ -440,8 +430,8 @@ void device_search(struct sched_cycle *c,
             claim_add(x, claim);
         }
     }
-    x->picks =
-        allocate(x, (c->class->n_device_claims + 1) * KUBE_CLAIM_DEVICES_MAX, sizeof *x->picks);
+    x->picks = arena_calloc(&x->arena, (c->class->n_device_claims + 1) * KUBE_CLAIM_DEVICES_MAX,
+                            sizeof *x->picks);
     x->found = step(x, 1) && is_plausible(x) && solve(x, 0);
 }
 

@@ -28,8 +28,7 @@ void sched_devices_free(struct sched *s);
 
 /* Claims only distinguish pods that have no node. */
 bool sched_pod_needs_devices(yyjson_mut_val *pod);
-KVS_MUST_USE int
-sched_class_read_devices(struct sched *s, yyjson_mut_val *pod, struct sched_class *class);
+void sched_class_read_devices(struct sched *s, yyjson_mut_val *pod, struct sched_class *class);
 
 /* True if a DeviceClass provides an extended resource of the pod that the node lacks. */
 bool sched_devices_provide(const struct sched *s,

@@ -86,7 +86,7 @@ static inline struct device_object *device_cycle_claim(const struct sched_cycle 
 /* Creates sched.devices, if necessary. KVS_E_NOMEM. */
 KVS_MUST_USE int device_setup(struct sched *s);
 
-/* Adds a copy of a draft to the claims. NULL if out of memory. */
+/* Adds a copy of a draft to the claims. */
 struct device_object *device_draft_keep(struct sched_devices *d, const struct device_object *draft);
 void device_claim_forget(struct sched_devices *d, struct device_object *claim);
 
@@ -114,8 +114,9 @@ struct device_draft {
     char key[DEVICE_KEY_MAX];
 };
 
-/* Both return 0 or KVS_E_NOMEM. Call fini in either case. */
-KVS_MUST_USE int device_asks_read(struct sched *s, yyjson_mut_val *spec, struct sched_class *class);
+void device_asks_read(struct sched *s, yyjson_mut_val *spec, struct sched_class *class);
+
+/* Returns 0 or KVS_E_NOMEM. Call fini in either case. */
 KVS_MUST_USE int device_draft_init(struct device_draft *draft,
                                    const struct sched_cycle *c,
                                    const struct sched_node *n);

@@ -1,5 +1,6 @@
 /* CSI state of nodes: attach limits (CSINode), free capacity by topology (CSIStorageCapacity), and
  * attached volumes (VolumeAttachment). */
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/object/json/edit.h"
 #include "kube/control/scheduler/class.h"
@@ -38,51 +39,46 @@ static void driven_free(struct driven *d)
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-static int limits_read(struct driven *d, yyjson_mut_val *object)
+static void limits_read(struct driven *d, yyjson_mut_val *object)
 {
     yyjson_mut_val *drivers = kube_json_get(kube_json_get(object, "spec"), "drivers");
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(drivers);
     yyjson_mut_val *driver;
 
     d->limits = arena_calloc(&d->arena, yyjson_mut_arr_size(drivers) + 1, sizeof *d->limits);
-    while (d->limits != NULL && (driver = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    while ((driver = yyjson_mut_arr_iter_next(&it)) != NULL) {
         struct sched_limit *l = &d->limits[d->n_limits];
 
         l->max = kube_json_get_int(kube_json_get(driver, "allocatable"), "count", -1);
         if (l->max < 0) {
             continue; /* no limit */
         }
-        if (arena_copy(&d->arena, kube_json_get_str(driver, "name"), &l->driver) != 0) {
-            return KVS_E_NOMEM;
-        }
+        l->driver = arena_dup(&d->arena, kube_json_get_str(driver, "name"));
         d->n_limits++;
     }
-    return d->limits == NULL ? KVS_E_NOMEM : 0;
 }
 
 /* Converts a label selector to a node selector term. */
 static int places_read(yyjson_mut_val *topology, struct kube_needs **ret_needs)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
-    yyjson_mut_val *selector = e.doc == NULL ? NULL : edit_new(&e);
-    yyjson_mut_val *term = e.doc == NULL ? NULL : edit_new(&e);
+    yyjson_mut_val *selector = edit_new(&e);
+    yyjson_mut_val *term = edit_new(&e);
     yyjson_mut_obj_iter labels = yyjson_mut_obj_iter_with(kube_json_get(topology, "matchLabels"));
     yyjson_mut_val *key;
-    int err = KVS_E_NOMEM;
+    int err;
 
-    if (selector != NULL && term != NULL) {
-        edit_copy(&e, term, "matchExpressions", kube_json_get(topology, "matchExpressions"));
-        while ((key = yyjson_mut_obj_iter_next(&labels)) != NULL) {
-            yyjson_mut_val *in = edit_new(&e);
+    edit_copy(&e, term, "matchExpressions", kube_json_get(topology, "matchExpressions"));
+    while ((key = yyjson_mut_obj_iter_next(&labels)) != NULL) {
+        yyjson_mut_val *in = edit_new(&e);
 
-            edit_text(&e, in, "key", kube_json_str(key));
-            edit_text(&e, in, "operator", VIEW_LITERAL("In"));
-            edit_append(&e, in, "values", kube_json_copy(e.doc, yyjson_mut_obj_iter_get_val(key)));
-            edit_append(&e, term, "matchExpressions", in);
-        }
-        edit_append(&e, selector, "nodeSelectorTerms", term);
-        err = e.failed ? KVS_E_NOMEM : kube_needs_make(NULL, selector, NULL, NULL, ret_needs);
+        edit_text(&e, in, "key", kube_json_str(key));
+        edit_text(&e, in, "operator", VIEW_LITERAL("In"));
+        edit_append(&e, in, "values", kube_json_copy(e.doc, yyjson_mut_obj_iter_get_val(key)));
+        edit_append(&e, term, "matchExpressions", in);
     }
+    edit_append(&e, selector, "nodeSelectorTerms", term);
+    err = e.failed ? KVS_E_NOMEM : kube_needs_make(NULL, selector, NULL, NULL, ret_needs);
     yyjson_mut_doc_free(e.doc);
     return err;
 }
@@ -96,14 +92,11 @@ static int capacity_read(struct driven *d, yyjson_mut_val *object)
 
     d->has_room = kube_json_is_set(topology) && room.len > 0 &&
                   kube_quantity_parse(room, &d->room, NULL) == 0;
-    if (arena_copy(&d->arena, kube_json_get_str(object, "storageClassName"), &d->storage_class) !=
-        0) {
-        return KVS_E_NOMEM;
-    }
+    d->storage_class = arena_dup(&d->arena, kube_json_get_str(object, "storageClassName"));
     return kube_json_is_empty(topology) ? 0 : places_read(topology, &d->places);
 }
 
-static int attachment_read(struct sched *s, struct driven *d, yyjson_mut_val *object)
+static void attachment_read(struct sched *s, struct driven *d, yyjson_mut_val *object)
 {
     yyjson_mut_val *spec = kube_json_get(object, "spec");
     struct kvs_view volume =
@@ -113,11 +106,9 @@ static int attachment_read(struct sched *s, struct driven *d, yyjson_mut_val *ob
     buf_append_view(&s->scratch, kube_json_get_str(spec, "nodeName"));
     buf_append_u8(&s->scratch, 0);
     buf_append_view(&s->scratch, d->key);
-    if (s->scratch.failed || arena_copy(&d->arena, buf_view(&s->scratch), &d->place) != 0 ||
-        arena_copy(&d->arena, volume, &d->volume) != 0) {
-        return KVS_E_NOMEM;
-    }
-    return sched_keep(&s->attached, d->place, d);
+    d->place = arena_dup(&d->arena, buf_view(&s->scratch));
+    d->volume = arena_dup(&d->arena, volume);
+    must(sched_keep(&s->attached, d->place, d));
 }
 
 static struct kube_keymap *map_of(struct sched *s, enum sched_kind kind)
@@ -137,7 +128,7 @@ int sched_driven_apply(struct sched *s,
                        yyjson_mut_val *object)
 {
     struct driven *d = kube_keymap_remove(map_of(s, kind), key);
-    int err;
+    int err = 0;
 
     if (d != NULL && kind == SCHED_ATTACHMENT) {
         (void)kube_keymap_remove(&s->attached, d->place);
@@ -148,21 +139,21 @@ int sched_driven_apply(struct sched *s,
         return 0;
     }
     d = kvs_calloc(1, sizeof *d);
-    if (d == NULL) {
-        return KVS_E_NOMEM;
-    }
     arena_init(&d->arena, 0);
-    err = arena_copy(&d->arena, key, &d->key);
-    if (err == 0 && kind == SCHED_ATTACHMENT) {
-        err = attachment_read(s, d, object);
-    } else if (err == 0 && kind != SCHED_CSI_DRIVER) {
-        err = kind == SCHED_CSI_NODE ? limits_read(d, object) : capacity_read(d, object);
+    d->key = arena_dup(&d->arena, key);
+    if (kind == SCHED_ATTACHMENT) {
+        attachment_read(s, d, object);
+    } else if (kind == SCHED_CSI_NODE) {
+        limits_read(d, object);
+    } else if (kind != SCHED_CSI_DRIVER) {
+        err = capacity_read(d, object);
     }
-    err = err == 0 ? sched_keep(map_of(s, kind), d->key, d) : err;
     if (err != 0) {
         driven_free(d);
+        return err;
     }
-    return err;
+    must(sched_keep(map_of(s, kind), d->key, d));
+    return 0;
 }
 
 void sched_driven_fini(struct sched *s)
@@ -216,7 +207,7 @@ sched_claim_of(struct sched *s, const struct sched_class *class, struct kvs_view
     buf_append_view(key, class->namespace->name);
     buf_append_u8(key, '/');
     buf_append_view(key, name);
-    return key->failed ? NULL : kube_keymap_get(&s->claims, buf_view(key));
+    return kube_keymap_get(&s->claims, buf_view(key));
 }
 
 const struct sched_limit *

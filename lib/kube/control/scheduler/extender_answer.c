@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/control/scheduler/extender.h"
@@ -48,13 +49,12 @@ static int error_check(const struct sched_extender *e, yyjson_mut_val *answer, s
 
 /* --- filter and prioritize -------------------------------------------------------------------- */
 
-/* Maps a node's slot to its index in the cycle + 1, or 0 if it was not in the request. NULL if out
- * of memory. */
+/* Maps a node's slot to its index in the cycle + 1, or 0 if it was not in the request. */
 static uint32_t *places_new(const struct sched_cycle *c)
 {
     uint32_t *places = kvs_calloc(c->sched->slots_max, sizeof *places);
 
-    for (size_t i = 0; places != NULL && i < c->n_nodes; i++) {
+    for (size_t i = 0; i < c->n_nodes; i++) {
         places[c->nodes[i]->slot] = (uint32_t)i + 1;
     }
     return places;
@@ -95,7 +95,7 @@ kept_read(struct sched *s, yyjson_mut_val *answer, const uint32_t *places, uint8
     return 0;
 }
 
-static int reasons_count(
+static void reasons_count(
     struct sched *s, yyjson_mut_val *map, bool resolvable, const uint32_t *places, uint8_t *fates)
 {
     JSON_EACH_KEY(key, map) {
@@ -106,30 +106,26 @@ static int reasons_count(
         if (place == 0 || fates[place - 1] != DROPPED || text == NULL) {
             continue;
         }
-        if (sched_verdict_get(s, SCHED_PLUGIN_EXTENDER, resolvable,
-                              view_make(text, strlen(text) + 1), &verdict) != 0) {
-            return KVS_E_NOMEM;
-        }
+        must(sched_verdict_get(s, SCHED_PLUGIN_EXTENDER, resolvable,
+                               view_make(text, strlen(text) + 1), &verdict));
         fates[place - 1] = COUNTED;
         s->verdicts[verdict].count++;
         s->question.cycle.n_extender_refused += resolvable;
     }
-    return 0;
 }
 
 static int filter_read(struct sched *s, yyjson_mut_val *answer, const uint32_t *places)
 {
     struct sched_cycle *c = &s->question.cycle;
     uint8_t *fates = kvs_calloc(c->n_nodes, 1);
-    int err = fates == NULL ? KVS_E_NOMEM : 0;
+    int err = error_check(s->question.extender, answer, &s->question.failure);
     size_t n = 0;
 
-    err = err != 0 ? err : error_check(s->question.extender, answer, &s->question.failure);
     err = err != 0 ? err : kept_read(s, answer, places, fates);
     if (err == 0) {
-        err = reasons_count(s, member(answer, "FailedAndUnresolvableNodes"), false, places, fates);
+        reasons_count(s, member(answer, "FailedAndUnresolvableNodes"), false, places, fates);
+        reasons_count(s, member(answer, "FailedNodes"), true, places, fates);
     }
-    err = err != 0 ? err : reasons_count(s, member(answer, "FailedNodes"), true, places, fates);
     for (size_t i = 0; err == 0 && i < c->n_nodes; i++) {
         if (fates[i] == KEPT) {
             c->nodes[n++] = c->nodes[i];
@@ -173,9 +169,8 @@ victims_read(struct sched *s, struct sched_node *n, yyjson_mut_val *list, struct
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
     yyjson_mut_val *entry;
-    int err = 0;
 
-    while (err == 0 && (entry = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    while ((entry = yyjson_mut_arr_iter_next(&it)) != NULL) {
         struct kvs_view uid = kube_json_str(member(entry, "UID"));
         struct sched_pod *pod = pod_on(n, uid);
 
@@ -187,9 +182,9 @@ victims_read(struct sched *s, struct sched_node *n, yyjson_mut_val *list, struct
             return KVS_E_INVALID;
         }
         pointers_remove(victims, pod); /* it may be listed twice */
-        err = pointers_add(victims, pod);
+        must(pointers_add(victims, pod));
     }
-    return err;
+    return 0;
 }
 
 static int candidate_read(struct sched *s, yyjson_mut_val *key, struct pointers *candidates)
@@ -206,8 +201,8 @@ static int candidate_read(struct sched *s, yyjson_mut_val *key, struct pointers 
     }
     err = victims_read(s, n, member(from, "Pods"), &victims);
     if (err == 0 && victims.count > 0) {
-        err = sched_candidate_add(candidates, n, &victims,
-                                  yyjson_mut_get_sint(member(from, "NumPDBViolations")));
+        must(sched_candidate_add(candidates, n, &victims,
+                                 yyjson_mut_get_sint(member(from, "NumPDBViolations"))));
     } else if (err == 0 && !q->extender->ignorable) {
         buf_printf(&q->failure, "expected at least one victim pod on node \"%.*s\"",
                    PRINT_VIEW(n->name));
@@ -250,7 +245,7 @@ static int answer_parse(const struct sched_extender *e,
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
     int err = kube_json_read(body, &limits, kube_json_heap(), ret_doc, NULL);
 
-    return err == 0 || err == KVS_E_NOMEM ? err : malformed(e, why);
+    return err == 0 ? 0 : malformed(e, why);
 }
 
 static int answer_read(struct sched *s, yyjson_mut_val *answer)
@@ -262,9 +257,6 @@ static int answer_read(struct sched *s, yyjson_mut_val *answer)
         return candidates_read(s, answer);
     }
     places = places_new(&s->question.cycle);
-    if (places == NULL) {
-        return KVS_E_NOMEM;
-    }
     if (s->question.verb == SCHED_VERB_FILTER) {
         err = filter_read(s, answer, places);
     } else {
@@ -274,35 +266,29 @@ static int answer_read(struct sched *s, yyjson_mut_val *answer)
     return err;
 }
 
-int sched_answer(struct sched *s, struct kvs_view body, struct kvs_view failure)
+void sched_answer(struct sched *s, struct kvs_view body, struct kvs_view failure)
 {
     struct sched_question *q = &s->question;
     yyjson_mut_doc *doc = NULL;
-    int err = 0;
 
     kvs_assert(q->state == SCHED_ASKED);
     q->state = SCHED_ANSWERED;
     buf_append_view(&q->failure, failure);
-    if (failure.len == 0) {
-        err = answer_parse(q->extender, body, &doc, &q->failure);
-        err = err != 0 ? err : answer_read(s, yyjson_mut_doc_get_root(doc));
-        yyjson_mut_doc_free(doc);
+    if (failure.len == 0 && answer_parse(q->extender, body, &doc, &q->failure) == 0) {
+        (void)answer_read(s, yyjson_mut_doc_get_root(doc)); /* an error is in q->failure */
     }
-    if (err == KVS_E_NOMEM || q->failure.failed) {
-        return KVS_E_NOMEM;
-    }
+    yyjson_mut_doc_free(doc);
     if (q->extender->ignorable || q->verb == SCHED_VERB_PRIORITIZE) {
         buf_clear(&q->failure);
     }
-    return 0;
 }
 
-int sched_binding_check(const struct sched_extender *e, struct kvs_view body, struct buf *why)
+void sched_binding_check(const struct sched_extender *e, struct kvs_view body, struct buf *why)
 {
     yyjson_mut_doc *doc = NULL;
-    int err = answer_parse(e, body, &doc, why);
 
-    err = err != 0 ? err : error_check(e, yyjson_mut_doc_get_root(doc), why);
+    if (answer_parse(e, body, &doc, why) == 0) {
+        (void)error_check(e, yyjson_mut_doc_get_root(doc), why);
+    }
     yyjson_mut_doc_free(doc);
-    return err;
 }

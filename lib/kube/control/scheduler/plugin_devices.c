@@ -1,4 +1,5 @@
 /* DynamicResources: a pod goes where its ResourceClaims are allocated, or can be. */
+#include "base/must.h"
 #include "kube/control/scheduler/devices_int.h"
 #include "kube/control/scheduler/plugin.h"
 
@@ -19,55 +20,47 @@ bool sched_pod_needs_devices(yyjson_mut_val *pod)
 }
 
 /* Several entries may name the same claim. */
-static int
+static void
 class_add(struct sched_class *class, struct kube_keymap *seen, struct sched_device_claim claim)
 {
-    if (claim.key.data == NULL) {
-        return KVS_E_NOMEM;
-    }
     if (kube_keymap_get(seen, claim.key) != NULL) {
-        return 0;
+        return;
     }
     class->device_claims[class->n_device_claims++] = claim;
-    return sched_keep(seen, claim.key, class);
+    must(sched_keep(seen, claim.key, class));
 }
 
-int sched_class_read_devices(struct sched *s, yyjson_mut_val *pod, struct sched_class *class)
+void sched_class_read_devices(struct sched *s, yyjson_mut_val *pod, struct sched_class *class)
 {
     yyjson_mut_val *entries = kube_json_get(kube_json_get(pod, "spec"), "resourceClaims");
     struct kube_keymap seen;
     struct kvs_view name;
-    int err = 0;
 
     if (class->profile == NULL ||
         (class->profile->filters.bits & 1U << SCHED_PLUGIN_DEVICES) == 0 ||
         !kube_gates_is_on(s->gates, KUBE_GATE_DynamicResourceAllocation)) {
-        return 0;
+        return;
     }
-    err = device_asks_read(s, kube_json_get(pod, "spec"), class);
-    if (err != 0 || !sched_pod_needs_devices(pod)) {
-        return err;
+    device_asks_read(s, kube_json_get(pod, "spec"), class);
+    if (!sched_pod_needs_devices(pod)) {
+        return;
     }
     s->wants_devices = true;
     class->device_claims =
         arena_calloc(&class->arena, yyjson_mut_arr_size(entries), sizeof *class->device_claims);
-    if (class->device_claims == NULL) {
-        return KVS_E_NOMEM;
-    }
     kube_keymap_init(&seen);
     JSON_EACH(entry, entries) {
         class->gated = class->gated || !kube_claim_name_of(pod, entry, &name);
-        if (err == 0 && !class->gated && name.len > 0) {
+        if (!class->gated && name.len > 0) {
             struct kvs_view key = arena_printf(
                 &class->arena, "%.*s/%.*s", PRINT_VIEW(kube_meta_namespace(pod)), PRINT_VIEW(name));
 
-            err = class_add(
+            class_add(
                 class, &seen,
                 (struct sched_device_claim){key, kube_json_is(entry, "resourceClaimName", "")});
         }
     }
     kube_keymap_fini(&seen);
-    return err;
 }
 
 static bool claim_is_ready(struct device_object *claim, const struct sched_pod *pod, bool is_owned)
@@ -101,75 +94,72 @@ bool sched_devices_set_apart(const struct sched *s, const struct sched_pod *pod)
 
 /* --- before any node -------------------------------------------------------------------------- */
 
-static int option_check(struct sched *s,
-                        const struct device_object *claim,
-                        yyjson_mut_val *request,
-                        yyjson_mut_val *option,
-                        sched_verdict *verdict)
+static void option_check(struct sched *s,
+                         const struct device_object *claim,
+                         yyjson_mut_val *request,
+                         yyjson_mut_val *option,
+                         sched_verdict *verdict)
 {
     struct kvs_view class = kube_json_get_str(option, "deviceClassName");
     struct kvs_view name = kube_json_get_str(request, "name");
     struct kvs_view sub = kube_json_get_str(option, "name");
 
     if (*verdict != SCHED_FITS) {
-        return 0;
+        return;
     }
     if (sub.len > 0 && !kube_gates_is_on(s->gates, KUBE_GATE_DRAPrioritizedList)) {
-        return sched_verdict_say(s, SCHED_PLUGIN_DEVICES, verdict,
-                                 "resource claim %.*s, request %.*s: has subrequests, but the "
-                                 "DRAPrioritizedList feature is disabled",
-                                 PRINT_VIEW(claim->key), PRINT_VIEW(name));
+        must(sched_verdict_say(s, SCHED_PLUGIN_DEVICES, verdict,
+                               "resource claim %.*s, request %.*s: has subrequests, but the "
+                               "DRAPrioritizedList feature is disabled",
+                               PRINT_VIEW(claim->key), PRINT_VIEW(name)));
+        return;
     }
     if (kube_keymap_get(&s->devices->classes, class) != NULL) {
-        return 0;
+        return;
     }
-    return sched_verdict_say(
-        s, SCHED_PLUGIN_DEVICES, verdict, "request %.*s%s%.*s: device class %.*s does not exist",
-        PRINT_VIEW(name), sub.len > 0 ? "/" : "", PRINT_VIEW(sub), PRINT_VIEW(class));
+    must(sched_verdict_say(s, SCHED_PLUGIN_DEVICES, verdict,
+                           "request %.*s%s%.*s: device class %.*s does not exist", PRINT_VIEW(name),
+                           sub.len > 0 ? "/" : "", PRINT_VIEW(sub), PRINT_VIEW(class)));
 }
 
-static int claim_check(struct sched *s, const struct device_object *claim, sched_verdict *verdict)
+static void claim_check(struct sched *s, const struct device_object *claim, sched_verdict *verdict)
 {
-    int err = 0;
-
     JSON_EACH(request, kube_claim_requests(claim->doc->root)) {
         yyjson_mut_val *subs = kube_json_get(request, "firstAvailable");
 
         JSON_EACH(sub, subs) {
-            err = err != 0 ? err : option_check(s, claim, request, sub, verdict);
+            option_check(s, claim, request, sub, verdict);
         }
-        if (err == 0 && kube_json_is_empty(subs)) {
-            err = option_check(s, claim, request, kube_json_get(request, "exactly"), verdict);
+        if (kube_json_is_empty(subs)) {
+            option_check(s, claim, request, kube_json_get(request, "exactly"), verdict);
         }
     }
-    return err;
 }
 
 static int devices_begin(struct sched_cycle *c, sched_verdict *ret_verdict, bool *ret_idle)
 {
-    int err = 0;
-
     c->extended_claim = device_extended_claim(c->sched, c->pod);
     c->uses_devices = device_cycle_claim(c, 0) != NULL || device_has_provider(c->sched, c->class);
     *ret_idle = !c->uses_devices;
-    for (size_t i = 0; err == 0 && device_cycle_claim(c, i) != NULL; i++) {
+    for (size_t i = 0; device_cycle_claim(c, i) != NULL; i++) {
         const struct device_object *claim = device_cycle_claim(c, i);
         yyjson_mut_val *users = kube_claim_users(claim->doc->root);
 
         if (device_allocation(claim) == NULL) {
-            err = claim_check(c->sched, claim, ret_verdict);
+            claim_check(c->sched, claim, ret_verdict);
         } else if (yyjson_mut_arr_size(users) >= KUBE_CLAIM_USERS_MAX &&
                    kube_claim_find(users, "uid", c->pod->uid) == NULL) {
-            return sched_verdict_say(c->sched, SCHED_PLUGIN_DEVICES, ret_verdict,
-                                     "resourceclaim in use");
+            must(sched_verdict_say(c->sched, SCHED_PLUGIN_DEVICES, ret_verdict,
+                                   "resourceclaim in use"));
+            return 0;
         }
     }
-    return err;
+    return 0;
 }
 
 /* --- one node --------------------------------------------------------------------------------- */
 
-static int score_keep(const struct device_search *x)
+static void score_keep(const struct device_search *x)
 {
     struct tally *scores = &x->sched->devices->scores;
     int64_t change = -tally_get(scores, x->node->slot);
@@ -181,7 +171,9 @@ static int score_keep(const struct device_search *x)
             change += FIRST_CHOICE_SCORE - (r->chosen - r->options);
         }
     }
-    return change == 0 ? 0 : tally_add(scores, x->node->slot, change);
+    if (change != 0) {
+        must(tally_add(scores, x->node->slot, change));
+    }
 }
 
 static const char *why_not(const struct device_search *x)
@@ -200,7 +192,6 @@ claims_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *
     struct sched *s = c->sched;
     struct device_search x;
     bool reaches = true;
-    int err;
 
     for (size_t i = 0; device_cycle_claim(c, i) != NULL; i++) {
         struct device_object *claim = device_cycle_claim(c, i);
@@ -212,8 +203,9 @@ claims_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *
         }
     }
     if (!reaches || s->question.failure.len > 0) {
-        return sched_verdict_say(s, SCHED_PLUGIN_DEVICES, ret_verdict,
-                                 "resourceclaim not available on the node");
+        must(sched_verdict_say(s, SCHED_PLUGIN_DEVICES, ret_verdict,
+                               "resourceclaim not available on the node"));
+        return 0;
     }
     device_search(c, n,
                   c->device_steps < POD_STEPS_MAX ? c->class->profile->device_steps_max
@@ -224,10 +216,13 @@ claims_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *
         buf_printf(&s->question.failure, "running \"DynamicResources\" filter plugin: %.*s",
                    PRINT_VIEW(buf_view(&x.why)));
     }
-    err = x.found ? score_keep(&x)
-                  : sched_verdict_say(s, SCHED_PLUGIN_DEVICES, ret_verdict, "%s", why_not(&x));
+    if (x.found) {
+        score_keep(&x);
+    } else {
+        must(sched_verdict_say(s, SCHED_PLUGIN_DEVICES, ret_verdict, "%s", why_not(&x)));
+    }
     device_search_fini(&x);
-    return x.err == KVS_E_NOMEM ? x.err : err;
+    return x.err == KVS_E_NOMEM ? x.err : 0;
 }
 
 static int
@@ -240,8 +235,8 @@ devices_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict 
     if (err == 0 && earlier != NULL &&
         (draft.status == NULL ||
          !device_draft_matches(draft.claim.doc->root, earlier->doc->root))) {
-        err = sched_verdict_say(c->sched, SCHED_PLUGIN_DEVICES, ret_verdict,
-                                "cannot schedule extended resource claim");
+        must(sched_verdict_say(c->sched, SCHED_PLUGIN_DEVICES, ret_verdict,
+                               "cannot schedule extended resource claim"));
     } else if (err == 0) {
         c->extended_claim = earlier == NULL && draft.status != NULL ? &draft.claim : earlier;
         err = claims_filter(c, n, ret_verdict);

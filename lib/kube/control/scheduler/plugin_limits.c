@@ -1,4 +1,5 @@
 /* NodeVolumeLimits: enforces each CSI driver's limit of attached volumes per node. */
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/control/scheduler/cycle.h"
 #include "kube/control/scheduler/plugin.h"
@@ -6,14 +7,16 @@
 #include "kube/control/scheduler/scheduler_int.h"
 
 /* Counts each volume once, however many pods use it. Ignores NULL. */
-static int count_once(struct sched *s, void *volume)
+static void count_once(struct sched *s, void *volume)
 {
     for (uint32_t i = 0; i < s->counted.count; i++) {
         if (s->counted.at[i] == volume) {
-            return 0;
+            return;
         }
     }
-    return volume == NULL ? 0 : pointers_add(&s->counted, volume);
+    if (volume != NULL) {
+        must(pointers_add(&s->counted, volume));
+    }
 }
 
 /* The claim's volume, if it belongs to the driver. The claim itself stands for a volume that is not
@@ -30,59 +33,54 @@ static void *volume_of(const struct sched *s, struct sched_claim *claim, struct 
     return storage != NULL && view_equal(storage->provisioner, driver) ? claim : NULL;
 }
 
-static int count_class(struct sched *s, const struct sched_class *class, struct kvs_view driver)
+static void count_class(struct sched *s, const struct sched_class *class, struct kvs_view driver)
 {
-    int err = 0;
-
-    for (size_t i = 0; i < class->n_claims && err == 0; i++) {
+    for (size_t i = 0; i < class->n_claims; i++) {
         struct sched_claim *claim = sched_claim_of(s, class, class->claims[i]);
 
-        err = claim == NULL ? 0 : count_once(s, volume_of(s, claim, driver));
+        if (claim != NULL) {
+            count_once(s, volume_of(s, claim, driver));
+        }
     }
-    return err;
 }
 
 /* Volumes that are still attached count, too, though their pods have gone. */
-static int count_attached(struct sched *s, const struct sched_node *n, struct kvs_view driver)
+static void count_attached(struct sched *s, const struct sched_node *n, struct kvs_view driver)
 {
     struct kube_keymap_at at = sched_attached_seek(s, n);
     struct kvs_view name;
-    int err = 0;
 
-    while (err == 0 && sched_attached_next(s, n, &at, &name)) {
+    while (sched_attached_next(s, n, &at, &name)) {
         struct sched_volume *v = kube_keymap_get(&s->volumes, name);
 
-        err = count_once(s, v != NULL && view_equal(v->driver, driver) ? v : NULL);
+        count_once(s, v != NULL && view_equal(v->driver, driver) ? v : NULL);
     }
-    return err;
 }
 
-static int limit_check(struct sched_cycle *c,
-                       const struct sched_node *n,
-                       const struct sched_limit *limit,
-                       sched_verdict *ret_verdict)
+static void limit_check(struct sched_cycle *c,
+                        const struct sched_node *n,
+                        const struct sched_limit *limit,
+                        sched_verdict *ret_verdict)
 {
     struct sched *s = c->sched;
     uint32_t in_use;
-    int err = 0;
 
     s->counted.count = 0;
     LIST_FOREACH(it, &n->pods)
     {
         const struct sched_class *class = list_entry(it, struct sched_pod, on_node)->class;
 
-        err = err != 0 ? err : count_class(s, class, limit->driver);
+        count_class(s, class, limit->driver);
     }
     in_use = s->counted.count;
-    err = err != 0 ? err : count_class(s, c->class, limit->driver);
-    if (err != 0 || s->counted.count == in_use) {
-        return err; /* the pod adds no volume, so it fits even above the limit */
+    count_class(s, c->class, limit->driver);
+    if (s->counted.count == in_use) {
+        return; /* the pod adds no volume, so it fits even above the limit */
     }
-    err = count_attached(s, n, limit->driver);
+    count_attached(s, n, limit->driver);
     if (s->counted.count > limit->max) {
         *ret_verdict = SCHED_SAID_VOLUME_LIMIT;
     }
-    return err;
 }
 
 static int limits_begin(struct sched_cycle *c, sched_verdict *ret_verdict, bool *ret_idle)
@@ -100,7 +98,6 @@ limits_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *
     int64_t most = (int64_t)c->class->n_claims; /* a bound that needs no look-ups */
     struct kube_keymap_at at;
     struct kvs_view name;
-    int err = 0;
 
     if (count == 0) {
         return 0;
@@ -112,10 +109,12 @@ limits_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *
     {
         most += (int64_t)list_entry(it, struct sched_pod, on_node)->class->n_claims;
     }
-    for (size_t i = 0; i < count && err == 0 && *ret_verdict == SCHED_FITS; i++) {
-        err = most > limits[i].max ? limit_check(c, n, &limits[i], ret_verdict) : 0;
+    for (size_t i = 0; i < count && *ret_verdict == SCHED_FITS; i++) {
+        if (most > limits[i].max) {
+            limit_check(c, n, &limits[i], ret_verdict);
+        }
     }
-    return err;
+    return 0;
 }
 
 const struct sched_plugin sched_plugin_limits = {

@@ -1,5 +1,6 @@
 /* VolumeRestrictions: a ReadWriteOncePod claim allows one pod in the cluster, and some inline disk
  * volumes allow one writer per node. */
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/control/scheduler/counter.h"
 #include "kube/control/scheduler/cycle.h"
@@ -30,9 +31,10 @@ static int restrictions_begin(struct sched_cycle *c, sched_verdict *ret_verdict,
         const struct sched_claim *claim = sched_claim_of(c->sched, class, class->claims[i]);
 
         if (claim == NULL && !class->ephemeral[i]) {
-            return sched_verdict_say(c->sched, SCHED_PLUGIN_RESTRICTIONS, ret_verdict,
-                                     "persistentvolumeclaim \"%.*s\" not found",
-                                     PRINT_VIEW(class->claims[i]));
+            must(sched_verdict_say(c->sched, SCHED_PLUGIN_RESTRICTIONS, ret_verdict,
+                                   "persistentvolumeclaim \"%.*s\" not found",
+                                   PRINT_VIEW(class->claims[i])));
+            return 0;
         }
         if (claim != NULL && claim->for_one_pod &&
             claim_is_used(class->namespace, class->claims[i])) {

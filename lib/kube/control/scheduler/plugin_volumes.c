@@ -60,7 +60,8 @@ static int claim_follow(struct sched_cycle *c, struct kvs_view name, sched_verdi
     }
     storage = kube_keymap_get(&c->sched->storage_classes, claim->face->storage_class);
     if (storage != NULL && storage->waits && claim->face->volume.len == 0) {
-        return sched_wants_add(c->sched, claim, storage);
+        sched_wants_add(c->sched, claim, storage);
+        return 0;
     }
     *ret_verdict = SCHED_SAID_UNBOUND;
     return 0;

@@ -1,6 +1,7 @@
 /* VolumeZone: a volume with zone or region labels is reachable only from matching nodes. */
 #include <string.h>
 
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/control/scheduler/config.h"
 #include "kube/control/scheduler/cycle.h"
@@ -33,63 +34,63 @@ static bool has_keys(const struct kube_label *labels, size_t n)
     return false;
 }
 
-static int unbound_check(struct sched *s, const struct sched_claim *claim, sched_verdict *ret)
+static void unbound_check(struct sched *s, const struct sched_claim *claim, sched_verdict *ret)
 {
     struct kvs_view name = claim->face->storage_class;
     const struct sched_storage_class *storage = kube_keymap_get(&s->storage_classes, name);
 
     if (name.len == 0) {
-        return sched_verdict_say(s, SCHED_PLUGIN_ZONE, ret,
-                                 "PersistentVolumeClaim had no pv name and storageClass name");
+        must(sched_verdict_say(s, SCHED_PLUGIN_ZONE, ret,
+                               "PersistentVolumeClaim had no pv name and storageClass name"));
+    } else if (storage == NULL) {
+        must(sched_verdict_say(s, SCHED_PLUGIN_ZONE, ret,
+                               "storageclass.storage.k8s.io \"%.*s\" not found", PRINT_VIEW(name)));
+    } else if (!storage->waits) {
+        must(sched_verdict_say(s, SCHED_PLUGIN_ZONE, ret, "PersistentVolume had no name"));
     }
-    if (storage == NULL) {
-        return sched_verdict_say(s, SCHED_PLUGIN_ZONE, ret,
-                                 "storageclass.storage.k8s.io \"%.*s\" not found",
-                                 PRINT_VIEW(name));
-    }
-    if (!storage->waits) {
-        return sched_verdict_say(s, SCHED_PLUGIN_ZONE, ret, "PersistentVolume had no name");
-    }
-    return 0;
 }
 
-static int claim_follow(struct sched_cycle *c, struct kvs_view name, sched_verdict *ret_verdict)
+static void claim_follow(struct sched_cycle *c, struct kvs_view name, sched_verdict *ret_verdict)
 {
     struct sched *s = c->sched;
     const struct sched_claim *claim = sched_claim_of(s, c->class, name);
     struct sched_volume *v;
 
     if (claim == NULL) {
-        return sched_verdict_say(s, SCHED_PLUGIN_ZONE, ret_verdict,
-                                 "persistentvolumeclaim \"%.*s\" not found", PRINT_VIEW(name));
+        must(sched_verdict_say(s, SCHED_PLUGIN_ZONE, ret_verdict,
+                               "persistentvolumeclaim \"%.*s\" not found", PRINT_VIEW(name)));
+        return;
     }
     if (claim->face->volume.len == 0) {
-        return unbound_check(s, claim, ret_verdict);
+        unbound_check(s, claim, ret_verdict);
+        return;
     }
     v = kube_keymap_get(&s->volumes, claim->face->volume);
     if (v == NULL) {
-        return sched_verdict_say(s, SCHED_PLUGIN_ZONE, ret_verdict,
-                                 "persistentvolume \"%.*s\" not found",
-                                 PRINT_VIEW(claim->face->volume));
+        must(sched_verdict_say(s, SCHED_PLUGIN_ZONE, ret_verdict,
+                               "persistentvolume \"%.*s\" not found",
+                               PRINT_VIEW(claim->face->volume)));
+    } else if (has_keys(v->face->labels, v->face->n_labels)) {
+        must(pointers_add(&s->zoned, v));
     }
-    return has_keys(v->face->labels, v->face->n_labels) ? pointers_add(&s->zoned, v) : 0;
 }
 
 static int zone_begin(struct sched_cycle *c, sched_verdict *ret_verdict, bool *ret_idle)
 {
     const struct sched_class *class = c->class;
-    int err = 0;
 
     c->sched->zoned.count = 0;
     c->zone_refusal = SCHED_FITS;
-    for (size_t i = 0; i < class->n_claims && err == 0 && c->zone_refusal == SCHED_FITS; i++) {
-        err = class->ephemeral[i] ? 0 : claim_follow(c, class->claims[i], &c->zone_refusal);
+    for (size_t i = 0; i < class->n_claims && c->zone_refusal == SCHED_FITS; i++) {
+        if (!class->ephemeral[i]) {
+            claim_follow(c, class->claims[i], &c->zone_refusal);
+        }
     }
     if ((class->profile->prefilters.bits & 1U << SCHED_PLUGIN_ZONE) != 0) {
         *ret_verdict = c->zone_refusal;
     }
     *ret_idle = c->sched->zoned.count == 0 && c->zone_refusal == SCHED_FITS;
-    return err;
+    return 0;
 }
 
 /* `list`: "a__b". A list with an empty part allows every node. */

@@ -1,5 +1,6 @@
 #include "kube/control/scheduler/prepare.h"
 
+#include "base/must.h"
 #include "kube/control/scheduler/config.h"
 #include <stdlib.h>
 
@@ -44,28 +45,26 @@ static int compare_offers(const void *a, const void *b)
     return order != 0 ? order : view_compare((*left)->key, (*right)->key);
 }
 
-static int offers_collect(struct sched *s, struct sched_want *w)
+static void offers_collect(struct sched *s, struct sched_want *w)
 {
     const struct claim_face *claim = w->claim->face;
     struct kube_keymap_at at = {0};
     struct sched_volume *v;
-    int err = 0;
 
-    while (err == 0 && !w->is_meant && (v = kube_keymap_next(&s->volumes, &at, NULL)) != NULL) {
+    while (!w->is_meant && (v = kube_keymap_next(&s->volumes, &at, NULL)) != NULL) {
         if (volume_holds(v->face, claim)) {
             w->is_meant = true;
             s->offers.count = w->first;
-            err = pointers_add(&s->offers, v);
+            must(pointers_add(&s->offers, v));
         } else if (volume_suits(v->face, claim) &&
                    promise_find(s, view_make("", 0), v->key) == NULL) {
-            err = pointers_add(&s->offers, v);
+            must(pointers_add(&s->offers, v));
         }
     }
     w->n_offers = s->offers.count - w->first;
     if (w->n_offers > 1) {
         qsort(s->offers.at + w->first, w->n_offers, sizeof *s->offers.at, compare_offers);
     }
-    return err;
 }
 
 /* Small claims choose first, which leaves the larger volumes for large claims. */
@@ -81,21 +80,17 @@ static void wants_insert(struct sched *s, const struct sched_want *w)
     s->wants[at] = *w;
 }
 
-int sched_wants_add(struct sched *s,
-                    const struct sched_claim *claim,
-                    const struct sched_storage_class *storage)
+void sched_wants_add(struct sched *s,
+                     const struct sched_claim *claim,
+                     const struct sched_storage_class *storage)
 {
     struct sched_want w = {.claim = claim, .storage = storage, .first = s->offers.count};
     const struct sched_prepared *other = promise_find(s, claim->key, view_make("", 0));
-    int err = 0;
 
     if (s->n_wants == s->wants_max) {
         size_t max = s->wants_max > 0 ? s->wants_max * 2 : 4;
         struct sched_want *wants = kvs_realloc(s->wants, max * sizeof *wants);
 
-        if (wants == NULL) {
-            return KVS_E_NOMEM;
-        }
         s->wants = wants;
         s->wants_max = max;
     }
@@ -105,10 +100,9 @@ int sched_wants_add(struct sched *s,
     } else if (claim->face->node.len > 0) {
         w.node = claim->face->node;
     } else {
-        err = offers_collect(s, &w);
+        offers_collect(s, &w);
     }
     wants_insert(s, &w);
-    return err;
 }
 
 static bool offer_is_taken(const struct sched *s, size_t n, const struct sched_volume *v)
@@ -180,9 +174,6 @@ static struct sched_prepared *prepared_new(const struct sched *s)
                (s->wants[i].chosen != NULL ? s->wants[i].chosen->key.len : 0);
     }
     p = kvs_calloc(1, sizeof *p + s->n_wants * sizeof p->promises[0] + len);
-    if (p == NULL) {
-        return NULL;
-    }
     texts = (char *)(p->promises + s->n_wants);
     for (p->n = 0; p->n < s->n_wants; p->n++) {
         const struct sched_want *w = &s->wants[p->n];
@@ -207,7 +198,10 @@ static void prepared_insert(struct sched *s, struct sched_prepared *p)
     list_push_front(after, &p->node);
 }
 
-int sched_prepare(struct sched *s, struct sched_pod *pod, uint64_t now_ms, struct sched_decision *d)
+void sched_prepare(struct sched *s,
+                   struct sched_pod *pod,
+                   uint64_t now_ms,
+                   struct sched_decision *d)
 {
     bool fits = sched_wants_fit(s, pod->node) == SCHED_FITS; /* other nodes were tried since */
     struct sched_prepared *p = prepared_new(s);
@@ -216,10 +210,6 @@ int sched_prepare(struct sched *s, struct sched_pod *pod, uint64_t now_ms, struc
     kvs_assert(fits && pod->prepared == NULL);
     kvs_free(s->choice_list);
     s->choice_list = choices;
-    if (p == NULL || choices == NULL) {
-        kvs_free(p);
-        return KVS_E_NOMEM;
-    }
     p->pod = pod;
     p->until_ms = now_ms + pod->class->profile->bind_timeout_ms;
     pod->prepared = p;
@@ -232,7 +222,6 @@ int sched_prepare(struct sched *s, struct sched_pod *pod, uint64_t now_ms, struc
                 (struct sched_choice){p->promises[i].claim, p->promises[i].volume};
         }
     }
-    return 0;
 }
 
 void sched_prepare_end(struct sched_pod *pod)
@@ -348,7 +337,7 @@ prepared_fail(struct sched *s, struct sched_pod *pod, uint64_t now_ms, struct sc
     d->outcome = SCHED_FAILED;
     d->is_error = true;
     d->message = buf_view(&s->message);
-    return s->message.failed ? KVS_E_NOMEM : sched_unbind(s, pod->key, pod->uid, now_ms);
+    return sched_unbind(s, pod->key, pod->uid, now_ms);
 }
 
 static const struct sched_prepared *prepared_first(const struct sched *s)

@@ -42,28 +42,30 @@ struct sched_prepared {
     struct sched_promise promises[]; /* followed by their strings */
 };
 
-/* Clear before scheduling a pod, then add each of its unbound claims. KVS_E_NOMEM. */
+/* Clear before scheduling a pod, then add each of its unbound claims. */
 void sched_wants_clear(struct sched *s);
-KVS_MUST_USE int sched_wants_add(struct sched *s,
-                                 const struct sched_claim *claim,
-                                 const struct sched_storage_class *storage);
+void sched_wants_add(struct sched *s,
+                     const struct sched_claim *claim,
+                     const struct sched_storage_class *storage);
 /* Chooses volumes for all wants on the node. Returns SCHED_FITS, or the reason for the failure. */
 enum sched_said sched_wants_fit(struct sched *s, const struct sched_node *n);
 
 /* Reserves the volumes that fit the pod's node, and makes the pod wait for its claims. Fills in the
- * decision. KVS_E_NOMEM. */
-KVS_MUST_USE int
-sched_prepare(struct sched *s, struct sched_pod *pod, uint64_t now_ms, struct sched_decision *d);
+ * decision. */
+void sched_prepare(struct sched *s,
+                   struct sched_pod *pod,
+                   uint64_t now_ms,
+                   struct sched_decision *d);
 /* Ends the pod's wait. */
 void sched_prepare_end(struct sched_pod *pod);
-/* Abandons the pod's wait, and requeues the pods that share its claims. KVS_E_NOMEM. */
+/* Abandons the pod's wait, and requeues the pods that share its claims. */
 KVS_MUST_USE int sched_prepare_drop(struct sched *s, struct sched_pod *pod, uint64_t now_ms);
 
 /* The time of the earliest timeout. */
 uint64_t sched_prepared_due_ms(const struct sched *s);
 
-/* Decides on a pod whose claims are bound or have failed. `ret_decided` is false if there is none.
- * KVS_E_NOMEM. */
+/* Decides on a pod whose claims are bound or have failed. `ret_decided` is false if there is
+ * none. */
 KVS_MUST_USE int
 sched_prepared_next(struct sched *s, uint64_t now_ms, struct sched_decision *d, bool *ret_decided);
 

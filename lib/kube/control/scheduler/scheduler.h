@@ -192,13 +192,11 @@ void sched_question_write(const struct sched *s,
                           struct buf *to);
 
 /* The body of the extender's answer; or, if `failure` is not empty, why there is none. The next
- * sched_next continues with the same pod. KVS_E_NOMEM. */
-KVS_MUST_USE int sched_answer(struct sched *s, struct kvs_view body, struct kvs_view failure);
+ * sched_next continues with the same pod. */
+void sched_answer(struct sched *s, struct kvs_view body, struct kvs_view failure);
 
-/* Of an extender's answer to a binding: KVS_E_INVALID, with the reason appended to `why`, if the
- * pod is not bound. KVS_E_NOMEM. */
-KVS_MUST_USE int
-sched_binding_check(const struct sched_extender *e, struct kvs_view body, struct buf *why);
+/* Of an extender's answer to a binding: appends the reason to `why` if the pod is not bound. */
+void sched_binding_check(const struct sched_extender *e, struct kvs_view body, struct buf *why);
 
 /* The binding, or the preparation, did not happen: the pod is given back and tried again, later.
  * Nothing if the pod has gone meanwhile or is another one. KVS_E_NOMEM. */

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/checksum.h"
+#include "base/must.h"
 
 struct entry {
     struct list order;
@@ -58,8 +59,8 @@ static void cache_remove(struct dns_cache *c, struct entry *e)
         at = &(*at)->next;
     }
     *at = e->next;
-    if (first != NULL && map_put(&c->entries, e->hash, first) != 0) {
-        first = NULL; /* unreachable: a slot was just freed */
+    if (first != NULL) {
+        must(map_put(&c->entries, e->hash, first));
     }
     list_remove(&e->order);
     c->n[e->kind]--;
@@ -172,9 +173,6 @@ entry_new(const struct dns_query *q, struct kvs_view message, enum dns_cache_kin
 {
     struct entry *e = kvs_malloc(sizeof *e + q->name.len + message.len);
 
-    if (e == NULL) {
-        return NULL;
-    }
     *e = (struct entry){.kind = kind,
                         .type = q->type,
                         .wants_dnssec = q->wants_dnssec,
@@ -209,16 +207,10 @@ uint32_t dns_cache_put(struct dns_cache *c,
         c->n_evicted++;
     }
     e = entry_new(q, message, kind);
-    if (e == NULL) {
-        return ttl;
-    }
     e->expires_s = now_s + ttl;
     e->hash = cache_hash(c, q);
     e->next = map_get(&c->entries, e->hash);
-    if (map_put(&c->entries, e->hash, e) != 0) {
-        kvs_free(e);
-        return ttl;
-    }
+    must(map_put(&c->entries, e->hash, e));
     list_push_back(&c->order[kind], &e->order);
     c->n[kind]++;
     return ttl;

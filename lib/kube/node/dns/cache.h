@@ -30,8 +30,7 @@ void dns_cache_fini(struct dns_cache *c);
 struct kvs_view dns_cache_get(
     struct dns_cache *c, const struct dns_query *q, uint64_t now_s, bool stale, uint32_t *ret_ttl);
 
-/* Stores a copy of an upstream response if it is cacheable, and returns its TTL. Stores nothing if
- * out of memory. */
+/* Stores a copy of an upstream response if it is cacheable, and returns its TTL. */
 uint32_t dns_cache_put(struct dns_cache *c,
                        const struct dns_query *q,
                        struct kvs_view message,

@@ -5,14 +5,15 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/checksum.h"
+#include "base/must.h"
 #include "kube/node/dns/cluster_int.h"
 
 /* Replaces the head of a hash chain; `next` may be NULL. */
 static void map_replace(struct map *m, uint64_t hash, void *next)
 {
     (void)map_remove(m, hash);
-    if (next != NULL && map_put(m, hash, next) != 0) {
-        kvs_assert(false); /* cannot fail: a slot was just freed */
+    if (next != NULL) {
+        must(map_put(m, hash, next));
     }
 }
 
@@ -34,12 +35,12 @@ cluster_find(const struct dns_cluster *c, enum dns_kind kind, struct kvs_view ke
     return o;
 }
 
-static int cluster_add(struct dns_cluster *c, enum dns_kind kind, struct dns_object *o)
+static void cluster_add(struct dns_cluster *c, enum dns_kind kind, struct dns_object *o)
 {
     uint64_t hash = key_hash(view_make(o->key, o->key_len));
 
     o->next = map_get(&c->objects[kind], hash);
-    return map_put(&c->objects[kind], hash, o);
+    must(map_put(&c->objects[kind], hash, o));
 }
 
 static void cluster_take_out(struct dns_cluster *c, enum dns_kind kind, struct dns_object *o)
@@ -96,20 +97,15 @@ static void addresses_remove(struct dns_cluster *c, struct dns_address *all, uns
     }
 }
 
-/* All or none. */
-static int addresses_add(struct dns_cluster *c, struct dns_address *all, unsigned n, void *owner)
+static void addresses_add(struct dns_cluster *c, struct dns_address *all, unsigned n, void *owner)
 {
     for (unsigned i = 0; i < n; i++) {
         uint64_t hash = ip_hash(all[i].ip);
 
         all[i].owner = owner;
         all[i].next = map_get(&c->addresses, hash);
-        if (map_put(&c->addresses, hash, &all[i]) != 0) {
-            addresses_remove(c, all, i);
-            return KVS_E_NOMEM;
-        }
+        must(map_put(&c->addresses, hash, &all[i]));
     }
-    return 0;
 }
 
 const struct dns_address *dns_cluster_same_address(const struct dns_address *next,
@@ -129,7 +125,7 @@ const struct dns_address *dns_cluster_address(const struct dns_cluster *c,
 
 /* --- services --------------------------------------------------------------------------------- */
 
-/* Finds or creates the service with this key. NULL if out of memory. */
+/* Finds or creates the service with this key. */
 static struct dns_service *service_of(struct dns_cluster *c, struct kvs_view key)
 {
     struct dns_service *s = (struct dns_service *)cluster_find(c, DNS_SERVICES, key);
@@ -139,17 +135,11 @@ static struct dns_service *service_of(struct dns_cluster *c, struct kvs_view key
         return s;
     }
     s = kvs_calloc(1, sizeof *s + key.len);
-    if (s == NULL) {
-        return NULL;
-    }
     text = (char *)(s + 1);
     memcpy(text, key.data, key.len);
     s->object.key = text;
     s->object.key_len = (uint16_t)key.len;
-    if (cluster_add(c, DNS_SERVICES, &s->object) != 0) {
-        kvs_free(s);
-        return NULL;
-    }
+    cluster_add(c, DNS_SERVICES, &s->object);
     return s;
 }
 
@@ -171,26 +161,17 @@ static void service_drop_spec(struct dns_cluster *c, struct dns_service *s)
     s->type = DNS_SERVICE_ABSENT;
 }
 
-static int service_put(struct dns_cluster *c, struct kvs_view key, yyjson_val *object)
+static void service_put(struct dns_cluster *c, struct kvs_view key, yyjson_val *object)
 {
     struct dns_service *s = service_of(c, key);
-    struct dns_service_spec *spec;
     enum dns_service_type type;
+    struct dns_service_spec *spec = dns_read_service(object, &type);
 
-    if (s == NULL) {
-        return KVS_E_NOMEM;
-    }
-    spec = dns_read_service(object, &type);
-    if (spec == NULL || addresses_add(c, spec->ips, spec->n_ips, s) != 0) {
-        kvs_free(spec);
-        service_free_if_unused(c, s);
-        return KVS_E_NOMEM;
-    }
+    addresses_add(c, spec->ips, spec->n_ips, s);
     service_drop_spec(c, s);
     s->spec = spec;
     s->type = type;
     s->object.list = c->list[DNS_SERVICES];
-    return 0;
 }
 
 const struct dns_service *
@@ -228,7 +209,7 @@ static void slice_free(struct dns_cluster *c, struct dns_slice *slice)
     kvs_free(slice);
 }
 
-static int slice_join(struct dns_cluster *c, struct dns_slice *slice, yyjson_val *object)
+static void slice_join(struct dns_cluster *c, struct dns_slice *slice, yyjson_val *object)
 {
     struct kvs_view namespace = dns_object_namespace(&slice->object);
     struct kvs_view name = dns_read_slice_service(object);
@@ -236,71 +217,46 @@ static int slice_join(struct dns_cluster *c, struct dns_slice *slice, yyjson_val
     struct dns_service *s;
 
     if (name.len == 0 || namespace.len + 1 + name.len > sizeof key) {
-        return 0;
+        return;
     }
     memcpy(key, namespace.data, namespace.len);
     key[namespace.len] = '/';
     memcpy(key + namespace.len + 1, name.data, name.len);
     s = service_of(c, view_make(key, namespace.len + 1 + name.len));
-    if (s == NULL) {
-        return KVS_E_NOMEM;
-    }
     slice->service = s;
     slice->next_of_service = s->slices;
     s->slices = slice;
     s->n_endpoints += slice->n_endpoints;
-    return 0;
 }
 
-static int slice_put(struct dns_cluster *c, struct kvs_view key, yyjson_val *object)
+static void slice_put(struct dns_cluster *c, struct kvs_view key, yyjson_val *object)
 {
     struct dns_slice *old = (struct dns_slice *)cluster_find(c, DNS_SLICES, key);
     struct dns_slice *slice = dns_read_slice(key, object, c->keep_pod_names);
 
-    if (slice == NULL) {
-        return KVS_E_NOMEM;
-    }
-    if (addresses_add(c, slice->endpoints, slice->n_endpoints, slice) != 0) {
-        kvs_free(slice);
-        return KVS_E_NOMEM;
-    }
-    if (cluster_add(c, DNS_SLICES, &slice->object) != 0) {
-        addresses_remove(c, slice->endpoints, slice->n_endpoints);
-        kvs_free(slice);
-        return KVS_E_NOMEM;
-    }
+    addresses_add(c, slice->endpoints, slice->n_endpoints, slice);
+    cluster_add(c, DNS_SLICES, &slice->object);
     slice->object.list = c->list[DNS_SLICES];
-    if (slice_join(c, slice, object) != 0) {
-        slice_free(c, slice);
-        return KVS_E_NOMEM;
-    }
+    slice_join(c, slice, object);
     if (old != NULL) {
         slice_free(c, old);
     }
-    return 0;
 }
 
 /* --- namespaces and pods ---------------------------------------------------------------------- */
 
-static int namespace_put(struct dns_cluster *c, struct kvs_view key)
+static void namespace_put(struct dns_cluster *c, struct kvs_view key)
 {
     struct dns_object *o = cluster_find(c, DNS_NAMESPACES, key);
 
     if (o == NULL) {
         o = kvs_malloc(sizeof *o + key.len);
-        if (o == NULL) {
-            return KVS_E_NOMEM;
-        }
         memcpy(o + 1, key.data, key.len);
         o->key = (const char *)(o + 1);
         o->key_len = (uint16_t)key.len;
-        if (cluster_add(c, DNS_NAMESPACES, o) != 0) {
-            kvs_free(o);
-            return KVS_E_NOMEM;
-        }
+        cluster_add(c, DNS_NAMESPACES, o);
     }
     o->list = c->list[DNS_NAMESPACES];
-    return 0;
 }
 
 bool dns_cluster_has_namespace(const struct dns_cluster *c, struct kvs_view name)
@@ -315,28 +271,17 @@ static void pod_free(struct dns_cluster *c, struct dns_pod *pod)
     kvs_free(pod);
 }
 
-static int pod_put(struct dns_cluster *c, struct kvs_view key, yyjson_val *object)
+static void pod_put(struct dns_cluster *c, struct kvs_view key, yyjson_val *object)
 {
     struct dns_pod *old = (struct dns_pod *)cluster_find(c, DNS_PODS, key);
     struct dns_pod *pod = dns_read_pod(key, object);
 
-    if (pod == NULL) {
-        return KVS_E_NOMEM;
-    }
-    if (addresses_add(c, pod->ips, pod->n_ips, pod) != 0) {
-        kvs_free(pod);
-        return KVS_E_NOMEM;
-    }
-    if (cluster_add(c, DNS_PODS, &pod->object) != 0) {
-        addresses_remove(c, pod->ips, pod->n_ips);
-        kvs_free(pod);
-        return KVS_E_NOMEM;
-    }
+    addresses_add(c, pod->ips, pod->n_ips, pod);
+    cluster_add(c, DNS_PODS, &pod->object);
     pod->object.list = c->list[DNS_PODS];
     if (old != NULL) {
         pod_free(c, old);
     }
-    return 0;
 }
 
 /* --- all kinds -------------------------------------------------------------------------------- */
@@ -362,26 +307,29 @@ static void object_remove(struct dns_cluster *c, enum dns_kind kind, struct dns_
     }
 }
 
-int dns_cluster_put(struct dns_cluster *c,
-                    enum dns_kind kind,
-                    struct kvs_view key,
-                    yyjson_val *object)
+void dns_cluster_put(struct dns_cluster *c,
+                     enum dns_kind kind,
+                     struct kvs_view key,
+                     yyjson_val *object)
 {
     if (key.len > DNS_KEY_MAX) {
-        return 0; /* too long for a DNS name */
+        return; /* too long for a DNS name */
     }
     switch (kind) {
     case DNS_SERVICES:
-        return service_put(c, key, object);
+        service_put(c, key, object);
+        return;
     case DNS_SLICES:
-        return slice_put(c, key, object);
+        slice_put(c, key, object);
+        return;
     case DNS_PODS:
-        return pod_put(c, key, object);
+        pod_put(c, key, object);
+        return;
     case DNS_NAMESPACES:
     case DNS_KIND_COUNT:
         break;
     }
-    return namespace_put(c, key);
+    namespace_put(c, key);
 }
 
 void dns_cluster_remove(struct dns_cluster *c, enum dns_kind kind, struct kvs_view key)

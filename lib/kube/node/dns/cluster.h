@@ -106,9 +106,11 @@ void dns_cluster_begin_list(struct dns_cluster *c, enum dns_kind kind);
 void dns_cluster_end_list(struct dns_cluster *c, enum dns_kind kind);
 
 /* Adds or updates the object at `key` ("namespace/name", or "name"). Fields of the wrong type count
- * as absent. After KVS_E_NOMEM the previous version remains. */
-KVS_MUST_USE int
-dns_cluster_put(struct dns_cluster *c, enum dns_kind kind, struct kvs_view key, yyjson_val *object);
+ * as absent. */
+void dns_cluster_put(struct dns_cluster *c,
+                     enum dns_kind kind,
+                     struct kvs_view key,
+                     yyjson_val *object);
 void dns_cluster_remove(struct dns_cluster *c, enum dns_kind kind, struct kvs_view key);
 
 /* NULL if there is no such service (there may be slices that name one). */

@@ -1,5 +1,5 @@
 /* Shared by cluster.c and cluster_read.c. Each parser returns one allocation, for kvs_free, that is
- * not in any map yet; NULL if out of memory. */
+ * not in any map yet. */
 #ifndef KUBE_DNS_CLUSTER_INT_H
 #define KUBE_DNS_CLUSTER_INT_H
 

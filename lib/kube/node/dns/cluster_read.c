@@ -112,9 +112,6 @@ struct dns_service_spec *dns_read_service(yyjson_val *object, enum dns_service_t
     struct dns_service_spec *s = kvs_calloc(1, ports_at + ports_size(ports) + external.len + 2);
     struct texts texts = {(char *)s + texts_at, 1};
 
-    if (s == NULL) {
-        return NULL;
-    }
     s->ips = (struct dns_address *)(s + 1);
     s->n_ips = service_ips(spec, s->ips);
     s->ports = (struct dns_port *)((char *)s + ports_at);
@@ -207,9 +204,6 @@ struct dns_slice *dns_read_slice(struct kvs_view key, yyjson_val *object, bool w
     yyjson_arr_iter iter;
     yyjson_val *e;
 
-    if (s == NULL) {
-        return NULL;
-    }
     s->text = texts.base;
     s->endpoints = (struct dns_address *)(s + 1);
     s->ports = (struct dns_port *)((char *)s + ports_at);
@@ -252,9 +246,6 @@ struct dns_pod *dns_read_pod(struct kvs_view key, yyjson_val *object)
     yyjson_arr_iter iter;
     yyjson_val *ip;
 
-    if (pod == NULL) {
-        return NULL;
-    }
     pod->object.key = texts.base + texts_add(&texts, key);
     pod->object.key_len = (uint16_t)key.len;
     yyjson_arr_iter_init(ips, &iter);

@@ -26,9 +26,6 @@ static int config_place_plugin(struct config_reader *r,
     struct dns_place *place = arena_calloc(r->arena, 1, sizeof *place);
     int err = config_count(r, &p->head, 0, 1);
 
-    if (place == NULL) {
-        return config_nomem(r);
-    }
     (void)snprintf(place->host, sizeof place->host, "%s", host);
     place->port = port;
     *ret_place = place;
@@ -145,9 +142,6 @@ config_bind(struct config_reader *r, struct dns_block *b, const struct corefile_
     for (size_t i = 1; i < p->head.n_words && err == 0; i++) {
         struct dns_place *places = config_add(r, b->bind, &b->n_bind, sizeof *places);
 
-        if (places == NULL) {
-            return config_nomem(r);
-        }
         b->bind = places;
         err = config_place(r, &p->head.words[i], 0, &places[b->n_bind - 1]);
     }
@@ -248,9 +242,6 @@ static int config_key(struct config_reader *r, struct dns_block *b, const struct
         return corefile_fail(r->error, w, "'%s': only dns:// is supported", w->text);
     }
     copy = arena_strndup(r->arena, text, len > 0 && text[len - 1] == ',' ? len - 1 : len);
-    if (copy == NULL) {
-        return config_nomem(r);
-    }
     colon = strrchr(copy, ':');
     if (colon != NULL && strchr(colon, '/') == NULL) {
         struct corefile_word number = *w;
@@ -267,9 +258,6 @@ static int config_key(struct config_reader *r, struct dns_block *b, const struct
     for (size_t i = 0; i < zones.n && err == 0; i++) {
         struct dns_key *keys = config_add(r, b->keys, &b->n_keys, sizeof *keys);
 
-        if (keys == NULL) {
-            return config_nomem(r);
-        }
         keys[b->n_keys - 1] = (struct dns_key){zones.names[i], (uint16_t)port};
         b->keys = keys;
     }
@@ -313,9 +301,6 @@ static int config_block(struct config_reader *r, const struct corefile_block *fr
         return err;
     }
     names = arena_calloc(r->arena, b.n_keys, sizeof *names);
-    if (names == NULL) {
-        return config_nomem(r);
-    }
     for (size_t i = 0; i < b.n_keys; i++) {
         names[i] = b.keys[i].zone;
     }
@@ -335,9 +320,6 @@ static int config_block(struct config_reader *r, const struct corefile_block *fr
         return err;
     }
     blocks = config_add(r, r->config->blocks, &r->config->n_blocks, sizeof *blocks);
-    if (blocks == NULL) {
-        return config_nomem(r);
-    }
     blocks[r->config->n_blocks - 1] = b;
     r->config->blocks = blocks;
     return 0;

@@ -158,7 +158,7 @@ struct dns_config {
 };
 
 /* `port` is the default for zones without one. `source->import` also reads /etc/resolv.conf.
- * KVS_E_INVALID with file and line in `error`, KVS_E_IO, KVS_E_NOMEM. */
+ * KVS_E_INVALID with file and line in `error`, KVS_E_IO. */
 KVS_MUST_USE int dns_config_read(const struct corefile_source *source,
                                  uint16_t port,
                                  struct dns_config *ret_config,

@@ -32,9 +32,6 @@ forward_add(struct config_reader *r, struct dns_forward_options *o, const struct
     struct dns_upstream *to = config_add(r, o->to, &o->n_to, sizeof *to);
     int err;
 
-    if (to == NULL) {
-        return config_nomem(r);
-    }
     o->to = to;
     to = &to[o->n_to - 1];
     to->tls = tls;
@@ -56,12 +53,11 @@ static int forward_add_file(struct config_reader *r,
     size_t n_before = o->n_to;
     BUF(text);
     char *at;
-    int err;
+    int err = r->source->import(r->source->ctx, w->text, &text, r->error);
 
-    err = r->source->import(r->source->ctx, w->text, &text, r->error);
     buf_append_u8(&text, 0);
-    at = text.failed ? NULL : (char *)text.data;
-    while (err == 0 && at != NULL && *at != '\0') {
+    at = (char *)text.data;
+    while (err == 0 && *at != '\0') {
         size_t len = strcspn(at, "\n");
         char address[DNS_HOST_MAX + 1];
         char word[16];
@@ -213,9 +209,6 @@ int config_forward(struct config_reader *r, struct dns_block *b, const struct co
         return err;
     }
     all = config_add(r, b->forwards, &b->n_forwards, sizeof *all);
-    if (all == NULL) {
-        return config_nomem(r);
-    }
     all[b->n_forwards - 1] = o;
     b->forwards = all;
     return 0;

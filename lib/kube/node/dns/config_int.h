@@ -29,8 +29,6 @@ int config_template(struct config_reader *r, struct dns_block *b, const struct c
 
 /* --- words ------------------------------------------------------------------------------------ */
 
-int config_nomem(struct config_reader *r);
-
 /* Checks that the line has `least` to `most` arguments. */
 int config_count(struct config_reader *r,
                  const struct corefile_line *line,
@@ -79,7 +77,7 @@ int config_fallthrough(struct config_reader *r,
                        const struct corefile_line *line,
                        struct dns_fallthrough *ret_fallthrough);
 
-/* Copies an array in the arena, with one more zeroed element at the end. NULL if out of memory. */
+/* Copies an array in the arena, with one more zeroed element at the end. */
 void *config_add(struct config_reader *r, const void *list, size_t *n, size_t size);
 
 #endif

@@ -17,10 +17,7 @@ static int cluster_text(struct config_reader *r,
     for (size_t i = from; i < line->n_words; i++) {
         buf_printf(&joined, "%s%s", i > from ? " " : "", line->words[i].text);
     }
-    copy = joined.failed ? NULL : arena_strndup(r->arena, (const char *)joined.data, joined.len);
-    if (copy == NULL) {
-        return config_nomem(r);
-    }
+    copy = arena_strndup(r->arena, (const char *)joined.data, joined.len);
     if (*text != NULL && strcmp(*text, copy) != 0) {
         return corefile_fail(r->error, &line->words[0], "%s differs from the previous server block",
                              line->words[0].text);
@@ -56,9 +53,6 @@ static int read_namespaces(struct config_reader *r,
     for (size_t i = 1; i < line->n_words && err == 0; i++) {
         struct kvs_view *names = config_add(r, o->namespaces, &o->n_namespaces, sizeof *names);
 
-        if (names == NULL) {
-            return config_nomem(r);
-        }
         names[o->n_namespaces - 1] = view_str(line->words[i].text);
         o->namespaces = names;
     }
@@ -141,9 +135,6 @@ int config_kubernetes(struct config_reader *r, struct dns_block *b, const struct
     struct dns_zone_options *o = arena_calloc(r->arena, 1, sizeof *o);
     int err;
 
-    if (o == NULL) {
-        return config_nomem(r);
-    }
     o->ttl = TTL_S;
     o->zones = b->zones;
     err = p->head.n_words > 1 ? config_zones(r, p->head.words + 1, p->head.n_words - 1, &o->zones)

@@ -71,10 +71,8 @@ int config_hosts(struct config_reader *r, struct dns_block *b, const struct core
     for (size_t i = 0; i < p->n_lines && err == 0; i++) {
         err = hosts_line(r, p, &p->lines[i], h, &lines);
     }
-    h->lines = lines.failed ? NULL
-                            : arena_strndup(r->arena, lines.len > 0 ? (const char *)lines.data : "",
-                                            lines.len);
-    return err == 0 && h->lines == NULL ? config_nomem(r) : err;
+    h->lines = arena_strndup(r->arena, lines.len > 0 ? (const char *)lines.data : "", lines.len);
+    return err;
 }
 
 /* --- rewrite ---------------------------------------------------------------------------------- */
@@ -194,9 +192,6 @@ rewrite_words(struct config_reader *r, struct dns_block *b, const struct corefil
     struct dns_rewrite *all = config_add(r, b->rewrites, &b->n_rewrites, sizeof *all);
     struct dns_rewrite *rule;
 
-    if (all == NULL) {
-        return config_nomem(r);
-    }
     b->rewrites = all;
     rule = &all[b->n_rewrites - 1];
     if (n > 1 && (strcmp(w->text, "stop") == 0 || strcmp(w->text, "continue") == 0)) {
@@ -303,9 +298,6 @@ int config_log(struct config_reader *r, struct dns_block *b, const struct corefi
     for (size_t i = 0; err == 0 && i < (n > 0 ? zones.n : 1); i++) {
         struct dns_log_rule *logs = config_add(r, b->logs, &b->n_logs, sizeof *logs);
 
-        if (logs == NULL) {
-            return config_nomem(r);
-        }
         b->logs = logs;
         logs += b->n_logs - 1;
         *logs = (struct dns_log_rule){.format = format, .classes = classes};
@@ -333,9 +325,6 @@ acl_add_type(struct config_reader *r, struct dns_acl_rule *rule, const struct co
         return corefile_fail(r->error, w, "unknown type '%s'", w->text);
     }
     types = config_add(r, rule->types, &rule->n_types, sizeof *types);
-    if (types == NULL) {
-        return config_nomem(r);
-    }
     types[rule->n_types - 1] = (uint16_t)type;
     rule->types = types;
     return 0;
@@ -357,9 +346,6 @@ acl_add_net(struct config_reader *r, struct dns_acl_rule *rule, const struct cor
         range.bits = range.ip.is_four ? 32 : 128;
     }
     nets = config_add(r, rule->nets, &rule->n_nets, sizeof *nets);
-    if (nets == NULL) {
-        return config_nomem(r);
-    }
     nets[rule->n_nets - 1] = range;
     rule->nets = nets;
     return 0;
@@ -408,9 +394,6 @@ int config_acl(struct config_reader *r, struct dns_block *b, const struct corefi
     for (size_t i = 0; i < p->n_lines && err == 0; i++) {
         struct dns_acl_rule *acls = config_add(r, b->acls, &b->n_acls, sizeof *acls);
 
-        if (acls == NULL) {
-            return config_nomem(r);
-        }
         b->acls = acls;
         acls[b->n_acls - 1].zones = zones;
         err = acl_line(r, p, &p->lines[i], &acls[b->n_acls - 1]);

@@ -12,9 +12,6 @@ template_match(struct config_reader *r, const struct corefile_line *line, struct
         struct dns_template_match *matches =
             config_add(r, t->matches, &t->n_matches, sizeof *matches);
 
-        if (matches == NULL) {
-            return config_nomem(r);
-        }
         t->matches = matches;
         err = config_pattern(r, &line->words[i], &matches[t->n_matches - 1].pattern);
     }
@@ -33,9 +30,6 @@ static int template_record(struct config_reader *r,
             config_add(r, t->records, &t->n_records, sizeof *records);
         struct kvs_view value;
 
-        if (records == NULL) {
-            return config_nomem(r);
-        }
         records[t->n_records - 1] = (struct dns_template_record){section, line->words[i].text};
         t->records = records;
         if (!dns_template_check(line->words[i].text, &value)) {
@@ -109,10 +103,10 @@ int config_template(struct config_reader *r, struct dns_block *b, const struct c
     if (p->head.n_words > 3) {
         err = config_zones(r, p->head.words + 3, p->head.n_words - 3, &t.zones);
     }
-    all = err == 0 ? config_add(r, b->templates, &b->n_templates, sizeof *all) : NULL;
-    if (all == NULL) {
-        return err != 0 ? err : config_nomem(r);
+    if (err != 0) {
+        return err;
     }
+    all = config_add(r, b->templates, &b->n_templates, sizeof *all);
     b->templates = all;
     all[b->n_templates - 1] = t;
     for (size_t i = 0; i < p->n_lines && err == 0; i++) {

@@ -9,22 +9,14 @@
 
 enum { ZONES_OF_RANGE_MAX = 128 };
 
-int config_nomem(struct config_reader *r)
-{
-    if (r->error != NULL) {
-        *r->error = (struct kvs_error){KVS_E_NOMEM, "out of memory"};
-    }
-    return KVS_E_NOMEM;
-}
-
 void *config_add(struct config_reader *r, const void *list, size_t *n, size_t size)
 {
     char *more = arena_calloc(r->arena, *n + 1, size);
 
-    if (more != NULL && *n > 0) {
+    if (*n > 0) {
         memcpy(more, list, *n * size);
     }
-    *n += more != NULL;
+    ++*n;
     return more;
 }
 
@@ -206,9 +198,6 @@ static int range_zones(struct config_reader *r,
         struct kube_ip ip = masked.ip;
         struct dns_name *name = config_add(r, zones->names, &zones->n, sizeof *name);
 
-        if (name == NULL) {
-            return config_nomem(r);
-        }
         zones->names = name;
         if (parts > 0) {
             uint8_t *last = (ip.is_four ? ip.bytes + 12 : ip.bytes) +
@@ -238,9 +227,6 @@ int config_zones(struct config_reader *r,
             continue;
         }
         name = config_add(r, zones.names, &zones.n, sizeof *name);
-        if (name == NULL) {
-            return config_nomem(r);
-        }
         zones.names = name;
         err = config_name(r, &words[i], &name[zones.n - 1]);
     }
@@ -262,9 +248,6 @@ int config_pattern(struct config_reader *r,
 {
     struct dns_pattern *p = arena_alloc(r->arena, sizeof *p);
 
-    if (p == NULL) {
-        return config_nomem(r);
-    }
     if (dns_pattern_init(p, w->text) != 0) {
         return corefile_fail(r->error, w, "'%s' is not a valid regular expression", w->text);
     }

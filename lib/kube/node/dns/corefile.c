@@ -53,26 +53,15 @@ struct parser {
     struct snippet *snippets;
 };
 
-static int parser_nomem(struct parser *p)
-{
-    if (p->error != NULL) {
-        *p->error = (struct kvs_error){KVS_E_NOMEM, "out of memory"};
-    }
-    return KVS_E_NOMEM;
-}
-
 /* --- lists that grow in the arena ------------------------------------------------------------- */
 
-/* Room for one more element of `size` bytes; the list may move. NULL without memory. */
+/* Room for one more element of `size` bytes; the list may move. */
 static void *list_add(struct arena *arena, const void **list, size_t *n, size_t size)
 {
     /* Full at each power of two. */
     if ((*n & (*n - 1)) == 0) {
         char *more = arena_calloc(arena, *n > 0 ? *n * 2 : 1, size);
 
-        if (more == NULL) {
-            return NULL;
-        }
         if (*n > 0) {
             memcpy(more, *list, *n * size);
         }
@@ -173,10 +162,6 @@ static int parser_lex(struct parser *p, const char *file, struct kvs_view text, 
     for (lexer_skip(&l); err == 0 && l.at < l.end; lexer_skip(&l)) {
         struct corefile_word *w = list_add(p->arena, &words, &n, sizeof *w);
 
-        if (w == NULL) {
-            err = parser_nomem(p);
-            break;
-        }
         buf_clear(&word);
         w->file = file;
         w->line = l.line;
@@ -184,12 +169,8 @@ static int parser_lex(struct parser *p, const char *file, struct kvs_view text, 
             err = corefile_fail(p->error, w, "missing closing quote");
             break;
         }
-        w->text = word.failed ? NULL
-                              : arena_strndup(p->arena, word.len > 0 ? (const char *)word.data : "",
-                                              word.len);
-        if (w->text == NULL) {
-            err = parser_nomem(p);
-        } else if (strlen(w->text) != word.len) {
+        w->text = arena_strndup(p->arena, word.len > 0 ? (const char *)word.data : "", word.len);
+        if (strlen(w->text) != word.len) {
             err = corefile_fail(p->error, w, "the file is not text: it contains a zero byte");
         }
     }
@@ -231,7 +212,7 @@ static bool words_share_line(const struct corefile_word *a, const struct corefil
 }
 
 /* The words of a line, up to a brace. */
-static int parser_line(struct parser *p, struct corefile_line *ret_line)
+static struct corefile_line parser_line(struct parser *p)
 {
     const struct corefile_word *first = parser_peek(p);
     const void *words = NULL;
@@ -241,13 +222,9 @@ static int parser_line(struct parser *p, struct corefile_line *ret_line)
            !word_is(parser_peek(p), "}")) {
         struct corefile_word *w = list_add(p->arena, &words, &n, sizeof *w);
 
-        if (w == NULL) {
-            return parser_nomem(p);
-        }
         *w = *parser_next(p);
     }
-    *ret_line = (struct corefile_line){words, n};
-    return 0;
+    return (struct corefile_line){words, n};
 }
 
 /* --- imports ---------------------------------------------------------------------------------- */
@@ -280,12 +257,8 @@ static int parser_import_file(struct parser *p, const struct corefile_word *what
 /* "import NAME": a snippet of that name, else files. */
 static int parser_import(struct parser *p)
 {
-    struct corefile_line line;
-    int err = parser_line(p, &line);
+    struct corefile_line line = parser_line(p);
 
-    if (err != 0) {
-        return err;
-    }
     if (line.n_words != 2) {
         return corefile_fail(p->error, &line.words[0], "import takes one file, pattern or snippet");
     }
@@ -305,9 +278,6 @@ static int parser_snippet(struct parser *p, const struct corefile_word *name)
     unsigned depth = 1;
     size_t n = 0;
 
-    if (s == NULL) {
-        return parser_nomem(p);
-    }
     (void)parser_next(p); /* the brace */
     for (;;) {
         const struct corefile_word *from = parser_next(p);
@@ -322,16 +292,13 @@ static int parser_snippet(struct parser *p, const struct corefile_word *name)
             break;
         }
         w = list_add(p->arena, &words, &n, sizeof *w);
-        if (w == NULL) {
-            return parser_nomem(p);
-        }
         *w = *from;
     }
     s->name = arena_strndup(p->arena, name->text + 1, strlen(name->text) - 2);
     s->words = (struct cursor){words, n, 0};
     s->next = p->snippets;
     p->snippets = s;
-    return s->name != NULL ? 0 : parser_nomem(p);
+    return 0;
 }
 
 /* --- the tree --------------------------------------------------------------------------------- */
@@ -340,13 +307,14 @@ static int parser_plugin(struct parser *p, struct corefile_plugin *ret_plugin)
 {
     const void *lines = NULL;
     size_t n = 0;
-    int err = parser_line(p, &ret_plugin->head);
+    int err = 0;
 
-    if (err != 0 || !word_is(parser_peek(p), "{")) {
-        return err;
+    ret_plugin->head = parser_line(p);
+    if (!word_is(parser_peek(p), "{")) {
+        return 0;
     }
     (void)parser_next(p);
-    while (err == 0 && parser_peek(p) != NULL && !word_is(parser_peek(p), "}")) {
+    while (parser_peek(p) != NULL && !word_is(parser_peek(p), "}")) {
         struct corefile_line *line;
 
         if (word_is(parser_peek(p), "{")) {
@@ -354,9 +322,9 @@ static int parser_plugin(struct parser *p, struct corefile_plugin *ret_plugin)
                                  ret_plugin->head.words[0].text);
         }
         line = list_add(p->arena, &lines, &n, sizeof *line);
-        err = line != NULL ? parser_line(p, line) : parser_nomem(p);
+        *line = parser_line(p);
     }
-    if (err == 0 && parser_next(p) == NULL) {
+    if (parser_next(p) == NULL) {
         err = corefile_fail(p->error, &ret_plugin->head.words[0], "missing closing brace of %s",
                             ret_plugin->head.words[0].text);
     }
@@ -381,7 +349,7 @@ static int parser_body(struct parser *p, struct corefile_block *block, bool has_
             struct corefile_plugin *plugin =
                 list_add(p->arena, &plugins, &block->n_plugins, sizeof *plugin);
 
-            err = plugin != NULL ? parser_plugin(p, plugin) : parser_nomem(p);
+            err = parser_plugin(p, plugin);
         }
     }
     block->plugins = plugins;
@@ -409,9 +377,6 @@ static int parser_keys(struct parser *p, struct corefile_line *ret_keys)
         struct corefile_word *w = list_add(p->arena, &words, &n, sizeof *w);
 
         last = parser_next(p);
-        if (w == NULL) {
-            return parser_nomem(p);
-        }
         if (last->text[0] == '\0') {
             return corefile_fail(p->error, last, "a server block has an empty name");
         }
@@ -451,9 +416,6 @@ static int parser_block(struct parser *p, const void **blocks, struct corefile *
         return err;
     }
     to = list_add(p->arena, blocks, &ret->n_blocks, sizeof *to);
-    if (to == NULL) {
-        return parser_nomem(p);
-    }
     *to = block;
     return 0;
 }

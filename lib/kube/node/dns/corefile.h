@@ -54,7 +54,7 @@ struct corefile_source {
     void *ctx;
 };
 
-/* The tree lives in the arena. KVS_E_INVALID with file and line in `error`; KVS_E_NOMEM. */
+/* The tree lives in the arena. KVS_E_INVALID with file and line in `error`. */
 KVS_MUST_USE int corefile_parse(const struct corefile_source *source,
                                 struct arena *arena,
                                 struct corefile *ret_corefile,

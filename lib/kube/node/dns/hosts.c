@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/checksum.h"
+#include "base/must.h"
 
 enum { ARENA_CHUNK_BYTES = 4096, ADDRESS_MAX = 64 };
 
@@ -48,66 +49,57 @@ static struct kvs_view next_word(struct kvs_view *line)
     return view_make(from, (size_t)(at - from));
 }
 
-static int hosts_put(struct dns_hosts *h, const struct dns_name *name, const struct kube_ip *ip)
+static void hosts_put(struct dns_hosts *h, const struct dns_name *name, const struct kube_ip *ip)
 {
     struct host *host = arena_alloc(&h->arena, sizeof *host + name->len);
     uint64_t name_hash = checksum64(name->wire, name->len, 0);
     uint64_t ip_hash = checksum64(ip->bytes, KUBE_IP_BYTES, 0);
 
-    if (host == NULL) {
-        return KVS_E_NOMEM;
-    }
     memcpy(host->ip, ip->bytes, sizeof host->ip);
     memcpy(host->wire, name->wire, name->len);
     host->len = name->len;
     host->next_of_name = map_get(&h->names, name_hash);
     host->next_of_ip = map_get(&h->ips, ip_hash);
     h->n++;
-    if (map_put(&h->names, name_hash, host) != 0 || map_put(&h->ips, ip_hash, host) != 0) {
-        return KVS_E_NOMEM;
-    }
-    return 0;
+    must(map_put(&h->names, name_hash, host));
+    must(map_put(&h->ips, ip_hash, host));
 }
 
-static int hosts_add_line(struct dns_hosts *h, struct kvs_view line)
+static void hosts_add_line(struct dns_hosts *h, struct kvs_view line)
 {
     struct kvs_view address = next_word(&line);
     const char *link = address.len > 0 ? memchr(address.data, '%', address.len) : NULL;
     struct kube_ip ip;
     struct kvs_view word;
-    int err = 0;
 
     if (link != NULL) {
         address.len = (size_t)(link - (const char *)address.data);
     }
     if (address.len == 0 || address.len >= ADDRESS_MAX || !kube_ip_parse(address, &ip)) {
-        return 0;
+        return;
     }
-    while (err == 0 && (word = next_word(&line)).len > 0) {
+    while ((word = next_word(&line)).len > 0) {
         struct dns_name name;
 
         if (dns_name_parse(word, &name) == 0) {
-            err = hosts_put(h, &name, &ip);
+            hosts_put(h, &name, &ip);
         }
     }
-    return err;
 }
 
-int dns_hosts_add(struct dns_hosts *h, struct kvs_view text)
+void dns_hosts_add(struct dns_hosts *h, struct kvs_view text)
 {
     const char *at = text.data;
     size_t left = text.len;
-    int err = 0;
 
-    while (left > 0 && err == 0) {
+    while (left > 0) {
         const char *end = memchr(at, '\n', left);
         size_t len = end != NULL ? (size_t)(end - at) : left;
 
-        err = hosts_add_line(h, view_make(at, len));
+        hosts_add_line(h, view_make(at, len));
         at += len + (end != NULL);
         left -= len + (end != NULL);
     }
-    return err;
 }
 
 /* --- answering -------------------------------------------------------------------------------- */

@@ -16,9 +16,8 @@ struct dns_hosts {
 void dns_hosts_init(struct dns_hosts *h);
 void dns_hosts_fini(struct dns_hosts *h);
 
-/* Adds the lines "ADDRESS NAME..." of a text. Skips invalid lines, as other resolvers do.
- * KVS_E_NOMEM. */
-KVS_MUST_USE int dns_hosts_add(struct dns_hosts *h, struct kvs_view text);
+/* Adds the lines "ADDRESS NAME..." of a text. Skips invalid lines, as other resolvers do. */
+void dns_hosts_add(struct dns_hosts *h, struct kvs_view text);
 
 /* As dns_zone_answer; DNS_RESULT_CHASE does not occur. */
 enum dns_result dns_hosts_answer(const struct dns_hosts *h,

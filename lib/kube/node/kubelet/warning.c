@@ -1,16 +1,15 @@
 /* A list of events. */
+#include "base/must.h"
 #include "kube/node/kubelet/warning.h"
 
-int kubelet_warn(struct kubelet_warnings *to,
-                 struct arena *arena,
-                 const char *reason,
-                 struct kvs_view message)
+void kubelet_warn(struct kubelet_warnings *to,
+                  struct arena *arena,
+                  const char *reason,
+                  struct kvs_view message)
 {
     struct kubelet_warning *warning = arena_calloc(arena, 1, sizeof *warning);
 
-    if (warning == NULL || arena_copy(arena, message, &warning->message) != 0) {
-        return KVS_E_NOMEM;
-    }
+    warning->message = arena_dup(arena, message);
     warning->reason = reason;
     if (to->last == NULL) {
         to->first = warning;
@@ -18,5 +17,4 @@ int kubelet_warn(struct kubelet_warnings *to,
         to->last->next = warning;
     }
     to->last = warning;
-    return 0;
 }

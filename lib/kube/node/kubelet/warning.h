@@ -16,10 +16,10 @@ struct kubelet_warnings {
     struct kubelet_warning *last;
 };
 
-/* Copies `message`. KVS_E_NOMEM. */
-KVS_MUST_USE int kubelet_warn(struct kubelet_warnings *to,
-                              struct arena *arena,
-                              const char *reason,
-                              struct kvs_view message);
+/* Copies `message`. */
+void kubelet_warn(struct kubelet_warnings *to,
+                  struct arena *arena,
+                  const char *reason,
+                  struct kvs_view message);
 
 #endif

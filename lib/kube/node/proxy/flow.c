@@ -24,82 +24,69 @@ void proxy_flows_clear(struct proxy_flows *f)
     f->n = 0;
 }
 
-static int flows_push(struct proxy_flows *f, const struct proxy_flow *flow)
+static void flows_push(struct proxy_flows *f, const struct proxy_flow *flow)
 {
     if (f->n == f->capacity) {
         size_t capacity = f->capacity == 0 ? 16 : 2 * f->capacity;
         struct proxy_flow *all = kvs_realloc(f->all, capacity * sizeof *all);
 
-        if (all == NULL) {
-            return KVS_E_NOMEM;
-        }
         f->all = all;
         f->capacity = capacity;
     }
     f->all[f->n++] = *flow;
-    return 0;
 }
 
 /* Adds a service's external addresses and node port in one family. `flow` has the port and the
  * targets. */
-static int flows_outside(struct proxy_flows *f,
-                         const struct proxy_service *s,
-                         bool is_six,
-                         uint16_t node_port,
-                         struct proxy_flow flow)
+static void flows_outside(struct proxy_flows *f,
+                          const struct proxy_service *s,
+                          bool is_six,
+                          uint16_t node_port,
+                          struct proxy_flow flow)
 {
-    int err = 0;
-
-    for (size_t i = 0; i < s->n_external_ips + s->n_balancer_ips && err == 0; i++) {
+    for (size_t i = 0; i < s->n_external_ips + s->n_balancer_ips; i++) {
         flow.ip =
             i < s->n_external_ips ? s->external_ips[i] : s->balancer_ips[i - s->n_external_ips];
         if (flow.ip.is_four != is_six) {
-            err = flows_push(f, &flow);
+            flows_push(f, &flow);
         }
     }
-    if (err == 0 && node_port != 0) {
+    if (node_port != 0) {
         flow.ip = (struct kube_ip){.is_four = !is_six};
         flow.port = node_port;
         flow.is_node_port = true;
-        err = flows_push(f, &flow);
+        flows_push(f, &flow);
     }
-    return err;
 }
 
-int proxy_flows_add(struct proxy_flows *f, const struct proxy_port *port)
+void proxy_flows_add(struct proxy_flows *f, const struct proxy_port *port)
 {
     struct proxy_flow flow = {.ip = port->cluster_ip, .port = port->port};
     struct proxy_target *targets;
-    int err;
 
     if (port->protocol != PROXY_UDP) {
-        return 0;
+        return;
     }
     targets = arena_calloc(&f->arena, port->serving.n, sizeof *targets);
-    if (targets == NULL) {
-        return KVS_E_NOMEM;
-    }
     if (port->serving.n > 0) {
         memcpy(targets, port->serving.all, port->serving.n * sizeof *targets);
     }
     flow.n_targets = port->serving.n;
     flow.targets = targets;
-    err = flows_push(f, &flow);
-    return err != 0 ? err : flows_outside(f, port->service, port->is_six, port->node_port, flow);
+    flows_push(f, &flow);
+    flows_outside(f, port->service, port->is_six, port->node_port, flow);
 }
 
 void proxy_flows_add_former(struct proxy_flows *f, const struct proxy_service *service)
 {
-    int err = 0;
-
-    for (size_t i = 0; i < service->n_cluster_ips * service->n_ports && err == 0; i++) {
+    for (size_t i = 0; i < service->n_cluster_ips * service->n_ports; i++) {
         const struct proxy_service_port *port = &service->ports[i % service->n_ports];
         const struct kube_ip *ip = &service->cluster_ips[i / service->n_ports];
         struct proxy_flow flow = {.ip = *ip, .port = port->port};
 
         if (port->protocol == PROXY_UDP) {
-            err = flows_push(f, &flow);
-            err = err != 0 ? err : flows_outside(f, service, !ip->is_four, port->node_port, flow);
+            flows_push(f, &flow);
+            flows_outside(f, service, !ip->is_four, port->node_port, flow);
         }
     }
 }

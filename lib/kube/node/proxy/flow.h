@@ -27,11 +27,10 @@ void proxy_flows_init(struct proxy_flows *f);
 void proxy_flows_fini(struct proxy_flows *f);
 void proxy_flows_clear(struct proxy_flows *f);
 
-/* Adds the addresses of a UDP port of the plan; ignores other protocols. KVS_E_NOMEM. */
-KVS_MUST_USE int proxy_flows_add(struct proxy_flows *f, const struct proxy_port *port);
+/* Adds the addresses of a UDP port of the plan; ignores other protocols. */
+void proxy_flows_add(struct proxy_flows *f, const struct proxy_port *port);
 /* The same for the old version of a changed or deleted service: its addresses have no targets,
- * unless they are also added with some. If out of memory, some addresses are missing, and their
- * conntrack entries expire when their clients pause. */
+ * unless they are also added with some. */
 void proxy_flows_add_former(struct proxy_flows *f, const struct proxy_service *service);
 /* Call once after the last addition. */
 void proxy_flows_sort(struct proxy_flows *f);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/proxy/ipt.h"
 
@@ -317,7 +318,6 @@ static void ipt_begin(unsigned mode,
                        ipt_jumps[i].to);
         }
     }
-    to->failed = to->failed || rules.failed;
 }
 
 /* --- scripts ---------------------------------------------------------------------------------- */
@@ -407,9 +407,8 @@ static void ipt_clean(const struct ipt_writer *s, bool declare)
 
     kube_keymap_init(&wanted);
     for (size_t i = 0; i < s->n; i++) {
-        if (s->changes[i].kind == IPT_CHAIN && s->changes[i].is_six == s->is_six &&
-            kube_keymap_put(&wanted, s->changes[i].name, (void *)&s->changes[i], &old) != 0) {
-            s->to->failed = true;
+        if (s->changes[i].kind == IPT_CHAIN && s->changes[i].is_six == s->is_six) {
+            must(kube_keymap_put(&wanted, s->changes[i].name, (void *)&s->changes[i], &old));
         }
     }
     for (size_t i = 0; i < s->found->n; i++) {

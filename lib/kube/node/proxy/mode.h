@@ -20,7 +20,7 @@ struct proxy_found {
 struct proxy_mode {
     const char *name; /* "nftables" */
     unsigned chains;  /* its iptables chains, as enum ipt_mode; 0: none */
-    /* Adds the pieces of a port; out of memory marks the draft. */
+    /* Adds the pieces of a port. */
     void (*describe)(const struct proxy_port *port,
                      const struct proxy_settings *settings,
                      struct proxy_draft *to);

@@ -665,7 +665,6 @@ static void nft_begin(const struct proxy_settings *s,
         nft_expand(nft_commons[i].rules, s, is_six, &rules);
         nft_rules(to, is_six, view_str(nft_commons[i].chain), buf_view(&rules));
     }
-    to->failed = to->failed || rules.failed;
 }
 
 static void nft_script(const struct proxy_change *changes,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "base/view.h"
 
 /* Most objects fit into one chunk of this size. */
@@ -46,31 +47,23 @@ static enum proxy_protocol read_protocol(yyjson_val *port)
                                                : PROXY_TCP;
 }
 
-static int read_ports(struct arena *arena,
-                      yyjson_val *list,
-                      const struct proxy_service_port **ret_ports,
-                      size_t *ret_n)
+static const struct proxy_service_port *
+read_ports(struct arena *arena, yyjson_val *list, size_t *ret_n)
 {
     struct proxy_service_port *ports = arena_calloc(arena, yyjson_arr_size(list), sizeof *ports);
     yyjson_arr_iter iter = yyjson_arr_iter_with(list);
     yyjson_val *port;
     size_t n = 0;
 
-    if (ports == NULL) {
-        return KVS_E_NOMEM;
-    }
     while ((port = yyjson_arr_iter_next(&iter)) != NULL) {
         ports[n].protocol = read_protocol(port);
         ports[n].port = read_port(port, "port");
         ports[n].node_port = read_port(port, "nodePort");
-        if (arena_copy(arena, read_member(port, "name"), &ports[n].name) != 0) {
-            return KVS_E_NOMEM;
-        }
+        ports[n].name = arena_dup(arena, read_member(port, "name"));
         n += ports[n].port != 0;
     }
-    *ret_ports = ports;
     *ret_n = n;
-    return 0;
+    return ports;
 }
 
 /* --- services --------------------------------------------------------------------------------- */
@@ -86,37 +79,29 @@ static struct kvs_view address_of_balancer(yyjson_val *value)
     return read_is(value, "ipMode", "Proxy") ? view_make("", 0) : read_member(value, "ip");
 }
 
-static int read_addresses(struct arena *arena,
-                          yyjson_val *list,
-                          struct kvs_view (*address)(yyjson_val *value),
-                          const struct kube_ip **ret_ips,
-                          size_t *ret_n)
+static const struct kube_ip *read_addresses(struct arena *arena,
+                                            yyjson_val *list,
+                                            struct kvs_view (*address)(yyjson_val *value),
+                                            size_t *ret_n)
 {
     struct kube_ip *ips = arena_calloc(arena, yyjson_arr_size(list), sizeof *ips);
     yyjson_arr_iter iter = yyjson_arr_iter_with(list);
     yyjson_val *value;
     size_t n = 0;
 
-    if (ips == NULL) {
-        return KVS_E_NOMEM;
-    }
     while ((value = yyjson_arr_iter_next(&iter)) != NULL) {
         n += kube_ip_parse(address(value), &ips[n]);
     }
-    *ret_ips = ips;
     *ret_n = n;
-    return 0;
+    return ips;
 }
 
-static int read_ranges(struct proxy_service *s, yyjson_val *list)
+static void read_ranges(struct proxy_service *s, yyjson_val *list)
 {
     struct kube_ip_range *ranges = arena_calloc(&s->arena, yyjson_arr_size(list), sizeof *ranges);
     yyjson_arr_iter iter = yyjson_arr_iter_with(list);
     yyjson_val *value;
 
-    if (ranges == NULL) {
-        return KVS_E_NOMEM;
-    }
     s->has_source_ranges = yyjson_arr_size(list) > 0;
     while ((value = yyjson_arr_iter_next(&iter)) != NULL) {
         const char *text = yyjson_is_str(value) ? yyjson_get_str(value) : "";
@@ -129,7 +114,6 @@ static int read_ranges(struct proxy_service *s, yyjson_val *list)
         }
     }
     s->source_ranges = ranges;
-    return 0;
 }
 
 static uint32_t read_affinity(yyjson_val *spec)
@@ -143,21 +127,18 @@ static uint32_t read_affinity(yyjson_val *spec)
 }
 
 /* Services from before dual-stack have only clusterIP. */
-static int read_cluster_ips(struct proxy_service *s, yyjson_val *spec)
+static void read_cluster_ips(struct proxy_service *s, yyjson_val *spec)
 {
     yyjson_val *all = yyjson_obj_get(spec, "clusterIPs");
     struct kube_ip *one;
 
     if (yyjson_arr_size(all) > 0) {
-        return read_addresses(&s->arena, all, address_plain, &s->cluster_ips, &s->n_cluster_ips);
+        s->cluster_ips = read_addresses(&s->arena, all, address_plain, &s->n_cluster_ips);
+        return;
     }
     one = arena_alloc(&s->arena, sizeof *one);
-    if (one == NULL) {
-        return KVS_E_NOMEM;
-    }
     s->n_cluster_ips = kube_ip_parse(read_member(spec, "clusterIP"), one);
     s->cluster_ips = one;
-    return 0;
 }
 
 static bool service_is_ours(yyjson_val *object)
@@ -202,14 +183,14 @@ static bool ports_are_granted(const struct proxy_service *s, yyjson_val *ingress
     return are_granted;
 }
 
-static int service_fill(struct proxy_service *s, yyjson_val *object)
+static void service_fill(struct proxy_service *s, yyjson_val *object)
 {
     yyjson_val *spec = yyjson_obj_get(object, "spec");
     yyjson_val *ingress = yyjson_ptr_get(object, "/status/loadBalancer/ingress");
-    int err = read_cluster_ips(s, spec);
 
-    if (err != 0 || s->n_cluster_ips == 0) {
-        return err;
+    read_cluster_ips(s, spec);
+    if (s->n_cluster_ips == 0) {
+        return;
     }
     s->affinity_s = read_affinity(spec);
     s->internal_local = read_is(spec, "internalTrafficPolicy", "Local");
@@ -217,40 +198,30 @@ static int service_fill(struct proxy_service *s, yyjson_val *object)
     s->health_port = s->external_local && read_is(spec, "type", "LoadBalancer")
                          ? read_port(spec, "healthCheckNodePort")
                          : 0;
-    err = read_ports(&s->arena, yyjson_obj_get(spec, "ports"), &s->ports, &s->n_ports);
+    s->ports = read_ports(&s->arena, yyjson_obj_get(spec, "ports"), &s->n_ports);
     s->is_at_nodes = read_is_at_nodes(object);
     if (s->is_at_nodes && !ports_are_granted(s, ingress)) {
         ingress = NULL;
     }
-    if (err == 0 && !s->is_at_nodes) {
-        err = arena_copy(&s->arena, read_announcer(object), &s->announcer);
+    if (!s->is_at_nodes) {
+        s->announcer = arena_dup(&s->arena, read_announcer(object));
     }
-    if (err == 0) {
-        err = read_addresses(&s->arena, yyjson_obj_get(spec, "externalIPs"), address_plain,
-                             &s->external_ips, &s->n_external_ips);
-    }
-    if (err == 0) {
-        err = read_addresses(&s->arena, ingress, address_of_balancer, &s->balancer_ips,
-                             &s->n_balancer_ips);
-    }
-    return err != 0 ? err : read_ranges(s, yyjson_obj_get(spec, "loadBalancerSourceRanges"));
+    s->external_ips = read_addresses(&s->arena, yyjson_obj_get(spec, "externalIPs"), address_plain,
+                                     &s->n_external_ips);
+    s->balancer_ips = read_addresses(&s->arena, ingress, address_of_balancer, &s->n_balancer_ips);
+    read_ranges(s, yyjson_obj_get(spec, "loadBalancerSourceRanges"));
 }
 
-int proxy_service_read(yyjson_val *object, struct proxy_service **ret_service)
+struct proxy_service *proxy_service_read(yyjson_val *object)
 {
     struct proxy_service *s = kvs_calloc(1, sizeof *s);
 
-    if (s == NULL) {
-        return KVS_E_NOMEM;
-    }
     arena_init(&s->arena, 0);
     arena_set_chunk(&s->arena, OBJECT_CHUNK_BYTES);
-    if (service_is_ours(object) && service_fill(s, object) != 0) {
-        proxy_service_free(s);
-        return KVS_E_NOMEM;
+    if (service_is_ours(object)) {
+        service_fill(s, object);
     }
-    *ret_service = s;
-    return 0;
+    return s;
 }
 
 void proxy_service_free(struct proxy_service *service)
@@ -282,33 +253,27 @@ static void read_node_hints(yyjson_val *list, const char *node, struct proxy_end
     }
 }
 
-static int read_zones(struct arena *arena, yyjson_val *list, struct proxy_endpoint *e)
+static void read_zones(struct arena *arena, yyjson_val *list, struct proxy_endpoint *e)
 {
     struct kvs_view *zones;
     yyjson_arr_iter iter = yyjson_arr_iter_with(list);
     yyjson_val *zone;
 
     if (yyjson_arr_size(list) == 0) {
-        return 0;
+        return;
     }
     zones = arena_calloc(arena, yyjson_arr_size(list), sizeof *zones);
-    if (zones == NULL) {
-        return KVS_E_NOMEM;
-    }
     while ((zone = yyjson_arr_iter_next(&iter)) != NULL) {
-        if (arena_copy(arena, read_member(zone, "name"), &zones[e->n_zones++]) != 0) {
-            return KVS_E_NOMEM;
-        }
+        zones[e->n_zones++] = arena_dup(arena, read_member(zone, "name"));
     }
     e->zones = zones;
-    return 0;
 }
 
 /* All addresses of an endpoint belong to one pod. Only the first is used, as in kube-proxy. */
-static int read_endpoint(struct arena *arena,
-                         yyjson_val *object,
-                         const struct proxy_node *node,
-                         struct proxy_endpoint *e)
+static void read_endpoint(struct arena *arena,
+                          yyjson_val *object,
+                          const struct proxy_node *node,
+                          struct proxy_endpoint *e)
 {
     yyjson_val *conditions = yyjson_obj_get(object, "conditions");
     struct kvs_view where = read_member(object, "nodeName");
@@ -319,18 +284,15 @@ static int read_endpoint(struct arena *arena,
     e->has_node = where.len > 0;
     e->is_here = e->has_node && view_equal_str(where, node->name);
     read_node_hints(yyjson_ptr_get(object, "/hints/forNodes"), node->name, e);
-    return read_zones(arena, yyjson_ptr_get(object, "/hints/forZones"), e);
+    read_zones(arena, yyjson_ptr_get(object, "/hints/forZones"), e);
 }
 
-static int read_endpoints(struct proxy_slice *s, yyjson_val *list, const struct proxy_node *node)
+static void read_endpoints(struct proxy_slice *s, yyjson_val *list, const struct proxy_node *node)
 {
     struct proxy_endpoint *all = arena_calloc(&s->arena, yyjson_arr_size(list), sizeof *all);
     yyjson_arr_iter iter = yyjson_arr_iter_with(list);
     yyjson_val *object;
 
-    if (all == NULL) {
-        return KVS_E_NOMEM;
-    }
     s->endpoints = all;
     while ((object = yyjson_arr_iter_next(&iter)) != NULL) {
         yyjson_val *first = yyjson_arr_get_first(yyjson_obj_get(object, "addresses"));
@@ -339,15 +301,12 @@ static int read_endpoints(struct proxy_slice *s, yyjson_val *list, const struct 
         if (!kube_ip_parse(read_text(first), &e->ip) || e->ip.is_four == s->is_six) {
             continue;
         }
-        if (read_endpoint(&s->arena, object, node, e) != 0) {
-            return KVS_E_NOMEM;
-        }
+        read_endpoint(&s->arena, object, node, e);
         s->n_endpoints++;
     }
-    return 0;
 }
 
-static int slice_name_service(struct proxy_slice *s, yyjson_val *object)
+static void slice_name_service(struct proxy_slice *s, yyjson_val *object)
 {
     yyjson_val *meta = yyjson_obj_get(object, "metadata");
     struct kvs_view namespace = read_member(meta, "namespace");
@@ -355,42 +314,23 @@ static int slice_name_service(struct proxy_slice *s, yyjson_val *object)
         read_member(yyjson_obj_get(meta, "labels"), "kubernetes.io/service-name");
     char *text = arena_alloc(&s->arena, namespace.len + name.len + 1);
 
-    if (text == NULL) {
-        return KVS_E_NOMEM;
-    }
     memcpy(text, namespace.data, namespace.len);
     text[namespace.len] = '/';
     memcpy(text + namespace.len + 1, name.data, name.len);
     s->service = view_make(text, name.len == 0 ? 0 : namespace.len + name.len + 1);
-    return 0;
 }
 
-int proxy_slice_read(yyjson_val *object,
-                     const struct proxy_node *node,
-                     struct proxy_slice **ret_slice)
+struct proxy_slice *proxy_slice_read(yyjson_val *object, const struct proxy_node *node)
 {
     struct proxy_slice *s = kvs_calloc(1, sizeof *s);
-    int err;
 
-    if (s == NULL) {
-        return KVS_E_NOMEM;
-    }
     arena_init(&s->arena, 0);
     arena_set_chunk(&s->arena, OBJECT_CHUNK_BYTES);
     s->is_six = read_is(object, "addressType", "IPv6");
-    err = slice_name_service(s, object);
-    if (err == 0) {
-        err = read_ports(&s->arena, yyjson_obj_get(object, "ports"), &s->ports, &s->n_ports);
-    }
-    if (err == 0) {
-        err = read_endpoints(s, yyjson_obj_get(object, "endpoints"), node);
-    }
-    if (err != 0) {
-        proxy_slice_free(s);
-        return err;
-    }
-    *ret_slice = s;
-    return 0;
+    slice_name_service(s, object);
+    s->ports = read_ports(&s->arena, yyjson_obj_get(object, "ports"), &s->n_ports);
+    read_endpoints(s, yyjson_obj_get(object, "endpoints"), node);
+    return s;
 }
 
 void proxy_slice_free(struct proxy_slice *slice)

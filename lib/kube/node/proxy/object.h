@@ -77,13 +77,12 @@ void proxy_ranges_read(yyjson_val *node, struct proxy_ranges *ret_ranges);
 bool proxy_ranges_equal(const struct proxy_ranges *a, const struct proxy_ranges *b);
 
 /* Parses an object. Fields of the wrong type count as absent: the API server has validated them.
- * The caller frees the result. KVS_E_NOMEM. */
-KVS_MUST_USE int proxy_service_read(yyjson_val *object, struct proxy_service **ret_service);
+ * The caller frees the result. */
+struct proxy_service *proxy_service_read(yyjson_val *object);
 void proxy_service_free(struct proxy_service *service); /* NULL is allowed */
 
 /* The name of `node` determines which endpoints are local. */
-KVS_MUST_USE int
-proxy_slice_read(yyjson_val *object, const struct proxy_node *node, struct proxy_slice **ret_slice);
+struct proxy_slice *proxy_slice_read(yyjson_val *object, const struct proxy_node *node);
 void proxy_slice_free(struct proxy_slice *slice);
 
 #endif

@@ -65,12 +65,12 @@ static uint16_t slice_port(const struct proxy_slice *slice, const struct proxy_s
     return 0;
 }
 
-static int candidates_find(const struct proxy_slice *const *slices,
-                           size_t n_slices,
-                           const struct proxy_service_port *port,
-                           bool is_six,
-                           struct arena *arena,
-                           struct candidates *ret)
+static void candidates_find(const struct proxy_slice *const *slices,
+                            size_t n_slices,
+                            const struct proxy_service_port *port,
+                            bool is_six,
+                            struct arena *arena,
+                            struct candidates *ret)
 {
     size_t n_max = 0;
 
@@ -78,9 +78,6 @@ static int candidates_find(const struct proxy_slice *const *slices,
         n_max += slices[i]->n_endpoints;
     }
     *ret = (struct candidates){.all = arena_calloc(arena, n_max, sizeof *ret->all)};
-    if (ret->all == NULL) {
-        return KVS_E_NOMEM;
-    }
     for (size_t i = 0; i < n_slices; i++) {
         uint16_t number = slices[i]->is_six == is_six ? slice_port(slices[i], port) : 0;
 
@@ -89,7 +86,6 @@ static int candidates_find(const struct proxy_slice *const *slices,
         }
     }
     candidates_sort(ret);
-    return 0;
 }
 
 /* --- choosing endpoints ----------------------------------------------------------------------- */
@@ -114,16 +110,13 @@ static bool wish_fits(const struct wish *w, const struct proxy_endpoint *e)
            (w->zone == NULL || endpoint_is_for(e, w->zone));
 }
 
-static int targets_choose(const struct candidates *c,
-                          const struct wish *wish,
-                          struct arena *arena,
-                          struct proxy_targets *ret)
+static void targets_choose(const struct candidates *c,
+                           const struct wish *wish,
+                           struct arena *arena,
+                           struct proxy_targets *ret)
 {
     struct proxy_target *all = arena_calloc(arena, c->n, sizeof *all);
 
-    if (all == NULL) {
-        return KVS_E_NOMEM;
-    }
     *ret = (struct proxy_targets){.all = all};
     for (size_t i = 0; i < c->n; i++) {
         const struct proxy_endpoint *e = c->all[i].endpoint;
@@ -133,23 +126,20 @@ static int targets_choose(const struct candidates *c,
                 .ip = e->ip, .port = c->all[i].port, .may_be_here = e->is_here || !e->has_node};
         }
     }
-    return 0;
 }
 
 /* The ready endpoints; if there are none, those that are terminating but serving. */
-static int targets_find(const struct candidates *c,
-                        struct wish wish,
-                        struct arena *arena,
-                        struct proxy_targets *ret)
+static void targets_find(const struct candidates *c,
+                         struct wish wish,
+                         struct arena *arena,
+                         struct proxy_targets *ret)
 {
-    int err = targets_choose(c, &wish, arena, ret);
-
-    if (err == 0 && ret->n == 0) {
+    targets_choose(c, &wish, arena, ret);
+    if (ret->n == 0) {
         wish.ending = true;
         wish.zone = NULL;
-        err = targets_choose(c, &wish, arena, ret);
+        targets_choose(c, &wish, arena, ret);
     }
-    return err;
 }
 
 /* Hints count when all ready endpoints have some, and one of them is for this node's zone. */
@@ -210,31 +200,30 @@ static size_t candidates_ready_here(const struct candidates *c)
 
 /* --- ports ------------------------------------------------------------------------------------ */
 
-static int port_choose(struct proxy_port *p,
-                       const struct candidates *c,
-                       const struct proxy_node *node,
-                       struct arena *arena)
+static void port_choose(struct proxy_port *p,
+                        const struct candidates *c,
+                        const struct proxy_node *node,
+                        struct arena *arena)
 {
     const struct proxy_service *s = p->service;
-    int err = targets_find(c, candidates_wish(c, node), arena, &p->cluster);
 
+    targets_find(c, candidates_wish(c, node), arena, &p->cluster);
     p->has_any = candidates_any(c);
-    if (err == 0 && (s->internal_local || s->external_local)) {
-        err = targets_find(c, (struct wish){.here = true}, arena, &p->local);
+    if (s->internal_local || s->external_local) {
+        targets_find(c, (struct wish){.here = true}, arena, &p->local);
     }
-    if (err == 0 && p->protocol == PROXY_UDP) {
-        err = targets_choose(c, &(struct wish){.any = true}, arena, &p->serving);
+    if (p->protocol == PROXY_UDP) {
+        targets_choose(c, &(struct wish){.any = true}, arena, &p->serving);
     }
-    return err;
 }
 
-int proxy_plan(struct kvs_view service_name,
-               const struct proxy_service *service,
-               const struct proxy_slice *const *slices,
-               size_t n_slices,
-               const struct proxy_node *node,
-               struct arena *arena,
-               struct proxy_plan *ret_plan)
+void proxy_plan(struct kvs_view service_name,
+                const struct proxy_service *service,
+                const struct proxy_slice *const *slices,
+                size_t n_slices,
+                const struct proxy_node *node,
+                struct arena *arena,
+                struct proxy_plan *ret_plan)
 {
     struct proxy_port *ports;
     struct candidates c;
@@ -242,12 +231,9 @@ int proxy_plan(struct kvs_view service_name,
 
     *ret_plan = (struct proxy_plan){0};
     if (service == NULL) {
-        return 0;
+        return;
     }
     ports = arena_calloc(arena, service->n_cluster_ips * service->n_ports, sizeof *ports);
-    if (ports == NULL) {
-        return KVS_E_NOMEM;
-    }
     for (size_t i = 0; i < service->n_cluster_ips * service->n_ports; i++) {
         const struct kube_ip *ip = &service->cluster_ips[i / service->n_ports];
         const struct proxy_service_port *from = &service->ports[i % service->n_ports];
@@ -262,16 +248,13 @@ int proxy_plan(struct kvs_view service_name,
                                  .cluster_ip = *ip,
                                  .port = from->port,
                                  .node_port = from->node_port};
-        if (candidates_find(slices, n_slices, from, p->is_six, arena, &c) != 0 ||
-            port_choose(p, &c, node, arena) != 0) {
-            return KVS_E_NOMEM;
-        }
+        candidates_find(slices, n_slices, from, p->is_six, arena, &c);
+        port_choose(p, &c, node, arena);
         n_here = candidates_ready_here(&c);
         ret_plan->n_here = n_here > ret_plan->n_here ? n_here : ret_plan->n_here;
     }
     ret_plan->ports = ports;
     ret_plan->n_ports = n;
-    return 0;
 }
 
 const struct proxy_targets *proxy_port_inside(const struct proxy_port *port)

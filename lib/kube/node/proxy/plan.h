@@ -43,14 +43,14 @@ struct proxy_plan {
 };
 
 /* The plan lives in `arena` and borrows from the objects. `service` NULL: it is gone, and so are
- * its ports. KVS_E_NOMEM. */
-KVS_MUST_USE int proxy_plan(struct kvs_view service_name,
-                            const struct proxy_service *service,
-                            const struct proxy_slice *const *slices,
-                            size_t n_slices,
-                            const struct proxy_node *node,
-                            struct arena *arena,
-                            struct proxy_plan *ret_plan);
+ * its ports. */
+void proxy_plan(struct kvs_view service_name,
+                const struct proxy_service *service,
+                const struct proxy_slice *const *slices,
+                size_t n_slices,
+                const struct proxy_node *node,
+                struct arena *arena,
+                struct proxy_plan *ret_plan);
 
 /* The targets of the cluster IP, by the internal traffic policy. */
 const struct proxy_targets *proxy_port_inside(const struct proxy_port *port);

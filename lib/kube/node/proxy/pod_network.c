@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/checksum.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/proxy/pod_network_int.h"
 
@@ -70,25 +71,18 @@ static bool node_is_same(const struct network_node *a, const struct network_node
     return is_same;
 }
 
-int pod_network_put(struct pod_network *n, struct kvs_view name, yyjson_val *object)
+void pod_network_put(struct pod_network *n, struct kvs_view name, yyjson_val *object)
 {
     struct network_node *node = kvs_calloc(1, sizeof *node + name.len);
     void *old;
 
-    if (node == NULL) {
-        return KVS_E_NOMEM;
-    }
     memcpy(node->name, name.data, name.len);
     node->name_len = name.len;
     node->is_listed = true;
     node_read(node, object);
-    if (kube_keymap_put(&n->nodes, view_make(node->name, name.len), node, &old) != 0) {
-        kvs_free(node);
-        return KVS_E_NOMEM;
-    }
+    must(kube_keymap_put(&n->nodes, view_make(node->name, name.len), node, &old));
     n->is_dirty = n->is_dirty || old == NULL || !node_is_same(old, node);
     kvs_free(old);
-    return 0;
 }
 
 void pod_network_remove(struct pod_network *n, struct kvs_view name)
@@ -243,10 +237,10 @@ static struct pod_route route_through(const struct pod_peer *peer, const struct 
     return route;
 }
 
-static int plan_routes(const struct pod_network *n,
-                       const struct network_node *here,
-                       struct arena *arena,
-                       struct pod_network_plan *plan)
+static void plan_routes(const struct pod_network *n,
+                        const struct network_node *here,
+                        struct arena *arena,
+                        struct pod_network_plan *plan)
 {
     struct kube_keymap_at at = kube_keymap_seek(&n->nodes, view_make("", 0));
     struct pod_route *routes = arena_calloc(arena, 2 * n->nodes.count, sizeof *routes);
@@ -258,9 +252,6 @@ static int plan_routes(const struct pod_network *n,
     const struct network_node *node;
     size_t count = 0;
 
-    if (routes == NULL || peers == NULL) {
-        return KVS_E_NOMEM;
-    }
     while ((node = kube_keymap_next(&n->nodes, &at, NULL)) != NULL) {
         struct pod_peer *peer = NULL;
 
@@ -290,7 +281,6 @@ static int plan_routes(const struct pod_network *n,
             pods->has[!routes[i].to.ip.is_four] = true;
         }
     }
-    return 0;
 }
 
 /* --- configuration ---------------------------------------------------------------------------- */
@@ -377,30 +367,24 @@ static void plan_config(const struct network_node *here, unsigned mtu, struct bu
 }
 
 /* Moves the buffer's contents into the arena, and frees the buffer. */
-static int plan_keep(struct buf *from, struct arena *arena, struct kvs_view *ret_text)
+static void plan_keep(struct buf *from, struct arena *arena, struct kvs_view *ret_text)
 {
-    char *copy = from->failed ? NULL : arena_strndup(arena, (const char *)from->data, from->len);
+    char *copy = arena_strndup(arena, (const char *)from->data, from->len);
 
     *ret_text = view_make(copy, from->len);
     buf_fini(from);
-    return copy == NULL ? KVS_E_NOMEM : 0;
 }
 
-int pod_network_plan(struct pod_network *n,
-                     unsigned mtu,
-                     struct arena *arena,
-                     struct pod_network_plan *ret_plan)
+struct pod_network_plan pod_network_plan(struct pod_network *n, unsigned mtu, struct arena *arena)
 {
     const struct network_node *here = kube_keymap_get(&n->nodes, view_str(n->here));
     struct pod_network_plan plan = {0};
     struct buf config;
     struct buf rules;
-    int err;
 
     if (here == NULL || (!here->pods.has[0] && !here->pods.has[1])) {
-        *ret_plan = plan;
         n->is_dirty = false;
-        return 0;
+        return plan;
     }
     plan.pods = here->pods;
     plan_tunnel(n, here, mtu, &plan.tunnel);
@@ -413,12 +397,9 @@ int pod_network_plan(struct pod_network *n,
         plan_config(here, mtu, &config);
     }
     pod_network_rules(n, here, &plan.tunnel, &rules);
-    err = plan_routes(n, here, arena, &plan);
-    err = plan_keep(&config, arena, &plan.config) != 0 ? KVS_E_NOMEM : err;
-    err = plan_keep(&rules, arena, &plan.rules) != 0 ? KVS_E_NOMEM : err;
-    if (err == 0) {
-        *ret_plan = plan;
-        n->is_dirty = false;
-    }
-    return err;
+    plan_routes(n, here, arena, &plan);
+    plan_keep(&config, arena, &plan.config);
+    plan_keep(&rules, arena, &plan.rules);
+    n->is_dirty = false;
+    return plan;
 }

@@ -86,20 +86,17 @@ void pod_network_init(struct pod_network *n,
                       const char *here);
 void pod_network_fini(struct pod_network *n);
 
-/* Adds or updates a Node. KVS_E_NOMEM: unchanged. */
-KVS_MUST_USE int pod_network_put(struct pod_network *n, struct kvs_view name, yyjson_val *node);
+/* Adds or updates a Node. */
+void pod_network_put(struct pod_network *n, struct kvs_view name, yyjson_val *node);
 void pod_network_remove(struct pod_network *n, struct kvs_view name);
 
 /* A list begins; nodes that it does not have are removed at its end. */
 void pod_network_list(struct pod_network *n);
 void pod_network_listed(struct pod_network *n);
 
-/* The plan is allocated in `arena`. `mtu`: of the interface to other nodes; 0: unknown.
- * Pods get less if there is a tunnel. KVS_E_NOMEM. */
-KVS_MUST_USE int pod_network_plan(struct pod_network *n,
-                                  unsigned mtu,
-                                  struct arena *arena,
-                                  struct pod_network_plan *ret_plan);
+/* The plan is allocated in `arena`. `mtu`: of the interface to other nodes; 0: unknown. Pods get
+ * less if there is a tunnel. */
+struct pod_network_plan pod_network_plan(struct pod_network *n, unsigned mtu, struct arena *arena);
 
 /* The address of this node by family (0: IPv4), NULL if it has none. */
 const struct kube_ip *pod_network_address(const struct pod_network *n, bool is_six);

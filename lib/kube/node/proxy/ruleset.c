@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/checksum.h"
+#include "base/must.h"
 #include "base/view.h"
 
 enum { PIECE_HEAD = 2, TEXTS_CHUNK_BYTES = 64 * 1024 };
@@ -39,11 +40,7 @@ void proxy_draft_add(struct proxy_draft *d, unsigned kind, bool is_six)
     struct proxy_piece *piece = arena_calloc(d->arena, 1, sizeof *piece);
     char *key = arena_alloc(d->arena, PIECE_HEAD + d->name.len);
 
-    if (piece == NULL || key == NULL || d->name.failed || d->text.failed ||
-        arena_copy(d->arena, buf_view(&d->text), &piece->text) != 0) {
-        d->failed = true;
-        return;
-    }
+    piece->text = arena_dup(d->arena, buf_view(&d->text));
     key[0] = (char)kind;
     key[1] = (char)is_six;
     memcpy(key + PIECE_HEAD, d->name.data, d->name.len);
@@ -88,7 +85,7 @@ static void ruleset_touch(struct proxy_ruleset *r, struct ruleset_piece *piece)
     }
 }
 
-/* Finds or creates the piece with this key. NULL if out of memory. */
+/* Finds or creates the piece with this key. */
 static struct ruleset_piece *ruleset_find(struct proxy_ruleset *r, struct kvs_view key)
 {
     struct ruleset_piece *piece = kube_keymap_get(&r->pieces, key);
@@ -98,43 +95,31 @@ static struct ruleset_piece *ruleset_find(struct proxy_ruleset *r, struct kvs_vi
         return piece;
     }
     piece = kvs_calloc(1, sizeof *piece + key.len);
-    if (piece == NULL) {
-        return NULL;
-    }
     list_init(&piece->node);
     memcpy(piece->key, key.data, key.len);
     piece->key_len = key.len;
-    if (kube_keymap_put(&r->pieces, view_make(piece->key, key.len), piece, &old) != 0) {
-        kvs_free(piece);
-        return NULL;
-    }
+    must(kube_keymap_put(&r->pieces, view_make(piece->key, key.len), piece, &old));
     ruleset_touch(r, piece); /* freed again if nothing holds it */
     return piece;
 }
 
-static int
+static void
 ruleset_take(struct proxy_ruleset *r, const struct proxy_piece *from, struct proxy_held *held)
 {
     uint64_t sum = checksum64(from->text.data, from->text.len, 0);
     struct ruleset_piece *piece = ruleset_find(r, from->key);
 
-    if (piece == NULL) {
-        return KVS_E_NOMEM;
-    }
     if (piece->refs > 0 && piece->wanted != sum) {
         held->refused = true;
-        return 0;
+        return;
     }
     if (piece->refs == 0) {
-        if (arena_copy(&r->texts, from->text, &piece->text) != 0) {
-            return KVS_E_NOMEM;
-        }
+        piece->text = arena_dup(&r->texts, from->text);
         ruleset_touch(r, piece);
         piece->wanted = sum;
     }
     piece->refs++;
     held->pieces[held->n++] = piece;
-    return 0;
 }
 
 void proxy_ruleset_drop(struct proxy_ruleset *r, struct proxy_held *held)
@@ -147,9 +132,9 @@ void proxy_ruleset_drop(struct proxy_ruleset *r, struct proxy_held *held)
     *held = (struct proxy_held){0};
 }
 
-int proxy_ruleset_hold(struct proxy_ruleset *r,
-                       const struct proxy_piece *first,
-                       struct proxy_held *held)
+void proxy_ruleset_hold(struct proxy_ruleset *r,
+                        const struct proxy_piece *first,
+                        struct proxy_held *held)
 {
     size_t n = 0;
 
@@ -158,19 +143,12 @@ int proxy_ruleset_hold(struct proxy_ruleset *r,
         n++;
     }
     if (n == 0) {
-        return 0;
+        return;
     }
     held->pieces = kvs_calloc(n, sizeof(struct ruleset_piece *));
-    if (held->pieces == NULL) {
-        return KVS_E_NOMEM;
-    }
     for (const struct proxy_piece *p = first; p != NULL; p = p->next) {
-        if (ruleset_take(r, p, held) != 0) {
-            proxy_ruleset_drop(r, held);
-            return KVS_E_NOMEM;
-        }
+        ruleset_take(r, p, held);
     }
-    return 0;
 }
 
 /* --- changes ---------------------------------------------------------------------------------- */
@@ -181,10 +159,8 @@ static bool piece_differs(const struct ruleset_piece *piece)
                             : !piece->is_written || piece->written != piece->wanted;
 }
 
-int proxy_ruleset_changes(struct proxy_ruleset *r,
-                          struct arena *arena,
-                          const struct proxy_change **ret_changes,
-                          size_t *ret_n)
+const struct proxy_change *
+proxy_ruleset_changes(struct proxy_ruleset *r, struct arena *arena, size_t *ret_n)
 {
     struct proxy_change *changes;
     size_t n = 0;
@@ -194,9 +170,6 @@ int proxy_ruleset_changes(struct proxy_ruleset *r,
         n += piece_differs(list_entry(it, struct ruleset_piece, node));
     }
     changes = arena_calloc(arena, n, sizeof *changes);
-    if (changes == NULL) {
-        return KVS_E_NOMEM;
-    }
     n = 0;
     LIST_FOREACH(it, &r->touched)
     {
@@ -213,9 +186,8 @@ int proxy_ruleset_changes(struct proxy_ruleset *r,
                 .text = piece->refs == 0 ? view_make("", 0) : piece->text};
         }
     }
-    *ret_changes = changes;
     *ret_n = n;
-    return 0;
+    return changes;
 }
 
 void proxy_ruleset_written(struct proxy_ruleset *r)

@@ -33,7 +33,6 @@ struct proxy_draft {
     struct proxy_piece *last;
     struct buf name;
     struct buf text;
-    bool failed; /* out of memory */
 };
 
 void proxy_draft_init(struct proxy_draft *d, struct arena *arena);
@@ -71,19 +70,17 @@ void proxy_ruleset_init(struct proxy_ruleset *r);
  * dropped first. */
 void proxy_ruleset_fini(struct proxy_ruleset *r);
 
-/* Holds these pieces instead of those before. KVS_E_NOMEM: nothing is held. */
-KVS_MUST_USE int proxy_ruleset_hold(struct proxy_ruleset *r,
-                                    const struct proxy_piece *first,
-                                    struct proxy_held *held);
+/* Holds these pieces instead of those before. */
+void proxy_ruleset_hold(struct proxy_ruleset *r,
+                        const struct proxy_piece *first,
+                        struct proxy_held *held);
 /* Releases the pieces and frees the list. Cannot fail. */
 void proxy_ruleset_drop(struct proxy_ruleset *r, struct proxy_held *held);
 
 /* The changes that the kernel does not have yet, in no particular order. Valid until
- * proxy_ruleset_written. KVS_E_NOMEM. */
-KVS_MUST_USE int proxy_ruleset_changes(struct proxy_ruleset *r,
-                                       struct arena *arena,
-                                       const struct proxy_change **ret_changes,
-                                       size_t *ret_n);
+ * proxy_ruleset_written. */
+const struct proxy_change *
+proxy_ruleset_changes(struct proxy_ruleset *r, struct arena *arena, size_t *ret_n);
 /* Call when the kernel has applied the changes. */
 void proxy_ruleset_written(struct proxy_ruleset *r);
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "base/view.h"
 
 enum { TURNS_CLIENTS_MAX = 65536 };
@@ -55,16 +56,13 @@ bool proxy_turns_has(const struct proxy_turns *t, const struct proxy_target *tar
     return false;
 }
 
-int proxy_turns_set(struct proxy_turns *t,
-                    const struct proxy_target *all,
-                    size_t n,
-                    uint32_t affinity_s)
+void proxy_turns_set(struct proxy_turns *t,
+                     const struct proxy_target *all,
+                     size_t n,
+                     uint32_t affinity_s)
 {
     struct proxy_target *copy = kvs_calloc(n == 0 ? 1 : n, sizeof *copy);
 
-    if (copy == NULL) {
-        return KVS_E_NOMEM;
-    }
     if (n > 0) {
         memcpy(copy, all, n * sizeof *copy);
     }
@@ -81,7 +79,6 @@ int proxy_turns_set(struct proxy_turns *t,
             turns_forget(t, c);
         }
     }
-    return 0;
 }
 
 /* Forgets expired clients, and the least recently seen if there are too many. */
@@ -98,20 +95,14 @@ static void turns_expire(struct proxy_turns *t, uint64_t now_ms)
     }
 }
 
-/* Without memory the client is not remembered. */
 static struct turns_client *turns_meet(struct proxy_turns *t, const struct kube_ip *ip)
 {
     struct turns_client *c = kvs_calloc(1, sizeof *c);
     void *old;
 
-    if (c != NULL) {
-        c->ip = *ip;
-        list_init(&c->node);
-        if (kube_keymap_put(&t->clients, view_make(c->ip.bytes, KUBE_IP_BYTES), c, &old) != 0) {
-            kvs_free(c);
-            return NULL;
-        }
-    }
+    c->ip = *ip;
+    list_init(&c->node);
+    must(kube_keymap_put(&t->clients, view_make(c->ip.bytes, KUBE_IP_BYTES), c, &old));
     return c;
 }
 

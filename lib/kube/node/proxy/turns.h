@@ -19,12 +19,11 @@ struct proxy_turns {
 void proxy_turns_init(struct proxy_turns *t);
 void proxy_turns_fini(struct proxy_turns *t);
 
-/* Copies the targets. Clients of removed targets are forgotten; others keep theirs. KVS_E_NOMEM:
- * unchanged. */
-KVS_MUST_USE int proxy_turns_set(struct proxy_turns *t,
-                                 const struct proxy_target *all,
-                                 size_t n,
-                                 uint32_t affinity_s);
+/* Copies the targets. Clients of removed targets are forgotten; others keep theirs. */
+void proxy_turns_set(struct proxy_turns *t,
+                     const struct proxy_target *all,
+                     size_t n,
+                     uint32_t affinity_s);
 
 bool proxy_turns_has(const struct proxy_turns *t, const struct proxy_target *target);
 

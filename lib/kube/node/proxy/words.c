@@ -63,19 +63,15 @@ bool words_endpoint(struct kvs_view word, struct proxy_target *ret_target)
                          &ret_target->ip);
 }
 
-int words_endpoints(struct kvs_view line, struct proxy_target **ret_all, size_t *ret_n)
+struct proxy_target *words_endpoints(struct kvs_view line, size_t *ret_n)
 {
     struct proxy_target *all = kvs_calloc(line.len / 8 + 1, sizeof *all);
     struct kvs_view word;
     size_t n = 0;
 
-    if (all == NULL) {
-        return KVS_E_NOMEM;
-    }
     while (words_next(&line, &word)) {
         n += words_endpoint(word, &all[n]);
     }
-    *ret_all = all;
     *ret_n = n;
-    return 0;
+    return all;
 }

@@ -13,9 +13,8 @@ bool words_next(struct kvs_view *line, struct kvs_view *ret_word);
 /* "10.1.0.1:80", "[fd00::1]:80" */
 bool words_endpoint(struct kvs_view word, struct proxy_target *ret_target);
 
-/* The endpoints that a line ends with, freed by the caller. KVS_E_NOMEM. */
-KVS_MUST_USE int
-words_endpoints(struct kvs_view line, struct proxy_target **ret_all, size_t *ret_n);
+/* The endpoints that a line ends with, freed by the caller. */
+struct proxy_target *words_endpoints(struct kvs_view line, size_t *ret_n);
 
 /* A number; 0 if it is none. */
 uint32_t words_number(struct kvs_view word);

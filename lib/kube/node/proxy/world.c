@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "base/view.h"
 
 enum { PLAN_CHUNK_BYTES = 32 * 1024 };
@@ -53,7 +54,7 @@ static void service_touch(struct proxy_world *w, struct world_service *s)
     list_push_back(&w->dirty, &s->node);
 }
 
-/* Finds or creates the entry with this key. NULL if out of memory. */
+/* Finds or creates the entry with this key. */
 static struct world_service *service_at(struct proxy_world *w, struct kvs_view key)
 {
     struct world_service *s = kube_keymap_get(&w->objects[PROXY_SERVICES], key);
@@ -63,17 +64,11 @@ static struct world_service *service_at(struct proxy_world *w, struct kvs_view k
         return s;
     }
     s = kvs_calloc(1, sizeof *s + key.len);
-    if (s == NULL) {
-        return NULL;
-    }
     list_init(&s->node);
     list_init(&s->slices);
     memcpy(s->key, key.data, key.len);
     s->key_len = key.len;
-    if (kube_keymap_put(&w->objects[PROXY_SERVICES], view_make(s->key, s->key_len), s, &old) != 0) {
-        kvs_free(s);
-        return NULL;
-    }
+    must(kube_keymap_put(&w->objects[PROXY_SERVICES], view_make(s->key, s->key_len), s, &old));
     return s;
 }
 
@@ -105,23 +100,13 @@ static void service_settle(struct proxy_world *w, struct world_service *s)
     }
 }
 
-static int service_put(struct proxy_world *w, struct kvs_view key, yyjson_val *object)
+static void service_put(struct proxy_world *w, struct kvs_view key, yyjson_val *object)
 {
-    struct proxy_service *service;
-    struct world_service *s;
-    int err = proxy_service_read(object, &service);
+    struct proxy_service *service = proxy_service_read(object);
+    struct world_service *s = service_at(w, key);
 
-    if (err != 0) {
-        return err;
-    }
-    s = service_at(w, key);
-    if (s == NULL) {
-        proxy_service_free(service);
-        return KVS_E_NOMEM;
-    }
     service_replace(w, s, service);
     s->is_listed = true;
-    return 0;
 }
 
 /* --- slices ----------------------------------------------------------------------------------- */
@@ -130,11 +115,9 @@ static struct world_slice *slice_new(struct kvs_view key)
 {
     struct world_slice *s = kvs_calloc(1, sizeof *s + key.len);
 
-    if (s != NULL) {
-        list_init(&s->node);
-        memcpy(s->key, key.data, key.len);
-        s->key_len = key.len;
-    }
+    list_init(&s->node);
+    memcpy(s->key, key.data, key.len);
+    s->key_len = key.len;
     return s;
 }
 
@@ -148,47 +131,39 @@ static void slice_free(struct proxy_world *w, struct world_slice *s)
     kvs_free(s);
 }
 
-static int slice_put(struct proxy_world *w, struct kvs_view key, yyjson_val *object)
+static void slice_put(struct proxy_world *w, struct kvs_view key, yyjson_val *object)
 {
     struct world_slice *s = slice_new(key);
     void *old = NULL;
-    int err = s == NULL ? KVS_E_NOMEM : proxy_slice_read(object, &w->node, &s->slice);
 
-    if (err == 0 && s->slice->service.len > 0) {
+    s->slice = proxy_slice_read(object, &w->node);
+    if (s->slice->service.len > 0) {
         s->owner = service_at(w, s->slice->service);
-        err = s->owner == NULL ? KVS_E_NOMEM : 0;
     }
-    if (err == 0) {
-        err = kube_keymap_put(&w->objects[PROXY_SLICES], view_make(s->key, s->key_len), s, &old);
-    }
-    if (s != NULL && s->owner != NULL) {
-        service_touch(w, s->owner); /* the next script frees it if it is unused */
-    }
-    if (err != 0) {
-        if (s != NULL) {
-            slice_free(w, s);
-        }
-        return err;
-    }
+    must(kube_keymap_put(&w->objects[PROXY_SLICES], view_make(s->key, s->key_len), s, &old));
     if (s->owner != NULL) {
+        service_touch(w, s->owner); /* the next script frees it if it is unused */
         list_push_back(&s->owner->slices, &s->node);
     }
     s->is_listed = true;
     if (old != NULL) {
         slice_free(w, old);
     }
-    return 0;
 }
 
 /* --- objects ---------------------------------------------------------------------------------- */
 
-int proxy_world_put(struct proxy_world *w,
-                    enum proxy_kind kind,
-                    struct kvs_view key,
-                    yyjson_val *object)
+void proxy_world_put(struct proxy_world *w,
+                     enum proxy_kind kind,
+                     struct kvs_view key,
+                     yyjson_val *object)
 {
     w->n_changes[kind]++;
-    return kind == PROXY_SERVICES ? service_put(w, key, object) : slice_put(w, key, object);
+    if (kind == PROXY_SERVICES) {
+        service_put(w, key, object);
+    } else {
+        slice_put(w, key, object);
+    }
 }
 
 void proxy_world_remove(struct proxy_world *w, enum proxy_kind kind, struct kvs_view key)
@@ -282,61 +257,50 @@ void proxy_world_set_zone(struct proxy_world *w, struct kvs_view zone)
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-static int service_plan(struct proxy_world *w, struct world_service *s, struct arena *arena)
+static void service_plan(struct proxy_world *w, struct world_service *s, struct arena *arena)
 {
     const struct proxy_slice **slices;
     struct proxy_plan plan;
     struct proxy_draft draft;
     size_t n = 0;
-    int err;
 
     LIST_FOREACH(it, &s->slices)
     {
         n++;
     }
     slices = arena_calloc(arena, n, sizeof(struct proxy_slice *));
-    if (slices == NULL) {
-        return KVS_E_NOMEM;
-    }
     n = 0;
     LIST_FOREACH(it, &s->slices)
     {
         slices[n++] = list_entry(it, struct world_slice, node)->slice;
     }
-    err = proxy_plan(view_make(s->key, s->key_len), s->service, slices, n, &w->node, arena, &plan);
-    if (err != 0) {
-        return err;
-    }
+    proxy_plan(view_make(s->key, s->key_len), s->service, slices, n, &w->node, arena, &plan);
     s->n_here = plan.n_here;
     proxy_draft_init(&draft, arena);
-    for (size_t i = 0; i < plan.n_ports && err == 0; i++) {
+    for (size_t i = 0; i < plan.n_ports; i++) {
         w->mode->describe(&plan.ports[i], w->settings, &draft);
-        err = proxy_flows_add(&w->flows, &plan.ports[i]);
+        proxy_flows_add(&w->flows, &plan.ports[i]);
     }
-    err = draft.failed || err != 0 ? KVS_E_NOMEM
-                                   : proxy_ruleset_hold(&w->rules, draft.first, &s->held);
+    proxy_ruleset_hold(&w->rules, draft.first, &s->held);
     proxy_draft_fini(&draft);
-    return err;
 }
 
-static int world_plan(struct proxy_world *w)
+static void world_plan(struct proxy_world *w)
 {
     ARENA(arena);
     struct list *node;
-    int err = 0;
 
     arena_set_chunk(&arena, PLAN_CHUNK_BYTES);
-    while (err == 0 && (node = list_pop_front(&w->dirty)) != NULL) {
+    while ((node = list_pop_front(&w->dirty)) != NULL) {
         struct world_service *s = list_entry(node, struct world_service, node);
 
-        err = service_plan(w, s, &arena);
+        service_plan(w, s, &arena);
         arena_reset(&arena);
         if (s->held.refused) {
             list_push_back(&w->refused, &s->node);
         }
         service_settle(w, s);
     }
-    return err;
 }
 
 /* Moves the former flows into this script's flows. */
@@ -349,32 +313,27 @@ static void world_turn_flows(struct proxy_world *w)
     w->former = looked_at;
 }
 
-int proxy_world_script(struct proxy_world *w,
-                       const struct proxy_found *found,
-                       struct buf scripts[2])
+void proxy_world_script(struct proxy_world *w,
+                        const struct proxy_found *found,
+                        struct buf scripts[2])
 {
     const struct proxy_change *changes = NULL;
     ARENA(arena);
     size_t n = 0;
-    int err;
 
     world_turn_flows(w);
-    err = world_plan(w);
+    world_plan(w);
     proxy_flows_sort(&w->flows);
     memset(w->n_changes, 0, sizeof w->n_changes);
-    if (err == 0) {
-        err = proxy_ruleset_changes(&w->rules, &arena, &changes, &n);
-    }
-    for (int six = 0; six < 2 && err == 0; six++) {
+    changes = proxy_ruleset_changes(&w->rules, &arena, &n);
+    for (int six = 0; six < 2; six++) {
         w->mode->script(changes, n, six != 0, w->settings, found == NULL ? NULL : &found[six],
                         &scripts[six]);
-        err = scripts[six].failed ? KVS_E_NOMEM : 0;
     }
     w->frees = false;
     for (size_t i = 0; i < n; i++) {
         w->frees = w->frees || changes[i].type != PROXY_ADDED;
     }
-    return err;
 }
 
 void proxy_world_written(struct proxy_world *w)

@@ -36,11 +36,11 @@ void proxy_world_init(struct proxy_world *w,
                       const char *node_name);
 void proxy_world_fini(struct proxy_world *w);
 
-/* Adds or updates an object. KVS_E_NOMEM: unchanged. */
-KVS_MUST_USE int proxy_world_put(struct proxy_world *w,
-                                 enum proxy_kind kind,
-                                 struct kvs_view key,
-                                 yyjson_val *object);
+/* Adds or updates an object. */
+void proxy_world_put(struct proxy_world *w,
+                     enum proxy_kind kind,
+                     struct kvs_view key,
+                     yyjson_val *object);
 void proxy_world_remove(struct proxy_world *w, enum proxy_kind kind, struct kvs_view key);
 
 /* Begins a relist. Missing objects are removed only at its end, so connections continue. */
@@ -52,9 +52,10 @@ void proxy_world_set_zone(struct proxy_world *w, struct kvs_view zone);
 
 /* Appends the changes to the script of each family (0: IPv4), which stays empty if there are none.
  * `found` (NULL, or one for each family) as in mode.h. Until proxy_world_written the world may
- * change, but no other script may be made. After KVS_E_NOMEM, call proxy_world_forget. */
-KVS_MUST_USE int
-proxy_world_script(struct proxy_world *w, const struct proxy_found *found, struct buf scripts[2]);
+ * change, but no other script may be made. */
+void proxy_world_script(struct proxy_world *w,
+                        const struct proxy_found *found,
+                        struct buf scripts[2]);
 void proxy_world_written(struct proxy_world *w);
 /* The kernel's state is unknown: the next script rewrites everything. */
 void proxy_world_forget(struct proxy_world *w);

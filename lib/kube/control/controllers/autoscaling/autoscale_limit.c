@@ -17,7 +17,7 @@ void autoscale_memory_fini(struct autoscale_memory *m)
     *m = (struct autoscale_memory){0};
 }
 
-static int marks_add(struct autoscale_marks *m, int64_t pods, int64_t at_ms)
+static void marks_add(struct autoscale_marks *m, int64_t pods, int64_t at_ms)
 {
     size_t old = 0;
 
@@ -32,25 +32,26 @@ static int marks_add(struct autoscale_marks *m, int64_t pods, int64_t at_ms)
         size_t capacity = m->capacity == 0 ? 16 : 2 * m->capacity;
         struct autoscale_mark *more = kvs_realloc(m->items, capacity * sizeof *more);
 
-        if (more == NULL) {
-            return KVS_E_NOMEM;
-        }
         m->items = more;
         m->capacity = capacity;
     }
     m->items[m->n++] = (struct autoscale_mark){at_ms, pods};
-    return 0;
 }
 
-int autoscale_begin(struct autoscale_memory *m, int64_t current, int64_t now_ms)
+void autoscale_begin(struct autoscale_memory *m, int64_t current, int64_t now_ms)
 {
-    return m->wanted.n > 0 ? 0 : marks_add(&m->wanted, current, now_ms);
+    if (m->wanted.n == 0) {
+        marks_add(&m->wanted, current, now_ms);
+    }
 }
 
-int autoscale_remember(struct autoscale_memory *m, int64_t from, int64_t to, int64_t at_ms)
+void autoscale_remember(struct autoscale_memory *m, int64_t from, int64_t to, int64_t at_ms)
 {
-    return to > from ? marks_add(&m->added, to - from, at_ms)
-                     : marks_add(&m->removed, from - to, at_ms);
+    if (to > from) {
+        marks_add(&m->added, to - from, at_ms);
+    } else {
+        marks_add(&m->removed, from - to, at_ms);
+    }
 }
 
 static int64_t marks_since(const struct autoscale_marks *m, int64_t since_ms)
@@ -176,12 +177,12 @@ static void limit_shrinking(const struct autoscale_memory *m,
     }
 }
 
-int autoscale_limit(struct autoscale_memory *m,
-                    const struct autoscale_limits *limits,
-                    int64_t current,
-                    int64_t wanted,
-                    int64_t now_ms,
-                    struct autoscale_verdict *ret_verdict)
+void autoscale_limit(struct autoscale_memory *m,
+                     const struct autoscale_limits *limits,
+                     int64_t current,
+                     int64_t wanted,
+                     int64_t now_ms,
+                     struct autoscale_verdict *ret_verdict)
 {
     struct autoscale_verdict v = {.replicas = stabilize(m, limits, current, wanted, now_ms),
                                   .able_reason = "ReadyForNewScale",
@@ -206,5 +207,5 @@ int autoscale_limit(struct autoscale_memory *m,
         limit_growth(m, limits, current, now_ms, &v);
     }
     *ret_verdict = v;
-    return marks_add(&m->wanted, wanted, now_ms);
+    marks_add(&m->wanted, wanted, now_ms);
 }

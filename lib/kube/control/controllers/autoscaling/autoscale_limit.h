@@ -31,12 +31,11 @@ struct autoscale_memory {
 
 void autoscale_memory_fini(struct autoscale_memory *m);
 
-/* On the first sync, records the current count as a recommendation. KVS_E_NOMEM. */
-KVS_MUST_USE int autoscale_begin(struct autoscale_memory *m, int64_t current, int64_t now_ms);
+/* On the first sync, records the current count as a recommendation. */
+void autoscale_begin(struct autoscale_memory *m, int64_t current, int64_t now_ms);
 
-/* Records a scaling event. KVS_E_NOMEM. */
-KVS_MUST_USE int
-autoscale_remember(struct autoscale_memory *m, int64_t from, int64_t to, int64_t at_ms);
+/* Records a scaling event. */
+void autoscale_remember(struct autoscale_memory *m, int64_t from, int64_t to, int64_t at_ms);
 
 enum autoscale_select {
     AUTOSCALE_MOST, /* the policy that allows the greatest change */
@@ -75,12 +74,12 @@ struct autoscale_verdict {
     const char *limit_message;
 };
 
-/* Applies the limits to `wanted`, the metrics' recommendation, and records it. KVS_E_NOMEM. */
-KVS_MUST_USE int autoscale_limit(struct autoscale_memory *m,
-                                 const struct autoscale_limits *limits,
-                                 int64_t current,
-                                 int64_t wanted,
-                                 int64_t now_ms,
-                                 struct autoscale_verdict *ret_verdict);
+/* Applies the limits to `wanted`, the metrics' recommendation, and records it. */
+void autoscale_limit(struct autoscale_memory *m,
+                     const struct autoscale_limits *limits,
+                     int64_t current,
+                     int64_t wanted,
+                     int64_t now_ms,
+                     struct autoscale_verdict *ret_verdict);
 
 #endif

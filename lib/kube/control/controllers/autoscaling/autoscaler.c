@@ -6,6 +6,7 @@
  * A sync that is not due yet is rescheduled. Recent recommendations and scaling events are kept in
  * memory, as in Kubernetes: a new leader waits a whole window before it scales down. Follows
  * Kubernetes 1.32. */
+#include "base/must.h"
 #include "kube/control/controllers/controllers.h"
 
 #include <string.h>
@@ -84,7 +85,6 @@ static void state_forget(struct autoscaler_state *all, struct kvs_view key)
     }
 }
 
-/* NULL: out of memory. */
 static struct autoscaler_known *state_of(struct autoscaler_state *all, struct kvs_view key)
 {
     struct autoscaler_known *k = kube_keymap_get(&all->known, key);
@@ -94,16 +94,10 @@ static struct autoscaler_known *state_of(struct autoscaler_state *all, struct kv
         return k;
     }
     k = kvs_calloc(1, sizeof *k + key.len);
-    if (k == NULL) {
-        return NULL;
-    }
     memcpy(k + 1, key.data, key.len);
     k->key = view_make(k + 1, key.len);
     k->selector.nothing = true;
-    if (kube_keymap_put(&all->known, k->key, k, &old) != 0) {
-        kvs_free(k);
-        return NULL;
-    }
+    must(kube_keymap_put(&all->known, k->key, k, &old));
     return k;
 }
 
@@ -198,7 +192,6 @@ static bool has_rivals(struct autoscaler *a)
         control_event(a->s, a->object, "Warning", "FailedComputeMetricsReplicas", "%.*s",
                       PRINT_VIEW(message));
     }
-    a->s->edit.failed = a->s->edit.failed || selector.failed || names.failed;
     return n > 1;
 }
 
@@ -280,10 +273,6 @@ static struct autoscale_rules read_rules(struct autoscaler *a, const char *name,
     size_t i;
     size_t n = 0;
 
-    if (policies == NULL) {
-        a->s->edit.failed = true;
-        return (struct autoscale_rules){0};
-    }
     yyjson_mut_arr_foreach(list, i, n, policy)
     {
         policies[i] = (struct autoscale_policy){
@@ -312,11 +301,11 @@ static void limit(struct autoscaler *a)
         .down = read_rules(a, "scaleDown", downscale_ms)};
     struct autoscale_verdict verdict;
 
-    if (a->s->edit.failed || autoscale_limit(&a->known->memory, &limits, a->target.scale.replicas,
-                                             a->wanted, a->now_ms, &verdict) != 0) {
-        a->s->edit.failed = true;
+    if (a->s->edit.failed) {
         return;
     }
+    autoscale_limit(&a->known->memory, &limits, a->target.scale.replicas, a->wanted, a->now_ms,
+                    &verdict);
     a->wanted = verdict.replicas;
     say(a, ABLE, true, verdict.able_reason, view_str(verdict.able_message));
     say(a, LIMITED, verdict.is_limited, verdict.limit_reason, view_str(verdict.limit_message));
@@ -332,9 +321,6 @@ static void rescale(struct autoscaler *a)
     struct kvs_view failed =
         sync_print(a->s, "New size: %lld; reason: %s; error: %%M", (long long)a->wanted, a->reason);
 
-    if (e == NULL || size.len == 0 || failed.len == 0) {
-        return; /* out of memory */
-    }
     control_event_done(a->s, e, a->object, "SuccessfulRescale", size.data);
     control_event_failed(a->s, e, a->object, "FailedRescale", failed.data);
     say(a, ABLE, true, "SucceededRescale",
@@ -351,9 +337,8 @@ static void settle_change(struct autoscaler *a)
 {
     struct autoscaler_known *k = a->known;
 
-    if (k->from != k->to && a->target.scale.replicas == k->to &&
-        autoscale_remember(&k->memory, k->from, k->to, k->looked_ms) != 0) {
-        a->s->edit.failed = true;
+    if (k->from != k->to && a->target.scale.replicas == k->to) {
+        autoscale_remember(&k->memory, k->from, k->to, k->looked_ms);
     }
     k->from = k->to = 0;
 }
@@ -405,7 +390,6 @@ static bool read_selector(struct autoscaler *a)
                       PRINT_VIEW(message));
         *selector = (struct kube_label_selector){.nothing = true};
     }
-    a->s->edit.failed = a->s->edit.failed || err == KVS_E_NOMEM;
     a->target.selector = *selector;
     return err == 0;
 }
@@ -474,9 +458,7 @@ static bool look(struct autoscaler *a)
     }
     say(a, ABLE, true, "SucceededGetScale",
         VIEW_LITERAL("the HPA controller was able to get the target's current scale"));
-    if (autoscale_begin(&a->known->memory, a->target.scale.replicas, a->now_ms) != 0) {
-        a->s->edit.failed = true;
-    }
+    autoscale_begin(&a->known->memory, a->target.scale.replicas, a->now_ms);
     settle_change(a);
     return decide(a);
 }
@@ -498,10 +480,6 @@ static void autoscaler_sync(struct control_sync *s, struct kvs_view key)
         return;
     }
     a.known = state_of(all, key);
-    if (a.known == NULL) {
-        s->edit.failed = true;
-        return;
-    }
     generation = kube_json_get_int(kube_json_get(a.object, "metadata"), "generation", 0);
     if (s->answer == NULL && s->refusal.len == 0 && s->stuck_ms == 0 && a.known->looked_ms > 0 &&
         a.known->generation == generation && a.now_ms < a.known->looked_ms + period_ms) {

@@ -145,7 +145,6 @@ append_selector(struct buf *path, const char *name, const struct kube_label_sele
         buf_printf(path, "%c%s=", memchr(path->data, '?', path->len) == NULL ? '?' : '&', name);
         append_escaped(path, buf_view(&text));
     }
-    path->failed = path->failed || text.failed;
 }
 
 /* The metric's own selector, which chooses among values with the same name. */
@@ -157,7 +156,7 @@ static void append_metric_selector(struct buf *path, const char *name, yyjson_mu
         return;
     }
     if (kube_label_selector_read(kube_json_get(m, "selector"), &selector, NULL) != 0) {
-        path->failed = true; /* already validated, so out of memory */
+        path->failed = true; /* the API server should have refused it */
         return;
     }
     append_selector(path, name, &selector);

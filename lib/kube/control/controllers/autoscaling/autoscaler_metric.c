@@ -144,10 +144,6 @@ static struct kvs_view count_resource(struct control_sync *s,
         return sync_print(s, "unable to get metrics for resource %.*s: %.*s",
                           PRINT_VIEW(m->resource), PRINT_VIEW(pods->refusal));
     }
-    if (all == NULL || pods->used == NULL) {
-        s->edit.failed = true;
-        return VIEW_LITERAL("out of memory");
-    }
     for (size_t i = 0; i < pods->n; i++) {
         yyjson_mut_val *spec = kube_json_get(pods->objects[i], "spec");
 
@@ -315,10 +311,6 @@ static struct kvs_view count_told(struct control_sync *s,
     if (figures->refusal.len > 0) {
         return sync_print(s, "unable to get metric %.*s: %.*s", PRINT_VIEW(name),
                           PRINT_VIEW(figures->refusal));
-    }
-    if (all == NULL || told == NULL) {
-        s->edit.failed = true;
-        return VIEW_LITERAL("out of memory");
     }
     for (size_t i = 0; i < pods->n; i++) {
         all[i] = read_pod(pods->items[i], pods->objects[i]);

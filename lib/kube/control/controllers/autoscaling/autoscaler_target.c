@@ -28,10 +28,6 @@ yyjson_mut_val **autoscaler_by_pod(struct control_sync *s,
 {
     yyjson_mut_val **all = arena_calloc(s->arena, pods->n + 1, sizeof(yyjson_mut_val *));
 
-    if (all == NULL) {
-        s->edit.failed = true;
-        return NULL;
-    }
     JSON_EACH(one, figures) {
         all[find_pod(pods, kube_json_get_str(kube_json_get(one, member), "name"))] = one;
     }
@@ -68,10 +64,6 @@ void autoscaler_read_pods(struct control_sync *s,
 
     pods.n = control_find(s, "pods", &filter, &pods.items);
     pods.objects = arena_calloc(s->arena, pods.n + 1, sizeof(yyjson_mut_val *));
-    if (pods.objects == NULL) {
-        s->edit.failed = true;
-        pods.n = 0;
-    }
     for (size_t i = 0; i < pods.n; i++) {
         pods.objects[i] = control_read(s, pods.items[i]);
     }

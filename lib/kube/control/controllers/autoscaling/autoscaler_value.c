@@ -31,7 +31,6 @@ static struct kvs_view print_selector(struct control_sync *s, yyjson_mut_val *se
 {
     yyjson_mut_val *key;
     yyjson_mut_val *value;
-    struct kvs_view kept;
     BUF(text);
     size_t i;
     size_t n;
@@ -48,9 +47,7 @@ static struct kvs_view print_selector(struct control_sync *s, yyjson_mut_val *se
     buf_append_str(&text, "},MatchExpressions:[]LabelSelectorRequirement{");
     append_expressions(&text, kube_json_get(selector, "matchExpressions"));
     buf_append_str(&text, "},}");
-    kept = sync_print(s, "%.*s", PRINT_VIEW(buf_view(&text)));
-    s->edit.failed = s->edit.failed || text.failed;
-    return kept;
+    return sync_print(s, "%.*s", PRINT_VIEW(buf_view(&text)));
 }
 
 /* --- counting --------------------------------------------------------------------------------- */

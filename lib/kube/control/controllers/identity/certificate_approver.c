@@ -26,22 +26,17 @@ static bool is_decided(yyjson_mut_val *status)
 /* --- the requester ---------------------------------------------------------------------------- */
 
 /* Omits the user's extra fields: webhooks use them, RBAC does not. */
-static bool read_user(struct control_sync *s, yyjson_mut_val *spec, struct kube_user *ret_user)
+static struct kube_user read_user(struct control_sync *s, yyjson_mut_val *spec)
 {
     yyjson_mut_val *list = kube_json_get(spec, "groups");
     struct kvs_view *groups = arena_calloc(s->arena, yyjson_mut_arr_size(list) + 1, sizeof *groups);
     size_t n = 0;
 
-    if (groups == NULL) {
-        s->edit.failed = true;
-        return false;
-    }
     JSON_EACH(group, list) {
         groups[n++] = kube_json_str(group);
     }
-    *ret_user = (struct kube_user){
+    return (struct kube_user){
         .name = kube_json_get_str(spec, "username"), .groups = groups, .n_groups = n};
-    return true;
 }
 
 static struct kube_rbac *approver_rbac(struct control_sync *s)
@@ -92,11 +87,8 @@ static void approve(struct control_sync *s, yyjson_mut_val *object, const char *
 /* `node`: the user name in the requested certificate. */
 static void decide(struct control_sync *s, yyjson_mut_val *object, struct kvs_view node)
 {
-    struct kube_user user;
+    struct kube_user user = read_user(s, kube_json_get(object, "spec"));
 
-    if (!read_user(s, kube_json_get(object, "spec"), &user)) {
-        return;
-    }
     if (view_equal(user.name, node) && may_create(s, &user, "selfnodeclient")) {
         approve(s, object,
                 "Auto approving self kubelet client certificate after SubjectAccessReview.");
@@ -131,11 +123,11 @@ static void decide_serving(struct control_sync *s, yyjson_mut_val *object, struc
 {
     struct kvs_view name = view_str(names.data);
     struct kvs_view node_name;
-    struct kube_user user;
     yyjson_mut_val *node;
+    struct kube_user user = read_user(s, kube_json_get(object, "spec"));
 
-    if (!read_user(s, kube_json_get(object, "spec"), &user) || !view_equal(user.name, name) ||
-        !kube_user_in(&user, "system:nodes") || !view_cut_prefix(name, NODE_USER, &node_name)) {
+    if (!view_equal(user.name, name) || !kube_user_in(&user, "system:nodes") ||
+        !view_cut_prefix(name, NODE_USER, &node_name)) {
         return;
     }
     node = control_get(s, "nodes", view_make("", 0), node_name);
@@ -202,11 +194,8 @@ static void approver_sync(struct control_sync *s, struct kvs_view name)
         decide(s, object, buf_view(&node));
     } else if (config->serving_request != NULL && config->serving_request(&request, &node) == 0) {
         buf_append_u8(&node, 0);
-        if (!node.failed) {
-            decide_serving(s, object, buf_view(&node));
-        }
+        decide_serving(s, object, buf_view(&node));
     }
-    s->edit.failed = s->edit.failed || node.failed;
 }
 
 static void approver_fini(void *state)

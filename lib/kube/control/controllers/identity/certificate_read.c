@@ -10,8 +10,7 @@ read_usages(struct control_sync *s, yyjson_mut_val *spec, struct controllers_sig
     struct kvs_view *usages = arena_calloc(s->arena, yyjson_mut_arr_size(list) + 1, sizeof *usages);
     yyjson_mut_val *usage;
 
-    s->edit.failed = s->edit.failed || usages == NULL;
-    while (usages != NULL && (usage = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    while ((usage = yyjson_mut_arr_iter_next(&it)) != NULL) {
         usages[to->n_usages++] = kube_json_str(usage);
     }
     to->usages = usages;
@@ -27,8 +26,7 @@ bool certificate_read(struct control_sync *s,
     size_t len = 0;
     size_t bad_at;
 
-    s->edit.failed = s->edit.failed || bytes == NULL;
-    if (bytes == NULL || !base64_decode(bytes, text, &len, &bad_at)) {
+    if (!base64_decode(bytes, text, &len, &bad_at)) {
         return false;
     }
     request.pem = view_make(bytes, len);

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/error.h"
+#include "base/must.h"
 #include "base/view.h"
 
 enum { BYTE_BITS = 8, FOUR_AT_BITS = 96 };
@@ -83,10 +84,6 @@ int address_pool_init(struct address_pool *p, const char *ranges, struct kvs_err
     while (view_next_item(&ranges, &item)) {
         struct address_span *more = kvs_realloc(p->spans, (p->n_spans + 1) * sizeof *more);
 
-        if (more == NULL) {
-            address_pool_fini(p);
-            return KVS_E_NOMEM;
-        }
         p->spans = more;
         if (!read_span(item, &p->spans[p->n_spans])) {
             error_set(error, KVS_E_INVALID,
@@ -209,24 +206,18 @@ bool address_pool_release(struct address_pool *p, struct kvs_view service)
     return true;
 }
 
-int address_pool_assign(struct address_pool *p,
-                        struct kvs_view service,
-                        const struct kube_ip *ips,
-                        size_t n)
+void address_pool_assign(struct address_pool *p,
+                         struct kvs_view service,
+                         const struct kube_ip *ips,
+                         size_t n)
 {
     struct address_holder *h = kvs_calloc(1, sizeof *h + service.len);
     void *old;
 
     (void)address_pool_release(p, service);
-    if (h == NULL) {
-        return KVS_E_NOMEM;
-    }
     memcpy(h + 1, service.data, service.len);
     h->service = view_make(h + 1, service.len);
-    if (kube_keymap_put(&p->by_service, h->service, h, &old) != 0) {
-        kvs_free(h);
-        return KVS_E_NOMEM;
-    }
+    must(kube_keymap_put(&p->by_service, h->service, h, &old));
     for (size_t i = 0; i < n && h->n < ADDRESSES_MAX; i++) {
         struct kube_ip *ip = &h->ips[h->n];
 
@@ -234,11 +225,7 @@ int address_pool_assign(struct address_pool *p,
         if (address_pool_holder(p, ip).len > 0) {
             continue;
         }
-        if (kube_keymap_put(&p->by_ip, bytes_of(ip), h, &old) != 0) {
-            (void)address_pool_release(p, service);
-            return KVS_E_NOMEM;
-        }
+        must(kube_keymap_put(&p->by_ip, bytes_of(ip), h, &old));
         h->n++;
     }
-    return 0;
 }

@@ -23,7 +23,7 @@ struct address_pool {
 };
 
 /* `ranges`: "192.0.2.10-192.0.2.20,198.51.100.0/28,192.0.2.99". KVS_E_INVALID, with a message in
- * `error`; KVS_E_NOMEM. */
+ * `error`. */
 KVS_MUST_USE int
 address_pool_init(struct address_pool *p, const char *ranges, struct kvs_error *error);
 void address_pool_fini(struct address_pool *p);
@@ -44,12 +44,11 @@ size_t address_pool_held(const struct address_pool *p,
  * which many networks do not use for hosts: they are assigned only on request. */
 bool address_pool_find(struct address_pool *p, bool is_four, struct kube_ip *ret_ip);
 
-/* Replaces the service's addresses, skipping any that another service holds. After KVS_E_NOMEM the
- * service has none. */
-KVS_MUST_USE int address_pool_assign(struct address_pool *p,
-                                     struct kvs_view service,
-                                     const struct kube_ip *ips,
-                                     size_t n);
+/* Replaces the service's addresses, skipping any that another service holds. */
+void address_pool_assign(struct address_pool *p,
+                         struct kvs_view service,
+                         const struct kube_ip *ips,
+                         size_t n);
 /* True if it had any. */
 bool address_pool_release(struct address_pool *p, struct kvs_view service);
 

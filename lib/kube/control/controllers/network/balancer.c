@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "kube/control/controllers/network/address_pool.h"
 #include "kube/control/controllers/network/balancer_nodes.h"
 #include "kube/control/controllers/condition.h"
@@ -86,15 +87,10 @@ static bool node_note(struct control_sync *s, struct balancer *b, struct kvs_vie
         return true;
     }
     node = kvs_calloc(1, sizeof *node + name.len);
-    if (node != NULL) {
-        memcpy(node + 1, name.data, name.len);
-        node->name = view_make(node + 1, name.len);
-        (void)balancer_node_read(node, object);
-    }
-    if (node == NULL || kube_keymap_put(&b->nodes, node->name, node, &old) != 0) {
-        kvs_free(node);
-        s->edit.failed = true;
-    }
+    memcpy(node + 1, name.data, name.len);
+    node->name = view_make(node + 1, name.len);
+    (void)balancer_node_read(node, object);
+    must(kube_keymap_put(&b->nodes, node->name, node, &old));
     return true;
 }
 
@@ -212,8 +208,9 @@ static void balancer_begin(struct control_sync *s, struct balancer *b)
         bool was_ours = n_ips > 0 && (annotation(object, ANNOUNCED_BY).len > 0 ||
                                       address_pool_has(&b->pool, ips));
 
-        s->edit.failed =
-            s->edit.failed || (was_ours && address_pool_assign(&b->pool, key, ips, n_ips) != 0);
+        if (was_ours) {
+            address_pool_assign(&b->pool, key, ips, n_ips);
+        }
     }
     n = control_find(s, "nodes", &all, &items);
     for (size_t i = 0; i < n && !s->edit.failed; i++) {
@@ -422,9 +419,8 @@ static void serve(struct served *v)
     choose_addresses(v);
     if (v->n == 0) {
         release(v->s, v->b, v->key);
-    } else if (address_pool_assign(&v->b->pool, v->key, v->ips, v->n) != 0) {
-        v->s->edit.failed = true;
     } else {
+        address_pool_assign(&v->b->pool, v->key, v->ips, v->n);
         node = choose_node(v, present);
     }
     is_new = has_changed(v);
@@ -434,7 +430,7 @@ static void serve(struct served *v)
 
         put_ingress(v, patch);
         e = write_patch(v, patch);
-        if (e != NULL && v->n > 0) {
+        if (v->n > 0) {
             control_event_done(v->s, e, v->object, is_new ? "AddressAssigned" : "AnnouncerChanged",
                                describe(v, node).data);
         }

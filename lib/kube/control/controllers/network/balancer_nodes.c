@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/must.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/config.h"
 #include "kube/control/controllers/sync.h"
@@ -76,7 +77,6 @@ static struct kvs_view describe(struct control_sync *s, yyjson_mut_val *ingress)
         buf_printf(&all, "%s%.*s", between, PRINT_VIEW(kube_json_get_str(one, "ip")));
         between = ", ";
     }
-    s->edit.failed = s->edit.failed || all.failed;
     return sync_print(s, "%.*s", (int)all.len, all.len > 0 ? (const char *)all.data : "");
 }
 
@@ -149,9 +149,8 @@ static void ports_claim(struct round *r, struct applicant *a, yyjson_mut_val *po
     JSON_EACH(port, ports) {
         struct kvs_view name = port_name(r->s, port);
 
-        if (kube_keymap_get(&r->holders, name) == NULL &&
-            kube_keymap_put(&r->holders, name, a, &old) != 0) {
-            r->s->edit.failed = true;
+        if (kube_keymap_get(&r->holders, name) == NULL) {
+            must(kube_keymap_put(&r->holders, name, a, &old));
         }
     }
 }
@@ -268,9 +267,8 @@ static void nodes_with_endpoints(struct round *r, const struct applicant *a, str
                 kube_keymap_get(r->nodes, kube_json_get_str(one, "nodeName"));
 
             if (node != NULL &&
-                !yyjson_mut_is_false(kube_json_get(kube_json_get(one, "conditions"), "ready")) &&
-                kube_keymap_put(to, node->name, node, &old) != 0) {
-                r->s->edit.failed = true;
+                !yyjson_mut_is_false(kube_json_get(kube_json_get(one, "conditions"), "ready"))) {
+                must(kube_keymap_put(to, node->name, node, &old));
             }
         }
     }
@@ -374,10 +372,6 @@ void balancer_nodes_sync(struct control_sync *s, const struct kube_keymap *nodes
     struct applicant *all = arena_calloc(s->arena, n_items, sizeof *all);
     size_t n = 0;
 
-    if (all == NULL) {
-        s->edit.failed = true;
-        return;
-    }
     for (size_t i = 0; i < n_items; i++) {
         yyjson_mut_val *object = control_read(s, items[i]);
 

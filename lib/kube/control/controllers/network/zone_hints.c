@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "base/rcbuf.h"
 #include "base/view.h"
 #include "kube/control/controllers/sync.h"
@@ -103,10 +104,6 @@ static void zones_read(struct control_sync *s, struct zone_hints *h)
         if (zone == NULL) {
             struct zone_share *zones = kvs_realloc(h->zones, (h->n_zones + 1) * sizeof *zones);
 
-            if (zones == NULL) {
-                s->edit.failed = true;
-                break;
-            }
             h->zones = zones;
             zone = &zones[h->n_zones++];
             *zone = (struct zone_share){.cpu = 0};
@@ -257,10 +254,6 @@ struct kvs_view *zone_hints_assign(struct control_sync *s,
             zones_read(s, h);
         }
         hints = arena_calloc(s->arena, n + 1, sizeof *hints);
-        if (hints == NULL) {
-            s->edit.failed = true;
-            return NULL;
-        }
         why = hints_fill(s, h, service, endpoints, n, hints);
     } else if (!had_hints) {
         return NULL;
@@ -274,7 +267,7 @@ struct kvs_view *zone_hints_assign(struct control_sync *s,
         control_event(s, service->object, "Normal", "TopologyAwareHintsEnabled",
                       "Topology Aware Hints has been enabled, addressType: %s", address_type);
     }
-    s->edit.failed = map_put(&h->hinted, id, h) != 0 || s->edit.failed;
+    must(map_put(&h->hinted, id, h));
     return hints;
 }
 

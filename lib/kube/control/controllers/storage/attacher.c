@@ -49,10 +49,6 @@ static void want_volume(struct control_sync *s, struct wanting *w, yyjson_mut_va
     }
     if (one == NULL && source != NULL && attaches(s, driver)) {
         one = arena_calloc(s->arena, 1, sizeof *one);
-        if (one == NULL) {
-            s->edit.failed = true;
-            return;
-        }
         one->next = w->list;
         one->volume = volume;
         one->name = name;
@@ -81,10 +77,6 @@ want_disk(struct control_sync *s, struct wanting *w, yyjson_mut_val *spec, yyjso
     }
     if (one == NULL) {
         one = arena_alloc(s->arena, sizeof *one);
-        if (one == NULL || unique.data == NULL) {
-            s->edit.failed = true;
-            return;
-        }
         *one = (struct attach_wanted){.next = w->list, .is_disk = true, .unique = unique};
         w->list = one;
     }

@@ -4,6 +4,7 @@
  *   not in use on the node --------------------------------> the attachment is deleted
  *   in use, node not ready or deleted: after 6 minutes ---^
  *   node tainted as out of service: immediately ----------^ */
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/control/controllers/storage/attacher_int.h"
 #include "kube/control/controllers/sync.h"
@@ -16,19 +17,14 @@ struct kvs_view attacher_unique(struct control_sync *s, struct kvs_view volume)
 {
     yyjson_mut_val *object = control_get(s, "persistentvolumes", view_make("", 0), volume);
     yyjson_mut_val *source = kube_json_get(kube_json_get(object, "spec"), "csi");
-    struct kvs_view name = {NULL, 0};
-    struct buf text;
+    BUF(text);
 
-    if (source != NULL) {
-        buf_init(&text);
-        csi_write_unique(kube_json_get_str(source, "driver"),
-                         kube_json_get_str(source, "volumeHandle"), &text);
-        if (text.failed || arena_copy(s->arena, buf_view(&text), &name) != 0) {
-            s->edit.failed = true;
-        }
-        buf_fini(&text);
+    if (source == NULL) {
+        return view_make(NULL, 0);
     }
-    return name;
+    csi_write_unique(kube_json_get_str(source, "driver"), kube_json_get_str(source, "volumeHandle"),
+                     &text);
+    return arena_dup(s->arena, buf_view(&text));
 }
 
 static bool is_in_use(struct control_sync *s, yyjson_mut_val *node, struct attachment *a)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "base/rcbuf.h"
 #include "base/view.h"
 #include "kube/control/controllers/storage/attacher_int.h"
@@ -55,17 +56,11 @@ static struct hold *hold_of(struct control_sync *s, struct kvs_view node, struct
         return h;
     }
     h = kvs_calloc(1, sizeof *h + key.len);
-    if (h != NULL) {
-        memcpy(h->text, key.data, key.len);
-        h->key = view_make(h->text, key.len);
-        h->node = view_make(h->text, node.len);
-        h->disk = view_skip(h->key, node.len + 1);
-    }
-    if (h == NULL || kube_keymap_put(&state->holds, h->key, h, &old) != 0) {
-        kvs_free(h);
-        s->edit.failed = true;
-        return NULL;
-    }
+    memcpy(h->text, key.data, key.len);
+    h->key = view_make(h->text, key.len);
+    h->node = view_make(h->text, node.len);
+    h->disk = view_skip(h->key, node.len + 1);
+    must(kube_keymap_put(&state->holds, h->key, h, &old));
     return h;
 }
 

@@ -33,11 +33,10 @@ struct attacher {
 /* --- attacher_memory.c --- */
 
 void attacher_fini(void *state);
-/* NULL: no memory. Borrowed until the next call for the same object. */
+/* NULL: it cannot be parsed. Borrowed until the next call for the same object. */
 struct attachment *attacher_read(struct attacher *a, const struct kube_item *item);
 void attacher_forget(struct attacher *a, struct kvs_view name);
-/* Records an attachment that is about to be created. If out of memory, two nodes may get the
- * volume, and the driver rejects one. */
+/* Records an attachment that is about to be created. */
 void attacher_order(struct attacher *a,
                     const char *name,
                     struct kvs_view node,

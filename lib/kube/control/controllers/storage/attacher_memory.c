@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/must.h"
 #include "base/rcbuf.h"
 #include "base/view.h"
 #include "kube/control/controllers/storage/attacher_int.h"
@@ -26,12 +27,10 @@ static struct attachment *attachment_new(struct kvs_view name,
     struct attachment *a = kvs_calloc(1, sizeof *a + name.len + node.len + volume.len + error.len);
     char *at = (char *)(a + 1);
 
-    if (a != NULL) {
-        a->name = keep(&at, name);
-        a->node = keep(&at, node);
-        a->volume = keep(&at, volume);
-        a->error = keep(&at, error);
-    }
+    a->name = keep(&at, name);
+    a->node = keep(&at, node);
+    a->volume = keep(&at, volume);
+    a->error = keep(&at, error);
     return a;
 }
 
@@ -44,24 +43,18 @@ static struct attachment *attachment_parse(const struct kube_item *item, yyjson_
                        kube_json_get_str(kube_json_get(spec, "source"), "persistentVolumeName"),
                        kube_json_get_str(kube_json_get(status, "attachError"), "message"));
 
-    if (a != NULL) {
-        a->revision = item->revision;
-        a->is_attached = kube_json_get_bool(status, "attached");
-        a->is_deleting = item->is_deleting;
-    }
+    a->revision = item->revision;
+    a->is_attached = kube_json_get_bool(status, "attached");
+    a->is_deleting = item->is_deleting;
     return a;
 }
 
-static bool attachment_put(struct attacher *a, struct attachment *now)
+static void attachment_put(struct attacher *a, struct attachment *now)
 {
     void *replaced = NULL;
 
-    if (kube_keymap_put(&a->attachments, now->name, now, &replaced) != 0) {
-        kvs_free(now);
-        return false;
-    }
+    must(kube_keymap_put(&a->attachments, now->name, now, &replaced));
     kvs_free(replaced);
-    return true;
 }
 
 struct attachment *attacher_read(struct attacher *a, const struct kube_item *item)
@@ -85,7 +78,8 @@ struct attachment *attacher_read(struct attacher *a, const struct kube_item *ite
         now->unwanted_ns = old->unwanted_ns;
         now->was_unused = old->was_unused;
     }
-    return attachment_put(a, now) ? now : NULL;
+    attachment_put(a, now);
+    return now;
 }
 
 void attacher_order(struct attacher *a,
@@ -96,10 +90,8 @@ void attacher_order(struct attacher *a,
 {
     struct attachment *now = attachment_new(view_str(name), node, volume, view_make(NULL, 0));
 
-    if (now != NULL) {
-        now->ordered_ns = now_ns;
-        (void)attachment_put(a, now);
-    }
+    now->ordered_ns = now_ns;
+    attachment_put(a, now);
 }
 
 void attacher_forget(struct attacher *a, struct kvs_view name)
@@ -123,13 +115,9 @@ bool attacher_wait(struct attacher *a, struct kvs_view node)
         return false;
     }
     w = kvs_calloc(1, sizeof *w + node.len);
-    if (w != NULL) {
-        w->len = node.len;
-        memcpy(w->node, node.data, node.len);
-        if (kube_keymap_put(&a->waiting, view_make(w->node, w->len), w, &old) != 0) {
-            kvs_free(w); /* the node is also retried on a timer */
-        }
-    }
+    w->len = node.len;
+    memcpy(w->node, node.data, node.len);
+    must(kube_keymap_put(&a->waiting, view_make(w->node, w->len), w, &old));
     return true;
 }
 

@@ -291,9 +291,7 @@ static void claim_seek(struct control_sync *s, struct kvs_view key, struct binde
     if (!waits) {
         return;
     }
-    if (binder_wait(s->state, key, c->face) != 0) {
-        s->edit.failed = true;
-    }
+    binder_wait(s->state, key, c->face);
     c->face = NULL;
     control_again(s, BINDER_PERIOD_MS);
 }

@@ -25,15 +25,16 @@ struct binder_claim {
 
 void binder_fini(void *state);
 
-/* Reads a claim. The caller frees it; NULL: no memory. */
+/* Reads a claim. The caller frees it; NULL: it cannot be parsed. */
 struct claim_face *binder_read_claim(const struct kube_item *item);
 
-/* The parsed volume, cached per version. Borrowed until the next call. NULL: no memory. */
+/* The parsed volume, cached per version. Borrowed until the next call. NULL: it cannot be
+ * parsed. */
 const struct volume_face *binder_face(struct binder *b, const struct kube_item *volume);
 void binder_forget_volume(struct binder *b, struct kvs_view name);
 
-/* Records that the claim waits for a volume. Takes ownership of `face`, also on KVS_E_NOMEM. */
-KVS_MUST_USE int binder_wait(struct binder *b, struct kvs_view key, struct claim_face *face);
+/* Records that the claim waits for a volume. Takes ownership of `face`. */
+void binder_wait(struct binder *b, struct kvs_view key, struct claim_face *face);
 void binder_forget_claim(struct binder *b, struct kvs_view key);
 
 /* Calls map_key for the claims that wait and could use this volume, or one of this class. */
@@ -41,7 +42,8 @@ void binder_wake_for_volume(struct control_map *m, const struct volume_face *vol
 void binder_wake_for_class(struct control_map *m, struct kvs_view name);
 
 /* Chooses a volume for a claim; with `only_own`, only one that already refers to it. NULL if there
- * is none, or no memory. The volume is reserved for the claim while the binding is written. */
+ * is none, or if the sync fails. The volume is reserved for the claim while the binding is written.
+ */
 const struct kube_item *
 binder_choose(struct control_sync *s, const struct claim_face *claim, bool only_own);
 

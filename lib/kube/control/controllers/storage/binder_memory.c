@@ -2,6 +2,7 @@
  * it, and each new claim is matched against all volumes. */
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/control/controllers/storage/binder_int.h"
 #include "kube/control/controllers/text_id.h"
@@ -47,20 +48,18 @@ void binder_forget_volume(struct binder *b, struct kvs_view name)
 
 static struct binder_volume *volume_read(struct binder *b, const struct kube_item *item)
 {
-    struct binder_volume *v = kvs_calloc(1, sizeof *v);
-    yyjson_mut_doc *doc = v == NULL ? NULL : item_parse(item);
+    yyjson_mut_doc *doc = item_parse(item);
+    struct binder_volume *v;
     void *old = NULL;
-    int err = doc == NULL ? KVS_E_NOMEM : volume_face_new(yyjson_mut_doc_get_root(doc), &v->face);
 
-    yyjson_mut_doc_free(doc);
-    if (err == 0) {
-        v->revision = item->revision;
-        err = kube_keymap_put(&b->volumes, v->face->name, v, &old);
-    }
-    if (err != 0) {
-        volume_free(v);
+    if (doc == NULL) {
         return NULL;
     }
+    v = kvs_calloc(1, sizeof *v);
+    must(volume_face_new(yyjson_mut_doc_get_root(doc), &v->face));
+    yyjson_mut_doc_free(doc);
+    v->revision = item->revision;
+    must(kube_keymap_put(&b->volumes, v->face->name, v, &old));
     volume_free(old);
     return v;
 }
@@ -152,23 +151,15 @@ void binder_forget_claim(struct binder *b, struct kvs_view key)
     waiting_free(kube_keymap_remove(&b->waiting, key));
 }
 
-int binder_wait(struct binder *b, struct kvs_view key, struct claim_face *face)
+void binder_wait(struct binder *b, struct kvs_view key, struct claim_face *face)
 {
     struct binder_waiting *w = kvs_calloc(1, sizeof *w + key.len + 1);
     void *old = NULL;
 
-    if (w == NULL) {
-        claim_face_free(face);
-        return KVS_E_NOMEM;
-    }
     w->face = face;
     memcpy(w->key, key.data, key.len);
-    if (kube_keymap_put(&b->waiting, view_make(w->key, key.len), w, &old) != 0) {
-        waiting_free(w);
-        return KVS_E_NOMEM;
-    }
+    must(kube_keymap_put(&b->waiting, view_make(w->key, key.len), w, &old));
     waiting_free(old);
-    return 0;
 }
 
 void binder_wake_for_volume(struct control_map *m, const struct volume_face *volume)

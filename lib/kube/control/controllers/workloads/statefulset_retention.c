@@ -161,10 +161,6 @@ static void release_podless(struct statefulset *set)
 void statefulset_apply_retention(struct statefulset *set)
 {
     set->handovers = arena_calloc(set->s->arena, set->n_pods * set->n_claims + 1, sizeof(void *));
-    if (set->handovers == NULL) {
-        set->s->edit.failed = true;
-        return;
-    }
     for (size_t i = 0; i < set->n_pods; i++) {
         retain_for_pod(set, &set->pods[i], set->ordinals[i], &set->handovers[i * set->n_claims]);
     }

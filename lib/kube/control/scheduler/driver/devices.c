@@ -60,10 +60,6 @@ void driver_write_claim(struct sched_driver *d, const struct sched_decision *dec
     BUF(path);
     BUF(body);
 
-    if (c == NULL) {
-        driver_restart(d);
-        return;
-    }
     control_split_key(w->key, &namespace, &name);
     buf_printf(&path, "%s/namespaces/%.*s/%s", is_pod ? "/api/v1" : "/apis/resource.k8s.io/v1",
                PRINT_VIEW(namespace), is_pod ? "pods" : "resourceclaims");

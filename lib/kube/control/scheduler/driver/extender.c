@@ -23,13 +23,10 @@ struct exchange {
 
 static void binding_ended(struct exchange *x, struct buf *failure)
 {
-    if (failure->len == 0 &&
-        (sched_binding_check(x->extender, buf_view(&x->fetch.body), failure) == KVS_E_NOMEM)) {
-        failure->failed = true;
+    if (failure->len == 0) {
+        sched_binding_check(x->extender, buf_view(&x->fetch.body), failure);
     }
-    if (failure->failed) {
-        driver_bound_by_extender(x->binding, VIEW_LITERAL("out of memory"));
-    } else if (failure->len > 0 && x->extender->ignorable) {
+    if (failure->len > 0 && x->extender->ignorable) {
         driver_bind(x->binding);
     } else {
         driver_bound_by_extender(x->binding, buf_view(failure));
@@ -41,9 +38,8 @@ static void question_ended(struct exchange *x, const struct buf *failure)
     struct sched_driver *d = x->driver;
 
     kvs_assert(d->sched == NULL || d->consulting);
-    if (d->sched != NULL && (failure->failed || sched_answer(d->sched, buf_view(&x->fetch.body),
-                                                             buf_view(failure)) != 0)) {
-        driver_restart(d);
+    if (d->sched != NULL) {
+        sched_answer(d->sched, buf_view(&x->fetch.body), buf_view(failure));
     }
 }
 
@@ -90,7 +86,8 @@ void driver_cut_questions(struct sched_driver *d)
 
 /* --- requests --------------------------------------------------------------------------------- */
 
-/* Takes ownership of `binding` and frees `body`. Restarts the scheduler if out of memory. */
+/* Takes ownership of `binding` and frees `body`. Restarts the scheduler if the request cannot be
+ * started. */
 static void exchange_start(struct sched_driver *d,
                            const struct sched_extender *e,
                            enum sched_verb verb,
@@ -114,11 +111,9 @@ static void exchange_start(struct sched_driver *d,
 
     buf_printf(&path, "%s/%s", link->path, e->verbs[verb]);
     o.path = buf_view(&path);
-    if (x != NULL) {
-        *x = (struct exchange){.driver = d, .extender = e, .verb = verb, .binding = binding};
-        http_fetch_init(&x->fetch, exchange_ended);
-    }
-    if (x == NULL || body->failed || path.failed || http_fetch_start(&x->fetch, &o) != 0) {
+    *x = (struct exchange){.driver = d, .extender = e, .verb = verb, .binding = binding};
+    http_fetch_init(&x->fetch, exchange_ended);
+    if (http_fetch_start(&x->fetch, &o) != 0) {
         kvs_free(x);
         kvs_free(binding);
         driver_restart(d);
@@ -163,6 +158,5 @@ void driver_bind_by_extender(struct sched_driver *d, const struct sched_decision
     buf_append_str(&body, ",\"Node\":");
     kube_json_quote(&body, decision->node);
     buf_append_str(&body, "}");
-    body.failed = body.failed || c == NULL;
     exchange_start(d, decision->extender, SCHED_VERB_BIND, c, &body);
 }

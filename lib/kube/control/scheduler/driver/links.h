@@ -17,7 +17,7 @@ struct sched_links {
 };
 
 /* Borrows from the configuration. `links` must be zeroed; call sched_links_fini also after an
- * error. KVS_E_INVALID, KVS_E_TLS, KVS_E_NOMEM; sets `error`. */
+ * error. KVS_E_INVALID, KVS_E_TLS; sets `error`. */
 KVS_MUST_USE int sched_links_init(struct sched_links *links,
                                   const struct sched_config *config,
                                   struct kvs_error *error);

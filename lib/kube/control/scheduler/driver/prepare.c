@@ -21,11 +21,10 @@ static void change_begin(struct change *c, yyjson_mut_val *object)
     yyjson_mut_val *metadata;
 
     c->edit = (struct kube_edit){.doc = kube_json_new(kube_json_heap())};
-    c->edit.failed = c->edit.doc == NULL;
-    c->patch = c->edit.failed ? NULL : edit_new(&c->edit);
-    metadata = c->edit.failed ? NULL : edit_object(&c->edit, c->patch, "metadata");
+    c->patch = edit_new(&c->edit);
+    metadata = edit_object(&c->edit, c->patch, "metadata");
     edit_text(&c->edit, metadata, "resourceVersion", kube_meta_resource_version(object));
-    c->annotations = c->edit.failed ? NULL : edit_object(&c->edit, metadata, "annotations");
+    c->annotations = edit_object(&c->edit, metadata, "annotations");
 }
 
 static void change_write(struct change *c, struct buf *to)
@@ -48,8 +47,7 @@ static void volume_change(yyjson_mut_val *volume, const struct kube_item *claim,
     if (!was_meant) {
         edit_text(&c.edit, c.annotations, VOLUME_BOUND_BY_CONTROLLER, VIEW_LITERAL("yes"));
     }
-    ref = c.edit.failed ? NULL
-                        : edit_object(&c.edit, edit_object(&c.edit, c.patch, "spec"), "claimRef");
+    ref = edit_object(&c.edit, edit_object(&c.edit, c.patch, "spec"), "claimRef");
     (void)snprintf(version, sizeof version, "%llu", (unsigned long long)claim->revision);
     edit_text(&c.edit, ref, "kind", VIEW_LITERAL("PersistentVolumeClaim"));
     edit_text(&c.edit, ref, "apiVersion", VIEW_LITERAL("v1"));
@@ -109,10 +107,6 @@ void driver_prepare(struct sched_driver *d, const struct sched_decision *decisio
         BUF(body);
         bool sent;
 
-        if (c == NULL) {
-            driver_restart(d);
-            return;
-        }
         sent = choice_write(d, decision, &decision->choices[i], &path, &body) &&
                driver_call_send(c, "PATCH", &path, "application/merge-patch+json", &body);
         driver_call_begun(c, sent);

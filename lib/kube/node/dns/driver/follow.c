@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/must.h"
 #include "kube/node/dns/driver/server_int.h"
 #include "kube/object/text/timestamp.h"
 
@@ -46,7 +47,8 @@ static int follow_on_object(void *ctx, const struct kube_reflect_object *o)
     struct dns_follow *f = ctx;
 
     follow_touch(f);
-    return dns_cluster_put(&f->server->cluster, f->kind, o->key, o->root);
+    dns_cluster_put(&f->server->cluster, f->kind, o->key, o->root);
+    return 0;
 }
 
 /* Measures the delay from a change of a pod or service until its names are served. */
@@ -130,7 +132,7 @@ static void selector_query(const char *selector, struct buf *to)
     buf_append_u8(to, 0);
 }
 
-static int follow_kind(struct dns_server *s, enum dns_kind kind, const char *selector)
+static void follow_kind(struct dns_server *s, enum dns_kind kind, const char *selector)
 {
     struct dns_follow *f = &s->follows[kind];
     const struct kube_resource *resource = kube_resource_find(
@@ -142,10 +144,9 @@ static int follow_kind(struct dns_server *s, enum dns_kind kind, const char *sel
     if (selector != NULL) {
         selector_query(selector, &query);
     }
-    return query.failed ? KVS_E_NOMEM
-                        : kube_reflect_open(s->loop, s->log, s->https, resource,
-                                            selector != NULL ? (const char *)query.data : NULL,
-                                            &follow_ops, f, &f->reflect);
+    must(kube_reflect_open(s->loop, s->log, s->https, resource,
+                           selector != NULL ? (const char *)query.data : NULL, &follow_ops, f,
+                           &f->reflect));
 }
 
 int follow_open(struct dns_server *s, struct kvs_error *error)
@@ -163,17 +164,15 @@ int follow_open(struct dns_server *s, struct kvs_error *error)
     if (err != 0) {
         return err;
     }
-    err = follow_kind(s, DNS_SERVICES, o->labels);
-    if (err == 0) {
-        err = follow_kind(s, DNS_NAMESPACES, o->namespace_labels);
+    follow_kind(s, DNS_SERVICES, o->labels);
+    follow_kind(s, DNS_NAMESPACES, o->namespace_labels);
+    if (o->endpoints) {
+        follow_kind(s, DNS_SLICES, o->labels);
     }
-    if (err == 0 && o->endpoints) {
-        err = follow_kind(s, DNS_SLICES, o->labels);
+    if (o->pods) {
+        follow_kind(s, DNS_PODS, NULL);
     }
-    if (err == 0 && o->pods) {
-        err = follow_kind(s, DNS_PODS, NULL);
-    }
-    return err;
+    return 0;
 }
 
 void follow_close(struct dns_server *s)

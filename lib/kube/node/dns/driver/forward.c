@@ -269,10 +269,6 @@ static void dial_on_data(void *ctx, struct kvs_view data)
         return;
     }
     buf_append_view(&r->in, data);
-    if (r->in.failed) {
-        forward_failed(r);
-        return;
-    }
     if (r->in.len < LENGTH_BYTES || r->in.len - LENGTH_BYTES < dns_get16(r->in.data)) {
         return;
     }
@@ -306,8 +302,7 @@ static bool forward_dial(struct dns_request *r, const struct net_addr *addr)
     struct tls_context *tls = addr->tls ? r->forwarder->tls : NULL;
     struct dns_dial *dial = kvs_calloc(1, sizeof *dial);
 
-    if (dial == NULL ||
-        stream_connect(r->server->loop, addr, tls, NULL, &dial_ops, dial, &dial->stream) != 0) {
+    if (stream_connect(r->server->loop, addr, tls, NULL, &dial_ops, dial, &dial->stream) != 0) {
         kvs_free(dial);
         return false;
     }

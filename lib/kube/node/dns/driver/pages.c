@@ -88,9 +88,6 @@ int pages_open(struct dns_server *s, struct kvs_error *error)
     struct dns_pages *p = kvs_calloc(1, sizeof *p);
     int err;
 
-    if (p == NULL) {
-        return KVS_E_NOMEM;
-    }
     p->server = s;
     for (size_t i = 0; i < s->setup->config.n_blocks; i++) {
         const struct dns_block *b = &s->setup->config.blocks[i];

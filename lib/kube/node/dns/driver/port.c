@@ -70,7 +70,7 @@ static void conn_on_data(void *ctx, struct kvs_view data)
 
     loop_timer_start(&conn->idle, IDLE_MS);
     buf_append_view(&conn->in, data);
-    if (conn->in.failed || stream_queued(conn->stream) > STREAM_QUEUE_HIGH) {
+    if (stream_queued(conn->stream) > STREAM_QUEUE_HIGH) {
         stream_close(conn->stream); /* the client does not read its responses */
         return;
     }
@@ -194,9 +194,6 @@ static int port_open(struct dns_server *s, const struct dns_place *place, struct
     struct net_addr addr = {.port = place->port};
     int err;
 
-    if (port == NULL) {
-        return KVS_E_NOMEM;
-    }
     port->server = s;
     port->place = *place;
     list_init(&port->conns);

@@ -100,7 +100,7 @@ void request_finish(struct dns_request *r)
     request_free(r);
 }
 
-/* Copies the partial response into a new request. NULL if out of memory or too many are pending. */
+/* Copies the partial response into a new request. NULL if too many are pending. */
 static struct dns_request *request_new(struct dns_server *s,
                                        struct dns_site_state *site,
                                        const struct dns_origin *origin,

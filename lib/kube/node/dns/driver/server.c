@@ -82,12 +82,8 @@ static void server_on_log(struct loop_hook *h)
 {
     struct dns_server *s = container_of(h, struct dns_server, log_hook);
 
-    if (!s->log_lines.failed && s->options->print != NULL) {
+    if (s->options->print != NULL) {
         s->options->print(s->options->ctx, buf_view(&s->log_lines));
-    }
-    if (s->log_lines.failed) {
-        buf_fini(&s->log_lines);
-        buf_init(&s->log_lines);
     }
     buf_clear(&s->log_lines);
 }
@@ -300,7 +296,7 @@ static int server_init(struct dns_server *s)
     loop_timer_init(s->loop, &s->reload, server_on_reload);
     loop_timer_init(s->loop, &s->lameduck, server_on_lameduck);
     s->answer = kvs_malloc(DNS_MESSAGE_MAX);
-    return s->answer != NULL ? 0 : KVS_E_NOMEM;
+    return 0;
 }
 
 static int server_open(struct dns_server *s, struct kvs_error *error)

@@ -29,13 +29,11 @@ struct reading {
 static int read_more(const char *path, struct buf *to, struct kvs_error *error)
 {
     BUF(text);
-    int err;
+    int err = text_file_read(path, FILE_BYTES_MAX, &text, error);
 
-    err = text_file_read(path, FILE_BYTES_MAX, &text, error);
     if (err == 0) {
         buf_append_view(to, buf_view(&text));
         buf_append_u8(to, '\n');
-        err = to->failed ? KVS_E_NOMEM : 0;
     }
     return err;
 }
@@ -90,7 +88,7 @@ int setup_read_config(const struct dns_server_options *o,
 /* --- hosts ------------------------------------------------------------------------------------ */
 
 /* A missing file counts as empty, as in CoreDNS. */
-static void site_read_hosts(struct dns_server *s, struct dns_site_state *site, bool first)
+static void site_read_hosts(struct dns_site_state *site, bool first)
 {
     const struct dns_hosts_options *o = &site->site.block->hosts;
     struct dns_hosts hosts;
@@ -106,15 +104,11 @@ static void site_read_hosts(struct dns_server *s, struct dns_site_state *site, b
         return;
     }
     dns_hosts_init(&hosts);
-    if (dns_hosts_add(&hosts, view_str(o->lines)) == 0 &&
-        dns_hosts_add(&hosts, buf_view(&text)) == 0) {
-        dns_hosts_fini(&site->site.hosts);
-        site->site.hosts = hosts;
-        site->hosts_hash = hash;
-    } else {
-        dns_hosts_fini(&hosts);
-        log_warn(s->log, "not enough memory to read the hosts file", LOG_STR("file", o->file));
-    }
+    dns_hosts_add(&hosts, view_str(o->lines));
+    dns_hosts_add(&hosts, buf_view(&text));
+    dns_hosts_fini(&site->site.hosts);
+    site->site.hosts = hosts;
+    site->hosts_hash = hash;
 }
 
 void setup_refresh_hosts(struct dns_server *s, struct dns_setup *setup)
@@ -127,7 +121,7 @@ void setup_refresh_hosts(struct dns_server *s, struct dns_setup *setup)
 
         if (o->is_on && o->reload_ms > 0 && now_ms >= site->hosts_due_ms) {
             site->hosts_due_ms = now_ms + o->reload_ms;
-            site_read_hosts(s, site, false);
+            site_read_hosts(site, false);
         }
     }
 }
@@ -148,9 +142,6 @@ static int forwarder_init(struct dns_server *s,
     f->server = s;
     f->options = o;
     f->upstreams = kvs_calloc(o->n_to, sizeof *f->upstreams);
-    if (f->upstreams == NULL) {
-        return KVS_E_NOMEM;
-    }
     for (size_t i = 0; i < o->n_to; i++) {
         f->upstreams[i].forwarder = f;
         f->upstreams[i].to = &o->to[i];
@@ -171,14 +162,11 @@ static int site_init(struct dns_server *s,
     dns_cache_init(&site->site.cache, &b->cache, rng_next(&s->world.rng));
     site->counts = kvs_calloc(b->n_keys, sizeof *site->counts);
     site->forwarders = kvs_calloc(b->n_forwards, sizeof *site->forwarders);
-    if (site->counts == NULL || site->forwarders == NULL) {
-        return KVS_E_NOMEM;
-    }
     for (size_t i = 0; i < b->n_forwards && err == 0; i++) {
         err = forwarder_init(s, &b->forwards[i], &site->forwarders[i], error);
     }
     if (b->hosts.is_on) {
-        site_read_hosts(s, site, true);
+        site_read_hosts(site, true);
         site->hosts_due_ms = loop_now_ms(s->loop) + b->hosts.reload_ms;
     }
     return err;
@@ -216,14 +204,10 @@ int setup_new(struct dns_server *s, struct dns_setup **ret_setup, struct kvs_err
     struct dns_setup *setup = kvs_calloc(1, sizeof *setup);
     int err;
 
-    if (setup == NULL) {
-        return KVS_E_NOMEM;
-    }
     setup->refs = 1;
     err = setup_read_config(s->options, &setup->config, &setup->hash, error);
     if (err == 0) {
         setup->sites = kvs_calloc(setup->config.n_blocks, sizeof *setup->sites);
-        err = setup->sites == NULL ? KVS_E_NOMEM : 0;
     }
     for (size_t i = 0; i < setup->config.n_blocks && err == 0; i++) {
         err = site_init(s, &setup->config.blocks[i], &setup->sites[i], error);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/attr.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/kubelet/admission/preempt.h"
 #include "kube/node/kubelet/resources/resources.h"
@@ -32,15 +33,12 @@ struct admission {
     struct kubelet_shortage *shortages;
     size_t n_shortages;
     struct kube_needs *needs;
-    bool failed; /* out of memory */
 };
 
 static const char *keep(struct admission *a, struct buf *text)
 {
-    const char *copy =
-        text->failed ? NULL : arena_strndup(a->arena, (const char *)text->data, text->len);
+    const char *copy = arena_strndup(a->arena, (const char *)text->data, text->len);
 
-    a->failed = a->failed || copy == NULL;
     buf_fini(text);
     return copy;
 }
@@ -192,10 +190,8 @@ static const struct kube_amounts *requests_of_others(struct admission *a)
 {
     struct kube_amounts *used = arena_calloc(a->arena, a->place->n_pods, sizeof *used);
 
-    a->failed = a->failed || used == NULL;
-    for (size_t i = 0; i < a->place->n_pods && !a->failed; i++) {
+    for (size_t i = 0; i < a->place->n_pods; i++) {
         used[i] = kube_amounts_of_pod(a->arena, a->place->pods[i], "requests", true);
-        a->failed = used[i].failed;
     }
     return used;
 }
@@ -208,11 +204,10 @@ static void check_amounts(struct admission *a)
     const struct kube_amounts *used = requests_of_others(a);
 
     a->shortages = arena_calloc(a->arena, wanted.n + ARRAY_LEN(first), sizeof *a->shortages);
-    a->failed = a->failed || wanted.failed || a->shortages == NULL;
-    for (size_t i = 0; i < ARRAY_LEN(first) && !a->failed; i++) {
+    for (size_t i = 0; i < ARRAY_LEN(first); i++) {
         check_amount(a, used, view_str(first[i]), kubelet_request_of(&wanted, view_str(first[i])));
     }
-    for (size_t i = 0; i < wanted.n && !a->failed; i++) {
+    for (size_t i = 0; i < wanted.n; i++) {
         bool is_first = false;
 
         for (size_t j = 0; j < ARRAY_LEN(first); j++) {
@@ -320,11 +315,8 @@ static void check_match(struct admission *a)
     struct kube_node_view face = {.name = view_str(a->place->name)};
     struct kube_label *labels;
 
-    if (kube_labels_read(kube_json_get(kube_meta_get(a->place->node), "labels"), a->arena, &labels,
-                         &face.n_labels) != 0) {
-        a->failed = true;
-        return;
-    }
+    must(kube_labels_read(kube_json_get(kube_meta_get(a->place->node), "labels"), a->arena, &labels,
+                          &face.n_labels));
     face.labels = labels;
     if (!kube_needs_match(a->needs, &face)) {
         refuse(a, "NodeAffinity",
@@ -354,18 +346,13 @@ static void make_room(struct admission *a)
 
     a->verdict.reason = NULL;
     a->verdict.victims = arena_calloc(a->arena, a->place->n_pods, sizeof *a->verdict.victims);
-    if (a->verdict.victims == NULL) {
-        a->failed = true;
-        return;
-    }
     buf_init(&why);
     buf_append_str(&why, "Unexpected error while attempting to recover from admission failure: ");
     err = kubelet_preempt(a->pod, a->place->pods, a->place->n_pods, a->shortages, a->n_shortages,
                           a->arena, a->verdict.victims, &a->verdict.n_victims, &why);
-    if (err == KVS_E_UNAVAILABLE) {
+    if (err != 0) {
         refuse(a, "UnexpectedAdmissionError", keep(a, &why));
     } else {
-        a->failed = a->failed || err != 0 || why.failed;
         buf_fini(&why);
     }
 }
@@ -380,7 +367,7 @@ static void check_room(struct admission *a)
     if (short_of.reason != NULL && kubelet_is_critical(a->pod)) {
         a->verdict.reason = NULL;
         check_match(a);
-        if (a->verdict.reason == NULL && !a->failed) {
+        if (a->verdict.reason == NULL) {
             make_room(a);
         }
     } else {
@@ -402,13 +389,10 @@ int kubelet_admit(const struct kubelet_place *place,
     check_pressure(&a);
     check_sysctls(&a);
     check_system(&a);
-    if (a.verdict.reason == NULL && !a.failed) {
+    if (a.verdict.reason == NULL) {
         check_room(&a);
     }
     kube_needs_unref(a.needs);
-    if (a.failed) {
-        return KVS_E_NOMEM;
-    }
     *ret_verdict = a.verdict;
     return 0;
 }
@@ -422,13 +406,10 @@ struct kubelet_verdict kubelet_admit_resize(const struct kubelet_place *place,
     struct kube_amounts had = kube_amounts_of_pod(arena, pod, "requests", true);
     struct kube_amounts needs = kube_amounts_of_pod(arena, wanted, "requests", true);
     struct kubelet_shortage shortages[ARRAY_LEN(names)];
-    struct admission a = {.place = place,
-                          .arena = arena,
-                          .shortages = shortages,
-                          .failed = had.failed || needs.failed};
+    struct admission a = {.place = place, .arena = arena, .shortages = shortages};
     const struct kube_amounts *used = requests_of_others(&a);
 
-    for (size_t i = 0; i < ARRAY_LEN(names) && !a.failed; i++) {
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         int64_t request = kubelet_request_of(&needs, view_str(names[i]));
         int64_t capacity = kubelet_request_of(place->allocatable, view_str(names[i]));
 
@@ -445,6 +426,6 @@ struct kubelet_verdict kubelet_admit_resize(const struct kubelet_place *place,
             check_amount(&a, used, view_str(names[i]), request);
         }
     }
-    a.verdict.reason = a.failed || a.verdict.reason != NULL ? "Deferred" : NULL;
+    a.verdict.reason = a.verdict.reason != NULL ? "Deferred" : NULL;
     return a.verdict;
 }

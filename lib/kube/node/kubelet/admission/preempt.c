@@ -117,26 +117,22 @@ static void choose(struct choice *c, enum kubelet_qos class, unsigned classes)
     }
 }
 
-static int read_candidates(struct choice *c,
-                           yyjson_mut_val *pod,
-                           yyjson_mut_val *const *pods,
-                           size_t n,
-                           struct arena *arena)
+static void read_candidates(struct choice *c,
+                            yyjson_mut_val *pod,
+                            yyjson_mut_val *const *pods,
+                            size_t n,
+                            struct arena *arena)
 {
     c->candidates = arena_calloc(arena, n, sizeof *c->candidates);
-    for (size_t i = 0; i < n && c->candidates != NULL; i++) {
+    for (size_t i = 0; i < n; i++) {
         if (may_push(pod, pods[i])) {
             struct candidate *candidate = &c->candidates[c->n++];
 
             candidate->at = i;
             candidate->class = kubelet_qos(pods[i]);
             candidate->requests = kube_amounts_of_pod(arena, pods[i], "requests", true);
-            if (candidate->requests.failed) {
-                return KVS_E_NOMEM;
-            }
         }
     }
-    return c->candidates == NULL ? KVS_E_NOMEM : 0;
 }
 
 /* "[(res: memory, q: 1048576), ]" */
@@ -169,11 +165,8 @@ int kubelet_preempt(yyjson_mut_val *pod,
     const unsigned burstable = 1U << KUBELET_BURSTABLE;
     const unsigned all = best_effort | burstable | 1U << KUBELET_GUARANTEED;
     struct choice c = {.shortages = shortages, .n_shortages = n_shortages};
-    int err = read_candidates(&c, pod, pods, n, arena);
 
-    if (err != 0) {
-        return err;
-    }
+    read_candidates(&c, pod, pods, n, arena);
     if (!is_enough(&c, all)) {
         write_missing(&c, all, why);
         return KVS_E_UNAVAILABLE;

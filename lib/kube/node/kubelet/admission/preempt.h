@@ -16,7 +16,7 @@ int64_t kubelet_request_of(const struct kube_amounts *requests, struct kvs_view 
 
 /* Chooses victims among those of the `n` pods that `pod` may preempt: BestEffort first, Guaranteed
  * last, and few rather than many. `ret_victims` must have room for `n`. KVS_E_UNAVAILABLE: evicting
- * all would not be enough, and `why` lists what is missing; KVS_E_NOMEM. */
+ * all would not be enough, and `why` lists what is missing. */
 KVS_MUST_USE int kubelet_preempt(yyjson_mut_val *pod,
                                  yyjson_mut_val *const *pods,
                                  size_t n,

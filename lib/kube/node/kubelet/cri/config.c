@@ -61,7 +61,7 @@ static Cri__PortMapping port_of(yyjson_mut_val *port)
     return mapping;
 }
 
-static int take_ports(struct arena *arena, yyjson_mut_val *spec, Cri__PodSandboxConfig *to)
+static void take_ports(struct arena *arena, yyjson_mut_val *spec, Cri__PodSandboxConfig *to)
 {
     size_t most = 0;
 
@@ -69,40 +69,29 @@ static int take_ports(struct arena *arena, yyjson_mut_val *spec, Cri__PodSandbox
         most += yyjson_mut_arr_size(kube_json_get(container, "ports"));
     }
     to->port_mappings = pbc_list(arena, most, sizeof **to->port_mappings);
-    if (to->port_mappings == NULL) {
-        return KVS_E_NOMEM;
-    }
     JSON_EACH(container, kube_json_get(spec, "containers")) {
         JSON_EACH(port, kube_json_get(container, "ports")) {
             *to->port_mappings[to->n_port_mappings++] = port_of(port);
         }
     }
-    return 0;
 }
 
-static int take_sysctls(struct arena *arena, yyjson_mut_val *spec, Cri__LinuxPodSandboxConfig *to)
+static void take_sysctls(struct arena *arena, yyjson_mut_val *spec, Cri__LinuxPodSandboxConfig *to)
 {
     yyjson_mut_val *list = kube_json_get(kube_json_get(spec, "securityContext"), "sysctls");
 
     to->sysctls = pbc_list(arena, yyjson_mut_arr_size(list), sizeof **to->sysctls);
-    if (to->sysctls == NULL) {
-        return KVS_E_NOMEM;
-    }
     JSON_EACH(item, list) {
         char room[256];
         struct kvs_view dotted = kubelet_sysctl_with_dots(kube_json_get_str(item, "name"), room);
         const char *name = arena_printf(arena, "%.*s", PRINT_VIEW(dotted)).data;
 
-        if (name == NULL) {
-            return KVS_E_NOMEM;
-        }
         put(to->sysctls, &to->n_sysctls, name, text_of(item, "value"));
     }
-    return 0;
 }
 
 /* The last duplicate key wins, so a pod's labels cannot override those that identify it. */
-static int take_metadata(struct arena *arena, yyjson_mut_val *pod, Cri__PodSandboxConfig *to)
+static void take_metadata(struct arena *arena, yyjson_mut_val *pod, Cri__PodSandboxConfig *to)
 {
     yyjson_mut_val *labels = kube_meta_labels(pod);
     yyjson_mut_val *annotations = kube_meta_annotations(pod);
@@ -111,9 +100,6 @@ static int take_metadata(struct arena *arena, yyjson_mut_val *pod, Cri__PodSandb
 
     to->labels = pbc_list(arena, yyjson_mut_obj_size(labels) + POD_LABELS, sizeof **to->labels);
     to->annotations = pbc_list(arena, yyjson_mut_obj_size(annotations), sizeof **to->annotations);
-    if (to->labels == NULL || to->annotations == NULL) {
-        return KVS_E_NOMEM;
-    }
     while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
         put(to->labels, &to->n_labels, yyjson_mut_get_str(key),
             yyjson_mut_get_str(yyjson_mut_obj_iter_get_val(key)));
@@ -125,7 +111,6 @@ static int take_metadata(struct arena *arena, yyjson_mut_val *pod, Cri__PodSandb
             (Cri__Annotation){.key = yyjson_mut_get_str(key),
                               .value = pbc_bytes(kube_json_str(yyjson_mut_obj_iter_get_val(key)))};
     }
-    return 0;
 }
 
 int cri_sandbox_config(const struct cri_pod *pod,
@@ -142,9 +127,6 @@ int cri_sandbox_config(const struct cri_pod *pod,
     } *s = arena_calloc(arena, 1, sizeof *s);
     int err;
 
-    if (s == NULL || log_folder == NULL) {
-        return KVS_E_NOMEM;
-    }
     s->metadata = (Cri__PodSandboxMetadata){.name = kube_meta_name(pod->pod).data,
                                             .uid = kube_meta_uid(pod->pod).data,
                                             .namespace_ = kube_meta_namespace(pod->pod).data,
@@ -155,16 +137,10 @@ int cri_sandbox_config(const struct cri_pod *pod,
                                         .log_directory = log_folder,
                                         .dns_config = pod->dns,
                                         .linux = &s->linux};
-    err = take_metadata(arena, pod->pod, &s->config);
-    if (err == 0) {
-        err = take_ports(arena, spec, &s->config);
-    }
-    if (err == 0) {
-        err = take_sysctls(arena, spec, &s->linux);
-    }
-    if (err == 0) {
-        err = cri_sandbox_security(&pod->node, pod->pod, arena, &s->linux.security_context, error);
-    }
+    take_metadata(arena, pod->pod, &s->config);
+    take_ports(arena, spec, &s->config);
+    take_sysctls(arena, spec, &s->linux);
+    err = cri_sandbox_security(&pod->node, pod->pod, arena, &s->linux.security_context, error);
     if (err == 0) {
         *ret = &s->config;
     }
@@ -178,23 +154,18 @@ bool cri_is_outdated(const struct cri_pairs *annotations, yyjson_mut_val *contai
     return !kubelet_container_has_hash(container, cri_pairs_get(annotations, CRI_CONTAINER_HASH));
 }
 
-static int take_names(const struct cri_pod *pod,
-                      yyjson_mut_val *container,
-                      struct arena *arena,
-                      Cri__ContainerConfig *c)
+static void take_names(const struct cri_pod *pod,
+                       yyjson_mut_val *container,
+                       struct arena *arena,
+                       Cri__ContainerConfig *c)
 {
-    char text[KUBELET_HASH_BYTES];
-    const char *hash =
-        kubelet_container_hash(container, text) ? arena_printf(arena, "%s", text).data : NULL;
+    char *hash = arena_alloc(arena, KUBELET_HASH_BYTES);
     const char *restarts = arena_printf(arena, "%u", c->metadata->attempt).data;
 
+    kubelet_container_hash(container, hash);
     c->log_path = arena_printf(arena, "%s/%u.log", c->metadata->name, c->metadata->attempt).data;
     c->labels = pbc_list(arena, POD_LABELS + 1, sizeof **c->labels);
     c->annotations = pbc_list(arena, CONTAINER_ANNOTATIONS, sizeof **c->annotations);
-    if (hash == NULL || restarts == NULL || c->log_path == NULL || c->labels == NULL ||
-        c->annotations == NULL) {
-        return KVS_E_NOMEM;
-    }
     put_pod_labels(c->labels, &c->n_labels, pod->pod);
     put(c->labels, &c->n_labels, CRI_CONTAINER_NAME, c->metadata->name);
     put(c->annotations, &c->n_annotations, CRI_CONTAINER_HASH, hash);
@@ -203,7 +174,6 @@ static int take_names(const struct cri_pod *pod,
         text_of(container, "terminationMessagePath"));
     put(c->annotations, &c->n_annotations, CRI_MESSAGE_POLICY,
         text_of(container, "terminationMessagePolicy"));
-    return 0;
 }
 
 int cri_container_config(const struct cri_pod *pod,
@@ -223,9 +193,6 @@ int cri_container_config(const struct cri_pod *pod,
     } *c = arena_calloc(arena, 1, sizeof *c);
     int err;
 
-    if (c == NULL) {
-        return KVS_E_NOMEM;
-    }
     c->metadata = (Cri__ContainerMetadata){.name = text_of(container, "name"), .attempt = attempt};
     c->image.image = image != NULL ? image->id : text_of(container, "image");
     c->image.user_specified_image = text_of(container, "image"); /* CRI-O requires it */
@@ -237,11 +204,9 @@ int cri_container_config(const struct cri_pod *pod,
                                        .stdin_once = kube_json_get_bool(container, "stdinOnce"),
                                        .tty = kube_json_get_bool(container, "tty"),
                                        .linux = &c->linux};
-    err = take_names(pod, container, arena, &c->config);
-    if (err == 0) {
-        err = cri_container_security(&pod->node, pod->pod, container, image, arena,
-                                     &c->linux.security_context, error);
-    }
+    take_names(pod, container, arena, &c->config);
+    err = cri_container_security(&pod->node, pod->pod, container, image, arena,
+                                 &c->linux.security_context, error);
     if (err != 0) {
         return err;
     }

@@ -28,7 +28,7 @@ struct cri_pod {
     struct cri_confinement node;
 };
 
-/* KVS_E_INVALID: the node cannot confine the pod as it asks, and `error` says why; KVS_E_NOMEM. */
+/* KVS_E_INVALID: the node cannot confine the pod as it asks, and `error` says why. */
 KVS_MUST_USE int cri_sandbox_config(const struct cri_pod *pod,
                                     struct arena *arena,
                                     Cri__PodSandboxConfig **ret,
@@ -48,7 +48,7 @@ KVS_MUST_USE int cri_container_config(const struct cri_pod *pod,
 /* True if the container with these annotations was created from a different definition. */
 bool cri_is_outdated(const struct cri_pairs *annotations, yyjson_mut_val *container);
 
-/* "/var/log/pods/NAMESPACE_NAME_UID"; NULL if out of memory. */
+/* "/var/log/pods/NAMESPACE_NAME_UID". */
 const char *cri_log_folder(const struct cri_pod *pod, struct arena *arena);
 
 #endif

@@ -174,9 +174,8 @@ static void call_send(struct cri_call *c)
     (void)snprintf(path, sizeof path, "/%s.%s/%s", versions[c->version],
                    method->service->short_name, method->name);
     c->call = (struct rpc_client_call){.on_done = call_done};
-    if (c->cri->client == NULL || c->request.failed ||
-        rpc_client_unary(c->cri->client, &c->call, path, buf_view(&c->request), c->timeout_ms) !=
-            0) {
+    if (c->cri->client == NULL || rpc_client_unary(c->cri->client, &c->call, path,
+                                                   buf_view(&c->request), c->timeout_ms) != 0) {
         loop_task_init(&c->failed, call_failed);
         loop_task_post(c->cri->loop, &c->failed);
     }
@@ -191,7 +190,6 @@ void cri_call(struct cri *cri,
 {
     struct cri_call *c = kvs_calloc(1, sizeof *c);
 
-    kvs_assert(c != NULL); /* a call that never ends would be worse */
     c->cri = cri;
     c->method = method;
     c->version = cri->version;
@@ -215,9 +213,6 @@ int cri_open(struct loop *l, const char *endpoint, struct cri **ret_cri)
         return err;
     }
     c = kvs_calloc(1, sizeof *c);
-    if (c == NULL) {
-        return KVS_E_NOMEM;
-    }
     c->loop = l;
     err = rpc_client_new(l, &options, &c->client);
     if (err != 0) {

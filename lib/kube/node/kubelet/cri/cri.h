@@ -33,7 +33,7 @@ void cri_close(struct cri *c);
 void cri_free(struct cri *c);
 
 /* `request` is the method's request message, as pbc_pack takes it; it is copied. `done` is called
- * exactly once, later, also if out of memory. */
+ * exactly once, later. */
 void cri_call(struct cri *c,
               enum cri_method method,
               void *request,

@@ -78,7 +78,6 @@ call_new(struct pbc_method method, csi_done_fn *done, void *ctx, char ret_path[P
 {
     struct csi_call *c = kvs_calloc(1, sizeof *c);
 
-    kvs_assert(c != NULL); /* a call that never ends would be worse */
     c->method = method;
     c->done = done;
     c->ctx = ctx;
@@ -106,8 +105,7 @@ void csi_call_method(struct csi *csi,
     BUF(bytes);
 
     pbc_pack(&bytes, pbc_method_types(&method)->input, request);
-    if (bytes.failed ||
-        rpc_client_unary(csi->client, &c->call, path, buf_view(&bytes), timeout_ms) != 0) {
+    if (rpc_client_unary(csi->client, &c->call, path, buf_view(&bytes), timeout_ms) != 0) {
         call_fail_later(csi, c);
     }
 }
@@ -155,9 +153,6 @@ int csi_open(struct loop *l, const char *path, struct csi **ret_csi)
         return err;
     }
     c = kvs_calloc(1, sizeof *c);
-    if (c == NULL) {
-        return KVS_E_NOMEM;
-    }
     c->loop = l;
     list_init(&c->failed);
     err = rpc_client_new(l, &options, &c->client);

@@ -133,19 +133,16 @@ static Csi__AccessMode__Mode access_of(const struct csi_source *source, unsigned
                : CSI__ACCESS_MODE__MODE__SINGLE_NODE_MULTI_WRITER;
 }
 
-static int read_mount(const struct csi_source *source,
-                      unsigned can,
-                      int64_t group,
-                      struct arena *arena,
-                      Csi__MountVolume *mount)
+static void read_mount(const struct csi_source *source,
+                       unsigned can,
+                       int64_t group,
+                       struct arena *arena,
+                       Csi__MountVolume *mount)
 {
     yyjson_mut_val *options = kube_json_get(source->spec, "mountOptions");
     const char **flags = arena_calloc(arena, yyjson_mut_arr_size(options) + 1, sizeof *flags);
     char text[24];
 
-    if (flags == NULL) {
-        return KVS_E_NOMEM;
-    }
     mount->fs_type = kube_json_get_str(source->source, "fsType").data;
     mount->mount_flags = flags;
     JSON_EACH(option, options) {
@@ -154,27 +151,20 @@ static int read_mount(const struct csi_source *source,
     if (source->label.len > 0) {
         const char *flag = arena_printf(arena, "context=\"%.*s\"", PRINT_VIEW(source->label)).data;
 
-        if (flag == NULL) {
-            return KVS_E_NOMEM;
-        }
         flags[mount->n_mount_flags++] = flag;
     }
     if (group >= 0 && (can & 1U << CSI_CAN_SET_GROUP) != 0) {
         int len = snprintf(text, sizeof text, "%lld", (long long)group);
 
         mount->volume_mount_group = arena_strndup(arena, text, (size_t)len);
-        if (mount->volume_mount_group == NULL) {
-            return KVS_E_NOMEM;
-        }
     }
-    return 0;
 }
 
-int csi_read_capability(const struct csi_source *source,
-                        unsigned can,
-                        int64_t group,
-                        struct arena *arena,
-                        Csi__VolumeCapability **ret)
+void csi_read_capability(const struct csi_source *source,
+                         unsigned can,
+                         int64_t group,
+                         struct arena *arena,
+                         Csi__VolumeCapability **ret)
 {
     struct {
         Csi__VolumeCapability capability;
@@ -183,58 +173,50 @@ int csi_read_capability(const struct csi_source *source,
         Csi__MountVolume mount;
     } *c = arena_calloc(arena, 1, sizeof *c);
 
-    if (c == NULL) {
-        return KVS_E_NOMEM;
-    }
     c->access.mode = access_of(source, can);
     c->capability.access_mode = &c->access;
     *ret = &c->capability;
     if (is_block(source)) {
         c->capability.block = &c->block;
-        return 0;
+        return;
     }
     c->capability.mount = &c->mount;
-    return read_mount(source, can, group, arena, &c->mount);
+    read_mount(source, can, group, arena, &c->mount);
 }
 
 /* --- maps ------------------------------------------------------------------------------------- */
 
 /* Reserves space for `more` extra entries. */
-static int read_map(yyjson_mut_val *map, size_t more, struct arena *arena, struct csi_pairs *ret)
+static struct csi_pairs read_map(yyjson_mut_val *map, size_t more, struct arena *arena)
 {
     Csi__Entry **items = pbc_list(arena, yyjson_mut_obj_size(map) + more, sizeof **items);
     size_t n = 0;
 
-    if (items == NULL) {
-        return KVS_E_NOMEM;
-    }
     JSON_EACH_KEY(key, map) {
         *items[n++] =
             (Csi__Entry){.key = pbc_bytes(kube_json_str(key)),
                          .value = pbc_bytes(kube_json_str(yyjson_mut_obj_iter_get_val(key)))};
     }
-    *ret = (struct csi_pairs){items, n};
-    return 0;
+    return (struct csi_pairs){items, n};
 }
 
-int csi_read_pairs(yyjson_mut_val *map, struct arena *arena, struct csi_pairs *ret)
+struct csi_pairs csi_read_pairs(yyjson_mut_val *map, struct arena *arena)
 {
-    return read_map(map, 0, arena, ret);
+    return read_map(map, 0, arena);
 }
 
 int csi_read_secret(yyjson_mut_val *secret, struct arena *arena, struct csi_pairs *ret)
 {
-    int err = read_map(kube_json_get(secret, "data"), 0, arena, ret);
+    int err = 0;
 
+    *ret = read_map(kube_json_get(secret, "data"), 0, arena);
     for (size_t i = 0; err == 0 && i < ret->n; i++) {
         ProtobufCBinaryData *value = &ret->items[i]->value;
         uint8_t *plain = arena_alloc(arena, value->len / 4 * 3 + 3);
         size_t len = 0;
         size_t bad_at;
 
-        err = plain == NULL                                           ? KVS_E_NOMEM
-              : base64_decode(plain, pbc_view(*value), &len, &bad_at) ? 0
-                                                                      : KVS_E_MALFORMED;
+        err = base64_decode(plain, pbc_view(*value), &len, &bad_at) ? 0 : KVS_E_MALFORMED;
         *value = pbc_bytes(view_make(plain, len));
     }
     return err;
@@ -254,19 +236,16 @@ static void put(struct csi_pairs *pairs, const char *key, struct kvs_view value)
     pairs->n += i == pairs->n;
 }
 
-int csi_read_context(const struct csi_source *source,
-                     const struct csi_driver *driver,
-                     yyjson_mut_val *pod,
-                     struct kvs_view tokens,
-                     struct arena *arena,
-                     struct csi_pairs *ret)
+void csi_read_context(const struct csi_source *source,
+                      const struct csi_driver *driver,
+                      yyjson_mut_val *pod,
+                      struct kvs_view tokens,
+                      struct arena *arena,
+                      struct csi_pairs *ret)
 {
     yyjson_mut_val *attributes = kube_json_get(source->source, "volumeAttributes");
-    int err = read_map(attributes, POD_FACTS, arena, ret);
 
-    if (err != 0) {
-        return err;
-    }
+    *ret = read_map(attributes, POD_FACTS, arena);
     if (driver->wants_pod) {
         put(ret, "csi.storage.k8s.io/pod.name", kube_meta_name(pod));
         put(ret, "csi.storage.k8s.io/pod.namespace", kube_meta_namespace(pod));
@@ -278,27 +257,22 @@ int csi_read_context(const struct csi_source *source,
     if (tokens.len > 0 && !driver->has_secret_tokens) {
         put(ret, tokens_key, tokens);
     }
-    return 0;
 }
 
-int csi_add_secret_tokens(const struct csi_driver *driver,
-                          struct kvs_view tokens,
-                          struct arena *arena,
-                          struct csi_pairs *secrets)
+void csi_add_secret_tokens(const struct csi_driver *driver,
+                           struct kvs_view tokens,
+                           struct arena *arena,
+                           struct csi_pairs *secrets)
 {
     Csi__Entry **items;
 
     if (tokens.len == 0 || !driver->has_secret_tokens) {
-        return 0;
+        return;
     }
     items = pbc_list(arena, secrets->n + 1, sizeof **items);
-    if (items == NULL) {
-        return KVS_E_NOMEM;
-    }
     for (size_t i = 0; i < secrets->n; i++) {
         *items[i] = *secrets->items[i];
     }
     secrets->items = items;
     put(secrets, tokens_key, tokens);
-    return 0;
 }

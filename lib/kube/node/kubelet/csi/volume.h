@@ -44,7 +44,7 @@ struct csi_source {
 };
 
 /* `volume` is the pod's volume; `bound` is the PersistentVolume that it claims, or NULL. False if
- * it is not a CSI volume. If out of memory, `handle.data` is NULL. */
+ * it is not a CSI volume. */
 bool csi_source_read(yyjson_mut_val *pod,
                      yyjson_mut_val *volume,
                      yyjson_mut_val *bound,
@@ -61,15 +61,15 @@ bool csi_driver_takes(const struct csi_driver *driver,
 bool csi_gives_group(const struct csi_driver *driver, const struct csi_source *source);
 
 /* Builds the volume capability. `can` has a bit (1 << enum csi_can) for each capability of the
- * driver; `group` -1: none. KVS_E_NOMEM, here and below. */
-KVS_MUST_USE int csi_read_capability(const struct csi_source *source,
-                                     unsigned can,
-                                     int64_t group,
-                                     struct arena *arena,
-                                     Csi__VolumeCapability **ret);
+ * driver; `group` -1: none. */
+void csi_read_capability(const struct csi_source *source,
+                         unsigned can,
+                         int64_t group,
+                         struct arena *arena,
+                         Csi__VolumeCapability **ret);
 
 /* Converts a map of strings. */
-KVS_MUST_USE int csi_read_pairs(yyjson_mut_val *map, struct arena *arena, struct csi_pairs *ret);
+struct csi_pairs csi_read_pairs(yyjson_mut_val *map, struct arena *arena);
 
 /* Decodes the data of a Secret. KVS_E_MALFORMED: invalid base64. */
 KVS_MUST_USE int
@@ -77,17 +77,17 @@ csi_read_secret(yyjson_mut_val *secret, struct arena *arena, struct csi_pairs *r
 
 /* Builds the volume context: the volume's attributes, and pod information if the driver requests
  * it. `tokens` is the serialized tokens; empty: none. */
-KVS_MUST_USE int csi_read_context(const struct csi_source *source,
-                                  const struct csi_driver *driver,
-                                  yyjson_mut_val *pod,
-                                  struct kvs_view tokens,
-                                  struct arena *arena,
-                                  struct csi_pairs *ret);
+void csi_read_context(const struct csi_source *source,
+                      const struct csi_driver *driver,
+                      yyjson_mut_val *pod,
+                      struct kvs_view tokens,
+                      struct arena *arena,
+                      struct csi_pairs *ret);
 
-/* Adds the serialized tokens to `secrets`, if the driver wants them there. KVS_E_NOMEM. */
-KVS_MUST_USE int csi_add_secret_tokens(const struct csi_driver *driver,
-                                       struct kvs_view tokens,
-                                       struct arena *arena,
-                                       struct csi_pairs *secrets);
+/* Adds the serialized tokens to `secrets`, if the driver wants them there. */
+void csi_add_secret_tokens(const struct csi_driver *driver,
+                           struct kvs_view tokens,
+                           struct arena *arena,
+                           struct csi_pairs *secrets);
 
 #endif

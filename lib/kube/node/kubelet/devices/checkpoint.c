@@ -84,17 +84,14 @@ static void write_ids(struct writing *w, const struct device_grant *g)
             write_both(w, "]", "]");
         }
     }
-    w->dump.failed = w->dump.failed || memory.failed;
 }
 
 static void write_response(struct writing *w, struct kvs_view response)
 {
     uint8_t *room = buf_reserve(w->json, base64_size(response.len) + 1);
 
-    if (room != NULL) {
-        base64_encode((char *)room, response);
-        w->json->len += base64_size(response.len);
-    }
+    base64_encode((char *)room, response);
+    w->json->len += base64_size(response.len);
     for (size_t i = 0; i < response.len; i++) {
         buf_printf(&w->dump, "%s%u", i > 0 ? " " : "", ((const uint8_t *)response.data)[i]);
     }
@@ -140,9 +137,7 @@ void device_checkpoint_write(const struct device_inventory *all, struct buf *to)
     }
     write_both(&w, "}}", "]}");
     buf_append_u8(&w.dump, 0);
-    buf_printf(to, ",\"Checksum\":%" PRIu32 "}",
-               w.dump.failed ? 0 : kubelet_dump_hash((const char *)w.dump.data));
-    to->failed = to->failed || w.dump.failed;
+    buf_printf(to, ",\"Checksum\":%" PRIu32 "}", kubelet_dump_hash((const char *)w.dump.data));
     buf_fini(&w.dump);
 }
 
@@ -165,24 +160,22 @@ static bool read_ids(yyjson_mut_val *by_numa_node, struct buf *to)
     return to->len > 0;
 }
 
-static int add_devices(struct device_grant *g, struct placed *all, size_t n)
+static void add_devices(struct device_grant *g, struct placed *all, size_t n)
 {
     int64_t *nodes = arena_calloc(&g->arena, n, sizeof *nodes);
     size_t n_nodes = 0;
-    int err = nodes != NULL ? 0 : KVS_E_NOMEM;
 
     qsort(all, n, sizeof *all, by_id);
-    for (size_t i = 0; i < n && err == 0; i++) {
+    for (size_t i = 0; i < n; i++) {
         if (all[i].numa_node != NO_NUMA_NODE) {
             nodes[n_nodes++] = all[i].numa_node;
         }
         if (i + 1 == n || strcmp(all[i].id, all[i + 1].id) != 0) {
-            err = device_grant_add(
+            device_grant_add(
                 g, &(struct device){.id = all[i].id, .numa_nodes = nodes, .n_numa_nodes = n_nodes});
             n_nodes = 0;
         }
     }
-    return err;
 }
 
 static int read_response(struct device_grant *g, struct kvs_view text)
@@ -192,9 +185,6 @@ static int read_response(struct device_grant *g, struct kvs_view text)
     size_t bad_at;
     bool ok;
 
-    if (bytes == NULL) {
-        return KVS_E_NOMEM;
-    }
     g->response.data = bytes;
     ok = base64_decode(bytes, text, &g->response.len, &bad_at) &&
          pbc_unpack(&scratch, &dp__container_allocate_response__descriptor, g->response) != NULL;
@@ -214,10 +204,10 @@ static int read_grant(yyjson_mut_val *entry, struct device_inventory *all)
         read_ids(kube_json_get(entry, "DeviceIDs"), &ids)) {
         size_t n = ids.len / sizeof(struct placed);
 
-        g = ids.failed || inventory_add(all, resource) == NULL
-                ? NULL
-                : device_grant_new(uid, container, resource, n);
-        err = g != NULL ? add_devices(g, (void *)ids.data, n) : KVS_E_NOMEM;
+        (void)inventory_add(all, resource);
+        g = device_grant_new(uid, container, resource, n);
+        add_devices(g, (void *)ids.data, n);
+        err = 0;
     }
     err = err != 0 ? err : read_response(g, kube_json_get_str(entry, "AllocResp"));
     if (err == 0) {
@@ -241,11 +231,11 @@ int device_checkpoint_read(struct kvs_view text, struct device_inventory *all)
         yyjson_mut_obj_iter_with(kube_json_get(data, "RegisteredDevices"));
     yyjson_mut_val *item;
 
-    if (err != KVS_E_NOMEM && !yyjson_mut_is_obj(data)) {
+    if (!yyjson_mut_is_obj(data)) {
         err = KVS_E_MALFORMED;
     }
     while (err == 0 && (item = yyjson_mut_obj_iter_next(&resources)) != NULL) {
-        err = inventory_add(all, yyjson_mut_get_str(item)) != NULL ? 0 : KVS_E_NOMEM;
+        (void)inventory_add(all, yyjson_mut_get_str(item));
     }
     while (err == 0 && (item = yyjson_mut_arr_iter_next(&entries)) != NULL) {
         err = read_grant(item, all);

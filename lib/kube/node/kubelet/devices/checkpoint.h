@@ -9,7 +9,7 @@
 void device_checkpoint_write(const struct device_inventory *all, struct buf *to);
 
 /* Adds to `all`; after an error, a part of the file may have been added. The checksum is not
- * verified. KVS_E_MALFORMED, KVS_E_NOMEM. */
+ * verified. KVS_E_MALFORMED. */
 KVS_MUST_USE int device_checkpoint_read(struct kvs_view text, struct device_inventory *all);
 
 #endif

@@ -45,9 +45,10 @@ struct device_resource *inventory_add(struct device_inventory *all, const char *
     struct list *next = all->resources.next;
     size_t size = strlen(name) + 1;
 
-    if (r != NULL || (r = kvs_calloc(1, sizeof *r + size)) == NULL) {
+    if (r != NULL) {
         return r;
     }
+    r = kvs_calloc(1, sizeof *r + size);
     memcpy(r->name, name, size);
     arena_init(&r->arena, 0);
     while (next != &all->resources &&
@@ -70,32 +71,26 @@ static int by_id(const void *a, const void *b)
     return strcmp(((const struct device *)a)->id, ((const struct device *)b)->id);
 }
 
-static bool read_device(struct arena *arena, const Dp__Device *from, struct device *to)
+static void read_device(struct arena *arena, const Dp__Device *from, struct device *to)
 {
     int64_t *nodes = arena_calloc(arena, from->topology->n_nodes, sizeof *nodes);
 
-    for (size_t i = 0; nodes != NULL && i < from->topology->n_nodes; i++) {
+    for (size_t i = 0; i < from->topology->n_nodes; i++) {
         nodes[i] = from->topology->nodes[i]->id;
     }
     *to = (struct device){.id = arena_strndup(arena, from->id, strlen(from->id)),
                           .numa_nodes = nodes,
                           .n_numa_nodes = from->topology->n_nodes,
                           .is_healthy = strcmp(from->health, "Healthy") == 0};
-    return nodes != NULL && to->id != NULL;
 }
 
-int inventory_set_devices(struct device_resource *r, const Dp__DeviceList *list)
+void inventory_set_devices(struct device_resource *r, const Dp__DeviceList *list)
 {
     arena_fini(&r->arena);
     r->n_devices = 0;
     r->devices = arena_calloc(&r->arena, list->n_devices, sizeof *r->devices);
-    if (r->devices == NULL) {
-        return KVS_E_NOMEM;
-    }
     for (size_t i = 0; i < list->n_devices; i++) {
-        if (!read_device(&r->arena, list->devices[i], &r->devices[i])) {
-            return KVS_E_NOMEM;
-        }
+        read_device(&r->arena, list->devices[i], &r->devices[i]);
     }
     qsort(r->devices, list->n_devices, sizeof *r->devices, by_id);
     for (size_t i = 0; i < list->n_devices; i++) {
@@ -103,7 +98,6 @@ int inventory_set_devices(struct device_resource *r, const Dp__DeviceList *list)
             r->devices[r->n_devices++] = r->devices[i];
         }
     }
-    return 0;
 }
 
 struct device *inventory_device(const struct device_resource *r, const char *id)
@@ -153,18 +147,15 @@ static void add_candidates(const struct device_resource *r,
     }
 }
 
-int inventory_candidates(const struct device_inventory *all,
-                         const struct device_resource *r,
-                         const char *uid,
-                         struct arena *arena,
-                         struct device_candidates *ret)
+void inventory_candidates(const struct device_inventory *all,
+                          const struct device_resource *r,
+                          const char *uid,
+                          struct arena *arena,
+                          struct device_candidates *ret)
 {
     uint8_t *uses = arena_calloc(arena, r->n_devices, 1);
 
     *ret = (struct device_candidates){.ids = arena_calloc(arena, r->n_devices, sizeof *ret->ids)};
-    if (uses == NULL || ret->ids == NULL) {
-        return KVS_E_NOMEM;
-    }
     LIST_FOREACH(it, &all->grants)
     {
         const struct device_grant *g = list_entry(it, struct device_grant, node);
@@ -177,7 +168,6 @@ int inventory_candidates(const struct device_inventory *all,
     add_candidates(r, uses, USE_REUSABLE, ret);
     ret->n_reusable = ret->n;
     add_candidates(r, uses, USE_FREE, ret);
-    return 0;
 }
 
 void inventory_prefer(const struct device_resource *r,
@@ -188,9 +178,6 @@ void inventory_prefer(const struct device_resource *r,
     bool *is_preferred = kvs_calloc(r->n_devices + 1, sizeof *is_preferred);
     size_t front = c->n_reusable;
 
-    if (is_preferred == NULL) {
-        return; /* any candidates will do */
-    }
     for (size_t i = 0; i < n; i++) {
         const struct device *d = inventory_device(r, ids[i]);
 
@@ -214,36 +201,25 @@ device_grant_new(const char *uid, const char *container, const char *resource, s
 {
     struct device_grant *g = kvs_calloc(1, sizeof *g);
 
-    if (g == NULL) {
-        return NULL;
-    }
     list_init(&g->node);
     arena_init(&g->arena, 0);
     g->uid = arena_strndup(&g->arena, uid, strlen(uid));
     g->container = arena_strndup(&g->arena, container, strlen(container));
     g->resource = arena_strndup(&g->arena, resource, strlen(resource));
     g->devices = arena_calloc(&g->arena, n_devices, sizeof *g->devices);
-    if (g->uid == NULL || g->container == NULL || g->resource == NULL || g->devices == NULL) {
-        device_grant_free(g);
-        return NULL;
-    }
     return g;
 }
 
-int device_grant_add(struct device_grant *g, const struct device *device)
+void device_grant_add(struct device_grant *g, const struct device *device)
 {
     int64_t *nodes = arena_calloc(&g->arena, device->n_numa_nodes, sizeof *nodes);
     const char *id = arena_strndup(&g->arena, device->id, strlen(device->id));
 
-    if (nodes == NULL || id == NULL) {
-        return KVS_E_NOMEM;
-    }
     for (size_t i = 0; i < device->n_numa_nodes; i++) {
         nodes[i] = device->numa_nodes[i];
     }
     g->devices[g->n_devices++] =
         (struct device){.id = id, .numa_nodes = nodes, .n_numa_nodes = device->n_numa_nodes};
-    return 0;
 }
 
 void device_grant_free(struct device_grant *g)

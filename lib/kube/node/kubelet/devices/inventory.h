@@ -46,12 +46,12 @@ void inventory_fini(struct device_inventory *all);
 /* NULL if there is none. */
 struct device_resource *inventory_find(const struct device_inventory *all, struct kvs_view name);
 
-/* Finds the resource, or adds it without devices. NULL: out of memory. */
+/* Finds the resource, or adds it without devices. */
 struct device_resource *inventory_add(struct device_inventory *all, const char *name);
 void inventory_remove(struct device_resource *r);
 
-/* Replaces the devices; of two with the same ID one is kept. After KVS_E_NOMEM there are none. */
-KVS_MUST_USE int inventory_set_devices(struct device_resource *r, const Dp__DeviceList *list);
+/* Replaces the devices; of two with the same ID one is kept. */
+void inventory_set_devices(struct device_resource *r, const Dp__DeviceList *list);
 
 /* NULL if there is none. */
 struct device *inventory_device(const struct device_resource *r, const char *id);
@@ -64,12 +64,11 @@ struct device_candidates {
     size_t n_reusable;
 };
 
-/* KVS_E_NOMEM. */
-KVS_MUST_USE int inventory_candidates(const struct device_inventory *all,
-                                      const struct device_resource *r,
-                                      const char *uid,
-                                      struct arena *arena,
-                                      struct device_candidates *ret);
+void inventory_candidates(const struct device_inventory *all,
+                          const struct device_resource *r,
+                          const char *uid,
+                          struct arena *arena,
+                          struct device_candidates *ret);
 
 /* Moves the free candidates among `ids` to the front of the free ones. */
 void inventory_prefer(const struct device_resource *r,
@@ -77,12 +76,12 @@ void inventory_prefer(const struct device_resource *r,
                       const char *const *ids,
                       size_t n);
 
-/* A grant with room for `n_devices`, which is in no inventory yet. NULL: out of memory. */
+/* A grant with room for `n_devices`, which is in no inventory yet. */
 struct device_grant *
 device_grant_new(const char *uid, const char *container, const char *resource, size_t n_devices);
 
-/* Appends a copy of `device`. KVS_E_NOMEM. */
-KVS_MUST_USE int device_grant_add(struct device_grant *g, const struct device *device);
+/* Appends a copy of `device`. */
+void device_grant_add(struct device_grant *g, const struct device *device);
 
 /* Also removes it from its inventory. NULL is allowed. */
 void device_grant_free(struct device_grant *g);

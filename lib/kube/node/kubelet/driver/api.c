@@ -60,7 +60,6 @@ void api_send(struct kubelet *k,
 {
     struct request *r = kvs_calloc(1, sizeof *r);
 
-    kvs_assert(r != NULL); /* the caller would wait forever */
     r->call = (struct kube_call){.cb = request_answered,
                                  .method = method,
                                  .content_type = type,

@@ -1,4 +1,5 @@
 /* Startup and shutdown. Containers keep running through both. */
+#include "base/must.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
 #include <ctype.h>
@@ -173,7 +174,7 @@ int kubelet_connect(struct kubelet *k, struct kvs_error *error)
     }
     with_client.client = k->client;
     if (err == 0) {
-        err = control_events_open(&with_client, &k->events);
+        must(control_events_open(&with_client, &k->events));
     }
     return err == 0 ? runtime_open(k, error) : err;
 }
@@ -189,17 +190,11 @@ int kubelet_start(struct kubelet *k, struct kvs_error *error)
         err = dra_open(k, error);
     }
     if (err == 0) {
-        err = devices_open(k);
-    }
-    if (err == 0) {
+        devices_open(k);
         cgroups_open(k);
-        err = node_open(k);
-    }
-    if (err == 0) {
-        err = services_open(k);
-    }
-    if (err == 0) {
-        err = pods_open(k);
+        node_open(k);
+        services_open(k);
+        pods_open(k);
     }
     static_open(k);
     plugins_open(k);

@@ -124,8 +124,7 @@ struct pod {
     bool keeps_sandbox;  /* the sandbox runs, but the runtime cannot use it */
 };
 
-/* Copies `key` and `json`. `file` as in struct pod. NULL if out of memory or if the pod is
- * invalid. */
+/* Copies `key` and `json`. `file` as in struct pod. NULL if the pod is invalid. */
 struct pod *
 pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct static_pod *file);
 /* The API server's object has changed. */
@@ -249,11 +248,10 @@ struct csi_state {
 
 /* --- services.c ------------------------------------------------------------------------------- */
 
-KVS_MUST_USE int services_open(struct kubelet *k);
+void services_open(struct kubelet *k);
 void services_close(struct kubelet *k);
-/* Lists all services; the array is in `arena`. KVS_E_NOMEM. */
-KVS_MUST_USE int
-services_of(struct kubelet *k, struct arena *arena, yyjson_mut_val ***ret_items, size_t *ret_n);
+/* Lists all services; the array is in `arena`. */
+yyjson_mut_val **services_of(struct kubelet *k, struct arena *arena, size_t *ret_n);
 
 /* --- volumes.c, mounts.c, teardown.c: a pod's files ------------------------------------------- */
 
@@ -284,8 +282,7 @@ bool volumes_is_readonly(const struct pod *p, struct kvs_view name);
 
 /* True if a container mounts the volume, or has it as a device. */
 bool volumes_is_used(const struct pod *p, yyjson_mut_val *volume);
-/* The supplemental groups of the claimed volumes that containers use, in `arena`. NULL: out of
- * memory. */
+/* The supplemental groups of the claimed volumes that containers use, in `arena`. */
 const int64_t *volumes_groups(const struct pod *p, struct arena *arena, size_t *ret_n);
 /* The directory name that Kubernetes' kubelet uses for a volume: for a claim, the name of its
  * PersistentVolume. `name` must end with a NUL. The result borrows from it or from the pod's
@@ -347,7 +344,7 @@ uint64_t cgroups_processes(const struct pod *p);
 
 /* --- pods.c: the set of pods ------------------------------------------------------------------ */
 
-KVS_MUST_USE int pods_open(struct kubelet *k);
+void pods_open(struct kubelet *k);
 void pods_close(struct kubelet *k);
 /* Steps all pods. Call after a change that they may be waiting for. */
 void pods_step(struct kubelet *k);
@@ -446,7 +443,7 @@ void stats_collect(struct kubelet *k, stats_done_fn *done);
 
 /* --- node.c: the Node object and its lease ---------------------------------------------------- */
 
-KVS_MUST_USE int node_open(struct kubelet *k);
+void node_open(struct kubelet *k);
 void node_status_close(struct kubelet *k);
 /* Reports the status now instead of at the next interval. */
 void node_report_soon(struct kubelet *k);
@@ -460,7 +457,7 @@ void node_event(struct kubelet *k, bool warning, const char *reason, const char 
 
 /* --- capacity.c: capacity and allocatable resources ------------------------------------------- */
 
-/* KVS_E_INVALID if the reservations exceed the capacity; sets `error`. KVS_E_NOMEM. */
+/* KVS_E_INVALID if the reservations exceed the capacity; sets `error`. */
 KVS_MUST_USE int capacity_open(struct kubelet *k, struct kvs_error *error);
 void capacity_close(struct kubelet *k);
 

@@ -16,7 +16,7 @@ static int by_name(const void *a, const void *b)
 /* Returns 0 or an errno. */
 static int append_entries(DIR *directory, const char *prefix, struct buf *to)
 {
-    while (!to->failed) {
+    for (;;) {
         const struct dirent *found;
 
         errno = 0;
@@ -32,7 +32,6 @@ static int append_entries(DIR *directory, const char *prefix, struct buf *to)
             buf_append(to, &entry, sizeof entry);
         }
     }
-    return ENOMEM;
 }
 
 int listing_read(struct listing *l, const char *path, const char *prefix)

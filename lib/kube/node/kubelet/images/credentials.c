@@ -19,16 +19,12 @@ struct reading {
     size_t n_before;        /* credentials that stay ahead of all further ones */
     bool has_nul;           /* in a string of the current credential */
     yyjson_mut_val *secret; /* being read */
-    int err;
 };
 
 static const char *copy(struct reading *r, struct kvs_view text)
 {
     const char *made = arena_strndup(r->arena, text.len > 0 ? text.data : "", text.len);
 
-    if (made == NULL) {
-        r->err = KVS_E_NOMEM;
-    }
     r->has_nul = r->has_nul || kubelet_has_nul(text);
     return made;
 }
@@ -56,7 +52,7 @@ static const char *full_name(struct reading *r, const char *image)
                : slash != NULL ? "docker.io/"
                                : "docker.io/library/",
                (int)len, image);
-    return name.failed ? NULL : copy(r, buf_view(&name));
+    return copy(r, buf_view(&name));
 }
 
 /* "https://index.docker.io/v1/" is the same as "index.docker.io". */
@@ -136,8 +132,8 @@ static void take_credential(struct reading *r, struct kvs_view key, yyjson_mut_v
     struct kubelet_credential *items;
     size_t at = r->to->n;
 
-    if (r->err != 0 || (!kubelet_registry_serves(c.registry, r->image) &&
-                        !(r->is_default && strcmp(c.registry, DEFAULT_REGISTRY) == 0))) {
+    if (!kubelet_registry_serves(c.registry, r->image) &&
+        !(r->is_default && strcmp(c.registry, DEFAULT_REGISTRY) == 0)) {
         return;
     }
     if (auth.len > 0) {
@@ -147,10 +143,6 @@ static void take_credential(struct reading *r, struct kvs_view key, yyjson_mut_v
         return;
     }
     items = arena_calloc(r->arena, r->to->n + 1, sizeof *items);
-    if (items == NULL) {
-        r->err = KVS_E_NOMEM;
-        return;
-    }
     while (at > r->n_before && strlen(r->to->items[at - 1].registry) < strlen(c.registry)) {
         at--;
     }
@@ -188,13 +180,13 @@ static void take_secret(struct reading *r, yyjson_mut_val *secret, const char *n
     yyjson_mut_doc_free(doc);
 }
 
-int kubelet_credentials(yyjson_mut_val *pod,
-                        const struct kubelet_lookup *objects,
-                        yyjson_mut_val *of_node,
-                        const char *image,
-                        struct arena *arena,
-                        struct kubelet_credentials *ret,
-                        struct buf *missing)
+void kubelet_credentials(yyjson_mut_val *pod,
+                         const struct kubelet_lookup *objects,
+                         yyjson_mut_val *of_node,
+                         const char *image,
+                         struct arena *arena,
+                         struct kubelet_credentials *ret,
+                         struct buf *missing)
 {
     struct reading r = {.arena = arena, .to = ret};
     yyjson_mut_arr_iter iter;
@@ -203,7 +195,7 @@ int kubelet_credentials(yyjson_mut_val *pod,
     *ret = (struct kubelet_credentials){0};
     r.image = full_name(&r, image);
     yyjson_mut_arr_iter_init(kube_json_get(kube_json_get(pod, "spec"), "imagePullSecrets"), &iter);
-    while (r.err == 0 && (reference = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    while ((reference = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         struct kvs_view name = kube_json_get_str(reference, "name");
         yyjson_mut_val *secret = NULL;
         BUF(why);
@@ -220,19 +212,17 @@ int kubelet_credentials(yyjson_mut_val *pod,
     r.secret = NULL;
     r.n_before = ret->n;
     take_registries(&r, of_node);
-    return r.err;
 }
 
-int kubelet_credentials_append(yyjson_mut_val *registries,
-                               const char *image,
-                               struct arena *arena,
-                               struct kubelet_credentials *to)
+void kubelet_credentials_append(yyjson_mut_val *registries,
+                                const char *image,
+                                struct arena *arena,
+                                struct kubelet_credentials *to)
 {
     struct reading r = {.arena = arena, .to = to, .n_before = to->n};
 
     r.image = full_name(&r, image);
     take_registries(&r, registries);
-    return r.image != NULL ? r.err : KVS_E_NOMEM;
 }
 
 const char *kubelet_repository(const char *image, struct arena *arena)

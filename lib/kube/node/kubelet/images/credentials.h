@@ -21,22 +21,22 @@ struct kubelet_credentials {
 
 /* `of_node` maps registries to credentials, or is NULL. Among the pod's credentials, and among the
  * node's, longer registry names come first. Appends the names of missing secrets to `missing`,
- * separated by ", ". Skips entries that cannot be parsed, as upstream does. KVS_E_NOMEM. */
-KVS_MUST_USE int kubelet_credentials(yyjson_mut_val *pod,
-                                     const struct kubelet_lookup *objects,
-                                     yyjson_mut_val *of_node,
-                                     const char *image,
-                                     struct arena *arena,
-                                     struct kubelet_credentials *ret,
-                                     struct buf *missing);
+ * separated by ", ". Skips entries that cannot be parsed, as upstream does. */
+void kubelet_credentials(yyjson_mut_val *pod,
+                         const struct kubelet_lookup *objects,
+                         yyjson_mut_val *of_node,
+                         const char *image,
+                         struct arena *arena,
+                         struct kubelet_credentials *ret,
+                         struct buf *missing);
 
-/* Adds the image's credentials in `registries` after those that `to` has. KVS_E_NOMEM. */
-KVS_MUST_USE int kubelet_credentials_append(yyjson_mut_val *registries,
-                                            const char *image,
-                                            struct arena *arena,
-                                            struct kubelet_credentials *to);
+/* Adds the image's credentials in `registries` after those that `to` has. */
+void kubelet_credentials_append(yyjson_mut_val *registries,
+                                const char *image,
+                                struct arena *arena,
+                                struct kubelet_credentials *to);
 
-/* The image with its registry, and without tag and digest. NULL: out of memory. */
+/* The image with its registry, and without tag and digest. */
 const char *kubelet_repository(const char *image, struct arena *arena);
 
 /* Matches a kubelet_repository. Each part of the host in `registry` may have wildcards, the ports

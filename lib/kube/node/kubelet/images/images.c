@@ -30,9 +30,6 @@ void kubelet_images_see(
         struct kubelet_image *items =
             kvs_realloc(images->items, (images->n + 1) * sizeof *images->items);
 
-        if (items == NULL) {
-            return;
-        }
         images->items = items;
         image = &items[images->n++];
         *image = (struct kubelet_image){.found_ms = images->has_begun ? now_ms : 0};

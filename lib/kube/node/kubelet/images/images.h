@@ -26,8 +26,7 @@ struct kubelet_images {
 
 void kubelet_images_fini(struct kubelet_images *images);
 
-/* Records an image that the runtime lists. `used`: in use by a container, or pinned. If out of
- * memory, the image is not tracked and so not removed. */
+/* Records an image that the runtime lists. `used`: in use by a container, or pinned. */
 void kubelet_images_see(
     struct kubelet_images *images, const char *id, uint64_t size_bytes, bool used, int64_t now_ms);
 

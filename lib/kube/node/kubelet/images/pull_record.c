@@ -81,7 +81,6 @@ static void add_hash(struct kube_edit *e, yyjson_mut_val *to, const struct kubel
     buf_printf(&json, "}%s", c->identity_token);
     csi_hash(buf_view(&json), hash);
     edit_text(e, to, "credentialHash", view_str(hash));
-    e->failed = e->failed || json.failed;
 }
 
 yyjson_mut_val *kubelet_puller(struct kube_edit *e, const struct kubelet_credential *c)

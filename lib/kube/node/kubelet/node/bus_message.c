@@ -27,7 +27,7 @@ enum field {
 
 static void write_pad(struct buf *to, size_t begin, size_t to_multiple_of)
 {
-    while ((to->len - begin) % to_multiple_of != 0 && !to->failed) {
+    while ((to->len - begin) % to_multiple_of != 0) {
         buf_append_u8(to, 0);
     }
 }
@@ -87,9 +87,7 @@ static void write_properties(struct buf *body, const struct bus_property *proper
         }
     }
     length = (uint32_t)(body->len - begin);
-    if (!body->failed) {
-        memcpy(body->data + length_at, &length, sizeof length);
-    }
+    memcpy(body->data + length_at, &length, sizeof length);
 }
 
 /* Returns the signature of what it has written. */
@@ -149,7 +147,6 @@ void bus_write_call(const struct bus_call *call, uint32_t serial, struct buf *to
     buf_append_view(to, buf_view(&fields));
     write_pad(to, begin, 8);
     buf_append_view(to, buf_view(&body));
-    to->failed = to->failed || fields.failed || body.failed;
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */

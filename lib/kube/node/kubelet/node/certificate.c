@@ -28,10 +28,6 @@ put_base64(struct kube_edit *e, yyjson_mut_val *to, const char *name, struct kvs
     size_t len = base64_size(bytes.len);
     char *text = kvs_malloc(len + 1);
 
-    if (text == NULL) {
-        e->failed = true;
-        return;
-    }
     base64_encode(text, bytes);
     edit_text(e, to, name, view_make(text, len));
     kvs_free(text);
@@ -48,9 +44,6 @@ int kubelet_certificate_ask(struct buf *to,
     yyjson_mut_val *spec;
     int err;
 
-    if (e.doc == NULL) {
-        return KVS_E_NOMEM;
-    }
     object = edit_new(&e);
     edit_text(&e, object, "apiVersion", view_str("certificates.k8s.io/v1"));
     edit_text(&e, object, "kind", view_str("CertificateSigningRequest"));
@@ -99,9 +92,7 @@ static int read_base64(yyjson_mut_val *from, const char *name, struct buf *to)
     size_t bad_at;
 
     buf_clear(to);
-    if (buf_reserve(to, text.len / 4 * 3 + 3) == NULL) {
-        return KVS_E_NOMEM;
-    }
+    (void)buf_reserve(to, text.len / 4 * 3 + 3);
     return base64_decode(to->data, text, &to->len, &bad_at) ? 0 : KVS_E_MALFORMED;
 }
 
@@ -160,7 +151,7 @@ int kubelet_certificate_read(struct kubelet_certificate_answer *a, struct kvs_vi
         err = read_status(a, kube_json_get(object, "status"));
     }
     yyjson_mut_doc_free(doc);
-    return a->pem.failed ? KVS_E_NOMEM : err;
+    return err;
 }
 
 /* --- renewal ---------------------------------------------------------------------------------- */

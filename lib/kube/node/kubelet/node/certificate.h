@@ -42,7 +42,7 @@ struct kubelet_certificate_answer {
 void kubelet_certificate_answer_init(struct kubelet_certificate_answer *a);
 void kubelet_certificate_answer_fini(struct kubelet_certificate_answer *a);
 
-/* Parses the object, replacing the contents of `a`. KVS_E_MALFORMED, KVS_E_NOMEM. */
+/* Parses the object, replacing the contents of `a`. KVS_E_MALFORMED. */
 KVS_MUST_USE int kubelet_certificate_read(struct kubelet_certificate_answer *a,
                                           struct kvs_view json);
 

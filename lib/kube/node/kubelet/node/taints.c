@@ -58,9 +58,7 @@ int kubelet_taints_check(const char *list, struct kvs_error *error)
         struct kvs_view name =
             arena_printf(&arena, "%.*s:%.*s", PRINT_VIEW(taint.key), PRINT_VIEW(taint.effect));
 
-        if (name.data == NULL || seen.failed) {
-            err = KVS_E_NOMEM;
-        } else if (!kubelet_taint_is_valid(&taint)) {
+        if (!kubelet_taint_is_valid(&taint)) {
             err = refuse(&taint,
                          "is not key[=value]:NoSchedule, PreferNoSchedule or NoExecute, with a "
                          "valid key and value",

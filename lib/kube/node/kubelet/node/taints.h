@@ -21,7 +21,7 @@ bool kubelet_next_taint(const char **list, struct kubelet_taint *ret_taint);
 bool kubelet_taint_is_valid(const struct kubelet_taint *taint);
 
 /* KVS_E_INVALID, with the taint named in `error`, if an API server would reject a node with these
- * taints; KVS_E_NOMEM. */
+ * taints. */
 KVS_MUST_USE int kubelet_taints_check(const char *list, struct kvs_error *error);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/attr.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/pod/needs.h"
@@ -19,28 +20,16 @@ static int refuse_name(struct buf *why, const char *before, struct kvs_view name
     return KVS_E_UNAVAILABLE;
 }
 
-int kubelet_claim_name(yyjson_mut_val *pod,
-                       yyjson_mut_val *volume,
-                       struct arena *arena,
-                       struct kvs_view *ret_name)
+struct kvs_view kubelet_claim_name(yyjson_mut_val *pod, yyjson_mut_val *volume, struct arena *arena)
 {
     yyjson_mut_val *source = kube_json_get(volume, "persistentVolumeClaim");
     struct kvs_view owner = kube_meta_name(pod);
     struct kvs_view name = kube_json_get_str(volume, "name");
-    char *made;
 
     if (source != NULL || !kube_json_is_set(kube_json_get(volume, "ephemeral"))) {
-        *ret_name = kube_json_get_str(source, "claimName");
-        return 0;
+        return kube_json_get_str(source, "claimName");
     }
-    made = arena_alloc(arena, owner.len + name.len + 2);
-    if (made == NULL) {
-        return KVS_E_NOMEM;
-    }
-    (void)snprintf(made, owner.len + name.len + 2, "%.*s-%.*s", (int)owner.len,
-                   (const char *)owner.data, (int)name.len, (const char *)name.data);
-    *ret_name = view_str(made);
-    return 0;
+    return arena_printf(arena, "%.*s-%.*s", PRINT_VIEW(owner), PRINT_VIEW(name));
 }
 
 /* --- claims ----------------------------------------------------------------------------------- */
@@ -110,11 +99,9 @@ is_on_node(yyjson_mut_val *bound, yyjson_mut_val *node, struct arena *arena, boo
     if (!kube_json_is_set(required)) {
         return 0;
     }
-    err = kube_labels_read(kube_json_get(kube_meta_get(node), "labels"), arena, &labels,
-                           &face.n_labels);
-    if (err == 0) {
-        err = kube_needs_make(NULL, required, NULL, NULL, &needs);
-    }
+    must(kube_labels_read(kube_json_get(kube_meta_get(node), "labels"), arena, &labels,
+                          &face.n_labels));
+    err = kube_needs_make(NULL, required, NULL, NULL, &needs);
     if (err == 0) {
         face.labels = labels;
         *ret_is = kube_needs_match(needs, &face);

@@ -26,11 +26,9 @@ struct kubelet_claimed {
 };
 
 /* The name of the claim that a pod's volume refers to, or that was generated for it; empty if there
- * is none. Borrows from the object or `arena`. KVS_E_NOMEM. */
-KVS_MUST_USE int kubelet_claim_name(yyjson_mut_val *pod,
-                                    yyjson_mut_val *volume,
-                                    struct arena *arena,
-                                    struct kvs_view *ret_name);
+ * is none. Borrows from the object or `arena`. */
+struct kvs_view
+kubelet_claim_name(yyjson_mut_val *pod, yyjson_mut_val *volume, struct arena *arena);
 
 /* The name of the volume that a claim is bound to. `claim` is NULL if it does not exist.
  * KVS_E_UNAVAILABLE: it cannot be used now; `why` has Kubernetes' message. */
@@ -40,8 +38,7 @@ KVS_MUST_USE int kubelet_claim_volume(yyjson_mut_val *pod,
                                       struct kvs_view *ret_name,
                                       struct buf *why);
 
-/* Resolves the claim's volume `bound` (NULL if it does not exist) on `node`. Errors as above, and
- * KVS_E_NOMEM. */
+/* Resolves the claim's volume `bound` (NULL if it does not exist) on `node`. Errors as above. */
 KVS_MUST_USE int kubelet_claim_path(yyjson_mut_val *claim,
                                     yyjson_mut_val *bound,
                                     yyjson_mut_val *node,

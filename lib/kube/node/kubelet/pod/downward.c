@@ -1,4 +1,5 @@
 /* Fields and amounts of a pod as text. */
+#include "base/must.h"
 #include "kube/node/kubelet/pod/downward.h"
 
 #include <inttypes.h>
@@ -25,15 +26,12 @@ static int entry_order(const void *a, const void *b)
 }
 
 /* A map as lines of key="value", by key. */
-static int print_map(yyjson_mut_val *map, struct arena *arena, struct kvs_view *ret_value)
+static struct kvs_view print_map(yyjson_mut_val *map, struct arena *arena)
 {
     struct entry *entries = arena_calloc(arena, yyjson_mut_obj_size(map), sizeof *entries);
     BUF(out);
     size_t n = 0;
 
-    if (entries == NULL) {
-        return KVS_E_NOMEM;
-    }
     JSON_EACH_KEY(key, map) {
         entries[n].key = kube_json_str(key);
         entries[n++].value = kube_json_str(yyjson_mut_obj_iter_get_val(key));
@@ -45,7 +43,7 @@ static int print_map(yyjson_mut_val *map, struct arena *arena, struct kvs_view *
         buf_append_str(&out, "=");
         kube_quote(&out, entries[i].value);
     }
-    return out.failed ? KVS_E_NOMEM : arena_copy(arena, buf_view(&out), ret_value);
+    return arena_dup(arena, buf_view(&out));
 }
 
 /* Reads one label or annotation; KVS_E_NOT_FOUND if `path` has no subscript. */
@@ -99,7 +97,8 @@ int kubelet_downward_metadata(yyjson_mut_val *pod,
         }
         for (size_t i = 0; i < ARRAY_LEN(maps); i++) {
             if (view_equal_str(member, maps[i])) {
-                return print_map(kube_json_get(metadata, maps[i]), arena, ret_value);
+                *ret_value = print_map(kube_json_get(metadata, maps[i]), arena);
+                return 0;
             }
         }
     }
@@ -108,20 +107,15 @@ int kubelet_downward_metadata(yyjson_mut_val *pod,
 }
 
 /* Joins addresses with commas. */
-static int
-print_ips(const struct kvs_view *ips, size_t n, struct arena *arena, struct kvs_view *ret_value)
+static struct kvs_view print_ips(const struct kvs_view *ips, size_t n, struct arena *arena)
 {
     struct kvs_view all = view_make("", 0);
 
     for (size_t i = 0; i < n; i++) {
         all = arena_printf(arena, "%.*s%s%.*s", PRINT_VIEW(all), i == 0 ? "" : ",",
                            PRINT_VIEW(ips[i]));
-        if (all.data == NULL) {
-            return KVS_E_NOMEM;
-        }
     }
-    *ret_value = all;
-    return 0;
+    return all;
 }
 
 /* status.hostIP, podIP and their plurals; KVS_E_NOT_FOUND for any other path. */
@@ -148,7 +142,8 @@ static int address_of(const struct kubelet_pod *of,
         ips = of->host_ips;
         n = of->n_host_ips;
     }
-    return print_ips(ips, all || n == 0 ? n : 1, arena, ret_value);
+    *ret_value = print_ips(ips, all || n == 0 ? n : 1, arena);
+    return 0;
 }
 
 int kubelet_downward_field(const struct kubelet_pod *of,
@@ -275,5 +270,5 @@ int kubelet_downward_resource(const struct kubelet_pod *of,
     }
     *ret_value =
         arena_printf(arena, "%" PRId64, divide_up(amount, divisor, view_equal_str(r.name, "cpu")));
-    return ret_value->data == NULL ? KVS_E_NOMEM : 0;
+    return 0;
 }

@@ -17,7 +17,7 @@ struct kubelet_pod {
 };
 
 /* The value of a variable's fieldRef. Here and below, errors are KVS_E_INVALID, with Kubernetes'
- * message, and KVS_E_NOMEM. Results borrow from the pod or `arena`. */
+ * message. Results borrow from the pod or `arena`. */
 KVS_MUST_USE int kubelet_downward_field(const struct kubelet_pod *of,
                                         yyjson_mut_val *field_ref,
                                         struct arena *arena,

@@ -59,7 +59,7 @@ static int name_order(const void *a, const void *b)
     return view_compare(*(const struct kvs_view *)a, *(const struct kvs_view *)b);
 }
 
-static int report_bad(struct assembly *a, struct source *s)
+static void report_bad(struct assembly *a, struct source *s)
 {
     struct kvs_view space = namespace_of(a);
     BUF(text);
@@ -74,9 +74,7 @@ static int report_bad(struct assembly *a, struct source *s)
                "] from the EnvFrom %s %.*s/%.*s were skipped since they are considered invalid "
                "environment variable names.",
                s->kind_name, PRINT_VIEW(space), PRINT_VIEW(s->name));
-    return text.failed ? KVS_E_NOMEM
-                       : kubelet_warn(&a->warnings, a->arena, "InvalidEnvironmentVariableNames",
-                                      buf_view(&text));
+    kubelet_warn(&a->warnings, a->arena, "InvalidEnvironmentVariableNames", buf_view(&text));
 }
 
 static int add_entry(struct assembly *a, struct source *s, yyjson_mut_val *key)
@@ -88,9 +86,6 @@ static int add_entry(struct assembly *a, struct source *s, yyjson_mut_val *key)
 
     if (s->prefix.len > 0) {
         name = arena_printf(a->arena, "%.*s%.*s", PRINT_VIEW(s->prefix), PRINT_VIEW(name));
-        if (name.data == NULL) {
-            return KVS_E_NOMEM;
-        }
     }
     /* 1.20 also skipped names that start with a digit; newer kubelets accept what Linux does. */
     if (!kube_name_env_var_relaxed(name, &messages)) {
@@ -132,14 +127,14 @@ static int add_source(struct assembly *a, yyjson_mut_val *from)
         return err;
     }
     s.bad = arena_calloc(a->arena, yyjson_mut_obj_size(data), sizeof *s.bad);
-    if (s.bad == NULL) {
-        return KVS_E_NOMEM;
-    }
     it = yyjson_mut_obj_iter_with(data);
     while (err == 0 && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
         err = add_entry(a, &s, key);
     }
-    return err == 0 && s.n_bad > 0 ? report_bad(a, &s) : err;
+    if (err == 0 && s.n_bad > 0) {
+        report_bad(a, &s);
+    }
+    return err;
 }
 
 /* --- env -------------------------------------------------------------------------------------- */
@@ -211,7 +206,7 @@ static int find_in_file(struct assembly *a,
         return KVS_E_TOO_LONG;
     }
     *ret_value = view_make(arena_strndup(a->arena, value.data, value.len), value.len);
-    return ret_value->data == NULL ? KVS_E_NOMEM : 0;
+    return 0;
 }
 
 static int file_value(struct assembly *a, yyjson_mut_val *reference, struct kvs_view *ret_value)
@@ -315,9 +310,6 @@ int kubelet_environment(const struct kubelet_environment_needs *needs,
         return err;
     }
     add_services(&a);
-    if (a.own.failed || a.services.failed) {
-        return KVS_E_NOMEM;
-    }
     ret_environment->variables = a.own;
     ret_environment->warnings = a.warnings;
     return 0;
@@ -336,9 +328,6 @@ int kubelet_words(yyjson_mut_val *container,
     };
     size_t total_bytes = 0;
 
-    if (words.items == NULL) {
-        return KVS_E_NOMEM;
-    }
     JSON_EACH(word, list) {
         struct kvs_view *text = &words.items[words.n++];
         int err;

@@ -28,7 +28,7 @@ struct kubelet_environment {
 };
 
 /* Builds the environment; it borrows from the objects and `arena`. An error means
- * CreateContainerConfigError, with Kubernetes' message in `why`; KVS_E_NOMEM has no message. */
+ * CreateContainerConfigError, with Kubernetes' message in `why`. */
 KVS_MUST_USE int kubelet_environment(const struct kubelet_environment_needs *needs,
                                      struct arena *arena,
                                      struct kubelet_environment *ret_environment,

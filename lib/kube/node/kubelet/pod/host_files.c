@@ -54,9 +54,6 @@ static int set_kernel_name(yyjson_mut_val *spec,
         return 0;
     }
     h->kernel = arena_printf(arena, "%.*s.%.*s", PRINT_VIEW(h->name), PRINT_VIEW(h->domain));
-    if (h->kernel.data == NULL) {
-        return KVS_E_NOMEM;
-    }
     if (h->kernel.len > KERNEL_MAX_BYTES) {
         buf_printf(
             why,
@@ -96,7 +93,6 @@ int kubelet_hostname(yyjson_mut_val *pod,
     } else if (err == 0 && subdomain.len > 0) {
         h.domain = arena_printf(arena, "%.*s.%.*s.svc.%.*s", PRINT_VIEW(subdomain),
                                 PRINT_VIEW(space), PRINT_VIEW(cluster_domain));
-        err = h.domain.data == NULL ? KVS_E_NOMEM : 0;
     }
     err = err != 0 ? err : set_kernel_name(spec, arena, &h, why);
     if (err == 0) {

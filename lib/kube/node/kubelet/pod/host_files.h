@@ -13,14 +13,14 @@ struct kubelet_hostname {
 };
 
 /* For pods without hostNetwork. Borrows from the pod or `arena`. KVS_E_INVALID with Kubernetes'
- * text in `why`; KVS_E_NOMEM. */
+ * text in `why`. */
 KVS_MUST_USE int kubelet_hostname(yyjson_mut_val *pod,
                                   struct kvs_view cluster_domain,
                                   struct arena *arena,
                                   struct kubelet_hostname *ret_hostname,
                                   struct buf *why);
 
-/* Appends the file for a pod with these addresses. Out of memory marks `out`. */
+/* Appends the file for a pod with these addresses. */
 void kubelet_hosts_file(yyjson_mut_val *pod,
                         const struct kubelet_hostname *hostname,
                         const struct kvs_view *ips,

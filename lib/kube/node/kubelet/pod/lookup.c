@@ -42,9 +42,6 @@ int kubelet_decode(struct arena *arena,
     size_t len;
     size_t bad_at;
 
-    if (bytes == NULL) {
-        return KVS_E_NOMEM;
-    }
     if (!base64_decode(bytes, base64, &len, &bad_at)) {
         buf_printf(why, "illegal base64 data at input byte %zu", bad_at);
         return KVS_E_MALFORMED;

@@ -34,7 +34,7 @@ KVS_MUST_USE int kubelet_lookup(const struct kubelet_lookup *from,
                                 yyjson_mut_val **ret_object,
                                 struct buf *why);
 
-/* A secret's value, decoded into `arena`. KVS_E_MALFORMED with Go's text; KVS_E_NOMEM. */
+/* A secret's value, decoded into `arena`. KVS_E_MALFORMED with Go's text. */
 KVS_MUST_USE int kubelet_decode(struct arena *arena,
                                 struct kvs_view base64,
                                 struct kvs_view *ret_bytes,

@@ -1,4 +1,5 @@
 /* Builds a volume's files from API objects. */
+#include "base/must.h"
 #include "kube/node/kubelet/pod/payload.h"
 
 #include <stdlib.h>
@@ -50,15 +51,12 @@ static void note(struct gathering *g, int err)
     if (err == 0) {
         return;
     }
-    g->err = g->err == 0 || err == KVS_E_NOMEM ? err : g->err;
+    g->err = g->err == 0 ? err : g->err;
     while (i < g->n_reasons && !view_equal(g->reasons[i], buf_view(&g->text))) {
         i++;
     }
     if (i == g->n_reasons && i < REASONS_MAX) {
-        if (g->text.failed || arena_copy(g->arena, buf_view(&g->text), &g->reasons[i]) != 0) {
-            g->err = KVS_E_NOMEM;
-            return;
-        }
+        g->reasons[i] = arena_dup(g->arena, buf_view(&g->text));
         g->n_reasons++;
     }
     buf_clear(&g->text);
@@ -137,9 +135,6 @@ clean_path(struct kvs_view path, struct arena *arena, struct kvs_view *ret_path,
         return err;
     }
     clean = arena_alloc(arena, path.len);
-    if (clean == NULL) {
-        return KVS_E_NOMEM;
-    }
     while (err == 0 && at < end) {
         const char *slash = memchr(at, '/', (size_t)(end - at));
         const char *stop = slash == NULL ? end : slash;
@@ -164,9 +159,6 @@ static int add_file(struct gathering *g, const struct kubelet_file *file)
         size_t capacity = g->capacity == 0 ? 16 : g->capacity * 2;
         struct entry *entries = arena_calloc(g->arena, capacity, sizeof *entries);
 
-        if (entries == NULL) {
-            return KVS_E_NOMEM;
-        }
         if (g->n > 0) {
             memcpy(entries, g->entries, g->n * sizeof *entries);
         }
@@ -413,14 +405,11 @@ static int entry_order(const void *a, const void *b)
 }
 
 /* Sorts by path, and keeps the last file of each path. */
-static int finish(struct gathering *g, struct kubelet_payload *ret_payload)
+static struct kubelet_payload finish(struct gathering *g)
 {
     struct kubelet_file *files = arena_calloc(g->arena, g->n, sizeof *files);
     size_t n = 0;
 
-    if (files == NULL) {
-        return KVS_E_NOMEM;
-    }
     if (g->n > 0) {
         qsort(g->entries, g->n, sizeof *g->entries, entry_order);
     }
@@ -429,8 +418,7 @@ static int finish(struct gathering *g, struct kubelet_payload *ret_payload)
             files[n++] = g->entries[i].file;
         }
     }
-    *ret_payload = (struct kubelet_payload){.files = files, .n = n, .group = g->group};
-    return 0;
+    return (struct kubelet_payload){.files = files, .n = n, .group = g->group};
 }
 
 int kubelet_payload(const struct kubelet_pod *pod,
@@ -477,8 +465,8 @@ int kubelet_payload(const struct kubelet_pod *pod,
     buf_fini(&g.text);
     err = g.err;
     if (err == 0) {
-        err = finish(&g, ret_payload);
-    } else if (err != KVS_E_NOMEM) {
+        *ret_payload = finish(&g);
+    } else {
         explain(&g, why);
     }
     return err;

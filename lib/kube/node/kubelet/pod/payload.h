@@ -28,7 +28,7 @@ struct kubelet_payload {
 bool kubelet_has_payload(yyjson_mut_val *volume);
 
 /* Builds the contents of `volume`. Borrows from the objects and `arena`. An error means that the
- * volume cannot be set up now; `why` has Kubernetes' message, except for KVS_E_NOMEM. */
+ * volume cannot be set up now; `why` has Kubernetes' message. */
 KVS_MUST_USE int kubelet_payload(const struct kubelet_pod *pod,
                                  const struct kubelet_lookup *objects,
                                  yyjson_mut_val *volume,

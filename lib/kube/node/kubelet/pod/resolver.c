@@ -14,7 +14,6 @@ struct making {
     const struct kubelet_resolver_settings *settings;
     struct arena *arena;
     struct kubelet_resolver r;
-    bool failed; /* out of memory */
 };
 
 /* --- lists ------------------------------------------------------------------------------------ */
@@ -22,17 +21,13 @@ struct making {
 /* Entries beyond KUBELET_LIST_MAX would not reach the file anyway. */
 static void add(struct making *m, struct kubelet_name_list *to, struct kvs_view name)
 {
-    if (to->n == KUBELET_LIST_MAX || m->failed) {
+    if (to->n == KUBELET_LIST_MAX) {
         return;
     }
     if (to->n == to->capacity) {
         size_t capacity = to->capacity == 0 ? 8 : to->capacity * 2;
         struct kvs_view *items = arena_calloc(m->arena, capacity, sizeof *items);
 
-        if (items == NULL) {
-            m->failed = true;
-            return;
-        }
         if (to->n > 0) {
             memcpy(items, to->items, to->n * sizeof *items);
         }
@@ -131,8 +126,7 @@ static int read_file(struct making *m, struct buf *why)
 
 static void warn(struct making *m, const char *reason, struct buf *message)
 {
-    m->failed = m->failed || message->failed ||
-                kubelet_warn(&m->r.warnings, m->arena, reason, buf_view(message)) != 0;
+    kubelet_warn(&m->r.warnings, m->arena, reason, buf_view(message));
     buf_fini(message);
 }
 
@@ -157,7 +151,6 @@ static void use_cluster(struct making *m)
     of_space =
         arena_printf(m->arena, "%.*s.svc.%.*s", PRINT_VIEW(space), PRINT_VIEW(s->cluster_domain));
     of_services = arena_printf(m->arena, "svc.%.*s", PRINT_VIEW(s->cluster_domain));
-    m->failed = m->failed || of_space.data == NULL || of_services.data == NULL;
     add(m, &m->r.searches, of_space);
     add(m, &m->r.searches, of_services);
     add(m, &m->r.searches, s->cluster_domain);
@@ -258,7 +251,6 @@ static void set_option(struct making *m, yyjson_mut_val *option)
 
     if (value.len > 0) {
         text = arena_printf(m->arena, "%.*s:%.*s", PRINT_VIEW(name), PRINT_VIEW(value));
-        m->failed = m->failed || text.data == NULL;
     }
     for (size_t i = 0; i < options->n; i++) {
         if (view_equal(option_name(options->items[i]), name)) {
@@ -359,9 +351,6 @@ int kubelet_resolver(yyjson_mut_val *pod,
     apply_config(&m);
     cut_servers(&m);
     cut_searches(&m);
-    if (m.failed) {
-        return KVS_E_NOMEM;
-    }
     *ret_resolver = m.r;
     return 0;
 }

@@ -39,7 +39,7 @@ enum {
 };
 
 /* Applies the pod's dnsPolicy and dnsConfig. Borrows from the pod, the settings and `arena`.
- * KVS_E_MALFORMED: invalid resolv.conf, with a message in `why`; KVS_E_NOMEM. */
+ * KVS_E_MALFORMED: invalid resolv.conf, with a message in `why`. */
 KVS_MUST_USE int kubelet_resolver(yyjson_mut_val *pod,
                                   const struct kubelet_resolver_settings *settings,
                                   struct arena *arena,

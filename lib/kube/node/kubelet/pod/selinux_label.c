@@ -80,7 +80,7 @@ static int file_label(yyjson_mut_val *options,
     user = user.len > 0 ? user : base_user;
     *ret_label = arena_printf(arena, "%.*s:%.*s:%.*s:%.*s", PRINT_VIEW(user), PRINT_VIEW(role),
                               PRINT_VIEW(type), PRINT_VIEW(level));
-    return ret_label->data == NULL ? KVS_E_NOMEM : 0;
+    return 0;
 }
 
 /* Other access modes need the gate SELinuxMount, which is off in 1.36. */

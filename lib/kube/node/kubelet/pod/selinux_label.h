@@ -11,7 +11,7 @@ struct kvs_view kubelet_selinux_setting(struct kvs_view text, const char *key);
 /* `spec` is the pod's, `volume` the name of its volume, and `volume_spec` the spec of the claimed
  * PersistentVolume. `base` is the policy's label for the files of containers. The result is empty
  * if the volume is to be mounted without a label. KVS_E_INVALID if the containers' labels differ or
- * are malformed, with a message in `error`; KVS_E_NOMEM. */
+ * are malformed, with a message in `error`. */
 KVS_MUST_USE int kubelet_selinux_label(yyjson_mut_val *spec,
                                        struct kvs_view volume,
                                        yyjson_mut_val *volume_spec,

@@ -19,11 +19,10 @@ change_case(struct kubelet_variables *v, struct kvs_view text, int (*letter)(int
 {
     char *copy = arena_strndup(v->arena, text.len > 0 ? text.data : "", text.len);
 
-    for (size_t i = 0; copy != NULL && i < text.len; i++) {
+    for (size_t i = 0; i < text.len; i++) {
         copy[i] = (char)(copy[i] == '-' ? dash : letter((unsigned char)copy[i]));
     }
-    v->failed = v->failed || copy == NULL;
-    return view_make(copy, copy == NULL ? 0 : text.len);
+    return view_make(copy, text.len);
 }
 
 static void add(const struct service *s, struct kvs_view name, struct kvs_view value)
@@ -31,10 +30,7 @@ static void add(const struct service *s, struct kvs_view name, struct kvs_view v
     struct kvs_view whole =
         arena_printf(s->v->arena, "%.*s_%.*s", PRINT_VIEW(s->prefix), PRINT_VIEW(name));
 
-    s->v->failed = s->v->failed || whole.data == NULL || name.data == NULL || value.data == NULL;
-    if (!s->v->failed) {
-        kubelet_variables_set(s->v, whole, value);
-    }
+    kubelet_variables_set(s->v, whole, value);
 }
 
 /* PORT_80_TCP and its parts; PORT for the first one. */

@@ -85,9 +85,6 @@ static int manifest_parse(struct kubelet_manifest *m, struct kvs_view text, stru
     int err;
 
     m->doc = kube_json_new(kube_json_heap());
-    if (m->doc == NULL) {
-        return KVS_E_NOMEM;
-    }
     err = kube_yaml_read_into(m->doc, text, &limits, &pod, NULL, error);
     if (err != 0) {
         return err;

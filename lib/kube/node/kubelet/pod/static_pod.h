@@ -38,8 +38,8 @@ KVS_MUST_USE bool kubelet_manifests_scan(const struct kubelet_manifest_scan *sca
 /* Replaces the pod's uid. `uid` must not point into `m`. KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_manifest_set_uid(struct kubelet_manifest *m, const char *uid);
 
-/* Appends the path and the body of the POST that creates the mirror pod, owned by the node. Out of
- * memory shows in their `failed`. */
+/* Appends the path and the body of the POST that creates the mirror pod, owned by the node. An
+ * error sets `body->failed`. */
 void kubelet_mirror_write(const struct kubelet_manifest *m,
                           const char *node_uid,
                           struct buf *path,

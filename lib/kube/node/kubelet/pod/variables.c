@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/checksum.h"
+#include "base/assert.h"
 #include "base/view.h"
 
 enum { FIRST_CAPACITY = 16 };
@@ -28,15 +29,13 @@ static uint32_t *slot_of(const struct kubelet_variables *v, struct kvs_view name
     return &v->slots[at];
 }
 
-static bool grow(struct kubelet_variables *v)
+static void grow(struct kubelet_variables *v)
 {
     size_t capacity = v->capacity == 0 ? FIRST_CAPACITY : v->capacity * 2;
     struct kubelet_variable *items = arena_calloc(v->arena, capacity, sizeof *items);
     uint32_t *slots = arena_calloc(v->arena, capacity * 2, sizeof *slots);
 
-    if (items == NULL || slots == NULL || capacity > UINT32_MAX / 2) {
-        return false;
-    }
+    kvs_assert(capacity <= UINT32_MAX / 2);
     if (v->n > 0) {
         memcpy(items, v->items, v->n * sizeof *items);
     }
@@ -46,16 +45,14 @@ static bool grow(struct kubelet_variables *v)
     for (size_t i = 0; i < v->n; i++) {
         *slot_of(v, items[i].name) = (uint32_t)i + 1;
     }
-    return true;
 }
 
 void kubelet_variables_set(struct kubelet_variables *v, struct kvs_view name, struct kvs_view value)
 {
     uint32_t *slot;
 
-    if (v->failed || (v->n == v->capacity && !grow(v))) {
-        v->failed = true;
-        return;
+    if (v->n == v->capacity) {
+        grow(v);
     }
     slot = slot_of(v, name);
     if (*slot == 0) {
@@ -165,9 +162,6 @@ int kubelet_expand(struct arena *arena,
         }
     }
     out = arena_alloc(arena, len);
-    if (out == NULL) {
-        return KVS_E_NOMEM;
-    }
     *ret_text = view_make(out, len);
     for (rest = text; next_piece(&rest, &piece);) {
         struct kvs_view value = value_of(&piece, first, second);
@@ -213,9 +207,6 @@ int kubelet_expand_path(struct arena *arena,
     struct piece piece;
     size_t n = 0;
 
-    if (missing == NULL) {
-        return KVS_E_NOMEM;
-    }
     while (next_piece(&rest, &piece)) {
         if (piece.is_name) {
             const struct kubelet_variable *found = kubelet_variables_get(variables, piece.name);

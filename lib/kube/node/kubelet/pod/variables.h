@@ -22,7 +22,6 @@ struct kubelet_variables {
     size_t n;
     size_t capacity;
     uint32_t *slots; /* hash table by name: index in `items` + 1, or 0; twice `capacity` slots */
-    bool failed;     /* out of memory: some variables are missing */
 };
 
 struct kubelet_variables kubelet_variables_make(struct arena *arena);
@@ -42,7 +41,7 @@ const struct kubelet_variable *kubelet_variables_get(const struct kubelet_variab
 
 /* `text` with every $(NAME) replaced by the value in `first`, else in `second` (may be NULL).
  * Unknown references are left unchanged, and $$ becomes $. The result borrows from `text` or
- * `arena`. KVS_E_TOO_LONG above KUBELET_EXPANDED_MAX; KVS_E_NOMEM. */
+ * `arena`. KVS_E_TOO_LONG above KUBELET_EXPANDED_MAX. */
 KVS_MUST_USE int kubelet_expand(struct arena *arena,
                                 struct kvs_view text,
                                 const struct kubelet_variables *first,

@@ -27,10 +27,10 @@ static struct kvs_view escape(struct path *p, struct kvs_view name)
 {
     char *copy = arena_strndup(p->arena, name.data, name.len);
 
-    for (size_t i = 0; copy != NULL && i < name.len; i++) {
+    for (size_t i = 0; i < name.len; i++) {
         copy[i] = (char)(copy[i] == '-' ? '_' : copy[i]);
     }
-    return view_make(copy, copy == NULL ? 0 : name.len);
+    return view_make(copy, name.len);
 }
 
 static bool is_name(const struct path *p, struct kvs_view name)
@@ -45,9 +45,7 @@ static void step_down(struct path *p, struct kvs_view name)
 {
     struct kvs_view folder = name;
 
-    if (p->err == 0 && name.data == NULL) {
-        p->err = KVS_E_NOMEM;
-    } else if (p->err == 0 && !is_name(p, name)) {
+    if (p->err == 0 && !is_name(p, name)) {
         p->err = KVS_E_INVALID;
     }
     if (p->err != 0) {
@@ -60,10 +58,6 @@ static void step_down(struct path *p, struct kvs_view name)
         folder = arena_printf(p->arena, "%.*s.slice", PRINT_VIEW(p->slice));
     }
     p->text = arena_printf(p->arena, "%.*s/%.*s", PRINT_VIEW(p->text), PRINT_VIEW(folder));
-    if (name.data == NULL || folder.data == NULL || p->text.data == NULL ||
-        (p->driver == KUBELET_SYSTEMD && p->slice.data == NULL)) {
-        p->err = KVS_E_NOMEM;
-    }
 }
 
 /* Appends each component of "/a/b". */

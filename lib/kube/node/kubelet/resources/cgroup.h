@@ -13,7 +13,7 @@ enum kubelet_cgroup_driver {
 /* The cgroup path of a QoS class, or of a pod if `uid` is not empty. KUBELET_GUARANTEED without a
  * uid gives the parent of all pods. `root` is "/" or the cgroup that contains the node's pods. The
  * result is NUL-terminated, in `arena`. KVS_E_INVALID if a name contains / or _, is ".." or is
- * empty; KVS_E_NOMEM. */
+ * empty. */
 KVS_MUST_USE int kubelet_cgroup_path(enum kubelet_cgroup_driver driver,
                                      struct kvs_view root,
                                      enum kubelet_qos class,

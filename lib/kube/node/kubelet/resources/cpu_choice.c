@@ -113,9 +113,6 @@ int kubelet_choose_cpus(const struct kubelet_cpu *machine,
     struct choice *c = kvs_calloc(1, sizeof *c);
     int err;
 
-    if (c == NULL) {
-        return KVS_E_NOMEM;
-    }
     for (const struct kubelet_cpu *cpu = machine; cpu < machine + n; cpu++) {
         const struct candidate one = {.group = {numa_first ? cpu->numa : cpu->socket,
                                                 numa_first ? cpu->socket : cpu->numa, cpu->core,

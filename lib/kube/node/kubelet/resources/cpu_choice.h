@@ -17,8 +17,8 @@ struct kubelet_cpu {
 int64_t kubelet_exclusive_cpus(yyjson_mut_val *pod, yyjson_mut_val *container);
 
 /* Chooses `count` of the `unused` CPUs of the `n` in `machine`: whole sockets and NUMA nodes first,
- * then whole cores, then single threads, each from where the fewest are free.
- * KVS_E_UNAVAILABLE: too few are free. KVS_E_NOMEM. */
+ * then whole cores, then single threads, each from where the fewest are free. KVS_E_UNAVAILABLE:
+ * too few are free. */
 KVS_MUST_USE int kubelet_choose_cpus(const struct kubelet_cpu *machine,
                                      size_t n,
                                      const struct kubelet_cpus *unused,

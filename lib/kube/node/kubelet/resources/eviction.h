@@ -52,11 +52,11 @@ struct kubelet_candidate {
 };
 
 /* Sorts into eviction order: pods that exceed their requests first, then by priority, then by the
- * excess. `own_image_disk`: images and writable layers are on a separate disk. KVS_E_NOMEM. */
-KVS_MUST_USE int kubelet_eviction_rank(struct kubelet_candidate *candidates,
-                                       size_t n,
-                                       enum kubelet_signal signal,
-                                       bool own_image_disk);
+ * excess. `own_image_disk`: images and writable layers are on a separate disk. */
+void kubelet_eviction_rank(struct kubelet_candidate *candidates,
+                           size_t n,
+                           enum kubelet_signal signal,
+                           bool own_image_disk);
 
 /* Appends the pod's eviction message for this threshold. */
 void kubelet_eviction_message(const struct kubelet_candidate *candidate,

@@ -134,26 +134,25 @@ static struct rank rank_of(const struct kubelet_candidate *c,
     return r;
 }
 
-int kubelet_eviction_rank(struct kubelet_candidate *candidates,
-                          size_t n,
-                          enum kubelet_signal signal,
-                          bool own_image_disk)
+void kubelet_eviction_rank(struct kubelet_candidate *candidates,
+                           size_t n,
+                           enum kubelet_signal signal,
+                           bool own_image_disk)
 {
     ARENA(arena);
     struct rank *ranks;
 
     ranks = arena_calloc(&arena, n, sizeof *ranks);
-    for (size_t i = 0; i < n && ranks != NULL; i++) {
+    for (size_t i = 0; i < n; i++) {
         ranks[i] = rank_of(&candidates[i], signal, own_image_disk, &arena);
         ranks[i].order = i;
     }
-    if (n > 1 && ranks != NULL) {
+    if (n > 1) {
         qsort(ranks, n, sizeof *ranks, rank_compare);
     }
-    for (size_t i = 0; i < n && ranks != NULL; i++) {
+    for (size_t i = 0; i < n; i++) {
         candidates[i] = ranks[i].candidate;
     }
-    return ranks == NULL ? KVS_E_NOMEM : 0;
 }
 
 /* --- messages --------------------------------------------------------------------------------- */

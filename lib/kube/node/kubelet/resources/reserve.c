@@ -1,6 +1,7 @@
 #include "kube/node/kubelet/resources/reserve.h"
 
 #include "base/attr.h"
+#include "base/must.h"
 #include "kube/node/kubelet/pairs.h"
 
 static struct kube_quantity bytes(int64_t amount)
@@ -31,17 +32,15 @@ static void add_pages(const struct kubelet_capacity *capacity, struct kube_amoun
         }
         buf_append_str(&text, "hugepages-");
         kube_amount_print(&size, &text);
-        to->failed =
-            to->failed || text.failed || arena_copy(to->arena, buf_view(&text), &name) != 0;
+        name = arena_dup(to->arena, buf_view(&text));
         kube_amounts_add(to, name, bytes(pool->total_bytes));
     }
     kube_amounts_add(to, VIEW_LITERAL("hugepages-1Gi"), bytes(of_1_gib));
     kube_amounts_add(to, VIEW_LITERAL("hugepages-2Mi"), bytes(of_2_mib));
 }
 
-int kubelet_capacity_amounts(const struct kubelet_capacity *capacity,
-                             struct arena *arena,
-                             struct kube_amounts *ret_amounts)
+struct kube_amounts kubelet_capacity_amounts(const struct kubelet_capacity *capacity,
+                                             struct arena *arena)
 {
     struct kube_amounts a = kube_amounts_make(arena);
 
@@ -51,8 +50,7 @@ int kubelet_capacity_amounts(const struct kubelet_capacity *capacity,
     kube_amounts_add(&a, VIEW_LITERAL("memory"), bytes(capacity->memory_bytes));
     kube_amounts_add(&a, VIEW_LITERAL("pods"), count(capacity->pods_max));
     kube_amounts_sort(&a);
-    *ret_amounts = a;
-    return a.failed ? KVS_E_NOMEM : 0;
+    return a;
 }
 
 /* --- reservations ----------------------------------------------------------------------------- */
@@ -170,9 +168,6 @@ int kubelet_allocatable_amounts(const struct kube_amounts *capacity,
 
     for (size_t i = 0; i < capacity->n; i++) {
         kube_amounts_add(&left, capacity->items[i].name, capacity->items[i].value);
-    }
-    if (left.failed) {
-        return KVS_E_NOMEM;
     }
     err = take_reserve(reserves->kube, "kubeReserved", &left, why);
     if (err == 0) {

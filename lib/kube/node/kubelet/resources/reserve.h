@@ -27,13 +27,12 @@ struct kubelet_reserves {
     const struct kubelet_thresholds *thresholds; /* the hard ones are subtracted too */
 };
 
-/* Uses the names of status.capacity. Strings and items are in `arena`. KVS_E_NOMEM. */
-KVS_MUST_USE int kubelet_capacity_amounts(const struct kubelet_capacity *capacity,
-                                          struct arena *arena,
-                                          struct kube_amounts *ret_amounts);
+/* Uses the names of status.capacity. Strings and items are in `arena`. */
+struct kube_amounts kubelet_capacity_amounts(const struct kubelet_capacity *capacity,
+                                             struct arena *arena);
 
 /* Computes what is left for pods. KVS_E_INVALID, with a message in `why`: the reservations are
- * invalid or exceed the capacity; KVS_E_NOMEM. */
+ * invalid or exceed the capacity. */
 KVS_MUST_USE int kubelet_allocatable_amounts(const struct kube_amounts *capacity,
                                              const struct kubelet_reserves *reserves,
                                              struct arena *arena,

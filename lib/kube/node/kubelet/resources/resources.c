@@ -278,10 +278,9 @@ static struct kube_quantity total_of(const struct kube_amounts *amounts, const c
     return found != NULL ? found->value : kube_quantity_make(0, 0, KUBE_QUANTITY_DECIMAL_SI);
 }
 
-int kubelet_pod_resources(const struct kubelet_machine *machine,
-                          yyjson_mut_val *pod,
-                          struct arena *arena,
-                          struct kubelet_resources *ret_resources)
+struct kubelet_resources kubelet_pod_resources(const struct kubelet_machine *machine,
+                                               yyjson_mut_val *pod,
+                                               struct arena *arena)
 {
     struct kube_amounts requests = kube_amounts_of_pod(arena, pod, "requests", true);
     struct kube_amounts limits = kube_amounts_of_pod(arena, pod, "limits", true);
@@ -290,9 +289,6 @@ int kubelet_pod_resources(const struct kubelet_machine *machine,
     struct kube_quantity memory_limit = total_of(&limits, "memory");
     struct kubelet_resources r = {.pids_max = machine->pids_max, .cpu_shares = SHARES_MIN};
 
-    if (requests.failed || limits.failed) {
-        return KVS_E_NOMEM;
-    }
     for (size_t i = 0; i < requests.n; i++) {
         add_pages(machine, requests.items[i].name, &requests.items[i].value, &r);
     }
@@ -306,18 +302,16 @@ int kubelet_pod_resources(const struct kubelet_machine *machine,
             r.memory_bytes = kube_quantity_value(&memory_limit);
         }
     }
-    *ret_resources = r;
-    return 0;
+    return r;
 }
 
 /* --- classes and the node --------------------------------------------------------------------- */
 
-int kubelet_class_resources(const struct kubelet_machine *machine,
-                            enum kubelet_qos class,
-                            yyjson_mut_val *const *pods,
-                            size_t n,
-                            struct arena *arena,
-                            struct kubelet_resources *ret_resources)
+struct kubelet_resources kubelet_class_resources(const struct kubelet_machine *machine,
+                                                 enum kubelet_qos class,
+                                                 yyjson_mut_val *const *pods,
+                                                 size_t n,
+                                                 struct arena *arena)
 {
     struct kubelet_resources r = {0};
     struct kube_quantity cpu = kube_quantity_make(0, 0, KUBE_QUANTITY_DECIMAL_SI);
@@ -330,9 +324,6 @@ int kubelet_class_resources(const struct kubelet_machine *machine,
             continue;
         }
         requests = kube_amounts_of_pod(arena, pods[i], "requests", true);
-        if (requests.failed) {
-            return KVS_E_NOMEM;
-        }
         one = total_of(&requests, "cpu");
         kube_quantity_add(&cpu, &one);
     }
@@ -340,8 +331,7 @@ int kubelet_class_resources(const struct kubelet_machine *machine,
     for (size_t i = 0; i < machine->n_page_sizes; i++) {
         r.page_bytes[i] = PAGES_UNLIMITED;
     }
-    *ret_resources = r;
-    return 0;
+    return r;
 }
 
 struct kubelet_resources kubelet_node_resources(const struct kubelet_machine *machine,

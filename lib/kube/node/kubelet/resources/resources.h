@@ -63,19 +63,17 @@ int64_t kubelet_container_swap(const struct kubelet_machine *machine,
 /* True if the pod has this limit, or each of its containers. */
 bool kubelet_pod_is_limited(yyjson_mut_val *pod, const char *resource);
 
-/* The limits of a pod's cgroup. `arena` is scratch space. KVS_E_NOMEM. */
-KVS_MUST_USE int kubelet_pod_resources(const struct kubelet_machine *machine,
-                                       yyjson_mut_val *pod,
-                                       struct arena *arena,
-                                       struct kubelet_resources *ret_resources);
+/* The limits of a pod's cgroup. `arena` is scratch space. */
+struct kubelet_resources kubelet_pod_resources(const struct kubelet_machine *machine,
+                                               yyjson_mut_val *pod,
+                                               struct arena *arena);
 
-/* The limits of the Burstable or BestEffort class; `pods` are all running pods. KVS_E_NOMEM. */
-KVS_MUST_USE int kubelet_class_resources(const struct kubelet_machine *machine,
-                                         enum kubelet_qos class,
-                                         yyjson_mut_val *const *pods,
-                                         size_t n,
-                                         struct arena *arena,
-                                         struct kubelet_resources *ret_resources);
+/* The limits of the Burstable or BestEffort class; `pods` are all running pods. */
+struct kubelet_resources kubelet_class_resources(const struct kubelet_machine *machine,
+                                                 enum kubelet_qos class,
+                                                 yyjson_mut_val *const *pods,
+                                                 size_t n,
+                                                 struct arena *arena);
 
 /* The limits of all pods together; `amounts` is the capacity less the system's reservations. */
 struct kubelet_resources kubelet_node_resources(const struct kubelet_machine *machine,

@@ -81,7 +81,7 @@ static bool read_link(const char *at, struct kubelet_link *ret)
     return true;
 }
 
-int kubelet_usage_links(const char *text, struct arena *arena, struct kubelet_links *ret_links)
+struct kubelet_links kubelet_usage_links(const char *text, struct arena *arena)
 {
     struct kubelet_links links = {0};
     size_t n_lines = 1;
@@ -90,14 +90,10 @@ int kubelet_usage_links(const char *text, struct arena *arena, struct kubelet_li
         n_lines++;
     }
     links.items = arena_calloc(arena, n_lines, sizeof *links.items);
-    if (links.items == NULL) {
-        return KVS_E_NOMEM;
-    }
     while (*text != '\0') {
         links.n += read_link(text, &links.items[links.n]);
         text += strcspn(text, "\n");
         text += *text == '\n';
     }
-    *ret_links = links;
-    return 0;
+    return links;
 }

@@ -141,10 +141,8 @@ void kubelet_usage_rate(struct kube_answer_cache *before,
                         const char *id,
                         struct kubelet_usage *usage);
 
-/* Parses /proc/net/dev, skipping loopback, veth and docker interfaces. The items are in `arena`.
- * KVS_E_NOMEM. */
-KVS_MUST_USE int
-kubelet_usage_links(const char *text, struct arena *arena, struct kubelet_links *ret_links);
+/* Parses /proc/net/dev, skipping loopback, veth and docker interfaces. The items are in `arena`. */
+struct kubelet_links kubelet_usage_links(const char *text, struct arena *arena);
 
 /* Appends the content of a cgroup's file; nothing if it cannot be read. */
 typedef void

@@ -36,7 +36,7 @@ static const struct source sources[2][KUBELET_CGROUP_VALUES + 1] = {
 /* False if the key is missing or no number follows it, as in "max" and "-1". */
 static bool find_number(const struct buf *text, const struct source *s, uint64_t *ret_value)
 {
-    const char *at = text->failed ? NULL : (const char *)text->data;
+    const char *at = (const char *)text->data;
     size_t len = strlen(s->key);
 
     while (at != NULL && strncmp(at, s->key, len) != 0) {

@@ -45,10 +45,8 @@ void kubelet_usage_pressure(kubelet_cgroup_read_fn *read_file,
         buf_clear(&text);
         read_file(ctx, "", files[i], &text);
         buf_append_u8(&text, 0);
-        if (!text.failed) {
-            ret[i].is_known = read_stall((const char *)text.data, "some", &ret[i].some);
-            /* Older kernels have no such line for the CPU. */
-            (void)read_stall((const char *)text.data, "full", &ret[i].full);
-        }
+        ret[i].is_known = read_stall((const char *)text.data, "some", &ret[i].some);
+        /* Older kernels have no such line for the CPU. */
+        (void)read_stall((const char *)text.data, "full", &ret[i].full);
     }
 }

@@ -210,9 +210,6 @@ int kubelet_usage_summary(struct buf *to, const struct kubelet_node_usage *node)
     int64_t available = node->memory_bytes - (int64_t)node->usage.working_bytes;
     int err;
 
-    if (e.doc == NULL) {
-        return KVS_E_NOMEM;
-    }
     summary = edit_new(&e);
     own = edit_object(&e, summary, "node");
     edit_text(&e, own, "nodeName", view_str(node->name));

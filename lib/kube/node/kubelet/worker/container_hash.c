@@ -23,7 +23,7 @@ uint32_t kubelet_dump_hash(const char *dump)
 }
 
 /* What is hashed is a dump of the JSON text as a Go value: "([]uint8)[123 34 ...]". */
-bool kubelet_container_hash(yyjson_mut_val *container, char ret_hash[KUBELET_HASH_BYTES])
+void kubelet_container_hash(yyjson_mut_val *container, char ret_hash[KUBELET_HASH_BYTES])
 {
     uint32_t hash = UINT32_C(2166136261);
     BUF(json);
@@ -41,7 +41,6 @@ bool kubelet_container_hash(yyjson_mut_val *container, char ret_hash[KUBELET_HAS
         hash_add(&hash, number);
     }
     (void)snprintf(ret_hash, KUBELET_HASH_BYTES, "%" PRIx32, hash);
-    return !json.failed;
 }
 
 bool kubelet_container_has_hash(yyjson_mut_val *container, const char *hash)
@@ -49,7 +48,8 @@ bool kubelet_container_has_hash(yyjson_mut_val *container, const char *hash)
     struct kvs_view image = kube_json_get_str(container, "image");
     char own[KUBELET_HASH_BYTES];
 
-    if (!kubelet_container_hash(container, own) || strcmp(own, hash) == 0) {
+    kubelet_container_hash(container, own);
+    if (strcmp(own, hash) == 0) {
         return true;
     }
     (void)snprintf(own, sizeof own, "%08" PRIx32, (uint32_t)checksum64(image.data, image.len, 0));

@@ -7,12 +7,11 @@
 
 enum { KUBELET_HASH_BYTES = 9 };
 
-/* The value that Kubernetes writes since 1.31, so that either kubelet keeps the other's containers.
- * False: out of memory. */
-KVS_MUST_USE bool kubelet_container_hash(yyjson_mut_val *container,
-                                         char ret_hash[KUBELET_HASH_BYTES]);
+/* The value that Kubernetes writes since 1.31, so that either kubelet keeps the other's
+ * containers. */
+void kubelet_container_hash(yyjson_mut_val *container, char ret_hash[KUBELET_HASH_BYTES]);
 
-/* Also true for the value that our earlier releases wrote, and if out of memory. */
+/* Also true for the value that our earlier releases wrote. */
 bool kubelet_container_has_hash(yyjson_mut_val *container, const char *hash);
 
 /* The hash that Kubernetes takes of the dump of a Go value. */

@@ -43,15 +43,11 @@ void kubelet_effects_clear(struct kubelet_effects *e)
 {
     arena_reset(&e->arena);
     e->n = 0;
-    e->failed = false;
 }
 
 static const char *effects_text(struct kubelet_effects *e, const char *text)
 {
-    const char *copy = text != NULL ? arena_strndup(&e->arena, text, strlen(text)) : NULL;
-
-    e->failed = e->failed || (text != NULL && copy == NULL);
-    return copy;
+    return text != NULL ? arena_strndup(&e->arena, text, strlen(text)) : NULL;
 }
 
 void kubelet_effects_add(struct kubelet_effects *e, const struct kubelet_effect *effect)
@@ -62,10 +58,6 @@ void kubelet_effects_add(struct kubelet_effects *e, const struct kubelet_effect 
         size_t capacity = e->capacity == 0 ? 16 : e->capacity * 2;
 
         items = kvs_realloc(items, capacity * sizeof *items);
-        if (items == NULL) {
-            e->failed = true;
-            return;
-        }
         e->items = items;
         e->capacity = capacity;
     }

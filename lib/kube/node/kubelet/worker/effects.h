@@ -44,7 +44,6 @@ struct kubelet_effects {
     struct kubelet_effect *items;
     size_t n;
     size_t capacity;
-    bool failed; /* out of memory: the list is incomplete */
 };
 
 void kubelet_effects_init(struct kubelet_effects *e);

@@ -224,7 +224,6 @@ bool kubelet_http_get_write(const struct kubelet_http_get *g,
     buf_append_str(to, "\r\n");
     append_headers(g, headers, to);
     buf_append_str(to, "Connection: close\r\n\r\n");
-    to->failed = to->failed || g->target.failed;
     return true;
 }
 

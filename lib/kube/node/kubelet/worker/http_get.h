@@ -34,7 +34,7 @@ void kubelet_http_get_fini(struct kubelet_http_get *g);
 void kubelet_http_get_name(const struct kubelet_http_get *g, struct buf *to);
 
 /* Appends the request, with the action's headers. False if a header is invalid; appends the reason
- * to `why`. Out of memory marks `to` as failed. */
+ * to `why`. */
 KVS_MUST_USE bool kubelet_http_get_write(const struct kubelet_http_get *g,
                                          yyjson_mut_val *action,
                                          struct buf *to,

@@ -210,13 +210,11 @@ static struct kubelet_failure *failure_copy(const struct kubelet_failure *failur
     struct kubelet_failure *copy = kvs_malloc(sizeof *copy + reason + message);
     char *texts = (char *)(copy + 1);
 
-    if (copy != NULL) {
-        *copy = *failure;
-        memcpy(texts, failure->reason, reason);
-        (void)snprintf(texts + reason, message, "%s%s", prefix, failure->message);
-        copy->reason = texts;
-        copy->message = texts + reason;
-    }
+    *copy = *failure;
+    memcpy(texts, failure->reason, reason);
+    (void)snprintf(texts + reason, message, "%s%s", prefix, failure->message);
+    copy->reason = texts;
+    copy->message = texts + reason;
     return copy;
 }
 

@@ -203,7 +203,7 @@ struct kubelet_worker {
 /* --- worker_read.c: from a pod's object ------------------------------------------------------- */
 
 /* Adopts a previously reported status: times, restart counts, and whether the pod has finished. The
- * runtime supplies what is running. KVS_E_NOMEM; KVS_E_INVALID: the pod has no containers. */
+ * runtime supplies what is running. KVS_E_INVALID: the pod has no containers. */
 KVS_MUST_USE int
 kubelet_worker_new(yyjson_mut_val *pod, int64_t now_ms, struct kubelet_worker **ret_worker);
 void kubelet_worker_free(struct kubelet_worker *w);
@@ -260,8 +260,7 @@ void kubelet_worker_kill(struct kubelet_worker *w,
                          int64_t now_ms,
                          struct kubelet_effects *effects);
 
-/* Fails a pod that the node rejects or terminates. Copies `failure`; if out of memory, the pod
- * fails without a reason. */
+/* Fails a pod that the node rejects or terminates. Copies `failure`. */
 void kubelet_worker_fail(struct kubelet_worker *w,
                          const struct kubelet_failure *failure,
                          int64_t now_ms,

@@ -33,8 +33,7 @@ static inline struct kubelet_container *worker_container(const struct kubelet_wo
 /* Counts a failure. Returns how long to wait before the next try: 1 s, doubling up to 16 s. */
 int64_t worker_back_off(uint8_t *failures);
 
-/* Replaces an owned string with a copy of `to`. Sets NULL if `to` is NULL or "", or if out of
- * memory. */
+/* Replaces an owned string with a copy of `to`. Sets NULL if `to` is NULL or "". */
 void worker_set_text(char **text, const char *to);
 
 void KVS_PRINTF(6, 7) worker_tell(struct kubelet_worker *w,

@@ -116,7 +116,6 @@ bool kubelet_wants_recursive(yyjson_mut_val *mount)
 static const char *read_mounts(yyjson_mut_val *container, bool recursive, struct room *r)
 {
     yyjson_mut_val *mounts = kube_json_get(container, "volumeMounts");
-    const char *text = NULL;
     BUF(json);
 
     if (yyjson_mut_arr_size(mounts) == 0) {
@@ -134,10 +133,7 @@ static const char *read_mounts(yyjson_mut_val *container, bool recursive, struct
         buf_append_str(&json, "}");
     }
     buf_append_str(&json, "]");
-    if (!json.failed) {
-        text = room_text(r, buf_view(&json));
-    }
-    return text;
+    return room_text(r, buf_view(&json));
 }
 
 /* `c` NULL: only for the size. */
@@ -195,11 +191,12 @@ make_containers(yyjson_mut_val *spec, struct kubelet_container **ret_containers,
 {
     struct room r = {0};
     size_t n = read_containers(spec, NULL, &r);
-    struct kubelet_container *made = n > 0 ? kvs_calloc(1, n * sizeof *made + r.size) : NULL;
+    struct kubelet_container *made;
 
-    if (made == NULL) {
-        return n > 0 ? KVS_E_NOMEM : KVS_E_INVALID;
+    if (n == 0) {
+        return KVS_E_INVALID;
     }
+    made = kvs_calloc(1, n * sizeof *made + r.size);
     r.at = (char *)(made + n);
     (void)read_containers(spec, made, &r);
     *ret_containers = made;
@@ -241,7 +238,6 @@ has_changed(const struct kubelet_worker *w, const struct kubelet_container *read
     return n > w->n_containers;
 }
 
-/* If out of memory, nothing changes until the next update of the object. */
 static void update_containers(struct kubelet_worker *w, yyjson_mut_val *spec)
 {
     struct kubelet_container *read;
@@ -291,7 +287,7 @@ static void take_user(struct kubelet_run *run, yyjson_mut_val *user)
 
     if (user != NULL && kube_json_write(&json, user) == 0) {
         buf_append_u8(&json, 0);
-        worker_set_text(&run->user, json.failed ? NULL : (const char *)json.data);
+        worker_set_text(&run->user, (const char *)json.data);
     }
 }
 
@@ -454,7 +450,6 @@ static void write_closed_gates(yyjson_mut_val *gates, yyjson_mut_val *status, st
     }
 }
 
-/* If out of memory, the gates are unchanged. */
 static void update_gates(struct kubelet_worker *w, yyjson_mut_val *pod)
 {
     yyjson_mut_val *gates = kube_json_get(kube_json_get(pod, "spec"), "readinessGates");
@@ -464,10 +459,8 @@ static void update_gates(struct kubelet_worker *w, yyjson_mut_val *pod)
     write_closed_gates(gates, kube_json_get(pod, "status"), &closed);
     if (!view_equal_str(buf_view(&closed), before)) {
         buf_append_u8(&closed, 0);
-        if (!closed.failed) {
-            worker_set_text(&w->closed_gates, (const char *)closed.data);
-            w->changed = w->changed || w->containers_ready;
-        }
+        worker_set_text(&w->closed_gates, (const char *)closed.data);
+        w->changed = w->changed || w->containers_ready;
     }
 }
 
@@ -506,7 +499,7 @@ int kubelet_worker_new(yyjson_mut_val *pod, int64_t now_ms, struct kubelet_worke
 
     read_names(&sized, pod, &r);
     w = kvs_calloc(1, sizeof *w + r.size);
-    err = w == NULL ? KVS_E_NOMEM : make_containers(spec, &w->containers, &w->n_containers);
+    err = make_containers(spec, &w->containers, &w->n_containers);
     if (err != 0) {
         kvs_free(w);
         return err;

@@ -87,8 +87,7 @@ void kubelet_worker_reconcile(struct kubelet_worker *w,
         return;
     }
     worker_write_status(w, w->uid, runtime, host_ip, &patch);
-    if (!patch.failed &&
-        kube_json_read(buf_view(&patch), &limits, kube_json_heap(), &doc, NULL) == 0 &&
+    if (kube_json_read(buf_view(&patch), &limits, kube_json_heap(), &doc, NULL) == 0 &&
         is_applied(kube_json_get(yyjson_mut_doc_get_root(doc), "status"), status)) {
         w->report_ms = KUBELET_NEVER;
     } else if (w->report_ms == KUBELET_NEVER) {

@@ -50,7 +50,6 @@ totals(struct kube_edit *e, struct arena *arena, yyjson_mut_val *pod, const char
     struct kube_amounts all = kube_amounts_of_pod(arena, pod, which, false);
     yyjson_mut_val *map = edit_new(e);
 
-    e->failed = e->failed || all.failed;
     for (size_t i = 0; i < all.n; i++) {
         struct kvs_view name = all.items[i].name;
         char text[KUBE_QUANTITY_TEXT_MAX];
@@ -133,9 +132,6 @@ bool kubelet_worker_show_resize(struct kubelet_worker *w,
     if (w->resize == NULL) {
         w->resize = kvs_calloc(KUBELET_RESIZE_STAGES, sizeof *w->resize);
         w->changed = true;
-    }
-    if (w->resize == NULL) {
-        return false;
     }
     c = &w->resize[stage];
     is_same = reason == NULL || c->reason == NULL

@@ -22,7 +22,6 @@ static void write_cut(struct buf *to, const char *text, size_t bytes_max)
     }
     utf8_append_valid(&repaired, cut);
     buf_append_json(to, buf_view(&repaired));
-    to->failed = to->failed || repaired.failed;
 }
 
 static void write_text(struct buf *to, const char *text)
@@ -338,7 +337,7 @@ static void write_readiness(const struct kubelet_worker *w, const char *over, st
     if (!containers.is && over == NULL) {
         write_names(w, false, &unready);
         containers.reason = "ContainersNotReady";
-        containers.message = unready.failed ? NULL : (const char *)unready.data;
+        containers.message = (const char *)unready.data;
     }
     ready = (struct condition){"Ready", w->ready, w->since.ready_ms, containers.reason,
                                containers.message};
@@ -359,7 +358,7 @@ static void write_initialized(const struct kubelet_worker *w, bool succeeded, st
     if (!c.is) {
         write_names(w, true, &incomplete);
         c.reason = "ContainersNotInitialized";
-        c.message = incomplete.failed ? NULL : (const char *)incomplete.data;
+        c.message = (const char *)incomplete.data;
     }
     write_condition(w->generation, &c, to);
 }

@@ -177,18 +177,14 @@ static void announcer_repeat(struct loop_timer *timer)
 
 /* --- the announcer ---------------------------------------------------------------------------- */
 
-int proxy_announcer_open(struct loop *l, struct log *log, struct proxy_announcer **ret_announcer)
+struct proxy_announcer *proxy_announcer_open(struct loop *l, struct log *log)
 {
     struct proxy_announcer *a = kvs_calloc(1, sizeof *a);
 
-    if (a == NULL) {
-        return KVS_E_NOMEM;
-    }
     a->loop = l;
     a->log = log;
     loop_timer_init(l, &a->again, announcer_repeat);
-    *ret_announcer = a;
-    return 0;
+    return a;
 }
 
 void proxy_announcer_close(struct proxy_announcer *a)
@@ -201,15 +197,12 @@ void proxy_announcer_close(struct proxy_announcer *a)
     }
 }
 
-int proxy_announcer_set(struct proxy_announcer *a, const struct kube_ip *ips, size_t n)
+void proxy_announcer_set(struct proxy_announcer *a, const struct kube_ip *ips, size_t n)
 {
     struct announced *items = kvs_calloc(n + 1, sizeof *items);
     bool has_new = false;
     size_t count = 0;
 
-    if (items == NULL) {
-        return KVS_E_NOMEM;
-    }
     for (size_t i = 0; i < n; i++) {
         const struct announced *old =
             ips[i].is_four ? announced_find(a, ips[i].bytes + FOUR_AT) : NULL;
@@ -228,5 +221,4 @@ int proxy_announcer_set(struct proxy_announcer *a, const struct kube_ip *ips, si
     if (has_new && a->ready != NULL) {
         announcer_repeat(&a->again);
     }
-    return 0;
 }

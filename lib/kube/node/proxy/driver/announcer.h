@@ -10,14 +10,11 @@
 
 struct proxy_announcer;
 
-/* KVS_E_NOMEM. `log` may be NULL. */
-KVS_MUST_USE int
-proxy_announcer_open(struct loop *l, struct log *log, struct proxy_announcer **ret_announcer);
+/* `log` may be NULL. */
+struct proxy_announcer *proxy_announcer_open(struct loop *l, struct log *log);
 void proxy_announcer_close(struct proxy_announcer *a); /* NULL is allowed */
 
-/* Replaces the addresses with a copy of `ips`; IPv6 addresses are not announced. KVS_E_NOMEM:
- * unchanged. */
-KVS_MUST_USE int
-proxy_announcer_set(struct proxy_announcer *a, const struct kube_ip *ips, size_t n);
+/* Replaces the addresses with a copy of `ips`; IPv6 addresses are not announced. */
+void proxy_announcer_set(struct proxy_announcer *a, const struct kube_ip *ips, size_t n);
 
 #endif

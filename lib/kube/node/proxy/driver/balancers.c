@@ -35,11 +35,6 @@ static void balancer_answer(void *ctx, struct rpc_call *call)
                "\t\"localEndpoints\": %zu,\n\t\"serviceProxyHealthy\": true\n}",
                (int)namespace, b->name, (int)(b->name_len - namespace - 1), b->name + namespace + 1,
                b->n_here);
-    if (body.failed) {
-        buf_fini(&body);
-        rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory");
-        return;
-    }
     rpc_http_reply(call, b->n_here > 0 ? 200 : 503, "application/json", fields, ARRAY_LEN(fields),
                    buf_take(&body));
 }
@@ -71,9 +66,6 @@ static void balancers_add(struct proxy_balancers *all, const struct proxy_health
     struct balancer *b = kvs_calloc(1, sizeof *b + h->service.len + 1);
     struct kvs_error error = {.msg = "out of memory"};
 
-    if (b == NULL) {
-        return;
-    }
     *b = (struct balancer){.port = h->port, .n_here = h->n_here, .name_len = h->service.len};
     memcpy(b->name, h->service.data, h->service.len);
     list_push_back(&all->all, &b->node);

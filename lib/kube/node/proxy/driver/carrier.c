@@ -420,9 +420,6 @@ int carrier_listen(struct carrier *c,
     struct carrier_port *p = kvs_calloc(1, sizeof *p);
     int err;
 
-    if (p == NULL) {
-        return KVS_E_NOMEM;
-    }
     *p = (struct carrier_port){.carrier = c, .waiter = {port_ready}, .turns = turns, .fd = -1};
     list_init(&p->connecting);
     list_init(&p->node);
@@ -513,12 +510,9 @@ int carrier_open(struct loop *l, struct carrier **ret_carrier)
     int fd = epoll_create1(EPOLL_CLOEXEC);
     int err;
 
-    if (c == NULL || fd < 0) {
-        if (fd >= 0) {
-            (void)close(fd);
-        }
+    if (fd < 0) {
         kvs_free(c);
-        return c == NULL ? KVS_E_NOMEM : KVS_E_UNAVAILABLE;
+        return KVS_E_UNAVAILABLE;
     }
     (void)getrlimit(RLIMIT_NOFILE, &files);
     c->loop = l;

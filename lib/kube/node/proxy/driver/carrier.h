@@ -17,7 +17,7 @@
 struct carrier;
 struct carrier_port;
 
-/* KVS_E_NOMEM, KVS_E_UNAVAILABLE (no descriptor left). */
+/* KVS_E_UNAVAILABLE (no descriptor left). */
 KVS_MUST_USE int carrier_open(struct loop *l, struct carrier **ret_carrier);
 /* Resets all connections. No port may be open. NULL is allowed. */
 void carrier_close(struct carrier *c);

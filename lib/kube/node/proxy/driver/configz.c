@@ -31,7 +31,6 @@ static void put_pods(struct kube_edit *e, yyjson_mut_val *root, const struct pro
             buf_printf(&all, "%s%s", all.len > 0 ? "," : "", range);
         }
     }
-    e->failed = e->failed || all.failed;
     edit_text(e, root, "clusterCIDR", buf_view(&all));
 }
 
@@ -129,13 +128,9 @@ static void put_userspace(struct kube_edit *e, yyjson_mut_val *root, const struc
 void configz_print(const struct proxy_process_options *options, const char *mode, struct buf *to)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
-    yyjson_mut_val *top = e.doc == NULL ? NULL : edit_new(&e);
-    yyjson_mut_val *root = e.doc == NULL ? NULL : edit_object(&e, top, "kubeproxy.config.k8s.io");
+    yyjson_mut_val *top = edit_new(&e);
+    yyjson_mut_val *root = edit_object(&e, top, "kubeproxy.config.k8s.io");
 
-    if (e.doc == NULL) {
-        to->failed = true;
-        return;
-    }
     edit_text(&e, root, "apiVersion", view_str("kubeproxy.config.k8s.io/v1alpha1"));
     edit_text(&e, root, "kind", view_str("KubeProxyConfiguration"));
     edit_bool(&e, root, "bindAddressHardFail", options->must_bind);

@@ -166,7 +166,7 @@ static int socket_walk(struct mnl_socket *s, struct walk *w, char *answer)
 
         state = n < 0 ? MNL_CB_ERROR : mnl_cb_run(answer, (size_t)n, 0, 0, walk_entry, w);
     }
-    return state == MNL_CB_ERROR ? KVS_E_UNAVAILABLE : w->stale.failed ? KVS_E_NOMEM : 0;
+    return state == MNL_CB_ERROR ? KVS_E_UNAVAILABLE : 0;
 }
 
 /* An entry that has expired meanwhile counts as deleted. */
@@ -197,9 +197,7 @@ int conntrack_clean(const struct proxy_flows *flows, size_t *ret_n)
     struct walk w = {.flows = flows};
     struct mnl_socket *s = mnl_socket_open(NETLINK_NETFILTER);
     char *answer = kvs_malloc(ANSWER_BYTES);
-    int err = s == NULL || mnl_socket_bind(s, 0, MNL_SOCKET_AUTOPID) < 0 ? KVS_E_UNAVAILABLE
-              : answer == NULL                                           ? KVS_E_NOMEM
-                                                                         : 0;
+    int err = s == NULL || mnl_socket_bind(s, 0, MNL_SOCKET_AUTOPID) < 0 ? KVS_E_UNAVAILABLE : 0;
 
     buf_init(&w.stale);
     if (err == 0 && getifaddrs(&w.here) != 0) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "loop/udp.h"
 
@@ -105,11 +106,7 @@ talker_new(struct datagram_port *p, const struct udp_peer *peer, const unsigned 
         kvs_free(t);
         return NULL;
     }
-    if (kube_keymap_put(&p->talkers, view_make(t->key, KEY_BYTES), t, &old) != 0) {
-        udp_close(t->socket);
-        kvs_free(t);
-        return NULL;
-    }
+    must(kube_keymap_put(&p->talkers, view_make(t->key, KEY_BYTES), t, &old));
     return t;
 }
 
@@ -142,9 +139,6 @@ int datagrams_listen(struct loop *l,
     struct datagram_port *p = kvs_calloc(1, sizeof *p);
     int err;
 
-    if (p == NULL) {
-        return KVS_E_NOMEM;
-    }
     *p = (struct datagram_port){.loop = l, .turns = turns, .idle_ms = idle_ms};
     kube_keymap_init(&p->talkers);
     addr.port = port;

@@ -11,7 +11,7 @@ struct datagram_port;
 
 /* Receives at all addresses of the family; `port` 0: the kernel chooses. Borrows `turns`, which
  * chooses endpoints, until datagrams_unlisten. A client that is idle for `idle_ms` is forgotten.
- * KVS_E_ADDRESS (in use), KVS_E_NOMEM. */
+ * KVS_E_ADDRESS (in use). */
 KVS_MUST_USE int datagrams_listen(struct loop *l,
                                   bool is_six,
                                   uint16_t port,

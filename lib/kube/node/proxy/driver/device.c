@@ -93,9 +93,7 @@ int device_list(struct device *d, bool is_six, struct buf *to)
     char room[NETLINK_MESSAGE_BYTES];
     struct nlmsghdr *message =
         netlink_message(&d->netlink, room, RTM_GETADDR, NLM_F_DUMP, &head, sizeof head);
-    int err = netlink_ask(&d->netlink, message, listed_address, &(struct listing){d->index, to});
-
-    return to->failed ? ENOMEM : err;
+    return netlink_ask(&d->netlink, message, listed_address, &(struct listing){d->index, to});
 }
 
 static int address_change(struct device *d, const struct kube_ip *ip, uint16_t type, unsigned flags)

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/backoff.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/proxy/driver/conntrack.h"
 #include "kube/node/proxy/driver/driver_int.h"
@@ -69,11 +70,7 @@ static void driver_announce(struct proxy_driver *d)
     BUF(ips);
 
     proxy_world_announced(&d->world, &ips);
-    if (ips.failed || proxy_announcer_set(d->announcer, (const void *)ips.data,
-                                          ips.len / sizeof(struct kube_ip)) != 0) {
-        log_warn(d->options.log,
-                 "out of memory; still announcing the previous load balancer addresses");
-    }
+    proxy_announcer_set(d->announcer, (const void *)ips.data, ips.len / sizeof(struct kube_ip));
 }
 
 /* Call when the kernel's rules match the last script. */
@@ -166,7 +163,6 @@ static int driver_prepare(struct proxy_driver *d)
         }
         if (script->len > 0) {
             buf_append_u8(script, '\0');
-            err = err == 0 && script->failed ? KVS_E_NOMEM : err;
         }
     }
     return err;
@@ -191,7 +187,7 @@ static int driver_script(struct proxy_driver *d, struct arena *arena)
         }
     }
     if (err == 0) {
-        err = proxy_world_script(&d->world, d->has_begun ? NULL : found, d->job.scripts);
+        proxy_world_script(&d->world, d->has_begun ? NULL : found, d->job.scripts);
     }
     if (!d->ops->has_six(d->kernel)) {
         buf_clear(&d->job.scripts[1]);
@@ -283,7 +279,8 @@ static int feed_put(void *ctx, const struct kube_reflect_object *o)
     struct proxy_feed *f = ctx;
 
     driver_changed(f);
-    return proxy_world_put(&f->driver->world, f->kind, o->key, o->root);
+    proxy_world_put(&f->driver->world, f->kind, o->key, o->root);
+    return 0;
 }
 
 /* Only watch events count towards latency; listed objects do not. */
@@ -388,7 +385,7 @@ static const struct kube_reflect_ops node_ops = {.reset = node_reset,
                                                  .progress = feed_progress,
                                                  .wake = feed_wake};
 
-static int driver_follow(struct proxy_driver *d)
+static void driver_follow(struct proxy_driver *d)
 {
     /* Skip headless services, which need no rules, and those of other proxies. */
     static const char ours[] = "labelSelector=%21service.kubernetes.io%2Fheadless%2C"
@@ -402,17 +399,15 @@ static int driver_follow(struct proxy_driver *d)
     } all[] = {{"", "services", ours, &feed_ops},
                {"discovery.k8s.io", "endpointslices", ours, &feed_ops},
                {"", "nodes", this_node, &node_ops}};
-    int err = 0;
 
     (void)snprintf(this_node, sizeof this_node, "fieldSelector=metadata.name%%3D%s", d->node);
-    for (size_t i = 0; i < ARRAY_LEN(all) && err == 0; i++) {
+    for (size_t i = 0; i < ARRAY_LEN(all); i++) {
         d->feeds[i] = (struct proxy_feed){.driver = d, .kind = (enum proxy_kind)i};
-        err = kube_reflect_open(
+        must(kube_reflect_open(
             d->options.loop, d->options.log, d->https,
             kube_resource_find(view_str(all[i].group), view_str("v1"), view_str(all[i].plural)),
-            all[i].query, all[i].ops, &d->feeds[i], &d->feeds[i].reflect);
+            all[i].query, all[i].ops, &d->feeds[i], &d->feeds[i].reflect));
     }
-    return err;
 }
 
 /* Opens the parts that have their own watches. */
@@ -433,10 +428,9 @@ static int driver_open_parts(struct proxy_driver *d, struct kvs_error *error)
                                                   .node = d->node,
                                                   .folder = d->options.cni_folder,
                                                   .sync_ms = d->options.sync_ms};
-    int err = proxy_policies_open(&policies, &d->policies);
 
-    return err != 0 || network.folder == NULL ? err
-                                              : proxy_network_open(&network, &d->network, error);
+    d->policies = proxy_policies_open(&policies);
+    return network.folder == NULL ? 0 : proxy_network_open(&network, &d->network, error);
 }
 
 /* --- choosing a mode -------------------------------------------------------------------------- */
@@ -527,9 +521,6 @@ int proxy_driver_open(const struct proxy_driver_options *options,
     struct proxy_driver *d = kvs_calloc(1, sizeof *d);
     int err;
 
-    if (d == NULL) {
-        return KVS_E_NOMEM;
-    }
     d->options = *options;
     d->settings = *options->settings;
     d->pause_ms = PAUSE_LEAST_MS;
@@ -552,12 +543,8 @@ int proxy_driver_open(const struct proxy_driver_options *options,
     err = kube_https_open_at(options->loop, options->log, options->kubeconfig, options->server,
                              "kube-proxy", &d->https, error);
     if (err == 0) {
-        err = proxy_announcer_open(options->loop, options->log, &d->announcer);
-    }
-    if (err == 0) {
-        err = driver_follow(d);
-    }
-    if (err == 0) {
+        d->announcer = proxy_announcer_open(options->loop, options->log);
+        driver_follow(d);
         err = driver_open_parts(d, error);
     }
     if (err != 0) {

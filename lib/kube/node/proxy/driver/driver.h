@@ -35,7 +35,7 @@ struct proxy_driver_options {
 };
 
 /* Copies the options, borrows settings and log. KVS_E_UNAVAILABLE (no mode works here),
- * KVS_E_INVALID and KVS_E_TLS (kubeconfig), KVS_E_NOMEM, with a message in `error`. */
+ * KVS_E_INVALID and KVS_E_TLS (kubeconfig), with a message in `error`. */
 KVS_MUST_USE int proxy_driver_open(const struct proxy_driver_options *options,
                                    struct proxy_driver **ret_driver,
                                    struct kvs_error *error);

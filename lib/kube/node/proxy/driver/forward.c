@@ -18,7 +18,7 @@ static int forward_list(bool is_six, struct buf *ret_rules, struct kvs_error *er
     int err = program_run(argv, view_make("", 0), ret_rules, error);
 
     buf_append_u8(ret_rules, '\0');
-    return err == KVS_E_NOT_FOUND ? 0 : ret_rules->failed ? KVS_E_NOMEM : err;
+    return err == KVS_E_NOT_FOUND ? 0 : err;
 }
 
 static int forward_change(bool is_six, struct buf *rules, struct kvs_error *error)
@@ -29,8 +29,7 @@ static int forward_change(bool is_six, struct buf *rules, struct kvs_error *erro
     buf_append_str(&script, "*filter\n");
     buf_append_view(&script, buf_view(rules));
     buf_append_str(&script, "COMMIT\n");
-    return script.failed || rules->failed ? KVS_E_NOMEM
-                                          : program_run(argv, buf_view(&script), NULL, error);
+    return program_run(argv, buf_view(&script), NULL, error);
 }
 
 /* Appends the rules for one family that are not in `there`. */
@@ -44,7 +43,7 @@ static void forward_lacking(const struct kube_ip_range *pods, const char *there,
         size_t len = to->len;
 
         buf_printf(to, "-A FORWARD %s %s -m comment " MARK, sides[i], range);
-        if (!to->failed && memmem(there, strlen(there), to->data + len, to->len - len) != NULL) {
+        if (memmem(there, strlen(there), to->data + len, to->len - len) != NULL) {
             to->len = len;
         }
     }

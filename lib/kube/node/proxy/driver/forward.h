@@ -7,7 +7,7 @@
 #include "kvstore/err.h"
 
 /* Accepts packets from and to these pods. Does nothing if iptables is missing or accepts by
- * default. KVS_E_INTERNAL with the program's message in `error`; KVS_E_NOMEM. */
+ * default. KVS_E_INTERNAL with the program's message in `error`. */
 KVS_MUST_USE int forward_accept(const struct proxy_ranges *pods, struct kvs_error *error);
 
 /* Removes the rules. */

@@ -61,5 +61,5 @@ int ip_list_of_node(const char *without, bool is_six, struct buf *to)
     }
     freeifaddrs(all);
     ip_list_sort(to);
-    return to->failed ? ENOMEM : 0;
+    return 0;
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/must.h"
 #include "base/view.h"
 #include "base/program.h"
 #include "kube/node/proxy/driver/nft.h"
@@ -38,8 +39,7 @@ int iptables_try(const struct proxy_mode *mode,
 
     ipt_script(mode->chains, NULL, 0, is_six, settings, &nothing, &text);
     buf_append_u8(&text, '\0');
-    err =
-        text.failed ? KVS_E_NOMEM : iptables_restore(is_six, true, (const char *)text.data, error);
+    err = iptables_restore(is_six, true, (const char *)text.data, error);
     if (err == 0) {
         err = iptables_save(is_six, "nat", &text, error);
     }
@@ -50,7 +50,7 @@ int iptables_try(const struct proxy_mode *mode,
 
 /* Returns the chain of ":CHAIN - [0:0]" if it is a service's, and "TABLE CHAIN TARGET" for "-A
  * CHAIN ... -j TARGET" (a jump from a built-in chain to one of ours). Empty for any other line. */
-static int
+static void
 save_name(struct kvs_view line, const char *table, struct arena *arena, struct kvs_view *ret_name)
 {
     const char *text = line.data;
@@ -62,32 +62,32 @@ save_name(struct kvs_view line, const char *table, struct arena *arena, struct k
     if (text[0] == ':') {
         struct kvs_view chain = view_make(text + 1, strcspn(text + 1, " "));
 
-        return ipt_is_of_service(chain) ? arena_copy(arena, chain, ret_name) : 0;
+        if (ipt_is_of_service(chain)) {
+            *ret_name = arena_dup(arena, chain);
+        }
+        return;
     }
     if (!view_starts_with(line, "-A ") || view_starts_with(line, "-A KUBE-") || target == NULL) {
-        return 0;
+        return;
     }
     len = line.len - (size_t)(target + 3 - text);
     (void)snprintf(name, sizeof name, "%s %.*s %.*s", table, (int)strcspn(text + 3, " "), text + 3,
                    (int)len, target + 3);
-    return arena_copy(arena, view_str(name), ret_name);
+    *ret_name = arena_dup(arena, view_str(name));
 }
 
-static int found_add(struct proxy_found *found,
-                     struct kvs_view text,
-                     const char *table,
-                     struct kvs_view *names,
-                     struct arena *arena)
+static void found_add(struct proxy_found *found,
+                      struct kvs_view text,
+                      const char *table,
+                      struct kvs_view *names,
+                      struct arena *arena)
 {
     struct kvs_view line;
 
     while (words_line(&text, &line)) {
-        if (save_name(line, table, arena, &names[found->n]) != 0) {
-            return KVS_E_NOMEM;
-        }
+        save_name(line, table, arena, &names[found->n]);
         found->n += names[found->n].len > 0;
     }
-    return 0;
 }
 
 static size_t count_lines(const struct buf *text)
@@ -115,10 +115,11 @@ int iptables_find(bool is_six, struct arena *arena, struct proxy_found *ret_foun
         n += count_lines(&texts[i]);
     }
     names = arena_calloc(arena, n, sizeof *names);
-    err = names == NULL ? KVS_E_NOMEM : err;
     *ret_found = (struct proxy_found){.names = names};
     for (size_t i = 0; i < ARRAY_LEN(tables); i++) {
-        err = err == 0 ? found_add(ret_found, buf_view(&texts[i]), tables[i], names, arena) : err;
+        if (err == 0) {
+            found_add(ret_found, buf_view(&texts[i]), tables[i], names, arena);
+        }
         buf_fini(&texts[i]);
     }
     return err;
@@ -202,7 +203,7 @@ static void remove_if_empty(bool is_six, const char *table)
 
     (void)snprintf(command, sizeof command, "list table %s %s", family, table);
     is_empty = !table_says(is_six, table, "\n-A ") &&
-               nft_run(is_six, false, command, &listing, &error) == 0 && !listing.failed;
+               nft_run(is_six, false, command, &listing, &error) == 0;
     text = buf_view(&listing);
     while (is_empty && words_line(&text, &line)) {
         is_empty = line_is_default(view_trim_space(line));
@@ -235,7 +236,6 @@ static bool clean_script(struct kvs_view saved, const char *table, struct kept n
     }
     has_any = last.len > 0;
     buf_append_view(to, buf_view(&last));
-    to->failed = to->failed || last.failed;
     return has_any;
 }
 
@@ -250,8 +250,7 @@ static void clean_table(bool is_six, const char *table, struct kept now)
         clean_script(buf_view(&saved), table, now, &script)) {
         buf_append_str(&script, "COMMIT\n");
         buf_append_u8(&script, '\0');
-        if (!script.failed &&
-            iptables_restore(is_six, false, (const char *)script.data, &error) == 0) {
+        if (iptables_restore(is_six, false, (const char *)script.data, &error) == 0) {
             remove_if_empty(is_six, table);
         }
     }

@@ -21,14 +21,13 @@ struct proxy_kernel_options {
 struct proxy_kernel_ops {
     const struct proxy_mode *mode;
     /* Checks that this machine supports the mode's rules, without changing anything. Borrows what
-     * the options point to. KVS_E_UNAVAILABLE, with what is missing in `error`; KVS_E_NOMEM.
-     * Loop. */
+     * the options point to. KVS_E_UNAVAILABLE, with what is missing in `error`. Loop. */
     int (*open)(const struct proxy_kernel_options *options,
                 struct proxy_kernel **ret_kernel,
                 struct kvs_error *error);
     /* IPv4 always works; IPv6 may be missing. */
     bool (*has_six)(const struct proxy_kernel *k);
-    /* Names of chains that an earlier process made, in `arena`. KVS_E_NOMEM. */
+    /* Names of chains that an earlier process made, in `arena`. */
     int (*find)(struct proxy_kernel *k,
                 bool is_six,
                 struct arena *arena,

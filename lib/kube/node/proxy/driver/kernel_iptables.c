@@ -41,12 +41,8 @@ static int kernel_open(const struct proxy_kernel_options *options,
 {
     struct proxy_kernel *k = kvs_calloc(1, sizeof *k);
     struct kvs_error of_six;
-    int err;
+    int err = iptables_try(&proxy_iptables, false, options->settings, error);
 
-    if (k == NULL) {
-        return KVS_E_NOMEM;
-    }
-    err = iptables_try(&proxy_iptables, false, options->settings, error);
     if (err != 0) {
         kvs_free(k);
         return err;

@@ -133,7 +133,6 @@ run_addresses(struct proxy_kernel *k, bool is_six, struct kvs_view text, struct 
             err = device_drop(&k->device, &ip);
         }
     }
-    err = err == 0 && added.failed ? ENOMEM : err;
     if (err == 0 && is_anew) {
         err = addresses_clear(k, is_six, &added);
     }
@@ -159,9 +158,8 @@ run_rules(bool is_six, struct kvs_view head, struct kvs_view text, struct kvs_er
     buf_append_str(&script, "\n");
     buf_append_view(&script, text);
     buf_append(&script, "COMMIT\n", 8);
-    return script.failed ? KVS_E_NOMEM
-                         : (buf_append_u8(&script, '\0'),
-                            iptables_restore(is_six, false, (const char *)script.data, error));
+    buf_append_u8(&script, '\0');
+    return iptables_restore(is_six, false, (const char *)script.data, error);
 }
 
 static int run_part(struct proxy_kernel *k,
@@ -195,7 +193,7 @@ kernel_run(struct proxy_kernel *k, bool is_six, const char *script, struct kvs_e
         } else if (!view_equal_str(line, "COMMIT")) {
             line_expand(k->options.settings, &k->own[is_six], line, &part);
         } else {
-            err = part.failed ? KVS_E_NOMEM : run_part(k, is_six, head, buf_view(&part), error);
+            err = run_part(k, is_six, head, buf_view(&part), error);
             buf_clear(&part);
             head = view_make(NULL, 0);
         }
@@ -341,9 +339,6 @@ static int kernel_open(const struct proxy_kernel_options *options,
     struct kvs_error of_six;
     int err;
 
-    if (k == NULL) {
-        return KVS_E_NOMEM;
-    }
     k->options = *options;
     k->servers.settings = s;
     err = kernel_try(k, error);

@@ -31,8 +31,7 @@ static int kernel_try(bool is_six, const struct proxy_settings *settings, struct
                "map { 0 : %s . 80, 1 : %s . 81 }\n",
                family, family, ip, ip);
     buf_append_u8(&script, '\0');
-    return script.failed ? KVS_E_NOMEM
-                         : nft_run(is_six, true, (const char *)script.data, NULL, error);
+    return nft_run(is_six, true, (const char *)script.data, NULL, error);
 }
 
 static void kernel_close(struct proxy_kernel *k)
@@ -46,12 +45,8 @@ static int kernel_open(const struct proxy_kernel_options *options,
 {
     struct proxy_kernel *k = kvs_calloc(1, sizeof *k);
     struct kvs_error of_six;
-    int err;
+    int err = kernel_try(false, options->settings, error);
 
-    if (k == NULL) {
-        return KVS_E_NOMEM;
-    }
-    err = kernel_try(false, options->settings, error);
     if (err != 0) {
         kernel_close(k);
         return err;
@@ -121,12 +116,12 @@ static size_t listing_names(const char *text, const char *what, struct kvs_view 
     return n;
 }
 
-static int kernel_list(bool is_six,
-                       const char *command,
-                       const char *what,
-                       struct arena *arena,
-                       struct kvs_view **ret_names,
-                       size_t *ret_n)
+static void kernel_list(bool is_six,
+                        const char *command,
+                        const char *what,
+                        struct arena *arena,
+                        struct kvs_view **ret_names,
+                        size_t *ret_n)
 {
     struct kvs_error error;
     BUF(listing);
@@ -136,15 +131,9 @@ static int kernel_list(bool is_six,
         buf_clear(&listing); /* nothing to list */
     }
     buf_append_u8(&listing, '\0');
-    text = listing.failed ? NULL : arena_strndup(arena, (const char *)listing.data, listing.len);
-    *ret_names = text == NULL
-                     ? NULL
-                     : arena_calloc(arena, listing_names(text, what, NULL), sizeof **ret_names);
-    if (*ret_names == NULL) {
-        return KVS_E_NOMEM;
-    }
+    text = arena_strndup(arena, (const char *)listing.data, listing.len);
+    *ret_names = arena_calloc(arena, listing_names(text, what, NULL), sizeof **ret_names);
     *ret_n = listing_names(text, what, *ret_names);
-    return 0;
 }
 
 static int
@@ -155,18 +144,12 @@ kernel_find(struct proxy_kernel *k, bool is_six, struct arena *arena, struct pro
     struct kvs_view *all;
     size_t n_chains = 0;
     size_t n_sets = 0;
-    int err = kernel_list(is_six, is_six ? "list chains ip6" : "list chains ip", "\tchain ", arena,
-                          &chains, &n_chains);
 
-    if (err == 0) {
-        err = kernel_list(is_six, is_six ? "list sets ip6" : "list sets ip", "\tset ", arena, &sets,
-                          &n_sets);
-    }
+    kernel_list(is_six, is_six ? "list chains ip6" : "list chains ip", "\tchain ", arena, &chains,
+                &n_chains);
+    kernel_list(is_six, is_six ? "list sets ip6" : "list sets ip", "\tset ", arena, &sets, &n_sets);
     (void)k;
-    all = err != 0 ? NULL : arena_calloc(arena, n_chains + n_sets, sizeof *all);
-    if (all == NULL) {
-        return KVS_E_NOMEM;
-    }
+    all = arena_calloc(arena, n_chains + n_sets, sizeof *all);
     for (size_t i = 0; i < n_chains + n_sets; i++) {
         all[i] = i < n_chains ? chains[i] : sets[i - n_chains];
     }

@@ -8,6 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/error.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/proxy/driver/carrier.h"
 #include "kube/node/proxy/driver/datagrams.h"
@@ -76,7 +77,7 @@ static void portal_free(struct portal *p)
     kvs_free(p);
 }
 
-/* Finds or creates the port with this name. NULL if out of memory. */
+/* Finds or creates the port with this name. */
 static struct portal *portal_at(struct proxy_kernel *k, bool is_six, struct kvs_view key)
 {
     struct portal *p = kube_keymap_get(&k->portals[is_six], key);
@@ -86,36 +87,26 @@ static struct portal *portal_at(struct proxy_kernel *k, bool is_six, struct kvs_
         return p;
     }
     p = kvs_calloc(1, sizeof *p + key.len + 1);
-    if (p == NULL) {
-        return NULL;
-    }
     memcpy(p->key, key.data, key.len);
     p->key_len = key.len;
     proxy_turns_init(&p->turns);
-    if (kube_keymap_put(&k->portals[is_six], view_make(p->key, p->key_len), p, &old) != 0) {
-        kvs_free(p);
-        return NULL;
-    }
+    must(kube_keymap_put(&k->portals[is_six], view_make(p->key, p->key_len), p, &old));
     return p;
 }
 
 /* --- scripts ---------------------------------------------------------------------------------- */
 
 /* "10800 10.1.0.1:80 10.1.0.2:80" */
-static int turns_read(struct kvs_view text, struct proxy_turns *turns)
+static void turns_read(struct kvs_view text, struct proxy_turns *turns)
 {
     struct proxy_target *all;
     struct kvs_view affinity;
     size_t n;
-    int err;
 
     (void)words_next(&text, &affinity);
-    err = words_endpoints(text, &all, &n);
-    if (err == 0) {
-        err = proxy_turns_set(turns, all, n, words_number(affinity));
-        kvs_free(all);
-    }
-    return err;
+    all = words_endpoints(text, &n);
+    proxy_turns_set(turns, all, n, words_number(affinity));
+    kvs_free(all);
 }
 
 static int portal_change(struct proxy_kernel *k, bool is_six, const char *line, size_t len)
@@ -129,20 +120,15 @@ static int portal_change(struct proxy_kernel *k, bool is_six, const char *line, 
         return 0;
     }
     p = portal_at(k, is_six, view_make(key, (size_t)(end + 1 - key)));
-    if (p == NULL) {
-        return KVS_E_NOMEM;
-    }
     p->is_wanted = *line == 'l';
     if (!p->is_wanted) {
         return 0;
     }
-    err = turns_read(view_make(end + 1, len - (size_t)(end + 1 - line)), &p->turns);
-    if (err == 0 && p->udp != NULL) {
+    turns_read(view_make(end + 1, len - (size_t)(end + 1 - line)), &p->turns);
+    if (p->udp != NULL) {
         datagrams_turn(p->udp);
     }
-    if (err == 0 && p->number == 0) {
-        err = portal_open(k, p, is_six);
-    }
+    err = p->number == 0 ? portal_open(k, p, is_six) : 0;
     if (err == KVS_E_ADDRESS) {
         log_error(k->options.log, "no port left for a service; it will not be reachable",
                   LOG_STR("service", p->key));
@@ -208,7 +194,6 @@ kernel_prepare(struct proxy_kernel *k, bool is_six, struct buf *script, struct k
             err = portal_change(k, is_six, line.data, line.len);
         }
     }
-    err = rest.failed ? KVS_E_NOMEM : err;
     if (err == 0) {
         buf_clear(script);
         buf_append_view(script, buf_view(&rest));
@@ -253,8 +238,7 @@ static int kernel_open(const struct proxy_kernel_options *options,
 {
     struct proxy_kernel *k = kvs_calloc(1, sizeof *k);
     struct kvs_error of_six;
-    int err =
-        k == NULL ? KVS_E_NOMEM : iptables_try(&proxy_userspace, false, options->settings, error);
+    int err = iptables_try(&proxy_userspace, false, options->settings, error);
 
     if (err == 0) {
         err = carrier_open(options->loop, &k->carrier);

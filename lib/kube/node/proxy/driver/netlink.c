@@ -11,8 +11,7 @@ enum { ANSWER_BYTES = 32 * 1024 };
 int netlink_open(struct netlink *n, int bus)
 {
     *n = (struct netlink){.socket = mnl_socket_open(bus), .answer = kvs_malloc(ANSWER_BYTES)};
-    return n->answer == NULL                                       ? ENOMEM
-           : n->socket == NULL                                     ? errno
+    return n->socket == NULL                                       ? errno
            : mnl_socket_bind(n->socket, 0, MNL_SOCKET_AUTOPID) < 0 ? errno
                                                                    : 0;
 }

@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "base/backoff.h"
 #include "base/error.h"
+#include "base/must.h"
 #include "base/program.h"
 #include "base/view.h"
 #include "kube/storage/client/reflect.h"
@@ -288,9 +289,8 @@ static void network_work(struct loop_hook *hook)
         network_find_plugin(n->options.settings->network.plugin_folder, &job->errors[PART_PLUGINS]);
     n->nodes.has_plugin = job->plugin_folder != NULL;
     network_inspect(n);
-    if (pod_network_plan(&n->nodes, n->mtu, &job->arena, &job->plan) != 0) {
-        loop_timer_start(&n->look, AGAIN_LEAST_MS);
-    } else if (job->plan.config.len == 0) {
+    job->plan = pod_network_plan(&n->nodes, n->mtu, &job->arena);
+    if (job->plan.config.len == 0) {
         log_info(n->options.log,
                  "waiting for the controller manager to assign a pod CIDR to this node",
                  LOG_STR("node", n->options.node));
@@ -333,7 +333,8 @@ static void nodes_reset(void *ctx)
 
 static int nodes_put(void *ctx, const struct kube_reflect_object *o)
 {
-    return pod_network_put(&((struct proxy_network *)ctx)->nodes, o->key, o->root);
+    pod_network_put(&((struct proxy_network *)ctx)->nodes, o->key, o->root);
+    return 0;
 }
 
 static int nodes_deleted(void *ctx, const struct kube_reflect_object *o)
@@ -390,9 +391,6 @@ int proxy_network_open(const struct proxy_network_options *options,
     struct proxy_network *n = kvs_calloc(1, sizeof *n);
     int err;
 
-    if (n == NULL) {
-        return KVS_E_NOMEM;
-    }
     n->options = *options;
     n->job.errand = (struct proxy_errand){.run = job_run, .done = network_done};
     n->job.folder = options->folder;
@@ -409,16 +407,13 @@ int proxy_network_open(const struct proxy_network_options *options,
         routes_block();
     }
     err = err != 0 ? err : underlay_watch(options->loop, network_notified, n, &n->underlay);
-    err =
-        err != 0
-            ? err
-            : kube_reflect_open(options->loop, options->log, options->https,
-                                kube_resource_find(view_str(""), view_str("v1"), view_str("nodes")),
-                                NULL, &nodes_ops, n, &n->reflect);
     if (err != 0) {
         network_free(n);
         return err;
     }
+    must(kube_reflect_open(options->loop, options->log, options->https,
+                           kube_resource_find(view_str(""), view_str("v1"), view_str("nodes")),
+                           NULL, &nodes_ops, n, &n->reflect));
     loop_hook_init(options->loop, &n->hook, LOOP_PHASE_WORK, network_work);
     loop_timer_init(options->loop, &n->look, network_look);
     loop_timer_init(options->loop, &n->settle, network_settled);

@@ -25,8 +25,8 @@ struct proxy_network_options {
     uint32_t sync_ms;   /* interval of checks that all is still in place */
 };
 
-/* KVS_E_NOMEM. If WireGuard is requested and not available, the errors of wireguard_prepare; routes
- * of an earlier mode are then blocked. */
+/* If WireGuard is requested and not available, the errors of wireguard_prepare; routes of an
+ * earlier mode are then blocked. */
 KVS_MUST_USE int proxy_network_open(const struct proxy_network_options *options,
                                     struct proxy_network **ret_network,
                                     struct kvs_error *error);
@@ -35,7 +35,7 @@ KVS_MUST_USE int proxy_network_open(const struct proxy_network_options *options,
 void proxy_network_close(struct proxy_network *n);
 
 /* Removes the routes, rules and devices, also those of keelson-cni. Blocking. KVS_E_UNAVAILABLE,
- * KVS_E_INTERNAL, KVS_E_NOMEM, with a message in `error`. */
+ * KVS_E_INTERNAL, with a message in `error`. */
 KVS_MUST_USE int proxy_network_clean(struct kvs_error *error);
 
 #endif

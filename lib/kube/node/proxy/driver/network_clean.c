@@ -94,7 +94,6 @@ static int bridges_remove(bool is_configured)
             netlink_message(&d.netlink, room, RTM_GETLINK, NLM_F_DUMP, &head, sizeof head),
             link_listed, &links);
     }
-    why = links.failed ? ENOMEM : why;
     all = (const void *)links.data;
     for (size_t i = 0, n = links.len / sizeof *all; i < n && why == 0; i++) {
         if (all[i].is_bridge &&

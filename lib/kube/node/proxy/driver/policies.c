@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/backoff.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/storage/client/reflect.h"
 #include "kube/node/proxy/driver/nft.h"
@@ -198,7 +199,6 @@ static void policies_write(struct proxy_policies *p)
     for (int six = 0; six < 2 && err == 0; six++) {
         if (p->job.scripts[six].len > 0) {
             buf_append_u8(&p->job.scripts[six], '\0');
-            err = p->job.scripts[six].failed ? KVS_E_NOMEM : 0;
         }
     }
     if (err != 0) {
@@ -213,7 +213,7 @@ static void policies_write(struct proxy_policies *p)
     }
 }
 
-static int feed_open(struct proxy_policies *p, enum policy_kind kind);
+static void feed_open(struct proxy_policies *p, enum policy_kind kind);
 
 static void policies_work(struct loop_hook *hook)
 {
@@ -229,10 +229,10 @@ static void policies_work(struct loop_hook *hook)
         }
         return;
     }
-    if (feed_open(p, POLICY_NAMESPACES) != 0 || feed_open(p, POLICY_PODS) != 0) {
-        policies_failed(p, kvs_strerror(KVS_E_NOMEM));
-    } else if (feeds[POLICY_NAMESPACES].loaded && feeds[POLICY_PODS].loaded &&
-               (p->world.is_dirty || !p->world.has_begun)) {
+    feed_open(p, POLICY_NAMESPACES);
+    feed_open(p, POLICY_PODS);
+    if (feeds[POLICY_NAMESPACES].loaded && feeds[POLICY_PODS].loaded &&
+        (p->world.is_dirty || !p->world.has_begun)) {
         policies_write(p);
     }
 }
@@ -305,7 +305,7 @@ static const struct kube_reflect_ops feed_ops = {.reset = feed_reset,
                                                  .wake = feed_wake};
 
 /* Does nothing if the watch is already open. */
-static int feed_open(struct proxy_policies *p, enum policy_kind kind)
+static void feed_open(struct proxy_policies *p, enum policy_kind kind)
 {
     static const struct {
         const char *group;
@@ -318,13 +318,13 @@ static int feed_open(struct proxy_policies *p, enum policy_kind kind)
     struct policies_feed *f = &p->feeds[kind];
 
     if (f->reflect != NULL) {
-        return 0;
+        return;
     }
     *f = (struct policies_feed){.policies = p, .kind = kind};
-    return kube_reflect_open(p->options.loop, p->options.log, p->options.https,
-                             kube_resource_find(view_str(resources[kind].group), view_str("v1"),
-                                                view_str(resources[kind].plural)),
-                             NULL, &feed_ops, f, &f->reflect);
+    must(kube_reflect_open(p->options.loop, p->options.log, p->options.https,
+                           kube_resource_find(view_str(resources[kind].group), view_str("v1"),
+                                              view_str(resources[kind].plural)),
+                           NULL, &feed_ops, f, &f->reflect));
 }
 
 void proxy_policies_set_node(struct proxy_policies *p, yyjson_val *node)
@@ -335,14 +335,10 @@ void proxy_policies_set_node(struct proxy_policies *p, yyjson_val *node)
 
 /* --- life cycle ------------------------------------------------------------------------------- */
 
-int proxy_policies_open(const struct proxy_policies_options *options,
-                        struct proxy_policies **ret_policies)
+struct proxy_policies *proxy_policies_open(const struct proxy_policies_options *options)
 {
     struct proxy_policies *p = kvs_calloc(1, sizeof *p);
 
-    if (p == NULL) {
-        return KVS_E_NOMEM;
-    }
     p->options = *options;
     p->pause_ms = PAUSE_LEAST_MS;
     p->job.errand = (struct proxy_errand){.run = job_run, .done = policies_done};
@@ -354,12 +350,8 @@ int proxy_policies_open(const struct proxy_policies_options *options,
     loop_timer_init(options->loop, &p->pause, policies_pause_over);
     loop_timer_init(options->loop, &p->look, policies_look);
     loop_timer_start_repeat(&p->look, options->sync_ms, options->sync_ms);
-    if (feed_open(p, POLICY_POLICIES) != 0) {
-        proxy_policies_close(p);
-        return KVS_E_NOMEM;
-    }
-    *ret_policies = p;
-    return 0;
+    feed_open(p, POLICY_POLICIES);
+    return p;
 }
 
 void proxy_policies_close(struct proxy_policies *p)

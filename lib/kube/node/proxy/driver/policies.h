@@ -29,9 +29,7 @@ struct proxy_policies_options {
     bool has_output;  /* services are translated by IPVS */
 };
 
-/* KVS_E_NOMEM. */
-KVS_MUST_USE int proxy_policies_open(const struct proxy_policies_options *options,
-                                     struct proxy_policies **ret_policies);
+struct proxy_policies *proxy_policies_open(const struct proxy_policies_options *options);
 
 /* Call when this node is added or changed. */
 void proxy_policies_set_node(struct proxy_policies *p, yyjson_val *node);

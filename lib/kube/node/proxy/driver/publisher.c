@@ -54,15 +54,13 @@ void proxy_publisher_send(struct proxy_publisher *p, const struct pod_published 
     (void)snprintf(path, sizeof path, "/api/v1/nodes/%s", p->node);
     question.path = view_str(path);
     question.body = buf_view(&body);
-    r = body.failed ? NULL : kvs_calloc(1, sizeof *r);
-    if (r != NULL) {
-        *r = (struct publisher_request){
-            .http.call.on_done = publisher_answered, .publisher = p, .published = *published};
-        p->request = r;
-        if (kube_https_start(p->https, &r->http, &question) != 0) {
-            p->request = NULL;
-            kvs_free(r);
-        }
+    r = kvs_calloc(1, sizeof *r);
+    *r = (struct publisher_request){
+        .http.call.on_done = publisher_answered, .publisher = p, .published = *published};
+    p->request = r;
+    if (kube_https_start(p->https, &r->http, &question) != 0) {
+        p->request = NULL;
+        kvs_free(r);
     }
 }
 

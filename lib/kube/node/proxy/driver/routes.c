@@ -95,7 +95,7 @@ static int routes_list(struct netlink *s, unsigned char family, struct there *th
         netlink_message(s, room, RTM_GETROUTE, NLM_F_DUMP, &head, sizeof head);
     int err = netlink_ask(s, message, there_route, there);
 
-    return there->routes.failed ? ENOMEM : err == EOPNOTSUPP ? 0 : err;
+    return err == EOPNOTSUPP ? 0 : err;
 }
 
 /* Records the first failure. */

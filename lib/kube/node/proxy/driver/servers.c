@@ -98,13 +98,11 @@ server_serve(struct servers *all, const struct virtual_server *s, struct kvs_vie
     struct proxy_target *wanted = NULL;
     bool *is_there;
     size_t n = 0;
-    int err = words_endpoints(endpoints, &wanted, &n);
+    int err;
 
-    if (err != 0) {
-        return ENOMEM;
-    }
+    wanted = words_endpoints(endpoints, &n);
     is_there = kvs_calloc(n + 1, sizeof *is_there);
-    err = is_there == NULL ? ENOMEM : virtual_put(&all->link, s);
+    err = virtual_put(&all->link, s);
     if (err == 0) {
         err = server_settle(all, s, wanted, n, is_there);
     }
@@ -196,7 +194,6 @@ int servers_run(struct servers *all, bool is_six, struct kvs_view text, struct k
             (void)servers_fail(what, err, error);
         }
     }
-    err = err == 0 && served.failed ? servers_fail("virtual servers", ENOMEM, error) : err;
     if (err == 0 && is_anew) {
         err = servers_clear(all, is_six, &served);
         err = err == 0 ? 0 : servers_fail("removing old virtual servers", err, error);

@@ -241,7 +241,6 @@ static int vxlan_settle(struct device *d, const struct pod_network_plan *plan)
     }
     err = neighbours_list(d, AF_UNSPEC, &there);
     err = err != 0 ? err : neighbours_list(d, AF_BRIDGE, &there);
-    err = wanted.failed || there.all.failed ? ENOMEM : err;
     neighbours_sort(&wanted);
     neighbours_sort(&there.all);
     err = err != 0 ? err : neighbours_change(d, &there.all, &wanted, false);

@@ -14,7 +14,7 @@ struct underlay {
 bool underlay_find(const struct kube_ip *address, struct underlay *ret_underlay);
 
 /* Subscribes to the kernel's notifications. `cb` must call underlay_has_changed. The caller closes
- * the result. KVS_E_UNAVAILABLE, KVS_E_NOMEM. */
+ * the result. KVS_E_UNAVAILABLE. */
 KVS_MUST_USE int
 underlay_watch(struct loop *l, void (*cb)(void *ctx), void *ctx, struct loop_ready **ret_watch);
 

@@ -190,20 +190,16 @@ int virtual_list(struct virtual_link *v, bool is_six, struct buf *to)
 {
     char room[NETLINK_MESSAGE_BYTES];
     struct nlmsghdr *message = virtual_message(v, room, IPVS_CMD_GET_SERVICE, NLM_F_DUMP);
-    int err = netlink_ask(&v->netlink, message, server_message, &(struct listing){to, !is_six});
-
-    return to->failed ? ENOMEM : err;
+    return netlink_ask(&v->netlink, message, server_message, &(struct listing){to, !is_six});
 }
 
 int virtual_list_targets(struct virtual_link *v, const struct virtual_server *s, struct buf *to)
 {
     char room[NETLINK_MESSAGE_BYTES];
     struct nlmsghdr *message = virtual_message(v, room, IPVS_CMD_GET_DEST, NLM_F_DUMP);
-    int err;
 
     mnl_attr_nest_end(message, put_server(message, s));
-    err = netlink_ask(&v->netlink, message, target_message, &(struct listing){to, s->ip.is_four});
-    return to->failed ? ENOMEM : err;
+    return netlink_ask(&v->netlink, message, target_message, &(struct listing){to, s->ip.is_four});
 }
 
 /* --- changes ---------------------------------------------------------------------------------- */

@@ -281,7 +281,7 @@ int wireguard_settle(const struct pod_tunnel *t,
     if (err == 0) {
         err = netlink_ask(&s.link, session_message(&s, room, WG_CMD_GET_DEVICE), device_listed, &s);
     }
-    err = err != 0 ? err : s.peers.failed ? ENOMEM : peers_settle(&s, t);
+    err = err != 0 ? err : peers_settle(&s, t);
     *ret_public_key = s.public_key;
     buf_fini(&s.peers);
     netlink_close(&s.link);

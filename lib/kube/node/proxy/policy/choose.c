@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/proxy/policy/world_int.h"
 
@@ -74,10 +75,11 @@ set_read(struct world_set *set, const struct policy_peer *peer, const struct pol
     if (port != NULL) {
         set->is_port = true;
         set->port = *port;
-        return arena_copy(&set->arena, port->name, &set->port.name);
+        set->port.name = arena_dup(&set->arena, port->name);
+        return 0;
     }
-    if (arena_copy(&set->arena, peer->namespace, &set->namespace) != 0 ||
-        kube_label_selector_parse(peer->namespaces, &set->namespaces, NULL) != 0) {
+    set->namespace = arena_dup(&set->arena, peer->namespace);
+    if (kube_label_selector_parse(peer->namespaces, &set->namespaces, NULL) != 0) {
         return KVS_E_NOMEM;
     }
     return kube_label_selector_parse(peer->pods, &set->pods, NULL) == 0 ? 0 : KVS_E_NOMEM;
@@ -102,17 +104,14 @@ set_claim(struct policy_world *w, const struct policy_peer *peer, const struct p
         return 0;
     }
     set = kvs_calloc(1, sizeof *set);
-    if (set == NULL) {
-        return KVS_E_NOMEM;
-    }
     arena_init(&set->arena, 0);
     memcpy(set->name, name, sizeof name);
     set->is_needed = set->is_new = true;
-    if (set_read(set, peer, port) != 0 ||
-        kube_keymap_put(&w->sets, view_str(set->name), set, &old) != 0) {
+    if (set_read(set, peer, port) != 0) {
         world_set_free(w, set);
         return KVS_E_NOMEM;
     }
+    must(kube_keymap_put(&w->sets, view_str(set->name), set, &old));
     return 0;
 }
 
@@ -135,10 +134,9 @@ static int policy_claim_sets(struct policy_world *w, const struct policy *policy
     return err;
 }
 
-static int set_declare(struct policy_world *w, struct world_set *set, struct arena *arena)
+static void set_declare(struct policy_world *w, struct world_set *set, struct arena *arena)
 {
     struct proxy_draft draft;
-    int err;
 
     proxy_draft_init(&draft, arena);
     for (int six = 0; six < 2; six++) {
@@ -146,9 +144,8 @@ static int set_declare(struct policy_world *w, struct world_set *set, struct are
         buf_append_str(&draft.text, set->is_port ? " . inet_service" : "");
         proxy_draft_add(&draft, POLICY_SET, six != 0);
     }
-    err = draft.failed ? KVS_E_NOMEM : proxy_ruleset_hold(&w->rules, draft.first, &set->declared);
+    proxy_ruleset_hold(&w->rules, draft.first, &set->declared);
     proxy_draft_fini(&draft);
-    return err;
 }
 
 /* --- policies --------------------------------------------------------------------------------- */
@@ -159,11 +156,10 @@ bool world_policy_selects(const struct world_policy *p, const struct world_pod *
                                     &p->policy->pods, pod->pod->labels, pod->pod->n_labels);
 }
 
-static int policy_hold_chains(struct policy_world *w, struct world_policy *p, struct arena *arena)
+static void policy_hold_chains(struct policy_world *w, struct world_policy *p, struct arena *arena)
 {
     char name[POLICY_NAME_MAX];
     struct proxy_draft draft;
-    int err;
 
     proxy_draft_init(&draft, arena);
     for (int i = 0; i < 2 * POLICY_DIRECTION_COUNT; i++) {
@@ -180,9 +176,8 @@ static int policy_hold_chains(struct policy_world *w, struct world_policy *p, st
             policy_draft_chains(p->policy, name, direction, i % 2 != 0, &draft);
         }
     }
-    err = draft.failed ? KVS_E_NOMEM : proxy_ruleset_hold(&w->rules, draft.first, &p->chains);
+    proxy_ruleset_hold(&w->rules, draft.first, &p->chains);
     proxy_draft_fini(&draft);
-    return err;
 }
 
 static void world_find_needed(struct policy_world *w)
@@ -216,7 +211,7 @@ static int world_choose_policies(struct policy_world *w, struct arena *arena)
         if (p->is_needed) {
             err = world_policy_is_closed(p) ? 0 : policy_claim_sets(w, p->policy);
             if (err == 0 && (p->is_changed || p->chains.n == 0)) {
-                err = policy_hold_chains(w, p, arena);
+                policy_hold_chains(w, p, arena);
             }
         } else {
             proxy_ruleset_drop(&w->rules, &p->chains);
@@ -250,7 +245,7 @@ int world_choose(struct policy_world *w, struct arena *arena)
         }
         if (set->is_new) {
             set->is_new = false;
-            err = set_declare(w, set, arena);
+            set_declare(w, set, arena);
         } else if (!set->is_needed) {
             struct kvs_view name = view_str(set->name);
 

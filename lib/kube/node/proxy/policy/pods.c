@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/proxy/chain_name.h"
 #include "kube/node/proxy/policy/world_int.h"
@@ -69,7 +70,6 @@ static bool pod_isolate(const struct policy_world *w,
             buf_printf(&to->text, "jump %s\n", ret_name);
         }
     }
-    to->failed = to->failed || to->text.failed;
     if (to->text.len == 0) {
         return false;
     }
@@ -114,10 +114,7 @@ pod_describe_here(const struct policy_world *w, const struct world_pod *p, struc
             pod_start(w, to);
             return;
         }
-        if (arena_copy(to->arena, buf_view(&to->text), &rules) != 0) {
-            to->failed = true;
-            return;
-        }
+        rules = arena_dup(to->arena, buf_view(&to->text));
         buf_clear(&to->text);
         for (size_t i = 0; i < p->pod->n_ips; i++) {
             char set[32];
@@ -132,23 +129,21 @@ pod_describe_here(const struct policy_world *w, const struct world_pod *p, struc
     }
 }
 
-int world_pod_hold(struct policy_world *w, struct world_pod *p, struct arena *arena)
+void world_pod_hold(struct policy_world *w, struct world_pod *p, struct arena *arena)
 {
     struct proxy_draft draft;
-    int err;
 
     if (p->pod == NULL) {
         proxy_ruleset_drop(&w->rules, &p->held);
         (void)kube_keymap_remove(&w->objects[POLICY_PODS], p->entry.key);
         kvs_free(p);
-        return 0;
+        return;
     }
     proxy_draft_init(&draft, arena);
     pod_join_sets(w, p, &draft);
     if (!list_empty(&p->here)) {
         pod_describe_here(w, p, &draft);
     }
-    err = draft.failed ? KVS_E_NOMEM : proxy_ruleset_hold(&w->rules, draft.first, &p->held);
+    proxy_ruleset_hold(&w->rules, draft.first, &p->held);
     proxy_draft_fini(&draft);
-    return err;
 }

@@ -145,7 +145,7 @@ static void print_allowed(const struct policy_rule *rule,
         if ((peer == NULL || print_peer(peer, side, is_six, to)) &&
             (rule->has_any_port || print_port(&rule->ports[i], is_six, to))) {
             buf_append_str(to, "accept\n");
-        } else if (!to->failed) {
+        } else {
             to->len = len;
         }
     }

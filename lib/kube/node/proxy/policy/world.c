@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/proxy/policy/world_int.h"
 
@@ -77,16 +78,10 @@ static void *entry_at(struct policy_world *w, enum policy_kind kind, struct kvs_
         return e;
     }
     e = kvs_calloc(1, entry_sizes[kind] + key.len);
-    if (e == NULL) {
-        return NULL;
-    }
     copy = (char *)e + entry_sizes[kind];
     memcpy(copy, key.data, key.len);
     e->key = view_make(copy, key.len);
-    if (kube_keymap_put(&w->objects[kind], e->key, e, &old) != 0) {
-        kvs_free(e);
-        return NULL;
-    }
+    must(kube_keymap_put(&w->objects[kind], e->key, e, &old));
     if (kind == POLICY_PODS) {
         list_init(&((struct world_pod *)e)->dirty);
         list_init(&((struct world_pod *)e)->here);
@@ -104,10 +99,6 @@ static int put_policy(struct policy_world *w, struct kvs_view key, yyjson_val *o
         return err;
     }
     p = entry_at(w, POLICY_POLICIES, key);
-    if (p == NULL) {
-        policy_free(policy);
-        return KVS_E_NOMEM;
-    }
     w->n_policies += p->policy == NULL;
     policy_free(p->policy);
     p->policy = policy;
@@ -131,43 +122,27 @@ static void pod_replace(struct policy_world *w, struct world_pod *p, struct poli
     world_touch_pod(w, p);
 }
 
-static int put_pod(struct policy_world *w, struct kvs_view key, yyjson_val *object)
+static void put_pod(struct policy_world *w, struct kvs_view key, yyjson_val *object)
 {
     struct policy_pod *pod;
     struct world_pod *p;
-    int err = policy_pod_read(object, w->node, &pod);
 
-    if (err != 0) {
-        return err;
-    }
+    must(policy_pod_read(object, w->node, &pod));
     p = entry_at(w, POLICY_PODS, key);
-    if (p == NULL) {
-        policy_pod_free(pod);
-        return KVS_E_NOMEM;
-    }
     pod_replace(w, p, pod);
     p->entry.is_listed = true;
-    return 0;
 }
 
-static int put_namespace(struct policy_world *w, struct kvs_view key, yyjson_val *object)
+static void put_namespace(struct policy_world *w, struct kvs_view key, yyjson_val *object)
 {
     struct policy_namespace *namespace;
     struct world_namespace *n;
-    int err = policy_namespace_read(object, &namespace);
 
-    if (err != 0) {
-        return err;
-    }
+    must(policy_namespace_read(object, &namespace));
     n = entry_at(w, POLICY_NAMESPACES, key);
-    if (n == NULL) {
-        policy_namespace_free(namespace);
-        return KVS_E_NOMEM;
-    }
     policy_namespace_free(n->namespace);
     n->namespace = namespace;
     n->entry.is_listed = true;
-    return 0;
 }
 
 /* Marks what depends on this object as dirty. */
@@ -187,10 +162,15 @@ int policy_world_put(struct policy_world *w,
                      struct kvs_view key,
                      yyjson_val *object)
 {
-    int err = kind == POLICY_POLICIES ? put_policy(w, key, object)
-              : kind == POLICY_PODS   ? put_pod(w, key, object)
-                                      : put_namespace(w, key, object);
+    int err = 0;
 
+    if (kind == POLICY_POLICIES) {
+        err = put_policy(w, key, object);
+    } else if (kind == POLICY_PODS) {
+        put_pod(w, key, object);
+    } else {
+        put_namespace(w, key, object);
+    }
     world_touch(w, kind, key);
     return err;
 }
@@ -274,7 +254,7 @@ static int world_plan(struct policy_world *w)
     }
     while (err == 0 && (node = list_pop_front(&w->dirty)) != NULL) {
         arena_reset(&arena);
-        err = world_pod_hold(w, list_entry(node, struct world_pod, dirty), &arena);
+        world_pod_hold(w, list_entry(node, struct world_pod, dirty), &arena);
     }
     return err;
 }
@@ -287,13 +267,11 @@ int policy_world_script(struct policy_world *w, struct buf scripts[2])
     size_t n = 0;
     int err = world_plan(w);
 
-    if (err == 0) {
-        err = proxy_ruleset_changes(&w->rules, &arena, &changes, &n);
+    if (err != 0) {
+        return err;
     }
-    sorted = err != 0 ? NULL : arena_calloc(&arena, n, sizeof *sorted);
-    if (sorted == NULL) {
-        return KVS_E_NOMEM;
-    }
+    changes = proxy_ruleset_changes(&w->rules, &arena, &n);
+    sorted = arena_calloc(&arena, n, sizeof *sorted);
     if (n > 0) {
         memcpy(sorted, changes, n * sizeof *sorted);
     }
@@ -302,10 +280,9 @@ int policy_world_script(struct policy_world *w, struct buf scripts[2])
             policy_print_begin(six != 0, w->has_output, &scripts[six]);
         }
         policy_print_script(sorted, n, six != 0, &scripts[six]);
-        err = scripts[six].failed ? KVS_E_NOMEM : err;
     }
     w->is_dirty = false;
-    return err;
+    return 0;
 }
 
 void policy_world_written(struct policy_world *w)

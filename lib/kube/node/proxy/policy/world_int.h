@@ -97,7 +97,7 @@ void world_accept(struct policy_world *w);
 
 /* --- pods.c: the part of the rules that each pod holds ---------------------------------------- */
 
-/* Frees the pod if it is gone. KVS_E_NOMEM, likewise. */
-KVS_MUST_USE int world_pod_hold(struct policy_world *w, struct world_pod *p, struct arena *arena);
+/* Frees the pod if it is gone. */
+void world_pod_hold(struct policy_world *w, struct world_pod *p, struct arena *arena);
 
 #endif

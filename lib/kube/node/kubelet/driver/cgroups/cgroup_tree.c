@@ -214,7 +214,7 @@ read_number(const char *controller, const char *path, const char *name, const ch
     locate(controller, path, name, file);
     if (folder_read(file, STAT_BYTES, &text)) {
         buf_append_u8(&text, 0);
-        at = text.failed ? NULL : strstr((const char *)text.data, key);
+        at = strstr((const char *)text.data, key);
     }
     return at != NULL ? strtoull(at + strlen(key), NULL, 10) : 0;
 }

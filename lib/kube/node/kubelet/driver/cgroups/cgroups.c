@@ -103,7 +103,6 @@ static void queue(struct kubelet *k, enum kubelet_qos class, const char *uid, st
     struct change *c = kvs_malloc(sizeof *c);
     bool is_idle = list_empty(&k->cgroups.changes);
 
-    kvs_assert(c != NULL); /* the pod would wait forever */
     *c = change;
     c->kubelet = k;
     c->systemd = is_systemd(k);
@@ -132,7 +131,7 @@ static void shared_ended(struct change *c)
 }
 
 /* Burstable pods together get the CPU weight that they request. BestEffort pods get the minimum. */
-static int class_limits(struct kubelet *k, enum kubelet_qos class, struct kubelet_resources *ret)
+static void class_limits(struct kubelet *k, enum kubelet_qos class, struct kubelet_resources *ret)
 {
     const struct kubelet_machine machine = config_machine(k);
     ARENA(arena);
@@ -147,17 +146,16 @@ static int class_limits(struct kubelet *k, enum kubelet_qos class, struct kubele
             buf_append(&pods, (const void *)&object, sizeof(yyjson_mut_val *));
         }
     }
-    return pods.failed ? KVS_E_NOMEM
-                       : kubelet_class_resources(&machine, class, (yyjson_mut_val **)pods.data,
-                                                 pods.len / sizeof(yyjson_mut_val *), &arena, ret);
+    *ret = kubelet_class_resources(&machine, class, (yyjson_mut_val **)pods.data,
+                                   pods.len / sizeof(yyjson_mut_val *), &arena);
 }
 
 static void update_burstable(struct kubelet *k)
 {
     struct change c = {.ended = shared_ended};
 
-    if (class_limits(k, KUBELET_BURSTABLE, &c.limits) == 0 &&
-        c.limits.cpu_shares != k->cgroups.burstable_shares) {
+    class_limits(k, KUBELET_BURSTABLE, &c.limits);
+    if (c.limits.cpu_shares != k->cgroups.burstable_shares) {
         k->cgroups.burstable_shares = c.limits.cpu_shares;
         queue(k, KUBELET_BURSTABLE, "", c);
     }
@@ -170,9 +168,8 @@ static void update_all(struct loop_timer *t)
     struct change c = {.ended = shared_ended, .limits = k->cgroups.all};
 
     queue(k, KUBELET_GUARANTEED, "", c);
-    if (class_limits(k, KUBELET_BEST_EFFORT, &c.limits) == 0) {
-        queue(k, KUBELET_BEST_EFFORT, "", c);
-    }
+    class_limits(k, KUBELET_BEST_EFFORT, &c.limits);
+    queue(k, KUBELET_BEST_EFFORT, "", c);
     if (k->pods_loaded) {
         k->cgroups.burstable_shares = 0;
         update_burstable(k);
@@ -289,7 +286,7 @@ void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx)
         done(ctx, NULL);
         return;
     }
-    c.err = kubelet_pod_resources(&machine, pod_object(p), &arena, &c.limits);
+    c.limits = kubelet_pod_resources(&machine, pod_object(p), &arena);
     update_burstable(k);
     pod_hold(p);
     queue(k, kubelet_qos(pod_object(p)), p->worker->uid, c);

@@ -45,7 +45,7 @@ static bool receive(struct connection *c)
     uint8_t *to = buf_reserve(&c->in, PART_BYTES);
     ssize_t n = -1;
 
-    while (to != NULL && (n = recv(c->fd, to, PART_BYTES, 0)) < 0 && errno == EINTR) {
+    while ((n = recv(c->fd, to, PART_BYTES, 0)) < 0 && errno == EINTR) {
     }
     if (n <= 0) {
         return fail(c, view_str(n == 0 || errno == EAGAIN ? "no response" : strerror(errno)));
@@ -117,7 +117,7 @@ static bool call(struct connection *c, struct bus_call request)
     request.path = "/org/freedesktop/systemd1";
     request.interface = SYSTEMD ".Manager";
     bus_write_call(&request, ++c->serial, &out);
-    ok = out.failed ? fail(c, view_str("out of memory")) : send_all(c, buf_view(&out));
+    ok = send_all(c, buf_view(&out));
     while (ok && (m.type == BUS_SIGNAL || m.answers != c->serial)) {
         ok = read_message(c, &m);
     }

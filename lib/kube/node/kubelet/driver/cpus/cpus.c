@@ -31,19 +31,18 @@ static void print_cpuset(const struct pod *p, const char *container, struct buf 
     buf_append_u8(to, 0);
 }
 
-int cpus_configure(const struct pod *p,
-                   const char *container,
-                   struct arena *arena,
-                   Cri__LinuxContainerResources *to)
+void cpus_configure(const struct pod *p,
+                    const char *container,
+                    struct arena *arena,
+                    Cri__LinuxContainerResources *to)
 {
     BUF(text);
 
     if (p->kubelet->cpus == NULL) {
-        return 0;
+        return;
     }
     print_cpuset(p, container, &text);
-    to->cpuset_cpus = text.failed ? NULL : arena_strndup(arena, (const char *)text.data, text.len);
-    return to->cpuset_cpus != NULL ? 0 : KVS_E_NOMEM;
+    to->cpuset_cpus = arena_strndup(arena, (const char *)text.data, text.len);
 }
 
 /* Frees the CPUs of pods that have ended. Adds those of pods that are stopping to `leaving`. */
@@ -108,7 +107,6 @@ static bool was_updated(const struct cpus *m, uint64_t hash)
 
 static void update_container(struct cpus *m, const struct pod *p, const struct kubelet_container *c)
 {
-    struct update *u = NULL;
     BUF(cpuset);
     uint64_t hash;
 
@@ -118,7 +116,8 @@ static void update_container(struct cpus *m, const struct pod *p, const struct k
         buf_append(&m->updated, &hash, sizeof hash);
     } else if (runtime_is_pending(m->kubelet, CRI_UPDATE, c->run.id)) {
         m->again = true; /* an older cpuset must not overwrite a newer one */
-    } else if (!cpuset.failed && (u = kvs_malloc(sizeof *u)) != NULL) {
+    } else {
+        struct update *u = kvs_malloc(sizeof *u);
         Cri__LinuxContainerResources resources = {.cpuset_cpus = (const char *)cpuset.data};
 
         *u = (struct update){m->kubelet, hash};
@@ -176,17 +175,14 @@ static int assign_container(struct cpus *m,
     }
     kubelet_cpus_add(&unused, reusable);
     err = kubelet_choose_cpus(m->machine, m->n_machine, &unused, count, &chosen);
-    if (err == KVS_E_UNAVAILABLE) {
+    if (err != 0) {
         (void)snprintf(error->msg, sizeof error->msg,
                        "not enough cpus available to satisfy request: requested=%" PRId64
                        ", available=%u",
                        count, kubelet_cpus_count(&unused));
         return kubelet_cpus_count(leaving) > 0 ? KVS_E_BUSY : err;
     }
-    a = err == 0 ? cpus_remember(m, p->worker->uid, name, &chosen) : NULL;
-    if (a == NULL) {
-        return KVS_E_NOMEM;
-    }
+    a = cpus_remember(m, p->worker->uid, name, &chosen);
     err = cpus_store(m, error);
     if (err != 0) {
         cpus_forget(a);
@@ -261,9 +257,6 @@ int cpus_open(struct kubelet *k, struct kvs_error *error)
         return 0;
     }
     k->cpus = m = kvs_calloc(1, sizeof *m);
-    if (m == NULL) {
-        return KVS_E_NOMEM;
-    }
     m->kubelet = k;
     list_init(&m->assignments);
     buf_init(&m->updated);

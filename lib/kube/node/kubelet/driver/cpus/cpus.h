@@ -7,8 +7,8 @@
 #include "kube/node/kubelet/resources/cpu_choice.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
-/* KVS_E_INVALID if the reserved CPUs or the stored assignments do not fit the machine; KVS_E_IO,
- * KVS_E_NOMEM. Sets `error`. */
+/* KVS_E_INVALID if the reserved CPUs or the stored assignments do not fit the machine; KVS_E_IO.
+ * Sets `error`. */
 KVS_MUST_USE int cpus_open(struct kubelet *k, struct kvs_error *error);
 void cpus_close(struct kubelet *k);
 
@@ -16,11 +16,11 @@ void cpus_close(struct kubelet *k);
  * holds them; call again. After another error `error` is set. */
 KVS_MUST_USE int cpus_assign(struct pod *p, struct kvs_error *error);
 
-/* Sets the cpuset of a new container. KVS_E_NOMEM. */
-KVS_MUST_USE int cpus_configure(const struct pod *p,
-                                const char *container,
-                                struct arena *arena,
-                                Cri__LinuxContainerResources *to);
+/* Sets the cpuset of a new container. */
+void cpus_configure(const struct pod *p,
+                    const char *container,
+                    struct arena *arena,
+                    Cri__LinuxContainerResources *to);
 
 /* The container's own CPUs, and all that can be assigned. NULL: none. */
 const struct kubelet_cpus *cpus_exclusive(const struct pod *p, const char *container);

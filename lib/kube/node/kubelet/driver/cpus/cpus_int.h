@@ -26,12 +26,11 @@ struct cpus {
     bool again;          /* the assignments changed during a pass */
 };
 
-/* Reads the online CPUs and their topology from sysfs. KVS_E_IO sets `error`; KVS_E_NOMEM. */
+/* Reads the online CPUs and their topology from sysfs. KVS_E_IO sets `error`. */
 KVS_MUST_USE int cpus_read_machine(struct cpus *m, struct kvs_error *error);
 
 /* --- state.c: the assignments, and ROOT/cpu_manager_state in Kubernetes' format --------------- */
 
-/* NULL: out of memory. */
 struct cpu_assignment *cpus_remember(struct cpus *m,
                                      const char *uid,
                                      const char *container,

@@ -21,12 +21,10 @@ struct cpu_assignment *cpus_remember(struct cpus *m,
     size_t name_size = strlen(container) + 1;
     struct cpu_assignment *a = kvs_malloc(sizeof *a + uid_size + name_size);
 
-    if (a != NULL) {
-        a->cpus = *cpus;
-        memcpy(a->uid, uid, uid_size);
-        a->container = memcpy(a->uid + uid_size, container, name_size);
-        list_push_back(&m->assignments, &a->node);
-    }
+    a->cpus = *cpus;
+    memcpy(a->uid, uid, uid_size);
+    a->container = memcpy(a->uid + uid_size, container, name_size);
+    list_push_back(&m->assignments, &a->node);
     return a;
 }
 
@@ -81,10 +79,7 @@ static const char *take_entries(struct cpus *m, yyjson_mut_val *entries)
             if (!kubelet_cpus_contain(&m->assignable, &cpus)) {
                 return "a container has CPUs that are now reserved or offline";
             }
-            if (cpus_remember(m, yyjson_mut_get_str(uid), yyjson_mut_get_str(name), &cpus) ==
-                NULL) {
-                return "out of memory";
-            }
+            (void)cpus_remember(m, yyjson_mut_get_str(uid), yyjson_mut_get_str(name), &cpus);
         }
     }
     return NULL;
@@ -122,7 +117,6 @@ static void edit_cpus(struct kube_edit *e,
     BUF(text);
 
     kubelet_cpus_print(cpus, &text);
-    e->failed = e->failed || text.failed;
     edit_text(e, object, name, buf_view(&text));
 }
 
@@ -130,7 +124,7 @@ static void edit_cpus(struct kube_edit *e,
 static int write_state(const struct cpus *m, struct buf *to)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
-    yyjson_mut_val *state = e.doc != NULL ? edit_new(&e) : NULL;
+    yyjson_mut_val *state = edit_new(&e);
     const struct kubelet_cpus shared = cpus_shared(m);
     int err;
 

@@ -57,7 +57,7 @@ int cpus_read_machine(struct cpus *m, struct kvs_error *error)
                          KUBELET_CPUS_MAX);
     }
     m->machine = kvs_calloc(kubelet_cpus_count(&m->online), sizeof *m->machine);
-    for (unsigned cpu = 0; m->machine != NULL && cpu < KUBELET_CPUS_MAX; cpu++) {
+    for (unsigned cpu = 0; cpu < KUBELET_CPUS_MAX; cpu++) {
         if (kubelet_cpus_has(&m->online, cpu)) {
             m->machine[m->n_machine++] =
                 (struct kubelet_cpu){.id = cpu,
@@ -66,5 +66,5 @@ int cpus_read_machine(struct cpus *m, struct kvs_error *error)
                                      .numa = numa_node_of(cpu)};
         }
     }
-    return m->machine != NULL ? 0 : KVS_E_NOMEM;
+    return 0;
 }

@@ -185,11 +185,11 @@ static void expand(struct csi_turn *t)
         growth_end(g, NULL); /* the volume may have been unpublished */
         return;
     }
-    if (p == NULL || kube_quantity_parse(size_of(g), &size, NULL) != 0 ||
-        csi_read_capability(&g->source, p->can, -1, &g->arena, &request.volume_capability) != 0) {
+    if (p == NULL || kube_quantity_parse(size_of(g), &size, NULL) != 0) {
         growth_fail(g, p == NULL ? "its driver is not registered" : "cannot read the volume");
         return;
     }
+    csi_read_capability(&g->source, p->can, -1, &g->arena, &request.volume_capability);
     csi_pod_folder(k, g->pod->worker->uid, g->source.name, folder);
     (void)snprintf(path, sizeof path, "%s/mount", folder);
     csi_stage_folder(k, g->source.driver, g->source.handle, folder);
@@ -294,15 +294,12 @@ static void claim_known(void *ctx, const struct kube_call *call)
 void csi_grow(struct pod *p, yyjson_mut_val *volume, csi_mounted_fn *done, void *ctx)
 {
     struct growth *g = kvs_calloc(1, sizeof *g);
-    int err;
 
-    kvs_assert(g != NULL); /* the pod would wait forever */
     *g = (struct growth){.pod = p, .volume = volume, .done = done, .ctx = ctx};
     list_init(&g->turn.node);
     arena_init(&g->arena, 0);
     g->alc = kube_json_arena(&g->arena);
     g->doc = kube_json_new(&g->alc);
-    err = kubelet_claim_name(pod_object(p), volume, &g->arena, &g->claim);
-    kvs_assert(g->doc != NULL && err == 0); /* likewise out of memory */
+    g->claim = kubelet_claim_name(pod_object(p), volume, &g->arena);
     get(g, view_str(p->worker->namespace), "persistentvolumeclaims", g->claim, claim_known);
 }

@@ -73,9 +73,6 @@ void csi_limit_look(struct loop_timer *t)
     }
     loop_timer_start(t, (uint64_t)WITHOUT_PERIOD_S * 1000);
     q = kvs_calloc(1, sizeof *q + size);
-    if (q == NULL) {
-        return;
-    }
     q->kubelet = k;
     memcpy(q->driver, p->member.name, size);
     buf_init(&path);

@@ -14,6 +14,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -106,9 +107,9 @@ static void KVS_PRINTF(3, 4)
     }
 }
 
-static void fail_memory(struct csi_mounts *m)
+static void fail_malformed(struct csi_mounts *m)
 {
-    mounts_fail(m, "MountVolume.SetUp", "out of memory");
+    mounts_fail(m, "MountVolume.SetUp", "the API server's response is malformed");
 }
 
 static void fail_call(struct csi_mounts *m, const char *what, const struct csi_result *result)
@@ -149,7 +150,7 @@ static yyjson_mut_val *take(struct csi_mounts *m, const struct kube_call *call, 
         mounts_fail(m, "MountVolume.SetUp", "fetching %s failed: the API server returned %u", what,
                     call->code);
     } else if (kube_json_read_into(m->edit.doc, call->json, &limits, &object, NULL) != 0) {
-        fail_memory(m);
+        fail_malformed(m);
     }
     return object;
 }
@@ -219,7 +220,7 @@ static const struct csi_note *find_note(struct csi_mounts *m, const char *uid)
 static bool step_label(struct csi_mounts *m)
 {
     const struct csi_note *note;
-    struct kvs_error error = {.msg = "out of memory"};
+    struct kvs_error error = {0};
 
     if (m->source.spec == NULL || !support_has_selinux()) {
         return true;
@@ -417,10 +418,8 @@ static void attachment_known(void *ctx, const struct kube_call *call)
     }
     if (!kube_json_get_bool(status, "attached") || kube_meta_is_deleting(object)) {
         mounts_fail(m, "MountVolume.WaitForAttach", "the volume is not attached any more");
-    } else if (csi_read_pairs(kube_json_get(status, "attachmentMetadata"), &m->arena,
-                              &m->publish_context) != 0) {
-        fail_memory(m);
     } else {
+        m->publish_context = csi_read_pairs(kube_json_get(status, "attachmentMetadata"), &m->arena);
         m->step++;
         go(m);
     }
@@ -514,7 +513,7 @@ static void token_known(void *ctx, const struct kube_call *call)
             m->tokens,
             yyjson_mut_strn(m->edit.doc, audience.len > 0 ? audience.data : "", audience.len),
             status)) {
-        fail_memory(m);
+        fail_malformed(m);
         return;
     }
     m->n_tokens++;
@@ -598,12 +597,9 @@ static bool step_stage(struct csi_mounts *m)
     if (csi_note_write(m->kubelet, folder, &m->source, false, true, NULL, &error) != 0 ||
         folder_make(m->stage, 0750, &error) != 0) {
         mounts_fail(m, "MountVolume.MountDevice", "%s", error.msg);
-    } else if (csi_read_pairs(kube_json_get(m->source.source, "volumeAttributes"), &m->arena,
-                              &context) != 0 ||
-               csi_read_capability(&m->source, p->can, m->group, &m->arena,
-                                   &request.volume_capability) != 0) {
-        fail_memory(m);
     } else {
+        context = csi_read_pairs(kube_json_get(m->source.source, "volumeAttributes"), &m->arena);
+        csi_read_capability(&m->source, p->can, m->group, &m->arena, &request.volume_capability);
         request.volume_context = context.items;
         request.n_volume_context = context.n;
         csi_call(p->driver, CSI_STAGE, &request, CSI_CALL_MS, staged, m);
@@ -634,31 +630,27 @@ static bool step_publish(struct csi_mounts *m)
                                              .target_path = m->target,
                                              .readonly = m->source.readonly};
     struct csi_pairs context;
-    struct buf tokens;
+    BUF(tokens);
     struct kvs_view text = {NULL, 0};
-    int err = 0;
 
     if (p == NULL) {
         return false;
     }
-    buf_init(&tokens);
     if (m->tokens != NULL) {
-        err = kube_json_write_go(&tokens, m->tokens);
-        err = err != 0 ? err : arena_copy(&m->arena, buf_view(&tokens), &text);
+        if (kube_json_write_go(&tokens, m->tokens) != 0) {
+            fail_malformed(m);
+            return false;
+        }
+        text = arena_dup(&m->arena, buf_view(&tokens));
     }
-    buf_fini(&tokens);
-    if (err != 0 || csi_add_secret_tokens(&m->driver, text, &m->arena, &m->publish_secrets) != 0 ||
-        csi_read_context(&m->source, &m->driver, m->object, text, &m->arena, &context) != 0 ||
-        csi_read_capability(&m->source, p->can, m->group, &m->arena, &request.volume_capability) !=
-            0) {
-        fail_memory(m);
-    } else {
-        request.volume_context = context.items;
-        request.n_volume_context = context.n;
-        request.secrets = m->publish_secrets.items;
-        request.n_secrets = m->publish_secrets.n;
-        csi_call(p->driver, CSI_PUBLISH, &request, CSI_CALL_MS, published, m);
-    }
+    csi_add_secret_tokens(&m->driver, text, &m->arena, &m->publish_secrets);
+    csi_read_context(&m->source, &m->driver, m->object, text, &m->arena, &context);
+    csi_read_capability(&m->source, p->can, m->group, &m->arena, &request.volume_capability);
+    request.volume_context = context.items;
+    request.n_volume_context = context.n;
+    request.secrets = m->publish_secrets.items;
+    request.n_secrets = m->publish_secrets.n;
+    csi_call(p->driver, CSI_PUBLISH, &request, CSI_CALL_MS, published, m);
     return false;
 }
 
@@ -805,12 +797,8 @@ static void begin(struct loop_task *t)
 {
     struct csi_mounts *m = container_of(t, struct csi_mounts, begin);
 
-    if (m->edit.doc == NULL || m->object == NULL) {
-        mounts_end(m, "out of memory");
-    } else {
-        m->step = N_STEPS;
-        go(m);
-    }
+    m->step = N_STEPS;
+    go(m);
 }
 
 static struct csi_mounts *mounts_begin(struct pod *p, csi_mounted_fn *done, void *ctx)
@@ -819,7 +807,6 @@ static struct csi_mounts *mounts_begin(struct pod *p, csi_mounted_fn *done, void
         kube_json_get(kube_json_get(pod_object(p), "spec"), "securityContext");
     struct csi_mounts *m = kvs_calloc(1, sizeof *m);
 
-    kvs_assert(m != NULL); /* the pod would wait forever */
     m->kubelet = p->kubelet;
     m->pod = p;
     m->end = SIZE_MAX;
@@ -829,7 +816,7 @@ static struct csi_mounts *mounts_begin(struct pod *p, csi_mounted_fn *done, void
     arena_init(&m->arena, 0);
     m->alc = kube_json_arena(&m->arena);
     m->edit.doc = kube_json_new(&m->alc);
-    m->object = m->edit.doc != NULL ? kube_json_copy(m->edit.doc, pod_object(p)) : NULL;
+    m->object = kube_json_copy(m->edit.doc, pod_object(p));
     list_init(&m->turn.node);
     list_push_back(&p->kubelet->csi.mounts, &m->node);
     loop_timer_init(p->kubelet->loop, &m->late, attached_late);

@@ -59,7 +59,7 @@ static struct csi_member *collect(const struct kubelet *k, struct arena *arena, 
         bool is_gone = p->state == PLUGIN_GONE;
         bool waits = p->state == PLUGIN_NEW || (p->state == PLUGIN_KNOWN && !p->is_joining);
 
-        if (members != NULL && !waits && !(is_gone && is_replaced(k, p))) {
+        if (!waits && !(is_gone && is_replaced(k, p))) {
             members[n] =
                 is_gone ? (struct csi_member){.name = p->member.name, .gone = true} : p->member;
             n++;
@@ -164,7 +164,7 @@ static void list_members(struct kubelet *k, struct kube_edit *e, yyjson_mut_val 
     members = collect(k, &arena, &n);
     object = is_new ? new_csi_node(k, e) : object;
     changed = csi_members_list(e, object, members, n);
-    if (e->failed || members == NULL) {
+    if (e->failed) {
         sync_again(k, RETRY_MS);
     } else if (!changed) {
         sync_end(k);
@@ -194,7 +194,7 @@ static void csi_node_known(void *ctx, const struct kube_call *call)
     yyjson_mut_val *object = NULL;
     bool missing = call->status == 0 && call->code == NOT_FOUND;
 
-    if (k->stopping || e.doc == NULL ||
+    if (k->stopping ||
         (!missing && (!kube_call_is_ok(call) ||
                       kube_json_read_into(e.doc, call->json, &limits, &object, NULL) != 0))) {
         sync_again(k, RETRY_MS);
@@ -247,7 +247,7 @@ static void refuse_conflicting(struct kubelet *k, yyjson_mut_val *node)
 
         if (p->state == PLUGIN_KNOWN && !csi_member_fits(node, &p->member.info, &why)) {
             buf_append_u8(&why, 0);
-            plugin_refuse(p, why.failed ? "out of memory" : (const char *)why.data);
+            plugin_refuse(p, (const char *)why.data);
         }
     }
 }
@@ -282,11 +282,8 @@ static void sync_begin(struct kubelet *k)
     refuse_conflicting(k, node);
     choose_joining(k);
     members = collect(k, &arena, &n);
-    e.failed = e.doc == NULL || members == NULL;
-    if (!e.failed) {
-        csi_members_patch(&e, node, members, n, &patch);
-    }
-    if (e.failed || patch.failed) {
+    csi_members_patch(&e, node, members, n, &patch);
+    if (e.failed) {
         sync_again(k, RETRY_MS);
     } else if (patch.len > 0) {
         buf_printf(&path, "/api/v1/nodes/%s", k->options.hostname);

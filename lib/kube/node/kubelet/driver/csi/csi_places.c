@@ -12,6 +12,7 @@
 
 #include "base/attr.h"
 #include "base/file.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/listing.h"
@@ -182,8 +183,7 @@ int csi_note_write(const struct kubelet *k,
             view_str(source->spec == NULL ? "Ephemeral" : "Persistent"));
     }
     buf_append_str(&text, "}\n");
-    err = text.failed ? KVS_E_NOMEM : replace_note(folder, buf_view(&text), error);
-    return err;
+    return replace_note(folder, buf_view(&text), error);
 }
 
 struct csi_note *csi_note_read(const char *folder, struct arena *arena)
@@ -197,7 +197,7 @@ struct csi_note *csi_note_read(const char *folder, struct arena *arena)
     BUF(text);
 
     (void)snprintf(path, sizeof path, "%s/" NOTE_FILE, folder);
-    if (note != NULL && folder_read(path, NOTE_MAX, &text) &&
+    if (folder_read(path, NOTE_MAX, &text) &&
         kube_json_read(buf_view(&text), &limits, &alc, &doc, NULL) == 0) {
         root = yyjson_mut_doc_get_root(doc);
         note->folder = arena_strndup(arena, folder, strlen(folder));
@@ -208,7 +208,7 @@ struct csi_note *csi_note_read(const char *folder, struct arena *arena)
         note->is_inline = kube_json_is(root, "volumeLifecycleMode", "Ephemeral");
         note->is_attached = !note->is_inline && kube_json_get(root, "attachmentID") != NULL;
     }
-    return note != NULL && note->folder != NULL && note->handle.len > 0 ? note : NULL;
+    return note->folder != NULL && note->handle.len > 0 ? note : NULL;
 }
 
 bool csi_is_ready(const char *folder, const char *mount)
@@ -338,11 +338,13 @@ unique_names(const struct csi_note *notes, struct arena *arena, size_t *ret_n)
     }
     names = arena_calloc(arena, n + 1, sizeof *names);
     n = 0;
-    for (; notes != NULL && names != NULL; notes = notes->next) {
+    for (; notes != NULL; notes = notes->next) {
         BUF(name);
 
         csi_write_unique(notes->driver, notes->handle, &name);
-        n += notes->is_attached && arena_copy(arena, buf_view(&name), &names[n]) == 0;
+        if (notes->is_attached) {
+            names[n++] = arena_dup(arena, buf_view(&name));
+        }
     }
     if (n > 0) {
         qsort(names, n, sizeof *names, by_name);

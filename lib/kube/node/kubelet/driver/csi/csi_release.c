@@ -142,7 +142,7 @@ static int begin_unstaging(const struct csi_release *r, struct kvs_error *error)
 static void release_answered(void *ctx, const struct csi_result *result)
 {
     struct csi_release *r = ctx;
-    struct kvs_error error = {.msg = "out of memory"};
+    struct kvs_error error = {0};
 
     if (result->status != RPC_OK) {
         release_fail(r, result->text);
@@ -198,7 +198,6 @@ static void release_begin(struct kubelet *k, const char *folder, const char *uid
         }
     }
     r = kvs_calloc(1, sizeof *r);
-    kvs_assert(r != NULL); /* the volume would stay mounted */
     r->kubelet = k;
     (void)snprintf(r->uid, sizeof r->uid, "%s", uid);
     (void)snprintf(r->mount, sizeof r->mount, "%.1000s/%s", folder, mount_name(r));

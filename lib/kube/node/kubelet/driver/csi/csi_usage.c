@@ -114,7 +114,7 @@ bool csi_measure(struct kubelet *k,
                  void (*done)(void *ctx),
                  void *ctx)
 {
-    struct measuring_volume *m = NULL;
+    struct measuring_volume *m;
     const struct csi_note *note;
     struct plugin *p = NULL;
     ARENA(arena);
@@ -125,19 +125,17 @@ bool csi_measure(struct kubelet *k,
     }
     note = note_at(csi_notes(k, uid, &arena), path);
     p = note != NULL ? plugins_find(k, note->driver) : NULL;
-    if (p != NULL && (p->can & 1U << CSI_CAN_TELL_USAGE) != 0) {
-        m = kvs_calloc(1, sizeof *m);
+    if (p == NULL || (p->can & 1U << CSI_CAN_TELL_USAGE) == 0) {
+        return false;
     }
-    if (m != NULL) {
-        *m = (struct measuring_volume){.kubelet = k, .disk = disk, .done = done, .ctx = ctx};
-        (void)snprintf(m->path, sizeof m->path, "%s", path);
-        list_push_back(&k->csi.measurements, &m->node);
-        loop_timer_init(k->loop, &m->patience, patience_ended);
-        loop_timer_start(&m->patience, PATIENCE_MS);
-        csi_call(
-            p->driver, CSI_GET_STATS,
-            &(Csi__NodeGetVolumeStatsRequest){.volume_id = note->handle.data, .volume_path = path},
-            CSI_CALL_MS, volume_measured, m);
-    }
-    return m != NULL;
+    m = kvs_calloc(1, sizeof *m);
+    *m = (struct measuring_volume){.kubelet = k, .disk = disk, .done = done, .ctx = ctx};
+    (void)snprintf(m->path, sizeof m->path, "%s", path);
+    list_push_back(&k->csi.measurements, &m->node);
+    loop_timer_init(k->loop, &m->patience, patience_ended);
+    loop_timer_start(&m->patience, PATIENCE_MS);
+    csi_call(p->driver, CSI_GET_STATS,
+             &(Csi__NodeGetVolumeStatsRequest){.volume_id = note->handle.data, .volume_path = path},
+             CSI_CALL_MS, volume_measured, m);
+    return true;
 }

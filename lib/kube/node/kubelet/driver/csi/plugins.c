@@ -11,6 +11,7 @@
 #include "base/attr.h"
 #include "base/backoff.h"
 #include "base/checksum.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
@@ -126,23 +127,20 @@ static void plugin_can(void *ctx, const struct csi_result *result)
 }
 
 /* Copies `info`, which is valid only during the callback. */
-static bool plugin_keep(struct plugin *p, const Csi__NodeGetInfoResponse *info)
+static void plugin_keep(struct plugin *p, const Csi__NodeGetInfoResponse *info)
 {
     const Csi__Topology *from = info->accessible_topology;
     struct csi_segment *to = arena_calloc(&p->arena, from->n_segments + 1, sizeof *to);
 
-    for (size_t i = 0; i < from->n_segments && to != NULL; i++) {
-        if (arena_copy(&p->arena, pbc_view(from->segments[i]->key), &to[i].key) != 0 ||
-            arena_copy(&p->arena, pbc_view(from->segments[i]->value), &to[i].value) != 0) {
-            return false;
-        }
+    for (size_t i = 0; i < from->n_segments; i++) {
+        to[i].key = arena_dup(&p->arena, pbc_view(from->segments[i]->key));
+        to[i].value = arena_dup(&p->arena, pbc_view(from->segments[i]->value));
     }
     p->member.info =
         (struct csi_node_info){.id = arena_strndup(&p->arena, info->node_id, strlen(info->node_id)),
                                .volumes_max = info->max_volumes_per_node,
                                .topology = to,
                                .n_topology = from->n_segments};
-    return to != NULL && p->member.info.id != NULL;
 }
 
 static void plugin_node_known(void *ctx, const struct csi_result *result)
@@ -155,9 +153,8 @@ static void plugin_node_known(void *ctx, const struct csi_result *result)
     }
     if (info->node_id[0] == '\0') {
         plugin_refuse(p, "error adding CSI driver node info: driverNodeID must not be empty");
-    } else if (!plugin_keep(p, info)) {
-        plugin_refuse(p, "out of memory");
     } else {
+        plugin_keep(p, info);
         csi_call(p->driver, CSI_GET_CAPABILITIES, NULL, CSI_CALL_MS, plugin_can, p);
     }
 }
@@ -188,7 +185,7 @@ static bool plugin_take(struct plugin *p, const Plugin__Info *info, struct buf *
     csi_free(p->driver);
     p->driver = NULL;
     p->member.name = arena_strndup(&p->arena, name, strlen(name));
-    if (p->member.name == NULL || csi_open(p->kubelet->loop, endpoint, &p->driver) != 0) {
+    if (csi_open(p->kubelet->loop, endpoint, &p->driver) != 0) {
         buf_printf(why, "the endpoint \"%.150s\" is not a valid socket path", endpoint);
         return false;
     }
@@ -224,7 +221,7 @@ static void plugin_told(void *ctx, const struct csi_result *result)
         csi_call(p->driver, CSI_GET_NODE, NULL, CSI_CALL_MS, plugin_node_known, p);
     } else {
         buf_append_u8(&why, 0);
-        plugin_refuse(p, why.failed ? "out of memory" : (const char *)why.data);
+        plugin_refuse(p, (const char *)why.data);
     }
 }
 
@@ -250,9 +247,6 @@ static void plugin_new(struct kubelet *k, const char *path, uint64_t id)
 {
     struct plugin *p = kvs_calloc(1, sizeof *p);
 
-    if (p == NULL) {
-        return; /* retried at the next scan */
-    }
     p->kubelet = k;
     p->id = id;
     p->seen = true;

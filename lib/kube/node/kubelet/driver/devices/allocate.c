@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/kubelet/containers.h"
 #include "kube/node/kubelet/driver/devices/devices_int.h"
@@ -122,15 +123,11 @@ bool devices_are_missing(const struct pod *p)
 
 /* --- Allocate --------------------------------------------------------------------------------- */
 
-/* NULL: out of memory. */
 static Dp__Ids *ids_of(const struct device_grant *g, struct arena *arena)
 {
     Dp__Ids *list = arena_calloc(arena, 1, sizeof *list);
     const char **ids = arena_calloc(arena, g->n_devices, sizeof *ids);
 
-    if (list == NULL || ids == NULL) {
-        return NULL;
-    }
     for (size_t i = 0; i < g->n_devices; i++) {
         ids[i] = g->devices[i].id;
     }
@@ -142,9 +139,11 @@ static bool keep_response(struct device_grant *g, const Dp__AllocateResponse *re
 {
     ARENA(scratch);
 
-    return response->n_containers > 0 &&
-           arena_copy(&g->arena, pbc_view(response->containers[0]), &g->response) == 0 &&
-           pbc_unpack(&scratch, &dp__container_allocate_response__descriptor, g->response) != NULL;
+    if (response->n_containers == 0) {
+        return false;
+    }
+    g->response = arena_dup(&g->arena, pbc_view(response->containers[0]));
+    return pbc_unpack(&scratch, &dp__container_allocate_response__descriptor, g->response) != NULL;
 }
 
 static void allocated(void *ctx, const struct csi_result *result)
@@ -174,20 +173,15 @@ static void
 call_allocate(struct allocation *a, const struct device_candidates *c, struct arena *arena)
 {
     const struct device_resource *r = a->need.plugin->resource;
-    Dp__Ids *ids = NULL;
-    int err;
+    Dp__Ids *ids;
 
     a->grant =
         device_grant_new(a->pod->worker->uid, a->pod->worker->containers[a->need.container].name,
                          r->name, (size_t)a->need.count);
-    err = a->grant != NULL ? 0 : KVS_E_NOMEM;
-    for (int64_t i = 0; i < a->need.count && err == 0; i++) {
-        err = device_grant_add(a->grant, inventory_device(r, c->ids[i]));
+    for (int64_t i = 0; i < a->need.count; i++) {
+        device_grant_add(a->grant, inventory_device(r, c->ids[i]));
     }
-    if (err != 0 || (ids = ids_of(a->grant, arena)) == NULL) {
-        allocation_end(a, KVS_E_NOMEM, "out of memory");
-        return;
-    }
+    ids = ids_of(a->grant, arena);
     csi_call_method(a->need.plugin->client, DEVICE_METHOD("Allocate"),
                     &(Dp__ContainerIds){.containers = &ids, .n_containers = 1}, DEVICES_CALL_MS,
                     allocated, a);
@@ -218,10 +212,9 @@ static void choose(struct allocation *a, const Dp__ContainerIds *preferred)
     struct device_candidates c;
     ARENA(arena);
 
-    if (inventory_candidates(inventory_of(a->pod), r, a->pod->worker->uid, &arena, &c) != 0) {
-        allocation_end(a, KVS_E_NOMEM, "out of memory");
-    } else if (!a->need.plugin->has_listed &&
-               loop_now_ms(a->pod->kubelet->loop) < a->need.plugin->known_ms + REGISTRATION_MS) {
+    inventory_candidates(inventory_of(a->pod), r, a->pod->worker->uid, &arena, &c);
+    if (!a->need.plugin->has_listed &&
+        loop_now_ms(a->pod->kubelet->loop) < a->need.plugin->known_ms + REGISTRATION_MS) {
         allocation_fail(a, KVS_E_BUSY, "waiting for the device plugin of %s", r->name);
     } else if (inventory_count_healthy(r) == 0) {
         allocation_fail(a, KVS_E_UNAVAILABLE,
@@ -313,12 +306,8 @@ static void prepare(struct allocation *a)
             continue;
         }
         ids = ids_of(g, &arena);
-        if (ids != NULL) {
-            csi_call_method(plugin->client, DEVICE_METHOD("PreStartContainer"), ids, PRE_START_MS,
-                            prepared, a);
-        } else {
-            allocation_end(a, KVS_E_NOMEM, "out of memory");
-        }
+        csi_call_method(plugin->client, DEVICE_METHOD("PreStartContainer"), ids, PRE_START_MS,
+                        prepared, a);
         return;
     }
     allocation_end(a, 0, NULL);
@@ -346,10 +335,6 @@ void devices_before_start(struct pod *p, int container, devices_done_fn *done, v
 {
     struct allocation *a = kvs_malloc(sizeof *a);
 
-    if (a == NULL) {
-        done(ctx, KVS_E_NOMEM, "out of memory");
-        return;
-    }
     *a = (struct allocation){.pod = p, .starting = container, .done = done, .ctx = ctx};
     allocation_continue(a);
 }

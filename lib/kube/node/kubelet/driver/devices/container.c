@@ -5,8 +5,8 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/devices/devices_int.h"
 
-/* The responses of all grants as one; protobuf merges messages that follow each other. NULL: out of
- * memory. */
+/* The responses of all grants as one; protobuf merges messages that follow each other. NULL if they
+ * cannot be parsed. */
 static const Dp__ContainerAllocateResponse *
 responses_of(const struct pod *p, const char *container, struct arena *arena)
 {
@@ -17,9 +17,7 @@ responses_of(const struct pod *p, const char *container, struct arena *arena)
                                      g)) != NULL) {
         buf_append_view(&bytes, g->response);
     }
-    return bytes.failed
-               ? NULL
-               : pbc_unpack(arena, &dp__container_allocate_response__descriptor, buf_view(&bytes));
+    return pbc_unpack(arena, &dp__container_allocate_response__descriptor, buf_view(&bytes));
 }
 
 int devices_add_variables(const struct pod *p, const char *container, struct kubelet_variables *to)
@@ -31,15 +29,15 @@ int devices_add_variables(const struct pod *p, const char *container, struct kub
             kubelet_variables_set(to, view_str(r->envs[i]->key), view_str(r->envs[i]->value));
         }
     }
-    return r == NULL || to->failed ? KVS_E_NOMEM : 0;
+    return r == NULL ? KVS_E_MALFORMED : 0;
 }
 
-/* A repeated field with the `n` items of `list`, and room for `more`. NULL: out of memory. */
+/* A repeated field with the `n` items of `list`, and room for `more`. */
 static void *grow(struct arena *arena, const void *list, size_t n, size_t more, size_t size)
 {
     void *grown = pbc_list(arena, n + more, size);
 
-    if (grown != NULL && n > 0) {
+    if (n > 0) {
         memcpy(grown, list, n * sizeof(void *));
     }
     return grown;
@@ -54,7 +52,7 @@ static bool is_new(struct kubelet_variables *seen, const char *name)
     return was_absent;
 }
 
-static bool
+static void
 add_devices(const Dp__ContainerAllocateResponse *r, struct arena *arena, Cri__ContainerConfig *to)
 {
     struct kubelet_variables seen = kubelet_variables_make(arena);
@@ -63,7 +61,7 @@ add_devices(const Dp__ContainerAllocateResponse *r, struct arena *arena, Cri__Co
         (void)is_new(&seen, to->devices[i]->container_path);
     }
     to->devices = grow(arena, to->devices, to->n_devices, r->n_devices, sizeof **to->devices);
-    for (size_t i = 0; to->devices != NULL && i < r->n_devices; i++) {
+    for (size_t i = 0; i < r->n_devices; i++) {
         const Dp__DeviceSpec *d = r->devices[i];
 
         if (is_new(&seen, d->container_path)) {
@@ -72,10 +70,9 @@ add_devices(const Dp__ContainerAllocateResponse *r, struct arena *arena, Cri__Co
                                                           .permissions = d->permissions};
         }
     }
-    return to->devices != NULL && !seen.failed;
 }
 
-static bool
+static void
 add_mounts(const Dp__ContainerAllocateResponse *r, struct arena *arena, Cri__ContainerConfig *to)
 {
     struct kubelet_variables seen = kubelet_variables_make(arena);
@@ -84,7 +81,7 @@ add_mounts(const Dp__ContainerAllocateResponse *r, struct arena *arena, Cri__Con
         (void)is_new(&seen, to->mounts[i]->container_path);
     }
     to->mounts = grow(arena, to->mounts, to->n_mounts, r->n_mounts, sizeof **to->mounts);
-    for (size_t i = 0; to->mounts != NULL && i < r->n_mounts; i++) {
+    for (size_t i = 0; i < r->n_mounts; i++) {
         const Dp__Mount *m = r->mounts[i];
 
         if (is_new(&seen, m->container_path)) {
@@ -93,10 +90,9 @@ add_mounts(const Dp__ContainerAllocateResponse *r, struct arena *arena, Cri__Con
                                                        .readonly = m->read_only};
         }
     }
-    return to->mounts != NULL && !seen.failed;
 }
 
-static bool add_annotations(const Dp__ContainerAllocateResponse *r,
+static void add_annotations(const Dp__ContainerAllocateResponse *r,
                             struct arena *arena,
                             Cri__ContainerConfig *to)
 {
@@ -107,28 +103,26 @@ static bool add_annotations(const Dp__ContainerAllocateResponse *r,
     }
     to->annotations =
         grow(arena, to->annotations, to->n_annotations, r->n_annotations, sizeof **to->annotations);
-    for (size_t i = 0; to->annotations != NULL && i < r->n_annotations; i++) {
+    for (size_t i = 0; i < r->n_annotations; i++) {
         if (is_new(&seen, r->annotations[i]->key)) {
             *to->annotations[to->n_annotations++] =
                 (Cri__KeyValue){.key = r->annotations[i]->key, .value = r->annotations[i]->value};
         }
     }
-    return to->annotations != NULL && !seen.failed;
 }
 
-static bool add_cdi_devices(const Dp__ContainerAllocateResponse *r,
+static void add_cdi_devices(const Dp__ContainerAllocateResponse *r,
                             struct arena *arena,
                             Cri__ContainerConfig *to)
 {
     struct kubelet_variables seen = kubelet_variables_make(arena);
 
     to->cdi_devices = pbc_list(arena, r->n_cdi_devices, sizeof **to->cdi_devices);
-    for (size_t i = 0; to->cdi_devices != NULL && i < r->n_cdi_devices; i++) {
+    for (size_t i = 0; i < r->n_cdi_devices; i++) {
         if (is_new(&seen, r->cdi_devices[i]->name)) {
             to->cdi_devices[to->n_cdi_devices++]->name = r->cdi_devices[i]->name;
         }
     }
-    return to->cdi_devices != NULL && !seen.failed;
 }
 
 /* The CRI does not say whether a runtime supports CDI; this one ignores the field. */
@@ -144,10 +138,13 @@ int devices_configure(struct pod *p, int container, struct arena *arena, Cri__Co
 {
     const Dp__ContainerAllocateResponse *r = responses_of(p, to->metadata->name, arena);
 
-    if (r == NULL || !add_devices(r, arena, to) || !add_mounts(r, arena, to) ||
-        !add_annotations(r, arena, to) || !add_cdi_devices(r, arena, to)) {
-        return KVS_E_NOMEM;
+    if (r == NULL) {
+        return KVS_E_MALFORMED;
     }
+    add_devices(r, arena, to);
+    add_mounts(r, arena, to);
+    add_annotations(r, arena, to);
+    add_cdi_devices(r, arena, to);
     if (to->n_cdi_devices > 0 && lacks_cdi(&p->kubelet->node)) {
         pod_event(p, container, true, "CDINotSupported",
                   "the container does not get its CDI devices: that needs containerd 1.7 or later");

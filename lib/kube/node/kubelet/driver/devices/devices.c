@@ -50,13 +50,11 @@ int devices_store(struct kubelet *k, struct kvs_error *error)
 
     checkpoint_path(k, path);
     device_checkpoint_write(&k->devices->inventory, &text);
-    errno = text.failed ? ENOMEM
-                        : file_replace(path, buf_view(&text),
-                                       &(struct file_options){.mode = 0600, .sync = true});
+    errno = file_replace(path, buf_view(&text), &(struct file_options){.mode = 0600, .sync = true});
     return errno != 0 ? folder_fail(error, path) : 0;
 }
 
-static int checkpoint_load(struct kubelet *k)
+static void checkpoint_load(struct kubelet *k)
 {
     char path[PATH_BYTES];
     struct buf text;
@@ -64,7 +62,7 @@ static int checkpoint_load(struct kubelet *k)
 
     checkpoint_path(k, path);
     if (access(path, F_OK) != 0) {
-        return 0;
+        return;
     }
     buf_init(&text);
     err = text_file_read(path, CHECKPOINT_BYTES_MAX, &text, NULL);
@@ -79,11 +77,8 @@ static int checkpoint_load(struct kubelet *k)
     }
     LIST_FOREACH(it, &k->devices->inventory.resources)
     {
-        if (device_plugin_of(k, list_entry(it, struct device_resource, node)->name) == NULL) {
-            return KVS_E_NOMEM;
-        }
+        (void)device_plugin_of(k, list_entry(it, struct device_resource, node)->name);
     }
-    return 0;
 }
 
 /* The checkpoint is not written: what it has too much is released again after a restart. */
@@ -155,15 +150,12 @@ static void listen_in(struct kubelet *k, const char *name, enum devices_socket s
     }
 }
 
-int devices_open(struct kubelet *k)
+void devices_open(struct kubelet *k)
 {
     k->devices = kvs_calloc(1, sizeof *k->devices);
-    if (k->devices == NULL) {
-        return KVS_E_NOMEM;
-    }
     inventory_init(&k->devices->inventory);
     list_init(&k->devices->connections);
-    return checkpoint_load(k);
+    checkpoint_load(k);
 }
 
 int devices_listen(struct kubelet *k)

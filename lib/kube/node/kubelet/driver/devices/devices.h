@@ -8,9 +8,8 @@
 
 #include "kube/node/kubelet/driver/kubelet.h"
 
-/* KVS_E_NOMEM. */
-KVS_MUST_USE int devices_open(struct kubelet *k);
-/* A socket that cannot be opened is only logged. KVS_E_NOMEM. */
+void devices_open(struct kubelet *k);
+/* A socket that cannot be opened is only logged. */
 KVS_MUST_USE int devices_listen(struct kubelet *k);
 
 /* Closes sockets and connections; pending calls fail. */
@@ -48,12 +47,11 @@ void devices_before_start(struct pod *p, int container, devices_done_fn *done, v
 
 /* --- container.c: what plugins add to a container --------------------------------------------- */
 
-/* Adds the variables that the container does not define; they are copied to the arena of `to`.
- * KVS_E_NOMEM. */
+/* Adds the variables that the container does not define; they are copied to the arena of `to`. */
 KVS_MUST_USE int
 devices_add_variables(const struct pod *p, const char *container, struct kubelet_variables *to);
 
-/* Adds device files, mounts, annotations and CDI devices. KVS_E_NOMEM. */
+/* Adds device files, mounts, annotations and CDI devices. */
 KVS_MUST_USE int
 devices_configure(struct pod *p, int container, struct arena *arena, Cri__ContainerConfig *to);
 

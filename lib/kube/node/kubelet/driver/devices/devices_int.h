@@ -31,7 +31,7 @@ struct device_plugin {
     bool is_allocating; /* one allocation at a time, so that its candidates stay free */
 };
 
-/* Writes the checkpoint. KVS_E_IO, KVS_E_NOMEM; sets `error`. */
+/* Writes the checkpoint. KVS_E_IO; sets `error`. */
 KVS_MUST_USE int devices_store(struct kubelet *k, struct kvs_error *error);
 
 /* Frees the devices of pods that have ended. True if a pod that is stopping still has some of
@@ -43,7 +43,7 @@ bool devices_is_on(struct rpc_call *call, enum devices_socket socket);
 
 /* --- plugin.c --------------------------------------------------------------------------------- */
 
-/* Finds or adds the resource, with its struct device_plugin. NULL: out of memory. */
+/* Finds or adds the resource, with its struct device_plugin. */
 struct device_plugin *device_plugin_of(struct kubelet *k, const char *resource);
 void device_plugins_close(struct kubelet *k);
 
@@ -52,7 +52,7 @@ void device_plugin_register(void *kubelet, struct rpc_call *call);
 
 /* --- pod_resources.c -------------------------------------------------------------------------- */
 
-/* Adds the methods to the server. KVS_E_NOMEM. */
+/* Adds the methods to the server. */
 KVS_MUST_USE int pod_resources_serve(struct kubelet *k);
 
 #endif

@@ -76,14 +76,10 @@ struct device_plugin *device_plugin_of(struct kubelet *k, const char *resource)
     struct device_resource *r = inventory_add(&k->devices->inventory, resource);
     struct device_plugin *p;
 
-    if (r == NULL || r->plugin != NULL) {
-        return r != NULL ? r->plugin : NULL;
+    if (r->plugin != NULL) {
+        return r->plugin;
     }
     r->plugin = p = kvs_calloc(1, sizeof *p);
-    if (p == NULL) {
-        inventory_remove(r);
-        return NULL;
-    }
     p->kubelet = k;
     p->resource = r;
     p->known_ms = loop_now_ms(k->loop);
@@ -157,9 +153,7 @@ static void devices_listed(void *ctx, const void *message)
     if (c->plugin == NULL) {
         return;
     }
-    if (inventory_set_devices(c->plugin->resource, message) != 0) {
-        log_error(c->kubelet->log, "out of memory for devices", LOG_STR("resource", c->resource));
-    }
+    inventory_set_devices(c->plugin->resource, message);
     c->plugin->has_listed = true;
     node_report_soon(c->kubelet);
     health_changed(c->kubelet);
@@ -196,7 +190,6 @@ static void make_current(struct connection *c, struct device_plugin *p, const Dp
 static void options_known(void *ctx, const struct csi_result *result)
 {
     struct connection *c = ctx;
-    struct device_plugin *p;
     char why[300];
 
     if (c->client == NULL) {
@@ -206,14 +199,13 @@ static void options_known(void *ctx, const struct csi_result *result)
         loop_timer_start(&c->timer, RETRY_MS); /* some plugins register before they listen */
         return;
     }
-    p = result->answer != NULL ? device_plugin_of(c->kubelet, c->resource) : NULL;
-    if (p == NULL) {
+    if (result->answer == NULL) {
         (void)snprintf(why, sizeof why, "failed to get device plugin options: %.250s",
-                       result->answer != NULL ? "out of memory" : result->text);
+                       result->text);
         lose(c, why);
         return;
     }
-    make_current(c, p, result->answer);
+    make_current(c, device_plugin_of(c->kubelet, c->resource), result->answer);
     log_info(c->kubelet->log, "device plugin registered", LOG_STR("resource", c->resource));
     store(c->kubelet);
     answer_registration(c, NULL);
@@ -258,9 +250,9 @@ connect_to(struct kubelet *k, const char *resource, const char *socket, struct b
         return NULL;
     }
     c = kvs_calloc(1, sizeof *c + size);
-    if (c == NULL || csi_open(k->loop, socket, &c->client) != 0) {
-        buf_printf(why, "cannot connect to the endpoint \"%.150s\": %s", socket,
-                   c == NULL ? "out of memory" : "not a valid socket path");
+    if (csi_open(k->loop, socket, &c->client) != 0) {
+        buf_printf(why, "cannot connect to the endpoint \"%.150s\": not a valid socket path",
+                   socket);
         kvs_free(c);
         return NULL;
     }

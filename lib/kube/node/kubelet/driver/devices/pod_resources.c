@@ -7,7 +7,7 @@
 
 struct reply {
     struct rpc_call *call;
-    bool failed; /* out of memory */
+    bool failed; /* the call's arena is full */
 };
 
 static void *checked(struct reply *r, void *memory)
@@ -28,7 +28,7 @@ static void reply_send(const struct reply *r, const ProtobufCMessageDescriptor *
     if (!r->failed) {
         pbc_pack(&bytes, type, message);
     }
-    if (r->failed || bytes.failed) {
+    if (r->failed) {
         rpc_fail(r->call, RPC_RESOURCE_EXHAUSTED, "out of memory");
     } else {
         rpc_reply_copy(r->call, buf_view(&bytes));

@@ -83,7 +83,10 @@ static const Dra__Device *walk_next(struct walk *w)
     return NULL;
 }
 
-int dra_configure(const struct pod *p, int container, struct arena *arena, Cri__ContainerConfig *to)
+void dra_configure(const struct pod *p,
+                   int container,
+                   struct arena *arena,
+                   Cri__ContainerConfig *to)
 {
     const Cri__ContainerConfig before = *to;
     size_t n = to->n_cdi_devices;
@@ -93,9 +96,6 @@ int dra_configure(const struct pod *p, int container, struct arena *arena, Cri__
         n += d->n_cdi_device_ids;
     }
     to->cdi_devices = pbc_list(arena, n, sizeof **to->cdi_devices);
-    if (to->cdi_devices == NULL) {
-        return KVS_E_NOMEM;
-    }
     for (size_t i = 0; i < before.n_cdi_devices; i++) {
         to->cdi_devices[i] = before.cdi_devices[i];
     }
@@ -104,7 +104,6 @@ int dra_configure(const struct pod *p, int container, struct arena *arena, Cri__
             to->cdi_devices[to->n_cdi_devices++]->name = d->cdi_device_ids[i];
         }
     }
-    return 0;
 }
 
 static bool describe_device(const struct dra_use *u,

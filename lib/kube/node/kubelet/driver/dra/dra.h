@@ -10,7 +10,7 @@
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/devices/health.h"
 
-/* KVS_E_INVALID if the stored state is damaged; sets `error`. KVS_E_NOMEM. */
+/* KVS_E_INVALID if the stored state is damaged; sets `error`. */
 KVS_MUST_USE int dra_open(struct kubelet *k, struct kvs_error *error);
 /* Closes the connections; pending calls fail. */
 void dra_close(struct kubelet *k);
@@ -32,9 +32,12 @@ void dra_prepare(struct pod *p, dra_done_fn *done, void *ctx);
 bool dra_release(struct pod *p);
 bool dra_holds(const struct pod *p);
 
-/* Add a container's devices: for the runtime, and for the pod resources API. KVS_E_NOMEM. */
-KVS_MUST_USE int
-dra_configure(const struct pod *p, int container, struct arena *arena, Cri__ContainerConfig *to);
+/* Add a container's devices: for the runtime, and for the pod resources API. KVS_E_NOMEM if `arena`
+ * reaches its limit. */
+void dra_configure(const struct pod *p,
+                   int container,
+                   struct arena *arena,
+                   Cri__ContainerConfig *to);
 KVS_MUST_USE int
 dra_describe(const struct pod *p, int container, struct arena *arena, Pr__Container *to);
 

@@ -60,10 +60,10 @@ struct dra {
 
 /* --- state.c --- */
 
-/* Copies `text`. NULL: out of memory. */
+/* Copies `text`. */
 struct dra_use *dra_use_new(struct dra *d, const struct kvs_view text[DRA_TEXTS]);
 void dra_use_free(struct dra_use *u);
-/* Copies `prepared`. False: out of memory. */
+/* Copies `prepared`. False if it is not a valid message. */
 bool dra_use_set(struct dra_use *u, Dra__Prepared *prepared);
 /* True for another use of the same claim and driver. */
 bool dra_use_shares(const struct dra_use *u, const struct dra_use *other);
@@ -73,7 +73,7 @@ void dra_save_or_warn(struct dra *d);
 
 /* --- drivers.c --- */
 
-/* NULL if the name is invalid or memory runs out. */
+/* NULL if the name is invalid. */
 struct dra_driver *dra_driver_new(struct dra *d, struct kvs_view name);
 /* The newest registration; one that can be reached, if there is one. */
 struct dra_driver *dra_find_driver(struct dra *d, const char *name);

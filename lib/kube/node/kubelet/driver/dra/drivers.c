@@ -19,9 +19,6 @@ struct dra_driver *dra_driver_new(struct dra *d, struct kvs_view name)
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-";
     struct dra_driver *driver = kvs_calloc(1, sizeof *driver);
 
-    if (driver == NULL) {
-        return NULL;
-    }
     (void)snprintf(driver->name, sizeof driver->name, "%.*s", PRINT_VIEW(name));
     if (name.len == 0 || strspn(driver->name, allowed) != name.len) { /* it goes into a selector */
         kvs_free(driver);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "base/utf8.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/dra/dra_int.h"
@@ -36,12 +37,7 @@ static struct report *report_for(struct dra_driver *driver, const Dh__Identifier
         return r;
     }
     r = kvs_calloc(1, sizeof *r);
-    if (r != NULL &&
-        kube_keymap_put(&driver->health, key_of(id->pool_name, id->device_name, r->key), r, &old) !=
-            0) {
-        kvs_free(r);
-        return NULL;
-    }
+    must(kube_keymap_put(&driver->health, key_of(id->pool_name, id->device_name, r->key), r, &old));
     return r;
 }
 

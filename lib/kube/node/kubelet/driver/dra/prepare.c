@@ -95,7 +95,7 @@ static void prepare_next(struct job *j);
 /* False if the job has failed. */
 static bool keep(struct job *j, Dra__Prepared *prepared)
 {
-    struct kvs_error error = {.msg = "out of memory"};
+    struct kvs_error error = {.msg = "the driver's response cannot be stored"};
 
     j->use->is_fresh = dra_use_set(j->use, prepared) && dra_save(j->dra, &error) == 0;
     if (!j->use->is_fresh) {
@@ -262,11 +262,11 @@ static int add_use(struct dra *d, const struct kvs_view text[DRA_TEXTS], struct 
 {
     const struct dra_use *u = dra_use_new(d, text);
 
-    if (u != NULL && dra_find_driver(d, u->text[DRA_DRIVER]) == NULL) {
+    if (dra_find_driver(d, u->text[DRA_DRIVER]) == NULL) {
         return error_set(error, KVS_E_INVALID, "DRA driver %s is not registered",
                          u->text[DRA_DRIVER]);
     }
-    return u == NULL ? KVS_E_NOMEM : 0;
+    return 0;
 }
 
 /* Adds a use for each of the claim's drivers, or none. */
@@ -301,7 +301,7 @@ static void claim_fetched(void *ctx, const struct kube_call *call)
     const struct kube_json_limits limits = kube_json_limits_default();
     struct job *j = ctx;
     struct kvs_view name = kube_json_get_str(reference_of(j), "resourceClaimName");
-    struct kvs_error error = {.msg = "out of memory"};
+    struct kvs_error error = {0};
     yyjson_mut_doc *doc = NULL;
     const char *fault;
 
@@ -356,10 +356,6 @@ void dra_prepare(struct pod *p, dra_done_fn *done, void *ctx)
         return;
     }
     j = kvs_malloc(sizeof *j);
-    if (j == NULL) {
-        done(ctx, "out of memory");
-        return;
-    }
     *j = (struct job){.pod = p, .dra = p->kubelet->dra, .done = done, .ctx = ctx};
     fetch_next(j);
 }

@@ -21,18 +21,11 @@ struct dra_use *dra_use_new(struct dra *d, const struct kvs_view text[DRA_TEXTS]
 {
     struct dra_use *u = kvs_calloc(1, sizeof *u);
 
-    if (u == NULL) {
-        return NULL;
-    }
     u->dra = d;
     arena_init(&u->arena, 0);
     list_push_back(&d->uses, &u->node);
     for (size_t i = 0; i < DRA_TEXTS; i++) {
         u->text[i] = arena_printf(&u->arena, "%.*s", PRINT_VIEW(text[i])).data;
-        if (u->text[i] == NULL) {
-            dra_use_free(u);
-            return NULL;
-        }
     }
     return u;
 }
@@ -49,8 +42,7 @@ bool dra_use_set(struct dra_use *u, Dra__Prepared *prepared)
     BUF(bytes);
 
     pbc_pack(&bytes, &dra__prepared__descriptor, prepared);
-    u->prepared =
-        bytes.failed ? NULL : pbc_unpack(&u->arena, &dra__prepared__descriptor, buf_view(&bytes));
+    u->prepared = pbc_unpack(&u->arena, &dra__prepared__descriptor, buf_view(&bytes));
     return u->prepared != NULL;
 }
 
@@ -81,12 +73,9 @@ static void write_use(const struct dra_use *u, struct buf *to)
         pbc_pack(&bytes, &dra__prepared__descriptor, u->prepared);
         buf_append_str(to, ",\"prepared\":\"");
         room = buf_reserve(to, base64_size(bytes.len) + 1);
-        if (room != NULL) {
-            base64_encode((char *)room, buf_view(&bytes));
-            to->len += base64_size(bytes.len);
-        }
+        base64_encode((char *)room, buf_view(&bytes));
+        to->len += base64_size(bytes.len);
         buf_append_u8(to, '"');
-        to->failed = to->failed || bytes.failed;
         buf_fini(&bytes);
     }
     buf_append_u8(to, '}');
@@ -114,9 +103,7 @@ int dra_save(struct dra *d, struct kvs_error *error)
     }
     buf_append_str(&text, "]}\n");
     state_path(d, path);
-    errno = text.failed ? ENOMEM
-                        : file_replace(path, buf_view(&text),
-                                       &(struct file_options){.mode = 0600, .sync = true});
+    errno = file_replace(path, buf_view(&text), &(struct file_options){.mode = 0600, .sync = true});
     return errno != 0 ? folder_fail(error, path) : 0;
 }
 
@@ -143,8 +130,8 @@ static bool read_use(struct dra *d, yyjson_mut_val *item)
         }
     }
     u = dra_use_new(d, text);
-    if (u == NULL || kube_json_get(item, "prepared") == NULL) {
-        return u != NULL;
+    if (kube_json_get(item, "prepared") == NULL) {
+        return true;
     }
     if (kubelet_decode(&u->arena, kube_json_get_str(item, "prepared"), &bytes, &why) == 0) {
         u->prepared = pbc_unpack(&u->arena, &dra__prepared__descriptor, bytes);
@@ -210,9 +197,6 @@ int dra_open(struct kubelet *k, struct kvs_error *error)
 {
     struct dra *d = kvs_calloc(1, sizeof *d);
 
-    if (d == NULL) {
-        return KVS_E_NOMEM;
-    }
     k->dra = d;
     d->kubelet = k;
     d->beta = dra__draplugin__descriptor;

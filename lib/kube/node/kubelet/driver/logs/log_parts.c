@@ -63,9 +63,6 @@ static void compress_begin(struct kubelet *k, const char *folder, const char *na
 {
     struct compressing *c = kvs_calloc(1, sizeof *c);
 
-    if (c == NULL) {
-        return; /* retried at the next rotation */
-    }
     c->work = (struct loop_work){.run = compress_run, .done = compress_done};
     (void)snprintf(c->path, sizeof c->path, "%s/%s", folder, name);
     if (loop_work_submit(k->loop, &c->work) != 0) {

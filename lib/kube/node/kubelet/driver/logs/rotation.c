@@ -78,9 +78,6 @@ static void rotate(struct kubelet *k, const char *path, const char *id)
     char stamp[32];
     struct tm tm;
 
-    if (t == NULL) {
-        return; /* retried at the next check */
-    }
     t->kubelet = k;
     (void)strftime(stamp, sizeof stamp, "%Y%m%d-%H%M%S", gmtime_r(&now, &tm));
     (void)snprintf(t->path, sizeof t->path, "%s", path);

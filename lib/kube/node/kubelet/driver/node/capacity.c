@@ -13,9 +13,7 @@ static int capacity_share(struct kubelet *k)
     BUF(text);
 
     kubelet_amounts_write(&k->node.allocatable_amounts, &text);
-    return text.failed ? KVS_E_NOMEM
-                       : kube_json_read(buf_view(&text), &limits, kube_json_heap(),
-                                        &k->node.allocatable, NULL);
+    return kube_json_read(buf_view(&text), &limits, kube_json_heap(), &k->node.allocatable, NULL);
 }
 
 /* Unlike the allocatable amount, this limit includes the eviction thresholds, so that a pod is
@@ -40,8 +38,7 @@ static int capacity_limit(struct kubelet *k, struct buf *why)
     }
     kube_amounts_add(&all, view_str("pid"), kube_quantity_make(pids, 0, KUBE_QUANTITY_DECIMAL_SI));
     kube_amounts_sort(&all);
-    err = all.failed ? KVS_E_NOMEM
-                     : kubelet_allocatable_amounts(&all, &reserves, &k->node.arena, &left, why);
+    err = kubelet_allocatable_amounts(&all, &reserves, &k->node.arena, &left, why);
     if (err == 0) {
         k->cgroups.all = kubelet_node_resources(&machine, &left);
     }
@@ -66,14 +63,12 @@ int capacity_open(struct kubelet *k, struct kvs_error *error)
 
     k->cgroups.limits_pages = m->n_pools > 0 && cgroup_tree_has_controller("hugetlb");
     arena_init(&n->arena, 0);
-    err = kubelet_capacity_amounts(&machine, &n->arena, &n->capacity);
-    if (err == 0) {
-        err = kubelet_allocatable_amounts(&n->capacity,
-                                          &(struct kubelet_reserves){.kube = s->kube_reserved,
-                                                                     .system = s->system_reserved,
-                                                                     .thresholds = &s->thresholds},
-                                          &n->arena, &n->allocatable_amounts, &why);
-    }
+    n->capacity = kubelet_capacity_amounts(&machine, &n->arena);
+    err = kubelet_allocatable_amounts(&n->capacity,
+                                      &(struct kubelet_reserves){.kube = s->kube_reserved,
+                                                                 .system = s->system_reserved,
+                                                                 .thresholds = &s->thresholds},
+                                      &n->arena, &n->allocatable_amounts, &why);
     if (err == 0) {
         kubelet_allocatable_less_pages(&n->allocatable_amounts);
         err = capacity_share(k);

@@ -8,6 +8,7 @@
 
 #include "base/backoff.h"
 #include "base/error.h"
+#include "base/must.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
@@ -162,7 +163,7 @@ static void tell_refused(struct certificate *c)
                    c->answer.name);
     buf_append_u8(&c->answer.pem, 0);
     log_error(c->log, text, LOG_STR("certificate", c->kind->file),
-              LOG_STR("reason", c->answer.pem.failed ? "" : (const char *)c->answer.pem.data));
+              LOG_STR("reason", (const char *)c->answer.pem.data));
 }
 
 /* Handles the current CertificateSigningRequest. */
@@ -245,11 +246,7 @@ static void certificate_wait(struct certificate *c)
     (void)snprintf(c->uid, sizeof c->uid, "%s", c->answer.uid);
     c->gone = c->refused = c->told = false;
     c->state = CERTIFICATE_WAITING;
-    if (kube_reflect_open(c->loop, c->log, c->https, requests, query, &watch_ops, c, &c->watch) !=
-        0) {
-        certificate_pause(c, "cannot wait for a certificate", "out of memory");
-        return;
-    }
+    must(kube_reflect_open(c->loop, c->log, c->https, requests, query, &watch_ops, c, &c->watch));
     loop_timer_start(&c->timer, PATIENCE_MS);
 }
 

@@ -86,8 +86,7 @@ static const struct kubelet_pod_usage *usage_of(const struct kubelet_node_usage 
     return NULL;
 }
 
-/* The pods that can be evicted. A candidate's `at` is its index in `ret_pods`. NULL: out of
- * memory. */
+/* The pods that can be evicted. A candidate's `at` is its index in `ret_pods`. */
 static struct kubelet_candidate *candidates_of(struct kubelet *k,
                                                const struct kubelet_node_usage *node,
                                                struct arena *arena,
@@ -108,7 +107,7 @@ static struct kubelet_candidate *candidates_of(struct kubelet *k,
     {
         struct pod *p = list_entry(it, struct pod, node);
 
-        if (all != NULL && *ret_pods != NULL && is_active(p)) {
+        if (is_active(p)) {
             (*ret_pods)[n] = p;
             all[n] = (struct kubelet_candidate){.pod = pod_object(p),
                                                 .usage = usage_of(node, p->worker->uid),
@@ -118,23 +117,21 @@ static struct kubelet_candidate *candidates_of(struct kubelet *k,
         }
     }
     *ret_n = n;
-    return *ret_pods != NULL ? all : NULL;
+    return all;
 }
 
 static void
 evict(struct pod *p, const char *signal, struct buf *why, bool disrupted, int64_t grace_s)
 {
     buf_append_u8(why, 0);
-    if (!why->failed) {
-        measures_evicted(p->kubelet, signal);
-        p->kubelet->eviction.waiting_ms = 0;
-        log_warn(p->kubelet->log, "evicting pod", LOG_STR("pod", p->worker->name),
-                 LOG_STR("why", (const char *)why->data));
-        pod_fail(p, &(struct kubelet_failure){.reason = "Evicted",
-                                              .message = (const char *)why->data,
-                                              .disrupted = disrupted,
-                                              .grace_s = grace_s});
-    }
+    measures_evicted(p->kubelet, signal);
+    p->kubelet->eviction.waiting_ms = 0;
+    log_warn(p->kubelet->log, "evicting pod", LOG_STR("pod", p->worker->name),
+             LOG_STR("why", (const char *)why->data));
+    pod_fail(p, &(struct kubelet_failure){.reason = "Evicted",
+                                          .message = (const char *)why->data,
+                                          .disrupted = disrupted,
+                                          .grace_s = grace_s});
 }
 
 /* Evicts pods that exceed their own storage limits. True if there was one. */
@@ -168,7 +165,7 @@ static bool evict_first(struct kubelet *k,
     const struct kubelet_threshold *t = k->eviction.threshold;
     BUF(why);
 
-    if (n == 0 || kubelet_eviction_rank(candidates, n, t->signal, has_own_image_disk(k)) != 0) {
+    if (n == 0) {
         if (!k->eviction.stuck) {
             log_warn(k->log, "eviction threshold met, but no pod can be evicted",
                      LOG_STR("signal", kubelet_signal_name(t->signal)));
@@ -176,6 +173,7 @@ static bool evict_first(struct kubelet *k,
         k->eviction.stuck = true;
         return false;
     }
+    kubelet_eviction_rank(candidates, n, t->signal, has_own_image_disk(k));
     kubelet_eviction_message(&candidates[0], t, k->eviction.observed, &why);
     evict(pods[candidates[0].at], kubelet_signal_name(t->signal), &why, true,
           t->soft ? k->settings.eviction_grace_s : AT_ONCE_S);
@@ -196,10 +194,8 @@ static void pods_measured(struct kubelet *k, const struct kubelet_node_usage *no
         return;
     }
     candidates = candidates_of(k, node, &arena, &pods, &n);
-    if (candidates != NULL) {
-        any = evict_limited(k, candidates, n, pods) ||
-              (k->eviction.threshold != NULL && evict_first(k, candidates, n, pods));
-    }
+    any = evict_limited(k, candidates, n, pods) ||
+          (k->eviction.threshold != NULL && evict_first(k, candidates, n, pods));
     look_again(k, any ? GONE_MS : LOOK_EVERY_MS);
 }
 

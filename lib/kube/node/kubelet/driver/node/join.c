@@ -21,7 +21,7 @@ static int read_part(const char *text, const char *file, struct buf *to, struct 
 {
     if (text != NULL) {
         buf_append_str(to, text);
-        return to->failed ? KVS_E_NOMEM : 0;
+        return 0;
     }
     if (file == NULL) {
         return error_set(error, KVS_E_INVALID, "it has no client certificate");
@@ -96,10 +96,8 @@ static void write_ca(struct buf *to, const struct tls_options *tls)
 
         buf_append_str(to, "    certificate-authority-data: ");
         at = buf_reserve(to, base64_size(pem.len));
-        if (at != NULL) {
-            base64_encode((char *)at, pem);
-            to->len += base64_size(pem.len);
-        }
+        base64_encode((char *)at, pem);
+        to->len += base64_size(pem.len);
         buf_append_str(to, "\n");
     } else if (tls->ca_file != NULL) {
         write_text(to, "certificate-authority", tls->ca_file);
@@ -141,12 +139,11 @@ static int write_kubeconfig(const char *file,
                           "users:\n- name: default-auth\n  user:\n");
     write_text(&text, "client-certificate", pair);
     write_text(&text, "client-key", pair);
-    err = text.failed ? KVS_E_NOMEM : 0;
-    if (err == 0 && !file_has(file, buf_view(&text))) {
-        err = kube_pki_keep_original(file, error);
-        err = err != 0 ? err : kube_pki_write_secret(file, buf_view(&text), error);
+    if (file_has(file, buf_view(&text))) {
+        return 0;
     }
-    return err;
+    err = kube_pki_keep_original(file, error);
+    return err != 0 ? err : kube_pki_write_secret(file, buf_view(&text), error);
 }
 
 /* --- the certificate -------------------------------------------------------------------------- */

@@ -134,11 +134,7 @@ static void call(struct logind *l, enum step step)
 
     l->step = (uint8_t)step;
     bus_write_call(&calls[step], ++l->serial, &message);
-    if (message.failed) {
-        fail(l, "out of memory");
-    } else {
-        send_text(l, message.data, message.len);
-    }
+    send_text(l, message.data, message.len);
 }
 
 /* --- the maximum delay ------------------------------------------------------------------------ */
@@ -374,21 +370,17 @@ static void begin(struct loop_timer *t)
     send_text(l, auth, (size_t)len);
 }
 
-int logind_open(const struct logind_options *options, struct logind **ret_logind)
+struct logind *logind_open(const struct logind_options *options)
 {
     struct logind *l = kvs_calloc(1, sizeof *l);
 
-    if (l == NULL) {
-        return KVS_E_NOMEM;
-    }
     l->options = *options;
     l->received = -1;
     l->lock = -1;
     buf_init(&l->in);
     loop_timer_init(options->loop, &l->again, begin);
     loop_timer_start(&l->again, 1);
-    *ret_logind = l;
-    return 0;
+    return l;
 }
 
 void logind_release(struct logind *l)

@@ -23,8 +23,7 @@ struct logind_options {
     void *ctx;
 };
 
-/* KVS_E_NOMEM. */
-KVS_MUST_USE int logind_open(const struct logind_options *options, struct logind **ret_logind);
+struct logind *logind_open(const struct logind_options *options);
 
 /* Releases the lock, so that the shutdown proceeds. */
 void logind_release(struct logind *l);

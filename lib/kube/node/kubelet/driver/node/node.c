@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/checksum.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/external/external.h"
@@ -257,7 +258,6 @@ static void write_amounts(const struct kubelet *k, struct buf *to)
     kubelet_amounts_write(&capacity, to);
     buf_append_str(to, ",\"allocatable\":");
     kubelet_allocatable_write(&allocatable, yyjson_mut_doc_get_root(k->node.object), to);
-    to->failed = to->failed || capacity.failed || allocatable.failed;
 }
 
 static void write_status(const struct kubelet *k, int64_t now_ms, struct buf *to)
@@ -809,7 +809,7 @@ static void node_foresee(struct kubelet *k)
 
 /* --- open and close --------------------------------------------------------------------------- */
 
-int node_open(struct kubelet *k)
+void node_open(struct kubelet *k)
 {
     struct node_state *n = &k->node;
     char query[400];
@@ -823,9 +823,9 @@ int node_open(struct kubelet *k)
     loop_timer_init(k->loop, &n->lease_timer, node_renew);
     loop_timer_start(&n->report_timer, 1);
     (void)snprintf(query, sizeof query, "fieldSelector=metadata.name%%3D%s", k->options.hostname);
-    return kube_reflect_open(k->loop, k->log, k->https,
-                             kube_resource_find(view_str(""), view_str("v1"), view_str("nodes")),
-                             query, &node_ops, k, &n->watch);
+    must(kube_reflect_open(k->loop, k->log, k->https,
+                           kube_resource_find(view_str(""), view_str("v1"), view_str("nodes")),
+                           query, &node_ops, k, &n->watch));
 }
 
 void node_status_close(struct kubelet *k)

@@ -94,8 +94,8 @@ void shutdown_open(struct kubelet *k)
                                            .ctx = k};
 
     loop_timer_init(k->loop, &k->shutdown.timer, look);
-    if (options.delay_ms > 0 && logind_open(&options, &k->shutdown.logind) != 0) {
-        log_warn(k->log, "out of memory: graceful node shutdown is unavailable");
+    if (options.delay_ms > 0) {
+        k->shutdown.logind = logind_open(&options);
     }
 }
 

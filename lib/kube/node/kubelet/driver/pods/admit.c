@@ -35,7 +35,7 @@ static bool is_counted(const struct pod *p, const struct pod *apart)
     return p != apart && is_active(p) && admit_has_begun(p);
 }
 
-/* The admitted pods other than `apart`, and their objects. NULL: out of memory. */
+/* The admitted pods other than `apart`, and their objects. */
 static struct pod **admitted_pods(const struct pod *apart,
                                   struct arena *arena,
                                   yyjson_mut_val ***ret_objects,
@@ -51,9 +51,6 @@ static struct pod **admitted_pods(const struct pod *apart,
     }
     pods = arena_calloc(arena, n, sizeof(struct pod *));
     *ret_objects = arena_calloc(arena, n, sizeof(void *));
-    if (pods == NULL || *ret_objects == NULL) {
-        return NULL;
-    }
     n = 0;
     LIST_FOREACH(it, &k->pods)
     {
@@ -207,9 +204,10 @@ static void check_pod(struct pod *p)
     } else if (cri_needs_apparmor(pod_object(p)) && !support_has_apparmor()) {
         verdict = (struct kubelet_verdict){.reason = "AppArmor", .message = CRI_NO_APPARMOR};
     } else if (!is_unsupported(p, &arena, &verdict) &&
-               (pods == NULL || kubelet_admit(&place, pod_object(p), &arena, &verdict) != 0)) {
-        verdict = (struct kubelet_verdict){.reason = "UnexpectedAdmissionError",
-                                           .message = "the kubelet is out of memory"};
+               kubelet_admit(&place, pod_object(p), &arena, &verdict) != 0) {
+        verdict = (struct kubelet_verdict){
+            .reason = "UnexpectedAdmissionError",
+            .message = "the pod's node affinity or tolerations cannot be read"};
     }
     if (admit_act(p, pods, &verdict)) {
         pod_stage_move(&p->stage, POD_ADMITTED);
@@ -222,9 +220,7 @@ admit_resize(const struct pod *p, yyjson_mut_val *wanted, struct arena *arena)
     struct kubelet_place place = {.allocatable = &p->kubelet->node.allocatable_amounts};
     yyjson_mut_val **objects;
 
-    if (admitted_pods(p, arena, &objects, &place.n_pods) == NULL) {
-        return (struct kubelet_verdict){.reason = "Deferred", .message = "out of memory"};
-    }
+    (void)admitted_pods(p, arena, &objects, &place.n_pods);
     place.pods = objects;
     return kubelet_admit_resize(&place, pod_object(p), wanted, arena);
 }

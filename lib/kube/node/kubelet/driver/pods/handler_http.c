@@ -132,8 +132,7 @@ static void http_send(struct handler *t)
     if (!kubelet_http_get_write(&t->get, handler_action(t, "httpGet"), &request, &why)) {
         http_fail(t, buf_view(&why));
         handler_finish(t);
-    } else if (request.failed ||
-               rpc_exchange_start(k->loop, &t->address, t->get.tls ? k->probe_tls : NULL,
+    } else if (rpc_exchange_start(k->loop, &t->address, t->get.tls ? k->probe_tls : NULL,
                                   buf_view(&request), false, &http_ops, t, &t->exchange) != 0) {
         handler_set_result(t, KUBELET_PROBE_BROKEN, "the request could not be made");
         handler_finish(t);

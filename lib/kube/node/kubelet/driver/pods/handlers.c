@@ -164,9 +164,6 @@ read_command(const struct handler *t, yyjson_mut_val *command, struct arena *are
             return err;
         }
         *to = text.len > 0 ? arena_strndup(arena, text.data, text.len) : "";
-        if (*to == NULL || variables.failed) {
-            return KVS_E_NOMEM;
-        }
         if (strlen(*to++) != text.len) {
             return KVS_E_INVALID;
         }
@@ -185,7 +182,7 @@ static int try_exec(struct handler *t)
     int err;
 
     words = arena_calloc(&arena, n + 1, sizeof *words);
-    err = words != NULL ? read_command(t, command, &arena, words) : KVS_E_NOMEM;
+    err = read_command(t, command, &arena, words);
     if (err == 0) {
         request.cmd = words;
         request.n_cmd = n;
@@ -301,8 +298,7 @@ static int try_grpc(struct handler *t)
     struct rpc_client_options options = {.target = t->address, .wait_for_ready = false};
     struct kvs_view service = kube_json_get_str(handler_action(t, "grpc"), "service");
     uint8_t *request = kvs_malloc(service.len + TAG_AND_LENGTH_MAX);
-    int err =
-        request != NULL ? rpc_client_new(t->pod->kubelet->loop, &options, &t->client) : KVS_E_NOMEM;
+    int err = rpc_client_new(t->pod->kubelet->loop, &options, &t->client);
 
     if (err == 0) {
         size_t len = service.len > 0 ? (size_t)(pb_put_bytes(request, 1, service) - request) : 0;
@@ -353,7 +349,6 @@ static void handler_start(const struct handler *wanted)
     struct handler *t = kvs_malloc(sizeof *t);
     int err;
 
-    kvs_assert(t != NULL); /* the caller would wait forever */
     *t = *wanted;
     pod_hold(t->pod);
     list_push_back(&t->pod->kubelet->handlers, &t->node);

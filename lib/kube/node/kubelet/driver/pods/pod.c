@@ -389,13 +389,13 @@ struct pod *
 pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct static_pod *file)
 {
     yyjson_mut_doc *doc = file != NULL ? pod_read(k, json) : pod_read_bound(k, json);
-    struct pod *p = doc != NULL ? kvs_calloc(1, sizeof *p + key.len) : NULL;
+    struct pod *p;
     bool has_begun;
 
-    if (p == NULL) {
-        yyjson_mut_doc_free(doc);
+    if (doc == NULL) {
         return NULL;
     }
+    p = kvs_calloc(1, sizeof *p + key.len);
     p->kubelet = k;
     p->doc = doc;
     p->file = file;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
@@ -46,23 +47,17 @@ static void pods_remove(struct kubelet *k, struct kvs_view key)
     }
 }
 
-static int pods_add(struct kubelet *k, const struct kube_reflect_object *o)
+static void pods_add(struct kubelet *k, const struct kube_reflect_object *o)
 {
     struct pod *p = pod_new(k, o->key, o->json, NULL);
     void *old;
-    int err;
 
     if (p == NULL) {
-        return 0; /* skip an invalid pod */
+        return; /* skip an invalid pod */
     }
-    err = kube_keymap_put(&k->by_key, p->key, p, &old);
-    if (err != 0) {
-        pod_free(p);
-        return err;
-    }
+    must(kube_keymap_put(&k->by_key, p->key, p, &old));
     p->listed = true;
     runtime_look(k); /* an earlier kubelet may have started it */
-    return 0;
 }
 
 static int pods_on_object(void *ctx, const struct kube_reflect_object *o)
@@ -79,7 +74,8 @@ static int pods_on_object(void *ctx, const struct kube_reflect_object *o)
         p = NULL;
     }
     if (p == NULL) {
-        return pods_add(k, o);
+        pods_add(k, o);
+        return 0;
     }
     p->listed = true;
     pod_update(p, o->json);
@@ -181,7 +177,7 @@ static void pods_check_clock(struct loop_timer *t)
     }
 }
 
-int pods_open(struct kubelet *k)
+void pods_open(struct kubelet *k)
 {
     char query[400];
 
@@ -189,9 +185,9 @@ int pods_open(struct kubelet *k)
     loop_timer_init(k->loop, &k->clock_timer, pods_check_clock);
     loop_timer_start_repeat(&k->clock_timer, CLOCK_CHECK_MS, CLOCK_CHECK_MS);
     (void)snprintf(query, sizeof query, "fieldSelector=spec.nodeName%%3D%s", k->options.hostname);
-    return kube_reflect_open(k->loop, k->log, k->https,
-                             kube_resource_find(view_str(""), view_str("v1"), view_str("pods")),
-                             query, &pod_ops, k, &k->pod_watch);
+    must(kube_reflect_open(k->loop, k->log, k->https,
+                           kube_resource_find(view_str(""), view_str("v1"), view_str("pods")),
+                           query, &pod_ops, k, &k->pod_watch));
 }
 
 /* The containers keep running. */

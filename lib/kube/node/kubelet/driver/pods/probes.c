@@ -43,7 +43,7 @@ static void prober_kill(struct prober *p, enum kubelet_probe_kind kind)
     kubelet_probe_kill_message(kind, view_str(c->name), c->role == KUBELET_SIDECAR,
                                c->restart != KUBELET_NO_RESTART, &message);
     buf_append_u8(&message, 0);
-    pod_kill(p->pod, p->container, message.failed ? "" : (const char *)message.data, grace_s);
+    pod_kill(p->pod, p->container, (const char *)message.data, grace_s);
 }
 
 static void prober_schedule(struct prober *p)
@@ -74,9 +74,7 @@ static void prober_tell(struct prober *p,
 
     reason = kubelet_probe_event(kind, answer, view_str(output), &message);
     buf_append_u8(&message, 0);
-    if (!message.failed) {
-        pod_event(p->pod, p->container, true, reason, (const char *)message.data);
-    }
+    pod_event(p->pod, p->container, true, reason, (const char *)message.data);
 }
 
 static void prober_answered(void *ctx, enum kubelet_probe_answer answer, const char *output)
@@ -116,7 +114,6 @@ static void prober_try(struct prober *p, struct kubelet_probe_try tried)
     };
     struct probing *probing = kvs_calloc(1, sizeof *probing);
 
-    kvs_assert(probing != NULL); /* the probe would never run again */
     *probing = (struct probing){p->pod, p->container, tried};
     handler_probe(p->pod, p->container, names[tried.kind], p->probes.each[tried.kind].timeout_ms,
                   prober_answered, probing);
@@ -236,7 +233,7 @@ void probes_init(struct pod *pod)
     bool any = false;
 
     pod->probers = kvs_calloc(n, sizeof *pod->probers);
-    for (size_t i = 0; pod->probers != NULL && i < n; i++) {
+    for (size_t i = 0; i < n; i++) {
         struct prober *p = &pod->probers[i];
 
         p->pod = pod;

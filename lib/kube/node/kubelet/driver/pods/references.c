@@ -53,7 +53,7 @@ struct reference {
 
 /* --- what a pod refers to --------------------------------------------------------------------- */
 
-/* NULL if out of memory or if the name is too long. */
+/* NULL if the name is too long. */
 static struct reference *
 want(struct pod *p, enum reference_kind kind, struct kvs_view name, int64_t expiration_s)
 {
@@ -67,10 +67,10 @@ want(struct pod *p, enum reference_kind kind, struct kvs_view name, int64_t expi
             return s;
         }
     }
-    s = name.len < NAME_BYTES ? kvs_calloc(1, sizeof *s) : NULL;
-    if (s == NULL) {
+    if (name.len >= NAME_BYTES) {
         return NULL; /* a lookup will report it as unavailable */
     }
+    s = kvs_calloc(1, sizeof *s);
     s->pod = p;
     s->kind = kind;
     s->expiration_s = expiration_s;
@@ -104,10 +104,10 @@ static void want_variables(struct pod *p, yyjson_mut_val *container)
 
 static void want_claim(struct pod *p, yyjson_mut_val *volume)
 {
-    struct kvs_view name;
     ARENA(arena);
+    struct kvs_view name = kubelet_claim_name(pod_object(p), volume, &arena);
 
-    if (kubelet_claim_name(pod_object(p), volume, &arena, &name) == 0 && name.len > 0) {
+    if (name.len > 0) {
         (void)want(p, REFERENCE_CLAIM, name, 0);
     }
 }

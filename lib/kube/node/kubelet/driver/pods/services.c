@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
@@ -28,15 +29,12 @@ static int services_on_object(void *ctx, const struct kube_reflect_object *o)
     void *old = NULL;
     int err;
 
-    if (s == NULL) {
-        return KVS_E_NOMEM;
-    }
     memcpy(s + 1, o->key.data, o->key.len);
     s->key = view_make(s + 1, o->key.len);
     s->listed = true;
     err = kube_json_read(o->json, &limits, kube_json_heap(), &s->doc, NULL);
     if (err == 0) {
-        err = kube_keymap_put(&k->services, s->key, s, &old);
+        must(kube_keymap_put(&k->services, s->key, s, &old));
     }
     service_free(err == 0 ? old : s);
     return err;
@@ -100,30 +98,26 @@ static const struct kube_reflect_ops service_ops = {
     .wake = services_wake,
 };
 
-int services_of(struct kubelet *k, struct arena *arena, yyjson_mut_val ***ret_items, size_t *ret_n)
+yyjson_mut_val **services_of(struct kubelet *k, struct arena *arena, size_t *ret_n)
 {
     yyjson_mut_val **items = arena_calloc(arena, k->services.count, sizeof(yyjson_mut_val *));
     struct kube_keymap_at at = {0, 0};
     const struct service *s;
     size_t n = 0;
 
-    if (items == NULL) {
-        return KVS_E_NOMEM;
-    }
     while ((s = kube_keymap_next(&k->services, &at, NULL)) != NULL) {
         items[n++] = yyjson_mut_doc_get_root(s->doc);
     }
-    *ret_items = items;
     *ret_n = n;
-    return 0;
+    return items;
 }
 
-int services_open(struct kubelet *k)
+void services_open(struct kubelet *k)
 {
     kube_keymap_init(&k->services);
-    return kube_reflect_open(k->loop, k->log, k->https,
-                             kube_resource_find(view_str(""), view_str("v1"), view_str("services")),
-                             NULL, &service_ops, k, &k->service_watch);
+    must(kube_reflect_open(k->loop, k->log, k->https,
+                           kube_resource_find(view_str(""), view_str("v1"), view_str("services")),
+                           NULL, &service_ops, k, &k->service_watch));
 }
 
 void services_close(struct kubelet *k)

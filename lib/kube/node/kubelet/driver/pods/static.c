@@ -12,6 +12,7 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/checksum.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/object/kinds/strategy.h"
 #include "kube/node/kubelet/driver/kubelet.h"
@@ -136,10 +137,6 @@ static void mirror_delete(struct kubelet *k, struct kvs_view key, const char *ui
         }
     }
     m = kvs_calloc(1, sizeof *m);
-    if (m == NULL) {
-        failure_note(k, "FailedDeleteMirrorPod", uid, "out of memory");
-        return;
-    }
     m->kubelet = k;
     (void)snprintf(m->uid, sizeof m->uid, "%s", uid);
     (void)snprintf(m->path, sizeof m->path, "/api/v1/namespaces/%.*s/pods/%.*s", (int)namespace,
@@ -238,11 +235,7 @@ static void static_run(struct static_pod *s)
         return;
     }
     supervised_init(s->pod);
-    if (kube_keymap_put(&k->by_key, s->pod->key, s->pod, &old) != 0) {
-        pod_free(s->pod);
-        s->pod = NULL;
-        return;
-    }
+    must(kube_keymap_put(&k->by_key, s->pod->key, s->pod, &old));
     loop_timer_start(&s->show, 1);
     runtime_look(k);
 }
@@ -281,9 +274,6 @@ static int static_add(void *ctx, const char *path, struct kubelet_manifest *m)
         return err;
     }
     s = kvs_calloc(1, sizeof *s);
-    if (s == NULL) {
-        return KVS_E_NOMEM;
-    }
     s->kubelet = k;
     s->manifest = *m;
     m->doc = NULL;

@@ -206,9 +206,8 @@ static void apply(struct resize *r, struct arena *arena)
         }
         r->phase = RESIZE_NARROW;
     }
-    if (kubelet_pod_resources(&machine, pod_object(r->pod), arena, &limits) != 0) {
-        fail(r, "out of memory");
-    } else if (r->phase == RESIZE_WIDEN || has_room(r, NULL, limits.memory_bytes)) {
+    limits = kubelet_pod_resources(&machine, pod_object(r->pod), arena);
+    if (r->phase == RESIZE_WIDEN || has_room(r, NULL, limits.memory_bytes)) {
         call_begin(r);
         cgroups_resize(r->pod, &limits, r->phase == RESIZE_WIDEN, cgroup_changed, r);
     }

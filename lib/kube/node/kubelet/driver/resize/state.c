@@ -1,5 +1,4 @@
-/* A resized pod's sizes, in memory and on disk. Running out of memory stops the kubelet: the pod
- * would otherwise get resources that were not admitted. */
+/* A resized pod's sizes, in memory and on disk. */
 #include <errno.h>
 
 #include "base/alloc.h"
@@ -41,7 +40,7 @@ int resize_save(const struct resize *r, struct kvs_error *error)
     buf_append_str(&text, ",\"actual\":");
     err = err != 0 ? err : kube_json_write(&text, r->actual);
     buf_append_str(&text, "}\n");
-    kvs_assert(err == 0 && !text.failed);
+    kvs_assert(err == 0);
     folder_path(r->pod, path, "/");
     err = folder_make(path, 0750, error);
     if (err == 0) {
@@ -115,7 +114,6 @@ static void begin(struct pod *p, yyjson_mut_val *old)
         return;
     }
     p->resize = kvs_malloc(sizeof r);
-    kvs_assert(p->resize != NULL);
     *p->resize = r;
     p->has_cgroup = p->has_cgroup || r.phase != RESIZE_DONE; /* its limits must not be set early */
     loop_timer_init(p->kubelet->loop, &p->resize->timer, retry);

@@ -72,7 +72,6 @@ void runtime_call(
     uint64_t limit_ms = timeout_ms(k, method, request);
     struct pending_call *c = kvs_malloc(sizeof *c + strlen(id) + 1);
 
-    kvs_assert(c != NULL); /* the caller would wait forever */
     *c = (struct pending_call){.kubelet = k, .method = method, .done = done, .ctx = ctx};
     memcpy(c->id, id, strlen(id) + 1);
     list_push_back(&k->runtime.calls, &c->node);

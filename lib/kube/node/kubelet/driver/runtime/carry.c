@@ -250,18 +250,17 @@ static void image_known(void *ctx, const struct cri_result *result)
 static void image_pulled(void *ctx, const struct cri_result *result);
 
 /* Finds the credentials for the image in the pod's secrets, on the node and from its providers. */
-static int find_credentials(struct work *w,
-                            const char *image,
-                            struct arena *arena,
-                            struct kubelet_credentials *ret)
+static void find_credentials(struct work *w,
+                             const char *image,
+                             struct arena *arena,
+                             struct kubelet_credentials *ret)
 {
     const struct kubelet_lookup objects = references_lookup(w->pod);
     BUF(missing);
-    int err;
 
-    err = kubelet_credentials(pod_object(w->pod), &objects, registries_read(kubelet_of(w), arena),
-                              image, arena, ret, &missing);
-    if (err == 0 && missing.len > 0 && w->tried == 0) {
+    kubelet_credentials(pod_object(w->pod), &objects, registries_read(kubelet_of(w), arena), image,
+                        arena, ret, &missing);
+    if (missing.len > 0 && w->tried == 0) {
         char text[512];
 
         (void)snprintf(text, sizeof text,
@@ -270,7 +269,7 @@ static int find_credentials(struct work *w,
                        (int)(missing.len < 400 ? missing.len : 400), (const char *)missing.data);
         pod_event(w->pod, KUBELET_WHOLE_POD, true, "FailedToRetrieveImagePullSecret", text);
     }
-    return err != 0 ? err : providers_append(&w->providers, arena, ret);
+    providers_append(&w->providers, arena, ret);
 }
 
 /* False if all credentials have been tried. */
@@ -281,12 +280,11 @@ static bool work_pull_image(struct work *w)
     struct kubelet_credentials credentials;
     Cri__AuthConfig auth;
     ARENA(arena);
-    int err;
+    int err = config_sandbox(w->pod, w->pod->worker->attempts - 1, &arena, &request.sandbox_config,
+                             &w->error);
 
-    err = config_sandbox(w->pod, w->pod->worker->attempts - 1, &arena, &request.sandbox_config,
-                         &w->error);
     if (err == 0) {
-        err = find_credentials(w, image.image, &arena, &credentials);
+        find_credentials(w, image.image, &arena, &credentials);
     }
     if (err == 0 && w->tried > 0 && w->tried >= credentials.n) {
         return false;
@@ -312,17 +310,14 @@ static void previous_image_known(void *ctx, const struct cri_result *result)
 {
     const Cri__ImageStatusResponse *status = result->answer;
     struct work *w = ctx;
-    int err;
 
     if (work_has_failed(w, result)) {
         return;
     }
-    err = w->pod->worker->deleting || w->pod->worker->over
-              ? KVS_E_CANCELED
-              : pulls_begin(&w->pull, w->pod, w->container, w->image, status->image);
-    if (err != 0) {
-        work_settle(w, err, NULL);
+    if (w->pod->worker->deleting || w->pod->worker->over) {
+        work_settle(w, KVS_E_CANCELED, NULL);
     } else {
+        pulls_begin(&w->pull, w->pod, w->container, w->image, status->image);
         (void)work_pull_image(w); /* the first attempt is always made */
     }
 }
@@ -364,7 +359,6 @@ void carry_abandon_pulls(struct pod *p)
         struct work *pull = list_entry(it, struct work, node);
         struct work *w = kvs_calloc(1, sizeof *w); /* takes over the hold on the pod */
 
-        kvs_assert(w != NULL);
         *w = (struct work){
             .kubelet = p->kubelet, .pod = p, .what = pull->what, .container = pull->container};
         pull->pod = NULL;
@@ -474,7 +468,7 @@ seen_of(const struct pod *p, int container, const Cri__ContainerStatus *c, struc
     if (seen.state == KUBELET_EXITED) {
         message_read(p, container, c, message);
         buf_append_u8(message, 0);
-        seen.message = message->failed ? NULL : (const char *)message->data;
+        seen.message = (const char *)message->data;
     }
     return seen;
 }
@@ -507,7 +501,7 @@ static const char *write_user(const Cri__LinuxContainerUser *user, struct buf *t
         buf_printf(to, "%s%d", i > 0 ? "," : "", (int)user->supplemental_groups[i]);
     }
     buf_append(to, "]}}", sizeof "]}}");
-    return to->failed ? NULL : (const char *)to->data;
+    return (const char *)to->data;
 }
 
 static void see(struct pod *p, int container, const Cri__ContainerStatus *c)
@@ -685,13 +679,11 @@ void carry_inspect(struct pod *p, int container, const char *id)
         return;
     }
     w = kvs_calloc(1, sizeof *w);
-    kvs_assert(w != NULL);
     w->kubelet = p->kubelet;
     w->pod = p;
     w->what = KUBELET_DO_COUNT;
     w->container = container;
     w->id = kvs_strdup(id);
-    kvs_assert(w->id != NULL);
     pod_hold(p);
     runtime_call(p->kubelet, CRI_CONTAINER_STATUS, CRI_CONTAINER(id), container_inspected, w);
 }
@@ -879,7 +871,6 @@ void carry_out(struct pod *p, const struct kubelet_effect *effect)
 {
     struct work *w = kvs_calloc(1, sizeof *w);
 
-    kvs_assert(w != NULL); /* the worker would wait forever */
     w->kubelet = p->kubelet;
     w->pod = p;
     w->what = effect->what;
@@ -889,12 +880,10 @@ void carry_out(struct pod *p, const struct kubelet_effect *effect)
     w->began_ms = loop_now_ms(p->kubelet->loop);
     if (effect->id != NULL) {
         w->id = kvs_strdup(effect->id);
-        kvs_assert(w->id != NULL);
     }
     if (w->what == KUBELET_LOOK_IMAGE || w->what == KUBELET_PULL_IMAGE ||
         w->what == KUBELET_CREATE) {
         w->image = kvs_strdup(kubelet_wanted_image(&p->worker->containers[w->container]));
-        kvs_assert(w->image != NULL);
     }
     pod_hold(p);
     work_log(w);

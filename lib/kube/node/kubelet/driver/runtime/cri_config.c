@@ -25,7 +25,7 @@ enum { RESOLV_CONF_MAX = 64 * 1024 };
 
 static int copy_error(int err, struct buf *why, struct kvs_error *error)
 {
-    if (err != 0 && why->len > 0 && !why->failed) {
+    if (err != 0 && why->len > 0) {
         (void)snprintf(error->msg, sizeof error->msg, "%.*s", (int)why->len,
                        (const char *)why->data);
     }
@@ -70,38 +70,23 @@ int config_cgroup_path(const struct pod *p, struct arena *arena, const char **re
     return err;
 }
 
-static int take_texts(struct arena *arena,
-                      const struct kvs_view *from,
-                      size_t n,
-                      const char ***ret_items,
-                      size_t *ret_n)
+static const char **
+take_texts(struct arena *arena, const struct kvs_view *from, size_t n, size_t *ret_n)
 {
     const char **items = arena_calloc(arena, n, sizeof *items);
 
-    if (items == NULL) {
-        return KVS_E_NOMEM;
-    }
     for (size_t i = 0; i < n; i++) {
         items[i] = copy(arena, from[i]);
-        if (items[i] == NULL) {
-            return KVS_E_NOMEM;
-        }
     }
-    *ret_items = items;
     *ret_n = n;
-    return 0;
+    return items;
 }
 
-static int take_dns(struct arena *arena, const struct kubelet_resolver *r, Cri__DNSConfig *to)
+static void take_dns(struct arena *arena, const struct kubelet_resolver *r, Cri__DNSConfig *to)
 {
-    int err = take_texts(arena, r->servers.items, r->servers.n, &to->servers, &to->n_servers);
-
-    if (err == 0) {
-        err = take_texts(arena, r->searches.items, r->searches.n, &to->searches, &to->n_searches);
-    }
-    return err != 0
-               ? err
-               : take_texts(arena, r->options.items, r->options.n, &to->options, &to->n_options);
+    to->servers = take_texts(arena, r->servers.items, r->servers.n, &to->n_servers);
+    to->searches = take_texts(arena, r->searches.items, r->searches.n, &to->n_searches);
+    to->options = take_texts(arena, r->options.items, r->options.n, &to->n_options);
 }
 
 /* The node's resolv.conf may have changed since the last pod. */
@@ -133,9 +118,9 @@ config_dns(struct pod *p, struct arena *arena, Cri__DNSConfig *to, struct kvs_er
         for (const struct kubelet_warning *w = resolver.warnings.first; w != NULL; w = w->next) {
             const char *message = arena_strndup(arena, w->message.data, w->message.len);
 
-            pod_event(p, KUBELET_WHOLE_POD, true, w->reason, cri_text(message));
+            pod_event(p, KUBELET_WHOLE_POD, true, w->reason, message);
         }
-        err = take_dns(arena, &resolver, to);
+        take_dns(arena, &resolver, to);
     }
     return err;
 }
@@ -157,7 +142,6 @@ static int config_hostname(const struct pod *p,
     }
     if (err == 0) {
         *ret_hostname = arena_strndup(arena, hostname.kernel.data, hostname.kernel.len);
-        err = *ret_hostname == NULL ? KVS_E_NOMEM : 0;
     }
     return err;
 }
@@ -205,8 +189,7 @@ static int config_confinement(const struct pod *p,
                                     .strict_groups = k->runtime.support.strict_groups,
                                     .recursive_mounts = p->worker->recursive_mounts};
     ret->volume_groups = volumes_groups(p, arena, &ret->n_volume_groups);
-    return ret->volume_groups != NULL ? user_namespace_of(p, arena, &ret->users, error)
-                                      : KVS_E_NOMEM;
+    return user_namespace_of(p, arena, &ret->users, error);
 }
 
 int config_sandbox(struct pod *p,
@@ -218,7 +201,7 @@ int config_sandbox(struct pod *p,
     struct cri_pod pod = {
         .pod = pod_object(p), .log_root = p->kubelet->options.log_dir, .attempt = attempt};
     Cri__DNSConfig *dns = arena_calloc(arena, 1, sizeof *dns);
-    int err = dns == NULL ? KVS_E_NOMEM : config_dns(p, arena, dns, error);
+    int err = config_dns(p, arena, dns, error);
 
     pod.dns = dns;
     if (err == 0) {
@@ -244,17 +227,11 @@ static int take_environment(struct arena *arena,
                             struct buf *why)
 {
     to->envs = pbc_list(arena, variables->n, sizeof **to->envs);
-    if (to->envs == NULL) {
-        return KVS_E_NOMEM;
-    }
     for (size_t i = 0; i < variables->n; i++) {
         Cri__KeyValue *pair = to->envs[to->n_envs++];
 
         pair->key = copy(arena, variables->items[i].name);
         pair->value = copy(arena, variables->items[i].value);
-        if (pair->key == NULL || pair->value == NULL) {
-            return KVS_E_NOMEM;
-        }
         if (kubelet_has_nul(variables->items[i].value)) {
             buf_printf(why, "the environment variable %s contains a NUL byte", pair->key);
             return KVS_E_INVALID;
@@ -274,7 +251,11 @@ static int take_words(yyjson_mut_val *container,
     struct kubelet_words words = {0};
     int err = kubelet_words(container, which, variables, arena, &words, why);
 
-    return err != 0 ? err : take_texts(arena, words.items, words.n, ret_items, ret_n);
+    if (err != 0) {
+        return err;
+    }
+    *ret_items = take_texts(arena, words.items, words.n, ret_n);
+    return 0;
 }
 
 static int config_process(struct pod *p,
@@ -292,12 +273,11 @@ static int config_process(struct pod *p,
                                               .read_file = env_source_read};
     const struct kubelet_variables *variables = &ret_environment->variables;
     yyjson_mut_val **services;
-    int err = services_of(p->kubelet, arena, &services, &needs.n_services);
+    int err;
 
-    if (err == 0) {
-        needs.services = services;
-        err = kubelet_environment(&needs, arena, ret_environment, why);
-    }
+    services = services_of(p->kubelet, arena, &needs.n_services);
+    needs.services = services;
+    err = kubelet_environment(&needs, arena, ret_environment, why);
     if (err == 0) {
         err = devices_add_variables(p, to->metadata->name, &ret_environment->variables);
     }
@@ -327,46 +307,38 @@ struct kubelet_machine config_machine(const struct kubelet *k)
     return machine;
 }
 
-static int config_pages(const struct kubelet_machine *machine,
-                        const struct kubelet_resources *r,
-                        struct arena *arena,
-                        Cri__LinuxContainerResources *to)
+static void config_pages(const struct kubelet_machine *machine,
+                         const struct kubelet_resources *r,
+                         struct arena *arena,
+                         Cri__LinuxContainerResources *to)
 {
     enum { SIZE_BYTES = 24 };
 
     to->hugepage_limits = pbc_list(arena, machine->n_page_sizes, sizeof **to->hugepage_limits);
-    for (size_t i = 0; to->hugepage_limits != NULL && i < machine->n_page_sizes; i++) {
+    for (size_t i = 0; i < machine->n_page_sizes; i++) {
         char *size = arena_alloc(arena, SIZE_BYTES);
 
-        if (size == NULL) {
-            return KVS_E_NOMEM;
-        }
         kubelet_page_size_print(machine->page_sizes[i], size, SIZE_BYTES);
         *to->hugepage_limits[to->n_hugepage_limits++] =
             (Cri__HugepageLimit){.page_size = size, .limit = (uint64_t)r->page_bytes[i]};
     }
-    return to->hugepage_limits != NULL ? 0 : KVS_E_NOMEM;
 }
 
 /* Cgroup v1 limits only the sum of memory and swap. */
-static int config_swap(const char *pod_cgroup,
-                       int64_t bytes,
-                       struct arena *arena,
-                       Cri__LinuxContainerResources *to)
+static void config_swap(const char *pod_cgroup,
+                        int64_t bytes,
+                        struct arena *arena,
+                        Cri__LinuxContainerResources *to)
 {
     int version = cgroup_tree_swap_version(pod_cgroup);
 
     if (version != 2) {
         to->memory_swap_limit_in_bytes = version == 1 ? to->memory_limit_in_bytes : 0;
-        return 0;
+        return;
     }
     to->unified = pbc_list(arena, 1, sizeof **to->unified);
-    if (to->unified == NULL) {
-        return KVS_E_NOMEM;
-    }
     *to->unified[to->n_unified++] = (Cri__KeyValue){
         .key = "memory.swap.max", .value = arena_printf(arena, "%" PRId64, bytes).data};
-    return to->unified[0]->value != NULL ? 0 : KVS_E_NOMEM;
 }
 
 int config_resources(const struct pod *p,
@@ -385,15 +357,14 @@ int config_resources(const struct pod *p,
                                          .cpu_shares = r.cpu_shares,
                                          .memory_limit_in_bytes = r.memory_bytes,
                                          .oom_score_adj = r.oom_score_adj};
-    err = config_pages(&machine, &r, arena, to);
-    if (err == 0) {
-        err = config_cgroup_path(p, arena, &parent);
+    config_pages(&machine, &r, arena, to);
+    err = config_cgroup_path(p, arena, &parent);
+    if (err != 0) {
+        return err;
     }
-    if (err == 0) {
-        err = config_swap(parent, kubelet_container_swap(&machine, pod_object(p), container), arena,
-                          to);
-    }
-    return err != 0 ? err : cpus_configure(p, p->worker->containers[at].name, arena, to);
+    config_swap(parent, kubelet_container_swap(&machine, pod_object(p), container), arena, to);
+    cpus_configure(p, p->worker->containers[at].name, arena, to);
+    return 0;
 }
 
 /* An ephemeral container shares the process namespace of its target. */
@@ -482,9 +453,7 @@ int config_container(struct pod *p,
         err = devices_configure(p, at, arena, ret->config);
     }
     if (err == 0) {
-        err = dra_configure(p, at, arena, ret->config);
-    }
-    if (err == 0) {
+        dra_configure(p, at, arena, ret->config);
         user_namespace_map_mounts(ret->config);
     }
     return err != 0 ? err : make_log_folder(ret, error);

@@ -132,7 +132,7 @@ static bool is_used(const struct kubelet *k, const Cri__Image *image)
 static bool read_pinned(const struct kubelet *k, struct buf *to)
 {
     const char *path = k->options.pinned_images;
-    struct kvs_error error = {.msg = "out of memory"};
+    struct kvs_error error = {0};
     char *rest = NULL;
     BUF(text);
     bool ok;
@@ -142,7 +142,6 @@ static bool read_pinned(const struct kubelet *k, struct buf *to)
     }
     ok = text_file_read(path, PINNED_BYTES_MAX, &text, &error) == 0;
     buf_append_u8(&text, 0);
-    ok = ok && !text.failed;
     for (char *line = ok ? strtok_r((char *)text.data, "\r\n", &rest) : NULL; line != NULL;
          line = strtok_r(NULL, "\r\n", &rest)) {
         char *name = line + strspn(line, " \t");
@@ -157,11 +156,11 @@ static bool read_pinned(const struct kubelet *k, struct buf *to)
                      LOG_STR("image", name));
         }
     }
-    if (!ok || to->failed) {
+    if (!ok) {
         log_warn(k->log, "no image is removed: cannot read --pinned-images-file",
                  LOG_STR("reason", error.msg));
     }
-    return ok && !to->failed;
+    return ok;
 }
 
 /* The runtime's list of containers does not show the images that they mount. */
@@ -202,7 +201,7 @@ static void images_listed(void *ctx, const struct cri_result *result)
     bool keep_all;
 
     pin_volumes(k, &pinned);
-    keep_all = !read_pinned(k, &pinned) || pinned.failed;
+    keep_all = !read_pinned(k, &pinned);
     for (size_t i = 0; list != NULL && i < list->n_images; i++) {
         const Cri__Image *image = list->images[i];
 
@@ -252,23 +251,14 @@ static void containers_listed(void *ctx, const struct cri_result *result)
     s->now_ms = kubelet_now_ms(k);
     s->used = arena_calloc(&s->arena, 2 * list->n_containers + 1, sizeof *s->used);
     s->n_used = 0;
-    for (size_t i = 0; s->used != NULL && i < list->n_containers; i++) {
+    for (size_t i = 0; i < list->n_containers; i++) {
         bool removed = remove_container(k, list->containers[i]);
         const char *const names[] = {list->containers[i]->image->image,
                                      list->containers[i]->image_ref};
 
         for (size_t j = 0; j < ARRAY_LEN(names) && !removed; j++) {
-            s->used[s->n_used] = arena_strndup(&s->arena, names[j], strlen(names[j]));
-            if (s->used[s->n_used++] == NULL) {
-                s->used = NULL;
-                break;
-            }
+            s->used[s->n_used++] = arena_strndup(&s->arena, names[j], strlen(names[j]));
         }
-    }
-    if (s->used == NULL) { /* an incomplete list could remove an image in use */
-        arena_fini(&s->arena);
-        look_again(k, SOON_MS);
-        return;
     }
     runtime_call(k, CRI_LIST_IMAGES, NULL, images_listed, k);
 }

@@ -186,7 +186,7 @@ static int noted_process(const struct pipes *p, const char *name)
     (void)snprintf(path, sizeof path, "%s/%s.pid", p->task, name);
     if (folder_read(path, 16, &text) && text.len > 0) {
         buf_append_u8(&text, 0);
-        pid = text.failed ? 0 : (int)strtol((const char *)text.data, NULL, 10);
+        pid = (int)strtol((const char *)text.data, NULL, 10);
     }
     return pid;
 }
@@ -269,9 +269,6 @@ static void command_new(struct pipes *p, const char *name)
 {
     struct command *c = kvs_calloc(1, sizeof *c);
 
-    if (c == NULL) {
-        return;
-    }
     c->pipes = p;
     c->held[OUTPUT] = c->held[ERRORS] = -1;
     c->received_bytes = UINT64_MAX;
@@ -350,7 +347,7 @@ struct pipes *pipes_guard(struct kubelet *k,
     int fd;
 
     arena_init(&arena, 0);
-    known = p != NULL && read_state(config, &arena, state);
+    known = read_state(config, &arena, state);
     arena_fini(&arena);
     fd = known ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1;
     if (fd < 0 || loop_ready_new(k->loop, fd, pipes_changed, p, &p->notify) != 0) {

@@ -109,23 +109,19 @@ static void answer_known(struct child *c, const char *why, struct kvs_view outpu
     loop_timer_start(&a->expiry, a->provided.keep_ms);
 }
 
-/* NULL: out of memory, here and below. */
 static const char **command_of(const struct answer *a, struct arena *arena)
 {
     yyjson_mut_val *args = kube_json_get(a->provider, "args");
     const char **argv = arena_calloc(arena, yyjson_mut_arr_size(args) + 2, sizeof *argv);
     size_t n = 0;
 
-    if (argv == NULL) {
-        return NULL;
-    }
     argv[n++] = arena_printf(arena, "%s/%.*s", a->kubelet->options.provider_dir,
                              PRINT_VIEW(kube_json_get_str(a->provider, "name")))
                     .data;
     JSON_EACH(arg, args) {
         argv[n++] = yyjson_mut_get_str(arg);
     }
-    return argv[0] != NULL ? argv : NULL;
+    return argv;
 }
 
 /* The provider's variables replace the kubelet's. */
@@ -147,12 +143,11 @@ static const char **environment_of(const struct answer *a, struct arena *arena)
         kubelet_variables_set(&all, kube_json_get_str(item, "name"),
                               kube_json_get_str(item, "value"));
     }
-    texts = all.failed ? NULL : arena_calloc(arena, all.n + 1, sizeof *texts);
-    for (size_t i = 0; texts != NULL && i < all.n; i++) {
+    texts = arena_calloc(arena, all.n + 1, sizeof *texts);
+    for (size_t i = 0; i < all.n; i++) {
         texts[i] = arena_printf(arena, "%.*s=%.*s", PRINT_VIEW(all.items[i].name),
                                 PRINT_VIEW(all.items[i].value))
                        .data;
-        texts = texts[i] != NULL ? texts : NULL;
     }
     return texts;
 }
@@ -160,7 +155,7 @@ static const char **environment_of(const struct answer *a, struct arena *arena)
 static bool answer_run(struct answer *a)
 {
     const char *annotations = a->owner.len > 0 ? strchr((const char *)a->owner.data, '{') : "";
-    struct kvs_error error = {.msg = "out of memory"};
+    struct kvs_error error = {0};
     struct program_options options;
     ARENA(arena);
     BUF(request);
@@ -171,8 +166,7 @@ static bool answer_run(struct answer *a)
                                        .environment = environment_of(a, &arena),
                                        .input = buf_view(&request)};
     a->child.done = answer_known;
-    runs = options.argv != NULL && options.environment != NULL && !request.failed &&
-           child_start(a->kubelet, &a->child, options, RUN_MS, &error) == 0;
+    runs = child_start(a->kubelet, &a->child, options, RUN_MS, &error) == 0;
     if (!runs) {
         log_failure(a, error.msg);
     }
@@ -213,9 +207,6 @@ answer_for(const struct pod *p, yyjson_mut_val *provider, const char *repository
         }
     }
     a = kvs_calloc(1, sizeof *a + size);
-    if (a == NULL) {
-        return NULL;
-    }
     *a = (struct answer){.kubelet = k,
                          .provider = provider,
                          .is_pending = true,
@@ -283,7 +274,7 @@ static bool write_owner(const struct providers_query *q, yyjson_mut_val *provide
                     kube_meta_uid(is_for_one_token(provider) ? pod_object(q->pod) : q->account));
     is_complete = kubelet_provider_annotations(provider, q->account, to);
     buf_append_u8(to, 0);
-    return is_complete && !to->failed;
+    return is_complete;
 }
 
 static void query_continue(struct providers_query *q)
@@ -329,21 +320,20 @@ void providers_ask(struct pod *p,
     query_continue(q);
 }
 
-int providers_append(const struct providers_query *q,
-                     struct arena *arena,
-                     struct kubelet_credentials *to)
+void providers_append(const struct providers_query *q,
+                      struct arena *arena,
+                      struct kubelet_credentials *to)
 {
     size_t first = to->n;
-    int err;
 
     if (q->repository == NULL) {
-        return 0;
+        return;
     }
-    err = kubelet_credentials_append(q->of_account, q->repository, arena, to);
+    kubelet_credentials_append(q->of_account, q->repository, arena, to);
     for (size_t i = first; i < to->n; i++) {
         to->items[i].account = q->account;
     }
-    return err != 0 ? err : kubelet_credentials_append(q->of_node, q->repository, arena, to);
+    kubelet_credentials_append(q->of_node, q->repository, arena, to);
 }
 
 void providers_close(struct kubelet *k)

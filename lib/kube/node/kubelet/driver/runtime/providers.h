@@ -25,10 +25,10 @@ void providers_ask(struct pod *p,
                    struct providers_query *q,
                    void (*done)(struct providers_query *q));
 
-/* Adds the result of a query, which the credentials borrow from. KVS_E_NOMEM. */
-KVS_MUST_USE int providers_append(const struct providers_query *q,
-                                  struct arena *arena,
-                                  struct kubelet_credentials *to);
+/* Adds the result of a query, which the credentials borrow from. */
+void providers_append(const struct providers_query *q,
+                      struct arena *arena,
+                      struct kubelet_credentials *to);
 
 /* True if a provider has tokenAttributes. Only then do pods refer to their ServiceAccount. */
 bool providers_use_accounts(const struct kubelet *k);

@@ -98,11 +98,11 @@ save_record(const struct kubelet *k, struct kube_edit *e, const char *id, yyjson
 
 /* --- pulling ---------------------------------------------------------------------------------- */
 
-int pulls_begin(struct pull *pull,
-                const struct pod *p,
-                int container,
-                const char *image,
-                const Cri__Image *present)
+void pulls_begin(struct pull *pull,
+                 const struct pod *p,
+                 int container,
+                 const char *image,
+                 const Cri__Image *present)
 {
     struct kube_edit *e = &pull->edit;
     char name[NAME_BYTES];
@@ -110,23 +110,19 @@ int pulls_begin(struct pull *pull,
     yyjson_mut_val *intent;
 
     if (!is_on(p->kubelet)) {
-        return 0;
+        return;
     }
     e->doc = kube_json_new(kube_json_heap());
     (void)snprintf(text, sizeof text, "%s %d %s", p->worker->uid, container, image);
     (void)path_of(p->kubelet, INTENTS, name_for(text, name), text);
     pull->intent = yyjson_mut_get_str(yyjson_mut_strcpy(e->doc, text));
     pull->name = yyjson_mut_get_str(yyjson_mut_strcpy(e->doc, image));
-    if (pull->intent == NULL || pull->name == NULL) {
-        return KVS_E_NOMEM;
-    }
     intent = edit_new(e);
     edit_text(e, intent, "image", view_str(image));
     if (present != NULL) {
         edit_text(e, intent, "previousImageRef", view_str(present->id));
     }
     pull->intended = intent;
-    return 0;
 }
 
 int pulls_try(struct pull *pull, const struct kubelet_credential *c, struct kvs_error *error)
@@ -147,7 +143,7 @@ static bool record_pull(struct pull *pull, const struct kubelet *k, const char *
     bool ok;
 
     repository = kubelet_repository(pull->name, &arena);
-    if (repository != NULL && !kubelet_pull_record_allows(record, pull->puller)) {
+    if (!kubelet_pull_record_allows(record, pull->puller)) {
         kubelet_pull_record_add(&pull->edit, record, repository, pull->puller);
     }
     ok = save_record(k, &pull->edit, id, record); /* also if unchanged: a sweep goes by its time */
@@ -173,7 +169,7 @@ static bool may_have_brought(yyjson_mut_val *intent, const Cri__Image *image)
         return false;
     }
     kubelet_image_name_full(name, &full);
-    return full.failed || cri_image_is_named(image, (const char *)full.data);
+    return cri_image_is_named(image, (const char *)full.data);
 }
 
 /* False for a preloaded image. One from an unfinished pull gets a record that allows nobody;
@@ -213,8 +209,8 @@ static bool has_pulled(struct pod *p,
     struct kubelet_credentials all;
     BUF(missing);
 
-    if (!found &&
-        kubelet_credentials(pod_object(p), &objects, NULL, name, arena, &all, &missing) == 0) {
+    if (!found) {
+        kubelet_credentials(pod_object(p), &objects, NULL, name, arena, &all, &missing);
         for (size_t i = 0; i < all.n && !found; i++) {
             found = kubelet_pull_record_allows(record, kubelet_puller(e, &all.items[i]));
         }
@@ -243,10 +239,9 @@ bool pulls_allow(struct pod *p, const char *name, const Cri__Image *image)
     }
     e.doc = kube_json_new(kube_json_heap());
     repository = kubelet_repository(name, &arena);
-    allows = e.doc != NULL && repository != NULL &&
-             (!kubelet_pull_must_verify(k->settings.pull_policy, k->settings.pull_allowlist,
-                                        repository, was_pulled(k, &e, image)) ||
-              has_pulled(p, name, load(&e, record_path(k, image->id, path)), &e, &arena));
+    allows = !kubelet_pull_must_verify(k->settings.pull_policy, k->settings.pull_allowlist,
+                                       repository, was_pulled(k, &e, image)) ||
+             has_pulled(p, name, load(&e, record_path(k, image->id, path)), &e, &arena);
     yyjson_mut_doc_free(e.doc);
     return allows;
 }
@@ -287,7 +282,7 @@ void pulls_sweep(const struct kubelet *k, const Cri__ListImagesResponse *list, i
             buf_append_str(&kept, name_for(list->images[i]->id, name));
         }
     }
-    if (!e.failed && !kept.failed) {
+    if (!e.failed) {
         remove_older(k, RECORDS, listed_ms, buf_view(&kept));
         remove_older(k, INTENTS, k->node.began_ms, view_str(""));
     }

@@ -18,12 +18,12 @@ struct pull {
     yyjson_mut_val *puller;
 };
 
-/* `present` is the image that has this name now, or NULL. KVS_E_NOMEM. */
-KVS_MUST_USE int pulls_begin(struct pull *pull,
-                             const struct pod *p,
-                             int container,
-                             const char *image,
-                             const Cri__Image *present);
+/* `present` is the image that has this name now, or NULL. */
+void pulls_begin(struct pull *pull,
+                 const struct pod *p,
+                 int container,
+                 const char *image,
+                 const Cri__Image *present);
 /* Notes the credential of the next attempt. KVS_E_*; sets `error`. */
 KVS_MUST_USE int
 pulls_try(struct pull *pull, const struct kubelet_credential *c, struct kvs_error *error);

@@ -377,7 +377,7 @@ bool runtime_has_orphan(const struct kubelet *k, const char *uid)
             return true;
         }
     }
-    return all->failed;
+    return false;
 }
 
 /* Removes the sandboxes of deleted pods, and the files of those that have none left. */

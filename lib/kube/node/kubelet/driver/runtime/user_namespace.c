@@ -75,7 +75,6 @@ static int read_subordinate(const char *path, struct id_range *ret, struct kvs_e
     }
     err = text_file_read(path, SUBORDINATE_BYTES_MAX, &text, error);
     buf_append_u8(&text, 0);
-    err = text.failed ? KVS_E_NOMEM : err;
     for (char *at = err == 0 ? strtok_r((char *)text.data, "\r\n", &rest) : NULL;
          at != NULL && err == 0; at = strtok_r(NULL, "\r\n", &rest)) {
         bool is_second = ret->count > 0;
@@ -128,7 +127,6 @@ skip_taken(const char *pods, struct arena *arena, struct id_range *range, struct
     errno = listing_read(&all, pods, "");
     err = errno == 0 ? 0 : folder_fail(error, pods);
     taken = arena_calloc(arena, all.n + 1, sizeof *taken);
-    err = taken == NULL ? KVS_E_NOMEM : err;
     for (size_t i = 0; err == 0 && i < all.n; i++) {
         char path[2 * PATH_BYTES];
 
@@ -193,9 +191,6 @@ int user_namespace_of(const struct pod *p,
     }
     ids = pbc_list(arena, 1, sizeof **ids);
     *ret = arena_alloc(arena, sizeof **ret);
-    if (ids == NULL || *ret == NULL) {
-        return KVS_E_NOMEM;
-    }
     **ids = (Cri__IDMapping){.host_id = (uint32_t)range.first, .length = (uint32_t)range.count};
     **ret = (Cri__UserNamespace){
         .mode = CRI__NAMESPACE_MODE__POD, .n_uids = 1, .uids = ids, .n_gids = 1, .gids = ids};

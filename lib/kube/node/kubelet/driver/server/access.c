@@ -170,7 +170,7 @@ static void check_authorize(struct check *a)
 
 static void check_identified(struct check *a)
 {
-    if (a->user.len == 0 || a->user.failed) {
+    if (a->user.len == 0) {
         check_unknown(a);
     } else {
         check_authorize(a);
@@ -246,10 +246,6 @@ void access_check(struct kubelet *k, struct rpc_call *call, access_allowed_fn *a
     struct check *a = kvs_calloc(1, sizeof *a);
     struct kvs_view token;
 
-    if (a == NULL) {
-        rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory");
-        return;
-    }
     *a = (struct check){.kubelet = k,
                         .call = call,
                         .allowed = allowed,

@@ -58,8 +58,6 @@ void disks_links(int pid, struct arena *arena, struct kubelet_links *ret_links)
     if (file != NULL) {
         text[fread(text, 1, sizeof text - 1, file)] = '\0';
         (void)fclose(file);
-        if (kubelet_usage_links(text, arena, ret_links) != 0) {
-            *ret_links = (struct kubelet_links){0};
-        }
+        *ret_links = kubelet_usage_links(text, arena);
     }
 }

@@ -270,10 +270,6 @@ static void serve_run(const struct serve_request *request,
     struct reader *r = kvs_calloc(1, sizeof *r);
     int64_t lines = -1;
 
-    if (r == NULL) {
-        rpc_fail(request->call, RPC_RESOURCE_EXHAUSTED, "out of memory");
-        return;
-    }
     r->kubelet = request->kubelet;
     r->call = request->call;
     r->fd = -1;

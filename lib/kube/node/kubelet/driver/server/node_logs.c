@@ -166,7 +166,7 @@ static void redirect_to_listing(struct rpc_call *call, const char *name)
     append_link(&location, name);
     buf_append_str(&location, "/");
     buf_append_u8(&location, 0);
-    if (location.failed || rpc_http_add_field(call, "location", (const char *)location.data) != 0) {
+    if (rpc_http_add_field(call, "location", (const char *)location.data) != 0) {
         reply_errno(call, ENOMEM);
     } else {
         serve_text(call, 301, "Moved Permanently\n");

@@ -55,9 +55,7 @@ struct asked_sandbox {
 
 static const char *keep(struct measuring *m, const char *text)
 {
-    const char *copy = arena_strndup(&m->arena, cri_text(text), strlen(cri_text(text)));
-
-    return copy == NULL ? "" : copy;
+    return arena_strndup(&m->arena, cri_text(text), strlen(cri_text(text)));
 }
 
 /* --- gathering -------------------------------------------------------------------------------- */
@@ -119,8 +117,8 @@ static void gather_volumes(struct measuring *m, const struct pod *p, struct kube
         char path[PATH_BYTES];
 
         volumes_source(p, name, path);
-        if (to->volumes != NULL && kube_json_get(volume, "hostPath") == NULL &&
-            !nfs_is_path(path) && !external_is(volume) && !external_state(p, path).is_known) {
+        if (kube_json_get(volume, "hostPath") == NULL && !nfs_is_path(path) &&
+            !external_is(volume) && !external_state(p, path).is_known) {
             to->volumes[to->n_volumes++] = (struct kubelet_volume_usage){
                 .name = keep(m, name.data),
                 .path = keep(m, path),
@@ -129,8 +127,7 @@ static void gather_volumes(struct measuring *m, const struct pod *p, struct kube
     }
 }
 
-/* False: out of memory. */
-static bool gather_pod(struct measuring *m,
+static void gather_pod(struct measuring *m,
                        const struct pod *p,
                        const Cri__ListContainerStatsResponse *all,
                        struct kubelet_pod_usage *to)
@@ -143,7 +140,7 @@ static bool gather_pod(struct measuring *m,
                                      .sandbox_id = w->host_network ? "" : keep(m, w->sandbox_id),
                                      .began_ms = w->started_ms};
     to->containers = arena_calloc(&m->arena, w->n_containers, sizeof *to->containers);
-    for (size_t i = 0; i < w->n_containers && to->containers != NULL; i++) {
+    for (size_t i = 0; i < w->n_containers; i++) {
         const struct kubelet_container *c = &w->containers[i];
         const Cri__ContainerStats *stats =
             c->state == KUBELET_RUNNING && c->run.id != NULL ? find_stats(all, c->run.id) : NULL;
@@ -166,11 +163,10 @@ static bool gather_pod(struct measuring *m,
         config_cgroup_path(p, &m->arena, &to->cgroup_path) != 0) {
         to->cgroup_path = NULL;
     }
-    return to->containers != NULL;
 }
 
-/* Skips pods without a running container. False: out of memory. */
-static bool gather(struct measuring *m, const Cri__ListContainerStatsResponse *all)
+/* Skips pods without a running container. */
+static void gather(struct measuring *m, const Cri__ListContainerStatsResponse *all)
 {
     struct kubelet *k = m->kubelet;
     struct kubelet_node_usage *to = &m->node;
@@ -189,19 +185,13 @@ static bool gather(struct measuring *m, const Cri__ListContainerStatsResponse *a
     }
     to->pods = arena_calloc(&m->arena, n, sizeof *to->pods);
     m->pids = arena_calloc(&m->arena, n, sizeof *m->pids);
-    if (to->pods == NULL || m->pids == NULL) {
-        return false;
-    }
     LIST_FOREACH(it, &k->pods)
     {
         struct kubelet_pod_usage *pod = &to->pods[to->n_pods];
 
-        if (!gather_pod(m, list_entry(it, struct pod, node), all, pod)) {
-            return false;
-        }
+        gather_pod(m, list_entry(it, struct pod, node), all, pod);
         to->n_pods += pod->n_containers > 0;
     }
-    return true;
 }
 
 /* --- responses -------------------------------------------------------------------------------- */
@@ -406,12 +396,10 @@ static void find_sandbox(struct measuring *m, size_t pod)
         return;
     }
     asked = arena_calloc(&m->arena, 1, sizeof *asked);
-    if (asked != NULL) {
-        *asked = (struct asked_sandbox){m, pod};
-        m->n_asked++;
-        cri_call(m->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(id, true), PID_MS,
-                 sandbox_told, asked);
-    }
+    *asked = (struct asked_sandbox){m, pod};
+    m->n_asked++;
+    cri_call(m->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(id, true), PID_MS, sandbox_told,
+             asked);
 }
 
 static void volume_told(void *ctx)
@@ -447,17 +435,18 @@ static void measured(void *ctx, const struct cri_result *result)
     } else if (result->answer == NULL) {
         serve_text(m->call, 500, "cannot get container stats from the runtime: %s", result->text);
         measuring_free(m);
-    } else if (!gather(m, result->answer)) {
-        measuring_fail(m, RPC_RESOURCE_EXHAUSTED, "out of memory");
-    } else if (!m->with_disks) {
-        reply(m);
     } else {
-        m->n_asked = 1; /* held until the loop has ended */
-        for (size_t i = 0; i < m->node.n_pods; i++) {
-            find_sandbox(m, i);
-            find_volumes(m, &m->node.pods[i]);
+        gather(m, result->answer);
+        if (!m->with_disks) {
+            reply(m);
+        } else {
+            m->n_asked = 1; /* held until the loop has ended */
+            for (size_t i = 0; i < m->node.n_pods; i++) {
+                find_sandbox(m, i);
+                find_volumes(m, &m->node.pods[i]);
+            }
+            sandbox_done(m);
         }
-        sandbox_done(m);
     }
 }
 
@@ -468,10 +457,6 @@ measure(const struct serve_request *r, const char *type, enum depth depth, stats
 {
     struct measuring *m = kvs_calloc(1, sizeof *m);
 
-    if (m == NULL) {
-        rpc_fail(r->call, RPC_RESOURCE_EXHAUSTED, "out of memory");
-        return;
-    }
     m->kubelet = r->kubelet;
     m->call = r->call;
     m->type = type;
@@ -488,7 +473,6 @@ void stats_collect(struct kubelet *k, stats_done_fn *done)
 {
     struct measuring *m = kvs_calloc(1, sizeof *m);
 
-    kvs_assert(m != NULL); /* the caller would wait forever */
     m->kubelet = k;
     m->with_disks = true;
     m->done = done;

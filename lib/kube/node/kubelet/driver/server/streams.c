@@ -84,7 +84,7 @@ static int pass_on(struct forward *p)
         relay_request_end(&request, p->call);
         options.target = &target;
         options.request = buf_view(&request);
-        err = request.failed ? KVS_E_NOMEM : relay_start(p->call, &options, &owner);
+        err = relay_start(p->call, &options, &owner);
     } else {
         err = KVS_E_ADDRESS;
     }
@@ -148,10 +148,6 @@ pass(const struct serve_request *r, enum cri_method method, void *request, const
 {
     struct forward *p = kvs_calloc(1, sizeof *p);
 
-    if (p == NULL) {
-        rpc_fail(r->call, RPC_RESOURCE_EXHAUSTED, "out of memory");
-        return;
-    }
     p->kubelet = r->kubelet;
     p->call = r->call;
     p->container = container != NULL ? copy_text(r->call, container) : NULL;

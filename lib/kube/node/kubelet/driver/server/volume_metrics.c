@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/metrics.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -130,18 +131,18 @@ static void add_volume(struct scrape *s, struct pod *p, yyjson_mut_val *volume)
     void *old;
 
     if (!claims_known(p, volume, &found) || found.host_path != NULL || found.nfs != NULL ||
-        kube_json_get(found.external, "flexVolume") != NULL || found.is_block ||
-        kubelet_claim_name(pod_object(p), volume, &s->arena, &name) != 0 ||
-        (c = arena_calloc(&s->arena, 1, sizeof *c)) == NULL) {
+        kube_json_get(found.external, "flexVolume") != NULL || found.is_block) {
         return;
     }
+    name = kubelet_claim_name(pod_object(p), volume, &s->arena);
+    c = arena_calloc(&s->arena, 1, sizeof *c);
     (void)snprintf(c->labels, sizeof c->labels, "namespace=\"%s\",persistentvolumeclaim=\"%.*s\"",
                    p->worker->namespace, (int)name.len, (const char *)name.data);
     claims_source(p, kube_json_get_str(volume, "name"), c->path);
-    if (c->path[0] == '\0' || kube_keymap_get(&s->claims, view_str(c->labels)) != NULL ||
-        kube_keymap_put(&s->claims, view_str(c->labels), c, &old) != 0) {
+    if (c->path[0] == '\0' || kube_keymap_get(&s->claims, view_str(c->labels)) != NULL) {
         return;
     }
+    must(kube_keymap_put(&s->claims, view_str(c->labels), c, &old));
     if (found.csi != NULL) {
         s->n_asked += csi_measure(s->kubelet, p->worker->uid, c->path, &c->disk, driver_told, s);
         c->path[0] = '\0';
@@ -152,10 +153,6 @@ void serve_with_volume_metrics(const struct serve_request *r, struct buf *page)
 {
     struct scrape *s = kvs_calloc(1, sizeof *s);
 
-    if (s == NULL) {
-        serve_body(r->call, 200, METRICS_TYPE, page);
-        return;
-    }
     *s = (struct scrape){.kubelet = r->kubelet, .call = r->call, .page = *page, .n_asked = 1};
     buf_init(page);
     arena_init(&s->arena, 0);

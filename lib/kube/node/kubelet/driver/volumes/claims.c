@@ -165,12 +165,10 @@ int claims_find(struct pod *p,
     yyjson_mut_val *claim = NULL;
     yyjson_mut_val *bound = NULL;
     struct kvs_error nul;
-    struct kvs_view name;
-    int err = kubelet_claim_name(pod_object(p), volume, arena, &name);
+    int err;
+    struct kvs_view name = kubelet_claim_name(pod_object(p), volume, arena);
 
-    if (err == 0) {
-        err = references_object(p, REFERENCE_CLAIM, name, &claim, why);
-    }
+    err = references_object(p, REFERENCE_CLAIM, name, &claim, why);
     if (err == 0) {
         err = kubelet_claim_volume(pod_object(p), volume, claim, &name, why);
     }
@@ -275,11 +273,10 @@ static bool holds(const struct pod *p, struct kvs_view claim, struct arena *aren
     yyjson_mut_val *volume;
 
     while (p->stage < POD_RELEASED && (volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        struct kvs_view name = {0};
         char path[PATH_BYTES] = "";
 
-        if (claims_is(volume) && (kubelet_claim_name(pod_object(p), volume, arena, &name) != 0 ||
-                                  view_equal(name, claim))) {
+        if (claims_is(volume) &&
+            view_equal(kubelet_claim_name(pod_object(p), volume, arena), claim)) {
             claims_source(p, kube_json_get_str(volume, "name"), path);
         }
         if (path[0] != '\0') {
@@ -293,11 +290,8 @@ static bool holds(const struct pod *p, struct kvs_view claim, struct arena *aren
  * force. */
 static bool is_taken(const struct pod *p, yyjson_mut_val *volume, struct arena *arena)
 {
-    struct kvs_view claim;
+    struct kvs_view claim = kubelet_claim_name(pod_object(p), volume, arena);
 
-    if (kubelet_claim_name(pod_object(p), volume, arena, &claim) != 0) {
-        return true;
-    }
     if (holds(p, claim, arena)) {
         return false;
     }

@@ -10,7 +10,7 @@
 bool claims_is(yyjson_mut_val *volume);
 
 /* Locates and links the volume. KVS_E_UNAVAILABLE if the claim cannot be used yet, with Kubernetes'
- * message in `error`. KVS_E_IO, KVS_E_NOMEM. */
+ * message in `error`. KVS_E_IO. */
 KVS_MUST_USE int claims_prepare(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error);
 
 /* Resolves the claim from the pod's references. `why` describes an error without naming the claim.

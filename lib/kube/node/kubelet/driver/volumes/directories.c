@@ -83,10 +83,6 @@ void serve_volumes(const struct serve_request *request)
         return;
     }
     r = kvs_calloc(1, sizeof *r);
-    if (r == NULL) {
-        serve_text(request->call, 503, "out of memory\n");
-        return;
-    }
     r->kubelet = request->kubelet;
     r->call = request->call;
     r->work = (struct loop_work){.run = remove_run, .done = remove_done};

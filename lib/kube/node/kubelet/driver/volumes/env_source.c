@@ -30,7 +30,7 @@ static const char *read_regular(int found, struct buf *to)
     }
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", found);
     at = buf_reserve(to, (size_t)st.st_size + 1);
-    fd = at != NULL ? open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
+    fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0) {
         return strerror(errno);
     }

@@ -74,17 +74,16 @@ int folder_write(const char *path, mode_t mode, struct kvs_view text, struct kvs
 static bool read_part(const char *path, bool end, size_t most, struct buf *to)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | (end ? O_NOFOLLOW : 0));
-    uint8_t *at = fd >= 0 ? buf_reserve(to, most) : NULL;
     ssize_t n;
 
-    if (end && at != NULL) {
+    if (fd < 0) {
+        return false;
+    }
+    if (end) {
         (void)lseek(fd, -(off_t)most, SEEK_END); /* refused where the file is shorter */
     }
-    n = at != NULL ? read(fd, at, most) : -1;
-
-    if (fd >= 0) {
-        (void)close(fd);
-    }
+    n = read(fd, buf_reserve(to, most), most);
+    (void)close(fd);
     to->len += n > 0 ? (size_t)n : 0;
     return n >= 0;
 }

@@ -54,9 +54,6 @@ static int find_page_size(const struct pod *p,
         }
     }
     arena_fini(&arena);
-    if (requests.failed) {
-        return KVS_E_NOMEM;
-    }
     if (n_sizes == 0) {
         (void)snprintf(error->msg, sizeof error->msg,
                        "medium %.60s: hugePages storage requested, but there is no resource "

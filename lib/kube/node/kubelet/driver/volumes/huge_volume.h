@@ -7,7 +7,7 @@
 bool huge_volume_is(yyjson_mut_val *volume);
 
 /* Mounts the volume at `path`. `group` is the pod's fsGroup, or -1. KVS_E_INVALID if the pod's
- * requests do not determine the page size; KVS_E_IO, KVS_E_NOMEM. Sets `error`. */
+ * requests do not determine the page size; KVS_E_IO. Sets `error`. */
 KVS_MUST_USE int huge_volume_mount(const struct pod *p,
                                    yyjson_mut_val *volume,
                                    const char *path,

@@ -113,9 +113,6 @@ static const char *read_volume(struct device_mount *m, yyjson_mut_val *volume)
     JSON_EACH(option, found.mount_options) {
         buf_printf(&m->options, "%.*s,", PRINT_VIEW(kube_json_str(option)));
     }
-    if (m->options.failed) {
-        return "out of memory";
-    }
     m->readonly = m->readonly || memmem(m->options.data, m->options.len, ",ro,", 4) != NULL;
     m->options.data[m->options.len - 1] = '\0';
     return is_busy(m) ? "the device is being mounted for another pod" : NULL;
@@ -162,10 +159,6 @@ void local_devices_mount(struct pod *p, void (*done)(void *ctx, const char *why)
 {
     struct device_mount *m = kvs_malloc(sizeof *m);
 
-    if (m == NULL) {
-        done(ctx, "out of memory");
-        return;
-    }
     *m = (struct device_mount){.child.done = stage_done, .pod = p, .done = done, .ctx = ctx};
     buf_init(&m->options);
     mount_next(m);

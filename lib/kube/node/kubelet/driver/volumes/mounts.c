@@ -34,7 +34,7 @@ static Cri__MountPropagation propagation_of(yyjson_mut_val *mount)
 }
 
 /* Copies the path. */
-static int
+static void
 mounts_add(struct mounting *m, const char *target, const char *source, yyjson_mut_val *mount)
 {
     const char *copy = arena_strndup(m->arena, source, strlen(source));
@@ -47,7 +47,6 @@ mounts_add(struct mounting *m, const char *target, const char *source, yyjson_mu
         .selinux_relabel = selinux_relabels(m->pod, mount),
         .recursive_read_only = m->pod->worker->recursive_mounts && kubelet_wants_recursive(mount),
         .propagation = propagation_of(mount)};
-    return copy == NULL ? KVS_E_NOMEM : 0;
 }
 
 /* --- volumes ---------------------------------------------------------------------------------- */
@@ -88,13 +87,12 @@ static int part_of(const struct mounting *m, yyjson_mut_val *mount, const char *
     }
     if (err == 0) {
         *ret_part = arena_strndup(m->arena, part.len > 0 ? part.data : "", part.len);
-        err = *ret_part == NULL ? KVS_E_NOMEM
-                                : folder_check_path(view_make(*ret_part, part.len), m->error);
+        err = folder_check_path(view_make(*ret_part, part.len), m->error);
     }
     return err != 0 ? err : check_part(*ret_part, m->error);
 }
 
-/* A relative mountPath starts at the container's root. NULL: out of memory. */
+/* A relative mountPath starts at the container's root. */
 static const char *target_of(const struct mounting *m, yyjson_mut_val *mount)
 {
     const char *path = cri_text(kube_json_get_str(mount, "mountPath").data);
@@ -110,9 +108,6 @@ mount_image(struct mounting *m, yyjson_mut_val *source, const char *target, cons
     const char *name = kube_json_get_str(source, "reference").data;
     Cri__ImageSpec *image = arena_alloc(m->arena, sizeof *image);
 
-    if (image == NULL) {
-        return KVS_E_NOMEM;
-    }
     if (!support_has_image_volumes(node->runtime_name, node->runtime_version, part[0] != '\0')) {
         (void)snprintf(m->error->msg, sizeof m->error->msg,
                        "%s %s does not support image volumes%s", node->runtime_name,
@@ -133,7 +128,7 @@ static int mount_volume(struct mounting *m, yyjson_mut_val *mount, size_t number
     char source[PATH_BYTES];
     char place[PATH_BYTES];
     const char *part;
-    int err = target == NULL ? KVS_E_NOMEM : part_of(m, mount, &part);
+    int err = part_of(m, mount, &part);
 
     if (err == 0 && kube_json_is_set(image)) {
         return mount_image(m, image, target, part);
@@ -146,7 +141,8 @@ static int mount_volume(struct mounting *m, yyjson_mut_val *mount, size_t number
     }
     volumes_source(m->pod, name, source);
     if (part[0] == '\0') {
-        return mounts_add(m, target, source, mount);
+        mounts_add(m, target, source, mount);
+        return 0;
     }
     folder_path(m->pod, place, "/volume-subpaths/%s/%s", volumes_disk_name(m->pod, name),
                 m->container);
@@ -155,7 +151,11 @@ static int mount_volume(struct mounting *m, yyjson_mut_val *mount, size_t number
         (void)snprintf(place + strlen(place), sizeof place - strlen(place), "/%zu", number);
         err = subpath_mount(source, part, place, m->error);
     }
-    return err != 0 ? err : mounts_add(m, target, place, mount);
+    if (err != 0) {
+        return err;
+    }
+    mounts_add(m, target, place, mount);
+    return 0;
 }
 
 static int add_devices(struct mounting *m, yyjson_mut_val *container)
@@ -165,7 +165,7 @@ static int add_devices(struct mounting *m, yyjson_mut_val *container)
     yyjson_mut_val *device;
 
     m->to->devices = pbc_list(m->arena, yyjson_mut_arr_size(devices), sizeof **m->to->devices);
-    while (m->to->devices != NULL && (device = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    while ((device = yyjson_mut_arr_iter_next(&it)) != NULL) {
         struct kvs_view name = kube_json_get_str(device, "name");
         Cri__Device *to = m->to->devices[m->to->n_devices++];
         char path[PATH_BYTES];
@@ -178,11 +178,8 @@ static int add_devices(struct mounting *m, yyjson_mut_val *container)
         to->container_path = kube_json_get_str(device, "devicePath").data;
         to->host_path = arena_strndup(m->arena, path, strlen(path));
         to->permissions = volumes_is_readonly(m->pod, name) ? "r" : "mrw";
-        if (to->host_path == NULL) {
-            return KVS_E_NOMEM;
-        }
     }
-    return m->to->devices == NULL ? KVS_E_NOMEM : 0;
+    return 0;
 }
 
 /* --- /etc/hosts ------------------------------------------------------------------------------- */
@@ -226,9 +223,13 @@ static int mount_hosts(struct mounting *m)
     }
     folder_path(p, path, "/etc-hosts");
     if (err == 0) {
-        err = text.failed ? KVS_E_NOMEM : folder_write(path, 0644, buf_view(&text), m->error);
+        err = folder_write(path, 0644, buf_view(&text), m->error);
     }
-    return err != 0 ? err : mounts_add(m, "/etc/hosts", path, NULL);
+    if (err != 0) {
+        return err;
+    }
+    mounts_add(m, "/etc/hosts", path, NULL);
+    return 0;
 }
 
 /* --- the termination message ------------------------------------------------------------------ */
@@ -245,8 +246,11 @@ static int mount_message(struct mounting *m, yyjson_mut_val *container, unsigned
         folder_path(m->pod, path, "/containers/%s/%u", m->container, attempt);
         err = folder_write(path, 0666, view_make("", 0), m->error);
     }
-    return err != 0 ? err
-                    : mounts_add(m, target != NULL ? target : "/dev/termination-log", path, NULL);
+    if (err != 0) {
+        return err;
+    }
+    mounts_add(m, target != NULL ? target : "/dev/termination-log", path, NULL);
+    return 0;
 }
 
 /* --- all mounts ------------------------------------------------------------------------------- */
@@ -271,9 +275,6 @@ int mounts_configure(struct pod *p,
     int err = 0;
 
     to->mounts = pbc_list(arena, yyjson_mut_arr_size(mounts) + 2, sizeof **to->mounts);
-    if (to->mounts == NULL) {
-        return KVS_E_NOMEM;
-    }
     yyjson_mut_arr_iter_init(mounts, &iter);
     for (size_t i = 0; err == 0 && (mount = yyjson_mut_arr_iter_next(&iter)) != NULL; i++) {
         err = mount_volume(&m, mount, i);

@@ -98,8 +98,6 @@ static int mount_start(struct nfs_mounting *m, const struct share *share, struct
     buf_printf(&source, needs_brackets ? "[%s]:%s%c" : "%s:%s%c", server, path, '\0');
     if (server[0] == '-' || server[0] == '\0') { /* mount.nfs would read it as an option */
         (void)snprintf(error->msg, sizeof error->msg, "\"%.100s\" is not a server's name", server);
-    } else if (options.failed || source.failed) {
-        (void)snprintf(error->msg, sizeof error->msg, "out of memory");
     } else if (folder_make_all(m->path, error) == 0) {
         const char *const argv[] = {
             "mount", "-t", "nfs", "-o", (const char *)options.data, (const char *)source.data,
@@ -148,10 +146,6 @@ static void mounted(struct child *c, const char *why, struct kvs_view output)
 void nfs_mount(struct pod *p, void (*done)(void *ctx, const char *why), void *ctx)
 {
     p->mounting = kvs_malloc(sizeof *p->mounting);
-    if (p->mounting == NULL) {
-        done(ctx, "out of memory");
-        return;
-    }
     *p->mounting = (struct nfs_mounting){.child.done = mounted, .pod = p, .done = done, .ctx = ctx};
     mounting_continue(p->mounting);
 }
@@ -265,8 +259,8 @@ static bool release(struct kubelet *k, const char *uid, const char *type)
     if (is_unmounting(k, uid) || !find_mount(folder, volumes, path)) {
         return false;
     }
-    u = path[0] != '\0' ? kvs_calloc(1, sizeof *u) : NULL;
-    if (u != NULL) {
+    if (path[0] != '\0') {
+        u = kvs_calloc(1, sizeof *u);
         u->child.done = unmounted;
         u->kubelet = k;
         (void)snprintf(u->uid, sizeof u->uid, "%s", uid);

@@ -103,18 +103,16 @@ static int64_t bytes_in(yyjson_mut_val *object, const char *name)
 }
 
 /* The smallest of the node's allocatable memory, the pod's memory limit and the sizeLimit. */
-static int tmpfs_size(const struct pod *p, yyjson_mut_val *volume, int64_t *ret_bytes)
+static int64_t tmpfs_size(const struct pod *p, yyjson_mut_val *volume)
 {
     const struct kubelet_machine machine = config_machine(p->kubelet);
     yyjson_mut_val *allocatable = yyjson_mut_doc_get_root(p->kubelet->node.allocatable);
     struct kubelet_resources pod = {0};
     ARENA(arena);
-    int err;
 
-    err = kubelet_pod_resources(&machine, pod_object(p), &arena, &pod);
-    *ret_bytes = least_of(least_of(bytes_in(allocatable, "memory"), pod.memory_bytes),
-                          bytes_in(kube_json_get(volume, "emptyDir"), "sizeLimit"));
-    return err;
+    pod = kubelet_pod_resources(&machine, pod_object(p), &arena);
+    return least_of(least_of(bytes_in(allocatable, "memory"), pod.memory_bytes),
+                    bytes_in(kube_json_get(volume, "emptyDir"), "sizeLimit"));
 }
 
 static bool has_own_file_system(const char *path)
@@ -200,6 +198,6 @@ int own_volume_make(struct pod *p, yyjson_mut_val *volume, struct kvs_error *err
     if (huge_volume_is(volume)) {
         return huge_volume_mount(p, volume, path, group, error);
     }
-    err = tmpfs_size(p, volume, &bytes);
-    return err != 0 ? err : mount_tmpfs(path, bytes, group, error);
+    bytes = tmpfs_size(p, volume);
+    return mount_tmpfs(path, bytes, group, error);
 }

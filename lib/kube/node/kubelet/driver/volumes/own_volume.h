@@ -15,7 +15,7 @@ bool own_volume_is_directory(const char *name);
 bool own_volume_is_in_memory(yyjson_mut_val *volume);
 
 /* Creates the directory and mounts its tmpfs. An existing one keeps its contents, owner and mode.
- * KVS_E_UNSUPPORTED for an unknown medium, KVS_E_IO, KVS_E_NOMEM; sets `error`. */
+ * KVS_E_UNSUPPORTED for an unknown medium, KVS_E_IO; sets `error`. */
 KVS_MUST_USE int own_volume_make(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error);
 
 /* Call only while no container of the pod runs: discards secrets and tokens that an earlier release

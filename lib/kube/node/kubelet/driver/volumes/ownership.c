@@ -176,7 +176,7 @@ static void own_collect(struct pod *p, struct owning *o)
     yyjson_mut_val *volume;
 
     o->paths = arena_calloc(&o->arena, yyjson_mut_arr_size(volumes), sizeof *o->paths);
-    while (o->paths != NULL && (volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    while ((volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
         struct kvs_view name = kube_json_get_str(volume, "name");
         struct kubelet_claimed found;
         char path[PATH_BYTES];
@@ -184,8 +184,7 @@ static void own_collect(struct pod *p, struct owning *o)
         volumes_source(p, name, path);
         if (!volumes_is_readonly(p, name) && claims_known(p, volume, &found) && is_local(&found) &&
             may_own(p, name, found.path.data, path, (int64_t)o->group)) {
-            o->paths[o->n] = arena_strndup(&o->arena, path, strlen(path));
-            o->n += o->paths[o->n] != NULL;
+            o->paths[o->n++] = arena_strndup(&o->arena, path, strlen(path));
         }
     }
 }
@@ -196,7 +195,6 @@ static struct owning *own_new(struct pod *p, void (*done)(void *ctx), void *ctx,
         kube_json_get(kube_json_get(pod_object(p), "spec"), "securityContext");
     struct owning *o = kvs_calloc(1, sizeof *o);
 
-    kvs_assert(o != NULL); /* the pod would wait forever */
     arena_init(&o->arena, 0);
     o->pod = p;
     o->done = done;
@@ -233,9 +231,9 @@ void claims_own_path(struct pod *p, const char *path, void (*done)(void *ctx), v
     struct owning *o = own_new(p, done, ctx, &group);
 
     o->paths = arena_calloc(&o->arena, 1, sizeof *o->paths);
-    if (group >= 0 && o->paths != NULL) {
+    if (group >= 0) {
         o->paths[0] = arena_strndup(&o->arena, path, strlen(path));
-        o->n = o->paths[0] != NULL;
+        o->n = 1;
     }
     own_begin(o);
 }

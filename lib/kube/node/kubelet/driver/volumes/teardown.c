@@ -60,9 +60,6 @@ static void removal_begin(struct kubelet *k, const char *name)
 {
     struct removal *r = kvs_calloc(1, sizeof *r);
 
-    if (r == NULL) {
-        return;
-    }
     r->kubelet = k;
     r->work = (struct loop_work){.run = removal_run, .done = removal_done};
     (void)snprintf(r->path, sizeof r->path, "%s/pods/%s", k->options.root_dir, name);

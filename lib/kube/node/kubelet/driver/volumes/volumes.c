@@ -271,7 +271,7 @@ const int64_t *volumes_groups(const struct pod *p, struct arena *arena, size_t *
     yyjson_mut_val *volume;
 
     *ret_n = 0;
-    while (groups != NULL && (volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    while ((volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         if (claims_is(volume) && volumes_is_used(p, volume) &&
             claims_group(p, kube_json_get_str(volume, "name"), &groups[*ret_n])) {
             (*ret_n)++;
