@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/error.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "config.h"
@@ -17,7 +18,7 @@
 
 void config_files_blame(const char *path, struct kvs_view why, struct kvs_error *error)
 {
-    (void)snprintf(error->msg, sizeof error->msg, "%.100s: %.*s", path, PRINT_VIEW(why));
+    error_set(error, KVS_E_INVALID, "%.100s: %.*s", path, PRINT_VIEW(why));
 }
 
 int config_files_parse(yyjson_mut_doc *doc,

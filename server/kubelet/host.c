@@ -65,9 +65,8 @@ static int check_kernel(struct kvs_error *error)
         }
     }
     if (err != 0) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "protectKernelDefaults: the kernel must have these settings:%.*s",
-                       (int)wrong.len, (const char *)wrong.data);
+        error_set(error, err, "protectKernelDefaults: the kernel must have these settings:%.*s",
+                  (int)wrong.len, (const char *)wrong.data);
     }
     return err;
 }

@@ -6,6 +6,7 @@
 
 #include "base/attr.h"
 
+#include "base/error.h"
 #include "base/view.h"
 #include "config.h"
 #include "config_files.h"
@@ -153,8 +154,7 @@ static void read_select(struct reader *r, const char *place)
 
 static void read_bad(struct reader *r, const char *place, const char *what)
 {
-    (void)snprintf(r->error->msg, sizeof r->error->msg, "%s: %s", place, what);
-    r->err = KVS_E_INVALID;
+    r->err = error_set(r->error, KVS_E_INVALID, "%s: %s", place, what);
 }
 
 static void read_copy(struct reader *r, struct kvs_view text, const char **to)
@@ -476,8 +476,7 @@ static int read_known(struct reader *r)
     err = kubelet_config_check(r->config, &warnings, &why);
     print_warnings(&warnings);
     if (err != 0) {
-        (void)snprintf(r->error->msg, sizeof r->error->msg, "%.*s", (int)why.len,
-                       (const char *)why.data);
+        error_set(r->error, err, "%.*s", (int)why.len, (const char *)why.data);
     }
     return err;
 }
@@ -634,7 +633,7 @@ int settings_check(struct kubelet_settings *s, struct kvs_error *error)
         err = kubelet_sysctls_check(s->unsafe_sysctls, &why);
     }
     if (err != 0) {
-        (void)snprintf(error->msg, sizeof error->msg, "%.*s", (int)why.len, (const char *)why.data);
+        error_set(error, err, "%.*s", (int)why.len, (const char *)why.data);
     }
     return err != 0 ? err : process_flags_settle(&s->process, error);
 }

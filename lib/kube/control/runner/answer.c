@@ -42,19 +42,16 @@ static void answer_fill_in(struct control_run *r,
 
 static void answer_notify(struct control_run *r, const struct control_effect *e, bool ok)
 {
-    struct control_event event;
-    struct buf message;
-
     for (size_t i = 0; i < e->n_notices; i++) {
+        struct control_event event = e->notices[i].event;
+        BUF(message);
+
         if (e->notices[i].if_failed == ok) {
             continue;
         }
-        buf_init(&message);
-        event = e->notices[i].event;
         answer_fill_in(r, e, event.message, &message);
         event.message = buf_view(&message);
         control_events_post(r->worker->events, &event);
-        buf_fini(&message);
     }
 }
 

@@ -52,10 +52,7 @@ disk_add(struct sched_class *class, size_t kind, yyjson_mut_val *source, struct 
 /* Only counts if `class` is NULL. */
 static void disks_walk(yyjson_mut_val *volumes, struct sched_class *class, size_t *count)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(volumes);
-    yyjson_mut_val *volume;
-
-    while ((volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(volume, volumes) {
         yyjson_mut_val *source;
         size_t kind = kind_of(volume, &source);
         yyjson_mut_arr_iter servers = yyjson_mut_arr_iter_with(NULL);

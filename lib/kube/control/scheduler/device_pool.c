@@ -119,10 +119,7 @@ static void draws_read(struct builder *b, struct device *d)
     }
     d->draws = arena_calloc(&b->pool->arena, n, sizeof *d->draws);
     JSON_EACH(set, sets) {
-        yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(set, "counters"));
-        yyjson_mut_val *key;
-
-        while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        JSON_EACH_KEY(key, kube_json_get(set, "counters")) {
             device_amount *left = kube_keymap_get(
                 &b->counters, counter_key(b, kube_json_get_str(set, "counterSet"), key));
 

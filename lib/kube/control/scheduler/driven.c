@@ -42,11 +42,9 @@ static void driven_free(struct driven *d)
 static void limits_read(struct driven *d, yyjson_mut_val *object)
 {
     yyjson_mut_val *drivers = kube_json_get(kube_json_get(object, "spec"), "drivers");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(drivers);
-    yyjson_mut_val *driver;
 
     d->limits = arena_calloc(&d->arena, yyjson_mut_arr_size(drivers) + 1, sizeof *d->limits);
-    while ((driver = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(driver, drivers) {
         struct sched_limit *l = &d->limits[d->n_limits];
 
         l->max = kube_json_get_int(kube_json_get(driver, "allocatable"), "count", -1);

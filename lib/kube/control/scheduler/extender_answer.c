@@ -167,10 +167,7 @@ static struct sched_pod *pod_on(const struct sched_node *n, struct kvs_view uid)
 static int
 victims_read(struct sched *s, struct sched_node *n, yyjson_mut_val *list, struct pointers *victims)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *entry;
-
-    while ((entry = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(entry, list) {
         struct kvs_view uid = kube_json_str(member(entry, "UID"));
         struct sched_pod *pod = pod_on(n, uid);
 

@@ -6,11 +6,9 @@ static void
 read_usages(struct control_sync *s, yyjson_mut_val *spec, struct controllers_signing *to)
 {
     yyjson_mut_val *list = kube_json_get(spec, "usages");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
     struct kvs_view *usages = arena_calloc(s->arena, yyjson_mut_arr_size(list) + 1, sizeof *usages);
-    yyjson_mut_val *usage;
 
-    while ((usage = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(usage, list) {
         usages[to->n_usages++] = kube_json_str(usage);
     }
     to->usages = usages;

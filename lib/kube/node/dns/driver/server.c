@@ -3,12 +3,12 @@
  *     read the Corefile --> watch the cluster --loaded, or 5 s--> SERVING --SIGTERM--> lameduck
  *                                                                  ^  |                   |
  *                                             the Corefile changes `--'               close all */
+#include "base/error.h"
 #include "kube/node/dns/driver/server.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
 
@@ -25,8 +25,7 @@ void server_fail(struct dns_server *s, int code, const char *text)
 {
     if (s->status == 0) {
         s->status = code;
-        *s->error = (struct kvs_error){.code = code};
-        (void)snprintf(s->error->msg, sizeof s->error->msg, "%s", text);
+        error_set(s->error, code, "%s", text);
     }
     s->stopping = true;
     loop_stop(s->loop);
@@ -348,8 +347,7 @@ int dns_server_run(const struct dns_server_options *options, struct kvs_error *e
         log_free(s.log);
     }
     if (err != 0 && error->code == 0) {
-        *error = (struct kvs_error){.code = err};
-        (void)snprintf(error->msg, sizeof error->msg, "%s", kvs_strerror(err));
+        error_set(error, err, "%s", kvs_strerror(err));
     }
     return err;
 }

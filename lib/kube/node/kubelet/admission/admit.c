@@ -35,12 +35,9 @@ struct admission {
     struct kube_needs *needs;
 };
 
-static const char *keep(struct admission *a, struct buf *text)
+static const char *keep(struct admission *a, const struct buf *text)
 {
-    const char *copy = arena_strndup(a->arena, (const char *)text->data, text->len);
-
-    buf_fini(text);
-    return copy;
+    return arena_strndup(a->arena, (const char *)text->data, text->len);
 }
 
 /* Only the first reason is kept. */
@@ -59,9 +56,8 @@ static void refuse_pressure(struct admission *a)
 {
     static const char *const names[] = {"MemoryPressure", "DiskPressure", "PIDPressure"};
     const char *gap = "";
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     buf_append_str(&text, "The node had condition: [");
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if ((a->place->pressures & 1U << i) != 0) {
@@ -94,13 +90,10 @@ static void check_pressure(struct admission *a)
 
 static void check_sysctls(struct admission *a)
 {
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     if (!kubelet_sysctls_allow(a->place->sysctls, a->pod, &why)) {
         refuse(a, "SysctlForbidden", keep(a, &why));
-    } else {
-        buf_fini(&why);
     }
 }
 
@@ -167,15 +160,13 @@ static void check_amount(struct admission *a,
     bool is_known;
     int64_t has = has_of(a, resource, &is_known);
     int64_t in_use = requested > 0 ? used_of(a, used, resource) : 0;
-    struct buf reason;
-    struct buf message;
+    BUF(reason);
+    BUF(message);
 
     if (requested <= 0 || requested <= has - in_use || (!is_known && is_extended(resource)) ||
         kube_claim_provides(a->pod, resource)) {
         return;
     }
-    buf_init(&reason);
-    buf_init(&message);
     buf_printf(&reason, "OutOf%.*s", (int)resource.len, (const char *)resource.data);
     buf_printf(&message,
                "Node didn't have enough resource: %.*s, requested: %" PRId64 ", used: %" PRId64
@@ -341,19 +332,16 @@ static void check_match(struct admission *a)
 
 static void make_room(struct admission *a)
 {
-    struct buf why;
+    BUF(why);
     int err;
 
     a->verdict.reason = NULL;
     a->verdict.victims = arena_calloc(a->arena, a->place->n_pods, sizeof *a->verdict.victims);
-    buf_init(&why);
     buf_append_str(&why, "Unexpected error while attempting to recover from admission failure: ");
     err = kubelet_preempt(a->pod, a->place->pods, a->place->n_pods, a->shortages, a->n_shortages,
                           a->arena, a->verdict.victims, &a->verdict.n_victims, &why);
     if (err != 0) {
         refuse(a, "UnexpectedAdmissionError", keep(a, &why));
-    } else {
-        buf_fini(&why);
     }
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/assert.h"
+#include "base/error.h"
 
 enum { OUTPUT_MAX = 4 << 20, SIZE_CHECK_MS = 50 };
 
@@ -25,8 +26,8 @@ static void child_end(struct child *c)
         err = KVS_E_TOO_LONG;
     }
     if (err != 0 && (c->killed != NULL || error.msg[0] == '\0')) {
-        (void)snprintf(error.msg, sizeof error.msg, "%s: %s", c->name,
-                       c->killed != NULL ? c->killed : kvs_strerror(err));
+        error_set(&error, err, "%s: %s", c->name,
+                  c->killed != NULL ? c->killed : kvs_strerror(err));
     }
     c->done(c, err != 0 ? error.msg : NULL, buf_view(&output));
 }
@@ -87,7 +88,7 @@ int child_start(struct kubelet *k,
     err = err != 0 ? err : program_start(&c->program, &options, error);
     if (err != 0) {
         if (error->msg[0] == '\0') {
-            (void)snprintf(error->msg, sizeof error->msg, "%s", kvs_strerror(err));
+            error_set(error, err, "%s", kvs_strerror(err));
         }
         return err;
     }

@@ -1,4 +1,5 @@
 /* Startup and shutdown. Containers keep running through both. */
+#include "base/error.h"
 #include "base/must.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
@@ -337,7 +338,7 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
     err = err == 0 ? kubelet_start_serving(&k, error) : err;
     if (err != 0) {
         if (error->msg[0] == '\0') {
-            (void)snprintf(error->msg, sizeof error->msg, "%s", kvs_strerror(err));
+            error_set(error, err, "%s", kvs_strerror(err));
         }
         return err; /* the process exits */
     }

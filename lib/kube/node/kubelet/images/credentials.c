@@ -189,13 +189,10 @@ void kubelet_credentials(yyjson_mut_val *pod,
                          struct buf *missing)
 {
     struct reading r = {.arena = arena, .to = ret};
-    yyjson_mut_arr_iter iter;
-    yyjson_mut_val *reference;
 
     *ret = (struct kubelet_credentials){0};
     r.image = full_name(&r, image);
-    yyjson_mut_arr_iter_init(kube_json_get(kube_json_get(pod, "spec"), "imagePullSecrets"), &iter);
-    while ((reference = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(reference, kube_json_get(kube_json_get(pod, "spec"), "imagePullSecrets")) {
         struct kvs_view name = kube_json_get_str(reference, "name");
         yyjson_mut_val *secret = NULL;
         BUF(why);

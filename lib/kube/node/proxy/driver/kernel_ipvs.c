@@ -232,8 +232,8 @@ static bool kernel_stands(struct proxy_kernel *k, struct kvs_error *why)
             return false;
         }
         if (!own_is_same(k, six != 0)) {
-            (void)snprintf(why->msg, sizeof why->msg,
-                           "this node's addresses have changed; updating node ports");
+            error_set(why, KVS_E_NOT_FOUND,
+                      "this node's addresses have changed; updating node ports");
             return false;
         }
     }

@@ -151,7 +151,7 @@ int proxy_process_run(const struct proxy_process_options *options, struct kvs_er
     loop_free(p.loop);
     log_free(p.log);
     if (err != 0 && error->msg[0] == '\0') {
-        (void)snprintf(error->msg, sizeof error->msg, "%s", kvs_strerror(err));
+        error_set(error, err, "%s", kvs_strerror(err));
     }
     return err;
 }

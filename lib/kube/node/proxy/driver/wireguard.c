@@ -70,11 +70,12 @@ int wireguard_prepare(const char *folder, struct pod_key *ret_private_key, struc
 
     netlink_close(&link);
     if (why != 0) {
-        (void)snprintf(error->msg, sizeof error->msg, "--pod-network=wireguard: %s",
-                       why == EOPNOTSUPP ? "the kernel has no WireGuard; load the module wireguard"
-                                         : strerror(why));
+        return error_set(error, KVS_E_UNAVAILABLE, "--pod-network=wireguard: %s",
+                         why == EOPNOTSUPP
+                             ? "the kernel has no WireGuard; load the module wireguard"
+                             : strerror(why));
     }
-    error->code = why != 0 ? KVS_E_UNAVAILABLE : key_read(folder, ret_private_key, error);
+    error->code = key_read(folder, ret_private_key, error);
     return error->code;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
@@ -62,11 +63,10 @@ static void change_run(struct loop_work *work)
     struct change *c = container_of(work, struct change, work);
 
     if (c->path[0] == '\0') {
-        (void)snprintf(c->error.msg, sizeof c->error.msg, "the cgroup has no valid name");
-        c->err = KVS_E_INVALID;
+        c->err = error_set(&c->error, KVS_E_INVALID, "the cgroup has no valid name");
     } else if (c->removes) {
         c->err = cgroup_tree_remove(c->path, c->systemd, &c->error);
-    } else if (c->err == 0) {
+    } else {
         if (c->only_raises) {
             cgroup_tree_drop_lower(c->path, &c->limits);
         }

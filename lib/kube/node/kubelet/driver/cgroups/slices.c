@@ -7,6 +7,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "base/view.h"
 #include "kube/node/kubelet/node/bus_message.h"
 #include "kube/node/kubelet/resources/cgroup.h"
@@ -29,8 +30,7 @@ struct connection {
 
 static bool fail(const struct connection *c, struct kvs_view why)
 {
-    (void)snprintf(c->error->msg, sizeof c->error->msg, "systemd (" SOCKET "): %.*s",
-                   (int)(why.len < 200 ? why.len : 200), (const char *)why.data);
+    error_set(c->error, KVS_E_IO, "systemd (" SOCKET "): %.*s", PRINT_VIEW(why));
     return false;
 }
 

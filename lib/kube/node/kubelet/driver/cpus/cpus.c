@@ -176,11 +176,10 @@ static int assign_container(struct cpus *m,
     kubelet_cpus_add(&unused, reusable);
     err = kubelet_choose_cpus(m->machine, m->n_machine, &unused, count, &chosen);
     if (err != 0) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "not enough cpus available to satisfy request: requested=%" PRId64
-                       ", available=%u",
-                       count, kubelet_cpus_count(&unused));
-        return kubelet_cpus_count(leaving) > 0 ? KVS_E_BUSY : err;
+        return error_set(error, kubelet_cpus_count(leaving) > 0 ? KVS_E_BUSY : err,
+                         "not enough cpus available to satisfy request: requested=%" PRId64
+                         ", available=%u",
+                         count, kubelet_cpus_count(&unused));
     }
     a = cpus_remember(m, p->worker->uid, name, &chosen);
     err = cpus_store(m, error);

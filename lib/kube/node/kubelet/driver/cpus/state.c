@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/file.h"
 #include "base/text_file.h"
 #include "base/view.h"
@@ -103,10 +104,10 @@ int cpus_load(struct cpus *m, struct kvs_error *error)
     }
     yyjson_mut_doc_free(doc);
     if (fault != NULL) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "%.120s: %s; drain the node and delete this file", path, fault);
+        return error_set(error, KVS_E_INVALID, "%s: %s; drain the node and delete this file", path,
+                         fault);
     }
-    return fault != NULL ? KVS_E_INVALID : 0;
+    return 0;
 }
 
 static void edit_cpus(struct kube_edit *e,

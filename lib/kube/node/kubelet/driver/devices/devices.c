@@ -57,17 +57,15 @@ int devices_store(struct kubelet *k, struct kvs_error *error)
 static void checkpoint_load(struct kubelet *k)
 {
     char path[PATH_BYTES];
-    struct buf text;
+    BUF(text);
     int err;
 
     checkpoint_path(k, path);
     if (access(path, F_OK) != 0) {
         return;
     }
-    buf_init(&text);
     err = text_file_read(path, CHECKPOINT_BYTES_MAX, &text, NULL);
     err = err != 0 ? err : device_checkpoint_read(buf_view(&text), &k->devices->inventory);
-    buf_fini(&text);
     if (err != 0) {
         log_error(k->log, "cannot read the device checkpoint", LOG_STR("path", path),
                   LOG_STR("why", kvs_strerror(err)));

@@ -248,9 +248,9 @@ static const char *find_fault(const struct job *j, yyjson_mut_val *claim, struct
         if (view_equal_str(kube_meta_name(claim), u->text[DRA_NAME]) &&
             view_equal_str(kube_meta_namespace(claim), u->text[DRA_NAMESPACE]) &&
             !view_equal_str(kube_meta_uid(claim), u->text[DRA_UID])) {
-            (void)snprintf(error->msg, sizeof error->msg,
-                           "old ResourceClaim with same name %s and different UID %s still exists",
-                           u->text[DRA_NAME], u->text[DRA_UID]);
+            error_set(error, KVS_E_INVALID,
+                      "old ResourceClaim with same name %s and different UID %s still exists",
+                      u->text[DRA_NAME], u->text[DRA_UID]);
             return error->msg;
         }
     }

@@ -61,7 +61,7 @@ static void state_path(const struct dra *d, char path[PATH_BYTES])
 
 static void write_use(const struct dra_use *u, struct buf *to)
 {
-    struct buf bytes;
+    BUF(bytes);
     uint8_t *room;
 
     for (size_t i = 0; i < DRA_TEXTS; i++) {
@@ -69,14 +69,12 @@ static void write_use(const struct dra_use *u, struct buf *to)
         buf_append_json(to, view_str(u->text[i]));
     }
     if (u->prepared != NULL) {
-        buf_init(&bytes);
         pbc_pack(&bytes, &dra__prepared__descriptor, u->prepared);
         buf_append_str(to, ",\"prepared\":\"");
         room = buf_reserve(to, base64_size(bytes.len) + 1);
         base64_encode((char *)room, buf_view(&bytes));
         to->len += base64_size(bytes.len);
         buf_append_u8(to, '"');
-        buf_fini(&bytes);
     }
     buf_append_u8(to, '}');
 }

@@ -1,6 +1,6 @@
 /* The node's capacity and allocatable resources. */
-#include <stdio.h>
 
+#include "base/error.h"
 #include "kube/node/kubelet/resources/reserve.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
@@ -77,7 +77,7 @@ int capacity_open(struct kubelet *k, struct kvs_error *error)
         err = capacity_limit(k, &why);
     }
     if (why.len > 0) {
-        (void)snprintf(error->msg, sizeof error->msg, "%.*s", (int)why.len, (const char *)why.data);
+        error_set(error, err, "%.*s", (int)why.len, (const char *)why.data);
     }
     return err;
 }

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
+#include "base/error.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -148,7 +149,7 @@ static void work_settle(struct work *w, int err, const char *reason)
 {
     w->answer = (struct kubelet_answer){.ok = err == 0, .reason = reason};
     if (err != 0 && w->error.msg[0] == '\0') {
-        (void)snprintf(w->error.msg, sizeof w->error.msg, "%s", kvs_strerror(err));
+        error_set(&w->error, err, "%s", kvs_strerror(err));
     }
     loop_task_init(&w->later, work_later);
     loop_task_post(kubelet_of(w)->loop, &w->later);
@@ -722,8 +723,7 @@ static void disks_mounted(void *ctx, const char *why)
     struct work *w = ctx;
 
     if (why != NULL) {
-        (void)snprintf(w->error.msg, sizeof w->error.msg, "%s", why);
-        work_settle(w, KVS_E_IO, NULL);
+        work_settle(w, error_set(&w->error, KVS_E_IO, "%s", why), NULL);
     } else {
         external_mount(w->pod, externals_mounted, w);
     }
@@ -798,7 +798,7 @@ static void work_leave(struct work *w)
     if (w->what == KUBELET_STOP) {
         kubelet_worker_miss(w->pod->worker, (size_t)w->container, kubelet_now_ms(kubelet_of(w)));
     }
-    (void)snprintf(w->error.msg, sizeof w->error.msg, "the process is not running");
+    error_set(&w->error, KVS_E_UNAVAILABLE, "the process is not running");
     work_settle(w, waits ? KVS_E_UNAVAILABLE : 0, NULL);
     w->answer.id = w->pod->worker->uid;
     w->answer.present = true;

@@ -26,8 +26,7 @@ enum { RESOLV_CONF_MAX = 64 * 1024 };
 static int copy_error(int err, struct buf *why, struct kvs_error *error)
 {
     if (err != 0 && why->len > 0) {
-        (void)snprintf(error->msg, sizeof error->msg, "%.*s", (int)why->len,
-                       (const char *)why->data);
+        error_set(error, err, "%.*s", (int)why->len, (const char *)why->data);
     }
     return err;
 }
@@ -422,7 +421,7 @@ int config_container(struct pod *p,
     yyjson_mut_val *container = pod_container(p, at);
     struct cri_pod pod = {.pod = pod_object(p), .log_root = p->kubelet->options.log_dir};
     struct kubelet_environment environment = {0};
-    struct buf why;
+    BUF(why);
     int err = config_sandbox(p, p->worker->attempts - 1, arena, &ret->sandbox_config, error);
 
     ret->pod_sandbox_id = p->worker->sandbox_id;
@@ -436,10 +435,8 @@ int config_container(struct pod *p,
         err = cri_container_config(&pod, container, attempt, image, arena, &ret->config, error);
     }
     if (err == 0) {
-        buf_init(&why);
         err = copy_error(config_process(p, container, arena, ret->config, &environment, &why), &why,
                          error);
-        buf_fini(&why);
     }
     if (err == 0) {
         warn_of_selinux(p, at, ret->config->linux->security_context->selinux_options);

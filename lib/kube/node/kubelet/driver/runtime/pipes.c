@@ -342,14 +342,9 @@ struct pipes *pipes_guard(struct kubelet *k,
 {
     struct pipes *p = kvs_calloc(1, sizeof *p);
     char state[PATH_BYTES];
-    struct arena arena;
-    bool known;
-    int fd;
+    ARENA(arena);
+    int fd = read_state(config, &arena, state) ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1;
 
-    arena_init(&arena, 0);
-    known = read_state(config, &arena, state);
-    arena_fini(&arena);
-    fd = known ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1;
     if (fd < 0 || loop_ready_new(k->loop, fd, pipes_changed, p, &p->notify) != 0) {
         kvs_free(p);
         return NULL;

@@ -138,9 +138,8 @@ static int check_host(const struct kubelet_claimed *found, struct kvs_error *err
     int err = volumes_check_host(found->host_path, &why);
 
     if (err != 0) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "MountVolume.SetUp failed for volume \"%.60s\" : %.150s",
-                       (const char *)found->volume.data, why.msg);
+        error_set(error, err, "MountVolume.SetUp failed for volume \"%.60s\" : %.150s",
+                  (const char *)found->volume.data, why.msg);
     }
     return err;
 }
@@ -199,16 +198,14 @@ static void claims_say(const struct pod *p,
     int len = (int)(why->len < 100 ? why->len : 100);
 
     if (why->len > 0 && memcmp(why->data, "MountVolume", strlen("MountVolume")) == 0) {
-        (void)snprintf(error->msg, sizeof error->msg, "%.*s", (int)why->len,
-                       (const char *)why->data);
+        error_set(error, KVS_E_UNAVAILABLE, "%.*s", (int)why->len, (const char *)why->data);
         return;
     }
-    (void)snprintf(
-        error->msg, sizeof error->msg,
-        "Unable to attach or mount volumes: unmounted volumes=[%.40s], failed to process "
-        "volumes=[%.40s]: error processing PVC %.30s/%.40s: %.*s",
-        name, name, p->worker->namespace, claim[0] != '\0' ? claim : name, len,
-        why->len > 0 ? (const char *)why->data : "");
+    error_set(error, KVS_E_UNAVAILABLE,
+              "Unable to attach or mount volumes: unmounted volumes=[%.40s], failed to process "
+              "volumes=[%.40s]: error processing PVC %.30s/%.40s: %.*s",
+              name, name, p->worker->namespace, claim[0] != '\0' ? claim : name, len,
+              why->len > 0 ? (const char *)why->data : "");
 }
 
 bool claims_known(struct pod *p, yyjson_mut_val *volume, struct kubelet_claimed *ret)

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "base/view.h"
 
 static struct kvs_view medium_of(yyjson_mut_val *volume)
@@ -37,12 +38,10 @@ static int find_page_size(const struct pod *p,
                           struct kvs_error *error)
 {
     bool is_any = view_equal_str(medium, "HugePages");
-    struct kube_amounts requests;
-    struct arena arena;
+    ARENA(arena);
+    struct kube_amounts requests = kube_amounts_of_pod(&arena, pod_object(p), "requests", false);
     size_t n_sizes = 0;
 
-    arena_init(&arena, 0);
-    requests = kube_amounts_of_pod(&arena, pod_object(p), "requests", false);
     *ret_bytes = 0;
     for (size_t i = 0; i < requests.n; i++) {
         int64_t bytes = size_in(requests.items[i].name, "hugepages-");
@@ -53,18 +52,18 @@ static int find_page_size(const struct pod *p,
             n_sizes++;
         }
     }
-    arena_fini(&arena);
     if (n_sizes == 0) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "medium %.60s: hugePages storage requested, but there is no resource "
-                       "request for huge pages",
-                       (const char *)medium.data);
-    } else if (n_sizes > 1) {
-        (void)snprintf(
-            error->msg, sizeof error->msg,
+        return error_set(error, KVS_E_INVALID,
+                         "medium %.60s: hugePages storage requested, but there is no resource "
+                         "request for huge pages",
+                         (const char *)medium.data);
+    }
+    if (n_sizes > 1) {
+        return error_set(
+            error, KVS_E_INVALID,
             "medium: HugePages can't be used if container requests multiple huge page sizes");
     }
-    return n_sizes == 1 ? 0 : KVS_E_INVALID;
+    return 0;
 }
 
 int huge_volume_mount(const struct pod *p,
@@ -83,10 +82,8 @@ int huge_volume_mount(const struct pod *p,
     (void)snprintf(options, sizeof options, "pagesize=%" PRId64, bytes);
     if (mount("nodev", path, "hugetlbfs", 0, options) != 0 ||
         (group >= 0 && (chown(path, (uid_t)-1, (gid_t)group) != 0 || chmod(path, 02775) != 0))) {
-        (void)snprintf(error->msg, sizeof error->msg, "cannot mount a hugetlbfs: %s",
-                       strerror(errno));
+        err = error_errno(error, "cannot mount a hugetlbfs");
         (void)umount2(path, MNT_DETACH);
-        return KVS_E_IO;
     }
-    return 0;
+    return err;
 }

@@ -82,13 +82,10 @@ static int part_of(const struct mounting *m, yyjson_mut_val *mount, const char *
         err = kubelet_expand_path(m->arena, expression, m->variables, &part, &why);
     }
     if (err != 0) {
-        (void)snprintf(m->error->msg, sizeof m->error->msg, "%.*s", (int)why.len,
-                       why.len > 0 ? (const char *)why.data : "");
+        return error_set(m->error, err, "%.*s", PRINT_VIEW(buf_view(&why)));
     }
-    if (err == 0) {
-        *ret_part = arena_strndup(m->arena, part.len > 0 ? part.data : "", part.len);
-        err = folder_check_path(view_make(*ret_part, part.len), m->error);
-    }
+    *ret_part = arena_strndup(m->arena, part.len > 0 ? part.data : "", part.len);
+    err = folder_check_path(view_make(*ret_part, part.len), m->error);
     return err != 0 ? err : check_part(*ret_part, m->error);
 }
 
@@ -109,10 +106,9 @@ mount_image(struct mounting *m, yyjson_mut_val *source, const char *target, cons
     Cri__ImageSpec *image = arena_alloc(m->arena, sizeof *image);
 
     if (!support_has_image_volumes(node->runtime_name, node->runtime_version, part[0] != '\0')) {
-        (void)snprintf(m->error->msg, sizeof m->error->msg,
-                       "%s %s does not support image volumes%s", node->runtime_name,
-                       node->runtime_version, part[0] != '\0' ? " with a subPath" : "");
-        return KVS_E_UNSUPPORTED;
+        return error_set(m->error, KVS_E_UNSUPPORTED, "%s %s does not support image volumes%s",
+                         node->runtime_name, node->runtime_version,
+                         part[0] != '\0' ? " with a subPath" : "");
     }
     *image = (Cri__ImageSpec){.image = name, .user_specified_image = name};
     *m->to->mounts[m->to->n_mounts++] = (Cri__Mount){
@@ -127,7 +123,7 @@ static int mount_volume(struct mounting *m, yyjson_mut_val *mount, size_t number
     const char *target = target_of(m, mount);
     char source[PATH_BYTES];
     char place[PATH_BYTES];
-    const char *part;
+    const char *part = "";
     int err = part_of(m, mount, &part);
 
     if (err == 0 && kube_json_is_set(image)) {

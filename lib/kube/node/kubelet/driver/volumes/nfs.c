@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/tree.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/child.h"
@@ -97,7 +98,7 @@ static int mount_start(struct nfs_mounting *m, const struct share *share, struct
     buf_printf(&options, "%s%c", share->readonly ? ",ro" : "", '\0');
     buf_printf(&source, needs_brackets ? "[%s]:%s%c" : "%s:%s%c", server, path, '\0');
     if (server[0] == '-' || server[0] == '\0') { /* mount.nfs would read it as an option */
-        (void)snprintf(error->msg, sizeof error->msg, "\"%.100s\" is not a server's name", server);
+        error_set(error, err, "\"%.100s\" is not a server's name", server);
     } else if (folder_make_all(m->path, error) == 0) {
         const char *const argv[] = {
             "mount", "-t", "nfs", "-o", (const char *)options.data, (const char *)source.data,

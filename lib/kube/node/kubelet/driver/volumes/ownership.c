@@ -172,11 +172,9 @@ static bool is_local(const struct kubelet_claimed *found)
 static void own_collect(struct pod *p, struct owning *o)
 {
     yyjson_mut_val *volumes = kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(volumes);
-    yyjson_mut_val *volume;
 
     o->paths = arena_calloc(&o->arena, yyjson_mut_arr_size(volumes), sizeof *o->paths);
-    while ((volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(volume, volumes) {
         struct kvs_view name = kube_json_get_str(volume, "name");
         struct kubelet_claimed found;
         char path[PATH_BYTES];

@@ -68,8 +68,7 @@ write_payload(struct pod *p, yyjson_mut_val *volume, const char *path, struct kv
             &changed, &why);
     }
     if (err != 0) {
-        (void)snprintf(error->msg, sizeof error->msg, "%.*s", (int)why.len,
-                       why.len > 0 ? (const char *)why.data : "");
+        error_set(error, err, "%.*s", (int)why.len, why.len > 0 ? (const char *)why.data : "");
     }
     return err;
 }
@@ -231,10 +230,9 @@ static int prepare_volume(struct pod *p, yyjson_mut_val *volume, struct kvs_erro
     }
     err = set_up(p, volume, &why);
     if (err != 0) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "MountVolume.SetUp failed for volume \"%.63s\" : %.150s",
-                       cri_text(kube_json_get_str(volume, "name").data),
-                       why.msg[0] != '\0' ? why.msg : kvs_strerror(err));
+        error_set(error, err, "MountVolume.SetUp failed for volume \"%.63s\" : %.150s",
+                  cri_text(kube_json_get_str(volume, "name").data),
+                  why.msg[0] != '\0' ? why.msg : kvs_strerror(err));
     }
     return err;
 }
@@ -266,12 +264,10 @@ bool volumes_is_used(const struct pod *p, yyjson_mut_val *volume)
 const int64_t *volumes_groups(const struct pod *p, struct arena *arena, size_t *ret_n)
 {
     yyjson_mut_val *volumes = kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes");
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(volumes);
     int64_t *groups = arena_calloc(arena, yyjson_mut_arr_size(volumes) + 1, sizeof *groups);
-    yyjson_mut_val *volume;
 
     *ret_n = 0;
-    while ((volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(volume, volumes) {
         if (claims_is(volume) && volumes_is_used(p, volume) &&
             claims_group(p, kube_json_get_str(volume, "name"), &groups[*ret_n])) {
             (*ret_n)++;
