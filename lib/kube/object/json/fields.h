@@ -47,10 +47,11 @@ FIELD_MESSAGE(field_any); /* quantities, IntOrString, reals and embedded JSON */
 #define FIELD(parent, ...)                                                                         \
     FIELD_BY_DEPTH(__VA_ARGS__, FIELD_4, FIELD_3, FIELD_2, FIELD_1, )(parent, __VA_ARGS__)
 #define FIELD_BY_DEPTH(a, b, c, d, macro, ...) macro
-#define FIELD_1(p, a)                          ((__typeof__((p).schema->a)){.json = kube_json_get((p).json, #a)})
-#define FIELD_2(p, a, b)                       FIELD_1(FIELD_1(p, a), b)
-#define FIELD_3(p, a, b, c)                    FIELD_1(FIELD_2(p, a, b), c)
-#define FIELD_4(p, a, b, c, d)                 FIELD_1(FIELD_3(p, a, b, c), d)
+
+#define FIELD_1(p, a)          ((__typeof__((p).schema->a)){.json = kube_json_get((p).json, #a)})
+#define FIELD_2(p, a, b)       FIELD_1(FIELD_1(p, a), b)
+#define FIELD_3(p, a, b, c)    FIELD_1(FIELD_2(p, a, b), c)
+#define FIELD_4(p, a, b, c, d) FIELD_1(FIELD_3(p, a, b, c), d)
 
 /* {NULL, 0} if absent. */
 static inline struct kvs_view field_text(struct field_text value)
