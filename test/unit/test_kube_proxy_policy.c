@@ -95,8 +95,7 @@ static void cluster_object(struct cluster *c, const char *word, char *rest)
     if (strcmp(word, "node") == 0) {
         policy_world_set_node(&c->world, yyjson_doc_get_root(doc));
     } else {
-        assert_int_equal(
-            policy_world_put(&c->world, kind_of(word), view_str(key), yyjson_doc_get_root(doc)), 0);
+        policy_world_put(&c->world, kind_of(word), view_str(key), yyjson_doc_get_root(doc));
         if (kind_of(word) == POLICY_PODS) {
             cluster_note(c, key, yyjson_doc_get_root(doc));
         }

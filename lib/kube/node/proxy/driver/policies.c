@@ -265,7 +265,8 @@ static int feed_put(void *ctx, const struct kube_reflect_object *o)
 {
     struct policies_feed *f = ctx;
 
-    return policy_world_put(&f->policies->world, f->kind, o->key, o->root);
+    policy_world_put(&f->policies->world, f->kind, o->key, o->root);
+    return 0;
 }
 
 static int feed_deleted(void *ctx, const struct kube_reflect_object *o)

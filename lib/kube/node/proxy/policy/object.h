@@ -67,16 +67,15 @@ struct policy_namespace {
 };
 
 /* Parses an object. Fields of the wrong type count as absent, and an invalid selector selects
- * nothing. The caller frees the result. KVS_E_NOMEM. */
-KVS_MUST_USE int
-policy_read(yyjson_val *object, struct kvs_view namespace, struct policy **ret_policy);
+ * nothing. The caller frees the result. */
+struct policy *policy_read(yyjson_val *object, struct kvs_view namespace);
 void policy_free(struct policy *policy); /* NULL is allowed, as below */
 
 /* `node`: this node's name. */
-KVS_MUST_USE int policy_pod_read(yyjson_val *object, const char *node, struct policy_pod **ret_pod);
+struct policy_pod *policy_pod_read(yyjson_val *object, const char *node);
 void policy_pod_free(struct policy_pod *pod);
 
-KVS_MUST_USE int policy_namespace_read(yyjson_val *object, struct policy_namespace **ret_namespace);
+struct policy_namespace *policy_namespace_read(yyjson_val *object);
 void policy_namespace_free(struct policy_namespace *ns);
 
 #endif

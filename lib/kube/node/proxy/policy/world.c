@@ -89,23 +89,17 @@ static void *entry_at(struct policy_world *w, enum policy_kind kind, struct kvs_
     return e;
 }
 
-static int put_policy(struct policy_world *w, struct kvs_view key, yyjson_val *object)
+static void put_policy(struct policy_world *w, struct kvs_view key, yyjson_val *object)
 {
-    struct policy *policy;
-    struct world_policy *p;
-    int err = policy_read(object, world_namespace_of(key), &policy);
+    struct policy *policy = policy_read(object, world_namespace_of(key));
+    struct world_policy *p = entry_at(w, POLICY_POLICIES, key);
 
-    if (err != 0) {
-        return err;
-    }
-    p = entry_at(w, POLICY_POLICIES, key);
     w->n_policies += p->policy == NULL;
     policy_free(p->policy);
     p->policy = policy;
     p->entry.is_listed = p->is_changed = true;
     p->trial = policy_count_sets(policy) > POLICY_SETS_MAX ? POLICY_TOO_LARGE : POLICY_UNTRIED;
     p->is_reported = false;
-    return 0;
 }
 
 /* `pod` NULL: it is gone. */
@@ -124,24 +118,18 @@ static void pod_replace(struct policy_world *w, struct world_pod *p, struct poli
 
 static void put_pod(struct policy_world *w, struct kvs_view key, yyjson_val *object)
 {
-    struct policy_pod *pod;
-    struct world_pod *p;
+    struct world_pod *p = entry_at(w, POLICY_PODS, key);
 
-    must(policy_pod_read(object, w->node, &pod));
-    p = entry_at(w, POLICY_PODS, key);
-    pod_replace(w, p, pod);
+    pod_replace(w, p, policy_pod_read(object, w->node));
     p->entry.is_listed = true;
 }
 
 static void put_namespace(struct policy_world *w, struct kvs_view key, yyjson_val *object)
 {
-    struct policy_namespace *namespace;
-    struct world_namespace *n;
+    struct world_namespace *n = entry_at(w, POLICY_NAMESPACES, key);
 
-    must(policy_namespace_read(object, &namespace));
-    n = entry_at(w, POLICY_NAMESPACES, key);
     policy_namespace_free(n->namespace);
-    n->namespace = namespace;
+    n->namespace = policy_namespace_read(object);
     n->entry.is_listed = true;
 }
 
@@ -157,22 +145,19 @@ static void world_touch(struct policy_world *w, enum policy_kind kind, struct kv
     }
 }
 
-int policy_world_put(struct policy_world *w,
-                     enum policy_kind kind,
-                     struct kvs_view key,
-                     yyjson_val *object)
+void policy_world_put(struct policy_world *w,
+                      enum policy_kind kind,
+                      struct kvs_view key,
+                      yyjson_val *object)
 {
-    int err = 0;
-
     if (kind == POLICY_POLICIES) {
-        err = put_policy(w, key, object);
+        put_policy(w, key, object);
     } else if (kind == POLICY_PODS) {
         put_pod(w, key, object);
     } else {
         put_namespace(w, key, object);
     }
     world_touch(w, kind, key);
-    return err;
 }
 
 void policy_world_remove(struct policy_world *w, enum policy_kind kind, struct kvs_view key)

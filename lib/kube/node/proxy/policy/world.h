@@ -39,11 +39,11 @@ struct policy_world {
 void policy_world_init(struct policy_world *w, const char *node);
 void policy_world_fini(struct policy_world *w);
 
-/* Adds or updates an object. KVS_E_NOMEM: unchanged. */
-KVS_MUST_USE int policy_world_put(struct policy_world *w,
-                                  enum policy_kind kind,
-                                  struct kvs_view key,
-                                  yyjson_val *object);
+/* Adds or updates an object. */
+void policy_world_put(struct policy_world *w,
+                      enum policy_kind kind,
+                      struct kvs_view key,
+                      yyjson_val *object);
 void policy_world_remove(struct policy_world *w, enum policy_kind kind, struct kvs_view key);
 
 /* A list begins; what it does not have is removed at its end. */
