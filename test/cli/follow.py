@@ -9,7 +9,6 @@ import signal
 import subprocess
 import tempfile
 import time
-import traceback
 
 from harness.api import rpc
 from harness.processes import Cluster, complaint, is_etcd, wait_until
@@ -436,18 +435,3 @@ def test_nobody_there(kvctl, server):
                           capture_output=True, timeout=30)
     assert done.returncode == 1 and "cannot reach 127.0.0.1:1" in done.stderr, done
     assert time.monotonic() - begin < 10
-
-
-def run(kvctl, server):
-    failed = 0
-    tests = [f for name, f in globals().items() if name.startswith("test_")]
-    for test in tests:
-        try:
-            test(kvctl, server)
-            print(f"ok {test.__name__}")
-        except Exception:  # each test is reported by itself
-            failed += 1
-            print(f"FAILED {test.__name__}")
-            traceback.print_exc()
-    print(f"follow: {len(tests) - failed} of {len(tests)} passed")
-    return failed

@@ -8,16 +8,12 @@ import ssl
 import subprocess
 import tempfile
 
-from harness.kube import STEP_S
+from harness.kube import STEP_S, unverified
 from harness.processes import complaint, wait_until
 
 
-class Skipped(Exception):
-    """The machine lacks what a case needs."""
-
-
 class Bench:
-    """What one case starts and writes. `server` is shared with other cases; `name` is this one's alone."""
+    """What one case starts and writes. `name` is this one's alone."""
 
     def __init__(self, binaries, server):
         self.binaries, self.server = binaries, server
@@ -88,9 +84,8 @@ class Bench:
 
     def ask(self, address, port, path, identity=None, token=None, trusted=None):
         """The status code of a GET over HTTPS. `trusted`: the certificate that the server must show."""
-        context = ssl.create_default_context(cafile=trusted)
+        context = ssl.create_default_context(cafile=trusted) if trusted else unverified()
         context.check_hostname = False
-        context.verify_mode = ssl.CERT_REQUIRED if trusted else ssl.CERT_NONE
         if identity:
             context.load_cert_chain(f"{self.server.pki}/{identity}.crt", f"{self.server.pki}/{identity}.key")
         connection = http.client.HTTPSConnection(address, port, context=context, timeout=STEP_S)

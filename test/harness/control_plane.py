@@ -1,5 +1,4 @@
 """API server, controllers, scheduler and simulated nodes as processes on loopback."""
-import os
 import signal
 import subprocess
 
@@ -47,7 +46,7 @@ class ControlPlane:
         store = f"https://127.0.0.1:{free_ports(1)[0]}"
         pki = self.server.pki
         self.server.flags += [f"--store-listen={store}"]
-        self.server.start()
+        self.server.share_token_key().start()
         access = [f"--store={store}", f"--etcd-cafile={pki}/store/ca.crt", f"--etcd-certfile={pki}/store/client.crt",
                   f"--etcd-keyfile={pki}/store/client.key"]
         self.start_part("kube-controller-manager", self._upstream_manager_flags() if "kube-controller-manager" in self.theirs
@@ -88,7 +87,6 @@ class ControlPlane:
         return self._upstream_flags("scheduler")
 
     def _upstream_manager_flags(self):
-        wait_until(lambda: os.path.exists(f"{self.server.pki}/sa.key"), STEP_S, "the token key")  # made in the background
         pki = self.server.pki
         return [*self._upstream_flags("controller-manager"), f"--root-ca-file={pki}/ca.crt", "--use-service-account-credentials",
                 f"--service-account-private-key-file={pki}/sa.key", f"--cluster-signing-cert-file={pki}/ca.crt",
@@ -105,6 +103,9 @@ class ControlPlane:
     def log_of(self, name):
         with open(f"{self.folder}/{name}.log", errors="replace", encoding="utf-8") as f:
             return f.read()[-4000:]
+
+    def logs(self):
+        return "".join(f"--- {part}\n{self.log_of(part)}" for part in self.parts) + f"--- API server\n{self.server.log_text()}"
 
     def _stop(self):
         """In order; what a sanitizer has to say makes the test fail."""

@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable
 
 from harness.https_server import HttpsServer
+from harness.kube import kubeconfig_for
 
 
 def encode(data: bytes) -> str:
@@ -53,9 +54,7 @@ class Issuer(HttpsServer):
 def webhook_config(path: str, url: str, certificate: str) -> str:
     """Writes the kubeconfig of a webhook."""
     with open(path, "w", encoding="ascii") as f:
-        json.dump({"apiVersion": "v1", "kind": "Config", "current-context": "c", "users": [{"name": "u", "user": {}}],
-                   "clusters": [{"name": "c", "cluster": {"server": url, "certificate-authority": certificate}}],
-                   "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}]}, f)
+        json.dump(kubeconfig_for(url, certificate, {}), f)
     return path
 
 

@@ -6,9 +6,7 @@ import socket
 import subprocess
 import tempfile
 
-from harness.processes import claim_port, complaint
-
-STEP_S = float(os.environ.get("KEELSON_STEP_S", "30"))
+from harness.processes import STEP_S, claim_port, complaint
 
 
 def free_row(n):

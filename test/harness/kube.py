@@ -1,19 +1,23 @@
 """A kube-apiserver as a process on loopback, and a small client of its HTTPS API."""
+import atexit
 import base64
 import contextlib
+import functools
 import glob
 import http.client
 import json
 import os
+import pathlib
+import select
 import shutil
-import signal
 import ssl
 import subprocess
 import tempfile
+import threading
 
-from harness.processes import free_ports, wait_until
+from harness.daemon import Daemon
+from harness.processes import STEP_S, free_ports, output
 
-STEP_S = float(os.environ.get("KEELSON_STEP_S", "30"))
 # Schedulers and controller managers of tests run several at a time: those have no port but where a flag says so.
 os.environ["KEELSON_SCHEDULER_SECURE_PORT"] = os.environ["KEELSON_CONTROLLER_MANAGER_SECURE_PORT"] = "0"
 os.environ["KEELSON_APISERVER_SCHEDULER_HEALTH_PORT"] = os.environ["KEELSON_APISERVER_CONTROLLER_MANAGER_HEALTH_PORT"] = "0"
@@ -43,7 +47,77 @@ def make_client(pki, name, group=None):
                    input=request, check=True, capture_output=True)
 
 
-class ApiServer:
+def certificate_user(pair):
+    """The user of a kubeconfig who has the files `pair`.crt and `pair`.key."""
+    return {"client-certificate": f"{pair}.crt", "client-key": f"{pair}.key"}
+
+
+def kubeconfig_for(url, authority, user):
+    return {"apiVersion": "v1", "kind": "Config", "current-context": "c",
+            "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
+            "clusters": [{"name": "c", "cluster": {"server": url, "certificate-authority": authority}}],
+            "users": [{"name": "u", "user": user}]}
+
+
+def unverified():
+    """A TLS context that accepts any server. Unlike the default one, it does not spend time on the machine's CAs."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    return context
+
+
+@functools.cache
+def _token_key():
+    """The folder with an RSA key for tokens. Processes share it if KEELSON_TEST_CACHE names a folder, as it does under ctest."""
+    cache = os.environ.get("KEELSON_TEST_CACHE")
+    if cache and os.access(f"{cache}/token-key", os.R_OK):
+        return f"{cache}/token-key"
+    folder = tempfile.mkdtemp(prefix="keelson-test-", dir=cache)
+    atexit.register(shutil.rmtree, folder, ignore_errors=True)
+    output("openssl", "genrsa", "-out", f"{folder}/sa.key", "2048")
+    output("openssl", "rsa", "-in", f"{folder}/sa.key", "-pubout", "-out", f"{folder}/sa.pub")
+    if cache:
+        with contextlib.suppress(OSError):  # another process was faster
+            os.rename(folder, f"{cache}/token-key")
+            return f"{cache}/token-key"
+    return folder
+
+
+class Session:
+    """Requests on one connection for each thread, since a TLS handshake costs many times more than a request."""
+
+    def __init__(self, connect, headers=None):
+        self._connect = connect
+        self._headers = headers or {}
+        self._local = threading.local()
+
+    def __call__(self, method, path, body=None, kind="application/json"):
+        """(status code, text)"""
+        connection = vars(self._local).pop("connection", None)
+        if connection is None or self._is_closed(connection):
+            connection = self._connect()
+        connection.request(method, path, None if body is None else json.dumps(body), {"Content-Type": kind, **self._headers})
+        response = connection.getresponse()
+        text = response.read().decode(errors="replace")
+        self._local.connection = connection
+        return response.status, text
+
+    def must(self, method, path, body=None, kind="application/json"):
+        status, text = self(method, path, body, kind)
+        if status >= 300:
+            raise AssertionError(f"{method} {path}: {status} {text}")
+        return text
+
+    @staticmethod
+    def _is_closed(connection):
+        if connection.sock is None:
+            return True
+        events = select.poll()
+        events.register(connection.sock, select.POLLIN)
+        return bool(events.poll(0))
+
+
+class ApiServer(Daemon):
     """The same object is started again after a kill, on the same data.
 
     Nobody makes service accounts for it, so pods do without, unless `flags` are others."""
@@ -57,55 +131,66 @@ class ApiServer:
         self.pki = f"{self.folder}/pki"
         self.kubeconfig = f"{self.folder}/kubeconfig"
         self.port = free_ports(1)[0]
-        self.log = f"{self.folder}/log"
-        self.process = None
+        self._session = Session(self.connect)
+        self._contexts = {}
+        super().__init__(f"{self.folder}/log")
+
+    def share_token_key(self):
+        """Saves the server from making that key, which takes most of its first start."""
+        shutil.copytree(_token_key(), self.pki, dirs_exist_ok=True)
+        return self
 
     def launch(self):
         with contextlib.suppress(FileNotFoundError):
             os.unlink(self.kubeconfig)
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(
-                [self.binary, "--store", self.store, "--cert-dir", self.pki, "--bind-address", "127.0.0.1",
-                 "--secure-port", str(self.port), "--write-kubeconfig", self.kubeconfig,
-                 *([f"--emulated-version={self.version}"] if self.version else []), *self.flags],
-                stdout=log, stderr=log)
+        self.argv = [self.binary, "--store", self.store, "--cert-dir", self.pki, "--bind-address", "127.0.0.1",
+                     "--secure-port", str(self.port), "--write-kubeconfig", self.kubeconfig,
+                     *([f"--emulated-version={self.version}"] if self.version else []), *self.flags]
+        super().launch()
 
-    def start(self):
-        self.launch()
-        wait_until(self._serves, 2 * STEP_S, "the API server serving")
-        return self
-
-    def _serves(self):
-        if self.process.poll() is not None:
-            raise RuntimeError(f"the API server ended with {self.process.returncode}:\n{self.log_text()}")
+    def is_ready(self):
         return os.path.exists(self.kubeconfig)
 
-    def kill(self):
-        self.process.send_signal(signal.SIGKILL)
-        self.process.wait(STEP_S)
-
-    def stop(self):
-        """SIGTERM; a sanitizer's report makes the exit status, and so the test, fail."""
-        self.process.send_signal(signal.SIGTERM)
-        status = self.process.wait(STEP_S * 2)
-        if status != 0:
-            raise AssertionError(f"the API server ended with {status}:\n{self.log_text()}")
+    def restart(self, *flags):
+        """With these flags after the present ones."""
+        self.stop()
+        self.flags += flags
+        self.start()
 
     def remove(self):
-        if self.process is not None and self.process.poll() is None:
-            self.kill()
+        self.kill()
         shutil.rmtree(self.folder, ignore_errors=True)
 
-    def log_text(self):
-        with open(self.log, errors="replace") as f:
-            return f.read()[-4000:]
+    def write_kubeconfig(self, user, group=None, address="127.0.0.1"):
+        """Returns its path. The user's certificate is made on the first call."""
+        if not os.path.exists(f"{self.pki}/{user}.crt"):
+            make_client(self.pki, user, group)
+        config = kubeconfig_for(f"https://{address}:{self.port}", f"{self.pki}/ca.crt", certificate_user(f"{self.pki}/{user}"))
+        with open(f"{self.folder}/{user}.conf", "w", encoding="utf-8") as file:
+            json.dump(config, file)
+        return file.name
 
     def connect(self, identity="admin", timeout_s=STEP_S):
         """A connection of its own; `identity` None: without a certificate."""
-        context = ssl.create_default_context(cafile=f"{self.pki}/ca.crt")
-        if identity:
-            context.load_cert_chain(f"{self.pki}/{identity}.crt", f"{self.pki}/{identity}.key")
-        return http.client.HTTPSConnection("127.0.0.1", self.port, context=context, timeout=timeout_s)
+        pair = [f"{self.pki}/{identity}.crt", f"{self.pki}/{identity}.key"] if identity else []
+        contents = tuple(pathlib.Path(file).read_bytes() for file in (f"{self.pki}/ca.crt", *pair))  # cases replace them
+        if contents not in self._contexts:
+            context = ssl.create_default_context(cafile=f"{self.pki}/ca.crt")
+            if pair:
+                context.load_cert_chain(*pair)
+            self._contexts[contents] = context
+        return http.client.HTTPSConnection("127.0.0.1", self.port, context=self._contexts[contents], timeout=timeout_s)
+
+    def must(self, method, path, body=None, kind=None):
+        """The answer to a request that has to succeed. Unlike `call`, it keeps its connection."""
+        kind = kind or ("application/merge-patch+json" if method == "PATCH" else "application/json")
+        return json.loads(self._session.must(method, path, body, kind))
+
+    def create(self, path, body):
+        code, answer = self.call("POST", path, body)
+        if code != 201:
+            raise AssertionError(f"POST {path}: {code} {answer}")
+        return answer
 
     def call(self, method, path, body=None, content_type="application/json", identity="admin", headers=None):
         """(status code, decoded body)"""

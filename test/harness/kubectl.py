@@ -1,6 +1,21 @@
 """Runs kubectl on one cluster."""
+import functools
 import subprocess
+from collections.abc import Callable
 from typing import Any
+
+from harness.runner import Skip, absent
+
+
+def needs_kubectl(case: Callable[..., None]) -> Callable[..., None]:
+    """Marks a case that is skipped on a machine without kubectl."""
+    @functools.wraps(case)
+    def checked(*arguments: Any) -> None:
+        if absent("kubectl"):
+            raise Skip("there is no kubectl on the PATH")
+        case(*arguments)
+
+    return checked
 
 
 class Kubectl:

@@ -9,14 +9,17 @@ import contextlib
 import ctypes
 import os
 import selectors
-import shutil
 import socket
 import subprocess
 import sys
 import threading
 from collections.abc import Iterator
 
+from harness.processes import output as run
+from harness.runner import absent
+
 CLONE_NEWNET = 0x40000000
+PLUGINS = ("/usr/lib/cni", "/opt/cni/bin")
 _APART = "KEELSON_APART_FROM"
 _LIBC = ctypes.CDLL(None, use_errno=True)
 
@@ -30,10 +33,18 @@ def missing(*programs: str) -> str:
     """What this machine lacks for such tests, or ""."""
     if os.geteuid() != 0:
         return "root"
-    lacks = [program for program in ("ip", "unshare", *programs) if shutil.which(program) is None]
-    if not lacks and subprocess.run(["unshare", "--net", "true"], capture_output=True, check=False).returncode != 0:
-        lacks.append("network namespaces")
-    return ", ".join(lacks)
+    if lacks := absent("ip", "unshare", *programs):
+        return lacks
+    return "network namespaces" if subprocess.run(["unshare", "--net", "true"], capture_output=True, check=False).returncode else ""
+
+
+def plugins() -> str | None:
+    """The folder with the standard network plugins."""
+    return next((folder for folder in PLUGINS if os.path.exists(f"{folder}/bridge")), None)
+
+
+def missing_plugins() -> str:
+    return "" if plugins() else f"network plugins in {' or '.join(PLUGINS)}"
 
 
 def run_apart() -> None:
@@ -46,13 +57,6 @@ def run_apart() -> None:
     if os.environ[_APART] == here:
         raise RuntimeError("this is still the machine's own network")
     run("ip", "link", "set", "lo", "up")
-
-
-def run(*command: str) -> str:
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        raise RuntimeError(f"{' '.join(command)}: {done.stdout}{done.stderr}")
-    return done.stdout
 
 
 class Namespace:

@@ -23,6 +23,7 @@ _PORTS = random.SystemRandom()
 _CLAIMS = []  # sockets, open as long as this process lives
 # kvstored may run under sanitizers, on a busy machine.
 READY_S = float(os.environ.get("KEELSON_READY_S", "60"))
+STEP_S = float(os.environ.get("KEELSON_STEP_S", "30"))
 # What a sanitizer or a failed assertion leaves in a log.
 _COMPLAINT = re.compile(r"^.*(?:\w+Sanitizer\b|: runtime error: |: assertion failed: ).*$", re.M)
 
@@ -68,15 +69,26 @@ def free_ports(n):
 
 
 def wait_until(condition, timeout_s, what, interval_s=0.02):
-    """The first true value of `condition`, or TimeoutError naming `what`."""
-    end = time.monotonic() + timeout_s
+    """The first true value of `condition`, or TimeoutError naming `what`. In a long wait, a costly condition such as a run of
+    kubectl is tried less often, so that it leaves the processor to the servers."""
+    began = time.monotonic()
     while True:
+        asked = time.monotonic()
         value = condition()
         if value:
             return value
-        if time.monotonic() > end:
+        now = time.monotonic()
+        if now > began + timeout_s:
             raise TimeoutError(f"{what} did not happen within {timeout_s:g} s")
-        time.sleep(interval_s)
+        time.sleep(max(interval_s, min(5 * (now - asked), (asked - began) / 4, 1)))
+
+
+def output(*command, **options):
+    """The standard output of a command that has to succeed. `options` are those of subprocess.run."""
+    done = subprocess.run(command, capture_output=True, text=True, check=False, **options)
+    if done.returncode != 0:
+        raise RuntimeError(f"{' '.join(command)}: exit status {done.returncode}\n{done.stdout}{done.stderr}")
+    return done.stdout
 
 
 def is_etcd(binary):

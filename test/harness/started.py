@@ -17,8 +17,8 @@ sys.path.append(f"{TESTS}/mixed")
 import real_node  # noqa: E402
 from harness.kubectl import Kubectl  # noqa: E402
 from harness.processes import complaint, wait_until  # noqa: E402
+from harness.runner import SKIPPED, clean_up_on_sigterm, skip_if_lacking  # noqa: E402, F401
 
-SKIPPED = 77
 STEP_S = float(os.environ.get("KEELSON_STEP_S", "120"))
 NETWORKS = 10  # keelson0 to keelson9
 # Another kubelet in the place of ours. It wants its cgroup to exist, and it would change settings of the whole machine.
@@ -39,16 +39,13 @@ exec {program} "$@" --pod-manifest-path= --fail-swap-on=false
 """
 
 
-def run_apart(bindir: str, main: Callable[[], int]) -> int:
-    """Runs this program again in namespaces of its own, where it calls `main`. SKIPPED where containers cannot run."""
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("ended by SIGTERM"))  # so that what was made is cleaned up
+def run_apart(bindir: str, main: Callable[[], int | None]) -> int:
+    """Runs this program again in namespaces of its own, where it calls `main`. Skips where containers cannot run."""
+    clean_up_on_sigterm()
     if "KEELSON_TEST_NETWORK" in os.environ:
         _isolate(int(os.environ["KEELSON_TEST_NETWORK"]))
-        return main()
-    lacks = real_node.missing(bindir)
-    if lacks:
-        print(f"skipped: this machine lacks {lacks}")
-        return SKIPPED
+        return main() or 0
+    skip_if_lacking(real_node.missing(bindir))
     number = wait_until(_claim_network, 3600, "a free network number", 1)
     os.environ["KEELSON_TEST_NETWORK"] = str(number)
     try:

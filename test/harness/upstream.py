@@ -1,10 +1,11 @@
 """Kubernetes' own programs in place of ours, to check what tests expect."""
+import functools
 import os
 import subprocess
 import sys
 
 from harness.kube import STEP_S, ApiServer
-from harness.processes import free_ports, wait_until
+from harness.processes import free_ports
 
 ADDRESS = "192.0.2.10"
 OUR_DEFAULTS = ("--enable-admission-plugins=NodeRestriction", "--allow-privileged")
@@ -16,14 +17,11 @@ def version_of_case(name):
     return next((version for version, prefix in CASE_PREFIXES.items() if name.startswith(prefix)), None)
 
 
+@functools.cache
 def version_of(folder):
     """Such as "1.34"."""
     text = subprocess.run([f"{folder}/kube-apiserver", "--version"], check=True, capture_output=True, text=True).stdout
     return ".".join(text.split(" v")[1].split(".")[:2])
-
-
-def case_prefix(folder):
-    return CASE_PREFIXES[version_of(folder)]
 
 
 def with_our_defaults(flags):
@@ -72,12 +70,12 @@ class UpstreamApiServer(ApiServer):
                  f"--client-ca-file={pki}/ca.crt", *keys, "--service-account-issuer=https://kubernetes.default.svc",
                  "--service-cluster-ip-range=10.96.0.0/16", *with_our_defaults(self.flags), *self.upstream_flags],
                 stdout=log, stderr=log)
-        wait_until(self._is_ready, 6 * STEP_S, "Kubernetes' API server being ready")
+        self.until(self._answers, "Kubernetes' API server being ready", 6 * STEP_S)
         return self
 
-    def _is_ready(self):
+    def _answers(self):
         try:
-            return self._serves() and self.call("GET", "/readyz")[0] == self.call("GET", "/api/v1/namespaces/default")[0] == 200
+            return self.call("GET", "/readyz")[0] == self.call("GET", "/api/v1/namespaces/default")[0] == 200
         except OSError:
             return False
 

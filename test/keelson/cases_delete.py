@@ -4,10 +4,7 @@ import re
 import shutil
 import subprocess
 
-
-def expect(good, what):
-    if not good:
-        raise AssertionError(what)
+from harness.checks import expect
 
 
 def write(path, text="mine\n"):

@@ -53,15 +53,13 @@ def case_a_namespace_is_there_at_once(server):
     """What was acknowledged counts, also if the caches of the server do not show it yet."""
     for i in range(40):
         expect(server.call("POST", "/api/v1/namespaces", {"metadata": {"name": f"n{i}"}})[0] == 201, "namespace")
-        code, body = server.call("POST", f"/api/v1/namespaces/n{i}/configmaps", {"metadata": {"name": "a"}})
-        expect(code == 201, body)
+        server.create(f"/api/v1/namespaces/n{i}/configmaps", {"metadata": {"name": "a"}})
 
 
 def make_quota(server, name, **hard):
     """As its controller would: with a status."""
     hard = {key.replace("_", "/"): str(value) for key, value in hard.items()}
-    code, body = server.call("POST", f"{CORE}/resourcequotas", {"metadata": {"name": name}, "spec": {"hard": hard}})
-    expect(code == 201, body)
+    server.create(f"{CORE}/resourcequotas", {"metadata": {"name": name}, "spec": {"hard": hard}})
     status = {"status": {"hard": hard, "used": {key: "0" for key in hard}}}
     code, body = server.call("PATCH", f"{CORE}/resourcequotas/{name}/status", status, MERGE)
     expect(code == 200, body)
@@ -84,14 +82,12 @@ def case_quotas_are_exact(server):
     expect(quota["status"]["used"] == {"count/configmaps": "20"}, quota)
     expect(any(e["manager"] == "kube-apiserver" and e["subresource"] == "status"
                for e in quota["metadata"]["managedFields"]), quota)
-    code, body = server.call("POST", f"{CORE}/secrets?dryRun=All", {"metadata": {"name": "s"}})
-    expect(code == 201, body)
+    server.create(f"{CORE}/secrets?dryRun=All", {"metadata": {"name": "s"}})
 
 
 def case_a_refused_object_costs_nothing(server):
     make_quota(server, "q", services=2)
-    code, made = server.call("POST", SERVICES, service("a"))
-    expect(code == 201, made)
+    made = server.create(SERVICES, service("a"))
     refused(server.call("POST", SERVICES, service("a")), 409, "AlreadyExists")
     refused(server.call("POST", SERVICES, service("b", clusterIP=made["spec"]["clusterIP"])), 422, "Invalid",
             "provided IP is already allocated")

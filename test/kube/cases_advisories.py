@@ -6,7 +6,6 @@ import re
 from access import Client, expect_none
 from cases_api import expect
 from cases_extension import FLUNDERS, expose, register
-from cases_login import restart
 from cases_way import node, upgraded, with_own_address
 from harness.extension import extension
 from harness.kube import STEP_S
@@ -46,9 +45,9 @@ def case_upgrades_that_a_kubelet_does_not_grant(server, host):
 @with_own_address
 def case_extension_guards(server, host):
     """Its redirects do not reach the client; a client's own identity headers do not reach it."""
-    restart(server, f"--requestheader-client-ca-file={server.pki}/front-proxy-ca.crt",
-            "--requestheader-username-headers=X-Login,X-Remote-User", "--requestheader-group-headers=X-Teams",
-            "--requestheader-extra-headers-prefix=X-More-")
+    server.restart(f"--requestheader-client-ca-file={server.pki}/front-proxy-ca.crt",
+                   "--requestheader-username-headers=X-Login,X-Remote-User", "--requestheader-group-headers=X-Teams",
+                   "--requestheader-extra-headers-prefix=X-More-")
     with extension(server.folder, host, f"{server.pki}/front-proxy-ca.crt") as other:
         register(server, caBundle=base64.b64encode(other.certificate).decode())
         expose(server, host, other.port)

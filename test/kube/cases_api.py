@@ -5,15 +5,11 @@ import http.client
 import json
 import os
 
+from harness.checks import expect
 from harness.kube import ApiServer
 from harness.processes import Cluster
 
 CONFIGMAPS = "/api/v1/namespaces/default/configmaps"
-
-
-def expect(condition, what):
-    if not condition:
-        raise AssertionError(what)
 
 
 def make(name, labels=None, **data):
@@ -22,9 +18,7 @@ def make(name, labels=None, **data):
 
 
 def create(server, name, labels=None, **data):
-    code, body = server.call("POST", CONFIGMAPS, make(name, labels, **data))
-    expect(code == 201, f"create {name}: {code} {body}")
-    return body
+    return server.create(CONFIGMAPS, make(name, labels, **data))
 
 
 def refused(answer, code, reason, text=""):
@@ -231,8 +225,7 @@ def case_bad_bodies(server):
 def case_generated_names(server):
     names = set()
     for _ in range(20):
-        code, body = server.call("POST", CONFIGMAPS, {"metadata": {"generateName": "x-"}})
-        expect(code == 201, body)
+        body = server.create(CONFIGMAPS, {"metadata": {"generateName": "x-"}})
         names.add(body["metadata"]["name"])
     expect(len(names) == 20 and all(n.startswith("x-") and len(n) == 7 for n in names), names)
 

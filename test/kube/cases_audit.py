@@ -32,10 +32,8 @@ def audited(server, policy=POLICY, encoding="utf-8", log="audit.log"):
     with open(os.path.join(server.folder, "tokens.csv"), "w", encoding="ascii") as f:
         f.write(TOKENS)
     log = os.path.join(server.folder, log)
-    server.stop()
-    server.flags += ["--audit-policy-file", path, "--audit-log-path", log, "--token-auth-file",
-                     os.path.join(server.folder, "tokens.csv")]
-    server.start()
+    server.restart("--audit-policy-file", path, "--audit-log-path", log, "--token-auth-file",
+                   os.path.join(server.folder, "tokens.csv"))
 
     def events(name, n):
         def found():

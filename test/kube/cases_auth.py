@@ -6,8 +6,9 @@ import os
 import re
 
 from cases_api import expect, refused
-from cases_kubectl import KUBECTL, kubectl, says
+from cases_kubectl import kubectl, says
 from harness.kube import STEP_S, ApiServer
+from harness.kubectl import needs_kubectl
 from harness.processes import wait_until
 
 RBAC = "/apis/rbac.authorization.k8s.io/v1"
@@ -20,9 +21,7 @@ def with_tokens(server):
     path = os.path.join(server.folder, "tokens.csv")
     with open(path, "w", encoding="ascii") as f:
         f.write(TOKENS)
-    server.stop()
-    server.flags += ["--token-auth-file", path]
-    server.start()
+    server.restart("--token-auth-file", path)
 
 
 def alice(server, method, path, body=None):
@@ -62,8 +61,7 @@ def case_default_policy(server):
     role["rules"] = [{"apiGroups": ["mine"], "resources": ["things"], "verbs": ["get"]}]
     expect(server.call("PUT", path, role)[0] == 200, "edit")
     expect(server.call("DELETE", f"{RBAC}/clusterrolebindings/system:discovery")[0] == 200, "delete")
-    server.stop()
-    server.start()
+    server.restart()
     rules = server.call("GET", path)[1]["rules"]
     expect(rules[0]["apiGroups"] == ["mine"] and {r["resources"][0] for r in rules[1:]} == {"endpoints", "services"}, rules)
     expect(server.call("GET", f"{RBAC}/clusterrolebindings/system:discovery")[0] == 200, "back")
@@ -132,8 +130,7 @@ def case_account_tokens(server):
     expect(not review["status"].get("authenticated") and review["status"]["error"], review)
     code, keys = server.call("GET", "/openid/v1/jwks", identity=None, headers=bearer)
     expect(code == 200 and keys["keys"][0]["alg"] == "RS256", keys)
-    server.stop()
-    server.start()
+    server.restart()
     expect(server.call("GET", "/api", identity=None, headers=bearer)[0] == 200, "the key has stayed")
     expect(server.call("DELETE", "/api/v1/namespaces/default/serviceaccounts/robot")[0] == 200, "delete")
     server.call("GET", "/api/v1/namespaces/default/serviceaccounts")
@@ -349,8 +346,7 @@ def _reconcile(server):
     says(server, "describe clusterrole view", r"pods/log +\[\] +\[\] +\[get list watch\]")
 
 
-if KUBECTL:
-    case_kubectl_users = _users
-    case_kubectl_can_i_list = _can_i_list
-    case_kubectl_tokens = _tokens
-    case_kubectl_reconcile = _reconcile
+case_kubectl_users = needs_kubectl(_users)
+case_kubectl_can_i_list = needs_kubectl(_can_i_list)
+case_kubectl_tokens = needs_kubectl(_tokens)
+case_kubectl_reconcile = needs_kubectl(_reconcile)

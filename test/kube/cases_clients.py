@@ -29,12 +29,10 @@ def restart(server: ApiServer, *flags: str) -> None:
     pki = server.pki
     with open(f"{server.folder}/tokens", "w", encoding="ascii") as file:
         file.write(f"{TOKEN},page,1,system:masters\n")
-    server.stop()
-    server.flags += [f"--token-auth-file={file.name}", "--kubelet-preferred-address-types=InternalIP",
-                     f"--kubelet-client-certificate={pki}/admin.crt", f"--kubelet-client-key={pki}/admin.key",
-                     f"--proxy-client-cert-file={pki}/admin.crt", f"--proxy-client-key-file={pki}/admin.key",
-                     "--enable-aggregator-routing=true", *flags]
-    server.start()
+    server.restart(f"--token-auth-file={file.name}", "--kubelet-preferred-address-types=InternalIP",
+                   f"--kubelet-client-certificate={pki}/admin.crt", f"--kubelet-client-key={pki}/admin.key",
+                   f"--proxy-client-cert-file={pki}/admin.crt", f"--proxy-client-key-file={pki}/admin.key",
+                   "--enable-aggregator-routing=true", *flags)
 
 
 def socket_to(server: ApiServer, path: str, protocol: str = "", is_admin: bool = True, **headers: str) -> WebSocket:

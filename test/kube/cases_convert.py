@@ -10,6 +10,7 @@ from cases_hollow import program
 from cases_webhook import MUTATING, VALIDATING, configure
 from harness.kube import STEP_S
 from harness.processes import wait_until
+from harness.runner import Skip
 from harness.webhook import converting, patch, webhooks
 
 V1 = "/apis/example.com/v1/namespaces/default/routes"
@@ -303,8 +304,7 @@ def case_convert_by_service(server):
     """The webhook is behind a service of the cluster, and has a certificate for its name."""
     host = address()
     if host is None:
-        print("skipped: a conversion webhook behind a service, this machine has only loopback addresses")
-        return
+        raise Skip("this machine has only loopback addresses")
     with webhooks(server.folder, {"/convert": converting(convert)}, host) as hooks:
         body = routes(hooks)
         client = body["spec"]["conversion"]["webhook"]["clientConfig"]

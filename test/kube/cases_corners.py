@@ -5,7 +5,6 @@ from access import APPLY, Client, expect_none, minor_version
 from cases_api import expect
 from cases_custom import DEFINITIONS, WIDGETS, define
 from cases_expressions import POLICIES, policy, ruled, validation, verdict, with_schema
-from cases_login import restart
 from harness.kube import STEP_S
 from harness.processes import wait_until
 from harness.upstream import UpstreamApiServer
@@ -127,7 +126,7 @@ def case_upstream_corners_of_built_in_kinds(server):
 
 def case_controllers_change_any_revision(server):
     Client(server).must("POST", REVISIONS, revision("a"))
-    restart(server)
+    server.restart()
     api = Client(server)
     api.must("PATCH", f"{REVISIONS}/a", {"revision": 2}, user="system:serviceaccount:kube-system:generic-garbage-collector")
     expect(api.call("PATCH", f"{REVISIONS}/a", {"revision": 3})[0] == 422, "the white space is still known")
@@ -225,12 +224,12 @@ def case_upstream_later_plugins_judge_the_last_finalizer(server):
     term = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [{"topologyKey": "zone"}]}}
     specs = {"plain": {}, "affinity": {"affinity": term},
              "privileged": {"containers": [{"name": "a", "image": "a", "securityContext": {"privileged": True}}]}}
-    restart(server, "--allow-privileged=true")
+    server.restart("--allow-privileged=true")
     server.call("POST", f"{CORE}/serviceaccounts", named("default"))
     for name, spec in specs.items():
         server.call("POST", f"{CORE}/pods", named(name, {"finalizers": ["a.io/b"]}, spec={**WORKLOAD["template"]["spec"], **spec}))
         expect(server.call("DELETE", f"{CORE}/pods/{name}")[0] == 200, name)
-    restart(server, "--allow-privileged=false", "--enable-admission-plugins=LimitPodHardAntiAffinityTopology,AlwaysPullImages")
+    server.restart("--allow-privileged=false", "--enable-admission-plugins=LimitPodHardAntiAffinityTopology,AlwaysPullImages")
     found = [server.call("PATCH", f"{CORE}/pods/{name}", {"metadata": {"finalizers": None}}, "application/merge-patch+json")[0]
              for name in specs]
     # Keelson accepts a container that was already privileged.

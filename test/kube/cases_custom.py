@@ -5,8 +5,9 @@ import os
 
 from cases_api import expect, refused
 from cases_hollow import program
-from cases_kubectl import KUBECTL, says
+from cases_kubectl import says
 from harness.kube import STEP_S, ApiServer
+from harness.kubectl import needs_kubectl
 from harness.processes import Cluster, wait_until
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -42,8 +43,7 @@ def condition(server, name, kind):
 
 def define(server, body):
     """Defines it, and returns once it is established."""
-    code, made = server.call("POST", DEFINITIONS, body)
-    expect(code == 201, made)
+    made = server.create(DEFINITIONS, body)
     name = made["metadata"]["name"]
     wait_until(lambda: condition(server, name, "Established") == "True", STEP_S, f"{name} established")
     return made
@@ -403,9 +403,7 @@ def _custom_kubectl(server):
     says(server, "delete widget one", "deleted")
 
 
-if KUBECTL:
-    def case_custom_kubectl(server):
-        _custom_kubectl(server)
+case_custom_kubectl = needs_kubectl(_custom_kubectl)
 
 
 def case_custom_definitions_are_not_endless(server):
@@ -434,8 +432,7 @@ def case_custom_collection_is_deleted_after_a_restart(server):
         response = connection.getresponse()
         expect(response.status == 201, response.read())
     connection.close()
-    server.stop()
-    server.start()
+    server.restart()
     code, deleted = server.call("DELETE", path)
     expect(code == 200 and [one["metadata"]["name"] for one in deleted["items"]] == names, len(deleted["items"]))
     expect(server.call("GET", path)[1]["items"] == [], "none is left")

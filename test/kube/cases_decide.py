@@ -5,7 +5,7 @@ import threading
 
 from cases_api import expect, make, refused
 from cases_auth import ALICE, TOKENS, alice
-from cases_login import MAPS, restart
+from cases_login import MAPS
 from cases_policy import bind, policy
 from cases_webhook import VALIDATING, configure
 from harness.issuer import Reviewer
@@ -34,8 +34,8 @@ def decide(spec):
 def case_decide_by_webhook(server):
     """Asked behind the cluster's own roles; an answer is good for a while, and a denial is the last word."""
     with contextlib.closing(Reviewer(server.folder, "access", decide)) as hook:
-        restart(server, tokens(server), "--authorization-mode=Node,RBAC,Webhook",
-                f"--authorization-webhook-config-file={hook.kubeconfig}", "--authorization-webhook-version=v1")
+        server.restart(tokens(server), "--authorization-mode=Node,RBAC,Webhook",
+                       f"--authorization-webhook-config-file={hook.kubeconfig}", "--authorization-webhook-version=v1")
         expect(server.call("GET", MAPS)[0] == 200 and not hook.seen, "administrators need nobody's leave")
         expect([alice(server, "GET", MAPS)[0] for _ in range(3)] == [200] * 3 and len(hook.seen) == 1, hook.seen)
         asked = hook.seen[0]
@@ -61,7 +61,7 @@ def case_decide_creation_by_apply(server):
         return {"allowed": attributes["verb"] == "patch" or attributes["name"] == "new"}
 
     with contextlib.closing(Reviewer(server.folder, "access", allow)) as hook:
-        restart(server, tokens(server), "--authorization-mode=Webhook", f"--authorization-webhook-config-file={hook.kubeconfig}")
+        server.restart(tokens(server), "--authorization-mode=Webhook", f"--authorization-webhook-config-file={hook.kubeconfig}")
         server.call("POST", MAPS, make("there"))
         codes = [server.call("PATCH", f"{MAPS}/{name}?fieldManager=m", make(name), "application/apply-patch+yaml", None, ALICE)[0]
                  for name in ("new", "other", "there")]
@@ -79,7 +79,7 @@ def case_decide_for_signers(server):
 
     path = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
     with contextlib.closing(Reviewer(server.folder, "access", sign)) as hook:
-        restart(server, tokens(server), "--authorization-mode=Webhook", f"--authorization-webhook-config-file={hook.kubeconfig}")
+        server.restart(tokens(server), "--authorization-mode=Webhook", f"--authorization-webhook-config-file={hook.kubeconfig}")
         for name, signer in (("a", "example.com/a"), ("b", "example.org/b")):
             made = server.call("POST", path, {"metadata": {"name": name}, "spec": {
                 "signerName": signer, "request": signing_request("/CN=x"), "usages": ["client auth"]}})
@@ -97,8 +97,8 @@ def case_decide_without_answer(server):
     """Nobody allows it, and somebody could not be asked: that is this server's failure, not the user's."""
     with contextlib.closing(Reviewer(server.folder, "access", decide)) as hook:
         hook.code = 404
-        restart(server, tokens(server), "--authorization-mode=Webhook,RBAC",
-                f"--authorization-webhook-config-file={hook.kubeconfig}")
+        server.restart(tokens(server), "--authorization-mode=Webhook,RBAC",
+                       f"--authorization-webhook-config-file={hook.kubeconfig}")
         code, text = alice(server, "GET", f"{MAPS}?limit=5")
         expect(code == 500 and text == f'Internal Server Error: "{MAPS}?limit=5": Post "{hook.url}/review?timeout=30s": '
                "the server answered 404\n", text)
@@ -128,7 +128,7 @@ def case_decide_with_configuration(server):
                         "request.resourceAttributes.namespace == 'kube-system' && !('system:masters' in request.groups)")
         path = write(f"{server.folder}/authorization.json", guard, {"type": "RBAC", "name": "rbac"},
                      webhook(second, "rest.example.com", cacheAuthorizedRequests=False))
-        restart(server, tokens(server), f"--authorization-config={path}")
+        server.restart(tokens(server), f"--authorization-config={path}")
         refused(alice(server, "GET", MAPS.replace("default", "kube-system")), 403, "Forbidden", ": first")
         expect([alice(server, "GET", MAPS)[0] for _ in range(2)] == [200, 200], "the second one allows it")
         expect(len(first.seen) == 1 and len(second.seen) == 2, (first.seen, second.seen))
@@ -153,7 +153,7 @@ def case_upstream_authorizers_are_counted_by_name(server):
     with contextlib.closing(Reviewer(server.folder, "access", decide)) as hook:
         guard = webhook(hook, "guard.example.com", "request.user == 'alice'")
         path = write(f"{server.folder}/authorization.json", {"type": "RBAC", "name": "rbac"}, guard)
-        restart(server, tokens(server), f"--authorization-config={path}")
+        server.restart(tokens(server), f"--authorization-config={path}")
         requests = (("GET", MAPS), ("GET", MAPS), ("DELETE", f"{MAPS}/a"), ("GET", f"{MAPS}/a"))
         codes = [alice(server, *request)[0] for request in requests]
         expect(codes == [200, 200, 403, 403], codes)
@@ -168,8 +168,8 @@ def case_decide_for_policies(server):
     with contextlib.closing(Reviewer(server.folder, "access", lambda s: {
             "allowed": s["user"] == "alice" and s["resourceAttributes"]["verb"] != "list", "reason": "hook"})) as hook, \
             webhooks(server.folder, {"/a": lambda r: {"allowed": False}}) as admission:
-        restart(server, tokens(server), "--authorization-mode=RBAC,Webhook",
-                f"--authorization-webhook-config-file={hook.kubeconfig}")
+        server.restart(tokens(server), "--authorization-mode=RBAC,Webhook",
+                       f"--authorization-webhook-config-file={hook.kubeconfig}")
         rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["configmaps"]}
         code, made = policy(
             server, "may", {"expression": f"{secrets}.check(object.data.verb).allowed()",
@@ -200,8 +200,8 @@ def case_decide_slowly(server):
         return decide(spec)
 
     with contextlib.closing(Reviewer(server.folder, "access", slow)) as hook:
-        restart(server, tokens(server), "--authorization-mode=RBAC,Webhook",
-                f"--authorization-webhook-config-file={hook.kubeconfig}")
+        server.restart(tokens(server), "--authorization-mode=RBAC,Webhook",
+                       f"--authorization-webhook-config-file={hook.kubeconfig}")
         for verb in ("GET", "POST"):
             asked.clear()
             may_answer.clear()
@@ -231,8 +231,8 @@ def case_decide_too_late(server):
         return decide(spec)
 
     with contextlib.closing(Reviewer(server.folder, "access", slow)) as hook:
-        restart(server, tokens(server), "--authorization-mode=RBAC,Webhook",
-                f"--authorization-webhook-config-file={hook.kubeconfig}")
+        server.restart(tokens(server), "--authorization-mode=RBAC,Webhook",
+                       f"--authorization-webhook-config-file={hook.kubeconfig}")
         refused(alice(server, "POST", f"{MAPS}?timeout=300ms", make("late")), 504, "Timeout")
         may_answer.set()
         expect(alice(server, "POST", MAPS, make("next"))[0] == 201, "the same question, answered")

@@ -5,7 +5,7 @@ import urllib.parse
 from cases_api import expect
 from cases_auth import alice
 from cases_decide import REVIEWS, tokens, webhook, write
-from cases_login import MAPS, restart
+from cases_login import MAPS
 from cases_policy import bind, deployment, policy
 from harness.issuer import Reviewer
 from harness.kube import STEP_S
@@ -30,8 +30,8 @@ def of_team_a(spec):
 @contextlib.contextmanager
 def asking(server, decide, *flags):
     with contextlib.closing(Reviewer(server.folder, "access", decide)) as hook:
-        restart(server, tokens(server), "--authorization-mode=RBAC,Webhook",
-                f"--authorization-webhook-config-file={hook.kubeconfig}", *flags)
+        server.restart(tokens(server), "--authorization-mode=RBAC,Webhook",
+                       f"--authorization-webhook-config-file={hook.kubeconfig}", *flags)
         yield hook
 
 
@@ -99,7 +99,7 @@ def case_upstream_selectors_in_match_conditions(server):
                      "request.resourceAttributes.labelSelector.requirements.exists(r, r.key == 'team' && 'a' in r.values) && "
                      "!has(request.resourceAttributes.fieldSelector)")
         path = write(f"{server.folder}/authorization.json", {"type": "RBAC", "name": "rbac"}, webhook(hook, "teams", condition))
-        restart(server, tokens(server), f"--authorization-config={path}")
+        server.restart(tokens(server), f"--authorization-config={path}")
         codes = [alice(server, "GET", f"{MAPS}?{query}")[0] for query in (
             "labelSelector=team%3Da", "labelSelector=team", "", "labelSelector=team%3Da&fieldSelector=metadata.namespace%3Dx")]
         expect(codes == [200, 403, 403, 403], codes)

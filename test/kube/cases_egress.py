@@ -149,10 +149,9 @@ def case_upstream_egress_to_services(server, host):
         behind_service(server, routes, "wardle", host, other.port)
         service = {"service": {"namespace": "default", "name": "hook", "port": 7443, "path": "/service"}, "caBundle": hooks.bundle}
         secrets = [{"apiGroups": [""], "apiVersions": ["v1"], "resources": ["secrets"], "operations": ["CREATE"]}]
-        made = server.call("POST", "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", {
+        server.create("/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", {
             "metadata": {"name": "c"}, "webhooks": [hooks.hook("a.example.com", "", clientConfig=service),
                                                     hooks.hook("b.example.com", "/url", rules=secrets)]})
-        expect(made[0] == 201, made)
         wait_until(lambda: "by service" in denial("configmaps"), STEP_S, "the webhook behind a service")
         wait_until(lambda: "by URL" in denial("secrets"), STEP_S, "the webhook with a URL, reached directly")
         register(server, caBundle=base64.b64encode(other.certificate).decode())

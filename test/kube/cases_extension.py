@@ -6,11 +6,11 @@ import subprocess
 from cases_api import expect, refused
 from cases_custom import DEFINITIONS, define, definition
 from cases_kubectl import KUBECTL, says
-from cases_login import restart
 from cases_openapi import OLD_PROTO, get
 from harness.extension import GROUP, extension, openapi
 from harness.kube import STEP_S
 from harness.processes import wait_until
+from harness.runner import Skip
 from integration.secured import Authority
 
 SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
@@ -39,13 +39,11 @@ def register(server, **spec):
 
 
 def expose(server, host, port):
-    code, made = server.call("POST", "/api/v1/namespaces/default/services",
-                             {"metadata": {"name": "wardle"}, "spec": {"ports": [{"name": "api", "port": 7443}]}})
-    expect(code == 201, made)
+    server.create("/api/v1/namespaces/default/services",
+                  {"metadata": {"name": "wardle"}, "spec": {"ports": [{"name": "api", "port": 7443}]}})
     wait_until(lambda: (available(server, f"v1alpha1.{GROUP}") or "?")[1] == "EndpointsNotFound", STEP_S, "no endpoints")
     subsets = [{"addresses": [{"ip": host}], "ports": [{"name": "api", "port": port}]}]
-    code, made = server.call("POST", "/api/v1/namespaces/default/endpoints", {"metadata": {"name": "wardle"}, "subsets": subsets})
-    expect(code == 201, made)
+    server.create("/api/v1/namespaces/default/endpoints", {"metadata": {"name": "wardle"}, "subsets": subsets})
 
 
 def case_extension_local(server):
@@ -71,8 +69,7 @@ def case_extension_refused(server):
 def case_extension(server):
     host = address()
     if host is None:
-        print("skipped: extension API servers, this machine has only loopback addresses")
-        return
+        raise Skip("this machine has only loopback addresses")
     with extension(server.folder, host, f"{server.pki}/front-proxy-ca.crt") as other:
         code, made = register(server, caBundle=base64.b64encode(other.certificate).decode())
         expect(code == 201, made)
@@ -92,15 +89,14 @@ def case_extension_sees_the_given_certificate(server):
     """It trusts a CA that has not signed the server's own certificate."""
     host = address()
     if host is None:
-        print("skipped: --proxy-client-cert-file, this machine has only loopback addresses")
-        return
+        raise Skip("this machine has only loopback addresses")
     authority = Authority(f"{server.folder}/other", "ca")
     cert, key = authority.issue("proxy")
     with extension(server.folder, host, authority.ca) as other:
         name = register(server, caBundle=base64.b64encode(other.certificate).decode())[1]["metadata"]["name"]
         expose(server, host, other.port)
         wait_until(lambda: available(server, name)[1] == "FailedDiscoveryCheck", STEP_S, "the refused certificate")
-        restart(server, f"--proxy-client-cert-file={cert}", f"--proxy-client-key-file={key}")
+        server.restart(f"--proxy-client-cert-file={cert}", f"--proxy-client-key-file={key}")
         wait_until(lambda: server.call("GET", FLUNDERS)[0] == 200, STEP_S, "a forwarded request")
 
 
@@ -145,8 +141,7 @@ def case_extension_described(server):
     """Our OpenAPI documents tell of its kinds as well."""
     host = address()
     if host is None:
-        print("skipped: OpenAPI of extension API servers, this machine has only loopback addresses")
-        return
+        raise Skip("this machine has only loopback addresses")
     flunder, name = "com.example.wardle.v1alpha1.Flunder", f"apis/{GROUP}/v1alpha1"
 
     def index():

@@ -37,8 +37,7 @@ def with_alice(server):
                "roleRef": {"kind": "ClusterRole", "name": "cluster-admin", "apiGroup": "rbac.authorization.k8s.io"}}
     expect(server.call("POST", f"{RBAC}/clusterrolebindings", binding)[0] == 201, "binding")
     expect(server.call("POST", LEVELS, level("hers", 0, QUEUES))[0] == 201, "level")
-    code, made = server.call("POST", SCHEMAS, schema("hers", "hers", "alice"))
-    expect(code == 201, made)
+    made = server.create(SCHEMAS, schema("hers", "hers", "alice"))
     wait_until(lambda: place(server, ALICE, None)[0] == made["metadata"]["uid"], 20, "her level being used")
 
 
@@ -91,8 +90,7 @@ def case_fairness_standard_objects(server):
     code, mine = server.call("PATCH", f"{LEVELS}/system", {"metadata": {"annotations": {AUTOUPDATE: "false"}},
                                                            "spec": {"limited": {"nominalConcurrencyShares": 31}}}, MERGE)
     expect(code == 200, mine)
-    server.stop()
-    server.start()
+    server.restart()
     now = server.call("GET", f"{LEVELS}/system")[1]
     expect(now["spec"] == mine["spec"] and now["metadata"]["annotations"] == {AUTOUPDATE: "false"}, now)
     refused(server.call("PATCH", f"{SCHEMAS}/catch-all", {"spec": {"matchingPrecedence": 9999}}, MERGE), 422, "Invalid",
@@ -181,8 +179,6 @@ def case_request_timeout(server):
         refused(server.call("POST", CONFIGMAPS + "?timeout=300ms", make("a")), 504, "Timeout",
                 "Timeout: request did not complete within the allotted timeout")
         wait_until(lambda: server.call("GET", f"{CONFIGMAPS}/a")[0] == 200, 20, "the object being written")
-        server.stop()
-        server.flags += ["--request-timeout", "300ms"]
-        server.start()
+        server.restart("--request-timeout", "300ms")
         refused(server.call("POST", CONFIGMAPS, make("b")), 504, "Timeout")
         wait_until(lambda: server.call("GET", f"{CONFIGMAPS}/b")[0] == 200, 20, "the object being written")

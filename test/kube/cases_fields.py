@@ -6,7 +6,6 @@ import json
 from cases_api import expect, refused
 from cases_custom import VERSION, WIDGETS, define, definition, widget
 from cases_decide import alice, tokens
-from cases_login import restart
 from cases_policy import GROUP, bind
 from cases_sub import evict, make_budget, make_pod
 from cases_verdicts import warnings
@@ -22,9 +21,7 @@ POD = {"containers": [{"name": "c", "image": "i"}]}
 
 
 def create(server, path, name, **fields):
-    code, made = server.call("POST", path, {"metadata": {"name": name}, **fields})
-    expect(code == 201, made)
-    return made
+    return server.create(path, {"metadata": {"name": name}, **fields})
 
 
 def case_fields_unsupported_warn(server):
@@ -58,8 +55,8 @@ def case_fields_of_access_reviews(server):
                                          "subresource": "s", "name": "a"}}, {"nonResourceAttributes": {"path": "/p", "verb": "v"}})
     joe = {"user": "joe", "groups": ["g1"], "extra": {"k": ["v"]}, "uid": "u-7"}
     with contextlib.closing(Reviewer(server.folder, "access", lambda _: {"allowed": True, "reason": "hook"})) as hook:
-        restart(server, tokens(server), "--authorization-mode=RBAC,Webhook", "--authorization-webhook-version=v1",
-                f"--authorization-webhook-config-file={hook.kubeconfig}")
+        server.restart(tokens(server), "--authorization-mode=RBAC,Webhook", "--authorization-webhook-version=v1",
+                       f"--authorization-webhook-config-file={hook.kubeconfig}")
         for question in questions:
             answer = server.call("POST", f"{REVIEWS}/subjectaccessreviews", {"spec": {**question, **joe}})[1]
             expect(answer["status"]["allowed"] and hook.seen[-1]["spec"] == {**question, **joe}, (answer, hook.seen))
@@ -73,7 +70,7 @@ def case_fields_of_the_user(server):
         status = alice(server, "POST", f"{REVIEWS}/selfsubjectrulesreviews", {"spec": {"namespace": namespace}})[1]["status"]
         return [rule for rule in status["resourceRules"] if "secrets" in rule["resources"]]
 
-    restart(server, tokens(server))
+    server.restart(tokens(server))
     create(server, "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings", "a",
            roleRef={"kind": "ClusterRole", "name": "system:node"}, subjects=[{"kind": "User", "name": "alice"}])
     expect(rules("default") and not rules("kube-system"), "her rights are in one namespace")

@@ -17,12 +17,6 @@ def configmap(name):
     return f"apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {name}\ndata:\n  text: |\n    ä\n    b\n"
 
 
-def restart(server, *flags):
-    server.stop()
-    server.flags += flags
-    server.start()
-
-
 def case_manifests_as_saved(server):
     folder = f"{server.folder}/manifests"
     several = "---\n# first\n" + configmap("one") + "---\n---\n" + configmap("two") + "--- # last\n" + configmap("three")
@@ -35,7 +29,7 @@ def case_manifests_as_saved(server):
     write(f"{folder}/e.yaml", b"# nothing\n")
     write(f"{folder}/f.json", "\n".join(json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": {
         "text": "ä\nb\n"}}) for name in ("seven", "eight")).encode())
-    restart(server, "--create-manifests", folder)
+    server.restart("--create-manifests", folder)
     code, found = server.call("GET", CONFIGMAPS)
     texts = {item["metadata"]["name"]: item["data"]["text"] for item in found["items"] if "text" in item.get("data", {})}
     names = {"one", "two", "three", "bom", "utf-16", "four", "five", "six", "seven", "eight"}
@@ -60,7 +54,7 @@ def case_manifests_interrupted(server):
 def case_token_file_as_saved(server):
     path = f"{server.folder}/tokens.csv"
     write(path, codecs.BOM_UTF8 + b"first,alice,u1\r\n,,\r\nsecond,bob,u2,\"a,b\"\r\n")
-    restart(server, "--token-auth-file", path)
+    server.restart("--token-auth-file", path)
     for token, name in (("first", "alice"), ("second", "bob")):
         code, made = server.call("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews",
                                  {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}, identity=None,

@@ -9,7 +9,7 @@ import cases_decide
 import cases_login
 from cases_api import expect
 from cases_decide import MAPS, alice, tokens
-from cases_login import entry, restart, who
+from cases_login import entry, who
 from harness.bench import listens
 from harness.issuer import Issuer, Reviewer
 from harness.kube import STEP_S
@@ -21,7 +21,7 @@ CORE = "/api/v1/namespaces/default"
 def start_with(server, *flags):
     """In place of the flags that it had."""
     server.flags = []
-    restart(server, *flags)
+    server.restart(*flags)
 
 
 def case_flags_of_places(server):
@@ -43,7 +43,7 @@ def case_flags_of_places(server):
 
 
 def case_flags_of_seats(server):
-    restart(server, "--max-requests-inflight=2250")
+    server.restart("--max-requests-inflight=2250")
     line = 'apiserver_flowcontrol_nominal_limit_seats{priority_level="workload-low"} 1000\n'  # 100 of 245 shares of 2450 seats
     wait_until(lambda: line in server.call("GET", "/metrics")[1], STEP_S, "the seats")
 
@@ -52,8 +52,8 @@ def case_flags_of_account_tokens(server):
     key, public = f"{server.folder}/own.key", f"{server.folder}/own.pub"
     subprocess.run(["openssl", "genrsa", "-out", key, "2048"], check=True, capture_output=True)
     subprocess.run(["openssl", "rsa", "-in", key, "-pubout", "-out", public], check=True, capture_output=True)
-    restart(server, "--service-account-issuer=https://own.example.com", f"--service-account-signing-key-file={key}",
-            f"--service-account-key-file={public}")
+    server.restart("--service-account-issuer=https://own.example.com", f"--service-account-signing-key-file={key}",
+                   f"--service-account-key-file={public}")
     server.call("POST", f"{CORE}/serviceaccounts", {"metadata": {"name": "a"}})
     token = server.call("POST", f"{CORE}/serviceaccounts/a/token", {"spec": {}})[1]["status"]["token"]
     claims, signature = (base64.urlsafe_b64decode(part + "==") for part in token.split(".")[1:])
@@ -63,8 +63,8 @@ def case_flags_of_account_tokens(server):
 
 
 def case_flags_of_front_proxies(server):
-    restart(server, f"--requestheader-client-ca-file={server.pki}/front-proxy-ca.crt", "--requestheader-username-headers=X-Name",
-            "--requestheader-uid-headers=X-Remote-Uid,X-Id")
+    server.restart(f"--requestheader-client-ca-file={server.pki}/front-proxy-ca.crt", "--requestheader-username-headers=X-Name",
+                   "--requestheader-uid-headers=X-Remote-Uid,X-Id")
     user = server.call("POST", cases_login.SELF, {}, identity="front-proxy-client", headers={"X-Name": "joe", "X-Id": "u-7"})[1]
     expect(user["status"]["userInfo"]["uid"] == "u-7", user)
 

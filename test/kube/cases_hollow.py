@@ -5,6 +5,7 @@ import os
 import subprocess
 import tempfile
 
+from harness.checks import expect
 from harness.hollow import STEP_S, HollowNodes
 from harness.kube import ApiServer, signing_request
 from harness.processes import Cluster, wait_until
@@ -13,19 +14,12 @@ PODS = "/api/v1/namespaces/default/pods"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 
 
-def expect(condition, what):
-    if not condition:
-        raise AssertionError(what)
-
-
 def create(server, name, node, **spec):
     """A pod that is bound from the beginning."""
     container = {"name": "c", "image": "nginx", **spec.pop("container", {})}
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name},
            "spec": {"nodeName": node, "containers": [container], **spec}}
-    code, body = server.call("POST", PODS, pod)
-    expect(code == 201, f"create {name}: {code} {body}")
-    return body
+    return server.create(PODS, pod)
 
 
 def status(server, name):
@@ -156,8 +150,7 @@ def case_hollow_pods_are_bound(server):
         expect("startTime" not in status(server, "a"), "no node has seen it")
         binding = {"apiVersion": "v1", "kind": "Binding", "metadata": {"name": "a"},
                    "target": {"apiVersion": "v1", "kind": "Node", "name": "node02"}}
-        code, answer = server.call("POST", f"{PODS}/a/binding", binding)
-        expect(code == 201, answer)
+        server.create(f"{PODS}/a/binding", binding)
         now = wait_phase(server, "a", "Running")
         expect(now["hostIP"] == "172.18.0.3" and condition(now, "PodScheduled")["status"] == "True", now)
 
@@ -215,8 +208,7 @@ def case_hollow_nodes_read_their_config(server):
     """kubeadm's ConfigMap; the command line counts more."""
     config = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "kubelet-config"},
               "data": {"kubelet": "nodeLeaseDurationSeconds: 1\nnodeStatusUpdateFrequency: 0s\n"}}
-    code, answer = server.call("POST", "/api/v1/namespaces/kube-system/configmaps", config)
-    expect(code == 201, answer)
+    server.create("/api/v1/namespaces/kube-system/configmaps", config)
     with HollowNodes(server, 1):
         def lease():
             return server.call("GET", f"{LEASES}/node01")[1].get("spec")
@@ -367,10 +359,9 @@ def case_hollow_cluster_over_https(server):
     with HollowNodes(server), program(server, "kube-controller-manager"), program(server, "kube-scheduler"):
         labels = {"app": "web"}
         pod = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "c", "image": "nginx"}]}}
-        code, made = server.call("POST", deployments, {
+        server.create(deployments, {
             "apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"},
             "spec": {"replicas": 3, "selector": {"matchLabels": labels}, "template": pod}})
-        expect(code == 201, made)
         wait_until(lambda: available(3), STEP_S * 2, "three pods")
         server.kill()
         server.start()
@@ -382,11 +373,10 @@ def case_hollow_cluster_over_https(server):
 def _request(server, name, subject, **spec):
     """Asks for a client certificate, with a new key in the server's pki folder, and approves that."""
     requests = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
-    code, made = server.call("POST", requests, {
+    made = server.create(requests, {
         "apiVersion": "certificates.k8s.io/v1", "kind": "CertificateSigningRequest", "metadata": {"name": name},
         "spec": {"signerName": "kubernetes.io/kube-apiserver-client", "usages": ["client auth"],
                  "request": signing_request(subject, f"{server.pki}/{name}.key"), **spec}})
-    expect(code == 201, made)
     made["status"] = {"conditions": [{"type": "Approved", "status": "True", "reason": "Test"}]}
     code, approved = server.call("PUT", f"{requests}/{name}/approval", made)
     expect(code == 200, approved)
@@ -417,10 +407,9 @@ def bootstrap_token(server, token, **change):
     data = {"token-id": name, "token-secret": secret, "usage-bootstrap-authentication": "true",
             "expiration": "2099-01-01T00:00:00Z", "auth-extra-groups": "system:bootstrappers:kubeadm:default-node-token",
             **{key.replace("_", "-"): value for key, value in change.items()}}
-    code, body = server.call("POST", "/api/v1/namespaces/kube-system/secrets", {
+    server.create("/api/v1/namespaces/kube-system/secrets", {
         "metadata": {"name": f"bootstrap-token-{name}"}, "type": "bootstrap.kubernetes.io/token",
         "stringData": {key: value for key, value in data.items() if value is not None}})
-    expect(code == 201, body)
 
 
 def _review(server, token):
@@ -437,9 +426,7 @@ def case_bootstrap_tokens(server):
     token = "abcdef.0123456789abcdef"
     bootstrap_token(server, token)
     expect(_review(server, token)[0] == 401, "not without the flag")
-    server.stop()
-    server.flags.append("--enable-bootstrap-token-auth")
-    server.start()
+    server.restart("--enable-bootstrap-token-auth")
     expect(_review(server, token) == (201, {"username": "system:bootstrap:abcdef", "groups": [
         "system:bootstrappers", group, "system:authenticated"]}), _review(server, token))
     bad = {"aaaaa1": {"expiration": "2020-01-01T00:00:00Z"}, "aaaaa2": {"expiration": "tomorrow"},

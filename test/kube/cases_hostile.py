@@ -15,8 +15,7 @@ from harness.kube import STEP_S
 def stays_useful(server, rounds=20):
     """What an honest client does meanwhile."""
     for i in range(rounds):
-        code, made = server.call("POST", CONFIGMAPS, {"metadata": {"generateName": "good-"}, "data": {"i": str(i)}})
-        expect(code == 201, made)
+        made = server.create(CONFIGMAPS, {"metadata": {"generateName": "good-"}, "data": {"i": str(i)}})
         path = f"{CONFIGMAPS}/{made['metadata']['name']}"
         expect(server.call("GET", path) == (200, made), "read")
         expect(server.call("DELETE", path)[0] == 200, "delete")

@@ -14,7 +14,7 @@ from cases_api import expect
 from cases_auth import alice
 from cases_decide import tokens
 from cases_flags import CORE, start_with
-from cases_login import restart, who
+from cases_login import who
 from harness.issuer import HttpsServer, openssl, webhook_config
 from harness.kube import STEP_S, ApiServer
 from harness.processes import free_ports, wait_until
@@ -52,9 +52,7 @@ def sign(key, claims):
 
 
 def request_token(server, **spec):
-    code, answer = server.call("POST", f"{CORE}/serviceaccounts/a/token", {"spec": spec})
-    expect(code == 201, answer)
-    return answer
+    return server.create(f"{CORE}/serviceaccounts/a/token", {"spec": spec})
 
 
 @contextlib.contextmanager
@@ -142,18 +140,18 @@ def case_upstream_installer_flags(server):
     folder = server.folder
     signer = make_pair(f"{folder}/signer", "signer", ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384"))
     a, b = make_pair(f"{folder}/a", "a.example.com", ("-key", f"{server.pki}/sa.key")), make_pair(f"{folder}/b", "b.example.com")
-    restart(server, "--authorization-mode=Node", "--authorization-mode=RBAC", "--etcd-prefix=other", "--storage-backend=etcd3",
-            f"--service-account-signing-key-file={signer}.key", "--api-audiences=one", "--api-audiences=two",
-            "--service-account-key-file=" + write(f"{folder}/keys.pem", read(f"{server.pki}/sa.key") + read(f"{signer}.crt")),
-            "--service-account-issuer=https://new.example.com", "--service-account-issuer=https://old.example.com",
-            "--service-account-max-token-expiration=2h", "--service-account-extend-token-expiration=true",
-            "--service-account-jwks-uri=https://keys.example.com/k", "--service-account-lookup=true",
-            f"--tls-sni-cert-key={a}.crt,{a}.key", f"--tls-sni-cert-key={b}.crt,{b}.key:*.b.example.com",
-            "--tls-cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_RSA_WITH_3DES_EDE_CBC_SHA",
-            "--tls-cipher-suites=TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305", "--http2-max-streams-per-connection=77",
-            "--runtime-config=apps/v1/daemonsets=false,apps/v1=true,batch/v1=false", "--runtime-config=autoscaling/v1=false",
-            "--disabled-metrics=apiserver_request_duration_seconds", "--profiling=false", "--enable-aggregator-routing=true",
-            "--endpoint-reconciler-type=none", "--kubernetes-service-node-port=30443", "--min-request-timeout=1")
+    server.restart("--authorization-mode=Node", "--authorization-mode=RBAC", "--etcd-prefix=other", "--storage-backend=etcd3",
+                   f"--service-account-signing-key-file={signer}.key", "--api-audiences=one", "--api-audiences=two",
+                   "--service-account-key-file=" + write(f"{folder}/keys.pem", read(f"{server.pki}/sa.key") + read(f"{signer}.crt")),
+                   "--service-account-issuer=https://new.example.com", "--service-account-issuer=https://old.example.com",
+                   "--service-account-max-token-expiration=2h", "--service-account-extend-token-expiration=true",
+                   "--service-account-jwks-uri=https://keys.example.com/k", "--service-account-lookup=true",
+                   f"--tls-sni-cert-key={a}.crt,{a}.key", f"--tls-sni-cert-key={b}.crt,{b}.key:*.b.example.com",
+                   "--tls-cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_RSA_WITH_3DES_EDE_CBC_SHA",
+                   "--tls-cipher-suites=TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305", "--http2-max-streams-per-connection=77",
+                   "--runtime-config=apps/v1/daemonsets=false,apps/v1=true,batch/v1=false", "--runtime-config=autoscaling/v1=false",
+                   "--disabled-metrics=apiserver_request_duration_seconds", "--profiling=false", "--enable-aggregator-routing=true",
+                   "--endpoint-reconciler-type=none", "--kubernetes-service-node-port=30443", "--min-request-timeout=1")
     check_tokens(server)
     check_tls(server)
     check_apis(server)
@@ -165,7 +163,7 @@ def case_installer_system_cipher_suites(server):
     policy = f"openssl_conf = a\n[a]\nssl_conf = b\n[b]\nsystem_default = c\n[c]\nCiphersuites = {strong}\n"
     for text, suite in (("", "TLS_AES_128_GCM_SHA256"), (policy, strong)):
         with mock.patch.dict(os.environ, OPENSSL_CONF=write(f"{server.folder}/openssl.cnf", text)):
-            restart(server)
+            server.restart()
         with context.wrap_socket(socket.create_connection(("127.0.0.1", server.port)), server_hostname="127.0.0.1") as tls:
             expect(tls.cipher()[0] == suite, tls.cipher())
 
@@ -213,10 +211,10 @@ def case_upstream_audit_webhook(server):
     with contextlib.closing(HttpsServer(server.folder, "audit", answer)) as hook:
         policy = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"], "rules": [
             {"level": "Metadata", "users": ["kubernetes-admin"], "resources": [{"resources": ["secrets"]}]}]}
-        restart(server, "--audit-policy-file=" + write(f"{server.folder}/policy.json", policy),
-                "--audit-webhook-config-file=" + webhook_config(f"{server.folder}/audit", f"{hook.url}//events", hook.certificate),
-                "--audit-webhook-mode=batch", "--audit-webhook-batch-max-size=2", "--audit-webhook-batch-max-wait=2s",
-                "--audit-webhook-initial-backoff=10ms", "--audit-webhook-batch-throttle-enable=false")
+        server.restart("--audit-policy-file=" + write(f"{server.folder}/policy.json", policy),
+                       "--audit-webhook-config-file=" + webhook_config(f"{server.folder}/audit", f"{hook.url}//events", hook.certificate),
+                       "--audit-webhook-mode=batch", "--audit-webhook-batch-max-size=2", "--audit-webhook-batch-max-wait=2s",
+                       "--audit-webhook-initial-backoff=10ms", "--audit-webhook-batch-throttle-enable=false")
         for name in "abc":
             server.call("GET", f"{CORE}/secrets/{name}")
         wait_until(lambda: sum(len(batch["items"]) for _, batch in calls[1:]) == 3, STEP_S, "three events, and one retry")
@@ -237,11 +235,11 @@ def case_installer_audit_webhook_falls_behind(server):
     with contextlib.closing(HttpsServer(server.folder, "audit", answer)) as hook:
         policy = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"],
                   "rules": [{"level": "Metadata"}]}
-        restart(server, "--audit-policy-file=" + write(f"{server.folder}/policy.json", policy),
-                "--audit-webhook-config-file=" + webhook_config(f"{server.folder}/audit", hook.url, hook.certificate),
-                f"--audit-log-path={server.folder}/audit.log", "--audit-webhook-batch-max-size=1",
-                "--audit-webhook-batch-buffer-size=2", "--audit-webhook-batch-throttle-qps=0.0001",
-                "--audit-webhook-batch-throttle-burst=1")
+        server.restart("--audit-policy-file=" + write(f"{server.folder}/policy.json", policy),
+                       "--audit-webhook-config-file=" + webhook_config(f"{server.folder}/audit", hook.url, hook.certificate),
+                       f"--audit-log-path={server.folder}/audit.log", "--audit-webhook-batch-max-size=1",
+                       "--audit-webhook-batch-buffer-size=2", "--audit-webhook-batch-throttle-qps=0.0001",
+                       "--audit-webhook-batch-throttle-burst=1")
         server.call("GET", f"{CORE}/secrets/a")
         wait_until(lambda: names, STEP_S, "the first batch")
         for name in "bcde":

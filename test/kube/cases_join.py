@@ -41,8 +41,7 @@ def _describe_cluster(server):
                                                    "subjects": [{"kind": "User", "name": "system:anonymous"}],
                                                    "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role",
                                                                "name": name}})):
-        code, body = server.call("POST", path, made)
-        expect(code == 201, body)
+        server.create(path, made)
     return config
 
 

@@ -3,7 +3,6 @@ import base64
 import subprocess
 
 from cases_api import expect
-from cases_login import restart
 from cases_verdicts import warnings
 from harness.kube import signing_request
 
@@ -148,9 +147,7 @@ CHANGES = (
 def make(server, path, name, body):
     if path == CSRS:
         body = {"spec": {**body["spec"], "request": signing_request("/CN=a")}}
-    code, made = server.call("POST", path, {**body, "metadata": {**body.get("metadata", {}), "name": name}})
-    expect(code == 201, made)
-    return made
+    return server.create(path, {**body, "metadata": {**body.get("metadata", {}), "name": name}})
 
 
 def case_upstream_kinds(server):
@@ -210,14 +207,14 @@ def case_feature_gates(server):
                                text=True, check=False)
         expect(ended.returncode == 2 and f'"{value.partition("=")[0]}" {why}' in ended.stderr, ended)
     server.version = "1.32"
-    restart(server, "--feature-gates=UserNamespacesSupport=true, SidecarContainers=true",
-            "--feature-gates=kube:SupplementalGroupsPolicy=true")
+    server.restart("--feature-gates=UserNamespacesSupport=true, SidecarContainers=true",
+                   "--feature-gates=kube:SupplementalGroupsPolicy=true")
     expect(confined(make(server, f"{CORE}/pods", "old", {"spec": CONFINED})), "the gates are on")
     sets = "/apis/apps/v1/namespaces/default/replicasets"
     uids = {name: make(server, sets, name, {"spec": {"selector": {"matchLabels": {"a": "b"}}, "template": {
         "metadata": {"labels": {"a": "b"}}, "spec": spec}}})["metadata"]["uid"]
         for name, spec in (("confined", CONFINED), ("plain", {"containers": CONFINED["containers"]}))}
-    restart(server, "--feature-gates=UserNamespacesSupport=false,SupplementalGroupsPolicy=false")
+    server.restart("--feature-gates=UserNamespacesSupport=false,SupplementalGroupsPolicy=false")
     expect(confined(server.call("PATCH", f"{CORE}/pods/old", {"spec": {"activeDeadlineSeconds": 9}}, MERGE)[1]), "an update")
     for i, (name, uid, keeps) in enumerate((("confined", uids["confined"], True), ("confined", "another", False),
                                             ("plain", uids["plain"], False), ("none", "u", False))):

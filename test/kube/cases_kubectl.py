@@ -4,7 +4,7 @@ import os
 import re
 import shutil
 
-from harness.kubectl import Kubectl
+from harness.kubectl import Kubectl, needs_kubectl
 
 KUBECTL = shutil.which("kubectl")
 
@@ -134,11 +134,10 @@ def _client_side_apply(server):
     says(server, "get deployment ssa -o jsonpath={.metadata.annotations}", r'\\"replicas\\":4')
 
 
-if KUBECTL:
-    case_kubectl_server_side_apply = _server_side_apply
-    case_kubectl_apply_after_edits = _apply_after_edits
-    case_kubectl_client_side_apply = _client_side_apply
-    case_kubectl_strategic_patch = _strategic_patch
+case_kubectl_server_side_apply = needs_kubectl(_server_side_apply)
+case_kubectl_apply_after_edits = needs_kubectl(_apply_after_edits)
+case_kubectl_client_side_apply = needs_kubectl(_client_side_apply)
+case_kubectl_strategic_patch = needs_kubectl(_strategic_patch)
 
 
 BAD_POD = """
@@ -211,10 +210,9 @@ def _refusals(server):
          r'The ConfigMap "fixed" is invalid: data: Forbidden: field is immutable when `immutable` is set', 1)
 
 
-if KUBECTL:
-    case_kubectl_defaults = _defaults
-    case_kubectl_refusals = _refusals
-    case_kubectl_objects = _object_commands
-    case_kubectl_discovery = _discovery
-    case_kubectl_workloads = _workloads
-    case_kubectl_tables = _tables
+case_kubectl_defaults = needs_kubectl(_defaults)
+case_kubectl_refusals = needs_kubectl(_refusals)
+case_kubectl_objects = needs_kubectl(_object_commands)
+case_kubectl_discovery = needs_kubectl(_discovery)
+case_kubectl_workloads = needs_kubectl(_workloads)
+case_kubectl_tables = needs_kubectl(_tables)

@@ -166,14 +166,11 @@ def case_propagation(server):
 
 
 def case_events_end_by_themselves(server):
-    server.stop()
-    server.flags += ["--event-ttl", "1s"]
-    server.start()
+    server.restart("--event-ttl", "1s")
     events = "/api/v1/namespaces/default/events"
     watch = server.watch(f"{events}?watch=true&resourceVersion={server.call('GET', events)[1]['metadata']['resourceVersion']}")
     event = {"metadata": {"name": "e"}, "involvedObject": {"namespace": "default", "name": "x"}, "reason": "R", "type": "Normal"}
-    code, body = server.call("POST", events, event)
-    expect(code == 201, body)
+    server.create(events, event)
     seen = [watch.next() for _ in range(2)]
     expect([e["type"] for e in seen] == ["ADDED", "DELETED"] and seen[1]["object"]["metadata"]["name"] == "e", seen)
     watch.close()

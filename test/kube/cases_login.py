@@ -31,19 +31,12 @@ def who(server, token):
     return answer["status"]["userInfo"] if code == 201 else None
 
 
-def restart(server, *flags):
-    server.stop()
-    server.flags += flags
-    server.start()
-
-
 def bind(server, name, *subjects):
     """These may do everything."""
-    made = server.call("POST", f"{RBAC}/clusterrolebindings", {
+    server.create(f"{RBAC}/clusterrolebindings", {
         "metadata": {"name": name}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin",
                                                 "apiGroup": "rbac.authorization.k8s.io"},
         "subjects": [{"kind": kind, "name": subject, "apiGroup": "rbac.authorization.k8s.io"} for kind, subject in subjects]})
-    expect(made[0] == 201, made)
 
 
 def oidc_flags(issuer):
@@ -54,7 +47,7 @@ def oidc_flags(issuer):
 def case_login_with_flags(server):
     """A token of the issuer is a user, with groups; everything else is nobody."""
     with contextlib.closing(Issuer(server.folder)) as issuer:
-        restart(server, *oidc_flags(issuer))
+        server.restart(*oidc_flags(issuer))
         token = issuer.sign(sub="jane", groups=["dev", "ops"], tenant="a,b")
         user = who(server, token)
         expect(user == {"username": f"{issuer.url}#jane", "groups": ["oidc:dev", "oidc:ops", "system:authenticated"]}, user)
@@ -86,7 +79,7 @@ def strangers_config(server):
 def case_login_key_rotation(server):
     """A key that is not known is fetched; who makes up names of keys has the issuer asked once in a while only."""
     with contextlib.closing(Issuer(server.folder)) as issuer:
-        restart(server, *oidc_flags(issuer))
+        server.restart(*oidc_flags(issuer))
         old = issuer.sign(sub="jane", tenant="a,b")
         expect(who(server, old) is not None, "the first key")
         issuer.add_key("2")
@@ -104,7 +97,7 @@ def case_login_slow_issuer(server):
     with contextlib.closing(Issuer(server.folder)) as issuer:
         asked, may_answer = threading.Event(), threading.Event()
         issuer.before = lambda: (asked.set(), may_answer.wait(STEP_S))
-        restart(server, *oidc_flags(issuer))
+        server.restart(*oidc_flags(issuer))
         expect(asked.wait(STEP_S), "the issuer is asked when the server starts")
         answers = []
         waits = threading.Thread(target=lambda: answers.append(who(server, issuer.sign(sub="jane", tenant="a,b"))))
@@ -142,7 +135,7 @@ def case_login_with_configuration(server):
         second["issuer"].update(audiences=["x", "kubernetes"], audienceMatchPolicy="MatchAny")
         path = write(f"{server.folder}/authentication.json", {
             "jwt": [entry(a), second], "anonymous": {"enabled": True, "conditions": [{"path": "/livez"}, {"path": "/version"}]}})
-        restart(server, f"--authentication-config={path}")
+        server.restart(f"--authentication-config={path}")
         now = int(time.time())
         expect(who(server, a.sign(sub="jane"))["username"] == "jane", "the first issuer")
         user = who(server, b.sign(sub="7", name="joe", roles=["r"], team="red", iat=now))
@@ -166,7 +159,7 @@ def case_login_with_configuration(server):
 
 
 def case_login_without_anonymous(server):
-    restart(server, "--anonymous-auth=false")
+    server.restart("--anonymous-auth=false")
     for path in ("/version", "/livez", MAPS):
         refused(server.call("GET", path, identity=None), 401, "Unauthorized", "Unauthorized")
     expect(server.call("GET", "/livez")[0] == 200, "who says who he is")
@@ -176,7 +169,7 @@ def case_login_many_strangers(server):
     """A webhook that never answers, and more made-up tokens than it may be asked about at once."""
     with socket.create_server(("127.0.0.1", 0), backlog=1024) as silent:
         config = webhook_config(f"{server.folder}/silent", f"https://127.0.0.1:{silent.getsockname()[1]}", f"{server.pki}/ca.crt")
-        restart(server, f"--authentication-token-webhook-config-file={config}")
+        server.restart(f"--authentication-token-webhook-config-file={config}")
         with sockets(server, 3, alpn="h2", identity=None) as raws:
             for n, raw in enumerate(raws):
                 begin_h2(raw)
@@ -197,8 +190,8 @@ def case_login_webhook(server):
         return {"authenticated": True, "user": {"username": "wendy", "uid": "u", "groups": ["hooked"], "extra": {"k": ["v"]}}}
 
     with contextlib.closing(Reviewer(server.folder, "tokens", review)) as hook:
-        restart(server, f"--authentication-token-webhook-config-file={hook.kubeconfig}",
-                "--authentication-token-webhook-version=v1")
+        server.restart(f"--authentication-token-webhook-config-file={hook.kubeconfig}",
+                       "--authentication-token-webhook-version=v1")
         expected = {"username": "wendy", "uid": "u", "groups": ["hooked", "system:authenticated"], "extra": {"k": ["v"]}}
         expect(who(server, "good") == expected and who(server, "good") == expected, who(server, "good"))
         expect(len(hook.seen) == 1, "asked once")

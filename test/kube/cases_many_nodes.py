@@ -10,7 +10,6 @@ from cases_hollow import PODS, create as create_pod, wait_phase
 from cases_watch import MERGE, revision
 from harness.frames import Relay
 from harness.hollow import STEP_S, HollowNodes
-from harness.kube import make_client
 from harness.metrics import Page
 from harness.processes import Cluster, wait_until
 
@@ -61,8 +60,7 @@ def case_watches_do_not_resume_beyond_the_window(server: Any) -> None:
         for i in range(1030):
             connection.request("PATCH", f"{CONFIGMAPS}/a", b'{"data":{"i":"%d"}}' % i, {"Content-Type": MERGE})
             connection.getresponse().read()
-    server.stop()
-    server.start()
+    server.restart()
     expect(events(server, begin, 1)[0]["object"].get("code") == 410, "too many events")
 
 
@@ -105,26 +103,18 @@ def case_events_are_complete_right_after_a_restart(server: Any) -> None:
             connection.request("POST", path, json.dumps(event).encode(), {"Content-Type": "application/json"})
             connection.getresponse().read()
     for query in ("", "?resourceVersion=0"):
-        server.stop()
-        server.start()
+        server.restart()
         expect(server.call("PATCH", f"{path}/e99", {"message": query}, MERGE)[0] == 200, "a write")
         expect(len(server.call("GET", path + query)[1]["items"]) == 300, query)
     converted = server.call("GET", "/apis/events.k8s.io/v1/events")[1]["items"]
     expect({event["metadata"]["name"] for event in converted} == {f"e{i}" for i in range(300)}, "packed events in the other group")
-    server.stop()
-    server.start()
+    server.restart()
     expect(server.call("DELETE", path)[0] == 200 and not server.call("GET", path)[1]["items"], "all are deleted")
 
 
 def case_hollow_nodes_with_their_own_connections(server: Any) -> None:
     for node in ("node01", "node02"):
-        user = f"{server.pki}/system:node:{node}"
-        make_client(server.pki, os.path.basename(user), "system:nodes")
-        with open(f"{server.folder}/{node}.conf", "w", encoding="utf-8") as file:
-            json.dump({"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
-                       "clusters": [{"name": "c", "cluster": {"server": f"https://127.0.0.1:{server.port}",
-                                                              "certificate-authority": f"{server.pki}/ca.crt"}}],
-                       "users": [{"name": "u", "user": {"client-certificate": f"{user}.crt", "client-key": f"{user}.key"}}]}, file)
+        os.rename(server.write_kubeconfig(f"system:node:{node}", "system:nodes"), f"{server.folder}/{node}.conf")
     server.call("POST", "/api/v1/namespaces/default/serviceaccounts", {"metadata": {"name": "a"}})
     with HollowNodes(server, 2, ["--node-kubeconfigs", server.folder]) as nodes:
         create_pod(server, "p", "node02", serviceAccountName="a",

@@ -7,7 +7,6 @@ import time
 from cases_api import CONFIGMAPS, expect, make
 from cases_custom import DEFINITIONS, WIDGETS, define, definition, widget
 from cases_extension import FLUNDERS, SERVICES, available, register
-from cases_login import restart
 from cases_webhook import ALLOWED, MUTATING, configure
 from harness.extension import GROUP
 from harness.kube import STEP_S, make_client
@@ -101,8 +100,8 @@ def seconds_left(certificate):
 
 
 def case_metrics_of_refusals_and_definitions(server):
-    restart(server, "--enable-priority-and-fairness=false", "--max-mutating-requests-inflight=1",
-            "--authorization-mode=AlwaysAllow")
+    server.restart("--enable-priority-and-fairness=false", "--max-mutating-requests-inflight=1",
+                   "--authorization-mode=AlwaysAllow")
     define(server, definition())
     for name in "a", "b":  # a changed definition continues its series
         expect(server.call("POST", WIDGETS, widget(name))[0] == 201, name)

@@ -9,9 +9,11 @@ import tempfile
 
 from cases_api import expect, refused
 from cases_custom import define, definition
-from cases_kubectl import KUBECTL, says
+from cases_kubectl import says
 from harness.kube import STEP_S
+from harness.kubectl import needs_kubectl
 from harness.processes import wait_until
+from harness.runner import Skip
 
 OLD_PROTO = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf"
 
@@ -262,8 +264,10 @@ def _protobuf_says_what_json_says(server):
     expect(found == json.loads(get(server, "/openapi/v2")[2]), "the same in both forms")
 
 
-if PROTO:
-    case_openapi_v2_protobuf = _protobuf_says_what_json_says
+def case_openapi_v2_protobuf(server):
+    if not PROTO:
+        raise Skip("there is no OpenAPIv2.proto (tools/deps)")
+    _protobuf_says_what_json_says(server)
 
 
 # ---- kubectl ----
@@ -365,6 +369,5 @@ def _old_kubectl(server):
 if OLD_KUBECTL:
     case_openapi_old_kubectl = _old_kubectl
 
-if KUBECTL:
-    case_kubectl_explain = _explain
-    case_kubectl_validation = _validation
+case_kubectl_explain = needs_kubectl(_explain)
+case_kubectl_validation = needs_kubectl(_validation)

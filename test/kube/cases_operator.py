@@ -78,9 +78,7 @@ def case_operator_limits(server):
 
 def case_operator_delay(server):
     """Told to stop, it is not ready and serves; told again, it stops."""
-    server.stop()
-    server.flags += ["--shutdown-delay-duration", "10m"]
-    server.start()
+    server.restart("--shutdown-delay-duration", "10m")
     watch = server.watch(f"{MAPS}?watch=1")
     server.process.send_signal(signal.SIGTERM)
     while server.call("GET", "/readyz")[0] == 200:

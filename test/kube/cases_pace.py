@@ -208,9 +208,7 @@ def case_unfinished_handshakes(server):
 
 def case_unread_lists_give_up_their_seats(server):
     admit(server, "alice", "bob")
-    server.stop()
-    server.flags += ["--max-requests-inflight=1", "--max-mutating-requests-inflight=1"]
-    server.start()
+    server.restart("--max-requests-inflight=1", "--max-mutating-requests-inflight=1")
     for i in range(16):
         create(server, f"m{i}", x="y" * 900000)
     with sockets(server, 4, identity="alice") as raws:

@@ -253,8 +253,7 @@ def case_packed_pods_are_served_whole(server):
         events = [dict(fields(watch.response.read(struct.unpack(">I", watch.response.read(4))[0]))) for _ in names]
         expect([unwrap(dict(fields(event[2]))[1]) for event in events] == [("v1", "Pod", m) for m in messages], "events")
         watch.close()
-        server.stop()
-        server.start()
+        server.restart()
 
 
 def case_cached_rows_have_current_ages(server):

@@ -8,7 +8,6 @@ from cases_auth import alice
 from cases_decide import tokens
 from cases_flags import CORE, start_with
 from cases_installers import write
-from cases_login import restart
 from harness.issuer import HttpsServer, Reviewer
 from harness.kube import STEP_S
 from harness.processes import wait_until
@@ -24,8 +23,7 @@ def pod(container=None, **spec):
 
 
 def admitted(server, body, namespace="default"):
-    code, answer = server.call("POST", f"{NAMESPACES}/{namespace}/pods?dryRun=All", body)
-    expect(code == 201, answer)
+    answer = server.create(f"{NAMESPACES}/{namespace}/pods?dryRun=All", body)
     return answer["spec"]
 
 
@@ -153,13 +151,13 @@ def case_upstream_optional_plugins(server):
                 "default": [{"key": "cluster", "operator": "Exists"}]}},
             {"name": "ImagePolicyWebhook", "configuration": {"imagePolicy": {
                 "kubeConfigFile": backend.kubeconfig, "allowTTL": 50, "denyTTL": 50, "retryBackoff": 500, "defaultAllow": False}}}]}
-        restart(server, tokens(server), "--authorization-mode=RBAC", "--allow-privileged=false",
-                "--admission-control-config-file=" + write(f"{server.folder}/admission.json", config),
-                "--default-not-ready-toleration-seconds=20", "--default-unreachable-toleration-seconds=40",
-                "--enable-admission-plugins=AlwaysAdmit,AlwaysPullImages,DenyServiceExternalIPs,EventRateLimit,PodNodeSelector",
-                "--enable-admission-plugins=PodTolerationRestriction,LimitPodHardAntiAffinityTopology,ExtendedResourceToleration",
-                "--enable-admission-plugins=OwnerReferencesPermissionEnforcement,NamespaceAutoProvision,ImagePolicyWebhook",
-                "--enable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook")
+        server.restart(tokens(server), "--authorization-mode=RBAC", "--allow-privileged=false",
+                       "--admission-control-config-file=" + write(f"{server.folder}/admission.json", config),
+                       "--default-not-ready-toleration-seconds=20", "--default-unreachable-toleration-seconds=40",
+                       "--enable-admission-plugins=AlwaysAdmit,AlwaysPullImages,DenyServiceExternalIPs,EventRateLimit,PodNodeSelector",
+                       "--enable-admission-plugins=PodTolerationRestriction,LimitPodHardAntiAffinityTopology,ExtendedResourceToleration",
+                       "--enable-admission-plugins=OwnerReferencesPermissionEnforcement,NamespaceAutoProvision,ImagePolicyWebhook",
+                       "--enable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook")
         check_pods(server)
         check_images(server, backend)
         check_owners(server)
@@ -173,9 +171,9 @@ def case_plugins_spare_earlier_objects(server):
     server.call("POST", f"{CORE}/pods", pod({"securityContext": {"privileged": True}}))
     server.call("POST", f"{CORE}/services", {"metadata": {"name": "s"},
                                              "spec": {"ports": [{"port": 1}], "externalIPs": ["192.0.2.1"]}})
-    restart(server, "--allow-privileged=false",
-            "--enable-admission-plugins=AlwaysPullImages,DenyServiceExternalIPs,NamespaceExists",
-            "--disable-admission-plugins=NamespaceLifecycle")
+    server.restart("--allow-privileged=false",
+                   "--enable-admission-plugins=AlwaysPullImages,DenyServiceExternalIPs,NamespaceExists",
+                   "--disable-admission-plugins=NamespaceLifecycle")
     for path in ("pods/p", "services/s"):
         expect(server.call("PATCH", f"{CORE}/{path}", {"metadata": {"labels": {"a": "b"}}}, MERGE)[0] == 200, path)
     expect(server.call("PATCH", f"{CORE}/services/s", {"spec": {"externalIPs": ["192.0.2.2"]}}, MERGE)[0] == 403, "a new address")

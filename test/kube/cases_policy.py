@@ -24,8 +24,7 @@ def policy(server, name, *validations, **spec):
 
 def bind(server, name, **spec):
     body = {"metadata": {"name": f"{name}-binding"}, "spec": {"policyName": name, "validationActions": ["Deny"], **spec}}
-    code, made = server.call("POST", f"{GROUP}/validatingadmissionpolicybindings", body)
-    expect(code == 201, made)
+    server.create(f"{GROUP}/validatingadmissionpolicybindings", body)
 
 
 def deployment(name, replicas, **labels):

@@ -101,19 +101,16 @@ def differences(server):
 def case_front_proxies(server):
     make_certificates(server.pki)
     for group in (ALL, "system:unauthenticated"):
-        code, body = server.call("POST", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", {
+        server.create("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", {
             "metadata": {"name": f"all-{group[7:]}"}, "subjects": [{"kind": "Group", "name": group}, {
                 "kind": "User", "name": "system:anonymous"}],
             "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "cluster-admin"}})
-        expect(code == 201, body)
     tokens = f"{server.folder}/tokens"
     with open(tokens, "w", encoding="ascii") as file:
         file.write("token-of-max,max,1,staff\n")
     # Without any flag the cluster's own proxies are known.
     expect(who(server, PROXY, [JANE]) == ("jane", [ALL], {}), who(server, PROXY, [JANE]))
     expect(who(server, "unknown-proxy", [JANE]) is None, "of another name")
-    server.stop()
-    server.flags += ["--token-auth-file", tokens, "--requestheader-client-ca-file", f"{server.pki}/front-proxy-ca.crt",
-                     *FLAGS]
-    server.start()
+    server.restart("--token-auth-file", tokens, "--requestheader-client-ca-file", f"{server.pki}/front-proxy-ca.crt",
+                   *FLAGS)
     expect(not differences(server), differences(server))

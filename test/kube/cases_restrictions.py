@@ -7,7 +7,6 @@ from cases_api import CONFIGMAPS, expect, refused
 from cases_audit import audited
 from cases_custom import DEFINITIONS, WIDGETS, define, definition, widget
 from cases_hollow import program
-from cases_login import restart
 from cases_sub import PODS
 from harness.issuer import Reviewer
 from harness.kube import STEP_S
@@ -38,7 +37,7 @@ def case_upstream134_restricted_nodes(server):
         return {"allowed": spec.get("resourceAttributes", {}).get("resource") == "by-webhook"}
 
     with contextlib.closing(Reviewer(server.folder, "access", decide)) as hook:
-        restart(server, "--authorization-mode=Node,RBAC,Webhook", f"--authorization-webhook-config-file={hook.kubeconfig}")
+        server.restart("--authorization-mode=Node,RBAC,Webhook", f"--authorization-webhook-config-file={hook.kubeconfig}")
         c = Client(server)
         node = c.must("POST", "/api/v1/nodes", named("n"))["metadata"]
         uid = c.must("POST", ACCOUNTS, named("a"))["metadata"]["uid"]
@@ -165,12 +164,12 @@ def case_restricted_impersonation(server):
     get(services, NODE, {}, "node")
     event = events("node", 1)[0]
     expect(event["authenticationMetadata"] == {"impersonationConstraint": "impersonate:associated-node"}, event)
-    restart(server, "--feature-gates=ConstrainedImpersonation=false")
+    server.restart("--feature-gates=ConstrainedImpersonation=false")
     expect("cannot impersonate " in get(CONFIGMAPS, "jane", {}), "the gate is off")
 
 
 def case_upstream134_restricted_topology_labels(server):
-    restart(server, "--feature-gates=PodTopologyLabelsAdmission=true")
+    server.restart("--feature-gates=PodTopologyLabelsAdmission=true")
     c = Client(server)
     topology = {ZONE: "z", "topology.kubernetes.io/region": "r"}
     c.must("POST", "/api/v1/nodes", {"metadata": {"name": "n", "labels": {**topology, "other": "x"}}})
@@ -207,7 +206,7 @@ def violations(c, level, version, body):
 
 
 def case_upstream134_restricted_pods(server):
-    restart(server, "--feature-gates=ImageVolume=true")
+    server.restart("--feature-gates=ImageVolume=true")
     c = Client(server)
     found = violations(c, "baseline", "latest", CALLING)
     expect(found.endswith(': probe or lifecycle host (container "c" uses probe or lifecycle hosts "a", "b")'), found)

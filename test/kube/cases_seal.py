@@ -64,8 +64,7 @@ def restart(server, *providers, **more):
 
 def put(server, name, word, path=SECRETS):
     data = {"word": base64.b64encode(word.encode()).decode()} if path == SECRETS else {"word": word}
-    status, answer = server.call("POST", path, {"metadata": {"name": name}, "data": data})
-    expect(status == 201, answer)
+    server.create(path, {"metadata": {"name": name}, "data": data})
 
 
 def word_of(server, name):

@@ -20,10 +20,9 @@ def admit(server, *users):
     """They may do anything, but are no administrators, who have no budget."""
     for user in users:
         make_client(server.pki, user)
-    code, answer = server.call("POST", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", {
+    server.create("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", {
         "metadata": {"name": "users"}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"},
         "subjects": [{"kind": "User", "name": user} for user in users]})
-    expect(code == 201, answer)
     expect(server.call("GET", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/users")[0] == 200, "in the cache")
 
 
@@ -135,9 +134,7 @@ def widget_text(name, levels, managed=0):
 
 def case_objects_that_cannot_be_read(server):
     port = free_ports(1)[0]
-    server.stop()
-    server.flags += [f"--store-listen=http://127.0.0.1:{port}"]
-    server.start()
+    server.restart(f"--store-listen=http://127.0.0.1:{port}")
     define(server, definition(versions=[{**VERSION, "subresources": {}}]))
     create(server, "fine")
 
@@ -167,8 +164,7 @@ def case_objects_that_cannot_be_read(server):
         expect(names(WIDGETS) == ["deepest", "managed"] and "fine" in names(CONFIGMAPS), "lists go on")
         code, found = server.call("PATCH", f"{WIDGETS}/managed", {"metadata": {"labels": {"a": "b"}}}, MERGE)
         expect(code == 200 and found["status"] == json.loads(nested(196)), code)
-        server.stop()
-        server.start()
+        server.restart()
     refused(server.call("POST", CONFIGMAPS, make("junk")), 409, "AlreadyExists")
     refused(server.call("DELETE", f"{CONFIGMAPS}/junk", {"preconditions": {"uid": "other"}}), 409, "Conflict")
     for path in (*(f"{WIDGETS}/{name}" for name in ("deepest", "managed", "deep", "junk")), f"{CONFIGMAPS}/junk",

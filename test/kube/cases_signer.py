@@ -10,7 +10,6 @@ import grpc
 
 from access import Client
 from cases_api import expect
-from cases_login import restart
 from cases_restrictions import ACCOUNTS, PODS, WHO, named, pod, token_request
 from harness.kube import STEP_S
 from harness.messages import build_messages
@@ -72,7 +71,7 @@ def await_ready(server):
 
 def case_upstream134_signer(server):
     with contextlib.closing(Signer(server.folder, 3600)) as signer:
-        restart(server, f"--service-account-signing-endpoint={server.folder}/signer", "--service-account-extend-token-expiration")
+        server.restart(f"--service-account-signing-endpoint={server.folder}/signer", "--service-account-extend-token-expiration")
         await_ready(server)
         c = Client(server)
         c.must("POST", ACCOUNTS, named("a"))
@@ -98,12 +97,12 @@ def case_upstream134_signer(server):
 def case_signer_comes_and_goes(server):
     server.call("POST", ACCOUNTS, named("a"))
     of_file = server.call("POST", TOKEN, {})[1]["status"]["token"]
-    restart(server, f"--service-account-signing-endpoint={server.folder}/signer")
+    server.restart(f"--service-account-signing-endpoint={server.folder}/signer")
     expect(server.call("GET", "/readyz")[0] == server.call("POST", TOKEN, {})[0] == 500, "there is no signer yet")
     with contextlib.closing(Signer(server.folder, 1)) as signer:
         await_ready(server)
         first = server.call("POST", TOKEN, {})[1]["status"]["token"]
-        restart(server)
+        server.restart()
         expect(is_valid(server, first) and not is_valid(server, of_file), "only the signer's keys count")
         signer.rotate("second")
         signer.keys = signer.keys[1:]

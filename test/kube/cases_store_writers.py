@@ -16,21 +16,9 @@ MANAGER = "system:kube-controller-manager"
 REPLICAS = "system:serviceaccount:kube-system:replicaset-controller"
 
 
-def create(server, path, body):
-    status, answer = server.call("POST", path, body)
-    expect(status == 201, answer)
-    return answer
-
-
-def restart(server, *flags):
-    server.stop()
-    server.flags += flags
-    server.start()
-
-
 def open_store(server, *flags):
     store = f"http://127.0.0.1:{free_ports(1)[0]}"
-    restart(server, f"--store-listen={store}", *flags)
+    server.restart(f"--store-listen={store}", *flags)
     return store
 
 
@@ -50,7 +38,7 @@ def audited(server):
 
 def replica_set(server, name):
     spec = {"containers": [{"name": "c", "image": "image"}], "tolerations": [{"operator": "Exists"}]}
-    create(server, SETS, {"metadata": {"name": name}, "spec": {
+    server.create(SETS, {"metadata": {"name": name}, "spec": {
         "selector": {"matchLabels": {name: ""}}, "template": {"metadata": {"labels": {name: ""}}, "spec": spec}}})
 
 
@@ -59,11 +47,11 @@ def pods_of(server, name):
 
 
 def deny_pods(server, expression):
-    create(server, f"{ADMISSION}/validatingadmissionpolicies", {"metadata": {"name": "guard"}, "spec": {
+    server.create(f"{ADMISSION}/validatingadmissionpolicies", {"metadata": {"name": "guard"}, "spec": {
         "validations": [{"expression": expression}], "matchConstraints": {"resourceRules": [
             {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}]}}})
-    create(server, f"{ADMISSION}/validatingadmissionpolicybindings",
-           {"metadata": {"name": "guard"}, "spec": {"policyName": "guard", "validationActions": ["Deny"]}})
+    server.create(f"{ADMISSION}/validatingadmissionpolicybindings",
+                  {"metadata": {"name": "guard"}, "spec": {"policyName": "guard", "validationActions": ["Deny"]}})
 
 
 def wait_for_log(server, name, text):
@@ -78,8 +66,8 @@ def case_store_writers_go_through_the_api(server):
     config = configure(server, keys("aesgcm", 0), {"identity": {}}, resources=("pods", "things.example.test"))
     store = open_store(server, *audit_flags(server), f"--encryption-provider-config={config}")
     room = {"cpu": "1", "memory": "1Gi", "pods": "10"}
-    create(server, "/api/v1/nodes", {"metadata": {"name": "n"}, "status": {"capacity": room, "allocatable": room}})
-    create(server, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
+    server.create("/api/v1/nodes", {"metadata": {"name": "n"}, "status": {"capacity": room, "allocatable": room}})
+    server.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
         "metadata": {"name": "things.example.test"},
         "spec": {"group": "example.test", "scope": "Namespaced", "names": {"plural": "things", "kind": "Thing"},
                  "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]}})
@@ -92,8 +80,8 @@ def case_store_writers_go_through_the_api(server):
             pod, = wait_until(lambda name=name: [p for p in pods_of(server, name) if p["spec"].get("nodeName")], STEP_S,
                               "a bound pod")
             owner = {"apiVersion": "v1", "kind": "Pod", "name": pod["metadata"]["name"], "uid": pod["metadata"]["uid"]}
-            create(server, things, {"apiVersion": "example.test/v1", "kind": "Thing",
-                                    "metadata": {"name": name, "ownerReferences": [owner]}})
+            server.create(things, {"apiVersion": "example.test/v1", "kind": "Thing",
+                                   "metadata": {"name": name, "ownerReferences": [owner]}})
             server.call("DELETE", f"{PODS}/{pod['metadata']['name']}?gracePeriodSeconds=0")
             wait_until(lambda name=name: server.call("GET", f"{things}/{name}")[0] == 404, STEP_S, "the dependent's deletion")
             wait_until(lambda name=name: pods_of(server, name), STEP_S, "a pod in its place")
@@ -125,7 +113,7 @@ def case_store_writers_without_an_api_server(server):
         expect(not pods_of(server, replicas), f"a pod was written although {reason}")
 
     with program(server, name, "--store", store, "--leader-elect=false", "--controllers=replicaset"):
-        create(server, f"{ADMISSION}/validatingwebhookconfigurations", {"metadata": {"name": "other"}, "webhooks": [{
+        server.create(f"{ADMISSION}/validatingwebhookconfigurations", {"metadata": {"name": "other"}, "webhooks": [{
             "name": "a.example.test", "admissionReviewVersions": ["v1"], "sideEffects": "None",
             "clientConfig": {"url": "https://127.0.0.1:1"},
             "rules": [{"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["*"], "resources": ["things", "things/*"]}]}]})
@@ -136,14 +124,14 @@ def case_store_writers_without_an_api_server(server):
         deny_pods(server, "false")
         refused("guarded", 'ValidatingAdmissionPolicy \\"guard\\" has a rule for pods')
         plain = list(server.flags)
-        restart(server, *audit_flags(server))
+        server.restart(*audit_flags(server))
         server.call("DELETE", f"{ADMISSION}/validatingadmissionpolicies/guard")
         refused("audited", "an API server runs with --audit-policy-file")
         server.flags = plain
-        restart(server, f"--encryption-provider-config={configure(server, keys('aesgcm', 0), resources=('pods.example.test',))}")
+        server.restart(f"--encryption-provider-config={configure(server, keys('aesgcm', 0), resources=('pods.example.test',))}")
         refused("encrypted", "an API server runs with --encryption-provider-config")
         server.flags.pop()
-        restart(server)
+        server.restart()
         replica_set(server, "again")
         wait_until(lambda: pods_of(server, "again"), STEP_S, "a pod once the rules are gone")
 

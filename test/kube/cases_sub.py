@@ -25,9 +25,7 @@ def make_pod(server, name, phase=None, ready=True, **spec):
 
 
 def create(server, path, name, **members):
-    code, body = server.call("POST", path, {"metadata": {"name": name}, **members})
-    expect(code == 201, body)
-    return body
+    return server.create(path, {"metadata": {"name": name}, **members})
 
 
 def workload(replicas):
@@ -43,8 +41,7 @@ def case_scale(server):
         body = workload(2)
         if group == "v1":
             body["spec"]["selector"] = body["spec"]["selector"]["matchLabels"]
-        code, made = server.call("POST", root, body)
-        expect(code == 201, made)
+        made = server.create(root, body)
         code, scale = server.call("GET", f"{root}/d/scale")
         meta = {k: made["metadata"][k] for k in ("name", "namespace", "uid", "resourceVersion", "creationTimestamp")}
         expect(code == 200 and scale == {"kind": "Scale", "apiVersion": "autoscaling/v1", "metadata": meta, "spec": {
@@ -226,8 +223,7 @@ def case_signing_requests_are_checked(server):
             403, "Forbidden", 'certificatesigningrequests.certificates.k8s.io "a" is forbidden: '
             f"use of {client} signer with system:masters group is not allowed")
     for name, change in (("least", {"expirationSeconds": 600}), ("others", {"request": admins})):
-        code, body = server.call("POST", path, {"metadata": {"name": name}, "spec": {**right, **change}})
-        expect(code == 201, body)
+        server.create(path, {"metadata": {"name": name}, "spec": {**right, **change}})
 
 
 def case_signers_have_their_people(server):

@@ -6,7 +6,6 @@ from access import Client, expect_none
 from cases_api import expect
 from cases_flags import CORE
 from cases_installers import read, write
-from cases_login import restart
 from harness.kube import STEP_S
 from harness.processes import wait_until
 from harness.upstream import UpstreamApiServer
@@ -49,7 +48,7 @@ def case_upstream_token_of_a_secret_is_admitted_and_audited(server):
                 "type": "kubernetes.io/service-account-token", **more}
 
     api, log = Client(server), f"{server.folder}/audit.log"
-    restart(server, f"--audit-log-path={log}", "--audit-policy-file=" + write(f"{server.folder}/policy.json", {
+    server.restart(f"--audit-log-path={log}", "--audit-policy-file=" + write(f"{server.folder}/policy.json", {
         "apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"],
         "rules": [{"level": "Metadata", "resources": [{"resources": ["secrets", "serviceaccounts/token"]}]}]}))
     writer = "system:kube-controller-manager"

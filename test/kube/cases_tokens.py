@@ -37,9 +37,8 @@ def make_account(server, *secrets):
 
 
 def make_token(server, name, marks=None):
-    code, made = server.call("POST", f"{CORE}/secrets", {"type": "kubernetes.io/service-account-token", "metadata": {
+    server.create(f"{CORE}/secrets", {"type": "kubernetes.io/service-account-token", "metadata": {
         "name": name, "labels": marks, "annotations": {"kubernetes.io/service-account.name": "ci"}}})
-    expect(code == 201, made)
     return base64.b64decode(wait_until(lambda: server.call("GET", f"{CORE}/secrets/{name}")[1].get("data", {}).get("token"),
                                        STEP_S, "the token")).decode()
 
@@ -109,9 +108,8 @@ def case_no_token_for_an_earlier_account(server):
     uid = make_account(server)
     for name, given in (("a-stale", "1234"), ("b-current", uid)):
         notes = {"kubernetes.io/service-account.name": "ci", "kubernetes.io/service-account.uid": given}
-        code, answer = server.call("POST", f"{CORE}/secrets", {
+        server.create(f"{CORE}/secrets", {
             "type": "kubernetes.io/service-account-token", "metadata": {"name": name, "annotations": notes}})
-        expect(code == 201, answer)
     wait_until(lambda: "data" in server.call("GET", f"{CORE}/secrets/b-current")[1], STEP_S, "the token")
     expect("data" not in server.call("GET", f"{CORE}/secrets/a-stale")[1], "no token for the earlier account")
 
@@ -143,8 +141,7 @@ def case_token_of_an_earlier_release(server):
                                                capture_output=True, check=True).stdout)
     store_token(server, "old", token)
     patch(server, TRACKING, {"data": {"since": LONG_AGO}})
-    server.stop()
-    server.start()
+    server.restart()
     expect(server.call("GET", TRACKING)[1]["data"]["since"] == LONG_AGO, "a start keeps the date")
     expect(use(server, token)[0] == 200, "it is valid")
     wait_until(lambda: is_today(labels(server, "old").get(LAST_USED)), STEP_S, "the day of its use")

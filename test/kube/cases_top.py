@@ -143,9 +143,8 @@ def case_top_roles(server):
     pods = f"{GROUP}/namespaces/default/pods"
     expect(server.call("GET", pods, identity="viewer")[0] == 403, "nobody in particular")
     group = "/apis/rbac.authorization.k8s.io/v1"
-    code, body = server.call("POST", f"{group}/namespaces/default/rolebindings",
-                             {"metadata": {"name": "v"}, "subjects": subjects, "roleRef": role})
-    expect(code == 201, body)
+    server.create(f"{group}/namespaces/default/rolebindings",
+                  {"metadata": {"name": "v"}, "subjects": subjects, "roleRef": role})
     wait_until(lambda: server.call("GET", pods, identity="viewer")[0] == 200, STEP_S, "the binding")
     expect(server.call("GET", f"{GROUP}/nodes", identity="viewer")[0] == 403, "nodes are the cluster's")
     code, reader = server.call("GET", f"{group}/clusterroles/system:usage-reader")

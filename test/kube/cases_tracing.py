@@ -6,7 +6,6 @@ from concurrent import futures
 import grpc
 
 from cases_api import CONFIGMAPS, expect
-from cases_login import restart
 from harness.kube import STEP_S
 from harness.messages import build_messages
 from harness.processes import wait_until
@@ -40,7 +39,7 @@ def case_upstream134_tracing(server):
         with open(f"{server.folder}/tracing.json", "w", encoding="ascii") as f:
             json.dump({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "TracingConfiguration",
                        "endpoint": f"127.0.0.1:{port}", "samplingRatePerMillion": rate}, f)
-        restart(server, f"--tracing-config-file={f.name}")
+        server.restart(f"--tracing-config-file={f.name}")
 
     def get(name, flags, identity="admin"):
         server.call("GET", f"{CONFIGMAPS}/{name}", identity=identity, headers={"traceparent": f"00-{TRACE}-{PARENT}-{flags}"})

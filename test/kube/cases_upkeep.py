@@ -71,8 +71,7 @@ def case_users_of_other_servers_are_described(server):
     body = server.call("GET", path)[1]
     body["data"] = {"client-ca-file": body["data"]["client-ca-file"]}
     expect(server.call("PUT", path, body)[0] == 200, "as an earlier version has left it")
-    server.stop()
-    server.start()
+    server.restart()
     check()
     expect(server.call("DELETE", path)[0] == 200, "delete")
     wait_until(lambda: server.call("GET", path)[0] == 200, 30, "the ConfigMap being made again")

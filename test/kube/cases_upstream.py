@@ -275,9 +275,8 @@ def checked(server, name, generation=1):
 
 def check_policy(server, name, group, resources, validations, **spec):
     rule = {"apiGroups": [group], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": resources}
-    answer = server.call("POST", POLICIES, {"metadata": {"name": name}, "spec": {
+    server.create(POLICIES, {"metadata": {"name": name}, "spec": {
         "matchConstraints": {"resourceRules": [rule]}, "validations": validations, **spec}})
-    expect(answer[0] == 201, answer)
     return checked(server, name)
 
 
@@ -287,9 +286,8 @@ def case_upstream_policies_are_type_checked(server):
     spec = {"type": "object", "properties": fields_of_spec, "x-kubernetes-validations": rules}
     schema = {"type": "object", "properties": {"spec": spec}}
     define(server, definition(versions=[{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]))
-    answer = server.call("POST", "/apis/example.com/v1/namespaces/default/widgets",
-                         {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "a"}, "spec": {"namespace": "n"}})
-    expect(answer[0] == 201, answer)
+    server.create("/apis/example.com/v1/namespaces/default/widgets",
+                  {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "a"}, "spec": {"namespace": "n"}})
     wait_until(lambda: b"apis/example.com/v1" in raw(server, "/openapi/v3")[1], STEP_S, "the published schema")
     controller = "validatingadmissionpolicy-status-controller"
     if isinstance(server, UpstreamApiServer):

@@ -119,11 +119,9 @@ def case_who_loses_an_object_sees_what_it_was(server):
 
 def case_a_pod_leaves_a_field_selector(server):
     pods = "/api/v1/namespaces/default/pods"
-    code, made = server.call("POST", pods, {"metadata": {"name": "p"}, "spec": {"containers": [{"name": "c", "image": "i"}]}})
-    expect(code == 201, made)
+    made = server.create(pods, {"metadata": {"name": "p"}, "spec": {"containers": [{"name": "c", "image": "i"}]}})
     watch = server.watch(f"{pods}?watch=true&resourceVersion={revision(made)}&fieldSelector=spec.nodeName%3D")
-    code, body = server.call("POST", f"{pods}/p/binding", {"metadata": {"name": "p"}, "target": {"kind": "Node", "name": "n"}})
-    expect(code == 201, body)
+    server.create(f"{pods}/p/binding", {"metadata": {"name": "p"}, "target": {"kind": "Node", "name": "n"}})
     event = watch.next()
     expect(event["type"] == "DELETED" and "nodeName" not in event["object"]["spec"]
            and revision(event["object"]) > revision(made), event)

@@ -21,6 +21,7 @@ from harness.https_server import ThreadingServer
 from harness.kube import STEP_S, kubectls
 from harness.kubectl import Kubectl
 from harness.kubelet import Kubelet
+from harness.runner import Skip
 
 KUBECTLS = kubectls()
 POD = "/api/v1/namespaces/default/pods/p"
@@ -32,12 +33,10 @@ def node(server, containers=("main",), host="127.0.0.1"):
     with tempfile.TemporaryDirectory(prefix="keelson-test-") as folder, Kubelet(server.pki, folder, host) as kubelet:
         status = {"addresses": [{"type": "Hostname", "address": "n.invalid"}, {"type": "InternalIP", "address": host}],
                   "daemonEndpoints": {"kubeletEndpoint": {"Port": kubelet.port}}}
-        code, body = server.call("POST", "/api/v1/nodes", {"metadata": {"name": "n"}, "status": status})
-        expect(code == 201, body)
+        server.create("/api/v1/nodes", {"metadata": {"name": "n"}, "status": status})
         spec = {"nodeName": "n", "containers": [{"name": name, "image": "i"} for name in containers],
                 "initContainers": [{"name": "first", "image": "i"}]}
-        code, body = server.call("POST", "/api/v1/namespaces/default/pods", {"metadata": {"name": "p"}, "spec": spec})
-        expect(code == 201, body)
+        server.create("/api/v1/namespaces/default/pods", {"metadata": {"name": "p"}, "spec": spec})
         server.call("PATCH", f"{POD}/status", {"status": {"phase": "Running"}}, "application/merge-patch+json")
         yield kubelet
 
@@ -48,9 +47,8 @@ def with_own_address(case):
     def run(server):
         host = own_address()
         if host is None:
-            print(f"skipped: {case.__name__}, this machine has only loopback addresses")
-        else:
-            case(server, host)
+            raise Skip("this machine has only loopback addresses")
+        case(server, host)
     return run
 
 
@@ -188,8 +186,7 @@ def case_proxy_elsewhere(server):
         refused(server.call("GET", f"{pods}/services/s:81/proxy/"), 503, 'no service port 81 found for service "s"',
                 "ServiceUnavailable")
         subsets = [{"addresses": [{"ip": "10.1.2.3"}], "ports": [{"port": 80, "name": "web"}]}]
-        code, body = server.call("POST", f"{pods}/endpoints", {"metadata": {"name": "s"}, "subsets": subsets})
-        expect(code == 201, body)
+        server.create(f"{pods}/endpoints", {"metadata": {"name": "s"}, "subsets": subsets})
         refused(server.call("GET", f"{pods}/services/s:80/proxy/"), 503, 'no endpoints available for service "s"',
                 "ServiceUnavailable")
 

@@ -14,8 +14,7 @@ ALLOWED = {"allowed": True}
 
 
 def configure(server, path, name, *hooks):
-    code, made = server.call("POST", path, {"metadata": {"name": name}, "webhooks": hooks})
-    expect(code == 201, made)
+    server.create(path, {"metadata": {"name": name}, "webhooks": hooks})
 
 
 def label(name, value="seen"):

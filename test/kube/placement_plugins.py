@@ -201,7 +201,7 @@ def case_policies_of_default_constraints(w):
         w.place(name, name, labels={"app": "web", "version": "2"})
     for name in ("plain", "affinity"):
         w.place(f"{name}-selects-a", name, labels={"app": "web"}, **at("a"))
-    assert w.real or "has matchLabelKeys, which have no effect" in w.log_text()
+    assert w.real or "has matchLabelKeys, which have no effect" in w.scheduler.whole_log()
 
 
 def case_added_affinity_to_a_field(w):

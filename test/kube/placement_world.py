@@ -1,11 +1,9 @@
 """An API server and a scheduler, ours or Kubernetes' own. Cases make their objects first and then start the scheduler, so that it
 knows all of them; pods come one at a time."""
 import json
-import signal
-import subprocess
 
-from harness.kube import STEP_S, ApiServer
-from harness.processes import complaint, wait_until
+from harness.daemon import Daemon
+from harness.kube import ApiServer
 
 PODS = "/api/v1/namespaces/default/pods"
 ZONE = "topology.kubernetes.io/zone"
@@ -27,57 +25,31 @@ def off(*names):
 class World:
     def __init__(self, folder, real):
         self.real = real
-        self.scheduler = f"{real or folder}/kube-scheduler"
         self.api = ApiServer(f"{folder}/kube-apiserver", flags=[
-            "--disable-admission-plugins", "ServiceAccount,TaintNodesByCondition,Priority,DefaultStorageClass"])
+            "--disable-admission-plugins", "ServiceAccount,TaintNodesByCondition,Priority,DefaultStorageClass"]).share_token_key()
         self.api.version = "1.32"  # of the recording
-        self.log = f"{self.api.folder}/scheduler.log"
-        self.process = None
+        self.call = self.api.must
+        self.config = f"{self.api.folder}/config"
+        self.scheduler = Daemon(f"{self.api.folder}/scheduler.log", f"{real or folder}/kube-scheduler", "--config", self.config,
+                                "--secure-port", "0", f"--emulated-version={self.api.version}")
         self.lines = []
 
     def start(self, **config):
         self.stop_scheduler()
-        path = f"{self.api.folder}/config"
-        with open(path, "w", encoding="utf-8") as f:
+        with open(self.config, "w", encoding="utf-8") as f:
             json.dump({"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration",
                        "clientConnection": {"kubeconfig": self.api.kubeconfig, **({"qps": 1000} if self.real else {})},
                        "leaderElection": {"leaderElect": False}, **config}, f)
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen([self.scheduler, "--config", path, "--secure-port", "0",
-                                             f"--emulated-version={self.api.version}"], stdout=log, stderr=log)
+        self.scheduler.launch()
 
     def stop_scheduler(self):
-        if self.process is not None:
-            self.process.send_signal(signal.SIGKILL if self.real else signal.SIGTERM)
-            if self.process.wait(STEP_S) != 0 and not self.real:
-                raise AssertionError("the scheduler ended with an error")
-            self.process = None
-
-    def stop(self):
-        self.stop_scheduler()
-        self.api.stop()
-        if not self.real and complaint(self.log_text()):
-            raise AssertionError(complaint(self.log_text()))
-
-    def remove(self):
-        if self.process is not None:
-            self.process.kill()
-            self.process.wait()
-        self.api.remove()
-
-    def log_text(self):
-        with open(self.log, "a+", errors="replace", encoding="utf-8") as f:
-            f.seek(0)
-            return f.read()
+        if self.real:
+            self.scheduler.kill()
+        elif self.scheduler.process is not None:
+            self.scheduler.stop()
 
     def say(self, text):
         self.lines.append(text)
-
-    def call(self, method, path, body=None, kind="application/json"):
-        status, answer = self.api.call(method, path, body, kind)
-        if status >= 300:
-            raise AssertionError(f"{method} {path}: {status} {answer}")
-        return answer
 
     def make(self, path, name, metadata=None, **members):
         return self.call("POST", path, {"metadata": {"name": name, **(metadata or {})}, **members})
@@ -99,11 +71,7 @@ class World:
         self.call("DELETE", f"{PODS}/{name}?gracePeriodSeconds=0")
 
     def until(self, what, condition):
-        def check():
-            if self.process.poll() is not None:
-                raise AssertionError("the scheduler has ended")
-            return condition()
-        return wait_until(check, STEP_S, what, 0.01)
+        return self.scheduler.until(condition, what)
 
     def outcome(self, name):
         """Its node, or why it has none; None before the first attempt."""

@@ -4,7 +4,6 @@ import os
 
 from access import Client
 from harness.bench import Bench
-from harness.kube import make_client
 
 API = "/apis/resource.k8s.io/v1"
 CLASSES, SLICES = f"{API}/deviceclasses", f"{API}/resourceslices"
@@ -59,30 +58,20 @@ class Cluster(Client):
         self.flags = ["--secure-port=0", "--leader-elect=false", *flags, f"--emulated-version={server.version or '1.36'}"]
         self.scheduler = None
 
-    def kubeconfig(self, user):
-        pki = self.server.pki
-        make_client(pki, user)
-        return self.bench.write(user, {
-            "apiVersion": "v1", "kind": "Config", "current-context": "c",
-            "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
-            "clusters": [{"name": "c", "cluster": {"server": f"https://127.0.0.1:{self.server.port}",
-                                                   "certificate-authority": f"{pki}/ca.crt"}}],
-            "users": [{"name": "u", "user": {"client-certificate": f"{pki}/{user}.crt", "client-key": f"{pki}/{user}.key"}}]})
-
     def schedule(self, **args):
         """Kills the scheduler, if there is one. The new one knows all objects that exist now."""
         if self.scheduler:
             self.bench.kill(self.scheduler)
         self.scheduler = self.bench.start("kube-scheduler", *self.flags, "--config=" + self.bench.write("scheduler.json", {
             "apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration", "podMaxBackoffSeconds": 1,
-            "clientConnection": {"kubeconfig": self.kubeconfig("system:kube-scheduler")},
+            "clientConnection": {"kubeconfig": self.server.write_kubeconfig("system:kube-scheduler")},
             "profiles": [{"pluginConfig": [{"name": "DynamicResources", "args": args}]}]}))
 
     def manage(self, *more):
         controllers = ",".join(f"{name}-controller" for name in ("resourceclaim", "garbage-collector", *more))
         return self.bench.start("kube-controller-manager", *self.flags, f"--controllers={controllers}",
                                 "--use-service-account-credentials",
-                                "--kubeconfig=" + self.kubeconfig("system:kube-controller-manager"))
+                                "--kubeconfig=" + self.server.write_kubeconfig("system:kube-controller-manager"))
 
     def node(self, name):
         self.must("POST", "/api/v1/nodes", {"metadata": {"name": name, "labels": {"rack": name}},

@@ -37,11 +37,10 @@ def autoscale(b, resource, target, *flags, replicas=1, **spec):
     b.stop_all()
     b.server.call("DELETE", f"{SCALERS}/web")
     b.server.call("PATCH", f"{TARGETS}/web", {"spec": {"replicas": replicas}}, MERGE)
-    code, made = b.server.call("POST", SCALERS, {"metadata": {"name": "web"}, "spec": {
+    b.server.create(SCALERS, {"metadata": {"name": "web"}, "spec": {
         "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web"}, "maxReplicas": 20, **spec,
         "metrics": [{"type": "Resource", "resource": {
             "name": resource, "target": {"type": "AverageValue", "averageValue": target}}}]}})
-    assert code == 201, made
     manage(b, "--controllers=horizontalpodautoscaling", "--use-service-account-credentials=false", PERIOD, *flags)
 
 

@@ -5,9 +5,11 @@ import pathlib
 import ssl
 
 import settings_kubelet
-from harness.bench import Skipped, listens
+from harness.bench import listens
 from harness.clock import Clock
+from harness.kube import certificate_user, kubeconfig_for
 from harness.processes import free_ports
+from harness.runner import Skip
 from settings_components import run
 from settings_managers import manage, own_server
 from settings_serving import REQUESTS, der, fetch, handshake, openssl, pair, serve
@@ -36,7 +38,7 @@ def served_names(port):
 def clock_for(b, days):
     clock = Clock(b.binaries, b.folder, days)
     if not clock.is_usable():
-        raise Skipped("the clock cannot be set in this build")
+        raise Skip("the clock cannot be set in this build")
     return clock
 
 
@@ -142,10 +144,7 @@ def case_clock_is_set_back(b):
 def case_changed_kubeconfig_is_used(b):
     """The first certificate has no rights. A kubeconfig for another server changes nothing."""
     def write(user, port=b.server.port):
-        return b.write("config", {
-            "current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
-            "clusters": [{"name": "a", "cluster": {"server": f"https://127.0.0.1:{port}", "certificate-authority": f"{ca}.crt"}}],
-            "users": [{"name": "a", "user": {"client-certificate": f"{user}.crt", "client-key": f"{user}.key"}}]})
+        return b.write("config", kubeconfig_for(f"https://127.0.0.1:{port}", f"{ca}.crt", certificate_user(user)))
 
     ca = f"{b.server.pki}/ca"
     user = pair(b, "user", "/CN=nobody", ca)

@@ -12,8 +12,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from harness import network
-from harness.bench import Bench, Skipped
+from harness.bench import Bench
 from harness.kube import STEP_S, ApiServer
+from harness.runner import Skip
 from settings_certificates import clock_for, start_server
 from settings_components import run
 from settings_managers import manage, own_server
@@ -35,8 +36,7 @@ def text_of(path: str) -> str:
 
 
 def make(b: Bench, path: str, body: dict[str, Any]) -> None:
-    code, answer = b.server.call("POST", path, body)
-    assert code == 201, answer
+    b.server.create(path, body)
 
 
 def token_secret(b: Bench) -> dict[str, str]:
@@ -67,7 +67,7 @@ def has_ipv6() -> bool:
 
 def case_defaults_all_addresses(b: Bench) -> None:
     if lacks := network.missing():
-        raise Skipped(f"this needs {lacks}")
+        raise Skip(f"this needs {lacks}")
     with network.Namespace().inside():
         for address in ("0.0.0.0", "", *["::"] * has_ipv6()):
             with own_server(b, f"--bind-address={address}", f"--advertise-address={address}"):

@@ -5,8 +5,9 @@ from collections.abc import Iterator
 
 import settings_kubelet
 from harness import network
-from harness.bench import Bench, Skipped
+from harness.bench import Bench
 from harness.processes import complaint, free_ports
+from harness.runner import Skip
 from settings_certificates import start_server
 from settings_components import components, run
 from settings_serving import openssl, pair
@@ -96,7 +97,7 @@ def case_files_of_nodes(b: Bench) -> None:
 def case_files_of_the_proxy(b: Bench) -> None:
     """A proxy that started would change the machine's rules."""
     if lacks := network.missing():
-        raise Skipped(f"this needs {lacks}")
+        raise Skip(f"this needs {lacks}")
     with network.Namespace().inside():
         walk(b, "kube-proxy", [f"--kubeconfig={b.server.kubeconfig}", f"--cni-conf-dir={b.folder}/cni",
                                "--cluster-cidr=10.1.0.0/16", "--conntrack-max-per-core=0"],

@@ -5,9 +5,10 @@ import socket
 import subprocess
 import time
 
-from harness.bench import Skipped, listens
+from harness.bench import listens
 from harness.kube import STEP_S
 from harness.processes import free_ports
+from harness.runner import Skip
 
 TUNABLES = {"vm/overcommit_memory": 1, "vm/panic_on_oom": 0, "kernel/panic": 10, "kernel/panic_on_oops": 1,
             "kernel/keys/root_maxkeys": 1000000, "kernel/keys/root_maxbytes": 25000000}
@@ -42,7 +43,7 @@ def seeing(b, files):
     They are below b.folder/seen. None: it is there already."""
     unshare = ["unshare", "--user", "--map-root-user", "--mount"]
     if subprocess.run([*unshare, "true"], check=False, capture_output=True).returncode != 0:
-        raise Skipped("no user namespaces")
+        raise Skip("no user namespaces")
     for path, text in files.items():
         if text is not None:
             b.write(f"seen{path}", text)
@@ -69,7 +70,7 @@ def case_taints_in_file(b):
 def case_reserved_cpus(b):
     """The CPU in the state file is one that the second start reserves."""
     if os.cpu_count() < 2:
-        raise Skipped("needs two CPUs")
+        raise Skip("needs two CPUs")
     state = pathlib.Path(f"{b.folder}/root/cpu_manager_state")
     flags = ["--cpu-manager-policy=static", "--cpu-manager-reconcile-period=1h", "--kube-reserved=cpu=100m"]
     for how in {"config": {"reservedSystemCPUs": "0"}}, {"flags": [*flags, "--reserved-cpus=0"]}:

@@ -6,11 +6,11 @@ import shutil
 import subprocess
 import time
 
+from harness.runner import Skip
 from settings_components import run
 from settings_kubelet import TUNABLES, node_of, seeing, start
 from settings_serving import fetch, handshake
 
-from harness.bench import Skipped
 from harness.kube import STEP_S
 
 AES128 = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"
@@ -126,7 +126,7 @@ def case_event_rate(b):
 def case_iptables_util_chains(b):
     """In a network namespace of its own, where the kubelet finds no kubeconfig and ends."""
     if os.geteuid() != 0 or not shutil.which("iptables-save"):
-        raise Skipped("it needs root and iptables")
+        raise Skip("it needs root and iptables")
     config = b.write("chains.json", {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
                                      "makeIPTablesUtilChains": True})
     for given, made in (("--v=0", 0), ("--make-iptables-util-chains", 1), (f"--config={config}", 1)):

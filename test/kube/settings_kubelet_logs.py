@@ -3,11 +3,10 @@ import contextlib
 import http.client
 import os
 import pathlib
-import ssl
 
 from settings_kubelet import node_of, seeing, start
 
-from harness.kube import STEP_S
+from harness.kube import STEP_S, unverified
 
 OPEN = {"authentication": {"anonymous": {"enabled": True}}, "authorization": {"mode": "AlwaysAllow"}}
 
@@ -21,9 +20,7 @@ def start_with_logs(b, config):
 
 @contextlib.contextmanager
 def response(b, path, method="GET"):
-    context = ssl.create_default_context()
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", b.port, context=context, timeout=STEP_S)) as connection:
+    with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", b.port, context=unverified(), timeout=STEP_S)) as connection:
         connection.request(method, path)
         yield connection.getresponse()
 

@@ -42,9 +42,8 @@ def manage_cloud(b, *flags, **config):
 
 
 def make_node(b, name, ready, **spec):
-    code, made = b.server.call("POST", NODES, {"metadata": {"name": name}, "spec": spec,
-                                               "status": {"conditions": [{"type": "Ready", "status": str(ready)}]}})
-    assert code == 201, made
+    b.server.create(NODES, {"metadata": {"name": name}, "spec": spec,
+                            "status": {"conditions": [{"type": "Ready", "status": str(ready)}]}})
 
 
 def accounts(b):
@@ -186,9 +185,7 @@ def case_simulated_pods(b):
 def case_managers_without_some_apis(b):
     """The others run; a job whose owner cannot be looked up stays; the one that needs the API starts when it is back."""
     def make(path, body):
-        code, made = b.server.call("POST", path, body)
-        assert code == 201, made
-        return made
+        return b.server.create(path, body)
 
     batch, job = "/apis/batch/v1/namespaces/default", {"template": {"spec": {**POD, "restartPolicy": "Never"}}}
     with own_server(b):

@@ -9,7 +9,7 @@ import ssl
 import subprocess
 
 from harness.bench import listens
-from harness.kube import STEP_S, ApiServer
+from harness.kube import STEP_S, ApiServer, kubeconfig_for
 from harness.processes import free_ports
 from settings_components import run
 from settings_managers import make_node, manage, own_server
@@ -88,9 +88,8 @@ def token_of(b, account):
 def allow_metrics(b, name, *subjects):
     b.server.call("POST", f"{RBAC}/clusterroles",
                   {"metadata": {"name": name}, "rules": [{"nonResourceURLs": ["/metrics"], "verbs": ["get"]}]})
-    code, made = b.server.call("POST", f"{RBAC}/clusterrolebindings", {
+    b.server.create(f"{RBAC}/clusterrolebindings", {
         "metadata": {"name": name}, "roleRef": {"kind": "ClusterRole", "name": name}, "subjects": subjects})
-    assert code == 201, made
 
 
 def case_upstream_delegated_access(b):
@@ -142,10 +141,7 @@ def case_delegated_answers_expire(b):
 
 
 def kubeconfig(b, server, token):
-    return b.write(f"kubeconfig-{token[-8:]}", {
-        "current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
-        "clusters": [{"name": "a", "cluster": {"server": server, "certificate-authority": f"{b.server.pki}/ca.crt"}}],
-        "users": [{"name": "a", "user": {"token": token}}]})
+    return b.write(f"kubeconfig-{token[-8:]}", kubeconfig_for(server, f"{b.server.pki}/ca.crt", {"token": token}))
 
 
 def case_delegation_without_rights(b):
@@ -310,10 +306,9 @@ def case_signers(b):
             ca = pair(b, name, f"/CN={name}")
             flags += [f"{cert_flag}={ca}.crt", f"{key_flag}={ca}.key"]
             pem = openssl("req", "-new", *NEW_KEY, "-keyout", f"{b.folder}/unused.key", "-subj", *subject)
-            code, made = server.call("POST", REQUESTS, {"metadata": {"name": name}, "spec": {
+            made = server.create(REQUESTS, {"metadata": {"name": name}, "spec": {
                 "signerName": f"kubernetes.io/{name.replace('legacy', 'other')}", "usages": usages,
                 "request": base64.b64encode(pem.encode()).decode()}})
-            assert code == 201, made
             made["status"] = {"conditions": [{"type": "Approved", "status": "True"}]}
             assert server.call("PUT", f"{REQUESTS}/{name}/approval", made)[0] == 200
         store_as_legacy(b, store, "legacy-unknown")

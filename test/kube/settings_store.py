@@ -9,7 +9,7 @@ import ssl
 import subprocess
 
 from harness.bench import listens
-from harness.kube import STEP_S
+from harness.kube import STEP_S, unverified
 from harness.processes import free_ports
 from integration.secured import Authority
 
@@ -55,8 +55,7 @@ def port_of(address):
 
 def tls_version(port, pair=None):
     """What is spoken, or None if the server closes the connection instead of answering a request."""
-    context = ssl.create_default_context()
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    context = unverified()
     if pair:
         context.load_cert_chain(*pair)
     with contextlib.suppress(ssl.SSLError, ConnectionError), socket.create_connection(("127.0.0.1", port), STEP_S) as plain, \

@@ -18,6 +18,10 @@ def is_static(program: str) -> bool:
         return b"/ld-linux" not in f.read()
 
 
+def missing_busybox() -> str:
+    return "" if os.path.exists(BUSYBOX) and is_static(BUSYBOX) else f"a static {BUSYBOX}"
+
+
 class Layer:
     """Files of an image under construction; they belong to root."""
 

@@ -9,20 +9,21 @@ import os
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import urllib.request
 from typing import NamedTuple
 
-from harness import runtimes
+from harness import network, runtimes
 from harness.control_plane import ControlPlane
-from harness.kube import kubectls
-from harness.processes import wait_until
-from images import BUSYBOX, is_static, write_images
+from harness.kube import kubeconfig_for, kubectls
+from harness.processes import output, wait_until
+from harness.runner import absent, clean_up_on_sigterm, skip_if_lacking
+from images import missing_busybox, write_images
 from steps import STEP_S, Kubectl
 
 CGROUPS = "/sys/fs/cgroup"
 ADDRESS = "192.168.79.1"
-PLUGINS = ("/usr/lib/cni", "/opt/cni/bin")
 # The kubelet sets these for the whole machine.
 SETTINGS = ("kernel/panic", "kernel/panic_on_oops", "kernel/keys/root_maxbytes", "kernel/keys/root_maxkeys",
             "vm/overcommit_memory", "vm/panic_on_oom")
@@ -78,26 +79,30 @@ class Place(NamedTuple):
     enter: tuple[str, ...] = ()  # the beginning of a command that runs there
 
 
-def _plugins() -> str | None:
-    return next((folder for folder in PLUGINS if os.path.exists(f"{folder}/bridge")), None)
+def missing_namespaces() -> str:
+    if os.geteuid() != 0:
+        return "root"
+    tried = subprocess.run([*APART, "true"], capture_output=True, text=True, check=False)
+    return f"namespaces of its own ({tried.stderr.strip()})" if tried.returncode != 0 else ""
 
 
 def missing(upstream: str) -> str:
     """What this machine lacks for containers, or ""."""
-    if os.geteuid() != 0:
-        return "root"
-    lacks = [program for program in ("containerd", "ctr", "runc", "ip", "unshare") if shutil.which(program) is None]
-    if not os.access(f"{upstream}/kubelet", os.X_OK):
-        lacks.append(f"{upstream}/kubelet")
-    if _plugins() is None:
-        lacks.append(f"network plugins in {' or '.join(PLUGINS)}")
-    if not os.path.exists(BUSYBOX) or not is_static(BUSYBOX):
-        lacks.append(f"a static {BUSYBOX}")
-    if not lacks:
-        tried = subprocess.run([*APART, "true"], capture_output=True, text=True, check=False)
-        if tried.returncode != 0:
-            lacks.append(f"namespaces of its own ({tried.stderr.strip()})")
-    return ", ".join(lacks)
+    lacks = absent("containerd", "ctr", "runc", "ip", "unshare", f"{upstream}/kubelet")
+    return lacks or network.missing_plugins() or missing_busybox() or missing_namespaces()
+
+
+def is_apart() -> bool:
+    return "KEELSON_TEST_APART" in os.environ
+
+
+def enter_namespaces(*lacks: str) -> None:
+    """Starts this program again with `run_apart`, and returns only there. Skips it if the machine lacks something."""
+    clean_up_on_sigterm()
+    if not is_apart():
+        skip_if_lacking(*lacks)
+        sys.exit(run_apart(["env", "KEELSON_TEST_APART=1", sys.executable, *sys.argv]))
+    _must("ip", "link", "set", "lo", "up")
 
 
 def run_apart(command: list[str]) -> int:
@@ -139,10 +144,7 @@ def make_cgroups(name: str) -> None:
 
 
 def _must(*command: str) -> str:
-    done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=STEP_S)
-    if done.returncode != 0:
-        raise RuntimeError(f"{' '.join(command)}: {done.stdout}{done.stderr}")
-    return done.stdout
+    return output(*command, timeout=STEP_S)
 
 
 def shield_place(folder: str, place: str) -> None:
@@ -218,7 +220,7 @@ class RealNodePlane(ControlPlane):
                       "routes": [{"dst": "::/0" if ":" in pods else "0.0.0.0/0"}
                                  for pods in place.pods.split(",")]}},
             {"type": "portmap", "capabilities": {"portMappings": True}}]})
-        return CONTAINERD.format(folder=place.root, pause=PAUSE, plugins=_plugins())
+        return CONTAINERD.format(folder=place.root, pause=PAUSE, plugins=network.plugins())
 
     @staticmethod
     def images(place: Place) -> str:
@@ -235,6 +237,11 @@ class RealNodePlane(ControlPlane):
         return subprocess.run([*place.enter, "ctr", "--connect-timeout=1s", "version"], capture_output=True,
                               check=False).returncode == 0
 
+    def joining(self) -> str:
+        """A kubeconfig with the token."""
+        return self._write("joining.json",
+                           kubeconfig_for(f"https://127.0.0.1:{self.server.port}", f"{self.server.pki}/ca.crt", {"token": TOKEN}))
+
     def _kubelet_flags(self) -> list[str]:
         authority = f"{self.server.pki}/ca.crt"
         config = self._write("kubelet.json", {
@@ -243,13 +250,7 @@ class RealNodePlane(ControlPlane):
             "cgroupRoot": f"/{os.path.basename(self.root)}", "enforceNodeAllocatable": [], "failSwapOn": False,
             "makeIPTablesUtilChains": False, "resolvConf": self._write("resolv.conf", "nameserver 127.0.0.1\n"),
             "evictionHard": {"memory.available": "50Mi", "nodefs.available": "1%", "imagefs.available": "1%"}})
-        joining = self._write("joining.json", {
-            "apiVersion": "v1", "kind": "Config", "current-context": "joining",
-            "clusters": [{"name": "mixed", "cluster": {
-                "server": f"https://127.0.0.1:{self.server.port}", "certificate-authority": authority}}],
-            "users": [{"name": "joining", "user": {"token": TOKEN}}],
-            "contexts": [{"name": "joining", "context": {"cluster": "mixed", "user": "joining"}}]})
-        return [f"--config={config}", f"--bootstrap-kubeconfig={joining}", f"--kubeconfig={self.root}/kubelet.conf",
+        return [f"--config={config}", f"--bootstrap-kubeconfig={self.joining()}", f"--kubeconfig={self.root}/kubelet.conf",
                 f"--root-dir={self.root}/kubelet", f"--cert-dir={self.root}/kubelet-pki",
                 "--container-runtime-endpoint=unix:///run/containerd/containerd.sock", "--hostname-override=real",
                 f"--node-ip={ADDRESS}", f"--volume-plugin-dir={self.root}/volume-plugins"]

@@ -1,7 +1,6 @@
 """A node of our control plane with containerd and our own kubelet, in namespaces of the test's own."""
 import os
 import signal
-import ssl
 import sys
 import tempfile
 import urllib.error
@@ -11,10 +10,9 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.dirname(HERE), f"{os.path.dirname(HERE)}/mixed"]
 
 import real_node  # noqa: E402
-from harness.kube import make_client  # noqa: E402
+from harness.kube import unverified  # noqa: E402
 from steps import STEP_S, Kubectl  # noqa: E402
 
-SKIPPED = 77
 DNS = "10.96.0.10"
 COREFILE = f""".:53 {{
     bind {real_node.ADDRESS}
@@ -87,26 +85,15 @@ class Node(real_node.RealNodePlane):
             "evictionHard": {"memory.available": "1Mi"},  # a full disk is no reason not to test
             "resolvConf": self._write("resolv.conf", "nameserver 127.0.0.1\n"),
             **self.config, "clusterDNS": self.cluster_dns, "cgroupRoot": cgroup_of(place)})
-        return [f"--config={config}", f"--kubeconfig={self._identity(place.name)}", f"--root-dir={place.root}/kubelet",
+        # The node's own identity: it may do what its pods need, and no more.
+        kubeconfig = self.server.write_kubeconfig(f"system:node:{place.name}", "system:nodes", self.api_address)
+        return [f"--config={config}", f"--kubeconfig={kubeconfig}", f"--root-dir={place.root}/kubelet",
                 f"--hostname-override={place.name}", f"--node-ip={place.address}", f"--pod-manifest-path={place.root}/static",
                 f"--pod-infra-container-image={real_node.PAUSE}"]
 
-    def _identity(self, node: str) -> str:
-        """A kubeconfig of the node's own: it may do what its pods need, and no more."""
-        pki, user = self.server.pki, f"system:node:{node}"
-        if not os.path.exists(f"{pki}/{user}.crt"):
-            make_client(pki, user, "system:nodes")
-        return self._write(f"kubelet-{node}.kubeconfig", {
-            "apiVersion": "v1", "kind": "Config", "current-context": "node",
-            "clusters": [{"name": "mixed", "cluster": {
-                "server": f"https://{self.api_address}:{self.server.port}", "certificate-authority": f"{pki}/ca.crt"}}],
-            "users": [{"name": "node", "user": {"client-certificate": f"{pki}/{user}.crt", "client-key": f"{pki}/{user}.key"}}],
-            "contexts": [{"name": "node", "context": {"cluster": "mixed", "user": "node"}}]})
-
     def ask(self, path: str, identity: str = "admin", token: str = "") -> tuple[int, str]:
         """The kubelet's port; `identity` "" has no certificate."""
-        context = ssl.create_default_context()
-        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        context = unverified()
         if identity:
             context.load_cert_chain(f"{self.server.pki}/{identity}.crt", f"{self.server.pki}/{identity}.key")
         request = urllib.request.Request(f"https://{real_node.ADDRESS}:10250{path}",

@@ -13,6 +13,7 @@ import time
 from collections.abc import Iterator
 
 import real_node
+from harness.checks import expect
 from harness.kube import kubectls
 from own_node import Node
 from steps import STEP_S, Kubectl
@@ -23,11 +24,6 @@ LINES = 500  # less than what has a log rotated
 SO_MAX_PACING_RATE = 47
 POD = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "ways"}, "spec": {
     "terminationGracePeriodSeconds": 1, "containers": [{"name": "c", "image": "nginx:1"}]}}
-
-
-def expect(is_so: bool, what: object) -> None:
-    if not is_so:
-        raise AssertionError(what)
 
 
 @contextlib.contextmanager

@@ -4,7 +4,6 @@ import os
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from harness.csi import Driver  # noqa: E402

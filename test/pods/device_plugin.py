@@ -15,7 +15,6 @@ from concurrent import futures
 import grpc
 from google.protobuf import json_format
 
-sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from harness.messages import build_messages  # noqa: E402

@@ -14,7 +14,6 @@ from concurrent import futures
 
 import grpc
 
-sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from harness.messages import build_messages  # noqa: E402

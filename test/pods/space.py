@@ -3,22 +3,20 @@ import http.client
 import json
 import ssl
 import subprocess
-import threading
 from typing import Any, Callable
 
 import yaml
 
+from harness.checks import equal  # noqa: F401 (cases take it from here)
+from harness.kube import Session
 from harness.processes import wait_until
+from harness.runner import Skip
 from harness.started import STEP_S, Started
 
 IMAGE = "pods.test/busybox:1"
 IMAGE_OF_USER = "pods.test/user:1"  # the same, with USER 1234
 IMAGE_OF_NAME = "pods.test/name:1"  # with USER nobody
 Object = dict[str, Any]
-
-
-class Skip(Exception):
-    """The machine lacks what the case needs; the text says what."""
 
 
 def alone(case: Callable[["Space"], None]) -> Callable[["Space"], None]:
@@ -37,12 +35,7 @@ def container(script: str, name: str = "c", **fields: Any) -> Object:
     return {"name": name, "image": IMAGE, "command": ["sh", "-c", script], **fields}
 
 
-def equal(seen: Any, expected: Any) -> None:
-    if seen != expected:
-        raise AssertionError(f"expected {expected!r}, saw {seen!r}")
-
-
-class Api:
+class Api(Session):
     """Requests as the administrator, on one connection for each thread: polling with kubectl would take all the CPU."""
 
     def __init__(self, cluster: Started) -> None:
@@ -50,27 +43,7 @@ class Api:
         self.address = config["clusters"][0]["cluster"]["server"].removeprefix("https://")
         self.context = ssl.create_default_context(cafile=f"{cluster.dir}/pki/ca.crt")
         self.context.load_cert_chain(f"{cluster.dir}/pki/admin.crt", f"{cluster.dir}/pki/admin.key")
-        self.local = threading.local()
-
-    def __call__(self, method: str, path: str, body: Any = None, kind: str = "application/json") -> tuple[int, str]:
-        try:
-            return self._send(method, path, body, kind)
-        except (ConnectionError, ssl.SSLError, http.client.HTTPException):  # the server was restarted since the last request
-            del self.local.connection
-            return self._send(method, path, body, kind)
-
-    def _send(self, method: str, path: str, body: Any, kind: str) -> tuple[int, str]:
-        if not hasattr(self.local, "connection"):
-            self.local.connection = http.client.HTTPSConnection(self.address, context=self.context, timeout=STEP_S)
-        self.local.connection.request(method, path, None if body is None else json.dumps(body), {"Content-Type": kind})
-        answer = self.local.connection.getresponse()
-        return answer.status, answer.read().decode(errors="replace")
-
-    def must(self, method: str, path: str, body: Any = None, kind: str = "application/json") -> str:
-        status, text = self(method, path, body, kind)
-        if status >= 300:
-            raise AssertionError(f"{method} {path}: {status} {text}")
-        return text
+        super().__init__(lambda: http.client.HTTPSConnection(self.address, context=self.context, timeout=STEP_S))
 
 
 class Space:

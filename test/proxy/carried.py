@@ -106,14 +106,14 @@ def case_slow_reader(w) -> None:  # type: ignore[no-untyped-def]
     address = make(w, "pour", 7002, _pour)
     with connect(w.pods["c"], address, 80) as client:
         time.sleep(0.3)  # what has room anywhere is under way
-        with open(f"/proc/{w.proxy.pid}/statm", encoding="ascii") as f:
+        with open(f"/proc/{w.proxy.process.pid}/statm", encoding="ascii") as f:
             before = int(f.read().split()[1])
         got = 0
         while data := client.recv(1 << 20):
             if got == 0:
                 assert isinstance(network.ask(w.pods["c"], address, 80), list)
             got += len(data)
-        with open(f"/proc/{w.proxy.pid}/statm", encoding="ascii") as f:
+        with open(f"/proc/{w.proxy.process.pid}/statm", encoding="ascii") as f:
             grown = (int(f.read().split()[1]) - before) * os.sysconf("SC_PAGE_SIZE")
     assert got == BULK_BYTES, got
     assert grown < BULK_BYTES / 2, grown
@@ -152,7 +152,7 @@ def case_at_once(w) -> None:  # type: ignore[no-untyped-def]
         client.shutdown(socket.SHUT_WR)
         assert client.recv(100).decode() == hashlib.sha256(f"client {i}".encode()).hexdigest(), i
         client.close()
-    wait_until(lambda: len(os.listdir(f"/proc/{w.proxy.pid}/fd")) < 400, STEP_S, "the proxy's closing them, too")
+    wait_until(lambda: len(os.listdir(f"/proc/{w.proxy.process.pid}/fd")) < 400, STEP_S, "the proxy's closing them, too")
 
 
 def case_ports_of_its_own(w) -> None:  # type: ignore[no-untyped-def]

@@ -9,28 +9,17 @@ import glob
 import json
 import os
 import subprocess
-import time
 from collections.abc import Callable
 from typing import Any
 
 from harness import network
-from harness.kube import STEP_S, ApiServer, make_client
+from harness.kube import STEP_S, ApiServer
 from harness.processes import complaint, wait_until
+from harness.runner import Suite, cases_in, skip_if_lacking
 
-SKIPPED = 77
-PLUGINS = ("/usr/lib/cni", "/opt/cni/bin")
 OUTSIDE = "192.0.2.1"
 ROUTER = "198.51.100.1"  # of a second subnet
 CLUSTER = "10.244.0.0/16"
-
-
-def missing() -> str:
-    """What this machine lacks, or ""."""
-    return network.missing("nft") or ("" if _plugins() else f"network plugins in {' or '.join(PLUGINS)}")
-
-
-def _plugins() -> str | None:
-    return next((folder for folder in PLUGINS if os.path.exists(f"{folder}/bridge")), None)
 
 
 class Pod(network.Namespace):
@@ -56,7 +45,7 @@ class Node:
         else:
             network.run("ip", "link", "set", self.host.link, "master", "wire")
         self.kubeconfig = cluster.kubeconfig
-        self.plugins = _plugins()
+        self.plugins = network.plugins()
         self.prefix: list[str] = []  # of kube-proxy's command line
         self.folder = f"{cluster.server.folder}/{self.name}"
         self.cni = f"{self.folder}/cni/net.d"
@@ -144,29 +133,10 @@ class Cluster:
         self.answers = network.Answers()
         self.server = ApiServer(apiserver, flags=("--disable-admission-plugins", "ServiceAccount",
                                                   "--bind-address", "0.0.0.0", "--advertise-address", OUTSIDE))
-        self.server.start()
-        self.kubeconfig = self.write_kubeconfig("system:kube-proxy")
+        self.server.share_token_key().start()
+        self.call = self.server.must
+        self.kubeconfig = self.server.write_kubeconfig("system:kube-proxy", address=OUTSIDE)
         self.nodes = [Node(self, number) for number in range(1, n_nodes + 1)]
-
-    def write_kubeconfig(self, user: str, group: str | None = None) -> str:
-        """With the rights that kube-proxy has in a cluster."""
-        pki, path = self.server.pki, f"{self.server.folder}/{user}.conf"
-        make_client(pki, user, group)
-        with open(path, "w", encoding="utf-8") as f:
-            json.dump({"apiVersion": "v1", "kind": "Config", "current-context": "c",
-                       "clusters": [{"name": "c", "cluster": {"server": f"https://{OUTSIDE}:{self.server.port}",
-                                                              "certificate-authority": f"{pki}/ca.crt"}}],
-                       "users": [{"name": "u", "user": {"client-certificate": f"{pki}/{user}.crt",
-                                                        "client-key": f"{pki}/{user}.key"}}],
-                       "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}]}, f)
-        return path
-
-    def call(self, method: str, path: str, body: object = None) -> dict:
-        kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
-        code, answer = self.server.call(method, path, body, kind)
-        if code not in (200, 201):
-            raise AssertionError(f"{method} {path}: {code} {answer}")
-        return answer
 
     def pod(self, node: Node, name: str, labels: dict[str, str], namespace: str = "default",
             ports: dict[str, int] | None = None) -> Pod:
@@ -186,33 +156,17 @@ class Cluster:
         self.server.stop()
 
 
-def run_cases(make: Callable[[argparse.Namespace], Any], cases: dict[str, Callable[[Any], None]], description: str | None) -> int:
-    """A test program with this world, in network namespaces of its own. Returns its exit status."""
-    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--apiserver", required=True)
-    parser.add_argument("--proxy", required=True)
-    parser.add_argument("--plugin")
-    parser.add_argument("--manager")
-    parser.add_argument("--only", action="append")
-    arguments = parser.parse_args()
-    lacks = missing()
-    if lacks:
-        print(f"skipped: needs {lacks}")
-        return SKIPPED
+def run_cases(make: Callable[[argparse.Namespace], Any], script: dict[str, Any]) -> None:
+    """Runs the cases among a script's globals on this world, in network namespaces of their own."""
+    suite = Suite(script["__doc__"], "--apiserver", "--proxy")
+    suite.add_argument("--plugin")
+    suite.add_argument("--manager")
+    options = suite.parse(cases_in(script))
+    skip_if_lacking(network.missing("nft"), network.missing_plugins())
     network.run_apart()
-    world = None
+    world = make(options)
     try:
-        world = make(arguments)
-        for name in arguments.only or cases:
-            began = time.monotonic()
-            cases[name](world)
-            print(f"{name}: {time.monotonic() - began:.2f} s", flush=True)
+        suite.run(lambda case: case(world), lambda: "".join(f"--- {node.name}\n{node.log()}" for node in world.cluster.nodes))
         world.cluster.close()
-    except BaseException:
-        for node in world.cluster.nodes if world else []:
-            print(f"--- {node.name}\n{node.log()}")
-        raise
     finally:
-        if world:
-            world.cluster.server.remove()
-    return 0
+        world.cluster.server.remove()

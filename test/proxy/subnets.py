@@ -107,7 +107,7 @@ class World:
 
     def _prepare(self, node: nodes.Node, plugins: str, backend: str | None) -> None:
         node.plugins = plugins
-        node.kubeconfig = self.cluster.write_kubeconfig(f"system:node:{node.name}", "system:nodes")
+        node.kubeconfig = self.cluster.server.write_kubeconfig(f"system:node:{node.name}", "system:nodes", nodes.OUTSIDE)
         node.prefix = ["env", f"PATH={node.folder}/bin"]
         os.mkdir(f"{node.folder}/bin")
         for name in [f"ip{six}tables{verb}" for six in ("", "6") for verb in ("", "-save", "-restore")] if backend else []:

@@ -5,7 +5,7 @@ import re
 import threading
 import time
 
-from harness.kube import STEP_S
+from harness.kube import STEP_S, Session
 from harness.processes import wait_until
 
 # kind: (apiVersion, resource, namespaced)
@@ -49,24 +49,14 @@ def path_of(kind, namespace="", name="", sub=""):
     return "/".join(part for part in parts if part)
 
 
-class Client:
-    """Each thread has a connection of its own."""
-
+class Client(Session):
     def __init__(self, plane):
-        self.plane = plane
-        self._local = threading.local()
+        super().__init__(lambda: plane.connect(2 * STEP_S), plane.headers)
 
     def call(self, method, path, body=None, patch="merge"):
         """(status code, decoded body)"""
-        if not hasattr(self._local, "connection") or time.monotonic() - self._local.used > 20:
-            self._local.connection = self.plane.connect(2 * STEP_S)  # the server may have closed an idle one
-        kind = f"application/{patch}-patch+json" if method == "PATCH" else "application/json"
-        self._local.used = time.monotonic()
-        self._local.connection.request(method, path, None if body is None else json.dumps(body),
-                                       {"Content-Type": kind, **self.plane.headers})
-        response = self._local.connection.getresponse()
-        data = response.read()
-        return response.status, json.loads(data) if data.startswith(b"{") else data.decode()
+        status, text = self(method, path, body, f"application/{patch}-patch+json" if method == "PATCH" else "application/json")
+        return status, json.loads(text) if text.startswith("{") else text
 
 
 class Space:

@@ -9,7 +9,7 @@ import tempfile
 
 from harness import network
 from harness.control_plane import ControlPlane
-from harness.kube import STEP_S
+from harness.kube import STEP_S, kubeconfig_for
 from harness.processes import free_ports, wait_until
 from harness.upstream import version_of
 
@@ -66,9 +66,6 @@ class Real:
         self.port, self.store_port, self.peer_port = free_ports(3)
         self.parts = {}
 
-    def version(self):
-        return network.run(f"{self.programs}/kube-apiserver", "--version").strip()
-
     def __enter__(self):
         try:
             self._start()
@@ -95,11 +92,7 @@ class Real:
         with open(f"{folder}/tokens", "w", encoding="ascii") as f:
             f.write("admin,admin,1,system:masters\n")
         with open(f"{folder}/kubeconfig", "w", encoding="ascii") as f:
-            json.dump({"apiVersion": "v1", "kind": "Config", "current-context": "c",
-                       "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
-                       "clusters": [{"name": "c", "cluster": {"server": f"https://127.0.0.1:{self.port}",
-                                                              "certificate-authority": self.ca}}],
-                       "users": [{"name": "u", "user": {"token": "admin"}}]}, f)
+            json.dump(kubeconfig_for(f"https://127.0.0.1:{self.port}", self.ca, {"token": "admin"}), f)
         self._run(self.etcd, f"--data-dir={folder}/etcd", f"--listen-client-urls={store}", f"--advertise-client-urls={store}",
                   f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}",
                   "--unsafe-no-fsync")
