@@ -1,6 +1,4 @@
 # The network plugin, called as runtimes do, in network namespaces of its own. Skipped where there are none.
-if(TARGET keelson-cni AND EXISTS /usr/bin/python3)
-  add_test(NAME cni.plugin COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/run --plugin $<TARGET_FILE:keelson-cni>)
-  kvs_label_tests(cni 300 cni.plugin)
-  set_tests_properties(cni.plugin PROPERTIES SKIP_RETURN_CODE 77)
+if(TARGET keelson-cni)
+  kvs_suite(cni.plugin COMMAND run --plugin ${bin}/keelson-cni OPTIONAL LOAD 2 COST 25)
 endif()

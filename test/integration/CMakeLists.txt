@@ -1,8 +1,5 @@
 # Processes under faults, one ctest per scenario. The same scenarios run on etcd by hand:
 #   test/integration/run --server /usr/bin/etcd
-if(NOT TARGET kvstored OR NOT EXISTS /usr/bin/python3)
-  return()
-endif()
 add_executable(falsify falsify.c)
 target_link_libraries(falsify PRIVATE kvs_options kvs_mvcc kvs_backend kvs_base)
 set_target_properties(falsify PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
@@ -11,18 +8,6 @@ target_compile_options(stall PRIVATE -fno-sanitize=all)
 target_link_options(stall PRIVATE -fno-sanitize=all)
 target_link_libraries(stall PRIVATE kvs_options)
 set_target_properties(stall PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
-set(run ${CMAKE_CURRENT_SOURCE_DIR}/run)
-execute_process(COMMAND /usr/bin/python3 ${run} --list OUTPUT_VARIABLE scenarios RESULT_VARIABLE failed
-  OUTPUT_STRIP_TRAILING_WHITESPACE)
-if(failed)
-  message(STATUS "integration tests are left out: python3-grpcio is not installed (make deps)")
-  return()
-endif()
-string(REPLACE "\n" ";" scenarios "${scenarios}")
-foreach(scenario ${scenarios})
-  add_test(NAME integration.${scenario} COMMAND /usr/bin/python3 ${run} --server $<TARGET_FILE:kvstored> ${scenario})
-  kvs_label_tests(integration 300 integration.${scenario})
-  set_tests_properties(integration.${scenario} PROPERTIES SKIP_RETURN_CODE 77 PROCESSORS 2)
-  set_property(TEST integration.${scenario} APPEND PROPERTY ENVIRONMENT
-    KEELSON_FALSIFY=$<TARGET_FILE:falsify> KEELSON_STALL_LIBRARY=$<TARGET_FILE:stall>)
-endforeach()
+kvs_suite(integration COMMAND run --server ${bin}/kvstored LOAD 2
+  ENVIRONMENT KEELSON_FALSIFY=${PROJECT_BINARY_DIR}/test/falsify KEELSON_STALL_LIBRARY=${PROJECT_BINARY_DIR}/test/libstall.so
+  CASES QUICK_CASES keepalive_through_a_follower)

@@ -28,7 +28,7 @@ def closure(name, bodies, uses):
 def is_registered(root, script):
     folder, name = os.path.split(script)
     lists = f"{folder}/CMakeLists.txt"
-    if os.path.exists(f"{root}/{lists}") and re.search(rf"CURRENT_SOURCE_DIR\}}/{name}\b", read(root, lists)):
+    if os.path.exists(f"{root}/{lists}") and re.search(rf"COMMAND {name}\b", read(root, lists)):
         return os.path.basename(folder) in words(read(root, "test/CMakeLists.txt"))
     if folder == "test/node" and f'["node/{name}"' in read(root, "test/node/vm"):  # one of its suites
         return is_registered(root, "test/node/vm")
