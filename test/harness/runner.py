@@ -1,23 +1,22 @@
 """The command line of a suite, and the loop that runs its cases.
 
     suite = Suite(__doc__, "--bin", jobs=2)
-    options = suite.parse(cases_in(*modules(__file__, "cases_*")))
+    options = suite.parse(cases_in(*suite.modules(__file__, "cases_*")))
     suite.run(lambda case: case(options.bin))
 
 The exit status is 1 if a case failed, 2 for a wrong command line, and 77 if nothing could run on this machine.
 """
 import argparse
-import concurrent.futures
 import fnmatch
-import glob
 import importlib
 import os
+import pathlib
 import shutil
 import signal
 import sys
 import time
 import traceback
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
 SKIPPED = 77
@@ -41,12 +40,6 @@ def skip_if_lacking(*lacks: str) -> None:
 
 def clean_up_on_sigterm() -> None:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("ended by SIGTERM"))
-
-
-def modules(script: str, pattern: str) -> list[dict[str, Any]]:
-    """Imports the matching modules beside a script, and returns the names that each defines."""
-    files = sorted(glob.glob(f"{pattern}.py", root_dir=os.path.dirname(script)))
-    return [vars(importlib.import_module(file.removesuffix(".py"))) for file in files]
 
 
 def cases_in(*scopes: Mapping[str, Any], prefix: str = "case_") -> dict[str, Any]:
@@ -81,10 +74,23 @@ class Suite(argparse.ArgumentParser):
         if jobs:
             self.add_argument("--jobs", type=int, default=jobs, help=f"how many cases run at a time (default: {jobs})")
 
-    def parse(self, cases: Mapping[str, Any], keep: Callable[[argparse.Namespace, str], object] | None = None) -> Any:
-        """Selects `self.cases` and returns the options. `keep` is asked about each name that the patterns match."""
+    def _options(self) -> argparse.Namespace:
         options = self.parse_intermixed_args()
         options.patterns = [*options.patterns, *options.only]
+        return options
+
+    def modules(self, script: str, pattern: str) -> list[dict[str, Any]]:
+        """Imports the matching modules beside a script, and returns the names that each defines. ctest starts a process for each
+        case, so only its module is imported if the command line names one case."""
+        files = sorted(pathlib.Path(script).parent.glob(f"{pattern}.py"))
+        if len(names := self._options().patterns) == 1:
+            definitions = f"\ndef case_{names[0]}(".encode(), f"\ncase_{names[0]} = ".encode()
+            files = [file for file in files if any(text in file.read_bytes() for text in definitions)] or files
+        return [vars(importlib.import_module(file.stem)) for file in files]
+
+    def parse(self, cases: Mapping[str, Any], keep: Callable[[argparse.Namespace, str], object] | None = None) -> Any:
+        """Selects `self.cases` and returns the options. `keep` is asked about each name that the patterns match."""
+        options = self._options()
         chosen = set()
         for pattern in options.patterns or ["*"]:
             names = [name for name in _matching(cases, pattern) if keep is None or keep(options, name)]
@@ -112,10 +118,11 @@ class Suite(argparse.ArgumentParser):
             print(logs())
         self.finish()
 
-    def run_some(self, names: Iterable[str], call: Callable[[str], object], jobs: int) -> None:
+    def run_some(self, names: Collection[str], call: Callable[[str], object], jobs: int) -> None:
         """For a suite that runs in several parts and then calls `finish`. Here `call` gets the name."""
-        if jobs > 1:
-            with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+        if jobs > 1 and len(names) > 1:
+            from concurrent.futures import ThreadPoolExecutor  # slow to import, and a single case does not need it
+            with ThreadPoolExecutor(jobs) as pool:
                 self._results += pool.map(lambda name: _run_case(name, call), names)
             return
         for name in names:

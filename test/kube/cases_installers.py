@@ -142,7 +142,8 @@ def case_upstream_installer_flags(server):
     a, b = make_pair(f"{folder}/a", "a.example.com", ("-key", f"{server.pki}/sa.key")), make_pair(f"{folder}/b", "b.example.com")
     server.restart("--authorization-mode=Node", "--authorization-mode=RBAC", "--etcd-prefix=other", "--storage-backend=etcd3",
                    f"--service-account-signing-key-file={signer}.key", "--api-audiences=one", "--api-audiences=two",
-                   "--service-account-key-file=" + write(f"{folder}/keys.pem", read(f"{server.pki}/sa.key") + read(f"{signer}.crt")),
+                   "--service-account-key-file=" + write(f"{folder}/keys.pem",
+                                                         read(f"{server.pki}/sa.key") + read(f"{signer}.crt")),
                    "--service-account-issuer=https://new.example.com", "--service-account-issuer=https://old.example.com",
                    "--service-account-max-token-expiration=2h", "--service-account-extend-token-expiration=true",
                    "--service-account-jwks-uri=https://keys.example.com/k", "--service-account-lookup=true",
@@ -212,7 +213,8 @@ def case_upstream_audit_webhook(server):
         policy = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"], "rules": [
             {"level": "Metadata", "users": ["kubernetes-admin"], "resources": [{"resources": ["secrets"]}]}]}
         server.restart("--audit-policy-file=" + write(f"{server.folder}/policy.json", policy),
-                       "--audit-webhook-config-file=" + webhook_config(f"{server.folder}/audit", f"{hook.url}//events", hook.certificate),
+                       "--audit-webhook-config-file=" + webhook_config(f"{server.folder}/audit", f"{hook.url}//events",
+                                                                       hook.certificate),
                        "--audit-webhook-mode=batch", "--audit-webhook-batch-max-size=2", "--audit-webhook-batch-max-wait=2s",
                        "--audit-webhook-initial-backoff=10ms", "--audit-webhook-batch-throttle-enable=false")
         for name in "abc":

@@ -154,8 +154,9 @@ def case_upstream_optional_plugins(server):
         server.restart(tokens(server), "--authorization-mode=RBAC", "--allow-privileged=false",
                        "--admission-control-config-file=" + write(f"{server.folder}/admission.json", config),
                        "--default-not-ready-toleration-seconds=20", "--default-unreachable-toleration-seconds=40",
-                       "--enable-admission-plugins=AlwaysAdmit,AlwaysPullImages,DenyServiceExternalIPs,EventRateLimit,PodNodeSelector",
-                       "--enable-admission-plugins=PodTolerationRestriction,LimitPodHardAntiAffinityTopology,ExtendedResourceToleration",
+                       "--enable-admission-plugins=AlwaysAdmit,AlwaysPullImages,DenyServiceExternalIPs,EventRateLimit",
+                       "--enable-admission-plugins=PodTolerationRestriction,LimitPodHardAntiAffinityTopology",
+                       "--enable-admission-plugins=PodNodeSelector,ExtendedResourceToleration",
                        "--enable-admission-plugins=OwnerReferencesPermissionEnforcement,NamespaceAutoProvision,ImagePolicyWebhook",
                        "--enable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook")
         check_pods(server)
