@@ -83,6 +83,12 @@ def _token_key():
     return folder
 
 
+def _exchange(connection, *request):
+    connection.request(*request)
+    response = connection.getresponse()
+    return response, response.read()
+
+
 class Session:
     """Requests on one connection for each thread, since a TLS handshake costs many times more than a request."""
 
@@ -91,16 +97,19 @@ class Session:
         self._headers = headers or {}
         self._local = threading.local()
 
-    def __call__(self, method, path, body=None, kind="application/json"):
-        """(status code, text)"""
+    def exchange(self, method, path, text, kind):
+        """The response and its body."""
         connection = vars(self._local).pop("connection", None)
         if connection is None or self._is_closed(connection):
             connection = self._connect()
-        connection.request(method, path, None if body is None else json.dumps(body), {"Content-Type": kind, **self._headers})
-        response = connection.getresponse()
-        text = response.read().decode(errors="replace")
+        answer = _exchange(connection, method, path, text, {"Content-Type": kind, **self._headers})
         self._local.connection = connection
-        return response.status, text
+        return answer
+
+    def __call__(self, method, path, body=None, kind="application/json"):
+        """(status code, text)"""
+        response, data = self.exchange(method, path, None if body is None else json.dumps(body), kind)
+        return response.status, data.decode(errors="replace")
 
     def must(self, method, path, body=None, kind="application/json"):
         status, text = self(method, path, body, kind)
@@ -131,6 +140,7 @@ class ApiServer(Daemon):
         self.pki = f"{self.folder}/pki"
         self.kubeconfig = f"{self.folder}/kubeconfig"
         self.port = free_ports(1)[0]
+        self.keeps_connections = False  # for the administrator's calls
         self._session = Session(self.connect)
         self._contexts = {}
         super().__init__(f"{self.folder}/log")
@@ -182,7 +192,7 @@ class ApiServer(Daemon):
         return http.client.HTTPSConnection("127.0.0.1", self.port, context=self._contexts[contents], timeout=timeout_s)
 
     def must(self, method, path, body=None, kind=None):
-        """The answer to a request that has to succeed. Unlike `call`, it keeps its connection."""
+        """The answer to a request that has to succeed. It always keeps its connection."""
         kind = kind or ("application/merge-patch+json" if method == "PATCH" else "application/json")
         return json.loads(self._session.must(method, path, body, kind))
 
@@ -194,13 +204,13 @@ class ApiServer(Daemon):
 
     def call(self, method, path, body=None, content_type="application/json", identity="admin", headers=None):
         """(status code, decoded body)"""
-        connection = self.connect(identity)
         if body is not None and not isinstance(body, (str, bytes)):
             body = json.dumps(body)
-        connection.request(method, path, body, {"Content-Type": content_type, **(headers or {})})
-        response = connection.getresponse()
-        data = response.read()
-        connection.close()
+        if self.keeps_connections and identity == "admin" and not headers:
+            response, data = self._session.exchange(method, path, body, content_type)
+        else:
+            with contextlib.closing(self.connect(identity)) as connection:
+                response, data = _exchange(connection, method, path, body, {"Content-Type": content_type, **(headers or {})})
         kind = response.headers.get("Content-Type", "")
         return response.status, json.loads(data) if kind.startswith(JSON_TYPES) else data.decode()
 
