@@ -2,10 +2,11 @@
 user may read, is "auth/watch from a key that is permitted alone" of test/compat."""
 import socket
 
+from harness.authority import Authority
 from harness.processes import Cluster, free_ports, is_etcd, wait_until
 
 from .scenario import SLOW, Skip, scenario
-from .secured import Authority, etcdctl, need_tools, secure, shakes_hands
+from .secured import etcdctl, need_tools, secure, shakes_hands
 
 
 def not_for_etcd(server):

@@ -8,13 +8,14 @@ import urllib.error
 import urllib.request
 
 from harness.api import Client, RpcError
+from harness.authority import Authority
 from harness.load import Load, check_cluster, leader_of
 from harness.processes import ETCD, Cluster, is_etcd, wait_until
 from harness.proxy import Proxy
 from harness.schema import MESSAGES
 
 from .scenario import SLOW, Skip, scenario
-from .secured import Authority, need_tools, secure
+from .secured import need_tools, secure
 
 
 def answer(endpoint, method, **fields):

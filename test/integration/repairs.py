@@ -11,6 +11,7 @@ import time
 from collections.abc import Iterator
 
 from harness.api import Client, RpcError
+from harness.authority import Authority
 from harness.load import Follower, Load, check_cluster, check_hashes, leader_of
 from harness.processes import READY_S, Cluster, Node, is_etcd, wait_until
 
@@ -20,7 +21,7 @@ from .losses import ends
 from .manual import FLAGS
 from .members import join, try_call
 from .scenario import SLOW, Skip, rounds, scenario, seed
-from .secured import Authority, etcdctl, need_tools, secure
+from .secured import etcdctl, need_tools, secure
 
 NEEDLE = b"a-value-that-will-be-damaged"
 DAMAGED, REPAIRED, WAITING = "the store is damaged", "repaired the store", "cannot repair this member yet"

@@ -9,11 +9,12 @@ import urllib.error
 import urllib.request
 
 from harness.api import Client
+from harness.authority import Authority
 from harness.processes import Cluster, is_etcd, wait_until
 
 from .members import join
 from .scenario import SLOW, Skip, scenario
-from .secured import Authority, need_tools, secure
+from .secured import need_tools, secure
 
 
 def anybody():

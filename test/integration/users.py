@@ -9,10 +9,11 @@ import time
 import urllib.request
 
 from harness.api import Client, RpcError
+from harness.authority import Authority
 from harness.processes import Cluster, is_etcd
 
 from .scenario import SLOW, scenario
-from .secured import Authority, etcdctl, need_tools, secure
+from .secured import etcdctl, need_tools, secure
 
 FLAGS = ("--bcrypt-cost=4",)
 

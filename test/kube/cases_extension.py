@@ -7,11 +7,11 @@ from cases_api import expect, refused
 from cases_custom import DEFINITIONS, define, definition
 from cases_kubectl import KUBECTL, says
 from cases_openapi import OLD_PROTO, get
+from harness.authority import Authority
 from harness.extension import GROUP, extension, openapi
 from harness.kube import STEP_S
 from harness.processes import wait_until
 from harness.runner import Skip
-from integration.secured import Authority
 
 SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
 FLUNDERS = f"/apis/{GROUP}/v1alpha1/namespaces/default/flunders"

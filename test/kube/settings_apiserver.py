@@ -9,9 +9,9 @@ import ssl
 import subprocess
 import threading
 
+from harness.authority import Authority
 from harness.kube import signing_request
 from harness.processes import complaint, free_ports
-from integration.secured import Authority
 from settings_managers import manage, own_server
 from settings_store import store
 

@@ -1,9 +1,9 @@
 """The flags of kvctl for connections, logins and single commands."""
 import pathlib
 
+from harness.authority import Authority
 from harness.frames import DATA, Relay
 from harness.processes import free_ports
-from integration.secured import Authority
 from settings_members import members
 from settings_store import answer, ctl, port_of, store
 

@@ -7,10 +7,10 @@ import subprocess
 import time
 import urllib.request
 
+from harness.authority import Authority
 from harness.bench import listens
 from harness.kube import STEP_S
 from harness.processes import free_ports
-from integration.secured import Authority
 from settings_store import answer, ctl, port_of, proxy_of, store
 
 

@@ -8,10 +8,10 @@ import socket
 import ssl
 import subprocess
 
+from harness.authority import Authority
 from harness.bench import listens
 from harness.kube import STEP_S, unverified
 from harness.processes import free_ports
-from integration.secured import Authority
 
 
 def ctl(b, address, *words, stdin=None):
