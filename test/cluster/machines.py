@@ -34,12 +34,13 @@ CLIENT = "192.168.83.2"
 STEP_S = float(os.environ.get("KEELSON_STEP_S", "180"))
 # These reach the real machine's clock, kernel, kernel log and audit.
 DROPPED = "-sys_time,-sys_module,-sys_rawio,-syslog,-audit_control,-audit_read,-mac_admin,-wake_alarm"
-ENVIRONMENT = ("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root", "DEBIAN_FRONTEND=noninteractive")
+PROFILES = "LLVM_PROFILE_FILE=/dev/shm/%m%c.profraw"  # see boot
+ENVIRONMENT = ("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root", "DEBIAN_FRONTEND=noninteractive", PROFILES)
 SANITIZERS = "ASAN_OPTIONS=quarantine_size_mb=16"  # a lab runs some thirty servers
 MASKED = ("console-getty.service", "getty.target", "timers.target", "systemd-journald-audit.socket", "dev-hugepages.mount",
           "sys-fs-fuse-connections.mount")
 FILES = {"etc/systemd/journald.conf": "[Journal]\nStorage=persistent\nReadKMsg=no\nAudit=no\nRateLimitBurst=0\nSystemMaxUse=128M\n",
-         "etc/systemd/system.conf": f"[Manager]\nDefaultEnvironment={SANITIZERS}\nShowStatus=no\n"}
+         "etc/systemd/system.conf": f"[Manager]\nDefaultEnvironment={SANITIZERS} {PROFILES.replace('%', '%%')}\nShowStatus=no\n"}
 NETWORK = f"""link set lo up
 link add lan0 up type bridge
 link add lan1 up type bridge
