@@ -25,7 +25,7 @@ def state(machine: Machine) -> set[str]:
         "cgroup": machine.ask("find", "/sys/fs/cgroup", "-type", "d").stdout,
         "unit": "\n".join(re.findall(r"^\S*(?:keelson|kube|containerd)\S* +\S+", machine.run(
             "sh", "-c", "systemctl --plain list-units --all; systemctl list-unit-files").replace("  ", " "), re.M)),
-        "file": machine.ask("find", "/", "/run", "/dev/shm", "-xdev").stdout}
+        "file": machine.ask("find", "/", "/run", "/dev/shm", "-xdev", "!", "-name", "*.profraw").stdout}
     lines = {f"{kind} {' '.join(line.split())}" for kind, text in found.items() for line in text.splitlines()}
     # systemd adds its own cgroups to further hierarchies when a service asks for a controller.
     return {line for line in lines if not IGNORED.match(line) and not re.fullmatch(
