@@ -30,12 +30,13 @@ class Cloud:
         class Handler(socketserver.StreamRequestHandler):
             def handle(self) -> None:
                 outer.connections.append(self.request)
-                lock = threading.Lock()
+                lock, calls = threading.Lock(), outer.calls
                 with contextlib.suppress(ConnectionResetError):
                     for line in self.rfile:
-                        threading.Thread(target=self.answer, args=(json.loads(line), lock), daemon=True).start()
+                        threading.Thread(target=self.answer, args=(json.loads(line), lock, calls), daemon=True).start()
 
-            def answer(self, request: dict, lock: threading.Lock) -> None:
+            def answer(self, request: dict, lock: threading.Lock, calls: list) -> None:
+                calls.append((request["method"], request.get("params", {})))
                 answer = outer.answer(request["method"], request.get("params", {}))
                 with lock:
                     try:
@@ -56,6 +57,10 @@ class Cloud:
         self.disconnect()
         os.unlink(self.path)
 
+    def forget_calls(self) -> None:
+        """From now on only the calls of new connections count: those of a program that has ended may still be unread."""
+        self.calls = []
+
     def disconnect(self) -> None:
         while self.connections:
             connection = self.connections.pop()
@@ -65,7 +70,6 @@ class Cloud:
                 pass  # the other side was faster
 
     def answer(self, method: str, params: dict) -> dict:
-        self.calls.append((method, params))
         function = getattr(self, "do_" + method.replace(".", "_"), None)
         if function is None:
             return {"error": {"code": -32601, "message": f"{method} is not supported"}}

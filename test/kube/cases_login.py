@@ -171,8 +171,9 @@ def case_login_many_strangers(server):
         config = webhook_config(f"{server.folder}/silent", f"https://127.0.0.1:{silent.getsockname()[1]}", f"{server.pki}/ca.crt")
         server.restart(f"--authentication-token-webhook-config-file={config}")
         with sockets(server, 3, alpn="h2", identity=None) as raws:
+            for raw in raws:
+                begin_h2(raw)  # at once, since the server closes a connection that stays silent
             for n, raw in enumerate(raws):
-                begin_h2(raw)
                 for i in range(200):
                     raw.sendall(headers(2 * i + 1, "/api", authorization=f"Bearer made-up-{n}-{i}"))
                 if n == 0:

@@ -132,7 +132,7 @@ def case_cloud_periods(b):
                 "repeated calls")
         assert calls(cloud, "routes.list")[0]["clusterName"] == "mine" and not accounts(b)
         b.stop_all()
-        cloud.calls = []
+        cloud.forget_calls()
         manage_cloud(b, *routing, "--configure-cloud-routes=false", "--node-monitor-period=50ms",
                      "--node-status-update-frequency=50ms", "--controllers=*,-cloud-node")
         b.until(lambda: len(calls(cloud, "instances.exists")) > 15, "repeated calls")
