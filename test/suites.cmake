@@ -10,14 +10,15 @@
 #
 # With CASES, these take regular expressions for whole names:
 #
-#   QUICK_CASES       only these are quick
+#   QUICK_CASES       these are quick
+#   SLOW_CASES        these are not, although the suite is; QUICK_CASES overrides this
 #   WAITING_CASES     these wait for real timers, so they take one slot and start early
 #   SERIAL_CASES      these measure time, so nothing runs beside them
 set(bin ${PROJECT_BINARY_DIR}/bin)
 
 function(kvs_suite name)
   cmake_parse_arguments(PARSE_ARGV 1 SUITE "OPTIONAL;QUICK;CASES" "TIMEOUT;LOAD;COST"
-    "COMMAND;ENVIRONMENT;QUICK_CASES;WAITING_CASES;SERIAL_CASES")
+    "COMMAND;ENVIRONMENT;QUICK_CASES;SLOW_CASES;WAITING_CASES;SERIAL_CASES")
   if(SUITE_UNPARSED_ARGUMENTS OR NOT SUITE_COMMAND)
     message(FATAL_ERROR "kvs_suite(${name}): COMMAND is missing, or these are unknown: ${SUITE_UNPARSED_ARGUMENTS}")
   endif()

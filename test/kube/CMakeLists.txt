@@ -3,8 +3,9 @@ kvs_suite(kube.advisories COMMAND advisories QUICK)
 if(NOT TARGET kube-apiserver)
   return()
 endif()
-kvs_suite(kube.apiserver COMMAND run --apiserver ${bin}/kube-apiserver QUICK LOAD 3 CASES)
-kvs_suite(kube.settings COMMAND settings ${bin} LOAD 3 CASES QUICK_CASES managers_collect_pods)
+kvs_suite(kube.apiserver COMMAND run --apiserver ${bin}/kube-apiserver QUICK LOAD 2
+  CASES SLOW_CASES upstream134_replay_.* QUICK_CASES upstream134_replay_finalizers)
+kvs_suite(kube.settings COMMAND settings ${bin} LOAD 2 CASES QUICK_CASES managers_collect_pods)
 kvs_suite(kube.scheduler COMMAND scheduler --apiserver ${bin}/kube-apiserver --scheduler ${bin}/kube-scheduler
   TIMEOUT 900 CASES QUICK_CASES a_pod_waits_for_a_label)
 kvs_suite(kube.placement COMMAND placement --bin ${bin} LOAD 2 CASES QUICK_CASES extension_points)

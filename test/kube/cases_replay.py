@@ -11,6 +11,7 @@ import subprocess
 from cases_api import expect
 from cases_recorded import is_recording
 from harness.kube import STEP_S, ApiServer, kubectls
+from harness.runner import Skip
 from harness.upstream import UpstreamApiServer
 from replay import cluster, matching, records
 
@@ -45,8 +46,7 @@ def run_command(text: str, environment: dict[str, str]) -> list[str]:
 
 def replay(server: ApiServer, scenario: records.Scenario) -> None:
     if recorded_client() is None:
-        print(f"skipped: the scenario {scenario.path.stem} needs kubectl {CLIENT}")
-        return
+        raise Skip(f"it needs kubectl {CLIENT}")
     environment = cluster.client_environment(server, recorded_client())
     failures = []
     expect(server.call("POST", "/api/v1/namespaces", {"metadata": {"name": cluster.NAMESPACE}})[0] == 201, "a namespace")
