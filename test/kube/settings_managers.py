@@ -21,7 +21,7 @@ def own_server(b, *flags):
     shared, b.server = b.server, ApiServer(b.server.binary)
     b.server.flags += flags
     try:
-        yield b.server.start()
+        yield b.server.share_token_key().start()
         b.stop_all()
         if b.server.process.poll() is None:
             b.server.stop()
