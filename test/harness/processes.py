@@ -69,18 +69,18 @@ def free_ports(n):
 
 
 def wait_until(condition, timeout_s, what, interval_s=0.02):
-    """The first true value of `condition`, or TimeoutError naming `what`. In a long wait, a costly condition such as a run of
-    kubectl is tried less often, so that it leaves the processor to the servers."""
+    """The first true value of `condition`, or TimeoutError naming `what`. In a long wait, a condition that runs a program such
+    as kubectl is tried less often, so that it leaves the processor to the servers."""
     began = time.monotonic()
     while True:
-        asked = time.monotonic()
+        asked, used = time.monotonic(), os.times().children_user
         value = condition()
         if value:
             return value
         now = time.monotonic()
         if now > began + timeout_s:
             raise TimeoutError(f"{what} did not happen within {timeout_s:g} s")
-        time.sleep(max(interval_s, min(5 * (now - asked), (asked - began) / 4, 1)))
+        time.sleep(max(interval_s, min(8 * (os.times().children_user - used), (asked - began) / 4, 1)))
 
 
 def output(*command, **options):
