@@ -3,9 +3,10 @@ kvs_suite(kube.advisories COMMAND advisories QUICK)
 if(NOT TARGET kube-apiserver)
   return()
 endif()
+# The serial cases need the processor to make the server busy.
 kvs_suite(kube.apiserver COMMAND run --apiserver ${bin}/kube-apiserver QUICK LOAD 2
   CASES SLOW_CASES upstream134_replay_.* QUICK_CASES upstream134_replay_finalizers
-  SERIAL_CASES parallel_requests parallel_admission parallel_policies parallel_policies_of_custom_objects) # they need the processor to make the server busy
+  SERIAL_CASES parallel_requests parallel_admission parallel_policies parallel_policies_of_custom_objects)
 kvs_suite(kube.settings COMMAND settings ${bin} LOAD 2 CASES QUICK_CASES managers_collect_pods)
 kvs_suite(kube.scheduler COMMAND scheduler --apiserver ${bin}/kube-apiserver --scheduler ${bin}/kube-scheduler
   TIMEOUT 900 CASES QUICK_CASES a_pod_waits_for_a_label)
