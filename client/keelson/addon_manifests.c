@@ -1,6 +1,6 @@
 #include "addon_manifests.h"
 
-#include "cluster.h"
+#include "node_paths.h"
 
 /* kubeadm's, to the letter. */
 void addon_write_corefile(FILE *to, const char *domain)

@@ -14,13 +14,13 @@ enum {
     CLUSTER_PATH_MAX = 1024,
     CLUSTER_FOUND_MAX = 4096,
     CLUSTER_NAME_MAX = 254,
+    NODE_PATH_MAX = 512,
     CLUSTER_NODES_MAX = 5,
     CLUSTER_MACHINES_MAX = 9, /* nodes that run containers */
     CLUSTER_API_PORTS = 4,    /* from the API server's on */
 };
 
 #define CLUSTER_NOT_GIVEN UINT_MAX
-#define CLUSTER_DNS_IMAGE "docker.io/keelson/kube-dns:1"
 
 /* As the command line says. */
 struct cluster_options {
@@ -117,6 +117,13 @@ KVS_MUST_USE int cluster_remove_machines(const struct cluster *c, struct kvs_err
 void cluster_machine(const struct cluster *c, unsigned number, char ret_name[CLUSTER_NAME_MAX]);
 /* Advances `*number` to the next of them, or from 0 to the first. False after the last. */
 bool cluster_next_machine(const struct cluster *c, unsigned *number);
+
+/* The folder of a node in that of its cluster. */
+void node_folder(const char *dir, const char *name, char ret_folder[NODE_PATH_MAX]);
+
+/* Ends the names of a cluster's cgroups. All namespaces share cgroups, and neither the bridge's
+ * name nor the folder's path is unique among them. */
+unsigned node_cgroup_id(const char *dir);
 
 /* One more part, and arguments for it as printf would write them. */
 struct part *cluster_add(struct cluster *c, const char *name, const char *program, int after);

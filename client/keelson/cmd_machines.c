@@ -12,7 +12,6 @@
 #include "host/drain.h"
 #include "host/files.h"
 #include "host/health.h"
-#include "node.h"
 
 enum { WAIT_MS = 120000 };
 

@@ -15,7 +15,7 @@
 #include "command.h"
 #include "commands.h"
 #include "host/images.h"
-#include "node.h"
+#include "node_paths.h"
 #include "rootless.h"
 
 /* --- entering --------------------------------------------------------------------------------- */

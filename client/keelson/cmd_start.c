@@ -11,12 +11,12 @@
 #include <unistd.h>
 
 #include "commands.h"
+#include "dns_relay.h"
 #include "extra_config.h"
 #include "host/components.h"
 #include "kube/object/schema/version.h"
 #include "kubeconfig.h"
 #include "ports.h"
-#include "resolvers.h"
 #include "rootless.h"
 #include "shell.h"
 #include "variables.h"

@@ -3,12 +3,11 @@
 #include <unistd.h>
 
 #include "commands.h"
+#include "dns_relay.h"
 #include "host/files.h"
 #include "kube/object/json/yaml.h"
-#include "node.h"
-#include "node_config.h"
+#include "node_paths.h"
 #include "probe.h"
-#include "resolvers.h"
 
 enum {
     TIMEOUT_MS = 5000,

@@ -9,13 +9,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/checksum.h"
 #include "base/tree.h"
 #include "cluster.h"
+#include "dns_relay.h"
 #include "host/scratch.h"
 #include "kube/access/pki/identity.h"
 #include "kube/access/pki/pki.h"
-#include "node.h"
-#include "resolvers.h"
 #include "rootless.h"
 
 /* Also when another part of the cluster makes them at the same time. */
@@ -224,4 +224,17 @@ void cluster_clean_machines(const struct cluster *c, unsigned number)
         }
         globfree(&found);
     }
+}
+
+void node_folder(const char *dir, const char *name, char ret_folder[NODE_PATH_MAX])
+{
+    (void)snprintf(ret_folder, NODE_PATH_MAX, "%.200s/machines/%.253s", dir, name);
+}
+
+unsigned node_cgroup_id(const char *dir)
+{
+    struct stat info = {0};
+
+    (void)stat(dir, &info);
+    return (unsigned)checksum64(&info.st_ino, sizeof info.st_ino, info.st_dev);
 }

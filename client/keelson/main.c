@@ -7,7 +7,7 @@
 #include "host/vip.h"
 #include "node.h"
 #include "node_config.h"
-#include "ports.h"
+#include "port_forward.h"
 #include "subcommand.h"
 
 /* Ordinary users' PATH often lacks the folders of ip and iptables. */

@@ -5,11 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/attr.h"
-#include "base/checksum.h"
 #include "base/notify.h"
 #include "extra_config.h"
 #include "host/scratch.h"
@@ -31,19 +29,6 @@ struct node_texts {
     char pods[TEXT_MAX];
     char logs[TEXT_MAX];
 };
-
-void node_folder(const char *dir, const char *name, char ret_folder[NODE_PATH_MAX])
-{
-    (void)snprintf(ret_folder, NODE_PATH_MAX, "%.200s/machines/%.253s", dir, name);
-}
-
-unsigned node_cgroup_id(const char *dir)
-{
-    struct stat info = {0};
-
-    (void)stat(dir, &info);
-    return (unsigned)checksum64(&info.st_ino, sizeof info.st_ino, info.st_dev);
-}
 
 static bool node_read(struct node *n, int argc, char **argv)
 {

@@ -10,12 +10,11 @@
 #ifndef KEELSON_NODE_H
 #define KEELSON_NODE_H
 
-#include "fabric.h"
-#include "flags/flags.h"
+#include "cluster.h"
+#include "node_paths.h"
 #include "resolvers.h"
-#include "supervisor.h"
 
-enum { NODE_PATH_MAX = 512, NODE_PARTS = 4 };
+enum { NODE_PARTS = 4 };
 
 struct node {
     const char *dir;               /* the cluster's */
@@ -34,13 +33,6 @@ struct node {
  * status. */
 int node_main(int argc, char **argv);
 
-/* The folder of a node in that of its cluster. */
-void node_folder(const char *dir, const char *name, char ret_folder[NODE_PATH_MAX]);
-
-/* Ends the names of a cluster's cgroups. All namespaces share cgroups, and neither the bridge's
- * name nor the folder's path is unique among them. */
-unsigned node_cgroup_id(const char *dir);
-
 /* node_network.c: an interface to the fabric. All calls: KVS_E_*, in words in `error`. */
 KVS_MUST_USE int node_connect(const struct node *n, struct kvs_error *error);
 
@@ -55,11 +47,5 @@ KVS_MUST_USE int node_write_files(const struct node *n, struct kvs_error *error)
 
 /* node_end.c: asks all that is left in the node to end, and waits a moment for it. */
 void node_end(void);
-
-#define NODE_CONTAINERD "/var/lib/containerd/config.toml"
-#define NODE_COMMANDS   "/run/keelson/bin"
-#define NODE_STATE      "/run/keelson/state" /* what runs, for `keelson status` */
-#define NODE_PINNED     "/run/keelson/pinned-images"
-#define NODE_PAUSE      "docker.io/keelson/pause:1"
 
 #endif

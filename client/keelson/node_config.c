@@ -9,10 +9,11 @@
 #include "base/attr.h"
 #include "base/text_file.h"
 #include "command.h"
-#include "kube/storage/client/client_https.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/json/yaml.h"
 #include "kube/object/schema/version.h"
+#include "kube/storage/client/client_https.h"
+#include "node_paths.h"
 
 /* A cluster that is starting answers soon, and may refuse for a moment while its roles are made. */
 enum { RETRY_MS = 50, ANSWER_MS = 30000, REFUSAL_MS = 2000, BYTES_MAX = 1 << 20, FIELDS_MAX = 4 };

@@ -9,14 +9,6 @@
 #ifndef KEELSON_NODE_CONFIG_H
 #define KEELSON_NODE_CONFIG_H
 
-#define NODE_FOLDER_KUBELET "/var/lib/kubelet"
-#define NODE_FOLDER_PROXY   "/var/lib/kube-proxy"
-#define NODE_CONFIG_KUBELET NODE_FOLDER_KUBELET "/config.yaml"
-#define NODE_CONFIG_PROXY   NODE_FOLDER_PROXY "/config.yaml"
-/* What only the node knows, or has in place of Kubernetes' defaults. */
-#define NODE_OWN_KUBELET "/run/keelson/kubelet.yaml"
-#define NODE_OWN_PROXY   "/run/keelson/kube-proxy.yaml"
-
 /* The command `keelson run-configured KUBECONFIG PROGRAM --config=FILE ARGUMENTS...` becomes the
  * program. Returns its exit status if it cannot. */
 int node_config_main(int argc, char **argv);

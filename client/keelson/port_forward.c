@@ -10,6 +10,7 @@
 
 #include "base/notify.h"
 #include "host/scratch.h"
+#include "port_forward.h"
 #include "ports.h"
 
 /* Two descriptors each stay below the usual limit of 1024. More connections wait in the backlog. */

@@ -24,10 +24,6 @@ bool ports_check(const struct cluster *c);
 /* Adds a part for each. Rootless clusters need none: rootlesskit forwards their ports. */
 void ports_add_parts(struct cluster *c);
 
-/* port_forward.c: the command `keelson run-port ADDRESS:HOSTPORT:NODEPORT NODE-ADDRESS`. Only
- * returns after an error, with the exit status. */
-int port_forward_main(int argc, char **argv);
-
 /* A non-blocking TCP socket that is bound there; -1 with errno. */
 int ports_bind(const char *address, unsigned port);
 

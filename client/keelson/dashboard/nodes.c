@@ -4,7 +4,7 @@
 
 #include "host/files.h"
 #include "host/units.h"
-#include "node.h"
+#include "node_paths.h"
 #include "probe.h"
 #include "site.h"
 #include "tile.h"

@@ -1,7 +1,7 @@
 #include "components.h"
 
-#include "../node.h"
 #include "files.h"
+#include "node_paths.h"
 #include "paths.h"
 #include "programs.h"
 #include "run.h"

@@ -5,13 +5,14 @@
 #include <linux/capability.h>
 
 #include "../capable.h"
-#include "../node.h"
 #include "admin.h"
 #include "components.h"
 #include "files.h"
 #include "keys.h"
+#include "node_paths.h"
 #include "paths.h"
 #include "registries.h"
+#include "resolvers.h"
 
 #define CRI "plugins.\"io.containerd.grpc.v1.cri\""
 

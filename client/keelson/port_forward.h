@@ -1,0 +1,9 @@
+/* The process that forwards one port of `keelson start --ports` to the first node. */
+#ifndef KEELSON_PORT_FORWARD_H
+#define KEELSON_PORT_FORWARD_H
+
+/* The command `keelson run-port ADDRESS:HOSTPORT:NODEPORT NODE-ADDRESS`. Only
+ * returns after an error, with the exit status. */
+int port_forward_main(int argc, char **argv);
+
+#endif
