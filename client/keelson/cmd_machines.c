@@ -6,12 +6,12 @@
 #include <stdio.h>
 #include <sys/file.h>
 
+#include "cluster/installed/drain.h"
+#include "cluster/installed/health.h"
+#include "cluster/script/api.h"
+#include "cluster/script/deadline.h"
+#include "cluster/script/files.h"
 #include "commands.h"
-#include "host/api.h"
-#include "host/deadline.h"
-#include "host/drain.h"
-#include "host/files.h"
-#include "host/health.h"
 
 enum { WAIT_MS = 120000 };
 

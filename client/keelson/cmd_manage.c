@@ -8,8 +8,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "cluster/local/kubeconfig.h"
 #include "commands.h"
-#include "kubeconfig.h"
 
 enum { STOP_WAIT_MS = 60000 };
 

@@ -12,11 +12,11 @@
 #include "base/attr.h"
 #include "base/file.h"
 #include "base/view.h"
-#include "command.h"
+#include "cluster/installed/images.h"
+#include "cluster/local/rootless.h"
+#include "cluster/plan/node_paths.h"
+#include "cluster/script/command.h"
 #include "commands.h"
-#include "host/images.h"
-#include "node_paths.h"
-#include "rootless.h"
 
 /* --- entering --------------------------------------------------------------------------------- */
 

@@ -1,13 +1,13 @@
 /* keelson service: URLs of a service that work on this machine. */
 #include <stdio.h>
 
-#include "command.h"
+#include "cluster/local/probe.h"
+#include "cluster/local/rootless.h"
+#include "cluster/script/api.h"
+#include "cluster/script/command.h"
+#include "cluster/script/deadline.h"
 #include "commands.h"
-#include "host/api.h"
-#include "host/deadline.h"
 #include "kube/object/text/names.h"
-#include "probe.h"
-#include "rootless.h"
 
 enum { CONNECT_MS = 1000, OUTPUT_MAX = 512 };
 

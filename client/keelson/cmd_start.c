@@ -10,16 +10,16 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cluster/installed/components.h"
+#include "cluster/local/dns_relay.h"
+#include "cluster/local/extra_config.h"
+#include "cluster/local/kubeconfig.h"
+#include "cluster/local/ports.h"
+#include "cluster/local/rootless.h"
+#include "cluster/local/variables.h"
+#include "cluster/script/shell.h"
 #include "commands.h"
-#include "dns_relay.h"
-#include "extra_config.h"
-#include "host/components.h"
 #include "kube/object/schema/version.h"
-#include "kubeconfig.h"
-#include "ports.h"
-#include "rootless.h"
-#include "shell.h"
-#include "variables.h"
 
 struct start {
     struct cluster *c;

@@ -2,12 +2,12 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cluster/local/dns_relay.h"
+#include "cluster/local/probe.h"
+#include "cluster/plan/node_paths.h"
+#include "cluster/script/files.h"
 #include "commands.h"
-#include "dns_relay.h"
-#include "host/files.h"
 #include "kube/object/json/yaml.h"
-#include "node_paths.h"
-#include "probe.h"
 
 enum {
     TIMEOUT_MS = 5000,

@@ -2,7 +2,7 @@
 #ifndef KEELSON_COMMANDS_H
 #define KEELSON_COMMANDS_H
 
-#include "cluster.h"
+#include "cluster/local/cluster.h"
 
 /* `merge`: the cluster's context goes into the user's kubeconfig, too. */
 int cmd_start(struct cluster *c, bool foreground, bool merge);

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/script/shell.h"
 #include "commands.h"
 #include "host/cmd.h"
-#include "shell.h"
 #include "subcommand.h"
 
 enum { FOLLOW_LINES = 20, SERVICE_WAIT_S = 20, NO_CLUSTER_NEEDED = -1 };

@@ -3,11 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "host/agent.h"
-#include "host/vip.h"
-#include "node.h"
-#include "node_config.h"
-#include "port_forward.h"
+#include "agent/agent.h"
+#include "agent/vip.h"
+#include "local-node/node.h"
+#include "local-node/node_config.h"
+#include "local-node/port_forward.h"
 #include "subcommand.h"
 
 /* Ordinary users' PATH often lacks the folders of ip and iptables. */

@@ -26,7 +26,7 @@ set_property(TARGET keelson-servers PROPERTY LINK_DEPENDS
   $<TARGET_FILE:later> ${here}/exports.map ${KVS_RARE_SCRIPT} ${KVS_ARCHIVE_STAMP})
 string(REPLACE <LINK_LIBRARIES> "-Wl,--start-group <LINK_LIBRARIES> server/combined/liblater.a -Wl,--end-group"
   CMAKE_C_CREATE_SHARED_LIBRARY "${CMAKE_C_CREATE_SHARED_LIBRARY}")
-set(agent "/(agent|failover|address|files|scratch|state).c.o$")
+target_link_options(keelson-servers PRIVATE -Wl,-u,agent_run) # the part of keelson that a worker runs
 
 add_custom_target(combined)
 foreach(program keelson kubelet kube-proxy kvstored kube-apiserver kube-controller-manager kube-scheduler)
@@ -37,9 +37,6 @@ foreach(program keelson kubelet kube-proxy kvstored kube-apiserver kube-controll
   set(objects "$<FILTER:$<TARGET_OBJECTS:${program}>,EXCLUDE,/main.c.o$>")
   if(program MATCHES "kubelet|proxy")
     target_sources(keelson-servers PRIVATE ${folder}/main.c ${objects})
-  elseif(program STREQUAL keelson)
-    target_sources(keelson-servers PRIVATE "$<FILTER:${objects},INCLUDE,${agent}>")
-    target_sources(later PRIVATE ${folder}/main.c "$<FILTER:${objects},EXCLUDE,${agent}>")
   else()
     target_sources(later PRIVATE ${folder}/main.c ${objects})
   endif()

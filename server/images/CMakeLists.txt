@@ -1,4 +1,4 @@
-# Container images that every node of a local cluster starts with (client/keelson).
+# Container images that every node of a local cluster starts with (server/local-node).
 if(TARGET kube-dns AND NOT KVS_FUZZ)
   set(pause ${CMAKE_CURRENT_BINARY_DIR}/pause)
   set(images ${CMAKE_BINARY_DIR}/share/keelson/images.tar)

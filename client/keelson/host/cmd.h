@@ -2,7 +2,7 @@
 #ifndef KEELSON_HOST_CMD_H
 #define KEELSON_HOST_CMD_H
 
-#include "settings.h"
+#include "cluster/installed/settings.h"
 
 bool cmd_init(const struct settings_flags *flags);
 /* `token` may be NULL. */

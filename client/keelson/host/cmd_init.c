@@ -1,15 +1,15 @@
 /* keelson init: creates a cluster, or changes the settings of an existing one. */
 #include <stdio.h>
 
+#include "cluster/installed/enroll.h"
+#include "cluster/installed/keys.h"
+#include "cluster/installed/preflight.h"
+#include "cluster/installed/services.h"
+#include "cluster/installed/shared.h"
+#include "cluster/installed/sync.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/files.h"
 #include "cmd.h"
-#include "enroll.h"
-#include "files.h"
-#include "keys.h"
-#include "paths.h"
-#include "preflight.h"
-#include "services.h"
-#include "shared.h"
-#include "sync.h"
 
 static bool ensure_keys(void)
 {

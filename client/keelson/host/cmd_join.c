@@ -1,19 +1,19 @@
 /* keelson join: adds this machine to a cluster, or reconnects a member. */
 #include <stdio.h>
 
-#include "certificates.h"
+#include "cluster/installed/certificates.h"
+#include "cluster/installed/contact.h"
+#include "cluster/installed/enroll.h"
+#include "cluster/installed/generated.h"
+#include "cluster/installed/health.h"
+#include "cluster/installed/keys.h"
+#include "cluster/installed/members.h"
+#include "cluster/installed/services.h"
+#include "cluster/installed/shared.h"
+#include "cluster/installed/sync.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/files.h"
 #include "cmd.h"
-#include "contact.h"
-#include "enroll.h"
-#include "files.h"
-#include "generated.h"
-#include "health.h"
-#include "keys.h"
-#include "members.h"
-#include "paths.h"
-#include "services.h"
-#include "shared.h"
-#include "sync.h"
 
 enum { SERVERS_MAX = 7 };
 

@@ -1,18 +1,18 @@
 /* keelson reset and keelson remove: a machine leaves the cluster, or is removed from it. */
 #include <stdio.h>
 
+#include "cluster/installed/drain.h"
+#include "cluster/installed/enroll.h"
+#include "cluster/installed/health.h"
+#include "cluster/installed/members.h"
+#include "cluster/installed/shared.h"
+#include "cluster/installed/sync.h"
+#include "cluster/installed/teardown.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/files.h"
+#include "cluster/script/run.h"
 #include "cmd.h"
-#include "drain.h"
-#include "enroll.h"
-#include "files.h"
-#include "health.h"
 #include "kube/object/text/names.h"
-#include "members.h"
-#include "paths.h"
-#include "run.h"
-#include "shared.h"
-#include "sync.h"
-#include "teardown.h"
 
 enum { CALL_MS = 5000, FAILOVER_MS = 15000 };
 

@@ -2,15 +2,15 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "archive.h"
+#include "cluster/installed/archive.h"
+#include "cluster/installed/enroll.h"
+#include "cluster/installed/keys.h"
+#include "cluster/installed/preflight.h"
+#include "cluster/installed/shared.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/files.h"
+#include "cluster/script/run.h"
 #include "cmd.h"
-#include "enroll.h"
-#include "files.h"
-#include "keys.h"
-#include "paths.h"
-#include "preflight.h"
-#include "run.h"
-#include "shared.h"
 
 #define WORK     HOST_GENERATED "/backup"
 #define SNAPSHOT WORK "/store.db"

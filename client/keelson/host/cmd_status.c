@@ -2,18 +2,18 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "addons.h"
-#include "backup.h"
-#include "certificates.h"
+#include "cluster/installed/addons.h"
+#include "cluster/installed/backup.h"
+#include "cluster/installed/certificates.h"
+#include "cluster/installed/fallback.h"
+#include "cluster/installed/health.h"
+#include "cluster/installed/members.h"
+#include "cluster/installed/programs.h"
+#include "cluster/installed/sync.h"
+#include "cluster/installed/units.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/files.h"
 #include "cmd.h"
-#include "fallback.h"
-#include "files.h"
-#include "health.h"
-#include "members.h"
-#include "paths.h"
-#include "programs.h"
-#include "sync.h"
-#include "units.h"
 #include "flags/release.h"
 
 enum { CALL_MS = 3000, DAY_S = 24 * 3600, CERTIFICATE_WARNING_DAYS = 30, CA_WARNING_DAYS = 365 };

@@ -2,12 +2,12 @@
 #include <stdlib.h>
 
 #include "base/duration.h"
+#include "cluster/installed/programs.h"
+#include "cluster/installed/token.h"
+#include "cluster/script/run.h"
 #include "cmd.h"
 #include "manage.h"
-#include "programs.h"
-#include "run.h"
 #include "subcommand.h"
-#include "token.h"
 
 static struct {
     struct settings_flags settings;

@@ -3,20 +3,20 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "addons.h"
-#include "apply.h"
-#include "archive.h"
-#include "backup.h"
-#include "certificates.h"
-#include "fallback.h"
-#include "health.h"
-#include "keys.h"
-#include "paths.h"
-#include "rotation.h"
-#include "services.h"
-#include "shared.h"
-#include "sync.h"
-#include "token.h"
+#include "cluster/installed/addons.h"
+#include "cluster/installed/apply.h"
+#include "cluster/installed/archive.h"
+#include "cluster/installed/backup.h"
+#include "cluster/installed/certificates.h"
+#include "cluster/installed/fallback.h"
+#include "cluster/installed/health.h"
+#include "cluster/installed/keys.h"
+#include "cluster/installed/rotation.h"
+#include "cluster/installed/services.h"
+#include "cluster/installed/shared.h"
+#include "cluster/installed/sync.h"
+#include "cluster/installed/token.h"
+#include "cluster/plan/paths.h"
 
 enum { DAY_S = 24 * 3600 };
 

@@ -1,0 +1,11 @@
+if(NOT TARGET kvs_kube_pki)
+  return()
+endif()
+foreach(module script plan local installed)
+  file(GLOB ${module} CONFIGURE_DEPENDS ${module}/*.c)
+endforeach()
+
+kvs_module(cluster_script SRCS ${script} DEPS kube kube_client)
+kvs_module(cluster_plan SRCS ${plan} DEPS cluster_script flags)
+kvs_module(cluster_local SRCS ${local} DEPS cluster_plan kube_pki)
+kvs_module(cluster_installed SRCS ${installed} ../../client/kvctl/sha256.c DEPS cluster_plan kube_encryption kube_pki)

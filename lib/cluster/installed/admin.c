@@ -1,0 +1,97 @@
+#include "cluster/installed/admin.h"
+
+#include <sys/stat.h>
+
+#include "base/file.h"
+#include "cluster/installed/generated.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/files.h"
+#include "kube/object/json/yaml.h"
+
+/* The user's file, or a new one. NULL if it is not YAML. */
+static yyjson_mut_val *admin_read(void)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    struct kvs_view text =
+        files_exists(HOST_ADMIN) ? files_read(HOST_ADMIN) : view_str(generated_kubeconfig("", ""));
+    yyjson_mut_val *config = NULL;
+
+    return kube_yaml_read_into(json_doc(), text, &limits, &config, NULL, NULL) == 0 ? config : NULL;
+}
+
+/* `kind`: "cluster" or "user". */
+static yyjson_mut_val *admin_entry(yyjson_mut_val *config, const char *kind)
+{
+    JSON_EACH(entry, kube_json_get(config, textf("%ss", kind))) {
+        if (kube_json_is(entry, "name", "keelson")) {
+            return json_object(entry, kind);
+        }
+    }
+    return NULL;
+}
+
+bool admin_is_ours(void)
+{
+    yyjson_mut_val *config = admin_read();
+
+    return admin_entry(config, "cluster") != NULL && admin_entry(config, "user") != NULL;
+}
+
+/* Keeps the mode and owner, by which the user may have given others access. */
+static bool admin_replace(struct kvs_view text)
+{
+    struct file_options options = {.exact_mode = true, .sync = true, .set_owner = true};
+    struct stat old;
+    int err;
+
+    if (stat(HOST_ADMIN, &old) != 0) {
+        return files_make_dir(HOST_ETC, 0755) && files_write(HOST_ADMIN, text, 0600);
+    }
+    options.mode = old.st_mode & 0777;
+    options.uid = old.st_uid;
+    options.gid = old.st_gid;
+    err = file_replace(HOST_ADMIN, text, &options);
+    return err == 0 || fail("cannot write " HOST_ADMIN ": %s", strerror(err));
+}
+
+bool admin_write(const struct host *h)
+{
+    const char *virtual = json_str(h->cluster, "virtualAddress");
+    const char *pair = text_of(files_read(HOST_PKI "/admin.pem"));
+    const char *cert = strstr(pair, "-----BEGIN CERTIFICATE");
+    const char *key = strstr(pair, "-----BEGIN PRIVATE KEY");
+    yyjson_mut_val *config = admin_read();
+    yyjson_mut_val *cluster = admin_entry(config, "cluster");
+    yyjson_mut_val *user = admin_entry(config, "user");
+    const char *before = json_text(config);
+    struct buf text;
+
+    if (cert == NULL || key == NULL) {
+        return fail(HOST_PKI "/admin.pem is damaged; run keelson certs renew");
+    }
+    if (cluster == NULL || user == NULL) {
+        (void)fail(HOST_ADMIN " has no cluster and user named keelson, so it is not renewed; move "
+                              "it away to get a new one");
+        return true;
+    }
+    json_set_str(cluster, "server",
+                 textf("https://%s:" HOST_API_PORT, *virtual != '\0' ? virtual : h->address));
+    json_set_str(cluster, "certificate-authority-data",
+                 text_base64(files_read(HOST_PKI "/cluster-ca.crt")));
+    json_set_str(user, "client-certificate-data", text_base64(view_between(cert, key)));
+    json_set_str(user, "client-key-data", text_base64(view_str(key)));
+    if (text_is(before, json_text(config))) {
+        return true;
+    }
+    buf_init(&text);
+    text.failed = kube_yaml_write(&text, config) != 0;
+    return admin_replace(text_take(&text));
+}
+
+bool admin_remove(void)
+{
+    yyjson_mut_val *config = admin_read();
+
+    return !admin_is_ours() || yyjson_mut_arr_size(kube_json_get(config, "clusters")) > 1 ||
+           yyjson_mut_arr_size(kube_json_get(config, "users")) > 1 || files_remove(HOST_ADMIN);
+}

@@ -1,0 +1,104 @@
+#include "cluster/installed/apply.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <sys/stat.h>
+
+#include "base/text_file.h"
+#include "cluster/installed/apply_set.h"
+#include "cluster/script/files.h"
+
+enum { FILE_BYTES_MAX = 64 << 20 };
+
+/* A directory that is being read, and those above it. */
+struct ancestor {
+    const struct ancestor *up;
+    struct stat info;
+};
+
+static void unreadable(struct apply_set *set, const char *path, const char *why)
+{
+    set->is_incomplete = true;
+    (void)fail("%s: %s", path, why);
+}
+
+static bool is_manifest(const char *name)
+{
+    const char *suffix = strrchr(name, '.');
+
+    return suffix != NULL && (strcasecmp(suffix, ".yaml") == 0 || strcasecmp(suffix, ".yml") == 0 ||
+                              strcasecmp(suffix, ".json") == 0);
+}
+
+static void read_file(struct apply_set *set, const char *path)
+{
+    struct kvs_error error = {0};
+    struct buf text;
+
+    buf_init(&text);
+    if (text_file_read(path, FILE_BYTES_MAX, &text, &error) != 0) {
+        set->is_incomplete = true;
+        (void)fail("%s", error.msg);
+    } else if (text.len == 0) {
+        /* What a full disk or an interrupted copy leaves behind. */
+        unreadable(set, path, "the file is empty; remove it to delete its objects");
+    } else {
+        apply_parse(set, path, buf_view(&text));
+    }
+    buf_fini(&text);
+}
+
+static void read_dir(struct apply_set *set, const char *path, const struct ancestor *self)
+{
+    DIR *dir = opendir(path);
+
+    /* files_list does not tell an unreadable directory from an empty one. */
+    if (dir == NULL) {
+        unreadable(set, path, strerror(errno));
+        return;
+    }
+    (void)closedir(dir);
+    for (const struct ancestor *a = self->up; a != NULL; a = a->up) {
+        if (a->info.st_dev == self->info.st_dev && a->info.st_ino == self->info.st_ino) {
+            unreadable(set, path, "the link points to a folder that contains it");
+            return;
+        }
+    }
+    JSON_EACH(entry, files_list(path)) {
+        const char *name = json_str(entry, "");
+        const char *below = textf("%s/%s", path, name);
+        struct ancestor next = {.up = self};
+
+        if (name[0] == '.' || name[0] == '#' || view_ends_with(view_str(name), "~")) {
+            continue;
+        }
+        if (stat(below, &next.info) != 0) {
+            unreadable(set, below, strerror(errno));
+        } else if (S_ISDIR(next.info.st_mode)) {
+            read_dir(set, below, &next);
+        } else if (is_manifest(name) && !S_ISREG(next.info.st_mode)) {
+            unreadable(set, below, "not a regular file");
+        } else if (is_manifest(name)) {
+            read_file(set, below);
+        }
+    }
+}
+
+bool apply_folder(const struct host *h, struct api *api, const char *folder)
+{
+    struct apply_set set = {.name = "manifests",
+                            .holder = h->name,
+                            .holder_id = json_str(h->machine, "id"),
+                            .members = json_find(h->cluster, "servers"),
+                            .has_user_data = true};
+    struct ancestor top = {0};
+
+    if (!files_exists(folder)) {
+        return true; /* unlike an empty folder, this prunes nothing */
+    }
+    if (stat(folder, &top.info) != 0) {
+        return fail("%s: %s", folder, strerror(errno));
+    }
+    read_dir(&set, folder, &top);
+    return apply_run(&set, api);
+}

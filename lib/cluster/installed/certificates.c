@@ -1,0 +1,298 @@
+#include "cluster/installed/certificates.h"
+
+#include <sys/stat.h>
+#include <time.h>
+
+#include "cluster/installed/keys.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/deadline.h"
+#include "cluster/script/files.h"
+#include "cluster/script/run.h"
+#include "kube/access/pki/authority.h"
+#include "kube/access/pki/request.h"
+
+#define REQUESTS "/apis/certificates.k8s.io/v1/certificatesigningrequests"
+
+enum { VALID_DAYS = 365, DAY_S = 24 * 3600, SIGNING_MS = 30000 };
+
+enum names { NAMES_NONE, NAMES_NODE, NAMES_LOOPBACK, NAMES_STORE, NAMES_API };
+
+static const struct leaf {
+    const char *name;
+    const char *authority;
+    const char *user; /* NULL: the node */
+    const char *group;
+    enum names names;
+    const char *signer; /* for workers; NULL: only servers have it */
+} leaves[] = {
+    {"node", "cluster", NULL, "system:nodes", NAMES_NONE,
+     "kubernetes.io/kube-apiserver-client-kubelet"},
+    {"kubelet", "kubelet", NULL, "system:nodes", NAMES_NODE, "kubernetes.io/kubelet-serving"},
+    {"admin", "cluster", "kubernetes-admin", CERTIFICATES_ADMIN_GROUP, NAMES_NONE, NULL},
+    {"master", "cluster", "keelson", "system:masters", NAMES_NONE, NULL},
+    {"apiserver", "cluster", "kube-apiserver", NULL, NAMES_API, NULL},
+    {"apiserver-kubelet-client", "cluster", "kube-apiserver-kubelet-client", NULL, NAMES_NONE,
+     NULL},
+    {"controller-manager", "cluster", "system:kube-controller-manager", NULL, NAMES_NONE, NULL},
+    {"scheduler", "cluster", "system:kube-scheduler", NULL, NAMES_NONE, NULL},
+    {"loopback", "cluster", "localhost", NULL, NAMES_LOOPBACK, NULL},
+    {"front-proxy-client", "front-proxy", "front-proxy-client", NULL, NAMES_NONE, NULL},
+    {"store", "store", "store", NULL, NAMES_STORE, NULL},
+    {"store-client", "store", "kube-apiserver-store-client", NULL, NAMES_NONE, NULL},
+};
+
+static const char *leaf_path(const struct leaf *leaf)
+{
+    return textf(HOST_PKI "/%s.pem", leaf->name);
+}
+
+static void add_api_names(const struct host *h, yyjson_mut_val *names)
+{
+    json_push(names, "kubernetes");
+    json_push(names, "kubernetes.default");
+    json_push(names, "kubernetes.default.svc");
+    json_push(names, textf("kubernetes.default.svc.%s", json_str(h->cluster, "clusterDomain")));
+    json_push(names, host_service_address(h, 1));
+    if (*json_str(h->cluster, "virtualAddress") != '\0') {
+        json_push(names, json_str(h->cluster, "virtualAddress"));
+    }
+    JSON_EACH(name, kube_json_get(h->cluster, "tlsSANs")) {
+        json_push(names, json_str(name, ""));
+    }
+}
+
+static struct kube_pki_subject leaf_subject(const struct host *h, const struct leaf *leaf)
+{
+    yyjson_mut_val *names = jsonf("[]");
+
+    if (leaf->names >= NAMES_LOOPBACK) {
+        json_push(names, "localhost");
+        json_push(names, "127.0.0.1");
+    }
+    if (leaf->names != NAMES_NONE && leaf->names != NAMES_LOOPBACK) {
+        json_push(names, h->name);
+        json_push(names, h->address);
+    }
+    if (leaf->names == NAMES_API) {
+        add_api_names(h, names);
+    }
+    return (struct kube_pki_subject){
+        .common_name = leaf->user != NULL ? leaf->user : textf("system:node:%s", h->name),
+        .organization = leaf->group,
+        .names = run_args(names),
+        .n_names = yyjson_mut_arr_size(names),
+        .server = leaf->names != NAMES_NONE,
+        .client = leaf->names == NAMES_NONE || leaf->names == NAMES_STORE,
+        .days = VALID_DAYS};
+}
+
+/* The first line of the file, which PEM readers skip. A name that is removed changes it too. */
+static const char *leaf_heading(const struct kube_pki_subject *subject)
+{
+    const char *line = textf("# %s", subject->common_name);
+
+    for (size_t i = 0; i < subject->n_names; i++) {
+        line = textf("%s %s", line, subject->names[i]);
+    }
+    return textf("%s\n", line);
+}
+
+static bool
+leaf_is_current(const struct leaf *leaf, const struct kube_pki_subject *subject, const char *ca)
+{
+    struct kvs_view text = files_read(leaf_path(leaf));
+    struct kube_pki_life life;
+    struct kvs_error error;
+    int64_t validity_s;
+
+    if (!view_starts_with(text, leaf_heading(subject)) ||
+        kube_pki_check_pair(text, text, NULL, &life, &error) != 0 ||
+        !kube_pki_is_issued_by(text, view_str(ca))) {
+        return false;
+    }
+    validity_s = life.until_s - life.from_s;
+    if (validity_s > (int64_t)VALID_DAYS * DAY_S) { /* backdated to the start of its CA */
+        validity_s = (int64_t)VALID_DAYS * DAY_S;
+    }
+    return life.until_s - time(NULL) > validity_s / 3;
+}
+
+/* --- on servers ------------------------------------------------------------------------------- */
+
+/* Cross-signed CAs are for clients that still trust an earlier CA. The CA itself comes last, for
+ * `keelson join`. */
+static const char *api_chain(yyjson_mut_val *keys)
+{
+    const char *chain = "";
+
+    JSON_EACH(cert, kube_json_get(keys, "crossSigned")) {
+        chain = textf("%s%s", chain, json_str(cert, ""));
+    }
+    return textf("%s%s", chain, json_str(keys_signer(keys, "cluster"), "cert"));
+}
+
+static bool
+leaf_issue(const struct host *h, yyjson_mut_val *keys, const struct leaf *leaf, bool renew)
+{
+    yyjson_mut_val *signer = keys_signer(keys, leaf->authority);
+    const struct kube_pki_authority ca = {view_str(json_str(signer, "cert")),
+                                          view_str(json_str(signer, "key"))};
+    const struct kube_pki_subject subject = leaf_subject(h, leaf);
+    struct kvs_error error;
+    struct buf text;
+    const char *key;
+
+    if (!renew && leaf_is_current(leaf, &subject, ca.cert.data)) {
+        return true;
+    }
+    key = keys_new_private();
+    if (key == NULL) {
+        return false;
+    }
+    buf_init(&text);
+    buf_append_str(&text, leaf_heading(&subject));
+    if (kube_pki_issue(&ca, view_str(key), &subject, &text, &error) != 0) {
+        buf_fini(&text);
+        return fail("%s: %s", leaf_path(leaf), error.msg);
+    }
+    buf_printf(&text, "%s%s", leaf->names == NAMES_API ? api_chain(keys) : "", key);
+    return files_write(leaf_path(leaf), text_take(&text), 0600);
+}
+
+static bool write_text(const char *name, const char *text)
+{
+    return files_write(textf(HOST_PKI "/%s", name), view_str(text), 0600);
+}
+
+static bool write_signer(yyjson_mut_val *keys, const char *name)
+{
+    yyjson_mut_val *signer = keys_signer(keys, name);
+
+    return write_text(textf("%s-signer.pem", name),
+                      textf("%s%s", json_str(signer, "cert"), json_str(signer, "key")));
+}
+
+static bool write_server(const struct host *h, bool renew)
+{
+    static const char *const authorities[] = {KEYS_AUTHORITIES};
+    yyjson_mut_val *keys = keys_load();
+    bool ok = keys != NULL && write_signer(keys, "cluster") && write_signer(keys, "kubelet") &&
+              write_text("sa.key", json_str(keys, "serviceAccount.private")) &&
+              write_text("sa.pub", json_str(keys, "serviceAccount.public"));
+
+    (void)chmod(HOST_PKI "/sa.pub", 0600); /* the CIS benchmark wants this of all files here */
+    for (size_t i = 0; ok && i < ARRAY_LEN(authorities); i++) {
+        ok = write_text(textf("%s-ca.crt", authorities[i]), keys_bundle(keys, authorities[i]));
+    }
+    for (size_t i = 0; ok && i < ARRAY_LEN(leaves); i++) {
+        ok = leaf_issue(h, keys, &leaves[i], renew);
+    }
+    return ok;
+}
+
+bool certificates_write(const struct host *h, bool renew)
+{
+    if (h->is_server) {
+        return write_server(h, renew);
+    }
+    return write_text("cluster-ca.crt", json_str(h->cluster, "trust.cluster"));
+}
+
+/* --- on workers ------------------------------------------------------------------------------- */
+
+static const char *
+request_body(const struct leaf *leaf, const struct kube_pki_subject *subject, const char *key)
+{
+    struct kvs_error error;
+    struct buf request;
+
+    buf_init(&request);
+    if (kube_pki_new_request(view_str(key), subject, &request, &error) != 0) {
+        buf_fini(&request);
+        (void)fail("%s", error.msg);
+        return NULL;
+    }
+    return textf(
+        "{\"apiVersion\":\"certificates.k8s.io/v1\",\"kind\":\"CertificateSigningRequest\","
+        "\"metadata\":{\"generateName\":\"keelson-%s-\"},\"spec\":{\"request\":\"%s\","
+        "\"signerName\":\"%s\",\"usages\":[\"digital signature\",\"%s auth\"]}}",
+        leaf->name, text_base64(text_take(&request)), leaf->signer,
+        subject->server ? "server" : "client");
+}
+
+static const char *request_wait(struct api *api, const char *body)
+{
+    struct api_response r = api_call(api, "POST", REQUESTS, NULL, body);
+    const char *name = json_str(r.body, "metadata.name");
+    struct deadline deadline = deadline_in(SIGNING_MS);
+
+    while (r.ok && *json_str(r.body, "status.certificate") == '\0' && deadline_pause(&deadline)) {
+        r = api_get(api, textf(REQUESTS "/%s", name));
+    }
+    if (!r.ok) {
+        (void)fail("cannot request a certificate: %s", r.message);
+        return NULL;
+    }
+    if (*json_str(r.body, "status.certificate") == '\0') {
+        (void)fail("the certificate request %s was not signed; see kubectl describe csr %s", name,
+                   name);
+        return NULL;
+    }
+    return text_of(text_from_base64(json_str(r.body, "status.certificate")));
+}
+
+bool certificates_request(const struct host *h, struct api *api, const char *name, bool renew)
+{
+    const struct leaf *leaf = text_is(name, leaves[0].name) ? &leaves[0] : &leaves[1];
+    const char *ca = json_str(kube_json_get(h->cluster, "trust"), leaf->authority);
+    const struct kube_pki_subject subject = leaf_subject(h, leaf);
+    const char *key;
+    const char *body;
+    const char *cert;
+
+    if (!renew && leaf_is_current(leaf, &subject, ca)) {
+        return true;
+    }
+    key = keys_new_private();
+    body = key == NULL ? NULL : request_body(leaf, &subject, key);
+    cert = body == NULL ? NULL : request_wait(api, body);
+    if (cert == NULL) {
+        return false;
+    }
+    if (!kube_pki_is_issued_by(view_str(cert), view_str(ca))) {
+        return fail("the %s certificate was not signed by the current CA", name);
+    }
+    return files_write(leaf_path(leaf),
+                       view_str(textf("%s%s%s", leaf_heading(&subject), cert, key)), 0600);
+}
+
+/* --- listing ---------------------------------------------------------------------------------- */
+
+static void list_add(yyjson_mut_val *list, const char *name, const char *path, bool is_authority)
+{
+    struct kube_pki_life life;
+
+    if (!kube_pki_read_life(files_read(path), &life)) {
+        life.until_s = 0;
+    }
+    (void)yyjson_mut_arr_append(list,
+                                jsonf("{\"name\":\"%s\",\"expires\":%lld,\"authority\":%s}", name,
+                                      (long long)life.until_s, is_authority ? "true" : "false"));
+}
+
+yyjson_mut_val *certificates_list(const struct host *h)
+{
+    static const char *const authorities[] = {KEYS_AUTHORITIES};
+    yyjson_mut_val *list = jsonf("[]");
+
+    for (size_t i = 0; i < ARRAY_LEN(leaves); i++) {
+        if (h->is_server || leaves[i].signer != NULL) {
+            list_add(list, leaves[i].name, leaf_path(&leaves[i]), false);
+        }
+    }
+    for (size_t i = 0; i < (h->is_server ? ARRAY_LEN(authorities) : 1); i++) {
+        list_add(list, textf("%s-ca", authorities[i]), textf(HOST_PKI "/%s-ca.crt", authorities[i]),
+                 true);
+    }
+    return list;
+}

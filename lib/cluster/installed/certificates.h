@@ -1,0 +1,23 @@
+/* The certificates of this machine. Each is a file HOST_PKI/NAME.pem that also holds its key, so
+ * that both are replaced together. A certificate is renewed when less than a third of its validity
+ * is left, or when its names or its CA have changed. */
+#ifndef KEELSON_HOST_CERTIFICATES_H
+#define KEELSON_HOST_CERTIFICATES_H
+
+#include "cluster/installed/state.h"
+#include "cluster/script/api.h"
+
+#define CERTIFICATES_ADMIN_GROUP "keelson:cluster-admins"
+
+/* Writes the trusted CAs. On a server, also writes the keys and issues what is due, or everything
+ * with `renew`. */
+bool certificates_write(const struct host *h, bool renew);
+
+/* For workers: requests the certificate "node" or "kubelet" from the API server if it is due. */
+bool certificates_request(const struct host *h, struct api *api, const char *name, bool renew);
+
+/* The machine's certificates and CAs: a list of {name, expires (seconds since 1970; 0 if it cannot
+ * be read), authority (bool)}. */
+yyjson_mut_val *certificates_list(const struct host *h);
+
+#endif

@@ -1,0 +1,14 @@
+/* The first contact of a joining machine with a server. */
+#ifndef KEELSON_HOST_CONTACT_H
+#define KEELSON_HOST_CONTACT_H
+
+#include "cluster/installed/token.h"
+#include "cluster/script/api.h"
+
+/* Resolves "HOST", "HOST:PORT" or an https URL to "ADDRESS:PORT". */
+const char *contact_resolve(const char *server);
+/* Finds the CA that the token pins, and opens a client that verifies the server with it and
+ * authenticates with the token. Writes no file. */
+struct api *contact_open(const char *contact, const struct token *token);
+
+#endif

@@ -1,0 +1,139 @@
+#include "cluster/installed/enroll.h"
+
+#include <stdio.h>
+
+#include "cluster/installed/addons.h"
+#include "cluster/installed/health.h"
+#include "cluster/installed/images.h"
+#include "cluster/installed/keys.h"
+#include "cluster/installed/preflight.h"
+#include "cluster/installed/programs.h"
+#include "cluster/installed/roles.h"
+#include "cluster/installed/services.h"
+#include "cluster/installed/shared.h"
+#include "cluster/installed/sync.h"
+#include "cluster/installed/teardown.h"
+#include "cluster/installed/token.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/files.h"
+#include "cluster/script/run.h"
+
+bool enroll_is_pending(const struct host *h)
+{
+    return *json_str(h->machine, "pending") != '\0';
+}
+
+bool enroll_open(struct host *h, const char *command, bool is_server)
+{
+    /* An unfinished attempt is repeated with the programs of this command, which may be newer. */
+    if (*json_str(json_parse(files_read(HOST_MACHINE)), "pending") == '\0') {
+        programs_delegate();
+    }
+    if (!host_lock()) {
+        return false;
+    }
+    if (!files_exists(HOST_MACHINE)) {
+        *h = (struct host){.is_server = is_server};
+        h->machine = jsonf("{\"id\":\"%s\",\"controlPlane\":%s,\"pending\":\"%s\"}",
+                           text_hex(keys_random(16)), is_server ? "true" : "false", command);
+        return true;
+    }
+    if (!host_load(h)) {
+        return false;
+    }
+    return !enroll_is_pending(h) || text_is(json_str(h->machine, "pending"), command) ||
+           fail("keelson %s has not finished on this machine; repeat it, or run keelson reset",
+                json_str(h->machine, "pending"));
+}
+
+bool enroll_begin(struct host *h)
+{
+    const char *id;
+
+    h->name = json_str(h->machine, "name");
+    h->address = json_str(h->machine, "address");
+    if (text_is(h->address, json_str(h->cluster, "virtualAddress"))) {
+        return fail("%s is the virtual address; the machine needs another one", h->address);
+    }
+    if (!files_exists(HOST_MACHINE)) {
+        if (!preflight_check(h)) {
+            return false;
+        }
+        json_set(h->machine, "found", teardown_find_existing());
+    }
+    if (!host_save(h) || !programs_check(programs_own())) {
+        return false;
+    }
+    id = programs_stage(programs_own());
+    return id != NULL && programs_switch(id);
+}
+
+bool enroll_first_server(struct host *h)
+{
+    yyjson_mut_val *keys = keys_load();
+    struct api *api;
+    bool ok;
+
+    if (keys == NULL) {
+        return false;
+    }
+    shared_set_trust(h->cluster, keys);
+    json_set(h->cluster, "servers", jsonf("{\"%s\":\"%s\"}", h->name, h->address));
+    if (*json_str(h->machine, "peerAddress") == '\0') {
+        json_set_str(h->machine, "peerAddress", h->address);
+        json_set(h->machine, "initialStore", jsonf("{\"state\":\"new\"}"));
+    }
+    if (!host_save(h) || !services_write(h, false) ||
+        !services_update(h, COMPONENT_APISERVER, true)) {
+        return false;
+    }
+    api = api_open(HOST_MASTER_CONF, HOST_LOCAL_API);
+    ok = api != NULL && roles_apply(api) && shared_publish(h, api);
+    api_close(api);
+    return ok;
+}
+
+bool enroll_finish(struct host *h)
+{
+    const struct sync_options options = {.start = true};
+    struct api *api;
+    bool ok;
+
+    json_set(h->machine, "initialStore", NULL);
+    /* The sandbox image is in no registry, so it must be there before the kubelet starts. */
+    if (!host_save(h) || !services_write(h, false) || !services_update(h, COMPONENT_AGENT, true) ||
+        !images_sync_own(h) || !sync_machine(h, &options)) {
+        return false;
+    }
+    api = sync_open_api(h);
+    /* Without a pod network, the node is not Ready until the user has installed one. */
+    ok = api != NULL && (!h->is_server || addons_sync(h, api, true)) && services_wait(h) &&
+         (text_is(json_str(h->cluster, "podNetwork"), "none") || health_wait_node(h, api));
+    api_close(api);
+    if (ok) {
+        json_set(h->machine, "pending", NULL);
+    }
+    return ok && host_save(h);
+}
+
+bool enroll_print_welcome(const struct host *h)
+{
+    struct api *api = sync_open_api(h);
+    const char *server = api == NULL ? NULL : token_create(h, api, true, TOKEN_DEFAULT_S);
+    const char *worker = server == NULL ? NULL : token_create(h, api, false, TOKEN_DEFAULT_S);
+
+    api_close(api);
+    if (worker == NULL) {
+        return false;
+    }
+    (void)printf("The server %s is running at %s. To use the cluster:\n\n"
+                 "  export KUBECONFIG=" HOST_ADMIN "\n\n"
+                 "To add a server (three tolerate the loss of one), run on that machine:\n\n"
+                 "  %s\n\n"
+                 "To add a worker:\n\n"
+                 "  %s\n\n"
+                 "These tokens are secret and expire in 24 hours. keelson token create prints "
+                 "new ones.\n",
+                 h->name, h->address, server, worker);
+    return true;
+}

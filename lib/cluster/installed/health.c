@@ -1,0 +1,120 @@
+#include "cluster/installed/health.h"
+
+#include <stdlib.h>
+
+#include "cluster/installed/units.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/deadline.h"
+#include "cluster/script/run.h"
+
+enum { CHECK_MS = 3000, WAIT_MS = 60000, CRASH_CHECK_MS = 1000, CRASHES_MAX = 3 };
+
+static const struct endpoint {
+    const char *kubeconfig; /* NULL: no credentials */
+    const char *server;
+    const char *path;
+} endpoints[COMPONENT_COUNT] = {
+    [COMPONENT_STORE] = {HOST_STORE_CONF, "https://127.0.0.1:" HOST_STORE_PORT, "/health"},
+    [COMPONENT_APISERVER] = {HOST_MASTER_CONF, HOST_LOCAL_API, "/readyz"},
+    [COMPONENT_AGENT] = {HOST_NODE_CONF, "https://127.0.0.1:" HOST_BALANCER_PORT, "/readyz"},
+    [COMPONENT_CONTROLLERS] = {HOST_MASTER_CONF, "https://127.0.0.1:10257", "/healthz"},
+    [COMPONENT_SCHEDULER] = {HOST_MASTER_CONF, "https://127.0.0.1:10259", "/healthz"},
+    [COMPONENT_PROXY] = {NULL, "http://127.0.0.1:10256", "/livez"},
+    [COMPONENT_KUBELET] = {NULL, "http://127.0.0.1:10248", "/healthz"},
+};
+
+/* The line of a verbose answer that says what failed. */
+static const char *first_failure(const char *message)
+{
+    const char *failure = strstr(message, "[-]");
+    const char *line = failure != NULL ? failure + strlen("[-]") : message;
+
+    return textf("%.*s", (int)strcspn(line, "\n"), line);
+}
+
+const char *health_problem(enum component_id id)
+{
+    const struct endpoint *e = &endpoints[id];
+    struct api_response r;
+    struct api *api;
+
+    if (id == COMPONENT_CONTAINERD) {
+        return run_quietly(ARGS(host_program("ctr"), "--address", (HOST_SOCKET), "--timeout=3s",
+                                "--connect-timeout=3s", "version"),
+                           &r.message)
+                   ? NULL
+                   : "it does not answer on " HOST_SOCKET;
+    }
+    if (e->server == NULL) {
+        return text_is(unit_property(id, "SubState"), "running") ? NULL : "it is not running";
+    }
+    api = api_open(e->kubeconfig, e->server);
+    if (api == NULL) {
+        return "its kubeconfig cannot be used";
+    }
+    api_set_timeout(api, CHECK_MS);
+    r = api_once(api, "GET", e->path, NULL);
+    api_close(api);
+    if (r.ok) {
+        return NULL;
+    }
+    return first_failure(*r.message != '\0' ? r.message : json_text(r.body));
+}
+
+bool health_wait(enum component_id id)
+{
+    struct deadline deadline = deadline_in(WAIT_MS);
+    uint64_t next_check_ms = deadline_now_ms() + CRASH_CHECK_MS;
+    long first_restarts = -1;
+    const char *problem;
+    const char *log = "";
+
+    while ((problem = health_problem(id)) != NULL && deadline_pause(&deadline)) {
+        if (deadline_now_ms() >= next_check_ms) {
+            long restarts = strtol(unit_property(id, "NRestarts"), NULL, 10);
+
+            first_restarts = first_restarts < 0 ? restarts : first_restarts;
+            if (restarts - first_restarts >= CRASHES_MAX) {
+                problem = "it keeps exiting";
+                break;
+            }
+            next_check_ms = deadline_now_ms() + CRASH_CHECK_MS;
+        }
+    }
+    if (problem == NULL) {
+        return true;
+    }
+    (void)run_quietly(ARGS("journalctl", "--no-pager", "--output=cat", "--lines=4",
+                           textf("_SYSTEMD_UNIT=%s.service", components[id].unit)),
+                      &log);
+    return fail("the %s is not healthy: %s. The end of journalctl -u %s:\n%s",
+                components[id].description, problem, components[id].unit, log);
+}
+
+static yyjson_mut_val *ready_condition(yyjson_mut_val *node)
+{
+    JSON_EACH(condition, json_find(node, "status.conditions")) {
+        if (kube_json_is(condition, "type", "Ready")) {
+            return condition;
+        }
+    }
+    return NULL;
+}
+
+bool health_node_is_ready(yyjson_mut_val *node)
+{
+    return kube_json_is(ready_condition(node), "status", "True");
+}
+
+bool health_wait_node(const struct host *h, struct api *api)
+{
+    struct deadline deadline = deadline_in(WAIT_MS);
+    struct api_response r;
+
+    do {
+        r = api_get(api, textf("/api/v1/nodes/%s", h->name));
+    } while (!health_node_is_ready(r.body) && deadline_pause(&deadline));
+    return health_node_is_ready(r.body) ||
+           fail("the node %s is not Ready: %s", h->name,
+                r.ok ? json_str(ready_condition(r.body), "message") : r.message);
+}

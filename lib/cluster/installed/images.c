@@ -1,0 +1,229 @@
+/* Each imported archive has a record, whose first line identifies the version of the file and whose
+ * other lines are its images. */
+#include "cluster/installed/images.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/checksum.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/command.h"
+#include "cluster/script/deadline.h"
+#include "cluster/script/files.h"
+
+#define OWN_ARCHIVE HOST_CURRENT "/share/keelson/images.tar"
+#define RECORDS     HOST_GENERATED "/imported"
+#define CTR_ADDRESS "--address=" HOST_SOCKET
+#define CTR_SPACE   "--namespace=k8s.io"
+
+enum { SOCKET_MS = 15000, OUTPUT_BYTES = 1 << 20 };
+
+struct runtime {
+    char *output;       /* of the last command; OUTPUT_BYTES */
+    const char *images; /* each between two line ends; NULL until it is needed */
+};
+
+static const char *record_name(const char *archive)
+{
+    return textf("%016llx", (unsigned long long)checksum64(archive, strlen(archive), 0));
+}
+
+static bool next_line(const char **text, const char **ret_line)
+{
+    size_t len = strcspn(*text, "\n");
+
+    if (**text == '\0') {
+        return false;
+    }
+    *ret_line = text_of(view_make(*text, len));
+    *text += (*text)[len] == '\n' ? len + 1 : len;
+    return true;
+}
+
+/* Warnings come before the error. */
+static const char *last_line(const char *text)
+{
+    const char *end = strrchr(text, '\n');
+
+    return end == NULL ? text : end + 1;
+}
+
+static bool runtime_open(struct runtime *runtime)
+{
+    struct deadline deadline = deadline_in(SOCKET_MS);
+
+    *runtime = (struct runtime){.output = scratch_alloc(OUTPUT_BYTES)};
+    while (!files_exists(HOST_SOCKET)) {
+        if (!deadline_pause(&deadline)) {
+            return fail("cannot import images: the container runtime is not running");
+        }
+    }
+    return true;
+}
+
+static bool runtime_has(struct runtime *runtime, const char *images)
+{
+    const char *const args[] = {host_program("ctr"), (CTR_ADDRESS), CTR_SPACE, "images", "list",
+                                "--quiet",           NULL};
+    const char *image;
+
+    if (runtime->images == NULL) {
+        /* If this fails, so does the import, which reports it. */
+        (void)command_run(args, NULL, runtime->output, OUTPUT_BYTES);
+        runtime->images = textf("\n%s\n", runtime->output);
+    }
+    while (next_line(&images, &image)) {
+        if (strstr(runtime->images, textf("\n%s\n", image)) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+const char *images_decompressor(int fd)
+{
+    static const struct {
+        const char *magic;
+        const char *program;
+    } formats[] = {
+        {"\x1f\x8b", "gzip"}, {"\x28\xb5\x2f\xfd", "zstd"}, {"\3757zXZ", "xz"}, {"BZh", "bzip2"}};
+    char start[8] = "";
+
+    (void)!pread(fd, start, sizeof start - 1, 0);
+    for (size_t i = 0; i < ARRAY_LEN(formats); i++) {
+        if (view_starts_with(view_str(start), formats[i].magic)) {
+            return formats[i].program;
+        }
+    }
+    return NULL;
+}
+
+static const char *decompressor_of(const char *archive)
+{
+    int fd = open(archive, O_RDONLY | O_CLOEXEC);
+    const char *program = NULL;
+
+    if (fd >= 0) {
+        program = images_decompressor(fd);
+        (void)close(fd);
+    }
+    return program;
+}
+
+/* Returns the images, each followed by a line end. NULL after an error. */
+static const char *runtime_import(struct runtime *runtime, const char *archive)
+{
+    static const char pipeline[] =
+        "\"$1\" -dc <\"$2\" | \"$3\" " CTR_ADDRESS " " CTR_SPACE " images import -";
+    const char *decompressor = decompressor_of(archive);
+    const char *ctr = host_program("ctr");
+    const char *const plain[] = {ctr, (CTR_ADDRESS), CTR_SPACE, "images", "import", archive, NULL};
+    const char *const piped[] = {"/bin/sh", "-c", pipeline, "sh", decompressor, archive, ctr, NULL};
+    const char *output = runtime->output;
+    struct kvs_view images;
+    struct kvs_view rest;
+    const char *line;
+    struct buf b;
+
+    if (decompressor != NULL && !command_exists(decompressor)) {
+        (void)fail("cannot import %s: install %s, or decompress the file", archive, decompressor);
+        return NULL;
+    }
+    if (command_run(decompressor == NULL ? plain : piped, NULL, runtime->output, OUTPUT_BYTES) !=
+        0) {
+        (void)fail("cannot import %s: %s; is it a complete image archive?", archive,
+                   last_line(output));
+        return NULL;
+    }
+    buf_init(&b);
+    while (next_line(&output, &line)) {
+        if (view_cut_prefix(view_str(line), "unpacking ", &rest)) {
+            buf_printf(&b, "%.*s\n", (int)strcspn(rest.data, " "), (const char *)rest.data);
+        }
+    }
+    images = text_take(&b);
+    if (images.len == 0) {
+        (void)fail("cannot import %s: its images have no names; save them by name and tag",
+                   archive);
+        return NULL;
+    }
+    return images.data;
+}
+
+static bool write_pinned(void)
+{
+    struct buf pinned;
+
+    buf_init(&pinned);
+    JSON_EACH(name, files_list(RECORDS)) {
+        struct kvs_view record = files_read(textf(RECORDS "/%s", json_str(name, "")));
+        const char *images = record.data == NULL ? NULL : strchr(record.data, '\n');
+
+        buf_append_str(&pinned, images == NULL ? "" : images + 1);
+    }
+    return files_write(HOST_PINNED, text_take(&pinned), 0644);
+}
+
+static bool sync_archive(struct runtime *runtime, const char *archive)
+{
+    const char *record = textf(RECORDS "/%s", record_name(archive));
+    struct kvs_view recorded;
+    const char *version;
+    const char *images;
+    struct stat info;
+
+    if (stat(archive, &info) != 0) {
+        return fail("cannot import %s: %s", archive, strerror(errno));
+    }
+    if (!S_ISREG(info.st_mode)) {
+        return fail("cannot import %s: not a regular file", archive);
+    }
+    /* Taken before the import, so that a file that is still being written is imported again. */
+    version = textf("%llu %lld %lld.%09ld\n", (unsigned long long)info.st_ino,
+                    (long long)info.st_size, (long long)info.st_mtim.tv_sec, info.st_mtim.tv_nsec);
+    if (view_cut_prefix(files_read(record), version, &recorded) &&
+        runtime_has(runtime, recorded.data)) {
+        return true;
+    }
+    images = runtime_import(runtime, archive);
+    return images != NULL && files_write(record, view_str(textf("%s%s", version, images)), 0600) &&
+           write_pinned();
+}
+
+bool images_sync_own(const struct host *h)
+{
+    struct runtime runtime;
+
+    (void)h;
+    return runtime_open(&runtime) && sync_archive(&runtime, OWN_ARCHIVE) && write_pinned();
+}
+
+bool images_sync(const struct host *h)
+{
+    yyjson_mut_val *current = jsonf("{\"%s\":\"\"}", record_name(OWN_ARCHIVE));
+    struct runtime runtime;
+    bool ok;
+
+    (void)h;
+    if (!runtime_open(&runtime)) {
+        return false;
+    }
+    ok = sync_archive(&runtime, OWN_ARCHIVE);
+    JSON_EACH(entry, files_list(HOST_IMAGES)) {
+        const char *name = json_str(entry, "");
+        const char *archive = textf(HOST_IMAGES "/%s", name);
+
+        if (name[0] != '.' && !text_is(name, "lost+found")) {
+            json_set_str(current, record_name(archive), "");
+            ok = sync_archive(&runtime, archive) && ok;
+        }
+    }
+    JSON_EACH(name, files_list(RECORDS)) {
+        if (kube_json_get_view(current, kube_json_str(name)) == NULL) {
+            ok = files_remove(textf(RECORDS "/%s", json_str(name, ""))) && ok;
+        }
+    }
+    return write_pinned() && ok;
+}

@@ -1,0 +1,162 @@
+#include "cluster/installed/keys.h"
+
+#include <errno.h>
+#include <time.h>
+
+#include "base/assert.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/files.h"
+#include "kube/access/pki/authority.h"
+#include "kube/access/pki/request.h"
+#include "kube/storage/encryption/cipher.h"
+
+#define SEAL_CONTEXT VIEW_LITERAL("keelson keys 1")
+
+struct kvs_view keys_random(size_t n_bytes)
+{
+    uint8_t *bytes = scratch_alloc(n_bytes);
+    int err = seal_random(bytes, n_bytes);
+
+    kvs_assert(err == 0);
+    return view_make(bytes, n_bytes);
+}
+
+const char *keys_new_private(void)
+{
+    struct kvs_error error;
+    struct buf key;
+
+    buf_init(&key);
+    if (kube_pki_new_key(&key, &error) != 0) {
+        buf_fini(&key);
+        (void)fail("%s", error.msg);
+        return NULL;
+    }
+    return text_take(&key).data;
+}
+
+yyjson_mut_val *keys_new_authorities(void)
+{
+    static const char *const names[] = {KEYS_AUTHORITIES};
+    /* Clients find an issuer by its name, so a CA and its successor need different ones. */
+    const char *suffix = text_hex(keys_random(4));
+    yyjson_mut_val *all = jsonf("{}");
+
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        const char *key = keys_new_private();
+        struct kvs_error error;
+        struct buf cert;
+
+        if (key == NULL) {
+            return NULL;
+        }
+        buf_init(&cert);
+        if (kube_pki_new_authority(view_str(key), textf("keelson-%s-ca-%s", names[i], suffix),
+                                   &cert, &error) != 0) {
+            buf_fini(&cert);
+            (void)fail("%s", error.msg);
+            return NULL;
+        }
+        json_set_str(json_object(all, names[i]), "cert", text_take(&cert).data);
+        json_set_str(json_object(all, names[i]), "key", key);
+    }
+    return all;
+}
+
+yyjson_mut_val *keys_new_encryption(void)
+{
+    return jsonf("{\"name\":\"key-%s\",\"secret\":\"%s\"}", text_hex(keys_random(4)),
+                 text_base64(keys_random(KEYS_KEY_BYTES)));
+}
+
+yyjson_mut_val *keys_create(void)
+{
+    yyjson_mut_val *authorities = keys_new_authorities();
+    struct kvs_error error;
+
+    if (authorities == NULL || !files_make_dir(HOST_PKI, 0700)) {
+        return NULL;
+    }
+    if (kube_pki_ensure_key(HOST_PKI "/sa.key", HOST_PKI "/sa.pub", &error) != 0) {
+        (void)fail("%s", error.msg);
+        return NULL;
+    }
+    return jsonf("{\"authorities\":[%s],\"encryption\":[%s],\"sealKey\":\"%s\","
+                 "\"serviceAccount\":{\"private\":%s,\"public\":%s}}",
+                 json_text(authorities), json_text(keys_new_encryption()),
+                 text_base64(keys_random(KEYS_KEY_BYTES)),
+                 text_quoted(text_of(files_read(HOST_PKI "/sa.key"))),
+                 text_quoted(text_of(files_read(HOST_PKI "/sa.pub"))));
+}
+
+yyjson_mut_val *keys_load(void)
+{
+    struct kvs_view text = files_read(HOST_KEYS);
+    yyjson_mut_val *keys;
+
+    if (text.data == NULL) {
+        (void)fail("cannot read " HOST_KEYS ": %s", strerror(errno));
+        return NULL;
+    }
+    keys = json_parse(text);
+    if (keys_signer(keys, "cluster") == NULL) {
+        (void)fail(HOST_KEYS " is damaged; copy it from another server");
+        return NULL;
+    }
+    return keys;
+}
+
+bool keys_save(yyjson_mut_val *keys)
+{
+    return files_write(HOST_KEYS, view_str(json_text(keys)), 0600);
+}
+
+yyjson_mut_val *keys_signer(yyjson_mut_val *keys, const char *name)
+{
+    return kube_json_get(yyjson_mut_arr_get_first(kube_json_get(keys, "authorities")), name);
+}
+
+const char *keys_bundle(yyjson_mut_val *keys, const char *name)
+{
+    const char *bundle = "";
+
+    JSON_EACH(all, kube_json_get(keys, "authorities")) {
+        bundle = textf("%s%s", bundle, json_str(kube_json_get(all, name), "cert"));
+    }
+    return bundle;
+}
+
+/* `data` is NULL on failure. */
+static struct kvs_view keys_apply(seal_cipher_fn *cipher, const char *key, struct kvs_view in)
+{
+    struct kvs_view bytes = text_from_base64(key);
+    struct seal_key parsed = {.len = KEYS_KEY_BYTES};
+    struct buf out;
+
+    if (bytes.len != KEYS_KEY_BYTES || in.data == NULL) {
+        return view_make(NULL, 0);
+    }
+    memcpy(parsed.bytes, bytes.data, bytes.len);
+    buf_init(&out);
+    if (cipher(&parsed, SEAL_CONTEXT, in, &out) != 0) {
+        buf_fini(&out);
+        return view_make(NULL, 0);
+    }
+    return text_take(&out);
+}
+
+const char *keys_seal(const char *key, const char *plain)
+{
+    struct kvs_view sealed = keys_apply(seal_aesgcm.seal, key, view_str(plain));
+
+    if (sealed.data == NULL) {
+        (void)fail("cannot encrypt the cluster's keys");
+        return NULL;
+    }
+    return text_base64(sealed);
+}
+
+const char *keys_unseal(const char *key, const char *sealed)
+{
+    return keys_apply(seal_aesgcm.open, key, text_from_base64(sealed)).data;
+}

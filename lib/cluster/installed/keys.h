@@ -1,0 +1,44 @@
+/* The secret keys that all servers of a cluster share. As JSON in scratch memory:
+ *
+ *     authorities     list of {cluster, kubelet, store, front-proxy}, each {cert, key}
+ *     crossSigned     list of PEM: cluster CAs signed by their predecessor, newest first
+ *     serviceAccount  {private, public}
+ *     encryption      list of {name, secret}
+ *     sealKey         encrypts this document in the API server
+ *     rotating        {authorities: STEP, encryption: STEP} while a rotation is under way
+ *
+ * The first entry of `authorities` signs and the first of `encryption` encrypts. The others are
+ * accepted. */
+#ifndef KEELSON_HOST_KEYS_H
+#define KEELSON_HOST_KEYS_H
+
+#include "cluster/script/scratch.h"
+
+enum { KEYS_KEY_BYTES = 32 };
+
+#define KEYS_AUTHORITIES "cluster", "kubelet", "store", "front-proxy"
+
+yyjson_mut_val *keys_create(void);
+yyjson_mut_val *keys_load(void);
+bool keys_save(yyjson_mut_val *keys);
+
+/* New entries for the two lists. */
+yyjson_mut_val *keys_new_authorities(void);
+yyjson_mut_val *keys_new_encryption(void);
+
+/* The {cert, key} that signs for the authority `name`. */
+yyjson_mut_val *keys_signer(yyjson_mut_val *keys, const char *name);
+/* All its accepted certificates as one PEM text, the signer's first. */
+const char *keys_bundle(yyjson_mut_val *keys, const char *name);
+
+/* Ends the process if the kernel has no random bytes. */
+struct kvs_view keys_random(size_t n_bytes);
+/* A new private key as PEM. */
+const char *keys_new_private(void);
+
+/* Authenticated encryption with a base64 `key`; the sealed text is base64 too. keys_unseal returns
+ * NULL, silently, for another key or a changed text. */
+const char *keys_seal(const char *key, const char *plain);
+const char *keys_unseal(const char *key, const char *sealed);
+
+#endif

@@ -1,0 +1,12 @@
+/* The permissions that an installed cluster adds to Kubernetes' default roles. */
+#ifndef KEELSON_HOST_ROLES_H
+#define KEELSON_HOST_ROLES_H
+
+#include "cluster/script/api.h"
+
+#define ROLES_JOINERS "system:bootstrappers:keelson"
+
+/* Creates or repairs them, and the ConfigMap of lock.h. */
+bool roles_apply(struct api *api);
+
+#endif

@@ -1,0 +1,462 @@
+#include "cluster/installed/settings.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/duration.h"
+#include "base/nearest.h"
+#include "base/text_file.h"
+#include "cluster/installed/addons.h"
+#include "cluster/installed/address.h"
+#include "cluster/installed/components.h"
+#include "cluster/installed/registries.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/files.h"
+#include "kube/object/json/yaml.h"
+#include "kube/object/text/ip.h"
+#include "kube/object/text/names.h"
+
+enum { FILE_BYTES_MAX = 1 << 20, BACKUP_INTERVAL_MIN_MS = 60 * 1000, NAMES_MAX = 100 };
+
+/* --- single settings -------------------------------------------------------------------------- */
+
+static bool check_name(const char *key, yyjson_mut_val *value)
+{
+    struct kube_name_messages messages;
+
+    return (kube_name_dns1123_subdomain(kube_json_str(value), &messages) &&
+            yyjson_mut_get_len(value) <= 63) ||
+           fail("%s: %s is not a DNS name of at most 63 lowercase letters, digits, '-' and '.'",
+                key, json_text(value));
+}
+
+static bool check_address(const char *key, yyjson_mut_val *value)
+{
+    const char *text = json_str(value, "");
+
+    return (address_is_valid(text) &&
+            !address_ranges_overlap("127.0.0.0/8", textf("%s/32", text)) &&
+            !text_is(text, "0.0.0.0")) ||
+           fail("%s: %s is not an IPv4 address that other machines can reach", key,
+                json_text(value));
+}
+
+static bool check_virtual_address(const char *key, yyjson_mut_val *value)
+{
+    return yyjson_mut_equals_str(value, "") || check_address(key, value);
+}
+
+static bool check_range(const char *key, yyjson_mut_val *value, unsigned least, unsigned most)
+{
+    struct kube_ip_range range;
+    char masked[KUBE_IP_TEXT_MAX];
+
+    if (!kube_ip_range_parse(kube_json_str(value), &range) || !range.ip.is_four ||
+        range.ip.is_mapped || range.bits < least || range.bits > most) {
+        return fail("%s: %s is not one IPv4 range with a prefix length of %u to %u", key,
+                    json_text(value), least, most);
+    }
+    range = kube_ip_range_masked(&range);
+    (void)kube_ip_range_print(&range, masked);
+    return yyjson_mut_equals_str(value, masked) ||
+           fail("%s: %s is not the start of a range; did you mean %s?", key, json_text(value),
+                masked);
+}
+
+static bool check_pods(const char *key, yyjson_mut_val *value)
+{
+    return check_range(key, value, 8, 24);
+}
+
+static bool check_services(const char *key, yyjson_mut_val *value)
+{
+    return check_range(key, value, 12, 28);
+}
+
+static bool check_network(const char *key, yyjson_mut_val *value)
+{
+    return json_has(jsonf("[\"auto\",\"routes\",\"vxlan\",\"wireguard\",\"none\"]"),
+                    json_str(value, "")) ||
+           fail("%s: %s is not auto, routes, vxlan, wireguard or none", key, json_text(value));
+}
+
+static bool check_names(const char *key, yyjson_mut_val *value)
+{
+    struct kube_name_messages messages;
+
+    if (!yyjson_mut_is_arr(value) || yyjson_mut_arr_size(value) > NAMES_MAX) {
+        return fail("%s must be a list of at most %d names and addresses", key, NAMES_MAX);
+    }
+    JSON_EACH(item, value) {
+        struct kvs_view name = kube_json_str(item);
+
+        if (!kube_name_dns1123_subdomain(name, &messages) &&
+            !kube_name_wildcard_subdomain(name, &messages) && !kube_name_ip(name, &messages)) {
+            return fail("%s: %s is not a lowercase DNS name or an address", key, json_text(item));
+        }
+    }
+    return true;
+}
+
+static bool backup_interval_ms(yyjson_mut_val *interval, uint64_t *ret_ms)
+{
+    *ret_ms = 0;
+    return text_is(json_text(interval), "0") ||
+           (duration_parse_ms(json_str(interval, ""), INT64_MAX, ret_ms) &&
+            (*ret_ms == 0 || *ret_ms >= BACKUP_INTERVAL_MIN_MS));
+}
+
+static bool check_backup(const char *key, yyjson_mut_val *value)
+{
+    uint64_t ms;
+
+    if (!yyjson_mut_is_obj(value)) {
+        return fail("%s must be a mapping with interval and keep", key);
+    }
+    JSON_EACH_KEY(name, value) {
+        yyjson_mut_val *item = yyjson_mut_obj_iter_get_val(name);
+
+        if (yyjson_mut_equals_str(name, "interval")) {
+            if (!backup_interval_ms(item, &ms)) {
+                return fail("%s.interval: %s is not 0 or a duration of at least 1m, such as 12h",
+                            key, json_text(item));
+            }
+        } else if (!yyjson_mut_equals_str(name, "keep")) {
+            return fail("%s: unknown key %s; there are interval and keep", key, json_text(name));
+        } else if (kube_json_get_int(value, "keep", 0) < 1) {
+            return fail("%s.keep: %s is not a positive number", key, json_text(item));
+        }
+    }
+    return true;
+}
+
+static bool check_addons(const char *key, yyjson_mut_val *value)
+{
+    (void)key;
+    return addons_check(value);
+}
+
+static bool check_registries(const char *key, yyjson_mut_val *value)
+{
+    (void)key;
+    return registries_check(value);
+}
+
+static bool check_components(const char *key, yyjson_mut_val *value)
+{
+    (void)key;
+    return components_check(value);
+}
+
+enum scope { SCOPE_MACHINE, SCOPE_FIXED, SCOPE_CLUSTER, SCOPE_MERGED };
+
+static const struct setting {
+    const char *key;
+    enum scope scope;
+    bool (*check)(const char *key, yyjson_mut_val *value);
+} settings[] = {
+    {"name", SCOPE_MACHINE, check_name},
+    {"address", SCOPE_MACHINE, check_address},
+    {"podCIDR", SCOPE_FIXED, check_pods},
+    {"serviceCIDR", SCOPE_FIXED, check_services},
+    {"clusterDomain", SCOPE_FIXED, check_name},
+    {"podNetwork", SCOPE_FIXED, check_network},
+    {"virtualAddress", SCOPE_CLUSTER, check_virtual_address},
+    {"tlsSANs", SCOPE_CLUSTER, check_names},
+    {"registries", SCOPE_CLUSTER, check_registries},
+    {"components", SCOPE_CLUSTER, check_components},
+    {"addons", SCOPE_MERGED, check_addons},
+    {"backup", SCOPE_MERGED, check_backup},
+};
+
+static bool settings_check_one(const char *key, yyjson_mut_val *value)
+{
+    struct nearest nearest = {.word = key};
+
+    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
+        if (text_is(settings[i].key, key)) {
+            return settings[i].check(key, value);
+        }
+        nearest_try(&nearest, settings[i].key);
+    }
+    if (nearest_close(&nearest) != NULL) {
+        return fail("unknown setting %s; did you mean %s?", text_quoted(key),
+                    nearest_close(&nearest));
+    }
+    return fail("unknown setting %s; see man keelson", text_quoted(key));
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static yyjson_mut_val *settings_parse(const char *path, struct kvs_view stream)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    yyjson_mut_val *found = NULL;
+    struct kvs_view document;
+
+    while (kube_yaml_next(&stream, &document)) {
+        struct kvs_error error = {0};
+        yyjson_mut_val *value = NULL;
+        struct buf duplicates;
+        const char *twice;
+        int err;
+
+        buf_init(&duplicates);
+        err = kube_yaml_read_into(json_doc(), document, &limits, &value, &duplicates, &error);
+        twice = text_of(view_trim_space(text_take(&duplicates)));
+        if (err != 0 || *twice != '\0') {
+            (void)fail("%s: %s", path, err != 0 ? error.msg : twice);
+            return NULL;
+        }
+        if (kube_json_is_set(value) && (found != NULL || !yyjson_mut_is_obj(value))) {
+            (void)fail("%s must contain one YAML mapping", path);
+            return NULL;
+        }
+        found = kube_json_is_set(value) ? value : found;
+    }
+    return found != NULL ? found : jsonf("{}");
+}
+
+static yyjson_mut_val *settings_read_file(const char *given)
+{
+    const char *path = given != NULL ? given : HOST_CONFIG;
+    struct kvs_error error = {0};
+    struct buf text;
+
+    if (given == NULL && !files_exists(path)) {
+        return jsonf("{}");
+    }
+    buf_init(&text);
+    if (text_file_read(path, FILE_BYTES_MAX, &text, &error) != 0) {
+        buf_fini(&text);
+        (void)fail("%s", error.msg);
+        return NULL;
+    }
+    if (given == NULL) {
+        (void)printf("Reading %s.\n", path);
+    }
+    return settings_parse(path, text_take(&text));
+}
+
+/* "NAME" adds a name, and "NAME-" removes it. */
+static bool settings_change_names(yyjson_mut_val *given, struct kvs_view change)
+{
+    bool removes = view_ends_with(change, "-");
+    const char *name = text_of(view_make(change.data, change.len - (removes ? 1 : 0)));
+    yyjson_mut_val *old = kube_json_get(given, "tlsSANs");
+    yyjson_mut_val *names = jsonf("[]");
+
+    if (old != NULL && !check_names("tlsSANs", old)) {
+        return false;
+    }
+    JSON_EACH(item, old) {
+        if (!removes || !yyjson_mut_equals_str(item, name)) {
+            json_push(names, json_str(item, ""));
+        }
+    }
+    if (!removes && !json_has(names, name)) {
+        json_push(names, name);
+    }
+    json_set(given, "tlsSANs", names);
+    return true;
+}
+
+static bool
+settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson_mut_val *so_far)
+{
+    const char *const texts[][2] = {{"name", f->name},
+                                    {"address", f->address},
+                                    {"virtualAddress", f->virtual_address},
+                                    {"podCIDR", f->pod_cidr},
+                                    {"serviceCIDR", f->service_cidr},
+                                    {"clusterDomain", f->cluster_domain},
+                                    {"podNetwork", f->pod_network}};
+    struct kvs_view item;
+
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        if (texts[i][1] != NULL) {
+            json_set_str(given, texts[i][0], texts[i][1]);
+        }
+    }
+    if (f->tls_sans.n > 0 && kube_json_get(given, "tlsSANs") == NULL) {
+        json_set(given, "tlsSANs", kube_json_get(so_far, "tlsSANs"));
+    }
+    for (size_t i = 0; i < f->tls_sans.n; i++) {
+        for (const char *at = f->tls_sans.items[i]; view_next_item(&at, &item);) {
+            if (!settings_change_names(given, item)) {
+                return false;
+            }
+        }
+    }
+    for (size_t i = 0; i < f->disable.n; i++) {
+        for (const char *at = f->disable.items[i]; view_next_item(&at, &item);) {
+            json_set(json_object(given, "addons"), text_of(item), jsonf("false"));
+        }
+    }
+    if (f->extra_config.n > 0 && kube_json_get(given, "components") == NULL) {
+        json_set(given, "components", kube_json_get(so_far, "components"));
+    }
+    for (size_t i = 0; i < f->extra_config.n; i++) {
+        if (!components_set(json_object(given, "components"), f->extra_config.items[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far)
+{
+    yyjson_mut_val *given = settings_read_file(flags->config);
+    bool ok = given != NULL;
+
+    /* A key without a value is what remains when its entries are commented out. */
+    for (size_t i = 0; ok && i < ARRAY_LEN(settings); i++) {
+        if (yyjson_mut_is_null(kube_json_get(given, settings[i].key))) {
+            json_set(given, settings[i].key, NULL);
+        }
+    }
+    if (!ok || !settings_add_flags(given, flags, so_far)) {
+        return NULL;
+    }
+    JSON_EACH_KEY(key, given) {
+        ok = settings_check_one(yyjson_mut_get_str(key), yyjson_mut_obj_iter_get_val(key)) && ok;
+    }
+    return ok ? given : NULL;
+}
+
+/* --- the cluster and the machine -------------------------------------------------------------- */
+
+yyjson_mut_val *settings_defaults(void)
+{
+    return jsonf("{\"podCIDR\":\"10.244.0.0/16\",\"serviceCIDR\":\"10.96.0.0/16\","
+                 "\"clusterDomain\":\"cluster.local\",\"podNetwork\":\"auto\","
+                 "\"backup\":{\"interval\":\"12h\",\"keep\":5},\"generation\":0}");
+}
+
+bool settings_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new)
+{
+    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
+        const char *key = settings[i].key;
+        yyjson_mut_val *value = kube_json_get(given, key);
+
+        if (value == NULL || settings[i].scope == SCOPE_MACHINE) {
+            continue;
+        }
+        if (settings[i].scope == SCOPE_FIXED && !is_new &&
+            !kube_json_equal(value, kube_json_get(cluster, key))) {
+            return fail("%s is %s, and cannot be changed in an existing cluster", key,
+                        json_str(cluster, key));
+        }
+        if (settings[i].scope != SCOPE_MERGED) {
+            json_set(cluster, key, value);
+            continue;
+        }
+        JSON_EACH_KEY(name, value) {
+            json_set(json_object(cluster, key), yyjson_mut_get_str(name),
+                     yyjson_mut_obj_iter_get_val(name));
+        }
+    }
+    return !address_ranges_overlap(json_str(cluster, "podCIDR"),
+                                   json_str(cluster, "serviceCIDR")) ||
+           fail("podCIDR %s and serviceCIDR %s overlap", json_str(cluster, "podCIDR"),
+                json_str(cluster, "serviceCIDR"));
+}
+
+bool settings_match(yyjson_mut_val *cluster, yyjson_mut_val *given)
+{
+    yyjson_mut_val *merged = json_parse(view_str(json_text(cluster)));
+
+    if (!settings_merge(merged, given, true)) {
+        return false;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
+        const char *key = settings[i].key;
+        yyjson_mut_val *value = kube_json_get(merged, key);
+        yyjson_mut_val *old = kube_json_get(cluster, key);
+
+        if (value != NULL && !text_is(key, "components") &&
+            (old == NULL || !kube_json_equal(value, old))) {
+            return fail("%s differs from the cluster's setting; remove it from this machine's "
+                        "configuration file, or change it with keelson init on a server",
+                        key);
+        }
+    }
+    return true;
+}
+
+bool settings_print_changes(yyjson_mut_val *before, yyjson_mut_val *after)
+{
+    bool has_changed = false;
+
+    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
+        const char *key = settings[i].key;
+        yyjson_mut_val *old = kube_json_get(before, key);
+        yyjson_mut_val *value = kube_json_get(after, key);
+
+        if (value == NULL || (old != NULL && kube_json_equal(old, value))) {
+            continue;
+        }
+        has_changed = true;
+        if (text_is(key, "registries")) {
+            (void)printf("Changed registries.\n"); /* they contain passwords */
+        } else {
+            (void)printf("Changed %s from %s to %s.\n", key, old == NULL ? "none" : json_text(old),
+                         json_text(value));
+        }
+    }
+    return has_changed;
+}
+
+static const char *settings_host_name(void)
+{
+    char name[256] = "";
+
+    (void)gethostname(name, sizeof name - 1);
+    for (char *c = name; *c != '\0'; c++) {
+        *c = (char)tolower((unsigned char)*c);
+    }
+    return textf("%s", name);
+}
+
+bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *peer)
+{
+    const char *name = json_str(given, "name");
+    const char *address = json_str(given, "address");
+
+    if (*json_str(machine, "name") == '\0') {
+        json_set_str(machine, "name", *name != '\0' ? name : settings_host_name());
+        if (!check_name("host name (set another with --name)", kube_json_get(machine, "name"))) {
+            return false;
+        }
+    } else if (*name != '\0' && !text_is(name, json_str(machine, "name"))) {
+        return fail("this machine is the node %s, not %s; correct --name or the configuration file",
+                    json_str(machine, "name"), name);
+    }
+    if (*address != '\0') {
+        json_set(machine, "fixedAddress", jsonf("true"));
+    } else if (*json_str(machine, "address") != '\0') {
+        return true;
+    } else {
+        address = address_towards(peer);
+    }
+    if (address == NULL) {
+        return fail("this machine has no default route; choose its address with --address");
+    }
+    if (address_interface(address) == NULL) {
+        return fail("no interface of this machine has the address %s; correct --address or the "
+                    "configuration file",
+                    address);
+    }
+    json_set_str(machine, "address", address);
+    json_set_str(machine, "interface", address_interface(address));
+    return check_address("address", kube_json_get(machine, "address"));
+}
+
+int64_t settings_backup_interval_s(yyjson_mut_val *cluster)
+{
+    uint64_t ms;
+
+    return backup_interval_ms(json_find(cluster, "backup.interval"), &ms) ? (int64_t)(ms / 1000)
+                                                                          : 0;
+}

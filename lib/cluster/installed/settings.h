@@ -1,0 +1,48 @@
+/* The user's settings, from the configuration file and from flags. */
+#ifndef KEELSON_HOST_SETTINGS_H
+#define KEELSON_HOST_SETTINGS_H
+
+#include "cluster/installed/state.h"
+#include "flags/flags.h"
+
+/* NULL: not given. */
+struct settings_flags {
+    const char *config;
+    const char *name;
+    const char *address;
+    const char *virtual_address;
+    const char *pod_cidr;
+    const char *service_cidr;
+    const char *cluster_domain;
+    const char *pod_network;
+    struct flag_list tls_sans;
+    struct flag_list disable;
+    struct flag_list extra_config;
+};
+
+/* The given settings, checked one by one, under the keys of the configuration file. Flags override
+ * the file. --extra-config and --tls-san change the file's lists, or else those in `so_far` (the
+ * cluster's or the machine's document; may be NULL). */
+yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far);
+
+/* The settings of a new cluster. */
+yyjson_mut_val *settings_defaults(void);
+
+/* Copies the cluster-wide settings of `given` to `cluster`, and checks them together. Ranges,
+ * domain and pod network can only be set if `is_new`. */
+bool settings_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new);
+
+/* Whether the cluster-wide settings in `given`, except `components`, equal the cluster's. */
+bool settings_match(yyjson_mut_val *cluster, yyjson_mut_val *given);
+
+/* Prints the cluster-wide settings that differ. Whether there are any. */
+bool settings_print_changes(yyjson_mut_val *before, yyjson_mut_val *after);
+
+/* Sets name and address in `machine` from `given`, or to their defaults if it has none yet. `peer`
+ * (may be NULL) is an address that the machine has to reach. */
+bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *peer);
+
+/* 0: no scheduled backups. */
+int64_t settings_backup_interval_s(yyjson_mut_val *cluster);
+
+#endif

@@ -1,0 +1,59 @@
+/* What a member of an installed cluster knows about itself and the cluster. Everything else on the
+ * machine (certificates, configuration files, command lines) is derived from this. Scratch memory.
+ *
+ * `cluster` is the same on all members; the API server distributes it (shared.h):
+ *     id, podCIDR, serviceCIDR, clusterDomain, podNetwork, virtualAddress     strings
+ *     tlsSANs     list of names
+ *     addons      {NAME: bool}; absent names have their default
+ *     registries  as in the configuration file (registries.h)
+ *     backup      {interval, keep}
+ *     components  {COMPONENT: {FLAG: VALUE}}
+ *     servers     {NODE: ADDRESS}: the machines of the control plane
+ *     trust       {cluster: PEM, kubelet: PEM}: accepted CAs; the first one signs
+ *     generation  counts changes
+ *
+ * `machine`:
+ *     id, name, address, interface, controlPlane
+ *     fixedAddress   the user chose the address, so it only moves within its interface
+ *     components     flags for this machine, on top of the cluster's
+ *     proven         {components}: the cluster's flags with which this machine was last healthy
+ *     rejected       a hash of newer flags that failed here; while it is set, `proven` is used
+ *     contact        "HOST:PORT" that was given to `join`, until the first sync
+ *     pending        "init", "join" or "restore" until that command has succeeded
+ *     peerAddress    the address under which the store knows this member
+ *     initialStore   {cluster, state}: the store's flags for its first start
+ *     previous       the programs to return to, during an upgrade
+ *     found          paths that existed before; `reset` leaves them */
+#ifndef KEELSON_HOST_STATE_H
+#define KEELSON_HOST_STATE_H
+
+#include "cluster/script/scratch.h"
+
+/* Set for a child process whose parent holds the machine's lock. */
+#define HOST_LOCK_HELD "KEELSON_LOCK_HELD"
+
+struct host {
+    yyjson_mut_val *machine; /* HOST_MACHINE */
+    yyjson_mut_val *cluster; /* HOST_CLUSTER */
+    const char *name;        /* of the node */
+    const char *address;     /* IPv4 */
+    bool is_server;          /* runs the control plane */
+};
+
+/* False if this machine is not a member. */
+bool host_load(struct host *h);
+/* Writes `machine` and `cluster`, and updates the other fields from them. */
+bool host_save(struct host *h);
+/* Takes the lock that serializes commands and syncs on this machine, until the process ends.
+ * Requires root. */
+bool host_lock(void);
+/* Whether the machine has finished joining, and with `needs_server` runs the control plane. */
+bool host_require(const struct host *h, bool needs_server);
+/* host_lock, host_load and host_require. */
+bool host_begin(struct host *h, bool needs_server);
+/* The address number `n` of the first service range: 1 is the API server, 10 is DNS. */
+const char *host_service_address(const struct host *h, unsigned n);
+/* The path of one of the running version's programs or of its container runtime. */
+const char *host_program(const char *name);
+
+#endif

@@ -1,0 +1,156 @@
+#include "cluster/installed/sync.h"
+
+#include <stdio.h>
+
+#include "cluster/installed/addons.h"
+#include "cluster/installed/address.h"
+#include "cluster/installed/apply.h"
+#include "cluster/installed/backup.h"
+#include "cluster/installed/certificates.h"
+#include "cluster/installed/fallback.h"
+#include "cluster/installed/images.h"
+#include "cluster/installed/members.h"
+#include "cluster/installed/roles.h"
+#include "cluster/installed/services.h"
+#include "cluster/installed/shared.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/deadline.h"
+#include "cluster/script/files.h"
+#include "cluster/script/run.h"
+
+enum { REGISTER_MS = 60000 };
+
+static const struct sync_options plain = {0};
+
+struct api *sync_open_api(const struct host *h)
+{
+    return api_open(h->is_server ? HOST_MASTER_CONF : HOST_NODE_CONF, NULL);
+}
+
+static bool follow_address(struct host *h)
+{
+    const char *address = address_current(h);
+
+    if (address == NULL) {
+        return fail("this machine no longer has the address %s, nor another one on %s; choose one "
+                    "with keelson %s --address",
+                    h->address, json_str(h->machine, "interface"),
+                    h->is_server ? "init" : "join SERVER");
+    }
+    if (text_is(address, h->address)) {
+        return true;
+    }
+    (void)printf("The address has changed from %s to %s.\n", h->address, address);
+    json_set_str(h->machine, "address", address);
+    json_set_str(h->machine, "interface", address_interface(address));
+    return host_save(h);
+}
+
+bool sync_local(struct host *h, const struct sync_options *options)
+{
+    if (!follow_address(h) || !services_write(h, options->renew)) {
+        return false;
+    }
+    if (h->is_server && !text_is(json_str(h->machine, "peerAddress"), h->address) &&
+        !(run_checked(ARGS("systemctl", "start", components[COMPONENT_STORE].unit)) &&
+          members_follow_address(h))) {
+        return false;
+    }
+    return services_update(h, COMPONENT_COUNT - 1, options->start);
+}
+
+static bool sync_settings(struct host *h)
+{
+    struct api *api = sync_open_api(h);
+    bool ok = api != NULL && shared_fetch(h, api);
+
+    if (ok && h->is_server &&
+        kube_json_get(kube_json_get(h->cluster, "servers"), h->name) == NULL) {
+        ok = fail("this server was removed from the cluster; run keelson reset --force");
+    }
+    if (ok && h->is_server) {
+        ok = shared_set_server(h, api, h->name, h->address) && shared_fetch(h, api) &&
+             roles_apply(api);
+    }
+    api_close(api);
+    if (ok) {
+        json_set(h->machine, "contact", NULL);
+    }
+    return ok && host_save(h);
+}
+
+static bool node_has_address(yyjson_mut_val *node, const char *address)
+{
+    JSON_EACH(entry, json_find(node, "status.addresses")) {
+        if (kube_json_is(entry, "address", address)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool wait_registered(const struct host *h, struct api *api)
+{
+    struct deadline deadline = deadline_in(REGISTER_MS);
+    struct api_response r;
+
+    do {
+        r = api_get(api, textf("/api/v1/nodes/%s", h->name));
+    } while (!node_has_address(r.body, h->address) && deadline_pause(&deadline));
+    return node_has_address(r.body, h->address) ||
+           fail("the kubelet has not registered the node %s at %s; see journalctl -u "
+                "keelson-kubelet. %s",
+                h->name, h->address, r.message);
+}
+
+static bool sync_worker_certificates(struct host *h, bool renew)
+{
+    struct api *api = sync_open_api(h);
+    bool ok = api != NULL && certificates_request(h, api, "node", renew) &&
+              wait_registered(h, api) && certificates_request(h, api, "kubelet", renew);
+
+    api_close(api);
+    return sync_local(h, &plain) && ok;
+}
+
+/* Tells a rotation on any server that this machine has applied the generation. */
+static bool report(const struct host *h)
+{
+    struct api *api = sync_open_api(h);
+    bool ok =
+        api != NULL && wait_registered(h, api) &&
+        api_patch(api, textf("/api/v1/nodes/%s", h->name),
+                  textf("{\"metadata\":{\"annotations\":{\"" SHARED_MACHINE "\":\"%s\","
+                        "\"" SHARED_GENERATION "\":\"%lld\"},\"labels\":{\"" FALLBACK_LABEL
+                        "\":%s%s}}}",
+                        json_str(h->machine, "id"),
+                        (long long)kube_json_get_int(h->cluster, "generation", 0),
+                        fallback_is_active(h) ? "\"\"" : "null",
+                        h->is_server ? ",\"node-role.kubernetes.io/control-plane\":\"\"" : ""));
+
+    api_close(api);
+    return ok;
+}
+
+bool sync_machine(struct host *h, const struct sync_options *options)
+{
+    /* Newer settings may repair a component that fails with the present ones. */
+    if (!sync_local(h, options) && (options->start || options->renew)) {
+        return false;
+    }
+    return sync_settings(h) && fallback_try_flags(h) && sync_local(h, &plain) &&
+           (h->is_server || sync_worker_certificates(h, options->renew)) && report(h);
+}
+
+bool sync_content(struct host *h, bool is_current)
+{
+    struct api *api = h->is_server && is_current ? sync_open_api(h) : NULL;
+    bool ok = images_sync(h);
+
+    if (api != NULL) {
+        ok = apply_folder(h, api, HOST_MANIFESTS) && ok; /* add-ons may need its definitions */
+        ok = addons_sync(h, api, false) && ok;
+        api_close(api);
+    }
+    return (!h->is_server || backup_if_due(h)) && ok;
+}

@@ -1,0 +1,229 @@
+#include "cluster/installed/teardown.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/tree.h"
+#include "cluster/installed/admin.h"
+#include "cluster/installed/programs.h"
+#include "cluster/installed/units.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/deadline.h"
+#include "cluster/script/files.h"
+#include "cluster/script/run.h"
+
+#define POD_CGROUPS     "/sys/fs/cgroup/{,*/}kubepods{,.slice}"
+#define RUNTIME_CGROUPS "/sys/fs/cgroup/{,*/}system.slice/keelson-{containerd,kubelet}.service"
+#define TASKS           HOST_RUN "/containerd/io.containerd.runtime.v2.task/k8s.io"
+#define CNI_RESULTS     "/var/lib/cni/results"
+
+enum { TERMINATE_MS = 2000, KILL_MS = 20000 };
+
+const char *const teardown_own_paths[] = {HOST_STORE,    HOST_CONTAINERD, HOST_LOGS, HOST_GENERATED,
+                                          HOST_PROGRAMS, HOST_PKI,        NULL};
+
+/* New entries in these are the kubelet's, except for volumes and the two that users provide. */
+static const char *const kubelet_dirs[] = {HOST_KUBELET, "/var/log/pods", "/var/log/containers"};
+
+/* Removed if they are empty and were not there before. */
+static const char *const created_dirs[] = {HOST_VOLUMES,      HOST_KUBELET,
+                                           "/var/log/pods",   "/var/log/containers",
+                                           CNI_RESULTS,       "/var/lib/cni/networks",
+                                           "/var/lib/cni",    "/run/containerd/s",
+                                           "/run/containerd", HOST_MANIFESTS,
+                                           HOST_ETC,          HOST_IMAGES,
+                                           HOST_BACKUPS,      HOST_DATA};
+
+yyjson_mut_val *teardown_find_existing(void)
+{
+    yyjson_mut_val *found = jsonf("[]");
+
+    for (size_t i = 0; i < ARRAY_LEN(created_dirs); i++) {
+        if (files_exists(created_dirs[i])) {
+            json_push(found, created_dirs[i]);
+        }
+    }
+    for (size_t i = 0; i < ARRAY_LEN(kubelet_dirs); i++) {
+        JSON_EACH(name, files_list(kubelet_dirs[i])) {
+            json_push(found, textf("%s/%s", kubelet_dirs[i], json_str(name, "")));
+        }
+    }
+    return found;
+}
+
+/* --- processes -------------------------------------------------------------------------------- */
+
+/* The cgroups that match, and all below them; parents first. */
+static yyjson_mut_val *find_cgroups(const char *pattern)
+{
+    yyjson_mut_val *all = jsonf("[]");
+    glob_t found;
+
+    for (const char *level = textf("%s/", pattern); glob(level, GLOB_BRACE, NULL, &found) == 0;
+         level = textf("%s*/", level)) {
+        for (size_t i = 0; i < found.gl_pathc; i++) {
+            json_push(all, found.gl_pathv[i]);
+        }
+        globfree(&found);
+    }
+    return all;
+}
+
+/* Returns whether there was a process. */
+static bool signal_cgroups(const char *pattern, int signal)
+{
+    bool has_any = false;
+
+    JSON_EACH(cgroup, find_cgroups(pattern)) {
+        const char *at = text_of(files_read(textf("%s/cgroup.procs", json_str(cgroup, ""))));
+        char *end;
+
+        for (long pid = strtol(at, &end, 10); end != at; at = end, pid = strtol(at, &end, 10)) {
+            if (pid > 1 && pid != getpid()) {
+                has_any = kill((pid_t)pid, signal) == 0 || has_any;
+            }
+        }
+    }
+    return has_any;
+}
+
+static bool end_cgroups(const char *pattern, unsigned grace_ms)
+{
+    struct deadline deadline = deadline_in(grace_ms);
+    yyjson_mut_val *cgroups;
+    yyjson_mut_val *last;
+
+    (void)signal_cgroups(pattern, SIGTERM);
+    while (signal_cgroups(pattern, 0) && deadline_pause(&deadline)) {
+    }
+    deadline = deadline_in(KILL_MS);
+    while (signal_cgroups(pattern, SIGKILL)) {
+        if (!deadline_pause(&deadline)) {
+            return fail("some processes in the cgroups %s do not exit; reboot and repeat this",
+                        pattern);
+        }
+    }
+    cgroups = find_cgroups(pattern);
+    while ((last = yyjson_mut_arr_remove_last(cgroups)) != NULL) {
+        while (rmdir(json_str(last, "")) != 0 && errno == EBUSY && deadline_pause(&deadline)) {
+        }
+    }
+    return true;
+}
+
+/* --- mounts and files ------------------------------------------------------------------------- */
+
+/* A disk that the user has mounted at `dir` itself stays. */
+static bool unmount_below(const char *dir)
+{
+    yyjson_mut_val *list = jsonf("[]");
+    yyjson_mut_val *last;
+    struct buf points;
+    struct kvs_view all;
+    bool ok;
+
+    buf_init(&points);
+    ok = !files_exists(dir) || tree_mounts(dir, &points) ||
+         fail("cannot list the mounts in %s", dir);
+    all = text_take(&points);
+    for (size_t at = 0; at < all.len; at += strlen((const char *)all.data + at) + 1) {
+        json_push(list, (const char *)all.data + at);
+    }
+    while ((last = yyjson_mut_arr_remove_last(list)) != NULL) {
+        const char *point = json_str(last, "");
+
+        if (!view_ends_with(view_str(point), dir) && umount2(point, MNT_DETACH) != 0 &&
+            errno != EINVAL && errno != ENOENT) {
+            ok = fail("cannot unmount %s: %s", point, strerror(errno));
+        }
+    }
+    return ok;
+}
+
+/* The directory itself may be a mount point, or a link to another disk. */
+static bool empty_dir(const char *dir)
+{
+    bool ok = true;
+
+    JSON_EACH(name, files_list(dir)) {
+        ok = files_remove(textf("%s/%s", dir, json_str(name, ""))) && ok;
+    }
+    (void)rmdir(dir);
+    return ok;
+}
+
+/* containerd keeps these outside its directories, beside those of other runtimes. */
+static void remove_runtime_traces(void)
+{
+    JSON_EACH(task, files_list(TASKS)) {
+        struct kvs_view socket = files_read(textf(TASKS "/%s/address", json_str(task, "")));
+
+        if (view_starts_with(socket, "unix:///run/containerd/s/")) {
+            (void)unlink((const char *)socket.data + strlen("unix://"));
+        }
+    }
+    JSON_EACH(sandbox, files_list(HOST_CONTAINERD "/io.containerd.grpc.v1.cri/sandboxes")) {
+        JSON_EACH(result, files_list(CNI_RESULTS)) {
+            if (strstr(json_str(result, ""), json_str(sandbox, "")) != NULL) {
+                (void)unlink(textf(CNI_RESULTS "/%s", json_str(result, "")));
+            }
+        }
+    }
+}
+
+static bool remove_kubelet_files(yyjson_mut_val *found, bool delete_volumes)
+{
+    bool ok = unmount_below(HOST_KUBELET "/pods") && unmount_below(HOST_KUBELET "/plugins");
+
+    for (size_t i = 0; ok && i < ARRAY_LEN(kubelet_dirs); i++) {
+        JSON_EACH(name, files_list(kubelet_dirs[i])) {
+            const char *path = textf("%s/%s", kubelet_dirs[i], json_str(name, ""));
+
+            if (!json_has(found, path) && !text_is(path, HOST_VOLUMES) &&
+                !text_is(path, HOST_KUBELET "/config.json") &&
+                !text_is(path, HOST_KUBELET "/seccomp")) {
+                ok = files_remove(path) && ok;
+            }
+        }
+    }
+    return ok && empty_dir(HOST_KUBELET "/pods") && (!delete_volumes || empty_dir(HOST_VOLUMES));
+}
+
+static bool remove_network(void)
+{
+    const char *proxy = programs_find(HOST_CURRENT, "kube-proxy");
+    const char *name = json_str(json_parse(files_read(HOST_CNI "/net.d/10-pods.conflist")), "name");
+
+    return (proxy == NULL || run_checked(ARGS(proxy, "--cleanup"))) &&
+           (*name == '\0' || files_remove(textf("/var/lib/cni/networks/%s", name)));
+}
+
+bool teardown_run(const struct host *h, bool delete_volumes)
+{
+    yyjson_mut_val *found = kube_json_get(h->machine, "found");
+    bool ok =
+        units_remove() && end_cgroups(POD_CGROUPS, TERMINATE_MS) && end_cgroups(RUNTIME_CGROUPS, 0);
+
+    if (!ok) {
+        return false;
+    }
+    remove_runtime_traces();
+    ok = unmount_below(HOST_RUN) && unmount_below(HOST_CONTAINERD) &&
+         remove_kubelet_files(found, delete_volumes) && remove_network() && empty_dir(HOST_RUN) &&
+         admin_remove();
+    for (size_t i = 0; ok && teardown_own_paths[i] != NULL; i++) {
+        ok = empty_dir(teardown_own_paths[i]);
+    }
+    ok = ok && files_remove(HOST_MACHINE) && files_remove(HOST_CLUSTER);
+    for (size_t i = 0; ok && i < ARRAY_LEN(created_dirs); i++) {
+        if (!json_has(found, created_dirs[i])) {
+            (void)rmdir(created_dirs[i]);
+        }
+    }
+    return ok;
+}

@@ -1,0 +1,18 @@
+/* Removes what a member has on this machine, and nothing else. */
+#ifndef KEELSON_HOST_TEARDOWN_H
+#define KEELSON_HOST_TEARDOWN_H
+
+#include "cluster/installed/state.h"
+
+/* Directories that only a member uses. Ends with NULL. */
+extern const char *const teardown_own_paths[];
+
+/* What exists, before a machine becomes a member, in directories that other software uses too: a
+ * list of paths, for `found` in its state. */
+yyjson_mut_val *teardown_find_existing(void);
+
+/* Stops components and containers, and removes units, mounts, cgroups, network rules and files.
+ * Backups and the user's files stay. The state goes last, so that this can be repeated. */
+bool teardown_run(const struct host *h, bool delete_volumes);
+
+#endif

@@ -1,0 +1,20 @@
+/* Join tokens in the cluster: bootstrap tokens of Kubernetes, with the key of token_text.h. */
+#ifndef KEELSON_HOST_TOKEN_H
+#define KEELSON_HOST_TOKEN_H
+
+#include "cluster/installed/state.h"
+#include "cluster/installed/token_text.h"
+#include "cluster/script/api.h"
+
+enum { TOKEN_DEFAULT_S = 24 * 3600 };
+
+/* Returns the command line that joins with the new token. */
+const char *token_create(const struct host *h, struct api *api, bool for_server, int64_t ttl_s);
+/* The cluster's keys, for a server's token. `api` authenticates with that token. */
+yyjson_mut_val *token_get_keys(struct api *api, const struct token *token);
+bool token_print_all(struct api *api);
+/* `id` may be a whole token. */
+bool token_delete(struct api *api, const char *id);
+bool token_delete_all(struct api *api);
+
+#endif

@@ -1,0 +1,18 @@
+/* The systemd units of a member: keelson.target, and a service for each component. */
+#ifndef KEELSON_HOST_UNITS_H
+#define KEELSON_HOST_UNITS_H
+
+#include "cluster/installed/components.h"
+
+#define UNITS_TARGET HOST_UNITS "/keelson.target"
+
+const char *unit_path(enum component_id id);
+const char *unit_text(enum component_id id, const struct host *h);
+/* Writes and enables the units, and stops and removes those that the machine no longer needs. */
+bool units_write(const struct host *h);
+/* Stops and removes all of them. */
+bool units_remove(void);
+/* A property as `systemctl show` prints it; "" if it is unknown. */
+const char *unit_property(enum component_id id, const char *property);
+
+#endif

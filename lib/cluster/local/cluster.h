@@ -1,0 +1,171 @@
+/* A local cluster: its folder, its ports, and the processes that it consists of. */
+#ifndef KEELSON_CLUSTER_H
+#define KEELSON_CLUSTER_H
+
+#include <limits.h>
+#include <stdbool.h>
+
+#include "base/attr.h"
+#include "cluster/local/fabric.h"
+#include "cluster/local/supervisor.h"
+#include "flags/flags.h"
+
+enum {
+    CLUSTER_PATH_MAX = 1024,
+    CLUSTER_FOUND_MAX = 4096,
+    CLUSTER_NAME_MAX = 254,
+    NODE_PATH_MAX = 512,
+    CLUSTER_NODES_MAX = 5,
+    CLUSTER_MACHINES_MAX = 9, /* nodes that run containers */
+    CLUSTER_API_PORTS = 4,    /* from the API server's on */
+};
+
+#define CLUSTER_NOT_GIVEN UINT_MAX
+
+/* As the command line says. */
+struct cluster_options {
+    const char *dir;      /* everything is below it; NULL: $KEELSON_HOME, or ~/.keelson */
+    const char *name;     /* of the control plane's node; NULL: not given */
+    unsigned store_nodes; /* 1: the store is inside the API server; 0: not given */
+    unsigned machines;    /* nodes that run containers, it among them; CLUSTER_NOT_GIVEN */
+    unsigned hollow;      /* simulated nodes besides it; CLUSTER_NOT_GIVEN */
+    unsigned port;        /* of the API server; 0: not given */
+    unsigned store_port;  /* of the first store node; peers have the next, others follow; 0 */
+    struct flag_list extra_config; /* extra_config.h */
+    struct flag_list ports;        /* ports.h */
+};
+
+/* What a cluster knows of itself from its last start; zero if the folder has none. */
+struct cluster_saved {
+    unsigned store_nodes;
+    unsigned port;
+    unsigned store_port;
+    unsigned machines;
+    unsigned machine_set;  /* a bit for the number of each; `node delete` leaves gaps */
+    struct fabric fabric;  /* zero if it never had machines */
+    bool has_network_line; /* false if an earlier release has started it last */
+    struct flag_list extra_config;
+    struct flag_list ports;
+    bool wants_no_machines; /* --machines 0 was given, as opposed to containers being impossible */
+    bool has_hollow;        /* --hollow was given, and is not the default */
+    unsigned hollow;
+    char name[CLUSTER_NAME_MAX];   /* of the control plane's node */
+    char found[CLUSTER_FOUND_MAX]; /* what was there before it, by line */
+};
+
+struct cluster {
+    struct cluster_options options;
+    struct cluster_saved saved;
+    char dir[CLUSTER_PATH_MAX];
+    char bin[CLUSTER_PATH_MAX]; /* where the programs are: beside this one */
+    char log_dir[CLUSTER_PATH_MAX];
+    char run_dir[CLUSTER_PATH_MAX];
+    char pki_dir[CLUSTER_PATH_MAX];
+    char manifest_dir[CLUSTER_PATH_MAX]; /* static pods of the control plane's node */
+    char addon_dir[CLUSTER_PATH_MAX]; /* objects that the API server creates at its first start */
+    char admin_config[CLUSTER_PATH_MAX]; /* the kubeconfig that the API server makes */
+    char kubeconfig[CLUSTER_PATH_MAX];   /* the one for people */
+    char env[CLUSTER_PATH_MAX];          /* settings for shells, as it was last started */
+    struct fabric fabric;                /* if there are machines */
+    char missing[256];                   /* what this machine lacks for containers; "": nothing */
+    bool is_rootless;                    /* this process runs inside of rootlesskit */
+    struct part parts[PARTS_MAX];
+    size_t n_parts;
+    struct flag_list extra_config; /* of this start: saved ones and given ones */
+    struct flag_list ports;        /* likewise */
+};
+
+/* Finds the folder, what is saved there, and the programs; makes nothing. Prints what is wrong and
+ * returns false. */
+bool cluster_find(struct cluster *c, const struct cluster_options *options);
+/* Is there a cluster in the folder? */
+static inline bool cluster_exists(const struct cluster *c)
+{
+    return c->saved.store_nodes != 0;
+}
+
+/* Does the store run inside the API server? With flags of its own, it is a separate process. */
+bool cluster_embeds_store(const struct cluster *c);
+
+/* How many ports from `store_port` on. */
+static inline unsigned cluster_store_ports(const struct cluster *c)
+{
+    return c->options.store_nodes == 1 ? 1 : 2 * c->options.store_nodes;
+}
+
+/* For a cluster that is settled: folders, the store's certificates, and the parts. With machines,
+ * the network is there afterwards; cluster_release takes it away, also after a crash. KVS_E_*, in
+ * words in `error`. */
+KVS_MUST_USE int cluster_prepare(struct cluster *c, struct kvs_error *error);
+void cluster_release(const struct cluster *c);
+
+/* machines.c: the parts for nodes that run containers, and what they need to join. KVS_E_*, in
+ * words in `error`. */
+KVS_MUST_USE int cluster_add_machines(struct cluster *c, struct kvs_error *error);
+/* Creates the certificates that are missing, for all in `saved.machine_set`. Errors likewise. */
+KVS_MUST_USE int cluster_identify_machines(const struct cluster *c, struct kvs_error *error);
+/* Turns their parts on and off according to `saved.machine_set`. */
+void cluster_switch_machines(struct cluster *c);
+/* Removes the cgroups that the containers of one were in; 0: of all. */
+void cluster_clean_machines(const struct cluster *c, unsigned number);
+/* Deletes the files of one that has stopped. KVS_E_IO, likewise. */
+KVS_MUST_USE int
+cluster_remove_machine(const struct cluster *c, unsigned number, struct kvs_error *error);
+/* Deletes all that nodes have kept, containers' files among it. */
+KVS_MUST_USE int cluster_remove_machines(const struct cluster *c, struct kvs_error *error);
+/* The name of one of them, from 1; the first is the control plane's. */
+void cluster_machine(const struct cluster *c, unsigned number, char ret_name[CLUSTER_NAME_MAX]);
+/* Advances `*number` to the next of them, or from 0 to the first. False after the last. */
+bool cluster_next_machine(const struct cluster *c, unsigned *number);
+
+/* The folder of a node in that of its cluster. */
+void node_folder(const char *dir, const char *name, char ret_folder[NODE_PATH_MAX]);
+
+/* Ends the names of a cluster's cgroups. All namespaces share cgroups, and neither the bridge's
+ * name nor the folder's path is unique among them. */
+unsigned node_cgroup_id(const char *dir);
+
+/* One more part, and arguments for it as printf would write them. */
+struct part *cluster_add(struct cluster *c, const char *name, const char *program, int after);
+void cluster_arg(struct part *p, const char *format, ...) KVS_PRINTF(2, 3);
+
+/* settings.c: reads `saved`, if there is a cluster. */
+void cluster_load(struct cluster *c);
+/* settle.c: fills in what the command line has not said. KVS_E_INVALID: a bad name, or ports that
+ * others have. */
+KVS_MUST_USE int cluster_settle(struct cluster *c, struct kvs_error *error);
+/* settings.c: writes `saved`. KVS_E_IO, in words in `error`. */
+KVS_MUST_USE int cluster_save(const struct cluster *c, struct kvs_error *error);
+
+/* made.c: remembers what is in the folder before the cluster is. KVS_E_INVALID if something is in
+ * the way, in words in `error`; then nothing has been touched. */
+KVS_MUST_USE int cluster_claim(struct cluster *c, struct kvs_error *error);
+/* made.c: the same for a cluster that was made without remembering: certificates that are older
+ * than it. */
+void cluster_find_older(const struct cluster *c, char ret_found[CLUSTER_FOUND_MAX]);
+/* made.c: deletes one file, by its path in the folder, unless it was there before the cluster. */
+void cluster_remove_file(const struct cluster *c, const char *path);
+/* made.c: deletes what the cluster has made, and folders that are empty then. KVS_E_IO, likewise.
+ */
+KVS_MUST_USE int cluster_remove(const struct cluster *c, struct kvs_error *error);
+
+/* manifests.c: the parts as static pods, as they are started now. KVS_E_IO, in words in `error`. */
+KVS_MUST_USE int cluster_write_manifests(const struct cluster *c, struct kvs_error *error);
+
+/* addons.c: the objects for addon_dir. Likewise. */
+KVS_MUST_USE int cluster_write_addons(const struct cluster *c, struct kvs_error *error);
+
+/* The supervisor's pid; 0: the cluster does not run. It holds a lock for as long as it lives. */
+pid_t cluster_pid(const struct cluster *c);
+/* The pid of a part whose supervisor keeps its state in `folder`; 0: it does not run. `ret_ready`
+ * may be NULL. */
+pid_t cluster_part_pid(const struct cluster *c,
+                       const char *folder,
+                       const char *part,
+                       bool *ret_ready);
+/* The same for the first process of a node that runs containers. */
+pid_t cluster_machine_pid(const struct cluster *c, unsigned number, bool *ret_ready);
+/* Becomes the one who runs it. False if somebody else does. */
+bool cluster_lock(const struct cluster *c);
+
+#endif

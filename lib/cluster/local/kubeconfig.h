@@ -1,0 +1,28 @@
+/* Kubeconfigs as files: the cluster's own, under a name that no other cluster has, and the user's,
+ * which gets that context too if it is wanted. */
+#ifndef KEELSON_KUBECONFIG_H
+#define KEELSON_KUBECONFIG_H
+
+#include "cluster/local/cluster.h"
+
+enum { CONTEXT_MAX = 64 };
+
+/* "keelson", or for a cluster with a folder of its own "keelson-FOLDER-1f3a". */
+void kubeconfig_context(const struct cluster *c, char ret_name[CONTEXT_MAX]);
+
+/* Writes the cluster's kubeconfig from the one that its API server has made. KVS_E_*, in words in
+ * `error`, here and below. */
+KVS_MUST_USE int kubeconfig_write(const struct cluster *c, struct kvs_error *error);
+
+/* Puts the cluster's context into the file that kubectl reads, and makes it the current one. All
+ * else there stays, but for comments. */
+KVS_MUST_USE int
+kubeconfig_merge(const struct cluster *c, char ret_file[CLUSTER_PATH_MAX], struct kvs_error *error);
+/* Takes it out again if it was put there, and the name is not another cluster's by now. */
+KVS_MUST_USE int kubeconfig_forget(const struct cluster *c, struct kvs_error *error);
+
+/* When the API server has renewed the administrator's certificate, puts it into the cluster's
+ * kubeconfig and the merged one. `changed_ns` is kept between calls; 0 at first. */
+void kubeconfig_follow(const struct cluster *c, int64_t *changed_ns);
+
+#endif

@@ -1,0 +1,240 @@
+/* Nodes that run containers, as parts of the cluster: certificates to join with, and a process each
+ * (node.h). */
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <glob.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/checksum.h"
+#include "base/tree.h"
+#include "cluster/local/cluster.h"
+#include "cluster/local/dns_relay.h"
+#include "cluster/local/rootless.h"
+#include "cluster/script/scratch.h"
+#include "kube/access/pki/identity.h"
+#include "kube/access/pki/pki.h"
+
+/* Also when another part of the cluster makes them at the same time. */
+int cluster_identify_machines(const struct cluster *c, struct kvs_error *error)
+{
+    char cert[CLUSTER_PATH_MAX];
+    char key[CLUSTER_PATH_MAX];
+    char url[64];
+    char name[CLUSTER_NAME_MAX];
+    int err;
+
+    (void)snprintf(cert, sizeof cert, "%.900s/ca.crt", c->pki_dir);
+    (void)snprintf(key, sizeof key, "%.900s/ca.key", c->pki_dir);
+    (void)snprintf(url, sizeof url, "https://%s:%u", c->saved.fabric.host, c->saved.port);
+    err = kube_pki_ensure_ca(cert, key, "kubernetes", error);
+    if (err == 0) {
+        err = kube_pki_ensure_identity(c->pki_dir, "kube-proxy", "system:kube-proxy", NULL, url,
+                                       error);
+    }
+    for (unsigned i = 0; err == 0 && cluster_next_machine(c, &i);) {
+        cluster_machine(c, i, name);
+        err = kube_pki_ensure_node(c->pki_dir, name, url, NULL, 0, error);
+    }
+    return err;
+}
+
+static int machines_fail(struct kvs_error *error, int code, const char *path, const char *why)
+{
+    error->code = code;
+    (void)snprintf(error->msg, sizeof error->msg, "%.150s: %.90s", path, why);
+    return code;
+}
+
+/* The nodes' folder, with a file in it that says that it is the cluster's: what is in there has
+ * names that nobody can list, and is deleted as a whole. */
+static void machines_paths(const struct cluster *c,
+                           char ret_folder[CLUSTER_PATH_MAX],
+                           char ret_mark[CLUSTER_PATH_MAX])
+{
+    (void)snprintf(ret_folder, CLUSTER_PATH_MAX, "%.900s/machines", c->dir);
+    (void)snprintf(ret_mark, CLUSTER_PATH_MAX, "%.900s/machines/.keelson", c->dir);
+}
+
+static int machines_claim(const struct cluster *c, struct kvs_error *error)
+{
+    char folder[CLUSTER_PATH_MAX];
+    char mark[CLUSTER_PATH_MAX];
+    int fd;
+
+    machines_paths(c, folder, mark);
+    if (mkdir(folder, 0700) != 0 && (errno != EEXIST || access(mark, F_OK) != 0)) {
+        return machines_fail(error, KVS_E_INVALID, folder,
+                             errno == ENOENT || errno == EEXIST
+                                 ? "already exists and does not belong to the cluster; choose "
+                                   "another directory with --dir"
+                                 : strerror(errno));
+    }
+    fd = open(mark, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        return machines_fail(error, KVS_E_IO, mark, strerror(errno));
+    }
+    (void)close(fd);
+    return 0;
+}
+
+/* Deleting what a user has mounted in there would delete data that is not the cluster's. */
+static int machines_check_mounts(const char *folder, struct kvs_error *error)
+{
+    struct buf points;
+    int err = 0;
+
+    buf_init(&points);
+    if (!tree_mounts(folder, &points)) {
+        err = machines_fail(error, KVS_E_IO, folder, "cannot list the mounts in this directory");
+    } else if (points.len > 0) {
+        err = machines_fail(error, KVS_E_IO, (const char *)points.data,
+                            "is a mount point; unmount it and try again");
+    }
+    buf_fini(&points);
+    return err;
+}
+
+static int machines_remove_tree(const char *folder, struct kvs_error *error)
+{
+    int err = machines_check_mounts(folder, error);
+
+    if (err != 0) {
+        return err;
+    }
+    err = tree_remove(folder);
+    if (err == 0 || (geteuid() != 0 && rootless_remove(folder) == 0)) {
+        return 0;
+    }
+    return machines_fail(error, KVS_E_IO, folder, strerror(err));
+}
+
+int cluster_remove_machines(const struct cluster *c, struct kvs_error *error)
+{
+    char folder[CLUSTER_PATH_MAX];
+    char mark[CLUSTER_PATH_MAX];
+
+    machines_paths(c, folder, mark);
+    return access(mark, F_OK) == 0 ? machines_remove_tree(folder, error) : 0;
+}
+
+int cluster_remove_machine(const struct cluster *c, unsigned number, struct kvs_error *error)
+{
+    static const char *const endings[] = {"crt", "key", "conf"};
+    char name[CLUSTER_NAME_MAX];
+    char folder[NODE_PATH_MAX];
+
+    cluster_machine(c, number, name);
+    for (size_t i = 0; i < ARRAY_LEN(endings); i++) {
+        cluster_remove_file(c, textf("pki/kubelet-%s.%s", name, endings[i]));
+    }
+    cluster_clean_machines(c, number);
+    node_folder(c->dir, name, folder);
+    return machines_remove_tree(folder, error);
+}
+
+bool cluster_next_machine(const struct cluster *c, unsigned *number)
+{
+    while (++*number <= CLUSTER_MACHINES_MAX) {
+        if ((c->saved.machine_set & 1U << *number) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void cluster_switch_machines(struct cluster *c)
+{
+    unsigned number = 0;
+
+    for (size_t i = 0; i < c->n_parts; i++) {
+        if (c->parts[i].apart) {
+            c->parts[i].off = (c->saved.machine_set & 1U << ++number) == 0;
+        }
+    }
+}
+
+void cluster_machine(const struct cluster *c, unsigned number, char ret_name[CLUSTER_NAME_MAX])
+{
+    const char *first = c->saved.name;
+
+    if (number == 1) {
+        (void)snprintf(ret_name, CLUSTER_NAME_MAX, "%s", first);
+    } else {
+        (void)snprintf(ret_name, CLUSTER_NAME_MAX, "%.240s-m%02u", first, number);
+    }
+}
+
+int cluster_add_machines(struct cluster *c, struct kvs_error *error)
+{
+    static const char *const names[CLUSTER_MACHINES_MAX] = {
+        "node-1", "node-2", "node-3", "node-4", "node-5", "node-6", "node-7", "node-8", "node-9"};
+    char name[CLUSTER_NAME_MAX];
+    int err;
+
+    for (unsigned i = 1; i <= CLUSTER_MACHINES_MAX; i++) {
+        /* Nodes start beside the control plane, and keep trying until it answers. */
+        struct part *p = cluster_add(c, names[i - 1], "keelson", -1);
+
+        cluster_machine(c, i, name);
+        p->apart = true;
+        cluster_arg(p, "run-node");
+        cluster_arg(p, "%s", c->dir);
+        cluster_arg(p, "%s", name);
+        cluster_arg(p, "%u", i);
+        cluster_arg(p, "%u", c->fabric.number);
+        cluster_arg(p, "%u", c->fabric.pod_number);
+        for (size_t e = 0; e < c->extra_config.n; e++) {
+            cluster_arg(p, "%s", c->extra_config.items[e]);
+        }
+    }
+    cluster_switch_machines(c);
+    err = machines_claim(c, error);
+    if (err == 0) {
+        err = resolvers_add_relay(c, error);
+    }
+    return err != 0 ? err : cluster_identify_machines(c, error);
+}
+
+/* Files in there go with their folder. */
+static int clean_cgroup(const char *path, const struct stat *info, int type, struct FTW *at)
+{
+    (void)info;
+    (void)at;
+    if (type == FTW_DP) {
+        (void)rmdir(path);
+    }
+    return 0;
+}
+
+void cluster_clean_machines(const struct cluster *c, unsigned number)
+{
+    char pattern[128];
+    glob_t found;
+
+    /* Version 2, and each hierarchy of version 1. */
+    (void)snprintf(pattern, sizeof pattern, "/sys/fs/cgroup/{,*/}keelson[0-9]-%s-%08x",
+                   number == 0 ? "[1-9]" : textf("%u", number), node_cgroup_id(c->dir));
+    if (glob(pattern, GLOB_BRACE | GLOB_NOSORT, NULL, &found) == 0) {
+        for (size_t i = 0; i < found.gl_pathc; i++) {
+            (void)nftw(found.gl_pathv[i], clean_cgroup, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+        }
+        globfree(&found);
+    }
+}
+
+void node_folder(const char *dir, const char *name, char ret_folder[NODE_PATH_MAX])
+{
+    (void)snprintf(ret_folder, NODE_PATH_MAX, "%.200s/machines/%.253s", dir, name);
+}
+
+unsigned node_cgroup_id(const char *dir)
+{
+    struct stat info = {0};
+
+    (void)stat(dir, &info);
+    return (unsigned)checksum64(&info.st_ino, sizeof info.st_ino, info.st_dev);
+}

@@ -1,0 +1,183 @@
+#include "cluster/local/rootless.h"
+
+#include <fcntl.h>
+#include <sched.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cluster/local/ports.h"
+#include "cluster/script/command.h"
+#include "cluster/script/files.h"
+
+enum { ARGS_MAX = 48 + 3 * FLAG_LIST_MAX, OUTPUT_MAX = 65536 };
+
+struct arguments {
+    char *list[ARGS_MAX + 1];
+    size_t n;
+};
+
+static void KVS_PRINTF(2, 3) add(struct arguments *a, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    if (a->n == ARGS_MAX || vasprintf(&a->list[a->n++], format, args) < 0) {
+        abort();
+    }
+    va_end(args);
+}
+
+static void add_ports(struct arguments *a, unsigned first, unsigned n)
+{
+    for (unsigned port = first; port < first + n; port++) {
+        add(a, "--publish=127.0.0.1:%u:%u/tcp", port, port);
+    }
+}
+
+/* In a network of its own, the cluster always gets the number that it prefers. */
+static void add_published(struct arguments *a, const struct cluster *c)
+{
+    char node[FABRIC_ADDRESS_MAX];
+    struct published_port port;
+    struct fabric fabric;
+
+    fabric_name(&fabric, c->saved.fabric.pod_number, c->saved.fabric.pod_number);
+    fabric_node(&fabric, 1, node);
+    for (size_t i = 0; i < c->ports.n && ports_parse(c->ports.items[i], &port); i++) {
+        add(a, "--publish=%s:%u:%s:%u/tcp", port.address, port.host_port, node, port.node_port);
+    }
+}
+
+void rootless_run(const struct cluster *c)
+{
+    static struct arguments a;
+    const struct cluster_options *o = &c->options;
+
+    add(&a, "rootlesskit");
+    add(&a, "--net=slirp4netns");
+    add(&a, "--disable-host-loopback");
+    add(&a, "--port-driver=builtin");
+    add_ports(&a, o->port, CLUSTER_API_PORTS);
+    add_ports(&a, o->store_port, cluster_store_ports(c));
+    add_published(&a, c);
+    add(&a, "%s/keelson", c->bin);
+    add(&a, "run-cluster");
+    add(&a, "--dir=%s", c->dir);
+    add(&a, "--name=%s", o->name);
+    add(&a, "--nodes=%u", o->store_nodes);
+    add(&a, "--machines=%u", o->machines);
+    add(&a, "--hollow=%u", o->hollow);
+    add(&a, "--port=%u", o->port);
+    add(&a, "--store-port=%u", o->store_port);
+    for (size_t i = 0; i < o->extra_config.n; i++) {
+        add(&a, "--extra-config=%s", o->extra_config.items[i]);
+    }
+    for (size_t i = 0; i < o->ports.n; i++) {
+        add(&a, "--ports=%s", o->ports.items[i]);
+    }
+    (void)execvp(a.list[0], a.list);
+}
+
+static bool shares_network(int pid)
+{
+    struct stat own;
+    struct stat other;
+
+    return stat("/proc/self/ns/net", &own) == 0 &&
+           stat(textf("/proc/%d/ns/net", pid), &other) == 0 && own.st_ino == other.st_ino;
+}
+
+const char *rootless_socket(const struct cluster *c)
+{
+    static const char variable[] = "ROOTLESSKIT_STATE_DIR=";
+    pid_t pid = cluster_pid(c);
+    struct kvs_view all = files_read(textf("/proc/%d/environ", (int)pid));
+    const char *text = all.data;
+
+    for (size_t at = 0; at < all.len; at += strlen(text + at) + 1) {
+        if (strncmp(text + at, variable, strlen(variable)) == 0 && !shares_network(pid)) {
+            return textf("%s/api.sock", text + at + strlen(variable));
+        }
+    }
+    return NULL;
+}
+
+/* The local port of an earlier forward; 0: none. rootlessctl prints one JSON object per line. */
+static unsigned forwarded_port(const char *socket, const char *address, unsigned port)
+{
+    const char *const args[] = {"rootlessctl", "--socket", socket, "list-ports", "--json", NULL};
+    char *output = scratch_alloc(OUTPUT_MAX);
+
+    (void)command_run(args, NULL, output, OUTPUT_MAX);
+    for (const char *line; (line = strsep(&output, "\n")) != NULL;) {
+        yyjson_mut_val *spec = json_find(json_parse(view_str(line)), "spec");
+
+        if (text_is(json_str(spec, "parentIP"), "127.0.0.1") &&
+            text_is(json_str(spec, "childIP"), address) &&
+            yyjson_mut_get_uint(json_find(spec, "childPort")) == port) {
+            return (unsigned)yyjson_mut_get_uint(json_find(spec, "parentPort"));
+        }
+    }
+    return 0;
+}
+
+unsigned rootless_forward(const char *socket, const char *address, unsigned port)
+{
+    unsigned local = forwarded_port(socket, address, port);
+    const char *args[] = {"rootlessctl", "--socket", socket, "add-ports", NULL, NULL};
+    struct kvs_error error = {0};
+
+    if (local != 0) {
+        return local;
+    }
+    local = ports_try("127.0.0.1", port) != 0 ? port : ports_try("127.0.0.1", 0);
+    args[4] = textf("127.0.0.1:%u:%s:%u/tcp", local, address, port);
+    if (command_must(args, NULL, &error) != 0) {
+        (void)fail("cannot forward a port into the cluster: %s", error.msg);
+        return 0;
+    }
+    return local;
+}
+
+int rootless_remove(const char *folder)
+{
+    const char *const args[] = {"rootlesskit",       "rm", "--recursive", "--force",
+                                "--one-file-system", "--", folder,        NULL};
+    char output[1024];
+
+    return command_run(args, NULL, output, sizeof output);
+}
+
+bool rootless_enter(int pid)
+{
+    char path[64];
+    int fd;
+    bool ok;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/ns/user", pid);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    ok = fd >= 0 && setns(fd, CLONE_NEWUSER) == 0 && setgid(0) == 0 && setuid(0) == 0;
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return ok;
+}
+
+bool rootless_enter_network(int pid)
+{
+    int fd;
+    bool ok;
+
+    if (shares_network(pid)) {
+        return true;
+    }
+    fd = open(textf("/proc/%d/ns/net", pid), O_RDONLY | O_CLOEXEC);
+    ok = fd >= 0 && (geteuid() == 0 || rootless_enter(pid)) && setns(fd, CLONE_NEWNET) == 0;
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return ok;
+}

@@ -1,0 +1,208 @@
+/* Ports, store nodes and the node's name: as the command line says, else as the cluster was made,
+ * else the usual ones, or, where somebody listens there already (Debian starts etcd when it is
+ * installed), others. */
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/attr.h"
+#include "cluster/local/cluster.h"
+#include "cluster/local/ports.h"
+#include "cluster/script/capable.h"
+#include "kube/object/text/names.h"
+
+enum { API_PORT = 6443, STORE_PORT = 2379, STEP = 10000, LAST_PORT = 65000, HOLLOW = 3 };
+
+/* --- ports ------------------------------------------------------------------------------------ */
+
+/* 0, or why nobody can listen there. */
+static int port_check(unsigned port)
+{
+    return ports_try("127.0.0.1", port) != 0 ? 0 : errno;
+}
+
+/* The first of the usual port and those 10,000 apart from it that has `n` free ones; 0: none. */
+static unsigned port_find(unsigned usual, unsigned n)
+{
+    for (unsigned port = usual; port + n < LAST_PORT; port += STEP) {
+        unsigned n_free = 0;
+
+        while (n_free < n && port_check(port + n_free) == 0) {
+            n_free++;
+        }
+        if (n_free == n) {
+            return port;
+        }
+    }
+    return 0;
+}
+
+/* --- settings --------------------------------------------------------------------------------- */
+
+static int KVS_PRINTF(2, 3) settle_fail(struct kvs_error *error, const char *format, ...)
+{
+    va_list args;
+
+    error->code = KVS_E_INVALID;
+    va_start(args, format);
+    (void)vsnprintf(error->msg, sizeof error->msg, format, args);
+    va_end(args);
+    return KVS_E_INVALID;
+}
+
+/* `n` ports in a row, each free. */
+static int settle_ports(unsigned first, unsigned n, const char *option, struct kvs_error *error)
+{
+    if (first + n - 1 > UINT16_MAX) {
+        return settle_fail(error, "%s %u is too high: %u consecutive ports are needed, up to 65535",
+                           option, first, n);
+    }
+    for (unsigned port = first; port < first + n; port++) {
+        int reason = port_check(port);
+
+        if (reason == EADDRINUSE) {
+            return settle_fail(error,
+                               "port %u is in use by another program; stop it, or choose other "
+                               "ports with %s (%u consecutive ports are needed)",
+                               port, option, n);
+        }
+        if (reason != 0) {
+            return settle_fail(error, "port %u: %s; choose another one with %s", port,
+                               strerror(reason), option);
+        }
+    }
+    return 0;
+}
+
+static int settle_name(struct cluster *c, struct kvs_error *error)
+{
+    struct cluster_options *o = &c->options;
+    struct kube_name_messages messages = {0};
+
+    if (o->name == NULL) {
+        o->name = c->saved.name[0] != '\0' ? c->saved.name : "minikube";
+    }
+    return kube_name_dns1123_subdomain((struct kvs_view){o->name, strlen(o->name)}, &messages)
+               ? 0
+               : settle_fail(error,
+                             "invalid node name --name \"%.60s\": use lower case letters, digits, "
+                             "'-' and '.', with a letter or digit at both ends, such as node-1",
+                             o->name);
+}
+
+/* More machines take the lowest free numbers; fewer lose the highest. */
+static void settle_machine_set(struct cluster_saved *s, unsigned wanted)
+{
+    for (unsigned i = 1; i <= CLUSTER_MACHINES_MAX && s->machines < wanted; i++) {
+        s->machines += (s->machine_set & 1U << i) == 0;
+        s->machine_set |= 1U << i;
+    }
+    for (unsigned i = CLUSTER_MACHINES_MAX; i > 0 && s->machines > wanted; i--) {
+        s->machines -= (s->machine_set & 1U << i) != 0;
+        s->machine_set &= ~(1U << i);
+    }
+}
+
+/* Pods would stay behind on nodes that a later start leaves out. */
+static void settle_hollow(struct cluster_options *o, struct cluster_saved *s)
+{
+    unsigned usual = o->machines == 0 ? HOLLOW : 0;
+
+    if (o->hollow == CLUSTER_NOT_GIVEN) {
+        o->hollow = s->has_hollow ? s->hollow : usual;
+    }
+    s->has_hollow = o->hollow != usual;
+    s->hollow = o->hollow;
+}
+
+/* Containers where they can run, else simulated nodes. */
+static int settle_machines(struct cluster *c, struct kvs_error *error)
+{
+    struct cluster_options *o = &c->options;
+    bool capable;
+
+    if (o->machines == CLUSTER_NOT_GIVEN && c->saved.wants_no_machines) {
+        o->machines = 0;
+    }
+    c->saved.wants_no_machines = o->machines == 0;
+    capable = o->machines != 0 && capable_of_containers(c->missing, sizeof c->missing);
+    if (!capable && o->machines != 0 && o->machines != CLUSTER_NOT_GIVEN) {
+        return settle_fail(error, "--machines %u: containers need %.200s", o->machines, c->missing);
+    }
+    if (o->machines == CLUSTER_NOT_GIVEN) {
+        o->machines = !capable ? 0 : c->saved.machines != 0 ? c->saved.machines : 1;
+    }
+    settle_machine_set(&c->saved, o->machines);
+    settle_hollow(o, &c->saved);
+    return 0;
+}
+
+static bool settle_has_entry(const struct cluster *c, const char *name)
+{
+    char path[CLUSTER_PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%.900s/%s", c->dir, name);
+    return access(path, F_OK) == 0;
+}
+
+/* After a restore for the wrong number of store nodes, the cluster would start empty. */
+static int settle_store_layout(const struct cluster *c, struct kvs_error *error)
+{
+    unsigned n = c->saved.store_nodes;
+    const char *expected = n == 1 ? "store/store" : "etcd-1/store";
+    const char *other = n == 1 ? "etcd-1/store" : "store/store";
+
+    if (n == 0 || settle_has_entry(c, expected) || !settle_has_entry(c, other)) {
+        return 0;
+    }
+    return settle_fail(error,
+                       "this cluster was created with --nodes %u and keeps its data in %s, but the "
+                       "data is in %s; restore the snapshot to the right directory",
+                       n, n == 1 ? "store/" : "etcd-N/", n == 1 ? "etcd-1/" : "store/");
+}
+
+int cluster_settle(struct cluster *c, struct kvs_error *error)
+{
+    struct cluster_options *o = &c->options;
+    const struct cluster_saved *s = &c->saved;
+    unsigned n_store;
+    int err = settle_name(c, error);
+
+    if (err == 0) {
+        err = settle_machines(c, error);
+    }
+    if (err == 0) {
+        err = settle_store_layout(c, error);
+    }
+    if (err != 0) {
+        return err;
+    }
+    if (s->store_nodes != 0 && o->store_nodes != 0 && o->store_nodes != s->store_nodes) {
+        return settle_fail(error,
+                           "this cluster was created with --nodes %u, which cannot be changed; "
+                           "delete it first, or choose another directory with --dir",
+                           s->store_nodes);
+    }
+    o->store_nodes = o->store_nodes != 0   ? o->store_nodes
+                     : s->store_nodes != 0 ? s->store_nodes
+                                           : 1;
+    n_store = cluster_store_ports(c);
+    o->port = o->port != 0   ? o->port
+              : s->port != 0 ? s->port
+                             : port_find(API_PORT, CLUSTER_API_PORTS);
+    o->store_port = o->store_port != 0   ? o->store_port
+                    : s->store_port != 0 ? s->store_port
+                                         : port_find(STORE_PORT, n_store);
+    if (o->port == 0 || o->store_port == 0) {
+        return settle_fail(error, "no free ports found; choose some with --port and --store-port");
+    }
+    if (o->port < o->store_port + n_store && o->store_port < o->port + CLUSTER_API_PORTS) {
+        return settle_fail(
+            error, "--port %u and --store-port %u overlap: they need %u and %u consecutive ports",
+            o->port, o->store_port, CLUSTER_API_PORTS, n_store);
+    }
+    err = settle_ports(o->port, CLUSTER_API_PORTS, "--port", error);
+    return err != 0 ? err : settle_ports(o->store_port, n_store, "--store-port", error);
+}

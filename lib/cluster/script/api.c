@@ -1,0 +1,154 @@
+#include "cluster/script/api.h"
+
+#include "base/alloc.h"
+#include "cluster/script/deadline.h"
+#include "kube/object/schema/version.h"
+#include "kube/storage/client/https.h"
+
+enum { TIMEOUT_MS = 15000 };
+
+struct api {
+    struct loop *loop;
+    struct kube_https *https;
+    unsigned timeout_ms;
+};
+
+struct exchange {
+    struct rpc_client_http http;
+    struct api_response response;
+    bool is_done;
+};
+
+struct api *api_open(const char *kubeconfig, const char *server)
+{
+    struct kvs_error error = {KVS_E_NOMEM, "out of memory"};
+    struct api *api = kvs_calloc(1, sizeof *api);
+
+    if (api == NULL || loop_new(&api->loop) != 0 ||
+        kube_https_open_at(api->loop, NULL, kubeconfig, server, "keelson/" KUBE_VERSION,
+                           &api->https, &error) != 0) {
+        (void)fail("%s", error.msg);
+        api_close(api);
+        return NULL;
+    }
+    api->timeout_ms = TIMEOUT_MS;
+    return api;
+}
+
+void api_close(struct api *api)
+{
+    if (api == NULL) {
+        return;
+    }
+    kube_https_close(api->https);
+    if (api->loop != NULL) {
+        loop_free(api->loop);
+    }
+    kvs_free(api);
+}
+
+void api_set_timeout(struct api *api, unsigned timeout_ms)
+{
+    api->timeout_ms = timeout_ms;
+}
+
+static void api_on_done(struct rpc_client_call *call,
+                        enum rpc_status status,
+                        const char *text,
+                        struct kvs_view body)
+{
+    struct exchange *x = container_of(call, struct exchange, http.call);
+    struct api_response *r = &x->response;
+
+    x->is_done = true;
+    if (status != RPC_OK) {
+        r->message = textf("%s", text == NULL ? "no response" : text);
+        return;
+    }
+    r->code = x->http.code;
+    r->ok = r->code >= 200 && r->code < 300;
+    r->body = json_parse(body);
+    r->message = "";
+    if (!r->ok) {
+        r->message = r->body != NULL ? json_str(r->body, "message")
+                                     : textf("status %u: %s", r->code, text_of(body));
+    }
+}
+
+static struct api_response api_exchange(struct api *api,
+                                        const char *method,
+                                        const char *path,
+                                        const char *content_type,
+                                        const char *body)
+{
+    const struct rpc_metadata type = {
+        "content-type", view_str(content_type == NULL ? "application/json" : content_type)};
+    const struct rpc_http_question question = {.method = method,
+                                               .path = view_str(path),
+                                               .fields = &type,
+                                               .n_fields = body == NULL ? 0 : 1,
+                                               .body = view_str(body == NULL ? "" : body),
+                                               .timeout_ms = api->timeout_ms};
+    struct exchange x = {.http.call.on_done = api_on_done};
+    int err;
+
+    /* The loop has not run since the last request: its clock is old, and the connection may be
+     * closed. */
+    (void)loop_turn(api->loop, false);
+    err = kube_https_start(api->https, &x.http, &question);
+    if (err != 0) {
+        return (struct api_response){.message = kvs_strerror(err)};
+    }
+    while (!x.is_done) {
+        (void)loop_turn(api->loop, true);
+    }
+    return x.response;
+}
+
+struct api_response api_call(struct api *api,
+                             const char *method,
+                             const char *path,
+                             const char *content_type,
+                             const char *body)
+{
+    struct deadline deadline = deadline_in(api->timeout_ms);
+    struct api_response r;
+
+    do {
+        r = api_exchange(api, method, path, content_type, body);
+    } while ((r.code == 0 || r.code == 429 || r.code == 503) && deadline_pause(&deadline));
+    return r;
+}
+
+struct api_response api_get(struct api *api, const char *path)
+{
+    return api_call(api, "GET", path, NULL, NULL);
+}
+
+struct api_response
+api_once(struct api *api, const char *method, const char *path, const char *body)
+{
+    return api_exchange(api, method, path, NULL, body);
+}
+
+bool api_apply(struct api *api, const char *path, const char *object)
+{
+    struct api_response r = api_call(
+        api, "PATCH", textf("%s?fieldManager=keelson&force=true", path), API_APPLY_PATCH, object);
+
+    return r.ok || fail("cannot apply %s: %s", path, r.message);
+}
+
+bool api_patch(struct api *api, const char *path, const char *patch)
+{
+    struct api_response r = api_call(api, "PATCH", path, API_MERGE_PATCH, patch);
+
+    return r.ok || fail("cannot update %s: %s", path, r.message);
+}
+
+bool api_delete(struct api *api, const char *path)
+{
+    struct api_response r = api_call(api, "DELETE", path, NULL, NULL);
+
+    return r.ok || r.code == 404 || fail("cannot delete %s: %s", path, r.message);
+}

@@ -1,0 +1,45 @@
+/* Blocking requests to an API server. Responses are scratch memory (scratch.h). */
+#ifndef KEELSON_HOST_API_H
+#define KEELSON_HOST_API_H
+
+#include "cluster/script/scratch.h"
+
+#define API_MERGE_PATCH "application/merge-patch+json"
+#define API_APPLY_PATCH "application/apply-patch+yaml"
+
+struct api;
+
+struct api_response {
+    unsigned code;        /* HTTP status; 0 if there was no response */
+    bool ok;              /* 2xx */
+    yyjson_mut_val *body; /* NULL unless it is JSON */
+    const char *message;  /* the reason if not `ok`, else "" */
+};
+
+/* `server` is a URL that replaces the kubeconfig's, or NULL. Connects on demand. */
+struct api *api_open(const char *kubeconfig, const char *server);
+void api_close(struct api *api); /* NULL is allowed */
+
+/* How long a request may take, including retries after connection errors, 429 and 503. Initially
+ * 15 s. */
+void api_set_timeout(struct api *api, unsigned timeout_ms);
+
+/* `content_type` NULL: JSON. `body` may be NULL. Prints nothing. */
+struct api_response api_call(struct api *api,
+                             const char *method,
+                             const char *path,
+                             const char *content_type,
+                             const char *body);
+struct api_response api_get(struct api *api, const char *path);
+/* As api_call with JSON, without retries. */
+struct api_response
+api_once(struct api *api, const char *method, const char *path, const char *body);
+
+/* Forced server-side apply, as the field manager "keelson". */
+bool api_apply(struct api *api, const char *path, const char *object);
+/* JSON merge patch. */
+bool api_patch(struct api *api, const char *path, const char *patch);
+/* An absent object is no error. */
+bool api_delete(struct api *api, const char *path);
+
+#endif

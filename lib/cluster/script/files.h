@@ -1,0 +1,26 @@
+/* Whole files and directories. Results are scratch memory (scratch.h). */
+#ifndef KEELSON_HOST_FILES_H
+#define KEELSON_HOST_FILES_H
+
+#include <sys/types.h>
+
+#include "cluster/script/scratch.h"
+
+bool files_exists(const char *path); /* also true for a dangling link */
+/* The content, followed by a NUL. `data` is NULL, silently, if it cannot be read; errno says why.
+ */
+struct kvs_view files_read(const char *path);
+/* Replaces the file atomically and durably, unless it has this content already. Creates missing
+ * directories. */
+bool files_write(const char *path, struct kvs_view content, mode_t mode);
+bool files_make_dir(const char *path, mode_t mode);
+/* Makes `path` a symbolic link to `target`, atomically. */
+bool files_link(const char *target, const char *path);
+/* Removes a file or a tree; an absent one is no error. Enters no mount. */
+bool files_remove(const char *path);
+/* The names in a directory, sorted, as a JSON list; empty if it cannot be read. */
+yyjson_mut_val *files_list(const char *dir);
+/* The regular files below a directory, and links to them, as sorted relative paths. */
+yyjson_mut_val *files_tree(const char *dir);
+
+#endif

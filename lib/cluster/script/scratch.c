@@ -1,0 +1,262 @@
+#include "cluster/script/scratch.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/assert.h"
+#include "base/base64.h"
+#include "base/utf8.h"
+
+static struct arena arena;
+static bool arena_is_ready;
+static yyjson_mut_doc *doc;
+
+bool fail(const char *format, ...)
+{
+    va_list args;
+
+    (void)fflush(stdout);
+    (void)fputs("keelson: ", stderr);
+    va_start(args, format);
+    (void)vfprintf(stderr, format, args);
+    va_end(args);
+    (void)fputc('\n', stderr);
+    return false;
+}
+
+static void need(bool has_memory)
+{
+    if (!has_memory) {
+        (void)fail("out of memory");
+        exit(1);
+    }
+}
+
+static struct arena *scratch_arena(void)
+{
+    if (!arena_is_ready) {
+        arena_init(&arena, 0);
+        arena_is_ready = true;
+    }
+    return &arena;
+}
+
+void scratch_reset(void)
+{
+    arena_fini(scratch_arena());
+    doc = NULL;
+}
+
+void *scratch_alloc(size_t size)
+{
+    void *memory = arena_calloc(scratch_arena(), 1, size);
+
+    need(memory != NULL);
+    return memory;
+}
+
+const char *textf(const char *format, ...)
+{
+    struct kvs_view text;
+    va_list args;
+
+    va_start(args, format);
+    text = arena_vprintf(scratch_arena(), format, args);
+    va_end(args);
+    need(text.data != NULL);
+    return text.data;
+}
+
+const char *text_of(struct kvs_view view)
+{
+    char *text = scratch_alloc(view.len + 1);
+
+    if (view.len > 0) {
+        memcpy(text, view.data, view.len);
+    }
+    return text;
+}
+
+struct kvs_view text_take(struct buf *b)
+{
+    struct kvs_view text = {text_of(buf_view(b)), b->len};
+
+    need(!b->failed);
+    buf_fini(b);
+    return text;
+}
+
+struct kvs_view text_valid(struct kvs_view bytes)
+{
+    struct buf text;
+
+    buf_init(&text);
+    utf8_append_valid(&text, bytes);
+    return text_take(&text);
+}
+
+const char *text_hex(struct kvs_view bytes)
+{
+    char *text = scratch_alloc(2 * bytes.len + 1);
+
+    for (size_t i = 0; i < bytes.len; i++) {
+        (void)snprintf(text + 2 * i, 3, "%02x", ((const uint8_t *)bytes.data)[i]);
+    }
+    return text;
+}
+
+const char *text_base64(struct kvs_view bytes)
+{
+    char *text = scratch_alloc(base64_size(bytes.len) + 1);
+
+    base64_encode(text, bytes);
+    return text;
+}
+
+struct kvs_view text_from_base64(const char *text)
+{
+    uint8_t *bytes = scratch_alloc(strlen(text) / 4 * 3 + 4);
+    size_t len = 0;
+    size_t bad_at;
+
+    if (!base64_decode(bytes, view_str(text), &len, &bad_at)) {
+        return view_make(NULL, 0);
+    }
+    return view_make(bytes, len);
+}
+
+const char *text_quoted(const char *text)
+{
+    struct buf quoted;
+
+    buf_init(&quoted);
+    buf_append_json(&quoted, view_str(text));
+    return text_take(&quoted).data;
+}
+
+const char *text_time(int64_t seconds)
+{
+    time_t at = (time_t)seconds;
+    char text[40] = "";
+    struct tm parts;
+
+    if (gmtime_r(&at, &parts) != NULL) {
+        (void)strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &parts);
+    }
+    return textf("%s", text);
+}
+
+yyjson_mut_doc *json_doc(void)
+{
+    if (doc == NULL) {
+        yyjson_alc alc = kube_json_arena(scratch_arena());
+
+        doc = kube_json_new(&alc);
+        need(doc != NULL);
+    }
+    return doc;
+}
+
+yyjson_mut_val *json_parse(struct kvs_view text)
+{
+    const struct kube_json_limits limits = {.bytes_max = 1 << 30, .depth_max = KUBE_JSON_DEPTH_MAX};
+    yyjson_mut_val *value = NULL;
+    int err = kube_json_read_into(json_doc(), text, &limits, &value, NULL);
+
+    need(err != KVS_E_NOMEM);
+    return err == 0 ? value : NULL;
+}
+
+yyjson_mut_val *jsonf(const char *format, ...)
+{
+    yyjson_mut_val *value;
+    struct kvs_view text;
+    va_list args;
+
+    va_start(args, format);
+    text = arena_vprintf(scratch_arena(), format, args);
+    va_end(args);
+    need(text.data != NULL);
+    value = json_parse(text);
+    kvs_assert(value != NULL);
+    return value;
+}
+
+const char *json_text(yyjson_mut_val *value)
+{
+    struct buf text;
+
+    buf_init(&text);
+    if (value == NULL || kube_json_write(&text, value) != 0) {
+        buf_append_str(&text, "null");
+    }
+    return text_take(&text).data;
+}
+
+yyjson_mut_val *json_find(yyjson_mut_val *value, const char *path)
+{
+    while (*path != '\0') {
+        size_t len = strcspn(path, ".");
+
+        value = kube_json_get_view(value, view_make(path, len));
+        path += path[len] == '.' ? len + 1 : len;
+    }
+    return value;
+}
+
+const char *json_str(yyjson_mut_val *value, const char *path)
+{
+    return text_of(kube_json_str(json_find(value, path)));
+}
+
+long long json_decimal(yyjson_mut_val *object, const char *path)
+{
+    return strtoll(json_str(object, path), NULL, 10);
+}
+
+void json_set(yyjson_mut_val *object, const char *name, yyjson_mut_val *value)
+{
+    yyjson_mut_val *key;
+
+    if (value == NULL) {
+        kube_json_remove(object, name);
+        return;
+    }
+    key = yyjson_mut_strcpy(json_doc(), name);
+    value = kube_json_copy(json_doc(), value);
+    need(key != NULL && value != NULL);
+    (void)yyjson_mut_obj_put(object, key, value);
+}
+
+void json_set_str(yyjson_mut_val *object, const char *name, const char *text)
+{
+    yyjson_mut_val *value = yyjson_mut_strcpy(json_doc(), text);
+
+    need(value != NULL);
+    json_set(object, name, value);
+}
+
+void json_push(yyjson_mut_val *list, const char *text)
+{
+    need(yyjson_mut_arr_add_strcpy(json_doc(), list, text));
+}
+
+bool json_has(yyjson_mut_val *list, const char *text)
+{
+    JSON_EACH(item, list) {
+        if (view_equal_str(kube_json_str(item), text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+yyjson_mut_val *json_object(yyjson_mut_val *object, const char *name)
+{
+    if (!yyjson_mut_is_obj(kube_json_get(object, name))) {
+        json_set(object, name, jsonf("{}"));
+    }
+    return kube_json_get(object, name);
+}

@@ -1,0 +1,204 @@
+#include "agent.h"
+
+#include <fcntl.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/checksum.h"
+#include "base/notify.h"
+#include "cluster/installed/address.h"
+#include "cluster/installed/settings.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/files.h"
+#include "cluster/script/run.h"
+#include "failover.h"
+#include "loop/heap.h"
+
+#define OUTPUT HOST_RUN "/sync-output"
+
+enum { TICK_MS = 1000, PERIOD_S = 3600, RETRY_MIN_MS = 1000, RETRY_MAX_MS = 30000 };
+
+struct agent {
+    struct loop *loop;
+    struct loop_timer tick;
+    struct heap_care heap;
+    struct failover failover;
+    uint64_t servers_hash;
+    uint64_t address_hash;
+    uint64_t inputs_hash;
+    bool inputs_changed;
+    bool is_due;
+    pid_t child; /* 0: none */
+    uint64_t retry_ms;
+    uint64_t retry_at_ms; /* 0: the last sync succeeded */
+};
+
+static uint64_t hash_text(const char *text, uint64_t hash)
+{
+    return checksum64(text, strlen(text), hash);
+}
+
+static uint64_t hash_status(const char *path, uint64_t hash)
+{
+    struct stat info;
+
+    if (stat(path, &info) != 0) {
+        return hash;
+    }
+    return hash_text(textf("%s %lld %lld.%ld", path, (long long)info.st_size,
+                           (long long)info.st_mtim.tv_sec, info.st_mtim.tv_nsec),
+                     hash);
+}
+
+static uint64_t hash_folder(const char *folder, uint64_t hash)
+{
+    JSON_EACH(name, files_tree(folder)) {
+        hash = hash_status(textf("%s/%s", folder, json_str(name, "")), hash);
+    }
+    return hash;
+}
+
+/* A server prefers itself. Workers start at different servers, to spread the load. */
+static yyjson_mut_val *known_servers(const struct host *h)
+{
+    yyjson_mut_val *list = jsonf("[]");
+    const char *virtual = json_str(h->cluster, "virtualAddress");
+
+    JSON_EACH_KEY(name, kube_json_get(h->cluster, "servers")) {
+        if (!h->is_server || !yyjson_mut_equals_str(name, h->name)) {
+            json_push(list,
+                      textf("%s:" HOST_API_PORT, json_str(yyjson_mut_obj_iter_get_val(name), "")));
+        }
+    }
+    for (uint64_t turns = hash_text(h->name, 0) % 15; turns > 0; turns--) {
+        (void)yyjson_mut_arr_append(list, yyjson_mut_arr_remove_first(list));
+    }
+    if (h->is_server) {
+        (void)yyjson_mut_arr_prepend(list, jsonf("\"127.0.0.1:" HOST_API_PORT "\""));
+    }
+    if (*json_str(h->machine, "contact") != '\0') {
+        json_push(list, json_str(h->machine, "contact"));
+    }
+    if (*virtual != '\0' && !h->is_server) {
+        json_push(list, textf("%s:" HOST_API_PORT, virtual));
+    }
+    return list;
+}
+
+static bool follow_servers(struct agent *a, const struct host *h)
+{
+    yyjson_mut_val *servers = known_servers(h);
+    uint64_t hash = hash_text(json_text(servers), 0);
+
+    hash = hash_status(HOST_PKI "/node.pem", hash_status(HOST_PKI "/cluster-ca.crt", hash));
+    if (hash == a->servers_hash) {
+        return true;
+    }
+    a->servers_hash = hash;
+    return failover_set_servers(&a->failover, servers);
+}
+
+/* A change counts once the inputs have been stable for a tick, since files may be half copied. */
+static void follow_inputs(struct agent *a, const struct host *h)
+{
+    int64_t backups_s = h->is_server ? settings_backup_interval_s(h->cluster) : 0;
+    int64_t period_s = backups_s > 0 && backups_s < PERIOD_S ? backups_s : PERIOD_S;
+    const char *address = address_current(h);
+    uint64_t hash = hash_text(address == NULL ? "" : address, (uint64_t)(time(NULL) / period_s));
+
+    if (address != NULL && hash_text(address, 0) != a->address_hash) {
+        if (a->address_hash != 0) {
+            failover_reconnect(&a->failover);
+        }
+        a->address_hash = hash_text(address, 0);
+    }
+    hash = hash_folder(HOST_IMAGES, hash_status("/etc/resolv.conf", hash));
+    if (h->is_server) {
+        hash = hash_folder(HOST_MANIFESTS, hash);
+    }
+    if (hash == a->inputs_hash && a->inputs_changed) {
+        a->is_due = true;
+    }
+    a->inputs_changed = hash != a->inputs_hash;
+    a->inputs_hash = hash;
+}
+
+static void sync_ended(struct agent *a, bool ok)
+{
+    a->child = 0;
+    (void)fputs(text_of(files_read(OUTPUT)), stderr);
+    if (ok) {
+        (void)unlink(HOST_PROBLEMS);
+        a->retry_ms = RETRY_MIN_MS;
+        a->retry_at_ms = 0;
+        return;
+    }
+    (void)rename(OUTPUT, HOST_PROBLEMS);
+    a->retry_at_ms = loop_now_ms(a->loop) + a->retry_ms;
+    a->retry_ms = 2 * a->retry_ms < RETRY_MAX_MS ? 2 * a->retry_ms : RETRY_MAX_MS;
+}
+
+static void sync_start(struct agent *a)
+{
+    const char *program = host_program("keelson");
+    posix_spawn_file_actions_t actions;
+    int err;
+
+    a->is_due = false;
+    a->failover.has_news = false;
+    (void)files_make_dir(HOST_RUN, 0700); /* the spawn reports a failure */
+    (void)posix_spawn_file_actions_init(&actions);
+    (void)posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, OUTPUT,
+                                           O_WRONLY | O_CREAT | O_TRUNC, 0600);
+    err = posix_spawn(&a->child, program, &actions, NULL, (char *const *)ARGS(program, "sync"),
+                      environ);
+    (void)posix_spawn_file_actions_destroy(&actions);
+    if (err != 0) {
+        sync_ended(a, fail("cannot run %s: %s", program, strerror(err)));
+    }
+}
+
+static void agent_tick(struct loop_timer *t)
+{
+    struct agent *a = container_of(t, struct agent, tick);
+    struct host h;
+    int status;
+
+    if (a->child != 0 && waitpid(a->child, &status, WNOHANG) == a->child) {
+        sync_ended(a, WIFEXITED(status) && WEXITSTATUS(status) == 0);
+    }
+    if (host_load(&h) && follow_servers(a, &h)) {
+        follow_inputs(a, &h);
+    }
+    if (a->child == 0 && (a->is_due || a->failover.has_news ||
+                          (a->retry_at_ms != 0 && loop_now_ms(a->loop) >= a->retry_at_ms))) {
+        sync_start(a);
+    }
+    scratch_reset();
+}
+
+bool agent_run(void)
+{
+    static struct agent a = {.retry_ms = RETRY_MIN_MS};
+    struct host h;
+
+    if (loop_new(&a.loop) != 0) {
+        return fail("out of memory");
+    }
+    failover_init(&a.failover, a.loop, log_new(LOG_INFO, LOG_FORMAT_CONSOLE, NULL, NULL));
+    if (!host_load(&h) || !follow_servers(&a, &h)) {
+        return false;
+    }
+    notify_service_manager("READY=1");
+    (void)unsetenv("NOTIFY_SOCKET");
+    loop_timer_init(a.loop, &a.tick, agent_tick);
+    loop_timer_start_repeat(&a.tick, 1, TICK_MS);
+    heap_care_start(&a.heap, a.loop);
+    loop_run(a.loop);
+    return false;
+}

@@ -1,0 +1,174 @@
+#include "failover.h"
+
+#include "cluster/installed/shared.h"
+#include "cluster/plan/paths.h"
+#include "kube/object/schema/version.h"
+
+enum {
+    CHECK_EVERY_MS = 2000,
+    CHECK_ALONE_MS = 10000, /* with one server, the check only keeps the watch alive */
+    CHECK_TIMEOUT_MS = 3000,
+    RETRY_MS = 500, /* after all servers have failed */
+};
+
+static bool addr_equal(const struct net_addr *a, const struct net_addr *b)
+{
+    return a->port == b->port && text_is(a->host, b->host);
+}
+
+static void on_settings(struct rpc_client_call *call, struct kvs_view bytes)
+{
+    struct failover *f = container_of(call, struct failover, watch.call);
+
+    (void)bytes;
+    f->has_news = f->has_news || f->watch.code == 200;
+}
+
+static void on_watch_end(struct rpc_client_call *call,
+                         enum rpc_status status,
+                         const char *text,
+                         struct kvs_view body)
+{
+    struct failover *f = container_of(call, struct failover, watch.call);
+
+    (void)status;
+    (void)text;
+    (void)body;
+    f->is_watching = false;
+    if (f->watch.code == 200 && !f->is_checking) {
+        loop_timer_start(&f->timer, 1); /* the server may be stopping */
+    }
+}
+
+static void start_watch(struct failover *f)
+{
+    const struct rpc_http_question question = {
+        .method = "GET",
+        .path =
+            VIEW_LITERAL(SHARED_SECRETS "?watch=1&fieldSelector=metadata.name%3Dkeelson-cluster")};
+
+    f->watch =
+        (struct rpc_client_http){.call = {.on_done = on_watch_end, .on_message = on_settings}};
+    f->is_watching = kube_https_start(f->https, &f->watch, &question) == 0;
+}
+
+static void check_failed(struct failover *f, const char *reason)
+{
+    if (f->n_failures++ == 0) {
+        log_warn(f->log, "API server health check failed",
+                 LOG_STR("server", f->servers[f->checked].host), LOG_STR("reason", reason));
+    }
+    f->checked = (f->checked + 1) % f->n_servers;
+    f->must_reconnect = true;
+    loop_timer_start(&f->timer, f->n_failures % f->n_servers == 0 ? RETRY_MS : 1);
+}
+
+static void use_server(struct failover *f, const struct net_addr *server)
+{
+    if (!addr_equal(&f->active, server)) {
+        log_info(f->log, "switching to another API server", LOG_STR("server", server->host));
+        f->active = *server;
+        tcp_proxy_switch(f->proxy, server);
+    }
+}
+
+static void on_checked(struct rpc_client_call *call,
+                       enum rpc_status status,
+                       const char *text,
+                       struct kvs_view body)
+{
+    struct failover *f = container_of(call, struct failover, check.call);
+
+    (void)body;
+    f->is_checking = false;
+    if (f->must_reconnect) {
+        loop_timer_start(&f->timer, 1);
+    } else if (status != RPC_OK || f->check.code != 200) {
+        check_failed(f, status != RPC_OK ? text : "not ready");
+    } else {
+        f->n_failures = 0;
+        use_server(f, &f->servers[f->checked]);
+        if (!f->is_watching) {
+            start_watch(f);
+        }
+        loop_timer_start(&f->timer, f->n_servers > 1 ? CHECK_EVERY_MS : CHECK_ALONE_MS);
+    }
+}
+
+static void check(struct loop_timer *t)
+{
+    const struct rpc_http_question question = {
+        .method = "GET", .path = VIEW_LITERAL("/readyz"), .timeout_ms = CHECK_TIMEOUT_MS};
+    struct failover *f = container_of(t, struct failover, timer);
+    struct kvs_error error = {KVS_E_NOMEM, "out of memory"};
+    char url[NET_TEXT_MAX];
+
+    if (f->must_reconnect) {
+        struct net_addr server = f->servers[f->checked];
+
+        kube_https_close(f->https);
+        f->https = NULL;
+        f->must_reconnect = false;
+        loop_timer_stop(&f->timer); /* the requests that just ended have started it */
+        server.tls = true;
+        if (kube_https_open_at(f->loop, NULL, HOST_NODE_CONF, net_addr_url(&server, url),
+                               "keelson-agent/" KUBE_VERSION, &f->https, &error) != 0) {
+            check_failed(f, error.msg);
+            return;
+        }
+    }
+    f->check = (struct rpc_client_http){.call.on_done = on_checked};
+    f->is_checking = kube_https_start(f->https, &f->check, &question) == 0;
+    if (!f->is_checking) {
+        check_failed(f, error.msg);
+    }
+}
+
+void failover_init(struct failover *f, struct loop *loop, struct log *log)
+{
+    *f = (struct failover){.loop = loop, .log = log};
+    loop_timer_init(loop, &f->timer, check);
+}
+
+static bool failover_listen(struct failover *f)
+{
+    struct kvs_error error = {KVS_E_NOMEM, "out of memory"};
+    struct net_addr own;
+
+    f->active = f->servers[0];
+    return (net_addr_parse("127.0.0.1:" HOST_BALANCER_PORT, &own) == 0 &&
+            tcp_proxy_new(f->loop, NULL, &own, &f->active, 1, 0, &f->proxy, &error) == 0) ||
+           fail("cannot listen on port " HOST_BALANCER_PORT ": %s", error.msg);
+}
+
+bool failover_set_servers(struct failover *f, yyjson_mut_val *servers)
+{
+    struct net_addr parsed;
+    size_t n = 0;
+
+    JSON_EACH(server, servers) {
+        if (n < FAILOVER_SERVERS_MAX && net_addr_parse(json_str(server, ""), &parsed) == 0) {
+            f->servers[n++] = parsed;
+        }
+    }
+    if (n == 0) {
+        return fail("no API server is known; run keelson join with the address of one");
+    }
+    f->n_servers = n;
+    f->checked = 0;
+    f->must_reconnect = true;
+    for (size_t i = 0; i < n; i++) {
+        if (addr_equal(&f->servers[i], &f->active)) {
+            f->checked = i;
+        }
+    }
+    loop_timer_start(&f->timer, 1);
+    return f->proxy != NULL || failover_listen(f);
+}
+
+void failover_reconnect(struct failover *f)
+{
+    tcp_proxy_switch(f->proxy, &f->active);
+    f->must_reconnect = true;
+    loop_timer_start(&f->timer, 1);
+}

@@ -1,0 +1,43 @@
+/* Forwards 127.0.0.1:HOST_BALANCER_PORT to one API server. It checks /readyz of that server, and
+ * moves all connections to the next one that is ready when the check fails. It also watches the
+ * cluster's settings there. Loop thread. */
+#ifndef KEELSON_HOST_FAILOVER_H
+#define KEELSON_HOST_FAILOVER_H
+
+#include "cluster/script/scratch.h"
+#include "kube/storage/client/https.h"
+#include "loop/tcp_proxy.h"
+
+enum { FAILOVER_SERVERS_MAX = 16 };
+
+/* Caller's storage, for the rest of the process. */
+struct failover {
+    bool has_news; /* the settings may have changed; the caller clears it */
+
+    struct loop *loop;
+    struct log *log;
+    struct tcp_proxy *proxy;
+    struct net_addr active; /* where connections go */
+    struct net_addr servers[FAILOVER_SERVERS_MAX];
+    size_t n_servers;
+    size_t checked; /* the server that `https` is connected to */
+    size_t n_failures;
+    struct kube_https *https;
+    struct rpc_client_http check;
+    struct rpc_client_http watch;
+    bool is_checking;
+    bool is_watching;
+    bool must_reconnect;
+    struct loop_timer timer;
+};
+
+void failover_init(struct failover *f, struct loop *loop, struct log *log);
+
+/* Sets the servers, a JSON list of "HOST:PORT" in order of preference, and reads the node's
+ * credentials again. The first call starts to listen. */
+bool failover_set_servers(struct failover *f, yyjson_mut_val *servers);
+
+/* Closes all connections, which would otherwise hang after this machine's address has changed. */
+void failover_reconnect(struct failover *f);
+
+#endif

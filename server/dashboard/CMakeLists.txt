@@ -1,0 +1,5 @@
+# Linked into the program keelson.
+if(TARGET kvs_cluster_plan)
+  file(GLOB sources CONFIGURE_DEPENDS *.c)
+  kvs_module(server_dashboard SRCS ${sources} DEPS cluster_installed cluster_local kube_relay server_shared)
+endif()

@@ -1,0 +1,29 @@
+/* The API server of the kubeconfig, and the current credentials for it. */
+#ifndef KEELSON_DASHBOARD_UPSTREAM_H
+#define KEELSON_DASHBOARD_UPSTREAM_H
+
+#include "cluster/script/scratch.h"
+#include "kube/storage/client/kubeconfig.h"
+
+struct upstream {
+    const char *files;   /* kubeconfigs, separated by colons */
+    const char *context; /* NULL at first: the current one */
+    struct kubeconfig config;
+    struct tls_context *tls; /* NULL: plain HTTP */
+    int64_t loaded_s;
+    int64_t expires_s;
+};
+
+/* Reads the files, merged as kubectl does, and runs the user's credential plugin. Prints errors. */
+bool upstream_load(struct upstream *u);
+/* Does so again if the credentials are old. On failure it keeps them. */
+void upstream_refresh(struct upstream *u);
+/* Call with the status of each response: after a 401, the credentials count as old. */
+void upstream_note_status(struct upstream *u, unsigned status);
+/* Appends the request line, Host, User-Agent and Authorization. False if `path` is invalid. */
+bool upstream_begin(const struct upstream *u,
+                    struct buf *to,
+                    struct kvs_view method,
+                    const char *path);
+
+#endif

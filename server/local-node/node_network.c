@@ -1,0 +1,105 @@
+/* A node's interface, with its end of the cable at the bridge of the cluster's fabric. */
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster/script/command.h"
+#include "node.h"
+
+enum { BATCH_MAX = 1024 };
+
+static int network_fail(struct kvs_error *error, const char *what)
+{
+    error->code = KVS_E_UNAVAILABLE;
+    (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", what, strerror(errno));
+    return KVS_E_UNAVAILABLE;
+}
+
+static int network_setting(const char *name, const char *value, struct kvs_error *error)
+{
+    char path[NODE_PATH_MAX];
+    int fd;
+    int err = 0;
+
+    (void)snprintf(path, sizeof path, "/proc/sys/net/%s", name);
+    fd = open(path, O_WRONLY | O_CLOEXEC);
+    if (fd < 0 || write(fd, value, strlen(value)) < 0) {
+        err = network_fail(error, path);
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return err;
+}
+
+static int network_batch(const char *input, struct kvs_error *error)
+{
+    static const char *const args[] = {"ip", "-batch", "-", NULL};
+
+    return command_must(args, input, error);
+}
+
+/* The other end of the cable belongs to the machine, which has it at the bridge. */
+static int network_plug(const struct node *n, int machine, int own, struct kvs_error *error)
+{
+    char input[BATCH_MAX];
+    char end[FABRIC_NAME_MAX];
+    char mac[FABRIC_ADDRESS_MAX];
+    int err;
+
+    (void)snprintf(end, sizeof end, "ke%u-%u", n->fabric.number, n->number);
+    fabric_mac(&n->fabric, n->number, mac);
+    (void)snprintf(input, sizeof input,
+                   "link add eth0 address %s type veth peer name %s netns /proc/self/fd/%d\n", mac,
+                   end, machine);
+    err = network_batch(input, error);
+    if (err != 0 || setns(machine, CLONE_NEWNET) != 0) {
+        return err != 0 ? err : network_fail(error, "cannot enter the host's network namespace");
+    }
+    (void)snprintf(input, sizeof input, "link set %s master %s up\n", end, n->fabric.bridge);
+    err = network_batch(input, error);
+    if (setns(own, CLONE_NEWNET) != 0 && err == 0) {
+        err = network_fail(error, "cannot enter the node's network namespace");
+    }
+    return err;
+}
+
+/* What the machine sends to pods of other nodes comes through the first node; so has the answer. */
+static int network_masquerade(const struct node *n, struct kvs_error *error)
+{
+    const char *const args[] = {"iptables",    "--wait",       "-t",           "nat",        "-A",
+                                "POSTROUTING", "-s",           n->fabric.host, "-o",         "eth0",
+                                "-d",          n->fabric.pods, "-j",           "MASQUERADE", NULL};
+
+    return n->number == 1 ? command_must(args, NULL, error) : 0;
+}
+
+int node_connect(const struct node *n, struct kvs_error *error)
+{
+    int machine = open("/proc/self/ns/net", O_RDONLY); /* ip inherits it */
+    int own = -1;
+    char input[BATCH_MAX];
+    int err;
+
+    if (machine < 0 || unshare(CLONE_NEWNET) != 0 ||
+        (own = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)) < 0) {
+        return network_fail(error, "cannot create the node's network namespace");
+    }
+    err = network_plug(n, machine, own, error);
+    (void)close(machine);
+    (void)close(own);
+    (void)snprintf(input, sizeof input,
+                   "link set lo up\naddress add %s/24 dev eth0\nlink set eth0 up\n"
+                   "route add default via %s\n",
+                   n->address, n->fabric.host);
+    if (err == 0) {
+        err = network_batch(input, error);
+    }
+    if (err == 0) {
+        err = network_setting("ipv4/ip_forward", "1", error);
+    }
+    return err != 0 ? err : network_masquerade(n, error);
+}
