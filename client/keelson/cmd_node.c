@@ -15,7 +15,7 @@
 #include "cluster/installed/images.h"
 #include "cluster/local/rootless.h"
 #include "cluster/plan/node_paths.h"
-#include "cluster/script/command.h"
+#include "cluster/script/run.h"
 #include "commands.h"
 
 /* --- entering --------------------------------------------------------------------------------- */
@@ -223,22 +223,11 @@ static const char *image_builder(void)
     static const char *const builders[] = {"docker", "podman"};
 
     for (size_t i = 0; i < ARRAY_LEN(builders); i++) {
-        if (command_exists(builders[i])) {
+        if (run_exists(builders[i])) {
             return builders[i];
         }
     }
     return NULL;
-}
-
-static int image_run(const char *const args[])
-{
-    pid_t child = fork();
-
-    if (child == 0) {
-        (void)execvp(args[0], (char *const *)args);
-        _exit(127);
-    }
-    return await_child(child);
 }
 
 int cmd_image_build(struct cluster *c, const char *name, const char *folder)
@@ -264,13 +253,7 @@ int cmd_image_build(struct cluster *c, const char *name, const char *folder)
         return 1;
     }
     (void)close(fd);
-    status = image_run(build);
-    if (status == 0) {
-        status = image_run(save);
-    }
-    if (status == 0) {
-        status = cmd_image_load(c, archive);
-    }
+    status = run_visibly(build) && run_visibly(save) ? cmd_image_load(c, archive) : 1;
     (void)unlink(archive);
     return status;
 }

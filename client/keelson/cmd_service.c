@@ -4,12 +4,12 @@
 #include "cluster/local/probe.h"
 #include "cluster/local/rootless.h"
 #include "cluster/script/api.h"
-#include "cluster/script/command.h"
 #include "cluster/script/deadline.h"
+#include "cluster/script/run.h"
 #include "commands.h"
 #include "kube/object/text/names.h"
 
-enum { CONNECT_MS = 1000, OUTPUT_MAX = 512 };
+enum { CONNECT_MS = 1000 };
 
 struct target {
     const char *scheme;
@@ -74,10 +74,10 @@ static void read_targets(struct service *s, yyjson_mut_val *ports)
 static bool reaches_cluster_ip(const struct service *s)
 {
     const char *const args[] = {"ip", "route", "get", s->cluster_ip, NULL};
-    char output[OUTPUT_MAX];
+    const char *output;
 
     return s->rootless != NULL ||
-           (command_run(args, NULL, output, sizeof output) == 0 &&
+           (run_quietly(args, &output) &&
             strstr(output, textf(" dev %s ", s->c->saved.fabric.bridge)) != NULL);
 }
 

@@ -3,6 +3,7 @@
 #include "base/program.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <string.h>
@@ -31,6 +32,21 @@ static int file_read(int fd, struct buf *to)
     return 0;
 }
 
+static int program_set_attributes(posix_spawnattr_t *attributes, const struct program_options *o)
+{
+    short flags = o->own_group ? POSIX_SPAWN_SETPGROUP : 0;
+    sigset_t signals;
+
+    if (o->resets_signals) {
+        flags |= POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF;
+        (void)sigemptyset(&signals);
+        (void)posix_spawnattr_setsigmask(attributes, &signals);
+        (void)sigaddset(&signals, SIGPIPE);
+        (void)posix_spawnattr_setsigdefault(attributes, &signals);
+    }
+    return posix_spawnattr_setflags(attributes, flags);
+}
+
 /* Standard input, output and error are these three; everything else is closed in the program. */
 static int program_spawn(struct program *p, const struct program_options *o)
 {
@@ -45,10 +61,12 @@ static int program_spawn(struct program *p, const struct program_options *o)
         (void)posix_spawn_file_actions_destroy(&actions);
         return ENOMEM;
     }
-    err = o->own_group ? posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP) : 0;
+    err = program_set_attributes(&attributes, o);
     for (int i = 0; i < PROGRAM_END_COUNT && err == 0; i++) {
-        err = posix_spawn_file_actions_adddup2(&actions, p->ends[o->joins_output && i > 0 ? 1 : i],
-                                               i);
+        if (!o->inherits[i]) {
+            err = posix_spawn_file_actions_adddup2(&actions,
+                                                   p->ends[o->joins_output && i > 0 ? 1 : i], i);
+        }
     }
     if (err == 0) {
         err = posix_spawnp(&p->pid, o->argv[0], &actions, &attributes, (char *const *)o->argv,

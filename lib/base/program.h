@@ -31,6 +31,8 @@ struct program_options {
     struct kvs_view input;
     bool own_group;    /* a new process group, whose ID is `pid` */
     bool joins_output; /* the output includes standard error, and is returned after a failure too */
+    bool resets_signals;              /* none is blocked, and SIGPIPE is not ignored */
+    bool inherits[PROGRAM_END_COUNT]; /* these of the three stay those of this process */
 };
 
 /* Does not block. After success, call program_finish once. Errors as program_run. */

@@ -2,34 +2,17 @@
  * ticket instead of the token. The ticket works once, and only on a connection of our own user. */
 #include <arpa/inet.h>
 #include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster/script/run.h"
 #include "dashboard.h"
 #include "reply.h"
-
-static void become_browser(const char *program, const char *url)
-{
-    int errors = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
-    int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-
-    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
-        (void)dup2(null, fd);
-    }
-    (void)setsid(); /* Ctrl-C must not close it */
-    (void)signal(SIGPIPE, SIG_DFL);
-    (void)execlp(program, program, url, (char *)NULL);
-    (void)dprintf(errors, "keelson: %s: %s; open the URL yourself\n", program, strerror(errno));
-}
 
 void browser_open(struct dashboard *d)
 {
     const char *program = getenv("BROWSER");
-    pid_t pid;
 
     if (program == NULL || *program == '\0') {
         if (getenv("DISPLAY") == NULL && getenv("WAYLAND_DISPLAY") == NULL) {
@@ -42,15 +25,8 @@ void browser_open(struct dashboard *d)
         program = "xdg-open";
     }
     secret_make(d->ticket);
-    pid = fork();
-    if (pid == 0) {
-        if (fork() == 0) {
-            become_browser(program, textf("http://127.0.0.1:%u/open/%s", d->port, d->ticket));
-        }
-        _exit(0);
-    }
-    if (pid > 0) {
-        (void)waitpid(pid, NULL, 0);
+    if (!run_detached(program, textf("http://127.0.0.1:%u/open/%s", d->port, d->ticket))) {
+        (void)fail("%s: %s; open the URL yourself", program, strerror(ENOENT));
     }
 }
 

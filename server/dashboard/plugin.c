@@ -1,13 +1,10 @@
 #include "plugin.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
-#include <stdlib.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/program.h"
+#include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 #include "kube/object/text/timestamp.h"
@@ -35,67 +32,77 @@ static yyjson_mut_val *cluster_info(yyjson_mut_val *cluster)
     return info;
 }
 
-static void become_plugin(yyjson_mut_val *exec, yyjson_mut_val *cluster)
+static const char *const *
+plugin_environment(yyjson_mut_val *exec, yyjson_mut_val *cluster, bool is_interactive)
 {
-    bool is_interactive = isatty(STDIN_FILENO) && !kube_json_is(exec, "interactiveMode", "Never");
-    yyjson_mut_val *args = jsonf("[%s]", text_quoted(json_str(exec, "command")));
     yyjson_mut_val *info =
         jsonf("{\"kind\":\"ExecCredential\",\"apiVersion\":%s,\"spec\":{\"interactive\":%s}}",
               text_quoted(json_str(exec, "apiVersion")), is_interactive ? "true" : "false");
+    yyjson_mut_val *added = jsonf("{}");
+    yyjson_mut_val *all = jsonf("[]");
 
-    if (!is_interactive && kube_json_is(exec, "interactiveMode", "Always")) {
-        (void)fail("interactiveMode is Always, but standard input is not a terminal");
-        _exit(1);
-    }
-    if (!is_interactive) {
-        (void)dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
-    }
     if (yyjson_mut_is_true(json_find(exec, "provideClusterInfo"))) {
         json_set(json_find(info, "spec"), "cluster", cluster_info(cluster));
     }
     JSON_EACH(variable, json_find(exec, "env")) {
-        (void)setenv(json_str(variable, "name"), json_str(variable, "value"), 1);
+        json_set_str(added, json_str(variable, "name"), json_str(variable, "value"));
+    }
+    json_set_str(added, "KUBERNETES_EXEC_INFO", json_text(info));
+    JSON_EACH_KEY(name, added) {
+        json_push(all, textf("%s=%s", json_str(name, ""),
+                             json_str(yyjson_mut_obj_iter_get_val(name), "")));
+    }
+    for (char **at = environ; *at != NULL; at++) {
+        if (kube_json_get_view(added, view_make(*at, strcspn(*at, "="))) == NULL) {
+            json_push(all, *at);
+        }
+    }
+    return run_args(all);
+}
+
+/* Its standard error stays ours, for login prompts. */
+static bool start_plugin(struct program *plugin, yyjson_mut_val *exec, yyjson_mut_val *cluster)
+{
+    bool is_interactive = isatty(STDIN_FILENO) && !kube_json_is(exec, "interactiveMode", "Never");
+    yyjson_mut_val *args = jsonf("[%s]", text_quoted(json_str(exec, "command")));
+    struct program_options options = {.environment =
+                                          plugin_environment(exec, cluster, is_interactive),
+                                      .resets_signals = true,
+                                      .inherits = {is_interactive, false, true}};
+    struct kvs_error error = {0};
+
+    if (!is_interactive && kube_json_is(exec, "interactiveMode", "Always")) {
+        return fail("interactiveMode is Always, but standard input is not a terminal");
     }
     JSON_EACH(arg, json_find(exec, "args")) {
         json_push(args, json_str(arg, ""));
     }
-    (void)setenv("KUBERNETES_EXEC_INFO", json_text(info), 1);
-    (void)signal(SIGPIPE, SIG_DFL);
-    (void)execvp(json_str(exec, "command"), (char *const *)run_args(args));
-    (void)fail("%s: %s. %s", json_str(exec, "command"), strerror(errno),
-               json_str(exec, "installHint"));
-    _exit(1);
+    options.argv = run_args(args);
+    return program_start(plugin, &options, &error) == 0 ||
+           fail("%s. %s", error.msg, json_str(exec, "installHint"));
 }
 
-/* Its standard error stays ours, for login prompts. NULL if it fails. */
+/* NULL if it fails. */
 static const char *run_plugin(yyjson_mut_val *exec, yyjson_mut_val *cluster)
 {
-    char *output = scratch_alloc(OUTPUT_MAX + 1);
-    ssize_t got = 1;
-    size_t len = 0;
-    int status = 1;
-    int ends[2];
-    pid_t pid;
+    struct deadline deadline = deadline_in(LOGIN_MS);
+    struct program plugin = {0};
+    struct kvs_error unused;
+    BUF(output);
 
-    if (pipe2(ends, O_CLOEXEC) != 0) {
+    if (!start_plugin(&plugin, exec, cluster)) {
         return NULL;
     }
-    pid = fork();
-    if (pid == 0) {
-        (void)dup2(ends[1], STDOUT_FILENO);
-        become_plugin(exec, cluster);
+    while (!program_has_ended(&plugin)) {
+        if (program_written(&plugin) > OUTPUT_MAX || !deadline_pause(&deadline)) {
+            (void)kill(plugin.pid, SIGKILL);
+            break;
+        }
     }
-    (void)close(ends[1]);
-    while (len < OUTPUT_MAX &&
-           poll(&(struct pollfd){.fd = ends[0], .events = POLLIN}, 1, LOGIN_MS) > 0 &&
-           (got = read(ends[0], output + len, OUTPUT_MAX - len)) > 0) {
-        len += (size_t)got;
+    if (program_finish(&plugin, "plugin", &output, &unused) != 0 || output.len > OUTPUT_MAX) {
+        return NULL;
     }
-    (void)close(ends[0]);
-    if (pid > 0 && got != 0) {
-        (void)kill(pid, SIGKILL);
-    }
-    return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0 ? output : NULL;
+    return text_of(buf_view(&output));
 }
 
 bool plugin_apply(yyjson_mut_val *user, yyjson_mut_val *cluster, int64_t *expires_s)

@@ -7,9 +7,10 @@
 #include <unistd.h>
 
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/text_file.h"
 #include "cluster/plan/node_paths.h"
-#include "cluster/script/command.h"
+#include "cluster/script/run.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/json/yaml.h"
 #include "kube/object/schema/version.h"
@@ -221,7 +222,7 @@ static int settle(const struct source *s,
                   struct kvs_error *error)
 {
     char config[256];
-    char output[sizeof error->msg] = "";
+    const char *output;
     const char *const check[] = {program, "--check-config", config, NULL};
     struct buf whole;
     int err;
@@ -232,10 +233,8 @@ static int settle(const struct source *s,
     if (err == 0) {
         err = write_file(path, &whole, error);
     }
-    if (err == 0 && program != NULL && command_run(check, NULL, output, sizeof output) != 0) {
-        output[strcspn(output, "\n")] = '\0';
-        (void)snprintf(error->msg, sizeof error->msg, "%s", output);
-        err = KVS_E_INVALID;
+    if (err == 0 && program != NULL && !run_quietly(check, &output)) {
+        err = error_set(error, KVS_E_INVALID, "%.*s", (int)strcspn(output, "\n"), output);
     }
     buf_fini(&whole);
     return err;

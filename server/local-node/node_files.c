@@ -13,7 +13,7 @@
 #include "base/file.h"
 #include "cluster/local/cluster.h"
 #include "cluster/script/capable.h"
-#include "cluster/script/command.h"
+#include "cluster/script/run.h"
 #include "node.h"
 #include "node_config.h"
 
@@ -66,7 +66,7 @@ static int write_containerd(const struct node *n, struct kvs_error *error)
         "      BinaryName = \"%s\"\n",
         is_guest ? "true" : "false", capable_of_cgroups() ? "false" : "true",
         may_lower ? "false" : "true",
-        capable_runtime(n->bin) == NULL && command_exists("crun") ? "crun" : "runc");
+        capable_runtime(n->bin) == NULL && run_exists("crun") ? "crun" : "runc");
 }
 
 /* What the cluster's ConfigMap does not say. The disk is the user's: that it is nearly full is no

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/script/command.h"
+#include "cluster/script/run.h"
 #include "node.h"
 
 enum { BATCH_MAX = 1024 };
@@ -39,7 +39,7 @@ static int network_batch(const char *input, struct kvs_error *error)
 {
     static const char *const args[] = {"ip", "-batch", "-", NULL};
 
-    return command_must(args, input, error);
+    return run_with_input(args, input, error);
 }
 
 /* The other end of the cable belongs to the machine, which has it at the bridge. */
@@ -74,7 +74,7 @@ static int network_masquerade(const struct node *n, struct kvs_error *error)
                                 "POSTROUTING", "-s",           n->fabric.host, "-o",         "eth0",
                                 "-d",          n->fabric.pods, "-j",           "MASQUERADE", NULL};
 
-    return n->number == 1 ? command_must(args, NULL, error) : 0;
+    return n->number == 1 ? run_with_input(args, "", error) : 0;
 }
 
 int node_connect(const struct node *n, struct kvs_error *error)

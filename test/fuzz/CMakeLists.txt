@@ -45,7 +45,7 @@ if(KVS_FUZZ)
   target_include_directories(fuzz_cni PRIVATE ${PROJECT_SOURCE_DIR}/server/cni)
   target_link_libraries(fuzz_cni PRIVATE kvs_kube_proxy)
   set(host ${PROJECT_SOURCE_DIR}/lib/cluster/installed)
-  target_sources(fuzz_host PRIVATE ${host}/archive.c ${host}/../script/scratch.c ${host}/token_text.c ${PROJECT_SOURCE_DIR}/client/kvctl/sha256.c)
+  target_sources(fuzz_host PRIVATE ${host}/archive.c ${host}/../script/scratch.c ${host}/token_text.c)
   target_include_directories(fuzz_host PRIVATE ${host})
   target_link_libraries(fuzz_host PRIVATE PkgConfig::OPENSSL)
   target_sources(fuzz_dashboard PRIVATE ${host}/../script/scratch.c ${PROJECT_SOURCE_DIR}/server/dashboard/changes.c

@@ -5,7 +5,8 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#include "../../../client/kvctl/sha256.h"
+#include <openssl/evp.h>
+#include <openssl/sha.h>
 
 enum {
     BLOCK = 512,
@@ -46,19 +47,19 @@ static unsigned header_sum(const char header[BLOCK])
 static bool copy_member(FILE *from, FILE *to, uint64_t size, const char *name, const char **sums)
 {
     uint8_t chunk[CHUNK_BYTES];
-    uint8_t sum[SHA256_BYTES];
-    struct sha256 hash;
-    bool ok = true;
+    uint8_t sum[SHA256_DIGEST_LENGTH] = {0};
+    EVP_MD_CTX *hash = EVP_MD_CTX_new();
+    bool ok = hash != NULL && EVP_DigestInit_ex(hash, EVP_sha256(), NULL) == 1;
 
-    sha256_init(&hash);
     while (ok && size > 0) {
         size_t len = size < sizeof chunk ? (size_t)size : sizeof chunk;
 
         ok = fread(chunk, 1, len, from) == len && (to == NULL || fwrite(chunk, 1, len, to) == len);
-        sha256_update(&hash, chunk, ok ? len : 0);
+        ok = ok && EVP_DigestUpdate(hash, chunk, len) == 1;
         size -= len;
     }
-    sha256_final(&hash, sum);
+    ok = ok && EVP_DigestFinal_ex(hash, sum, NULL) == 1;
+    EVP_MD_CTX_free(hash);
     *sums = textf("%s%s  %s\n", *sums, text_hex(view_make(sum, sizeof sum)), name);
     return ok;
 }

@@ -9,37 +9,24 @@
 
 #include "base/checksum.h"
 #include "cluster/plan/paths.h"
-#include "cluster/script/command.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
+#include "cluster/script/run.h"
 
 #define OWN_ARCHIVE HOST_CURRENT "/share/keelson/images.tar"
 #define RECORDS     HOST_GENERATED "/imported"
 #define CTR_ADDRESS "--address=" HOST_SOCKET
 #define CTR_SPACE   "--namespace=k8s.io"
 
-enum { SOCKET_MS = 15000, OUTPUT_BYTES = 1 << 20 };
+enum { SOCKET_MS = 15000 };
 
 struct runtime {
-    char *output;       /* of the last command; OUTPUT_BYTES */
     const char *images; /* each between two line ends; NULL until it is needed */
 };
 
 static const char *record_name(const char *archive)
 {
     return textf("%016llx", (unsigned long long)checksum64(archive, strlen(archive), 0));
-}
-
-static bool next_line(const char **text, const char **ret_line)
-{
-    size_t len = strcspn(*text, "\n");
-
-    if (**text == '\0') {
-        return false;
-    }
-    *ret_line = text_of(view_make(*text, len));
-    *text += (*text)[len] == '\n' ? len + 1 : len;
-    return true;
 }
 
 /* Warnings come before the error. */
@@ -54,7 +41,7 @@ static bool runtime_open(struct runtime *runtime)
 {
     struct deadline deadline = deadline_in(SOCKET_MS);
 
-    *runtime = (struct runtime){.output = scratch_alloc(OUTPUT_BYTES)};
+    *runtime = (struct runtime){0};
     while (!files_exists(HOST_SOCKET)) {
         if (!deadline_pause(&deadline)) {
             return fail("cannot import images: the container runtime is not running");
@@ -67,14 +54,15 @@ static bool runtime_has(struct runtime *runtime, const char *images)
 {
     const char *const args[] = {host_program("ctr"), (CTR_ADDRESS), CTR_SPACE, "images", "list",
                                 "--quiet",           NULL};
+    const char *output;
     const char *image;
 
     if (runtime->images == NULL) {
         /* If this fails, so does the import, which reports it. */
-        (void)command_run(args, NULL, runtime->output, OUTPUT_BYTES);
-        runtime->images = textf("\n%s\n", runtime->output);
+        (void)run_quietly(args, &output);
+        runtime->images = textf("\n%s\n", output);
     }
-    while (next_line(&images, &image)) {
+    while (text_next_line(&images, &image)) {
         if (strstr(runtime->images, textf("\n%s\n", image)) == NULL) {
             return false;
         }
@@ -113,7 +101,7 @@ static const char *decompressor_of(const char *archive)
 }
 
 /* Returns the images, each followed by a line end. NULL after an error. */
-static const char *runtime_import(struct runtime *runtime, const char *archive)
+static const char *runtime_import(const char *archive)
 {
     static const char pipeline[] =
         "\"$1\" -dc <\"$2\" | \"$3\" " CTR_ADDRESS " " CTR_SPACE " images import -";
@@ -121,24 +109,23 @@ static const char *runtime_import(struct runtime *runtime, const char *archive)
     const char *ctr = host_program("ctr");
     const char *const plain[] = {ctr, (CTR_ADDRESS), CTR_SPACE, "images", "import", archive, NULL};
     const char *const piped[] = {"/bin/sh", "-c", pipeline, "sh", decompressor, archive, ctr, NULL};
-    const char *output = runtime->output;
+    const char *output;
     struct kvs_view images;
     struct kvs_view rest;
     const char *line;
     struct buf b;
 
-    if (decompressor != NULL && !command_exists(decompressor)) {
+    if (decompressor != NULL && !run_exists(decompressor)) {
         (void)fail("cannot import %s: install %s, or decompress the file", archive, decompressor);
         return NULL;
     }
-    if (command_run(decompressor == NULL ? plain : piped, NULL, runtime->output, OUTPUT_BYTES) !=
-        0) {
+    if (!run_quietly(decompressor == NULL ? plain : piped, &output)) {
         (void)fail("cannot import %s: %s; is it a complete image archive?", archive,
                    last_line(output));
         return NULL;
     }
     buf_init(&b);
-    while (next_line(&output, &line)) {
+    while (text_next_line(&output, &line)) {
         if (view_cut_prefix(view_str(line), "unpacking ", &rest)) {
             buf_printf(&b, "%.*s\n", (int)strcspn(rest.data, " "), (const char *)rest.data);
         }
@@ -187,7 +174,7 @@ static bool sync_archive(struct runtime *runtime, const char *archive)
         runtime_has(runtime, recorded.data)) {
         return true;
     }
-    images = runtime_import(runtime, archive);
+    images = runtime_import(archive);
     return images != NULL && files_write(record, view_str(textf("%s%s", version, images)), 0600) &&
            write_pinned();
 }

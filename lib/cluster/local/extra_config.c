@@ -2,10 +2,10 @@
 
 #include <stdio.h>
 
-#include "cluster/script/command.h"
+#include "cluster/script/run.h"
 #include "cluster/script/scratch.h"
 
-enum { ITEM_MAX = 8192, OUTPUT_MAX = 4096 };
+enum { ITEM_MAX = 8192 };
 
 #define NOT_TO_RUN    " help h version check-config cleanup "
 #define OF_STORE_USER "store etcd-servers etcd-cafile etcd-certfile etcd-keyfile secure-port "
@@ -192,15 +192,15 @@ static bool component_check(const struct cluster *c, const struct component *com
 {
     struct part part = {.args = {(char *)textf("%s/%s", c->bin, component->program),
                                  (char *)component->check[0], (char *)component->check[1]}};
-    char *output = scratch_alloc(OUTPUT_MAX);
+    const char *output;
 
     extra_config_append(&c->extra_config, component->name, &part);
-    if (command_run((const char *const *)part.args, NULL, output, OUTPUT_MAX) != 0) {
+    if (!run_quietly((const char *const *)part.args, &output)) {
         (void)fail("invalid --extra-config for %s: %s", component->name, output);
         (void)fputs(extra_config_hint(c), stderr);
         return false;
     }
-    for (const char *line; (line = strsep(&output, "\n")) != NULL;) {
+    for (const char *line; text_next_line(&output, &line);) {
         if (strstr(line, "warning") != NULL) {
             (void)fprintf(stderr, "%s\n", line);
         }

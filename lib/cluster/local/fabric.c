@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/script/command.h"
+#include "cluster/script/run.h"
 
-enum { BATCH_MAX = 1024, OUTPUT_MAX = 4096 };
+enum { BATCH_MAX = 1024 };
 
 #define SERVICES "10.96.0.0/16"
 
@@ -52,7 +52,7 @@ static int fabric_rules(const struct fabric *f, const char *insert, struct kvs_e
                    "%s FORWARD -i %s -j ACCEPT\nCOMMIT\n",
                    insert, f->host, f->bridge, insert, f->bridge, insert, f->bridge, insert,
                    f->bridge);
-    return command_must(args, input, error);
+    return run_with_input(args, input, error);
 }
 
 /* What an earlier release has left if it crashed: it let every host in. */
@@ -60,12 +60,11 @@ static void fabric_remove_open_rules(const struct fabric *f)
 {
     static const char *const args[] = {"iptables-restore", "--wait", "--noflush", NULL};
     char input[BATCH_MAX];
-    struct kvs_error ignored;
 
     (void)snprintf(input, sizeof input,
                    "*filter\n-D FORWARD -o %s -j ACCEPT\n-D FORWARD -i %s -j ACCEPT\nCOMMIT\n",
                    f->bridge, f->bridge);
-    (void)!command_must(args, input, &ignored);
+    (void)run_with_input(args, input, NULL);
 }
 
 static void fabric_forward(void)
@@ -83,11 +82,10 @@ static void fabric_forward(void)
 static bool fabric_is_free(const struct fabric *f)
 {
     const char *const routes[] = {"ip", "route", "show", "match", f->host, NULL};
-    char output[OUTPUT_MAX];
+    const char *output;
 
     /* Other networks may have these addresses; a default route matches every one. */
-    return if_nametoindex(f->bridge) == 0 &&
-           command_run(routes, NULL, output, sizeof output) == 0 &&
+    return if_nametoindex(f->bridge) == 0 && run_quietly(routes, &output) &&
            (output[0] == '\0' ||
             (strncmp(output, "default", 7) == 0 && strstr(output, "\n1") == NULL));
 }
@@ -103,7 +101,7 @@ static int fabric_make(const struct fabric *f, const char *owner, struct kvs_err
                    "link add %s address %s type bridge\nlink set %s alias \"%s\"\n"
                    "address add %s/24 dev %s\nlink set %s up\n",
                    f->bridge, mac, f->bridge, owner, f->host, f->bridge, f->bridge);
-    return command_must(links, input, error);
+    return run_with_input(links, input, error);
 }
 
 /* The first node passes on what goes to others. If another cluster has the same routes, these
@@ -113,11 +111,10 @@ static void fabric_route(const struct fabric *f)
     char first[FABRIC_ADDRESS_MAX];
     const char *const pods[] = {"ip", "route", "append", f->pods, "via", first, NULL};
     const char *const services[] = {"ip", "route", "append", SERVICES, "via", first, NULL};
-    char output[OUTPUT_MAX];
 
     fabric_node(f, 1, first);
-    (void)command_run(pods, NULL, output, sizeof output);
-    (void)command_run(services, NULL, output, sizeof output);
+    (void)run_quietly(pods, NULL);
+    (void)run_quietly(services, NULL);
 }
 
 static bool fabric_choose(struct fabric *f)
@@ -158,10 +155,10 @@ int fabric_open(struct fabric *f, const char *owner, struct kvs_error *error)
 static bool fabric_belongs_to(const struct fabric *f, const char *owner)
 {
     const char *const link[] = {"ip", "link", "show", "dev", f->bridge, NULL};
-    char output[OUTPUT_MAX];
+    const char *output;
     const char *alias;
 
-    if (if_nametoindex(f->bridge) == 0 || command_run(link, NULL, output, sizeof output) != 0) {
+    if (if_nametoindex(f->bridge) == 0 || !run_quietly(link, &output)) {
         return false;
     }
     alias = strstr(output, "alias ");
@@ -172,15 +169,13 @@ void fabric_close(const char *owner)
 {
     struct fabric f;
     const char *const remove[] = {"ip", "link", "delete", f.bridge, NULL};
-    char output[OUTPUT_MAX];
-    struct kvs_error ignored;
 
     for (unsigned number = 0; number < FABRIC_NUMBERS; number++) {
         fabric_name(&f, number, number);
         if (fabric_belongs_to(&f, owner)) {
-            (void)!fabric_rules(&f, "-D", &ignored);
+            (void)fabric_rules(&f, "-D", NULL);
             fabric_remove_open_rules(&f);
-            (void)command_run(remove, NULL, output, sizeof output); /* routes go with it */
+            (void)run_quietly(remove, NULL); /* routes go with it */
         }
     }
 }

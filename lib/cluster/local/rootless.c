@@ -9,10 +9,10 @@
 #include <unistd.h>
 
 #include "cluster/local/ports.h"
-#include "cluster/script/command.h"
 #include "cluster/script/files.h"
+#include "cluster/script/run.h"
 
-enum { ARGS_MAX = 48 + 3 * FLAG_LIST_MAX, OUTPUT_MAX = 65536 };
+enum { ARGS_MAX = 48 + 3 * FLAG_LIST_MAX };
 
 struct arguments {
     char *list[ARGS_MAX + 1];
@@ -109,10 +109,10 @@ const char *rootless_socket(const struct cluster *c)
 static unsigned forwarded_port(const char *socket, const char *address, unsigned port)
 {
     const char *const args[] = {"rootlessctl", "--socket", socket, "list-ports", "--json", NULL};
-    char *output = scratch_alloc(OUTPUT_MAX);
+    const char *output;
 
-    (void)command_run(args, NULL, output, OUTPUT_MAX);
-    for (const char *line; (line = strsep(&output, "\n")) != NULL;) {
+    (void)run_quietly(args, &output);
+    for (const char *line; text_next_line(&output, &line);) {
         yyjson_mut_val *spec = json_find(json_parse(view_str(line)), "spec");
 
         if (text_is(json_str(spec, "parentIP"), "127.0.0.1") &&
@@ -135,7 +135,7 @@ unsigned rootless_forward(const char *socket, const char *address, unsigned port
     }
     local = ports_try("127.0.0.1", port) != 0 ? port : ports_try("127.0.0.1", 0);
     args[4] = textf("127.0.0.1:%u:%s:%u/tcp", local, address, port);
-    if (command_must(args, NULL, &error) != 0) {
+    if (run_with_input(args, "", &error) != 0) {
         (void)fail("cannot forward a port into the cluster: %s", error.msg);
         return 0;
     }
@@ -146,9 +146,8 @@ int rootless_remove(const char *folder)
 {
     const char *const args[] = {"rootlesskit",       "rm", "--recursive", "--force",
                                 "--one-file-system", "--", folder,        NULL};
-    char output[1024];
 
-    return command_run(args, NULL, output, sizeof output);
+    return run_quietly(args, NULL) ? 0 : 1;
 }
 
 bool rootless_enter(int pid)

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/attr.h"
-#include "cluster/script/command.h"
+#include "cluster/script/run.h"
 #include "cluster/script/scratch.h"
 
 /* Programs, and the packages of Debian that have them. */
@@ -99,10 +99,8 @@ static bool has_user_ids(void)
 {
     const struct passwd *user = getpwuid(geteuid()); /* there is one thread */
     const char *const args[] = {"getsubids", user == NULL ? "" : user->pw_name, NULL};
-    char output[256];
-    int status = command_run(args, NULL, output, sizeof output);
 
-    return status == 0 || status == COMMAND_NOT_FOUND;
+    return !run_exists(args[0]) || run_quietly(args, NULL);
 }
 
 /* Root lacks none of this. */
@@ -112,7 +110,7 @@ static void add_missing_of_users(char *ret_missing, size_t size)
     char missing[128] = "";
 
     for (size_t i = 0; i < ARRAY_LEN(needs_of_users); i++) {
-        if (!command_exists(needs_of_users[i].program)) {
+        if (!run_exists(needs_of_users[i].program)) {
             add_missing(missing, sizeof missing, needs_of_users[i].package);
         }
     }
@@ -136,7 +134,7 @@ bool capable_of_containers(char *ret_missing, size_t size)
 
     ret_missing[0] = '\0';
     for (size_t i = 0; i < ARRAY_LEN(needs); i++) {
-        if (!command_exists(needs[i].program)) {
+        if (!run_exists(needs[i].program)) {
             add_missing(ret_missing, size, needs[i].package);
         }
     }

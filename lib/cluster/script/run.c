@@ -1,18 +1,84 @@
 #include "cluster/script/run.h"
 
-#include "cluster/script/command.h"
+#include <stdlib.h>
+#include <unistd.h>
 
-enum { OUTPUT_BYTES = 8192 };
+#include "base/error.h"
+#include "base/program.h"
+
+static bool run(struct program_options options, const char **ret_output)
+{
+    struct kvs_error error = {0};
+    struct program program;
+    struct buf output;
+    bool ok;
+
+    options.joins_output = true;
+    options.resets_signals = true;
+    if (program_start(&program, &options, &error) != 0) {
+        *ret_output = textf("%s", error.msg);
+        return false;
+    }
+    buf_init(&output);
+    ok = program_finish(&program, options.argv[0], &output, &error) == 0;
+    while (output.len > 0 && output.data[output.len - 1] == '\n') {
+        output.len--;
+    }
+    *ret_output = text_take(&output).data;
+    return ok;
+}
 
 bool run_quietly(const char *const args[], const char **ret_output)
 {
-    char output[OUTPUT_BYTES];
-    bool ok = command_run(args, NULL, output, sizeof output) == 0;
+    const char *unused;
 
-    if (ret_output != NULL) {
-        *ret_output = textf("%s", output);
+    return run((struct program_options){.argv = args}, ret_output != NULL ? ret_output : &unused);
+}
+
+int run_with_input(const char *const args[], const char *input, struct kvs_error *error)
+{
+    const char *output;
+
+    if (!run((struct program_options){.argv = args, .input = view_str(input)}, &output)) {
+        return error_set(error, KVS_E_UNAVAILABLE, "%s: %s", args[0], output);
     }
-    return ok;
+    return 0;
+}
+
+bool run_visibly(const char *const args[])
+{
+    const char *output;
+
+    return run((struct program_options){.argv = args, .inherits = {true, true, true}}, &output) ||
+           fail("%s failed%s%s", args[0], *output != '\0' ? ": " : "", output);
+}
+
+bool run_detached(const char *program, const char *argument)
+{
+    const char *const *args =
+        ARGS("/bin/sh", "-c", "\"$0\" \"$1\" >/dev/null 2>&1 &", program, argument);
+    const char *unused;
+
+    return run_exists(program) &&
+           run((struct program_options){.argv = args, .own_group = true}, &unused);
+}
+
+bool run_exists(const char *program)
+{
+    const char *path = getenv("PATH");
+
+    if (strchr(program, '/') != NULL) {
+        return access(program, X_OK) == 0;
+    }
+    for (const char *at = path == NULL ? "" : path; *at != '\0';) {
+        size_t len = strcspn(at, ":");
+
+        if (len > 0 && access(textf("%.*s/%s", (int)len, at, program), X_OK) == 0) {
+            return true;
+        }
+        at += len + (at[len] == ':');
+    }
+    return false;
 }
 
 bool run_checked(const char *const args[])

@@ -1,4 +1,4 @@
-/* Runs other programs and waits for them. */
+/* Runs other programs. */
 #ifndef KEELSON_HOST_RUN_H
 #define KEELSON_HOST_RUN_H
 
@@ -6,10 +6,20 @@
 
 #define ARGS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-/* Prints nothing. `ret_output` (may be NULL) gets up to 8 KiB of its output and errors. */
+/* Prints nothing. `ret_output` (may be NULL) gets its output and errors, without the last line end.
+ */
 bool run_quietly(const char *const args[], const char **ret_output);
 /* Prints its output if it fails. */
 bool run_checked(const char *const args[]);
+/* Prints nothing. KVS_E_UNAVAILABLE, with its output in `error` (may be NULL). */
+int run_with_input(const char *const args[], const char *input, struct kvs_error *error);
+/* With the standard input, output and error of this process. */
+bool run_visibly(const char *const args[]);
+/* Does not wait for it, and Ctrl-C does not end it. False, silently, if there is no such program.
+ */
+bool run_detached(const char *program, const char *argument);
+/* Whether this path, or this name in the PATH, is a program. */
+bool run_exists(const char *program);
 /* A JSON list of strings as an argument vector. */
 const char *const *run_args(yyjson_mut_val *list);
 

@@ -97,6 +97,18 @@ struct kvs_view text_valid(struct kvs_view bytes)
     return text_take(&text);
 }
 
+bool text_next_line(const char **text, const char **ret_line)
+{
+    size_t len = strcspn(*text, "\n");
+
+    if (**text == '\0') {
+        return false;
+    }
+    *ret_line = text_of(view_make(*text, len));
+    *text += (*text)[len] == '\n' ? len + 1 : len;
+    return true;
+}
+
 const char *text_hex(struct kvs_view bytes)
 {
     char *text = scratch_alloc(2 * bytes.len + 1);

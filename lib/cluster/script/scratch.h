@@ -20,6 +20,8 @@ const char *text_of(struct kvs_view view);
 struct kvs_view text_take(struct buf *b);
 /* A copy, followed by a NUL, with U+FFFD for each byte that is not UTF-8. */
 struct kvs_view text_valid(struct kvs_view bytes);
+/* Takes the first line off `*text`. False if it is empty. */
+bool text_next_line(const char **text, const char **ret_line);
 const char *text_hex(struct kvs_view bytes);
 const char *text_base64(struct kvs_view bytes);
 /* `data` is NULL if the text is malformed. */
