@@ -10,13 +10,14 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cluster/installed/components.h"
 #include "cluster/local/dns_relay.h"
+#include "cluster/local/encryption.h"
 #include "cluster/local/extra_config.h"
 #include "cluster/local/kubeconfig.h"
 #include "cluster/local/ports.h"
 #include "cluster/local/rootless.h"
 #include "cluster/local/variables.h"
+#include "cluster/plan/user_flags.h"
 #include "cluster/script/shell.h"
 #include "commands.h"
 #include "kube/object/schema/version.h"
@@ -268,6 +269,7 @@ int cmd_start(struct cluster *c, bool foreground, bool merge)
 {
     struct start s = {.c = c, .merge = merge, .tell = -1, .complaints = -1};
     struct kvs_error error = {0};
+    struct plan_settings settings;
     bool rootless;
 
     (void)clock_gettime(CLOCK_MONOTONIC, &s.began);
@@ -279,7 +281,7 @@ int cmd_start(struct cluster *c, bool foreground, bool merge)
         return 1;
     }
     if (cluster_exists(c)) {
-        components_warn_of_registration(&c->options.extra_config);
+        user_flags_warn_of_registration(&c->options.extra_config);
     }
     if (cluster_settle(c, &error) != 0 || variables_restore(c, &error) != 0) {
         return start_fail(&error);
@@ -287,6 +289,8 @@ int cmd_start(struct cluster *c, bool foreground, bool merge)
     if (!extra_config_settle(c) || !extra_config_check(c) || !ports_settle(c) || !ports_check(c)) {
         return 1;
     }
+    settings = cluster_plan_settings(c);
+    encryption_warn(&settings);
     rootless = geteuid() != 0 && c->options.machines > 0;
     if (!rootless && cluster_prepare(c, &error) != 0) {
         cluster_release(c);

@@ -27,6 +27,7 @@ struct check {
 
 struct checks {
     const struct cluster *c;
+    struct plan_settings settings;
     struct check items[CHECKS_MAX];
     size_t n;
 };
@@ -50,17 +51,18 @@ check_add(struct checks *all, const char *folder, const char *part, int bit, str
     return check;
 }
 
-/* A process of the control plane. `identity`: a certificate in the pki folder. */
-static struct check *
-check_server(struct checks *all, const char *part, unsigned port, const char *identity)
+/* A process of the control plane. */
+static struct check *check_server(struct checks *all, enum component_id id, unsigned member)
 {
+    const char *identity = id == COMPONENT_STORE ? "store/client" : "admin";
     const struct cluster *c = all->c;
 
-    return check_add(all, c->run_dir, part, BAD_CONTROL_PLANE,
-                     (struct probe){.url = textf("https://127.0.0.1:%u", port),
-                                    .path = "/readyz",
-                                    .identity = textf("%s/%s", c->pki_dir, identity),
-                                    .network = cluster_pid(c)});
+    return check_add(
+        all, c->run_dir, plan_process_name(id, member), BAD_CONTROL_PLANE,
+        (struct probe){.url = textf("https://127.0.0.1:%u", plan_port(&all->settings, id, member)),
+                       .path = components[id].health_path,
+                       .identity = textf("%s/%s", c->pki_dir, identity),
+                       .network = cluster_pid(c)});
 }
 
 static struct check *check_simulator(struct checks *all, const char *part, const char *url)
@@ -93,16 +95,18 @@ static const char *kubelet_address(const char *folder)
 
     return textf(strchr(host, ':') != NULL ? "[%s]:%d" : "%s:%d",
                  *host != '\0' ? host : "127.0.0.1",
-                 port != NULL ? yyjson_mut_get_int(port) : 10248);
+                 port != NULL ? yyjson_mut_get_int(port) : (int)components[COMPONENT_KUBELET].port);
 }
 
 static const char *proxy_address(const char *folder)
 {
     const char *address = json_str(node_config(folder, NODE_CONFIG_PROXY), "healthzBindAddress");
 
-    return *address == '\0'               ? "127.0.0.1:10256"
-           : strchr(address, ':') == NULL ? textf("%s:10256", address)
-                                          : address;
+    if (strchr(address, ':') != NULL) {
+        return address;
+    }
+    return textf("%s:%u", *address != '\0' ? address : "127.0.0.1",
+                 components[COMPONENT_PROXY].port);
 }
 
 /* Adds containerd, kubelet and kube-proxy, in this order. */
@@ -123,11 +127,14 @@ static void check_machine(struct checks *all, unsigned number)
                        .url =
                            textf("unix:///proc/%d/root/run/containerd/containerd.sock", (int)pid),
                        .path = "/runtime.v1.RuntimeService/Version"});
-    (void)check_add(
-        all, state, "kubelet", BAD_NODE,
-        (struct probe){.url = kubelet_address(folder), .path = "/healthz", .network = pid});
+    (void)check_add(all, state, "kubelet", BAD_NODE,
+                    (struct probe){.url = kubelet_address(folder),
+                                   .path = components[COMPONENT_KUBELET].health_path,
+                                   .network = pid});
     (void)check_add(all, state, "kube-proxy", BAD_NODE,
-                    (struct probe){.url = proxy_address(folder), .path = "/livez", .network = pid});
+                    (struct probe){.url = proxy_address(folder),
+                                   .path = components[COMPONENT_PROXY].health_path,
+                                   .network = pid});
     for (struct check *check = first; check < &all->items[all->n]; check++) {
         check->name = textf("%s/%s", name, check->name);
     }
@@ -158,9 +165,8 @@ static void check_others(struct checks *all)
 {
     const struct cluster *c = all->c;
 
-    for (unsigned i = 0; !cluster_embeds_store(c) && i < c->saved.store_nodes; i++) {
-        (void)check_server(all, textf("etcd-%u", i + 1), c->saved.store_port + 2 * i,
-                           "store/client");
+    for (unsigned i = 0; i < plan_count(&all->settings, COMPONENT_STORE); i++) {
+        (void)check_server(all, COMPONENT_STORE, i);
     }
     if (cluster_part_pid(c, c->run_dir, "hollow-nodes", NULL) != 0) {
         (void)check_simulator(all, "hollow-nodes", textf("127.0.0.1:%u", c->saved.port + 1));
@@ -190,12 +196,11 @@ static int checks_finish(struct checks *all, size_t n_shown)
 
 int cmd_status(struct cluster *c)
 {
-    struct checks all = {.c = c};
+    struct checks all = {.c = c, .settings = cluster_plan_settings(c)};
     bool running = cluster_pid(c) != 0;
-    struct check *apiserver = check_server(&all, "kube-apiserver", c->saved.port, "admin");
-    struct check *scheduler = check_server(&all, "kube-scheduler", c->saved.port + 2, "admin");
-    struct check *manager =
-        check_server(&all, "kube-controller-manager", c->saved.port + 3, "admin");
+    struct check *apiserver = check_server(&all, COMPONENT_APISERVER, 0);
+    struct check *scheduler = check_server(&all, COMPONENT_SCHEDULER, 0);
+    struct check *manager = check_server(&all, COMPONENT_CONTROLLERS, 0);
     struct check *rows = &all.items[all.n];
     struct check *kubelet = rows + 1;
     size_t n_shown;

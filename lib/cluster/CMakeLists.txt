@@ -5,7 +5,13 @@ foreach(module script plan local installed)
   file(GLOB ${module} CONFIGURE_DEPENDS ${module}/*.c)
 endforeach()
 
-kvs_module(cluster_script SRCS ${script} DEPS kube kube_client)
-kvs_module(cluster_plan SRCS ${plan} DEPS cluster_script flags)
+file(GLOB templates CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/addons/*.yaml plan/templates/*)
+add_custom_command(OUTPUT template_files.c
+  COMMAND ${CMAKE_COMMAND} "-Dtemplates=${templates}" -Doutput=template_files.c -P ${CMAKE_CURRENT_SOURCE_DIR}/plan/embed.cmake
+  DEPENDS ${templates} plan/embed.cmake
+  VERBATIM)
+
+kvs_module(cluster_script SRCS ${script} DEPS kube kube_client kube_encryption)
+kvs_module(cluster_plan SRCS ${plan} ${CMAKE_CURRENT_BINARY_DIR}/template_files.c DEPS cluster_script flags)
 kvs_module(cluster_local SRCS ${local} DEPS cluster_plan kube_pki)
-kvs_module(cluster_installed SRCS ${installed} DEPS cluster_plan kube_encryption kube_pki LIBS PkgConfig::OPENSSL)
+kvs_module(cluster_installed SRCS ${installed} DEPS cluster_plan kube_pki LIBS PkgConfig::OPENSSL)

@@ -13,14 +13,7 @@
 static const char *const api_series[SERIES_MAX] = {MEMORY_SERIES, "apiserver_request_total"};
 static const char *const manager_series[SERIES_MAX] = {MEMORY_SERIES, CLIENT_SERIES};
 
-static const struct manager {
-    const char *kind;
-    unsigned local_offset; /* from the API server's port, with `keelson start` */
-    unsigned port;
-} managers[] = {
-    {"scheduler", 2, 10259},
-    {"controller-manager", 3, 10257},
-};
+static const enum component_id managers[] = {COMPONENT_SCHEDULER, COMPONENT_CONTROLLERS};
 
 /* `url` NULL: the API server of the kubeconfig. */
 static void
@@ -63,10 +56,12 @@ static void ask_lease(struct report *r, yyjson_mut_val *tile, const char *kind, 
 
 static void add_local(struct report *r, yyjson_mut_val *list, const struct cluster_saved *saved)
 {
+    const struct plan_settings ports = {.is_local = true, .local.port = saved->port};
+
     ask_directly(r, tile_add(list, "apiserver", saved->name), NULL, api_series);
-    for (const struct manager *m = managers; m < managers + ARRAY_LEN(managers); m++) {
-        ask_directly(r, tile_add(list, m->kind, saved->name),
-                     textf("https://127.0.0.1:%u", saved->port + m->local_offset), manager_series);
+    for (const enum component_id *m = managers; m < managers + ARRAY_LEN(managers); m++) {
+        ask_directly(r, tile_add(list, components[*m].name, saved->name),
+                     textf("https://127.0.0.1:%u", plan_port(&ports, *m, 0)), manager_series);
     }
 }
 
@@ -78,13 +73,14 @@ static void add_installed(struct report *r, yyjson_mut_val *list, const struct h
 
         ask_directly(r, tile_add(list, "apiserver", name),
                      textf("https://%s:" HOST_API_PORT, address), api_series);
-        for (const struct manager *m = managers; m < managers + ARRAY_LEN(managers); m++) {
-            yyjson_mut_val *tile = tile_add(list, m->kind, name);
+        for (const enum component_id *m = managers; m < managers + ARRAY_LEN(managers); m++) {
+            yyjson_mut_val *tile = tile_add(list, components[*m].name, name);
 
             if (text_is(name, h->name)) {
-                ask_directly(r, tile, textf("https://127.0.0.1:%u", m->port), manager_series);
+                ask_directly(r, tile, textf("https://127.0.0.1:%u", components[*m].port),
+                             manager_series);
             } else {
-                ask_lease(r, tile, m->kind, name);
+                ask_lease(r, tile, components[*m].name, name);
             }
         }
     }
@@ -106,14 +102,15 @@ static void add_through_api(struct report *r, yyjson_mut_val *list)
     } else if (slice.status != 0) {
         ask_directly(r, tile, NULL, api_series);
     }
-    for (const struct manager *m = managers; m < managers + ARRAY_LEN(managers); m++) {
-        struct answer pods = system_pods(r, "component", textf("kube-%s", m->kind));
+    for (const enum component_id *m = managers; m < managers + ARRAY_LEN(managers); m++) {
+        struct answer pods = system_pods(r, "component", textf("kube-%s", components[*m].name));
 
         JSON_EACH(pod, json_find(pods.json, "items")) {
-            tile_ready(tile_add(list, m->kind, json_str(pod, "metadata.name")), pod);
+            tile_ready(tile_add(list, components[*m].name, json_str(pod, "metadata.name")), pod);
         }
         if (yyjson_mut_arr_size(json_find(pods.json, "items")) == 0) {
-            ask_lease(r, tile_add(list, m->kind, textf("kube-%s", m->kind)), m->kind, NULL);
+            ask_lease(r, tile_add(list, components[*m].name, textf("kube-%s", components[*m].name)),
+                      components[*m].name, NULL);
         }
     }
 }

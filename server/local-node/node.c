@@ -1,6 +1,5 @@
 #include "node.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,27 +7,13 @@
 #include <unistd.h>
 
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/notify.h"
 #include "cluster/local/extra_config.h"
+#include "cluster/script/capable.h"
+#include "cluster/script/run.h"
 #include "cluster/script/scratch.h"
 #include "node_config.h"
-
-enum { TEXT_MAX = 2 * NODE_PATH_MAX };
-
-/* What its programs are started with. */
-struct node_texts {
-    char keelson[TEXT_MAX];
-    char identity[TEXT_MAX];
-    char kubelet[TEXT_MAX];
-    char kubelet_config[TEXT_MAX];
-    char client_ca[TEXT_MAX];
-    char proxy[TEXT_MAX];
-    char images[TEXT_MAX];
-    char name[TEXT_MAX];
-    char address[TEXT_MAX];
-    char pods[TEXT_MAX];
-    char logs[TEXT_MAX];
-};
 
 static bool node_read(struct node *n, int argc, char **argv)
 {
@@ -56,20 +41,42 @@ static bool node_read(struct node *n, int argc, char **argv)
     return true;
 }
 
-static void node_write_texts(const struct node *n, struct node_texts *t)
+/* crun does the same as runc in a third less CPU time for a whole pod, but the machine's may be too
+ * old for the containerd that comes with us. */
+static struct plan node_plan(const struct node *n)
 {
-    (void)snprintf(t->keelson, TEXT_MAX, "%s/keelson", n->bin);
-    (void)snprintf(t->identity, TEXT_MAX, "%s/pki/kubelet-%s.conf", n->dir, n->name);
-    (void)snprintf(t->kubelet, TEXT_MAX, "%s/kubelet", n->bin);
-    (void)snprintf(t->kubelet_config, TEXT_MAX, "--kubeconfig=%s/pki/kubelet-%s.conf", n->dir,
-                   n->name);
-    (void)snprintf(t->client_ca, TEXT_MAX, "--client-ca-file=%s/pki/ca.crt", n->dir);
-    (void)snprintf(t->proxy, TEXT_MAX, "%s/kube-proxy", n->bin);
-    (void)snprintf(t->images, TEXT_MAX, "%s/../share/keelson/images.tar", n->bin);
-    (void)snprintf(t->name, TEXT_MAX, "--hostname-override=%s", n->name);
-    (void)snprintf(t->address, TEXT_MAX, "--node-ip=%s", n->address);
-    (void)snprintf(t->pods, TEXT_MAX, "--cluster-cidr=%s", n->fabric.pods);
-    (void)snprintf(t->logs, TEXT_MAX, "%s/var/log", n->folder);
+    const struct plan_settings settings = {
+        .is_local = true,
+        .is_node = true,
+        .name = n->name,
+        .address = n->address,
+        .pod_cidr = n->fabric.pods,
+        .service_cidr = PLAN_SERVICE_CIDR,
+        .domain = PLAN_DOMAIN,
+        .flags = extra_config_flags(&n->extra_config),
+        .runc = capable_runtime(n->bin) == NULL && run_exists("crun") ? "crun" : "runc",
+        .is_guest = capable_is_guest(),
+        .may_lower_score = capable_of_lower_scores(),
+        .local = {.dir = n->dir,
+                  .is_first_node = n->number == 1,
+                  .lacks_cgroups = !capable_of_cgroups(),
+                  .cgroup = n->cgroup}};
+
+    return plan_make(&settings);
+}
+
+/* A program that takes its configuration from the cluster (node_config.h). */
+static struct part
+configured_part(const struct node *n, const struct plan_process *process, int after)
+{
+    struct part part = {.name = process->name, .after = after};
+
+    cluster_arg(&part, "%s/keelson", n->bin);
+    cluster_arg(&part, "run-configured");
+    cluster_arg(&part, "%s/pki/kubelet-%s.conf", n->dir, n->name);
+    cluster_arg(&part, "%s/%s", n->bin, components[process->id].program);
+    cluster_planned_args(&part, process);
+    return part;
 }
 
 /* Tells the cluster's supervisor. Programs that restart later must still report to this one. */
@@ -83,50 +90,33 @@ static void node_ready(void *ctx)
     (void)setenv("NOTIFY_SOCKET", own, 1);
 }
 
-static int node_run(const struct node *n, char *outer, struct kvs_error *error)
+static int
+node_run(const struct node *n, const struct plan *plan, char *outer, struct kvs_error *error)
 {
-    struct node_texts t;
     struct part parts[NODE_PARTS] = {
-        {.name = "containerd",
-         .args = {"containerd", "--config", NODE_CONTAINERD, "--log-level", "warn"},
-         .after = -1},
+        {.name = "containerd", .args = {"containerd"}, .after = -1},
         {.name = "images",
-         .args = {"ctr", "--namespace", "k8s.io", "images", "import", t.images},
+         .args = {"ctr", "--namespace", "k8s.io", "images", "import"},
          .after = 0,
          .once = true},
-        {.name = "kubelet",
-         .args = {t.keelson, "run-configured", t.identity, t.kubelet,
-                  ("--config=" NODE_CONFIG_KUBELET), t.kubelet_config, t.client_ca, t.name,
-                  t.address, ("--pod-infra-container-image=" NODE_PAUSE)},
-         .after = 1},
-        {.name = "kube-proxy",
-         .args = {t.keelson, "run-configured", t.identity, t.proxy, ("--config=" NODE_CONFIG_PROXY),
-                  t.name, t.pods, "--cni-conf-dir=/etc/cni/net.d"},
-         .after = -1},
+        configured_part(n, plan_find(plan, COMPONENT_KUBELET), 1),
+        configured_part(n, plan_find(plan, COMPONENT_PROXY), -1),
     };
     struct supervisor supervisor = {.parts = parts,
                                     .n_parts = ARRAY_LEN(parts),
-                                    .log_dir = t.logs,
+                                    .log_dir = textf("%s/var/log", n->folder),
                                     .state_dir = NODE_STATE,
                                     .ready = node_ready,
                                     .ctx = outer};
     int err;
 
-    node_write_texts(n, &t);
-    extra_config_append(&n->extra_config, "kubelet", &parts[2]);
-    extra_config_append(&n->extra_config, "kube-proxy", &parts[3]);
+    cluster_planned_args(&parts[0], plan_find(plan, COMPONENT_CONTAINERD));
+    cluster_arg(&parts[1], "%s/../share/keelson/images.tar", n->bin);
     /* Not as a flag, which Kubernetes' own kubelet would refuse. */
     (void)setenv("KUBELET_PINNED_IMAGES_FILE", NODE_PINNED, 0);
     err = supervisor_run(&supervisor, error);
     node_end();
     return err;
-}
-
-static int node_fail(struct kvs_error *error, const char *what)
-{
-    error->code = KVS_E_UNAVAILABLE;
-    (void)snprintf(error->msg, sizeof error->msg, "%s: %s", what, strerror(errno));
-    return KVS_E_UNAVAILABLE;
 }
 
 int node_main(int argc, char **argv)
@@ -135,6 +125,7 @@ int node_main(int argc, char **argv)
     char *outer = strdup(notify == NULL ? "" : notify);
     struct kvs_error error = {0};
     struct node n = {0};
+    struct plan plan;
     int failure = 1;
     int err;
 
@@ -142,7 +133,7 @@ int node_main(int argc, char **argv)
         (void)fprintf(stderr, "keelson: run-node is an internal command; use keelson start\n");
         return 2;
     }
-    err = sethostname(n.name, strlen(n.name)) == 0 ? 0 : node_fail(&error, "sethostname");
+    err = sethostname(n.name, strlen(n.name)) == 0 ? 0 : error_errno(&error, "sethostname");
     if (err == 0) {
         err = node_connect(&n, &error);
     }
@@ -150,10 +141,11 @@ int node_main(int argc, char **argv)
         err = node_mount(&n, &error);
     }
     if (err == 0) {
-        err = node_write_files(&n, &error);
+        plan = node_plan(&n);
+        err = node_write_files(&plan, &error);
     }
     if (err == 0) {
-        err = node_run(&n, outer, &error);
+        err = node_run(&n, &plan, outer, &error);
         /* Its programs were tried several times, and the user's flags would stay the same. */
         failure = n.extra_config.n > 0 ? PART_GIVES_UP : 1;
     }

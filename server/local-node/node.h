@@ -43,7 +43,7 @@ KVS_MUST_USE int node_mount(struct node *n, struct kvs_error *error);
 KVS_MUST_USE int node_mount_cgroups(struct kvs_error *error);
 
 /* node_files.c: configuration of its programs. */
-KVS_MUST_USE int node_write_files(const struct node *n, struct kvs_error *error);
+KVS_MUST_USE int node_write_files(const struct plan *plan, struct kvs_error *error);
 
 /* node_end.c: asks all that is left in the node to end, and waits a moment for it. */
 void node_end(void);

@@ -9,7 +9,7 @@
 #ifndef KEELSON_NODE_CONFIG_H
 #define KEELSON_NODE_CONFIG_H
 
-/* The command `keelson run-configured KUBECONFIG PROGRAM --config=FILE ARGUMENTS...` becomes the
+/* The command `keelson run-configured KUBECONFIG PROGRAM ARGUMENTS...` becomes the
  * program. Returns its exit status if it cannot. */
 int node_config_main(int argc, char **argv);
 

@@ -11,7 +11,7 @@ from oci_archive import Archive, layer_of, libraries  # noqa: E402
 
 
 def _setting(name: str) -> str:
-    with open(f"{ROOT}/lib/cluster/plan/addons_traefik.h", encoding="utf-8") as header:
+    with open(f"{ROOT}/lib/cluster/plan/plan.h", encoding="utf-8") as header:
         return str(re.findall(rf'#define {name} +"(.*)"', header.read())[0])
 
 

@@ -74,7 +74,7 @@ def case_bad_extra_config_and_ports(keelson: Keelson) -> None:
             ("--extra-config=apiserver.--v=1", "expected COMPONENT.FLAG=VALUE"),
             ("--extra-config=", "expected COMPONENT.FLAG=VALUE"),
             ("--extra-config=apiserver.v=1\nname other", "must be one line"),
-            ("--extra-config=apiserver.secure-port=1", "keelson manages this flag"),
+            ("--extra-config=apiserver.secure-port=1", "keelson sets --secure-port itself"),
             ("--extra-config=kubelet.max-pods=1", "only simulates nodes"),
             ("--ports=8080:30080", "only simulates nodes"),
             *((f"--ports={text}", "expected [ADDRESS:]HOSTPORT:NODEPORT")

@@ -8,6 +8,7 @@
 #include "cluster/installed/shared.h"
 #include "cluster/installed/sync.h"
 #include "cluster/plan/paths.h"
+#include "cluster/plan/user_flags.h"
 #include "cluster/script/files.h"
 #include "cmd.h"
 
@@ -95,7 +96,7 @@ bool cmd_init(const struct settings_flags *flags)
     if (enroll_is_pending(&h)) {
         return create(&h, given) && enroll_print_welcome(&h);
     }
-    components_warn_of_registration(&flags->extra_config);
+    user_flags_warn_of_registration(&flags->extra_config);
     before = json_parse(view_str(json_text(h.cluster)));
     if (!change(&h, given)) {
         return false;

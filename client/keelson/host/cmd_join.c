@@ -12,6 +12,7 @@
 #include "cluster/installed/shared.h"
 #include "cluster/installed/sync.h"
 #include "cluster/plan/paths.h"
+#include "cluster/plan/user_flags.h"
 #include "cluster/script/files.h"
 #include "cmd.h"
 
@@ -136,7 +137,7 @@ static bool check_flags(const struct host *h, const struct flag_list *changes)
     for (size_t i = 0; i < changes->n; i++) {
         for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
             if (components[id].is_for_servers && !h->is_server &&
-                view_starts_with(view_str(changes->items[i]), textf("%s.", components[id].name)) &&
+                text_is(user_flags_component(changes->items[i]), components[id].name) &&
                 strchr(changes->items[i], '=') != NULL) {
                 return fail("--extra-config %s: a worker runs no %s", changes->items[i],
                             components[id].description);
@@ -176,7 +177,7 @@ static bool join(struct join *j, const struct settings_flags *flags)
     }
     json_set_str(h->machine, "contact", j->contact);
     if (!enroll_is_pending(h)) {
-        components_warn_of_registration(&flags->extra_config);
+        user_flags_warn_of_registration(&flags->extra_config);
         return reconnect(j);
     }
     return h->is_server ? join_server(j) : join_worker(j);

@@ -84,10 +84,15 @@ static bool leave(struct host *h, struct api *api)
     if (health_problem(COMPONENT_KUBELET) == NULL) {
         drain_node(api, h->name);
     }
-    /* The kubelet would register the node again, and this API server is about to lose its store. */
-    (void)run_quietly(ARGS("systemctl", "stop", components[COMPONENT_KUBELET].unit,
-                           h->is_server ? components[COMPONENT_APISERVER].unit : NULL),
-                      NULL);
+    /* The kubelet would register the node again, and this API server is about to lose its store.
+     * Scheduler and controllers stop before it, and so release their leases. */
+    (void)run_quietly(ARGS("systemctl", "stop", components[COMPONENT_KUBELET].unit), NULL);
+    if (h->is_server) {
+        (void)run_quietly(ARGS("systemctl", "stop", components[COMPONENT_SCHEDULER].unit,
+                               components[COMPONENT_CONTROLLERS].unit,
+                               components[COMPONENT_APISERVER].unit),
+                          NULL);
+    }
     api_set_timeout(api, FAILOVER_MS);
     if (h->is_server && !members_remove_server(h, h->name)) {
         (void)run_quietly(ARGS("systemctl", "start", "keelson.target"), NULL);

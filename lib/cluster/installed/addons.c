@@ -1,11 +1,9 @@
 #include "cluster/installed/addons.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "cluster/installed/apply_set.h"
-#include "cluster/plan/addon_manifests.h"
-#include "cluster/plan/addons_traefik.h"
+#include "cluster/installed/host_plan.h"
 #include "cluster/plan/paths.h"
 
 #define GATEWAY_API     "/apis/gateway.networking.k8s.io"
@@ -17,25 +15,22 @@ enum addon { ADDON_DNS, ADDON_STORAGE, ADDON_INGRESS, ADDON_GATEWAY, ADDON_COUNT
 
 static const struct {
     const char *name;
-    bool is_default;
     const char *object; /* the path of an object that shows that it is installed */
     const char *space;  /* of its DaemonSet; NULL: it has none */
     const char *daemon_set;
 } addons[ADDON_COUNT] = {
-    [ADDON_DNS] = {"dns", true, "/api/v1/namespaces/kube-system/services/kube-dns", "kube-system",
+    [ADDON_DNS] = {"dns", "/api/v1/namespaces/kube-system/services/kube-dns", "kube-system",
                    "coredns"},
-    [ADDON_STORAGE] = {"storage", true, STORAGE_CLASSES "/standard", NULL, NULL},
-    [ADDON_INGRESS] = {"ingress", true, INGRESS_CLASSES "/traefik", TRAEFIK_NAMESPACE, "traefik"},
-    [ADDON_GATEWAY] = {"gateway", false,
+    [ADDON_STORAGE] = {"storage", STORAGE_CLASSES "/standard", NULL, NULL},
+    [ADDON_INGRESS] = {"ingress", INGRESS_CLASSES "/traefik", TRAEFIK_NAMESPACE, "traefik"},
+    [ADDON_GATEWAY] = {"gateway",
                        GATEWAY_API "/v1/namespaces/" TRAEFIK_NAMESPACE "/gateways/traefik",
                        TRAEFIK_NAMESPACE, "traefik"},
 };
 
 static bool is_enabled(const struct host *h, enum addon addon)
 {
-    yyjson_mut_val *setting = kube_json_get(json_find(h->cluster, "addons"), addons[addon].name);
-
-    return setting == NULL ? addons[addon].is_default : yyjson_mut_is_true(setting);
+    return plan_has_addon(json_find(h->cluster, "addons"), addons[addon].name);
 }
 
 bool addons_check(yyjson_mut_val *settings)
@@ -91,48 +86,34 @@ static const char *gateway_obstacle(struct api *api)
 /* --- applying --------------------------------------------------------------------------------- */
 
 /* Not forced and never pruned: once the user has edited the Corefile, it is theirs. */
-static bool apply_corefile(const struct host *h, struct api *api)
+static bool apply_corefile(struct api *api, const char *manifest)
 {
-    char *data = NULL;
-    size_t len = 0;
-    FILE *to = open_memstream(&data, &len);
-    struct api_response r = {.message = "out of memory"};
+    struct api_response r =
+        api_call(api, "PATCH", COREFILE "?fieldManager=keelson-addons", API_APPLY_PATCH, manifest);
 
-    if (to != NULL) {
-        (void)fputs("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: coredns}\ndata:\n", to);
-        addon_write_corefile(to, json_str(h->cluster, "clusterDomain"));
-    }
-    if (to != NULL && fclose(to) == 0) {
-        r = api_call(api, "PATCH", COREFILE "?fieldManager=keelson-addons", API_APPLY_PATCH, data);
-    }
-    free(data);
     return r.ok || r.code == 409 || fail("cannot apply the Corefile: %s", r.message);
 }
 
-static bool read_manifests(const struct host *h, bool gateway, struct apply_set *set)
+/* Returns the manifest of the Corefile, which is no part of the set. */
+static const char *read_manifests(const struct host *h, bool gateway, struct apply_set *set)
 {
-    char *data = NULL;
-    size_t len = 0;
-    FILE *to = open_memstream(&data, &len);
-    bool ok;
+    struct plan_settings settings = host_plan_settings(h);
+    yyjson_mut_val *possible = jsonf("{}");
+    const char *corefile = "";
 
-    if (to == NULL) {
-        return fail("out of memory");
+    json_merge(possible, settings.installed.addons);
+    json_set(possible, "gateway", yyjson_mut_bool(json_doc(), gateway));
+    settings.installed.addons = possible;
+    JSON_EACH_KEY(name, plan_make(&settings).addons) {
+        const char *manifest = json_str(yyjson_mut_obj_iter_get_val(name), "");
+
+        if (yyjson_mut_equals_str(name, PLAN_COREFILE)) {
+            corefile = manifest;
+        } else {
+            apply_parse(set, "add-ons", view_str(manifest));
+        }
     }
-    if (is_enabled(h, ADDON_STORAGE)) {
-        addon_write_storage(to);
-    }
-    if (is_enabled(h, ADDON_DNS)) {
-        (void)fputs("---\n", to);
-        addon_write_dns(to, host_service_address(h, 10), true);
-    }
-    traefik_write(to, is_enabled(h, ADDON_INGRESS), gateway);
-    ok = fclose(to) == 0;
-    if (ok) {
-        apply_parse(set, "add-ons", view_make(data, len));
-    }
-    free(data);
-    return ok || fail("out of memory");
+    return corefile;
 }
 
 /* Our class is the default only if it is now, or if it is new and no other class is. */
@@ -182,13 +163,17 @@ bool addons_sync(const struct host *h, struct api *api, bool may_wait)
     struct apply_set set = {.name = "addons", .holder = "cluster", .holder_id = ""};
     bool gateway = is_enabled(h, ADDON_GATEWAY);
     const char *obstacle = gateway ? gateway_obstacle(api) : "";
+    const char *corefile;
     bool ok;
 
-    if (obstacle == NULL || !read_manifests(h, gateway && *obstacle == '\0', &set) ||
-        !keep_defaults(api, &set)) {
+    if (obstacle == NULL) {
         return false;
     }
-    ok = !is_enabled(h, ADDON_DNS) || apply_corefile(h, api);
+    corefile = read_manifests(h, gateway && *obstacle == '\0', &set);
+    if (!keep_defaults(api, &set)) {
+        return false;
+    }
+    ok = *corefile == '\0' || apply_corefile(api, corefile);
     ok = apply_run(&set, api) && ok;
     if (*obstacle != '\0') {
         (void)fail("the add-on gateway %s; it stays enabled, and starts once that is corrected",

@@ -3,8 +3,8 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
-#include "cluster/installed/generated.h"
 #include "cluster/plan/paths.h"
+#include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
 #include "kube/object/json/yaml.h"
 
@@ -13,7 +13,7 @@ static yyjson_mut_val *admin_read(void)
 {
     const struct kube_json_limits limits = kube_json_limits_default();
     struct kvs_view text =
-        files_exists(HOST_ADMIN) ? files_read(HOST_ADMIN) : view_str(generated_kubeconfig("", ""));
+        files_exists(HOST_ADMIN) ? files_read(HOST_ADMIN) : view_str(plan_kubeconfig("", ""));
     yyjson_mut_val *config = NULL;
 
     return kube_yaml_read_into(json_doc(), text, &limits, &config, NULL, NULL) == 0 ? config : NULL;

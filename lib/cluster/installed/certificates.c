@@ -5,6 +5,7 @@
 
 #include "cluster/installed/keys.h"
 #include "cluster/plan/paths.h"
+#include "cluster/plan/plan.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
@@ -52,7 +53,7 @@ static void add_api_names(const struct host *h, yyjson_mut_val *names)
     json_push(names, "kubernetes.default");
     json_push(names, "kubernetes.default.svc");
     json_push(names, textf("kubernetes.default.svc.%s", json_str(h->cluster, "clusterDomain")));
-    json_push(names, host_service_address(h, 1));
+    json_push(names, plan_service_address(json_str(h->cluster, "serviceCIDR"), 1));
     if (*json_str(h->cluster, "virtualAddress") != '\0') {
         json_push(names, json_str(h->cluster, "virtualAddress"));
     }

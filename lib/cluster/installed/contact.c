@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "cluster/installed/generated.h"
 #include "cluster/plan/paths.h"
+#include "cluster/plan/plan.h"
 #include "kube/access/pki/pin.h"
 
 enum { CONNECT_S = 10 };
@@ -96,10 +96,10 @@ struct api *contact_open(const char *contact, const struct token *token)
     if (ca.data == NULL) {
         return NULL;
     }
-    config = generated_kubeconfig(textf("server: \"https://%s\", tls-server-name: kubernetes, "
-                                        "certificate-authority-data: %s",
-                                        contact, text_base64(ca)),
-                                  textf("token: \"%s.%s\"", token->id, token->secret));
+    config = plan_kubeconfig(textf("server: \"https://%s\", tls-server-name: kubernetes, "
+                                   "certificate-authority-data: %s",
+                                   contact, text_base64(ca)),
+                             textf("token: \"%s.%s\"", token->id, token->secret));
     fd = memfd_create("kubeconfig", MFD_CLOEXEC); /* open until the process ends */
     if (fd < 0 || file_write_all(fd, view_str(config)) != 0) {
         (void)fail("cannot create a kubeconfig in memory: %s", strerror(errno));

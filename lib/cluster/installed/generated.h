@@ -10,7 +10,5 @@
 bool generated_write(const struct host *h);
 /* Whether a file outside our directories is absent or was written by us. */
 bool generated_is_ours(const char *path);
-/* A kubeconfig. `cluster` and `user` are the fields of these two mappings, as "key: value, ...". */
-const char *generated_kubeconfig(const char *cluster, const char *user);
 
 #endif

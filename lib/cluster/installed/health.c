@@ -9,18 +9,11 @@
 
 enum { CHECK_MS = 3000, WAIT_MS = 60000, CRASH_CHECK_MS = 1000, CRASHES_MAX = 3 };
 
-static const struct endpoint {
-    const char *kubeconfig; /* NULL: no credentials */
-    const char *server;
-    const char *path;
-} endpoints[COMPONENT_COUNT] = {
-    [COMPONENT_STORE] = {HOST_STORE_CONF, "https://127.0.0.1:" HOST_STORE_PORT, "/health"},
-    [COMPONENT_APISERVER] = {HOST_MASTER_CONF, HOST_LOCAL_API, "/readyz"},
-    [COMPONENT_AGENT] = {HOST_NODE_CONF, "https://127.0.0.1:" HOST_BALANCER_PORT, "/readyz"},
-    [COMPONENT_CONTROLLERS] = {HOST_MASTER_CONF, "https://127.0.0.1:10257", "/healthz"},
-    [COMPONENT_SCHEDULER] = {HOST_MASTER_CONF, "https://127.0.0.1:10259", "/healthz"},
-    [COMPONENT_PROXY] = {NULL, "http://127.0.0.1:10256", "/livez"},
-    [COMPONENT_KUBELET] = {NULL, "http://127.0.0.1:10248", "/healthz"},
+/* The others answer over plain HTTP. */
+static const char *const kubeconfigs[COMPONENT_COUNT] = {
+    [COMPONENT_STORE] = HOST_STORE_CONF,      [COMPONENT_APISERVER] = HOST_MASTER_CONF,
+    [COMPONENT_AGENT] = HOST_NODE_CONF,       [COMPONENT_CONTROLLERS] = HOST_MASTER_CONF,
+    [COMPONENT_SCHEDULER] = HOST_MASTER_CONF,
 };
 
 /* The line of a verbose answer that says what failed. */
@@ -34,7 +27,7 @@ static const char *first_failure(const char *message)
 
 const char *health_problem(enum component_id id)
 {
-    const struct endpoint *e = &endpoints[id];
+    const char *scheme = kubeconfigs[id] != NULL ? "https" : "http";
     struct api_response r;
     struct api *api;
 
@@ -45,15 +38,15 @@ const char *health_problem(enum component_id id)
                    ? NULL
                    : "it does not answer on " HOST_SOCKET;
     }
-    if (e->server == NULL) {
+    if (components[id].health_path == NULL) {
         return text_is(unit_property(id, "SubState"), "running") ? NULL : "it is not running";
     }
-    api = api_open(e->kubeconfig, e->server);
+    api = api_open(kubeconfigs[id], textf("%s://127.0.0.1:%u", scheme, components[id].port));
     if (api == NULL) {
         return "its kubeconfig cannot be used";
     }
     api_set_timeout(api, CHECK_MS);
-    r = api_once(api, "GET", e->path, NULL);
+    r = api_once(api, "GET", components[id].health_path, NULL);
     api_close(api);
     if (r.ok) {
         return NULL;

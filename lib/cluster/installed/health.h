@@ -2,7 +2,7 @@
 #ifndef KEELSON_HOST_HEALTH_H
 #define KEELSON_HOST_HEALTH_H
 
-#include "cluster/installed/components.h"
+#include "cluster/installed/host_plan.h"
 #include "cluster/script/api.h"
 
 /* NULL if the component is healthy, else the reason. Takes up to three seconds. */

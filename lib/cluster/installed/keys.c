@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <time.h>
 
-#include "base/assert.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "kube/access/pki/authority.h"
@@ -11,15 +10,6 @@
 #include "kube/storage/encryption/cipher.h"
 
 #define SEAL_CONTEXT VIEW_LITERAL("keelson keys 1")
-
-struct kvs_view keys_random(size_t n_bytes)
-{
-    uint8_t *bytes = scratch_alloc(n_bytes);
-    int err = seal_random(bytes, n_bytes);
-
-    kvs_assert(err == 0);
-    return view_make(bytes, n_bytes);
-}
 
 const char *keys_new_private(void)
 {
@@ -61,12 +51,6 @@ yyjson_mut_val *keys_new_authorities(void)
         json_set_str(json_object(all, names[i]), "key", key);
     }
     return all;
-}
-
-yyjson_mut_val *keys_new_encryption(void)
-{
-    return jsonf("{\"name\":\"key-%s\",\"secret\":\"%s\"}", text_hex(keys_random(4)),
-                 text_base64(keys_random(KEYS_KEY_BYTES)));
 }
 
 yyjson_mut_val *keys_create(void)

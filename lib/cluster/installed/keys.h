@@ -12,9 +12,7 @@
 #ifndef KEELSON_HOST_KEYS_H
 #define KEELSON_HOST_KEYS_H
 
-#include "cluster/script/scratch.h"
-
-enum { KEYS_KEY_BYTES = 32 };
+#include "cluster/script/random.h"
 
 #define KEYS_AUTHORITIES "cluster", "kubelet", "store", "front-proxy"
 
@@ -22,17 +20,14 @@ yyjson_mut_val *keys_create(void);
 yyjson_mut_val *keys_load(void);
 bool keys_save(yyjson_mut_val *keys);
 
-/* New entries for the two lists. */
+/* A new entry for `authorities`. */
 yyjson_mut_val *keys_new_authorities(void);
-yyjson_mut_val *keys_new_encryption(void);
 
 /* The {cert, key} that signs for the authority `name`. */
 yyjson_mut_val *keys_signer(yyjson_mut_val *keys, const char *name);
 /* All its accepted certificates as one PEM text, the signer's first. */
 const char *keys_bundle(yyjson_mut_val *keys, const char *name);
 
-/* Ends the process if the kernel has no random bytes. */
-struct kvs_view keys_random(size_t n_bytes);
 /* A new private key as PEM. */
 const char *keys_new_private(void);
 

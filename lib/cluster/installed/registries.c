@@ -4,7 +4,7 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 
-#define ROOT  HOST_GENERATED "/registries"
+#define ROOT  HOST_REGISTRIES
 #define TABLE "plugins.\"io.containerd.grpc.v1.cri\".registry"
 
 static const char *server_of(const char *host)
@@ -107,7 +107,6 @@ bool registries_write(const struct host *h, struct buf *toml)
     if (!registries_check(registries)) {
         return false;
     }
-    buf_append_str(toml, "[" TABLE "]\n  config_path = \"" ROOT "\"\n");
     JSON_EACH_KEY(key, json_find(registries, "configs")) {
         yyjson_mut_val *config = yyjson_mut_obj_iter_get_val(key);
         const char *host = json_str(key, "");

@@ -16,7 +16,7 @@
  * file, so that they work on other nodes. Relative paths start at HOST_ETC. */
 bool registries_check(yyjson_mut_val *registries);
 
-/* Brings the files below HOST_GENERATED "/registries" up to date, and appends the registry tables
+/* Brings the files below HOST_REGISTRIES up to date, and appends the registry tables
  * of containerd's configuration (version 2) to `toml`. These contain passwords. containerd reads
  * the files for each pull, and the tables only when it starts. */
 bool registries_write(const struct host *h, struct buf *toml);

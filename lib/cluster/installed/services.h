@@ -4,7 +4,7 @@
 #ifndef KEELSON_HOST_SERVICES_H
 #define KEELSON_HOST_SERVICES_H
 
-#include "cluster/installed/components.h"
+#include "cluster/installed/host_plan.h"
 
 /* Writes certificates, configuration and units. `renew`: issues all certificates again. */
 bool services_write(const struct host *h, bool renew);

@@ -9,10 +9,13 @@
 #include "base/text_file.h"
 #include "cluster/installed/addons.h"
 #include "cluster/installed/address.h"
-#include "cluster/installed/components.h"
+#include "cluster/installed/programs.h"
 #include "cluster/installed/registries.h"
 #include "cluster/plan/paths.h"
+#include "cluster/plan/plan.h"
+#include "cluster/plan/user_flags.h"
 #include "cluster/script/files.h"
+#include "cluster/script/run.h"
 #include "kube/object/json/yaml.h"
 #include "kube/object/text/ip.h"
 #include "kube/object/text/names.h"
@@ -143,10 +146,31 @@ static bool check_registries(const char *key, yyjson_mut_val *value)
     return registries_check(value);
 }
 
+/* Asks the program beside this one. Files that the flags name may be on other machines. */
+static bool program_knows(enum component_id id, yyjson_mut_val *flags)
+{
+    const char *program = programs_find(programs_own(), components[id].program);
+    yyjson_mut_val *command = jsonf("[]");
+    const char *output;
+
+    json_push(command, program != NULL ? program : components[id].program);
+    user_flags_push(command, "--", flags);
+    json_push(command, "--version");
+    return run_quietly(run_args(command), &output) ||
+           fail("%.*s", (int)strcspn(output, "\n"), output);
+}
+
 static bool check_components(const char *key, yyjson_mut_val *value)
 {
+    bool ok = user_flags_check(value, false);
+
     (void)key;
-    return components_check(value);
+    for (enum component_id id = 0; ok && id < COMPONENT_COUNT; id++) {
+        yyjson_mut_val *flags = kube_json_get(value, components[id].name);
+
+        ok = flags == NULL || program_knows(id, flags);
+    }
+    return ok;
 }
 
 enum scope { SCOPE_MACHINE, SCOPE_FIXED, SCOPE_CLUSTER, SCOPE_MERGED };
@@ -297,12 +321,8 @@ settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson
     if (f->extra_config.n > 0 && kube_json_get(given, "components") == NULL) {
         json_set(given, "components", kube_json_get(so_far, "components"));
     }
-    for (size_t i = 0; i < f->extra_config.n; i++) {
-        if (!components_set(json_object(given, "components"), f->extra_config.items[i])) {
-            return false;
-        }
-    }
-    return true;
+    return f->extra_config.n == 0 ||
+           user_flags_change(json_object(given, "components"), &f->extra_config);
 }
 
 yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far)
@@ -329,8 +349,8 @@ yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_v
 
 yyjson_mut_val *settings_defaults(void)
 {
-    return jsonf("{\"podCIDR\":\"10.244.0.0/16\",\"serviceCIDR\":\"10.96.0.0/16\","
-                 "\"clusterDomain\":\"cluster.local\",\"podNetwork\":\"auto\","
+    return jsonf("{\"podCIDR\":\"10.244.0.0/16\",\"serviceCIDR\":\"" PLAN_SERVICE_CIDR "\","
+                 "\"clusterDomain\":\"" PLAN_DOMAIN "\",\"podNetwork\":\"auto\","
                  "\"backup\":{\"interval\":\"12h\",\"keep\":5},\"generation\":0}");
 }
 

@@ -1,6 +1,5 @@
 #include "cluster/installed/state.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -80,18 +79,6 @@ bool host_require(const struct host *h, bool needs_server)
     }
     return h->is_server || !needs_server ||
            fail("run this command on a machine of the control plane");
-}
-
-const char *host_service_address(const struct host *h, unsigned n)
-{
-    const char *range = json_str(h->cluster, "serviceCIDR");
-    char text[INET_ADDRSTRLEN] = "";
-    struct in_addr address = {0};
-
-    (void)inet_pton(AF_INET, text_of(view_make(range, strcspn(range, "/"))), &address);
-    address.s_addr = htonl(ntohl(address.s_addr) + n);
-    (void)inet_ntop(AF_INET, &address, text, sizeof text);
-    return textf("%s", text);
 }
 
 const char *host_program(const char *name)

@@ -51,8 +51,6 @@ bool host_lock(void);
 bool host_require(const struct host *h, bool needs_server);
 /* host_lock, host_load and host_require. */
 bool host_begin(struct host *h, bool needs_server);
-/* The address number `n` of the first service range: 1 is the API server, 10 is DNS. */
-const char *host_service_address(const struct host *h, unsigned n);
 /* The path of one of the running version's programs or of its container runtime. */
 const char *host_program(const char *name);
 

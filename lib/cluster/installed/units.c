@@ -74,7 +74,8 @@ static void append_argument(struct buf *to, const char *argument)
 
 const char *unit_text(enum component_id id, const struct host *h)
 {
-    const char *separator = "ExecStart=";
+    const struct plan_settings settings = host_plan_settings(h);
+    const struct plan plan = plan_make(&settings);
     struct buf text;
 
     buf_init(&text);
@@ -92,10 +93,10 @@ const char *unit_text(enum component_id id, const struct host *h)
                               "RestartSec=1\n"
                               "TimeoutStopSec=30\n",
                components[id].description, after[id] == NULL ? "" : after[id], particulars[id]);
-    JSON_EACH(argument, component_command(id, h)) {
-        buf_append_str(&text, separator);
+    buf_printf(&text, "ExecStart=%s", host_program(components[id].program));
+    JSON_EACH(argument, plan_find(&plan, id)->args) {
+        buf_append_str(&text, " \\\n  ");
         append_argument(&text, json_str(argument, ""));
-        separator = " \\\n  ";
     }
     buf_append_str(&text, "\n");
     return text_take(&text).data;

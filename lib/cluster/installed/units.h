@@ -2,7 +2,7 @@
 #ifndef KEELSON_HOST_UNITS_H
 #define KEELSON_HOST_UNITS_H
 
-#include "cluster/installed/components.h"
+#include "cluster/installed/host_plan.h"
 
 #define UNITS_TARGET HOST_UNITS "/keelson.target"
 

@@ -9,9 +9,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/assert.h"
+#include "base/error.h"
+#include "base/file.h"
+#include "cluster/local/encryption.h"
 #include "cluster/local/extra_config.h"
 #include "cluster/local/ports.h"
+#include "cluster/local/variables.h"
 #include "cluster/script/capable.h"
+#include "cluster/script/random.h"
 #include "cluster/script/scratch.h"
 #include "cluster/script/shell.h"
 #include "kube/access/pki/pki_store.h"
@@ -154,97 +160,77 @@ bool cluster_lock(const struct cluster *c)
 struct part *cluster_add(struct cluster *c, const char *name, const char *program, int after)
 {
     struct part *p = &c->parts[c->n_parts++];
-    char *path = NULL;
 
     *p = (struct part){.name = name, .after = after};
-    if (asprintf(&path, "%s/%s", c->bin, program) < 0) {
-        abort();
-    }
-    p->args[0] = path;
+    cluster_arg(p, "%s/%s", c->bin, program);
     return p;
 }
 
 void cluster_arg(struct part *p, const char *format, ...)
 {
     size_t n = 0;
-    char *text = NULL;
     va_list args;
-    int len;
 
-    va_start(args, format);
-    len = vasprintf(&text, format, args);
-    va_end(args);
     while (p->args[n] != NULL) {
         n++;
     }
-    if (len < 0 || n == PART_ARGS_MAX) {
-        abort(); /* there is room for ours and for FLAG_LIST_MAX of the user's */
+    kvs_assert(n < PART_ARGS_MAX); /* there is room for ours and for FLAG_LIST_MAX of the user's */
+    va_start(args, format);
+    p->args[n] = (char *)text_vprintf(format, args);
+    va_end(args);
+}
+
+void cluster_planned_args(struct part *p, const struct plan_process *process)
+{
+    JSON_EACH(arg, process->args) {
+        cluster_arg(p, "%s", json_str(arg, ""));
     }
-    p->args[n] = text;
+}
+
+struct plan_settings cluster_plan_settings(const struct cluster *c)
+{
+    return (struct plan_settings){.is_local = true,
+                                  .is_server = true,
+                                  .name = c->saved.name,
+                                  .address = c->saved.fabric.host,
+                                  .pod_cidr = c->saved.fabric.pods,
+                                  .service_cidr = PLAN_SERVICE_CIDR,
+                                  .domain = PLAN_DOMAIN,
+                                  .flags = extra_config_flags(&c->extra_config),
+                                  .local = {.dir = c->dir,
+                                            .bin = c->bin,
+                                            .port = c->saved.port,
+                                            .store_port = c->saved.store_port,
+                                            .store_nodes = c->saved.store_nodes,
+                                            .has_containers = c->saved.machines > 0,
+                                            .variables = variables_names()}};
 }
 
 bool cluster_embeds_store(const struct cluster *c)
 {
-    return c->saved.store_nodes == 1 && !extra_config_has(&c->extra_config, "store.");
+    const struct plan_settings settings = cluster_plan_settings(c);
+
+    return cluster_exists(c) && plan_count(&settings, COMPONENT_STORE) == 0;
 }
 
-static void cluster_peer_args(struct cluster *c,
-                              struct part *p,
-                              const struct kube_pki_store *pki,
-                              unsigned port)
+/* They are written at each start, so none has to survive a loss of power. */
+int cluster_write_files(const char *prefix,
+                        yyjson_mut_val *files,
+                        mode_t mode,
+                        struct kvs_error *error)
 {
-    const char *members = "";
+    const struct file_options options = {.mode = mode, .exact_mode = true, .concurrent = true};
 
-    for (unsigned m = 0; m < c->options.store_nodes; m++) {
-        members = textf("%s%setcd-%u=https://127.0.0.1:%u", members, m == 0 ? "" : ",", m + 1,
-                        c->options.store_port + 2 * m + 1);
+    JSON_EACH_KEY(name, files) {
+        const char *path = textf("%s%s", prefix, json_str(name, ""));
+
+        (void)file_make_dirs(text_of(view_between(path, strrchr(path, '/'))), 0755);
+        errno = file_replace(path, kube_json_str(yyjson_mut_obj_iter_get_val(name)), &options);
+        if (errno != 0) {
+            return error_errno(error, path);
+        }
     }
-    cluster_arg(p, "--listen-peer-urls=https://127.0.0.1:%u", port);
-    cluster_arg(p, "--initial-advertise-peer-urls=https://127.0.0.1:%u", port);
-    cluster_arg(p, "--initial-cluster=%s", members);
-    cluster_arg(p, "--peer-client-cert-auth");
-    cluster_arg(p, "--peer-trusted-ca-file=%s", pki->ca_cert);
-    cluster_arg(p, "--peer-cert-file=%s", pki->server_cert);
-    cluster_arg(p, "--peer-key-file=%s", pki->server_key);
-}
-
-/* A single one stands in for the embedded store, with its name and data. */
-static void cluster_add_store(struct cluster *c, const struct kube_pki_store *pki, unsigned i)
-{
-    static const char *const names[CLUSTER_NODES_MAX] = {"etcd-1", "etcd-2", "etcd-3", "etcd-4",
-                                                         "etcd-5"};
-    struct part *p = cluster_add(c, names[i], "kvstored", -1);
-    unsigned port = c->options.store_port + 2 * i;
-    bool is_single = c->options.store_nodes == 1;
-
-    cluster_arg(p, "--name=%s", is_single ? "keelson" : names[i]);
-    cluster_arg(p, "--data-dir=%s/%s", c->dir, is_single ? "store" : names[i]);
-    cluster_arg(p, "--listen-client-urls=https://127.0.0.1:%u", port);
-    cluster_arg(p, "--advertise-client-urls=https://127.0.0.1:%u", port);
-    cluster_arg(p, "--auto-compaction-mode=periodic");
-    cluster_arg(p, "--auto-compaction-retention=4m30s");
-    cluster_arg(p, "--client-cert-auth");
-    cluster_arg(p, "--trusted-ca-file=%s", pki->ca_cert);
-    cluster_arg(p, "--cert-file=%s", pki->server_cert);
-    cluster_arg(p, "--key-file=%s", pki->server_key);
-    if (is_single) {
-        cluster_arg(p, "--listen-peer-urls=");
-    } else {
-        cluster_peer_args(c, p, pki, port + 1);
-    }
-    extra_config_append(&c->extra_config, "store", p);
-}
-
-enum { ENDPOINTS_MAX = 256 };
-
-static void cluster_endpoints(const struct cluster *c, char ret_endpoints[ENDPOINTS_MAX])
-{
-    size_t len = 0;
-
-    for (unsigned i = 0; i < c->options.store_nodes; i++) {
-        len += (size_t)snprintf(ret_endpoints + len, ENDPOINTS_MAX - len, "%shttps://127.0.0.1:%u",
-                                i == 0 ? "" : ",", c->options.store_port + 2 * i);
-    }
+    return 0;
 }
 
 /* What a shell needs for kubectl, etcdctl and kvctl. */
@@ -252,7 +238,7 @@ static int cluster_write_env(const struct cluster *c,
                              const struct kube_pki_store *pki,
                              struct kvs_error *error)
 {
-    char endpoints[ENDPOINTS_MAX];
+    const struct plan_settings settings = cluster_plan_settings(c);
     FILE *file = fopen(c->env, "we");
 
     if (file == NULL) {
@@ -260,11 +246,10 @@ static int cluster_write_env(const struct cluster *c,
         (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", c->env, strerror(errno));
         return KVS_E_IO;
     }
-    cluster_endpoints(c, endpoints);
     (void)fputs("export KUBECONFIG=", file);
     shell_write(file, c->kubeconfig);
-    (void)fprintf(file,
-                  "\nexport ETCDCTL_API=3 ETCDCTL_ENDPOINTS=%s\nexport ETCDCTL_CACERT=", endpoints);
+    (void)fprintf(file, "\nexport ETCDCTL_API=3 ETCDCTL_ENDPOINTS=%s\nexport ETCDCTL_CACERT=",
+                  plan_store_urls(&settings));
     shell_write(file, pki->ca_cert);
     (void)fputs(" ETCDCTL_CERT=", file);
     shell_write(file, pki->client_cert);
@@ -272,45 +257,6 @@ static int cluster_write_env(const struct cluster *c,
     shell_write(file, pki->client_key);
     (void)fputc('\n', file);
     return fclose(file) == 0 ? 0 : KVS_E_IO;
-}
-
-/* Where the scheduler and the controllers find the store, and the API server, if it has none
- * inside. */
-static void cluster_store_args(struct cluster *c, struct part *p, const struct kube_pki_store *pki)
-{
-    char endpoints[ENDPOINTS_MAX];
-
-    cluster_endpoints(c, endpoints);
-    cluster_arg(p, "--store=%s", endpoints);
-    cluster_arg(p, "--etcd-cafile=%s", pki->ca_cert);
-    cluster_arg(p, "--etcd-certfile=%s", pki->client_cert);
-    cluster_arg(p, "--etcd-keyfile=%s", pki->client_key);
-}
-
-static void cluster_add_apiserver(struct cluster *c, const struct kube_pki_store *pki)
-{
-    bool inside = cluster_embeds_store(c);
-    struct part *p = cluster_add(c, "kube-apiserver", "kube-apiserver", inside ? -1 : 0);
-
-    if (inside) {
-        cluster_arg(p, "--store=embedded:%s/store", c->dir);
-        cluster_arg(p, "--store-listen=https://127.0.0.1:%u", c->options.store_port);
-    } else {
-        cluster_store_args(c, p, pki);
-    }
-    cluster_arg(p, "--cert-dir=%s", c->pki_dir);
-    if (c->options.machines > 0) {
-        cluster_arg(p, "--bind-address=127.0.0.1,%s", c->fabric.host);
-        cluster_arg(p, "--advertise-address=%s", c->fabric.host);
-    } else {
-        cluster_arg(p, "--bind-address=127.0.0.1");
-    }
-    cluster_arg(p, "--secure-port=%u", c->options.port);
-    cluster_arg(p, "--scheduler-health-port=%u", c->options.port + 2);
-    cluster_arg(p, "--controller-manager-health-port=%u", c->options.port + 3);
-    cluster_arg(p, "--write-kubeconfig=%s", c->admin_config);
-    cluster_arg(p, "--create-manifests=%s", c->addon_dir);
-    extra_config_append(&c->extra_config, "apiserver", p);
 }
 
 /* The control plane's own node, where no containers run. It is simulated, too, but what it shows as
@@ -328,61 +274,21 @@ static void cluster_add_kubelet(struct cluster *c, int apiserver)
     cluster_arg(p, "--control=unix://%s/kubelet.sock", c->run_dir); /* for `keelson status` */
 }
 
-/* Health and metrics; several clusters may run on a machine, so not on the usual ports. */
-static void cluster_serving_args(struct cluster *c, struct part *p, unsigned port)
+/* The API server waits for the first store, and the others wait for the API server. */
+static void cluster_add_parts(struct cluster *c, const struct plan *plan)
 {
-    cluster_arg(p, "--secure-port=%u", port);
-    cluster_arg(p, "--client-ca-file=%s/ca.crt", c->pki_dir);
-}
-
-static bool variable_is_set(const char *name)
-{
-    const char *value = getenv(name);
-
-    return value != NULL && *value != '\0';
-}
-
-/* There is one of each, and renewing its lease would write to disk every two seconds. */
-static void cluster_election_args(struct cluster *c, struct part *p, const char *variable)
-{
-    if (c->options.store_nodes == 1 && !variable_is_set(variable)) {
-        cluster_arg(p, "--leader-elect=false");
-    }
-}
-
-static void cluster_add_parts(struct cluster *c, const struct kube_pki_store *pki)
-{
+    int apiserver = (int)(plan_find(plan, COMPONENT_APISERVER) - plan->processes);
     struct part *p;
-    int apiserver;
 
-    for (unsigned i = 0; !cluster_embeds_store(c) && i < c->options.store_nodes; i++) {
-        cluster_add_store(c, pki, i);
+    for (int i = 0; i < (int)plan->n_processes; i++) {
+        const struct plan_process *process = &plan->processes[i];
+
+        p = cluster_add(c, process->name, components[process->id].program, -1);
+        if (i > 0 && i >= apiserver) {
+            p->after = i == apiserver ? 0 : apiserver;
+        }
+        cluster_planned_args(p, process);
     }
-    apiserver = (int)c->n_parts;
-    cluster_add_apiserver(c, pki);
-    p = cluster_add(c, "kube-controller-manager", "kube-controller-manager", apiserver);
-    cluster_store_args(c, p, pki);
-    cluster_arg(p, "--kubeconfig=%s/controller-manager.conf", c->pki_dir);
-    cluster_arg(p, "--root-ca-file=%s/ca.crt", c->pki_dir);
-    cluster_arg(p, "--cluster-signing-cert-file=%s/ca.crt", c->pki_dir);
-    cluster_arg(p, "--cluster-signing-key-file=%s/ca.key", c->pki_dir);
-    cluster_serving_args(c, p, c->options.port + 3);
-    cluster_election_args(c, p, "KEELSON_CONTROLLER_MANAGER_LEADER_ELECT");
-    if (c->options.machines > 0) {
-        cluster_arg(p, "--allocate-node-cidrs");
-        cluster_arg(p, "--cluster-cidr=%s", c->fabric.pods);
-    }
-    if (c->options.machines > 0 &&
-        !variable_is_set("KEELSON_CONTROLLER_MANAGER_LOAD_BALANCER_NODE_ADDRESSES")) {
-        cluster_arg(p, "--load-balancer-node-addresses"); /* address ranges override it */
-    }
-    extra_config_append(&c->extra_config, "controller-manager", p);
-    p = cluster_add(c, "kube-scheduler", "kube-scheduler", apiserver);
-    cluster_store_args(c, p, pki);
-    cluster_arg(p, "--kubeconfig=%s/scheduler.conf", c->pki_dir);
-    cluster_serving_args(c, p, c->options.port + 2);
-    cluster_election_args(c, p, "KEELSON_SCHEDULER_LEADER_ELECT");
-    extra_config_append(&c->extra_config, "scheduler", p);
     if (c->options.machines == 0) {
         cluster_add_kubelet(c, apiserver);
     }
@@ -394,6 +300,23 @@ static void cluster_add_parts(struct cluster *c, const struct kube_pki_store *pk
     cluster_arg(p, "--nodes=%u", c->options.hollow);
     cluster_arg(p, "--control=127.0.0.1:%u", c->options.port + 1);
     cluster_arg(p, "--control-token-file=%s/hollow-nodes.token", c->run_dir);
+}
+
+static int cluster_follow_plan(struct cluster *c, struct kvs_error *error)
+{
+    struct plan_settings settings = cluster_plan_settings(c);
+    struct plan plan;
+    int err;
+
+    settings.encryption_keys = jsonf("[%s]", json_text(keys_new_encryption()));
+    plan = plan_make(&settings);
+    cluster_add_parts(c, &plan);
+    err = encryption_write_once(&settings, plan.files, error);
+    if (err == 0) {
+        err = cluster_write_files("", plan.files, 0644, error);
+    }
+    return err != 0 ? err
+                    : cluster_write_files(textf("%s/", c->addon_dir), plan.addons, 0644, error);
 }
 
 static int cluster_make_dir(const char *dir, struct kvs_error *error)
@@ -456,15 +379,11 @@ int cluster_prepare(struct cluster *c, struct kvs_error *error)
         err = cluster_open_network(c, error);
     }
     if (err == 0) {
-        cluster_add_parts(c, &pki);
-        err = cluster_write_manifests(c, error);
+        err = cluster_follow_plan(c, error);
     }
     if (err == 0 && c->options.machines > 0) {
         ports_add_parts(c);
         err = cluster_add_machines(c, error);
-    }
-    if (err == 0) {
-        err = cluster_write_addons(c, error);
     }
     return err;
 }

@@ -8,6 +8,7 @@
 #include "base/attr.h"
 #include "cluster/local/fabric.h"
 #include "cluster/local/supervisor.h"
+#include "cluster/plan/plan.h"
 #include "flags/flags.h"
 
 enum {
@@ -84,6 +85,9 @@ static inline bool cluster_exists(const struct cluster *c)
     return c->saved.store_nodes != 0;
 }
 
+/* The settings for the plan of its control plane, without a key for Secrets. */
+struct plan_settings cluster_plan_settings(const struct cluster *c);
+
 /* Does the store run inside the API server? With flags of its own, it is a separate process. */
 bool cluster_embeds_store(const struct cluster *c);
 
@@ -128,6 +132,13 @@ unsigned node_cgroup_id(const char *dir);
 /* One more part, and arguments for it as printf would write them. */
 struct part *cluster_add(struct cluster *c, const char *name, const char *program, int after);
 void cluster_arg(struct part *p, const char *format, ...) KVS_PRINTF(2, 3);
+void cluster_planned_args(struct part *p, const struct plan_process *process);
+
+/* Writes {NAME: TEXT}, each to `prefix` followed by its name. KVS_E_IO, in words in `error`. */
+KVS_MUST_USE int cluster_write_files(const char *prefix,
+                                     yyjson_mut_val *files,
+                                     mode_t mode,
+                                     struct kvs_error *error);
 
 /* settings.c: reads `saved`, if there is a cluster. */
 void cluster_load(struct cluster *c);
@@ -148,12 +159,6 @@ void cluster_remove_file(const struct cluster *c, const char *path);
 /* made.c: deletes what the cluster has made, and folders that are empty then. KVS_E_IO, likewise.
  */
 KVS_MUST_USE int cluster_remove(const struct cluster *c, struct kvs_error *error);
-
-/* manifests.c: the parts as static pods, as they are started now. KVS_E_IO, in words in `error`. */
-KVS_MUST_USE int cluster_write_manifests(const struct cluster *c, struct kvs_error *error);
-
-/* addons.c: the objects for addon_dir. Likewise. */
-KVS_MUST_USE int cluster_write_addons(const struct cluster *c, struct kvs_error *error);
 
 /* The supervisor's pid; 0: the cluster does not run. It holds a lock for as long as it lives. */
 pid_t cluster_pid(const struct cluster *c);

@@ -2,201 +2,72 @@
 
 #include <stdio.h>
 
+#include "cluster/plan/user_flags.h"
 #include "cluster/script/run.h"
 #include "cluster/script/scratch.h"
 
 enum { ITEM_MAX = 8192 };
 
-#define NOT_TO_RUN    " help h version check-config cleanup "
-#define OF_STORE_USER "store etcd-servers etcd-cafile etcd-certfile etcd-keyfile secure-port "
-
-static const struct component {
-    const char *name;
-    const char *alias;
-    const char *program;
-    bool is_on_nodes;
-    const char *check[3]; /* flags with which the program parses the others and exits */
-    const char *managed;  /* flags on which the rest of the cluster depends, between spaces */
-} components[] = {
-    {"apiserver",
-     "kube-apiserver",
-     "kube-apiserver",
-     false,
-     {"--version"},
-     NOT_TO_RUN OF_STORE_USER "store-listen etcd-prefix cert-dir bind-address advertise-address "
-                              "write-kubeconfig create-manifests service-cluster-ip-range "},
-    {"controller-manager",
-     "kube-controller-manager",
-     "kube-controller-manager",
-     false,
-     {"--version"},
-     NOT_TO_RUN OF_STORE_USER "etcd-prefix kubeconfig cluster-cidr "},
-    {"scheduler",
-     "kube-scheduler",
-     "kube-scheduler",
-     false,
-     {"--version"},
-     NOT_TO_RUN OF_STORE_USER "etcd-prefix kubeconfig "},
-    {"kubelet",
-     "kubelet",
-     "kubelet",
-     true,
-     {"--check-config"},
-     NOT_TO_RUN
-     "config kubeconfig hostname-override node-ip cgroup-root container-runtime-endpoint "
-     "healthz-port healthz-bind-address cluster-domain "},
-    {"kube-proxy",
-     "proxy",
-     "kube-proxy",
-     true,
-     {"--check-config", "--kubeconfig=/dev/null"},
-     NOT_TO_RUN "config kubeconfig hostname-override cluster-cidr healthz-bind-address "},
-    {"store",
-     "etcd",
-     "kvstored",
-     false,
-     {"--version"},
-     NOT_TO_RUN "name data-dir wal-dir config-file listen-client-urls advertise-client-urls "
-                "listen-peer-urls initial-advertise-peer-urls initial-cluster force-new-cluster "},
-};
-
-static bool begins(const char *text, const char *prefix)
+yyjson_mut_val *extra_config_flags(const struct flag_list *list)
 {
-    return strncmp(text, prefix, strlen(prefix)) == 0;
+    yyjson_mut_val *all = jsonf("{}");
+
+    (void)user_flags_change(all, list); /* extra_config_settle refuses a damaged list */
+    return all;
 }
 
-bool extra_config_has(const struct flag_list *list, const char *prefix)
+static bool have_nodes(const struct cluster *c, const struct flag_list *changes)
 {
-    for (size_t i = 0; i < list->n; i++) {
-        if (begins(list->items[i], prefix)) {
-            return true;
+    for (size_t i = 0; c->options.machines == 0 && i < changes->n; i++) {
+        const char *name = user_flags_component(changes->items[i]);
+
+        if (strchr(changes->items[i], '=') != NULL &&
+            (text_is(name, "kubelet") || text_is(name, "kube-proxy"))) {
+            return fail("invalid --extra-config %.100s: this cluster only simulates nodes",
+                        changes->items[i]);
         }
-    }
-    return false;
-}
-
-void extra_config_append(const struct flag_list *list, const char *component, struct part *part)
-{
-    const char *prefix = textf("%s.", component);
-    size_t n = 0;
-
-    while (part->args[n] != NULL) {
-        n++;
-    }
-    for (size_t i = 0; i < list->n && n < PART_ARGS_MAX; i++) {
-        if (begins(list->items[i], prefix)) {
-            part->args[n++] = (char *)textf("--%s", list->items[i] + strlen(prefix));
-        }
-    }
-}
-
-/* --- the command line ------------------------------------------------------------------------- */
-
-struct change {
-    const char *key;   /* "COMPONENT.FLAG=" */
-    const char *value; /* NULL: remove it */
-};
-
-static const struct component *component_find(const char *name)
-{
-    for (size_t i = 0; i < ARRAY_LEN(components); i++) {
-        if (text_is(name, components[i].name) || text_is(name, components[i].alias)) {
-            return &components[i];
-        }
-    }
-    return NULL;
-}
-
-static bool refuse(const char *item, const char *why)
-{
-    (void)fail("invalid --extra-config %.100s: %s", item, why);
-    return false;
-}
-
-static bool change_parse(const struct cluster *c, const char *item, struct change *ret_change)
-{
-    size_t name_len = strcspn(item, ".=");
-    const struct component *component = component_find(text_of(view_make(item, name_len)));
-    const char *flag = item + name_len + (item[name_len] == '.');
-    size_t len = strspn(flag, "abcdefghijklmnopqrstuvwxyz0123456789-_");
-    bool removes = len > 1 && flag[len] == '\0' && flag[len - 1] == '-';
-
-    if (len == 0 || flag[0] == '-' || (flag[len] != '=' && !removes)) {
-        return refuse(item, "expected COMPONENT.FLAG=VALUE, such as kubelet.max-pods=200, or "
-                            "COMPONENT.FLAG- to remove one");
-    }
-    if (component == NULL) {
-        return refuse(item, "the components are apiserver, controller-manager, scheduler, kubelet, "
-                            "kube-proxy and store (or etcd)");
-    }
-    if (strlen(item) > ITEM_MAX || strpbrk(item, "\r\n") != NULL) {
-        return refuse(text_of(view_between(item, flag + len)), "must be one line of at most 8 KiB");
-    }
-    ret_change->value = removes ? NULL : flag + len + 1;
-    flag = text_of(view_make(flag, len - removes));
-    ret_change->key = textf("%s.%s=", component->name, flag);
-    if (!removes && strstr(component->managed, textf(" %s ", flag)) != NULL) {
-        return refuse(item, "keelson manages this flag");
-    }
-    if (!removes && component->is_on_nodes && c->options.machines == 0) {
-        return refuse(item, "this cluster only simulates nodes");
-    }
-    if (removes && !extra_config_has(&c->saved.extra_config, ret_change->key)) {
-        (void)fail("warning: --extra-config %s: this flag is not set", item);
     }
     return true;
 }
 
-static void list_drop(struct flag_list *list, const char *key)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < list->n; i++) {
-        if (!begins(list->items[i], key)) {
-            list->items[n++] = list->items[i];
-        }
-    }
-    list->n = n;
-}
-
-/* A flag may be given several times, since some take lists. */
 bool extra_config_settle(struct cluster *c)
 {
-    const struct flag_list *given = &c->options.extra_config;
-    struct flag_list *list = &c->extra_config;
-    struct change changes[FLAG_LIST_MAX];
+    yyjson_mut_val *all = jsonf("{}");
+    yyjson_mut_val *items = jsonf("[]");
 
-    *list = c->saved.extra_config;
-    for (size_t i = 0; i < given->n; i++) {
-        if (!change_parse(c, given->items[i], &changes[i])) {
-            return false;
-        }
-        list_drop(list, changes[i].key);
+    if (!user_flags_change(all, &c->saved.extra_config) ||
+        !user_flags_change(all, &c->options.extra_config) || !user_flags_check(all, true) ||
+        !have_nodes(c, &c->options.extra_config)) {
+        return false;
     }
-    for (size_t i = 0; i < given->n; i++) {
-        if (changes[i].value == NULL) {
-            continue;
+    JSON_EACH_KEY(name, all) {
+        user_flags_push(items, textf("%s.", json_str(name, "")), yyjson_mut_obj_iter_get_val(name));
+    }
+    c->extra_config.n = 0;
+    JSON_EACH(item, items) {
+        if (c->extra_config.n == FLAG_LIST_MAX || yyjson_mut_get_len(item) > ITEM_MAX) {
+            return fail("invalid --extra-config %.100s: a cluster keeps at most %d flags, each of "
+                        "at most 8 KiB",
+                        json_str(item, ""), FLAG_LIST_MAX);
         }
-        if (list->n == FLAG_LIST_MAX) {
-            return refuse(given->items[i],
-                          textf("a cluster keeps at most %d flags", FLAG_LIST_MAX));
-        }
-        list->items[list->n++] = textf("%s%s", changes[i].key, changes[i].value);
+        c->extra_config.items[c->extra_config.n++] = json_str(item, "");
     }
     return true;
 }
 
-/* --- checking --------------------------------------------------------------------------------- */
-
-static bool component_check(const struct cluster *c, const struct component *component)
+static bool program_accepts(const struct cluster *c, enum component_id id, yyjson_mut_val *flags)
 {
-    struct part part = {.args = {(char *)textf("%s/%s", c->bin, component->program),
-                                 (char *)component->check[0], (char *)component->check[1]}};
+    yyjson_mut_val *command = jsonf("[]");
     const char *output;
 
-    extra_config_append(&c->extra_config, component->name, &part);
-    if (!run_quietly((const char *const *)part.args, &output)) {
-        (void)fail("invalid --extra-config for %s: %s", component->name, output);
+    json_push(command, textf("%s/%s", c->bin, components[id].program));
+    json_push(command, components[id].is_for_servers ? "--version" : "--check-config");
+    if (id == COMPONENT_PROXY) {
+        json_push(command, "--kubeconfig=/dev/null");
+    }
+    user_flags_push(command, "--", flags);
+    if (!run_quietly(run_args(command), &output)) {
+        (void)fail("invalid --extra-config for %s: %s", components[id].name, output);
         (void)fputs(extra_config_hint(c), stderr);
         return false;
     }
@@ -210,9 +81,12 @@ static bool component_check(const struct cluster *c, const struct component *com
 
 bool extra_config_check(const struct cluster *c)
 {
-    for (size_t i = 0; i < ARRAY_LEN(components); i++) {
-        if (extra_config_has(&c->extra_config, textf("%s.", components[i].name)) &&
-            !component_check(c, &components[i])) {
+    yyjson_mut_val *all = extra_config_flags(&c->extra_config);
+
+    for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
+        yyjson_mut_val *flags = kube_json_get(all, components[id].name);
+
+        if (flags != NULL && !program_accepts(c, id, flags)) {
             return false;
         }
     }

@@ -12,11 +12,8 @@ bool extra_config_settle(struct cluster *c);
 /* Lets each program parse its flags, and passes on its warnings. False after printing its error. */
 bool extra_config_check(const struct cluster *c);
 
-/* Does an item begin with `prefix`? */
-bool extra_config_has(const struct flag_list *list, const char *prefix);
-
-/* Adds the component's flags to the arguments of `part`, where they override earlier ones. */
-void extra_config_append(const struct flag_list *list, const char *component, struct part *part);
+/* A list in the form of plan/user_flags.h. */
+yyjson_mut_val *extra_config_flags(const struct flag_list *list);
 
 /* Lines for a start that has failed, with the flags that may be the reason; "" if there are none.
  */

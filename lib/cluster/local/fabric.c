@@ -6,11 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/plan/plan.h"
 #include "cluster/script/run.h"
 
 enum { BATCH_MAX = 1024 };
-
-#define SERVICES "10.96.0.0/16"
 
 void fabric_name(struct fabric *f, unsigned number, unsigned pod_number)
 {
@@ -110,7 +109,7 @@ static void fabric_route(const struct fabric *f)
 {
     char first[FABRIC_ADDRESS_MAX];
     const char *const pods[] = {"ip", "route", "append", f->pods, "via", first, NULL};
-    const char *const services[] = {"ip", "route", "append", SERVICES, "via", first, NULL};
+    const char *const services[] = {"ip", "route", "append", PLAN_SERVICE_CIDR, "via", first, NULL};
 
     fabric_node(f, 1, first);
     (void)run_quietly(pods, NULL);

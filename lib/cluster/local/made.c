@@ -61,6 +61,7 @@ static const struct made made[] = {
       "kubelet-*.conf",
       "sa.key",
       "sa.pub",
+      PLAN_LOCAL_ENCRYPTION,
       "scheduler.crt",
       "scheduler.key",
       "scheduler.conf",

@@ -12,25 +12,16 @@
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 
-enum { ARGS_MAX = 48 + 3 * FLAG_LIST_MAX };
-
-struct arguments {
-    char *list[ARGS_MAX + 1];
-    size_t n;
-};
-
-static void KVS_PRINTF(2, 3) add(struct arguments *a, const char *format, ...)
+static void KVS_PRINTF(2, 3) add(yyjson_mut_val *a, const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
-    if (a->n == ARGS_MAX || vasprintf(&a->list[a->n++], format, args) < 0) {
-        abort();
-    }
+    json_push(a, text_vprintf(format, args));
     va_end(args);
 }
 
-static void add_ports(struct arguments *a, unsigned first, unsigned n)
+static void add_ports(yyjson_mut_val *a, unsigned first, unsigned n)
 {
     for (unsigned port = first; port < first + n; port++) {
         add(a, "--publish=127.0.0.1:%u:%u/tcp", port, port);
@@ -38,7 +29,7 @@ static void add_ports(struct arguments *a, unsigned first, unsigned n)
 }
 
 /* In a network of its own, the cluster always gets the number that it prefers. */
-static void add_published(struct arguments *a, const struct cluster *c)
+static void add_published(yyjson_mut_val *a, const struct cluster *c)
 {
     char node[FABRIC_ADDRESS_MAX];
     struct published_port port;
@@ -53,32 +44,32 @@ static void add_published(struct arguments *a, const struct cluster *c)
 
 void rootless_run(const struct cluster *c)
 {
-    static struct arguments a;
+    yyjson_mut_val *a = jsonf("[]");
     const struct cluster_options *o = &c->options;
 
-    add(&a, "rootlesskit");
-    add(&a, "--net=slirp4netns");
-    add(&a, "--disable-host-loopback");
-    add(&a, "--port-driver=builtin");
-    add_ports(&a, o->port, CLUSTER_API_PORTS);
-    add_ports(&a, o->store_port, cluster_store_ports(c));
-    add_published(&a, c);
-    add(&a, "%s/keelson", c->bin);
-    add(&a, "run-cluster");
-    add(&a, "--dir=%s", c->dir);
-    add(&a, "--name=%s", o->name);
-    add(&a, "--nodes=%u", o->store_nodes);
-    add(&a, "--machines=%u", o->machines);
-    add(&a, "--hollow=%u", o->hollow);
-    add(&a, "--port=%u", o->port);
-    add(&a, "--store-port=%u", o->store_port);
+    add(a, "rootlesskit");
+    add(a, "--net=slirp4netns");
+    add(a, "--disable-host-loopback");
+    add(a, "--port-driver=builtin");
+    add_ports(a, o->port, CLUSTER_API_PORTS);
+    add_ports(a, o->store_port, cluster_store_ports(c));
+    add_published(a, c);
+    add(a, "%s/keelson", c->bin);
+    add(a, "run-cluster");
+    add(a, "--dir=%s", c->dir);
+    add(a, "--name=%s", o->name);
+    add(a, "--nodes=%u", o->store_nodes);
+    add(a, "--machines=%u", o->machines);
+    add(a, "--hollow=%u", o->hollow);
+    add(a, "--port=%u", o->port);
+    add(a, "--store-port=%u", o->store_port);
     for (size_t i = 0; i < o->extra_config.n; i++) {
-        add(&a, "--extra-config=%s", o->extra_config.items[i]);
+        add(a, "--extra-config=%s", o->extra_config.items[i]);
     }
     for (size_t i = 0; i < o->ports.n; i++) {
-        add(&a, "--ports=%s", o->ports.items[i]);
+        add(a, "--ports=%s", o->ports.items[i]);
     }
-    (void)execvp(a.list[0], a.list);
+    (void)execvp("rootlesskit", (char *const *)run_args(a));
 }
 
 static bool shares_network(int pid)

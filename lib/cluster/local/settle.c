@@ -13,7 +13,7 @@
 #include "cluster/script/capable.h"
 #include "kube/object/text/names.h"
 
-enum { API_PORT = 6443, STORE_PORT = 2379, STEP = 10000, LAST_PORT = 65000, HOLLOW = 3 };
+enum { STEP = 10000, LAST_PORT = 65000, HOLLOW = 3 };
 
 /* --- ports ------------------------------------------------------------------------------------ */
 
@@ -191,10 +191,10 @@ int cluster_settle(struct cluster *c, struct kvs_error *error)
     n_store = cluster_store_ports(c);
     o->port = o->port != 0   ? o->port
               : s->port != 0 ? s->port
-                             : port_find(API_PORT, CLUSTER_API_PORTS);
+                             : port_find(components[COMPONENT_APISERVER].port, CLUSTER_API_PORTS);
     o->store_port = o->store_port != 0   ? o->store_port
                     : s->store_port != 0 ? s->store_port
-                                         : port_find(STORE_PORT, n_store);
+                                         : port_find(components[COMPONENT_STORE].port, n_store);
     if (o->port == 0 || o->store_port == 0) {
         return settle_fail(error, "no free ports found; choose some with --port and --store-port");
     }

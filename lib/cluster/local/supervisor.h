@@ -17,7 +17,7 @@
 
 #include "kvstore/err.h"
 
-enum { PART_ARGS_MAX = 64, PARTS_MAX = 32 };
+enum { PART_ARGS_MAX = 96, PARTS_MAX = 32 };
 
 /* The exit status with which a part that is `apart` asks not to be tried again at the start. */
 enum { PART_GIVES_UP = 3 };

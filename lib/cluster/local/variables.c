@@ -9,6 +9,7 @@
 #include "base/attr.h"
 #include "base/buf.h"
 #include "base/file.h"
+#include "cluster/local/encryption.h"
 
 enum { LINE_BYTES_MAX = 8192 };
 
@@ -24,6 +25,28 @@ static bool is_kept(const char *assignment)
         }
     }
     return false;
+}
+
+/* They know nothing of our encryption configuration, but read this variable. We skip it, since the
+ * directory may have moved. The "." tells it from a path that the user gave. */
+#define OWN_ENCRYPTION "/./" PLAN_LOCAL_ENCRYPTION
+
+static bool is_for_earlier_releases(const char *line)
+{
+    return view_starts_with(view_str(line), ENCRYPTION_VARIABLE "=") &&
+           view_ends_with(view_str(line), OWN_ENCRYPTION);
+}
+
+yyjson_mut_val *variables_names(void)
+{
+    yyjson_mut_val *names = jsonf("[]");
+
+    for (char **at = environ; *at != NULL; at++) {
+        if (is_kept(*at)) {
+            json_push(names, text_of(view_make(*at, strcspn(*at, "="))));
+        }
+    }
+    return names;
 }
 
 static int variables_fail(struct kvs_error *error, int code, const char *what, const char *why)
@@ -47,7 +70,7 @@ static int variables_read(FILE *file, const char *path, struct kvs_error *error)
         char *equals = strchr(line, '=');
 
         line[strcspn(line, "\r\n")] = '\0';
-        if (line[0] == '\0') {
+        if (line[0] == '\0' || is_for_earlier_releases(line)) {
             continue;
         }
         if (!is_kept(line)) {
@@ -91,6 +114,7 @@ int variables_keep(const struct cluster *c, struct kvs_error *error)
 {
     const struct file_options options = {
         .mode = 0600, .exact_mode = true, .sync = true, .concurrent = true};
+    const struct plan_settings settings = cluster_plan_settings(c);
     char path[CLUSTER_PATH_MAX];
     struct buf text;
     int reason;
@@ -101,6 +125,9 @@ int variables_keep(const struct cluster *c, struct kvs_error *error)
         if (is_kept(*at)) {
             buf_printf(&text, "%s\n", *at);
         }
+    }
+    if (encryption_of_user(&settings) == NULL) {
+        buf_printf(&text, ENCRYPTION_VARIABLE "=%s" OWN_ENCRYPTION "\n", c->pki_dir);
     }
     if (text.failed) {
         reason = ENOMEM;

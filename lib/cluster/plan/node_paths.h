@@ -6,9 +6,6 @@
 #define NODE_COMMANDS   "/run/keelson/bin"
 #define NODE_STATE      "/run/keelson/state" /* what runs, for `keelson status` */
 #define NODE_PINNED     "/run/keelson/pinned-images"
-#define NODE_PAUSE      "docker.io/keelson/pause:1"
-
-#define CLUSTER_DNS_IMAGE "docker.io/keelson/kube-dns:1"
 
 #define NODE_FOLDER_KUBELET "/var/lib/kubelet"
 #define NODE_FOLDER_PROXY   "/var/lib/kube-proxy"

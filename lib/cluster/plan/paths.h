@@ -20,6 +20,7 @@
 #define HOST_CURRENT     HOST_PROGRAMS "/current" /* bin, lib, libexec and share */
 #define HOST_GENERATED   HOST_DATA "/generated"   /* derived from the settings */
 #define HOST_CNI         HOST_GENERATED "/cni"
+#define HOST_REGISTRIES  HOST_GENERATED "/registries"
 #define HOST_PINNED      HOST_GENERATED "/pinned-images"
 #define HOST_NODE_CONF   HOST_GENERATED "/node.conf"
 #define HOST_MASTER_CONF HOST_GENERATED "/master.conf" /* for our own commands on servers */

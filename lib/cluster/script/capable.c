@@ -4,8 +4,11 @@
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include <linux/capability.h>
 
 #include "base/attr.h"
 #include "cluster/script/run.h"
@@ -85,6 +88,11 @@ bool capable_is_guest(void)
         (void)fclose(file);
     }
     return mapped;
+}
+
+bool capable_of_lower_scores(void)
+{
+    return !capable_is_guest() && prctl(PR_CAPBSET_READ, CAP_SYS_RESOURCE, 0, 0, 0) == 1;
 }
 
 static void add_missing(char *ret_missing, size_t size, const char *what)

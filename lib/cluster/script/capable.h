@@ -22,4 +22,7 @@ const char *capable_runtime(const char *bin);
 /* Where the network plugins are; NULL: nowhere. */
 const char *capable_plugins(void);
 
+/* Does the kernel accept the OOM score that a container runtime gives to sandboxes? */
+bool capable_of_lower_scores(void);
+
 #endif

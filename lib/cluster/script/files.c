@@ -51,7 +51,7 @@ static const char *parent_of(const char *path)
     return slash == NULL ? "." : text_of(view_between(path, slash == path ? slash + 1 : slash));
 }
 
-static void sync_parent(const char *path)
+void files_sync_parent(const char *path)
 {
     int fd = open(parent_of(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
@@ -85,7 +85,7 @@ bool files_write(const char *path, struct kvs_view content, mode_t mode)
     if (err != 0) {
         return fail("cannot write %s: %s", path, strerror(err));
     }
-    sync_parent(path);
+    files_sync_parent(path);
     return true;
 }
 
@@ -105,7 +105,7 @@ bool files_link(const char *target, const char *path)
     if (symlink(target, next) != 0 || rename(next, path) != 0) {
         return fail("cannot create the link %s: %s", path, strerror(errno));
     }
-    sync_parent(path);
+    files_sync_parent(path);
     return true;
 }
 

@@ -13,6 +13,8 @@ struct kvs_view files_read(const char *path);
 /* Replaces the file atomically and durably, unless it has this content already. Creates missing
  * directories. */
 bool files_write(const char *path, struct kvs_view content, mode_t mode);
+/* Makes the name of a new file durable. */
+void files_sync_parent(const char *path);
 bool files_make_dir(const char *path, mode_t mode);
 /* Makes `path` a symbolic link to `target`, atomically. */
 bool files_link(const char *target, const char *path);

@@ -4,8 +4,6 @@
 
 #include "cluster/script/scratch.h"
 
-#define ARGS(...) ((const char *const[]){__VA_ARGS__, NULL})
-
 /* Prints nothing. `ret_output` (may be NULL) gets its output and errors, without the last line end.
  */
 bool run_quietly(const char *const args[], const char **ret_output);

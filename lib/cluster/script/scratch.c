@@ -57,16 +57,23 @@ void *scratch_alloc(size_t size)
     return memory;
 }
 
+const char *text_vprintf(const char *format, va_list args)
+{
+    struct kvs_view text = arena_vprintf(scratch_arena(), format, args);
+
+    need(text.data != NULL);
+    return text.data;
+}
+
 const char *textf(const char *format, ...)
 {
-    struct kvs_view text;
+    const char *text;
     va_list args;
 
     va_start(args, format);
-    text = arena_vprintf(scratch_arena(), format, args);
+    text = text_vprintf(format, args);
     va_end(args);
-    need(text.data != NULL);
-    return text.data;
+    return text;
 }
 
 const char *text_of(struct kvs_view view)
@@ -184,14 +191,11 @@ yyjson_mut_val *json_parse(struct kvs_view text)
 yyjson_mut_val *jsonf(const char *format, ...)
 {
     yyjson_mut_val *value;
-    struct kvs_view text;
     va_list args;
 
     va_start(args, format);
-    text = arena_vprintf(scratch_arena(), format, args);
+    value = json_parse(view_str(text_vprintf(format, args)));
     va_end(args);
-    need(text.data != NULL);
-    value = json_parse(text);
     kvs_assert(value != NULL);
     return value;
 }
@@ -248,6 +252,13 @@ void json_set_str(yyjson_mut_val *object, const char *name, const char *text)
 
     need(value != NULL);
     json_set(object, name, value);
+}
+
+void json_merge(yyjson_mut_val *object, yyjson_mut_val *from)
+{
+    JSON_EACH_KEY(key, from) {
+        json_set(object, yyjson_mut_get_str(key), yyjson_mut_obj_iter_get_val(key));
+    }
 }
 
 void json_push(yyjson_mut_val *list, const char *text)

@@ -3,10 +3,14 @@
 #ifndef KEELSON_HOST_SCRATCH_H
 #define KEELSON_HOST_SCRATCH_H
 
+#include <stdarg.h>
+
 #include "base/view.h"
 #include "kube/object/json/json.h"
 
-/* Prints "keelson: " and the message to standard error. Returns false. In this directory, a
+#define ARGS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* Prints "keelson: " and the message to standard error. Returns false. In lib/cluster, a
  * function that returns false or NULL for an error has printed it, unless its header says
  * otherwise. */
 bool fail(const char *format, ...) KVS_PRINTF(1, 2);
@@ -15,6 +19,7 @@ void scratch_reset(void);
 void *scratch_alloc(size_t size); /* zeroed */
 
 const char *textf(const char *format, ...) KVS_PRINTF(1, 2);
+const char *text_vprintf(const char *format, va_list args) KVS_PRINTF(1, 0);
 const char *text_of(struct kvs_view view);
 /* Returns the content of `b`, followed by a NUL, and frees `b`. */
 struct kvs_view text_take(struct buf *b);
@@ -51,6 +56,8 @@ long long json_decimal(yyjson_mut_val *object, const char *path);
 /* Sets a member to a copy of `value`; NULL removes it. */
 void json_set(yyjson_mut_val *object, const char *name, yyjson_mut_val *value);
 void json_set_str(yyjson_mut_val *object, const char *name, const char *text);
+/* Sets each member that `from` has. */
+void json_merge(yyjson_mut_val *object, yyjson_mut_val *from);
 /* Appends a string to a list. */
 void json_push(yyjson_mut_val *list, const char *text);
 /* Whether a list has this string. */

@@ -1,0 +1,50 @@
+#include "cluster/installed/host_plan.h"
+
+#include "cluster/plan/paths.h"
+#include "cluster/script/capable.h"
+#include "cluster/script/files.h"
+
+/* The cluster's flags, or those that last worked here, and on top of them the machine's. */
+static yyjson_mut_val *user_flags(const struct host *h)
+{
+    bool is_rejected = *json_str(h->machine, "rejected") != '\0';
+    yyjson_mut_val *all = jsonf("{}");
+
+    json_merge(all, is_rejected ? json_find(h->machine, "proven.components")
+                                : json_find(h->cluster, "components"));
+    JSON_EACH_KEY(name, json_find(h->machine, "components")) {
+        json_merge(json_object(all, json_str(name, "")), yyjson_mut_obj_iter_get_val(name));
+    }
+    return all;
+}
+
+struct plan_settings host_plan_settings(const struct host *h)
+{
+    return (struct plan_settings){
+        .is_server = h->is_server,
+        .is_node = true,
+        .name = h->name,
+        .address = h->address,
+        .pod_cidr = json_str(h->cluster, "podCIDR"),
+        .service_cidr = json_str(h->cluster, "serviceCIDR"),
+        .domain = json_str(h->cluster, "clusterDomain"),
+        .flags = user_flags(h),
+        .runc = host_program("runc"),
+        .is_guest = capable_is_guest(),
+        .may_lower_score = capable_of_lower_scores(),
+        .installed = {.id = json_str(h->machine, "id"),
+                      .pod_network = json_str(h->cluster, "podNetwork"),
+                      .virtual_address = json_str(h->cluster, "virtualAddress"),
+                      .store_members = json_str(h->machine, "initialStore.cluster"),
+                      .store_state = json_str(h->machine, "initialStore.state"),
+                      .registry_tables = "",
+                      .has_kubelet_certificate = files_exists(HOST_PKI "/kubelet.pem"),
+                      .addons = json_find(h->cluster, "addons")}};
+}
+
+bool component_runs_on(enum component_id id, const struct host *h)
+{
+    const struct plan_settings settings = host_plan_settings(h);
+
+    return plan_count(&settings, id) > 0;
+}

@@ -1,0 +1,71 @@
+/* The objects that a cluster starts with. Their manifests are in addons/. */
+#include "cluster/plan/plan_int.h"
+#include "cluster/plan/template.h"
+#include "kube/object/schema/version.h"
+
+bool plan_has_addon(yyjson_mut_val *addons, const char *name)
+{
+    yyjson_mut_val *setting = kube_json_get(addons, name);
+
+    return setting == NULL ? !text_is(name, "gateway") : yyjson_mut_is_true(setting);
+}
+
+static void add(yyjson_mut_val *addons, const char *file, bool is_on, const char *const values[])
+{
+    json_set_str(addons, file, is_on ? template_fill(file, values) : "");
+}
+
+/* clang-format off */
+static void add_local(const struct plan_settings *s, yyjson_mut_val *addons)
+{
+    const char *const *values = ARGS(
+        "name", text_quoted(s->name),
+        "version", (KUBE_VERSION),
+        "port", textf("%u", s->local.port),
+        "domain", s->domain,
+        "services", s->service_cidr,
+        "address", plan_service_address(s->service_cidr, 10),
+        "pki", text_quoted(plan_local_path(s, "pki")),
+        "manifests", text_quoted(plan_local_path(s, "manifests")));
+
+    add(addons, "kubeadm-config.yaml", true, values);
+    add(addons, "kubelet-config.yaml", true, values);
+    add(addons, "kube-proxy.yaml", true, values);
+    add(addons, "node.yaml", s->local.has_containers, values);
+    add(addons, "node-roles.yaml", s->local.has_containers, values);
+}
+
+static void add_traefik(const struct plan_settings *s, yyjson_mut_val *addons)
+{
+    bool ingress = plan_has_addon(s->installed.addons, "ingress");
+    bool gateway = plan_has_addon(s->installed.addons, "gateway");
+
+    add(addons, "traefik.yaml", ingress || gateway, ARGS(
+        "namespace", TRAEFIK_NAMESPACE,
+        "image", TRAEFIK_IMAGE,
+        "ingress", template_bool(ingress),
+        "gateway", template_bool(gateway)));
+}
+
+yyjson_mut_val *plan_addons(const struct plan_settings *s)
+{
+    bool has_dns = plan_has_addon(s->installed.addons, "dns");
+    yyjson_mut_val *addons = jsonf("{}");
+
+    if (!s->is_server) {
+        return addons;
+    }
+    add(addons, "storage.yaml", plan_has_addon(s->installed.addons, "storage"), ARGS(NULL));
+    add(addons, PLAN_COREFILE, has_dns, ARGS("domain", s->domain));
+    add(addons, "kube-dns.yaml", s->is_local ? s->local.has_containers : has_dns, ARGS(
+        "installed", template_bool(!s->is_local),
+        "address", plan_service_address(s->service_cidr, 10),
+        "image", PLAN_DNS_IMAGE));
+    if (s->is_local) {
+        add_local(s, addons);
+    } else {
+        add_traefik(s, addons);
+    }
+    return addons;
+}
+/* clang-format on */

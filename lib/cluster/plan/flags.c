@@ -1,0 +1,343 @@
+/* The command lines of the components. */
+#include <ctype.h>
+
+#include "cluster/plan/plan_int.h"
+#include "cluster/plan/user_flags.h"
+
+/* The flags of one process. */
+struct line {
+    const struct plan_settings *s;
+    enum component_id id;
+    unsigned member;
+    yyjson_mut_val *flags;
+};
+
+bool plan_user_sets(const struct plan_settings *s, enum component_id id, const char *flag)
+{
+    char *variable = (char *)textf("KEELSON_%s_%s", components[id].name, flag);
+
+    for (char *c = variable; *c != '\0'; c++) {
+        *c = (char)(*c == '-' ? '_' : toupper((unsigned char)*c));
+    }
+    return user_flags_get(s->flags, id, flag) != NULL || json_has(s->local.variables, variable);
+}
+
+static void set(const struct line *l, const char *const pairs[])
+{
+    for (size_t i = 0; pairs[i] != NULL; i += 2) {
+        json_set_str(l->flags, pairs[i], pairs[i + 1]);
+    }
+}
+
+/* For flags that also yield to the user's variables, over which a program prefers its flags. */
+static void suggest(const struct line *l, const char *const pairs[])
+{
+    for (size_t i = 0; pairs[i] != NULL; i += 2) {
+        if (!plan_user_sets(l->s, l->id, pairs[i])) {
+            json_set_str(l->flags, pairs[i], pairs[i + 1]);
+        }
+    }
+}
+
+static const char *port_of(const struct plan_settings *s, enum component_id id)
+{
+    return textf("%u", plan_port(s, id, 0));
+}
+
+static const char *cluster_ca(const struct plan_settings *s)
+{
+    return plan_path(s, "pki/ca.crt", PKI("cluster-ca.crt"));
+}
+
+static const char *store_ca(const struct plan_settings *s)
+{
+    return plan_path(s, "pki/store/ca.crt", PKI("store-ca.crt"));
+}
+
+static const char *local_members(const struct plan_settings *s)
+{
+    const char *members = "";
+
+    for (unsigned i = 0; i < s->local.store_nodes; i++) {
+        members = textf("%s%setcd-%u=https://127.0.0.1:%u", members, i == 0 ? "" : ",", i + 1,
+                        plan_port(s, COMPONENT_STORE, i) + 1);
+    }
+    return members;
+}
+
+/* clang-format off */
+static void store_flags(const struct line *l)
+{
+    const struct plan_settings *s = l->s;
+    const char *cert = plan_path(s, "pki/store/server.crt", PKI("store.pem"));
+    const char *key = plan_path(s, "pki/store/server.key", PKI("store.pem"));
+    const char *listens = s->is_local ? "127.0.0.1" : "0.0.0.0";
+    const char *address = s->is_local ? "127.0.0.1" : s->address;
+    const char *name = s->is_local ? plan_process_name(l->id, l->member) : s->name;
+    unsigned port = plan_port(s, COMPONENT_STORE, l->member);
+    /* Such a store stands in for the embedded one, with its name and data. */
+    bool is_single = s->is_local && s->local.store_nodes == 1;
+
+    set(l, ARGS(
+        "name", is_single ? "keelson" : name,
+        "data-dir", plan_path(s, is_single ? "store" : name, HOST_STORE),
+        "listen-client-urls", textf("https://%s:%u", listens, port),
+        "advertise-client-urls", textf("https://%s:%u", address, port),
+        "client-cert-auth", "true",
+        "trusted-ca-file", store_ca(s),
+        "cert-file", cert,
+        "key-file", key,
+        "listen-peer-urls", is_single ? "" : textf("https://%s:%u", listens, port + 1)));
+    if (s->is_local) {
+        set(l, ARGS("auto-compaction-mode", "periodic", "auto-compaction-retention", "4m30s"));
+    }
+    if (is_single) {
+        return;
+    }
+    set(l, ARGS(
+        "initial-advertise-peer-urls", textf("https://%s:%u", address, port + 1),
+        "peer-client-cert-auth", "true",
+        "peer-trusted-ca-file", store_ca(s),
+        "peer-cert-file", cert,
+        "peer-key-file", key));
+    if (s->is_local) {
+        set(l, ARGS("initial-cluster", local_members(s)));
+    } else {
+        /* Only servers have certificates of this CA, and they may connect from another address. */
+        set(l, ARGS("peer-skip-client-san-verification", "true"));
+    }
+}
+
+static void store_client_flags(const struct line *l, const char *urls_flag)
+{
+    set(l, ARGS(
+        urls_flag, plan_store_urls(l->s),
+        "etcd-cafile", store_ca(l->s),
+        "etcd-certfile", plan_path(l->s, "pki/store/client.crt", PKI("store-client.pem")),
+        "etcd-keyfile", plan_path(l->s, "pki/store/client.key", PKI("store-client.pem"))));
+}
+
+static void local_apiserver_flags(const struct line *l)
+{
+    const struct plan_settings *s = l->s;
+
+    set(l, ARGS(
+        "cert-dir", plan_local_path(s, "pki"),
+        "bind-address", s->local.has_containers ? textf("127.0.0.1,%s", s->address) : "127.0.0.1",
+        "secure-port", port_of(s, COMPONENT_APISERVER),
+        "scheduler-health-port", port_of(s, COMPONENT_SCHEDULER),
+        "controller-manager-health-port", port_of(s, COMPONENT_CONTROLLERS),
+        "write-kubeconfig", plan_local_path(s, "pki/admin.conf"),
+        "create-manifests", plan_local_path(s, "addons")));
+}
+
+static void installed_apiserver_flags(const struct line *l)
+{
+    set(l, ARGS(
+        "shutdown-on-store-loss", "10s",
+        "tls-cert-file", PKI("apiserver.pem"),
+        "tls-private-key-file", PKI("apiserver.pem"),
+        "client-ca-file", cluster_ca(l->s),
+        "anonymous-auth", "false",
+        "requestheader-client-ca-file", PKI("front-proxy-ca.crt"),
+        "requestheader-allowed-names", "front-proxy-client",
+        "requestheader-username-headers", "X-Remote-User",
+        "requestheader-group-headers", "X-Remote-Group",
+        "requestheader-extra-headers-prefix", "X-Remote-Extra-",
+        "proxy-client-cert-file", PKI("front-proxy-client.pem"),
+        "proxy-client-key-file", PKI("front-proxy-client.pem"),
+        "service-account-signing-key-file", PKI("sa.key"),
+        "service-account-key-file", PKI("sa.pub"),
+        "kubelet-client-certificate", PKI("apiserver-kubelet-client.pem"),
+        "kubelet-client-key", PKI("apiserver-kubelet-client.pem"),
+        "kubelet-certificate-authority", PKI("kubelet-ca.crt"),
+        "audit-policy-file", GENERATED("audit-policy.yaml"),
+        "audit-log-path", (HOST_LOGS "/audit.log"),
+        "audit-log-maxage", "30",
+        "audit-log-maxbackup", "10",
+        "audit-log-maxsize", "100"));
+}
+
+static void apiserver_flags(const struct line *l)
+{
+    const struct plan_settings *s = l->s;
+
+    if (plan_count(s, COMPONENT_STORE) == 0) {
+        set(l, ARGS(
+            "store", textf("embedded:%s", plan_local_path(s, "store")),
+            "store-listen", plan_store_urls(s)));
+    } else {
+        store_client_flags(l, "etcd-servers");
+    }
+    if (s->is_local) {
+        local_apiserver_flags(l);
+    } else {
+        installed_apiserver_flags(l);
+    }
+    if (!s->is_local || s->local.has_containers) {
+        set(l, ARGS("advertise-address", s->address));
+    }
+    suggest(l, ARGS(
+        "encryption-provider-config", plan_encryption_path(s),
+        "service-cluster-ip-range", s->service_cidr,
+        "service-account-issuer", textf("https://kubernetes.default.svc.%s", s->domain),
+        "tls-cipher-suites", (CIPHERS),
+        "enable-bootstrap-token-auth", "true",
+        "enable-admission-plugins", "NodeRestriction",
+        "profiling", "false"));
+    if (!plan_user_sets(s, l->id, "authorization-config")) { /* they exclude each other */
+        suggest(l, ARGS("authorization-mode", "Node,RBAC"));
+    }
+}
+
+/* Of the scheduler, and also of the controller manager. */
+static void control_flags(const struct line *l)
+{
+    const struct plan_settings *s = l->s;
+    const char *kubeconfig =
+        textf("%s/%s.conf", plan_path(s, "pki", HOST_GENERATED), components[l->id].name);
+
+    store_client_flags(l, "store");
+    set(l, ARGS(
+        "kubeconfig", kubeconfig,
+        "secure-port", port_of(s, l->id),
+        "client-ca-file", cluster_ca(s)));
+    suggest(l, ARGS(
+        "authentication-kubeconfig", kubeconfig,
+        "authorization-kubeconfig", kubeconfig,
+        "bind-address", "127.0.0.1",
+        "profiling", "false"));
+    if (!s->is_local) {
+        set(l, ARGS(
+            "tls-cert-file", PKI("loopback.pem"),
+            "tls-private-key-file", PKI("loopback.pem")));
+    } else if (s->local.store_nodes == 1) {
+        /* There is one of each, and renewing its lease would write to disk every two seconds. */
+        suggest(l, ARGS("leader-elect", "false"));
+    }
+}
+
+static void signer_flags(const struct line *l)
+{
+    static const char *const signers[][2] = {
+        {"kube-apiserver-client", PKI("cluster-signer.pem")},
+        {"kubelet-client", PKI("cluster-signer.pem")},
+        {"legacy-unknown", PKI("cluster-signer.pem")},
+        {"kubelet-serving", PKI("kubelet-signer.pem")}};
+
+    if (l->s->is_local) {
+        set(l, ARGS(
+            "cluster-signing-cert-file", cluster_ca(l->s),
+            "cluster-signing-key-file", plan_local_path(l->s, "pki/ca.key")));
+        return;
+    }
+    set(l, ARGS("approve-kubelet-serving-certificates", "true"));
+    for (size_t i = 0; i < ARRAY_LEN(signers); i++) {
+        set(l, ARGS(
+            textf("cluster-signing-%s-cert-file", signers[i][0]), signers[i][1],
+            textf("cluster-signing-%s-key-file", signers[i][0]), signers[i][1]));
+    }
+}
+
+static void controller_flags(const struct line *l)
+{
+    const struct plan_settings *s = l->s;
+
+    control_flags(l);
+    signer_flags(l);
+    set(l, ARGS("root-ca-file", cluster_ca(s)));
+    suggest(l, ARGS(
+        "controllers", "*,tokencleaner",
+        "use-service-account-credentials", "true",
+        "terminated-pod-gc-threshold", "12500"));
+    if (!s->is_local || s->local.has_containers) {
+        set(l, ARGS("allocate-node-cidrs", "true", "cluster-cidr", s->pod_cidr));
+        suggest(l, ARGS(
+            "service-cluster-ip-range", s->service_cidr,
+            "load-balancer-node-addresses", "true")); /* address ranges override it */
+    }
+    if (plan_count(s, COMPONENT_VIP) > 0) {
+        set(l, ARGS("load-balancer-extra-addresses", s->installed.virtual_address));
+    }
+}
+
+static void containerd_flags(const struct line *l)
+{
+    set(l, ARGS(
+        "config", l->s->is_local ? NODE_CONTAINERD : GENERATED("containerd.toml"),
+        "log-level", "warn"));
+}
+
+static void proxy_flags(const struct line *l)
+{
+    const char *network = l->s->installed.pod_network;
+
+    set(l, ARGS("hostname-override", l->s->name, "cluster-cidr", l->s->pod_cidr));
+    if (l->s->is_local) {
+        set(l, ARGS("config", (NODE_CONFIG_PROXY), "cni-conf-dir", "/etc/cni/net.d"));
+        return;
+    }
+    set(l, ARGS("kubeconfig", (HOST_NODE_CONF)));
+    if (!text_is(network, "none")) {
+        set(l, ARGS(
+            "pod-network", network,
+            "cni-conf-dir", HOST_CNI "/net.d",
+            "cni-bin-dir", HOST_CNI "/bin"));
+    }
+    if (text_is(network, "wireguard")) {
+        set(l, ARGS("wireguard-key-dir", GENERATED("wireguard")));
+    }
+}
+
+static void kubelet_flags(const struct line *l)
+{
+    const struct plan_settings *s = l->s;
+
+    set(l, ARGS(
+        "kubeconfig", plan_path(s, textf("pki/kubelet-%s.conf", s->name), HOST_NODE_CONF),
+        "hostname-override", s->name,
+        "node-ip", s->address,
+        "pod-infra-container-image", PLAN_PAUSE_IMAGE,
+        "client-ca-file", cluster_ca(s)));
+    if (s->is_local) {
+        set(l, ARGS("config", (NODE_CONFIG_KUBELET)));
+        return;
+    }
+    set(l, ARGS(
+        "container-runtime-endpoint", ("unix://" HOST_SOCKET),
+        "pinned-images-file", (HOST_PINNED),
+        "cluster-dns", plan_service_address(s->service_cidr, 10),
+        "cluster-domain", s->domain,
+        "resolv-conf", GENERATED("resolv.conf"),
+        "tls-cipher-suites", (CIPHERS),
+        "anonymous-auth", "false",
+        "authorization-mode", "Webhook"));
+    /* A worker gets this certificate once its kubelet has registered the node's address. */
+    if (s->installed.has_kubelet_certificate) {
+        set(l, ARGS(
+            "tls-cert-file", PKI("kubelet.pem"),
+            "tls-private-key-file", PKI("kubelet.pem")));
+    }
+}
+/* clang-format on */
+
+yyjson_mut_val *plan_args(const struct plan_settings *s, enum component_id id, unsigned member)
+{
+    static void (*const writers[COMPONENT_COUNT])(const struct line *l) = {
+        [COMPONENT_CONTAINERD] = containerd_flags, [COMPONENT_STORE] = store_flags,
+        [COMPONENT_APISERVER] = apiserver_flags,   [COMPONENT_CONTROLLERS] = controller_flags,
+        [COMPONENT_SCHEDULER] = control_flags,     [COMPONENT_PROXY] = proxy_flags,
+        [COMPONENT_KUBELET] = kubelet_flags,
+    };
+    const struct line line = {s, id, member, jsonf("{}")};
+    yyjson_mut_val *args = jsonf("[]");
+
+    if (writers[id] == NULL) {
+        json_push(args, textf("run-%s", components[id].name));
+        return args;
+    }
+    writers[id](&line);
+    json_merge(line.flags, kube_json_get(s->flags, components[id].name));
+    user_flags_push(args, "--", line.flags);
+    return args;
+}

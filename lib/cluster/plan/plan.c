@@ -1,0 +1,107 @@
+#include "cluster/plan/plan.h"
+
+#include <arpa/inet.h>
+
+#include "base/assert.h"
+#include "cluster/plan/plan_int.h"
+
+/* A single local store runs inside the API server, unless it has flags of its own. */
+static unsigned count_local_stores(const struct plan_settings *s)
+{
+    bool has_flags =
+        yyjson_mut_obj_size(kube_json_get(s->flags, components[COMPONENT_STORE].name)) > 0;
+
+    return s->local.store_nodes > 1 || has_flags ? s->local.store_nodes : 0;
+}
+
+unsigned plan_count(const struct plan_settings *s, enum component_id id)
+{
+    if (!(components[id].is_for_servers ? s->is_server : s->is_node)) {
+        return 0;
+    }
+    if (!s->is_local) {
+        return id != COMPONENT_VIP || *s->installed.virtual_address != '\0';
+    }
+    if (id == COMPONENT_STORE) {
+        return count_local_stores(s);
+    }
+    return id != COMPONENT_AGENT && id != COMPONENT_VIP;
+}
+
+/* Several local control planes may share a machine. Each store's port for peers follows its own. */
+unsigned plan_port(const struct plan_settings *s, enum component_id id, unsigned member)
+{
+    static const unsigned offsets[COMPONENT_COUNT] = {
+        [COMPONENT_SCHEDULER] = 2, [COMPONENT_CONTROLLERS] = 3};
+
+    if (!s->is_local || !components[id].is_for_servers) {
+        return components[id].port;
+    }
+    return id == COMPONENT_STORE ? s->local.store_port + 2 * member : s->local.port + offsets[id];
+}
+
+const char *plan_store_urls(const struct plan_settings *s)
+{
+    const char *urls = textf("https://127.0.0.1:%u", plan_port(s, COMPONENT_STORE, 0));
+
+    for (unsigned i = 1; i < plan_count(s, COMPONENT_STORE); i++) {
+        urls = textf("%s,https://127.0.0.1:%u", urls, plan_port(s, COMPONENT_STORE, i));
+    }
+    return urls;
+}
+
+const char *plan_service_address(const char *range, unsigned n)
+{
+    char text[INET_ADDRSTRLEN] = "";
+    struct in_addr address = {0};
+
+    (void)inet_pton(AF_INET, text_of(view_make(range, strcspn(range, "/"))), &address);
+    address.s_addr = htonl(ntohl(address.s_addr) + n);
+    (void)inet_ntop(AF_INET, &address, text, sizeof text);
+    return textf("%s", text);
+}
+
+const char *plan_local_path(const struct plan_settings *s, const char *name)
+{
+    kvs_assert(s->is_local);
+    return textf("%s/%s", s->local.dir, name);
+}
+
+const char *plan_path(const struct plan_settings *s, const char *local, const char *installed)
+{
+    return s->is_local ? plan_local_path(s, local) : installed;
+}
+
+const char *plan_encryption_path(const struct plan_settings *s)
+{
+    return plan_path(s, "pki/" PLAN_LOCAL_ENCRYPTION, GENERATED("encryption.yaml"));
+}
+
+const char *plan_process_name(enum component_id id, unsigned member)
+{
+    return id == COMPONENT_STORE ? textf("etcd-%u", member + 1) : components[id].program;
+}
+
+struct plan plan_make(const struct plan_settings *s)
+{
+    struct plan plan = {.files = plan_files(s), .addons = plan_addons(s)};
+
+    for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
+        for (unsigned i = 0; i < plan_count(s, id); i++) {
+            kvs_assert(plan.n_processes < PLAN_PROCESSES_MAX);
+            plan.processes[plan.n_processes++] = (struct plan_process){
+                .id = id, .name = plan_process_name(id, i), .args = plan_args(s, id, i)};
+        }
+    }
+    return plan;
+}
+
+const struct plan_process *plan_find(const struct plan *plan, enum component_id id)
+{
+    for (size_t i = 0; i < plan->n_processes; i++) {
+        if (plan->processes[i].id == id) {
+            return &plan->processes[i];
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,107 @@
+/* The one description of a cluster: what a machine runs, with which flags, files and add-ons.
+ * Pure: it reads no file, variable or clock. Results are scratch memory.
+ *
+ * docs/cluster/local-and-installed.md must list whatever depends on `is_local`. */
+#ifndef CLUSTER_PLAN_PLAN_H
+#define CLUSTER_PLAN_PLAN_H
+
+#include "cluster/plan/components.h"
+#include "cluster/script/scratch.h"
+
+#define PLAN_SERVICE_CIDR "10.96.0.0/16"
+#define PLAN_DOMAIN       "cluster.local"
+#define PLAN_PAUSE_IMAGE  "docker.io/keelson/pause:1"
+#define PLAN_DNS_IMAGE    "docker.io/keelson/kube-dns:1"
+#define PLAN_COREFILE     "coredns.yaml" /* among the add-ons */
+/* In the pki folder of a local cluster. */
+#define PLAN_LOCAL_ENCRYPTION "keelson-encryption.yaml"
+
+#define TRAEFIK_IMAGE "docker.io/library/traefik:v3.7.1"
+/* Not kube-system: tools wait for all pods there, and an air-gapped site may lack the image. */
+#define TRAEFIK_NAMESPACE "keelson-ingress"
+/* The first release of the Gateway API that has all kinds that this Traefik watches. */
+#define TRAEFIK_GATEWAY_API "1.5"
+
+enum { PLAN_PROCESSES_MAX = 16 };
+
+struct plan_local {
+    const char *dir;
+    const char *bin;
+    unsigned port;       /* of the API server; others follow it */
+    unsigned store_port; /* likewise */
+    unsigned store_nodes;
+    bool has_containers;       /* otherwise all nodes are simulated */
+    yyjson_mut_val *variables; /* the names of the KEELSON_* variables that are set */
+    bool is_first_node;
+    bool lacks_cgroups;
+    const char *cgroup; /* of the node's pods */
+};
+
+struct plan_installed {
+    const char *id;
+    const char *pod_network;
+    const char *virtual_address; /* "": none */
+    const char *store_members;   /* at the store's first start; "": only this one */
+    const char *store_state;     /* likewise; "": "existing" */
+    const char *registry_tables; /* the end of containerd's configuration */
+    bool has_kubelet_certificate;
+    yyjson_mut_val *addons; /* {NAME: bool}; absent names have their default */
+};
+
+/* An installed server is also a node. A local control plane runs beside its nodes, and each of
+ * them has a plan of its own. */
+struct plan_settings {
+    bool is_local;
+    bool is_server;
+    bool is_node;
+    const char *name;
+    const char *address;
+    const char *pod_cidr;
+    const char *service_cidr;
+    const char *domain;
+    yyjson_mut_val *flags;           /* the user's: user_flags.h */
+    yyjson_mut_val *encryption_keys; /* list of {name, secret}; the first encrypts */
+    const char *runc;
+    bool is_guest;        /* root only in a user namespace */
+    bool may_lower_score; /* the OOM score of processes */
+    struct plan_local local;
+    struct plan_installed installed;
+};
+
+struct plan_process {
+    enum component_id id;
+    const char *name;     /* for our supervisor: "etcd-2", "kube-scheduler" */
+    yyjson_mut_val *args; /* without the program */
+};
+
+struct plan {
+    struct plan_process processes[PLAN_PROCESSES_MAX]; /* in the order of starting */
+    size_t n_processes;
+    yyjson_mut_val *files; /* {PATH: TEXT} */
+    yyjson_mut_val
+        *addons; /* {FILE NAME: YAML}, in the order of applying; "" for one that is off */
+};
+
+struct plan plan_make(const struct plan_settings *s);
+/* The component's first process; NULL if it has none. */
+const struct plan_process *plan_find(const struct plan *plan, enum component_id id);
+
+/* Single facts of the plan, for those who need no more. */
+
+/* How many processes the component has. A store inside the API server has none. */
+unsigned plan_count(const struct plan_settings *s, enum component_id id);
+/* Where a component answers. `member` counts the stores of a local cluster from 0. */
+unsigned plan_port(const struct plan_settings *s, enum component_id id, unsigned member);
+const char *plan_process_name(enum component_id id, unsigned member);
+/* Our encryption configuration. It is not among the files if the user has another. */
+const char *plan_encryption_path(const struct plan_settings *s);
+/* The store's URLs for clients on this machine, with commas between them. */
+const char *plan_store_urls(const struct plan_settings *s);
+/* The address number `n` of a service range: 1 is the API server, 10 is DNS. */
+const char *plan_service_address(const char *range, unsigned n);
+/* addons.c: whether the setting `addons` has this one on. */
+bool plan_has_addon(yyjson_mut_val *addons, const char *name);
+/* files.c: `cluster` and `user` are the fields of these two mappings, as "key: value, ...". */
+const char *plan_kubeconfig(const char *cluster, const char *user);
+
+#endif
