@@ -1,4 +1,3 @@
-file(READ ${from}/hardening.in hardening)
 foreach(unit IN LISTS units)
   # Not through the build directory: installations with different prefixes may run at the same time.
   set(path ${CMAKE_INSTALL_PREFIX}/lib/systemd/system/${unit}.service)
