@@ -11,7 +11,8 @@ enum { SECRET_SIZE = 33 }; /* 128 bits in hex, and a NUL */
 /* What this machine has of the cluster, besides the kubeconfig. Use it only after site_check. */
 struct site {
     enum { SITE_OTHER, SITE_LOCAL, SITE_INSTALLED } kind;
-    struct cluster cluster; /* SITE_LOCAL */
+    struct cluster cluster; /* SITE_LOCAL; its lists are scratch memory, and end with site_open */
+    bool embeds_store;
     const char *store_urls; /* SITE_OTHER: separated by commas; NULL: there is no store */
     struct tls_context *store_tls;
     struct tls_context *control_tls; /* for the control plane's health and metrics */

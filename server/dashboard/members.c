@@ -65,8 +65,7 @@ add_member(struct report *r, yyjson_mut_val *list, yyjson_mut_val *member, yyjso
                                   kube_json_is(leader, "leader", json_str(member, "ID")));
     (void)yyjson_mut_obj_add_bool(json_doc(), tile, "learner",
                                   yyjson_mut_is_true(json_find(member, "isLearner")));
-    (void)yyjson_mut_obj_add_bool(json_doc(), tile, "embedded",
-                                  s->kind == SITE_LOCAL && cluster_embeds_store(&s->cluster));
+    (void)yyjson_mut_obj_add_bool(json_doc(), tile, "embedded", s->embeds_store);
 }
 
 /* From the errors in a status, which read "memberID:1 alarm:NOSPACE". Listing alarms would need a

@@ -47,6 +47,7 @@ bool site_open(struct site *s, const struct net_addr *api, const struct tls_opti
     }
     if (cluster_pid(&s->cluster) != 0 && api->port == s->cluster.saved.port) {
         s->kind = SITE_LOCAL;
+        s->embeds_store = cluster_embeds_store(&s->cluster);
         /* The scheduler and the controller manager sign their own certificates. */
         return open_tls((struct tls_options){.cert_file = textf("%s/admin.crt", pki),
                                              .key_file = textf("%s/admin.key", pki),
