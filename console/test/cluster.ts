@@ -148,9 +148,9 @@ scenario("the store: keys, changes, and a hidden value", async ({ ns, k, page, g
     await see("createdlogin", card("Live changes"));
     await follow("login");
     await see("may be secret", dialog);
-    assert.doesNotMatch(await page.content(), /c3dvcmRmaXNo/);
+    assert.doesNotMatch(await page.content(), /azhzOmVuYzpz/); // "k8s:enc:s" in base64
     await click("Reveal the value");
-    await see("c3dvcmRmaXNo", dialog);
+    await see("azhzOmVuYzpz", dialog);
     await confirm("Close");
     k("delete secret login");
     await see("deletedlogin", card("Live changes"));

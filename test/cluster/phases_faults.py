@@ -17,6 +17,10 @@ VISITOR = """---
 ---
 {apiVersion: v1, kind: Service, metadata: {name: %(name)s}, spec: {selector: {app: %(name)s}, ports: [{port: 80}]}}
 """
+WITNESS = """---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: witness}, spec: {selector: {matchLabels: {app: witness}},
+ template: {metadata: {labels: {app: witness}}, spec: {containers: [{name: c, image: "%s"}]}}}}
+"""
 
 
 def network(scene: Scene) -> None:
@@ -72,6 +76,32 @@ def api_loss(scene: Scene) -> None:
         scene.endpoint = VIRTUAL
         scene.settle()
     assert condition(scene.nodes()[worker.name], "Ready")["lastTransitionTime"] == ready_since, "the worker was not Ready meanwhile"
+
+
+def store_loss(scene: Scene) -> None:
+    """The store member that the leading controllers watch hangs, then that of the scheduler. Other servers take over."""
+    for program in "kube-controller-manager", "kube-scheduler":
+        def leader() -> Machine:
+            lease = scene.get(f"/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{program}")
+            found = [server for server in scene.servers if lease["spec"].get("holderIdentity", "").startswith(f"{server}_")]
+            assert found, lease
+            return found[0]
+
+        victim = eventually(leader)
+        assert program[:15] in victim.inspect("ss", "--tcp", "--processes", "dport", ":2379"), f"{program} does not use the store"
+        pid = process(victim, "kvstored").pid
+        scene.endpoint = next(server.address for server in scene.servers if server is not victim)
+        victim.sh(f"kill -STOP {pid}")
+        try:
+            until(lambda: leader() is not victim, f"another {program} to lead")
+            eventually(lambda: scene.apply(WITNESS % IMAGE))
+            until(lambda: scene.pods("witness"), "a new pod")
+        finally:
+            victim.ask("sh", "-c", f"kill -CONT {pid}")
+        scene.kubectl("delete", "deployment/witness")
+        until(lambda: not scene.pods("witness"), "the pod to be collected")
+        scene.endpoint = VIRTUAL
+        scene.settle()
 
 
 def _holder(scene: Scene) -> Machine:

@@ -23,7 +23,7 @@ def refuses_contents(d: Dashboard, status: int) -> None:
     d.get("/console/store", status)
 
 
-def check_contents(d: Dashboard) -> None:
+def check_contents(d: Dashboard, stored: bytes = b"private") -> None:
     """Holds for Kubernetes with etcd, too."""
     with d.stream("/console/store/watch?prefix=/registry/secrets/") as store, \
             d.stream(f"{DEFAULT}/secrets?watch=1&resourceVersion=0", protocols="keelson.stream, keelson.table") as api:
@@ -33,7 +33,7 @@ def check_contents(d: Dashboard) -> None:
         assert json.loads(next(lines(api)))["object"]["rows"][0]["cells"][0] == "s"
         hidden, shown = d.get("/console/store/value", key=SECRET), d.get("/console/store/value", key=SECRET, reveal="1")
         assert hidden["hidden"] and hidden["value"] is None
-        assert made["data"]["a"] in shown["value"] if shown["encoding"] == "text" else b"private" in b64decode(shown["value"])
+        assert made["data"]["a"] in shown["value"] if shown["encoding"] == "text" else stored in b64decode(shown["value"])
         assert next(changes) == {"type": "PUT", "key": SECRET, "version": 1, "size": shown["size"],
                                  "revision": int(made["metadata"]["resourceVersion"])}
         assert d.open(f"{DEFAULT}/secrets/s", "DELETE").status == 200 and next(changes)["type"] == "DELETE"
@@ -60,7 +60,7 @@ def case_dashboard_store(keelson: Keelson) -> None:
     folder = f"{keelson.folder}/c"
     keelson.start(folder)
     with dashboard(keelson, KUBECONFIG=f"{folder}/kubeconfig") as d:
-        check_contents(d)
+        check_contents(d, b"k8s:enc:secretbox:")
         kvctl(keelson, folder, "put", os.fsdecode(b'odd"\xff'), "a")
         assert d.get("/console/store/keys", prefix="odd")["entries"][0]["key"] == 'odd"\ufffd'
         before = wait_until(measured, STEP_S, "the metrics of the control plane", 0.2)
