@@ -309,6 +309,13 @@ cluster-packages: need-deps $(if $(filter file,$(origin DIST)),combined console)
 cluster: cluster-packages ## take four installed machines through faults, upgrades and a restore; PHASES (all) (root; slow)
 	@PEERS="$(PEERS)" test/cluster/run --dist $(DIST) $(PHASES)
 
+FROM ?= 8432b834
+
+cluster-upgrade: cluster-packages build ## upgrade a local and an installed cluster of the commit FROM, and go back (root; slow)
+	@tools/earlier-release --packages $(FROM) $(BUILD)/releases/keelson-$(FROM)
+	@test/keelson/upgrade $(BUILD)/releases/keelson-$(FROM)/dist/*/bin $(BUILD)/bin
+	@PEERS="$(PEERS)" test/cluster/upgrade $(BUILD)/releases/keelson-$(FROM)/dist $(DIST)
+
 cluster-bench: cluster-packages ## time keelson init and join, and measure idle memory, from packages; ROUNDS (3) (root)
 	@bench/cluster --rounds $(ROUNDS) $(DIST)
 
