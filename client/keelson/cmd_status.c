@@ -7,7 +7,6 @@
 #include "cluster/plan/node_paths.h"
 #include "cluster/script/files.h"
 #include "commands.h"
-#include "kube/object/json/yaml.h"
 
 enum {
     TIMEOUT_MS = 5000,
@@ -76,15 +75,9 @@ static struct check *check_simulator(struct checks *all, const char *part, const
 /* The configuration that a program of the node has started with; NULL if it cannot be read. */
 static yyjson_mut_val *node_config(const char *folder, const char *file)
 {
-    const struct kube_json_limits limits = kube_json_limits_default();
     struct kvs_view text = files_read(textf("%s%s", folder, file));
-    struct kvs_error ignored;
-    yyjson_mut_val *root = NULL;
 
-    return text.data != NULL &&
-                   kube_yaml_read_into(json_doc(), text, &limits, &root, NULL, &ignored) == 0
-               ? root
-               : NULL;
+    return text.data == NULL ? NULL : json_from_yaml(text, NULL);
 }
 
 static const char *kubelet_address(const char *folder)

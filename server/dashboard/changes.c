@@ -25,10 +25,9 @@ static bool write_events(struct buf *to, yyjson_mut_val *result)
 bool changes_feed(struct changes *c, struct kvs_view data, struct kvs_view *ret_lines)
 {
     const uint8_t *bytes = data.data;
-    struct buf lines;
+    BUF(lines);
     bool ok = true;
 
-    buf_init(&lines);
     for (size_t i = 0; ok && i < data.len; i++) {
         if (c->in_value && bytes[i] != '"') {
             c->value_digits += bytes[i] != '=';

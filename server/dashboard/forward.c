@@ -251,9 +251,8 @@ void forward_to_api(struct dashboard *d, struct rpc_call *call, struct kvs_view 
                         : request_offers(call, "keelson.metadata") ? "PartialObjectMetadata"
                                                                    : NULL;
     struct kvs_view query = rpc_http_query(call);
-    struct buf request;
+    BUF(request);
 
-    buf_init(&request);
     if (!upstream_begin(&d->upstream, &request, rpc_http_method(call),
                         textf("%s%s%s", text_of(path), query.len > 0 ? "?" : "", text_of(query)))) {
         reply_error(call, 400, "BadRequest", "invalid path");
@@ -276,5 +275,4 @@ void forward_to_api(struct dashboard *d, struct rpc_call *call, struct kvs_view 
     } else {
         forward_start(d, call, NULL, buf_view(&request));
     }
-    buf_fini(&request);
 }

@@ -27,9 +27,8 @@ static const char *range_of(struct kvs_view from, struct kvs_view prefix)
 
 static const char *quoted(struct kvs_view bytes)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     buf_append_json(&text, text_valid(bytes));
     return text_take(&text).data;
 }

@@ -21,15 +21,13 @@ bool request_offers(struct rpc_call *call, const char *protocol)
 
 void reply_frame(struct rpc_call *call, enum websocket_opcode opcode, struct kvs_view data)
 {
-    struct buf frame;
+    BUF(frame);
 
-    buf_init(&frame);
     websocket_put_head(&frame, opcode, data.len);
     buf_append_view(&frame, data);
     if (frame.failed || rpc_http_write(call, buf_view(&frame)) == KVS_E_NOMEM) {
         rpc_fail_err(call, KVS_E_NOMEM);
     }
-    buf_fini(&frame);
 }
 
 void reply_begin_stream(struct rpc_call *call, unsigned status, const struct rpc_stream_ops *ops)

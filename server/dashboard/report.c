@@ -160,10 +160,9 @@ struct kvs_view
 report_request(const struct report *r, struct question q, struct net_addr *ret_target)
 {
     struct kvs_view method = view_str(q.body != NULL ? "POST" : "GET");
-    struct buf text;
+    BUF(text);
     bool ok;
 
-    buf_init(&text);
     *ret_target = r->dashboard->upstream.config.server;
     ok = q.url == NULL ? upstream_begin(&r->dashboard->upstream, &text, method, q.path)
                        : net_addr_parse(q.url, ret_target) == 0 &&

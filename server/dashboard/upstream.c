@@ -51,12 +51,10 @@ static bool merge_file(yyjson_mut_val *all, const char *file)
     const struct kube_json_limits limits = kube_json_limits_default();
     struct kvs_error error = {0};
     yyjson_mut_val *root = NULL;
-    struct buf text;
+    BUF(text);
     char cwd[4096];
 
-    buf_init(&text);
     if (text_file_read(file, FILE_BYTES_MAX, &text, &error) != 0) {
-        buf_fini(&text);
         return fail("%s", error.msg);
     }
     if (kube_yaml_read_into(json_doc(), text_take(&text), &limits, &root, NULL, &error) != 0) {

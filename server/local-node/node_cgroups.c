@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "node.h"
 
 #define PLACE  "/sys/fs/cgroup"
@@ -55,8 +56,7 @@ int node_mount_cgroups(struct kvs_error *error)
         }
     }
     if (err != 0) {
-        error->code = KVS_E_IO;
-        (void)snprintf(error->msg, sizeof error->msg, PLACE ": %s", strerror(errno));
+        (void)error_errno(error, PLACE);
     }
     (void)closedir(old);
     return err == 0 ? 0 : KVS_E_IO;

@@ -1,6 +1,5 @@
 /* Configuration of a node's programs. */
-#include <sys/stat.h>
-
+#include "cluster/script/files.h"
 #include "node.h"
 
 /* People look at a node's programs with systemctl and journalctl, and no systemd runs here. */
@@ -40,19 +39,15 @@ static int write_commands(struct kvs_error *error)
         "    esac\n"
         "done\n"
         "exec tail -n \"$lines\" $follow \"/var/log/${unit:?-u UNIT is missing}.log\"\n";
-    yyjson_mut_val *commands = jsonf("{}");
+    int err = files_put(NODE_COMMANDS "/systemctl", view_str(systemctl), 0755, error);
 
-    json_set_str(commands, "systemctl", systemctl);
-    json_set_str(commands, "journalctl", journalctl);
-    return cluster_write_files(NODE_COMMANDS "/", commands, 0755, error);
+    return err != 0 ? err
+                    : files_put(NODE_COMMANDS "/journalctl", view_str(journalctl), 0755, error);
 }
 
 int node_write_files(const struct plan *plan, struct kvs_error *error)
 {
-    int err = cluster_write_files("", plan->files, 0644, error);
+    int err = cluster_write_files("", plan->files, error);
 
-    /* They are there already, or run-configured reports that it cannot write to them. */
-    (void)mkdir(NODE_FOLDER_KUBELET, 0755);
-    (void)mkdir(NODE_FOLDER_PROXY, 0755);
     return err != 0 ? err : write_commands(error);
 }

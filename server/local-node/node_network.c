@@ -6,17 +6,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "cluster/script/run.h"
 #include "node.h"
 
 enum { BATCH_MAX = 1024 };
-
-static int network_fail(struct kvs_error *error, const char *what)
-{
-    error->code = KVS_E_UNAVAILABLE;
-    (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", what, strerror(errno));
-    return KVS_E_UNAVAILABLE;
-}
 
 static int network_setting(const char *name, const char *value, struct kvs_error *error)
 {
@@ -27,7 +21,7 @@ static int network_setting(const char *name, const char *value, struct kvs_error
     (void)snprintf(path, sizeof path, "/proc/sys/net/%s", name);
     fd = open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0 || write(fd, value, strlen(value)) < 0) {
-        err = network_fail(error, path);
+        err = error_errno(error, path);
     }
     if (fd >= 0) {
         (void)close(fd);
@@ -57,12 +51,12 @@ static int network_plug(const struct node *n, int machine, int own, struct kvs_e
                    end, machine);
     err = network_batch(input, error);
     if (err != 0 || setns(machine, CLONE_NEWNET) != 0) {
-        return err != 0 ? err : network_fail(error, "cannot enter the host's network namespace");
+        return err != 0 ? err : error_errno(error, "cannot enter the host's network namespace");
     }
     (void)snprintf(input, sizeof input, "link set %s master %s up\n", end, n->fabric.bridge);
     err = network_batch(input, error);
     if (setns(own, CLONE_NEWNET) != 0 && err == 0) {
-        err = network_fail(error, "cannot enter the node's network namespace");
+        err = error_errno(error, "cannot enter the node's network namespace");
     }
     return err;
 }
@@ -86,7 +80,7 @@ int node_connect(const struct node *n, struct kvs_error *error)
 
     if (machine < 0 || unshare(CLONE_NEWNET) != 0 ||
         (own = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)) < 0) {
-        return network_fail(error, "cannot create the node's network namespace");
+        return error_errno(error, "cannot create the node's network namespace");
     }
     err = network_plug(n, machine, own, error);
     (void)close(machine);

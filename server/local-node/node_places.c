@@ -10,22 +10,16 @@
 #include <unistd.h>
 
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/file.h"
 #include "cluster/script/capable.h"
 #include "cluster/script/scratch.h"
 #include "node.h"
 
-static int places_fail(struct kvs_error *error, const char *path)
-{
-    error->code = KVS_E_IO;
-    (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", path, strerror(errno));
-    return KVS_E_IO;
-}
-
 static int make_folder(const char *path, struct kvs_error *error)
 {
     errno = file_make_dirs(path, 0755);
-    return errno == 0 ? 0 : places_fail(error, path);
+    return errno == 0 ? 0 : error_errno(error, path);
 }
 
 /* --- name servers ----------------------------------------------------------------------------- */
@@ -43,7 +37,7 @@ static int write_resolvers(const struct node *n, struct kvs_error *error)
             (void)fprintf(file, "nameserver %s\n", n->fabric.host);
         }
     }
-    return file != NULL && fclose(file) == 0 ? 0 : places_fail(error, path);
+    return file != NULL && fclose(file) == 0 ? 0 : error_errno(error, path);
 }
 
 /* --- mounts ----------------------------------------------------------------------------------- */
@@ -78,7 +72,7 @@ static int mount_over(const struct node *n,
             return err;
         }
     }
-    return places_fail(error, place);
+    return error_errno(error, place);
 }
 
 static int mount_own(const struct node *n, const char *place, struct kvs_error *error)
@@ -89,7 +83,7 @@ static int mount_own(const struct node *n, const char *place, struct kvs_error *
     if (make_folder(own, error) != 0) {
         return KVS_E_IO;
     }
-    return mount(own, place, NULL, MS_BIND, NULL) == 0 ? 0 : places_fail(error, place);
+    return mount(own, place, NULL, MS_BIND, NULL) == 0 ? 0 : error_errno(error, place);
 }
 
 /* The cluster's folder and our programs may be below a place that the node has its own of. */
@@ -139,7 +133,7 @@ static int kept_show(const struct kept *k, const char *place, struct kvs_error *
         }
         if (make_folder(path, error) != 0 ||
             mount(textf("/proc/self/fd/%d", k->fds[i]), path, NULL, MS_BIND | MS_REC, NULL) != 0) {
-            return places_fail(error, path);
+            return error_errno(error, path);
         }
     }
     return 0;
@@ -165,7 +159,7 @@ static int link_plugins(const char *from, struct kvs_error *error)
         (void)snprintf(source, sizeof source, "%s/%s", from, names[i]);
         (void)snprintf(target, sizeof target, "%s/%s", place, names[i]);
         if (access(source, X_OK) == 0 && symlink(source, target) != 0 && errno != EEXIST) {
-            return places_fail(error, target);
+            return error_errno(error, target);
         }
     }
     return 0;
@@ -182,7 +176,7 @@ static int link_own_plugin(const struct node *n, struct kvs_error *error)
     for (size_t i = 0; access(source, X_OK) == 0 && i < ARRAY_LEN(targets); i++) {
         (void)unlink(targets[i]); /* the machine's, or that of another installation */
         if (symlink(source, targets[i]) != 0) {
-            return places_fail(error, targets[i]);
+            return error_errno(error, targets[i]);
         }
     }
     return 0;
@@ -195,7 +189,7 @@ static int mount_all(const struct node *n, const struct kept *kept, struct kvs_e
 
     if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
         mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) != 0) {
-        return places_fail(error, "/proc");
+        return error_errno(error, "/proc");
     }
     err = node_mount_cgroups(error);
     for (size_t i = 0; err == 0 && i < ARRAY_LEN(own); i++) {
@@ -203,7 +197,7 @@ static int mount_all(const struct node *n, const struct kept *kept, struct kvs_e
         err = err != 0 ? err : kept_show(kept, own[i], error);
     }
     if (err == 0 && mount("run", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=755") != 0) {
-        err = places_fail(error, "/run");
+        err = error_errno(error, "/run");
     }
     if (err == 0) {
         err = kept_show(kept, "/run", error);
@@ -248,7 +242,7 @@ int node_mount(struct node *n, struct kvs_error *error)
     }
     /* What a pod mounts on a folder of the node is seen by the others. */
     if (err == 0 && mount(NULL, "/", NULL, MS_REC | MS_SHARED, NULL) != 0) {
-        err = places_fail(error, "/");
+        err = error_errno(error, "/");
     }
     if (err == 0) {
         err = write_resolvers(n, error);

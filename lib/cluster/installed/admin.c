@@ -6,17 +6,13 @@
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
-#include "kube/object/json/yaml.h"
 
 /* The user's file, or a new one. NULL if it is not YAML. */
 static yyjson_mut_val *admin_read(void)
 {
-    const struct kube_json_limits limits = kube_json_limits_default();
-    struct kvs_view text =
-        files_exists(HOST_ADMIN) ? files_read(HOST_ADMIN) : view_str(plan_kubeconfig("", ""));
-    yyjson_mut_val *config = NULL;
-
-    return kube_yaml_read_into(json_doc(), text, &limits, &config, NULL, NULL) == 0 ? config : NULL;
+    return json_from_yaml(files_exists(HOST_ADMIN) ? files_read(HOST_ADMIN)
+                                                   : view_str(plan_kubeconfig("", "")),
+                          NULL);
 }
 
 /* `kind`: "cluster" or "user". */
@@ -64,7 +60,6 @@ bool admin_write(const struct host *h)
     yyjson_mut_val *cluster = admin_entry(config, "cluster");
     yyjson_mut_val *user = admin_entry(config, "user");
     const char *before = json_text(config);
-    struct buf text;
 
     if (cert == NULL || key == NULL) {
         return fail(HOST_PKI "/admin.pem is damaged; run keelson certs renew");
@@ -83,9 +78,7 @@ bool admin_write(const struct host *h)
     if (text_is(before, json_text(config))) {
         return true;
     }
-    buf_init(&text);
-    text.failed = kube_yaml_write(&text, config) != 0;
-    return admin_replace(text_take(&text));
+    return admin_replace(json_to_yaml(config));
 }
 
 bool admin_remove(void)

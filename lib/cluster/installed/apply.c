@@ -33,9 +33,8 @@ static bool is_manifest(const char *name)
 static void read_file(struct apply_set *set, const char *path)
 {
     struct kvs_error error = {0};
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     if (text_file_read(path, FILE_BYTES_MAX, &text, &error) != 0) {
         set->is_incomplete = true;
         (void)fail("%s", error.msg);
@@ -45,7 +44,6 @@ static void read_file(struct apply_set *set, const char *path)
     } else {
         apply_parse(set, path, buf_view(&text));
     }
-    buf_fini(&text);
 }
 
 static void read_dir(struct apply_set *set, const char *path, const struct ancestor *self)

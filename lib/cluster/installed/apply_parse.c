@@ -70,10 +70,9 @@ static bool add_document(struct apply_set *set, const char *file, unsigned n, st
     yyjson_mut_val *value = json_parse(text); /* YAML 1.1 lacks some of JSON's escapes */
     struct kvs_error error = {KVS_E_NOMEM, "out of memory"};
     struct kvs_view twice;
-    struct buf duplicates;
+    BUF(duplicates);
     int err = 0;
 
-    buf_init(&duplicates);
     if (value == NULL) {
         err = kube_yaml_read_into(json_doc(), text, &limits, &value, &duplicates, &error);
     }

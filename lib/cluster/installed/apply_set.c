@@ -55,9 +55,8 @@ static bool is_in_stage(const struct run *run, const struct apply_item *item)
 
 static const char *path_escape(const char *text)
 {
-    struct buf b;
+    BUF(b);
 
-    buf_init(&b);
     for (; *text != '\0'; text++) {
         if (isalnum((unsigned char)*text) || strchr("-._:/", *text) != NULL) {
             buf_append_u8(&b, (uint8_t)*text);

@@ -140,7 +140,7 @@ leaf_issue(const struct host *h, yyjson_mut_val *keys, const struct leaf *leaf, 
                                           view_str(json_str(signer, "key"))};
     const struct kube_pki_subject subject = leaf_subject(h, leaf);
     struct kvs_error error;
-    struct buf text;
+    BUF(text);
     const char *key;
 
     if (!renew && leaf_is_current(leaf, &subject, ca.cert.data)) {
@@ -150,10 +150,8 @@ leaf_issue(const struct host *h, yyjson_mut_val *keys, const struct leaf *leaf, 
     if (key == NULL) {
         return false;
     }
-    buf_init(&text);
     buf_append_str(&text, leaf_heading(&subject));
     if (kube_pki_issue(&ca, view_str(key), &subject, &text, &error) != 0) {
-        buf_fini(&text);
         return fail("%s: %s", leaf_path(leaf), error.msg);
     }
     buf_printf(&text, "%s%s", leaf->names == NAMES_API ? api_chain(keys) : "", key);
@@ -205,11 +203,9 @@ static const char *
 request_body(const struct leaf *leaf, const struct kube_pki_subject *subject, const char *key)
 {
     struct kvs_error error;
-    struct buf request;
+    BUF(request);
 
-    buf_init(&request);
     if (kube_pki_new_request(view_str(key), subject, &request, &error) != 0) {
-        buf_fini(&request);
         (void)fail("%s", error.msg);
         return NULL;
     }

@@ -65,10 +65,9 @@ static struct kvs_view fetch_ca(const char *contact, const struct token *token)
     struct sockaddr_in address;
     struct kvs_error error;
     struct kvs_view text;
-    struct buf ca;
+    BUF(ca);
     bool ok = resolve(contact, &address);
 
-    buf_init(&ca);
     (void)signal(SIGPIPE, SIG_IGN);
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);

@@ -22,13 +22,12 @@ static bool write_planned(const struct host *h)
 {
     struct plan_settings settings = host_plan_settings(h);
     yyjson_mut_val *keys = h->is_server ? keys_load() : jsonf("{}");
-    struct buf tables;
+    BUF(tables);
     bool ok;
 
     if (keys == NULL) {
         return false;
     }
-    buf_init(&tables);
     ok = registries_write(h, &tables);
     settings.installed.registry_tables = text_take(&tables).data;
     settings.encryption_keys = kube_json_get(keys, "encryption");

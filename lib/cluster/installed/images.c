@@ -113,7 +113,7 @@ static const char *runtime_import(const char *archive)
     struct kvs_view images;
     struct kvs_view rest;
     const char *line;
-    struct buf b;
+    BUF(b);
 
     if (decompressor != NULL && !run_exists(decompressor)) {
         (void)fail("cannot import %s: install %s, or decompress the file", archive, decompressor);
@@ -124,7 +124,6 @@ static const char *runtime_import(const char *archive)
                    last_line(output));
         return NULL;
     }
-    buf_init(&b);
     while (text_next_line(&output, &line)) {
         if (view_cut_prefix(view_str(line), "unpacking ", &rest)) {
             buf_printf(&b, "%.*s\n", (int)strcspn(rest.data, " "), (const char *)rest.data);
@@ -141,9 +140,8 @@ static const char *runtime_import(const char *archive)
 
 static bool write_pinned(void)
 {
-    struct buf pinned;
+    BUF(pinned);
 
-    buf_init(&pinned);
     JSON_EACH(name, files_list(RECORDS)) {
         struct kvs_view record = files_read(textf(RECORDS "/%s", json_str(name, "")));
         const char *images = record.data == NULL ? NULL : strchr(record.data, '\n');

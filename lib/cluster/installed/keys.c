@@ -14,11 +14,9 @@
 const char *keys_new_private(void)
 {
     struct kvs_error error;
-    struct buf key;
+    BUF(key);
 
-    buf_init(&key);
     if (kube_pki_new_key(&key, &error) != 0) {
-        buf_fini(&key);
         (void)fail("%s", error.msg);
         return NULL;
     }
@@ -35,15 +33,13 @@ yyjson_mut_val *keys_new_authorities(void)
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         const char *key = keys_new_private();
         struct kvs_error error;
-        struct buf cert;
+        BUF(cert);
 
         if (key == NULL) {
             return NULL;
         }
-        buf_init(&cert);
         if (kube_pki_new_authority(view_str(key), textf("keelson-%s-ca-%s", names[i], suffix),
                                    &cert, &error) != 0) {
-            buf_fini(&cert);
             (void)fail("%s", error.msg);
             return NULL;
         }
@@ -115,15 +111,13 @@ static struct kvs_view keys_apply(seal_cipher_fn *cipher, const char *key, struc
 {
     struct kvs_view bytes = text_from_base64(key);
     struct seal_key parsed = {.len = KEYS_KEY_BYTES};
-    struct buf out;
+    BUF(out);
 
     if (bytes.len != KEYS_KEY_BYTES || in.data == NULL) {
         return view_make(NULL, 0);
     }
     memcpy(parsed.bytes, bytes.data, bytes.len);
-    buf_init(&out);
     if (cipher(&parsed, SEAL_CONTEXT, in, &out) != 0) {
-        buf_fini(&out);
         return view_make(NULL, 0);
     }
     return text_take(&out);

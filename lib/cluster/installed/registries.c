@@ -45,9 +45,8 @@ static bool write_hosts(yyjson_mut_val *registries, const char *host)
     yyjson_mut_val *mirrors = json_find(registries, "mirrors");
     yyjson_mut_val *mirror =
         kube_json_get(mirrors, kube_json_get(mirrors, host) != NULL ? host : "*");
-    struct buf b;
+    BUF(b);
 
-    buf_init(&b);
     append_tls(&b, configs, server_of(host));
     if (b.len > 0) {
         /* Without this, containerd would not verify a registry on localhost. */

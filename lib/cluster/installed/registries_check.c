@@ -131,7 +131,7 @@ static bool inline_file(yyjson_mut_val *tls, const char *at, const char *name)
     const char *path = json_str(tls, file_key);
     struct kvs_error error = {0};
     struct kvs_view pem;
-    struct buf text;
+    BUF(text);
     int err;
 
     if (json_find(tls, file_key) == NULL) {
@@ -141,7 +141,6 @@ static bool inline_file(yyjson_mut_val *tls, const char *at, const char *name)
     if (*path == '\0' || json_find(tls, name) != NULL) {
         return fail("%s.%s: must be a path, and cannot be combined with %s", at, file_key, name);
     }
-    buf_init(&text);
     err = text_file_read(path[0] == '/' ? path : textf(HOST_ETC "/%s", path), PEM_BYTES_MAX, &text,
                          &error);
     pem = text_take(&text);

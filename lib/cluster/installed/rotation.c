@@ -32,12 +32,10 @@ static bool cross_sign(yyjson_mut_val *keys, yyjson_mut_val *next)
                                               view_str(json_str(old, "key"))};
     yyjson_mut_val *all = jsonf("[]");
     struct kvs_error error;
-    struct buf cert;
+    BUF(cert);
 
-    buf_init(&cert);
     if (kube_pki_cross_sign(&issuer, view_str(json_str(next, "cluster.cert")), &cert, &error) !=
         0) {
-        buf_fini(&cert);
         return fail("%s", error.msg);
     }
     json_push(all, text_take(&cert).data);

@@ -222,11 +222,10 @@ static yyjson_mut_val *settings_parse(const char *path, struct kvs_view stream)
     while (kube_yaml_next(&stream, &document)) {
         struct kvs_error error = {0};
         yyjson_mut_val *value = NULL;
-        struct buf duplicates;
+        BUF(duplicates);
         const char *twice;
         int err;
 
-        buf_init(&duplicates);
         err = kube_yaml_read_into(json_doc(), document, &limits, &value, &duplicates, &error);
         twice = text_of(view_trim_space(text_take(&duplicates)));
         if (err != 0 || *twice != '\0') {
@@ -246,14 +245,12 @@ static yyjson_mut_val *settings_read_file(const char *given)
 {
     const char *path = given != NULL ? given : HOST_CONFIG;
     struct kvs_error error = {0};
-    struct buf text;
+    BUF(text);
 
     if (given == NULL && !files_exists(path)) {
         return jsonf("{}");
     }
-    buf_init(&text);
     if (text_file_read(path, FILE_BYTES_MAX, &text, &error) != 0) {
-        buf_fini(&text);
         (void)fail("%s", error.msg);
         return NULL;
     }

@@ -123,11 +123,10 @@ static bool unmount_below(const char *dir)
 {
     yyjson_mut_val *list = jsonf("[]");
     yyjson_mut_val *last;
-    struct buf points;
+    BUF(points);
     struct kvs_view all;
     bool ok;
 
-    buf_init(&points);
     ok = !files_exists(dir) || tree_mounts(dir, &points) ||
          fail("cannot list the mounts in %s", dir);
     all = text_take(&points);

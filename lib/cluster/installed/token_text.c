@@ -18,18 +18,16 @@ bool token_is_id(const char *text)
 
 static const char *url_encode(struct kvs_view bytes)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     base64url_encode(bytes, &text);
     return text_take(&text).data;
 }
 
 static struct kvs_view url_decode(const char *text)
 {
-    struct buf bytes;
+    BUF(bytes);
 
-    buf_init(&bytes);
     if (!base64url_decode(view_str(text), &bytes)) {
         buf_clear(&bytes);
     }

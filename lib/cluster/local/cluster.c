@@ -11,12 +11,12 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "base/file.h"
 #include "cluster/local/encryption.h"
 #include "cluster/local/extra_config.h"
 #include "cluster/local/ports.h"
 #include "cluster/local/variables.h"
 #include "cluster/script/capable.h"
+#include "cluster/script/files.h"
 #include "cluster/script/random.h"
 #include "cluster/script/scratch.h"
 #include "cluster/script/shell.h"
@@ -213,21 +213,13 @@ bool cluster_embeds_store(const struct cluster *c)
     return cluster_exists(c) && plan_count(&settings, COMPONENT_STORE) == 0;
 }
 
-/* They are written at each start, so none has to survive a loss of power. */
-int cluster_write_files(const char *prefix,
-                        yyjson_mut_val *files,
-                        mode_t mode,
-                        struct kvs_error *error)
+int cluster_write_files(const char *prefix, yyjson_mut_val *files, struct kvs_error *error)
 {
-    const struct file_options options = {.mode = mode, .exact_mode = true, .concurrent = true};
-
     JSON_EACH_KEY(name, files) {
-        const char *path = textf("%s%s", prefix, json_str(name, ""));
+        struct kvs_view text = kube_json_str(yyjson_mut_obj_iter_get_val(name));
 
-        (void)file_make_dirs(text_of(view_between(path, strrchr(path, '/'))), 0755);
-        errno = file_replace(path, kube_json_str(yyjson_mut_obj_iter_get_val(name)), &options);
-        if (errno != 0) {
-            return error_errno(error, path);
+        if (files_put(textf("%s%s", prefix, json_str(name, "")), text, 0644, error) != 0) {
+            return KVS_E_IO;
         }
     }
     return 0;
@@ -242,9 +234,7 @@ static int cluster_write_env(const struct cluster *c,
     FILE *file = fopen(c->env, "we");
 
     if (file == NULL) {
-        error->code = KVS_E_IO;
-        (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", c->env, strerror(errno));
-        return KVS_E_IO;
+        return error_errno(error, c->env);
     }
     (void)fputs("export KUBECONFIG=", file);
     shell_write(file, c->kubeconfig);
@@ -313,10 +303,9 @@ static int cluster_follow_plan(struct cluster *c, struct kvs_error *error)
     cluster_add_parts(c, &plan);
     err = encryption_write_once(&settings, plan.files, error);
     if (err == 0) {
-        err = cluster_write_files("", plan.files, 0644, error);
+        err = cluster_write_files("", plan.files, error);
     }
-    return err != 0 ? err
-                    : cluster_write_files(textf("%s/", c->addon_dir), plan.addons, 0644, error);
+    return err != 0 ? err : cluster_write_files(textf("%s/", c->addon_dir), plan.addons, error);
 }
 
 static int cluster_make_dir(const char *dir, struct kvs_error *error)
@@ -324,9 +313,7 @@ static int cluster_make_dir(const char *dir, struct kvs_error *error)
     if (mkdir(dir, 0700) == 0 || errno == EEXIST) {
         return 0;
     }
-    error->code = KVS_E_IO;
-    (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", dir, strerror(errno));
-    return KVS_E_IO;
+    return error_errno(error, dir);
 }
 
 /* Saves what a start has settled. Flags and ports follow when the start has succeeded. */

@@ -135,10 +135,8 @@ void cluster_arg(struct part *p, const char *format, ...) KVS_PRINTF(2, 3);
 void cluster_planned_args(struct part *p, const struct plan_process *process);
 
 /* Writes {NAME: TEXT}, each to `prefix` followed by its name. KVS_E_IO, in words in `error`. */
-KVS_MUST_USE int cluster_write_files(const char *prefix,
-                                     yyjson_mut_val *files,
-                                     mode_t mode,
-                                     struct kvs_error *error);
+KVS_MUST_USE int
+cluster_write_files(const char *prefix, yyjson_mut_val *files, struct kvs_error *error);
 
 /* settings.c: reads `saved`, if there is a cluster. */
 void cluster_load(struct cluster *c);

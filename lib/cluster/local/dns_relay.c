@@ -1,13 +1,12 @@
 #include "cluster/local/dns_relay.h"
 
 #include <arpa/inet.h>
-#include <errno.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "cluster/script/capable.h"
+#include "cluster/script/files.h"
 #include "cluster/script/resolvers.h"
 
 enum { DNS_PORT = 53 };
@@ -33,8 +32,9 @@ static bool relay_can_listen(const char *host)
 int resolvers_add_relay(struct cluster *c, struct kvs_error *error)
 {
     struct resolvers r;
-    char path[CLUSTER_PATH_MAX];
-    FILE *file;
+    const char *path = textf("%s/dns-relay.conf", c->run_dir);
+    const char *corefile =
+        textf(".:53 {\n  bind %s\n  errors\n  forward . /etc/resolv.conf\n}\n", c->fabric.host);
 
     resolvers_find(&r);
     /* An ordinary user's cluster has a network of its own, without the machine's loopback. */
@@ -42,19 +42,8 @@ int resolvers_add_relay(struct cluster *c, struct kvs_error *error)
         !relay_can_listen(c->fabric.host)) {
         return 0;
     }
-    (void)snprintf(path, sizeof path, "%.900s/dns-relay.conf", c->run_dir);
-    file = fopen(path, "we");
-    if (file != NULL) {
-        (void)fprintf(file, ".:53 {\n  bind %s\n  errors\n  forward . /etc/resolv.conf\n}\n",
-                      c->fabric.host);
-    }
-    if (file == NULL || fclose(file) != 0) {
-        error->code = KVS_E_IO;
-        (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", path, strerror(errno));
-        return KVS_E_IO;
-    }
     cluster_arg(cluster_add(c, "dns-relay", "kube-dns", -1), "--conf=%s", path);
-    return 0;
+    return files_put(path, view_str(corefile), 0644, error);
 }
 
 void resolvers_warn(void)

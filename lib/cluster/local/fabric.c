@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/run.h"
 
@@ -138,8 +139,7 @@ int fabric_open(struct fabric *f, const char *owner, struct kvs_error *error)
 
     fabric_close(owner);
     if (!fabric_choose(f)) {
-        (void)snprintf(error->msg, sizeof error->msg, "no free address range for nodes");
-        return KVS_E_UNAVAILABLE;
+        return error_set(error, KVS_E_UNAVAILABLE, "no free address range for nodes");
     }
     err = fabric_make(f, owner, error);
     if (err == 0) {

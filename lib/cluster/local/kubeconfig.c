@@ -8,20 +8,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "base/file.h"
 #include "base/text_file.h"
+#include "cluster/script/files.h"
 #include "kube/access/pki/pki.h"
 #include "kube/object/json/edit.h"
-#include "kube/object/json/yaml.h"
 
 enum { FILE_BYTES_MAX = 4 << 20 };
-
-static int config_fail(struct kvs_error *error, int code, const char *file, const char *why)
-{
-    error->code = code;
-    (void)snprintf(error->msg, sizeof error->msg, "%.130s: %.110s", file, why);
-    return code;
-}
 
 void kubeconfig_context(const struct cluster *c, char ret_name[CONTEXT_MAX])
 {
@@ -53,10 +47,7 @@ void kubeconfig_context(const struct cluster *c, char ret_name[CONTEXT_MAX])
 
 static yyjson_mut_val *config_entry(yyjson_mut_val *list, struct kvs_view name)
 {
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *entry;
-
-    while ((entry = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    JSON_EACH(entry, list) {
         if (view_equal(kube_json_get_str(entry, "name"), name)) {
             return entry;
         }
@@ -137,38 +128,25 @@ config_drop(struct kube_edit *e, yyjson_mut_val *root, const char *name, yyjson_
 
 /* --- files ------------------------------------------------------------------------------------ */
 
-/* An empty object if `may_miss` and there is no file. */
-static int config_read(yyjson_mut_doc *doc,
-                       const char *file,
-                       bool may_miss,
-                       yyjson_mut_val **ret_root,
-                       struct kvs_error *error)
+/* An empty object if `may_miss` and there is no file. NULL after an error. */
+static yyjson_mut_val *config_read(const char *file, bool may_miss, struct kvs_error *error)
 {
-    const struct kube_json_limits limits = kube_json_limits_default();
-    struct kvs_error why = {0};
-    struct buf text;
-    int err = 0;
+    yyjson_mut_val *root;
+    BUF(text);
 
-    *ret_root = NULL;
-    buf_init(&text);
-    if (!may_miss || access(file, F_OK) == 0) {
-        err = text_file_read(file, FILE_BYTES_MAX, &text, error);
+    if ((!may_miss || access(file, F_OK) == 0) &&
+        text_file_read(file, FILE_BYTES_MAX, &text, error) != 0) {
+        return NULL;
     }
-    if (err == 0) {
-        err = kube_yaml_read_into(doc, buf_view(&text), &limits, ret_root, NULL, &why);
-        err = err == 0 ? 0 : config_fail(error, err, file, why.msg);
+    root = json_from_yaml(text_take(&text), error);
+    if (root == NULL) {
+        (void)error_set(error, KVS_E_MALFORMED, "%s: is not a kubeconfig: %s", file, error->msg);
     }
-    buf_fini(&text);
-    if (err == 0 && yyjson_mut_is_null(*ret_root)) {
-        *ret_root = yyjson_mut_obj(doc);
-    }
-    return err != 0 || yyjson_mut_is_obj(*ret_root)
-               ? err
-               : config_fail(error, KVS_E_MALFORMED, file, "is not a kubeconfig");
+    return root;
 }
 
 /* Keeps the file's mode. When root changes a user's file, it keeps the owner too. */
-static int config_replace(const char *file, const struct buf *text, struct kvs_error *error)
+static int config_replace(const char *file, struct kvs_view text, struct kvs_error *error)
 {
     struct file_options options = {
         .mode = 0600, .exact_mode = true, .sync = true, .concurrent = true};
@@ -181,8 +159,8 @@ static int config_replace(const char *file, const struct buf *text, struct kvs_e
         options.uid = old.st_uid;
         options.gid = old.st_gid;
     }
-    reason = file_replace(file, buf_view(text), &options);
-    return reason == 0 ? 0 : config_fail(error, KVS_E_IO, file, strerror(reason));
+    reason = file_replace(file, text, &options);
+    return reason == 0 ? 0 : error_set(error, KVS_E_IO, "%s: %s", file, strerror(reason));
 }
 
 enum config_change {
@@ -198,34 +176,20 @@ static int config_change(const char *to,
                          enum config_change change,
                          struct kvs_error *error)
 {
-    struct kube_edit edit = {.doc = kube_json_new(kube_json_heap())};
-    yyjson_mut_val *root = NULL;
-    yyjson_mut_val *source = NULL;
-    bool changed = true;
-    struct buf text;
-    int err = edit.doc == NULL ? KVS_E_NOMEM : config_read(edit.doc, from, false, &source, error);
+    struct kube_edit edit = {.doc = json_doc()};
+    yyjson_mut_val *root = change == CONFIG_WRITE ? jsonf("{}") : config_read(to, true, error);
+    yyjson_mut_val *source = root == NULL ? NULL : config_read(from, false, error);
 
-    buf_init(&text);
-    if (err == 0 && change == CONFIG_WRITE) {
-        root = yyjson_mut_obj(edit.doc);
-    } else if (err == 0) {
-        err = config_read(edit.doc, to, true, &root, error);
+    if (source == NULL) {
+        return KVS_E_INVALID;
     }
-    if (err == 0 && change == CONFIG_DROP) {
-        changed = config_drop(&edit, root, name, source);
-    } else if (err == 0) {
+    if (change != CONFIG_DROP) {
         config_add(&edit, root, name, source);
+    } else if (!config_drop(&edit, root, name, source)) {
+        return 0;
     }
-    if (err == 0) {
-        err = edit.failed ? KVS_E_NOMEM : kube_yaml_write(&text, root);
-    }
-    if (err == KVS_E_NOMEM) {
-        (void)config_fail(error, err, to, "out of memory");
-    }
-    err = err == 0 && changed ? config_replace(to, &text, error) : err;
-    buf_fini(&text);
-    yyjson_mut_doc_free(edit.doc);
-    return err;
+    return edit.failed ? error_set(error, KVS_E_NOMEM, "out of memory")
+                       : config_replace(to, json_to_yaml(root), error);
 }
 
 int kubeconfig_write(const struct cluster *c, struct kvs_error *error)
@@ -293,8 +257,8 @@ static int user_change(const struct cluster *c,
     (void)snprintf(lock, sizeof lock, "%s.lock", file);
     fd = open(lock, O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0) {
-        return config_fail(
-            error, KVS_E_IO, lock,
+        return error_set(
+            error, KVS_E_IO, "%s: %s", lock,
             errno == EEXIST ? "another program is changing the kubeconfig; if not, delete this file"
                             : strerror(errno));
     }
@@ -304,18 +268,11 @@ static int user_change(const struct cluster *c,
     return err;
 }
 
-static void merged_path(const struct cluster *c, char path[CLUSTER_PATH_MAX])
-{
-    (void)snprintf(path, CLUSTER_PATH_MAX, "%.900s/merged", c->dir);
-}
-
 int kubeconfig_merge(const struct cluster *c,
                      char ret_file[CLUSTER_PATH_MAX],
                      struct kvs_error *error)
 {
-    char note[CLUSTER_PATH_MAX];
     char *slash;
-    FILE *file;
 
     user_file(c, ret_file);
     slash = strrchr(ret_file, '/');
@@ -324,21 +281,20 @@ int kubeconfig_merge(const struct cluster *c,
         (void)mkdir(ret_file, 0700); /* there already, or the next step fails and says why */
         *slash = '/';
     }
-    merged_path(c, note);
-    file = fopen(note, "we");
-    if (file == NULL || fputs(ret_file, file) < 0 || fclose(file) != 0) {
-        return config_fail(error, KVS_E_IO, note, strerror(errno));
+    if (files_put(textf("%s/merged", c->dir), view_str(ret_file), 0644, error) != 0) {
+        return KVS_E_IO;
     }
     return user_change(c, ret_file, CONFIG_ADD, error);
 }
 
-/* The user's file that has the cluster's context; empty if there is none. */
+/* The user's file that has the cluster's context; empty if there is none. The supervisor calls
+ * this repeatedly, so it uses no scratch memory. */
 static void merged_file(const struct cluster *c, char ret_file[CLUSTER_PATH_MAX])
 {
     char note[CLUSTER_PATH_MAX];
     FILE *file;
 
-    merged_path(c, note);
+    (void)snprintf(note, sizeof note, "%.900s/merged", c->dir);
     ret_file[0] = '\0';
     file = fopen(note, "re");
     if (file != NULL) {

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
+#include "base/error.h"
 #include "base/tree.h"
 #include "cluster/local/cluster.h"
 #include "cluster/local/dns_relay.h"
@@ -42,40 +43,27 @@ int cluster_identify_machines(const struct cluster *c, struct kvs_error *error)
     return err;
 }
 
-static int machines_fail(struct kvs_error *error, int code, const char *path, const char *why)
-{
-    error->code = code;
-    (void)snprintf(error->msg, sizeof error->msg, "%.150s: %.90s", path, why);
-    return code;
-}
-
 /* The nodes' folder, with a file in it that says that it is the cluster's: what is in there has
  * names that nobody can list, and is deleted as a whole. */
-static void machines_paths(const struct cluster *c,
-                           char ret_folder[CLUSTER_PATH_MAX],
-                           char ret_mark[CLUSTER_PATH_MAX])
-{
-    (void)snprintf(ret_folder, CLUSTER_PATH_MAX, "%.900s/machines", c->dir);
-    (void)snprintf(ret_mark, CLUSTER_PATH_MAX, "%.900s/machines/.keelson", c->dir);
-}
+#define FOLDER "%s/machines"
+#define MARK   FOLDER "/.keelson"
 
 static int machines_claim(const struct cluster *c, struct kvs_error *error)
 {
-    char folder[CLUSTER_PATH_MAX];
-    char mark[CLUSTER_PATH_MAX];
+    const char *folder = textf(FOLDER, c->dir);
+    const char *mark = textf(MARK, c->dir);
     int fd;
 
-    machines_paths(c, folder, mark);
     if (mkdir(folder, 0700) != 0 && (errno != EEXIST || access(mark, F_OK) != 0)) {
-        return machines_fail(error, KVS_E_INVALID, folder,
-                             errno == ENOENT || errno == EEXIST
-                                 ? "already exists and does not belong to the cluster; choose "
-                                   "another directory with --dir"
-                                 : strerror(errno));
+        return error_set(error, KVS_E_INVALID, "%s: %s", folder,
+                         errno == ENOENT || errno == EEXIST
+                             ? "already exists and does not belong to the cluster; choose "
+                               "another directory with --dir"
+                             : strerror(errno));
     }
     fd = open(mark, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) {
-        return machines_fail(error, KVS_E_IO, mark, strerror(errno));
+        return error_errno(error, mark);
     }
     (void)close(fd);
     return 0;
@@ -84,17 +72,16 @@ static int machines_claim(const struct cluster *c, struct kvs_error *error)
 /* Deleting what a user has mounted in there would delete data that is not the cluster's. */
 static int machines_check_mounts(const char *folder, struct kvs_error *error)
 {
-    struct buf points;
+    BUF(points);
     int err = 0;
 
-    buf_init(&points);
     if (!tree_mounts(folder, &points)) {
-        err = machines_fail(error, KVS_E_IO, folder, "cannot list the mounts in this directory");
+        err = error_set(error, KVS_E_IO, "%s: %s", folder,
+                        "cannot list the mounts in this directory");
     } else if (points.len > 0) {
-        err = machines_fail(error, KVS_E_IO, (const char *)points.data,
-                            "is a mount point; unmount it and try again");
+        err = error_set(error, KVS_E_IO, "%s: %s", (const char *)points.data,
+                        "is a mount point; unmount it and try again");
     }
-    buf_fini(&points);
     return err;
 }
 
@@ -109,15 +96,14 @@ static int machines_remove_tree(const char *folder, struct kvs_error *error)
     if (err == 0 || (geteuid() != 0 && rootless_remove(folder) == 0)) {
         return 0;
     }
-    return machines_fail(error, KVS_E_IO, folder, strerror(err));
+    return error_set(error, KVS_E_IO, "%s: %s", folder, strerror(err));
 }
 
 int cluster_remove_machines(const struct cluster *c, struct kvs_error *error)
 {
-    char folder[CLUSTER_PATH_MAX];
-    char mark[CLUSTER_PATH_MAX];
+    const char *folder = textf(FOLDER, c->dir);
+    const char *mark = textf(MARK, c->dir);
 
-    machines_paths(c, folder, mark);
     return access(mark, F_OK) == 0 ? machines_remove_tree(folder, error) : 0;
 }
 
@@ -170,14 +156,12 @@ void cluster_machine(const struct cluster *c, unsigned number, char ret_name[CLU
 
 int cluster_add_machines(struct cluster *c, struct kvs_error *error)
 {
-    static const char *const names[CLUSTER_MACHINES_MAX] = {
-        "node-1", "node-2", "node-3", "node-4", "node-5", "node-6", "node-7", "node-8", "node-9"};
     char name[CLUSTER_NAME_MAX];
     int err;
 
     for (unsigned i = 1; i <= CLUSTER_MACHINES_MAX; i++) {
         /* Nodes start beside the control plane, and keep trying until it answers. */
-        struct part *p = cluster_add(c, names[i - 1], "keelson", -1);
+        struct part *p = cluster_add(c, textf("node-%u", i), "keelson", -1);
 
         cluster_machine(c, i, name);
         p->apart = true;

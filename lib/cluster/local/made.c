@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "cluster/local/cluster.h"
 #include "cluster/script/files.h"
 
@@ -239,12 +240,10 @@ static bool is_empty_folder(const char *path)
 
 static int refuse_taken(const char *path, struct kvs_error *error)
 {
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg,
-                   "%.150s already exists, and the cluster needs this name; choose another "
-                   "directory with --dir",
-                   path);
-    return KVS_E_INVALID;
+    return error_set(error, KVS_E_INVALID,
+                     "%s already exists, and the cluster needs this name; choose another "
+                     "directory with --dir",
+                     path);
 }
 
 /* Unlike deletion this follows links, as the cluster's programs do. The user's certificates and
@@ -321,10 +320,8 @@ static int remover_remove(void *ctx, const struct made_entry *entry)
         entry->is_folder) {
         return 0;
     }
-    r->error->code = KVS_E_IO;
-    (void)snprintf(r->error->msg, sizeof r->error->msg, "%.150s/%.50s: %s", r->cluster->dir,
-                   entry->path, strerror(errno));
-    return KVS_E_IO;
+    return error_set(r->error, KVS_E_IO, "%s/%s: %s", r->cluster->dir, entry->path,
+                     strerror(errno));
 }
 
 void cluster_remove_file(const struct cluster *c, const char *path)

@@ -10,10 +10,8 @@
  *   port 0.0.0.0:8080:30080      likewise
  *   found                        followed by what was in the folder before the cluster
  */
-#include <errno.h>
 #include <stdio.h>
 
-#include "base/file.h"
 #include "cluster/local/cluster.h"
 #include "cluster/script/files.h"
 
@@ -125,13 +123,10 @@ static void write_list(struct buf *to, const char *key, const struct flag_list *
 /* Written atomically: this file is what marks the directory as a cluster's. */
 int cluster_save(const struct cluster *c, struct kvs_error *error)
 {
-    const struct file_options options = {.mode = 0644, .exact_mode = true, .concurrent = true};
     const struct cluster_saved *s = &c->saved;
     const char *path = textf("%s/settings", c->dir);
-    struct buf text;
-    int reason;
+    BUF(text);
 
-    buf_init(&text);
     buf_printf(&text, "nodes %u port %u store-port %u\nname %s\nmachines %u%s\n", s->store_nodes,
                s->port, s->store_port, s->name, s->machines, s->wants_no_machines ? CHOSEN : "");
     if (s->has_hollow) {
@@ -150,12 +145,5 @@ int cluster_save(const struct cluster *c, struct kvs_error *error)
     write_list(&text, "extra-config", &s->extra_config);
     write_list(&text, "port", &s->ports);
     buf_printf(&text, FOUND "%s", s->found);
-    reason = text.failed ? ENOMEM : file_replace(path, buf_view(&text), &options);
-    buf_fini(&text);
-    if (reason != 0) {
-        error->code = KVS_E_IO;
-        (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", path, strerror(reason));
-        return KVS_E_IO;
-    }
-    return 0;
+    return files_put(path, text_take(&text), 0644, error);
 }

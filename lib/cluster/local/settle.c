@@ -2,12 +2,11 @@
  * else the usual ones, or, where somebody listens there already (Debian starts etcd when it is
  * installed), others. */
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "base/attr.h"
+#include "base/error.h"
 #include "cluster/local/cluster.h"
 #include "cluster/local/ports.h"
 #include "cluster/script/capable.h"
@@ -41,36 +40,26 @@ static unsigned port_find(unsigned usual, unsigned n)
 
 /* --- settings --------------------------------------------------------------------------------- */
 
-static int KVS_PRINTF(2, 3) settle_fail(struct kvs_error *error, const char *format, ...)
-{
-    va_list args;
-
-    error->code = KVS_E_INVALID;
-    va_start(args, format);
-    (void)vsnprintf(error->msg, sizeof error->msg, format, args);
-    va_end(args);
-    return KVS_E_INVALID;
-}
-
 /* `n` ports in a row, each free. */
 static int settle_ports(unsigned first, unsigned n, const char *option, struct kvs_error *error)
 {
     if (first + n - 1 > UINT16_MAX) {
-        return settle_fail(error, "%s %u is too high: %u consecutive ports are needed, up to 65535",
-                           option, first, n);
+        return error_set(error, KVS_E_INVALID,
+                         "%s %u is too high: %u consecutive ports are needed, up to 65535", option,
+                         first, n);
     }
     for (unsigned port = first; port < first + n; port++) {
         int reason = port_check(port);
 
         if (reason == EADDRINUSE) {
-            return settle_fail(error,
-                               "port %u is in use by another program; stop it, or choose other "
-                               "ports with %s (%u consecutive ports are needed)",
-                               port, option, n);
+            return error_set(error, KVS_E_INVALID,
+                             "port %u is in use by another program; stop it, or choose other "
+                             "ports with %s (%u consecutive ports are needed)",
+                             port, option, n);
         }
         if (reason != 0) {
-            return settle_fail(error, "port %u: %s; choose another one with %s", port,
-                               strerror(reason), option);
+            return error_set(error, KVS_E_INVALID, "port %u: %s; choose another one with %s", port,
+                             strerror(reason), option);
         }
     }
     return 0;
@@ -86,10 +75,10 @@ static int settle_name(struct cluster *c, struct kvs_error *error)
     }
     return kube_name_dns1123_subdomain((struct kvs_view){o->name, strlen(o->name)}, &messages)
                ? 0
-               : settle_fail(error,
-                             "invalid node name --name \"%.60s\": use lower case letters, digits, "
-                             "'-' and '.', with a letter or digit at both ends, such as node-1",
-                             o->name);
+               : error_set(error, KVS_E_INVALID,
+                           "invalid node name --name \"%.60s\": use lower case letters, digits, "
+                           "'-' and '.', with a letter or digit at both ends, such as node-1",
+                           o->name);
 }
 
 /* More machines take the lowest free numbers; fewer lose the highest. */
@@ -129,7 +118,8 @@ static int settle_machines(struct cluster *c, struct kvs_error *error)
     c->saved.wants_no_machines = o->machines == 0;
     capable = o->machines != 0 && capable_of_containers(c->missing, sizeof c->missing);
     if (!capable && o->machines != 0 && o->machines != CLUSTER_NOT_GIVEN) {
-        return settle_fail(error, "--machines %u: containers need %.200s", o->machines, c->missing);
+        return error_set(error, KVS_E_INVALID, "--machines %u: containers need %.200s", o->machines,
+                         c->missing);
     }
     if (o->machines == CLUSTER_NOT_GIVEN) {
         o->machines = !capable ? 0 : c->saved.machines != 0 ? c->saved.machines : 1;
@@ -157,10 +147,10 @@ static int settle_store_layout(const struct cluster *c, struct kvs_error *error)
     if (n == 0 || settle_has_entry(c, expected) || !settle_has_entry(c, other)) {
         return 0;
     }
-    return settle_fail(error,
-                       "this cluster was created with --nodes %u and keeps its data in %s, but the "
-                       "data is in %s; restore the snapshot to the right directory",
-                       n, n == 1 ? "store/" : "etcd-N/", n == 1 ? "etcd-1/" : "store/");
+    return error_set(error, KVS_E_INVALID,
+                     "this cluster was created with --nodes %u and keeps its data in %s, but the "
+                     "data is in %s; restore the snapshot to the right directory",
+                     n, n == 1 ? "store/" : "etcd-N/", n == 1 ? "etcd-1/" : "store/");
 }
 
 int cluster_settle(struct cluster *c, struct kvs_error *error)
@@ -180,10 +170,10 @@ int cluster_settle(struct cluster *c, struct kvs_error *error)
         return err;
     }
     if (s->store_nodes != 0 && o->store_nodes != 0 && o->store_nodes != s->store_nodes) {
-        return settle_fail(error,
-                           "this cluster was created with --nodes %u, which cannot be changed; "
-                           "delete it first, or choose another directory with --dir",
-                           s->store_nodes);
+        return error_set(error, KVS_E_INVALID,
+                         "this cluster was created with --nodes %u, which cannot be changed; "
+                         "delete it first, or choose another directory with --dir",
+                         s->store_nodes);
     }
     o->store_nodes = o->store_nodes != 0   ? o->store_nodes
                      : s->store_nodes != 0 ? s->store_nodes
@@ -196,12 +186,14 @@ int cluster_settle(struct cluster *c, struct kvs_error *error)
                     : s->store_port != 0 ? s->store_port
                                          : port_find(components[COMPONENT_STORE].port, n_store);
     if (o->port == 0 || o->store_port == 0) {
-        return settle_fail(error, "no free ports found; choose some with --port and --store-port");
+        return error_set(error, KVS_E_INVALID,
+                         "no free ports found; choose some with --port and --store-port");
     }
     if (o->port < o->store_port + n_store && o->store_port < o->port + CLUSTER_API_PORTS) {
-        return settle_fail(
-            error, "--port %u and --store-port %u overlap: they need %u and %u consecutive ports",
-            o->port, o->store_port, CLUSTER_API_PORTS, n_store);
+        return error_set(
+            error, KVS_E_INVALID,
+            "--port %u and --store-port %u overlap: they need %u and %u consecutive ports", o->port,
+            o->store_port, CLUSTER_API_PORTS, n_store);
     }
     err = settle_ports(o->port, CLUSTER_API_PORTS, "--port", error);
     return err != 0 ? err : settle_ports(o->store_port, n_store, "--store-port", error);

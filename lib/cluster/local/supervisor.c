@@ -14,8 +14,9 @@
 #include <sys/syscall.h>
 #include <sys/un.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
+
+#include "cluster/script/deadline.h"
 
 enum {
     PATH_LEN_MAX = 1024,
@@ -38,14 +39,6 @@ struct running {
     bool stopping;
     int status;
 };
-
-static uint64_t now_ms(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
 
 static int running_fail(struct running *r, int code, const char *what, const char *why)
 {
@@ -162,7 +155,7 @@ static void part_ended(struct running *r, struct part *p, int status)
     p->pid = 0;
     p->failures = p->state == PART_READY ? 0 : p->failures + 1;
     p->state = PART_WAITING;
-    p->start_at_ms = now_ms() + (pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS);
+    p->start_at_ms = deadline_now_ms() + (pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS);
     part_write_pid(r, p);
     if (!r->was_ready && !r->stopping && (gives_up || p->failures == FAILURES_AT_START)) {
         part_log_end(r, p, text);
@@ -182,7 +175,7 @@ static bool part_may_start(const struct running *r, const struct part *p)
 /* Starts what may start; returns milliseconds until the next one may, -1 for never. */
 static int running_start(struct running *r)
 {
-    uint64_t now = now_ms();
+    uint64_t now = deadline_now_ms();
     int wait_ms = -1;
 
     for (size_t i = 0; i < r->s->n_parts && !r->stopping; i++) {
@@ -321,13 +314,13 @@ static void running_stop(struct running *r)
     }
     for (size_t i = r->s->n_parts; i-- > 0;) {
         struct part *p = &r->s->parts[i];
-        uint64_t until = now_ms() + STOP_MS;
+        uint64_t until = deadline_now_ms() + STOP_MS;
 
         if (p->pid != 0) {
             (void)kill(p->pid, SIGTERM);
         }
         while (p->pid != 0) {
-            uint64_t now = now_ms();
+            uint64_t now = deadline_now_ms();
 
             if (now >= until) {
                 (void)kill(p->pid, SIGKILL);

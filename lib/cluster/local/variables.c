@@ -1,15 +1,16 @@
 #include "cluster/local/variables.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/attr.h"
 #include "base/buf.h"
+#include "base/error.h"
 #include "base/file.h"
 #include "cluster/local/encryption.h"
+#include "cluster/script/files.h"
 
 enum { LINE_BYTES_MAX = 8192 };
 
@@ -37,77 +38,55 @@ static bool is_for_earlier_releases(const char *line)
            view_ends_with(view_str(line), OWN_ENCRYPTION);
 }
 
+static const char *name_of(const char *assignment)
+{
+    return text_of(view_make(assignment, strcspn(assignment, "=")));
+}
+
 yyjson_mut_val *variables_names(void)
 {
     yyjson_mut_val *names = jsonf("[]");
 
     for (char **at = environ; *at != NULL; at++) {
         if (is_kept(*at)) {
-            json_push(names, text_of(view_make(*at, strcspn(*at, "="))));
+            json_push(names, name_of(*at));
         }
     }
     return names;
 }
 
-static int variables_fail(struct kvs_error *error, int code, const char *what, const char *why)
+static int variables_read(const char *path, struct kvs_error *error)
 {
-    error->code = code;
-    (void)snprintf(error->msg, sizeof error->msg, "%.*s: %.80s", (int)strnlen(what, 160), what,
-                   why);
-    return code;
-}
+    const char *text = files_read(path).data;
 
-static void variables_path(const struct cluster *c, char path[CLUSTER_PATH_MAX])
-{
-    (void)snprintf(path, CLUSTER_PATH_MAX, "%.900s/program-variables", c->dir);
-}
-
-static int variables_read(FILE *file, const char *path, struct kvs_error *error)
-{
-    char line[LINE_BYTES_MAX + 2];
-
-    while (fgets(line, sizeof line, file) != NULL) {
-        char *equals = strchr(line, '=');
-
-        line[strcspn(line, "\r\n")] = '\0';
+    if (text == NULL) {
+        return errno == ENOENT ? 0 : error_errno(error, path);
+    }
+    for (const char *line; text_next_line(&text, &line);) {
+        line = text_of(view_make(line, strcspn(line, "\r")));
         if (line[0] == '\0' || is_for_earlier_releases(line)) {
             continue;
         }
         if (!is_kept(line)) {
-            return variables_fail(error, KVS_E_INVALID, path,
-                                  "expected lines such as KEELSON_APISERVER_NAME=VALUE");
+            return error_set(error, KVS_E_INVALID,
+                             "%s: expected lines such as KEELSON_APISERVER_NAME=VALUE", path);
         }
-        *equals = '\0';
-        if (setenv(line, equals + 1, 0) != 0) {
-            return variables_fail(error, KVS_E_NOMEM, path, strerror(errno));
+        if (setenv(name_of(line), line + strcspn(line, "=") + 1, 0) != 0) {
+            return error_errno(error, path);
         }
     }
-    return ferror(file) ? variables_fail(error, KVS_E_IO, path, "cannot be read") : 0;
+    return 0;
 }
 
 int variables_restore(const struct cluster *c, struct kvs_error *error)
 {
-    char path[CLUSTER_PATH_MAX];
-    FILE *file;
-    int err;
-
     for (char **at = environ; *at != NULL; at++) {
         if (is_kept(*at) && (strpbrk(*at, "\r\n") != NULL || strlen(*at) > LINE_BYTES_MAX)) {
-            (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(*at, "="), *at);
-            return variables_fail(error, KVS_E_INVALID, path, "must be one line of at most 8 KiB");
+            return error_set(error, KVS_E_INVALID, "%s: must be one line of at most 8 KiB",
+                             name_of(*at));
         }
     }
-    if (!cluster_exists(c)) {
-        return 0;
-    }
-    variables_path(c, path);
-    file = fopen(path, "re");
-    if (file == NULL) {
-        return errno == ENOENT ? 0 : variables_fail(error, KVS_E_IO, path, strerror(errno));
-    }
-    err = variables_read(file, path, error);
-    (void)fclose(file);
-    return err;
+    return cluster_exists(c) ? variables_read(textf("%s/program-variables", c->dir), error) : 0;
 }
 
 int variables_keep(const struct cluster *c, struct kvs_error *error)
@@ -115,12 +94,10 @@ int variables_keep(const struct cluster *c, struct kvs_error *error)
     const struct file_options options = {
         .mode = 0600, .exact_mode = true, .sync = true, .concurrent = true};
     const struct plan_settings settings = cluster_plan_settings(c);
-    char path[CLUSTER_PATH_MAX];
-    struct buf text;
+    const char *path = textf("%s/program-variables", c->dir);
+    BUF(text);
     int reason;
 
-    variables_path(c, path);
-    buf_init(&text);
     for (char **at = environ; *at != NULL; at++) {
         if (is_kept(*at)) {
             buf_printf(&text, "%s\n", *at);
@@ -136,6 +113,5 @@ int variables_keep(const struct cluster *c, struct kvs_error *error)
     } else {
         reason = unlink(path) == 0 || errno == ENOENT ? 0 : errno;
     }
-    buf_fini(&text);
-    return reason == 0 ? 0 : variables_fail(error, KVS_E_IO, path, strerror(reason));
+    return reason == 0 ? 0 : error_set(error, KVS_E_IO, "%s: %s", path, strerror(reason));
 }

@@ -39,9 +39,8 @@ const char *template_fill(const char *name, const char *const values[])
     const char *text = text_named(name);
     struct kvs_view condition;
     bool is_wanted = true;
-    struct buf filled;
+    BUF(filled);
 
-    buf_init(&filled);
     for (const char *line; text_next_line(&text, &line);) {
         if (view_cut_prefix(view_str(line), "#if ", &condition)) {
             is_wanted = text_is(value_named(values, condition), "true");

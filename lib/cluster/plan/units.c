@@ -106,9 +106,8 @@ const char *plan_unit(const struct plan_process *process, const char *program)
 {
     enum component_id id = process->id;
     struct unit unit = {id, program, components[id].description, after[id], particulars[id], NULL};
-    struct buf arguments;
+    BUF(arguments);
 
-    buf_init(&arguments);
     JSON_EACH(argument, process->args) {
         buf_append_str(&arguments, " \\\n  ");
         append_argument(&arguments, json_str(argument, ""));

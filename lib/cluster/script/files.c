@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "base/file.h"
 #include "base/tree.h"
 
@@ -87,6 +88,15 @@ bool files_write(const char *path, struct kvs_view content, mode_t mode)
     }
     files_sync_parent(path);
     return true;
+}
+
+int files_put(const char *path, struct kvs_view content, mode_t mode, struct kvs_error *error)
+{
+    const struct file_options options = {.mode = mode, .exact_mode = true, .concurrent = true};
+
+    (void)file_make_dirs(parent_of(path), 0755); /* file_replace reports a failure */
+    errno = file_replace(path, content, &options);
+    return errno == 0 ? 0 : error_errno(error, path);
 }
 
 bool files_link(const char *target, const char *path)

@@ -13,6 +13,10 @@ struct kvs_view files_read(const char *path);
 /* Replaces the file atomically and durably, unless it has this content already. Creates missing
  * directories. */
 bool files_write(const char *path, struct kvs_view content, mode_t mode);
+/* The same for a file that need not survive a loss of power. Prints
+ * nothing: KVS_E_IO, in words in `error`. */
+KVS_MUST_USE int
+files_put(const char *path, struct kvs_view content, mode_t mode, struct kvs_error *error);
 /* Makes the name of a new file durable. */
 void files_sync_parent(const char *path);
 bool files_make_dir(const char *path, mode_t mode);

@@ -10,7 +10,7 @@ static bool run(struct program_options options, const char **ret_output)
 {
     struct kvs_error error = {0};
     struct program program;
-    struct buf output;
+    BUF(output);
     bool ok;
 
     options.joins_output = true;
@@ -19,7 +19,6 @@ static bool run(struct program_options options, const char **ret_output)
         *ret_output = textf("%s", error.msg);
         return false;
     }
-    buf_init(&output);
     ok = program_finish(&program, options.argv[0], &output, &error) == 0;
     while (output.len > 0 && output.data[output.len - 1] == '\n') {
         output.len--;

@@ -7,7 +7,9 @@
 
 #include "base/assert.h"
 #include "base/base64.h"
+#include "base/error.h"
 #include "base/utf8.h"
+#include "kube/object/json/yaml.h"
 
 static struct arena arena;
 static bool arena_is_ready;
@@ -97,9 +99,8 @@ struct kvs_view text_take(struct buf *b)
 
 struct kvs_view text_valid(struct kvs_view bytes)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     utf8_append_valid(&text, bytes);
     return text_take(&text);
 }
@@ -148,9 +149,8 @@ struct kvs_view text_from_base64(const char *text)
 
 const char *text_quoted(const char *text)
 {
-    struct buf quoted;
+    BUF(quoted);
 
-    buf_init(&quoted);
     buf_append_json(&quoted, view_str(text));
     return text_take(&quoted).data;
 }
@@ -202,13 +202,35 @@ yyjson_mut_val *jsonf(const char *format, ...)
 
 const char *json_text(yyjson_mut_val *value)
 {
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     if (value == NULL || kube_json_write(&text, value) != 0) {
         buf_append_str(&text, "null");
     }
     return text_take(&text).data;
+}
+
+yyjson_mut_val *json_from_yaml(struct kvs_view text, struct kvs_error *error)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    yyjson_mut_val *value = NULL;
+
+    if (kube_yaml_read_into(json_doc(), text, &limits, &value, NULL, error) != 0) {
+        return NULL;
+    }
+    if (kube_json_is_set(value) && !yyjson_mut_is_obj(value)) {
+        (void)error_set(error, KVS_E_MALFORMED, "the configuration is not a YAML mapping");
+        return NULL;
+    }
+    return kube_json_is_set(value) ? value : jsonf("{}");
+}
+
+struct kvs_view json_to_yaml(yyjson_mut_val *value)
+{
+    BUF(text);
+
+    need(kube_yaml_write(&text, value) == 0);
+    return text_take(&text);
 }
 
 yyjson_mut_val *json_find(yyjson_mut_val *value, const char *path)

@@ -47,6 +47,9 @@ yyjson_mut_val *json_parse(struct kvs_view text);
 /* Parses the formatted text, which must be JSON. */
 yyjson_mut_val *jsonf(const char *format, ...) KVS_PRINTF(1, 2);
 const char *json_text(yyjson_mut_val *value);
+/* NULL, with the reason in `error` (may be NULL), unless the text is a YAML mapping or empty. */
+yyjson_mut_val *json_from_yaml(struct kvs_view text, struct kvs_error *error);
+struct kvs_view json_to_yaml(yyjson_mut_val *value);
 /* `path` is member names with dots between them. NULL if one is absent. */
 yyjson_mut_val *json_find(yyjson_mut_val *value, const char *path);
 /* The string at `path`; "" if there is none. */
