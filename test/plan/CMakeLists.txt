@@ -4,5 +4,5 @@ if(TARGET kvs_cluster_plan AND EXISTS /usr/bin/python3 AND NOT CMAKE_CROSSCOMPIL
   set_target_properties(print_plans PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
   target_link_libraries(print_plans PRIVATE kvs_options kvs_cluster_plan)
   add_test(NAME keelson.plan COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/check ${CMAKE_BINARY_DIR})
-  kvs_label_tests(keelson 60 keelson.plan)
+  kvs_label_tests("keelson;quick" 60 keelson.plan)
 endif()
