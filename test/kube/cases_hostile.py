@@ -30,9 +30,14 @@ def connect(server, alpn="http/1.1", identity="admin"):
 
 
 @contextlib.contextmanager
-def sockets(server, n, **how):
+def sockets(server, n, first=b"", **how):
+    """Each sends `first` before the next one connects, since the server closes a connection that stays silent."""
     with contextlib.ExitStack() as stack:
-        yield [stack.enter_context(contextlib.closing(connect(server, **how))) for _ in range(n)]
+        raws = []
+        for _ in range(n):
+            raws.append(stack.enter_context(contextlib.closing(connect(server, **how))))
+            raws[-1].sendall(first)
+        yield raws
 
 
 def case_bodies_that_nest_or_never_end(server):
@@ -178,8 +183,7 @@ def case_http2_floods(server):
 
 
 def case_strangers_get_nothing(server):
-    with sockets(server, 50, identity=None) as raws:
-        for raw in raws:
-            raw.sendall(f"GET {CONFIGMAPS} HTTP/1.1\r\nHost: x\r\n\r\n".encode())
+    request = f"GET {CONFIGMAPS} HTTP/1.1\r\nHost: x\r\n\r\n".encode()
+    with sockets(server, 50, first=request, identity=None) as raws:
         expect(all(raw.recv(4096).split(b" ")[1] in (b"401", b"403") for raw in raws), "refused")
     stays_useful(server, 5)
