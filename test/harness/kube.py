@@ -117,6 +117,10 @@ class Session:
             raise AssertionError(f"{method} {path}: {status} {text}")
         return text
 
+    def close(self):
+        """Closes the connections of all threads."""
+        self._local = threading.local()
+
     @staticmethod
     def _is_closed(connection):
         if connection.sock is None:
@@ -160,6 +164,10 @@ class ApiServer(Daemon):
 
     def is_ready(self):
         return os.path.exists(self.kubeconfig)
+
+    def stop(self):
+        self._session.close()  # the server would wait seconds for this side of a connection to end
+        super().stop()
 
     def restart(self, *flags):
         """With these flags after the present ones."""

@@ -107,9 +107,11 @@ def case_metrics_of_refusals_and_definitions(server):
         expect(server.call("POST", WIDGETS, widget(name))[0] == 201, name)
         change = {"spec": {"names": {"shortNames": [f"w{name}"]}}}
         expect(server.call("PATCH", f"{DEFINITIONS}/widgets.example.com", change, MERGE)[0] == 200, "changed")
+        server.must("GET", DEFINITIONS)  # waits for the cache; a write that rests on an older definition is sent again
     page = scrape(server)
     expect(page.sum(f"{SLI}_count", resource="widgets", verb="POST") == 2, "requests")
-    expect(page.sum("etcd_request_duration_seconds_count", operation="create", type="widgets.example.com") == 2, "writes")
+    writes = page.sum("etcd_request_duration_seconds_count", operation="create", type="widgets.example.com")
+    expect(writes == 2, f"{writes} writes")
 
     make_client(server.pki, "user")
     released = threading.Event()
