@@ -75,8 +75,10 @@ def c_cases(root, path):
     bodies = dict(re.findall(r"^static [^;={]*?\b(\w+)(\([^;{]*\)\n\{.*?^\})", text, re.M | re.S))
     bodies.update(re.findall(r"^(?:static [^;={(]*?|\} )\b(\w+)\[\]((?:\[\d+\])? =.*?;)$", text, re.M | re.S))
     bodies.update(re.findall(r"^#define (\w+)((?:.*\\\n)*.*)", text, re.M))
+    tests = dict(re.findall(r"^TEST(?:_WITH)?\((\w+)[^{]*(\{.*?^\})", text, re.M | re.S))
+    bodies.update(tests)
     return {name: closure(name, bodies, lambda known: words(re.sub(r'"(?:\\.|[^"\\\n])*"', "", bodies[known])))
-            for name in re.findall(r"cmocka_unit_test\w*\(\s*(\w+)", text) if name in bodies}
+            for name in [*tests, *re.findall(r"cmocka_unit_test\w*\(\s*(\w+)", text)] if name in bodies}
 
 
 def listed_cases(root, path):

@@ -5,6 +5,9 @@ set(here ${CMAKE_CURRENT_SOURCE_DIR})
 set(server ${PROJECT_SOURCE_DIR}/server)
 set(client ${PROJECT_SOURCE_DIR}/client)
 kvs_cmocka_tests(unit)
+add_library(kvs_tests_run STATIC tests_run.c)
+target_link_libraries(kvs_tests_run PRIVATE kvs_options kvs_base PkgConfig::CMOCKA)
+kvs_tests_need(.* DEPS tests_run)
 
 # The store.
 kvs_tests_need(base_file WRAP write fsync)

@@ -4,17 +4,14 @@
 #define CEL_CONFORMANCE_H
 
 #include <math.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-#include <cmocka.h>
 
 #include "base/text_file.h"
 #include "cel/collection.h"
 #include "cel/library.h"
 #include "cel/program.h"
+#include "test_base.h"
 #include "textproto.h"
 
 struct tally {

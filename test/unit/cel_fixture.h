@@ -2,17 +2,14 @@
 #ifndef CEL_FIXTURE_H
 #define CEL_FIXTURE_H
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-#include <cmocka.h>
 
 #include "base/view.h"
 #include "cel/collection.h"
 #include "cel/library.h"
 #include "cel/program.h"
+#include "test_base.h"
 
 struct cel_fixture {
     struct cel_env *env;

@@ -2,15 +2,12 @@
 #ifndef UNIT_PROXY_OBJECTS_H
 #define UNIT_PROXY_OBJECTS_H
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/view.h"
 #include "kube/object/json/json.h"
 #include "kube/object/json/yaml.h"
+#include "test_base.h"
 
 /* The object as a watch hands it over; freed by the caller. */
 static inline yyjson_doc *object_read(const char *text)

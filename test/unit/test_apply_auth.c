@@ -97,7 +97,7 @@ static struct kvs_op drop(const char *key, bool prev_kv)
 }
 
 /* Each operation alone, in either branch of a transaction, and in one inside of another. */
-static void test_every_place_of_an_operation(void **state)
+TEST_WITH(test_every_place_of_an_operation, setup, teardown)
 {
     struct member *m = *state;
     const struct {
@@ -144,7 +144,7 @@ static void test_every_place_of_an_operation(void **state)
     }
 }
 
-static void test_compares_read(void **state)
+TEST_WITH(test_compares_read, setup, teardown)
 {
     struct member *m = *state;
     struct kvs_op write = put("mine", false, 0);
@@ -156,7 +156,7 @@ static void test_compares_read(void **state)
     assert_int_equal(apply_as(m, "bob", &e), 0);
 }
 
-static void test_who_may_do_the_rest(void **state)
+TEST_WITH(test_who_may_do_the_rest, setup, teardown)
 {
     struct member *m = *state;
     struct {
@@ -183,7 +183,7 @@ static void test_who_may_do_the_rest(void **state)
 }
 
 /* A full store refuses less than a missing right does: it must not hide that. */
-static void test_alarms_do_not_open_doors(void **state)
+TEST_WITH(test_alarms_do_not_open_doors, setup, teardown)
 {
     struct member *m = *state;
     struct apply_entry off = {.kind = APPLY_AUTH, .u.auth.op = KVS_AUTH_DISABLE};
@@ -198,7 +198,7 @@ static void test_alarms_do_not_open_doors(void **state)
 }
 
 /* Allowed when it was proposed, but not any more. */
-static void test_entries_from_before_a_change(void **state)
+TEST_WITH(test_entries_from_before_a_change, setup, teardown)
 {
     struct member *m = *state;
     struct apply_entry e = {.kind = APPLY_PUT, .request_id = 5, .u.put = {.key = view_str("mine")}};
@@ -221,7 +221,7 @@ static int count_guards(void *ctx, struct kvs_view key, struct kvs_view value)
     return 0;
 }
 
-static void test_after_a_crash(void **state)
+TEST_WITH(test_after_a_crash, setup, teardown)
 {
     struct member *m = *state;
     uint8_t id[AUTH_TOKEN_BYTES] = {1, 2, 3};
@@ -253,18 +253,4 @@ static void test_after_a_crash(void **state)
     assert_int_equal(guards, 0);
     assert_int_equal(member_put(m, "his", "2", 0), 0);
     assert_int_equal(auth_user_count(apply_auth_store(m->apply)), 2);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_every_place_of_an_operation, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_compares_read, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_who_may_do_the_rest, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_alarms_do_not_open_doors, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_entries_from_before_a_change, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_after_a_crash, setup, teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

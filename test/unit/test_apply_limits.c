@@ -43,7 +43,7 @@ static int delete_range(struct member *m, const char *key, const char *end)
 }
 
 /* What was there counts; less is always allowed, also above the limit. */
-static void test_keys(void **state)
+TEST_WITH(test_keys, setup, teardown)
 {
     struct member *m = *state;
 
@@ -69,7 +69,7 @@ static void test_keys(void **state)
     assert_int_equal(member_put(m, "/a/1", "x", 0), 0);
 }
 
-static void test_bytes(void **state)
+TEST_WITH(test_bytes, setup, teardown)
 {
     struct member *m = *state;
 
@@ -87,7 +87,7 @@ static void test_bytes(void **state)
 }
 
 /* Keys of a lease that ends are no longer counted. */
-static void test_leases(void **state)
+TEST_WITH(test_leases, setup, teardown)
 {
     struct member *m = *state;
 
@@ -102,7 +102,7 @@ static void test_leases(void **state)
 }
 
 /* All of a transaction or nothing; only the branch that is taken counts. */
-static void test_transactions(void **state)
+TEST_WITH(test_transactions, setup, teardown)
 {
     struct member *m = *state;
     struct kvs_op two[] = {
@@ -123,7 +123,7 @@ static void test_transactions(void **state)
 }
 
 /* From the file and from the log the same limits and counts come back. */
-static void test_restart(void **state)
+TEST_WITH(test_restart, setup, teardown)
 {
     struct member *m = *state;
     char key[600];
@@ -146,7 +146,7 @@ static void test_restart(void **state)
     assert_int_equal(at(m, 1)->bytes, 4 + 5 + 599 + 35);
 }
 
-static void test_too_many(void **state)
+TEST_WITH(test_too_many, setup, teardown)
 {
     struct member *m = *state;
     char prefix[16];
@@ -161,7 +161,7 @@ static void test_too_many(void **state)
     assert_int_equal(set(m, "/more/", 1, 0), 0);
 }
 
-static void test_what_cannot_be(void **state)
+TEST_WITH(test_what_cannot_be, setup, teardown)
 {
     static const struct kvs_limit bad[] = {
         {.prefix = VIEW_LITERAL("a"), .max_keys = -1},
@@ -177,19 +177,4 @@ static void test_what_cannot_be(void **state)
 
         assert_int_equal(apply_encode(&e, &m->bytes), KVS_E_INVALID);
     }
-}
-
-int main(void)
-{
-    static const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_keys, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_bytes, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_leases, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_transactions, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_restart, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_too_many, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_what_cannot_be, setup, teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

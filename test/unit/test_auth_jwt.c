@@ -54,7 +54,7 @@ static int open_key(const char *method, const char *priv, const char *pub, struc
     return auth_jwt_open(text, ret, &error);
 }
 
-static void test_every_method(void **state)
+TEST(test_every_method)
 {
     static const char *const rows[][2] = {
         {"HS256", "hs"}, {"HS384", "hs"},    {"HS512", "hs"},    {"RS256", "rs"},
@@ -67,7 +67,6 @@ static void test_every_method(void **state)
     BUF(memory);
     BUF(token);
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         buf_clear(&token);
         assert_int_equal(open_key(rows[i][0], rows[i][1], NULL, &jwt), 0);
@@ -87,7 +86,7 @@ static void test_every_method(void **state)
 }
 
 /* A token is signed in the way that was configured, or it is none. */
-static void test_methods_are_not_mixed(void **state)
+TEST(test_methods_are_not_mixed)
 {
     static const char none[] =
         "eyJhbGciOiJub25lIn0.eyJ1c2VybmFtZSI6InJvb3QiLCJyZXZpc2lvbiI6OTksImV4cCI6OTk5OTk5OTk5OX0.";
@@ -97,7 +96,6 @@ static void test_methods_are_not_mixed(void **state)
     BUF(memory);
     BUF(token);
 
-    (void)state;
     assert_int_equal(open_key("RS256", NULL, "rs.pub", &ours), 0);
     assert_int_equal(auth_jwt_sign(ours, view_str("a"), 1, 0, &token), KVS_E_INVALID);
     assert_false(auth_jwt_read(ours, view_str(none), 0, &memory, &claims));
@@ -116,7 +114,7 @@ static void test_methods_are_not_mixed(void **state)
 }
 
 /* Those who have TLS already often name its files. */
-static void test_public_key_of_a_certificate(void **state)
+TEST(test_public_key_of_a_certificate)
 {
     struct auth_claims claims;
     struct auth_jwt *signer;
@@ -124,7 +122,6 @@ static void test_public_key_of_a_certificate(void **state)
     BUF(memory);
     BUF(token);
 
-    (void)state;
     assert_int_equal(open_key("RS256", "rs", "rs.crt", &signer), 0);
     assert_int_equal(open_key("RS256", NULL, "rs.crt", &reader), 0);
     assert_int_equal(auth_jwt_sign(signer, view_str("a"), 1, 0, &token), 0);
@@ -134,7 +131,7 @@ static void test_public_key_of_a_certificate(void **state)
     auth_jwt_free(signer);
 }
 
-static void test_bad_options(void **state)
+TEST(test_bad_options)
 {
     static const char *const texts[] = {"jwt",
                                         "jwt,sign-method=RS256",
@@ -147,7 +144,6 @@ static void test_bad_options(void **state)
     struct kvs_error error;
     struct auth_jwt *jwt;
 
-    (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         error.msg[0] = '\0';
         assert_int_not_equal(auth_jwt_open(texts[i], &jwt, &error), 0);
@@ -160,12 +156,5 @@ static void test_bad_options(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_every_method),
-        cmocka_unit_test(test_methods_are_not_mixed),
-        cmocka_unit_test(test_public_key_of_a_certificate),
-        cmocka_unit_test(test_bad_options),
-    };
-
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return tests_run(setup, teardown);
 }

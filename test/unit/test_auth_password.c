@@ -5,12 +5,11 @@
 #include "auth/token.h"
 #include "base/view.h"
 
-static void test_hash_and_compare(void **state)
+TEST(test_hash_and_compare)
 {
     BUF(a);
     BUF(b);
 
-    (void)state;
     assert_int_equal(auth_password_hash(view_str("secret"), 4, &a), 0);
     assert_int_equal(auth_password_hash(view_str("secret"), 4, &b), 0);
     assert_false(view_equal(buf_view(&a), buf_view(&b))); /* salted */
@@ -25,16 +24,15 @@ static void test_hash_and_compare(void **state)
 }
 
 /* Made by etcd 3.4 (bcrypt of Go) for the user `root`, password "r". */
-static void test_hashes_of_etcd(void **state)
+TEST(test_hashes_of_etcd)
 {
     static const char hash[] = "$2a$10$pAqP0z1NLgFhWoqekbOIoeUMijikXOSA5t7bZkttVDjV7G68dmzmO";
 
-    (void)state;
     assert_true(auth_password_matches(view_str("r"), view_str(hash)));
     assert_false(auth_password_matches(view_str("s"), view_str(hash)));
 }
 
-static void test_what_is_no_hash(void **state)
+TEST(test_what_is_no_hash)
 {
     static const char *const texts[] = {
         "",
@@ -44,13 +42,12 @@ static void test_what_is_no_hash(void **state)
         "$2x$10$......................0123456789012345678901234567890",
         "$2a$99$......................0123456789012345678901234567890"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         assert_false(auth_password_matches(view_str(texts[i]), view_str(texts[i])));
     }
 }
 
-static void test_token_text(void **state)
+TEST(test_token_text)
 {
     char secret[AUTH_SECRET_LEN];
     char other[AUTH_SECRET_LEN];
@@ -58,7 +55,6 @@ static void test_token_text(void **state)
     uint64_t index;
     BUF(text);
 
-    (void)state;
     assert_int_equal(auth_secret_new(secret), 0);
     assert_int_equal(auth_secret_new(other), 0);
     assert_memory_not_equal(secret, other, sizeof secret);
@@ -72,16 +68,4 @@ static void test_token_text(void **state)
     assert_false(auth_token_read(view_str("abcdefghijklmnop.-1"), &back, &index));
     assert_false(auth_token_read(view_str("abcdefghijklmnop.18446744073709551616"), &back, &index));
     assert_true(auth_token_read(view_str("abcdefghijklmnop.7"), &back, &index));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_hash_and_compare),
-        cmocka_unit_test(test_hashes_of_etcd),
-        cmocka_unit_test(test_what_is_no_hash),
-        cmocka_unit_test(test_token_text),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -75,12 +75,11 @@ ranges_make(struct auth_ranges *r, const struct kvs_perm *perms, size_t n, struc
     auth_ranges_merge(r);
 }
 
-static void test_table(void **state)
+TEST(test_table)
 {
     struct auth_ranges r;
     ARENA(arena);
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         ranges_make(&r, cases[i].perms, cases[i].n_perms, &arena);
         for (const struct question *q = cases[i].questions; q->key != NULL; q++) {
@@ -126,7 +125,7 @@ static bool in_any(const struct kvs_perm *perms, size_t n, const char *key)
 }
 
 /* What is covered holds no key that is not permitted, and a key that is permitted is covered. */
-static void test_against_counting(void **state)
+TEST(test_against_counting)
 {
     char keys[16][3];
     size_t n = all_keys(keys);
@@ -134,7 +133,6 @@ static void test_against_counting(void **state)
     ARENA(arena);
     size_t n_covered = 0;
 
-    (void)state;
     rng_init(&rng, 7);
     for (int round = 0; round < 20000; round++) {
         struct kvs_perm perms[PERMS_MAX];
@@ -162,14 +160,4 @@ static void test_against_counting(void **state)
         arena_reset(&arena);
     }
     assert_in_range(n_covered, 1000, 19000);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_table),
-        cmocka_unit_test(test_against_counting),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

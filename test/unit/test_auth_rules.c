@@ -53,7 +53,7 @@ static void run_rows(struct auth_store *s, const struct row *rows, size_t n)
 
 #define RUN(s, rows) run_rows((s), (rows), sizeof(rows) / sizeof(rows)[0])
 
-static void test_changes(void **state)
+TEST_WITH(test_changes, setup, teardown)
 {
     static const struct row off[] = {
         {KVS_AUTH_ENABLE, "", "", KVS_E_AUTH_NO_ROOT_USER, 0},
@@ -95,7 +95,7 @@ static void test_changes(void **state)
     RUN(*state, on);
 }
 
-static void test_permissions_of_a_role(void **state)
+TEST_WITH(test_permissions_of_a_role, setup, teardown)
 {
     struct auth_store *s = *state;
     struct auth_change revoke = {.op = KVS_AUTH_ROLE_REVOKE, .role = view_str("r")};
@@ -142,7 +142,7 @@ static void enable(struct auth_store *s)
     assert_int_equal(change(s, KVS_AUTH_ENABLE, "", ""), 0);
 }
 
-static void test_who_may_read_and_write(void **state)
+TEST_WITH(test_who_may_read_and_write, setup, teardown)
 {
     static const struct {
         const char *user;
@@ -176,7 +176,7 @@ static void test_who_may_read_and_write(void **state)
     }
 }
 
-static void test_callers(void **state)
+TEST_WITH(test_callers, setup, teardown)
 {
     const struct auth_caller nobody = {0};
     const struct auth_caller process = {.kind = AUTH_CALLER_PROCESS};
@@ -206,7 +206,7 @@ static void test_callers(void **state)
 }
 
 /* What a role loses, its users lose. */
-static void test_rights_follow_roles(void **state)
+TEST_WITH(test_rights_follow_roles, setup, teardown)
 {
     struct auth_store *s = *state;
     struct auth_change revoke = {
@@ -252,7 +252,7 @@ static bool is_in(struct auth_store *s, int secret, uint64_t now_ms)
     return auth_check_token(s, id, now_ms) != NULL;
 }
 
-static void test_logins(void **state)
+TEST_WITH(test_logins, setup, teardown)
 {
     struct auth_store *s = *state;
     uint8_t id[AUTH_TOKEN_BYTES];
@@ -288,18 +288,4 @@ static void test_logins(void **state)
     assert_int_equal(auth_token_count(s), 1);
     assert_int_equal(change(s, KVS_AUTH_DISABLE, "", ""), 0);
     assert_int_equal(auth_token_count(s), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_changes, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_permissions_of_a_role, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_who_may_read_and_write, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_callers, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_rights_follow_roles, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_logins, setup, teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -89,9 +89,8 @@ static bool exceed_limit(void)
     return arena_alloc(&arena, 65) != NULL;
 }
 
-static void test_a_failed_allocation_ends_the_process(void **state)
+TEST(test_a_failed_allocation_ends_the_process)
 {
-    (void)state;
     expect_exit(allocate, 1, ": out of memory: cannot allocate 1234 bytes\n");
     expect_exit(overflow, 1, "out of memory");
     expect_exit(copy_to_arena, 1, "out of memory");
@@ -99,18 +98,7 @@ static void test_a_failed_allocation_ends_the_process(void **state)
     expect_exit(put_in_map, 1, "out of memory");
 }
 
-static void test_a_full_arena_only_refuses(void **state)
+TEST(test_a_full_arena_only_refuses)
 {
-    (void)state;
     expect_exit(exceed_limit, RETURNED_NULL, "");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_failed_allocation_ends_the_process),
-        cmocka_unit_test(test_a_full_arena_only_refuses),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,12 +4,11 @@
 #include "base/attr.h"
 #include "base/backoff.h"
 
-static void test_doubles_up_to_the_limit(void **state)
+TEST(test_doubles_up_to_the_limit)
 {
     static const uint32_t expected[] = {10, 20, 40, 75, 75};
     uint32_t delay = 0;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(expected); i++) {
         delay = backoff_next(delay, 10, 75);
         assert_int_equal(delay, expected[i]);
@@ -18,11 +17,4 @@ static void test_doubles_up_to_the_limit(void **state)
     assert_int_equal(backoff_next(0, 10, 5), 5);
     assert_int_equal(backoff_next(1U << 31, 1, UINT32_MAX), UINT32_MAX);
     assert_int_equal(backoff_after(UINT64_MAX, 1, UINT32_MAX), UINT32_MAX);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_doubles_up_to_the_limit)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

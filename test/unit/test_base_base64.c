@@ -1,15 +1,12 @@
 #include "base/base64.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/attr.h"
 #include "base/view.h"
+#include "test_base.h"
 
-static void binary_metadata_is_base64(void **state)
+TEST(binary_metadata_is_base64)
 {
     static const struct {
         const char *raw;
@@ -19,7 +16,6 @@ static void binary_metadata_is_base64(void **state)
     char text[16];
     size_t len;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         size_t n = base64_encode_bare(text, view_str(rows[i].raw));
 
@@ -35,7 +31,7 @@ static void binary_metadata_is_base64(void **state)
     assert_false(base64_decode_bare(back, VIEW_LITERAL("Z-8"), &len));
 }
 
-static void web_tokens_have_one_text(void **state)
+TEST(web_tokens_have_one_text)
 {
     static const struct {
         const char *text;
@@ -48,7 +44,6 @@ static void web_tokens_have_one_text(void **state)
         {"Zm 8", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct buf out;
         bool ok;
@@ -69,7 +64,7 @@ static void web_tokens_have_one_text(void **state)
 }
 
 /* As Go's base64.StdEncoding has it, with the place of the first fault. */
-static void padded_text_is_judged_as_go_does(void **state)
+TEST(padded_text_is_judged_as_go_does)
 {
     static const struct {
         const char *text;
@@ -84,7 +79,6 @@ static void padded_text_is_judged_as_go_does(void **state)
     uint8_t back[16];
     char text[16];
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         size_t len = 0;
         size_t bad_at = 0;
@@ -102,15 +96,4 @@ static void padded_text_is_judged_as_go_does(void **state)
             assert_memory_equal(text, rows[i].text, base64_size(len));
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(binary_metadata_is_base64),
-        cmocka_unit_test(web_tokens_have_one_text),
-        cmocka_unit_test(padded_text_is_judged_as_go_does),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

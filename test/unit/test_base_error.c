@@ -9,11 +9,10 @@
 #include "base/utf8.h"
 #include "base/view.h"
 
-static void test_wraps_its_own_message(void **state)
+TEST(test_wraps_its_own_message)
 {
     struct kvs_error error;
 
-    (void)state;
     errno = ENOENT;
     assert_int_equal(error_errno(&error, "a.pem"), KVS_E_IO);
     assert_int_equal(error_set(&error, KVS_E_TLS, "--cert: %s", error.msg), KVS_E_TLS);
@@ -22,12 +21,11 @@ static void test_wraps_its_own_message(void **state)
     assert_int_equal(error_set(NULL, KVS_E_INVALID, "unused"), KVS_E_INVALID);
 }
 
-static void test_long_subjects(void **state)
+TEST(test_long_subjects)
 {
     static const char *const pieces[] = {"x", "two words ", "\xe2\x82\xac"};
     struct kvs_error error;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(pieces); i++) {
         BUF(path);
 
@@ -41,14 +39,4 @@ static void test_long_subjects(void **state)
             assert_true(utf8_is_valid(view_str(error.msg)));
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_wraps_its_own_message),
-        cmocka_unit_test(test_long_subjects),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -107,9 +107,8 @@ static void put(const char *path, const char *content)
     assert_int_equal(replace(path, content, (struct file_options){.mode = 0600}), 0);
 }
 
-static void short_and_interrupted_writes(void **state)
+TEST_WITH(short_and_interrupted_writes, setup, teardown)
 {
-    (void)state;
     fixture.short_writes = true;
     put("file", "abcde");
     assert_int_equal(fixture.writes, 10);
@@ -118,11 +117,10 @@ static void short_and_interrupted_writes(void **state)
     assert_int_equal(file_write_all(-1, view_str("a")), EBADF);
 }
 
-static void directories(void **state)
+TEST_WITH(directories, setup, teardown)
 {
     char path[PATH_MAX + 8];
 
-    (void)state;
     assert_int_equal(file_make_dirs("a//b/c/", 0777), 0);
     assert_int_equal(status_of("a").st_mode & 0777, 0750);
     assert_true(S_ISDIR(status_of("a/b/c").st_mode));
@@ -143,9 +141,8 @@ static void directories(void **state)
     assert_int_equal(file_make_dirs(path, 0700), ENAMETOOLONG);
 }
 
-static void readers_keep_the_old_content(void **state)
+TEST_WITH(readers_keep_the_old_content, setup, teardown)
 {
-    (void)state;
     put("file", "the old content");
     assert_int_equal(link("file", "reader"), 0);
     put("file", "new");
@@ -154,11 +151,10 @@ static void readers_keep_the_old_content(void **state)
     assert_int_equal(count_entries(), 2);
 }
 
-static void mode_and_sync(void **state)
+TEST_WITH(mode_and_sync, setup, teardown)
 {
     struct file_options options = {.mode = 0666};
 
-    (void)state;
     assert_int_equal(replace("file", "a", options), 0);
     assert_int_equal(status_of("file").st_mode & 0777, 0640);
     options.exact_mode = true;
@@ -174,11 +170,10 @@ static void mode_and_sync(void **state)
 }
 
 /* Only root can give a file away, and only to an ID that its user namespace maps. */
-static void owner(void **state)
+TEST_WITH(owner, setup, teardown)
 {
     const struct file_options options = {.mode = 0600, .set_owner = true, .uid = 12, .gid = 34};
 
-    (void)state;
     put("file", "old");
     put("probe", "");
     if (chown("probe", 12, 34) != 0) {
@@ -191,22 +186,20 @@ static void owner(void **state)
     assert_int_equal(status_of("file").st_gid, 34);
 }
 
-static void create_only(void **state)
+TEST_WITH(create_only, setup, teardown)
 {
     const struct file_options options = {.mode = 0600, .create_only = true};
 
-    (void)state;
     assert_int_equal(replace("key", "first", options), 0);
     assert_int_equal(replace("key", "second", options), 0);
     assert_content("key", "first");
     assert_int_equal(count_entries(), 1);
 }
 
-static void temporary_names(void **state)
+TEST_WITH(temporary_names, setup, teardown)
 {
     const struct file_options concurrent = {.mode = 0600, .exact_mode = true, .concurrent = true};
 
-    (void)state;
     put("file.new", "left by another writer");
     assert_int_equal(replace("file", "a", concurrent), 0);
     assert_content("file.new", "left by another writer");
@@ -220,9 +213,8 @@ static void temporary_names(void **state)
     assert_int_equal(count_entries(), 1);
 }
 
-static void links_are_not_followed(void **state)
+TEST_WITH(links_are_not_followed, setup, teardown)
 {
-    (void)state;
     put("target", "untouched");
     assert_int_equal(symlink("target", "file"), 0);
     put("file", "a");
@@ -232,12 +224,11 @@ static void links_are_not_followed(void **state)
     assert_content("target", "untouched");
 }
 
-static void failures_change_nothing(void **state)
+TEST_WITH(failures_change_nothing, setup, teardown)
 {
     const struct file_options options = {.mode = 0600, .sync = true};
     char path[PATH_MAX];
 
-    (void)state;
     put("file", "old");
     assert_int_equal(mkdir("dir", 0700), 0);
     assert_int_equal(replace("dir", "new", options), EISDIR);
@@ -251,21 +242,4 @@ static void failures_change_nothing(void **state)
     assert_int_equal(replace("file", "new", options), ENOSPC);
     assert_content("file", "old");
     assert_int_equal(count_entries(), 2);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(short_and_interrupted_writes, setup, teardown),
-        cmocka_unit_test_setup_teardown(directories, setup, teardown),
-        cmocka_unit_test_setup_teardown(readers_keep_the_old_content, setup, teardown),
-        cmocka_unit_test_setup_teardown(mode_and_sync, setup, teardown),
-        cmocka_unit_test_setup_teardown(owner, setup, teardown),
-        cmocka_unit_test_setup_teardown(create_only, setup, teardown),
-        cmocka_unit_test_setup_teardown(temporary_names, setup, teardown),
-        cmocka_unit_test_setup_teardown(links_are_not_followed, setup, teardown),
-        cmocka_unit_test_setup_teardown(failures_change_nothing, setup, teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,14 +18,13 @@ static const char *page(struct metrics_family *f, const struct metrics_spec *spe
     return (const char *)to->data;
 }
 
-static void histogram(void **state)
+TEST(histogram)
 {
     static const double bounds[] = {0, 1.220703125, 2592000};
     static const struct metrics_spec spec = {"h", "Help.", bounds, 3};
     struct metrics_family f = {0};
     struct buf text;
 
-    (void)state;
     metrics_family_add(&f, &spec, "", -1);
     metrics_family_add(&f, &spec, "", 2592000);
     metrics_family_add(&f, &spec, "", 2592000.5);
@@ -38,14 +37,13 @@ static void histogram(void **state)
     buf_fini(&text);
 }
 
-static void series_are_limited(void **state)
+TEST(series_are_limited)
 {
     static const struct metrics_spec spec = {.name = "c", .help = "Help."};
     struct metrics_family f = {0};
     struct buf text;
     char labels[32];
 
-    (void)state;
     for (int i = 0; i < METRICS_SERIES_MAX + 50; i++) {
         (void)snprintf(labels, sizeof labels, "n=\"%d\"", i);
         metrics_family_add(&f, &spec, labels, 1);
@@ -57,25 +55,13 @@ static void series_are_limited(void **state)
     buf_fini(&text);
 }
 
-static void values_are_safe(void **state)
+TEST(values_are_safe)
 {
     char value[METRICS_VALUE_BYTES];
     char wide[2 * METRICS_VALUE_BYTES];
 
-    (void)state;
     assert_string_equal(metrics_label_value(VIEW_LITERAL("a.b\"\\\n\xff\0z"), value), "a.b?????z");
     memset(wide, 'x', sizeof wide);
     assert_int_equal(strlen(metrics_label_value(view_make(wide, sizeof wide), value)),
                      METRICS_VALUE_BYTES - 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(histogram),
-        cmocka_unit_test(series_are_limited),
-        cmocka_unit_test(values_are_safe),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

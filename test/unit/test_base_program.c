@@ -4,23 +4,15 @@
 #include "base/program.h"
 #include "base/view.h"
 
-static void all_arguments_are_passed(void **state)
+TEST(all_arguments_are_passed)
 {
     const char *argv[4 + 40 + 1] = {"sh", "-c", "echo $#", "sh"};
     struct kvs_error error;
     BUF(output);
 
-    (void)state;
     for (size_t i = 4; i + 1 < ARRAY_LEN(argv); i++) {
         argv[i] = "word";
     }
     assert_int_equal(program_run(argv, view_str(""), &output, &error), 0);
     assert_true(view_equal_str(buf_view(&output), "40\n"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(all_arguments_are_passed)};
-
-    return cmocka_run_group_tests_name("base_program", tests, NULL, NULL);
 }

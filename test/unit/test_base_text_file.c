@@ -35,7 +35,7 @@ static void write_bytes(const char *bytes, size_t len)
 
 #define BYTES(text) text, sizeof(text) - 1
 
-static void encodings(void **state)
+TEST(encodings)
 {
     static const struct {
         const char *bytes;
@@ -59,7 +59,6 @@ static void encodings(void **state)
     };
     BUF(text);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kvs_error error = {0};
         int err;
@@ -78,12 +77,11 @@ static void encodings(void **state)
     }
 }
 
-static void limits(void **state)
+TEST(limits)
 {
     struct kvs_error error = {0};
     BUF(text);
 
-    (void)state;
     write_bytes(BYTES("12345"));
     assert_int_equal(text_file_read(path, 5, &text, &error), 0);
     assert_int_equal(text_file_read(path, 4, &text, &error), KVS_E_TOO_LONG);
@@ -95,7 +93,5 @@ static void limits(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(encodings), cmocka_unit_test(limits)};
-
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return tests_run(setup, teardown);
 }

@@ -29,9 +29,8 @@ static int teardown(void **state)
     return chdir("/") != 0 || tree_remove(top) != 0;
 }
 
-static void removes_any_depth_and_follows_no_link(void **state)
+TEST_WITH(removes_any_depth_and_follows_no_link, setup, teardown)
 {
-    (void)state;
     assert_int_equal(symlink("../data", "tree/link"), 0);
     assert_int_equal(chdir("tree"), 0);
     for (int i = 0; i < 600; i++) { /* longer than PATH_MAX */
@@ -46,12 +45,11 @@ static void removes_any_depth_and_follows_no_link(void **state)
     assert_int_equal(tree_remove("tree"), 0);
 }
 
-static void stops_at_bind_mounts(void **state)
+TEST_WITH(stops_at_bind_mounts, setup, teardown)
 {
     char path[64];
     BUF(points);
 
-    (void)state;
     if (unshare(CLONE_NEWNS) != 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0) {
         skip(); /* needs root */
     }
@@ -69,14 +67,4 @@ static void stops_at_bind_mounts(void **state)
     (void)snprintf(path, sizeof path, "%s/tree/a b", top);
     assert_non_null(strstr((const char *)points.data, path));
     assert_int_equal(umount(path), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(removes_any_depth_and_follows_no_link, setup, teardown),
-        cmocka_unit_test_setup_teardown(stops_at_bind_mounts, setup, teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

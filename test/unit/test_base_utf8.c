@@ -9,7 +9,7 @@
 
 #define BAD "\xef\xbf\xbd"
 
-static void valid(void **state)
+TEST(valid)
 {
     static const struct {
         const char *text;
@@ -27,7 +27,6 @@ static void valid(void **state)
         {"\xf4\x8f\xbf\xbf", 0x10ffff},
     };
 
-    (void)state;
     assert_true(utf8_is_valid(view_make(NULL, 0)));
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kvs_view text = view_str(cases[i].text);
@@ -42,7 +41,7 @@ static void valid(void **state)
     }
 }
 
-static void invalid(void **state)
+TEST(invalid)
 {
     static const char *const cases[][2] = {
         {"M\xfcller \xc3\xa4", "M" BAD "ller \xc3\xa4"},
@@ -59,7 +58,6 @@ static void invalid(void **state)
     };
     BUF(repaired);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_false(utf8_is_valid(view_str(cases[i][0])));
         buf_clear(&repaired);
@@ -69,12 +67,11 @@ static void invalid(void **state)
     }
 }
 
-static void values_without_an_encoding(void **state)
+TEST(values_without_an_encoding)
 {
     static const uint32_t points[] = {0xd800, 0xdfff, 0x110000, UINT32_MAX};
     char bytes[UTF8_MAX];
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(points); i++) {
         assert_false(utf8_can_encode(points[i]));
         assert_int_equal(utf8_put(bytes, points[i]), 3);
@@ -82,22 +79,12 @@ static void values_without_an_encoding(void **state)
     }
 }
 
-static void counting(void **state)
+TEST(counting)
 {
     struct kvs_view text = view_str("a\xc3\xa4\xe2\x82\xf0\x9f\x98\x80z");
 
-    (void)state;
     assert_int_equal(utf8_len(text), 6);
     assert_int_equal(utf8_offset(text, 0, 2), 3);
     assert_int_equal(utf8_offset(text, 3, 3), 9);
     assert_int_equal(utf8_offset(text, 0, 100), text.len);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(valid), cmocka_unit_test(invalid),
-                                       cmocka_unit_test(values_without_an_encoding),
-                                       cmocka_unit_test(counting)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,12 +6,11 @@
 
 static const struct kvs_view none = {NULL, 0};
 
-static void prefixes_and_suffixes(void **state)
+TEST(prefixes_and_suffixes)
 {
     struct kvs_view text = view_make("abcd", 3);
     struct kvs_view rest = none;
 
-    (void)state;
     assert_true(view_starts_with(text, "abc") && view_starts_with(none, ""));
     assert_false(view_starts_with(text, "abcd") || view_starts_with(text, "b"));
     assert_true(view_ends_with(text, "bc") && view_ends_with(none, ""));
@@ -21,9 +20,8 @@ static void prefixes_and_suffixes(void **state)
     assert_true(view_cut_prefix(text, "a", &rest) && view_equal_str(rest, "bc"));
 }
 
-static void trimming(void **state)
+TEST(trimming)
 {
-    (void)state;
     assert_true(view_equal_str(view_trim_space(view_str("\v\t a b\r\n\f")), "a b"));
     assert_true(view_equal_str(view_trim(view_str(" \ta "), " "), "\ta"));
     assert_int_equal(view_trim_space(view_str("  ")).len, 0);
@@ -31,25 +29,13 @@ static void trimming(void **state)
     assert_int_equal(view_trim_space(VIEW_LITERAL("\0a\0")).len, 3); /* NUL is no space */
 }
 
-static void printing_into_an_arena(void **state)
+TEST(printing_into_an_arena)
 {
     struct arena arena;
 
-    (void)state;
     arena_init(&arena, 4096);
     assert_string_equal(arena_printf(&arena, "%.*s-%d", PRINT_VIEW(none), 7).data, "-7");
     assert_int_equal(arena_printf(&arena, "%2000s", "").len, 2000);
     assert_null(arena_printf(&arena, "%3000s", "").data);
     arena_fini(&arena);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(prefixes_and_suffixes),
-        cmocka_unit_test(trimming),
-        cmocka_unit_test(printing_into_an_arena),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* Expressions with all that is known of them: value, type and cost, or the message that users see.
  * cel/expressions has them as the reference implementation in Go answers. An expression stands at
  * the beginning of a line, its answer below it. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-#include <cmocka.h>
 
 #include "base/text_file.h"
 #include "cel_fixture.h"
@@ -42,7 +38,7 @@ static struct kvs_view read_expression(struct arena *a, const char **at)
     return view_make(text, n);
 }
 
-static void answers(void **state)
+TEST(answers)
 {
     struct cel_fixture f;
     struct buf file;
@@ -51,7 +47,6 @@ static void answers(void **state)
     int n = 0;
     int n_wrong = 0;
 
-    (void)state;
     cel_fixture_init(&f);
     buf_init(&file);
     buf_init(&answer);
@@ -84,11 +79,4 @@ static void answers(void **state)
     buf_fini(&answer);
     buf_fini(&file);
     cel_fixture_fini(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(answers)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

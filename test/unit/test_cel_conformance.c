@@ -1,7 +1,7 @@
 /* The conformance tests of the language and of the extensions that lib/cel has. */
 #include "cel_conformance.h"
 
-static void conformance(void **state)
+TEST(conformance)
 {
     static const char *const files[] = {
         "basic",        "bindings_ext", "comparisons", "conversions", "encoders_ext", "fp_math",
@@ -14,7 +14,6 @@ static void conformance(void **state)
     };
     struct cel_env *env = cel_env_new(NULL, CEL_OPTIONALS | CEL_BINDINGS);
 
-    (void)state;
     assert_int_equal(cel_env_add_standard(env), 0);
     for (size_t i = 0; i < ARRAY_LEN(libraries); i++) {
         assert_int_equal(cel_env_add_library(env, libraries[i]), 0);
@@ -26,10 +25,8 @@ static void conformance(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(conformance)};
-
     if (conformance_is_missing()) {
         return CONFORMANCE_SKIPPED;
     }
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

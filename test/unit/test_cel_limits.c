@@ -26,7 +26,7 @@ static struct kvs_view repeat(struct arena *a, const char *text, const char *par
 #define TEN(name, text) "[1, 2, 3, 4, 5, 6, 7, 8, 9, 10].all(" name ", " text ")"
 
 /* Each of these would take hours, or all memory. */
-static void harmful(void **state)
+TEST(harmful)
 {
     static const struct {
         const char *text;
@@ -63,7 +63,6 @@ static void harmful(void **state)
     struct cel_fixture f;
     struct buf answer;
 
-    (void)state;
     cel_fixture_init(&f);
     f.cost_max = 1000000;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -137,26 +136,15 @@ static int use_all(void)
     return err;
 }
 
-static void without_memory(void **state)
+TEST(without_memory)
 {
     static const struct kvs_allocator limited = {limited_realloc, limited_free, NULL};
     int n = 0;
 
-    (void)state;
     kvs_alloc_set(&limited);
     do {
         allocations_left = n++;
     } while (use_all() == KVS_E_NOMEM);
     kvs_alloc_set(NULL);
     assert_true(n > 10);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(harmful),
-        cmocka_unit_test(without_memory),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

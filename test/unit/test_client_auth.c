@@ -1,6 +1,7 @@
 /* A client with a name and a password, beside one in the store's process, which may do everything:
  * the calls of the Auth service both ways, and logins that end without the caller's noticing. */
 #include "local_store.h"
+#include "test_base.h"
 
 struct fixture {
     struct local_store store; /* its client is in the process */
@@ -94,7 +95,7 @@ static int teardown(void **state)
     return 0;
 }
 
-static void test_logins_come_and_go(void **state)
+TEST_WITH(test_logins_come_and_go, setup, teardown)
 {
     struct fixture *f = *state;
     struct kvs_client *root = f->store.client;
@@ -110,7 +111,7 @@ static void test_logins_come_and_go(void **state)
     assert_int_equal(put(f->ann, "a"), 0);
 }
 
-static void test_wrong_passwords(void **state)
+TEST_WITH(test_wrong_passwords, setup, teardown)
 {
     struct fixture *f = *state;
     struct kvs_client *wrong = client_of(f, "ann", "other");
@@ -123,7 +124,7 @@ static void test_wrong_passwords(void **state)
     kvs_client_close(nobody);
 }
 
-static void test_watches_log_in_again(void **state)
+TEST_WITH(test_watches_log_in_again, setup, teardown)
 {
     const struct kvs_watch_create_req a = {.key = view_str("a")};
     const struct kvs_watch_create_req b = {.key = view_str("b")};
@@ -151,7 +152,7 @@ static void test_watches_log_in_again(void **state)
     kvs_watch_reader_close(reader);
 }
 
-static void test_questions_from_both_sides(void **state)
+TEST_WITH(test_questions_from_both_sides, setup, teardown)
 {
     const struct kvs_auth_req role = {.op = KVS_AUTH_ROLE_GET, .role = view_str("app")};
     const struct kvs_auth_req users = {.op = KVS_AUTH_USER_LIST};
@@ -177,16 +178,4 @@ static void test_questions_from_both_sides(void **state)
     assert_int_equal(auth(f->ann, &users), KVS_E_PERMISSION_DENIED);
     assert_int_equal(auth(f->ann, &role), 0);
     kvs_client_close(root);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_logins_come_and_go, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_wrong_passwords, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_watches_log_in_again, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_questions_from_both_sides, setup, teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* Writes that wait for a slow store when the node is told to stop: they are answered. LMDB's syncs
  * are ours, since its library calls the program's fdatasync. */
 #include "local_store.h"
+#include "test_base.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -96,7 +97,7 @@ static void ask(struct kvs_client *client)
     kvs_resp_free(resp);
 }
 
-static void test_waiting_writes_are_answered(void **state)
+TEST(test_waiting_writes_are_answered)
 {
     struct kvs_node_options options;
     struct kvs_client_options remote;
@@ -105,7 +106,6 @@ static void test_waiting_writes_are_answered(void **state)
     struct local_store s;
     char url[64];
 
-    (void)state;
     (void)snprintf(url, sizeof url, "http://127.0.0.1:%u", local_free_port());
     kvs_node_options_init(&options);
     options.listen_client_urls = url;
@@ -132,11 +132,4 @@ static void test_waiting_writes_are_answered(void **state)
     tell_change();
     await(&small, SMALL);
     local_store_stop(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_waiting_writes_are_answered)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

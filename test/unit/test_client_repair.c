@@ -1,5 +1,6 @@
 /* Two members in this process. One repairs its store, and its embedded client goes on. */
 #include "local_store.h"
+#include "test_base.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -107,7 +108,7 @@ static int get_needle(struct member *m, bool serializable)
     return err;
 }
 
-static void test_calls_and_watches_go_on_after_a_repair(void **state)
+TEST_WITH(test_calls_and_watches_go_on_after_a_repair, setup, teardown)
 {
     const struct kvs_watch_create_req req = {.key = VIEW_LITERAL("w"), .start_revision = 1};
     struct pair *p = *state;
@@ -148,7 +149,7 @@ static void test_calls_and_watches_go_on_after_a_repair(void **state)
     kvs_watch_reader_close(reader);
 }
 
-static void test_a_waiting_repair_can_be_stopped(void **state)
+TEST_WITH(test_a_waiting_repair_can_be_stopped, setup, teardown)
 {
     struct pair *p = *state;
 
@@ -161,15 +162,4 @@ static void test_a_waiting_repair_can_be_stopped(void **state)
     kvs_node_stop(p->a.store.node);
     assert_int_equal(kvs_node_wait(p->a.store.node, NULL), 0);
     assert_int_equal(get_needle(&p->a, true), KVS_E_STOPPED);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_calls_and_watches_go_on_after_a_repair, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(test_a_waiting_repair_can_be_stopped, setup, teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -136,9 +136,8 @@ static uint64_t pages_present(const struct buf *file)
     return n;
 }
 
-static void test_what_is_written_is_read(void **state)
+TEST(test_what_is_written_is_read)
 {
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(shapes); i++) {
         struct bolt_end counted = file_write(&shapes[i], NULL, NULL);
         struct bolt_end written;
@@ -153,11 +152,4 @@ static void test_what_is_written_is_read(void **state)
         bucket_check(&b, &shapes[i]);
         assert_int_equal(pages_visited(&b), pages_present(&file));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_what_is_written_is_read)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

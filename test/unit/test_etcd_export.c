@@ -6,6 +6,7 @@
 #include "etcd/bolt.h"
 #include "etcd/export.h"
 #include "etcd/import.h"
+#include "test_base.h"
 
 static void export_all(struct fixture *f, struct buf *to)
 {
@@ -57,7 +58,7 @@ static void file_text(struct kvs_view file, struct buf *to)
     }
 }
 
-static void test_what_came_from_etcd_goes_back(void **state)
+TEST_WITH(test_what_came_from_etcd_goes_back, fixture_setup, fixture_teardown)
 {
     static uint8_t original[64 * 1024];
     struct fixture *f = *state;
@@ -83,7 +84,7 @@ static void test_what_came_from_etcd_goes_back(void **state)
     buf_fini(&theirs);
 }
 
-static void test_an_empty_store(void **state)
+TEST_WITH(test_an_empty_store, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     BUF(file);
@@ -97,7 +98,7 @@ static void test_an_empty_store(void **state)
 }
 
 /* The last compaction takes three records a step here. */
-static void test_a_compaction_under_way_does_not_show(void **state)
+TEST_WITH(test_a_compaction_under_way_does_not_show, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     char key[600] = {0};
@@ -128,7 +129,7 @@ static void test_a_compaction_under_way_does_not_show(void **state)
     assert_true(steps > 10);
 }
 
-static void test_a_key_as_long_as_a_request(void **state)
+TEST_WITH(test_a_key_as_long_as_a_request, fixture_setup, fixture_teardown)
 {
     enum { KEY_BYTES = 1500000 };
     struct fixture *f = *state;
@@ -153,19 +154,4 @@ static void test_a_key_as_long_as_a_request(void **state)
     assert_int_equal(bolt_next(&c, &name, &value, NULL), 0);
     assert_true(value.len > KEY_BYTES && memcmp((const char *)value.data + 4, key, KEY_BYTES) == 0);
     free(key);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_what_came_from_etcd_goes_back, fixture_setup,
-                                        fixture_teardown),
-        cmocka_unit_test_setup_teardown(test_an_empty_store, fixture_setup, fixture_teardown),
-        cmocka_unit_test_setup_teardown(test_a_compaction_under_way_does_not_show, fixture_setup,
-                                        fixture_teardown),
-        cmocka_unit_test_setup_teardown(test_a_key_as_long_as_a_request, fixture_setup,
-                                        fixture_teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

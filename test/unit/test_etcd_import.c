@@ -10,6 +10,7 @@
 #include "etcd/log.h"
 #include "etcd/restored.h"
 #include "etcd/import.h"
+#include "test_base.h"
 
 enum { FILE_BYTES_MAX = 64 * 1024 };
 
@@ -35,12 +36,11 @@ static struct file *file_read(const char *name)
 }
 
 /* etcdutl moves the revision by a record without a key. */
-static void test_a_revision_without_change(void **state)
+TEST(test_a_revision_without_change)
 {
     uint8_t key[ETCD_REVISION_BYTES];
     struct mvcc_change change;
 
-    (void)state;
     etcd_revision_write(10008, 0, key);
     assert_int_equal(etcd_change_read(view_make(key, sizeof key), view_make("", 0), &change), 0);
     assert_int_equal(change.kv.key.len, 0);
@@ -85,7 +85,7 @@ static void history_write(struct fixture *f, struct buf *to)
     mvcc_read_end(&read);
 }
 
-static void test_history_is_kept(void **state)
+TEST_WITH(test_history_is_kept, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     BUF(text);
@@ -104,7 +104,7 @@ static void test_history_is_kept(void **state)
                                                  "8 d=7 created 8 version 1 lease 0\n");
 }
 
-static void test_leases_are_kept(void **state)
+TEST_WITH(test_leases_are_kept, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     struct apply *apply;
@@ -118,7 +118,7 @@ static void test_leases_are_kept(void **state)
     apply_free(apply);
 }
 
-static void test_users_and_roles_are_kept(void **state)
+TEST_WITH(test_users_and_roles_are_kept, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     const struct auth_role *reader;
@@ -139,12 +139,11 @@ static void test_users_and_roles_are_kept(void **state)
 }
 
 /* etcdctl 3.4: {"hash":3480316056,"revision":8,"totalKey":17,"totalSize":20480} */
-static void test_summary_is_etcdctls(void **state)
+TEST(test_summary_is_etcdctls)
 {
     struct import_source *source;
     struct import_summary s;
 
-    (void)state;
     assert_int_equal(import_open(ETCD_FILES "/etcd.db", &source, NULL), 0);
     assert_int_equal(import_summarise(source, &s), 0);
     import_close(source);
@@ -155,7 +154,7 @@ static void test_summary_is_etcdctls(void **state)
 /* ---- damage ---- */
 
 /* The next put would overflow them. A store that was bumped as far as it goes is no damage. */
-static void test_counters_at_their_end_are_damage(void **state)
+TEST_WITH(test_counters_at_their_end_are_damage, fixture_setup, fixture_teardown)
 {
     const kvs_revision bumped = INT64_MAX / 2 + 1000;
     const struct kvs_kv good = {
@@ -199,12 +198,11 @@ static int db_read(struct kvs_view file)
     return err == KVS_E_NOT_FOUND ? 0 : err;
 }
 
-static void test_any_byte_may_be_wrong(void **state)
+TEST(test_any_byte_may_be_wrong)
 {
     struct file *f = file_read("etcd.db");
     size_t refused = 0;
 
-    (void)state;
     assert_int_equal(db_read(view_make(f->bytes, f->len)), 0);
     for (size_t i = 0; i < f->len; i++) {
         uint8_t was = f->bytes[i];
@@ -219,11 +217,10 @@ static void test_any_byte_may_be_wrong(void **state)
     free(f);
 }
 
-static void test_half_a_file(void **state)
+TEST(test_half_a_file)
 {
     struct file *f = file_read("etcd.db");
 
-    (void)state;
     for (size_t len = 0; len + 4096 <= f->len; len += 61) {
         uint8_t *half = malloc(len > 0 ? len : 1); /* exact, so that the sanitizer sees its end */
 
@@ -236,11 +233,10 @@ static void test_half_a_file(void **state)
 }
 
 /* With one of the two first pages damaged, as after a power cut, the other one counts. */
-static void test_either_first_page_will_do(void **state)
+TEST(test_either_first_page_will_do)
 {
     struct file *f = file_read("etcd.db");
 
-    (void)state;
     memset(f->bytes, 0xff, 512);
     assert_int_equal(db_read(view_make(f->bytes, f->len)), 0);
     memset(f->bytes + 4096, 0xff, 512);
@@ -271,13 +267,12 @@ static size_t log_read(const uint8_t *bytes, size_t len, int *ret_err)
     return n;
 }
 
-static void test_log_ends_where_it_was_cut(void **state)
+TEST(test_log_ends_where_it_was_cut)
 {
     struct file *f = file_read("etcd.wal");
     int err;
     size_t n = log_read(f->bytes, f->len, &err);
 
-    (void)state;
     assert_int_equal(err, 0);
     assert_true(n > 15);
     for (size_t len = f->len; len-- > 0;) {
@@ -287,13 +282,12 @@ static void test_log_ends_where_it_was_cut(void **state)
     free(f);
 }
 
-static void test_damage_is_no_end_of_the_log(void **state)
+TEST(test_damage_is_no_end_of_the_log)
 {
     struct file *f = file_read("etcd.wal");
     size_t end = f->len;
     int err;
 
-    (void)state;
     while (f->bytes[end - 1] == 0) {
         end--;
     }
@@ -337,7 +331,7 @@ static void log_of(const struct wal_item *items, uint64_t after, struct etcd_log
     assert_int_equal(etcd_log_add(ret_log, buf_view(&segment), true), 0);
 }
 
-static void test_what_a_later_leader_replaced_is_gone(void **state)
+TEST(test_what_a_later_leader_replaced_is_gone)
 {
     static const struct {
         struct wal_item items[6];
@@ -355,7 +349,6 @@ static void test_what_a_later_leader_replaced_is_gone(void **state)
         {{{0, 1, 1}, {0, 1, 2}, {0, 2, 3}, {1, 1, 2}}, 2, 1, {0, 2, 3}},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct etcd_log log;
 
@@ -379,12 +372,11 @@ static int restored_read(const char *name, struct arena *arena, struct etcd_rest
     return err;
 }
 
-static void test_who_was_restored(void **state)
+TEST(test_who_was_restored)
 {
     struct etcd_restored r;
     ARENA(arena);
 
-    (void)state;
     assert_int_equal(restored_read("restored.wal", &arena, &r), 0);
     assert_int_equal(r.n_members, 2);
     assert_true(r.cluster_id != 0 && r.members[0].id < r.members[1].id);
@@ -400,13 +392,12 @@ static void test_who_was_restored(void **state)
     assert_int_equal(restored_read("etcd.wal", &arena, &r), KVS_E_NOT_FOUND); /* it has run */
 }
 
-static void test_damage_to_what_was_restored(void **state)
+TEST(test_damage_to_what_was_restored)
 {
     struct file *f = file_read("restored.wal");
     struct etcd_restored r;
     ARENA(arena);
 
-    (void)state;
     for (size_t i = 0; i < f->len; i++) {
         f->bytes[i] ^= 0x10;
         if (etcd_restored_parse(view_make(f->bytes, f->len), &arena, &r) == 0) {
@@ -415,28 +406,4 @@ static void test_damage_to_what_was_restored(void **state)
         f->bytes[i] ^= 0x10;
     }
     free(f);
-}
-
-#define WITH_STORE(test) cmocka_unit_test_setup_teardown(test, fixture_setup, fixture_teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_revision_without_change),
-        WITH_STORE(test_history_is_kept),
-        WITH_STORE(test_leases_are_kept),
-        WITH_STORE(test_users_and_roles_are_kept),
-        cmocka_unit_test(test_summary_is_etcdctls),
-        WITH_STORE(test_counters_at_their_end_are_damage),
-        cmocka_unit_test(test_any_byte_may_be_wrong),
-        cmocka_unit_test(test_half_a_file),
-        cmocka_unit_test(test_either_first_page_will_do),
-        cmocka_unit_test(test_log_ends_where_it_was_cut),
-        cmocka_unit_test(test_damage_is_no_end_of_the_log),
-        cmocka_unit_test(test_what_a_later_leader_replaced_is_gone),
-        cmocka_unit_test(test_who_was_restored),
-        cmocka_unit_test(test_damage_to_what_was_restored),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,8 @@
 /* Command lines between whose flags there are commands and arguments, and what is suggested. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "flags/flags.h"
+#include "test_base.h"
 
 enum { ARGS_MAX = 4 };
 
@@ -50,7 +45,7 @@ take(struct values *v, enum flags_style style, const char *const *args, struct f
     return err;
 }
 
-static void test_letters(void **state)
+TEST(test_letters)
 {
     static const struct {
         const char *args[ARGS_MAX];
@@ -65,7 +60,6 @@ static void test_letters(void **state)
         {{"-x", "-x0"}, NULL, false, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct values v = {0};
         struct flags_fault fault;
@@ -79,12 +73,11 @@ static void test_letters(void **state)
     }
 }
 
-static void test_names(void **state)
+TEST(test_names)
 {
     struct values v = {0};
     struct flags_fault fault;
 
-    (void)state;
     assert_int_equal(take(&v, FLAGS_PFLAG, (const char *const[]){"--wait", "2000h", NULL}, &fault),
                      0);
     assert_true(v.wait_ms == 2000ULL * 3600 * 1000);
@@ -101,7 +94,7 @@ static void test_names(void **state)
     assert_int_equal(fault.len, 3);
 }
 
-static void test_what_was_wrong(void **state)
+TEST(test_what_was_wrong)
 {
     static const struct {
         const char *args[ARGS_MAX];
@@ -121,7 +114,6 @@ static void test_what_was_wrong(void **state)
         {{"--wait", "5"}, FLAGS_BAD_VALUE, "--wait", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct values v = {0};
         struct flags_fault fault;
@@ -134,15 +126,4 @@ static void test_what_was_wrong(void **state)
         assert_true(fault.nearest == NULL || strcmp(fault.nearest, rows[i].nearest) == 0);
         assert_false(v.given[2] || v.given[3]);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_letters),
-        cmocka_unit_test(test_names),
-        cmocka_unit_test(test_what_was_wrong),
-    };
-
-    return cmocka_run_group_tests_name("flags_take", tests, NULL, NULL);
 }

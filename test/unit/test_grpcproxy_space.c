@@ -1,11 +1,5 @@
 /* --namespace: how keys change on their way through the gRPC proxy, and what proxies write of
  * themselves. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "base/assert.h"
 #include "base/view.h"
@@ -13,6 +7,7 @@
 #include "grpcproxy/space.h"
 #include "rpc/etcd_pb.h"
 #include "rpc/recipe_pb.h"
+#include "test_base.h"
 
 #define V(text) VIEW_LITERAL(text)
 
@@ -25,7 +20,7 @@ static void assert_view(struct kvs_view view, struct kvs_view expected)
 
 /* ---- ranges ---- */
 
-static void test_ranges(void **state)
+TEST(test_ranges)
 {
     static const struct {
         struct kvs_view prefix;
@@ -47,7 +42,6 @@ static void test_ranges(void **state)
          V("\0")},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         struct kvs_view key = table[i].key;
         struct kvs_view end = table[i].end;
@@ -63,7 +57,7 @@ static void test_ranges(void **state)
     }
 }
 
-static void test_watches(void **state)
+TEST(test_watches)
 {
     struct kvs_watch_create_req all = {.key = V(""), .range_end = V("\0")};
     struct kvs_event event = {
@@ -71,7 +65,6 @@ static void test_watches(void **state)
     struct space s;
     struct arena a;
 
-    (void)state;
     arena_init(&a, 0);
     assert_int_equal(space_init(&s, V("ns/"), &a), 0);
     assert_int_equal(space_enter_watch(&s, &a, &all), 0);
@@ -119,7 +112,7 @@ static void pass(struct fixture *f,
     assert_int_equal(pb_decode(&f->a, changed, message, ret_out), 0);
 }
 
-static void test_txn(void **state)
+TEST(test_txn)
 {
     struct kvs_op inner_ops[] = {{.type = KVS_OP_PUT, .u.put = {.key = V("d"), .value = V("v")}}};
     struct kvs_txn_req inner = {.success = inner_ops, .n_success = 1};
@@ -132,7 +125,6 @@ static void test_txn(void **state)
     struct kvs_txn_req out;
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     pass(&f, &space_txn, &etcd_pb_txn_req, space_request, &txn, &out);
     assert_view(out.compares[0].key, V("ns/a"));
@@ -146,7 +138,7 @@ static void test_txn(void **state)
     arena_fini(&f.a);
 }
 
-static void test_txn_response(void **state)
+TEST(test_txn_response)
 {
     struct kvs_kv kvs[] = {{.key = V("ns/a")}, {.key = V("ns/b")}};
     struct kvs_op_resp inner_ops[] = {
@@ -161,7 +153,6 @@ static void test_txn_response(void **state)
     struct kvs_txn_resp out;
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     pass(&f, &space_txn, &etcd_pb_txn_resp, space_response, &txn, &out);
     assert_true(out.succeeded);
@@ -174,14 +165,13 @@ static void test_txn_response(void **state)
 }
 
 /* A lease may have keys of others, too. */
-static void test_lease_keys(void **state)
+TEST(test_lease_keys)
 {
     struct kvs_view keys[] = {V("ns/a"), V("elsewhere"), V("ns/b")};
     const struct kvs_lease_ttl_resp resp = {.id = 1, .ttl_s = 5, .keys = keys, .n_keys = 3};
     struct kvs_lease_ttl_resp out;
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     pass(&f, &space_lease_ttl, &etcd_pb_lease_ttl_resp, space_response, &resp, &out);
     assert_int_equal(out.ttl_s, 5);
@@ -191,7 +181,7 @@ static void test_lease_keys(void **state)
     arena_fini(&f.a);
 }
 
-static void test_elections(void **state)
+TEST(test_elections)
 {
     const struct recipe_req proclaim = {.leader = {.name = V("e"), .key = V("e/1"), .created = 3},
                                         .has_leader = true,
@@ -201,7 +191,6 @@ static void test_elections(void **state)
     struct recipe_resp response;
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     pass(&f, &space_proclaim, &recipe_pb_proclaim_req, space_request, &proclaim, &request);
     assert_view(request.leader.name, V("ns/e"));
@@ -213,12 +202,11 @@ static void test_elections(void **state)
     arena_fini(&f.a);
 }
 
-static void test_malformed(void **state)
+TEST(test_malformed)
 {
     struct kvs_view out;
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     assert_int_equal(space_request(&f.s, &space_put, &f.a, V("\x0a\x05short"), &out), 0);
     assert_int_equal(space_request(&f.s, &space_put, &f.a, V("\x0a\x09short"), &out),
@@ -229,7 +217,7 @@ static void test_malformed(void **state)
 
 /* ---- the list of proxies ---- */
 
-static void test_entries(void **state)
+TEST(test_entries)
 {
     static const char as_etcd[] =
         "{\"Op\":0,\"Addr\":\"10.0.0.1:23790\",\"Metadata\":\"{\\\"name\\\":\\\"host\\\"}\"}";
@@ -239,7 +227,6 @@ static void test_entries(void **state)
     struct buf key;
     struct buf value;
 
-    (void)state;
     arena_init(&a, 0);
     buf_init(&key);
     buf_init(&value);
@@ -255,16 +242,4 @@ static void test_entries(void **state)
     buf_fini(&key);
     buf_fini(&value);
     arena_fini(&a);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_ranges),     cmocka_unit_test(test_watches),
-        cmocka_unit_test(test_txn),        cmocka_unit_test(test_txn_response),
-        cmocka_unit_test(test_lease_keys), cmocka_unit_test(test_elections),
-        cmocka_unit_test(test_malformed),  cmocka_unit_test(test_entries),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

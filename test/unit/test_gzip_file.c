@@ -58,17 +58,15 @@ static void assert_compressed_log(const char *path)
     assert_int_equal(gzclose(file), Z_OK);
 }
 
-static void replaces_the_file(void **state)
+TEST_WITH(replaces_the_file, enter, leave)
 {
-    (void)state;
     assert_int_equal(gzip_file("log", false), 0);
     assert_compressed_log("log.gz");
     assert_false(exists("log") || exists("log.tmp"));
 }
 
-static void follows_a_link_on_request(void **state)
+TEST_WITH(follows_a_link_on_request, enter, leave)
 {
-    (void)state;
     assert_int_equal(symlink("log", "link"), 0);
     assert_int_equal(gzip_file("link", false), KVS_E_IO);
     assert_true(exists("link") && !exists("link.gz"));
@@ -77,23 +75,11 @@ static void follows_a_link_on_request(void **state)
     assert_true(exists("log") && !exists("link"));
 }
 
-static void keeps_the_file_after_a_failure(void **state)
+TEST_WITH(keeps_the_file_after_a_failure, enter, leave)
 {
-    (void)state;
     assert_int_equal(mkdir("log.gz", 0700), 0);
     assert_int_equal(gzip_file("log", false), KVS_E_IO); /* the rename fails */
     assert_true(exists("log") && !exists("log.tmp"));
     assert_int_equal(gzip_file("log.gz", false), KVS_E_IO); /* the read fails */
     assert_false(exists("log.gz.gz") || exists("log.gz.tmp"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(replaces_the_file, enter, leave),
-        cmocka_unit_test_setup_teardown(follows_a_link_on_request, enter, leave),
-        cmocka_unit_test_setup_teardown(keeps_the_file_after_a_failure, enter, leave),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

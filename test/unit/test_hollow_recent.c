@@ -1,14 +1,9 @@
 /* Events that simulated kubelets told lately: counted up while they are remembered, and the one
  * told longest ago forgotten first. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
 #include "../../server/hollow-nodes/recent.h"
+#include "test_base.h"
 
 static struct recents *fresh(void)
 {
@@ -37,11 +32,10 @@ static struct recent *tell(struct recents *r, uint64_t hash, int64_t now_ms)
     return recent;
 }
 
-static void others_do_not_displace_it(void **state)
+TEST(others_do_not_displace_it)
 {
     struct recents *r = fresh();
 
-    (void)state;
     (void)tell(r, 1, 0);
     /* Hashes that any table of RECENT_MAX places would put together. */
     for (uint64_t i = 1; i < RECENT_MAX; i++) {
@@ -51,11 +45,10 @@ static void others_do_not_displace_it(void **state)
     leave(r);
 }
 
-static void the_oldest_is_forgotten(void **state)
+TEST(the_oldest_is_forgotten)
 {
     struct recents *r = fresh();
 
-    (void)state;
     for (uint64_t i = 0; i < RECENT_MAX; i++) {
         (void)tell(r, i, 0);
     }
@@ -67,12 +60,11 @@ static void the_oldest_is_forgotten(void **state)
     leave(r);
 }
 
-static void time_makes_a_new_one(void **state)
+TEST(time_makes_a_new_one)
 {
     struct recents *r = fresh();
     struct recent *recent;
 
-    (void)state;
     (void)tell(r, 7, 0);
     assert_int_equal(tell(r, 7, 1000)->count, 2);
     recent = tell(r, 7, 2001);
@@ -80,15 +72,4 @@ static void time_makes_a_new_one(void **state)
     assert_int_equal(recent->first_ms, 2001);
     assert_int_equal(r->n_used, 1);
     leave(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(others_do_not_displace_it),
-        cmocka_unit_test(the_oldest_is_forgotten),
-        cmocka_unit_test(time_makes_a_new_one),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -47,13 +47,12 @@ static int verify(const struct jws_key_set *set, const char *token, struct buf *
     return err;
 }
 
-static void test_published_examples(void **state)
+TEST(test_published_examples)
 {
     struct jws_key_set *both = set_of(EC_KEY "," ED_KEY);
     struct jws_key_set *one = set_of(ED_KEY);
     BUF(payload);
 
-    (void)state;
     assert_int_equal(verify(both, EC_TOKEN, &payload), 0);
     assert_memory_equal(payload.data, "{\"iss\":\"joe\",", 13);
     assert_int_equal(verify(both, ED_TOKEN, &payload), 0);
@@ -85,7 +84,7 @@ static struct jws_key *rsa_new(const char *name, struct jws_key_set **ret_set)
     return key;
 }
 
-static void test_names_choose(void **state)
+TEST(test_names_choose)
 {
     static const struct {
         const char *header;
@@ -103,7 +102,6 @@ static void test_names_choose(void **state)
     BUF(payload);
     BUF(token);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         buf_clear(&token);
         assert_int_equal(jws_sign(jws_method_find(view_str("RS512")), key, view_str(rows[i].header),
@@ -119,14 +117,13 @@ static void test_names_choose(void **state)
 }
 
 /* A public key is no secret: who knows it cannot sign with it. */
-static void test_public_key_is_no_secret(void **state)
+TEST(test_public_key_is_no_secret)
 {
     struct jws_key_set *set = set_of(ED_KEY);
     struct jws_key *secret;
     BUF(payload);
     BUF(token);
 
-    (void)state;
     assert_int_equal(jws_key_read(view_str(ED_KEY), JWS_SECRET, &secret), 0);
     assert_int_equal(jws_sign(jws_method_find(view_str("HS256")), secret,
                               view_str("{\"alg\":\"HS256\"}"), view_str("{}"), &token),
@@ -137,7 +134,7 @@ static void test_public_key_is_no_secret(void **state)
     jws_key_set_free(set);
 }
 
-static void test_other_keys_are_left_out(void **state)
+TEST(test_other_keys_are_left_out)
 {
     static const char *const keys[] = {
         "7",
@@ -155,7 +152,6 @@ static void test_other_keys_are_left_out(void **state)
     static const char *const none[] = {"", "[]", "{}", "{\"keys\":{}}", "{\"keys\":["};
     struct jws_key_set *set;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
         set = set_of(keys[i]);
         if (jws_key_set_count(set) != 0) {
@@ -166,16 +162,4 @@ static void test_other_keys_are_left_out(void **state)
     for (size_t i = 0; i < ARRAY_LEN(none); i++) {
         assert_int_equal(jws_key_set_read(view_str(none[i]), &set), KVS_E_INVALID);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_published_examples),
-        cmocka_unit_test(test_names_choose),
-        cmocka_unit_test(test_public_key_is_no_secret),
-        cmocka_unit_test(test_other_keys_are_left_out),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

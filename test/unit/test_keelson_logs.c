@@ -13,7 +13,7 @@
 
 /* --- lines ------------------------------------------------------------------------------------ */
 
-static void lines(void **state)
+TEST(lines)
 {
     static const struct {
         const char *line;
@@ -48,7 +48,6 @@ static void lines(void **state)
         {"a\tb\r\x7f", "Jan 01 00:00:00.000 a: a\tb\\x0d\\x7f\n"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         /* Of its own, so that reading beyond its end is noticed. */
         size_t len = strlen(cases[i].line);
@@ -106,11 +105,10 @@ static void expect(struct log_file *f, bool all, const char *line, int second)
 
 #define AT(second) "{\"ts\":\"2026-12-21T17:59:" #second "Z\"}"
 
-static void grows(void **state)
+TEST(grows)
 {
     struct log_file f;
 
-    (void)state;
     assert_true(log_file_open(&f, path));
     assert_false(log_file_next(&f, true));
     add("earlier\n" AT(11) "\n\nof the same");
@@ -139,12 +137,11 @@ static void grows(void **state)
 }
 
 /* Also where a block of what is read ends within a line, or with one. */
-static void last_lines(void **state)
+TEST(last_lines)
 {
     static char long_line[70001];
     struct log_file f;
 
-    (void)state;
     assert_int_equal(truncate(path, 0), 0);
     assert_true(log_file_open(&f, path));
     assert_int_equal(log_file_seek_last(&f, 3), 0);
@@ -179,12 +176,6 @@ static void last_lines(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(lines),
-        cmocka_unit_test(grows),
-        cmocka_unit_test(last_lines),
-    };
-
     (void)setenv("TZ", "UTC", 1);
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return tests_run(setup, teardown);
 }

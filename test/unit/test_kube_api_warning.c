@@ -1,14 +1,10 @@
 /* Which warnings a client gets, and how much of them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/buf.h"
 #include "kube/api/warning.h"
+#include "test_base.h"
 
 static size_t print(struct buf *texts, struct arena *arena, const char **ret_values)
 {
@@ -23,13 +19,12 @@ static void say(struct buf *texts, const char *text)
     buf_append(texts, text, strlen(text) + 1);
 }
 
-static void test_each_once(void **state)
+TEST(test_each_once)
 {
     const char *values[KUBE_WARNINGS_MAX];
     struct arena arena;
     struct buf texts;
 
-    (void)state;
     arena_init(&arena, 0);
     buf_init(&texts);
     assert_int_equal(print(&texts, &arena, values), 0);
@@ -44,14 +39,13 @@ static void test_each_once(void **state)
 }
 
 /* 4096 characters, of two bytes each, are whole; one more, and each text is cut. */
-static void test_long_ones_are_cut(void **state)
+TEST(test_long_ones_are_cut)
 {
     enum { LONG = 4096, CUT = 256, TWO = 2, FRAME = 9 };
     const char *values[KUBE_WARNINGS_MAX];
     struct arena arena;
     struct buf texts;
 
-    (void)state;
     for (size_t more = 0; more < 2; more++) {
         arena_init(&arena, 0);
         buf_init(&texts);
@@ -68,14 +62,13 @@ static void test_long_ones_are_cut(void **state)
     }
 }
 
-static void test_not_too_many(void **state)
+TEST(test_not_too_many)
 {
     enum { MANY = 1000 };
     const char *values[KUBE_WARNINGS_MAX];
     struct arena arena;
     struct buf texts;
 
-    (void)state;
     for (int width = 1; width <= 1000; width *= 1000) {
         arena_init(&arena, 0);
         buf_init(&texts);
@@ -87,15 +80,4 @@ static void test_not_too_many(void **state)
         assert_int_equal(print(&texts, &arena, values), width == 1 ? KUBE_WARNINGS_MAX : 16);
         arena_fini(&arena);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_once),
-        cmocka_unit_test(test_long_ones_are_cut),
-        cmocka_unit_test(test_not_too_many),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,12 @@
 /* Which rule of an audit policy a request meets, policies that are none, and the lines of the log.
  */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/access/audit/event.h"
+#include "test_base.h"
 
 #define HEAD "{\"apiVersion\":\"audit.k8s.io/v1\",\"kind\":\"Policy\","
 
@@ -53,7 +50,7 @@ static struct kube_access access_of(const char *what, char parts[6][64])
 }
 
 /* Alice of the developers asks; a rule has to match. */
-static void test_rules(void **state)
+TEST(test_rules)
 {
     static const struct {
         const char *rule;
@@ -101,7 +98,6 @@ static void test_rules(void **state)
     const struct kube_user alice = {
         .name = VIEW_LITERAL("alice"), .groups = groups, .n_groups = ARRAY_LEN(groups)};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct audit_policy *policy;
         struct kube_access access;
@@ -120,7 +116,7 @@ static void test_rules(void **state)
 }
 
 /* The first rule that matches counts; what a rule leaves out adds to what the policy does. */
-static void test_verdicts(void **state)
+TEST(test_verdicts)
 {
     struct audit_policy *policy = policy_of(
         "apiVersion: audit.k8s.io/v1\r\nkind: Policy\r\nomitStages: [RequestReceived]\r\n"
@@ -130,7 +126,6 @@ static void test_verdicts(void **state)
     struct kube_access access;
     char parts[6][64];
 
-    (void)state;
     access = access_of("get /version", parts);
     verdict = audit_policy_judge(policy, NULL, &access);
     assert_int_equal(verdict.level, AUDIT_REQUEST);
@@ -144,7 +139,7 @@ static void test_verdicts(void **state)
     audit_policy_free(policy);
 }
 
-static void test_wrong(void **state)
+TEST(test_wrong)
 {
     static const struct {
         const char *policy;
@@ -180,7 +175,6 @@ static void test_wrong(void **state)
          "RequestReceived,ResponseStarted,ResponseComplete,Panic"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct audit_policy *policy = NULL;
         struct kvs_error error = {0};
@@ -195,13 +189,12 @@ static void test_wrong(void **state)
 }
 
 /* They have no effect, and somebody meant something by them. */
-static void test_unknown(void **state)
+TEST(test_unknown)
 {
     struct audit_policy *policy = NULL;
     struct kvs_error error = {0};
     struct buf unknown;
 
-    (void)state;
     buf_init(&unknown);
     assert_int_equal(audit_policy_read(
                          view_str(HEAD "\"a\":1,\"rules\":[{\"level\":\"None\",\"namespace\":\"b\","
@@ -216,7 +209,7 @@ static void test_unknown(void **state)
 
 /* --- lines ------------------------------------------------------------------------------------ */
 
-static void test_line(void **state)
+TEST(test_line)
 {
     const struct kvs_view groups[] = {VIEW_LITERAL("devs")};
     const struct kvs_view values[] = {VIEW_LITERAL("v")};
@@ -246,7 +239,6 @@ static void test_line(void **state)
                                       .received = {.seconds = 1}};
     struct buf line;
 
-    (void)state;
     buf_init(&line);
     audit_event_write(&event, AUDIT_COMPLETE, (struct kube_time){2, 5000}, &line);
     buf_append_u8(&line, 0);
@@ -267,7 +259,7 @@ static void test_line(void **state)
     buf_fini(&line);
 }
 
-static void test_sources(void **state)
+TEST(test_sources)
 {
     static const struct {
         const char *forwarded;
@@ -283,7 +275,6 @@ static void test_sources(void **state)
         {"1.1.1.1", "4.4.4.4", "4.4.4.4:1", "[\"1.1.1.1\",\"4.4.4.4\"]"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct buf to;
 
@@ -296,13 +287,12 @@ static void test_sources(void **state)
     }
 }
 
-static void test_objects(void **state)
+TEST(test_objects)
 {
     static const char list[] =
         "{\"items\":[{\"metadata\":{\"name\":\"a\",\"managedFields\":[1]}}]}";
     struct buf to;
 
-    (void)state;
     buf_init(&to);
     audit_object_write(view_str(list), &to);
     audit_status_write(
@@ -313,16 +303,4 @@ static void test_objects(void **state)
                                  "{\"metadata\":{},\"status\":\"s\",\"reason\":\"r\",\"code\":404}"
                                  "{\"metadata\":{},\"code\":200}");
     buf_fini(&to);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rules),   cmocka_unit_test(test_verdicts),
-        cmocka_unit_test(test_wrong),   cmocka_unit_test(test_unknown),
-        cmocka_unit_test(test_line),    cmocka_unit_test(test_sources),
-        cmocka_unit_test(test_objects),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,13 +10,12 @@
 
 /* --- flags ------------------------------------------------------------------------------------ */
 
-static void settles(void **state)
+TEST(settles)
 {
     struct kube_front_proxy own = {.group_headers = "X-Group"};
     struct kube_front_proxy given = {.ca_file = "/ca", .username_headers = "x-user"};
     struct kvs_error error;
 
-    (void)state;
     assert_int_equal(kube_front_proxy_settle(&own, "/own", &error), 0);
     assert_string_equal(own.ca_file, "/own");
     assert_string_equal(own.allowed_names, "front-proxy-client");
@@ -32,14 +31,13 @@ static void settles(void **state)
     assert_string_equal(given.extra_prefixes, "");
 }
 
-static void bad_flags(void **state)
+TEST(bad_flags)
 {
     struct kube_front_proxy blank = {.ca_file = "/ca", .allowed_names = "a, ,b"};
     struct kube_front_proxy uid = {.ca_file = "/ca", .uid_headers = "X-Uid"};
     struct kube_front_proxy good = {.ca_file = "/ca", .uid_headers = "X-Uid,x-remote-uid"};
     struct kvs_error error;
 
-    (void)state;
     assert_int_equal(kube_front_proxy_settle(&blank, "", &error), KVS_E_INVALID);
     assert_string_equal(error.msg, "--requestheader-allowed-names: the list has an empty item");
     assert_int_equal(kube_front_proxy_settle(&uid, "", &error), KVS_E_INVALID);
@@ -47,7 +45,7 @@ static void bad_flags(void **state)
     assert_int_equal(kube_front_proxy_settle(&good, "", &error), 0);
 }
 
-static void names(void **state)
+TEST(names)
 {
     static const struct {
         const char *allowed;
@@ -59,7 +57,6 @@ static void names(void **state)
         {"a", NULL, false},    {"a", "", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const struct kube_front_proxy p = {.allowed_names = cases[i].allowed};
 
@@ -112,7 +109,7 @@ static void print_user(const struct kube_user *user, struct buf *to)
     buf_append_u8(to, 0);
 }
 
-static void users(void **state)
+TEST(users)
 {
     static const struct kube_front_proxy p = {.username_headers = "X-Remote-User,X-User",
                                               .uid_headers = "X-Remote-Uid",
@@ -144,7 +141,6 @@ static void users(void **state)
         {"x-remote-user: j\nx-remote-extra-: 1", "j/ [system:authenticated] =1"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kube_header headers[HEADERS_MAX];
         struct kube_user user;
@@ -160,16 +156,4 @@ static void users(void **state)
             assert_string_equal((const char *)text.data, cases[i].user);
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(settles),
-        cmocka_unit_test(bad_flags),
-        cmocka_unit_test(names),
-        cmocka_unit_test(users),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

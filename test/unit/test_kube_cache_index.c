@@ -1,14 +1,11 @@
 /* Watches by topic and pods by node: a node gets all that concerns it, and pays for no more. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <sys/mman.h>
-
-#include <cmocka.h>
 
 #include "base/rand.h"
 #include "base/view.h"
 #include "kube/object/cache/cache.h"
+#include "test_base.h"
 
 enum { NODES = 50, PODS = 300, STEPS = 3000 };
 
@@ -59,13 +56,12 @@ static void move(size_t pod, struct node *from, struct node *to)
     assert_int_equal(kube_cache_apply_put(&cache, item), 0);
 }
 
-static void test_a_node_pays_for_its_own_pods(void **state)
+TEST(test_a_node_pays_for_its_own_pods)
 {
     struct node nodes[NODES] = {0};
     struct node *places[PODS] = {0};
     struct rng rng;
 
-    (void)state;
     rng_init(&rng, 1);
     assert_int_equal(
         kube_cache_init(&cache, kube_resource_find(view_str(""), view_str("v1"), view_str("pods")),
@@ -107,12 +103,11 @@ static void test_a_node_pays_for_its_own_pods(void **state)
 }
 
 /* Every node watches all services, and every write to any resource is progress for them. */
-static void test_progress_visits_no_watch(void **state)
+TEST(test_progress_visits_no_watch)
 {
     struct node *n =
         mmap(NULL, sizeof *n, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
-    (void)state;
     assert_int_equal(kube_cache_init(&cache, kube_resource_of(KUBE_RES_SERVICE), 4), 0);
     kube_cache_loaded(&cache, 1);
     assert_int_equal(kube_cache_watch_open(&cache, &n->watch, 1, node_read), 0);
@@ -123,14 +118,4 @@ static void test_progress_visits_no_watch(void **state)
     kube_cache_watch_close(&n->watch);
     kube_cache_fini(&cache);
     assert_int_equal(munmap(n, sizeof *n), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_node_pays_for_its_own_pods),
-        cmocka_unit_test(test_progress_visits_no_watch),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,7 @@
 #include "cel_conformance.h"
 #include "kube/object/cel/environment.h"
 
-static void conformance(void **state)
+TEST(conformance)
 {
     static const char *const files[] = {"network_ext", NULL};
     static const char *const mapped = "Kubernetes refuses IPv4 addresses within IPv6 in any form";
@@ -15,7 +15,6 @@ static void conformance(void **state)
     };
     struct cel_env *env = kube_cel_env_new();
 
-    (void)state;
     assert_non_null(env);
     conformance_run(env, files, differing);
     cel_env_free(env);
@@ -23,10 +22,8 @@ static void conformance(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(conformance)};
-
     if (conformance_is_missing()) {
         return CONFORMANCE_SKIPPED;
     }
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

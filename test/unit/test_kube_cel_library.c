@@ -1,16 +1,13 @@
 /* Kubernetes' functions in expressions, and objects as their variables. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/view.h"
 #include "cel/program.h"
 #include "kube/object/cel/environment.h"
 #include "kube/object/cel/value.h"
+#include "test_base.h"
 
 static const char object[] =
     "{\"metadata\": {\"name\": \"web\", \"labels\": {\"app\": \"web\", \"a.b/c-d\": \"x\"}},"
@@ -72,7 +69,7 @@ static void run(struct fixture *f, const char *text, struct buf *out)
     arena_fini(&arena);
 }
 
-static void true_expressions(void **state)
+TEST(true_expressions)
 {
     static const char *const cases[] = {
         /* amounts */
@@ -193,7 +190,7 @@ static void true_expressions(void **state)
     assert_int_equal(n_wrong, 0);
 }
 
-static void errors(void **state)
+TEST(errors)
 {
     static const struct {
         const char *text;
@@ -231,7 +228,7 @@ static void errors(void **state)
 }
 
 /* What an object has and more goes to JSON and back. */
-static void to_json(void **state)
+TEST(to_json)
 {
     static const char text[] =
         "{'a': [1, 2.5, true, null], 'b': duration('90s'), 'c': b'hi', 'd': self.spec.ports}";
@@ -258,11 +255,5 @@ static void to_json(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(true_expressions),
-        cmocka_unit_test(errors),
-        cmocka_unit_test(to_json),
-    };
-
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return tests_run(set_up, tear_down);
 }

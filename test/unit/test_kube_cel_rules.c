@@ -1,16 +1,13 @@
 /* x-kubernetes-validations: which rules are refused, and what objects have to keep. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "base/view.h"
 #include "kube/object/cel/rules.h"
 #include "kvstore/err.h"
+#include "test_base.h"
 
 /* The errors of a schema's rules, and then those of an object. ' stands for ". */
 static void judge(const char *schema,
@@ -71,7 +68,7 @@ static void judge(const char *schema,
     ", 'properties': {" properties "}}}}"
 #define SIZES "'min': {'type': 'integer'}, 'max': {'type': 'integer'}"
 
-static void objects(void **state)
+TEST(objects)
 {
     static const struct {
         const char *schema;
@@ -136,7 +133,6 @@ static void objects(void **state)
          "<nil>: Invalid value: \"object\": failed rule: self.metadata.name.startsWith('a')"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct buf refused;
         struct buf broken;
@@ -174,7 +170,7 @@ static void objects(void **state)
 #define TAGS "schema.properties[spec].properties[tags].x-kubernetes-validations[0].rule: "
 
 /* Where the limits are was measured with upstream's validation of definitions. */
-static void schemas(void **state)
+TEST(schemas)
 {
     static const struct {
         const char *schema;
@@ -221,7 +217,6 @@ static void schemas(void **state)
          "schema within schema.properties[spec].properties[a]"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct buf refused;
 
@@ -252,7 +247,7 @@ static void limited_free(void *ctx, void *memory)
 }
 
 /* No allocation that fails lets an object through. */
-static void without_memory(void **state)
+TEST(without_memory)
 {
     static const char schema[] =
         "{\"type\": \"object\", \"properties\": {\"sizes\": {\"type\": \"array\", \"items\": "
@@ -268,7 +263,6 @@ static void without_memory(void **state)
     int n = 0;
     int err;
 
-    (void)state;
     assert_int_equal(kube_structural_new(yyjson_doc_get_root(doc), &structural, &error), 0);
     assert_int_equal(kube_json_read(VIEW_LITERAL("{\"sizes\": [3, 7]}"), &limits, kube_json_heap(),
                                     &object, NULL),
@@ -302,12 +296,4 @@ static void without_memory(void **state)
     yyjson_mut_doc_free(object);
     kube_structural_free(structural);
     yyjson_doc_free(doc);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(objects), cmocka_unit_test(schemas),
-                                       cmocka_unit_test(without_memory)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,13 @@
 /* Custom resources in expressions: their types, their values, and what a rule may cost. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/view.h"
 #include "cel/program.h"
 #include "kube/object/cel/environment.h"
 #include "kube/object/cel/schema.h"
+#include "test_base.h"
 
 static const char schema_text[] =
     "{\"type\": \"object\", \"properties\": {"
@@ -137,7 +134,7 @@ static void run(struct fixture *f, const char *text, struct buf *out)
     arena_fini(&arena);
 }
 
-static void true_rules(void **state)
+TEST(true_rules)
 {
     static const char *const rules[] = {
         "self.metadata.name == 'web' && self.kind == 'Thing' && self.apiVersion.endsWith('/v1')",
@@ -181,7 +178,7 @@ static void true_rules(void **state)
     assert_int_equal(n_wrong, 0);
 }
 
-static void refused_rules(void **state)
+TEST(refused_rules)
 {
     static const struct {
         const char *rule;
@@ -210,7 +207,7 @@ static void refused_rules(void **state)
 /* Sizes come from the schema: maxLength counts four bytes a character, and without a limit a
  * request of 3 MiB is the limit. One turn of all() costs 2 for its condition and 1 for what it has
  * so far. */
-static void estimates(void **state)
+TEST(estimates)
 {
     static const struct {
         const char *rule;
@@ -242,11 +239,5 @@ static void estimates(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(true_rules),
-        cmocka_unit_test(refused_rules),
-        cmocka_unit_test(estimates),
-    };
-
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return tests_run(set_up, tear_down);
 }

@@ -20,7 +20,7 @@ static struct controller configured(const struct controller *c)
     return copy;
 }
 
-static void scripts(void **state)
+TEST(scripts)
 {
     const struct controller node = configured(&cloud_controller_node);
     const struct controller lifecycle = configured(&cloud_controller_lifecycle);
@@ -32,17 +32,15 @@ static void scripts(void **state)
                                                     {"route", &route},
                                                     {NULL, NULL}};
 
-    (void)state;
     assert_true(script_run(CONTROLLER_SCRIPTS "/clouds.txt", controllers) > 0);
 }
 
 /* --- messages --------------------------------------------------------------------------------- */
 
-static void requests(void **state)
+TEST(requests)
 {
     BUF(text);
 
-    (void)state;
     cloud_message_write(&text, 7, VIEW_LITERAL("routes.list"), VIEW_LITERAL("{\"a\":1}"));
     cloud_message_write(&text, 8, VIEW_LITERAL("routes.list"), view_make("", 0));
     buf_append_u8(&text, '\0');
@@ -51,7 +49,7 @@ static void requests(void **state)
                         "{\"a\":1}}\n{\"jsonrpc\":\"2.0\",\"id\":8,\"method\":\"routes.list\"}\n");
 }
 
-static void answers(void **state)
+TEST(answers)
 {
     static const struct {
         const char *line;
@@ -81,7 +79,6 @@ static void answers(void **state)
          "\"result\" is neither an object nor null"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct cloud_message m;
         struct kvs_error error = {0};
@@ -97,11 +94,10 @@ static void answers(void **state)
 }
 
 /* The lines of a text, each with a '|' behind it, whatever pieces it comes in. */
-static void lines(void **state)
+TEST(lines)
 {
     static const char text[] = "one\n\ntwo and more\nthree\nnot whole";
 
-    (void)state;
     for (size_t step = 1; step < sizeof text; step++) {
         struct cloud_lines l = {.is_whole = false};
         struct kvs_view line;
@@ -123,13 +119,12 @@ static void lines(void **state)
     }
 }
 
-static void long_lines(void **state)
+TEST(long_lines)
 {
     static char text[CLOUD_MESSAGE_MAX / 2 + 1];
     struct cloud_lines l = {.is_whole = false};
     struct kvs_view line;
 
-    (void)state;
     memset(text, 'x', sizeof text);
     for (int i = 0; i < 2; i++) {
         struct kvs_view piece = view_make(text, sizeof text);
@@ -138,14 +133,4 @@ static void long_lines(void **state)
                          i == 0 ? KVS_E_AGAIN : KVS_E_TOO_LONG);
     }
     cloud_lines_fini(&l);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(scripts), cmocka_unit_test(requests),   cmocka_unit_test(answers),
-        cmocka_unit_test(lines),   cmocka_unit_test(long_lines),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

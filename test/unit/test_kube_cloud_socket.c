@@ -133,14 +133,13 @@ static void end(struct side *s)
     "{\"jsonrpc\":\"2.0\",\"id\":" id ",\"method\":\"routes.create\",\"params\":{\"a\":1}}\n"
 
 /* Answers in another order, one that nobody waits for, and the rest of what may come. */
-static void answers(void **state)
+TEST(answers)
 {
     struct asked one;
     struct asked two;
     struct asked three;
     struct side s;
 
-    (void)state;
     begin(&s, LONG_MS);
     open_listener(&s);
     ask(&s, &one);
@@ -165,12 +164,11 @@ static void answers(void **state)
 }
 
 /* Each ends what waits, and the next question finds a new connection. */
-static void ends(void **state)
+TEST(ends)
 {
     struct asked a;
     struct side s;
 
-    (void)state;
     begin(&s, LONG_MS);
     ask(&s, &a);
     wait_for(&s, &a);
@@ -195,12 +193,11 @@ static void ends(void **state)
     end(&s);
 }
 
-static void silence(void **state)
+TEST(silence)
 {
     struct asked a;
     struct side s;
 
-    (void)state;
     begin(&s, 1);
     open_listener(&s);
     ask(&s, &a);
@@ -209,12 +206,11 @@ static void silence(void **state)
     end(&s);
 }
 
-static void canceled(void **state)
+TEST(canceled)
 {
     struct asked a;
     struct side s;
 
-    (void)state;
     begin(&s, LONG_MS);
     open_listener(&s);
     ask(&s, &a);
@@ -227,25 +223,13 @@ static void canceled(void **state)
     end(&s);
 }
 
-static void unknown_methods(void **state)
+TEST(unknown_methods)
 {
     static const struct cloud_provider_ops ops = {.route_list = NULL};
     struct cloud_provider nothing = {&ops};
     struct kube_call known = {.path = VIEW_LITERAL("routes.list")};
     struct kube_call unknown = {.path = VIEW_LITERAL("routes.lists")};
 
-    (void)state;
     assert_int_equal(cloud_provider_call(&nothing, &known), KVS_E_UNSUPPORTED);
     assert_int_equal(cloud_provider_call(&nothing, &unknown), KVS_E_UNSUPPORTED);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(answers),         cmocka_unit_test(ends),
-        cmocka_unit_test(silence),         cmocka_unit_test(canceled),
-        cmocka_unit_test(unknown_methods),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

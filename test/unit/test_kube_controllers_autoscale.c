@@ -113,11 +113,10 @@ static const struct {
      0},
 };
 
-static void counting(void **state)
+TEST(counting)
 {
     size_t n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(counts); i++) {
         bool is_memory = strncmp(counts[i].pods, "memory ", 7) == 0;
         const char *words = counts[i].pods + (is_memory ? 7 : 0);
@@ -170,11 +169,10 @@ static const struct {
     {"more than can be counted", INT64_MAX, 1, false, 3, 3, 3, INT32_MAX},
 };
 
-static void counting_values(void **state)
+TEST(counting_values)
 {
     size_t n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
         const struct autoscale_value v = {.value = values[i].value,
                                           .target = values[i].target,
@@ -355,11 +353,10 @@ static struct autoscale_rules rules_of(const struct rules *r)
     return rules;
 }
 
-static void limiting(void **state)
+TEST(limiting)
 {
     size_t n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(limits); i++) {
         const struct autoscale_limits l = {.min = 1,
                                            .max = 20,
@@ -395,13 +392,12 @@ static void limiting(void **state)
 }
 
 /* An hour of looks is kept, not all that there ever were. */
-static void memory_is_bounded(void **state)
+TEST(memory_is_bounded)
 {
     const struct autoscale_limits l = {.min = 1, .max = 9, .down = {.window_ms = 300 * 1000}};
     struct autoscale_memory memory = {0};
     struct autoscale_verdict v;
 
-    (void)state;
     for (int64_t i = 0; i < 10000; i++) {
         autoscale_limit(&memory, &l, 3, 3, NOW_MS + i * 15000, &v);
     }
@@ -410,22 +406,10 @@ static void memory_is_bounded(void **state)
 }
 
 /* What is read, asked and written. */
-static void orders(void **state)
+TEST(orders)
 {
     static const struct script_controller controllers[] = {{"autoscaler", &controller_autoscaler},
                                                            {NULL, NULL}};
 
-    (void)state;
     assert_true(script_run(CONTROLLER_SCRIPTS "/autoscalers.txt", controllers) >= 8);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(counting), cmocka_unit_test(counting_values),
-        cmocka_unit_test(limiting), cmocka_unit_test(memory_is_bounded),
-        cmocka_unit_test(orders),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,7 +15,7 @@ static struct kube_ip ip(const char *text)
     return parsed;
 }
 
-static void ranges(void **state)
+TEST(ranges)
 {
     static const struct {
         const char *ranges;
@@ -37,7 +37,6 @@ static void ranges(void **state)
         {"home", NULL, NULL, NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct address_pool pool;
         struct kvs_error error = {0};
@@ -64,7 +63,7 @@ static void ranges(void **state)
     }
 }
 
-static void orders(void **state)
+TEST(orders)
 {
     static const struct controllers_config config = {.load_balancer_ranges =
                                                          "192.0.2.10-192.0.2.11"};
@@ -72,12 +71,11 @@ static void orders(void **state)
     const struct script_controller controllers[] = {
         {"balancer", &with_range}, {"balancer-off", &controller_balancer}, {NULL, NULL}};
 
-    (void)state;
     with_range.config = &config;
     assert_true(script_run(CONTROLLER_SCRIPTS "/balancers.txt", controllers) >= 7);
 }
 
-static void node_addresses(void **state)
+TEST(node_addresses)
 {
     static const struct controllers_config configs[] = {
         {.load_balancer_node_addresses = true},
@@ -87,19 +85,7 @@ static void node_addresses(void **state)
     const struct script_controller controllers[] = {
         {"nodes", &at_nodes}, {"both", &both}, {"off", &controller_balancer}, {NULL, NULL}};
 
-    (void)state;
     at_nodes.config = &configs[0];
     both.config = &configs[1];
     assert_true(script_run(CONTROLLER_SCRIPTS "/balancer_nodes.txt", controllers) >= 5);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ranges),
-        cmocka_unit_test(orders),
-        cmocka_unit_test(node_addresses),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,10 @@
 /* What a changed pod costs the controller of EndpointSlices, in allocations: nothing here depends
  * on the machine. bench/endpoints_bench.c measures the time. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 #include "kube/control/controllers/controllers.h"
 #include "kube_world.h"
+#include "test_base.h"
 
 enum { SERVICES = 5 };
 
@@ -103,12 +100,11 @@ static size_t cost_of_a_change(unsigned pods)
 }
 
 /* One slice of each service is written anew, however many there are. */
-static void a_changed_pod_costs_its_slice(void **state)
+TEST(a_changed_pod_costs_its_slice)
 {
     size_t few = cost_of_a_change(200);
     size_t many = cost_of_a_change(2000);
 
-    (void)state;
     assert_true(few > 0);
     if (many > few + SERVICES) {
         fail_msg("%zu objects read with 200 pods, %zu with 2000", few, many);
@@ -155,20 +151,9 @@ static size_t labels_of_a_change(unsigned services)
     return cost;
 }
 
-static void a_changed_pod_costs_its_services(void **state)
+TEST(a_changed_pod_costs_its_services)
 {
     size_t few = labels_of_a_change(100);
 
-    (void)state;
     assert_in_range(labels_of_a_change(400), 1, few);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_changed_pod_costs_its_slice),
-        cmocka_unit_test(a_changed_pod_costs_its_services),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

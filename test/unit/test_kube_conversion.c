@@ -1,14 +1,11 @@
 /* What a conversion webhook is asked, and which of its answers count. */
 #include "kube/access/webhook/conversion.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/attr.h"
 #include "base/view.h"
+#include "test_base.h"
 
 static const struct kube_resource routes = {.group = "example.com",
                                             .version = "v2",
@@ -34,7 +31,7 @@ static struct kube_item *item_of(const char *json)
 #define SUCCESS       "\"uid\":\"u\",\"result\":{\"status\":\"Success\"},\"convertedObjects\":"
 #define OBJECTS(list) REVIEW("{" SUCCESS list "}")
 
-static void test_question(void **state)
+TEST(test_question)
 {
     struct kube_item *item = item_of(BEFORE);
     struct kube_item *items[] = {item, item};
@@ -42,7 +39,6 @@ static void test_question(void **state)
         .version = "v1", .uid = "u", .to = &routes, .items = items, .n = 2};
     struct buf text;
 
-    (void)state;
     buf_init(&text);
     assert_int_equal(kube_conversion_write(&review, &text), 0);
     assert_true(view_equal_str(
@@ -54,7 +50,7 @@ static void test_question(void **state)
     kube_item_unref(item);
 }
 
-static void test_versions(void **state)
+TEST(test_versions)
 {
     static const struct {
         const char *listed;
@@ -66,7 +62,6 @@ static void test_versions(void **state)
                  {"null", ""}};
     const struct kube_json_limits limits = kube_json_limits_default();
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *doc;
         const char *found;
@@ -112,7 +107,7 @@ static void check(const char *version, size_t n, const char *body, const char *s
     kube_item_unref(item);
 }
 
-static void test_answers(void **state)
+TEST(test_answers)
 {
     static const struct {
         const char *body;
@@ -145,7 +140,6 @@ static void test_answers(void **state)
          "object"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         check("v1", 1, cases[i].body, cases[i].says);
     }
@@ -158,7 +152,7 @@ static void test_answers(void **state)
 }
 
 /* Labels and annotations are the webhook's, the rest is what it was. */
-static void test_metadata(void **state)
+TEST(test_metadata)
 {
     static const char body[] = OBJECTS(
         "[" WITH("{\"name\":\"a\",\"uid\":\"u1\",\"generation\":7,\"labels\":{\"z\":\"1\"}}") "]");
@@ -170,7 +164,6 @@ static void test_metadata(void **state)
     yyjson_mut_val *metadata;
     struct buf why;
 
-    (void)state;
     buf_init(&why);
     assert_int_equal(kube_conversion_read(&review, view_str(body), doc, &objects, &why), 0);
     metadata = kube_json_get(yyjson_mut_arr_get_first(objects), "metadata");
@@ -181,16 +174,4 @@ static void test_metadata(void **state)
     buf_fini(&why);
     yyjson_mut_doc_free(doc);
     kube_item_unref(item);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_question),
-        cmocka_unit_test(test_versions),
-        cmocka_unit_test(test_answers),
-        cmocka_unit_test(test_metadata),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,7 +36,7 @@ static int pack_security(const char *pod_text, struct buf *to, struct kvs_error 
 
 /* In octal: the tag, the length, the content. This machine may have neither AppArmor nor SELinux to
  * show their effect. */
-static void security_on_the_wire(void **state)
+TEST(security_on_the_wire)
 {
     static const struct {
         const char *pod;
@@ -63,7 +63,6 @@ static void security_on_the_wire(void **state)
         {POD("", OF_POD("'supplementalGroupsPolicy':'Strict'") WITH("")), VIEW_LITERAL("\210\1\1")},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kvs_error error = {0};
         BUF(wire);
@@ -74,7 +73,7 @@ static void security_on_the_wire(void **state)
     }
 }
 
-static void refusals(void **state)
+TEST(refusals)
 {
     static const struct {
         const char *pod;
@@ -85,7 +84,6 @@ static void refusals(void **state)
         {POD(ANNOTATED("localhost/"), WITH("")), "empty"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kvs_error error = {0};
 
@@ -97,7 +95,7 @@ static void refusals(void **state)
 #define RUNTIME_READY "\12\20\12\14RuntimeReady\20\1"
 #define NETWORK_READY "\12\20\12\14NetworkReady\20\1"
 
-static void only_two_conditions_count(void **state)
+TEST(only_two_conditions_count)
 {
     static const struct {
         struct kvs_view answer;
@@ -111,7 +109,6 @@ static void only_two_conditions_count(void **state)
         {VIEW_LITERAL(""), "container runtime not ready: RuntimeReady is not reported"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const Cri__StatusResponse *status;
         ARENA(arena);
@@ -124,14 +121,13 @@ static void only_two_conditions_count(void **state)
     }
 }
 
-static void absent_parts_of_answers(void **state)
+TEST(absent_parts_of_answers)
 {
     const struct kvs_view nothing = VIEW_LITERAL("");
     const Cri__ContainerStatusResponse *container;
     const Cri__ImageStatusResponse *image;
     ARENA(arena);
 
-    (void)state;
     for (size_t i = 0; i < CRI_METHOD_COUNT; i++) {
         assert_non_null(pbc_unpack(&arena, pbc_method_types(&cri_methods[i])->output, nothing));
     }
@@ -144,16 +140,4 @@ static void absent_parts_of_answers(void **state)
     image = pbc_unpack(&arena, &cri__image_status_response__descriptor, view_make("\12\2\52\0", 4));
     assert_int_equal(image->image->uid->value, 0);
     assert_null(pbc_unpack(&arena, &cri__image_status_response__descriptor, view_make("\12\2", 2)));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(security_on_the_wire),
-        cmocka_unit_test(refusals),
-        cmocka_unit_test(only_two_conditions_count),
-        cmocka_unit_test(absent_parts_of_answers),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,13 +14,12 @@ static void assert_text(struct buf *got, const char *want)
 }
 
 /* Sums by another program. */
-static void names(void **state)
+TEST(names)
 {
     char hash[CSI_HASH_BYTES];
     char id[CSI_ID_BYTES];
     struct buf unique;
 
-    (void)state;
     csi_hash(view_str("vol-1"), hash);
     assert_string_equal(hash, "d2e8363faaac7ae76def3b14091d8eb5755f6b92e9531627aeec833a8731cc49");
     csi_attachment_id(view_str("vol-1"), view_str("d.test"), view_str("node-a"), id);
@@ -96,7 +95,7 @@ static void describe(const char *driver_text,
     yyjson_mut_doc_free(bound);
 }
 
-static void volumes(void **state)
+TEST(volumes)
 {
     enum { MORE = 1 << CSI_CAN_WRITE_TWICE, GROUP = 1 << CSI_CAN_SET_GROUP };
     static const struct {
@@ -144,7 +143,6 @@ static void volumes(void **state)
          "volume mode \"Persistent\" not supported by driver d (only supports [\"Ephemeral\"])"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct buf text;
 
@@ -155,7 +153,7 @@ static void volumes(void **state)
 }
 
 /* Drivers refuse a request that says neither, so an empty one is said, too. */
-static void access_types(void **state)
+TEST(access_types)
 {
     Csi__Empty block = {0};
     Csi__MountVolume mount = {0};
@@ -166,7 +164,6 @@ static void access_types(void **state)
     Csi__NodePublishVolumeRequest request = {.volume_capability = &capability};
     BUF(text);
 
-    (void)state;
     pbc_pack(&text, pbc_method_types(&csi_methods[CSI_PUBLISH])->input, &request);
     assert_true(view_equal(buf_view(&text), view_make(as_device, sizeof as_device)));
     buf_clear(&text);
@@ -175,14 +172,13 @@ static void access_types(void **state)
     assert_true(view_equal(buf_view(&text), view_make(as_files, sizeof as_files)));
 }
 
-static void secrets(void **state)
+TEST(secrets)
 {
     yyjson_mut_doc *good = doc_of("{'data':{'a':'eHkA','b':''}}");
     yyjson_mut_doc *bad = doc_of("{'data':{'a':'!'}}");
     struct csi_pairs pairs;
     ARENA(arena);
 
-    (void)state;
     assert_int_equal(csi_read_secret(yyjson_mut_doc_get_root(good), &arena, &pairs), 0);
     assert_int_equal(pairs.n, 2);
     assert_true(view_equal(pbc_view(pairs.items[0]->value), view_make("xy\0", 3)));
@@ -204,7 +200,7 @@ static const struct csi_member gone = {.name = "d", .gone = true};
 #define ENTRY "{'name':'d','nodeID':'me','topologyKeys':['rack','zone'],'allocatable':{'count':9}}"
 #define OTHER "{'name':'e','nodeID':'x','topologyKeys':null}"
 
-static void members(void **state)
+TEST(members)
 {
     static const struct {
         const struct csi_member *member;
@@ -239,7 +235,6 @@ static void members(void **state)
          "{'metadata':{'annotations':{'csi.volume.kubernetes.io/nodeid':null}}}"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
         struct kube_edit e = {.doc = doc_of(lists[i].before)};
         bool changed = csi_members_list(&e, yyjson_mut_doc_get_root(e.doc), lists[i].member, 1);
@@ -263,7 +258,7 @@ static void members(void **state)
     }
 }
 
-static void refusals(void **state)
+TEST(refusals)
 {
     static const struct {
         const char *versions[2];
@@ -281,7 +276,6 @@ static void refusals(void **state)
     yyjson_mut_doc *node = doc_of("{'metadata':{'labels':{'zone':'b'}}}");
     struct buf why;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         buf_init(&why);
         assert_int_equal(csi_versions_fit(cases[i].versions, cases[i].n, &why),
@@ -293,13 +287,4 @@ static void refusals(void **state)
     assert_text(&why, "detected topology value collision: driver reported \"zone\":\"a\" but "
                       "existing label is \"zone\":\"b\"");
     yyjson_mut_doc_free(node);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(names),        cmocka_unit_test(volumes),
-                                       cmocka_unit_test(access_types), cmocka_unit_test(secrets),
-                                       cmocka_unit_test(members),      cmocka_unit_test(refusals)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -101,7 +101,7 @@ static void assert_errors(const char *patch, const char *old_patch, const char *
 #define PUT(path, value) "'op':'add','path':'" path "','value':" value
 #define CUT(path)        "'op':'remove','path':'" path "'"
 
-static void test_definitions(void **state)
+TEST(test_definitions)
 {
 #define V0 "spec.versions[0]."
     static const struct {
@@ -213,13 +213,12 @@ static void test_definitions(void **state)
          "not set to Webhook"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_errors(cases[i].patch, NULL, cases[i].errors);
     }
 }
 
-static void test_schemas(void **state)
+TEST(test_schemas)
 {
 #define S    "/spec/versions/0/schema/openAPIV3Schema"
 #define P    S "/properties/spec/properties"
@@ -336,16 +335,14 @@ static void test_schemas(void **state)
               "\"FieldValueRequired\""},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_errors(cases[i].patch, NULL, cases[i].errors);
     }
 }
 
 /* What all versions have in common is named as a part of the specification. */
-static void test_one_version(void **state)
+TEST(test_one_version)
 {
-    (void)state;
     assert_errors(
         PUT("/spec/versions", "[{'name':'v1','served':true,'storage':true,'schema':{"
                               "'openAPIV3Schema':{'type':'object','properties':{'a':{}}}},"
@@ -357,13 +354,12 @@ static void test_one_version(void **state)
         "value: \"x\": must be one of boolean,date,integer,number,string]");
 }
 
-static void test_changes(void **state)
+TEST(test_changes)
 {
 #define READY                                                                                      \
     PUT("/status", "{'conditions':[{'type':'Established','status':'True'}],"                       \
                    "'acceptedNames':{'plural':'engines','kind':'Engine'},"                         \
                    "'storedVersions':['v1']}")
-    (void)state;
     assert_errors("", "", "");
     assert_errors(PUT("/spec/scope", "'Cluster'"), "", "");
     assert_errors(PUT("/spec/scope", "'Cluster'"), READY,
@@ -378,14 +374,13 @@ static void test_changes(void **state)
                   "status.storedVersions[0]: Invalid value: \"v0\": must appear in spec.versions");
 }
 
-static void test_protected_groups(void **state)
+TEST(test_protected_groups)
 {
 #define GROUP(annotations)                                                                         \
     "'op':'replace','path':'','value':{'metadata':{'name':'a.x.k8s.io'" annotations "},'spec':{"   \
     "'group':'x.k8s.io','scope':'Cluster','names':{'plural':'a','kind':'A'},'versions':[{'name':"  \
     "'v1','served':true,'storage':true,'schema':{'openAPIV3Schema':{'type':'object'}}}]}}"
 #define APPROVED(text) GROUP(",'annotations':{'api-approved.kubernetes.io':'" text "'}")
-    (void)state;
     assert_errors(GROUP(""), NULL,
                   "metadata.annotations[api-approved.kubernetes.io]: Required value: protected "
                   "groups must have approval annotation \"api-approved.kubernetes.io\", see "
@@ -400,7 +395,7 @@ static void test_protected_groups(void **state)
     assert_errors(APPROVED("https://github.com/kubernetes/kubernetes/pull/1"), NULL, "");
 }
 
-static void test_defaults(void **state)
+TEST(test_defaults)
 {
     yyjson_mut_doc *doc = changed(PUT("/spec/conversion",
                                       "{'strategy':'Webhook','webhook':{'conversionReviewVersions':"
@@ -409,7 +404,6 @@ static void test_defaults(void **state)
     yyjson_mut_val *spec = kube_json_get(yyjson_mut_doc_get_root(doc), "spec");
     yyjson_mut_doc *plain = changed("");
 
-    (void)state;
     assert_json(kube_json_get(spec, "names"),
                 "{'plural':'engines','shortNames':['eng'],'kind':'Engine','categories':['all'],"
                 "'singular':'engine','listKind':'EngineList'}");
@@ -424,15 +418,4 @@ static void test_defaults(void **state)
         "['v1']");
     yyjson_mut_doc_free(plain);
     yyjson_mut_doc_free(doc);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_definitions),      cmocka_unit_test(test_schemas),
-        cmocka_unit_test(test_one_version),      cmocka_unit_test(test_changes),
-        cmocka_unit_test(test_protected_groups), cmocka_unit_test(test_defaults),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

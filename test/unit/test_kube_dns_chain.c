@@ -221,11 +221,10 @@ static const struct {
      "NOERROR aa: | cluster.local. 5 SOA ns.dns.cluster.local. hostmaster.cluster.local. 0 5"},
 };
 
-static void test_answers(void **state)
+TEST(test_answers)
 {
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const char *answer = ask(&f, cases[i].question);
@@ -241,7 +240,7 @@ static void test_answers(void **state)
 }
 
 /* What a pod finds at its first try: names further up its path, and those outside. */
-static void test_autopath(void **state)
+TEST(test_autopath)
 {
     static const struct {
         const char *question;
@@ -266,7 +265,6 @@ static void test_autopath(void **state)
     };
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     assert_int_equal(strncmp(ask(&f, "ext.example.shop.svc.cluster.local A"), "NXDOMAIN", 8), 0);
     assert_true(kube_ip_parse(view_str("10.7.7.7"), &f.client));
@@ -277,22 +275,20 @@ static void test_autopath(void **state)
 }
 
 /* An alias of itself ends. */
-static void test_alias_loop(void **state)
+TEST(test_alias_loop)
 {
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     assert_int_equal(strncmp(ask(&f, "self.shop.svc.cluster.local A"), "NOERROR aa:", 11), 0);
     assert_int_equal(f.n_asked, 0);
     fixture_fini(&f);
 }
 
-static void test_cache(void **state)
+TEST(test_cache)
 {
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     assert_string_equal(ask(&f, "your-name.test A"), "NOERROR: your-name.test. 60 A 10.9.9.1");
     f.world.now_s += 20;
@@ -319,7 +315,7 @@ static void test_cache(void **state)
 }
 
 /* What was not asked for longest makes room. */
-static void test_cache_is_full(void **state)
+TEST(test_cache_is_full)
 {
     struct dns_cache_options o = {
         .is_on = true, .success_max = 3, .success_ttl = 60, .success_ttl_min = 5};
@@ -327,7 +323,6 @@ static void test_cache_is_full(void **state)
     struct dns_cache c;
     uint32_t ttl;
 
-    (void)state;
     dns_cache_init(&c, &o, 1);
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         uint8_t question[600];
@@ -352,7 +347,7 @@ static void test_cache_is_full(void **state)
     dns_cache_fini(&c);
 }
 
-static void test_cache_disabled_in_zone(void **state)
+TEST(test_cache_disabled_in_zone)
 {
     static const char *const questions[] = {"local A", "a.local A", "a.test A"};
     struct dns_cache_options o = {
@@ -360,7 +355,6 @@ static void test_cache_disabled_in_zone(void **state)
     struct dns_name zone;
     struct dns_cache c;
 
-    (void)state;
     dns_cache_init(&c, &o, 1);
     for (size_t i = 0; i < ARRAY_LEN(questions); i++) {
         uint8_t question[600];
@@ -429,11 +423,10 @@ static const struct {
             DNS_FORMAT_ERROR),
 };
 
-static void test_messages(void **state)
+TEST(test_messages)
 {
     struct dns_query q;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(messages); i++) {
         assert_int_equal(dns_query_read(view_make(messages[i].bytes, messages[i].len), &q),
                          messages[i].result);
@@ -444,12 +437,11 @@ static void test_messages(void **state)
 }
 
 /* Addresses change places; records that only say they are one stay, whatever their length. */
-static void test_shuffle(void **state)
+TEST(test_shuffle)
 {
     static const size_t lengths[] = {0, 3, 5, 16, DNS_NAME_MAX};
     struct rng rng = {1};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(lengths); i++) {
         uint8_t question[DNS_UDP_BYTES];
         uint8_t message[DNS_MESSAGE_MAX];
@@ -472,16 +464,4 @@ static void test_shuffle(void **state)
         assert_memory_equal(message + DNS_HEADER_BYTES, before + DNS_HEADER_BYTES,
                             w.len - DNS_HEADER_BYTES);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_answers),       cmocka_unit_test(test_alias_loop),
-        cmocka_unit_test(test_autopath),      cmocka_unit_test(test_cache),
-        cmocka_unit_test(test_cache_is_full), cmocka_unit_test(test_cache_disabled_in_zone),
-        cmocka_unit_test(test_messages),      cmocka_unit_test(test_shuffle),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

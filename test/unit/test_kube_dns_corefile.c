@@ -76,12 +76,11 @@ static const char *name_of(const struct dns_name *name)
     return dns_name_print(name, text);
 }
 
-static void test_kubeadm(void **state)
+TEST(test_kubeadm)
 {
     struct dns_config c;
     const struct dns_block *b;
 
-    (void)state;
     read_good(kubeadm, &c);
     assert_int_equal(c.n_blocks, 1);
     b = &c.blocks[0];
@@ -116,7 +115,7 @@ static void test_kubeadm(void **state)
 }
 
 /* Which block answers for a name at a port. */
-static void test_blocks(void **state)
+TEST(test_blocks)
 {
     static const struct {
         const char *name;
@@ -136,7 +135,6 @@ static void test_blocks(void **state)
     };
     struct dns_config c;
 
-    (void)state;
     read_good(
         "(out) {\n forward . 9.9.9.9\n}\n"
         "{$ZONE} { # by a variable\n kubernetes\n}\n"
@@ -163,7 +161,7 @@ static void test_blocks(void **state)
 }
 
 /* Each place is listened at once; blocks may have addresses of their own. */
-static void test_places(void **state)
+TEST(test_places)
 {
     const struct dns_place one = {"10.0.0.1", 53};
     const struct dns_key *key;
@@ -172,7 +170,6 @@ static void test_places(void **state)
     struct dns_name root;
     size_t n = 0;
 
-    (void)state;
     read_good(
         "a b {\n debug\n}\nc {\n debug\n}\nd:54 {\n debug\n}\n. {\n bind 10.0.0.1 10.0.0.2\n}\n",
         &c);
@@ -186,12 +183,11 @@ static void test_places(void **state)
     dns_config_fini(&c);
 }
 
-static void test_options(void **state)
+TEST(test_options)
 {
     struct dns_config c;
     const struct dns_block *b;
 
-    (void)state;
     read_good("a.test {\n"
               " kubernetes {\n  pods verified\n  namespaces one two\n  endpoint_pod_names\n"
               "  labels a in (b, c),d=e\n  ignore empty_service\n }\n"
@@ -287,9 +283,8 @@ static const struct {
     {". {\n import nothing\n}\n", "no such file"},
 };
 
-static void test_errors(void **state)
+TEST(test_errors)
 {
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(wrong); i++) {
         struct kvs_error error = {0};
         struct dns_config c;
@@ -297,15 +292,4 @@ static void test_errors(void **state)
         assert_int_not_equal(read_text(wrong[i].text, &c, &error), 0);
         assert_string_equal(error.msg, wrong[i].error);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_kubeadm), cmocka_unit_test(test_blocks),
-        cmocka_unit_test(test_places),  cmocka_unit_test(test_options),
-        cmocka_unit_test(test_errors),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -21,22 +21,20 @@ static void check(const char *pattern, const char *name, size_t group, const cha
     }
 }
 
-static void test_longest_match_in_any_case(void **state)
+TEST(test_longest_match_in_any_case)
 {
-    (void)state;
     check("(.*)\\.(dc|dc2)", "web.dc2.test.", 2, "dc2");
     check("^(.*?)\\.", "a.b.c.", 1, "a.b.c");
     check("^(?:WEB)-(?P<n>\\d+)\\.", "web-12.test.", 1, "12");
 }
 
 /* A backtracking matcher needs millions of steps for these names. */
-static void test_long_names(void **state)
+TEST(test_long_names)
 {
     static const char wildcards[] = "(.+)\\.(.+)\\.(.+)\\.(.+)\\.dc\\.(.*)";
     char labels[241] = "";
     char name[256];
 
-    (void)state;
     for (size_t i = 0; i + 1 < sizeof labels; i += 2) {
         labels[i] = 'x';
         labels[i + 1] = '.';
@@ -46,14 +44,4 @@ static void test_long_names(void **state)
     check(wildcards, labels, 0, NULL);
     check("^([a-z]+-?)+\\.example\\.org\\.$",
           "abcdefghijklmnopqrstuvwxyzabcdefghijklmn.example.com.", 0, NULL);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_longest_match_in_any_case),
-        cmocka_unit_test(test_long_names),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

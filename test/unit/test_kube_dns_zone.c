@@ -253,11 +253,10 @@ static const char *ask(struct fixture *f, const char *question)
     return ask_in(f, question, DNS_MESSAGE_MAX);
 }
 
-static void test_names(void **state)
+TEST(test_names)
 {
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const char *answer = ask(&f, cases[i].question);
@@ -300,11 +299,10 @@ static const struct {
     {DNS_PODS_VERIFIED, "172-0-0-3.shop.pod.cluster.local A", NONE},
 };
 
-static void test_pods(void **state)
+TEST(test_pods)
 {
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     for (size_t i = 0; i < ARRAY_LEN(pod_cases); i++) {
         f.options.pods = pod_cases[i].mode;
@@ -315,12 +313,11 @@ static void test_pods(void **state)
 
 /* --- options ---------------------------------------------------------------------------------- */
 
-static void test_options(void **state)
+TEST(test_options)
 {
     const struct kvs_view others[] = {{"empty", 5}};
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     f.options.ignore_empty_service = true;
     assert_string_equal(ask(&f, "two.shop.svc.cluster.local A"), NONE);
@@ -343,11 +340,10 @@ static void test_options(void **state)
 }
 
 /* Endpoints may go by the names of their pods; hostnames come first. */
-static void test_pod_names(void **state)
+TEST(test_pod_names)
 {
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     f.cluster.keep_pod_names = f.options.endpoint_pod_names = true;
     dns_text_put(
@@ -367,11 +363,10 @@ static void test_pod_names(void **state)
 }
 
 /* A server that is behind a service is known by its name. */
-static void test_own_service(void **state)
+TEST(test_own_service)
 {
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     dns_text_put(&f.cluster, DNS_SLICES, "shop/web-b", SLICE("web", HTTP, ENDPOINT("192.168.0.7")));
     assert_string_equal(ask(&f, "cluster.local NS"),
@@ -383,12 +378,11 @@ static void test_own_service(void **state)
 /* --- changes ---------------------------------------------------------------------------------- */
 
 /* What a new list does not have goes at its end, not before. */
-static void test_lists(void **state)
+TEST(test_lists)
 {
     static const char web[] = "NOERROR aa: web.shop" S " 5 A 10.0.0.1";
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     dns_cluster_begin_list(&f.cluster, DNS_SERVICES);
     assert_string_equal(ask(&f, "web.shop.svc.cluster.local A"), web);
@@ -411,11 +405,10 @@ static void test_lists(void **state)
 }
 
 /* Before the objects are there, nobody is told that a name does not exist. */
-static void test_not_loaded(void **state)
+TEST(test_not_loaded)
 {
     struct fixture f;
 
-    (void)state;
     fixture_init(&f);
     f.cluster.loaded[DNS_SERVICES] = false;
     assert_string_equal(ask(&f, "nobody.shop.svc.cluster.local A"), "SERVFAIL aa:");
@@ -425,14 +418,13 @@ static void test_not_loaded(void **state)
 /* --- size ------------------------------------------------------------------------------------- */
 
 /* Whole records, as many as there is room for, and the mark that there are more. */
-static void test_truncation(void **state)
+TEST(test_truncation)
 {
     struct fixture f;
     struct buf slice;
     const char *text;
     unsigned n = 0;
 
-    (void)state;
     fixture_init(&f);
     buf_init(&slice);
     buf_append_str(&slice,
@@ -453,16 +445,4 @@ static void test_truncation(void **state)
     assert_int_equal(strncmp(text, "NOERROR aa: ", 12), 0);
     buf_fini(&slice);
     dns_cluster_fini(&f.cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_names),       cmocka_unit_test(test_pods),
-        cmocka_unit_test(test_options),     cmocka_unit_test(test_pod_names),
-        cmocka_unit_test(test_own_service), cmocka_unit_test(test_lists),
-        cmocka_unit_test(test_not_loaded),  cmocka_unit_test(test_truncation),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

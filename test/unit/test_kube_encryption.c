@@ -1,18 +1,15 @@
 /* Encryption of stored objects: the ciphers against values that other programs made, what of a
  * configuration is refused, and which provider seals and opens what. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/storage/encryption/config.h"
 #include "kube/storage/encryption/seal.h"
+#include "test_base.h"
 
 #define PLAIN   "{\"kind\":\"Secret\"}"
 #define CONTEXT "/registry/secrets/default/a"
@@ -65,12 +62,11 @@ static const struct {
      "d7aa9403502af454398d96d8772ee2deee9180ea08886484359cdaa666d49"},
 };
 
-static void test_known_values(void **state)
+TEST(test_known_values)
 {
     struct buf sealed;
     struct buf plain;
 
-    (void)state;
     buf_init(&sealed);
     buf_init(&plain);
     for (size_t i = 0; i < ARRAY_LEN(known); i++) {
@@ -87,7 +83,7 @@ static void test_known_values(void **state)
 }
 
 /* The value of golang.org/x/crypto's test, which NaCl's own C code made. */
-static void test_secretbox(void **state)
+TEST(test_secretbox)
 {
     static const char nonce_and_box[] =
         "020202020202020202020202020202020202020202020202"
@@ -98,7 +94,6 @@ static void test_secretbox(void **state)
     struct buf sealed;
     struct buf plain;
 
-    (void)state;
     memset(key.bytes, 1, key.len);
     memset(text, 3, sizeof text);
     buf_init(&sealed);
@@ -146,9 +141,8 @@ static void check_cipher(const struct seal_cipher *cipher, size_t key_len, bool 
     buf_fini(&plain);
 }
 
-static void test_ciphers(void **state)
+TEST(test_ciphers)
 {
-    (void)state;
     check_cipher(&seal_aescbc, 16, false);
     check_cipher(&seal_aescbc, 24, false);
     check_cipher(&seal_aesgcm, 24, true);
@@ -171,7 +165,7 @@ static void test_ciphers(void **state)
 #define IDENTITY  "{\"identity\":{}}"
 #define KMS(more) "{\"kms\":{\"apiVersion\":\"v2\"," more "}}"
 
-static void test_bad_configurations(void **state)
+TEST(test_bad_configurations)
 {
     static const struct {
         const char *text;
@@ -228,7 +222,6 @@ static void test_bad_configurations(void **state)
          "masked by earlier rule \"*.*\""},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct seal_config *config = NULL;
         struct kvs_error error = {0};
@@ -310,11 +303,10 @@ static void expect_opens(struct sealer_fixture *f, const char *config, int err, 
     fixture_close(&other);
 }
 
-static void test_rules(void **state)
+TEST(test_rules)
 {
     struct sealer_fixture f;
 
-    (void)state;
     fixture_open(
         &f,
         CONFIG(RULE("\"secrets\",\"widgets.example.com\"", KEYS("aescbc", "a", KEY16)) "," RULE(
@@ -335,12 +327,11 @@ static void test_rules(void **state)
     fixture_close(&f);
 }
 
-static void test_rotation(void **state)
+TEST(test_rotation)
 {
     static const char old[] = SECRETS(KEYS("aescbc", "old", KEY16));
     struct sealer_fixture f;
 
-    (void)state;
     fixture_open(&f, old);
     expect_prefix(&f, CONTEXT, "k8s:enc:aescbc:v1:old:");
     expect_opens(&f, old, 0, false);
@@ -359,11 +350,10 @@ static void test_rotation(void **state)
 }
 
 /* Plain text is only taken where the configuration says so. */
-static void test_plain_text(void **state)
+TEST(test_plain_text)
 {
     struct sealer_fixture f;
 
-    (void)state;
     fixture_open(&f, SECRETS(IDENTITY));
     buf_append_str(&f.stored, PLAIN);
     expect_opens(&f, SECRETS(IDENTITY), 0, false);
@@ -373,28 +363,15 @@ static void test_plain_text(void **state)
 }
 
 /* Without a configuration encrypted values are not taken for objects. */
-static void test_no_sealer(void **state)
+TEST(test_no_sealer)
 {
     struct kvs_view plain;
     bool stale;
 
-    (void)state;
     assert_int_equal(kube_unseal(NULL, view_str(CONTEXT), view_str(PLAIN), NULL, &plain, &stale),
                      0);
     assert_true(view_equal_str(plain, PLAIN));
     assert_int_equal(kube_unseal(NULL, view_str(CONTEXT), view_str("k8s:enc:aescbc:v1:a:b"), NULL,
                                  &plain, &stale),
                      KVS_E_PERMISSION);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_known_values), cmocka_unit_test(test_secretbox),
-        cmocka_unit_test(test_ciphers),      cmocka_unit_test(test_bad_configurations),
-        cmocka_unit_test(test_rules),        cmocka_unit_test(test_rotation),
-        cmocka_unit_test(test_plain_text),   cmocka_unit_test(test_no_sealer),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

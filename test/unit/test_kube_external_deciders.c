@@ -13,7 +13,7 @@
     "{'type':'KubeConfigFile','kubeConfigFile':'/proc/self/exe'}" more "}}"
 #define WHEN(condition) KIND HOOK(",'matchConditions':[{'expression':'" condition "'}]") "]}"
 
-static void test_mistakes(void **state)
+TEST(test_mistakes)
 {
     static const struct {
         const char *config;
@@ -40,7 +40,6 @@ static void test_mistakes(void **state)
                                "\"request.user\": must evaluate to bool but got string"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct buf text = text_of(rows[i].config);
         struct deciders *deciders;
@@ -81,7 +80,7 @@ static struct deciders *deciders_when(const char *condition)
     return deciders;
 }
 
-static void test_conditions(void **state)
+TEST(test_conditions)
 {
     static const struct {
         const char *condition;
@@ -98,7 +97,6 @@ static void test_conditions(void **state)
         {"'dev' in request.groups && size(request.extra) == 0", &get_path, 0, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct deciders *deciders = deciders_when(rows[i].condition);
         yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
@@ -114,7 +112,7 @@ static void test_conditions(void **state)
     }
 }
 
-static void test_questions(void **state)
+TEST(test_questions)
 {
     struct buf want = text_of(
         "{'kind':'SubjectAccessReview','apiVersion':'authorization.k8s.io/v1beta1','metadata':"
@@ -122,13 +120,12 @@ static void test_questions(void **state)
         "'version':'v1','resource':'pods','name':'p'},'user':'jane','group':['dev']}}");
     BUF(text);
 
-    (void)state;
     assert_int_equal(review_access_write("v1beta1", &jane, &get_pod, &text), 0);
     assert_true(view_equal(buf_view(&text), buf_view(&want)));
     buf_fini(&want);
 }
 
-static void test_answers(void **state)
+TEST(test_answers)
 {
     static const struct {
         const char *answer;
@@ -145,7 +142,6 @@ static void test_answers(void **state)
         {"{}", KVS_E_INVALID, 0, "the response has no status"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct buf text = text_of(rows[i].answer);
         enum review_verdict verdict = 0;
@@ -156,16 +152,4 @@ static void test_answers(void **state)
         assert_true(view_equal_str(buf_view(&reason), rows[i].reason));
         buf_fini(&text);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_mistakes),
-        cmocka_unit_test(test_conditions),
-        cmocka_unit_test(test_questions),
-        cmocka_unit_test(test_answers),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

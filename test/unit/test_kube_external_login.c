@@ -13,7 +13,7 @@
 
 enum { NOW_S = 1000000 };
 
-static void test_mistakes(void **state)
+TEST(test_mistakes)
 {
     static const struct {
         const char *config;
@@ -53,7 +53,6 @@ static void test_mistakes(void **state)
          "jwt[0].userValidationRules[0].expression: Invalid value: \"1\": must evaluate to bool]"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct buf text = text_of(rows[i].config);
         struct login_config *config;
@@ -95,7 +94,7 @@ static void try_claims(const char *config_text, const char *claims, const char *
 
 #define TOKEN(more) "{'iss':'https://a.example','aud':['x','k'],'exp':1000001," more "}"
 
-static void test_claims(void **state)
+TEST(test_claims)
 {
     static const struct {
         const char *config;
@@ -141,14 +140,13 @@ static void test_claims(void **state)
          " == 0 && user.uid.size() == 0 && user.extra.size() == 1' failed: no"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         try_claims(rows[i].config, rows[i].claims, rows[i].want);
     }
 }
 
 /* Flags say the same of one issuer; names of users begin with it unless they are addresses. */
-static void test_flags(void **state)
+TEST(test_flags)
 {
     static const struct {
         const char *claim;
@@ -163,7 +161,6 @@ static void test_flags(void **state)
     };
     struct buf payload = text_of(TOKEN("'sub':'jane','email':'j@a'"));
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         const struct login_flags flags = {.issuer_url = "https://a.example",
                                           .client_id = "k",
@@ -185,15 +182,4 @@ static void test_flags(void **state)
         login_config_free(config);
     }
     buf_fini(&payload);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_mistakes),
-        cmocka_unit_test(test_claims),
-        cmocka_unit_test(test_flags),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -175,11 +175,10 @@ static void run_close(struct run *run)
     buf_fini(&run->outcome);
 }
 
-static void test_scripts(void **state)
+TEST(test_scripts)
 {
     static struct run run;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         run_open(&run, cases[i].seats, cases[i].response);
         run.what = cases[i].what;
@@ -197,11 +196,10 @@ static void test_scripts(void **state)
 }
 
 /* A level whose object goes ends with its last request; one that is changed keeps its requests. */
-static void test_reconfigured(void **state)
+TEST(test_reconfigured)
 {
     static struct run run;
 
-    (void)state;
     run_open(&run, 1, "'type':'Queue','queuing':{'queues':4,'handSize':2,'queueLengthLimit':5}");
     run_step(&run, "+a");
     run_step(&run, "+a");
@@ -221,14 +219,4 @@ static void test_reconfigured(void **state)
     buf_append_u8(&run.outcome, 0);
     assert_string_equal((const char *)run.outcome.data, "r w r 1");
     run_close(&run);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_scripts),
-        cmocka_unit_test(test_reconfigured),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

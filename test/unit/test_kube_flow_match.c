@@ -108,11 +108,10 @@ static const struct {
     {"nobody", "GET /api/v1/pods", "catch-all", "catch-all", ""},
 };
 
-static void test_standard(void **state)
+TEST(test_standard)
 {
     struct kube_flow *f = flow_with(NULL, 0);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(standard); i++) {
         assert_place(f, standard[i].who, standard[i].what, standard[i].schema, standard[i].level,
                      standard[i].distinguisher);
@@ -121,7 +120,7 @@ static void test_standard(void **state)
 }
 
 /* The lower number comes first, then the name; what has no level is left out. */
-static void test_precedence(void **state)
+TEST(test_precedence)
 {
     static const char *const schemas[] = {
         "{'metadata':{'name':'late'},'spec':{'matchingPrecedence':700,'priorityLevelConfiguration':"
@@ -141,7 +140,6 @@ static void test_precedence(void **state)
     };
     struct kube_flow *f = flow_with(schemas, ARRAY_LEN(schemas));
 
-    (void)state;
     assert_place(f, "alice", "GET /api/v1/namespaces/x/secrets/s", "b", "system", "x");
     assert_place(f, "alice", "GET /api/v1/namespaces/x/pods/p/log", "b", "system", "x");
     assert_place(f, "alice", "GET /api/v1/namespaces/x/pods/p", "late", "system", "");
@@ -154,24 +152,12 @@ static void test_precedence(void **state)
 }
 
 /* Without any object there are the mandatory ones. */
-static void test_imagined(void **state)
+TEST(test_imagined)
 {
     struct kube_flow *f;
 
-    (void)state;
     assert_int_equal(kube_flow_new(10, 0, &f), 0);
     assert_place(f, "admin,system:masters", "GET /api/v1/pods", "exempt", "exempt", "");
     assert_place(f, "alice,system:authenticated", "GET /api/v1/pods", "catch-all", "catch-all", "");
     kube_flow_free(f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_standard),
-        cmocka_unit_test(test_precedence),
-        cmocka_unit_test(test_imagined),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,9 +22,8 @@ static const struct {
     {"everybody at a limit", 2, 50, {{0, 10, 1, 10}, {0, 20, 1, 20}}},
 };
 
-static void test_divide(void **state)
+TEST(test_divide)
 {
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(divisions); i++) {
         struct flow_share shares[LEVELS_MAX];
 
@@ -64,7 +63,7 @@ static const struct flow_level *level_of(const struct kube_flow *f, const char *
 }
 
 /* One that needs more gets what another does not need; the other gets it back. */
-static void test_borrow(void **state)
+TEST(test_borrow)
 {
     static struct kube_flow_request requests[100];
     struct buf texts[] = {text_of(lender), text_of(borrower), text_of(schema)};
@@ -76,7 +75,6 @@ static void test_borrow(void **state)
     const char *uid;
     unsigned before;
 
-    (void)state;
     assert_int_equal(kube_flow_new(100, now_ns, &f), 0);
     assert_int_equal(kube_flow_configure(f, levels, 2, schemas, 1, now_ns), 0);
     assert_int_equal(level_of(f, "lender")->nominal, 50);
@@ -123,12 +121,11 @@ static const struct {
     {1008, 1, 4}, {1030, 1, 3}, {1031, 1, 2}, {2000, 1, 1}, {2001, 1, 1},
 };
 
-static void test_retry(void **state)
+TEST(test_retry)
 {
     struct flow_retry r = {.at_s = 0};
     unsigned after_s = 0;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(refusals); i++) {
         for (unsigned k = 0; k < refusals[i].n; k++) {
             after_s = flow_retry_refused(&r, refusals[i].at_s);
@@ -137,15 +134,4 @@ static void test_retry(void **state)
             fail_msg("at %u s: after %u s", (unsigned)refusals[i].at_s, after_s);
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_divide),
-        cmocka_unit_test(test_borrow),
-        cmocka_unit_test(test_retry),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -168,9 +168,8 @@ static struct sim sim;
 
 /* Without fairness they would wait for the some 200 requests that are there before them: most of
  * a quarter of a second. */
-static void test_quiet(void **state)
+TEST(test_quiet)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         sim_open(&sim, seed, 1 + (unsigned)(seed % 4));
         while (sim.now_ns < SECONDS * 1000 * MS) {
@@ -189,11 +188,10 @@ static void test_quiet(void **state)
 }
 
 /* Two flows that have as many clients each get about the same. */
-static void test_equal(void **state)
+TEST(test_equal)
 {
     double total[2] = {0};
 
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         sim_open(&sim, seed, 2);
         while (sim.now_ns < 5 * 1000 * MS) {
@@ -205,14 +203,4 @@ static void test_equal(void **state)
         sim_close(&sim);
     }
     assert_true(total[0] < 1.1 * total[1] && total[1] < 1.1 * total[0]);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_quiet),
-        cmocka_unit_test(test_equal),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

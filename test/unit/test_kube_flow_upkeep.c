@@ -40,9 +40,8 @@ static const struct {
      false, false},
 };
 
-static void test_revise(void **state)
+TEST(test_revise)
 {
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         BUF(text);
         BUF(spec);
@@ -83,9 +82,8 @@ static const struct {
                  {"old", "false", false},
                  {"old", "yes", false}};
 
-static void test_left_over(void **state)
+TEST(test_left_over)
 {
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(left_over); i++) {
         BUF(text);
         yyjson_mut_doc *doc;
@@ -102,11 +100,10 @@ static void test_left_over(void **state)
 }
 
 /* A new standard object is valid, and its defaults are in it already. */
-static void test_standard_is_valid(void **state)
+TEST(test_standard_is_valid)
 {
     struct kube_flow_standard s;
 
-    (void)state;
     for (size_t i = 0; kube_flow_standard_at(i, &s); i++) {
         yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
         yyjson_mut_val *object = kube_flow_standard_new(i, doc);
@@ -130,7 +127,7 @@ static void test_standard_is_valid(void **state)
     }
 }
 
-static void test_dangling(void **state)
+TEST(test_dangling)
 {
     yyjson_mut_doc *doc = doc_of("{'metadata':{'name':'s'},'spec':{'priorityLevelConfiguration':{"
                                  "'name':'l'}}}");
@@ -140,7 +137,6 @@ static void test_dangling(void **state)
     BUF(text);
     bool no_memory;
 
-    (void)state;
     status = kube_flow_dangling(doc, schema, false, now, &no_memory);
     assert_int_equal(kube_json_write(&text, status), 0);
     assert_text(
@@ -155,16 +151,4 @@ static void test_dangling(void **state)
     assert_null(kube_flow_dangling(doc, schema, false, now, &no_memory));
     assert_non_null(kube_flow_dangling(doc, schema, true, now, &no_memory));
     yyjson_mut_doc_free(doc);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_revise),
-        cmocka_unit_test(test_left_over),
-        cmocka_unit_test(test_standard_is_valid),
-        cmocka_unit_test(test_dangling),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

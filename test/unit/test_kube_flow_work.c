@@ -19,9 +19,8 @@ static const struct {
     {{.n_stored = 300, .limit = 100, .is_past = true, .has_selector = true}, 10, 4},
 };
 
-static void test_lists(void **state)
+TEST(test_lists)
 {
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
         struct kube_flow_work work = kube_flow_list_work(&lists[i].list, lists[i].most);
 
@@ -37,9 +36,8 @@ static const struct {
     uint64_t ms;
 } writes[] = {{0, 0, 0}, {9, 0, 0}, {10, 1, 5}, {11, 2, 5}, {100, 10, 5}, {1000, 10, 50}};
 
-static void test_writes(void **state)
+TEST(test_writes)
 {
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(writes); i++) {
         struct kube_flow_work work = kube_flow_write_work(writes[i].n_watchers);
 
@@ -73,13 +71,12 @@ static const struct {
     {"PATCH /apis/metrics.k8s.io/v1/namespaces/a/pods/x", 1},
 };
 
-static void test_watchers(void **state)
+TEST(test_watchers)
 {
     struct kube_flow_watched *watched[ARRAY_LEN(watches)];
     struct kube_flow_watchers w;
     struct caller c;
 
-    (void)state;
     kube_flow_watchers_init(&w);
     for (size_t i = 0; i < ARRAY_LEN(watches); i++) {
         caller_init(&c, "a", watches[i]);
@@ -99,15 +96,4 @@ static void test_watchers(void **state)
         }
     }
     kube_flow_watchers_fini(&w);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_lists),
-        cmocka_unit_test(test_writes),
-        cmocka_unit_test(test_watchers),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,7 @@
 #include "kube/object/meta/go_value.h"
 #include "kube_refused.h"
 
-static void test_markers(void **state)
+TEST(test_markers)
 {
     static const struct sample samples[] = {
         {.resource = "v1/replicationcontrollers",
@@ -32,7 +32,6 @@ static void test_markers(void **state)
          .expected = ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(samples); i++) {
         const struct sample *s = &samples[i];
         struct kube_change change = {.resource = resource_of(s->resource),
@@ -51,7 +50,7 @@ static void test_markers(void **state)
     }
 }
 
-static void test_go_values(void **state)
+TEST(test_go_values)
 {
     static const char *const samples[][2] = {
         {"[]string{\"a\\\"}\", \"b\"}", "[\"a\\\"}\",\"b\"]"},
@@ -65,7 +64,6 @@ static void test_go_values(void **state)
         {"[]string{\"cut", "[]string{\"cut"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(samples); i++) {
         BUF(got);
 
@@ -73,14 +71,4 @@ static void test_go_values(void **state)
         buf_append_u8(&got, 0);
         assert_string_equal(got.data, samples[i][1]);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_markers),
-        cmocka_unit_test(test_go_values),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,14 @@
 /* Packed values read back exactly, and similar pods take little memory. */
 #include "kube/object/cache/packed.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-#include <cmocka.h>
 
 #include "base/buf.h"
 #include "base/rand.h"
 #include "base/view.h"
 #include "kube/object/cache/cache.h"
+#include "test_base.h"
 
 static void append_random(struct buf *to, struct rng *rng, size_t n, unsigned alphabet)
 {
@@ -39,12 +36,11 @@ static struct rcbuf *vary(struct rng *rng, struct kvs_view model)
     return bytes;
 }
 
-static void test_values_read_back(void **state)
+TEST(test_values_read_back)
 {
     size_t n_packed = 0;
     struct rng rng;
 
-    (void)state;
     rng_init(&rng, 1);
     for (int round = 0; round < 500; round++) {
         struct kube_packer *packer = kube_packer_new();
@@ -82,14 +78,13 @@ static void test_values_read_back(void **state)
 }
 
 /* The pods of unrelated workloads arrive in turn. */
-static void test_pods_find_their_siblings(void **state)
+TEST(test_pods_find_their_siblings)
 {
     const struct kube_resource *pods = kube_resource_of(KUBE_RES_POD);
     struct kube_cache cache;
     size_t whole = 0;
     size_t kept = 0;
 
-    (void)state;
     assert_int_equal(kube_cache_init(&cache, pods, 8), 0);
     kube_cache_loaded(&cache, 1);
     for (unsigned i = 0; i < 1000; i++) {
@@ -114,14 +109,4 @@ static void test_pods_find_their_siblings(void **state)
     }
     assert_true(kept < whole / 15);
     kube_cache_fini(&cache);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_values_read_back),
-        cmocka_unit_test(test_pods_find_their_siblings),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

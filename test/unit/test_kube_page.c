@@ -2,12 +2,8 @@
  * nobody waits for any more are not read at all. The store is the test's. */
 #include "kube/storage/registry/page.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "base/arena.h"
@@ -15,6 +11,7 @@
 #include "base/view.h"
 #include "kube/storage/registry/registry_int.h"
 #include "kube/storage/registry/store_metrics.h"
+#include "test_base.h"
 
 enum { PAGES = 6, OBJECTS = 600, UNDER_WAY_MAX = 2 };
 
@@ -171,9 +168,8 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void test_few_at_a_time_in_turn(void **state)
+TEST_WITH(test_few_at_a_time_in_turn, set_up, tear_down)
 {
-    (void)state;
     while (world.n_answered < world.n_asked) {
         assert_true(world.n_asked - world.n_answered <= UNDER_WAY_MAX);
         answer();
@@ -189,9 +185,8 @@ static void test_few_at_a_time_in_turn(void **state)
     }
 }
 
-static void test_nothing_is_read_for_nobody(void **state)
+TEST_WITH(test_nothing_is_read_for_nobody, set_up, tear_down)
 {
-    (void)state;
     for (unsigned i = 0; i < PAGES; i++) {
         world.readers[i].page.dropped = i != 3;
     }
@@ -205,14 +200,4 @@ static void test_nothing_is_read_for_nobody(void **state)
         assert_int_equal(world.readers[i].n_asked, i == 3 ? 3 : was_asked);
         assert_int_equal(world.readers[i].page.status, i == 3 ? 0 : KVS_E_CANCELED);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_few_at_a_time_in_turn, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_nothing_is_read_for_nobody, set_up, tear_down),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

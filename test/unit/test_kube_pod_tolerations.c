@@ -2,7 +2,7 @@
 #include "kube/object/pod/needs.h"
 #include "kube_json_text.h"
 
-static void test_tolerations(void **state)
+TEST(test_tolerations)
 {
     static const struct kube_taint taint = {{"k", 1}, {"v", 1}, KUBE_EFFECT_NO_EXECUTE};
     static const struct {
@@ -23,7 +23,6 @@ static void test_tolerations(void **state)
         {"[{'key':'k','operator':'In','value':'v'},{'key':'k','value':'v'}]", 1},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *doc = doc_of(cases[i].tolerations);
         yyjson_mut_val *list = yyjson_mut_doc_get_root(doc);
@@ -41,11 +40,4 @@ static void test_tolerations(void **state)
         kube_needs_unref(needs);
         yyjson_mut_doc_free(doc);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_tolerations)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

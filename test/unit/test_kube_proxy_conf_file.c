@@ -62,12 +62,11 @@ static int count_signs(const struct place *p)
     return n;
 }
 
-static void containerd_notices_a_change(void **state)
+TEST(containerd_notices_a_change)
 {
     struct place p;
     BUF(there);
 
-    (void)state;
     begin(&p);
     write_file(&p, "one", true);
     assert_true(inotify_add_watch(p.watch, p.folder, IN_ALL_EVENTS) >= 0);
@@ -78,11 +77,4 @@ static void containerd_notices_a_change(void **state)
     assert_int_equal(text_file_read(p.file, 100, &there, NULL), 0);
     assert_true(view_equal_str(buf_view(&there), "two"));
     end(&p);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(containerd_notices_a_change)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

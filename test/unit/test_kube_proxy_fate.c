@@ -1,17 +1,14 @@
 /* What becomes of the endpoints of a virtual server, and the words in which scripts speak of them.
  */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "base/view.h"
 #include "kube/node/proxy/words.h"
 #include "kube/node/proxy/fate.h"
+#include "test_base.h"
 
-static void test_fate(void **state)
+TEST(test_fate)
 {
     static const struct {
         const char *what;
@@ -32,7 +29,6 @@ static void test_fate(void **state)
         {"SCTP goes on elsewhere", PROXY_SCTP, false, 1, 9, PROXY_FATE_GO},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         print_message("%s\n", rows[i].what);
         assert_int_equal(proxy_fate_of(rows[i].protocol, rows[i].is_wanted, rows[i].weight,
@@ -41,7 +37,7 @@ static void test_fate(void **state)
     }
 }
 
-static void test_endpoints(void **state)
+TEST(test_endpoints)
 {
     static const struct {
         const char *line;
@@ -56,7 +52,6 @@ static void test_endpoints(void **state)
         {"[ [] ]: : [fd00::1 10.1.0.1:8a", "10.1.0.1 0"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct proxy_target *all;
         struct buf got;
@@ -77,13 +72,12 @@ static void test_endpoints(void **state)
     }
 }
 
-static void test_lines(void **state)
+TEST(test_lines)
 {
     struct kvs_view text = view_str("one\n\ntwo words\ncut");
     struct kvs_view line;
     struct kvs_view word;
 
-    (void)state;
     assert_true(words_line(&text, &line) && view_equal_str(line, "one"));
     assert_true(words_line(&text, &line) && line.len == 0);
     assert_true(words_line(&text, &line) && view_equal_str(line, "two words"));
@@ -91,13 +85,4 @@ static void test_lines(void **state)
     assert_true(words_next(&line, &word) && view_equal_str(word, "words"));
     assert_false(words_next(&line, &word));
     assert_false(words_line(&text, &line));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_fate),
-                                       cmocka_unit_test(test_endpoints),
-                                       cmocka_unit_test(test_lines)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -69,7 +69,7 @@ static bool says(struct kvs_view text, const char *what)
 
 #define INTERNAL(address) "{type: InternalIP, address: " address "}"
 
-static void test_waits_for_its_range(void **state)
+TEST_WITH(test_waits_for_its_range, setup, teardown)
 {
     struct network *n = *state;
 
@@ -85,7 +85,7 @@ static void test_waits_for_its_range(void **state)
     assert_true(says(n->plan.config, "\"mtu\": 1400,"));
 }
 
-static void test_routes_follow_nodes(void **state)
+TEST_WITH(test_routes_follow_nodes, setup, teardown)
 {
     struct network *n = *state;
 
@@ -105,7 +105,7 @@ static void test_routes_follow_nodes(void **state)
     assert_string_equal(routes(n), "10.244.2.0/24>192.0.2.2 ");
 }
 
-static void test_both_families(void **state)
+TEST_WITH(test_both_families, setup, teardown)
 {
     struct network *n = *state;
 
@@ -123,7 +123,7 @@ static void test_both_families(void **state)
 }
 
 /* One plugin in place of three, where the runtime finds it. */
-static void test_own_plugin(void **state)
+TEST_WITH(test_own_plugin, setup, teardown)
 {
     struct network *n = *state;
 
@@ -137,7 +137,7 @@ static void test_own_plugin(void **state)
 }
 
 /* Nodes report themselves every few seconds; only news are work. */
-static void test_only_news_are_dirty(void **state)
+TEST_WITH(test_only_news_are_dirty, setup, teardown)
 {
     struct network *n = *state;
     static const struct {
@@ -163,7 +163,7 @@ static void test_only_news_are_dirty(void **state)
 }
 
 /* After the connection was lost, a list tells who is there. */
-static void test_list_removes_others(void **state)
+TEST_WITH(test_list_removes_others, setup, teardown)
 {
     struct network *n = *state;
 
@@ -181,7 +181,7 @@ static void test_list_removes_others(void **state)
 }
 
 /* A node without a key gets no route, and a tunnel over IPv6 takes 20 bytes more. */
-static void test_wireguard_waits_for_keys(void **state)
+TEST_WITH(test_wireguard_waits_for_keys, setup, teardown)
 {
     struct network *n = *state;
     static const char *const keys[] = {"AAAA", "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA",
@@ -199,19 +199,4 @@ static void test_wireguard_waits_for_keys(void **state)
         assert_string_equal(routes(n), i < 2 ? "" : "10.244.2.0/24>10.244.2.0 ");
     }
     assert_true(says(n->plan.config, "\"mtu\": 1320,"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_waits_for_its_range, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_routes_follow_nodes, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_both_families, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_own_plugin, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_only_news_are_dirty, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_list_removes_others, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_wireguard_waits_for_keys, setup, teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -199,12 +199,11 @@ static void case_plan(const struct plan_case *c, const struct proxy_node *node, 
     }
 }
 
-static void test_cases(void **state)
+TEST(test_cases)
 {
     const struct proxy_node node = {.name = "me", .zone = "east"};
     BUF(got);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         print_message("%s\n", cases[i].name);
         case_plan(&cases[i], &node, &got);
@@ -213,7 +212,7 @@ static void test_cases(void **state)
 }
 
 /* What modes need to know of a service beyond its endpoints. */
-static void test_service(void **state)
+TEST(test_service)
 {
     yyjson_doc *doc = object_read(
         "{spec: {type: LoadBalancer, clusterIPs: [10.0.0.1], externalTrafficPolicy: Local, "
@@ -225,7 +224,6 @@ static void test_service(void **state)
     struct proxy_service *s;
     char text[KUBE_IP_TEXT_MAX];
 
-    (void)state;
     s = proxy_service_read(yyjson_doc_get_root(doc));
     yyjson_doc_free(doc);
     assert_int_equal(s->n_ports, 1);
@@ -238,12 +236,4 @@ static void test_service(void **state)
     (void)kube_ip_range_print(&s->source_ranges[0], text);
     assert_string_equal(text, "1.0.0.0/8");
     proxy_service_free(s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_cases),
-                                       cmocka_unit_test(test_service)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -192,13 +192,12 @@ static int cases_free(void **state)
     return 0;
 }
 
-static void test_cases(void **state)
+TEST(test_cases)
 {
     const char *common = (const char *)cases.data;
     const char *at = strstr(common, "\n== ") + 1;
     size_t n = 0;
 
-    (void)state;
     while (*at != '\0') {
         char name[WORD_MAX_LEN];
         struct cluster c;
@@ -214,13 +213,12 @@ static void test_cases(void **state)
 }
 
 /* All cases one after the other in one cluster, whose rules change from each to the next. */
-static void test_cases_in_a_row(void **state)
+TEST(test_cases_in_a_row)
 {
     const char *common = (const char *)cases.data;
     const char *at = strstr(common, "\n== ") + 1;
     struct cluster c;
 
-    (void)state;
     cluster_open(&c);
     while (*at != '\0') {
         char name[WORD_MAX_LEN];
@@ -239,7 +237,7 @@ static void test_cases_in_a_row(void **state)
 }
 
 /* Changes that mean nothing here are no work for the kernel. */
-static void test_no_work_for_nothing(void **state)
+TEST(test_no_work_for_nothing)
 {
     static const char *const nothing[] = {
         "policies y/of-others {spec: {podSelector: {matchLabels: {app: "
@@ -251,7 +249,6 @@ static void test_no_work_for_nothing(void **state)
     struct cluster c;
     unsigned n;
 
-    (void)state;
     cluster_open(&c);
     (void)cluster_run(&c, "", (const char *)cases.data);
     (void)cluster_run(&c, "",
@@ -299,14 +296,13 @@ static void cluster_write_picky(struct cluster *c, struct buf *closed)
     }
 }
 
-static void test_rejected_policy_stops_no_other(void **state)
+TEST(test_rejected_policy_stops_no_other)
 {
     static const unsigned ports[] = {80, 666, 81, 82, 83, 666, 84};
     char line[LINE_MAX_LEN];
     struct cluster c;
     struct buf closed;
 
-    (void)state;
     buf_init(&closed);
     cluster_open(&c);
     (void)cluster_run(&c, "", (const char *)cases.data);
@@ -333,12 +329,5 @@ static void test_rejected_policy_stops_no_other(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_cases),
-        cmocka_unit_test(test_cases_in_a_row),
-        cmocka_unit_test(test_no_work_for_nothing),
-        cmocka_unit_test(test_rejected_policy_stops_no_other),
-    };
-
-    return cmocka_run_group_tests(tests, cases_read, cases_free);
+    return tests_run(cases_read, cases_free);
 }

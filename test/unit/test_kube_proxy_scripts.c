@@ -146,35 +146,22 @@ static void script_run(const struct proxy_mode *mode)
     buf_fini(&s.got);
 }
 
-static void test_nftables(void **state)
+TEST(test_nftables)
 {
-    (void)state;
     script_run(&proxy_nftables);
 }
 
-static void test_iptables(void **state)
+TEST(test_iptables)
 {
-    (void)state;
     script_run(&proxy_iptables);
 }
 
-static void test_userspace(void **state)
+TEST(test_userspace)
 {
-    (void)state;
     script_run(&proxy_userspace);
 }
 
-static void test_ipvs(void **state)
+TEST(test_ipvs)
 {
-    (void)state;
     script_run(&proxy_ipvs);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_nftables), cmocka_unit_test(test_iptables),
-        cmocka_unit_test(test_userspace), cmocka_unit_test(test_ipvs)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

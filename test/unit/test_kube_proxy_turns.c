@@ -1,14 +1,11 @@
 /* Who answers next. Each row is a call; the endpoints are told by the last number of their address.
  */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/view.h"
 #include "kube/node/proxy/turns.h"
+#include "test_base.h"
 
 struct step {
     const char *what;
@@ -61,7 +58,7 @@ static void steps_run(const struct step *steps, size_t n)
     proxy_turns_fini(&t);
 }
 
-static void test_in_turn(void **state)
+TEST(test_in_turn)
 {
     static const struct step steps[] = {
         {.what = "without endpoints", .client = 'a', .wanted = '-'},
@@ -80,11 +77,10 @@ static void test_in_turn(void **state)
         {.what = "nobody", .client = 'a', .wanted = '-'},
     };
 
-    (void)state;
     steps_run(steps, ARRAY_LEN(steps));
 }
 
-static void test_affinity(void **state)
+TEST(test_affinity)
 {
     static const struct step steps[] = {
         {.what = "for ten seconds", .set = "123", .affinity_s = 10},
@@ -107,14 +103,5 @@ static void test_affinity(void **state)
         {.what = "in turn again", .client = 'b', .now_s = 122, .wanted = '1'},
     };
 
-    (void)state;
     steps_run(steps, ARRAY_LEN(steps));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_in_turn),
-                                       cmocka_unit_test(test_affinity)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

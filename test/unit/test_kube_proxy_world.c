@@ -45,7 +45,7 @@ static size_t write_lines(struct proxy_world *w, const char *word)
 }
 
 /* Pods are known by their range, or by the interface that they come from. */
-static void test_who_is_a_pod(void **state)
+TEST(test_who_is_a_pod)
 {
     static const struct {
         const struct proxy_mode *mode;
@@ -62,7 +62,6 @@ static void test_who_is_a_pod(void **state)
     };
     struct proxy_settings of_case = {.masquerade_mark = 0x4000, .pods = {.has = {true}}};
 
-    (void)state;
     assert_true(kube_ip_range_parse(view_str("10.1.0.0/16"), &of_case.pods.of[0]));
     for (size_t i = 0; i < 2 * ARRAY_LEN(cases); i++) {
         struct proxy_world w;
@@ -81,11 +80,10 @@ static void test_who_is_a_pod(void **state)
 }
 
 /* While a list arrives everything goes on; what it did not have is gone at its end. */
-static void test_list(void **state)
+TEST(test_list)
 {
     struct proxy_world w;
 
-    (void)state;
     proxy_world_init(&w, &proxy_nftables, &settings, "me");
     put(&w, PROXY_SERVICES, "ns/a", SERVICE("10.0.0.1"));
     put(&w, PROXY_SERVICES, "ns/b", SERVICE("10.0.0.2"));
@@ -123,11 +121,10 @@ static bool is_stale(const struct proxy_world *w,
     return proxy_flows_is_stale(&w->flows, &ip, port, is_here, &target);
 }
 
-static void test_flows(void **state)
+TEST(test_flows)
 {
     struct proxy_world w;
 
-    (void)state;
     proxy_world_init(&w, &proxy_nftables, &settings, "me");
     put(&w, PROXY_SERVICES, "ns/a", SERVICE("10.0.0.1"));
     put(&w, PROXY_SLICES, "ns/a-1", SLICE("a", "10.1.0.1"));
@@ -159,11 +156,10 @@ static void test_flows(void **state)
 }
 
 /* After the kernel has refused a script, everything is written again. */
-static void test_forget(void **state)
+TEST(test_forget)
 {
     const struct proxy_mode *const modes[] = {&proxy_nftables, &proxy_iptables};
 
-    (void)state;
     for (size_t m = 0; m < ARRAY_LEN(modes); m++) {
         const char *rule = m == 0 ? "dnat to" : "--to-destination";
         struct kvs_view at = view_make("", 0);
@@ -180,13 +176,4 @@ static void test_forget(void **state)
         assert_int_equal(write_lines(&w, rule), 1);
         proxy_world_fini(&w);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_who_is_a_pod),
-                                       cmocka_unit_test(test_list), cmocka_unit_test(test_flows),
-                                       cmocka_unit_test(test_forget)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

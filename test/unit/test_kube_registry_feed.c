@@ -4,6 +4,7 @@
 
 #include "kube/storage/registry/feed.h"
 #include "kube/storage/registry/progress.h"
+#include "test_base.h"
 
 #define KEY "/registry/configmaps/ns/a"
 #define OBJECT                                                                                     \
@@ -108,7 +109,7 @@ static void feeding_stop(struct feeding *f)
     script_stop(f->script);
 }
 
-static void test_old_store_is_not_believed(void **state)
+TEST(test_old_store_is_not_believed)
 {
     struct script s = {
         .version = "3.4.23",
@@ -118,7 +119,6 @@ static void test_old_store_is_not_believed(void **state)
         .streams = {{.waits = true, .responses = {CREATED, SAYS(7), SENDS}, .n_responses = 3}}};
     struct feeding f;
 
-    (void)state;
     feeding_start(&f, &s);
     feeding_wait(&f, 7);
     assert_true(f.had_object);
@@ -127,7 +127,7 @@ static void test_old_store_is_not_believed(void **state)
 }
 
 /* What it says is true if nothing comes behind it. */
-static void test_old_store_gets_on(void **state)
+TEST(test_old_store_gets_on)
 {
     struct script s = {
         .version = "3.5.7",
@@ -137,7 +137,6 @@ static void test_old_store_gets_on(void **state)
         .streams = {{.waits = true, .responses = {CREATED, SAYS(9)}, .n_responses = 2}}};
     struct feeding f;
 
-    (void)state;
     feeding_start(&f, &s);
     feeding_wait(&f, 9);
     assert_false(f.had_object);
@@ -146,7 +145,7 @@ static void test_old_store_gets_on(void **state)
 
 /* A store that was believed, and should not have been: whoever has seen the cache without the
  * object is told to begin again. */
-static void test_begins_again_after_a_lie(void **state)
+TEST(test_begins_again_after_a_lie)
 {
     const struct kvs_range_resp all = {
         .header = {.revision = 8}, .kvs = &written.kv, .n_kvs = 1, .count = 1};
@@ -161,7 +160,6 @@ static void test_begins_again_after_a_lie(void **state)
     struct kube_cache_watch watch;
     struct feeding f;
 
-    (void)state;
     feeding_start(&f, &s);
     feeding_wait(&f, 6); /* it has told its version by then */
     atomic_store(&s.step, 1);
@@ -174,7 +172,7 @@ static void test_begins_again_after_a_lie(void **state)
     assert_int_equal(s.n_calls, 2);
 }
 
-static void test_repeats_an_ignored_progress_request(void **state)
+TEST(test_repeats_an_ignored_progress_request)
 {
     struct script s = {
         .version = "3.5.16",
@@ -185,7 +183,6 @@ static void test_repeats_an_ignored_progress_request(void **state)
         .streams = {{.waits = true, .responses = {CREATED, SAYS(9)}, .n_responses = 2}}};
     struct feeding f;
 
-    (void)state;
     feeding_start(&f, &s);
     feeding_wait(&f, 9);
     feeding_stop(&f);
@@ -193,7 +190,7 @@ static void test_repeats_an_ignored_progress_request(void **state)
 }
 
 /* The stream breaks while it owes an answer. */
-static void test_asks_again_on_the_next_stream(void **state)
+TEST(test_asks_again_on_the_next_stream)
 {
     struct script s = {
         .version = "3.6.0",
@@ -209,7 +206,6 @@ static void test_asks_again_on_the_next_stream(void **state)
                     {.waits = true, .responses = {CREATED, SAYS(9)}, .n_responses = 2}}};
     struct feeding f;
 
-    (void)state;
     feeding_start(&f, &s);
     feeding_wait(&f, 9);
     feeding_stop(&f);
@@ -225,7 +221,7 @@ static void feeding_ready(void *ctx)
 
 /* Nobody here has its key: the cache is not loaded, and the feed not ready, until somebody has
  * written it otherwise. */
-static void test_encrypted_object(void **state)
+TEST(test_encrypted_object)
 {
     struct kvs_kv sealed = {.key = VIEW_LITERAL(KEY),
                             .value = VIEW_LITERAL("k8s:enc:aescbc:v1:key1:text"),
@@ -243,7 +239,6 @@ static void test_encrypted_object(void **state)
                     {.waits = true, .responses = {CREATED, SAYS(8)}, .n_responses = 2}}};
     struct feeding f;
 
-    (void)state;
     feeding_start(&f, &s);
     kube_feed_need_all(f.feed);
     kube_feed_on_ready(f.feed, feeding_ready, &f);
@@ -255,7 +250,7 @@ static void test_encrypted_object(void **state)
     assert_int_equal(s.n_calls, 2);
 }
 
-static void test_versions(void **state)
+TEST(test_versions)
 {
     static const struct {
         const char *version;
@@ -264,13 +259,12 @@ static void test_versions(void **state)
                  {"3.5.8", true},   {"3.6.0", true},  {"4.0.0", true},  {"3.3.99", false},
                  {"2.3.8", false},  {"", false},      {"3.5", false},   {NULL, false}};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_int_equal(kube_progress_version(cases[i].version), cases[i].ok);
     }
 }
 
-static void test_a_lagging_member_does_not_restart_the_list(void **state)
+TEST(test_a_lagging_member_does_not_restart_the_list)
 {
     const struct kvs_range_resp first = {
         .header = {.revision = 8}, .kvs = &written.kv, .n_kvs = 1, .count = 2, .more = true};
@@ -284,26 +278,9 @@ static void test_a_lagging_member_does_not_restart_the_list(void **state)
         .streams = {{.waits = true, .responses = {CREATED, SAYS(8)}, .n_responses = 2}}};
     struct feeding f;
 
-    (void)state;
     feeding_start(&f, &s);
     feeding_wait(&f, 8);
     assert_true(f.had_object);
     feeding_stop(&f);
     assert_int_equal(s.n_calls, 3);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_old_store_is_not_believed),
-        cmocka_unit_test(test_old_store_gets_on),
-        cmocka_unit_test(test_begins_again_after_a_lie),
-        cmocka_unit_test(test_asks_again_on_the_next_stream),
-        cmocka_unit_test(test_encrypted_object),
-        cmocka_unit_test(test_a_lagging_member_does_not_restart_the_list),
-        cmocka_unit_test(test_repeats_an_ignored_progress_request),
-        cmocka_unit_test(test_versions),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,12 @@
 /* What loading the caches costs a store that is reached over gRPC, in keys that it visits. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 #include "base/view.h"
 #include "kube/storage/registry/feed.h"
 #include "kvstore/node.h"
 #include "local_store.h"
+#include "test_base.h"
 
 enum { KEYS = 3000, TXN_KEYS = 100 };
 
@@ -156,7 +153,7 @@ static void load_secrets_then_events(struct kvs_client *client)
     loop_free(loop);
 }
 
-static void test_pages_cost_their_own_keys(void **state)
+TEST(test_pages_cost_their_own_keys)
 {
     struct kvs_node_options options;
     struct kvs_client_options remote;
@@ -164,7 +161,6 @@ static void test_pages_cost_their_own_keys(void **state)
     struct local_store s;
     char url[96];
 
-    (void)state;
     (void)snprintf(url, sizeof url, "http://127.0.0.1:%u", local_free_port());
     kvs_node_options_init(&options);
     options.listen_client_urls = url;
@@ -181,11 +177,4 @@ static void test_pages_cost_their_own_keys(void **state)
     n_counted = 0;
     load_secrets_then_events(client);
     local_store_stop(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_pages_cost_their_own_keys)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,14 @@
 /* Where requests about nodes, pods and services lead, and in which words they are refused. */
 #include "kube/api/relay/proxy.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/relay/kubelet.h"
 #include "kube/api/relay/links.h"
 #include "kube/api/relay/params.h"
+#include "test_base.h"
 
 struct objects {
     struct arena arena;
@@ -65,7 +62,7 @@ static void assert_result(struct objects *o, int err, const char *expected)
 #define ONE "'containers':[{'name':'a'}]"
 #define TWO "'containers':[{'name':'a'},{'name':'b'}]"
 
-static void test_kubelet_paths(void **state)
+TEST(test_kubelet_paths)
 {
     static const struct {
         enum kube_subresource sub;
@@ -99,7 +96,6 @@ static void test_kubelet_paths(void **state)
         {KUBE_SUB_PORTFORWARD, POD(TWO), "ports=80&ports=81", "/portForward/ns/p?port=80%2C81"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kvs_view query = view_str(cases[i].query);
         struct objects o;
@@ -129,7 +125,7 @@ static void assert_target(struct objects *o, int err, struct net_addr *target, c
 #define ADDRESS(type, address) "{'type':'" type "','address':'" address "'}"
 #define NODE(addresses, more)  "{'status':{'addresses':[" addresses "]" more "}}"
 
-static void test_kubelet_address(void **state)
+TEST(test_kubelet_address)
 {
     static const struct {
         const char *node, *types, *expected;
@@ -145,7 +141,6 @@ static void test_kubelet_address(void **state)
         {"{}", "InternalIP", "500 no preferred addresses found; known addresses: []"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct net_addr target;
         struct objects o;
@@ -161,7 +156,7 @@ static void test_kubelet_address(void **state)
 #define WITH_IP(ip)                                                                                \
     "{'spec':{'containers':[{},{'ports':[{'containerPort':8080}]}]},'status':{'podIP':'" ip "'}}"
 
-static void test_pod_targets(void **state)
+TEST(test_pod_targets)
 {
     static const struct {
         const char *name, *pod, *expected;
@@ -187,7 +182,6 @@ static void test_pod_targets(void **state)
     static const char *const bad[] = {"", ":80", "ftp:p:80", "a:b:c:d", "https::80"};
     struct relay_name name;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct net_addr target;
         struct objects o;
@@ -210,7 +204,7 @@ static bool is_pods(void *ctx, struct kvs_view pod, struct kvs_view ip)
     return view_equal_str(pod, "p") && ip.len > 0;
 }
 
-static void test_service_targets(void **state)
+TEST(test_service_targets)
 {
     static const char service[] = "{'spec':{'ports':[{'port':80,'name':'web'},{'port':81}]}}";
     static const char endpoints[] =
@@ -227,7 +221,6 @@ static void test_service_targets(void **state)
         {"s:82", "503 no service port 82 found for service \"s\""},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases) * 4; i++) {
         struct relay_name name;
         struct net_addr target;
@@ -247,7 +240,7 @@ static void test_service_targets(void **state)
     }
 }
 
-static void test_paths_of_proxies(void **state)
+TEST(test_paths_of_proxies)
 {
     static const struct {
         const char *path;
@@ -264,7 +257,6 @@ static void test_paths_of_proxies(void **state)
         {"", true, "none"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kvs_view prefix = VIEW_LITERAL("none");
         struct kvs_view rest = {"", 0};
@@ -283,7 +275,7 @@ static void test_paths_of_proxies(void **state)
     }
 }
 
-static void test_locations(void **state)
+TEST(test_locations)
 {
     static const struct {
         const char *location, *expected;
@@ -299,7 +291,6 @@ static void test_locations(void **state)
         {"http://[", "http://["},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct objects o;
 
@@ -312,7 +303,7 @@ static void test_locations(void **state)
 }
 
 /* The page in pieces of every length. */
-static void test_links(void **state)
+TEST(test_links)
 {
     static const struct {
         const char *page, *expected;
@@ -342,7 +333,6 @@ static void test_links(void **state)
         {"<a href=\"/x", "<a href=\"/x"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         size_t len = strlen(cases[i].page);
 
@@ -365,14 +355,13 @@ static void test_links(void **state)
     }
 }
 
-static void test_long_link_stays(void **state)
+TEST(test_long_link_stays)
 {
     enum { LONG = 20000 };
     struct relay_links *l = relay_links_new(view_str("h"), view_str("localhost"), view_str("/pre"));
     struct buf page;
     struct buf out;
 
-    (void)state;
     buf_init(&page);
     buf_init(&out);
     buf_append_str(&page, "<a href=\"/");
@@ -390,7 +379,7 @@ static void test_long_link_stays(void **state)
     relay_links_free(l);
 }
 
-static void test_numbers(void **state)
+TEST(test_numbers)
 {
     static const struct {
         const char *text;
@@ -407,28 +396,10 @@ static void test_numbers(void **state)
         {"1x", false, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         int64_t number = 0;
 
         assert_int_equal(relay_params_number(view_str(cases[i].text), &number), cases[i].ok);
         assert_int_equal(number, cases[i].number);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_kubelet_paths),
-        cmocka_unit_test(test_kubelet_address),
-        cmocka_unit_test(test_pod_targets),
-        cmocka_unit_test(test_service_targets),
-        cmocka_unit_test(test_paths_of_proxies),
-        cmocka_unit_test(test_locations),
-        cmocka_unit_test(test_links),
-        cmocka_unit_test(test_long_link_stays),
-        cmocka_unit_test(test_numbers),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

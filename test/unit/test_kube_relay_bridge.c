@@ -2,16 +2,13 @@
  * are cut. */
 #include "kube/api/relay/bridge.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/relay/spdy.h"
 #include "rpc/websocket.h"
+#include "test_base.h"
 
 #define ALL                                                                                        \
     (1u << BRIDGE_STDIN | 1u << BRIDGE_STDOUT | 1u << BRIDGE_STDERR | 1u << BRIDGE_ERROR |         \
@@ -69,12 +66,11 @@ static bool hear_client(struct bridge *b,
     return goes_on;
 }
 
-static void test_client_speaks(void **state)
+TEST(test_client_speaks)
 {
     char many[300];
     struct buf input;
 
-    (void)state;
     memset(many, 'x', sizeof many);
     many[0] = BRIDGE_STDIN;
     buf_init(&input);
@@ -112,13 +108,12 @@ static void test_client_speaks(void **state)
     buf_fini(&input);
 }
 
-static void test_kubelet_speaks(void **state)
+TEST(test_kubelet_speaks)
 {
     static const char expected[] = "\x82\4\1out\x82\4\2err\x82\3\3{}\x88\2\3\xe8";
     struct spdy kubelet = {.n_head = 0};
     struct buf input;
 
-    (void)state;
     buf_init(&input);
     buf_append(&input, "\x80\3\0\4\0\0\0\4\0\0\0\0", 12); /* settings: none */
     spdy_put_open(&kubelet, &input, 2, "refused");
@@ -157,9 +152,8 @@ static void test_kubelet_speaks(void **state)
     buf_fini(&input);
 }
 
-static void test_connection_ends_without_status(void **state)
+TEST(test_connection_ends_without_status)
 {
-    (void)state;
     for (int has_status = 0; has_status <= 1; has_status++) {
         struct bridge *b = bridge_new(ALL);
         struct buf input;
@@ -188,7 +182,7 @@ static void test_connection_ends_without_status(void **state)
     }
 }
 
-static void test_bad_frames(void **state)
+TEST(test_bad_frames)
 {
     static const struct {
         const char *bytes;
@@ -203,7 +197,6 @@ static void test_bad_frames(void **state)
         {"\x82\xff\xff\0\0\0\0\0\0\0\0\0\0\0", 14},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct bridge *b = bridge_new(0);
         struct buf to_client;
@@ -222,14 +215,13 @@ static void test_bad_frames(void **state)
     }
 }
 
-static void test_tunnel(void **state)
+TEST(test_tunnel)
 {
     struct bridge *b = bridge_new(0);
     struct buf to_client;
     struct buf to_server;
     struct buf input;
 
-    (void)state;
     buf_init(&input);
     buf_init(&to_client);
     buf_init(&to_server);
@@ -251,7 +243,7 @@ static void test_tunnel(void **state)
 }
 
 /* An answer for who only reads. */
-static void test_reader(void **state)
+TEST(test_reader)
 {
     static const struct {
         bool base64;
@@ -259,7 +251,6 @@ static void test_reader(void **state)
     } cases[] = {{false, "\x82|\x82\4back|\x88\2\3\xe8"},
                  {true, "\x81|\x81\10YmFjaw==|\x88\2\3\xe8"}};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct bridge *b = bridge_new_reader(cases[i].base64);
         struct buf to_client;
@@ -288,26 +279,10 @@ static void test_reader(void **state)
 }
 
 /* The example of RFC 6455, 1.3. */
-static void test_accept(void **state)
+TEST(test_accept)
 {
     char accept[WEBSOCKET_ACCEPT_SIZE];
 
-    (void)state;
     websocket_accept(view_str("dGhlIHNhbXBsZSBub25jZQ=="), accept);
     assert_string_equal(accept, "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_client_speaks),
-        cmocka_unit_test(test_kubelet_speaks),
-        cmocka_unit_test(test_connection_ends_without_status),
-        cmocka_unit_test(test_bad_frames),
-        cmocka_unit_test(test_tunnel),
-        cmocka_unit_test(test_reader),
-        cmocka_unit_test(test_accept),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

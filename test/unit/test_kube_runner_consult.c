@@ -77,7 +77,7 @@ static void closed(void *ctx)
     ((struct oracle *)ctx)->is_closed = true;
 }
 
-static void limit(void **state)
+TEST(limit)
 {
     static const struct control_watch watches[] = {{"configmaps", control_map_self}, {NULL, NULL}};
     static const struct controller slow = {
@@ -94,7 +94,6 @@ static void limit(void **state)
                                             .consult_ctx = &o};
     struct control *control;
 
-    (void)state;
     for (size_t i = 0; i < 3; i++) {
         char text[] =
             "{'apiVersion':'v1','kind':'ConfigMap','metadata':{'name':'c0','namespace':'a'}}";
@@ -124,11 +123,4 @@ static void limit(void **state)
         (void)loop_turn(w->loop, true);
     }
     world_free(w);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(limit)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

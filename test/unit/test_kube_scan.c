@@ -2,17 +2,14 @@
  * looked at. */
 #include "kube/storage/registry/scan.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/alloc.h"
 #include "base/rand.h"
 #include "base/view.h"
+#include "test_base.h"
 
 enum { PODS = 3000, PIECE = 100 };
 
@@ -87,7 +84,7 @@ static int tear_down(void **state)
 }
 
 /* Every object that was there, once, at its revision of then, whatever happens between pieces. */
-static void test_as_of_its_beginning(void **state)
+TEST_WITH(test_as_of_its_beginning, set_up, tear_down)
 {
     static const struct kube_filter everything;
     struct fixture *f = *state;
@@ -125,7 +122,7 @@ static void test_as_of_its_beginning(void **state)
 }
 
 /* All who read between two changes share what they read. */
-static void test_snapshots_are_shared(void **state)
+TEST_WITH(test_snapshots_are_shared, set_up, tear_down)
 {
     static const struct kube_filter everything;
     struct fixture *f = *state;
@@ -144,7 +141,7 @@ static void test_snapshots_are_shared(void **state)
 }
 
 /* A namespace costs what is in it. */
-static void test_an_empty_namespace_costs_nothing(void **state)
+TEST_WITH(test_an_empty_namespace_costs_nothing, set_up, tear_down)
 {
     const struct kube_filter filter = {.namespace = view_str("ab")}; /* between the others */
     struct fixture *f = *state;
@@ -160,15 +157,4 @@ static void test_an_empty_namespace_costs_nothing(void **state)
     assert_int_equal(n_allocations, before);
     assert_int_equal(f->cache.n_read, 0);
     kube_scan_close(&scan);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_as_of_its_beginning, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_snapshots_are_shared, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_an_empty_namespace_costs_nothing, set_up, tear_down),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,9 +1,5 @@
 /* Field selectors: what each kind can be selected by, in which version, and what that finds. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "kube/storage/registry/filter.h"
 #include "kube_json_text.h"
@@ -65,7 +61,7 @@ static void run(const struct selection *selections, size_t n, const char *object
 #define UNSUPPORTED "field label not supported: "
 #define ONLY_NAMES  " is not a known field selector: only \"metadata.name\", \"metadata.namespace\""
 
-static void test_events(void **state)
+TEST(test_events)
 {
     static const char event[] =
         "{'metadata':{'name':'x','namespace':'default'},'involvedObject':{'kind':'Pod','namespace':"
@@ -106,13 +102,12 @@ static void test_events(void **state)
         {"", "v1", "events", "involvedObject.kind=,source!=kubelet", true, NULL},
     };
 
-    (void)state;
     run(old_names, ARRAY_LEN(old_names), event);
     run(new_names, ARRAY_LEN(new_names), event);
     run(without_source, ARRAY_LEN(without_source), new_event);
 }
 
-static void test_others(void **state)
+TEST(test_others)
 {
     static const char object[] =
         "{'metadata':{'name':'x','namespace':'default'},'type':'Opaque','spec':{'nodeName':'n',"
@@ -141,16 +136,5 @@ static void test_others(void **state)
         {"storage.k8s.io", "v1", "storageclasses", "metadata.namespace=default", false, NULL},
     };
 
-    (void)state;
     run(selections, ARRAY_LEN(selections), object);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_events),
-        cmocka_unit_test(test_others),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -217,38 +217,33 @@ static const struct sample workloads[] = {
      "io/docs/concepts/workloads/controllers/cron-jobs/ for more details"},
 };
 
-static void test_containers(void **state)
+TEST(test_containers)
 {
-    (void)state;
     check_all(containers, ARRAY_LEN(containers));
 }
 
-static void test_ports(void **state)
+TEST(test_ports)
 {
-    (void)state;
     check_all(ports, ARRAY_LEN(ports));
 }
 
-static void test_places(void **state)
+TEST(test_places)
 {
-    (void)state;
     check_all(places, ARRAY_LEN(places));
 }
 
-static void test_volumes(void **state)
+TEST(test_volumes)
 {
-    (void)state;
     check_all(volumes, ARRAY_LEN(volumes));
 }
 
-static void test_workloads(void **state)
+TEST(test_workloads)
 {
-    (void)state;
     check_all(workloads, ARRAY_LEN(workloads));
 }
 
 /* Fifty thousand ports that are all the same make no warning for each pair. */
-static void test_many_ports(void **state)
+TEST(test_many_ports)
 {
     enum { MANY = 50000, TEXTS_MAX = 1000 };
     struct kube_json_limits limits = kube_json_limits_default();
@@ -259,7 +254,6 @@ static void test_many_ports(void **state)
     yyjson_mut_val *pod;
     size_t n = 0;
 
-    (void)state;
     buf_append_str(&text, "{\"metadata\":{\"name\":\"p\"},\"spec\":{\"containers\":[{\"ports\":[0");
     for (size_t i = 0; i < MANY; i++) {
         buf_append_str(&text, ",{\"containerPort\":1}");
@@ -272,15 +266,4 @@ static void test_many_ports(void **state)
     }
     assert_in_range(n, 1, TEXTS_MAX);
     yyjson_mut_doc_free(change.doc);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_containers), cmocka_unit_test(test_ports),
-        cmocka_unit_test(test_places),     cmocka_unit_test(test_volumes),
-        cmocka_unit_test(test_workloads),  cmocka_unit_test(test_many_ports),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

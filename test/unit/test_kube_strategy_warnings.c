@@ -106,22 +106,12 @@ static bool check_warnings(const struct sample *s)
     return right;
 }
 
-static void test_warnings(void **state)
+TEST(test_warnings)
 {
     size_t n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(warnings); i++) {
         n_wrong += !check_warnings(&warnings[i]);
     }
     assert_int_equal(n_wrong, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_warnings),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -28,7 +28,7 @@ static struct kube_structural *structural_of(const char *schema)
 #define SPEC(schema) "{'type':'object','properties':{'spec':" schema "}}"
 #define KEEP         "'x-kubernetes-preserve-unknown-fields':true"
 
-static void test_normal_form(void **state)
+TEST(test_normal_form)
 {
     static const struct {
         const char *schema, *json, *want;
@@ -103,7 +103,6 @@ static void test_normal_form(void **state)
         {NULL, "{'b':{'z':1,'y':null},'a':[]}", "{'a':[],'b':{'y':null,'z':1}}", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kube_structural *s = NULL;
         yyjson_mut_doc *doc = doc_of(cases[i].json);
@@ -135,7 +134,7 @@ static void test_normal_form(void **state)
     }
 }
 
-static void test_what_does_not_fit(void **state)
+TEST(test_what_does_not_fit)
 {
     static const struct {
         const char *schema, *json, *error;
@@ -154,7 +153,6 @@ static void test_what_does_not_fit(void **state)
          "unmarshal number into Go struct field ObjectMeta.labels of type map[string]string"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kube_structural *s = structural_of(cases[i].schema);
         yyjson_mut_doc *doc = doc_of(cases[i].json);
@@ -220,7 +218,7 @@ static void errors_of(const char *schema, const char *json, const char *old, str
     kube_structural_free(s);
 }
 
-static void test_validation(void **state)
+TEST(test_validation)
 {
     /* What follows `'engine':'fast'` in the specification. */
     static const struct {
@@ -338,7 +336,6 @@ static void test_validation(void **state)
     char json[1024];
     BUF(got);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         (void)snprintf(json, sizeof json, "{'spec':{'engine':'fast'%s}}", cases[i].members);
         errors_of(SPEC(ENGINE), json, NULL, &got);
@@ -348,11 +345,10 @@ static void test_validation(void **state)
     }
 }
 
-static void test_required_and_enum(void **state)
+TEST(test_required_and_enum)
 {
     BUF(got);
 
-    (void)state;
     errors_of(SPEC(ENGINE), "{'spec':{}}", NULL, &got);
     buf_append_str(&got, "\n");
     errors_of(SPEC(ENGINE), "{'spec':{'engine':'x'}}", NULL, &got);
@@ -364,7 +360,7 @@ static void test_required_and_enum(void **state)
 }
 
 /* What was wrong and has not changed may stay. */
-static void test_updates(void **state)
+TEST(test_updates)
 {
     static const struct {
         const char *old, *json, *errors;
@@ -385,7 +381,6 @@ static void test_updates(void **state)
     };
     BUF(got);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         errors_of(SPEC(ENGINE), cases[i].json, cases[i].old, &got);
         buf_append_u8(&got, 0);
@@ -395,7 +390,7 @@ static void test_updates(void **state)
 }
 
 /* Each with texts that fit and texts that do not. */
-static void test_formats(void **state)
+TEST(test_formats)
 {
     static const struct {
         const char *format, *right[4], *wrong[4];
@@ -434,7 +429,6 @@ static void test_formats(void **state)
         {"no-such-format-at-all", {"x"}, {NULL}},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         for (size_t n = 0; n < 8; n++) {
             const char *text = n < 4 ? cases[i].right[n] : cases[i].wrong[n - 4];
@@ -494,11 +488,10 @@ static int with_little_memory(void)
     return err;
 }
 
-static void test_out_of_memory(void **state)
+TEST(test_out_of_memory)
 {
     struct buf text = text_of(SPEC(ENGINE));
 
-    (void)state;
     memory_schema = yyjson_read((const char *)text.data, text.len, 0);
     assert_non_null(memory_schema);
     fail_each_allocation(with_little_memory);
@@ -507,12 +500,11 @@ static void test_out_of_memory(void **state)
 }
 
 /* Go matches this pattern in linear time; here it would take longer than anybody waits. */
-static void test_costs_are_limited(void **state)
+TEST(test_costs_are_limited)
 {
     BUF(json);
     BUF(got);
 
-    (void)state;
     buf_append_str(&json, "{'spec':[");
     for (int i = 0; i < 1000; i++) {
         buf_append_str(&json,
@@ -528,7 +520,7 @@ static void test_costs_are_limited(void **state)
     assert_non_null(strstr((const char *)got.data, "<nil>: Invalid value: \"\": takes too long"));
 }
 
-static void test_what_is_no_schema(void **state)
+TEST(test_what_is_no_schema)
 {
     static const struct {
         const char *schema, *error;
@@ -541,7 +533,6 @@ static void test_what_is_no_schema(void **state)
          "items: error parsing regexp: invalid nested repetition operator: `**`"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct buf text = text_of(cases[i].schema);
         yyjson_doc *doc = yyjson_read((const char *)text.data, text.len, 0);
@@ -553,17 +544,4 @@ static void test_what_is_no_schema(void **state)
         yyjson_doc_free(doc);
         buf_fini(&text);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_normal_form),       cmocka_unit_test(test_what_does_not_fit),
-        cmocka_unit_test(test_validation),        cmocka_unit_test(test_required_and_enum),
-        cmocka_unit_test(test_updates),           cmocka_unit_test(test_formats),
-        cmocka_unit_test(test_out_of_memory),     cmocka_unit_test(test_costs_are_limited),
-        cmocka_unit_test(test_what_is_no_schema),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

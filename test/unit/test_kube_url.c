@@ -1,15 +1,12 @@
 /* IP addresses and URLs in objects: what is read, what is printed, and what is none. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/view.h"
 #include "kube/object/text/ip.h"
 #include "kube/object/text/url.h"
+#include "test_base.h"
 
-static void test_addresses(void **state)
+TEST(test_addresses)
 {
     static const char *const cases[][2] = {
         {"10.9.8.7", "10.9.8.7"},
@@ -26,7 +23,6 @@ static void test_addresses(void **state)
     struct kube_ip ip;
     char text[KUBE_IP_TEXT_MAX];
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_true(kube_ip_parse(view_str(cases[i][0]), &ip));
         assert_int_equal(kube_ip_print(&ip, text), strlen(cases[i][1]));
@@ -37,7 +33,7 @@ static void test_addresses(void **state)
     }
 }
 
-static void test_ranges(void **state)
+TEST(test_ranges)
 {
     static const struct {
         const char *range;
@@ -57,7 +53,6 @@ static void test_ranges(void **state)
     struct kube_ip ip;
     char text[KUBE_IP_TEXT_MAX];
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_true(kube_ip_range_parse(view_str(cases[i].range), &range));
         masked = kube_ip_range_masked(&range);
@@ -79,7 +74,7 @@ static void expect_part(struct kvs_view part, const char *text)
     assert_memory_equal(part.len == 0 ? "" : part.data, text, part.len);
 }
 
-static void test_urls(void **state)
+TEST(test_urls)
 {
     static const struct {
         const char *text;
@@ -101,7 +96,6 @@ static void test_urls(void **state)
     struct kube_url url;
     struct buf why;
 
-    (void)state;
     buf_init(&why);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_true(kube_url_parse(view_str(cases[i].text), &url, &why));
@@ -118,15 +112,4 @@ static void test_urls(void **state)
         assert_string_equal((const char *)why.data, bad[i][1]);
     }
     buf_fini(&why);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_addresses),
-        cmocka_unit_test(test_ranges),
-        cmocka_unit_test(test_urls),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

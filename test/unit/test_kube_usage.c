@@ -114,12 +114,11 @@ check_member(const char *what, const struct buf *got, const char *name, const ch
     }
 }
 
-static void figures(void **state)
+TEST(figures)
 {
     struct kube_item *pod = item_of("pods", "n/p", "{'metadata':{'name':'p','namespace':'n'}}");
     struct kube_item *node = item_of("nodes", "x", "{'metadata':{'name':'x'}}");
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct usage_page *before =
             cases[i].before == NULL ? NULL : read_page(cases[i].before, NULL);
@@ -139,7 +138,7 @@ static void figures(void **state)
     kube_item_unref(node);
 }
 
-static void objects(void **state)
+TEST(objects)
 {
     struct kube_item *pod = item_of(
         "pods", "n/p", "{'metadata':{'name':'p','namespace':'n','labels':{'a':'1','b':''}}}");
@@ -152,21 +151,10 @@ static void objects(void **state)
         "'usage':{'cpu':'65573770n','memory':'1'}}]}");
     BUF(got);
 
-    (void)state;
     assert_true(usage_write_pod(now, pod, NOW_S, &got));
     assert_text(&got, (const char *)want.data);
     buf_fini(&want);
     usage_page_free(before);
     usage_page_free(now);
     kube_item_unref(pod);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(figures),
-        cmocka_unit_test(objects),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

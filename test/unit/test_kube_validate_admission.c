@@ -314,35 +314,21 @@ static const struct sample bindings[] = {
      "spec.matchResources.resourceRules[0].resources: Required value]"},
 };
 
-static void test_webhooks(void **state)
+TEST(test_webhooks)
 {
-    (void)state;
     run(webhooks, ARRAY_LEN(webhooks));
     run(clients, ARRAY_LEN(clients));
     run(rules, ARRAY_LEN(rules));
     run(conditions, ARRAY_LEN(conditions));
 }
 
-static void test_webhook_changes(void **state)
+TEST(test_webhook_changes)
 {
-    (void)state;
     run(webhook_changes, ARRAY_LEN(webhook_changes));
 }
 
-static void test_policies(void **state)
+TEST(test_policies)
 {
-    (void)state;
     run(policies, ARRAY_LEN(policies));
     run(bindings, ARRAY_LEN(bindings));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_webhooks),
-        cmocka_unit_test(test_webhook_changes),
-        cmocka_unit_test(test_policies),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

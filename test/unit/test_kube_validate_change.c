@@ -60,17 +60,7 @@ static const struct sample changes[] = {
      "remove or update AppArmor annotations"},
 };
 
-static void test_changes(void **state)
+TEST(test_changes)
 {
-    (void)state;
     run(changes, ARRAY_LEN(changes));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_changes),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -377,9 +377,8 @@ static const struct sample events[] = {
 };
 
 #define TEST_OF(table)                                                                             \
-    static void test_##table(void **state)                                                         \
+    TEST(test_##table)                                                                             \
     {                                                                                              \
-        (void)state;                                                                               \
         run(table, ARRAY_LEN(table));                                                              \
     }
 
@@ -389,13 +388,3 @@ TEST_OF(data)
 TEST_OF(roles)
 TEST_OF(counts)
 TEST_OF(events)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_nodes), cmocka_unit_test(test_quotas), cmocka_unit_test(test_data),
-        cmocka_unit_test(test_roles), cmocka_unit_test(test_counts), cmocka_unit_test(test_events),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}

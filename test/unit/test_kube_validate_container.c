@@ -216,17 +216,7 @@ static const struct sample containers[] = {
      "create]"},
 };
 
-static void test_containers(void **state)
+TEST(test_containers)
 {
-    (void)state;
     run(containers, ARRAY_LEN(containers));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_containers),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

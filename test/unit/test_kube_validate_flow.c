@@ -69,22 +69,12 @@ static const struct sample samples[] = {
      "spec.limited: Required value: must not be empty when type is Limited"},
 };
 
-static void test_flow(void **state)
+TEST(test_flow)
 {
     size_t n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(samples); i++) {
         n_wrong += !check(&samples[i]);
     }
     assert_int_equal(n_wrong, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_flow),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

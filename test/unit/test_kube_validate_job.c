@@ -188,17 +188,7 @@ static const struct sample jobs[] = {
      "values: \"Always\"]"},
 };
 
-static void test_jobs(void **state)
+TEST(test_jobs)
 {
-    (void)state;
     run(jobs, ARRAY_LEN(jobs));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_jobs),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -314,40 +314,24 @@ static const struct sample services[] = {
      "spec.clusterIPs[0]: Invalid value: []string{\"10.0.0.2\"}: may not change once set"},
 };
 
-static void test_ingresses(void **state)
+TEST(test_ingresses)
 {
-    (void)state;
     run(ingresses, ARRAY_LEN(ingresses));
     run(classes, ARRAY_LEN(classes));
 }
 
-static void test_policies(void **state)
+TEST(test_policies)
 {
-    (void)state;
     run(policies, ARRAY_LEN(policies));
 }
 
-static void test_endpoints(void **state)
+TEST(test_endpoints)
 {
-    (void)state;
     run(endpoints, ARRAY_LEN(endpoints));
     run(slices, ARRAY_LEN(slices));
 }
 
-static void test_services(void **state)
+TEST(test_services)
 {
-    (void)state;
     run(services, ARRAY_LEN(services));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_ingresses),
-        cmocka_unit_test(test_policies),
-        cmocka_unit_test(test_endpoints),
-        cmocka_unit_test(test_services),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

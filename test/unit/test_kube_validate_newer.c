@@ -30,11 +30,10 @@ static const struct rule rules[] = {
       "{'metadata':{'name':'a.b'},'spec':{'podInfoOnMount':false,'fsGroupPolicy':'None'}}", ""}},
 };
 
-static void test_changed_rules(void **state)
+TEST(test_changed_rules)
 {
     size_t n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rules); i++) {
         if (!check(&rules[i].sample)) {
             print_error("%s\n", rules[i].why);
@@ -42,13 +41,4 @@ static void test_changed_rules(void **state)
         }
     }
     assert_int_equal(n_wrong, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_changed_rules),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -105,17 +105,7 @@ static const struct sample settings[] = {
      "when serviceAccountName is not set"},
 };
 
-static void test_settings(void **state)
+TEST(test_settings)
 {
-    (void)state;
     run(settings, ARRAY_LEN(settings));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_settings),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

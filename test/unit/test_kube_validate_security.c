@@ -167,17 +167,7 @@ static const struct sample contexts[] = {
      "in annotation and field must match"},
 };
 
-static void test_contexts(void **state)
+TEST(test_contexts)
 {
-    (void)state;
     run(contexts, ARRAY_LEN(contexts));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_contexts),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

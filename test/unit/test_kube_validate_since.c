@@ -32,20 +32,10 @@ static const struct rule rules[] = {
       ""}},
 };
 
-static void test_changed_rules(void **state)
+TEST(test_changed_rules)
 {
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rules); i++) {
         print_message("%s\n", rules[i].why);
         check(&rules[i].sample);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_changed_rules),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -294,33 +294,19 @@ static const struct sample storage[] = {
      "\"b\": field is immutable]"},
 };
 
-static void test_volumes(void **state)
+TEST(test_volumes)
 {
-    (void)state;
     run(volumes, ARRAY_LEN(volumes));
     run(volume_changes, ARRAY_LEN(volume_changes));
 }
 
-static void test_claims(void **state)
+TEST(test_claims)
 {
-    (void)state;
     run(claims, ARRAY_LEN(claims));
     run(claim_changes, ARRAY_LEN(claim_changes));
 }
 
-static void test_storage(void **state)
+TEST(test_storage)
 {
-    (void)state;
     run(storage, ARRAY_LEN(storage));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_volumes),
-        cmocka_unit_test(test_claims),
-        cmocka_unit_test(test_storage),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -209,17 +209,7 @@ static const struct sample volumes[] = {
      "a PVC that gets created for an ephemeral volume"},
 };
 
-static void test_volumes(void **state)
+TEST(test_volumes)
 {
-    (void)state;
     run(volumes, ARRAY_LEN(volumes));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_volumes),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,11 @@
 /* Which webhooks a request concerns; questions, and answers that are none. */
 #include "kube/access/webhook/hooks.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/view.h"
 #include "kube/access/webhook/review.h"
+#include "test_base.h"
 
 #define RULE(operations, groups, versions, resources)                                              \
     "\"rules\":[{\"operations\":[" operations "],\"apiGroups\":[" groups                           \
@@ -49,7 +46,7 @@ static const char *asked(const char *entry,
     return answer;
 }
 
-static void test_rules(void **state)
+TEST(test_rules)
 {
     static const struct {
         const char *entry;
@@ -111,7 +108,6 @@ static void test_rules(void **state)
         {"\"rules\":null", KUBE_HOOK_CREATE, "", "v1", "pods", "", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         print_message("%s %s %s\n", cases[i].plural, cases[i].sub, cases[i].entry);
         assert_string_equal(asked(cases[i].entry, cases[i].operation, cases[i].group,
@@ -131,7 +127,7 @@ static yyjson_mut_val *tree(yyjson_mut_doc *doc, const char *json)
     return value;
 }
 
-static void test_selectors(void **state)
+TEST(test_selectors)
 {
 #define LABELS(labels) "{\"metadata\":{\"labels\":{" labels "}}}"
     static const struct {
@@ -169,7 +165,6 @@ static void test_selectors(void **state)
          "pods", "a", LABELS(""), NULL, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct kube_label label = {
             VIEW_LITERAL("team"),
@@ -198,7 +193,7 @@ static void test_selectors(void **state)
 
 /* Who wants another version gets it when somebody has converted the objects; what a subresource
  * has instead of the object is the same in all. */
-static void test_shapes(void **state)
+TEST(test_shapes)
 {
     const struct kube_resource *own = kube_resource_find(view_str("autoscaling"), view_str("v1"),
                                                          view_str("horizontalpodautoscalers"));
@@ -211,7 +206,6 @@ static void test_shapes(void **state)
         .resource = own, .subresource = "", .object = tree(doc, "{}"), .old = tree(doc, "{}")};
     struct kube_hook_shape shape;
 
-    (void)state;
     assert_true(kube_hook_shape_of(&request, own, &shape));
     assert_ptr_equal(shape.object, request.object);
     assert_ptr_equal(shape.old, request.old);
@@ -227,7 +221,7 @@ static void test_shapes(void **state)
 }
 
 /* A question names the kind of its object, which may be another than the resource's. */
-static void test_kinds(void **state)
+TEST(test_kinds)
 {
     const struct kube_resource eviction = {.group = "policy", .version = "v1", .kind = "Eviction"};
     const struct kube_hook_request request = {
@@ -239,7 +233,6 @@ static void test_kinds(void **state)
         .request = &request, .resource = request.resource, .uid = "u", .name = VIEW_LITERAL("p")};
     struct buf text;
 
-    (void)state;
     buf_init(&text);
     assert_int_equal(kube_review_write(&review, &text), 0);
     buf_append_u8(&text, 0);
@@ -274,7 +267,7 @@ answer_of(const struct kube_hook *hook, const char *body, int err, const char *t
     return status;
 }
 
-static void test_answers(void **state)
+TEST(test_answers)
 {
 #define REVIEW(response)                                                                           \
     "{\"kind\":\"AdmissionReview\",\"apiVersion\":\"admission.k8s.io/v1\",\"response\":" response  \
@@ -319,7 +312,6 @@ static void test_answers(void **state)
     };
     const struct kube_hook hook = {.name = VIEW_LITERAL("h"), .mutates = true};
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct kube_status status = answer_of(&hook, cases[i].body, cases[i].err, cases[i].text);
 
@@ -328,7 +320,7 @@ static void test_answers(void **state)
 }
 
 /* Reason and details are for programs, which are told as much as by the webhook itself. */
-static void test_refusals(void **state)
+TEST(test_refusals)
 {
     const struct kube_hook hook = {.name = VIEW_LITERAL("h")};
     struct kube_status status = answer_of(
@@ -341,7 +333,6 @@ static void test_refusals(void **state)
         KVS_E_INVALID, "admission webhook \"h\" denied the request: m");
     struct buf text;
 
-    (void)state;
     buf_init(&text);
     kube_status_write(&status, &text);
     assert_true(view_equal_str(
@@ -356,26 +347,13 @@ static void test_refusals(void **state)
 }
 
 /* Those who only know the older AdmissionReview are asked in it, and may leave out more. */
-static void test_older_reviews(void **state)
+TEST(test_older_reviews)
 {
     struct kube_hooks hooks = hooks_of("\"admissionReviewVersions\":[\"v7\",\"v1beta1\",\"v1\"]");
     struct kube_status status =
         answer_of(&hooks.items[0], "{\"response\":{\"allowed\":true}}", 0, "");
 
-    (void)state;
     assert_true(hooks.items[0].wants_beta);
     kube_status_fini(&status);
     kube_hooks_clear(&hooks);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rules),         cmocka_unit_test(test_selectors),
-        cmocka_unit_test(test_shapes),        cmocka_unit_test(test_kinds),
-        cmocka_unit_test(test_answers),       cmocka_unit_test(test_refusals),
-        cmocka_unit_test(test_older_reviews),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,9 +20,8 @@ static void expect_json(struct kvs_view text, const char *json)
 
 #define BYTES(text) view_make(text, sizeof(text) - 1)
 
-static void encodings(void **state)
+TEST(encodings)
 {
-    (void)state;
     expect_json(BYTES("\xef\xbb\xbf"
                       "a: 1\nb: 2\n"),
                 "{'a':1,'b':2}");
@@ -33,7 +32,7 @@ static void encodings(void **state)
     expect_json(BYTES("a: |\r\n  x\r\n  y\r\nb: 2\r\n"), "{'a':'x\\ny\\n','b':2}");
 }
 
-static void documents(void **state)
+TEST(documents)
 {
     static const struct {
         const char *text;
@@ -56,7 +55,6 @@ static void documents(void **state)
         {"a: 1\r---\rb: 2\r", {"{'a':1}", "{'b':2}"}},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kvs_view stream = view_str(cases[i].text);
         struct kvs_view document;
@@ -68,11 +66,4 @@ static void documents(void **state)
         }
         assert_false(kube_yaml_next(&stream, &document));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(encodings), cmocka_unit_test(documents)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,7 @@
 #include "kube/access/auth/answer_cache.h"
 #include "kube_expect.h"
 
-static void requests(void **state)
+TEST(requests)
 {
     static const struct {
         const char *method;
@@ -27,7 +27,6 @@ static void requests(void **state)
         {"OPTIONS", "/pods", " proxy"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kube_delegated_access a =
             kube_delegated_access_of(view_str(cases[i].method), view_str(cases[i].path));
@@ -46,7 +45,7 @@ static void assert_quoted(struct buf *got, const char *quoted)
     buf_fini(&want);
 }
 
-static void users(void **state)
+TEST(users)
 {
     static const char *const groups[] = {"ops", "a \"b\""};
     static const struct {
@@ -65,7 +64,6 @@ static void users(void **state)
     };
     BUF(got);
 
-    (void)state;
     kube_delegated_user_of_certificate(&got, "bob", groups, ARRAY_LEN(groups));
     assert_text(&got,
                 "{\"user\":\"bob\",\"groups\":[\"ops\",\"a \\\"b\\\"\",\"system:authenticated\"]}");
@@ -78,7 +76,7 @@ static void users(void **state)
     }
 }
 
-static void reviews(void **state)
+TEST(reviews)
 {
     static const struct {
         const char *review;
@@ -93,7 +91,6 @@ static void reviews(void **state)
     const struct kube_delegated_access access = {.verb = "get", .subresource = "metrics"};
     BUF(got);
 
-    (void)state;
     kube_delegated_token_review(&got, view_str("a\"b"));
     assert_text(&got, "{\"apiVersion\":\"authentication.k8s.io/v1\",\"kind\":\"TokenReview\","
                       "\"spec\":{\"token\":\"a\\\"b\"}}");
@@ -114,13 +111,12 @@ static void reviews(void **state)
     }
 }
 
-static void answers(void **state)
+TEST(answers)
 {
     struct kube_answer_cache a;
     struct kvs_view answer;
     char name[16];
 
-    (void)state;
     kube_answer_cache_init(&a);
     kube_answer_cache_put(&a, view_str("t"), view_str("ada"), 100);
     kube_answer_cache_put(&a, view_str("u"), view_str(""), 100);
@@ -141,16 +137,4 @@ static void answers(void **state)
     assert_false(kube_answer_cache_get(&a, view_str("u"), 150, &answer));
     assert_true(kube_answer_cache_get(&a, view_str("0"), 150, &answer));
     kube_answer_cache_fini(&a);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(requests),
-        cmocka_unit_test(users),
-        cmocka_unit_test(reviews),
-        cmocka_unit_test(answers),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -218,9 +218,8 @@ static void end(struct admitting *a)
     arena_fini(&a->arena);
 }
 
-static void verdicts(void **state)
+TEST(verdicts)
 {
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_verdict v = {0};
         char victims[PODS_MAX + 1] = "";
@@ -245,7 +244,7 @@ static void verdicts(void **state)
 
 /* --- kernel settings -------------------------------------------------------------------------- */
 
-static void sysctls(void **state)
+TEST(sysctls)
 {
     static const struct {
         const char *unsafe;
@@ -272,7 +271,6 @@ static void sysctls(void **state)
         {"kernel.msg*", "kernel.msgmax", "'hostNetwork':true,", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
         char pod[400];
         yyjson_mut_doc *doc;
@@ -293,7 +291,7 @@ static void sysctls(void **state)
     }
 }
 
-static void unsafe_sysctls(void **state)
+TEST(unsafe_sysctls)
 {
     static const struct {
         const char *list;
@@ -305,7 +303,6 @@ static void unsafe_sysctls(void **state)
         {"net.core.somaxconn,kernel.*", "the sysctls \"kernel.*\" are not known to be namespaced"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
         struct buf why;
 
@@ -316,15 +313,4 @@ static void unsafe_sysctls(void **state)
         assert_string_equal((char *)why.data, lists[i].why);
         buf_fini(&why);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(verdicts),
-        cmocka_unit_test(sysctls),
-        cmocka_unit_test(unsafe_sysctls),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -129,11 +129,10 @@ static size_t count_names(const char *start)
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-static void written_and_replaced(void **state)
+TEST_WITH(written_and_replaced, make_folder, remove_folder)
 {
     bool changed = false;
 
-    (void)state;
     assert_int_equal(write_volume(&old_payload, 1, &changed), 0);
     assert_true(changed);
     assert_true(holds(&old_payload));
@@ -148,7 +147,7 @@ static void written_and_replaced(void **state)
     assert_int_equal(count_names(""), 2);
 }
 
-static void nothing_changed(void **state)
+TEST_WITH(nothing_changed, make_folder, remove_folder)
 {
     char before[64] = {0};
     char after[64] = {0};
@@ -156,7 +155,6 @@ static void nothing_changed(void **state)
     struct stat st[2];
     bool changed = true;
 
-    (void)state;
     (void)snprintf(path, sizeof path, "%s/..data", folder);
     assert_int_equal(write_volume(&old_payload, 1, &changed), 0);
     assert_true(readlink(path, before, sizeof before - 1) > 0);
@@ -171,7 +169,7 @@ static void nothing_changed(void **state)
 }
 
 /* One thing is different in each. */
-static void small_changes_count(void **state)
+TEST_WITH(small_changes_count, make_folder, remove_folder)
 {
     static struct kubelet_file content[] = {FILE_OF("a", "olD", 0644),
                                             FILE_OF("conf/x/deep", "old", 0600),
@@ -190,7 +188,6 @@ static void small_changes_count(void **state)
     static const struct kubelet_payload cases[] = {PAYLOAD(content), PAYLOAD(longer), PAYLOAD(mode),
                                                    PAYLOAD(less), PAYLOAD(more)};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         bool changed = false;
 
@@ -202,13 +199,12 @@ static void small_changes_count(void **state)
 }
 
 /* A folder that another volume is mounted on, and files of others. */
-static void others_stay(void **state)
+TEST_WITH(others_stay, make_folder, remove_folder)
 {
     char mount[128];
     char link[128];
     bool changed;
 
-    (void)state;
     (void)snprintf(mount, sizeof mount, "%s/conf", folder);
     (void)snprintf(link, sizeof link, "%s/link", folder);
     assert_int_equal(mkdir(mount, 0755), 0);
@@ -219,14 +215,13 @@ static void others_stay(void **state)
     assert_int_equal(unlink(link), 0);
 }
 
-static void group_of_the_pod(void **state)
+TEST_WITH(group_of_the_pod, make_folder, remove_folder)
 {
     static struct kubelet_file files[] = {FILE_OF("x/a", "1", 0640)};
     const struct kubelet_payload payload = {.files = files, .n = 1, .group = getgid()};
     static const char *const folders[] = {"", "/..data/", "/x"};
     bool changed;
 
-    (void)state;
     assert_int_equal(write_volume(&payload, 1, &changed), 0);
     assert_true(holds(&payload));
     for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
@@ -242,14 +237,13 @@ static void group_of_the_pod(void **state)
     assert_false(changed);
 }
 
-static void refused(void **state)
+TEST_WITH(refused, make_folder, remove_folder)
 {
     static const char *const paths[] = {"",     "/etc/x", "..", "../x",   "a/../../x",
                                         "a//b", "a/./b",  "a/", "..data", "."};
     BUF(why);
     bool changed;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
         struct kubelet_file file = {.path = view_str(paths[i]), .mode = 0644, .owner = -1};
         const struct kubelet_payload payload = {.files = &file, .n = 1, .group = -1};
@@ -265,14 +259,13 @@ static void refused(void **state)
 }
 
 /* A file where another path needs a folder: nothing of it shows, the old files stay. */
-static void failure_leaves_the_old(void **state)
+TEST_WITH(failure_leaves_the_old, make_folder, remove_folder)
 {
     static struct kubelet_file files[] = {FILE_OF("a", "1", 0644), FILE_OF("a/b", "2", 0644),
                                           FILE_OF("c", "3", 0644)};
     static const struct kubelet_payload payload = PAYLOAD(files);
     bool changed;
 
-    (void)state;
     assert_int_equal(write_volume(&old_payload, 1, &changed), 0);
     assert_int_equal(write_volume(&payload, 2, &changed), KVS_E_IO);
     assert_true(holds(&old_payload));
@@ -363,13 +356,12 @@ static bool write_until(const struct kubelet_payload *payload, int64_t now, int 
 
 /* After each step: a reader has all of the old or all of the new, and the next writer finishes,
  * whether he has the same files to write or others. */
-static void killed_after_each_step(void **state)
+TEST_WITH(killed_after_each_step, make_folder, remove_folder)
 {
     static const struct kubelet_payload *const next[] = {&new_payload, &old_payload, &no_payload};
     bool done = false;
     int steps = 0;
 
-    (void)state;
     for (; !done; steps++) {
         for (size_t i = 0; i < ARRAY_LEN(next); i++) {
             bool changed;
@@ -387,12 +379,11 @@ static void killed_after_each_step(void **state)
 }
 
 /* The first write of all, twice. */
-static void killed_from_the_start(void **state)
+TEST_WITH(killed_from_the_start, make_folder, remove_folder)
 {
     bool done = false;
     int steps = 0;
 
-    (void)state;
     for (; !done; steps++) {
         bool changed;
 
@@ -408,13 +399,12 @@ static void killed_from_the_start(void **state)
 }
 
 /* Somebody who reads while versions change sees files of one version only. */
-static void readers_see_one_version(void **state)
+TEST_WITH(readers_see_one_version, make_folder, remove_folder)
 {
     bool changed;
     int status;
     pid_t child;
 
-    (void)state;
     assert_int_equal(write_volume(&old_payload, 1, &changed), 0);
     child = fork();
     if (child == 0) {
@@ -457,19 +447,6 @@ static void readers_see_one_version(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(written_and_replaced, make_folder, remove_folder),
-        cmocka_unit_test_setup_teardown(nothing_changed, make_folder, remove_folder),
-        cmocka_unit_test_setup_teardown(small_changes_count, make_folder, remove_folder),
-        cmocka_unit_test_setup_teardown(others_stay, make_folder, remove_folder),
-        cmocka_unit_test_setup_teardown(group_of_the_pod, make_folder, remove_folder),
-        cmocka_unit_test_setup_teardown(refused, make_folder, remove_folder),
-        cmocka_unit_test_setup_teardown(failure_leaves_the_old, make_folder, remove_folder),
-        cmocka_unit_test_setup_teardown(killed_after_each_step, make_folder, remove_folder),
-        cmocka_unit_test_setup_teardown(killed_from_the_start, make_folder, remove_folder),
-        cmocka_unit_test_setup_teardown(readers_see_one_version, make_folder, remove_folder),
-    };
-
     steps_left = -1;
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

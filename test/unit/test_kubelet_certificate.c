@@ -5,7 +5,7 @@
 #include "kube/node/kubelet/node/certificate.h"
 #include "kube_expect.h"
 
-static void asks(void **state)
+TEST(asks)
 {
     static const struct {
         const struct kubelet_certificate_kind *kind;
@@ -24,7 +24,6 @@ static void asks(void **state)
          "'server auth']}}"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct buf want = text_of(cases[i].expected);
         BUF(got);
@@ -37,7 +36,7 @@ static void asks(void **state)
     }
 }
 
-static void answers(void **state)
+TEST(answers)
 {
     static const struct {
         const char *status;
@@ -58,7 +57,6 @@ static void answers(void **state)
     };
     struct kubelet_certificate_answer answer;
 
-    (void)state;
     kubelet_certificate_answer_init(&answer);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         char object[512];
@@ -81,11 +79,10 @@ static void answers(void **state)
     kubelet_certificate_answer_fini(&answer);
 }
 
-static void due(void **state)
+TEST(due)
 {
     const int64_t year_s = 365 * 86400;
 
-    (void)state;
     assert_int_equal(kubelet_certificate_due(1000, 2000, 0), 1700);
     assert_int_equal(kubelet_certificate_due(1000, 2000, 200), 1900);
     assert_int_equal(kubelet_certificate_due(1000, 2000, 201), 1700);
@@ -96,15 +93,4 @@ static void due(void **state)
 
         assert_true(at_s >= year_s / 10 * 7 && at_s <= year_s / 10 * 9);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(asks),
-        cmocka_unit_test(answers),
-        cmocka_unit_test(due),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

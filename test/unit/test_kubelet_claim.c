@@ -16,7 +16,7 @@
     "'nodeAffinity':{'required':{'nodeSelectorTerms':[{'matchExpressions':[{'key':'" key           \
     "','operator':'In','values':['" value "']}]}]}},"
 
-static void claims(void **state)
+TEST(claims)
 {
     static const struct {
         const char *volume; /* of the pod */
@@ -72,7 +72,6 @@ static void claims(void **state)
     yyjson_mut_doc *pod = doc_of(POD_OBJECT);
     yyjson_mut_doc *node = doc_of("{'metadata':{'name':'n','labels':{'zone':'a'}}}");
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *claim = cases[i].claim != NULL ? doc_of(cases[i].claim) : NULL;
         yyjson_mut_doc *bound = cases[i].bound != NULL ? doc_of(cases[i].bound) : NULL;
@@ -119,7 +118,7 @@ static void claims(void **state)
 }
 
 /* Devices are no file systems, and the other way round. */
-static void uses(void **state)
+TEST(uses)
 {
     static const struct {
         const char *containers;
@@ -136,7 +135,6 @@ static void uses(void **state)
     };
     yyjson_mut_doc *volume = doc_of("{'name':'v'}");
 
-    (void)state;
     for (size_t i = 0; i < 2 * ARRAY_LEN(cases); i++) {
         const struct kubelet_claimed found = {.is_block = i % 2 == 0};
         const char *expected = found.is_block ? cases[i / 2].of_device : cases[i / 2].of_files;
@@ -153,11 +151,4 @@ static void uses(void **state)
         yyjson_mut_doc_free(pod);
     }
     yyjson_mut_doc_free(volume);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(claims), cmocka_unit_test(uses)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

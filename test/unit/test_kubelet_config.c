@@ -34,7 +34,7 @@
     "cgroupRoot: /kubelet\nfailSwapOn: false\nimageGCHighThresholdPercent: 100\n"                  \
     "evictionHard:\n  imagefs.available: 0%\n  nodefs.available: 0%\n  nodefs.inodesFree: 0%\n"
 
-static void files(void **state)
+TEST(files)
 {
     static const struct {
         const char *yaml;
@@ -93,7 +93,6 @@ static void files(void **state)
     };
     const struct kube_json_limits limits = kube_json_limits_default();
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
         yyjson_mut_val *config = NULL;
@@ -161,13 +160,12 @@ static void read_settings(const char *json, struct kubelet_settings *s)
     "'mergeDefaultEvictionSettings':true,'enableSystemLogQuery':false,"                            \
     "'runtimeRequestTimeout':'16s'"
 
-static void configz_shows_the_file(void **state)
+TEST(configz_shows_the_file)
 {
     struct buf expected = text_of("{'kubeletconfig':{" SHOWN_FIELDS "}}");
     struct kubelet_settings s;
     BUF(page);
 
-    (void)state;
     read_settings("{'kind':'KubeletConfiguration'," SHOWN_FIELDS "}", &s);
     assert_int_equal(settings_write(&s, &page), 0);
     assert_text(&page, (const char *)expected.data);
@@ -175,11 +173,10 @@ static void configz_shows_the_file(void **state)
     settings_fini(&s);
 }
 
-static void defaults_and_hidden_fields(void **state)
+TEST(defaults_and_hidden_fields)
 {
     struct kubelet_settings s;
 
-    (void)state;
     read_settings("{'kind':'KubeletConfiguration','syncFrequency':'0s','clusterDomain':'',"
                   "'evictionHard':'x',"
                   "'maxPods':'3','tlsCipherSuites':[],'podPidsLimit':-1,'resolvConf':'',"
@@ -198,13 +195,4 @@ static void defaults_and_hidden_fields(void **state)
     assert_int_equal(s.process.verbosity, 4);
     assert_string_equal(s.file_gates, "A=true,B=");
     settings_fini(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(files),
-                                       cmocka_unit_test(configz_shows_the_file),
-                                       cmocka_unit_test(defaults_and_hidden_fields)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

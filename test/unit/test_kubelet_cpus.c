@@ -13,7 +13,7 @@ static void expect_cpus(const struct kubelet_cpus *set, const char *expected)
     assert_string_equal(text.data, expected);
 }
 
-static void lists(void **state)
+TEST(lists)
 {
     static const char *const valid[][2] = {
         {"", ""}, {"0\n", "0"}, {"3,1,2,7-7", "1-3,7"}, {"63-64,4095", "63-64,4095"}};
@@ -21,7 +21,6 @@ static void lists(void **state)
                                           "1 2", "a",  "4096", "99999999999"};
     struct kubelet_cpus set;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(valid); i++) {
         assert_true(kubelet_cpus_parse(view_str(valid[i][0]), &set));
         expect_cpus(&set, valid[i][1]);
@@ -68,9 +67,8 @@ static const struct {
     {1, 1, 8, 2, "0-15", 5, "0-2,8-9"},
 };
 
-static void chooses_as_kubernetes(void **state)
+TEST(chooses_as_kubernetes)
 {
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(choices); i++) {
         struct kubelet_cpu machine[24];
         struct kubelet_cpus unused;
@@ -91,12 +89,4 @@ static void chooses_as_kubernetes(void **state)
             kubelet_choose_cpus(machine, n, &unused, kubelet_cpus_count(&unused) + 1, &chosen),
             KVS_E_UNAVAILABLE);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(lists),
-                                       cmocka_unit_test(chooses_as_kubernetes)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

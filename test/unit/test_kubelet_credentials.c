@@ -43,7 +43,7 @@ static yyjson_mut_doc *secret_of(const char *entry, const char *config)
 
 #define USER(name, user) "'" name "':{'username':'" user "','password':'p'}"
 
-static void are_found(void **state)
+TEST(are_found)
 {
     static const struct {
         const char *image;
@@ -75,7 +75,6 @@ static void are_found(void **state)
         {"r.example/a", ".dockercfg", "{" USER("r.example", "u\\u0000v") "}", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct world w = {secret_of(cases[i].entry, cases[i].config)};
         const struct kubelet_lookup objects = {find, &w};
@@ -99,11 +98,4 @@ static void are_found(void **state)
         yyjson_mut_doc_free(pod);
         yyjson_mut_doc_free(w.secret);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(are_found)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -166,7 +166,7 @@ static void assert_environment(struct world *w, const char *container, const cha
 #define AMOUNT(what) "'env':[{'name':'X','valueFrom':{'resourceFieldRef':{" what "}}}]"
 #define KEY(what)    "'env':[{'name':'X','valueFrom':{" what "}}]"
 
-static void environments(void **state)
+TEST(environments)
 {
     static const struct {
         const char *container;
@@ -241,7 +241,6 @@ static void environments(void **state)
     };
     struct world w;
 
-    (void)state;
     world_init(&w);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_environment(&w, cases[i].container, cases[i].expected);
@@ -250,7 +249,7 @@ static void environments(void **state)
 }
 
 /* The API server is known without links, services stand last, and the container's own win. */
-static void with_services(void **state)
+TEST(with_services)
 {
     static const struct {
         const char *container;
@@ -265,7 +264,6 @@ static void with_services(void **state)
     };
     struct world w;
 
-    (void)state;
     world_init(&w);
     w.with_services = true;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -275,7 +273,7 @@ static void with_services(void **state)
 }
 
 /* Paths stand here as they are: they have quotes of their own. */
-static void fields(void **state)
+TEST(fields)
 {
     static const struct {
         const char *path;
@@ -308,7 +306,6 @@ static void fields(void **state)
     yyjson_mut_doc *pod = pod_of("'env':[]");
     struct kubelet_pod as_seen;
 
-    (void)state;
     world_init(&w);
     as_seen = seen(&w, yyjson_mut_doc_get_root(pod));
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -329,7 +326,7 @@ static void fields(void **state)
 }
 
 /* A pod has no address before its sandbox; one in the node's network has the node's. */
-static void addresses(void **state)
+TEST(addresses)
 {
     static const struct {
         const char *pod;
@@ -345,7 +342,6 @@ static void addresses(void **state)
     };
     struct world w;
 
-    (void)state;
     world_init(&w);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *pod = doc_of(cases[i].pod);
@@ -367,7 +363,7 @@ static void addresses(void **state)
     world_fini(&w);
 }
 
-static void refused(void **state)
+TEST(refused)
 {
     static const struct {
         const char *container;
@@ -391,7 +387,6 @@ static void refused(void **state)
     };
     struct world w;
 
-    (void)state;
     world_init(&w);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *pod = pod_of(cases[i].container);
@@ -408,7 +403,7 @@ static void refused(void **state)
 
 /* --- services --------------------------------------------------------------------------------- */
 
-static void services_of_the_namespace(void **state)
+TEST(services_of_the_namespace)
 {
     static const struct {
         const char *space;
@@ -423,7 +418,6 @@ static void services_of_the_namespace(void **state)
     yyjson_mut_val *all[8];
     size_t n = 0;
 
-    (void)state;
     while (yyjson_mut_arr_iter_has_next(&it)) {
         all[n++] = yyjson_mut_arr_iter_next(&it);
     }
@@ -445,7 +439,7 @@ static void services_of_the_namespace(void **state)
     yyjson_mut_doc_free(doc);
 }
 
-static void services_of_six(void **state)
+TEST(services_of_six)
 {
     yyjson_mut_doc *doc =
         doc_of("{'metadata':{'name':'six','namespace':'n'},'spec':"
@@ -455,7 +449,6 @@ static void services_of_six(void **state)
     struct kubelet_environment environment = {0};
     struct buf text;
 
-    (void)state;
     arena_init(&arena, 0);
     buf_init(&text);
     environment.variables = kubelet_variables_make(&arena);
@@ -472,7 +465,7 @@ static void services_of_six(void **state)
 
 /* --- words and paths -------------------------------------------------------------------------- */
 
-static void words(void **state)
+TEST(words)
 {
     static const struct {
         const char *container;
@@ -493,7 +486,6 @@ static void words(void **state)
     struct buf text;
     struct buf why;
 
-    (void)state;
     arena_init(&arena, 0);
     buf_init(&text);
     buf_init(&why);
@@ -519,7 +511,7 @@ static void words(void **state)
     arena_fini(&arena);
 }
 
-static void paths(void **state)
+TEST(paths)
 {
     static const struct {
         const char *path;
@@ -538,7 +530,6 @@ static void paths(void **state)
     struct buf text;
     struct buf why;
 
-    (void)state;
     arena_init(&arena, 0);
     buf_init(&text);
     buf_init(&why);
@@ -562,14 +553,13 @@ static void paths(void **state)
 /* --- size and memory -------------------------------------------------------------------------- */
 
 /* Thirty variables of which each is the last one twice. */
-static void values_do_not_explode(void **state)
+TEST(values_do_not_explode)
 {
     struct world w;
     struct buf text;
     yyjson_mut_doc *pod;
     struct kubelet_environment environment;
 
-    (void)state;
     world_init(&w);
     buf_init(&text);
     buf_append_str(&text, "'env':[{'name':'A0','value':'0123456789'}");
@@ -585,12 +575,11 @@ static void values_do_not_explode(void **state)
     world_fini(&w);
 }
 
-static void many_variables_keep_their_order(void **state)
+TEST(many_variables_keep_their_order)
 {
     struct arena arena;
     struct kubelet_variables v;
 
-    (void)state;
     arena_init(&arena, 0);
     v = kubelet_variables_make(&arena);
     for (int round = 0; round < 2; round++) {
@@ -611,23 +600,4 @@ static void many_variables_keep_their_order(void **state)
     }
     assert_null(kubelet_variables_get(&v, view_str("V10000")));
     arena_fini(&arena);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(environments),
-        cmocka_unit_test(with_services),
-        cmocka_unit_test(fields),
-        cmocka_unit_test(addresses),
-        cmocka_unit_test(refused),
-        cmocka_unit_test(services_of_the_namespace),
-        cmocka_unit_test(services_of_six),
-        cmocka_unit_test(words),
-        cmocka_unit_test(paths),
-        cmocka_unit_test(values_do_not_explode),
-        cmocka_unit_test(many_variables_keep_their_order),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

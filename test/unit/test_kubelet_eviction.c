@@ -14,7 +14,7 @@ enum { STEPS = 6, PODS = 4 };
 /* Every 10 s what is left of 1000 units of memory and of 1000 of the disk. What has to be done then
  * is written as "memory.available" and so on, "-" for nothing, and the pressures that are reported:
  * M, D, P. */
-static void thresholds(void **state)
+TEST(thresholds)
 {
     static const struct {
         const char *what;
@@ -65,7 +65,6 @@ static void thresholds(void **state)
          "nodefs.available/D memory.available/MD nodefs.available/MD -/MD -/D -"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_eviction e = {.met_ms = {0}};
         struct kubelet_thresholds t;
@@ -93,14 +92,13 @@ static void thresholds(void **state)
 }
 
 /* What cannot be measured is no reason to do anything. */
-static void unknown_amounts(void **state)
+TEST(unknown_amounts)
 {
     const struct kubelet_observation observed[KUBELET_SIGNAL_COUNT] = {{0}};
     struct kubelet_eviction e = {.met_ms = {0}};
     struct kubelet_thresholds t;
     BUF(why);
 
-    (void)state;
     assert_int_equal(
         kubelet_thresholds_read(&(struct kubelet_eviction_texts){KUBELET_EVICTION_HARD, "", "", ""},
                                 &t, &why),
@@ -153,7 +151,7 @@ static struct kubelet_candidate candidate_of(struct used_pod *p, const struct me
                                       .at = at};
 }
 
-static void ranks(void **state)
+TEST(ranks)
 {
     static const struct {
         const char *what;
@@ -225,7 +223,6 @@ static void ranks(void **state)
          "210"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_candidate candidates[PODS];
         struct used_pod pods[PODS];
@@ -247,7 +244,7 @@ static void ranks(void **state)
 
 /* --- why -------------------------------------------------------------------------------------- */
 
-static void messages(void **state)
+TEST(messages)
 {
     static const struct {
         const char *hard;
@@ -285,7 +282,6 @@ static void messages(void **state)
          "The node was low on resource: memory. Threshold quantity: 100Mi, available: 50Mi. "},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_observation observed[KUBELET_SIGNAL_COUNT] = {{0}};
         struct kubelet_candidate candidate;
@@ -311,7 +307,7 @@ static void messages(void **state)
     "{'spec':{'containers':[{'name':'c','resources':{'limits':{" limits                            \
     "}}}],'volumes':[{'name':'v'," volume "}]}}"
 
-static void limits(void **state)
+TEST(limits)
 {
     static const struct {
         struct mess pod;
@@ -374,7 +370,6 @@ static void limits(void **state)
         {{.pod = LIMITED("'emptyDir':{'sizeLimit':'10Mi'}", "")}, false, true, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct used_pod pod;
         struct kubelet_candidate candidate = candidate_of(&pod, &cases[i].pod, 0);
@@ -387,14 +382,4 @@ static void limits(void **state)
         assert_text(&text, cases[i].message);
         yyjson_mut_doc_free(pod.doc);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(thresholds), cmocka_unit_test(unknown_amounts), cmocka_unit_test(ranks),
-        cmocka_unit_test(messages),   cmocka_unit_test(limits),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

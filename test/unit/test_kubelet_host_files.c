@@ -13,7 +13,7 @@
 
 /* --- names ------------------------------------------------------------------------------------ */
 
-static void names(void **state)
+TEST(names)
 {
     static const struct {
         const char *pod;
@@ -44,7 +44,6 @@ static void names(void **state)
     ARENA(arena);
     BUF(text);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *doc = doc_of(cases[i].pod);
         struct kubelet_hostname h;
@@ -75,7 +74,7 @@ static void names(void **state)
     "]}]"
 #define ALIASED "\n# Entries added by HostAliases.\n1.2.3.4\tfoo.local\tbar\n::5\tx\n"
 
-static void hosts(void **state)
+TEST(hosts)
 {
     static const struct kvs_view ips[] = {{"10.1.0.5", 8}, {"fd00::5", 7}};
     static const struct {
@@ -98,7 +97,6 @@ static void hosts(void **state)
     ARENA(arena);
     BUF(text);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *doc = doc_of(cases[i].pod);
         yyjson_mut_val *pod = yyjson_mut_doc_get_root(doc);
@@ -126,7 +124,7 @@ static const char of_node[] = "# a comment\nnameserver 9.9.9.9\n  nameserver\t8.
     "MissingClusterDNS: pod: \"p_shop(u1)\". kubelet does not have ClusterDNS IP configured and "  \
     "cannot create Pod using \"ClusterFirst\" policy. Falling back to \"Default\" policy.\n"
 
-static void resolvers(void **state)
+TEST(resolvers)
 {
     static const struct kvs_view cluster_dns = {"10.96.0.10", 10};
     static const struct kvs_view node_ips[] = {{"1.1.1.1", 7}, {"fd00::1", 7}};
@@ -175,7 +173,6 @@ static void resolvers(void **state)
     ARENA(arena);
     BUF(text);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const struct kubelet_resolver_settings settings = {
             .resolv_conf =
@@ -207,7 +204,7 @@ static void resolvers(void **state)
 }
 
 /* 33 short domains, and 10 that are 2,109 bytes together. */
-static void searches_have_limits(void **state)
+TEST(searches_have_limits)
 {
     static const struct {
         int n;
@@ -219,7 +216,6 @@ static void searches_have_limits(void **state)
     BUF(text);
     BUF(why);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_resolver_settings settings = {0};
         struct kubelet_resolver r;
@@ -238,7 +234,7 @@ static void searches_have_limits(void **state)
     yyjson_mut_doc_free(doc);
 }
 
-static void bad_file(void **state)
+TEST(bad_file)
 {
     const struct kubelet_resolver_settings settings = {.resolv_conf = view_str("nameserver \n")};
     yyjson_mut_doc *doc = doc_of(POD("p", ""));
@@ -246,20 +242,8 @@ static void bad_file(void **state)
     ARENA(arena);
     BUF(why);
 
-    (void)state;
     assert_int_equal(kubelet_resolver(yyjson_mut_doc_get_root(doc), &settings, &arena, &r, &why),
                      KVS_E_MALFORMED);
     assert_text(&why, "nameserver list is empty ");
     yyjson_mut_doc_free(doc);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(names),     cmocka_unit_test(hosts),
-        cmocka_unit_test(resolvers), cmocka_unit_test(searches_have_limits),
-        cmocka_unit_test(bad_file),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,7 +18,7 @@ static void assert_buf(struct buf *b, const char *expected)
 #define H(n, v)  "{'name':'" n "','value':'" v "'}"
 #define ALL(all) "{'httpHeaders':[" all "]}"
 
-static void requests(void **state)
+TEST(requests)
 {
     static const char *const cases[][2] = {
         {"{}", "GET /" HOST OURS END},
@@ -34,7 +34,6 @@ static void requests(void **state)
         {ALL(H("A: b\\nC", "d")), "net/http: invalid header field name \"A: b\\nC\""},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *doc = doc_of(cases[i][0]);
         struct kubelet_http_get g;
@@ -51,7 +50,7 @@ static void requests(void **state)
 }
 
 /* From http://[fd00::7]:8080/a/b?q */
-static void redirects(void **state)
+TEST(redirects)
 {
     static const char *const cases[][2] = {
         {"/c", "Get \"http://[fd00::7]:8080/c\": "},
@@ -70,7 +69,6 @@ static void redirects(void **state)
     };
     yyjson_mut_doc *doc = doc_of("{'path':'/a/b?q'}");
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_http_get g;
         struct buf text;
@@ -87,21 +85,12 @@ static void redirects(void **state)
     yyjson_mut_doc_free(doc);
 }
 
-static void a_host_is_no_socket(void **state)
+TEST(a_host_is_no_socket)
 {
-    (void)state;
     assert_true(kubelet_host_is_valid(view_str("web-1.test")));
     assert_true(kubelet_host_is_valid(view_str("fd00::7")));
     assert_false(kubelet_host_is_valid(view_str("/tmp/x.sock")));
     assert_false(kubelet_host_is_valid(view_str("./x.sock")));
     assert_false(kubelet_host_is_valid(view_str("a\r\nB: c")));
     assert_false(kubelet_host_is_valid(view_str("")));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(requests), cmocka_unit_test(redirects),
-                                       cmocka_unit_test(a_host_is_no_socket)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

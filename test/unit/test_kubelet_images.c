@@ -6,7 +6,7 @@
 
 enum { MINUTE = 60 * 1000 };
 
-static void excess(void **state)
+TEST(excess)
 {
     static const struct {
         uint64_t capacity;
@@ -20,7 +20,6 @@ static void excess(void **state)
         {0, 0, 85, 80, 0},       {1000, 900, 1, 0, 100},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_int_equal(kubelet_images_excess(cases[i].capacity, cases[i].available, cases[i].high,
                                                cases[i].low),
@@ -39,7 +38,7 @@ static void list(struct kubelet_images *images, const char *letters, int64_t now
     kubelet_images_end(images);
 }
 
-static void oldest_go_first(void **state)
+TEST(oldest_go_first)
 {
     static const struct {
         const char *lists[3]; /* one a minute */
@@ -50,7 +49,6 @@ static void oldest_go_first(void **state)
         {{"ab", "ab", "b"}, "b"},       {{"A", "A", "A"}, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_images images = {0};
         const struct kubelet_image *next;
@@ -67,11 +65,4 @@ static void oldest_go_first(void **state)
         assert_string_equal(gone, cases[i].gone);
         kubelet_images_fini(&images);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(excess), cmocka_unit_test(oldest_go_first)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,19 +10,18 @@
     T1 "stdout F one\n" T1 "stderr P tw\n" T2 "stderr F o\n" T2 "stdout F \n" T2 "stdout F end\n"
 
 /* The log of a process that is no container has no times and streams. */
-static void plain_logs_stay_as_they_are(void **state)
+TEST(plain_logs_stay_as_they_are)
 {
     struct kubelet_log_lines lines = {.plain = true, .left_bytes = 6};
     BUF(out);
 
-    (void)state;
     assert_true(kubelet_log_lines_feed(&lines, view_str("one\n"), &out));
     assert_false(kubelet_log_lines_feed(&lines, view_str("two\n"), &out));
     buf_append_u8(&out, 0);
     assert_string_equal((const char *)out.data, "one\ntw");
 }
 
-static void logs_of_docker_are_read(void **state)
+TEST(logs_of_docker_are_read)
 {
     static const char log[] =
         "{\"log\":\"a \\u003c\",\"stream\":\"stdout\",\"time\":\"2026-12-01T10:00:01.5Z\"}\n"
@@ -31,14 +30,13 @@ static void logs_of_docker_are_read(void **state)
     struct kubelet_log_lines lines = {.timestamps = true, .left_bytes = -1};
     BUF(out);
 
-    (void)state;
     assert_true(kubelet_log_lines_feed(&lines, view_str(log), &out));
     buf_append_u8(&out, 0);
     assert_string_equal((const char *)out.data, "2026-12-01T10:00:01.500000000Z a <b\n");
 }
 
 /* However it is cut into pieces, the same comes out. */
-static void logs_are_what_was_written(void **state)
+TEST(logs_are_what_was_written)
 {
     static const struct {
         bool timestamps;
@@ -55,7 +53,6 @@ static void logs_are_what_was_written(void **state)
         {false, 0, 0, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         for (size_t piece = 1; piece < sizeof LOG; piece += 7) {
             struct kubelet_log_lines lines = {.timestamps = cases[i].timestamps,
@@ -77,7 +74,7 @@ static void logs_are_what_was_written(void **state)
     }
 }
 
-static void the_last_lines_are_found(void **state)
+TEST(the_last_lines_are_found)
 {
     static const struct {
         const char *text;
@@ -89,7 +86,6 @@ static void the_last_lines_are_found(void **state)
         {"a\nb\nc", 1, 4, 0},   {"a\nb\nc\n", 9, -1, 7}, {"", 1, -1, 1},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         int64_t lines = cases[i].lines;
 
@@ -99,7 +95,7 @@ static void the_last_lines_are_found(void **state)
     }
 }
 
-static void the_last_word_is_the_end_of_the_output(void **state)
+TEST(the_last_word_is_the_end_of_the_output)
 {
 #define ONE  "2026-12-01T10:00:00.1Z stdout F one\n"
 #define TWO  "2026-12-01T10:00:00.2Z stderr F two\n"
@@ -119,7 +115,6 @@ static void the_last_word_is_the_end_of_the_output(void **state)
         {"0:00.1Z stdout F cut\n" ONE TWO, 80, 8, "one\ntwo\n"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         BUF(out);
 
@@ -127,17 +122,4 @@ static void the_last_word_is_the_end_of_the_output(void **state)
         buf_append_u8(&out, 0);
         assert_string_equal((const char *)out.data, cases[i].expected);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(logs_are_what_was_written),
-        cmocka_unit_test(logs_of_docker_are_read),
-        cmocka_unit_test(plain_logs_stay_as_they_are),
-        cmocka_unit_test(the_last_lines_are_found),
-        cmocka_unit_test(the_last_word_is_the_end_of_the_output),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -123,14 +123,13 @@ static void decide_all(yyjson_mut_val *pod, const struct kubelet_lookup *objects
     assert_false(text.failed);
 }
 
-static void any_pod_is_decided(void **state)
+TEST(any_pod_is_decided)
 {
     struct kubelet_objects held = {
         {doc_of("{'app':{'data':{'a':'1'}}}"), doc_of("{'login':{'data':{'user':'YQ=='}}}")}};
     const struct kubelet_lookup objects = {find_object, &held};
     struct rng rng;
 
-    (void)state;
     for (unsigned round = 0; round < ROUNDS; round++) {
         yyjson_mut_doc *doc = doc_of(whole_pod);
 
@@ -140,11 +139,4 @@ static void any_pod_is_decided(void **state)
         yyjson_mut_doc_free(doc);
     }
     free_objects(&held);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(any_pod_is_decided)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

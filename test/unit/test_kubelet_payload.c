@@ -75,7 +75,7 @@ static int run(const char *pod_text,
 #define SOURCES(list)   "{'projected':{'sources':[" list "]}}"
 #define TOKEN(more)     "{'serviceAccountToken':{'path':'token'" more "}}"
 
-static void volumes(void **state)
+TEST(volumes)
 {
     static const struct {
         const char *pod;
@@ -141,7 +141,6 @@ static void volumes(void **state)
     BUF(text);
     BUF(why);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         print_message("%s\n", cases[i].volume);
         assert_int_equal(run(cases[i].pod, cases[i].volume, &arena, &text, &why), 0);
@@ -149,7 +148,7 @@ static void volumes(void **state)
     }
 }
 
-static void refused(void **state)
+TEST(refused)
 {
     static const struct {
         const char *volume;
@@ -195,20 +194,9 @@ static void refused(void **state)
     BUF(text);
     BUF(why);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         print_message("%s\n", cases[i].volume);
         assert_int_equal(run(plain, cases[i].volume, &arena, &text, &why), cases[i].err);
         assert_text(&why, cases[i].why);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(volumes),
-        cmocka_unit_test(refused),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -97,7 +97,7 @@ static void assert_phase(const char *containers, const char *policy, const char 
     yyjson_mut_doc_free(doc);
 }
 
-static void phases(void **state)
+TEST(phases)
 {
     static const struct phase_case cases[] = {
         /* Always,  OnFailure,   Never */
@@ -136,17 +136,9 @@ static void phases(void **state)
         {"Pending", "Pending", "Pending", "R1/w"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_phase(cases[i].containers, "Always", cases[i].always);
         assert_phase(cases[i].containers, "OnFailure", cases[i].on_failure);
         assert_phase(cases[i].containers, "Never", cases[i].never);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(phases)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -73,7 +73,7 @@ run(struct kubelet_probes *p, const struct answers *answers, int64_t end_ms, str
 #define B KUBELET_PROBE_BROKEN
 #define W KUBELET_PROBE_WARNING
 
-static void containers(void **state)
+TEST(containers)
 {
     static const struct {
         const char *container;
@@ -175,7 +175,6 @@ static void containers(void **state)
     };
     struct buf log;
 
-    (void)state;
     buf_init(&log);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *doc = doc_of(cases[i].container);
@@ -197,7 +196,7 @@ static void containers(void **state)
 }
 
 /* The kubelet comes back while containers run. */
-static void resumed(void **state)
+TEST(resumed)
 {
     static const struct {
         const char *container;
@@ -242,7 +241,6 @@ static void resumed(void **state)
     };
     struct buf log;
 
-    (void)state;
     buf_init(&log);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *doc = doc_of(cases[i].container);
@@ -264,7 +262,7 @@ static void resumed(void **state)
 
 /* --- what comes in between -------------------------------------------------------------------- */
 
-static void restarted(void **state)
+TEST(restarted)
 {
     yyjson_mut_doc *doc = doc_of("{'readinessProbe':{},'livenessProbe':{'failureThreshold':1,"
                                  "'initialDelaySeconds':1}}");
@@ -274,7 +272,6 @@ static void restarted(void **state)
     struct kubelet_probe_try none;
     struct kubelet_probe_result result;
 
-    (void)state;
     kubelet_probes_init(&p, yyjson_mut_doc_get_root(doc));
     kubelet_probes_start(&p, START_MS - 1000, START_MS);
     assert_true(kubelet_probes_take(&p, START_MS, &readiness));
@@ -302,7 +299,7 @@ static void restarted(void **state)
     yyjson_mut_doc_free(doc);
 }
 
-static void deleted(void **state)
+TEST(deleted)
 {
     static const char *const containers[] = {
         "{'readinessProbe':{},'livenessProbe':{'failureThreshold':1}}",
@@ -313,7 +310,6 @@ static void deleted(void **state)
     static const struct answers failing[] = {{0, 1, F, 0}, {0, 15000, F, 0}, {0, 1, F, 0}};
     struct buf log;
 
-    (void)state;
     buf_init(&log);
     for (size_t i = 0; i < ARRAY_LEN(containers); i++) {
         yyjson_mut_doc *doc = doc_of(containers[i]);
@@ -332,7 +328,7 @@ static void deleted(void **state)
 
 /* --- texts ------------------------------------------------------------------------------------ */
 
-static void events(void **state)
+TEST(events)
 {
     static const struct {
         enum kubelet_probe_kind kind;
@@ -348,7 +344,6 @@ static void events(void **state)
     };
     struct buf message;
 
-    (void)state;
     buf_init(&message);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_string_equal(
@@ -361,14 +356,4 @@ static void events(void **state)
     kubelet_probe_kill_message(KUBELET_STARTUP, view_str("c"), false, false, &message);
     assert_text(&message, "Container c failed startup probe");
     buf_fini(&message);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(containers), cmocka_unit_test(resumed), cmocka_unit_test(restarted),
-        cmocka_unit_test(deleted),    cmocka_unit_test(events),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,7 +20,7 @@ static const struct kubelet_machine machine = {
 
 /* --- classes ---------------------------------------------------------------------------------- */
 
-static void classes(void **state)
+TEST(classes)
 {
     static const struct {
         const char *pod;
@@ -43,7 +43,6 @@ static void classes(void **state)
         {"{'status':{'qosClass':'BestEffort'},'spec':{}}", KUBELET_BEST_EFFORT},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *doc = doc_of(cases[i].pod);
 
@@ -55,7 +54,7 @@ static void classes(void **state)
 
 /* --- paths ------------------------------------------------------------------------------------ */
 
-static void paths(void **state)
+TEST(paths)
 {
     static const struct {
         enum kubelet_cgroup_driver driver;
@@ -90,7 +89,6 @@ static void paths(void **state)
     };
     ARENA(arena);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kvs_view path = {0};
         int err = kubelet_cgroup_path(cases[i].driver, view_str(cases[i].root), cases[i].class,
@@ -106,7 +104,7 @@ static void paths(void **state)
 
 /* --- containers ------------------------------------------------------------------------------- */
 
-static void containers(void **state)
+TEST(containers)
 {
     static const struct {
         const char *resources;
@@ -155,7 +153,6 @@ static void containers(void **state)
           .oom_score_adj = 991}},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         BUF(text);
         yyjson_mut_doc *doc;
@@ -181,7 +178,7 @@ static void containers(void **state)
 }
 
 /* Of the first init container, else of the first container. */
-static void who_goes_first(void **state)
+TEST(who_goes_first)
 {
     static const struct {
         const char *spec;
@@ -199,7 +196,6 @@ static void who_goes_first(void **state)
         {"{'initContainers':[{}],'containers':[" C("{'requests':{'memory':'4Gi'}}") "]}", 999},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *doc = doc_of(cases[i].spec);
         yyjson_mut_val *spec = yyjson_mut_doc_get_root(doc);
@@ -231,7 +227,7 @@ static void print_files(struct buf *to,
     }
 }
 
-static void pods(void **state)
+TEST(pods)
 {
     static const struct kubelet_machine plain = {.memory_bytes = 8 * GI};
     static const struct kubelet_machine strict = {.memory_bytes = 8 * GI,
@@ -283,7 +279,6 @@ static void pods(void **state)
     ARENA(arena);
     BUF(text);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *doc = doc_of(cases[i].pod);
         struct kubelet_resources r;
@@ -298,7 +293,7 @@ static void pods(void **state)
     }
 }
 
-static void classes_of_pods(void **state)
+TEST(classes_of_pods)
 {
     static const char *const texts[] = {
         POD(C("{'requests':{'cpu':'1'}}")),
@@ -321,7 +316,6 @@ static void classes_of_pods(void **state)
     ARENA(arena);
     BUF(text);
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         docs[i] = doc_of(texts[i]);
         all[i] = yyjson_mut_doc_get_root(docs[i]);
@@ -344,7 +338,7 @@ static void classes_of_pods(void **state)
     }
 }
 
-static void the_whole_node(void **state)
+TEST(the_whole_node)
 {
     yyjson_mut_doc *doc = doc_of("{'cpu':'4','memory':'7Gi','hugepages-2Mi':'10Mi','pods':'110'}");
     struct kubelet_resources r;
@@ -352,23 +346,10 @@ static void the_whole_node(void **state)
     ARENA(arena);
     BUF(text);
 
-    (void)state;
     amounts = kube_amounts_read(&arena, yyjson_mut_doc_get_root(doc));
     r = kubelet_node_resources(&machine, &amounts);
     print_files(&text, &machine, &r, 1);
     assert_text(&text, "cpu.shares=4096|memory.limit_in_bytes=7516192768|"
                        "hugetlb.2MB.limit_in_bytes=10485760|hugetlb.1GB.limit_in_bytes=0|");
     yyjson_mut_doc_free(doc);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(classes),        cmocka_unit_test(paths),
-        cmocka_unit_test(containers),     cmocka_unit_test(who_goes_first),
-        cmocka_unit_test(pods),           cmocka_unit_test(classes_of_pods),
-        cmocka_unit_test(the_whole_node),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

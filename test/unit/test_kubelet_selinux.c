@@ -11,7 +11,7 @@
 #define ONE_POD       "{'accessModes':['ReadWriteOncePod']}"
 #define INVALID       "failed to construct SELinux label: invalid user or level"
 
-static void labels(void **state)
+TEST(labels)
 {
     static const struct {
         const char *spec;
@@ -33,7 +33,6 @@ static void labels(void **state)
         {SPEC(OPTIONS("'user':'a:b','level':'s0'")), ONE_POD, INVALID},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *spec = doc_of(cases[i].spec);
         yyjson_mut_doc *volume = doc_of(cases[i].volume);
@@ -52,19 +51,11 @@ static void labels(void **state)
     }
 }
 
-static void settings(void **state)
+TEST(settings)
 {
     struct kvs_view text = view_str("# file = a\n\nro_file=b\n file = \"c\" \r\nlast=d");
 
-    (void)state;
     assert_true(view_equal_str(kubelet_selinux_setting(text, "file"), "c"));
     assert_true(view_equal_str(kubelet_selinux_setting(text, "last"), "d"));
     assert_int_equal(kubelet_selinux_setting(text, "none").len, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(labels), cmocka_unit_test(settings)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,7 +9,7 @@
 /* --- the order -------------------------------------------------------------------------------- */
 
 /* Pods that run at each second, ordinary and critical ones, and the stages that begin. */
-static void stages(void **state)
+TEST(stages)
 {
     static const struct {
         const char *what;
@@ -30,7 +30,6 @@ static void stages(void **state)
         {"no time for critical ones", {2000, 0}, {{1, 1}, {1, 1}, {1, 1}}, "0:1 2s, 2:3 0s"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const struct kubelet_shutdown_periods *periods = &cases[i].periods;
         struct kubelet_shutdown s = {0};
@@ -53,12 +52,11 @@ static void stages(void **state)
     }
 }
 
-static void a_shorter_grace_stays(void **state)
+TEST(a_shorter_grace_stays)
 {
     static const struct kubelet_shutdown_periods periods = {30000, 10000};
     struct kubelet_shutdown s;
 
-    (void)state;
     kubelet_shutdown_begin(&s, &periods, 0);
     assert_int_equal(kubelet_shutdown_grace_s(&s, &periods, 5), 5);
     assert_int_equal(kubelet_shutdown_grace_s(&s, &periods, 30), 20);
@@ -66,7 +64,7 @@ static void a_shorter_grace_stays(void **state)
 
 /* --- messages --------------------------------------------------------------------------------- */
 
-static void a_call_is_written(void **state)
+TEST(a_call_is_written)
 {
     static const struct bus_call call = {.service = "s.x",
                                          .path = "/p",
@@ -78,7 +76,6 @@ static void a_call_is_written(void **state)
     struct bus_message m;
     BUF(text);
 
-    (void)state;
     bus_write_call(&call, 5, &text);
     for (size_t len = 0; len < text.len; len++) {
         assert_int_equal(bus_read(view_make(text.data, len), &m), 0);
@@ -92,7 +89,7 @@ static void a_call_is_written(void **state)
     assert_int_equal(m.body.len, 20);
 }
 
-static void answers_are_read(void **state)
+TEST(answers_are_read)
 {
     static const uint8_t variant[] = {1, 't', 0, 0, 0, 0, 0, 0, 0x40, 0x4b, 0x4c, 0, 0, 0, 0, 0};
     static const uint8_t yes[] = {1, 0, 0, 0};
@@ -100,7 +97,6 @@ static void answers_are_read(void **state)
     uint64_t number = 0;
     bool is = false;
 
-    (void)state;
     assert_true(bus_get_u64(&m, &number));
     assert_int_equal(number, 5000000);
     assert_false(bus_get_bool(&m, &is));
@@ -114,26 +110,12 @@ static void answers_are_read(void **state)
     assert_true(is);
 }
 
-static void nonsense_is_refused(void **state)
+TEST(nonsense_is_refused)
 {
     uint8_t bytes[] = "x\4\1\1\4\0\0\0\7\0\0\0\x08\0\0\0\1\1o\0\xff\xff\xff\xff____";
     struct bus_message m;
 
-    (void)state;
     assert_int_equal(bus_read(view_make(bytes, sizeof bytes), &m), KVS_E_MALFORMED);
     bytes[0] = __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ ? 'l' : 'B';
     assert_int_equal(bus_read(view_make(bytes, sizeof bytes), &m), KVS_E_MALFORMED);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(stages),
-        cmocka_unit_test(a_shorter_grace_stays),
-        cmocka_unit_test(a_call_is_written),
-        cmocka_unit_test(answers_are_read),
-        cmocka_unit_test(nonsense_is_refused),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -74,7 +74,7 @@ static bool scan(struct fixture *f, const char *directory)
         .directory = directory, .node = "n1", .now_ms = 1500, .found = keep, .ctx = f});
 }
 
-static void test_files_are_selected_and_sorted(void **state)
+TEST_WITH(test_files_are_selected_and_sorted, setup, teardown)
 {
     struct fixture *f = *state;
 
@@ -94,7 +94,7 @@ static void test_files_are_selected_and_sorted(void **state)
     assert_string_equal(f->found[2].hash, f->found[1].hash);
 }
 
-static void test_missing_and_unreadable_directories_differ(void **state)
+TEST_WITH(test_missing_and_unreadable_directories_differ, setup, teardown)
 {
     struct fixture *f = *state;
     char path[128];
@@ -106,7 +106,7 @@ static void test_missing_and_unreadable_directories_differ(void **state)
     assert_int_equal(f->n_found, 0);
 }
 
-static void test_mirror_pod(void **state)
+TEST_WITH(test_mirror_pod, setup, teardown)
 {
     static const char expected[] =
         "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"a-n1\","
@@ -137,7 +137,7 @@ static void test_mirror_pod(void **state)
     yyjson_doc_free(wanted);
 }
 
-static void test_own_tolerations_are_kept(void **state)
+TEST_WITH(test_own_tolerations_are_kept, setup, teardown)
 {
     static const char *const expected[] = {
         "[{\"key\":\"a\"},{\"operator\":\"Exists\",\"effect\":\"NoExecute\"}]",
@@ -160,17 +160,4 @@ static void test_own_tolerations_are_kept(void **state)
         yyjson_doc_free(pod);
         yyjson_doc_free(wanted);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_files_are_selected_and_sorted, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_missing_and_unreadable_directories_differ, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(test_mirror_pod, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_own_tolerations_are_kept, setup, teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -35,7 +35,7 @@ static void write_thresholds(const struct kubelet_thresholds *t, struct buf *to)
     }
 }
 
-static void thresholds(void **state)
+TEST(thresholds)
 {
     static const struct {
         struct kubelet_eviction_texts texts;
@@ -90,7 +90,6 @@ static void thresholds(void **state)
          "eviction threshold memory.available must be positive: -1"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_thresholds t = {.n = 0};
         BUF(text);
@@ -107,7 +106,7 @@ static void thresholds(void **state)
 
 /* --- what is left for pods -------------------------------------------------------------------- */
 
-static void reserves(void **state)
+TEST(reserves)
 {
     static const struct {
         const char *kube;
@@ -145,7 +144,6 @@ static void reserves(void **state)
     const struct kubelet_capacity machine = {
         .cpus = 2, .memory_bytes = 4 * GI, .disk_bytes = 100 * GI, .pods_max = 110};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_thresholds t;
         struct kubelet_reserves r = {cases[i].kube, cases[i].system, &t};
@@ -167,7 +165,7 @@ static void reserves(void **state)
 }
 
 /* What others have added to the node's capacity is for pods, too. */
-static void others_resources(void **state)
+TEST(others_resources)
 {
     static const struct {
         const char *status;
@@ -185,7 +183,6 @@ static void others_resources(void **state)
     ARENA(arena);
     struct kube_amounts own;
 
-    (void)state;
     own = kube_amounts_make(&arena);
     kube_amounts_add(&own, view_str("cpu"), kube_quantity_make(1, 0, KUBE_QUANTITY_DECIMAL_SI));
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -199,12 +196,4 @@ static void others_resources(void **state)
         buf_fini(&expected);
         yyjson_mut_doc_free(status);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(thresholds), cmocka_unit_test(reserves),
-                                       cmocka_unit_test(others_resources)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

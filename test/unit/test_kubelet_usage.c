@@ -43,7 +43,7 @@ static int add_up(void **state)
     return 0;
 }
 
-static void summary(void **state)
+TEST(summary)
 {
     struct kubelet_node_usage idle = node;
     struct buf want = text_of(
@@ -63,7 +63,6 @@ static void summary(void **state)
     struct kubelet_pod_usage one = pods[0];
     BUF(got);
 
-    (void)state;
     one.n_containers = 1;
     one.usage = containers[0].usage;
     one.usage.nano_cores = 7;
@@ -92,7 +91,7 @@ static const struct kubelet_disk disk = {.capacity_bytes = 1000,
 #define AT "'time':'2020-09-13T12:28:20Z',"
 
 /* Of a pod with a volume on disk and one in memory. */
-static void disks(void **state)
+TEST(disks)
 {
     struct kubelet_volume_usage volumes[] = {{.name = "v", .disk = disk},
                                              {.name = "m", .is_elsewhere = true, .disk = disk}};
@@ -117,7 +116,6 @@ static void disks(void **state)
     };
     BUF(got);
 
-    (void)state;
     container.written = (struct kubelet_disk){.used_bytes = 5, .inodes_used = 1, .is_known = true};
     container.logs = (struct kubelet_disk){.used_bytes = 7, .inodes_used = 2, .is_known = true};
     assert_int_equal(kubelet_usage_summary(&got, &one), 0);
@@ -132,7 +130,7 @@ static void disks(void **state)
     }
 }
 
-static void links(void **state)
+TEST(links)
 {
     static const char text[] =
         "Inter-|   Receive                            |  Transmit\n"
@@ -147,7 +145,6 @@ static void links(void **state)
     ARENA(arena);
     BUF(got);
 
-    (void)state;
     pod.links = kubelet_usage_links(text, &arena);
     assert_int_equal(pod.links.n, 2);
     assert_string_equal(pod.links.items[0].name, "eth0");
@@ -163,7 +160,7 @@ static void links(void **state)
                            "name=\"5b\",interface=\"eth0\"} 15 1600000100000\n"));
 }
 
-static void rates(void **state)
+TEST(rates)
 {
     static const struct {
         int64_t at_ms;
@@ -182,7 +179,6 @@ static void rates(void **state)
     };
     struct kube_answer_cache before;
 
-    (void)state;
     kube_answer_cache_init(&before);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_usage usage = {.at_ms = cases[i].at_ms, .cpu_ns = cases[i].cpu_ns};
@@ -212,7 +208,7 @@ static void assert_samples(struct buf *got, const char *const *expected, size_t 
     buf_fini(got);
 }
 
-static void resource(void **state)
+TEST(resource)
 {
     static const char *const expected[] = {
         "container_cpu_usage_seconds_total{container=\"c\",namespace=\"n\",pod=\"p\"} 1.000000001 "
@@ -234,17 +230,15 @@ static void resource(void **state)
     };
     struct buf got;
 
-    (void)state;
     buf_init(&got);
     kubelet_usage_resource(&got, &node);
     assert_samples(&got, expected, ARRAY_LEN(expected));
 }
 
-static void cadvisor(void **state)
+TEST(cadvisor)
 {
     BUF(got);
 
-    (void)state;
     kubelet_usage_cadvisor(&got, &node);
     buf_append_u8(&got, '\0');
     assert_non_null(
@@ -268,7 +262,7 @@ static void read_file(void *ctx, const char *controller, const char *name, struc
     }
 }
 
-static void cgroup_files(void **state)
+TEST(cgroup_files)
 {
     static const char cpu1[] = "nr_periods 50\nnr_throttled 7\nthrottled_time 1500000000\n";
     static const char cpu2[] =
@@ -296,7 +290,6 @@ static void cgroup_files(void **state)
          {-1, -1, -1, -1, -1, -1}},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_cgroup_usage got;
 
@@ -307,7 +300,7 @@ static void cgroup_files(void **state)
     }
 }
 
-static void pressure_files(void **state)
+TEST(pressure_files)
 {
     const char *files[] = {"cpu.pressure", "some avg10=1.50 avg60=0.25 avg300=0.00 total=7\n",
                            "io.pressure",
@@ -316,7 +309,6 @@ static void pressure_files(void **state)
                            NULL};
     struct kubelet_psi got[KUBELET_PSI_COUNT];
 
-    (void)state;
     kubelet_usage_pressure(read_file, files, got);
     assert_true(got[KUBELET_PSI_CPU].is_known);
     assert_int_equal((int)(got[KUBELET_PSI_CPU].some.percent[1] * 100), 25);
@@ -326,13 +318,12 @@ static void pressure_files(void **state)
     assert_int_equal(got[KUBELET_PSI_IO].full.total_us, 8);
 }
 
-static void cgroup_names(void **state)
+TEST(cgroup_names)
 {
     static const char *const its[] = {"1f", "crio-1f", "cri-containerd-1f.scope",
                                       "docker-1f.scope"};
     static const char *const others[] = {"crio-conmon-1f.scope", "1f0", "01f", "2f", ".."};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(its); i++) {
         assert_true(kubelet_usage_is_cgroup_of(its[i], "1f"));
     }
@@ -343,13 +334,5 @@ static void cgroup_names(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(summary),        cmocka_unit_test(disks),
-        cmocka_unit_test(links),          cmocka_unit_test(rates),
-        cmocka_unit_test(resource),       cmocka_unit_test(cadvisor),
-        cmocka_unit_test(cgroup_files),   cmocka_unit_test(cgroup_names),
-        cmocka_unit_test(pressure_files),
-    };
-
-    return cmocka_run_group_tests(tests, add_up, NULL);
+    return tests_run(add_up, NULL);
 }

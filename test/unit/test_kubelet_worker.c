@@ -6,7 +6,7 @@
 
 /* --- what follows what ------------------------------------------------------------------------ */
 
-static void orders(void **state)
+TEST(orders)
 {
     static const struct {
         const char *what;
@@ -78,7 +78,6 @@ static void orders(void **state)
          "Failed"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct world w;
 
@@ -96,7 +95,7 @@ static void orders(void **state)
 
 /* The second at which each start comes: at once after the first crash, then 10 s, 20 s ... after
  * the end; a run of more than ten minutes makes it forget. */
-static void crashes_wait_longer(void **state)
+TEST(crashes_wait_longer)
 {
     static const struct {
         struct plan plan;
@@ -108,7 +107,6 @@ static void crashes_wait_longer(void **state)
         {{601, 1}, 2000, "0 601 1202 1803"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         BUF(starts);
         struct world w;
@@ -133,7 +131,7 @@ static void crashes_wait_longer(void **state)
 /* --- the status ------------------------------------------------------------------------------- */
 
 /* The state of the first container, and what is beside it. */
-static void statuses(void **state)
+TEST(statuses)
 {
     static const struct {
         const char *what;
@@ -224,7 +222,6 @@ static void statuses(void **state)
          "'waiting':{'message':'no such file','reason':'RunContainerError'}"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         char pod[400];
         char part[400];
@@ -260,7 +257,7 @@ static void statuses(void **state)
 #define IMAGE(name, image) "{'name':'" name "','image':'" image "'}"
 
 /* After ten seconds the object is another one. */
-static void objects_change(void **state)
+TEST(objects_change)
 {
     static const struct {
         const char *what;
@@ -316,7 +313,6 @@ static void objects_change(void **state)
          "Pending"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         yyjson_mut_doc *after = doc_of(cases[i].after);
         struct world w;
@@ -339,11 +335,10 @@ static void objects_change(void **state)
 
 /* --- ends and new beginnings ------------------------------------------------------------------ */
 
-static void a_deleted_pod_stops(void **state)
+TEST(a_deleted_pod_stops)
 {
     struct world w;
 
-    (void)state;
     world_begin(&w, SPEC("'containers':[" C("a") "]"));
     world_run(&w, 10);
     assert_false(kubelet_worker_is_stopped(w.worker));
@@ -357,7 +352,7 @@ static void a_deleted_pod_stops(void **state)
 }
 
 /* Whoever replaces it sees that it has failed once nothing runs any more. */
-static void a_pod_is_given_up(void **state)
+TEST(a_pod_is_given_up)
 {
     static const char *const before[] = {"'phase':'Running'",
                                          "{'type':'DisruptionTarget','status':'True',"
@@ -369,7 +364,6 @@ static void a_pod_is_given_up(void **state)
                                         "'reason':'Evicted','message':'no \\'room\\''", NULL};
     struct world w;
 
-    (void)state;
     world_begin(&w, SPEC("'containers':[" C("a") "]"));
     world_run(&w, 10);
     buf_clear(&w.trace);
@@ -390,14 +384,13 @@ static void a_pod_is_given_up(void **state)
 }
 
 /* It has never begun: there is nothing to be said of its containers. */
-static void a_pod_is_rejected(void **state)
+TEST(a_pod_is_rejected)
 {
     static const char *const parts[] = {
         "'status':{'reason':'OutOfcpu','message':'Pod was rejected: too small'", "'phase':'Failed'",
         NULL};
     struct world w;
 
-    (void)state;
     world_begin(&w, SPEC("'containers':[" C("a") "]"));
     kubelet_worker_fail(
         w.worker,
@@ -411,11 +404,10 @@ static void a_pod_is_rejected(void **state)
 }
 
 /* All containers begin again in another sandbox, init containers, too. */
-static void a_lost_sandbox_is_replaced(void **state)
+TEST(a_lost_sandbox_is_replaced)
 {
     struct world w;
 
-    (void)state;
     world_begin(&w, SPEC("'initContainers':[" C("i") "],'containers':[" C("a") "]"));
     w.plans[0] = (struct plan){1, 0};
     world_run(&w, 10);
@@ -435,7 +427,7 @@ static void a_lost_sandbox_is_replaced(void **state)
 }
 
 /* What has been reported, and what the runtime says: nothing has to be done. */
-static void a_new_kubelet_goes_on(void **state)
+TEST(a_new_kubelet_goes_on)
 {
     static const char pod[] =
         "{'metadata':{'name':'p','namespace':'n','uid':'u'},'spec':{'containers':[" C(
@@ -447,7 +439,6 @@ static void a_new_kubelet_goes_on(void **state)
                  "'2023-11-14T22:00:05Z'}}}]}}";
     struct world w;
 
-    (void)state;
     world_begin(&w, pod);
     kubelet_worker_see_sandbox(w.worker, "s", NULL, 0, true, START);
     assert_false(kubelet_worker_is_news(w.worker, 0, "x", KUBELET_RUNNING));
@@ -467,7 +458,7 @@ static void a_new_kubelet_goes_on(void **state)
 }
 
 /* The stored status is older than the pod's second sandbox. */
-static void a_new_kubelet_initializes_a_new_sandbox(void **state)
+TEST(a_new_kubelet_initializes_a_new_sandbox)
 {
     static const char pod[] =
         "{'metadata':{'name':'p','namespace':'n','uid':'u'},'spec':{"
@@ -475,7 +466,6 @@ static void a_new_kubelet_initializes_a_new_sandbox(void **state)
         "'status':{'phase':'Pending','startTime':'2023-11-14T22:00:00Z','initContainerStatuses':"
         "[{'name':'i','containerID':'r://x','state':{'terminated':{'exitCode':0}}}]}}";
 
-    (void)state;
     for (size_t n_begun = 0; n_begun < 2; n_begun++) {
         struct world w;
 
@@ -491,7 +481,7 @@ static void a_new_kubelet_initializes_a_new_sandbox(void **state)
 
 /* An earlier kubelet, or the runtime, was interrupted. What never ran does not count, and what did
  * is told. Later containers may be asked about first. */
-static void others_were_interrupted(void **state)
+TEST(others_were_interrupted)
 {
 #define SEEN(container, is, number, code)                                                          \
     {                                                                                              \
@@ -563,7 +553,6 @@ static void others_were_interrupted(void **state)
     };
 #undef SEEN
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         char pod[600];
         struct world w;
@@ -591,7 +580,7 @@ static void others_were_interrupted(void **state)
 
 /* Nobody knows what has become of the call. Until the runtime says more, the same is tried again,
  * not the next attempt. */
-static void the_runtime_was_interrupted(void **state)
+TEST(the_runtime_was_interrupted)
 {
     static const struct {
         const char *what;
@@ -609,7 +598,6 @@ static void the_runtime_was_interrupted(void **state)
     };
     static const char *const parts[] = {"'restartCount':0", "'lastState':{}", NULL};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct world w;
 
@@ -635,7 +623,7 @@ static void the_runtime_was_interrupted(void **state)
     }
 }
 
-static void names_of_images(void **state)
+TEST(names_of_images)
 {
     static const char *const valid[] = {"a", "Reg.Test:5000/a__b/c--d.e:V_1.-", "[::1]:5000/a",
                                         "a:1@sha256:00", "Reg/a"};
@@ -643,7 +631,6 @@ static void names_of_images(void **state)
                                           "a:",   "a::1",  "a//b",     "a-",
                                           "a._b", "a:-1",  "${IMAGE}", "https://a.test/b"};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(valid); i++) {
         assert_null(kubelet_image_name_fault(valid[i]));
     }
@@ -652,38 +639,15 @@ static void names_of_images(void **state)
     }
 }
 
-static void an_image_is_not_inspected(void **state)
+TEST(an_image_is_not_inspected)
 {
     static const char *const parts[] = {"'reason':'ImageInspectError'", NULL};
     struct world w;
 
-    (void)state;
     world_begin(&w, SPEC("'containers':[" C("a") "]"));
     w.interrupted = KUBELET_LOOK_IMAGE;
     world_run(&w, 0);
     assert_string_equal(shown(&w.events), "InspectFailed, Failed");
     assert_status(&w, parts);
     world_end(&w);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(orders),
-        cmocka_unit_test(crashes_wait_longer),
-        cmocka_unit_test(statuses),
-        cmocka_unit_test(objects_change),
-        cmocka_unit_test(a_deleted_pod_stops),
-        cmocka_unit_test(a_pod_is_given_up),
-        cmocka_unit_test(a_pod_is_rejected),
-        cmocka_unit_test(a_lost_sandbox_is_replaced),
-        cmocka_unit_test(a_new_kubelet_goes_on),
-        cmocka_unit_test(a_new_kubelet_initializes_a_new_sandbox),
-        cmocka_unit_test(others_were_interrupted),
-        cmocka_unit_test(names_of_images),
-        cmocka_unit_test(an_image_is_not_inspected),
-        cmocka_unit_test(the_runtime_was_interrupted),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

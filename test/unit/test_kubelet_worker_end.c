@@ -12,7 +12,7 @@
     SPEC("'initContainers':[" SIDECAR("s", more) "," SIDECAR("t", "") "],'containers':[" C("a") "]")
 
 /* Deleted at second 0 with a grace period of 30 s, and at second 5 with `again_s`. */
-static void one_grace_period_for_all(void **state)
+TEST(one_grace_period_for_all)
 {
     static const struct {
         const char *what;
@@ -39,7 +39,6 @@ static void one_grace_period_for_all(void **state)
         {"never made longer", ONE(SLEEP(90)), 0, 60, "30 stop(a,2); 30 stop-sandbox"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct world w;
 
@@ -59,12 +58,11 @@ static void one_grace_period_for_all(void **state)
 }
 
 /* Its end is never shown as its state, which the API server would hold it to. */
-static void an_unhealthy_container_has_not_succeeded(void **state)
+TEST(an_unhealthy_container_has_not_succeeded)
 {
     static const char *const between[] = {"'phase':'Running'", "'state':{'waiting'", NULL};
     struct world w;
 
-    (void)state;
     world_begin(&w, SPEC("'restartPolicy':'OnFailure','containers':[" C("a") "]"));
     w.exits_well = true;
     w.plans[0] = (struct plan){20, 0};
@@ -84,11 +82,10 @@ static void an_unhealthy_container_has_not_succeeded(void **state)
     world_end(&w);
 }
 
-static void a_sidecar_has_to_start_once(void **state)
+TEST(a_sidecar_has_to_start_once)
 {
     struct world w;
 
-    (void)state;
     world_begin(&w, SPEC("'initContainers':[" SIDECAR(
                         "s", ",'startupProbe':{}") "],'containers':[" C("a") "]"));
     w.plans[0] = (struct plan){2, 1};
@@ -106,7 +103,7 @@ static void a_sidecar_has_to_start_once(void **state)
 
 #define POST_START ",'lifecycle':{'postStart':{},'preStop':{}}"
 
-static void a_post_start_hook_holds_back(void **state)
+TEST(a_post_start_hook_holds_back)
 {
     static const char *const waits[] = {
         "'phase':'Pending'",
@@ -114,7 +111,6 @@ static void a_post_start_hook_holds_back(void **state)
     static const char *const failed[] = {"'message':'refused','reason':'PostStartHookError'", NULL};
     struct world w;
 
-    (void)state;
     world_begin(&w, SPEC("'containers':[" C("a") "," WITH("b", POST_START) "," C("c") "]"));
     w.hanging = BIT(POST_START);
     world_run(&w, 10);
@@ -136,7 +132,7 @@ static void a_post_start_hook_holds_back(void **state)
     world_end(&w);
 }
 
-static void a_deleted_pod_that_waits_has_failed(void **state)
+TEST(a_deleted_pod_that_waits_has_failed)
 {
     static const struct {
         const char *pod;
@@ -152,7 +148,6 @@ static void a_deleted_pod_that_waits_has_failed(void **state)
         {ONE(""), false, {"'phase':'Failed'", "'state':{'terminated':{'containerID'"}},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct world w;
 
@@ -189,11 +184,10 @@ static void assert_times(struct world *w, const char *call, const char *expected
 
 #define DOUBLING "0 1 3 7 15 31 47"
 
-static void failed_stops_back_off(void **state)
+TEST(failed_stops_back_off)
 {
     static const enum kubelet_do calls[] = {KUBELET_STOP, KUBELET_STOP_SANDBOX};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(calls); i++) {
         struct world w;
 
@@ -210,9 +204,8 @@ static void failed_stops_back_off(void **state)
 }
 
 /* The runtime keeps each sandbox that has failed, and lists it as not ready. */
-static void failed_sandboxes_back_off(void **state)
+TEST(failed_sandboxes_back_off)
 {
-    (void)state;
     for (int stops = 0; stops < 2; stops++) {
         struct world w;
 
@@ -232,11 +225,10 @@ static void failed_sandboxes_back_off(void **state)
     }
 }
 
-static void a_container_that_cannot_be_removed_is_replaced(void **state)
+TEST(a_container_that_cannot_be_removed_is_replaced)
 {
     struct world w;
 
-    (void)state;
     world_begin(&w, ONE(""));
     kubelet_worker_see_sandbox(w.worker, "s", NULL, 0, true, START);
     kubelet_worker_see(w.worker, 0, &(struct kubelet_seen){.id = "x", .state = KUBELET_EXITED},
@@ -274,7 +266,7 @@ static void reconcile(struct world *w, yyjson_mut_doc *doc)
                              "10.0.0.1", w->now_ms);
 }
 
-static void what_others_write_is_corrected(void **state)
+TEST(what_others_write_is_corrected)
 {
     static const char *const changes[][2] = {
         {"\"Ready\",\"status\":\"True\"", "\"Ready\",\"status\":\"Nope\""},
@@ -283,7 +275,6 @@ static void what_others_write_is_corrected(void **state)
         {"\"podIP\"", "\"other\""},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(changes); i++) {
         yyjson_mut_doc *wrong;
         yyjson_mut_doc *right;
@@ -306,7 +297,7 @@ static void what_others_write_is_corrected(void **state)
     }
 }
 
-static void a_refused_status_is_sent_again(void **state)
+TEST(a_refused_status_is_sent_again)
 {
     static const char *const full[] = {"'message':'caf\xef\xbf\xbd','reason':'Error'", NULL};
     static const char *const brief[] = {"Z','reason':'Error'", "'phase':'Failed'", NULL};
@@ -314,7 +305,6 @@ static void a_refused_status_is_sent_again(void **state)
         .id = "id-4", .state = KUBELET_EXITED, .finished_ms = START, .exit_code = 1};
     struct world w;
 
-    (void)state;
     world_begin(&w, SPEC("'restartPolicy':'Never','containers':[" C("a") "]"));
     world_run(&w, 0);
     seen.message = "caf\xe9";
@@ -330,22 +320,4 @@ static void a_refused_status_is_sent_again(void **state)
     }
     assert_status(&w, brief);
     world_end(&w);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_grace_period_for_all),
-        cmocka_unit_test(an_unhealthy_container_has_not_succeeded),
-        cmocka_unit_test(a_sidecar_has_to_start_once),
-        cmocka_unit_test(a_post_start_hook_holds_back),
-        cmocka_unit_test(a_deleted_pod_that_waits_has_failed),
-        cmocka_unit_test(failed_stops_back_off),
-        cmocka_unit_test(failed_sandboxes_back_off),
-        cmocka_unit_test(a_container_that_cannot_be_removed_is_replaced),
-        cmocka_unit_test(what_others_write_is_corrected),
-        cmocka_unit_test(a_refused_status_is_sent_again),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

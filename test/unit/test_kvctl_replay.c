@@ -1,13 +1,10 @@
 /* kvctl migrate: changes that are written to another store, whose client is played here. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "kvctl/replay.h"
+#include "test_base.h"
 
 enum { KEYS = 200, KEY_SIZE = 8 };
 
@@ -118,7 +115,7 @@ static void large_revision(struct kvs_event events[KEYS + 1], char keys[KEYS + 1
 }
 
 /* Which keys stay between those that go, the target has to say. */
-static void deletions_are_not_left_out(void **state)
+TEST(deletions_are_not_left_out)
 {
     struct kvs_event first = {.type = KVS_EVENT_DELETE, .kv = {.key = {"a", 1}, .mod_revision = 1}};
     struct kvs_event events[KEYS + 1];
@@ -126,7 +123,6 @@ static void deletions_are_not_left_out(void **state)
     struct kvs_error error;
     struct replay r;
 
-    (void)state;
     replay_init(&r, NULL, NULL);
     replay_begin(&r, "target", 1);
     assert_true(replay_revision(&r, &first, 1));
@@ -140,11 +136,4 @@ static void deletions_are_not_left_out(void **state)
     assert_int_equal(replay_wait(&r, &error), KVS_E_AGAIN);
     assert_int_equal(store.n_txns, 0);
     replay_fini(&r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(deletions_are_not_left_out)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

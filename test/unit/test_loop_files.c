@@ -1,19 +1,14 @@
 /* A process that runs out of descriptors: who is refused, what is told, and that nothing spins. The
  * limit is lowered to FILES; copies of one descriptor stand for the store's files. */
 #include <arpa/inet.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/log.h"
 #include "loop/stream.h"
+#include "test_base.h"
 
 enum {
     FILES = 64,
@@ -159,7 +154,7 @@ static bool is_refused(const struct fixture *f, unsigned client)
     return recv(f->clients[client], &byte, 1, MSG_DONTWAIT) == 0;
 }
 
-static void connections_leave_room_for_files(void **state)
+TEST_WITH(connections_leave_room_for_files, setup, teardown)
 {
     struct fixture *f = *state;
     struct door clients;
@@ -202,7 +197,7 @@ static void expired(struct loop_timer *timer)
 }
 
 /* Nothing is left at all: the connection waits, and the loop sleeps. */
-static void accepting_without_descriptors_does_not_spin(void **state)
+TEST_WITH(accepting_without_descriptors_does_not_spin, setup, teardown)
 {
     struct fixture *f = *state;
     struct loop_timer timer;
@@ -228,15 +223,4 @@ static void accepting_without_descriptors_does_not_spin(void **state)
         (void)loop_turn(f->loop, true);
     }
     door_close(f, &d);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(connections_leave_room_for_files, setup, teardown),
-        cmocka_unit_test_setup_teardown(accepting_without_descriptors_does_not_spin, setup,
-                                        teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,15 +2,10 @@
  * the clients are our own, or OpenSSL's on a thread where they ask for what ours never do. */
 #include <arpa/inet.h>
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
-#include <cmocka.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
@@ -18,6 +13,7 @@
 #include "base/tls_policy.h"
 #include "base/view.h"
 #include "loop/stream.h"
+#include "test_base.h"
 #include "tls_files.h"
 
 enum { ANSWER_BYTES = 100000 };
@@ -261,13 +257,12 @@ static void write_crl(const char *name, X509 *cert, bool der)
 
 /* ---- who gets in ---- */
 
-static void revoked_certificates_are_refused(void **state)
+TEST(revoked_certificates_are_refused)
 {
     struct tls_options o = server_options();
     X509 *client = read_certificate(files.client_cert);
     char name[160];
 
-    (void)state;
     (void)snprintf(name, sizeof name, "%s/list", files.dir);
     o.crl_file = name;
     write_crl(name, NULL, false);
@@ -280,13 +275,12 @@ static void revoked_certificates_are_refused(void **state)
     (void)unlink(name);
 }
 
-static void a_revocation_list_has_to_be_one(void **state)
+TEST(a_revocation_list_has_to_be_one)
 {
     struct tls_options o = server_options();
     struct tls_context *t;
     struct kvs_error error = {0};
 
-    (void)state;
     o.crl_file = files.key;
     assert_int_equal(tls_context_new_server(&o, &t, &error), KVS_E_TLS);
     assert_non_null(strstr(error.msg, files.key));
@@ -295,14 +289,13 @@ static void a_revocation_list_has_to_be_one(void **state)
     assert_non_null(strstr(error.msg, "/nonexistent"));
 }
 
-static void names_may_be_demanded(void **state)
+TEST(names_may_be_demanded)
 {
     static const char *const common_right[] = {"alice", "bob,alice", "bob, alice"};
     static const char *const common_wrong[] = {"bob", "alic,alice2", "alice.example", ""};
     static const char *const host_right[] = {"alice.example", "10.1.2.3", "x, 10.1.2.3"};
     static const char *const host_wrong[] = {"alice", "10.1.2.4", "example", ""};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(common_right); i++) {
         struct tls_options o = server_options();
 
@@ -324,13 +317,12 @@ static void names_may_be_demanded(void **state)
 }
 
 /* Clients that have no certificate are the owner's business where none is required. */
-static void a_certificate_may_be_optional(void **state)
+TEST(a_certificate_may_be_optional)
 {
     struct tls_options o = {.ca_file = files.ca};
     struct server srv;
     struct client c;
 
-    (void)state;
     meet(&srv, &c, NULL, &o);
     assert_int_equal(c.received, ANSWER_BYTES);
     assert_false(srv.verified);
@@ -338,7 +330,7 @@ static void a_certificate_may_be_optional(void **state)
 }
 
 /* A client goes on with a certificate that came later, but not with a broken one. */
-static void a_certificate_may_be_exchanged(void **state)
+TEST(a_certificate_may_be_exchanged)
 {
     struct tls_options so = server_options();
     struct tls_options co = {.ca_file = files.ca};
@@ -350,7 +342,6 @@ static void a_certificate_may_be_exchanged(void **state)
     char pair[160];
     char command[600];
 
-    (void)state;
     (void)snprintf(pair, sizeof pair, "%s/pair.pem", files.dir);
     assert_int_equal(tls_context_new_server(&so, &server, &error), 0);
     assert_int_equal(tls_context_new_client(&co, &client, &error), 0);
@@ -376,14 +367,13 @@ static void a_certificate_may_be_exchanged(void **state)
     client_certificate("alice", "DNS:alice.example,IP:10.1.2.3", NULL, 86400);
 }
 
-static void of_two_common_names_the_last_counts(void **state)
+TEST(of_two_common_names_the_last_counts)
 {
     EVP_PKEY *key = EVP_EC_gen("P-256");
     X509 *cert = tls_files_make(&files, key, "system:admin", "DNS:x");
     struct server srv;
     struct client c;
 
-    (void)state;
     X509_NAME_add_entry_by_txt(X509_get_subject_name(cert), "CN", MBSTRING_ASC,
                                (const unsigned char *)"mallory", -1, -1, 0);
     assert_int_not_equal(X509_sign(cert, files.ca_key, EVP_sha256()), 0);
@@ -397,7 +387,7 @@ static void of_two_common_names_the_last_counts(void **state)
 }
 
 /* An issuing CA without the root above it is an anchor for both sides. */
-static void an_intermediate_is_an_anchor(void **state)
+TEST(an_intermediate_is_an_anchor)
 {
     struct tls_files issuing = {.ca_key = EVP_EC_gen("P-256")};
     struct tls_options so = server_options();
@@ -407,7 +397,6 @@ static void an_intermediate_is_an_anchor(void **state)
     char pair[400];
     const struct tls_policy sni = {.named = (const char *[]){pair}, .n_named = 1};
 
-    (void)state;
     issuing.ca_cert = tls_files_make(&files, issuing.ca_key, "issuing CA", "DNS:ca");
     tls_files_extension(issuing.ca_cert, files.ca_cert, NID_basic_constraints, "critical,CA:TRUE");
     assert_int_not_equal(X509_sign(issuing.ca_cert, files.ca_key, EVP_sha256()), 0);
@@ -439,7 +428,7 @@ static void an_intermediate_is_an_anchor(void **state)
 }
 
 /* Some generators name a CA and what it signs alike: the signature counts. */
-static void a_certificate_may_have_its_issuers_name(void **state)
+TEST(a_certificate_may_have_its_issuers_name)
 {
     struct tls_options so = {.cert_file = files.client_cert, .key_file = files.client_key};
     struct tls_options co = {.ca_file = files.ca};
@@ -447,7 +436,6 @@ static void a_certificate_may_have_its_issuers_name(void **state)
     struct server srv;
     struct client c;
 
-    (void)state;
     client_certificate("test CA", "IP:127.0.0.1", NULL, 86400);
     check_in(&so, &co);
     client_certificate("test CA", "IP:127.0.0.1", NULL, -10);
@@ -464,7 +452,7 @@ static void a_certificate_may_have_its_issuers_name(void **state)
 }
 
 /* While a CA is exchanged there are two of one name. */
-static void every_ca_of_a_name_counts(void **state)
+TEST(every_ca_of_a_name_counts)
 {
     struct tls_options so = {.cert_file = files.client_cert, .key_file = files.client_key};
     struct tls_files other = {.ca_key = EVP_EC_gen("P-256")};
@@ -472,7 +460,6 @@ static void every_ca_of_a_name_counts(void **state)
     char name[160];
     FILE *f;
 
-    (void)state;
     other.ca_cert = tls_files_make(&other, other.ca_key, "test CA", NULL);
     (void)snprintf(name, sizeof name, "%s/both.pem", files.dir);
     f = fopen(name, "w");
@@ -491,7 +478,7 @@ static void every_ca_of_a_name_counts(void **state)
     client_certificate("alice", "DNS:alice.example,IP:10.1.2.3", NULL, 86400);
 }
 
-static void a_server_is_not_known_by_its_common_name(void **state)
+TEST(a_server_is_not_known_by_its_common_name)
 {
     struct tls_options so = {.cert_file = files.client_cert, .key_file = files.client_key};
     struct tls_options co = {.ca_file = files.ca, .server_name = "store.example"};
@@ -500,7 +487,6 @@ static void a_server_is_not_known_by_its_common_name(void **state)
     struct server srv;
     struct client c;
 
-    (void)state;
     X509_EXTENSION_free(X509_delete_ext(cert, X509_get_ext_by_NID(cert, NID_subject_alt_name, -1)));
     assert_int_not_equal(X509_sign(cert, files.ca_key, EVP_sha256()), 0);
     tls_files_write_key(files.client_key, key);
@@ -615,14 +601,13 @@ static SSL_CTX *visitor(void)
 static const int protocols[] = {TLS1_2_VERSION, TLS1_3_VERSION};
 
 /* Also: an error that the handler leaves behind is not the connection's. */
-static void long_answers_in_short_records(void **state)
+TEST(long_answers_in_short_records)
 {
     struct tls_options o = server_options();
     struct tls_context *tls;
     SSL_CTX *ctx = visitor();
     struct server srv;
 
-    (void)state;
     assert_int_equal(tls_context_new_server(&o, &tls, NULL), 0);
     server_start(&srv, tls);
     for (size_t i = 0; i < 2 * ARRAY_LEN(protocols); i++) {
@@ -649,14 +634,13 @@ static long slowness(void)
 }
 
 /* The connection ends with the certificate, and no new one begins with its session. */
-static void an_expired_certificate_is_no_use(void **state)
+TEST(an_expired_certificate_is_no_use)
 {
     long life_s = 3 * slowness();
     struct tls_options o = server_options();
     struct tls_context *tls;
     struct server srv;
 
-    (void)state;
     o.require_peer_cert = true;
     assert_int_equal(tls_context_new_server(&o, &tls, NULL), 0);
     server_start(&srv, tls);
@@ -687,14 +671,13 @@ static void an_expired_certificate_is_no_use(void **state)
 }
 
 /* They have a CA of their own, and are no users; the other way round neither. */
-static void front_proxies_are_known_apart(void **state)
+TEST(front_proxies_are_known_apart)
 {
     struct tls_options o = server_options();
     struct tls_files proxies;
     struct tls_context *tls;
     struct server srv;
 
-    (void)state;
     tls_files_init(&proxies);
     o.proxy_ca_file = proxies.ca;
     o.admit_unverified = true;
@@ -721,7 +704,7 @@ static void front_proxies_are_known_apart(void **state)
 }
 
 /* Its connection ends, too, although it is not a user's. */
-static void an_expired_proxy_is_none(void **state)
+TEST(an_expired_proxy_is_none)
 {
     struct tls_options o = server_options();
     struct visit v = {.protocol = TLS1_3_VERSION};
@@ -729,7 +712,6 @@ static void an_expired_proxy_is_none(void **state)
     struct tls_context *tls;
     struct server srv;
 
-    (void)state;
     tls_files_init(&proxies);
     o.proxy_ca_file = proxies.ca;
     o.admit_unverified = true;
@@ -769,13 +751,12 @@ int __wrap_SSL_CTX_set_default_verify_paths(SSL_CTX *ctx)
     return __real_SSL_CTX_set_default_verify_paths(ctx);
 }
 
-static void who_accepts_any_server_reads_no_authorities(void **state)
+TEST(who_accepts_any_server_reads_no_authorities)
 {
     struct tls_options any = {.insecure_skip_verify = true};
     struct tls_options known = {0};
     struct tls_context *tls;
 
-    (void)state;
     n_system_reads = 0;
     check_in(NULL, &any);
     assert_int_equal(n_system_reads, 0);
@@ -790,7 +771,7 @@ static void count_accept(void *ctx, struct stream *stream)
     stream_close(stream);
 }
 
-static void abandoned_connections_get_no_handshake(void **state)
+TEST(abandoned_connections_get_no_handshake)
 {
     struct sockaddr_in to = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     struct tls_options options = server_options();
@@ -800,7 +781,6 @@ static void abandoned_connections_get_no_handshake(void **state)
     int fd = -1;
     char byte;
 
-    (void)state;
     assert_int_equal(tls_context_new_server(&options, &tls, NULL), 0);
     assert_int_equal(loop_new(&srv.loop), 0);
     assert_int_equal(net_addr_parse("127.0.0.1:0", &srv.addr), 0);
@@ -835,28 +815,10 @@ static void abandoned_connections_get_no_handshake(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(revoked_certificates_are_refused),
-        cmocka_unit_test(a_revocation_list_has_to_be_one),
-        cmocka_unit_test(names_may_be_demanded),
-        cmocka_unit_test(a_certificate_may_be_optional),
-        cmocka_unit_test(a_certificate_may_be_exchanged),
-        cmocka_unit_test(of_two_common_names_the_last_counts),
-        cmocka_unit_test(an_intermediate_is_an_anchor),
-        cmocka_unit_test(a_certificate_may_have_its_issuers_name),
-        cmocka_unit_test(every_ca_of_a_name_counts),
-        cmocka_unit_test(a_server_is_not_known_by_its_common_name),
-        cmocka_unit_test(long_answers_in_short_records),
-        cmocka_unit_test(an_expired_certificate_is_no_use),
-        cmocka_unit_test(front_proxies_are_known_apart),
-        cmocka_unit_test(an_expired_proxy_is_none),
-        cmocka_unit_test(who_accepts_any_server_reads_no_authorities),
-        cmocka_unit_test(abandoned_connections_get_no_handshake),
-    };
     int failed;
 
     tls_files_init(&files);
-    failed = cmocka_run_group_tests(tests, NULL, NULL);
+    failed = tests_run(NULL, NULL);
     tls_files_fini(&files);
     return failed;
 }

@@ -76,16 +76,15 @@ static void ask(const char *listen, const char *address)
     loop_free(f.loop);
 }
 
-static void test_answers(void **state)
+TEST(test_answers)
 {
-    (void)state;
     ask("", "127.0.0.1");
     ask("", "127.0.0.77");
     ask("127.0.0.1", "127.0.0.1");
     ask("0.0.0.0", "127.0.0.78");
 }
 
-static void test_refused(void **state)
+TEST(test_refused)
 {
     struct fixture f = {.n_asked = 0};
     struct net_addr addr = {.host = "127.0.0.1"};
@@ -93,7 +92,6 @@ static void test_refused(void **state)
     struct udp_socket *again;
     struct kvs_error error = {0};
 
-    (void)state;
     assert_int_equal(loop_new(&f.loop), 0);
     assert_int_equal(udp_listen(f.loop, &addr, on_question, &f, &f.server, NULL), 0);
     addr.port = udp_port(f.server);
@@ -109,14 +107,4 @@ static void test_refused(void **state)
     }
     udp_close(f.client);
     loop_free(f.loop);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_answers),
-        cmocka_unit_test(test_refused),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,17 +4,14 @@
 #include <limits.h>
 #include <pthread.h>
 #include <sched.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-#include <cmocka.h>
 
 #include "base/attr.h"
 #include "base/cores.h"
 #include "base/file.h"
 #include "base/view.h"
+#include "test_base.h"
 
 enum { THREADS = 4, ITEMS = 100, HEAVY_US = 10000, MS = 1000 * 1000 };
 
@@ -36,14 +33,13 @@ static void meet(void *barrier, size_t i)
     (void)pthread_barrier_wait(barrier);
 }
 
-static void test_each_item_runs_once(void **state)
+TEST(test_each_item_runs_once)
 {
     unsigned counts[ITEMS] = {0};
     pthread_barrier_t barrier;
     unsigned rounds = 0;
     struct loop *l;
 
-    (void)state;
     assert_int_equal(loop_new(&l), 0);
     assert_int_equal(loop_use_workers(l, THREADS), 0);
     assert_int_equal(loop_workers_stats(l).n_started, 0);
@@ -82,12 +78,11 @@ static void slow_done(struct loop_job *j)
     assert_true(s->cancels == NULL || loop_job_cancel(s->cancels));
 }
 
-static void test_a_batch_has_limited_time(void **state)
+TEST(test_a_batch_has_limited_time)
 {
     struct slow_job jobs[3] = {{.cancels = &jobs[2].job}};
     struct loop *l;
 
-    (void)state;
     assert_int_equal(loop_new(&l), 0);
     assert_false(loop_job_cancel(&jobs[0].job));
     for (size_t i = 0; i < ARRAY_LEN(jobs); i++) {
@@ -102,7 +97,7 @@ static void test_a_batch_has_limited_time(void **state)
     loop_free(l);
 }
 
-static void test_quotas_limit_the_cores(void **state)
+TEST(test_quotas_limit_the_cores)
 {
     static const char *const files[][2] = {{"a", NULL},
                                            {"a/cpu.max", "250000 100000\n"},
@@ -117,7 +112,6 @@ static void test_quotas_limit_the_cores(void **state)
     char root[] = "/tmp/keelson-cores-XXXXXX";
     char paths[ARRAY_LEN(files)][64];
 
-    (void)state;
     assert_non_null(mkdtemp(root));
     for (size_t i = 0; i < ARRAY_LEN(files); i++) {
         (void)snprintf(paths[i], sizeof paths[i], "%s/%s", root, files[i][0]);
@@ -148,13 +142,12 @@ static void patient_done(struct loop_job *j)
 }
 
 /* Each job alone exceeds the usual time of a batch. */
-static void test_jobs_that_were_put_off_get_more_time(void **state)
+TEST(test_jobs_that_were_put_off_get_more_time)
 {
     struct patient_job jobs[20];
     size_t n_turns = 0;
     struct loop *l;
 
-    (void)state;
     assert_int_equal(loop_new(&l), 0);
     for (size_t i = 0; i < ARRAY_LEN(jobs); i++) {
         jobs[i] = (struct patient_job){{.run = slow_run, .done = patient_done}, l};
@@ -181,14 +174,13 @@ static void note_cores(void *ctx, size_t i)
     meet(&m->barrier, i);
 }
 
-static void test_workers_leave_one_core_to_the_loop(void **state)
+TEST(test_workers_leave_one_core_to_the_loop)
 {
     unsigned counts[ITEMS] = {0};
     struct meeting m;
     cpu_set_t allowed;
     struct loop *l;
 
-    (void)state;
     assert_int_equal(sched_getaffinity(0, sizeof allowed, &allowed), 0);
     assert_int_equal(pthread_barrier_init(&m.barrier, NULL, 2), 0);
     assert_int_equal(loop_new(&l), 0);
@@ -205,17 +197,4 @@ static void test_workers_leave_one_core_to_the_loop(void **state)
     }
     assert_int_equal(pthread_barrier_destroy(&m.barrier), 0);
     loop_free(l);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_workers_leave_one_core_to_the_loop),
-        cmocka_unit_test(test_each_item_runs_once),
-        cmocka_unit_test(test_a_batch_has_limited_time),
-        cmocka_unit_test(test_jobs_that_were_put_off_get_more_time),
-        cmocka_unit_test(test_quotas_limit_the_cores),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

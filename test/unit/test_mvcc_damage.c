@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/rand.h"
+#include "test_base.h"
 
 enum { PAGE = 4096, N_KEYS = 600, N_FLIPS = 1500 };
 
@@ -91,7 +92,7 @@ static uint64_t summary(struct fixture *f)
     return sum;
 }
 
-static void test_a_flip_is_found_or_harmless(void **state)
+TEST_WITH(test_a_flip_is_found_or_harmless, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     struct mvcc_options options = fixture_options(f);
@@ -132,7 +133,7 @@ static void test_a_flip_is_found_or_harmless(void **state)
     assert_true(n_found > N_FLIPS / 4);
 }
 
-static void test_a_damaged_key_is_not_absent(void **state)
+TEST_WITH(test_a_damaged_key_is_not_absent, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     struct kvs_range_req from = {.key = VIEW_LITERAL("/key/0301"), .range_end = VIEW_LITERAL("0")};
@@ -154,7 +155,7 @@ static void test_a_damaged_key_is_not_absent(void **state)
     assert_int_equal(mvcc_failure(f->m), KVS_E_DAMAGED);
 }
 
-static void test_a_damaged_store_gives_no_copy(void **state)
+TEST_WITH(test_a_damaged_store_gives_no_copy, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     struct backend *b = mvcc_backend_ref(f->m);
@@ -168,7 +169,7 @@ static void test_a_damaged_store_gives_no_copy(void **state)
 }
 
 /* With the meta pages swapped, LMDB goes on from the commit before the last. */
-static void test_an_older_state_is_neither_copied_nor_continued(void **state)
+TEST_WITH(test_an_older_state_is_neither_copied_nor_continued, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     uint8_t metas[2][PAGE];
@@ -200,7 +201,7 @@ static void test_an_older_state_is_neither_copied_nor_continued(void **state)
 }
 
 /* A large file opens unchecked, but not once damage was found in it. */
-static void test_damage_is_remembered(void **state)
+TEST_WITH(test_damage_is_remembered, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     struct mvcc_options options = fixture_options(f);
@@ -250,7 +251,7 @@ static uint64_t scrub(struct fixture *f, uint64_t now_ms, bool writes)
     return now_ms;
 }
 
-static void test_scrub_is_paced_and_follows_writes(void **state)
+TEST_WITH(test_scrub_is_paced_and_follows_writes, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     uint64_t first_ms;
@@ -267,7 +268,7 @@ static void test_scrub_is_paced_and_follows_writes(void **state)
 }
 
 /* A write that the disk has lost leaves a page whose records are all valid. */
-static void test_scrub_finds_an_old_page(void **state)
+TEST_WITH(test_scrub_finds_an_old_page, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     uint8_t page[PAGE];
@@ -297,21 +298,4 @@ static void test_scrub_finds_an_old_page(void **state)
     (void)scrub(f, 0, false);
     assert_int_equal(mvcc_failure(f->m), KVS_E_DAMAGED);
     assert_string_equal(mvcc_damage(f->m), "table auth does not match its digest");
-}
-
-#define WITH_STORE(test) cmocka_unit_test_setup_teardown(test, fixture_setup, fixture_teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WITH_STORE(test_a_flip_is_found_or_harmless),
-        WITH_STORE(test_a_damaged_key_is_not_absent),
-        WITH_STORE(test_a_damaged_store_gives_no_copy),
-        WITH_STORE(test_an_older_state_is_neither_copied_nor_continued),
-        WITH_STORE(test_damage_is_remembered),
-        WITH_STORE(test_scrub_is_paced_and_follows_writes),
-        WITH_STORE(test_scrub_finds_an_old_page),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "mvcc_fixture.h"
 
 #include "mvcc/index.h"
+#include "test_base.h"
 
 enum { N_VERSIONS = 20000, N_KEYS = 20000 };
 
@@ -20,7 +21,7 @@ static int steps_to(struct backend_txn *txn, struct rev at, kvs_revision rev)
     return n;
 }
 
-static void test_old_versions_of_a_busy_key_are_near(void **state)
+TEST_WITH(test_old_versions_of_a_busy_key_are_near, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     struct backend *b = mvcc_backend_ref(f->m);
@@ -57,7 +58,7 @@ static void put_scattered(struct fixture *f)
 }
 
 /* Lists are right without this, too, but take twice as long. */
-static void test_all_values_are_located(void **state)
+TEST_WITH(test_all_values_are_located, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     struct backend *b = mvcc_backend_ref(f->m);
@@ -84,7 +85,7 @@ static void test_all_values_are_located(void **state)
     backend_unref(b);
 }
 
-static void test_a_large_range_needs_no_memory_for_its_keys(void **state)
+TEST_WITH(test_a_large_range_needs_no_memory_for_its_keys, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     struct backend_size file;
@@ -108,7 +109,7 @@ static void test_a_large_range_needs_no_memory_for_its_keys(void **state)
     assert_int_equal(fixture_hash(f, 0).hash, hash);
 }
 
-static void test_previous_values_are_read_on_demand(void **state)
+TEST_WITH(test_previous_values_are_read_on_demand, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
     const struct kvs_put_req put = {.key = VIEW_LITERAL("b"), .prev_kv = true};
@@ -123,18 +124,4 @@ static void test_previous_values_are_read_on_demand(void **state)
     assert_int_equal(f->commit.events[0].prev_kv.value.len, 5);
     assert_int_equal(fixture_put_req(f, &put, &resp), 0);
     assert_true(view_equal_str(resp.prev_kv.value, "other"));
-}
-
-#define WITH_STORE(test) cmocka_unit_test_setup_teardown(test, fixture_setup, fixture_teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WITH_STORE(test_old_versions_of_a_busy_key_are_near),
-        WITH_STORE(test_all_values_are_located),
-        WITH_STORE(test_a_large_range_needs_no_memory_for_its_keys),
-        WITH_STORE(test_previous_values_are_read_on_demand),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,7 @@
 /* Automatic compaction in a whole node, in virtual time. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "node_drive.h"
+#include "test_base.h"
 
 static int setup(void **state)
 {
@@ -34,7 +29,7 @@ static void open_alone(struct drive *d)
     DRIVE_UNTIL(d, node_is_ready(d->node));
 }
 
-static void test_compaction_by_revision_keeps_so_many(void **state)
+TEST_WITH(test_compaction_by_revision_keeps_so_many, setup, teardown)
 {
     struct drive *d = *state;
 
@@ -58,7 +53,7 @@ static void jump_ms(struct drive *d, uint64_t ms)
 }
 
 /* Also beyond 102 hours, which is what the notes would span at ten an hour. */
-static void test_an_idle_store_is_compacted_after_any_retention(void **state)
+TEST_WITH(test_an_idle_store_is_compacted_after_any_retention, setup, teardown)
 {
     const uint64_t hour_ms = 3600000;
     const uint64_t retentions_ms[] = {2000,         270000,        hour_ms,
@@ -87,7 +82,7 @@ static void test_an_idle_store_is_compacted_after_any_retention(void **state)
     }
 }
 
-static void test_a_refused_compaction_is_tried_again_soon(void **state)
+TEST_WITH(test_a_refused_compaction_is_tried_again_soon, setup, teardown)
 {
     struct kvs_alarm_req alarm = {.action = KVS_ALARM_ACTIVATE, .type = KVS_ALARM_CORRUPT};
     struct drive *d = *state;
@@ -111,7 +106,7 @@ static void test_a_refused_compaction_is_tried_again_soon(void **state)
 }
 
 /* The last revision is the deletion that frees the space. */
-static void test_automatic_compaction_ends_a_full_quota(void **state)
+TEST_WITH(test_automatic_compaction_ends_a_full_quota, setup, teardown)
 {
     struct drive *d = *state;
     const struct kvs_delete_req all = {.key = VIEW_LITERAL("k"), .range_end = VIEW_LITERAL("l")};
@@ -133,19 +128,4 @@ static void test_automatic_compaction_ends_a_full_quota(void **state)
     DRIVE_UNTIL(d, !apply_alarm_is_set(node_apply(d->node), KVS_ALARM_NOSPACE));
     assert_int_equal(drive_put_wait(d, "k", 50000), 0);
     drive_write_fini(&w);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_compaction_by_revision_keeps_so_many, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_an_idle_store_is_compacted_after_any_retention, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(test_a_refused_compaction_is_tried_again_soon, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(test_automatic_compaction_ends_a_full_quota, setup,
-                                        teardown),
-    };
-
-    return cmocka_run_group_tests_name("node_write", tests, NULL, NULL);
 }

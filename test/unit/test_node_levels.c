@@ -1,13 +1,8 @@
 /* What members know of each other's levels, and the reports that carry it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "base/view.h"
 #include "node/levels.h"
+#include "test_base.h"
 
 static void tell(const struct levels *from, struct levels *to)
 {
@@ -27,12 +22,11 @@ static void saw(struct levels *t, uint64_t id, uint32_t level, uint64_t wall_ms)
     levels_set_connected(t, id, false);
 }
 
-static void test_the_later_observation_wins(void **state)
+TEST(test_the_later_observation_wins)
 {
     struct levels a = {0};
     struct levels b = {0};
 
-    (void)state;
     saw(&a, 7, 2, 100);
     saw(&b, 7, 1, 200); /* rolled back */
     saw(&a, 8, 2, 200); /* upgraded */
@@ -48,12 +42,11 @@ static void test_the_later_observation_wins(void **state)
     assert_int_equal(levels_get(&a, 10).level, FEATURE_LEVEL_UNKNOWN);
 }
 
-static void test_a_clock_that_is_ahead(void **state)
+TEST(test_a_clock_that_is_ahead)
 {
     struct levels ahead = {0};
     struct levels t = {0};
 
-    (void)state;
     saw(&ahead, 7, 2, 9000);
     levels_observe(&t, 7, 1, 100);
     tell(&ahead, &t);
@@ -66,11 +59,10 @@ static void test_a_clock_that_is_ahead(void **state)
     assert_int_equal(levels_get(&ahead, 7).level, 1);
 }
 
-static void test_a_new_connection_reopens_the_question(void **state)
+TEST(test_a_new_connection_reopens_the_question)
 {
     struct levels t = {0};
 
-    (void)state;
     saw(&t, 7, 2, 100);
     levels_set_connected(&t, 7, true);
     assert_int_equal(levels_get(&t, 7).link, LEVEL_ASKED);
@@ -79,13 +71,12 @@ static void test_a_new_connection_reopens_the_question(void **state)
     assert_int_equal(levels_get(&t, 7).level, 2);
 }
 
-static void test_every_cut_and_every_flipped_bit(void **state)
+TEST(test_every_cut_and_every_flipped_bit)
 {
     struct levels full = {0};
     struct buf report;
     uint32_t level;
 
-    (void)state;
     for (uint64_t id = 1; id <= LEVELS_MAX + 1; id++) {
         saw(&full, id, 2, id);
     }
@@ -114,9 +105,8 @@ static void test_every_cut_and_every_flipped_bit(void **state)
 }
 
 /* The first release reads version 1 with the kinds 1 to 10, and nothing else. */
-static void test_levels_of_entries(void **state)
+TEST(test_levels_of_entries)
 {
-    (void)state;
     for (uint8_t version = 1; version <= 2; version++) {
         for (int kind = 1; kind < APPLY_KIND_COUNT; kind++) {
             const uint8_t head[10] = {version, (uint8_t)kind};
@@ -127,17 +117,4 @@ static void test_levels_of_entries(void **state)
             assert_true(level <= FEATURE_LEVEL_OWN);
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_later_observation_wins),
-        cmocka_unit_test(test_a_clock_that_is_ahead),
-        cmocka_unit_test(test_a_new_connection_reopens_the_question),
-        cmocka_unit_test(test_every_cut_and_every_flipped_bit),
-        cmocka_unit_test(test_levels_of_entries),
-    };
-
-    return cmocka_run_group_tests_name("node_levels", tests, NULL, NULL);
 }

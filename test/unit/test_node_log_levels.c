@@ -30,7 +30,7 @@ static unsigned lines_of(const char *levels, const char *caller)
     return n_lines;
 }
 
-static void test_levels(void **state)
+TEST(test_levels)
 {
     static const struct {
         const char *levels;
@@ -47,30 +47,18 @@ static void test_levels(void **state)
         {"etcdserver=LOUD,nothing=DEBUG,raft", 3, 3},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         assert_int_equal(lines_of(rows[i].levels, "lib/node/a.c:1"), rows[i].node);
         assert_int_equal(lines_of(rows[i].levels, "lib/replica/a.c:1"), rows[i].replica);
     }
 }
 
-static void test_what_is_left_out_is_told(void **state)
+TEST(test_what_is_left_out_is_told)
 {
     struct log *log = log_new(LOG_INFO, LOG_FORMAT_JSON, count_line, NULL);
 
-    (void)state;
     n_lines = 0;
     kvs_node_set_log_levels(log, "raft=DEBUG,raft,x=DEBUG,raft=debug");
     assert_int_equal(n_lines, 3);
     log_free(log);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_levels),
-        cmocka_unit_test(test_what_is_left_out_is_told),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

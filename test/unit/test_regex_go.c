@@ -8,7 +8,7 @@
 #include "base/view.h"
 #include "regex/regex.h"
 
-static void test_matches(void **state)
+TEST(test_matches)
 {
     static const struct {
         const char *pattern, *text;
@@ -40,7 +40,6 @@ static void test_matches(void **state)
          0, 10},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         uint64_t steps = REGEX_STEPS_MAX;
         struct regex_span span = {0, 0};
@@ -62,7 +61,7 @@ static void test_matches(void **state)
     }
 }
 
-static void test_errors(void **state)
+TEST(test_errors)
 {
     static const struct {
         const char *pattern, *error;
@@ -89,7 +88,6 @@ static void test_errors(void **state)
         {"a\\", "trailing backslash at end of expression: ``"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct regex *r = NULL;
         BUF(why);
@@ -102,12 +100,11 @@ static void test_errors(void **state)
 }
 
 /* Go needs linear time for these, a search that goes back exponential or cubic time. */
-static void test_costs_are_limited(void **state)
+TEST(test_costs_are_limited)
 {
     static const char *const patterns[] = {"^(a+)+$", "^(a|aa)+$", "^(a*)*(a*)*(a*)*[bd]$"};
     char text[4096];
 
-    (void)state;
     memset(text, 'a', sizeof text);
     text[sizeof text - 1] = 'c';
     for (size_t i = 0; i < ARRAY_LEN(patterns); i++) {
@@ -130,12 +127,11 @@ static void test_costs_are_limited(void **state)
 }
 
 /* No single start position is expensive, and PCRE2 does not count the bytes that `a*` scans. */
-static void test_costs_of_all_start_positions_add_up(void **state)
+TEST(test_costs_of_all_start_positions_add_up)
 {
     static const char *const patterns[] = {"(?:a|b)*[cd]", "a*[cd]", "^(?:a*c|a)*[cd]"};
     static char text[20000];
 
-    (void)state;
     memset(text, 'a', sizeof text);
     for (size_t i = 0; i < ARRAY_LEN(patterns); i++) {
         uint64_t steps = 1000 * 1000;
@@ -149,13 +145,12 @@ static void test_costs_of_all_start_positions_add_up(void **state)
     }
 }
 
-static void test_linear_matches_are_free(void **state)
+TEST(test_linear_matches_are_free)
 {
     static const char *const patterns[] = {
         "^(?:a|b)*$", "a$", "^(?:(?:[ab]a){1000}a{1000}|(?:[cd]a){300})+$", "^([a-z0-9]{4})*$"};
     static char text[30000];
 
-    (void)state;
     memset(text, 'a', sizeof text);
     for (size_t i = 0; i < ARRAY_LEN(patterns); i++) {
         uint64_t steps = 1000 * 1000;
@@ -169,17 +164,4 @@ static void test_linear_matches_are_free(void **state)
         assert_int_equal(steps, 1000 * 1000);
         regex_free(r);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_matches),
-        cmocka_unit_test(test_errors),
-        cmocka_unit_test(test_costs_are_limited),
-        cmocka_unit_test(test_costs_of_all_start_positions_add_up),
-        cmocka_unit_test(test_linear_matches_are_free),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -68,11 +68,10 @@ static unsigned segments_of(const struct member *m)
     return n;
 }
 
-static void test_slow_follower_needs_no_memory_and_no_snapshot(void **state)
+TEST(test_slow_follower_needs_no_memory_and_no_snapshot)
 {
     struct lagging l = lagging_new(0);
 
-    (void)state;
     assert_true(segments_of(l.leader) > 10);
     l.slow->stalled = false;
     for (unsigned i = 0; i < 200; i++) {
@@ -85,12 +84,11 @@ static void test_slow_follower_needs_no_memory_and_no_snapshot(void **state)
     cluster_free(l.c);
 }
 
-static void test_lost_messages_are_sent_again(void **state)
+TEST(test_lost_messages_are_sent_again)
 {
     struct lagging l = lagging_new(0);
     uint64_t rounds = 0;
 
-    (void)state;
     l.slow->stalled = false;
     for (; !cluster_same(l.c); rounds++) {
         assert_true(rounds < 1000);
@@ -108,22 +106,20 @@ static void test_lost_messages_are_sent_again(void **state)
     cluster_free(l.c);
 }
 
-static void test_files_are_bounded(void **state)
+TEST(test_files_are_bounded)
 {
     struct lagging l = lagging_new(200000);
 
-    (void)state;
     assert_true(segments_of(l.leader) <= 5);
     l.slow->stalled = false;
     CLUSTER_UNTIL(l.c, cluster_same(l.c) && l.slow->n_installed > 0, 60000);
     cluster_free(l.c);
 }
 
-static void test_files_are_released_when_the_follower_is_gone(void **state)
+TEST(test_files_are_released_when_the_follower_is_gone)
 {
     struct lagging l = lagging_new(0);
 
-    (void)state;
     member_stop(l.slow);
     CLUSTER_UNTIL(l.c, segments_of(l.leader) <= 2, 3000);
     cluster_free(l.c);
@@ -137,11 +133,10 @@ static int truncate_segment(void *ctx, const char *name)
     return strcmp(name, "000000000000000a.wal") == 0 ? truncate(path, 5000) : 0;
 }
 
-static void test_unreadable_files_lead_to_a_snapshot(void **state)
+TEST(test_unreadable_files_lead_to_a_snapshot)
 {
     struct lagging l = lagging_new(0);
 
-    (void)state;
     assert_int_equal(disk_posix()->list(NULL, l.leader->dir, truncate_segment, l.leader->dir), 0);
     l.slow->stalled = false;
     CLUSTER_UNTIL(l.c, cluster_same(l.c) && l.slow->n_installed == 1, 60000);
@@ -149,9 +144,8 @@ static void test_unreadable_files_lead_to_a_snapshot(void **state)
     cluster_free(l.c);
 }
 
-static void test_leader_stops_while_it_reads(void **state)
+TEST(test_leader_stops_while_it_reads)
 {
-    (void)state;
     for (unsigned turns = 1; turns <= 4; turns++) {
         struct lagging l = lagging_new(0);
 
@@ -161,18 +155,4 @@ static void test_leader_stops_while_it_reads(void **state)
         CLUSTER_UNTIL(l.c, cluster_same(l.c), 60000);
         cluster_free(l.c);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_slow_follower_needs_no_memory_and_no_snapshot),
-        cmocka_unit_test(test_lost_messages_are_sent_again),
-        cmocka_unit_test(test_files_are_bounded),
-        cmocka_unit_test(test_files_are_released_when_the_follower_is_gone),
-        cmocka_unit_test(test_unreadable_files_lead_to_a_snapshot),
-        cmocka_unit_test(test_leader_stops_while_it_reads),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

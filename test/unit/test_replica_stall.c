@@ -33,9 +33,8 @@ static uint64_t leader_without(struct cluster *c, uint64_t out)
     return leader != out ? leader : 0;
 }
 
-static void test_leader_hands_over(void **state)
+TEST(test_leader_hands_over)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         uint64_t old;
         struct cluster *c = new_led(3, seed, &old);
@@ -75,9 +74,8 @@ static void handover_cb(struct replica_transfer *t)
 }
 
 /* Commits do not wait for it; it is not elected, even if an operator asks; later it can be. */
-static void test_follower_is_no_candidate(void **state)
+TEST(test_follower_is_no_candidate)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         uint64_t leader;
         struct cluster *c = new_led(3, seed, &leader);
@@ -107,9 +105,8 @@ static void test_follower_is_no_candidate(void **state)
 }
 
 /* If nobody's disk answers there is nobody better: the cluster waits and goes on as it was. */
-static void test_all_disks_stall(void **state)
+TEST(test_all_disks_stall)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         uint64_t leader;
         struct cluster *c = new_led(3, seed, &leader);
@@ -131,28 +128,15 @@ static void test_all_disks_stall(void **state)
     }
 }
 
-static void test_leader_whose_store_stalls(void **state)
+TEST(test_leader_whose_store_stalls)
 {
     uint64_t leader;
     struct cluster *c = new_led(3, 1, &leader);
 
-    (void)state;
     replica_store_stalled(c->members[leader].r, true);
     assert_int_equal(stall_of(c, leader), REPLICA_STALL_STORE);
     CLUSTER_UNTIL(c, leader_without(c, leader) != 0, ELECTION_MS);
     replica_store_stalled(c->members[leader].r, false);
     assert_int_equal(stall_of(c, leader), REPLICA_STALL_NONE);
     cluster_free(c);
-}
-
-int main(void)
-{
-    static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_leader_hands_over),
-        cmocka_unit_test(test_follower_is_no_candidate),
-        cmocka_unit_test(test_all_disks_stall),
-        cmocka_unit_test(test_leader_whose_store_stalls),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* Handlers that run at the headers, and what each client may hold. */
 #include "rpc_fixture.h"
+#include "test_base.h"
 
 static struct rpc_call *last;
 static int body_result;
@@ -76,12 +77,11 @@ static void ask(struct fixture *f, struct raw *r, const char *request, const cha
     fixture_wait(f, raw_has(r, wanted));
 }
 
-static void a_refusal_comes_before_the_body(void **state)
+TEST(a_refusal_comes_before_the_body)
 {
     struct fixture f;
     struct raw r;
 
-    (void)state;
     start(&f, (struct rpc_limits){0});
     ask(&f, &r, "POST / HTTP/1.1\r\nContent-Length: 300000\r\n\r\n", " 403 ");
     send_filler(&r, 300000);
@@ -96,12 +96,11 @@ static void a_refusal_comes_before_the_body(void **state)
     fixture_fini(&f);
 }
 
-static void a_body_waits_until_it_is_wanted(void **state)
+TEST(a_body_waits_until_it_is_wanted)
 {
     struct fixture f;
     struct raw r;
 
-    (void)state;
     start(&f, (struct rpc_limits){0});
     raw_open(&f, &r);
     raw_say(&r, "POST /wait HTTP/1.1\r\nUser: a\r\nContent-Length: 400000\r\n\r\n");
@@ -117,12 +116,11 @@ static void a_body_waits_until_it_is_wanted(void **state)
     fixture_fini(&f);
 }
 
-static void a_body_has_one_deadline(void **state)
+TEST(a_body_has_one_deadline)
 {
     struct fixture f;
     struct raw r;
 
-    (void)state;
     start(&f, (struct rpc_limits){.body_timeout_ms = 50});
     raw_open(&f, &r);
     raw_say(&r, "POST /read HTTP/1.1\r\nContent-Length: 2000\r\n\r\n");
@@ -135,13 +133,12 @@ static void a_body_has_one_deadline(void **state)
     fixture_fini(&f);
 }
 
-static void a_client_is_refused_for_what_it_holds(void **state)
+TEST(a_client_is_refused_for_what_it_holds)
 {
     struct fixture f;
     struct raw reader;
     struct raw r;
 
-    (void)state;
     start(&f, (struct rpc_limits){0});
     raw_open(&f, &r);
     raw_say(&r, "POST /read HTTP/1.1\r\nUser: a\r\nContent-Length: 600000\r\n\r\n");
@@ -168,7 +165,7 @@ static void a_client_is_refused_for_what_it_holds(void **state)
     fixture_fini(&f);
 }
 
-static void the_anonymous_one_that_holds_most_is_closed(void **state)
+TEST(the_anonymous_one_that_holds_most_is_closed)
 {
     static const char *const beginnings[] = {
         "GET /read HTTP/1.1\r\nA: ", "POST /read HTTP/1.1\r\nContent-Length: 900000\r\n\r\n"};
@@ -176,7 +173,6 @@ static void the_anonymous_one_that_holds_most_is_closed(void **state)
     struct raw large;
     struct raw small;
 
-    (void)state;
     start(&f, (struct rpc_limits){0});
     for (size_t i = 0; i < ARRAY_LEN(beginnings); i++) {
         raw_open(&f, &large);
@@ -214,38 +210,21 @@ static void expect_room(const char *others)
     fixture_fini(&f);
 }
 
-static void whoever_has_most_connections_makes_room(void **state)
+TEST(whoever_has_most_connections_makes_room)
 {
-    (void)state;
     expect_room("GET / HTTP/1.1\r\n\r\n");
     expect_room("GET / HTTP/1.1\r\nUser: a\r\n\r\n");
 }
 
-static void idle_http2_connections_are_closed(void **state)
+TEST(idle_http2_connections_are_closed)
 {
     struct fixture f;
     struct raw r;
 
-    (void)state;
     start(&f, (struct rpc_limits){.h2_idle_timeout_ms = 20});
     raw_open(&f, &r);
     raw_preface(&r);
     raw_expect_goaway(&f, &r, 0, "");
     raw_close(&f, &r);
     fixture_fini(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_refusal_comes_before_the_body),
-        cmocka_unit_test(a_body_waits_until_it_is_wanted),
-        cmocka_unit_test(a_body_has_one_deadline),
-        cmocka_unit_test(a_client_is_refused_for_what_it_holds),
-        cmocka_unit_test(the_anonymous_one_that_holds_most_is_closed),
-        cmocka_unit_test(whoever_has_most_connections_makes_room),
-        cmocka_unit_test(idle_http2_connections_are_closed),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -67,11 +67,10 @@ static const char *failure_with_limit(struct bench *b, size_t bytes_max)
     return b->failure;
 }
 
-static void test_body_up_to_the_limit(void **state)
+TEST(test_body_up_to_the_limit)
 {
     struct bench b;
 
-    (void)state;
     bench_open(&b);
     assert_string_equal(failure_with_limit(&b, 9), "the response is too large");
     assert_string_equal(failure_with_limit(&b, 10), "");
@@ -80,7 +79,7 @@ static void test_body_up_to_the_limit(void **state)
     bench_close(&b);
 }
 
-static void test_line_breaks_are_refused(void **state)
+TEST(test_line_breaks_are_refused)
 {
     static const struct net_addr host = {.host = "/no\nsocket"};
     static const struct rpc_http_field name[] = {{"a\nb", "c"}, {NULL, NULL}};
@@ -88,7 +87,6 @@ static void test_line_breaks_are_refused(void **state)
     struct http_fetch_options bad[7];
     struct bench b;
 
-    (void)state;
     bench_open(&b);
     for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
         bad[i] = b.options;
@@ -104,14 +102,4 @@ static void test_line_breaks_are_refused(void **state)
         assert_int_equal(http_fetch_start(&b.fetch, &bad[i]), KVS_E_INVALID);
     }
     bench_close(&b);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_body_up_to_the_limit),
-        cmocka_unit_test(test_line_breaks_are_refused),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

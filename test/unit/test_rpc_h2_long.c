@@ -1,5 +1,6 @@
 /* URLs and headers that are longer than nghttp2 takes them, coded as clients do. */
 #include "rpc_fixture.h"
+#include "test_base.h"
 
 #include <nghttp2/nghttp2.h>
 
@@ -88,13 +89,12 @@ static void request(nghttp2_hd_deflater *deflater, uint32_t stream_id, struct bu
 }
 
 /* Short and long ones in turn, so that each finds the table as the ones before have left it. */
-static void long_paths_arrive(void **state)
+TEST_WITH(long_paths_arrive, setup, teardown)
 {
     static const size_t lengths[] = {10, LONG, 20, 9000, 70000, 30, LONG};
     nghttp2_hd_deflater *deflater;
     struct raw raw;
 
-    (void)state;
     assert_int_equal(nghttp2_hd_deflate_new(&deflater, 4096), 0);
     raw_open(&fx, &raw);
     raw_preface(&raw);
@@ -121,13 +121,12 @@ static void long_paths_arrive(void **state)
 }
 
 /* Above the limit it is an answer, and the connection goes on. */
-static void too_long_is_an_answer(void **state)
+TEST_WITH(too_long_is_an_answer, setup, teardown)
 {
     nghttp2_hd_deflater *deflater;
     struct raw raw;
     BUF(b);
 
-    (void)state;
     assert_int_equal(nghttp2_hd_deflate_new(&deflater, 4096), 0);
     raw_open(&fx, &raw);
     raw_preface(&raw);
@@ -149,12 +148,11 @@ static void too_long_is_an_answer(void **state)
 }
 
 /* What is no header block ends the connection, with a reason. */
-static void damage_is_told(void **state)
+TEST_WITH(damage_is_told, setup, teardown)
 {
     static const uint8_t endless[] = {0x00, 0x7f, 0xff, 0xff, 0xff, 0xff, 0xff};
     struct raw raw;
 
-    (void)state;
     raw_open(&fx, &raw);
     raw_preface(&raw);
     raw_frame(&raw, FRAME_HEADERS, END_STREAM, 1, endless, sizeof endless);
@@ -167,17 +165,4 @@ static void damage_is_told(void **state)
     raw_frame(&raw, FRAME_PING, 0, 0, "12345678", 8);
     raw_expect_goaway(&fx, &raw, NGHTTP2_ENHANCE_YOUR_CALM, "incomplete header block");
     raw_close(&fx, &raw);
-}
-
-#define long_test(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        long_test(long_paths_arrive),
-        long_test(too_long_is_an_answer),
-        long_test(damage_is_told),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

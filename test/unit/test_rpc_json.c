@@ -2,6 +2,7 @@
 #include "rpc_fixture.h"
 
 #include "rpc/etcd_pb.h"
+#include "test_base.h"
 
 enum { OPCODE_TEXT = 1, OPCODE_BINARY = 2, OPCODE_CLOSE = 8, OPCODE_PING = 9, FIN = 0x80 };
 
@@ -126,11 +127,10 @@ static void open_socket(struct raw *raw)
     assert_true(raw_has(raw, "Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n"));
 }
 
-static void every_message_is_a_request(void **state)
+TEST_WITH(every_message_is_a_request, setup, teardown)
 {
     struct raw raw;
 
-    (void)state;
     open_socket(&raw);
     say_frame(&raw, FIN | OPCODE_TEXT, "{\"ID\":\"7\"}");
     fixture_wait(&fx, raw_has(&raw, "\x81\x15{\"result\":{\"ID\":\"7\"}}"));
@@ -146,11 +146,10 @@ static void every_message_is_a_request(void **state)
 }
 
 /* The request, a message in two frames and a ping between them, cut in two anywhere. */
-static void pieces_do_not_matter(void **state)
+TEST_WITH(pieces_do_not_matter, setup, teardown)
 {
     BUF(b);
 
-    (void)state;
     buf_append_str(&b, HELLO);
     put_frame(&b, OPCODE_TEXT, "{\"I");
     put_frame(&b, FIN | OPCODE_PING, "x");
@@ -170,12 +169,11 @@ static void pieces_do_not_matter(void **state)
 }
 
 /* A stream that pauses gets the rest when it goes on, also what had come already. */
-static void a_pause_loses_nothing(void **state)
+TEST_WITH(a_pause_loses_nothing, setup, teardown)
 {
     BUF(b);
     struct raw raw;
 
-    (void)state;
     pauses = true;
     for (int i = 0; i < 3; i++) {
         put_frame(&b, FIN | OPCODE_TEXT, "{\"ID\":3}");
@@ -202,12 +200,11 @@ static void expect_end(unsigned first, const char *text, const char *answer)
     raw_close(&fx, &raw);
 }
 
-static void bad_clients_hear_why(void **state)
+TEST_WITH(bad_clients_hear_why, setup, teardown)
 {
     static char large[20002];
     struct raw raw;
 
-    (void)state;
     memset(large, ' ', sizeof large - 1);
     expect_end(FIN | OPCODE_TEXT, "{\"ID\":", "\"grpc_code\":3,\"http_code\":400,");
     expect_end(FIN | OPCODE_TEXT, large, "\x88\x02\x03\xf1");       /* 1009 */
@@ -221,13 +218,12 @@ static void bad_clients_hear_why(void **state)
 
 /* Two may be served: the third waits, the fourth has no patience, and the end of one of the two is
  * the third's turn. */
-static void calls_beyond_the_limit_wait(void **state)
+TEST_WITH(calls_beyond_the_limit_wait, setup, teardown)
 {
     struct raw sockets[2];
     struct raw third;
     struct raw fourth;
 
-    (void)state;
     open_socket(&sockets[0]);
     open_socket(&sockets[1]);
     raw_open(&fx, &fourth);
@@ -242,17 +238,4 @@ static void calls_beyond_the_limit_wait(void **state)
     fixture_wait(&fx, raw_has(&third, "{\"result\":{\"ID\":\"5\"}}"));
     raw_close(&fx, &third);
     raw_close(&fx, &sockets[0]);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(every_message_is_a_request, setup, teardown),
-        cmocka_unit_test_setup_teardown(pieces_do_not_matter, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_pause_loses_nothing, setup, teardown),
-        cmocka_unit_test_setup_teardown(bad_clients_hear_why, setup, teardown),
-        cmocka_unit_test_setup_teardown(calls_beyond_the_limit_wait, setup, teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* Long answers in pieces: one piece a turn of the loop, connections in turn, and none for who has
  * gone. Counted in turns and pieces, never in time. */
 #include "rpc_fixture.h"
+#include "test_base.h"
 
 enum { CALLS = 20, PIECES = 10 };
 
@@ -92,13 +93,12 @@ static void ask_for_much(struct raw *r)
     }
 }
 
-static void one_piece_a_turn_and_connections_in_turn(void **state)
+TEST_WITH(one_piece_a_turn_and_connections_in_turn, setup, teardown)
 {
     struct raw greedy;
     struct raw modest;
     unsigned before;
 
-    (void)state;
     ask_for_much(&greedy);
     fixture_wait(&fx, n_pieces > 0);
     raw_open(&fx, &modest);
@@ -116,12 +116,11 @@ static void one_piece_a_turn_and_connections_in_turn(void **state)
     raw_close(&fx, &greedy);
 }
 
-static void nothing_is_done_for_who_has_gone(void **state)
+TEST_WITH(nothing_is_done_for_who_has_gone, setup, teardown)
 {
     struct raw r;
     unsigned pieces;
 
-    (void)state;
     ask_for_much(&r);
     fixture_wait(&fx, n_pieces > 0);
     raw_close(&fx, &r);
@@ -130,11 +129,10 @@ static void nothing_is_done_for_who_has_gone(void **state)
     assert_true(n_pieces <= pieces + 2); /* until the server saw the end */
 }
 
-static void a_stream_hears_of_its_end(void **state)
+TEST_WITH(a_stream_hears_of_its_end, setup, teardown)
 {
     struct raw r;
 
-    (void)state;
     begins = true;
     ask_for_much(&r);
     fixture_wait(&fx, n_pieces > 0);
@@ -145,27 +143,14 @@ static void a_stream_hears_of_its_end(void **state)
 }
 
 /* With pieces due: nothing is lost, and nothing runs afterwards. */
-static void the_server_may_go(void **state)
+TEST_WITH(the_server_may_go, setup, teardown)
 {
     struct raw r;
 
-    (void)state;
     ask_for_much(&r);
     fixture_wait(&fx, n_pieces > 0);
     rpc_server_free(fx.server);
     fx.server = NULL;
     fixture_wait(&fx, n_canceled == CALLS);
     raw_close(&fx, &r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(one_piece_a_turn_and_connections_in_turn, setup, teardown),
-        cmocka_unit_test_setup_teardown(nothing_is_done_for_who_has_gone, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_stream_hears_of_its_end, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_server_may_go, setup, teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -32,7 +32,7 @@ static void letters(const struct selection *s, char *ret_text)
     *ret_text = '\0';
 }
 
-static void choices(void **state)
+TEST(choices)
 {
     static const struct {
         const char *names;
@@ -50,7 +50,6 @@ static void choices(void **state)
         {"*,-deployment", false, "--controllers: unknown controller deployment"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const struct selection_options options = {.names = cases[i].names,
                                                   .without_routes = cases[i].without_routes,
@@ -70,14 +69,13 @@ static void choices(void **state)
 }
 
 /* No controller has to wait because others have all places. */
-static void places(void **state)
+TEST(places)
 {
     const struct selection_options options = {.names = "*", .node_syncs = 3, .service_syncs = 100};
     struct selection s;
     struct kvs_error error;
     unsigned sum = 0;
 
-    (void)state;
     assert_int_equal(selection_make(&s, &options, &error), 0);
     for (size_t i = 0; s.controllers[i] != NULL; i++) {
         assert_true(s.controllers[i]->syncs_max > 0);
@@ -86,9 +84,8 @@ static void places(void **state)
     assert_true(sum > 103 && s.syncs_max == sum);
 }
 
-static void accounts(void **state)
+TEST(accounts)
 {
-    (void)state;
     assert_string_equal(selection_account("cloud-node-controller"), "node-controller");
     assert_string_equal(selection_account("service-controller"), "service-controller");
     assert_null(selection_account("other"));
@@ -99,7 +96,7 @@ static void accounts(void **state)
 #define HEAD "apiVersion: keelson.io/v1\nkind: SocketCloudProvider\n"
 #define LONG "0123456789012345678901234567890123456789"
 
-static void files(void **state)
+TEST(files)
 {
     static const struct {
         const char *text;
@@ -119,7 +116,6 @@ static void files(void **state)
         {"{", "", 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         char path[] = "/tmp/keelson-config-XXXXXX";
         int fd = mkstemp(path);
@@ -143,16 +139,4 @@ static void files(void **state)
             assert_int_equal(config.timeout_ms, cases[i].timeout_ms);
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(choices),
-        cmocka_unit_test(places),
-        cmocka_unit_test(accounts),
-        cmocka_unit_test(files),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

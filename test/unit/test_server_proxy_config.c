@@ -1,15 +1,12 @@
 /* The file of kube-proxy --config: what kubeadm writes, and what is wrong with others. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/attr.h"
 #include "proxy/config.h"
+#include "test_base.h"
 
 #define HEAD "apiVersion: kubeproxy.config.k8s.io/v1alpha1\nkind: KubeProxyConfiguration\n"
 
@@ -29,7 +26,7 @@ static int read_text(const char *text, struct proxy_config *c, struct kvs_error 
 }
 
 /* The shape of the ConfigMap kube-proxy: most fields are there, and ask for their default. */
-static void kubeadm(void **state)
+TEST(kubeadm)
 {
     static const char text[] = HEAD
         "bindAddress: 0.0.0.0\nbindAddressHardFail: false\n"
@@ -49,7 +46,6 @@ static void kubeadm(void **state)
     struct proxy_config c = {.sync_ms = 30000, .masquerade_bit = 14};
     struct kvs_error error;
 
-    (void)state;
     assert_int_equal(read_text(text, &c, &error), 0);
     assert_string_equal(c.kubeconfig, "/var/lib/kube-proxy/kubeconfig.conf");
     assert_string_equal(c.pods, "10.244.0.0/16");
@@ -58,7 +54,7 @@ static void kubeadm(void **state)
     assert_int_equal(c.masquerade_bit, 14);
 }
 
-static void of_mode(void **state)
+TEST(of_mode)
 {
     static const char rules[] = "iptables: {syncPeriod: 5s, masqueradeBit: 3}\n"
                                 "nftables: {syncPeriod: 1m, masqueradeAll: true}\n"
@@ -67,7 +63,6 @@ static void of_mode(void **state)
     struct kvs_error error;
     char text[1024];
 
-    (void)state;
     (void)snprintf(text, sizeof text, HEAD "%s", rules);
     assert_int_equal(read_text(text, &c, &error), 0);
     assert_int_equal(c.sync_ms, 5000);
@@ -83,12 +78,11 @@ static void of_mode(void **state)
 }
 
 /* What is not said stays; 0 is said. */
-static void of_pods_and_connections(void **state)
+TEST(of_pods_and_connections)
 {
     struct proxy_config c = {.conntrack = {.max_per_core = 32768, .min = 131072, .udp_ms = 7}};
     struct kvs_error error;
 
-    (void)state;
     assert_int_equal(read_text(HEAD
                                "detectLocalMode: BridgeInterface\n"
                                "detectLocal: {bridgeInterface: cni0, interfaceNamePrefix: \"\"}\n"
@@ -105,7 +99,7 @@ static void of_pods_and_connections(void **state)
     assert_true(c.conntrack.tcp_be_liberal);
 }
 
-static void refusals(void **state)
+TEST(refusals)
 {
     static const char *const cases[][2] = {
         {"clusterCidr: 10.0.0.0/8", "did you mean \"clusterCIDR\"?"},
@@ -121,20 +115,10 @@ static void refusals(void **state)
     struct kvs_error error;
     char text[256];
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         (void)snprintf(text, sizeof text, HEAD "%s\n", cases[i][0]);
         assert_int_equal(read_text(text, &c, &error), KVS_E_INVALID);
         print_message("%s\n", error.msg);
         assert_non_null(strstr(error.msg, cases[i][1]));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(kubeadm), cmocka_unit_test(of_mode),
-                                       cmocka_unit_test(of_pods_and_connections),
-                                       cmocka_unit_test(refusals)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -45,7 +45,7 @@ static int read_text(const char *text, struct scheduler_config *config, struct k
     return config_read(path, config, error);
 }
 
-static void values(void **state)
+TEST(values)
 {
     static const char *const texts[] = {
         HEAD
@@ -58,7 +58,6 @@ static void values(void **state)
         "leaderElection: {leaderElect: no, leaseDuration: 90s, renewDeadline: 20s}\r\n",
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         struct scheduler_config c = {.leader_elect = true, .retry_ms = 2000};
         struct kvs_error error = {0};
@@ -78,7 +77,7 @@ static void values(void **state)
     }
 }
 
-static void refusals(void **state)
+TEST(refusals)
 {
     static const struct {
         const char *text;
@@ -156,7 +155,6 @@ static void refusals(void **state)
     struct kvs_error error;
     char text[512];
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         (void)snprintf(text, sizeof text, HEAD "%s\n", cases[i].text);
         assert_int_equal(read_text(text, &c, &error), KVS_E_INVALID);
@@ -169,7 +167,7 @@ static void refusals(void **state)
     assert_string_equal(error.msg, "--config: /nowhere: No such file or directory");
 }
 
-static void nearest(void **state)
+TEST(nearest)
 {
     static const struct {
         const char *word;
@@ -179,7 +177,6 @@ static void nearest(void **state)
                  {"", "dir", 3},      {"dri", "dir", 1},   {"storeport", "store-port", 1}};
     static const char *const known[] = {"port", "dir", "store-port", "nodes"};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct nearest n = {.word = cases[i].word};
 
@@ -193,8 +190,5 @@ static void nearest(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(values), cmocka_unit_test(refusals),
-                                       cmocka_unit_test(nearest)};
-
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return tests_run(setup, teardown);
 }

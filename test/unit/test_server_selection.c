@@ -17,7 +17,7 @@ static bool runs(const struct selection *s, const char *name)
     return false;
 }
 
-static void choices(void **state)
+TEST(choices)
 {
     static const struct {
         const char *list;
@@ -37,7 +37,6 @@ static void choices(void **state)
         {"* , tokencleaner", true, true, false, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct selection s;
         struct kvs_error error;
@@ -54,7 +53,7 @@ static void choices(void **state)
     }
 }
 
-static void mistakes(void **state)
+TEST(mistakes)
 {
     static const struct {
         const char *list;
@@ -66,7 +65,6 @@ static void mistakes(void **state)
         {"-job", "--controllers: no controllers selected"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct selection s;
         struct kvs_error error;
@@ -78,7 +76,7 @@ static void mistakes(void **state)
 
 /* Each controller that `kube-controller-manager --help` of 1.32.3 lists runs, or a reason is given.
  */
-static void all_of_kubernetes(void **state)
+TEST(all_of_kubernetes)
 {
     const char *names =
         "bootstrap-signer,certificatesigningrequest-approving,"
@@ -98,7 +96,6 @@ static void all_of_kubernetes(void **state)
     struct kvs_view name;
     size_t n_running = 0;
 
-    (void)state;
     while (view_next_item(&names, &name)) {
         struct selection s;
         struct kvs_error error;
@@ -115,22 +112,9 @@ static void all_of_kubernetes(void **state)
     assert_int_equal(n_running, 42);
 }
 
-static void accounts(void **state)
+TEST(accounts)
 {
-    (void)state;
     assert_string_equal(selection_account("bootstrap-signer"), "bootstrap-signer");
     assert_string_equal(selection_account("token-cleaner"), "token-cleaner");
     assert_null(selection_account("tokens-controller"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(choices),
-        cmocka_unit_test(mistakes),
-        cmocka_unit_test(all_of_kubernetes),
-        cmocka_unit_test(accounts),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }
