@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "commands.h"
 #include "endpoints.h"
 #include "interrupt.h"
@@ -61,14 +62,6 @@ struct screen {
     struct termios saved;
 };
 
-static uint64_t now_ms(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
 /* ---- asking ---- */
 
 static double requests(const char *page, const char *method)
@@ -89,7 +82,7 @@ static void sample_take(const struct ctl *ctl, struct row *row)
         return;
     }
     row->now = (struct sample){
-        .at_ms = now_ms(),
+        .at_ms = clock_ms(clock_system()),
         .reads = requests(page, "Range"),
         .writes = requests(page, "Put") + requests(page, "DeleteRange") + requests(page, "Txn"),
         .fsyncs = page_metric(page, "etcd_disk_wal_fsync_duration_seconds_count", ""),
@@ -279,9 +272,9 @@ static void screen_close(struct screen *s)
 /* Until the next look is due; true to end: a signal, or the key q. */
 static bool screen_wait(struct screen *s, struct interrupt *interrupt, uint64_t interval_ms)
 {
-    uint64_t due = now_ms() + interval_ms;
+    uint64_t due = clock_ms(clock_system()) + interval_ms;
 
-    for (uint64_t now = now_ms(); now < due; now = now_ms()) {
+    for (uint64_t now = clock_ms(clock_system()); now < due; now = clock_ms(clock_system())) {
         struct pollfd fds[2] = {{.fd = interrupt->signal_fd, .events = POLLIN},
                                 {.fd = s->live ? STDIN_FILENO : -1, .events = POLLIN}};
         char key = 0;

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "auth_copy.h"
+#include "base/clock.h"
 #include "interrupt.h"
 #include "lease_copies.h"
 #include "progress.h"
@@ -54,14 +55,6 @@ struct migrate {
     uint64_t leases_ms;
     uint64_t lost_ms; /* since when it does not answer; 0: it does */
 };
-
-static uint64_t now_ms(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
 
 static void say(struct migrate *m, const char *text)
 {
@@ -279,7 +272,7 @@ static int copy_leases(struct migrate *m)
     if (err == 0) {
         err = lease_copies_sync(&m->leases, &error);
     }
-    m->leases_ms = now_ms();
+    m->leases_ms = clock_ms(clock_system());
     if (err != 0) {
         progress_clear(&m->progress);
         (void)fprintf(stderr, "cannot copy the leases yet: %s\n", error.msg);
@@ -332,7 +325,7 @@ static int following(struct migrate *m)
 {
     int code = m->auth.copied.revision != 0 ? copy_users(m) : MIGRATE_GO_ON;
 
-    if (now_ms() - m->leases_ms > LEASES_MS) {
+    if (clock_ms(clock_system()) - m->leases_ms > LEASES_MS) {
         (void)copy_leases(m);
     }
     return code == MIGRATE_AGAIN ? MIGRATE_GO_ON : code;
@@ -358,7 +351,7 @@ static int source_has_stopped(struct migrate *m)
 
 static int source_is_lost(struct migrate *m, const struct kvs_error *error)
 {
-    uint64_t now = now_ms();
+    uint64_t now = clock_ms(clock_system());
 
     if (is_login_refused(error->code)) {
         progress_clear(&m->progress);
@@ -389,10 +382,10 @@ static int look(struct migrate *m)
     if (m->phase == COMPARING && atomic_load(&m->comparison.done)) {
         return comparison_end(m);
     }
-    if (now_ms() - m->looked_ms < LOOK_MS) {
+    if (clock_ms(clock_system()) - m->looked_ms < LOOK_MS) {
         return MIGRATE_GO_ON;
     }
-    m->looked_ms = now_ms();
+    m->looked_ms = clock_ms(clock_system());
     if (ask_revision(m->from, &m->source, &error) != 0) {
         return source_is_lost(m, &error);
     }

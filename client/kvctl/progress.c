@@ -6,22 +6,17 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "output.h"
 
 enum { BAR_CHARS = 24, INTERVAL_MS = 100 };
 
-static uint64_t now_ms(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
 void progress_begin(struct progress *p, const char *what, bool bytes)
 {
-    *p = (struct progress){
-        .what = what, .bytes = bytes, .shown = isatty(STDERR_FILENO) == 1, .begun_ms = now_ms()};
+    *p = (struct progress){.what = what,
+                           .bytes = bytes,
+                           .shown = isatty(STDERR_FILENO) == 1,
+                           .begun_ms = clock_ms(clock_system())};
 }
 
 /* 1234567 -> 1,234,567 */
@@ -64,7 +59,7 @@ void progress_show(struct progress *p, uint64_t done, uint64_t total)
 {
     char a[TEXT_SIZE];
     char b[TEXT_SIZE];
-    uint64_t now = now_ms();
+    uint64_t now = clock_ms(clock_system());
 
     if (p->drawn_ms == 0) {
         p->first = done;

@@ -1,5 +1,6 @@
 /* A parser by recursive descent. The first syntax error ends it, in the words that ANTLR has for
  * it, which users find on the web. */
+#include "base/among.h"
 #include "cel/parser_int.h"
 
 #include <errno.h>
@@ -423,12 +424,7 @@ static bool is_reserved(struct kvs_view name)
         "let", "loop",  "package", "namespace", "return", "var", "void",     "while",
     };
 
-    for (size_t i = 0; i < ARRAY_LEN(reserved); i++) {
-        if (view_equal_str(name, reserved[i])) {
-            return true;
-        }
-    }
-    return false;
+    return view_is_among(name, reserved, ARRAY_LEN(reserved));
 }
 
 /* The arguments of a call, behind its opening bracket. */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/among.h"
 #include "base/view.h"
 #include "replica/peer_transport_int.h"
 
@@ -35,12 +36,7 @@ static bool cert_has_address(const struct stream_peer *peer)
 {
     struct kvs_view host = cert_remote_host(peer->address);
 
-    for (size_t i = 0; i < peer->n_dns_names; i++) {
-        if (view_equal_str(host, peer->dns_names[i])) {
-            return true;
-        }
-    }
-    return false;
+    return view_is_among(host, peer->dns_names, peer->n_dns_names);
 }
 
 /* "*.example" stands for every host below. */

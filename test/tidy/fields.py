@@ -10,7 +10,8 @@ SCHEMA = "proto/kube/schema_fields.inc"
 OTHERS = "test/tidy/other-fields.txt"
 TEXT = {"field_text", "field_time", "field_any"}
 OPEN = {"field_map", "field_any"}  # these may have any member
-READ_AS = {"kube_json_get_str": TEXT, "kube_json_is": TEXT, "edit_text": TEXT, "edit_default_text": TEXT,
+FIND = "kube_json_list_find"  # it names a field of a list's items
+READ_AS = {"kube_json_get_str": TEXT, "kube_json_is": TEXT, "edit_text": TEXT, "edit_default_text": TEXT, FIND: TEXT,
            **{f"{verb}_{kind}": {f"field_{kind}", "field_any"} for kind in ("bool", "int", "time")
               for verb in ("kube_json_get", "edit", "edit_default")}}
 RETURN_THE_FIELD = ("kube_json_get", "yyjson_obj_get", "yyjson_mut_obj_get", "edit_object", "edit_list")
@@ -55,7 +56,7 @@ class Function:
         """The parent and the name, if the call names a field by a literal. Labels and annotations have other characters."""
         at = self.accessors[function]
         is_literal = len(given) > at + 1 and re.fullmatch(r'"\w+"', given[at + 1])
-        return (given[at], given[at + 1][1:-1]) if is_literal else None
+        return (given[at] + "[]" * (function == FIND), given[at + 1][1:-1]) if is_literal else None
 
     def field_types(self, parent, name, seen=()):
         """Empty if the parent has no such field."""
@@ -65,7 +66,9 @@ class Function:
         return {kind for message, kind in self.fields.get(name, {}).items() if not parents or message in parents}
 
     def types(self, expression, seen=()):
-        """What an expression can be; empty if that is not known."""
+        """What an expression can be; empty if that is not known. LIST[] stands for an item."""
+        if expression.endswith("[]"):
+            return {kind.removesuffix("_items") for kind in self.types(expression[:-2], seen) if kind.endswith("_items")}
         call = re.match(r"(\w+)\(", expression)
         if call and call[1] in RETURN_THE_FIELD:
             given, end = arguments(expression, call.end())
@@ -78,8 +81,7 @@ class Function:
             return set()
         sources = [self.types(value, seen) for value in re.findall(rf"(?<![\w.>]){expression} =\s+([^;]*);", self.body)]
         for loop in re.finditer(rf"JSON_EACH\({expression},", self.body):
-            lists = self.types(arguments(self.body, loop.end())[0][0], seen)
-            sources.append({kind.removesuffix("_items") for kind in lists if kind.endswith("_items")})
+            sources.append(self.types(arguments(self.body, loop.end())[0][0] + "[]", seen))
         return set().union(*sources) if all(sources) else set()
 
     def mistakes(self):
@@ -106,7 +108,7 @@ def check_field_names(tree, _):
     fields = read_schema(tree.text(SCHEMA)) if SCHEMA in tree.paths else {}
     others, used = read_others(tree), set()
     paths = [path for path in tree.code(".c", ".h", under=("lib", "server", "client")) if "json" in tree.text(path)]
-    shared = {"yyjson_obj_get": 0, "yyjson_mut_obj_get": 0}
+    shared = {"yyjson_obj_get": 0, "yyjson_mut_obj_get": 0, FIND: 0}
     for path in paths:
         if path.endswith(".h"):
             shared.update(accessors_in(tree.text(path)))

@@ -6,6 +6,7 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/run.h"
+#include "kube/object/json/lists.h"
 
 enum { CHECK_MS = 3000, WAIT_MS = 60000, CRASH_CHECK_MS = 1000, CRASHES_MAX = 3 };
 
@@ -86,12 +87,7 @@ bool health_wait(enum component_id id)
 
 static yyjson_mut_val *ready_condition(yyjson_mut_val *node)
 {
-    JSON_EACH(condition, json_find(node, "status.conditions")) {
-        if (kube_json_is(condition, "type", "Ready")) {
-            return condition;
-        }
-    }
-    return NULL;
+    return kube_json_list_find(json_find(node, "status.conditions"), "type", view_str("Ready"));
 }
 
 bool health_node_is_ready(yyjson_mut_val *node)

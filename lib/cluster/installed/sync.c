@@ -17,6 +17,7 @@
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
+#include "kube/object/json/lists.h"
 
 enum { REGISTER_MS = 60000 };
 
@@ -81,12 +82,8 @@ static bool sync_settings(struct host *h)
 
 static bool node_has_address(yyjson_mut_val *node, const char *address)
 {
-    JSON_EACH(entry, json_find(node, "status.addresses")) {
-        if (kube_json_is(entry, "address", address)) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_find(json_find(node, "status.addresses"), "address", view_str(address)) !=
+           NULL;
 }
 
 static bool wait_registered(const struct host *h, struct api *api)

@@ -9,6 +9,7 @@
 #include "base/base64.h"
 #include "base/error.h"
 #include "base/utf8.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/json/yaml.h"
 
 static struct arena arena;
@@ -290,12 +291,7 @@ void json_push(yyjson_mut_val *list, const char *text)
 
 bool json_has(yyjson_mut_val *list, const char *text)
 {
-    JSON_EACH(item, list) {
-        if (view_equal_str(kube_json_str(item), text)) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_has(list, view_str(text));
 }
 
 yyjson_mut_val *json_object(yyjson_mut_val *object, const char *name)

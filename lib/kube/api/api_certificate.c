@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/among.h"
 #include "base/attr.h"
 #include "base/base64.h"
 #include "base/view.h"
@@ -76,16 +77,6 @@ static void certificate_check_pem(struct certificate *c)
 
 /* --- usages ----------------------------------------------------------------------------------- */
 
-static bool usage_is_known(struct kvs_view usage, const char *const *known, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (view_equal_str(usage, known[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Returns only the first USAGES_MAX, which limits the number of errors. */
 static size_t certificate_usages(const struct certificate *c, struct kvs_view *to)
 {
@@ -134,7 +125,7 @@ static void certificate_check_usages(struct certificate *c)
     for (size_t i = 0; i < n; i++) {
         struct kube_path path = kube_path_index(&list, i);
 
-        if (!usage_is_known(usages[i], known, ARRAY_LEN(known))) {
+        if (!view_is_among(usages[i], known, ARRAY_LEN(known))) {
             kube_errors_not_supported(&c->errors, &path, kube_bad_string(usages[i]), known,
                                       ARRAY_LEN(known));
         }

@@ -5,6 +5,7 @@
 #include "base/base64.h"
 #include "base/rcbuf.h"
 #include "base/view.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/meta/object_meta.h"
 
 enum { DAY_LEN = 10, KEY_MAX = 512 };
@@ -43,12 +44,7 @@ bool kube_token_use_is_recorded(yyjson_mut_val *secret, int64_t now_s)
 
 bool kube_token_is_generated(yyjson_mut_val *account, struct kvs_view secret)
 {
-    JSON_EACH(reference, kube_json_get(account, "secrets")) {
-        if (view_equal(kube_json_get_str(reference, "name"), secret)) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_find(kube_json_get(account, "secrets"), "name", secret) != NULL;
 }
 
 /* Earlier releases wrote bound tokens into secrets, with the secret's uid as their id. */

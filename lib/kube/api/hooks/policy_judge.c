@@ -10,6 +10,7 @@
 #include "kube/api/api_audit.h"
 #include "kube/api/hooks/authority.h"
 #include "kube/api/hooks/policy_annotations.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/access/webhook/review.h"
 
@@ -29,12 +30,9 @@ struct judgement {
 
 static bool binding_does(const struct api_binding *binding, const char *action)
 {
-    JSON_EACH(value, kube_json_get(kube_json_get(binding->object, "spec"), "validationActions")) {
-        if (yyjson_mut_equals_str(value, action)) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_has(
+        kube_json_get(kube_json_get(binding->object, "spec"), "validationActions"),
+        view_str(action));
 }
 
 static bool policy_ignores_failure(const struct api_binding *binding)

@@ -5,6 +5,7 @@
 #include "base/text_file.h"
 #include "kube/object/json/edit.h"
 #include "kube/access/pki/pki.h"
+#include "kube/object/json/lists.h"
 
 enum { CA_BYTES_MAX = 1 << 20 };
 
@@ -45,16 +46,6 @@ static bool trust_add_ca(struct kube_edit *e,
     return !e->failed;
 }
 
-static bool list_has(yyjson_mut_val *list, struct kvs_view text)
-{
-    JSON_EACH(item, list) {
-        if (view_equal(kube_json_str(item), text)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A list is stored as JSON text: '["X-Remote-User"]'. */
 static void trust_add_list(struct kube_edit *e,
                            yyjson_mut_val *data,
@@ -72,7 +63,7 @@ static void trust_add_list(struct kube_edit *e,
         list = yyjson_mut_arr(e->doc); /* missing, or not a list */
     }
     while (view_next_item(&items, &item)) {
-        if (!list_has(list, item)) {
+        if (!kube_json_list_has(list, item)) {
             edit_push(e, list, yyjson_mut_strncpy(e->doc, item.data, item.len));
         }
     }

@@ -1,5 +1,6 @@
 #include "kube/control/cloud/addresses.h"
 
+#include "kube/object/json/lists.h"
 #include "kube/object/text/ip.h"
 
 #define PROVIDED_IP "alpha.kubernetes.io/provided-node-ip"
@@ -37,12 +38,7 @@ bool cloud_is_same_addresses(yyjson_mut_val *a, yyjson_mut_val *b)
 
 static bool has_type(yyjson_mut_val *list, struct kvs_view type)
 {
-    JSON_EACH(address, list) {
-        if (view_equal(kube_json_get_str(address, "type"), type)) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_find(list, "type", type) != NULL;
 }
 
 static bool is_ip(yyjson_mut_val *address, const struct kube_ip *ip)

@@ -1,6 +1,7 @@
 #include "kube/control/cloud/objects.h"
 
 #include "kube/control/controllers/sync.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/meta/object_meta.h"
 
 static yyjson_mut_val *
@@ -71,12 +72,7 @@ static yyjson_mut_val *taints_of(yyjson_mut_val *node)
 
 yyjson_mut_val *cloud_find_taint(yyjson_mut_val *node, const char *key)
 {
-    JSON_EACH(taint, taints_of(node)) {
-        if (kube_json_is(taint, "key", key)) {
-            return taint;
-        }
-    }
-    return NULL;
+    return kube_json_list_find(taints_of(node), "key", view_str(key));
 }
 
 void cloud_remove_taint(yyjson_mut_val *node, const char *key)

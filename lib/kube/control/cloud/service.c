@@ -18,6 +18,7 @@
 #include "kube/control/cloud/targets.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/control/controllers/text_id.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/meta/object_meta.h"
 
 #define GET    "loadBalancers.get"
@@ -328,12 +329,8 @@ static void clean_up(struct balanced *v)
 
 static bool has_finalizer(yyjson_mut_val *object)
 {
-    JSON_EACH(finalizer, kube_json_get(kube_meta_get(object), "finalizers")) {
-        if (view_equal_str(kube_json_str(finalizer), FINALIZER)) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_has(kube_json_get(kube_meta_get(object), "finalizers"),
+                              view_str(FINALIZER));
 }
 
 /* Deletes the load balancer of a service that has gone because somebody removed the finalizer.

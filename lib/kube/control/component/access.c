@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/object/json/lists.h"
 #include "kube/storage/client/https_call.h"
 #include "kube/access/auth/delegated.h"
 #include "kube/access/auth/answer_cache.h"
@@ -177,12 +178,7 @@ static bool path_is_open(const char *patterns, struct kvs_view whole_path)
 
 static bool request_is_of(const struct request *r, const char *group)
 {
-    JSON_EACH(item, request_user(r, "groups")) {
-        if (yyjson_mut_equals_str(item, group)) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_has(request_user(r, "groups"), view_str(group));
 }
 
 static bool request_needs_no_review(const struct request *r)

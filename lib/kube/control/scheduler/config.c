@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/among.h"
 #include "base/view.h"
 #include "kube/control/scheduler/config_int.h"
 
@@ -114,10 +115,5 @@ const struct sched_profile *sched_config_profile(const struct sched_config *conf
 
 bool sched_texts_have(const struct sched_texts *texts, struct kvs_view text)
 {
-    for (size_t i = 0; i < texts->n; i++) {
-        if (view_equal_str(text, texts->at[i])) {
-            return true;
-        }
-    }
-    return false;
+    return view_is_among(text, texts->at, texts->n);
 }

@@ -1,6 +1,7 @@
 /* Escaping of field names as identifiers. */
 #include <string.h>
 
+#include "base/among.h"
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/object/cel/schema.h"
@@ -14,12 +15,7 @@ static bool is_reserved(struct kvs_view name)
         "loop",     "package", "namespace", "return",   "var", "void",   "while",
     };
 
-    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        if (view_equal_str(name, words[i])) {
-            return true;
-        }
-    }
-    return false;
+    return view_is_among(name, words, ARRAY_LEN(words));
 }
 
 static bool is_plain(char c)

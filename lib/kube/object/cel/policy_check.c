@@ -6,6 +6,7 @@
 #include "base/view.h"
 #include "kube/object/cel/policy_int.h"
 #include "kube/object/cel/resource_type.h"
+#include "kube/object/json/lists.h"
 
 enum { KINDS_MAX = 10 };
 
@@ -23,12 +24,7 @@ struct check {
 
 static bool list_has(yyjson_mut_val *rule, const char *list, const char *text)
 {
-    JSON_EACH(item, kube_json_get(rule, list)) {
-        if (view_equal_str(kube_json_str(item), text)) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_has(kube_json_get(rule, list), view_str(text));
 }
 
 static bool is_named(yyjson_mut_val *rules, const struct kube_resource *r)

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/among.h"
 #include "base/base64.h"
 #include "kube/object/json/tree.h"
 #include "kube/object/kinds/status.h"
@@ -244,7 +245,7 @@ static void check_finalizer(const struct check *item, void *ctx)
     (void)ctx;
     at.path = item->change->sub == KUBE_SUB_FINALIZE ? item->path : item->path->parent;
     check_item(&at, kube_name_qualified);
-    if (!check_is_among(name, standard, ARRAY_LEN(standard)) &&
+    if (!view_is_among(name, standard, ARRAY_LEN(standard)) &&
         memchr(name.data, '/', name.len) == NULL) {
         kube_errors_invalid(at.errors, at.path, kube_bad_string(name),
                             "name is neither a standard finalizer name nor is it fully qualified");

@@ -1,6 +1,7 @@
 /* Validation of the status, by kind. Pods, jobs, nodes and quotas have their own files. */
 #include <string.h>
 
+#include "base/among.h"
 #include "kube/object/kinds/devices/device.h"
 #include "kube/object/kinds/pods/pod_int.h"
 #include "kube/object/kinds/status.h"
@@ -252,8 +253,8 @@ static void check_claim(const struct check *status, yyjson_mut_val *object)
     check_claim_amounts(status, "capacity", false);
     JSON_EACH_KEY(key, kube_json_get(status->object, "allocatedResourceStatuses")) {
         (void)check_claim_resource(status->errors, &path, kube_json_str(key));
-        if (!check_is_among(kube_json_str(yyjson_mut_obj_iter_get_val(key)), states,
-                            ARRAY_LEN(states))) {
+        if (!view_is_among(kube_json_str(yyjson_mut_obj_iter_get_val(key)), states,
+                           ARRAY_LEN(states))) {
             kube_errors_not_supported(status->errors, &path, kube_bad_string(kube_json_str(key)),
                                       states, ARRAY_LEN(states));
         }

@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "base/among.h"
 #include "kube/object/codec/decode.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/text/quote.h"
 
 struct kvs_view check_text_of(yyjson_mut_val *value)
@@ -14,16 +16,6 @@ struct kvs_view check_text_of(yyjson_mut_val *value)
 
 /* --- choices ---------------------------------------------------------------------------------- */
 
-bool check_is_among(struct kvs_view text, const char *const *supported, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (view_equal_str(text, supported[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void check_plain_choice(const struct check *c,
                         const char *name,
                         const char *const *supported,
@@ -32,7 +24,7 @@ void check_plain_choice(const struct check *c,
     struct kube_path path = kube_path_child(c->path, name);
     struct kvs_view text = check_text_of(kube_json_get(c->object, name));
 
-    if (!check_is_among(text, supported, n)) {
+    if (!view_is_among(text, supported, n)) {
         kube_errors_not_supported(c->errors, &path, kube_bad_string(text), supported, n);
     }
 }
@@ -109,12 +101,7 @@ void check_item_once(const struct check *item)
 
 bool check_list_has(yyjson_mut_val *list, const char *text)
 {
-    JSON_EACH(item, list) {
-        if (view_equal_str(kube_json_str(item), text)) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_has(list, view_str(text));
 }
 
 void check_annotated_list(const struct check *annotations,

@@ -14,7 +14,6 @@ void check_plain_choice(const struct check *c,
                         const char *name,
                         const char *const *supported,
                         size_t n);
-bool check_is_among(struct kvs_view text, const char *const *supported, size_t n);
 
 /* Required, and must match the grammar; `why` is the message if it is missing. */
 void check_filled(const struct check *c, const char *name, const char *why, kube_name_fn grammar);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/openapi/openapi_int.h"
 
 static const char *const common[] = {"apiVersion", "kind", "metadata"};
@@ -24,16 +25,6 @@ static bool is_true(yyjson_mut_val *schema, const char *keyword)
 }
 
 /* --- embedded resources ----------------------------------------------------------------------- */
-
-static bool has_text(yyjson_mut_val *list, const char *text)
-{
-    JSON_EACH(item, list) {
-        if (view_equal_str(kube_json_str(item), text)) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /* The member, created by `make` if it is absent. */
 static yyjson_mut_val *member(struct openapi *o,
@@ -56,7 +47,7 @@ static void put_embedded(struct openapi *o, yyjson_mut_val *schema)
 
     openapi_put_common(o, member(o, schema, "properties", openapi_object), OPENAPI_ANY_OBJECT);
     for (size_t i = 0; i < 2; i++) {
-        if (!has_text(required, common[i])) {
+        if (!kube_json_list_has(required, view_str(common[i]))) {
             openapi_add(o, required, openapi_text(o, common[i]));
         }
     }

@@ -5,6 +5,7 @@
 
 #include "base/view.h"
 #include "kube/object/json/edit.h"
+#include "kube/object/json/lists.h"
 
 /* --- in order --------------------------------------------------------------------------------- */
 
@@ -34,16 +35,6 @@ static int compare_extensions(const void *left, const void *right)
 
 /* --- plain ------------------------------------------------------------------------------------ */
 
-static yyjson_mut_val *named(yyjson_mut_val *list, const char *member, struct kvs_view name)
-{
-    JSON_EACH(item, list) {
-        if (view_equal(kube_json_get_str(item, member), name)) {
-            return item;
-        }
-    }
-    return NULL;
-}
-
 static yyjson_mut_val *version_pair(struct kube_edit *e, const struct kube_extension *x)
 {
     yyjson_mut_val *pair = edit_new(e);
@@ -60,7 +51,7 @@ static yyjson_mut_val *version_pair(struct kube_edit *e, const struct kube_exten
 
 static void extend_groups(struct kube_edit *e, yyjson_mut_val *root, const struct kube_extension *x)
 {
-    yyjson_mut_val *group = named(kube_json_get(root, "groups"), "name", x->group);
+    yyjson_mut_val *group = kube_json_list_find(kube_json_get(root, "groups"), "name", x->group);
 
     if (group == NULL) {
         group = edit_new(e);
@@ -68,7 +59,8 @@ static void extend_groups(struct kube_edit *e, yyjson_mut_val *root, const struc
         edit_append(e, group, "versions", version_pair(e, x));
         edit_put(e, group, "preferredVersion", version_pair(e, x));
         edit_append(e, root, "groups", group);
-    } else if (named(kube_json_get(group, "versions"), "version", x->version) == NULL) {
+    } else if (kube_json_list_find(kube_json_get(group, "versions"), "version", x->version) ==
+               NULL) {
         edit_append(e, group, "versions", version_pair(e, x));
     }
 }
@@ -99,7 +91,7 @@ static void put_subresource(struct kube_edit *e,
 {
     struct kvs_view name = kube_json_get_str(from, "name");
     yyjson_mut_val *sub = edit_new(e);
-    yyjson_mut_val *resource = named(resources, "resource", parent);
+    yyjson_mut_val *resource = kube_json_list_find(resources, "resource", parent);
 
     edit_text(e, sub, "subresource",
               view_make((const char *)name.data + parent.len + 1, name.len - parent.len - 1));
@@ -235,7 +227,8 @@ int kube_extend_pick(struct buf *json, struct kvs_view group)
     if (err != 0) {
         return err;
     }
-    found = named(kube_json_get(yyjson_mut_doc_get_root(doc), "groups"), "name", group);
+    found =
+        kube_json_list_find(kube_json_get(yyjson_mut_doc_get_root(doc), "groups"), "name", group);
     e = (struct kube_edit){.doc = doc};
     edit_text(&e, found, "kind", view_str("APIGroup"));
     edit_text(&e, found, "apiVersion", view_str("v1"));

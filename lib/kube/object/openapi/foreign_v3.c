@@ -1,6 +1,7 @@
 /* Converts other servers' OpenAPI documents from v2 to v3. */
 #include <string.h>
 
+#include "base/among.h"
 #include "base/view.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/openapi/foreign.h"
@@ -13,12 +14,7 @@ static const char *const parameter_members[] = {"name", "in", "description", "re
 
 static bool is_parameter_member(struct kvs_view name)
 {
-    for (size_t i = 0; i < ARRAY_LEN(parameter_members); i++) {
-        if (view_equal_str(name, parameter_members[i])) {
-            return true;
-        }
-    }
-    return false;
+    return view_is_among(name, parameter_members, ARRAY_LEN(parameter_members));
 }
 
 static void

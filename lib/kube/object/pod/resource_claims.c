@@ -1,15 +1,11 @@
 #include "kube/object/pod/resource_claims.h"
 
 #include "base/view.h"
+#include "kube/object/json/lists.h"
 
 yyjson_mut_val *kube_claim_find(yyjson_mut_val *list, const char *field, struct kvs_view value)
 {
-    JSON_EACH(item, list) {
-        if (view_equal(kube_json_get_str(item, field), value)) {
-            return item;
-        }
-    }
-    return NULL;
+    return kube_json_list_find(list, field, value);
 }
 
 bool kube_claim_name_of(yyjson_mut_val *pod, yyjson_mut_val *entry, struct kvs_view *ret_name)

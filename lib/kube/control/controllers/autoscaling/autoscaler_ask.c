@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "kube/control/controllers/autoscaling/autoscaler_int.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/meta/object_meta.h"
 
 enum { OK = 200, NOT_FOUND = 404, UNAVAILABLE = 503 };
@@ -76,12 +77,8 @@ read_answer(struct control_sync *s, const struct control_answer *answer, struct 
 
 static bool has_version(yyjson_mut_val *group, const char *version)
 {
-    JSON_EACH(one, kube_json_get(group, "versions")) {
-        if (kube_json_is(one, "version", version)) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_find(kube_json_get(group, "versions"), "version", view_str(version)) !=
+           NULL;
 }
 
 /* The preferred served version. NULL if there is none, or (empty refusal) if not known yet. */

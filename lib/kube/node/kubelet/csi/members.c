@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/meta/object_meta.h"
 
 enum { COUNT_MAX = INT32_MAX };
@@ -52,12 +53,7 @@ member_of(const struct csi_member *members, size_t n, struct kvs_view name)
 
 static bool is_listed(yyjson_mut_val *drivers, const char *name)
 {
-    JSON_EACH(entry, drivers) {
-        if (kube_json_is(entry, "name", name)) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_find(drivers, "name", view_str(name)) != NULL;
 }
 
 bool csi_members_list(struct kube_edit *e,

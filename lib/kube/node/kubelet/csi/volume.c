@@ -6,20 +6,11 @@
 #include "base/attr.h"
 #include "base/base64.h"
 #include "base/view.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/volume/csi.h"
 
 enum { POD_FACTS = 6 };
-
-static bool list_has(yyjson_mut_val *list, const char *text)
-{
-    JSON_EACH(item, list) {
-        if (view_equal_str(kube_json_str(item), text)) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /* --- drivers ---------------------------------------------------------------------------------- */
 
@@ -35,8 +26,9 @@ void csi_driver_read(yyjson_mut_val *object, struct csi_driver *ret)
                     kube_json_get_bool(spec, "attachRequired"),
         .wants_pod = kube_json_get_bool(spec, "podInfoOnMount"),
         .republishes = kube_json_get_bool(spec, "requiresRepublish"),
-        .takes_persistent = kube_json_is_empty(modes) || list_has(modes, "Persistent"),
-        .takes_inline = list_has(modes, "Ephemeral"),
+        .takes_persistent =
+            kube_json_is_empty(modes) || kube_json_list_has(modes, view_str("Persistent")),
+        .takes_inline = kube_json_list_has(modes, view_str("Ephemeral")),
         .takes_label = kube_json_get_bool(spec, "seLinuxMount"),
         .group_policy = kube_json_is(spec, "fsGroupPolicy", "File")   ? CSI_GROUP_ALWAYS
                         : kube_json_is(spec, "fsGroupPolicy", "None") ? CSI_GROUP_NEVER
@@ -109,7 +101,8 @@ bool csi_gives_group(const struct csi_driver *driver, const struct csi_source *s
     }
     return driver->group_policy == CSI_GROUP_ALWAYS ||
            (kube_json_get_str(source->source, "fsType").len > 0 &&
-            list_has(kube_json_get(source->spec, "accessModes"), "ReadWriteOnce"));
+            kube_json_list_has(kube_json_get(source->spec, "accessModes"),
+                               view_str("ReadWriteOnce")));
 }
 
 /* Only the first access mode is used, as in Kubernetes. */

@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/images/credentials.h"
 #include "kube/node/kubelet/pod/nul.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/text/duration.h"
 #include "kube/object/text/quote.h"
 
@@ -94,12 +95,7 @@ static bool is_file_name(yyjson_mut_val *name)
 
 static bool is_taken(yyjson_mut_val *all, struct kvs_view name)
 {
-    JSON_EACH(other, all) {
-        if (view_equal(kube_json_get_str(other, "name"), name)) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_find(all, "name", name) != NULL;
 }
 
 static const char *token_fault(yyjson_mut_val *provider)

@@ -6,6 +6,7 @@
 #include "base/attr.h"
 #include "base/must.h"
 #include "base/view.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/pod/needs.h"
 #include "kube/object/volume/disk.h"
@@ -48,12 +49,8 @@ static bool is_controlled_by(yyjson_mut_val *claim, yyjson_mut_val *pod)
 /* True if the claim still has the finalizer that protects it while pods use it. */
 static bool is_protected(yyjson_mut_val *claim)
 {
-    JSON_EACH(finalizer, kube_json_get(kube_meta_get(claim), "finalizers")) {
-        if (view_equal_str(kube_json_str(finalizer), "kubernetes.io/pvc-protection")) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_has(kube_json_get(kube_meta_get(claim), "finalizers"),
+                              view_str("kubernetes.io/pvc-protection"));
 }
 
 int kubelet_claim_volume(yyjson_mut_val *pod,
@@ -222,12 +219,7 @@ int kubelet_claim_path(yyjson_mut_val *claim,
 
 static bool is_listed(yyjson_mut_val *container, const char *list, struct kvs_view name)
 {
-    JSON_EACH(item, kube_json_get(container, list)) {
-        if (view_equal(kube_json_get_str(item, "name"), name)) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_find(kube_json_get(container, list), "name", name) != NULL;
 }
 
 int kubelet_claim_use(yyjson_mut_val *pod,

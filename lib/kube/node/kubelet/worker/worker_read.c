@@ -6,6 +6,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/node/kubelet/worker/worker_int.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/node/kubelet/worker/restart_rules.h"
 
@@ -76,12 +77,8 @@ static const char *read_rules(yyjson_mut_val *container, struct room *r)
 
 static bool is_mounted(yyjson_mut_val *volume, yyjson_mut_val *container)
 {
-    JSON_EACH(mount, kube_json_get(container, "volumeMounts")) {
-        if (view_equal(kube_json_get_str(mount, "name"), kube_json_get_str(volume, "name"))) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_find(kube_json_get(container, "volumeMounts"), "name",
+                               kube_json_get_str(volume, "name")) != NULL;
 }
 
 static const char *

@@ -3,6 +3,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/among.h"
 #include "base/view.h"
 #include "kube/object/custom/custom.h"
 #include "kube/object/json/list_index.h"
@@ -110,7 +111,7 @@ void custom_object_warn(const struct kube_change *change, yyjson_mut_val *object
         struct kvs_view name = kube_json_str(item);
 
         if (name.len == 0 || memchr(name.data, '/', name.len) != NULL ||
-            check_is_among(name, standard, ARRAY_LEN(standard)) ||
+            view_is_among(name, standard, ARRAY_LEN(standard)) ||
             kube_list_index_find(&before, item) != NULL) {
             continue;
         }

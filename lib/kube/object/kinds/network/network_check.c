@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/among.h"
 #include "base/view.h"
 #include "kube/object/kinds/policy/admission.h"
 #include "kube/object/kinds/texts.h"
@@ -408,7 +409,7 @@ static void check_direction(const struct check *item, void *ctx)
     struct kvs_view text = check_text_of(item->object);
 
     (void)ctx;
-    if (!check_is_among(text, directions, ARRAY_LEN(directions))) {
+    if (!view_is_among(text, directions, ARRAY_LEN(directions))) {
         kube_errors_not_supported(item->errors, item->path, kube_bad_string(text), directions,
                                   ARRAY_LEN(directions));
     }

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/among.h"
 #include "base/view.h"
 #include "kube/object/json/tree.h"
 #include "kube/object/kinds/pods/pod_int.h"
@@ -28,16 +29,6 @@ static const char *const of_quotas[] = {
     "services.nodeports",
     "storage",
 };
-
-static bool is_among(struct kvs_view name, const char *const *names, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (view_equal_str(name, names[i])) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static bool is_huge_pages(struct kvs_view name)
 {
@@ -70,7 +61,7 @@ static bool is_shared(struct kvs_view name)
 
 static bool is_of_containers(struct kvs_view name)
 {
-    return is_huge_pages(name) || is_among(name, of_containers, ARRAY_LEN(of_containers));
+    return is_huge_pages(name) || view_is_among(name, of_containers, ARRAY_LEN(of_containers));
 }
 
 static bool check_any_resource_name(struct kube_errors *errors,
@@ -84,7 +75,7 @@ static bool check_any_resource_name(struct kube_errors *errors,
         return false;
     }
     if (memchr(name.data, '/', name.len) == NULL && !is_of_containers(name) &&
-        !is_among(name, of_quotas, ARRAY_LEN(of_quotas))) {
+        !view_is_among(name, of_quotas, ARRAY_LEN(of_quotas))) {
         kube_errors_invalid(errors, path, kube_bad_string(name),
                             "must be a standard resource type or fully qualified");
         return false;
@@ -163,7 +154,7 @@ static void check_amount(const struct amount *a, bool is_pod_level)
     if (a->q.nano < 0) {
         say(a, CHECK_NOT_NEGATIVE);
     }
-    if ((is_extended(a->name) || is_among(a->name, of_quotas, ARRAY_LEN(of_quotas))) &&
+    if ((is_extended(a->name) || view_is_among(a->name, of_quotas, ARRAY_LEN(of_quotas))) &&
         kube_quantity_milli(&a->q) % 1000 != 0) {
         say(a, "must be an integer");
     }

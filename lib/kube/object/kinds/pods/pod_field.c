@@ -1,6 +1,7 @@
 /* Validation of the downward API: references to pod fields and container resources. */
 #include <ctype.h>
 
+#include "base/among.h"
 #include "base/view.h"
 #include "kube/object/kinds/pods/pod_int.h"
 #include "kube/object/kinds/pods/subscript.h"
@@ -23,16 +24,6 @@ static const char *const other_fields[] = {"spec.restartPolicy", "spec.scheduler
 static const char *const amounts[] = {
     "limits.cpu",   "limits.ephemeral-storage",   "limits.memory",
     "requests.cpu", "requests.ephemeral-storage", "requests.memory"};
-
-static bool is_among(struct kvs_view text, const char *const *texts, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (view_equal_str(text, texts[i])) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /* --- fields ----------------------------------------------------------------------------------- */
 
@@ -83,7 +74,7 @@ void pod_check_field_ref(const struct check *ref, bool in_volume)
                 "error converting fieldPath: unsupported pod version: %.*s", (int)version.len,
                 (const char *)version.data);
     } else if (kube_subscript_split(field, &outer, &key)) {
-        if (is_among(outer, with_keys, ARRAY_LEN(with_keys))) {
+        if (view_is_among(outer, with_keys, ARRAY_LEN(with_keys))) {
             check_subscript(ref, outer, key);
         } else {
             say_no_field(ref, field, "field label does not support subscript");
@@ -93,11 +84,11 @@ void pod_check_field_ref(const struct check *ref, bool in_volume)
             kube_errors_not_supported(ref->errors, &path,
                                       kube_bad_string(view_str("spec.nodeName")), supported, n);
         }
-    } else if (!is_among(field, in_volumes, ARRAY_LEN(in_volumes)) &&
-               !is_among(field, in_environment, ARRAY_LEN(in_environment)) &&
-               !is_among(field, other_fields, ARRAY_LEN(other_fields))) {
+    } else if (!view_is_among(field, in_volumes, ARRAY_LEN(in_volumes)) &&
+               !view_is_among(field, in_environment, ARRAY_LEN(in_environment)) &&
+               !view_is_among(field, other_fields, ARRAY_LEN(other_fields))) {
         say_no_field(ref, field, "field label not supported");
-    } else if (!is_among(field, supported, n)) {
+    } else if (!view_is_among(field, supported, n)) {
         kube_errors_not_supported(ref->errors, &path, kube_bad_string(field), supported, n);
     }
 }
@@ -119,7 +110,7 @@ static void check_divisor(const struct check *ref, struct kvs_view resource)
         return;
     }
     if (view_equal_str(resource, "limits.cpu") || view_equal_str(resource, "requests.cpu")) {
-        if (!is_among(divisor, of_cpu, ARRAY_LEN(of_cpu))) {
+        if (!view_is_among(divisor, of_cpu, ARRAY_LEN(of_cpu))) {
             check_say(ref, "divisor", kube_bad_string(resource),
                       "only divisor's values 1m and 1 are supported with the cpu resource");
         }
@@ -134,7 +125,7 @@ static void check_divisor(const struct check *ref, struct kvs_view resource)
                view_starts_with(resource, "requests.hugepages-")) {
         what = "hugepages";
     }
-    if (what != NULL && !is_among(divisor, of_bytes, ARRAY_LEN(of_bytes))) {
+    if (what != NULL && !view_is_among(divisor, of_bytes, ARRAY_LEN(of_bytes))) {
         pod_say(ref, "divisor", kube_bad_string(resource),
                 "only divisor's values " UNITS " are supported with the %s resource", what);
     }

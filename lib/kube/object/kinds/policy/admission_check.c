@@ -1,4 +1,5 @@
 /* Validation of the rules by which admission webhooks and policies match requests. */
+#include "base/among.h"
 #include "base/view.h"
 #include "kube/object/kinds/policy/admission.h"
 
@@ -114,7 +115,7 @@ static void check_operation(const struct check *item, void *ctx)
     struct kvs_view text = check_text_of(item->object);
 
     (void)ctx;
-    if (!check_is_among(text, operations, ARRAY_LEN(operations))) {
+    if (!view_is_among(text, operations, ARRAY_LEN(operations))) {
         kube_errors_not_supported(item->errors, item->path, kube_bad_string(text), operations,
                                   ARRAY_LEN(operations));
     }

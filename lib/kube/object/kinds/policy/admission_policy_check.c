@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/among.h"
 #include "base/view.h"
 #include "kube/object/kinds/policy/admission.h"
 #include "kube/object/kinds/texts.h"
@@ -66,7 +67,7 @@ static void check_mutable_operations(const struct check *match)
 
     while (is_mutating(match) && (rule = yyjson_mut_arr_iter_next(&rules)) != NULL) {
         JSON_EACH(operation, kube_json_get(rule, "operations")) {
-            if (!check_is_among(check_text_of(operation), allowed, ARRAY_LEN(allowed))) {
+            if (!view_is_among(check_text_of(operation), allowed, ARRAY_LEN(allowed))) {
                 kube_errors_not_supported(match->errors, &path,
                                           kube_bad_string(check_text_of(operation)), allowed,
                                           ARRAY_LEN(allowed));
@@ -98,7 +99,7 @@ static bool is_identifier(struct kvs_view text)
     struct kube_name_messages messages;
 
     return kube_name_c_identifier(text, &messages) &&
-           !check_is_among(text, reserved, ARRAY_LEN(reserved));
+           !view_is_among(text, reserved, ARRAY_LEN(reserved));
 }
 
 static void
@@ -363,7 +364,7 @@ static void check_action(const struct check *action, void *ctx)
     struct kvs_view text = check_text_of(action->object);
 
     (void)ctx;
-    if (!check_is_among(text, actions, ARRAY_LEN(actions))) {
+    if (!view_is_among(text, actions, ARRAY_LEN(actions))) {
         kube_errors_not_supported(action->errors, action->path, kube_bad_string(text), actions,
                                   ARRAY_LEN(actions));
     }

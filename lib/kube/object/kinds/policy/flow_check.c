@@ -2,6 +2,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "base/among.h"
 #include "kube/object/kinds/policy/flow_standard.h"
 #include "kube/object/kinds/texts.h"
 
@@ -42,7 +43,7 @@ static void check_verbs(const struct check *rule)
         return;
     }
     JSON_EACH(verb, list) {
-        if (!check_is_among(check_text_of(verb), verbs, ARRAY_LEN(verbs))) {
+        if (!view_is_among(check_text_of(verb), verbs, ARRAY_LEN(verbs))) {
             buf_init(&text);
             check_print_list(&text, list);
             kube_errors_not_supported(rule->errors, &path, kube_bad_text(buf_view(&text)), verbs,

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/among.h"
 #include "base/view.h"
 #include "kube/object/json/list_index.h"
 #include "kube/object/kinds/lookup.h"
@@ -35,7 +36,7 @@ static const char *const of_quotas[] = {
 
 static bool is_of_quotas(struct kvs_view name)
 {
-    return check_is_among(name, of_quotas, ARRAY_LEN(of_quotas)) ||
+    return view_is_among(name, of_quotas, ARRAY_LEN(of_quotas)) ||
            view_starts_with(name, "hugepages-") || view_starts_with(name, "requests.hugepages-");
 }
 
@@ -98,7 +99,7 @@ void check_container_resource(const struct check *map, struct kvs_view name)
             kube_errors_invalid(map->errors, &path, kube_bad_string(name),
                                 "doesn't follow extended resource name standard");
         }
-    } else if (!check_is_among(name, known, ARRAY_LEN(known)) &&
+    } else if (!view_is_among(name, known, ARRAY_LEN(known)) &&
                !view_starts_with(name, "hugepages-")) {
         kube_errors_invalid(map->errors, &path, kube_bad_string(name),
                             "must be a standard resource for containers");
@@ -181,7 +182,7 @@ static void check_limit_type(const struct check *limit)
 
     if (!kube_name_qualified(type, &messages)) {
         kube_errors_names(limit->errors, &path, type, &messages);
-    } else if (!has_domain(type) && !check_is_among(type, types, ARRAY_LEN(types))) {
+    } else if (!has_domain(type) && !view_is_among(type, types, ARRAY_LEN(types))) {
         kube_errors_invalid(limit->errors, &path, kube_bad_string(type),
                             "must be a standard limit type or fully qualified");
     }
@@ -317,7 +318,7 @@ static bool scope_counts(size_t scope, struct kvs_view resource)
                view_equal_str(resource, "requests.storage");
     }
     return scope == ARRAY_LEN(scopes) || view_equal_str(resource, "pods") ||
-           (scopes[scope].counts_compute && check_is_among(resource, compute, ARRAY_LEN(compute)));
+           (scopes[scope].counts_compute && view_is_among(resource, compute, ARRAY_LEN(compute)));
 }
 
 /* How many of the quota's resources the scope does not support. */

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/among.h"
 #include "kube/object/kinds/policy/admission.h"
 #include "kube/object/kinds/texts.h"
 #include "kube/object/meta/client_config.h"
@@ -170,8 +171,7 @@ static void judge_old(const struct check *hook, void *ctx)
     yyjson_mut_val *versions = kube_json_get(hook->object, "admissionReviewVersions");
     size_t before = hook->errors->count;
 
-    may->side_effects =
-        may->side_effects || !check_is_among(effects, harmless, ARRAY_LEN(harmless));
+    may->side_effects = may->side_effects || !view_is_among(effects, harmless, ARRAY_LEN(harmless));
     may->unknown_versions = may->unknown_versions ||
                             (yyjson_mut_arr_size(versions) > 0 && !has_known_version(hook->object));
     may->equal_names = may->equal_names || check_seen(hook, "name");

@@ -1,6 +1,7 @@
 /* Validation of PersistentVolumeClaims, and the checks that they share with volumes. */
 #include <string.h>
 
+#include "base/among.h"
 #include "kube/object/kinds/policy/admission.h"
 #include "kube/object/kinds/texts.h"
 #include "kube/object/kinds/versions.h"
@@ -24,7 +25,7 @@ void check_access_modes(const struct check *spec, const char *missing)
     JSON_EACH(mode, modes) {
         struct kvs_view text = check_text_of(mode);
 
-        if (!check_is_among(text, access_modes, ARRAY_LEN(access_modes))) {
+        if (!view_is_among(text, access_modes, ARRAY_LEN(access_modes))) {
             kube_errors_not_supported(spec->errors, &path, kube_bad_string(text), access_modes,
                                       ARRAY_LEN(access_modes));
         } else {

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/among.h"
 #include "kube/object/kinds/policy/admission.h"
 #include "kube/object/kinds/texts.h"
 #include "kube/object/kinds/versions.h"
@@ -238,7 +239,7 @@ void csi_driver_validate(const struct kube_change *change,
     check_choice(&spec, "fsGroupPolicy", policies, ARRAY_LEN(policies));
     check_each(&spec, "tokenRequests", check_token_request, NULL);
     while ((mode = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        if (!check_is_among(check_text_of(mode), modes, ARRAY_LEN(modes))) {
+        if (!view_is_among(check_text_of(mode), modes, ARRAY_LEN(modes))) {
             kube_errors_not_supported(errors, &modes_path, kube_bad_string(check_text_of(mode)),
                                       modes, ARRAY_LEN(modes));
         }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/among.h"
 #include "kube/object/kinds/pods/pod_int.h"
 #include "kube/object/kinds/texts.h"
 #include "kube/object/kinds/versions.h"
@@ -48,7 +49,7 @@ static void check_target(const struct check *source, struct kube_path *ret_path,
     if (type.len == 0) {
         check_need(ret, "type", "must specify a metric target type");
     }
-    if (!check_is_among(type, types, ARRAY_LEN(types))) {
+    if (!view_is_among(type, types, ARRAY_LEN(types))) {
         check_say(ret, "type", kube_bad_string(type),
                   "must be either Utilization, Value, or AverageValue");
     }

@@ -16,6 +16,7 @@
 #include "kube/node/kubelet/driver/external/external.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 #include "kube/node/kubelet/driver/volumes/local_device.h"
+#include "kube/object/json/lists.h"
 
 bool claims_is(yyjson_mut_val *volume)
 {
@@ -146,12 +147,8 @@ static int check_host(const struct kubelet_claimed *found, struct kvs_error *err
 
 static bool is_for_one_pod(yyjson_mut_val *bound)
 {
-    JSON_EACH(mode, kube_json_get(kube_json_get(bound, "spec"), "accessModes")) {
-        if (yyjson_mut_equals_str(mode, "ReadWriteOncePod")) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_has(kube_json_get(kube_json_get(bound, "spec"), "accessModes"),
+                              view_str("ReadWriteOncePod"));
 }
 
 int claims_find(struct pod *p,

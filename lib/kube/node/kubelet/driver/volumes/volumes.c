@@ -22,6 +22,7 @@
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/volumes/local_device.h"
+#include "kube/object/json/lists.h"
 
 /* --- volumes ---------------------------------------------------------------------------------- */
 
@@ -77,12 +78,8 @@ write_payload(struct pod *p, yyjson_mut_val *volume, const char *path, struct kv
 
 yyjson_mut_val *volumes_find(const struct pod *p, struct kvs_view name)
 {
-    JSON_EACH(volume, kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes")) {
-        if (view_equal(kube_json_get_str(volume, "name"), name)) {
-            return volume;
-        }
-    }
-    return NULL;
+    return kube_json_list_find(kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes"),
+                               "name", name);
 }
 
 void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BYTES])
@@ -239,12 +236,7 @@ static int prepare_volume(struct pod *p, yyjson_mut_val *volume, struct kvs_erro
 
 static bool is_listed(yyjson_mut_val *list, struct kvs_view name)
 {
-    JSON_EACH(item, list) {
-        if (view_equal(kube_json_get_str(item, "name"), name)) {
-            return true;
-        }
-    }
-    return false;
+    return kube_json_list_find(list, "name", name) != NULL;
 }
 
 bool volumes_is_used(const struct pod *p, yyjson_mut_val *volume)
