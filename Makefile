@@ -25,7 +25,7 @@ run: quick ## build and start a cluster with three store nodes on loopback; Ctrl
 run-store: quick ## start a three-node store without Kubernetes or TLS; Ctrl-C stops it
 	@tools/run-cluster $(BUILD)/bin
 
-quick: need-deps-build ## build what make run starts, with light optimisation; build/bin then leads to these programs
+quick: need-deps-build ## build what make run starts, without optimisation; build/bin then leads to these programs
 	@$(call configure,quick)
 	@cmake --build --preset quick --target cluster-programs -j $(JOBS)
 	@ln -sfn quick/bin $(BUILD)/bin
@@ -95,21 +95,21 @@ memcheck: need-deps ## run the unit tests under valgrind
 
 growth: need-deps ## check that the API server's work grows linearly with the size of a request
 	@$(call configure,steps)
-	@cmake --build --preset steps --target kube-apiserver -j $(JOBS)
+	@nice -n 10 cmake --build --preset steps --target kube-apiserver -j $(JOBS)
 	@test/growth/run --apiserver $(BUILD)/steps/bin/kube-apiserver
 
 sim-program-%: need-deps
-	@$(call configure,quick)
-	@cmake --build --preset quick --target $* -j $(JOBS)
+	@$(call configure,sim)
+	@cmake --build --preset sim --target $* -j $(JOBS)
 
 cluster-sim: sim-program-cluster_sim ## simulate whole clusters with faults: SEEDS (100000) seeds from FIRST (0) (slow)
-	@$(BUILD)/quick/test/cluster_sim --seeds $(or $(SEEDS),100000) --first $(or $(FIRST),0) --jobs $(JOBS)
+	@$(BUILD)/sim/test/cluster_sim --seeds $(or $(SEEDS),100000) --first $(or $(FIRST),0) --jobs $(JOBS)
 
 cluster-sim-faults: sim-program-cluster_sim_sabotaged ## check that the cluster simulator finds each deliberate fault
-	@test/sim/cluster/mutants run $(BUILD)/quick/test/cluster_sim_sabotaged
+	@test/sim/cluster/mutants run $(BUILD)/sim/test/cluster_sim_sabotaged
 
 cluster-sim-coverage: sim-program-cluster_sim_covered ## count the lines that SEEDS (2000) seeds of the cluster simulator reach
-	@test/sim/cluster/coverage $(BUILD)/quick $(or $(SEEDS),2000)
+	@test/sim/cluster/coverage $(BUILD)/sim $(or $(SEEDS),2000)
 
 oracle: dev ## simulate the Raft core 2,000 times each on our engine and on libraft
 	@cmake --build --preset dev --target oracle

@@ -29,6 +29,10 @@ if(YYJSON_SOURCE)
   # Built like a system library in every preset: optimised, without sanitizers or LTO.
   set_target_properties(yyjson PROPERTIES INTERPROCEDURAL_OPTIMIZATION OFF COMPILE_DEFINITIONS "yyjson_api="
     COMPILE_OPTIONS "-O2;-g1;-w;-fvisibility=hidden;-fstack-protector-strong;-ffunction-sections")
+  if(KVS_QUICK) # its forced inlining takes half a minute to compile
+    target_compile_definitions(yyjson PUBLIC yyjson_inline=inline)
+    target_compile_options(yyjson PRIVATE -O1)
+  endif()
   target_link_options(yyjson INTERFACE -Wl,--gc-sections)
   set(YYJSON_LINK_LIBRARIES "")
   target_include_directories(yyjson SYSTEM INTERFACE ${YYJSON_SOURCE})

@@ -5,14 +5,19 @@ option(KVS_VALGRIND "To be run under valgrind: a smaller address space" OFF)
 option(KVS_FUZZ "libFuzzer targets (clang)" OFF)
 option(KVS_COVERAGE "Programs count the lines that they run, for tools/coverage (clang)" OFF)
 option(KVS_STEPS "Programs count their basic blocks, for test/growth" OFF)
+option(KVS_QUICK "The shortest build: no warnings, and little optimisation of yyjson" OFF)
 option(KVS_WERROR "Warnings are errors" OFF)
 option(KVS_HARDEN "Stack protector, fortify, RELRO" OFF)
 
 add_library(kvs_options INTERFACE)
 target_compile_definitions(kvs_options INTERFACE _GNU_SOURCE $<$<CONFIG:Debug>:KVS_DEBUG>)
-target_compile_options(kvs_options INTERFACE
-  -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes -Wvla -Wundef
-  -Wformat=2 -Wimplicit-fallthrough -Wswitch-enum -fno-common)
+if(KVS_QUICK)
+  target_compile_options(kvs_options INTERFACE -w -fno-common)
+else()
+  target_compile_options(kvs_options INTERFACE
+    -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes -Wvla -Wundef
+    -Wformat=2 -Wimplicit-fallthrough -Wswitch-enum -fno-common)
+endif()
 target_include_directories(kvs_options INTERFACE ${PROJECT_SOURCE_DIR}/lib ${PROJECT_SOURCE_DIR}/lib/include)
 if(KVS_WERROR)
   target_compile_options(kvs_options INTERFACE -Werror)
@@ -28,6 +33,8 @@ add_compile_options(-fvisibility=hidden -fno-omit-frame-pointer)
 if(KVS_ASAN)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=undefined)
   add_link_options(-fsanitize=address,undefined)
+  # The sanitizers' tables have half a million addresses, which each process of a test would have to relocate.
+  string(APPEND CMAKE_EXE_LINKER_FLAGS " -no-pie")
 endif()
 if(KVS_TSAN)
   add_library(kvs_tsan_close OBJECT ${PROJECT_SOURCE_DIR}/test/harness/tsan_close.c)
