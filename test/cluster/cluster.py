@@ -2,6 +2,7 @@
 import base64
 import http.client
 import json
+import os
 import pathlib
 import re
 import shlex
@@ -34,12 +35,13 @@ def eventually(check: Callable[[], T], timeout_s: float = STEP_S, interval_s: fl
     """Repeats `check` until it raises no assertion, connection error or timeout. Returns its result."""
     end = time.monotonic() + timeout_s
     while True:
+        used = os.times().children_user
         try:
             return check()
         except (AssertionError, OSError, http.client.HTTPException, subprocess.TimeoutExpired) as error:
             if time.monotonic() > end:
                 raise AssertionError(f"still after {timeout_s:g} s: {error}") from error
-        time.sleep(interval_s)
+        time.sleep(max(interval_s, min(8 * (os.times().children_user - used), 2)))  # leaves the processor to the servers
 
 
 def until(condition: Callable[[], object], what: str, timeout_s: float = STEP_S) -> None:

@@ -41,7 +41,9 @@ def packages_in(folder: str) -> list[str]:
 def from_packages(machine: Machine, folder: str) -> None:
     for package in packages_in(folder):
         machine.copy_in(package, f"/tmp/packages/{os.path.basename(package)}")
-    machine.sh("cd /tmp/packages; trap 'rm -r /tmp/packages' EXIT; apt-get install --yes ./*.deb")
+    # apt-get spends seconds on four checksums of each package before it calls dpkg, so only the first server uses it.
+    command = "apt-get install --yes" if machine.name == "s1" else "dpkg --install"
+    machine.sh(f"cd /tmp/packages; trap 'rm -r /tmp/packages' EXIT; {command} ./*.deb")
 
 
 def from_archive(machine: Machine, archive: str) -> None:

@@ -36,7 +36,7 @@ STEP_S = float(os.environ.get("KEELSON_STEP_S", "180"))
 DROPPED = "-sys_time,-sys_module,-sys_rawio,-syslog,-audit_control,-audit_read,-mac_admin,-wake_alarm"
 PROFILES = "LLVM_PROFILE_FILE=/dev/shm/%m%c.profraw"  # see boot
 ENVIRONMENT = ("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root", "DEBIAN_FRONTEND=noninteractive", PROFILES)
-SANITIZERS = "ASAN_OPTIONS=quarantine_size_mb=16"  # a lab runs some thirty servers
+SANITIZERS = "ASAN_OPTIONS=quarantine_size_mb=16:malloc_context_size=6"  # a lab runs some thirty servers
 MASKED = ("console-getty.service", "getty.target", "timers.target", "systemd-journald-audit.socket", "dev-hugepages.mount",
           "sys-fs-fuse-connections.mount")
 FILES = {"etc/systemd/journald.conf": "[Journal]\nStorage=persistent\nReadKMsg=no\nAudit=no\nRateLimitBurst=0\nSystemMaxUse=128M\n",

@@ -27,7 +27,7 @@ def serving(*servers):
     """Several API servers, stopped in order: a report of a sanitizer fails the case."""
     try:
         for one in servers:
-            one.start()
+            one.share_token_key().start()
         yield servers
         for one in servers:
             one.stop()

@@ -124,7 +124,7 @@ def case_health(server):
 def case_health_without_the_store(server):
     """Whoever balances between servers learns that this one cannot answer, and when it can again."""
     with Cluster(os.path.join(os.path.dirname(server.binary), "kvstored"), 1) as cluster:
-        other = ApiServer(server.binary, cluster.nodes[0].client_url)
+        other = ApiServer(server.binary, cluster.nodes[0].client_url).share_token_key()
         try:
             other.start()
             expect(other.call("GET", "/readyz") == (200, "ok"), "ready")

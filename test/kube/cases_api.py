@@ -412,7 +412,7 @@ def case_two_servers_on_three_nodes(server):
     store = os.path.join(os.path.dirname(server.binary), "kvstored")
     with Cluster(store, 3) as cluster:
         urls = ",".join(node.client_url for node in cluster.nodes)
-        pair = [ApiServer(server.binary, urls), ApiServer(server.binary, urls)]
+        pair = [ApiServer(server.binary, urls).share_token_key(), ApiServer(server.binary, urls).share_token_key()]
         try:
             for one in pair:
                 one.start()

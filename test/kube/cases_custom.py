@@ -303,7 +303,7 @@ def case_custom_on_two_servers(server):
     store = os.path.join(os.path.dirname(server.binary), "kvstored")
     with Cluster(store, 1) as cluster:
         urls = cluster.nodes[0].client_url
-        first, second = ApiServer(server.binary, urls), ApiServer(server.binary, urls)
+        first, second = ApiServer(server.binary, urls).share_token_key(), ApiServer(server.binary, urls).share_token_key()
         try:
             first.start()
             second.start()
@@ -384,7 +384,7 @@ def case_custom_owners_at_the_start_in_the_store(server):
 def _in_the_store(server, scenario):
     store = os.path.join(os.path.dirname(server.binary), "kvstored")
     with Cluster(store, 1) as cluster:
-        other = ApiServer(server.binary, cluster.nodes[0].client_url)
+        other = ApiServer(server.binary, cluster.nodes[0].client_url).share_token_key()
         try:
             scenario(other.start(), "--store", cluster.nodes[0].client_url)
         finally:

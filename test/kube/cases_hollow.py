@@ -292,7 +292,7 @@ def case_hollow_history_is_gone(server):
     folder = os.path.dirname(server.binary)
     with Cluster(os.path.join(folder, "kvstored"), 1) as cluster:
         url = cluster.nodes[0].client_url
-        pair = [ApiServer(server.binary, url), ApiServer(server.binary, url)]
+        pair = [ApiServer(server.binary, url).share_token_key(), ApiServer(server.binary, url).share_token_key()]
         try:
             for one in pair:
                 one.start()

@@ -185,7 +185,7 @@ def case_upstream_tokens_expire(server):
         expire_token(server, server.url)
         return
     with Cluster(os.path.join(os.path.dirname(server.binary), "kvstored"), 1) as cluster:
-        other = ApiServer(server.binary, cluster.nodes[0].client_url)
+        other = ApiServer(server.binary, cluster.nodes[0].client_url).share_token_key()
         try:
             expire_token(other.start(), cluster.nodes[0].client_url)
             other.stop()
