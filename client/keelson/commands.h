@@ -10,6 +10,7 @@ int cmd_start(struct cluster *c, bool foreground, bool merge);
  * is wrong. */
 int cmd_run(struct cluster *c);
 int cmd_status(struct cluster *c);
+int cmd_restart(struct cluster *c);
 int cmd_stop(struct cluster *c);
 int cmd_delete(struct cluster *c);
 /* Prints the cluster's own; or merges it, and says where. */

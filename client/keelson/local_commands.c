@@ -233,6 +233,24 @@ static const struct subcommand status_command = {
     SHOWING("dir"),
     .run = run_status};
 
+static int run_restart(const char *const *words, size_t n_words)
+{
+    int status;
+
+    (void)words;
+    (void)n_words;
+    return find_cluster(1, &status) ? cmd_restart(&cluster) : status;
+}
+
+static const struct subcommand restart = {
+    .name = "restart",
+    .summary = "restart the servers while the containers keep running",
+    .description = "Restarts the store, the control plane, and each node's kubelet and kube-proxy, "
+                   "one at a time. Run it after you have installed a new release in the place of "
+                   "the old one. The servers keep their flags until the next keelson start.",
+    SHOWING("dir"),
+    .run = run_restart};
+
 static int run_stop(const char *const *words, size_t n_words)
 {
     int status;
@@ -475,6 +493,18 @@ static const struct subcommand envtest = {
     SHOWING("dir"),
     .run = run_envtest};
 
-const struct subcommand *const local_commands[] = {
-    &start, &status_command, &stop, &delete,  &kubeconfig,        &env,     &logs,
-    &ssh,   &image,          &node, &service, &dashboard_command, &envtest, NULL};
+const struct subcommand *const local_commands[] = {&start,
+                                                   &status_command,
+                                                   &restart,
+                                                   &stop,
+                                                   &delete,
+                                                   &kubeconfig,
+                                                   &env,
+                                                   &logs,
+                                                   &ssh,
+                                                   &image,
+                                                   &node,
+                                                   &service,
+                                                   &dashboard_command,
+                                                   &envtest,
+                                                   NULL};

@@ -337,7 +337,7 @@ class Machine:
 
     def copy_in(self, source: str, path: str) -> None:
         with open(source, "rb") as file:
-            subprocess.run([*self.enter(), "sh", "-ec", 'mkdir -p "${0%/*}"; rm -f "$0"; cat >"$0"; chmod "$1" "$0"', path,
+            subprocess.run([*self.enter(), "sh", "-ec", 'mkdir -p "${0%/*}/"; rm -f "$0"; cat >"$0"; chmod "$1" "$0"', path,
                             f"{os.stat(source).st_mode & 0o777:o}"], stdin=file, check=True)
 
     def copy_out(self, path: str, target: str) -> None:

@@ -2,6 +2,7 @@
 import base64
 import json
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
@@ -45,6 +46,25 @@ def case_foreground(keelson):
             os.killpg(process.pid, signal.SIGINT)  # as a terminal does
         expect(process.wait(4 * STEP_S) == 0, process.returncode)
     expect("host: Stopped" in keelson.run("status", "--dir", folder, status=7) and not listens("127.0.0.1", port), "it still runs")
+
+
+def case_restart(keelson):
+    """Every server is a new process afterwards. Programs from another directory would not be used, so they refuse."""
+    folder = f"{keelson.folder}/cluster"
+
+    def pids():
+        return {path.stem: path.read_text() for path in pathlib.Path(folder, "run").glob("*.pid")}
+
+    keelson.start(folder, "--nodes=3", f"--store-port={free_row(6)}", "--hollow=1")
+    before = pids()
+    other = subprocess.run([shutil.copy(keelson.program, keelson.folder), "restart", "--dir", folder], capture_output=True,
+                           text=True, check=False)
+    expect(other.returncode == 1 and f"not those in {keelson.folder}" in other.stderr and pids() == before, other)
+    keelson.run("restart", "--dir", folder)
+    after = pids()
+    expect(len(before) == 8 and all(old != after[name] and "ready" in after[name] for name, old in before.items()), (before, after))
+    keelson.run("stop", "--dir", folder)
+    expect("is not running" in keelson.run("restart", "--dir", folder, status=1), "a stopped cluster")
 
 
 def case_leader_election(keelson):

@@ -33,7 +33,7 @@ def case_mistyped(keelson):
 
 
 def case_without_a_cluster(keelson):
-    for command, status in (("status", 7), ("stop", 0), ("delete", 1), ("kubeconfig", 1), ("env", 1), ("logs", 1)):
+    for command, status in (("status", 7), ("restart", 1), ("stop", 0), ("delete", 1), ("kubeconfig", 1), ("env", 1), ("logs", 1)):
         said = keelson.run(command, "--dir", "my cluster", status=status)
         expect(f"there is no cluster in {keelson.folder}/my cluster; to create one: keelson start --dir 'my cluster'" in said, said)
     expect(not os.path.exists(f"{keelson.folder}/my cluster"), "something was made")

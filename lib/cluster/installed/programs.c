@@ -23,17 +23,9 @@ static const char *const own[] = {"keelson",        "keelson-cni", "kube-apiserv
 static const char *const runtime[] = {"containerd", "containerd-shim-runc-v2", "ctr", "runc"};
 static const char *const trees[] = {"lib/keelson", "libexec/keelson", "share/keelson"};
 
-static const char *link_target(const char *path)
-{
-    char target[PATH_MAX];
-    ssize_t len = readlink(path, target, sizeof target);
-
-    return len > 0 ? text_of(view_make(target, (size_t)len)) : "";
-}
-
 const char *programs_own(void)
 {
-    const char *program = link_target("/proc/self/exe");
+    const char *program = files_link_target("/proc/self/exe");
     const char *name = strrchr(program, '/');
     const char *bin = name == NULL ? NULL : memrchr(program, '/', (size_t)(name - program));
 
@@ -190,7 +182,7 @@ const char *programs_stage(const char *prefix)
 
 const char *programs_current(void)
 {
-    return link_target(HOST_CURRENT);
+    return files_link_target(HOST_CURRENT);
 }
 
 const char *programs_runtime_id(void)

@@ -168,3 +168,11 @@ yyjson_mut_val *files_tree(const char *dir)
     }
     return files;
 }
+
+const char *files_link_target(const char *path)
+{
+    char target[PATH_MAX];
+    ssize_t len = readlink(path, target, sizeof target);
+
+    return len > 0 ? text_of(view_make(target, (size_t)len)) : "";
+}

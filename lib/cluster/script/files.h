@@ -29,4 +29,7 @@ yyjson_mut_val *files_list(const char *dir);
 /* The regular files below a directory, and links to them, as sorted relative paths. */
 yyjson_mut_val *files_tree(const char *dir);
 
+/* What a symbolic link points to; "" if it cannot be read. */
+const char *files_link_target(const char *path);
+
 #endif
