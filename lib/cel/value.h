@@ -136,7 +136,7 @@ static inline struct cel_value cel_bytes(struct kvs_view bytes)
 
 static inline struct cel_value cel_timestamp(int64_t seconds, int32_t nanos)
 {
-    return (struct cel_value){.kind = CEL_TIMESTAMP, .nanos = nanos, .u.integer = seconds};
+    return (struct cel_value){.kind = CEL_TIMESTAMP, .nanos = nanos, .u.time = {seconds, 0}};
 }
 
 static inline struct cel_value cel_duration(int64_t ns)
