@@ -110,9 +110,14 @@ int wal_reader_record(struct wal_reader *r,
 
 static size_t nonzero_end(const uint8_t *bytes, size_t len)
 {
+    static const uint8_t zeros[256];
+
     /* The usual case, at the speed of memory. */
     if (len > 0 && bytes[0] == 0 && memcmp(bytes, bytes + 1, len - 1) == 0) {
         return 0;
+    }
+    while (len >= sizeof zeros && memcmp(bytes + len - sizeof zeros, zeros, sizeof zeros) == 0) {
+        len -= sizeof zeros;
     }
     while (len > 0 && bytes[len - 1] == 0) {
         len--;
