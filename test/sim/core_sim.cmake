@@ -28,11 +28,11 @@ endif()
 kvs_sabotaged_program(core_sim_sabotaged ${core_sim_sources} ${core_sources})
 
 # Other seeds than these: core_sim --seeds N --start S.
-set(lives 500)
-if(KVS_TSAN)
-  set(lives 100) # one thread: nothing to find in more of them
+add_test(NAME sim.core_random COMMAND core_sim --seeds 100)
+if(NOT KVS_TSAN) # one thread: nothing to find in more of them
+  add_test(NAME sim.core_random_more COMMAND core_sim --start 101 --seeds 400)
+  kvs_label_tests(sim 300 sim.core_random_more)
 endif()
-add_test(NAME sim.core_random COMMAND core_sim --seeds ${lives})
 add_test(NAME sim.core_repeatable COMMAND core_sim --repeat 42)
 # A life of single-entry messages that settles slowly, but does.
 add_test(NAME sim.core_slow_settling COMMAND core_sim --seed 1033142)

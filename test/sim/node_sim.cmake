@@ -12,11 +12,12 @@ target_link_libraries(node_sim PRIVATE kvs_options kvs_base kvs_backend kvs_mvcc
   kvs_apply kvs_replica kvs_sim_disk PkgConfig::OPENSSL)
 set_target_properties(node_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 
-set(lives 200)
-if(KVS_TSAN)
-  set(lives 40) # one thread: nothing to find in more of them
+add_test(NAME sim.node_random COMMAND node_sim --seeds 40)
+if(NOT KVS_TSAN) # one thread: nothing to find in more of them
+  add_test(NAME sim.node_random_more COMMAND node_sim --start 41 --seeds 160)
+  kvs_label_tests(sim 400 sim.node_random_more)
+  set_tests_properties(sim.node_random_more PROPERTIES COST 60)
 endif()
-add_test(NAME sim.node_random COMMAND node_sim --seeds ${lives} --jobs 2)
 add_test(NAME sim.node_repeatable COMMAND node_sim --repeat 42)
 add_test(NAME sim.node_repeatable_with_damage COMMAND node_sim --repeat 41)
 kvs_label_tests("sim;quick" 180 sim.node_random sim.node_repeatable sim.node_repeatable_with_damage)
@@ -45,7 +46,7 @@ target_link_libraries(node_sim_sabotaged PRIVATE lmdb PkgConfig::OPENSSL PkgConf
 
 add_test(NAME sim.node_sabotage COMMAND node_sim_sabotaged --mutants --seeds 3000)
 kvs_label_tests("sim;sabotage;slow" 3000 sim.node_sabotage)
-set_tests_properties(sim.node_sabotage PROPERTIES COST 100)
+
 
 add_custom_target(sim-2000
   COMMAND node_sim --seeds 2000 --jobs 2

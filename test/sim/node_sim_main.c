@@ -291,7 +291,11 @@ static uint64_t mutant_first_seed(const char *name)
     static const struct {
         const char *name;
         uint64_t seed;
-    } rare[] = {{"leaving-member-cut-off-early", 5289}};
+    } rare[] = {
+        {"leaving-member-cut-off-early", 5289},     {"write-proposed-again-after-snapshot", 45},
+        {"snapshot-without-its-configuration", 29}, {"lease-ended-by-old-leader", 159},
+        {"lease-renewed-by-old-leader", 117},       {"leader-never-heard-of-refused", 131},
+    };
 
     for (size_t i = 0; i < ARRAY_LEN(rare); i++) {
         if (strcmp(name, rare[i].name) == 0) {

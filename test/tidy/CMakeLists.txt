@@ -2,9 +2,10 @@ add_test(NAME tidy.rules
   COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/check --build ${CMAKE_BINARY_DIR})
 add_test(NAME tidy.self COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/check_the_check)
 kvs_label_tests("tidy;quick" 600 tidy.rules tidy.self)
+set_tests_properties(tidy.rules PROPERTIES COST 40)
 add_test(NAME tidy.absent COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/absent ${CMAKE_BINARY_DIR})
 kvs_label_tests(tidy 900 tidy.absent)
-set_tests_properties(tidy.absent PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(tidy.absent PROPERTIES SKIP_RETURN_CODE 77 COST 60)
 
 add_library(typed_fields OBJECT typed_fields.c)
 target_link_libraries(typed_fields PRIVATE kvs_options kvs_kube)
