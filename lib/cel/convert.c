@@ -11,102 +11,85 @@ static struct cel_value mistyped(struct cel_run *run, const struct cel_value *v,
     return cel_fail(run, "type conversion error from '%s' to '%s'", cel_type_name(v), to);
 }
 
-static struct cel_value same(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(same)
 {
-    (void)run;
-    (void)n;
     return args[0];
 }
 
-static struct cel_value type_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(type_of)
 {
-    (void)run;
-    (void)n;
     return cel_type_value(cel_type_name(&args[0]));
 }
 
 /* ---- numbers ---- */
 
-static struct cel_value int_of_uint(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(int_of_uint)
 {
-    (void)n;
     return args[0].u.natural > INT64_MAX ? cel_fail(run, "integer overflow")
                                          : cel_int((int64_t)args[0].u.natural);
 }
 
 /* The limits themselves are out, since doubles near them are not exact. */
-static struct cel_value int_of_double(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(int_of_double)
 {
     double d = args[0].u.real;
 
-    (void)n;
     return !(d > -0x1p63 && d < 0x1p63) ? cel_fail(run, "integer overflow") : cel_int((int64_t)d);
 }
 
-static struct cel_value int_of_string(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(int_of_string)
 {
     int64_t value;
 
-    (void)n;
     return number_int(args[0].u.text, &value) ? cel_int(value) : mistyped(run, &args[0], "int");
 }
 
 /* Seconds since 1970, or nanoseconds. */
-static struct cel_value int_of_time(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(int_of_time)
 {
-    (void)run;
-    (void)n;
     return cel_int(args[0].u.integer);
 }
 
-static struct cel_value uint_of_int(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(uint_of_int)
 {
-    (void)n;
     return args[0].u.integer < 0 ? cel_fail(run, "unsigned integer overflow")
                                  : cel_uint((uint64_t)args[0].u.integer);
 }
 
-static struct cel_value uint_of_double(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(uint_of_double)
 {
     double d = args[0].u.real;
 
-    (void)n;
     return !(d >= 0 && d < 0x1p64) ? cel_fail(run, "unsigned integer overflow")
                                    : cel_uint((uint64_t)d);
 }
 
-static struct cel_value uint_of_string(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(uint_of_string)
 {
     uint64_t value;
 
-    (void)n;
     return number_uint(args[0].u.text, &value) ? cel_uint(value) : mistyped(run, &args[0], "uint");
 }
 
-static struct cel_value double_of_whole(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(double_of_whole)
 {
-    (void)run;
-    (void)n;
     return cel_double(args[0].kind == CEL_INT ? (double)args[0].u.integer
                                               : (double)args[0].u.natural);
 }
 
-static struct cel_value
-double_of_string(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(double_of_string)
 {
     double value;
 
-    (void)n;
     return number_double(args[0].u.text, &value) ? cel_double(value)
                                                  : mistyped(run, &args[0], "double");
 }
 
-static struct cel_value bool_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(bool_of)
 {
     static const char *const words[] = {"0", "f", "F", "false", "False", "FALSE",
                                         "1", "t", "T", "true",  "True",  "TRUE"};
 
-    (void)n;
     for (size_t i = 0; i < ARRAY_LEN(words); i++) {
         if (view_equal_str(args[0].u.text, words[i])) {
             return cel_bool(i >= ARRAY_LEN(words) / 2);
@@ -124,70 +107,57 @@ static struct cel_value copied(struct cel_run *run, const char *text, size_t len
     return copy == NULL ? cel_no_memory(run) : cel_string(view_make(copy, len));
 }
 
-static struct cel_value string_of_bool(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(string_of_bool)
 {
-    (void)run;
-    (void)n;
     return cel_string(args[0].u.boolean ? VIEW_LITERAL("true") : VIEW_LITERAL("false"));
 }
 
-static struct cel_value string_of_whole(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(string_of_whole)
 {
     char text[NUMBER_TEXT_MAX];
 
-    (void)n;
     return copied(run, text, number_print_whole(&args[0], text));
 }
 
-static struct cel_value
-string_of_double(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(string_of_double)
 {
     char text[NUMBER_TEXT_MAX];
 
-    (void)n;
     return copied(run, text, number_print(args[0].u.real, text));
 }
 
-static struct cel_value string_of_bytes(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(string_of_bytes)
 {
-    (void)n;
     return utf8_is_valid(args[0].u.text)
                ? cel_string(args[0].u.text)
                : cel_fail(run, "invalid UTF-8 in bytes, cannot convert to string");
 }
 
-static struct cel_value
-string_of_timestamp(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(string_of_timestamp)
 {
     char text[NUMBER_TEXT_MAX];
 
-    (void)n;
     return copied(run, text, time_print(&args[0], text));
 }
 
-static struct cel_value
-string_of_duration(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(string_of_duration)
 {
     char text[NUMBER_TEXT_MAX];
 
-    (void)n;
     return copied(run, text, time_print_duration(args[0].u.integer, text));
 }
 
-static struct cel_value bytes_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(bytes_of)
 {
-    (void)run;
-    (void)n;
     return cel_bytes(args[0].u.text);
 }
 
 /* ---- times ---- */
 
-static struct cel_value timestamp_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(timestamp_of)
 {
     struct cel_value t = cel_timestamp(args[0].u.integer, 0);
 
-    (void)n;
     if (args[0].kind == CEL_STRING) {
         return time_read(args[0].u.text, &t) ? t
                                              : mistyped(run, &args[0], "google.protobuf.Timestamp");
@@ -195,11 +165,10 @@ static struct cel_value timestamp_of(struct cel_run *run, const struct cel_value
     return time_is_valid(&t) ? t : cel_fail(run, "timestamp overflow");
 }
 
-static struct cel_value duration_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(duration_of)
 {
     int64_t ns;
 
-    (void)n;
     if (args[0].kind == CEL_INT) {
         return cel_duration(args[0].u.integer);
     }
@@ -226,31 +195,21 @@ struct cel_value cel_to_string(struct cel_run *run, const struct cel_value *v)
 
 /* ---- costs of what is as long as its argument ---- */
 
-static uint64_t text_size(struct cel_run *run,
-                          const struct cel_value *args,
-                          size_t n,
-                          const struct cel_value *result)
+static CEL_COST(text_size)
 {
-    (void)run;
-    (void)n;
-    (void)result;
     return cel_cost_part(cel_size(&args[0]), 0.1);
 }
 
 /* A character has up to four bytes. */
 
-static struct cel_range
-to_string_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(to_string_ahead)
 {
-    (void)n;
     *ret_size = (struct cel_range){args[0].size.min / 4, args[0].size.max};
     return cel_range_part(args[0].size, 0.1);
 }
 
-static struct cel_range
-to_bytes_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(to_bytes_ahead)
 {
-    (void)n;
     *ret_size = cel_range_multiply(args[0].size, (struct cel_range){1, 4});
     return cel_range_part(args[0].size, 0.1);
 }

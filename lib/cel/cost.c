@@ -42,22 +42,13 @@ struct cel_range cel_range_union(struct cel_range a, struct cel_range b)
     return (struct cel_range){a.min < b.min ? a.min : b.min, a.max > b.max ? a.max : b.max};
 }
 
-static uint64_t traverse(struct cel_run *run,
-                         const struct cel_value *args,
-                         size_t n,
-                         const struct cel_value *result)
+static CEL_COST(traverse)
 {
-    (void)run;
-    (void)n;
-    (void)result;
     return cel_cost_part(cel_size(&args[0]), 0.1);
 }
 
-static struct cel_range
-traverse_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(traverse_ahead)
 {
-    (void)n;
-    (void)ret_size;
     return cel_range_part(args[0].size, 0.1);
 }
 

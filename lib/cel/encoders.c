@@ -3,12 +3,11 @@
 #include "base/view.h"
 #include "cel/library.h"
 
-static struct cel_value encode(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(encode)
 {
     size_t len = base64_size(args[0].u.text.len);
     char *text = arena_alloc(run->arena, len);
 
-    (void)n;
     if (text == NULL) {
         return cel_no_memory(run);
     }
@@ -17,13 +16,12 @@ static struct cel_value encode(struct cel_run *run, const struct cel_value *args
 }
 
 /* With or without padding. */
-static struct cel_value decode(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(decode)
 {
     struct kvs_view text = args[0].u.text;
     uint8_t *bytes = arena_alloc(run->arena, text.len / 4 * 3 + 3);
     size_t len;
 
-    (void)n;
     if (bytes == NULL) {
         return cel_no_memory(run);
     }

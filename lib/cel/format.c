@@ -323,14 +323,13 @@ format_clause(struct format *f, const struct cel_value *args, size_t at, size_t 
     return at + 1;
 }
 
-static struct cel_value format(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(format)
 {
     struct format f = {.out = {.run = run}};
     struct kvs_view text = args[0].u.text;
     const char *bytes = text.data;
     size_t index = 0;
 
-    (void)n;
     for (size_t at = 0; at < text.len && !f.has_failed;) {
         const char *next = memchr(bytes + at, '%', text.len - at);
         size_t end = next == NULL ? text.len : (size_t)(next - bytes);

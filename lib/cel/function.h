@@ -80,6 +80,16 @@ struct cel_cost {
     struct cel_range (*ahead)(const struct cel_guess *args, size_t n, struct cel_range *ret_size);
 };
 
+/* The heads of a cel_fn and of the two functions of a cel_cost. Few need all their parameters. */
+#define CEL_UNUSED __attribute__((unused))
+#define CEL_PARAMETERS                                                                             \
+    CEL_UNUSED struct cel_run *run, CEL_UNUSED const struct cel_value *args, CEL_UNUSED size_t n
+#define CEL_FUNCTION(name) struct cel_value name(CEL_PARAMETERS)
+#define CEL_COST(name)     uint64_t name(CEL_PARAMETERS, CEL_UNUSED const struct cel_value *result)
+#define CEL_COST_AHEAD(name)                                                                       \
+    struct cel_range name(CEL_UNUSED const struct cel_guess *args, CEL_UNUSED size_t n,            \
+                          CEL_UNUSED struct cel_range *ret_size)
+
 enum cel_function_flag {
     CEL_ANY_KIND = 1 << 0, /* looks at the kinds of its arguments itself */
     CEL_AT_ONCE = 1 << 1, /* with constant arguments it is called when the expression is compiled */

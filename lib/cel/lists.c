@@ -22,7 +22,7 @@ static struct cel_value indexed(struct cel_run *run, const struct cel_value *lis
     return cel_list_add_all(run, &copy, list) ? copy : cel_list();
 }
 
-static struct cel_value slice(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(slice)
 {
     int64_t start = args[1].u.integer;
     int64_t end = args[2].u.integer;
@@ -32,7 +32,6 @@ static struct cel_value slice(struct cel_run *run, const struct cel_value *args,
     struct cel_value item;
     bool ok = true;
 
-    (void)n;
     if (start < 0 || start > end) {
         return cel_fail(run, "cannot slice(%" PRId64 ", %" PRId64 "), %s", start, end,
                         start < 0 || end < 0
@@ -65,7 +64,7 @@ flatten_into(struct cel_run *run, struct cel_value *to, const struct cel_value *
     return ok;
 }
 
-static struct cel_value flatten(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(flatten)
 {
     int64_t depth = n == 2 ? args[1].u.integer : 1;
     struct cel_value list = cel_list();
@@ -77,25 +76,23 @@ static struct cel_value flatten(struct cel_run *run, const struct cel_value *arg
     return list;
 }
 
-static struct cel_value range(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(range)
 {
     struct cel_value list = cel_list();
     bool ok = true;
 
-    (void)n;
     for (int64_t i = 0; ok && i < args->u.integer; i++) {
         ok = add(run, &list, cel_int(i));
     }
     return list;
 }
 
-static struct cel_value reverse(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(reverse)
 {
     struct cel_value from = indexed(run, args);
     struct cel_value list = cel_list();
     bool ok = true;
 
-    (void)n;
     for (size_t i = cel_size(&from); ok && i > 0; i--) {
         ok = add(run, &list, cel_list_at(run, &from, i - 1));
     }
@@ -107,7 +104,7 @@ static size_t compare_steps(const struct cel_value *v)
     return 1 + (v->kind == CEL_STRING || v->kind == CEL_BYTES ? v->u.text.len / BYTES_PER_STEP : 0);
 }
 
-static struct cel_value distinct(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(distinct)
 {
     struct cel_value list = cel_list();
     struct cel_cursor cursor = {0};
@@ -115,7 +112,6 @@ static struct cel_value distinct(struct cel_run *run, const struct cel_value *ar
     struct cel_value item;
     bool ok = true;
 
-    (void)n;
     while (ok && args->u.ref.class->next(run, args, &cursor, &key, &item)) {
         bool is_seen = false;
 
@@ -145,7 +141,7 @@ static int key_order(const void *left, const void *right)
 }
 
 /* The last argument has one key for each item of the first. */
-static struct cel_value sort(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sort)
 {
     struct cel_value from = indexed(run, args);
     struct cel_value by = indexed(run, &args[n - 1]);
@@ -194,74 +190,52 @@ static uint64_t constant_or(const struct cel_guess *arg, uint64_t otherwise)
     return arg->constant->u.integer < 0 ? 0 : (uint64_t)arg->constant->u.integer;
 }
 
-static uint64_t by_result(struct cel_run *run,
-                          const struct cel_value *args,
-                          size_t n,
-                          const struct cel_value *result)
+static CEL_COST(by_result)
 {
-    (void)run;
-    (void)args;
-    (void)n;
     return CALL_COST + cel_size(result);
 }
 
-static uint64_t by_depth(struct cel_run *run,
-                         const struct cel_value *args,
-                         size_t n,
-                         const struct cel_value *result)
+static CEL_COST(by_depth)
 {
     uint64_t depth = n == 2 && args[1].u.integer >= 0 ? (uint64_t)args[1].u.integer : 1;
 
-    (void)run;
-    (void)result;
     return with_call(cel_range_multiply(exactly(cel_size(args)), exactly(depth))).max;
 }
 
-static uint64_t by_pairs(struct cel_run *run,
-                         const struct cel_value *args,
-                         size_t n,
-                         const struct cel_value *result)
+static CEL_COST(by_pairs)
 {
     uint64_t len = cel_size(&args[n - 1]);
     enum cel_kind kind = len == 0 ? CEL_NULL : cel_list_at(run, &args[n - 1], 0).kind;
 
-    (void)result;
     return CALL_COST + len * len * (kind == CEL_STRING || kind == CEL_BYTES ? 21 : 20) / 10;
 }
 
-static struct cel_range
-slice_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(slice_ahead)
 {
-    (void)n;
     *ret_size = exactly(constant_or(&args[2], args->size.max) - constant_or(&args[1], 0));
     return with_call(*ret_size);
 }
 
-static struct cel_range
-range_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(range_ahead)
 {
-    (void)n;
     *ret_size = exactly(constant_or(args, UINT64_MAX));
     return with_call(*ret_size);
 }
 
-static struct cel_range
-depth_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(depth_ahead)
 {
     *ret_size = args->size;
     return with_call(
         cel_range_multiply(args->size, exactly(n == 2 ? constant_or(&args[1], UINT64_MAX) : 1)));
 }
 
-static struct cel_range
-pairs_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(pairs_ahead)
 {
     *ret_size = cel_range_multiply(args[n - 1].size, args[n - 1].size);
     return with_call(cel_range_multiply(*ret_size, exactly(2)));
 }
 
-static struct cel_range
-texts_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(texts_ahead)
 {
     struct cel_range cost = pairs_ahead(args, n, ret_size);
 

@@ -42,50 +42,40 @@ extreme_of(struct cel_run *run, const struct cel_value *args, size_t n, int want
     return extreme(run, &list, wanted);
 }
 
-static struct cel_value greatest(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(greatest)
 {
     return extreme_of(run, args, n, 1);
 }
 
-static struct cel_value least(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(least)
 {
     return extreme_of(run, args, n, -1);
 }
 
 /* ---- rounding ---- */
 
-static struct cel_value ceil_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(ceil_of)
 {
-    (void)run;
-    (void)n;
     return cel_double(ceil(args[0].u.real));
 }
 
-static struct cel_value floor_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(floor_of)
 {
-    (void)run;
-    (void)n;
     return cel_double(floor(args[0].u.real));
 }
 
-static struct cel_value round_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(round_of)
 {
-    (void)run;
-    (void)n;
     return cel_double(round(args[0].u.real));
 }
 
-static struct cel_value trunc_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(trunc_of)
 {
-    (void)run;
-    (void)n;
     return cel_double(trunc(args[0].u.real));
 }
 
-static struct cel_value sqrt_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sqrt_of)
 {
-    (void)run;
-    (void)n;
     return cel_double(sqrt(args[0].kind == CEL_DOUBLE ? args[0].u.real
                            : args[0].kind == CEL_INT  ? (double)args[0].u.integer
                                                       : (double)args[0].u.natural));
@@ -93,72 +83,55 @@ static struct cel_value sqrt_of(struct cel_run *run, const struct cel_value *arg
 
 /* ---- signs ---- */
 
-static struct cel_value abs_int(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(abs_int)
 {
-    (void)n;
     if (args[0].u.integer == INT64_MIN) {
         return cel_fail(run, "integer overflow");
     }
     return cel_int(args[0].u.integer < 0 ? -args[0].u.integer : args[0].u.integer);
 }
 
-static struct cel_value abs_double(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(abs_double)
 {
-    (void)run;
-    (void)n;
     return cel_double(fabs(args[0].u.real));
 }
 
-static struct cel_value same(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(same)
 {
-    (void)run;
-    (void)n;
     return args[0];
 }
 
-static struct cel_value sign_int(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sign_int)
 {
-    (void)run;
-    (void)n;
     return cel_int((args[0].u.integer > 0) - (args[0].u.integer < 0));
 }
 
-static struct cel_value sign_uint(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sign_uint)
 {
-    (void)run;
-    (void)n;
     return cel_uint(args[0].u.natural > 0);
 }
 
-static struct cel_value sign_double(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sign_double)
 {
     double d = args[0].u.real;
 
-    (void)run;
-    (void)n;
     return isnan(d) ? args[0] : cel_double((d > 0) - (d < 0));
 }
 
 /* ---- what is no number ---- */
 
-static struct cel_value is_nan(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_nan)
 {
-    (void)run;
-    (void)n;
     return cel_bool(isnan(args[0].u.real));
 }
 
-static struct cel_value is_inf(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_inf)
 {
-    (void)run;
-    (void)n;
     return cel_bool(isinf(args[0].u.real));
 }
 
-static struct cel_value is_finite(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_finite)
 {
-    (void)run;
-    (void)n;
     return cel_bool(isfinite(args[0].u.real));
 }
 
@@ -170,31 +143,23 @@ static struct cel_value with_bits(struct cel_value like, uint64_t bits)
     return like;
 }
 
-static struct cel_value bit_and(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(bit_and)
 {
-    (void)run;
-    (void)n;
     return with_bits(args[0], args[0].u.natural & args[1].u.natural);
 }
 
-static struct cel_value bit_or(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(bit_or)
 {
-    (void)run;
-    (void)n;
     return with_bits(args[0], args[0].u.natural | args[1].u.natural);
 }
 
-static struct cel_value bit_xor(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(bit_xor)
 {
-    (void)run;
-    (void)n;
     return with_bits(args[0], args[0].u.natural ^ args[1].u.natural);
 }
 
-static struct cel_value bit_not(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(bit_not)
 {
-    (void)run;
-    (void)n;
     return with_bits(args[0], ~args[0].u.natural);
 }
 
@@ -212,15 +177,13 @@ static struct cel_value shift(struct cel_run *run, const struct cel_value *args,
     return with_bits(args[0], is_left ? args[0].u.natural << by : args[0].u.natural >> by);
 }
 
-static struct cel_value shift_left(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(shift_left)
 {
-    (void)n;
     return shift(run, args, true);
 }
 
-static struct cel_value shift_right(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(shift_right)
 {
-    (void)n;
     return shift(run, args, false);
 }
 

@@ -9,87 +9,56 @@
 /* ---- costs ---- */
 
 /* Both are compared as far as the shorter one goes. */
-static uint64_t
-shorter(struct cel_run *run, const struct cel_value *args, size_t n, const struct cel_value *result)
+static CEL_COST(shorter)
 {
     size_t a = cel_size(&args[0]);
     size_t b = cel_size(&args[1]);
 
-    (void)run;
-    (void)n;
-    (void)result;
     return cel_cost_part(a < b ? a : b, 0.1);
 }
 
-static struct cel_range
-shorter_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(shorter_ahead)
 {
     uint64_t max = args[0].size.max < args[1].size.max ? args[0].size.max : args[1].size.max;
 
-    (void)n;
-    (void)ret_size;
     return cel_range_part((struct cel_range){max > 0, max}, 0.1);
 }
 
-static uint64_t
-both(struct cel_run *run, const struct cel_value *args, size_t n, const struct cel_value *result)
+static CEL_COST(both)
 {
-    (void)run;
-    (void)n;
-    (void)result;
     return cel_cost_part(cel_size(&args[0]) + cel_size(&args[1]), 0.1);
 }
 
-static struct cel_range
-both_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(both_ahead)
 {
-    (void)n;
     *ret_size = cel_range_add(args[0].size, args[1].size);
     return cel_range_part(*ret_size, 0.1);
 }
 
-static uint64_t
-one(struct cel_run *run, const struct cel_value *args, size_t n, const struct cel_value *result)
+static CEL_COST(one)
 {
-    (void)run;
-    (void)args;
-    (void)n;
-    (void)result;
     return 1;
 }
 
-static struct cel_range
-lists_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(lists_ahead)
 {
-    (void)n;
     *ret_size = cel_range_add(args[0].size, args[1].size);
     return (struct cel_range){1, 1};
 }
 
-static uint64_t
-search(struct cel_run *run, const struct cel_value *args, size_t n, const struct cel_value *result)
+static CEL_COST(search)
 {
-    (void)run;
-    (void)n;
-    (void)result;
     return cel_size(&args[1]);
 }
 
-static struct cel_range
-search_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(search_ahead)
 {
-    (void)n;
-    (void)ret_size;
     return args[1].size;
 }
 
 /* An item that may be missing, and is. */
-static uint64_t
-found(struct cel_run *run, const struct cel_value *args, size_t n, const struct cel_value *result)
+static CEL_COST(found)
 {
-    (void)run;
-    (void)args;
-    (void)n;
     return result->kind != CEL_OPTIONAL || result->u.some != NULL;
 }
 
@@ -111,37 +80,33 @@ static struct cel_value overflow_uint(struct cel_run *run)
     return cel_fail(run, "unsigned integer overflow");
 }
 
-static struct cel_value add_int(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(add_int)
 {
     int64_t sum;
 
-    (void)n;
     return __builtin_add_overflow(args[0].u.integer, args[1].u.integer, &sum) ? overflow(run)
                                                                               : cel_int(sum);
 }
 
-static struct cel_value sub_int(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sub_int)
 {
     int64_t rest;
 
-    (void)n;
     return __builtin_sub_overflow(args[0].u.integer, args[1].u.integer, &rest) ? overflow(run)
                                                                                : cel_int(rest);
 }
 
-static struct cel_value mul_int(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(mul_int)
 {
     int64_t product;
 
-    (void)n;
     return __builtin_mul_overflow(args[0].u.integer, args[1].u.integer, &product)
                ? overflow(run)
                : cel_int(product);
 }
 
-static struct cel_value div_int(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(div_int)
 {
-    (void)n;
     if (args[1].u.integer == 0) {
         return cel_fail(run, "division by zero");
     }
@@ -151,9 +116,8 @@ static struct cel_value div_int(struct cel_run *run, const struct cel_value *arg
     return cel_int(args[0].u.integer / args[1].u.integer);
 }
 
-static struct cel_value mod_int(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(mod_int)
 {
-    (void)n;
     if (args[1].u.integer == 0) {
         return cel_fail(run, "modulus by zero");
     }
@@ -163,70 +127,58 @@ static struct cel_value mod_int(struct cel_run *run, const struct cel_value *arg
     return cel_int(args[0].u.integer % args[1].u.integer);
 }
 
-static struct cel_value neg_int(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(neg_int)
 {
-    (void)n;
     return args[0].u.integer == INT64_MIN ? overflow(run) : cel_int(-args[0].u.integer);
 }
 
-static struct cel_value add_uint(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(add_uint)
 {
     uint64_t sum;
 
-    (void)n;
     return __builtin_add_overflow(args[0].u.natural, args[1].u.natural, &sum) ? overflow_uint(run)
                                                                               : cel_uint(sum);
 }
 
-static struct cel_value sub_uint(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sub_uint)
 {
-    (void)n;
     return args[0].u.natural < args[1].u.natural ? overflow_uint(run)
                                                  : cel_uint(args[0].u.natural - args[1].u.natural);
 }
 
-static struct cel_value mul_uint(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(mul_uint)
 {
     uint64_t product;
 
-    (void)n;
     return __builtin_mul_overflow(args[0].u.natural, args[1].u.natural, &product)
                ? overflow_uint(run)
                : cel_uint(product);
 }
 
-static struct cel_value div_uint(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(div_uint)
 {
-    (void)n;
     return args[1].u.natural == 0 ? cel_fail(run, "division by zero")
                                   : cel_uint(args[0].u.natural / args[1].u.natural);
 }
 
-static struct cel_value mod_uint(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(mod_uint)
 {
-    (void)n;
     return args[1].u.natural == 0 ? cel_fail(run, "modulus by zero")
                                   : cel_uint(args[0].u.natural % args[1].u.natural);
 }
 
-static struct cel_value add_double(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(add_double)
 {
-    (void)run;
-    (void)n;
     return cel_double(args[0].u.real + args[1].u.real);
 }
 
-static struct cel_value sub_double(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sub_double)
 {
-    (void)run;
-    (void)n;
     return cel_double(args[0].u.real - args[1].u.real);
 }
 
-static struct cel_value mul_double(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(mul_double)
 {
-    (void)run;
-    (void)n;
     return cel_double(args[0].u.real * args[1].u.real);
 }
 
@@ -239,22 +191,19 @@ div_double(struct cel_run *run, const struct cel_value *args, size_t n)
     return cel_double(args[0].u.real / args[1].u.real);
 }
 
-static struct cel_value neg_double(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(neg_double)
 {
-    (void)run;
-    (void)n;
     return cel_double(-args[0].u.real);
 }
 
 /* ---- texts and lists ---- */
 
-static struct cel_value add_text(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(add_text)
 {
     struct cel_value sum = args[0];
     size_t len = args[0].u.text.len + args[1].u.text.len;
     char *text = arena_alloc(run->arena, len);
 
-    (void)n;
     if (text == NULL) {
         return cel_no_memory(run);
     }
@@ -268,11 +217,10 @@ static struct cel_value add_text(struct cel_run *run, const struct cel_value *ar
     return sum;
 }
 
-static struct cel_value add_list(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(add_list)
 {
     struct cel_value sum = args[0];
 
-    (void)n;
     if (args[1].u.ref.class->len(&args[1]) == 0) {
         return sum;
     }
@@ -314,31 +262,27 @@ static struct cel_value span(struct cel_run *run, __int128 ns)
                                             : cel_duration((int64_t)ns);
 }
 
-static struct cel_value add_time(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(add_time)
 {
     const struct cel_value *time = &args[args[0].kind == CEL_TIMESTAMP ? 0 : 1];
 
-    (void)n;
     return time_at(run, time_ns(time) + args[time == args ? 1 : 0].u.integer);
 }
 
-static struct cel_value add_duration(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(add_duration)
 {
-    (void)n;
     return span(run, (__int128)args[0].u.integer + args[1].u.integer);
 }
 
-static struct cel_value sub_duration(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sub_duration)
 {
-    (void)n;
     return args[0].kind == CEL_TIMESTAMP
                ? time_at(run, time_ns(&args[0]) - args[1].u.integer)
                : span(run, (__int128)args[0].u.integer - args[1].u.integer);
 }
 
-static struct cel_value sub_time(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sub_time)
 {
-    (void)n;
     return span(run, time_ns(&args[0]) - time_ns(&args[1]));
 }
 
@@ -354,39 +298,33 @@ static struct cel_value compared(
                     (order == 1 && if_more));
 }
 
-static struct cel_value less(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(less)
 {
-    (void)n;
     return compared(run, args, true, false, false);
 }
 
-static struct cel_value less_equals(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(less_equals)
 {
-    (void)n;
     return compared(run, args, true, true, false);
 }
 
-static struct cel_value greater(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(greater)
 {
-    (void)n;
     return compared(run, args, false, false, true);
 }
 
-static struct cel_value greater_equals(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(greater_equals)
 {
-    (void)n;
     return compared(run, args, false, true, true);
 }
 
-static struct cel_value equals(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(equals)
 {
-    (void)n;
     return cel_bool(cel_equal(run, &args[0], &args[1]));
 }
 
-static struct cel_value not_equals(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(not_equals)
 {
-    (void)n;
     return cel_bool(!cel_equal(run, &args[0], &args[1]));
 }
 
@@ -398,23 +336,19 @@ static struct cel_value not(struct cel_run * run, const struct cel_value *args, 
 }
 
 /* What macros go on while: an error does not decide yet. */
-static struct cel_value
-not_strictly_false(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(not_strictly_false)
 {
-    (void)run;
-    (void)n;
     return cel_bool(args[0].kind != CEL_BOOL || args[0].u.boolean);
 }
 
 /* ---- members ---- */
 
-static struct cel_value in_list(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(in_list)
 {
     struct cel_cursor cursor = {0};
     struct cel_value key;
     struct cel_value item;
 
-    (void)n;
     while (args[1].u.ref.class->next(run, &args[1], &cursor, &key, &item)) {
         if (!cel_step(run, 1) || cel_equal(run, &args[0], &item)) {
             return cel_bool(!run->is_over);
@@ -423,11 +357,10 @@ static struct cel_value in_list(struct cel_run *run, const struct cel_value *arg
     return cel_bool(false);
 }
 
-static struct cel_value in_map(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(in_map)
 {
     struct cel_value value;
 
-    (void)n;
     if (args[1].u.ref.class->has != NULL) {
         return cel_bool(args[1].u.ref.class->has(&args[1], &args[0]));
     }
@@ -491,12 +424,11 @@ static bool index_any(struct cel_run *run,
     return true;
 }
 
-static struct cel_value optional_index(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(optional_index)
 {
     const struct cel_value *of = &args[0];
     struct cel_value *value = arena_alloc(run->arena, sizeof *value);
 
-    (void)n;
     if (value == NULL) {
         return cel_no_memory(run);
     }
@@ -506,7 +438,7 @@ static struct cel_value optional_index(struct cel_run *run, const struct cel_val
     return cel_optional(of != NULL && index_any(run, of, &args[1], value) ? value : NULL);
 }
 
-static struct cel_value index_value(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(index_value)
 {
     struct cel_value value;
 
@@ -517,10 +449,8 @@ static struct cel_value index_value(struct cel_run *run, const struct cel_value 
     return value;
 }
 
-static struct cel_value size(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(size)
 {
-    (void)run;
-    (void)n;
     return cel_int((int64_t)cel_size(&args[0]));
 }
 

@@ -2,11 +2,10 @@
 #include "cel/collection.h"
 #include "cel/library.h"
 
-static struct cel_value optional_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(optional_of)
 {
     struct cel_value *some = arena_alloc(run->arena, sizeof *some);
 
-    (void)n;
     if (some == NULL) {
         return cel_no_memory(run);
     }
@@ -45,41 +44,34 @@ static bool is_zero(const struct cel_value *v)
     return false;
 }
 
-static struct cel_value
-optional_of_non_zero(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(optional_of_non_zero)
 {
     return is_zero(&args[0]) ? cel_optional(NULL) : optional_of(run, args, n);
 }
 
-static struct cel_value optional_none(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(optional_none)
 {
-    (void)run;
-    (void)args;
-    (void)n;
     return cel_optional(NULL);
 }
 
-static struct cel_value has_value(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(has_value)
 {
-    (void)run;
-    (void)n;
     return cel_bool(args[0].u.some != NULL);
 }
 
-static struct cel_value value_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(value_of)
 {
-    (void)n;
     return args[0].u.some == NULL ? cel_fail(run, "optional.none() dereference") : *args[0].u.some;
 }
 
 /* Of CEL_OR_ELSE: there is a second argument only if it is needed. */
 
-static struct cel_value or_other(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(or_other)
 {
     return args[0].kind != CEL_OPTIONAL ? cel_no_overload(run) : args[n - 1];
 }
 
-static struct cel_value or_value(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(or_value)
 {
     if (args[0].kind != CEL_OPTIONAL) {
         return cel_no_overload(run);
@@ -87,13 +79,8 @@ static struct cel_value or_value(struct cel_run *run, const struct cel_value *ar
     return n == 1 ? *args[0].u.some : args[1];
 }
 
-static uint64_t
-nothing(struct cel_run *run, const struct cel_value *args, size_t n, const struct cel_value *result)
+static CEL_COST(nothing)
 {
-    (void)run;
-    (void)args;
-    (void)n;
-    (void)result;
     return 0;
 }
 
@@ -124,26 +111,23 @@ static struct cel_value list_end(struct cel_run *run, const struct cel_value *li
     return cel_is_error(&item) ? item : optional_of(run, &item, 1);
 }
 
-static struct cel_value first(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(first)
 {
-    (void)n;
     return list_end(run, args, false);
 }
 
-static struct cel_value last(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(last)
 {
-    (void)n;
     return list_end(run, args, true);
 }
 
-static struct cel_value unwrap(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(unwrap)
 {
     struct cel_value list = cel_list();
     struct cel_cursor cursor = {0};
     struct cel_value key;
     struct cel_value item;
 
-    (void)n;
     while (cel_step(run, 1) && args->u.ref.class->next(run, args, &cursor, &key, &item)) {
         if (item.kind != CEL_OPTIONAL) {
             return cel_no_overload(run);

@@ -80,14 +80,13 @@ bool cel_pattern_find(struct cel_run *run,
     return err == 0;
 }
 
-static struct cel_value matches(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(matches)
 {
     struct cel_pattern pattern;
     struct cel_value error;
     bool is_found = false;
     bool is_done;
 
-    (void)n;
     if (!cel_pattern_open(run, args[1].u.text, &pattern, &error)) {
         return error;
     }
@@ -96,22 +95,15 @@ static struct cel_value matches(struct cel_run *run, const struct cel_value *arg
     return is_done ? cel_bool(is_found) : error;
 }
 
-static uint64_t
-match(struct cel_run *run, const struct cel_value *args, size_t n, const struct cel_value *result)
+static CEL_COST(match)
 {
-    (void)run;
-    (void)n;
-    (void)result;
     return cel_cost_part(1 + cel_size(&args[0]), 0.1) * cel_cost_part(cel_size(&args[1]), 0.25);
 }
 
-static struct cel_range
-match_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(match_ahead)
 {
     struct cel_range one = {1, 1};
 
-    (void)n;
-    (void)ret_size;
     return cel_range_multiply(cel_range_part(cel_range_add(args[0].size, one), 0.1),
                               cel_range_part(args[1].size, 0.25));
 }

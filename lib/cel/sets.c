@@ -3,39 +3,25 @@
 #include "cel/library.h"
 
 /* Every item of one list may be compared with every one of the other. */
-static uint64_t
-product(struct cel_run *run, const struct cel_value *args, size_t n, const struct cel_value *result)
+static CEL_COST(product)
 {
-    (void)run;
-    (void)n;
-    (void)result;
     return 1 + cel_size(&args[0]) * cel_size(&args[1]);
 }
 
-static struct cel_range
-product_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(product_ahead)
 {
-    (void)n;
-    (void)ret_size;
     return cel_range_add(cel_range_multiply(args[0].size, args[1].size), (struct cel_range){1, 1});
 }
 
-static uint64_t
-twice(struct cel_run *run, const struct cel_value *args, size_t n, const struct cel_value *result)
+static CEL_COST(twice)
 {
-    (void)run;
-    (void)n;
-    (void)result;
     return 1 + 2 * cel_size(&args[0]) * cel_size(&args[1]);
 }
 
-static struct cel_range
-twice_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(twice_ahead)
 {
     struct cel_range once = cel_range_multiply(args[0].size, args[1].size);
 
-    (void)n;
-    (void)ret_size;
     return cel_range_add(cel_range_add(once, once), (struct cel_range){1, 1});
 }
 
@@ -75,22 +61,19 @@ static bool has_items(struct cel_run *run,
     return is_all;
 }
 
-static struct cel_value contains(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(contains)
 {
-    (void)n;
     return cel_bool(has_items(run, &args[0], &args[1], true));
 }
 
-static struct cel_value equivalent(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(equivalent)
 {
-    (void)n;
     return cel_bool(has_items(run, &args[0], &args[1], true) &&
                     has_items(run, &args[1], &args[0], true));
 }
 
-static struct cel_value intersects(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(intersects)
 {
-    (void)n;
     return cel_bool(has_items(run, &args[0], &args[1], false));
 }
 

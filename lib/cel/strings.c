@@ -10,51 +10,31 @@
 /* ---- costs ---- */
 
 /* Each place of the text may begin what is looked for. */
-static uint64_t each_place(struct cel_run *run,
-                           const struct cel_value *args,
-                           size_t n,
-                           const struct cel_value *result)
+static CEL_COST(each_place)
 {
-    (void)run;
-    (void)n;
-    (void)result;
     return cel_cost_part(cel_size(&args[0]), 0.1) * cel_cost_part(cel_size(&args[1]), 0.1);
 }
 
-static struct cel_range
-each_place_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(each_place_ahead)
 {
-    (void)n;
-    (void)ret_size;
     return cel_range_multiply(cel_range_part(args[0].size, 0.1), cel_range_part(args[1].size, 0.1));
 }
 
-static uint64_t text_size(struct cel_run *run,
-                          const struct cel_value *args,
-                          size_t n,
-                          const struct cel_value *result)
+static CEL_COST(text_size)
 {
-    (void)run;
-    (void)n;
-    (void)result;
     return cel_cost_part(cel_size(&args[0]), 0.1);
 }
 
-static struct cel_range
-second_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(second_ahead)
 {
-    (void)n;
-    (void)ret_size;
     return cel_range_part(args[1].size, 0.1);
 }
 
 /* Each character may be escaped, and there are two quotes. */
-static struct cel_range
-quote_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(quote_ahead)
 {
     struct cel_range size = args[0].size;
 
-    (void)n;
     *ret_size = cel_range_add((struct cel_range){size.min, cel_range_add(size, size).max},
                               (struct cel_range){2, 2});
     return cel_range_part(size, 0.1);
@@ -89,30 +69,24 @@ static struct kvs_view part(struct kvs_view text, size_t from, size_t to)
     return view_make((const char *)text.data + from, to - from);
 }
 
-static struct cel_value contains(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(contains)
 {
-    (void)run;
-    (void)n;
     return cel_bool(find(args[0].u.text, args[1].u.text, 0) != SIZE_MAX);
 }
 
-static struct cel_value starts_with(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(starts_with)
 {
     struct kvs_view text = args[0].u.text;
     struct kvs_view what = args[1].u.text;
 
-    (void)run;
-    (void)n;
     return cel_bool(what.len <= text.len && view_equal(part(text, 0, what.len), what));
 }
 
-static struct cel_value ends_with(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(ends_with)
 {
     struct kvs_view text = args[0].u.text;
     struct kvs_view what = args[1].u.text;
 
-    (void)run;
-    (void)n;
     return cel_bool(what.len <= text.len &&
                     view_equal(part(text, text.len - what.len, text.len), what));
 }
@@ -142,19 +116,18 @@ static bool offset_of(struct kvs_view text, int64_t index, size_t *ret_offset)
     return true;
 }
 
-static struct cel_value char_at(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(char_at)
 {
     struct kvs_view text = args[0].u.text;
     size_t from;
 
-    (void)n;
     if (!offset_of(text, args[1].u.integer, &from)) {
         return out_of_range(run, args[1].u.integer);
     }
     return cel_string(part(text, from, utf8_offset(text, from, 1)));
 }
 
-static struct cel_value index_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(index_of)
 {
     struct kvs_view text = args[0].u.text;
     size_t at = 0;
@@ -205,7 +178,7 @@ static size_t find_last(struct kvs_view text, struct kvs_view what, size_t at)
     return at;
 }
 
-static struct cel_value last_index_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(last_index_of)
 {
     struct kvs_view text = args[0].u.text;
     size_t at = text.len;
@@ -220,7 +193,7 @@ static struct cel_value last_index_of(struct cel_run *run, const struct cel_valu
     return cel_int(at == SIZE_MAX ? -1 : (int64_t)utf8_len(part(text, 0, at)));
 }
 
-static struct cel_value substring(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(substring)
 {
     struct kvs_view text = args[0].u.text;
     size_t from;
@@ -252,25 +225,22 @@ static struct cel_value with_case(struct cel_run *run, struct kvs_view text, cha
     return cel_string(view_make(copy, text.len));
 }
 
-static struct cel_value lower_ascii(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(lower_ascii)
 {
-    (void)n;
     return with_case(run, args[0].u.text, 'A', 'a' ^ 'A');
 }
 
-static struct cel_value upper_ascii(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(upper_ascii)
 {
-    (void)n;
     return with_case(run, args[0].u.text, 'a', 'a' ^ 'A');
 }
 
-static struct cel_value reverse(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(reverse)
 {
     struct kvs_view text = args[0].u.text;
     char *copy = arena_alloc(run->arena, text.len);
     size_t len;
 
-    (void)n;
     if (copy == NULL) {
         return cel_no_memory(run);
     }
@@ -288,15 +258,13 @@ static bool is_space(uint32_t c)
            c == 0x205F || c == 0x3000;
 }
 
-static struct cel_value trim(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(trim)
 {
     struct kvs_view text = args[0].u.text;
     size_t from = text.len;
     size_t to = 0;
     size_t len;
 
-    (void)run;
-    (void)n;
     for (size_t at = 0; at < text.len; at += len) {
         if (!is_space(utf8_at(text, at, &len))) {
             from = at < from ? at : from;
@@ -318,7 +286,7 @@ static size_t next_place(struct kvs_view text, struct kvs_view what, size_t done
     return done >= text.len ? SIZE_MAX : utf8_offset(text, done, 1);
 }
 
-static struct cel_value replace(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(replace)
 {
     struct kvs_view text = args[0].u.text;
     struct kvs_view what = args[1].u.text;
@@ -341,7 +309,7 @@ static struct cel_value replace(struct cel_run *run, const struct cel_value *arg
 
 /* ---- lists of texts ---- */
 
-static struct cel_value split(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(split)
 {
     struct kvs_view text = args[0].u.text;
     struct kvs_view by = args[1].u.text;
@@ -370,7 +338,7 @@ static struct cel_value split(struct cel_run *run, const struct cel_value *args,
     return cel_list_add(run, &list, &item) ? list : cel_no_memory(run);
 }
 
-static struct cel_value join(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(join)
 {
     struct text_builder out = {.run = run};
     struct cel_cursor cursor = {0};
@@ -391,7 +359,7 @@ static struct cel_value join(struct cel_run *run, const struct cel_value *args, 
 
 /* ---- quoting ---- */
 
-static struct cel_value quote(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(quote)
 {
     static const char from[] = "\a\b\f\n\r\t\v\\\"";
     static const char to[] = "abfnrtv\\\"";
@@ -400,7 +368,6 @@ static struct cel_value quote(struct cel_run *run, const struct cel_value *args,
     char bytes[UTF8_MAX + 1];
     size_t len;
 
-    (void)n;
     (void)text_add(&out, VIEW_LITERAL("\"")); /* A failure is kept in `out`. */
     for (size_t at = 0; at < text.len; at += len) {
         uint32_t c = utf8_at(text, at, &len);

@@ -146,7 +146,7 @@ static bool calendar(struct cel_run *run,
     return true;
 }
 
-static struct cel_value get_year(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_year)
 {
     struct cel_value error;
     struct tm tm;
@@ -154,7 +154,7 @@ static struct cel_value get_year(struct cel_run *run, const struct cel_value *ar
     return calendar(run, args, n, &tm, &error) ? cel_int(tm.tm_year + 1900) : error;
 }
 
-static struct cel_value get_month(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_month)
 {
     struct cel_value error;
     struct tm tm;
@@ -162,7 +162,7 @@ static struct cel_value get_month(struct cel_run *run, const struct cel_value *a
     return calendar(run, args, n, &tm, &error) ? cel_int(tm.tm_mon) : error;
 }
 
-static struct cel_value get_day_of_year(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_day_of_year)
 {
     struct cel_value error;
     struct tm tm;
@@ -171,8 +171,7 @@ static struct cel_value get_day_of_year(struct cel_run *run, const struct cel_va
 }
 
 /* From 0. */
-static struct cel_value
-get_day_of_month(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_day_of_month)
 {
     struct cel_value error;
     struct tm tm;
@@ -181,7 +180,7 @@ get_day_of_month(struct cel_run *run, const struct cel_value *args, size_t n)
 }
 
 /* From 1. */
-static struct cel_value get_date(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_date)
 {
     struct cel_value error;
     struct tm tm;
@@ -189,7 +188,7 @@ static struct cel_value get_date(struct cel_run *run, const struct cel_value *ar
     return calendar(run, args, n, &tm, &error) ? cel_int(tm.tm_mday) : error;
 }
 
-static struct cel_value get_day_of_week(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_day_of_week)
 {
     struct cel_value error;
     struct tm tm;
@@ -199,7 +198,7 @@ static struct cel_value get_day_of_week(struct cel_run *run, const struct cel_va
 
 /* Of a duration, these are the whole of it in that unit; of a time, what a clock shows. */
 
-static struct cel_value get_hours(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_hours)
 {
     struct cel_value error;
     struct tm tm;
@@ -210,7 +209,7 @@ static struct cel_value get_hours(struct cel_run *run, const struct cel_value *a
     return calendar(run, args, n, &tm, &error) ? cel_int(tm.tm_hour) : error;
 }
 
-static struct cel_value get_minutes(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_minutes)
 {
     struct cel_value error;
     struct tm tm;
@@ -221,7 +220,7 @@ static struct cel_value get_minutes(struct cel_run *run, const struct cel_value 
     return calendar(run, args, n, &tm, &error) ? cel_int(tm.tm_min) : error;
 }
 
-static struct cel_value get_seconds(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_seconds)
 {
     struct cel_value error;
     struct tm tm;
@@ -232,8 +231,7 @@ static struct cel_value get_seconds(struct cel_run *run, const struct cel_value 
     return calendar(run, args, n, &tm, &error) ? cel_int(tm.tm_sec) : error;
 }
 
-static struct cel_value
-get_milliseconds(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_milliseconds)
 {
     struct cel_value error;
     struct tm tm;

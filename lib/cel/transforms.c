@@ -3,12 +3,11 @@
 #include "cel/collection.h"
 #include "cel/library.h"
 
-static struct cel_value insert(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(insert)
 {
     struct cel_value map = args[0];
     struct cel_value key;
 
-    (void)n;
     if (!cel_map_reserve(run, &map)) {
         return cel_no_memory(run);
     }
@@ -20,12 +19,11 @@ static struct cel_value insert(struct cel_run *run, const struct cel_value *args
                     (const char *)key.u.text.data);
 }
 
-static struct cel_value insert_all(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(insert_all)
 {
     struct cel_value one[3] = {args[0]};
     struct cel_cursor cursor = {0};
 
-    (void)n;
     while (!cel_is_error(&one[0]) && cel_step(run, 1) &&
            args[1].u.ref.class->next(run, &args[1], &cursor, &one[1], &one[2])) {
         one[0] = insert(run, one, 3);

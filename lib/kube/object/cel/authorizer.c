@@ -68,11 +68,10 @@ static bool authorizer_find(struct cel_run *run,
 
 static const struct cel_class authorizer_class = {.name = AUTHORIZER, .find = authorizer_find};
 
-static struct cel_value on_path(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(on_path)
 {
     struct question q = question_of(&args[0]);
 
-    (void)n;
     if (is_blank(args[1].u.text)) {
         return cel_fail(run, "path must not be empty");
     }
@@ -80,22 +79,20 @@ static struct cel_value on_path(struct cel_run *run, const struct cel_value *arg
     return question_value(run, &path_class, &q);
 }
 
-static struct cel_value on_group(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(on_group)
 {
     struct question q = question_of(&args[0]);
 
-    (void)n;
     q.check.is_resource = true;
     q.check.group = args[1].u.text;
     return question_value(run, &group_class, &q);
 }
 
-static struct cel_value as_account(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(as_account)
 {
     struct question q = question_of(&args[0]);
     struct kube_name_messages messages;
 
-    (void)n;
     if (!kube_name_dns1123_subdomain(args[2].u.text, &messages)) {
         return cel_fail(run, "Invalid service account name");
     }
@@ -109,11 +106,10 @@ static struct cel_value as_account(struct cel_run *run, const struct cel_value *
 
 /* --- a resource ------------------------------------------------------------------------------- */
 
-static struct cel_value on_resource(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(on_resource)
 {
     struct question q = question_of(&args[0]);
 
-    (void)n;
     if (is_blank(args[1].u.text)) {
         return cel_fail(run, "resource must not be empty");
     }
@@ -121,59 +117,53 @@ static struct cel_value on_resource(struct cel_run *run, const struct cel_value 
     return question_value(run, &resource_class, &q);
 }
 
-static struct cel_value on_subresource(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(on_subresource)
 {
     struct question q = question_of(&args[0]);
 
-    (void)n;
     q.check.sub = args[1].u.text;
     return question_value(run, &resource_class, &q);
 }
 
-static struct cel_value in_namespace(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(in_namespace)
 {
     struct question q = question_of(&args[0]);
 
-    (void)n;
     q.check.namespace = args[1].u.text;
     return question_value(run, &resource_class, &q);
 }
 
-static struct cel_value of_name(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(of_name)
 {
     struct question q = question_of(&args[0]);
 
-    (void)n;
     q.check.name = args[1].u.text;
     return question_value(run, &resource_class, &q);
 }
 
-static struct cel_value with_fields(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(with_fields)
 {
     struct question q = question_of(&args[0]);
 
-    (void)n;
     q.check.fields = args[1].u.text;
     return question_value(run, &resource_class, &q);
 }
 
-static struct cel_value with_labels(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(with_labels)
 {
     struct question q = question_of(&args[0]);
 
-    (void)n;
     q.check.labels = args[1].u.text;
     return question_value(run, &resource_class, &q);
 }
 
 /* --- the decision ----------------------------------------------------------------------------- */
 
-static struct cel_value check(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(check)
 {
     struct question q = question_of(&args[0]);
     struct kube_cel_decision decision = {.allowed = false};
 
-    (void)n;
     q.check.verb = args[1].u.text;
     q.authorizer->decide(q.authorizer->ctx, &q.check, run->arena, &decision);
     return kube_cel_object(run, &decision_class, &decision, sizeof decision);
@@ -184,52 +174,35 @@ static const struct kube_cel_decision *decision_of(const struct cel_value *v)
     return v->u.ref.data;
 }
 
-static struct cel_value allowed(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(allowed)
 {
-    (void)run;
-    (void)n;
     return cel_bool(decision_of(args)->allowed);
 }
 
-static struct cel_value reason(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(reason)
 {
-    (void)n;
     return cel_string_of_bytes(run, decision_of(args)->reason);
 }
 
-static struct cel_value errored(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(errored)
 {
-    (void)run;
-    (void)n;
     return cel_bool(decision_of(args)->error.len > 0);
 }
 
-static struct cel_value error_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(error_of)
 {
-    (void)n;
     return cel_string_of_bytes(run, decision_of(args)->error);
 }
 
 /* --- the library ------------------------------------------------------------------------------ */
 
-static uint64_t check_cost(struct cel_run *run,
-                           const struct cel_value *args,
-                           size_t n,
-                           const struct cel_value *result)
+static CEL_COST(check_cost)
 {
-    (void)run;
-    (void)args;
-    (void)n;
-    (void)result;
     return CHECK_COST;
 }
 
-static struct cel_range
-check_cost_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(check_cost_ahead)
 {
-    (void)args;
-    (void)n;
-    (void)ret_size;
     return (struct cel_range){CHECK_COST, CHECK_COST};
 }
 

@@ -17,46 +17,30 @@ static uint64_t size_part(const struct cel_value *args, double factor)
     return cel_cost_part(cel_size(&args[0]), factor);
 }
 
-static uint64_t
-once(struct cel_run *run, const struct cel_value *args, size_t n, const struct cel_value *result)
+static CEL_COST(once)
 {
-    (void)run;
-    (void)result;
     return n == 0 ? 1 : size_part(args, 0.1);
 }
 
-static struct cel_range
-once_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(once_ahead)
 {
-    (void)ret_size;
     return n == 0 ? fixed(1) : cel_range_part(args[0].size, 0.1);
 }
 
 /* The result is as long as the text. */
-static struct cel_range
-same_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(same_ahead)
 {
-    (void)n;
     *ret_size = args[0].size;
     return cel_range_part(args[0].size, 0.1);
 }
 
-static uint64_t two_times(struct cel_run *run,
-                          const struct cel_value *args,
-                          size_t n,
-                          const struct cel_value *result)
+static CEL_COST(two_times)
 {
-    (void)run;
-    (void)n;
-    (void)result;
     return size_part(args, 0.2);
 }
 
-static struct cel_range
-two_times_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(two_times_ahead)
 {
-    (void)n;
-    (void)ret_size;
     return cel_range_part(args[0].size, 0.2);
 }
 
@@ -72,8 +56,7 @@ static uint64_t plus_one(uint64_t n)
     return n == UINT64_MAX ? n : n + 1;
 }
 
-static struct cel_range
-replace_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(replace_ahead)
 {
     struct cel_range text = args[0].size;
     struct cel_range what = args[1].size;
@@ -81,7 +64,6 @@ replace_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size
     struct cel_range count = {0, 0};
     struct cel_range kept = {0, 0};
 
-    (void)n;
     /* The longest result: an empty string matches between any two characters. */
     if (what.min == 0) {
         count.max = plus_one(text.max);
@@ -104,8 +86,7 @@ replace_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size
     return cel_range_part(text, 0.2);
 }
 
-static struct cel_range
-split_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(split_ahead)
 {
     uint64_t max = args[0].size.max;
 
@@ -117,17 +98,12 @@ split_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
     return cel_range_part(args[0].size, 0.2);
 }
 
-static uint64_t
-joined(struct cel_run *run, const struct cel_value *args, size_t n, const struct cel_value *result)
+static CEL_COST(joined)
 {
-    (void)run;
-    (void)args;
-    (void)n;
     return size_part(result, 0.2);
 }
 
-static struct cel_range
-join_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(join_ahead)
 {
     struct cel_range list = args[0].size;
     struct cel_range gaps = {list.min > 0 ? list.min - 1 : 0, list.max > 0 ? list.max - 1 : 0};
@@ -164,24 +140,16 @@ static uint64_t traversal(struct cel_run *run, const struct cel_value *v, int de
     return cost;
 }
 
-static uint64_t each_item(struct cel_run *run,
-                          const struct cel_value *args,
-                          size_t n,
-                          const struct cel_value *result)
+static CEL_COST(each_item)
 {
-    (void)n;
-    (void)result;
     return traversal(run, &args[0], DEPTH_MAX);
 }
 
-static struct cel_range
-each_item_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(each_item_ahead)
 {
     const struct cel_type *list = args[0].type;
     struct cel_range item = fixed(1);
 
-    (void)n;
-    (void)ret_size;
     if (list->kind != CEL_TYPE_LIST) {
         return cel_range_part(args[0].size, 0.1);
     }
@@ -193,15 +161,13 @@ each_item_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_si
 
 /* ---- patterns: pattern size times text size ---- */
 
-static struct cel_range
-matched_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(matched_ahead)
 {
     *ret_size = (struct cel_range){0, args[0].size.max};
     return cel_cost_match.ahead(args, n, &(struct cel_range){0, 0});
 }
 
-static uint64_t
-matched(struct cel_run *run, const struct cel_value *args, size_t n, const struct cel_value *result)
+static CEL_COST(matched)
 {
     return cel_cost_match.actual(run, args, n, result);
 }
@@ -209,14 +175,12 @@ matched(struct cel_run *run, const struct cel_value *args, size_t n, const struc
 /* ---- addresses ---- */
 
 /* An address parsed from a string, or taken from a CIDR. */
-static uint64_t
-address(struct cel_run *run, const struct cel_value *args, size_t n, const struct cel_value *result)
+static CEL_COST(address)
 {
     return args[0].kind == CEL_STRING ? once(run, args, n, result) : 1;
 }
 
-static struct cel_range
-address_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(address_ahead)
 {
     return args[0].type->kind == CEL_TYPE_OBJECT ? fixed(1) : once_ahead(args, n, ret_size);
 }
@@ -226,39 +190,26 @@ static uint64_t parsed(const struct cel_value *v)
     return v->kind == CEL_STRING ? size_part(v, 0.1) : 0;
 }
 
-static uint64_t has_address(struct cel_run *run,
-                            const struct cel_value *args,
-                            size_t n,
-                            const struct cel_value *result)
+static CEL_COST(has_address)
 {
-    (void)run;
-    (void)n;
-    (void)result;
     return size_part(args, 0.2) + parsed(&args[1]);
 }
 
-static uint64_t has_range(struct cel_run *run,
-                          const struct cel_value *args,
-                          size_t n,
-                          const struct cel_value *result)
+static CEL_COST(has_range)
 {
     return has_address(run, args, n, result) + size_part(args, 0.1) + 1;
 }
 
-static struct cel_range
-has_address_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(has_address_ahead)
 {
     struct cel_range cost = cel_range_part((struct cel_range){8, 32}, 0.1);
 
-    (void)n;
-    (void)ret_size;
     return args[1].type->kind == CEL_TYPE_STRING
                ? cel_range_add(cost, cel_range_part(args[1].size, 0.1))
                : cost;
 }
 
-static struct cel_range
-has_range_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(has_range_ahead)
 {
     struct cel_range mask = cel_range_part((struct cel_range){4, 16}, 0.1);
 

@@ -164,12 +164,11 @@ static struct cel_value check_uri(struct cel_run *run, struct kvs_view text)
     return one_message(run, why.u.text.data);
 }
 
-static struct cel_value validate(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(validate)
 {
     const struct format *f = args[0].u.ref.data;
     struct kvs_view text = args[1].u.text;
 
-    (void)n;
     if (f->check != NULL) {
         return check_name(run, f, text);
     }
@@ -179,26 +178,18 @@ static struct cel_value validate(struct cel_run *run, const struct cel_value *ar
     return f->is_valid(text) ? cel_optional(NULL) : one_message(run, f->message);
 }
 
-static uint64_t validated(struct cel_run *run,
-                          const struct cel_value *args,
-                          size_t n,
-                          const struct cel_value *result)
+static CEL_COST(validated)
 {
     const struct format *f = args[0].u.ref.data;
 
-    (void)run;
-    (void)n;
-    (void)result;
     return cel_cost_part(1 + cel_size(&args[1]), 0.1) * cel_cost_part(f->pattern_size, 0.25);
 }
 
 /* The format is not known yet, so the longest expression is assumed. */
-static struct cel_range
-validated_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
+static CEL_COST_AHEAD(validated_ahead)
 {
     struct cel_range one = {1, 1};
 
-    (void)n;
     *ret_size = (struct cel_range){0, UINT64_MAX};
     return cel_range_multiply(cel_range_part(cel_range_add(args[1].size, one), 0.1),
                               (struct cel_range){8, 257});
@@ -208,9 +199,8 @@ static const struct cel_cost cost_validated = {validated, validated_ahead};
 
 /* ---- names ---- */
 
-static struct cel_value named(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(named)
 {
-    (void)n;
     for (size_t i = 0; i < ARRAY_LEN(formats); i++) {
         if (view_equal_str(args[0].u.text, formats[i].name)) {
             struct cel_value format = make(&formats[i]);

@@ -2,14 +2,13 @@
 #include "cel/collection.h"
 #include "kube/object/cel/library_int.h"
 
-static struct cel_value is_sorted(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_sorted)
 {
     struct cel_cursor cursor = {0};
     struct cel_value last = cel_null();
     struct cel_value key;
     struct cel_value item;
 
-    (void)n;
     while (args[0].u.ref.class->next(run, &args[0], &cursor, &key, &item)) {
         if (cel_compare(&last, &item) == 1) {
             return cel_bool(false);
@@ -38,15 +37,13 @@ static struct cel_value extreme(struct cel_run *run, const struct cel_value *lis
     return best;
 }
 
-static struct cel_value max(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(max)
 {
-    (void)n;
     return extreme(run, &args[0], 1);
 }
 
-static struct cel_value min(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(min)
 {
-    (void)n;
     return extreme(run, &args[0], -1);
 }
 
@@ -88,27 +85,23 @@ sum_from(struct cel_run *run, const struct cel_value *list, struct cel_value sum
     return sum;
 }
 
-static struct cel_value sum_int(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sum_int)
 {
-    (void)n;
     return sum_from(run, &args[0], cel_int(0));
 }
 
-static struct cel_value sum_uint(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sum_uint)
 {
-    (void)n;
     return sum_from(run, &args[0], cel_uint(0));
 }
 
-static struct cel_value sum_double(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sum_double)
 {
-    (void)n;
     return sum_from(run, &args[0], cel_double(0));
 }
 
-static struct cel_value sum_duration(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sum_duration)
 {
-    (void)n;
     return sum_from(run, &args[0], cel_duration(0));
 }
 
@@ -132,15 +125,13 @@ static struct cel_value place(struct cel_run *run, const struct cel_value *args,
     return found;
 }
 
-static struct cel_value index_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(index_of)
 {
-    (void)n;
     return place(run, args, false);
 }
 
-static struct cel_value last_index_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(last_index_of)
 {
-    (void)n;
     return place(run, args, true);
 }
 

@@ -49,13 +49,12 @@ static const struct cel_type *find_record(struct kvs_view name, struct arena *ar
     return type->name == NULL ? NULL : type;
 }
 
-static struct cel_value escape_key(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(escape_key)
 {
     const char *key = args->u.text.data;
     char *text = arena_alloc(run->arena, 2 * args->u.text.len + 1);
     size_t len = 0;
 
-    (void)n;
     if (text == NULL) {
         return cel_no_memory(run);
     }

@@ -126,35 +126,31 @@ static struct cel_value make_range(struct cel_run *run, const struct kube_ip_ran
 
 /* ---- addresses ---- */
 
-static struct cel_value ip_of_string(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(ip_of_string)
 {
     struct kube_ip ip;
     struct buf why;
 
-    (void)n;
     buf_init(&why);
     return parse_ip(args[0].u.text, &ip, &why) ? make_ip(run, &ip) : kube_cel_refuse(run, "", &why);
 }
 
-static struct cel_value is_ip(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_ip)
 {
     struct kube_ip ip;
     BUF(why);
     bool is_one;
 
-    (void)run;
-    (void)n;
     is_one = parse_ip(args[0].u.text, &ip, &why);
     return cel_bool(is_one);
 }
 
-static struct cel_value is_canonical(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_canonical)
 {
     char text[KUBE_IP_TEXT_MAX];
     struct kube_ip ip;
     struct buf why;
 
-    (void)n;
     buf_init(&why);
     if (!parse_ip(args[0].u.text, &ip, &why)) {
         return kube_cel_refuse(run, "", &why);
@@ -162,18 +158,15 @@ static struct cel_value is_canonical(struct cel_run *run, const struct cel_value
     return cel_bool(view_equal(args[0].u.text, view_make(text, kube_ip_print(&ip, text))));
 }
 
-static struct cel_value string_of_ip(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(string_of_ip)
 {
     char text[KUBE_IP_TEXT_MAX];
 
-    (void)n;
     return kube_cel_text(run, text, kube_ip_print(address(&args[0]), text));
 }
 
-static struct cel_value family(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(family)
 {
-    (void)run;
-    (void)n;
     return cel_int(address(&args[0])->is_four ? 4 : 6);
 }
 
@@ -213,59 +206,45 @@ static bool is_multicast_ip(const struct kube_ip *ip)
     return ip->is_four ? (written(ip)[0] & 0xF0) == 0xE0 : written(ip)[0] == 0xFF;
 }
 
-static struct cel_value is_unspecified(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_unspecified)
 {
-    (void)run;
-    (void)n;
     return cel_bool(is_all(address(&args[0]), 0, 0));
 }
 
-static struct cel_value is_loopback(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_loopback)
 {
-    (void)run;
-    (void)n;
     return cel_bool(is_loopback_ip(address(&args[0])));
 }
 
-static struct cel_value
-is_link_local_multicast(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_link_local_multicast)
 {
     const struct kube_ip *ip = address(&args[0]);
     const unsigned char *b = written(ip);
 
-    (void)run;
-    (void)n;
     return cel_bool(ip->is_four ? b[0] == 224 && b[1] == 0 && b[2] == 0
                                 : b[0] == 0xFF && (b[1] & 0x0F) == 2);
 }
 
-static struct cel_value
-is_link_local_unicast(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_link_local_unicast)
 {
-    (void)run;
-    (void)n;
     return cel_bool(is_link_local_ip(address(&args[0])));
 }
 
-static struct cel_value
-is_global_unicast(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_global_unicast)
 {
     const struct kube_ip *ip = address(&args[0]);
 
-    (void)run;
-    (void)n;
     return cel_bool(!is_all(ip, 0, 0) && !(ip->is_four && is_all(ip, 255, 255)) &&
                     !is_loopback_ip(ip) && !is_multicast_ip(ip) && !is_link_local_ip(ip));
 }
 
 /* ---- ranges ---- */
 
-static struct cel_value range_of_string(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(range_of_string)
 {
     struct kube_ip_range r;
     struct buf why;
 
-    (void)n;
     buf_init(&why);
     return parse_range(args[0].u.text, &r, &why)
                ? make_range(run, &r)
@@ -273,63 +252,54 @@ static struct cel_value range_of_string(struct cel_run *run, const struct cel_va
                      run, "network address parse error during conversion from string: ", &why);
 }
 
-static struct cel_value is_range(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_range)
 {
     struct kube_ip_range r;
     BUF(why);
     bool is_one;
 
-    (void)run;
-    (void)n;
     is_one = parse_range(args[0].u.text, &r, &why);
     return cel_bool(is_one);
 }
 
-static struct cel_value string_of_range(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(string_of_range)
 {
     char text[KUBE_IP_TEXT_MAX];
 
-    (void)n;
     return kube_cel_text(run, text, kube_ip_range_print(range(&args[0]), text));
 }
 
-static struct cel_value contains_ip(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(contains_ip)
 {
     struct cel_value ip = args[1].kind == CEL_STRING ? ip_of_string(run, &args[1], 1) : args[1];
 
-    (void)n;
     return cel_is_error(&ip) ? ip : cel_bool(kube_ip_range_has(range(&args[0]), address(&ip)));
 }
 
-static struct cel_value contains_range(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(contains_range)
 {
     struct cel_value inner =
         args[1].kind == CEL_STRING ? range_of_string(run, &args[1], 1) : args[1];
 
-    (void)n;
     return cel_is_error(&inner) ? inner
                                 : cel_bool(range(&args[0])->bits <= range(&inner)->bits &&
                                            kube_ip_range_has(range(&args[0]), &range(&inner)->ip));
 }
 
-static struct cel_value ip_of_range(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(ip_of_range)
 {
-    (void)n;
     return make_ip(run, &range(&args[0])->ip);
 }
 
-static struct cel_value prefix_length(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(prefix_length)
 {
-    (void)run;
-    (void)n;
     return cel_int(range(&args[0])->bits);
 }
 
-static struct cel_value masked(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(masked)
 {
     struct kube_ip_range r = kube_ip_range_masked(range(&args[0]));
 
-    (void)n;
     return make_range(run, &r);
 }
 

@@ -21,12 +21,11 @@ static struct cel_value make(struct cel_run *run, const struct kube_quantity *q)
     return kube_cel_object(run, &quantity_class, q, sizeof *q);
 }
 
-static struct cel_value quantity(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(quantity)
 {
     struct kube_quantity q;
     const char *why;
 
-    (void)n;
     return kube_quantity_parse(args[0].u.text, &q, &why) == 0 ? make(run, &q)
                                                               : cel_fail(run, "%s", why);
 }
@@ -38,44 +37,34 @@ struct cel_value kube_cel_quantity_of(struct cel_run *run, struct kvs_view text)
     return quantity(run, &arg, 1);
 }
 
-static struct cel_value is_quantity(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_quantity)
 {
     struct kube_quantity q;
 
-    (void)run;
-    (void)n;
     return cel_bool(kube_quantity_parse(args[0].u.text, &q, NULL) == 0);
 }
 
-static struct cel_value sign(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sign)
 {
     __int128 nano = amount(&args[0])->nano;
 
-    (void)run;
-    (void)n;
     return cel_int((nano > 0) - (nano < 0));
 }
 
-static struct cel_value compare_to(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(compare_to)
 {
     int order = kube_quantity_compare(amount(&args[0]), amount(&args[1]));
 
-    (void)run;
-    (void)n;
     return cel_int((order > 0) - (order < 0));
 }
 
-static struct cel_value is_greater_than(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_greater_than)
 {
-    (void)run;
-    (void)n;
     return cel_bool(kube_quantity_compare(amount(&args[0]), amount(&args[1])) > 0);
 }
 
-static struct cel_value is_less_than(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_less_than)
 {
-    (void)run;
-    (void)n;
     return cel_bool(kube_quantity_compare(amount(&args[0]), amount(&args[1])) < 0);
 }
 
@@ -91,28 +80,23 @@ static bool whole(const struct cel_value *v, int64_t *ret_value)
     return true;
 }
 
-static struct cel_value is_integer(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_integer)
 {
     int64_t value;
 
-    (void)run;
-    (void)n;
     return cel_bool(whole(&args[0], &value));
 }
 
-static struct cel_value as_integer(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(as_integer)
 {
     int64_t value;
 
-    (void)n;
     return whole(&args[0], &value) ? cel_int(value)
                                    : cel_fail(run, "cannot convert value to integer");
 }
 
-static struct cel_value as_float(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(as_float)
 {
-    (void)run;
-    (void)n;
     return cel_double(kube_quantity_float(amount(&args[0])));
 }
 
@@ -123,22 +107,20 @@ static struct kube_quantity other(const struct cel_value *v)
                               : *amount(v);
 }
 
-static struct cel_value add(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(add)
 {
     struct kube_quantity sum = *amount(&args[0]);
     struct kube_quantity more = other(&args[1]);
 
-    (void)n;
     kube_quantity_add(&sum, &more);
     return make(run, &sum);
 }
 
-static struct cel_value sub(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(sub)
 {
     struct kube_quantity rest = *amount(&args[0]);
     struct kube_quantity less = other(&args[1]);
 
-    (void)n;
     kube_quantity_sub(&rest, &less);
     return make(run, &rest);
 }

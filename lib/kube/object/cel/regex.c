@@ -59,16 +59,15 @@ find_all_up_to(struct cel_run *run, const struct cel_value *args, int64_t max)
     return list;
 }
 
-static struct cel_value find_all(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(find_all)
 {
     return find_all_up_to(run, args, n > 2 ? args[2].u.integer : -1);
 }
 
-static struct cel_value find(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(find)
 {
     struct cel_value list = find_all_up_to(run, args, 1);
 
-    (void)n;
     if (cel_is_error(&list)) {
         return list;
     }

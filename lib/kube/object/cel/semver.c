@@ -35,55 +35,45 @@ struct cel_value kube_cel_semver_of(struct cel_run *run, struct kvs_view text)
     return make(run, text, false);
 }
 
-static struct cel_value semver(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(semver)
 {
     return make(run, args[0].u.text, n > 1 && args[1].u.boolean);
 }
 
-static struct cel_value is_semver(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_semver)
 {
     struct kube_semver v;
 
-    (void)run;
     return cel_bool(kube_semver_parse(args[0].u.text, n > 1 && args[1].u.boolean, &v));
 }
 
-static struct cel_value compare_to(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(compare_to)
 {
-    (void)n;
     return cel_int(order(run, &args[0], &args[1]));
 }
 
-static struct cel_value is_greater_than(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_greater_than)
 {
-    (void)n;
     return cel_bool(order(run, &args[0], &args[1]) > 0);
 }
 
-static struct cel_value is_less_than(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_less_than)
 {
-    (void)n;
     return cel_bool(order(run, &args[0], &args[1]) < 0);
 }
 
-static struct cel_value major_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(major_of)
 {
-    (void)run;
-    (void)n;
     return cel_int((int64_t)version(args)->numbers[0]);
 }
 
-static struct cel_value minor_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(minor_of)
 {
-    (void)run;
-    (void)n;
     return cel_int((int64_t)version(args)->numbers[1]);
 }
 
-static struct cel_value patch_of(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(patch_of)
 {
-    (void)run;
-    (void)n;
     return cel_int((int64_t)version(args)->numbers[2]);
 }
 

@@ -44,26 +44,23 @@ static bool equal(struct cel_run *run, const struct cel_value *a, const struct c
 
 static const struct cel_class url_class = {.name = "kubernetes.URL", .equal = equal};
 
-static struct cel_value url(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(url)
 {
     struct kube_url u;
     struct buf why;
 
-    (void)n;
     buf_init(&why);
     return parse(args[0].u.text, &u, &why)
                ? kube_cel_object(run, &url_class, &u, sizeof u)
                : kube_cel_refuse(run, "URL parse error during conversion from string: ", &why);
 }
 
-static struct cel_value is_url(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(is_url)
 {
     struct kube_url u;
     BUF(why);
     bool is_one;
 
-    (void)run;
-    (void)n;
     is_one = parse(args[0].u.text, &u, &why);
     return cel_bool(is_one);
 }
@@ -81,19 +78,15 @@ struct cel_value kube_cel_url_refusal(struct cel_run *run, struct kvs_view text)
     return reason;
 }
 
-static struct cel_value get_scheme(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_scheme)
 {
-    (void)run;
-    (void)n;
     return cel_string(parts(&args[0])->scheme);
 }
 
 /* ---- the host ---- */
 
-static struct cel_value get_host(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_host)
 {
-    (void)run;
-    (void)n;
     return cel_string(parts(&args[0])->host);
 }
 
@@ -111,24 +104,20 @@ static size_t name_len(struct kvs_view host)
     return colon == NULL ? host.len : (size_t)(colon - at);
 }
 
-static struct cel_value get_hostname(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_hostname)
 {
     struct kvs_view host = parts(&args[0])->host;
     const char *at = host.data;
 
-    (void)run;
-    (void)n;
     host.len = name_len(host);
     return cel_string(host.len > 1 && at[0] == '[' ? view_make(at + 1, host.len - 2) : host);
 }
 
-static struct cel_value get_port(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_port)
 {
     struct kvs_view host = parts(&args[0])->host;
     size_t len = name_len(host) + 1;
 
-    (void)run;
-    (void)n;
     return cel_string(len < host.len ? view_make((const char *)host.data + len, host.len - len)
                                      : VIEW_LITERAL(""));
 }
@@ -184,8 +173,7 @@ static bool is_escaped(struct kvs_view path)
     return true;
 }
 
-static struct cel_value
-get_escaped_path(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_escaped_path)
 {
     static const char digits[] = "0123456789ABCDEF";
     struct kvs_view path = parts(&args[0])->path;
@@ -194,7 +182,6 @@ get_escaped_path(struct cel_run *run, const struct cel_value *args, size_t n)
     size_t len = 0;
     size_t out_len = 0;
 
-    (void)n;
     if (is_escaped(path)) {
         return cel_string(path);
     }
@@ -276,7 +263,7 @@ static bool add_pair(struct cel_run *run, struct query *q, struct kvs_view pair)
     return cel_list_add(run, &q->values[place.u.integer], &value);
 }
 
-static struct cel_value get_query(struct cel_run *run, const struct cel_value *args, size_t n)
+static CEL_FUNCTION(get_query)
 {
     struct kvs_view rest = parts(&args[0])->query;
     const char *at = rest.data;
@@ -285,7 +272,6 @@ static struct cel_value get_query(struct cel_run *run, const struct cel_value *a
     struct query q = {0};
     size_t n_max = 1;
 
-    (void)n;
     for (size_t i = 0; i < rest.len; i++) {
         n_max += at[i] == '&';
     }
