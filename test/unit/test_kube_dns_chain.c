@@ -24,6 +24,7 @@ static const char corefile[] =
     "  answer \"{{ .Name }} 60 IN A {{ .Group.a }}.{{.Group.b}}.{{ .Group.c }}.{{ index .Match 4 "
     "}}\"\n"
     "  fallthrough\n }\n"
+    " template IN ANY text.test {\n  answer \"text.test 60 IN TXT \\\"v=spf1 (a) -all\\\"\"\n }\n"
     " template IN ANY foogle.test {\n  answer \"foogle.test 60 IN CNAME ext.example\"\n }\n"
     " forward . 10.0.0.2 {\n  except private.test\n }\n"
     " forward corp.example 10.0.0.3\n"
@@ -208,6 +209,7 @@ static const struct {
     {"x.private.test A", "SERVFAIL:"},
     /* template */
     {"web.v4.test AAAA", "NXDOMAIN aa: | v4.test. 60 SOA ns.v4.test. root.v4.test. 1 60"},
+    {"text.test ANY", "NOERROR aa: text.test. 60 TXT v=spf1 (a) -all"},
     {"ip-10-1-2-3.ip.test A", "NOERROR aa: ip-10-1-2-3.ip.test. 60 A 10.1.2.3"},
     {"ip-10-1-q-2-3.ip.test A", "NOERROR aa: ip-10-1-q-2-3.ip.test. 60 A 10.1.2.3"},
     {"ip-10-1-2-333.ip.test A", "SERVFAIL aa:"},
