@@ -272,6 +272,37 @@ def case_feature_gates(b):
             "the request for a client certificate")
 
 
+def case_refused_requests(b):
+    """The kubelet's account may at first neither review tokens nor request a certificate. Its first request is then denied."""
+    def requests():
+        return b.get(path)["items"]
+
+    path, accounts = "/apis/certificates.k8s.io/v1/certificatesigningrequests", "/api/v1/namespaces/default/serviceaccounts"
+    b.server.create(accounts, {"metadata": {"name": b.name}})
+    token = b.server.create(f"{accounts}/{b.name}/token", {"spec": {}})["status"]["token"]
+    cluster = {"server": f"https://127.0.0.1:{b.server.port}", "certificate-authority": f"{b.server.pki}/ca.crt"}
+    flags = ["--kubeconfig=" + b.write("kubeconfig", {
+        "current-context": "x", "contexts": [{"name": "x", "context": {"cluster": "x", "user": "x"}}],
+        "clusters": [{"name": "x", "cluster": cluster}], "users": [{"name": "x", "user": {"token": token}}]})]
+    start(b, {"authentication": {"anonymous": {"enabled": True}}}, flags)
+    b.until(lambda: listens("127.0.0.1", b.port), "the port")
+    assert [b.ask("127.0.0.1", b.port, "/pods", token=who) for who in (token, None)] == [401, 500]
+    assert "the API server did not review a request" in pathlib.Path(f"{b.folder}/log").read_text(encoding="utf-8")
+
+    start(b, {"serverTLSBootstrap": True}, flags)
+    b.until(lambda: "403: certificatesigningrequests" in b.logs(), "the API server's reason")
+    b.server.create("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", {
+        "metadata": {"name": b.name}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"},
+        "subjects": [{"kind": "ServiceAccount", "namespace": "default", "name": b.name}]})
+    first, = b.until(requests, "another attempt")
+    name = first["metadata"]["name"]
+    first["status"] = {"conditions": [{"type": "Denied", "status": "True", "reason": "Policy", "message": "not this node"}]}
+    assert b.server.call("PUT", f"{path}/{name}/approval", first)[0] == 200
+    b.until(lambda: f"kubectl delete csr {name}" in b.logs() and "not this node" in b.logs(), "the advice")
+    assert len(requests()) == 1 and b.server.call("DELETE", f"{path}/{name}")[0] == 200
+    b.until(requests, "a new request")
+
+
 def case_soft_eviction(b):
     """The pressure is reported at once, and acted on after the grace period."""
     config = {"evictionSoft": {"memory.available": "99%"}, "evictionSoftGracePeriod": {"memory.available": "1s"}}

@@ -23,7 +23,9 @@ M = build_messages("critest", {
 
 
 class Runtime(grpc.GenericRpcHandler):
-    """`answers` has a message by method, or None for an error; other answers are empty. `calls`: (method, request, time)."""
+    """`answers` has by method a message, a function of the request that gives one, or None for an error; other answers are empty.
+
+    `calls`: (method, request, time)."""
 
     def __init__(self, answers):
         self.answers, self.calls = answers, []
@@ -34,6 +36,8 @@ class Runtime(grpc.GenericRpcHandler):
         def answer(request, context):
             self.calls.append((method, request, time.monotonic()))
             message = self.answers.get(method, M["Id"]())
+            if callable(message):
+                message = message(request)
             if message is None:
                 context.abort(grpc.StatusCode.UNKNOWN, "refused")
             return message.SerializeToString()

@@ -4,7 +4,9 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/node/kubelet/cri/config.h"
+#include "kube/node/kubelet/cri/cri.h"
 #include "kube/node/kubelet/cri/method.h"
+#include "loop/loop.h"
 
 #define POD(metadata, spec)                                                                        \
     "{'metadata':{'name':'p','namespace':'n','uid':'u'" metadata "},'spec':{" spec "}}"
@@ -140,4 +142,26 @@ TEST(absent_parts_of_answers)
     image = pbc_unpack(&arena, &cri__image_status_response__descriptor, view_make("\12\2\52\0", 4));
     assert_int_equal(image->image->uid->value, 0);
     assert_null(pbc_unpack(&arena, &cri__image_status_response__descriptor, view_make("\12\2", 2)));
+}
+
+static void keep_status(void *ctx, const struct cri_result *result)
+{
+    *(enum rpc_status *)ctx = result->status;
+}
+
+TEST(a_call_after_closing_fails_later)
+{
+    enum rpc_status status = RPC_OK;
+    struct loop *loop;
+    struct cri *cri;
+
+    assert_int_equal(loop_new(&loop), 0);
+    assert_int_equal(cri_open(loop, "unix:///dev/null/none", &cri), 0);
+    cri_close(cri);
+    cri_call(cri, CRI_LIST_SANDBOXES, NULL, 1000, keep_status, &status);
+    assert_int_equal(status, RPC_OK);
+    (void)loop_turn(loop, false);
+    assert_int_equal(status, RPC_UNAVAILABLE);
+    cri_free(cri);
+    loop_free(loop);
 }

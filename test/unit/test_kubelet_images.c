@@ -66,3 +66,18 @@ TEST(oldest_go_first)
         kubelet_images_fini(&images);
     }
 }
+
+/* The age counts from the last use, or else from when the image was found. */
+TEST(maximum_age)
+{
+    struct kubelet_images images = {0};
+
+    list(&images, "AB", 10 * MINUTE);
+    list(&images, "Abc", 20 * MINUTE);
+    assert_null(kubelet_images_unused(&images, 10 * MINUTE));
+    assert_string_equal(kubelet_images_unused(&images, 11 * MINUTE)->id, "b");
+    list(&images, "Ac", 30 * MINUTE);
+    assert_null(kubelet_images_unused(&images, 20 * MINUTE));
+    assert_string_equal(kubelet_images_unused(&images, 21 * MINUTE)->id, "c");
+    kubelet_images_fini(&images);
+}

@@ -90,6 +90,19 @@ static const struct kubelet_disk disk = {.capacity_bytes = 1000,
     "'inodesUsed':" inodes
 #define AT "'time':'2020-09-13T12:28:20Z',"
 
+static void assert_has_all(struct buf *got, const char *const *expected, size_t n)
+{
+    buf_append_u8(got, '\0');
+    for (size_t i = 0; i < n; i++) {
+        struct buf want = text_of(expected[i]);
+
+        if (strstr((const char *)got->data, (const char *)want.data) == NULL) {
+            fail_msg("%s\nnot in %s", (const char *)want.data, (const char *)got->data);
+        }
+        buf_fini(&want);
+    }
+}
+
 /* Of a pod with a volume on disk and one in memory. */
 TEST(disks)
 {
@@ -119,15 +132,7 @@ TEST(disks)
     container.written = (struct kubelet_disk){.used_bytes = 5, .inodes_used = 1, .is_known = true};
     container.logs = (struct kubelet_disk){.used_bytes = 7, .inodes_used = 2, .is_known = true};
     assert_int_equal(kubelet_usage_summary(&got, &one), 0);
-    buf_append_u8(&got, '\0');
-    for (size_t i = 0; i < ARRAY_LEN(expected); i++) {
-        struct buf want = text_of(expected[i]);
-
-        if (strstr((const char *)got.data, (const char *)want.data) == NULL) {
-            fail_msg("%s\nnot in %s", (const char *)want.data, (const char *)got.data);
-        }
-        buf_fini(&want);
-    }
+    assert_has_all(&got, expected, ARRAY_LEN(expected));
 }
 
 TEST(links)
@@ -316,6 +321,36 @@ TEST(pressure_files)
     assert_false(got[KUBELET_PSI_MEMORY].is_known);
     assert_int_equal(got[KUBELET_PSI_IO].some.total_us, 9);
     assert_int_equal(got[KUBELET_PSI_IO].full.total_us, 8);
+}
+
+/* Nothing is known about memory, and the container knows only about I/O. */
+TEST(pressure_is_reported)
+{
+    static const char *const expected[] = {
+        ("'psi':{'full':{'total':7,'avg10':0.25,'avg60':0.5,'avg300':0.75},"
+         "'some':{'total':2000030,'avg10':1.5,'avg60':2.5,'avg300':3.5}}},'memory':"),
+        ("'io':{" AT "'psi':{'full':{'total':7,"),
+        "\ncontainer_pressure_cpu_stalled_seconds_total{id='/'} 0.000007 1600000101000\n",
+        "\ncontainer_pressure_cpu_waiting_seconds_total{id='/'} 2.000030 1600000101000\n",
+        ("\ncontainer_pressure_io_waiting_seconds_total{container='c',namespace='n',pod='p',"
+         "image='web:1',name='1f'} 2.000030 1600000100500\n"),
+    };
+    const struct kubelet_psi psi = {
+        .some = {2000030, {1.5, 2.5, 3.5}}, .full = {7, {0.25, 0.5, 0.75}}, .is_known = true};
+    struct kubelet_container_usage container = containers[0];
+    struct kubelet_pod_usage pod = pods[0];
+    struct kubelet_node_usage one = node;
+    BUF(got);
+
+    container.pressure[KUBELET_PSI_IO] = psi;
+    pod.containers = &container;
+    pod.n_containers = 1;
+    one.pods = &pod;
+    one.pressure[KUBELET_PSI_CPU] = psi;
+    assert_int_equal(kubelet_usage_summary(&got, &one), 0);
+    kubelet_usage_cadvisor(&got, &one);
+    assert_has_all(&got, expected, ARRAY_LEN(expected));
+    assert_null(strstr((const char *)got.data, "\ncontainer_pressure_memory"));
 }
 
 TEST(cgroup_names)
