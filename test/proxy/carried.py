@@ -138,7 +138,8 @@ def case_next_endpoint(w) -> None:  # type: ignore[no-untyped-def]
     w.endpoints("patient", "b", {"web": ("TCP", 4)})  # where nobody listens
     w.endpoints("patient", "a", name="patient-2")
     wait_until(lambda: network.ask(w.pods["c"], address, 80, timeout_s=STEP_S)[0] == "a", STEP_S, "the one that is there")
-    assert {network.ask(w.pods["c"], address, 80, timeout_s=STEP_S)[0] for _ in range(9)} == {"a"}
+    for client in "cba":  # each new client begins with the next endpoint
+        assert {network.ask(w.pods[client], address, 80, timeout_s=STEP_S)[0] for _ in range(3)} == {"a"}
 
 
 def case_at_once(w) -> None:  # type: ignore[no-untyped-def]

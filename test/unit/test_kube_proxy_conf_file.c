@@ -78,3 +78,16 @@ TEST(containerd_notices_a_change)
     assert_true(view_equal_str(buf_view(&there), "two"));
     end(&p);
 }
+
+TEST(a_failure_names_the_file)
+{
+    struct kvs_error error = {0};
+    struct place p;
+    bool changed;
+
+    begin(&p);
+    write_file(&p, "one", true);
+    assert_int_equal(conf_file_write(p.file, "b", view_str("two"), &changed, &error), KVS_E_IO);
+    assert_non_null(strstr(error.msg, "/net.d/a.conf/b: Not a directory"));
+    end(&p);
+}
