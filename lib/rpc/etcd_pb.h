@@ -1,8 +1,7 @@
 /* etcd's v3 protobuf messages <-> the structs of kvstore/types.h and kvstore/requests.h.
  *
- * Every message has three functions, generated from the one table below:
+ * Every message has two functions, generated from the one table below:
  *
- *   size_t etcd_pb_size_NAME(const T *m);
  *   void   etcd_pb_encode_NAME(struct buf *b, const T *m);
  *   int    etcd_pb_decode_NAME(struct arena *a, struct kvs_view bytes, T *ret_m);
  *
@@ -123,10 +122,6 @@
 
 #define X(name, type)                                                                              \
     extern const struct pb_message etcd_pb_##name;                                                 \
-    static inline size_t etcd_pb_size_##name(const type *m)                                        \
-    {                                                                                              \
-        return pb_size(&etcd_pb_##name, m);                                                        \
-    }                                                                                              \
     static inline void etcd_pb_encode_##name(struct buf *b, const type *m)                         \
     {                                                                                              \
         pb_encode(b, &etcd_pb_##name, m);                                                          \
