@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cluster/local/kubeconfig.h"
+#include "cluster/local/rootless.h"
 #include "commands.h"
 
 enum { STOP_WAIT_MS = 60000 };
@@ -25,7 +26,8 @@ int cmd_stop(struct cluster *c)
         (void)printf("The cluster is not running.\n");
         return 0;
     }
-    end = (struct pollfd){.fd = (int)syscall(SYS_pidfd_open, pid, 0), .events = POLLIN};
+    end = (struct pollfd){.fd = (int)syscall(SYS_pidfd_open, rootless_outermost(c), 0),
+                          .events = POLLIN};
     if (end.fd < 0 || kill(pid, SIGTERM) != 0) {
         (void)fprintf(stderr, "keelson: cannot stop process %d: %s\n", (int)pid, strerror(errno));
         return 1;

@@ -96,6 +96,22 @@ const char *rootless_socket(const struct cluster *c)
     return NULL;
 }
 
+pid_t rootless_outermost(const struct cluster *c)
+{
+    pid_t pid = rootless_socket(c) == NULL ? 0 : cluster_pid(c);
+
+    while (pid != 0) {
+        const char *status = text_of(files_read(textf("/proc/%d/status", (int)pid)));
+        const char *parent = strstr(status, "\nPPid:");
+
+        if (view_starts_with(view_str(status), "Name:\trootlesskit\n") && shares_network(pid)) {
+            return pid;
+        }
+        pid = parent == NULL ? 0 : (pid_t)strtol(parent + strlen("\nPPid:"), NULL, 10);
+    }
+    return cluster_pid(c);
+}
+
 /* The local port of an earlier forward; 0: none. rootlessctl prints one JSON object per line. */
 static unsigned forwarded_port(const char *socket, const char *address, unsigned port)
 {

@@ -17,6 +17,10 @@ void rootless_run(const struct cluster *c);
 /* rootlesskit's API socket if the running cluster is rootless, else NULL. */
 const char *rootless_socket(const struct cluster *c);
 
+/* The process of a running cluster that ends last: rootlesskit, which holds the ports, or else the
+ * supervisor. */
+pid_t rootless_outermost(const struct cluster *c);
+
 /* Forwards a port on this machine's loopback to `address` and `port` in the cluster, until that
  * stops. Returns the local port, which is `port` if possible; 0 after printing an error. */
 unsigned rootless_forward(const char *socket, const char *address, unsigned port);
