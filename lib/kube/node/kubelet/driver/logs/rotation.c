@@ -82,6 +82,10 @@ static void rotate(struct kubelet *k, const char *path, const char *id)
     (void)strftime(stamp, sizeof stamp, "%Y%m%d-%H%M%S", gmtime_r(&now, &tm));
     (void)snprintf(t->path, sizeof t->path, "%s", path);
     (void)snprintf(t->part, sizeof t->part, "%s.%s", path, stamp);
+    if (access(t->part, F_OK) == 0) { /* rotated within this second; the next check tries again */
+        kvs_free(t);
+        return;
+    }
     parts_remove(path, k->settings.log_files - 2);
     if (rename(t->path, t->part) != 0) {
         failure_note(k, "FailedRotateLog", path, strerror(errno));
