@@ -67,6 +67,10 @@ def case_restart(keelson):
     expect("is not running" in keelson.run("restart", "--dir", folder, status=1), "a stopped cluster")
 
 
+def case_envtest_names_an_unusable_directory(keelson):
+    expect("/dev/null/assets: Not a directory" in keelson.run("envtest", "--dir=/dev/null/assets", status=1), "the reason")
+
+
 def case_leader_election(keelson):
     """Off, since its renewals would be most of what an idle cluster writes; a kept variable turns it on."""
     folder, port = f"{keelson.folder}/cluster", free_row(2)
