@@ -30,4 +30,13 @@ static inline yyjson_mut_val *ring_first(yyjson_mut_val *container)
                                                  : last->next;
 }
 
+/* Removes the item that the iterator returned last. On its own, yyjson 0.10 then skips the next
+ * item and ends with the first one again. */
+static inline void ring_remove_item(yyjson_mut_arr_iter *it)
+{
+    if (yyjson_mut_arr_iter_remove(it) != NULL) {
+        it->cur = it->pre;
+    }
+}
+
 #endif

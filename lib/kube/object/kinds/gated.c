@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "kube/object/json/ring.h"
 #include "kube/object/kinds/pods/pod_int.h"
 #include "kube/object/kinds/warn.h"
 #include "kube/object/meta/object_meta.h"
@@ -89,7 +90,7 @@ static void drop_mounts(const struct check *container, void *names)
 
     while ((mount = yyjson_mut_arr_iter_next(&it)) != NULL) {
         if (kube_keymap_get(names, pod_text(mount, "name")) != NULL) {
-            (void)yyjson_mut_arr_iter_remove(&it);
+            ring_remove_item(&it);
         }
     }
 }
@@ -104,7 +105,7 @@ static void drop_volumes(struct walk *w, yyjson_mut_val *spec, const char *sourc
     kube_keymap_init(&names);
     while ((volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
         if (kube_json_get(volume, source) != NULL) {
-            (void)yyjson_mut_arr_iter_remove(&it);
+            ring_remove_item(&it);
             w->edit.failed = w->edit.failed || kube_keymap_put(&names, pod_text(volume, "name"),
                                                                volume, &before) != 0;
         }

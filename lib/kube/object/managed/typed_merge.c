@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/object/json/json.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/json/tree.h"
 #include "kube/object/managed/typed_int.h"
 
@@ -273,7 +274,7 @@ static int remove_items(const struct kube_typed *t,
             err = remove_entry(t, at, &element, item, set, &gone);
         }
         if (err == 0 && gone) {
-            (void)yyjson_mut_arr_iter_remove(&it);
+            ring_remove_item(&it);
         }
     }
     return err;

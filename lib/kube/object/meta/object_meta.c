@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "kube/object/json/json.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/json/tree.h"
 
 /* A generated name has at most 63 characters, so that it is a label, too. */
@@ -255,7 +256,7 @@ bool kube_meta_remove_finalizer(yyjson_mut_val *object, struct kvs_view name)
 
     while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
         if (yyjson_mut_is_str(item) && view_equal(kube_json_str(item), name)) {
-            (void)yyjson_mut_arr_iter_remove(&it); /* It stays in the document. */
+            ring_remove_item(&it); /* It stays in the document. */
             found = true;
         }
     }

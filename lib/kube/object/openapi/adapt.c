@@ -7,6 +7,7 @@
 
 #include "base/view.h"
 #include "kube/object/json/lists.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/openapi/openapi_int.h"
 
 static const char *const common[] = {"apiVersion", "kind", "metadata"};
@@ -107,7 +108,7 @@ static void drop_required(yyjson_mut_val *schema)
 
     while ((name = yyjson_mut_arr_iter_next(&it)) != NULL) {
         if (is_true(kube_json_get_view(properties, kube_json_str(name)), "nullable")) {
-            (void)yyjson_mut_arr_iter_remove(&it);
+            ring_remove_item(&it);
         }
     }
     if (yyjson_mut_arr_size(kube_json_get(schema, "required")) == 0) {

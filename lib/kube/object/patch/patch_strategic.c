@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/object/json/json.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/json/tree.h"
 #include "kube/object/patch/patch_strategic_int.h"
 
@@ -102,7 +103,7 @@ bool smp_drop_directives(yyjson_mut_val *value)
     }
     while ((at = yyjson_mut_arr_iter_next(&items)) != NULL) {
         if (!smp_drop_directives(at)) {
-            (void)yyjson_mut_arr_iter_remove(&items);
+            ring_remove_item(&items);
         }
     }
     return true;

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "kube/object/json/list_index.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/kinds/devices/device.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/text/ip.h"
@@ -20,7 +21,7 @@ void device_claim_prepare_update(struct kube_edit *e, yyjson_mut_val *object, yy
     while ((device = yyjson_mut_arr_iter_next(&it)) != NULL) {
         if (kube_claim_find_device(kube_claim_results(old), device) != NULL &&
             kube_claim_find_device(kube_claim_results(object), device) == NULL) {
-            (void)yyjson_mut_arr_iter_remove(&it);
+            ring_remove_item(&it);
         }
     }
     if (devices != NULL && kube_json_is_empty(devices)) {
