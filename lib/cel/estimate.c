@@ -40,6 +40,35 @@ static struct cel_range size_of(struct checker *c, struct node *node)
     return e->size.min <= e->size.max ? e->size : declared_size(e->declared, type_of(c, node));
 }
 
+/* Kubernetes takes the size of any name that it does not know from `self`, the first variable. */
+static const struct cel_type *self_type(const struct checker *c)
+{
+    if ((c->env->features & CEL_SCHEMA_ESTIMATES) == 0) {
+        return NULL;
+    }
+    for (const struct env_name *name = c->env->names; name != NULL; name = name->next) {
+        if (!name->is_constant && name->slot == 0) {
+            return name->type;
+        }
+    }
+    return NULL;
+}
+
+/* The declared type of a list's items, or of a map's keys or values. If the container is computed,
+ * as by split(), Kubernetes takes that of `self` here, too. */
+static const struct cel_type *declared_part(struct checker *c, struct node *container, bool is_key)
+{
+    const struct cel_type *declared = estimate_node(c, container)->declared;
+    const struct cel_type *of = declared != NULL ? declared : type_of(c, container);
+    const struct cel_type *part;
+
+    if (of->kind != CEL_TYPE_LIST && of->kind != CEL_TYPE_MAP) {
+        return NULL;
+    }
+    part = of->params[of->kind == CEL_TYPE_MAP && !is_key];
+    return declared != NULL ? part : is_scalar(part) ? NULL : self_type(c);
+}
+
 static struct cel_guess guess(struct checker *c, struct node *node)
 {
     const struct estimate *e = estimate_node(c, node);
@@ -138,12 +167,7 @@ static struct estimate estimate_call(struct checker *c, struct node *node)
         e.cost = cel_range_add(e.cost, estimate_node(c, node->u.call.args[i])->cost);
     }
     if (node->u.call.is_index && view_equal_str(node->u.call.name, "_[_]")) {
-        const struct cel_type *of = estimate_node(c, node->u.call.args[0])->declared;
-
-        e.declared = of == NULL                  ? NULL
-                     : of->kind == CEL_TYPE_LIST ? of->params[0]
-                     : of->kind == CEL_TYPE_MAP  ? of->params[1]
-                                                 : NULL;
+        e.declared = declared_part(c, node->u.call.args[0], false);
     }
     return e;
 }
@@ -187,13 +211,6 @@ static struct estimate estimate_group(struct checker *c, struct node *node)
     return e;
 }
 
-static const struct cel_type *declared_element(const struct cel_type *range)
-{
-    return range != NULL && (range->kind == CEL_TYPE_LIST || range->kind == CEL_TYPE_MAP)
-               ? range->params[0]
-               : NULL;
-}
-
 static struct estimate estimate_fold(struct checker *c, struct node *node)
 {
     struct node_fold *f = node->u.fold;
@@ -201,20 +218,16 @@ static struct estimate estimate_fold(struct checker *c, struct node *node)
     const struct estimate *range = estimate_node(c, f->range);
     struct cel_range cost = cel_range_add(range->cost, estimate_node(c, f->init)->cost);
     struct cel_range turn;
-    struct scope var = {outer, f->var, declared_element(range->declared), f->var_slot};
-    struct scope second = {&var, f->second, var.type, f->second_slot};
+    struct scope var = {outer, f->var, declared_part(c, f->range, true), f->var_slot};
+    struct scope second = {&var, f->second, declared_part(c, f->range, false), f->second_slot};
     const struct scope bound = {outer, f->accu, estimate_node(c, f->init)->declared, f->accu_slot};
     enum cel_type_kind kind = type_of(c, f->init)->kind;
     bool is_sized = (c->env->features & CEL_SCHEMA_ESTIMATES) != 0 &&
                     view_equal_str(f->accu, "@result") &&
                     (kind == CEL_TYPE_LIST || kind == CEL_TYPE_MAP);
 
-    if (f->second.len > 0 && var.type != NULL) {
-        if (range->declared->kind == CEL_TYPE_MAP) {
-            second.type = range->declared->params[1];
-        } else {
-            var.type = NULL;
-        }
+    if (f->second.len > 0 && type_of(c, f->range)->kind == CEL_TYPE_LIST) {
+        var.type = NULL;
     }
     c->scope = f->second.len > 0 ? &second : &var;
     turn = cel_range_add(estimate_node(c, f->condition)->cost, estimate_node(c, f->step)->cost);
@@ -227,18 +240,12 @@ static struct estimate estimate_fold(struct checker *c, struct node *node)
     };
 }
 
-/* Kubernetes takes the size of any name that it does not know from `self`, the first variable. */
 static struct cel_range type_name_size(const struct checker *c)
 {
-    if ((c->env->features & CEL_SCHEMA_ESTIMATES) == 0) {
-        return CEL_SIZE_UNKNOWN;
-    }
-    for (const struct env_name *name = c->env->names; name != NULL; name = name->next) {
-        if (!name->is_constant && name->slot == 0) {
-            return (struct cel_range){0, name->type->has_size ? name->type->size_max : 0};
-        }
-    }
-    return CEL_SIZE_UNKNOWN;
+    const struct cel_type *self = self_type(c);
+
+    return self == NULL ? CEL_SIZE_UNKNOWN
+                        : (struct cel_range){0, self->has_size ? self->size_max : 0};
 }
 
 static struct estimate estimate_const(const struct checker *c, const struct node *node)

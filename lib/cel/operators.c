@@ -17,6 +17,14 @@ static CEL_COST(shorter)
     return cel_cost_part(a < b ? a : b, 0.1);
 }
 
+/* A library's values without members, such as addresses, are compared at a fixed cost. */
+static CEL_COST(equality)
+{
+    bool is_opaque = args[0].kind == CEL_OBJECT && args[0].u.ref.class->find == NULL;
+
+    return is_opaque ? 1 : shorter(run, args, n, result);
+}
+
 static CEL_COST_AHEAD(shorter_ahead)
 {
     uint64_t max = args[0].size.max < args[1].size.max ? args[0].size.max : args[1].size.max;
@@ -63,6 +71,7 @@ static CEL_COST(found)
 }
 
 static const struct cel_cost cost_compare = {shorter, shorter_ahead};
+static const struct cel_cost cost_equality = {equality, shorter_ahead};
 static const struct cel_cost cost_join = {both, both_ahead};
 static const struct cel_cost cost_join_lists = {one, lists_ahead};
 static const struct cel_cost cost_search = {search, search_ahead};
@@ -476,7 +485,7 @@ static CEL_FUNCTION(size)
     }
 
 static const struct cel_function functions[] = {
-    {"_==_(A, A) -> bool", equals, &cost_compare, 0},
+    {"_==_(A, A) -> bool", equals, &cost_equality, 0},
     {"_!=_(A, A) -> bool", not_equals, &cost_compare, 0},
     ORDERED("_<_", less),
     ORDERED("_<=_", less_equals),

@@ -206,7 +206,26 @@ static CEL_COST_AHEAD(check_cost_ahead)
     return (struct cel_range){CHECK_COST, CHECK_COST};
 }
 
+/* A list, the parsing, and a requirement for every two characters. */
+static struct cel_range selector_range(struct cel_range size)
+{
+    struct cel_range list = cel_range_add((struct cel_range){10, 10}, cel_range_part(size, 0.1));
+
+    return cel_range_add(list, cel_range_part(cel_range_part(size, 0.5), 50));
+}
+
+static CEL_COST(selector_cost)
+{
+    return selector_range((struct cel_range){0, cel_size(&args[1])}).max;
+}
+
+static CEL_COST_AHEAD(selector_cost_ahead)
+{
+    return selector_range(args[1].size);
+}
+
 static const struct cel_cost cost = {check_cost, check_cost_ahead};
+static const struct cel_cost cost_selector = {selector_cost, selector_cost_ahead};
 
 static const struct cel_function functions[] = {
     {"(" AUTHORIZER ").path(string) -> " PATH, on_path, NULL, 0},
@@ -216,8 +235,8 @@ static const struct cel_function functions[] = {
     {"(" RESOURCE ").subresource(string) -> " RESOURCE, on_subresource, NULL, 0},
     {"(" RESOURCE ").namespace(string) -> " RESOURCE, in_namespace, NULL, 0},
     {"(" RESOURCE ").name(string) -> " RESOURCE, of_name, NULL, 0},
-    {"(" RESOURCE ").fieldSelector(string) -> " RESOURCE, with_fields, NULL, 0},
-    {"(" RESOURCE ").labelSelector(string) -> " RESOURCE, with_labels, NULL, 0},
+    {"(" RESOURCE ").fieldSelector(string) -> " RESOURCE, with_fields, &cost_selector, 0},
+    {"(" RESOURCE ").labelSelector(string) -> " RESOURCE, with_labels, &cost_selector, 0},
     {"(" PATH ").check(string) -> " DECISION, check, &cost, 0},
     {"(" RESOURCE ").check(string) -> " DECISION, check, &cost, 0},
     {"(" DECISION ").allowed() -> bool", allowed, NULL, 0},

@@ -90,11 +90,11 @@ static const struct format formats[] = {
     {"dns1123SubdomainPrefix", kube_name_dns1123_subdomain, true, NULL, NULL, 60},
     {"dns1035LabelPrefix", kube_name_dns1035_label, true, NULL, NULL, 30},
     {"labelValue", kube_name_label_value, false, NULL, NULL, 40},
-    {"uri", NULL, false, NULL, NULL, 1027},
-    {"uuid", NULL, false, is_uuid, "does not match the UUID format", 74},
-    {"byte", NULL, false, is_base64, "invalid base64", 88},
-    {"date", NULL, false, is_date, "invalid date", 78},
-    {"datetime", NULL, false, is_datetime, "invalid datetime", 78},
+    {"uri", NULL, false, NULL, NULL, 1103},
+    {"uuid", NULL, false, is_uuid, "does not match the UUID format", 70},
+    {"byte", NULL, false, is_base64, "invalid base64", 84},
+    {"date", NULL, false, is_date, "invalid date", 71},
+    {"datetime", NULL, false, is_datetime, "invalid datetime", 71},
 };
 
 static const struct cel_class format_class = {.name = "kubernetes.NamedFormat"};
@@ -185,14 +185,11 @@ static CEL_COST(validated)
     return cel_cost_part(1 + cel_size(&args[1]), 0.1) * cel_cost_part(f->pattern_size, 0.25);
 }
 
-/* The format is not known yet, so the longest expression is assumed. */
+/* The format is not known yet, so upstream assumes a pattern of 128 characters. */
 static CEL_COST_AHEAD(validated_ahead)
 {
-    struct cel_range one = {1, 1};
-
     *ret_size = (struct cel_range){0, UINT64_MAX};
-    return cel_range_multiply(cel_range_part(cel_range_add(args[1].size, one), 0.1),
-                              (struct cel_range){8, 257});
+    return cel_range_part(cel_range_part(args[1].size, 0.1), 128 * 0.25);
 }
 
 static const struct cel_cost cost_validated = {validated, validated_ahead};
