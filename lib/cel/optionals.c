@@ -32,9 +32,9 @@ static bool is_zero(const struct cel_value *v)
     case CEL_LIST:
     case CEL_MAP:
         return v->u.ref.class->len(v) == 0;
-    case CEL_OPTIONAL:
-        return v->u.some == NULL;
     case CEL_TIMESTAMP:
+        return v->u.integer == -62135596800 && v->nanos == 0; /* 0001-01-01T00:00:00Z */
+    case CEL_OPTIONAL:
     case CEL_OBJECT:
     case CEL_TYPE:
     case CEL_ERROR:

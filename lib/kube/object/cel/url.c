@@ -44,6 +44,26 @@ static bool equal(struct cel_run *run, const struct cel_value *a, const struct c
 
 static const struct cel_class url_class = {.name = "kubernetes.URL", .equal = equal};
 
+static struct cel_value escaped_path(struct cel_run *run, struct kvs_view path);
+
+/* As Go prints and compares it: the scheme is in lower case, and the path is escaped. */
+static struct cel_value url_value(struct cel_run *run, struct kube_url *u)
+{
+    struct cel_value path = escaped_path(run, u->path);
+    char *scheme = arena_alloc(run->arena, u->scheme.len + 1);
+    const char *given = u->scheme.data;
+
+    if (scheme == NULL || cel_is_error(&path)) {
+        return cel_no_memory(run);
+    }
+    for (size_t i = 0; i < u->scheme.len; i++) {
+        scheme[i] = (char)(given[i] | 0x20); /* Digits, '+', '-' and '.' have this bit. */
+    }
+    u->scheme.data = scheme;
+    u->path = path.u.text;
+    return kube_cel_object(run, &url_class, u, sizeof *u);
+}
+
 static CEL_FUNCTION(url)
 {
     struct kube_url u;
@@ -51,7 +71,7 @@ static CEL_FUNCTION(url)
 
     buf_init(&why);
     return parse(args[0].u.text, &u, &why)
-               ? kube_cel_object(run, &url_class, &u, sizeof u)
+               ? url_value(run, &u)
                : kube_cel_refuse(run, "URL parse error during conversion from string: ", &why);
 }
 
@@ -173,21 +193,22 @@ static bool is_escaped(struct kvs_view path)
     return true;
 }
 
-static CEL_FUNCTION(get_escaped_path)
+static struct cel_value escaped_path(struct cel_run *run, struct kvs_view path)
 {
     static const char digits[] = "0123456789ABCDEF";
-    struct kvs_view path = parts(&args[0])->path;
-    char *text = arena_alloc(run->arena, path.len * 4);
-    char *out = text + path.len;
+    char *text;
+    char *out;
     size_t len = 0;
     size_t out_len = 0;
 
     if (is_escaped(path)) {
         return cel_string(path);
     }
+    text = arena_alloc(run->arena, path.len * 4);
     if (text == NULL) {
         return cel_no_memory(run);
     }
+    out = text + path.len;
     (void)unescape(path, false, text, &len); /* It was checked when it was parsed. */
     for (size_t i = 0; i < len; i++) {
         if (is_plain(text[i])) {
@@ -199,6 +220,11 @@ static CEL_FUNCTION(get_escaped_path)
         }
     }
     return cel_string(view_make(out, out_len));
+}
+
+static CEL_FUNCTION(get_escaped_path)
+{
+    return cel_string(parts(&args[0])->path);
 }
 
 /* ---- the query ---- */
