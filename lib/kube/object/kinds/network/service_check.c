@@ -202,7 +202,10 @@ static void check_source_annotation(const struct check *spec, struct kvs_view te
                               "may only be used when `type` is 'LoadBalancer'");
     }
     text = view_trim_space(text);
-    while (text.len > 0) {
+    if (text.len == 0) {
+        return;
+    }
+    for (;;) {
         p = memchr(text.data, ',', text.len);
         if (p == NULL) {
             check_range_text(spec->errors, &path, text);
