@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/view.h"
+#include "kube/object/custom/go_value.h"
 #include "kube/object/json/json.h"
 #include "kube/object/json/tree.h"
 #include "kube/object/managed/typed_int.h"
@@ -48,11 +49,23 @@ static void found_instead(struct validation *v, const char *wanted, yyjson_mut_v
     struct buf text;
 
     buf_init(&text);
-    if (kube_json_write(&text, value) != 0) {
+    if (yyjson_mut_is_str(value)) {
+        buf_append_view(&text, kube_json_str(value));
+    } else if (kube_json_write(&text, value) != 0) {
         buf_append_str(&text, "?");
     }
     found(v, "expected %s, got &{%.*s}", wanted, (int)text.len, (const char *)text.data);
     buf_fini(&text);
+}
+
+static void found_no_string(struct validation *v, yyjson_mut_val *value)
+{
+    BUF(text);
+
+    kube_go_value(&text, value);
+    buf_append_u8(&text, 0);
+    found(v, "expected string, got &value.valueUnstructured{Value:%s}",
+          text.failed ? "?" : (const char *)text.data);
 }
 
 static const char *go_type(yyjson_mut_val *value)
@@ -87,7 +100,7 @@ static void check_scalar(struct validation *v, const struct kube_field *f, yyjso
     case KUBE_TYPE_MICRO_TIME:
     case KUBE_TYPE_DURATION:
         if (!yyjson_mut_is_str(value)) {
-            found_instead(v, "string", value);
+            found_no_string(v, value);
         }
         break;
     case KUBE_TYPE_QUANTITY:
