@@ -17,7 +17,7 @@ kvs_tests_need("etcd_(import|export)" DEFINE ETCD_FILES="${here}/etcd")
 kvs_tests_need("node_(write|requests|close|metrics|peers|compactor)" DEPS sim_disk) # node_drive.h
 kvs_tests_need(server_flags DEPS kvstored_config)
 kvs_tests_need(kvctl_replay SRCS ${client}/kvctl/replay.c ${client}/kvctl/large_revision.c INCLUDE ${client} DEPS base)
-kvs_tests_need(cel_cases DEFINE CEL_CASES="${here}/cel")
+kvs_tests_need("(kube_)?cel_cases" DEFINE CEL_CASES="${here}/cel")
 kvs_tests_need("(kube_)?cel_conformance" OPTIONAL)
 if(NOT TARGET kvs_kube)
   return()

@@ -15,7 +15,7 @@ struct cel_fixture {
     struct cel_env *env;
     struct arena types;            /* and variables */
     struct arena arena;            /* of one expression */
-    struct cel_value variables[5]; /* self, s, i, l, m */
+    struct cel_value variables[6]; /* self, s, i, l, m, and one that a test may add */
     uint64_t cost_max;
 };
 
@@ -69,21 +69,16 @@ fixture_type(struct cel_fixture *f, enum cel_type_kind kind, uint64_t size_max)
     return t;
 }
 
-static inline void cel_fixture_init(struct cel_fixture *f)
+/* Adds the variables to `env`, which the fixture owns from then on. */
+static inline void cel_fixture_init_with(struct cel_fixture *f, struct cel_env *env)
 {
-    static const struct cel_library *const libraries[] = {&cel_strings, &cel_formatting,
-                                                          &cel_optionals, &cel_sets};
     struct cel_type *list;
     struct cel_type *map;
 
     memset(f, 0, sizeof *f);
     arena_init(&f->types, 0);
     arena_init(&f->arena, 64 << 20);
-    f->env = cel_env_new(NULL, CEL_OPTIONALS | CEL_SAME_ITEMS | CEL_FREE_TESTS);
-    assert_int_equal(cel_env_add_standard(f->env), 0);
-    for (size_t i = 0; i < ARRAY_LEN(libraries); i++) {
-        assert_int_equal(cel_env_add_library(f->env, libraries[i]), 0);
-    }
+    f->env = env;
     list = (struct cel_type *)fixture_type(f, CEL_TYPE_LIST, 10);
     list->params[0] = fixture_type(f, CEL_TYPE_STRING, 20);
     map = (struct cel_type *)fixture_type(f, CEL_TYPE_MAP, 5);
@@ -95,6 +90,19 @@ static inline void cel_fixture_init(struct cel_fixture *f)
     assert_int_equal(cel_env_add_variable(f->env, "l", list), 0);
     assert_int_equal(cel_env_add_variable(f->env, "m", map), 0);
     fixture_variables(f);
+}
+
+static inline void cel_fixture_init(struct cel_fixture *f)
+{
+    static const struct cel_library *const libraries[] = {&cel_strings, &cel_formatting,
+                                                          &cel_optionals, &cel_sets};
+    struct cel_env *env = cel_env_new(NULL, CEL_OPTIONALS | CEL_SAME_ITEMS | CEL_FREE_TESTS);
+
+    assert_int_equal(cel_env_add_standard(env), 0);
+    for (size_t i = 0; i < ARRAY_LEN(libraries); i++) {
+        assert_int_equal(cel_env_add_library(env, libraries[i]), 0);
+    }
+    cel_fixture_init_with(f, env);
 }
 
 static inline void cel_fixture_reset(struct cel_fixture *f)

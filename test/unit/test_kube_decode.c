@@ -63,6 +63,8 @@ static void test_normal_form(void **state)
         {CORE "HTTPGetAction", "{}", "{'port':0}"},
         {CORE "HTTPGetAction", "{'port':null}", "{'port':0}"},
         /* Texts of their own. */
+        {"io.k8s.metrics.pkg.apis.metrics.v1beta1.NodeMetrics", "{'window':'90.5s'}",
+         "{'metadata':{},'timestamp':null,'window':'1m30.5s','usage':null}"},
         {META "ObjectMeta", "{'creationTimestamp':'2024-02-29T23:30:00.25+01:30'}",
          "{'creationTimestamp':'2024-02-29T22:00:00Z'}"},
         {"io.k8s.api.coordination.v1.LeaseSpec", "{'renewTime':'2024-01-01T00:00:00.000001-00:30'}",

@@ -4,6 +4,9 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "kube/object/json/list_index.h"
+#include "kube/object/json/ring.h"
+
 static int
 read_with(const char *text, size_t bytes_max, unsigned depth_max, struct kvs_error *error)
 {
@@ -313,10 +316,84 @@ static void test_no_memory(void **state)
     fail_each_allocation(read_and_write);
 }
 
+static void test_index_of_a_long_list(void **state)
+{
+    static const struct {
+        const char *keys, *like;
+        size_t place; /* SIZE_MAX: none */
+    } cases[] = {
+        {"a", "{'a':1}", 0},
+        {"a,b", "{'b':'y','a':1,'c':0}", 1},
+        {"a,b", "{'a':1}", 8},
+        {"a", "{'a':[2,1]}", 3},
+        {"a", "{'a':false}", 5},
+        {"a", "{'a':-0.0}", 6},
+        {"a", "{'a':2}", SIZE_MAX},
+        {NULL, "{'b':'y','a':1}", 1},
+        {NULL, "{'b':'y','a':1,'c':0}", SIZE_MAX},
+    };
+    yyjson_mut_doc *doc = doc_of("[{'a':1,'b':'x'},{'a':1,'b':'y'},{'a':[1,2]},{'a':[2,1]},"
+                                 "{'a':true},{'a':false},{'a':0.0},{'a':1,'b':'y'},{'a':1}]");
+    yyjson_mut_val *list = yyjson_mut_doc_get_root(doc);
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        yyjson_mut_doc *like = doc_of(cases[i].like);
+        struct kube_list_index index;
+
+        kube_list_index_init(&index, list, cases[i].keys);
+        assert_non_null(index.slots);
+        assert_ptr_equal(kube_list_index_find(&index, yyjson_mut_doc_get_root(like)),
+                         yyjson_mut_arr_get(list, cases[i].place));
+        kube_list_index_fini(&index);
+        yyjson_mut_doc_free(like);
+    }
+    yyjson_mut_doc_free(doc);
+}
+
+/* The parser guesses the number of values from the length, and has to grow for so dense a text. */
+static void test_dense_text_in_an_arena(void **state)
+{
+    char text[] = "[0,1,2,3,4,5,6,7,8,9,0,1,2,3,4,5,6,7,8,9,0,1,2,3,4,5,6,7,8,9]";
+    ARENA(arena);
+    yyjson_alc alc = kube_json_arena(&arena);
+    yyjson_doc *doc = yyjson_read_opts(text, strlen(text), 0, &alc, NULL);
+
+    (void)state;
+    assert_non_null(doc);
+    assert_string_equal(yyjson_write_opts(doc, 0, &alc, NULL, NULL), text);
+}
+
+static void test_any_items_can_be_removed_in_a_walk(void **state)
+{
+    (void)state;
+    for (unsigned removed = 0; removed < 16; removed++) {
+        yyjson_mut_doc *doc = doc_of("[0,1,2,3]");
+        yyjson_mut_val *list = yyjson_mut_doc_get_root(doc);
+        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
+        yyjson_mut_val *kept = yyjson_mut_arr(doc);
+
+        for (unsigned i = 0; i < 4; i++) {
+            assert_int_equal(yyjson_mut_get_uint(yyjson_mut_arr_iter_next(&it)), i);
+            if ((removed >> i & 1) != 0) {
+                ring_remove_item(&it);
+            } else {
+                assert_true(yyjson_mut_arr_add_uint(doc, kept, i));
+            }
+        }
+        assert_null(yyjson_mut_arr_iter_next(&it));
+        assert_true(kube_json_equal(list, kept));
+        yyjson_mut_doc_free(doc);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_index_of_a_long_list),
+        cmocka_unit_test(test_any_items_can_be_removed_in_a_walk),
+        cmocka_unit_test(test_dense_text_in_an_arena),
         cmocka_unit_test(test_integers_stay_integers),
         cmocka_unit_test(test_limits),
         cmocka_unit_test(test_deep_nesting_is_refused_without_recursion),

@@ -55,6 +55,10 @@ static void test_both_ways(void **state)
         {CORE "LocalObjectReference", "{'name':'a'}",
          BYTES("\x0a\x01"
                "a")},
+        {"io.k8s.metrics.pkg.apis.metrics.v1beta1.NodeMetrics",
+         "{'metadata':{},'timestamp':null,'window':'1s','usage':null}",
+         BYTES("\x0a\x10\x0a\x00\x12\x00\x1a\x00\x22\x00\x2a\x00\x32\x00\x38\x00\x42\x00"
+               "\x12\x00\x1a\x06\x08\x80\x94\xeb\xdc\x03")},
         /* Embedded: the reference is a message of its own here, and one object in JSON. */
         {CORE "SecretKeySelector", "{'name':'n','key':'k','optional':false}",
          BYTES("\x0a\x03\x0a\x01n\x12\x01k\x18\x00")},
