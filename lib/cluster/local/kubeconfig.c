@@ -14,6 +14,7 @@
 #include "cluster/script/files.h"
 #include "kube/access/pki/pki.h"
 #include "kube/object/json/edit.h"
+#include "kube/object/json/ring.h"
 
 enum { FILE_BYTES_MAX = 4 << 20 };
 
@@ -116,7 +117,7 @@ config_drop(struct kube_edit *e, yyjson_mut_val *root, const char *name, yyjson_
 
         while ((entry = yyjson_mut_arr_iter_next(&iter)) != NULL) {
             if (view_equal(kube_json_get_str(entry, "name"), view)) {
-                (void)yyjson_mut_arr_iter_remove(&iter);
+                ring_remove_item(&iter);
             }
         }
     }

@@ -2,6 +2,7 @@
 
 #include "kube/control/controllers/sync.h"
 #include "kube/object/json/lists.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/meta/object_meta.h"
 
 static yyjson_mut_val *
@@ -82,7 +83,7 @@ void cloud_remove_taint(yyjson_mut_val *node, const char *key)
 
     while ((taint = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         if (kube_json_is(taint, "key", key)) {
-            (void)yyjson_mut_arr_iter_remove(&iter);
+            ring_remove_item(&iter);
         }
     }
     if (yyjson_mut_arr_size(taints_of(node)) == 0) {

@@ -2,6 +2,7 @@
 
 #include "base/view.h"
 #include "kube/control/controllers/sync.h"
+#include "kube/object/json/ring.h"
 
 yyjson_mut_val *condition_find(yyjson_mut_val *status, const char *type)
 {
@@ -29,7 +30,7 @@ void condition_remove(yyjson_mut_val *status, const char *type)
 
     while ((condition = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         if (kube_json_is(condition, "type", type)) {
-            (void)yyjson_mut_arr_iter_remove(&iter);
+            ring_remove_item(&iter);
         }
     }
     if (yyjson_mut_arr_size(list) == 0) {

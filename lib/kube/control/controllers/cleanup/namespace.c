@@ -16,6 +16,7 @@
 #include "kube/control/controllers/config.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/sync.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/schema/resource.h"
 
@@ -394,7 +395,7 @@ static void namespace_finalize(struct control_sync *s, yyjson_mut_val *object)
 
     while ((finalizer = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         if (view_equal_str(kube_json_str(finalizer), "kubernetes")) {
-            (void)yyjson_mut_arr_iter_remove(&iter);
+            ring_remove_item(&iter);
             found = true;
         }
     }

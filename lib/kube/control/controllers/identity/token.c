@@ -9,6 +9,7 @@
 #include "base/view.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/sync.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/meta/object_meta.h"
 
 #define TOKEN_TYPE "kubernetes.io/service-account-token"
@@ -58,7 +59,7 @@ account_forget(struct control_sync *s, const struct kube_item *item, struct kvs_
 
     while ((reference = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         if (view_equal(kube_json_get_str(reference, "name"), name)) {
-            (void)yyjson_mut_arr_iter_remove(&iter);
+            ring_remove_item(&iter);
             found = true;
         }
     }

@@ -13,6 +13,7 @@
 #include "kube/control/controllers/nodes/node_health.h"
 #include "kube/control/controllers/nodes/taints.h"
 #include "kube/control/controllers/nodes/zones.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/meta/object_meta.h"
 
 enum { MONITOR_PERIOD_MS = 5000 };
@@ -226,7 +227,7 @@ static bool taints_settle(
     }
     while (yyjson_mut_arr_iter_next(&iter) != taint) {
     }
-    (void)yyjson_mut_arr_iter_remove(&iter);
+    ring_remove_item(&iter);
     return true;
 }
 

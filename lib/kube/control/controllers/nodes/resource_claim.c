@@ -5,6 +5,7 @@
 #include "kube/control/controllers/claim.h"
 #include "kube/control/controllers/settle.h"
 #include "kube/control/controllers/sync.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/pod/resource_claims.h"
 
@@ -201,7 +202,7 @@ static void claim_sync(struct control_sync *s, const struct kube_item *item)
 
     while ((user = yyjson_mut_arr_iter_next(&it)) != NULL) {
         if (kube_claim_user_is_pod(user) && user_has_ended(s, item, user)) {
-            (void)yyjson_mut_arr_iter_remove(&it);
+            ring_remove_item(&it);
             changed = true;
         }
     }

@@ -12,6 +12,7 @@
 #include "base/view.h"
 #include "kube/control/controllers/claim.h"
 #include "kube/control/controllers/sync.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/meta/object_meta.h"
 
 static const struct owner_kind owner_pod = {"v1", "Pod", "pods", false};
@@ -85,7 +86,7 @@ static struct control_effect *claim_hand_over(struct statefulset *set,
 
         if (view_equal(uid, kube_meta_uid(set->object)) ||
             (pod != NULL && view_equal(uid, pod->uid))) {
-            (void)yyjson_mut_arr_iter_remove(&iter);
+            ring_remove_item(&iter);
         }
     }
     if (keeper == KEEPER_SET) {
