@@ -146,5 +146,8 @@ void registry_custom_close(struct kube_registry *r)
 
 void registry_custom_free(struct kube_registry *r)
 {
+    if (r->custom.follow.definitions != NULL) {
+        kube_definitions_follow_stop(&r->custom.follow); /* a failed open has not stopped it */
+    }
     kube_definitions_follow_free(&r->custom.follow);
 }
