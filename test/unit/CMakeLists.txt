@@ -27,6 +27,8 @@ endif()
 kvs_tests_need("kube_admit_(plugins|limits|quota|address)" DEPS kube_admission)
 kvs_tests_need("kube_(selectable|scan|page)" DEPS kube_registry)
 kvs_tests_need(kube_conversion DEPS kube_webhook)
+kvs_tests_need(kube_client_store DEPS node)
+kvs_tests_need(kube_client_token WRAP loop_timer_start_repeat)
 kvs_tests_need(kube_registry_load DEPS node WRAP mvcc_iter_next iter_count loop_has_connection_burst)
 
 # Controllers run against an API server in memory (kube_world.h), or from scripts (controller_script.h).
@@ -35,7 +37,7 @@ target_link_libraries(kvs_kube_world PUBLIC kvs_kube_runner PkgConfig::CMOCKA PR
 kvs_tests_need("kube_(runner.*|controllers.*|cloud)" DEPS kube_world)
 kvs_tests_need("kube_(controllers_(cluster|workloads|autoscale|balancer)|cloud)"
   SRCS controller_script.c DEFINE CONTROLLER_SCRIPTS="${here}/controllers")
-kvs_tests_need(kube_controllers_trouble DEPS kube_scheduler_driver)
+kvs_tests_need("kube_controllers_(trouble|shortage)" DEPS kube_scheduler_driver)
 kvs_tests_need(kube_controllers_cost WRAP kube_json_read_into kube_item_label kube_label_selector_matches_labels)
 kvs_tests_need("kube_scheduler(_queue|_model)?" DEFINE SCHEDULER_CASES="${here}/scheduler")
 

@@ -26,6 +26,8 @@ static const struct {
     {"no seat, no queue", 2, "'type':'Reject'", "+a +a +a", "r r x"},
     {"seats are free at the end of the turn", 1, "'type':'Reject'", "+a -0 +a = +a", "r x r"},
     {"and later after a write", 1, "'type':'Reject'", "+a/5 -0 = +a @4 = +a @1 = +a", "r x x r"},
+    {"the earliest first", 3, "'type':'Reject'",
+     "+a/9 +a/5 +a/2 -0 -1 -2 @2 = +a +a @3 = +a +a @4 = +a", "r r r r x r x r"},
     {"a queue", 1, "'type':'Queue','queuing':{'queues':1,'handSize':1,'queueLengthLimit':2}",
      "+a +a +a +a -0 = -1 = -2 =", "r w w x 1 2"},
     {"who has gone leaves his place to others", 1,
@@ -218,5 +220,24 @@ TEST(test_reconfigured)
     }
     buf_append_u8(&run.outcome, 0);
     assert_string_equal((const char *)run.outcome.data, "r w r 1");
+    run_close(&run);
+}
+
+TEST(test_dump_of_queues)
+{
+    static struct run run;
+    BUF(text);
+
+    run_open(&run, 1, "'type':'Queue','queuing':{'queues':1,'handSize':1,'queueLengthLimit':5}");
+    run_step(&run, "+a");
+    run_step(&run, "+a");
+    run_step(&run, "+b3");
+    kube_flow_dump(run.flow, KUBE_FLOW_DUMP_QUEUES, false, run.now_ns, 0, &text);
+    buf_append_u8(&text, 0);
+    assert_string_equal((const char *)text.data,
+                        "PriorityLevelName, Index,  PendingRequests, ExecutingRequests, "
+                        "SeatsInUse, NextDispatchR, InitialSeatsSum, MaxSeatsSum, TotalWorkSum\n"
+                        "l,                 0,      2,               1,                 "
+                        "1,          0.00300000ss,  4,               4,           0.01200000ss\n");
     run_close(&run);
 }

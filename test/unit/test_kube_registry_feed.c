@@ -284,3 +284,23 @@ TEST(test_a_lagging_member_does_not_restart_the_list)
     feeding_stop(&f);
     assert_int_equal(s.n_calls, 3);
 }
+
+TEST(test_a_refused_list_is_repeated)
+{
+    const struct kvs_range_resp all = {
+        .header = {.revision = 8}, .kvs = &written.kv, .n_kvs = 1, .count = 1};
+    struct script s = {
+        .version = "3.6.0",
+        .n_answers = 2,
+        .answers = {{.status = RPC_OUT_OF_RANGE, .text = kvs_strerror(KVS_E_COMPACTED)},
+                    {.range = &all}},
+        .n_streams = 1,
+        .streams = {{.waits = true, .responses = {CREATED, SAYS(8)}, .n_responses = 2}}};
+    struct feeding f;
+
+    feeding_start(&f, &s);
+    feeding_wait(&f, 8);
+    assert_true(f.had_object);
+    feeding_stop(&f);
+    assert_int_equal(s.n_calls, 2);
+}
