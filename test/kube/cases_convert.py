@@ -1,6 +1,8 @@
 """Conversion webhooks: custom resources that are stored in one version and used in each."""
 import concurrent.futures
+import contextlib
 import copy
+import socket
 import threading
 
 from cases_api import CONFIGMAPS, expect, make, refused
@@ -210,6 +212,18 @@ def case_convert_slowly(server):
         expect([converted.next()["object"]["spec"]["target"] for _ in "ab"] == ["a:1", "b:1"], "in order")
         converted.close()
         plain.close()
+
+
+def case_convert_during_a_stop(server):
+    """The server ends in order while a question has no answer."""
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        silent.settimeout(STEP_S)
+        define(server, definition("routes", "Route", versions=VERSIONS, conversion={"strategy": "Webhook", "webhook": {
+            "conversionReviewVersions": ["v1"], "clientConfig": {"url": f"https://127.0.0.1:{silent.getsockname()[1]}"}}}))
+        server.create(V2, {"metadata": {"name": "a"}, "spec": {"host": "a", "port": 1}})
+        with contextlib.closing(server.watch(f"{V1}?watch=1")) as watch, silent.accept()[0]:
+            watch.close()
+            server.stop()
 
 
 def case_convert_not_too_many(server):

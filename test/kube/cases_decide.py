@@ -107,6 +107,17 @@ def case_decide_without_answer(server):
         expect(alice(server, "GET", MAPS)[0] == 200, "failures are not remembered")
 
 
+def case_decide_after_a_retry(server):
+    def recover(spec):
+        hook.code = 200  # from the next answer on
+        return decide(spec)
+
+    with contextlib.closing(Reviewer(server.folder, "access", recover)) as hook:
+        hook.code = 429
+        server.restart(tokens(server), "--authorization-mode=Webhook", f"--authorization-webhook-config-file={hook.kubeconfig}")
+        expect(alice(server, "GET", MAPS)[0] == 200 and hook.seen == hook.seen[:1] * 2, hook.seen)
+
+
 def webhook(hook, name, *conditions, **more):
     return {"type": "Webhook", "name": name, "webhook": {
         "timeout": "3s", "subjectAccessReviewVersion": "v1", "matchConditionSubjectAccessReviewVersion": "v1",

@@ -86,6 +86,20 @@ def case_devices_of_init_containers_and_quotas(server):
         c.until(lambda: used() == ["2", "2"], "the recount")
 
 
+def case_devices_of_a_refused_claim_are_free_again(server):
+    quotas, none = "/api/v1/namespaces/default/resourcequotas", {"count/resourceclaims.resource.k8s.io": "0"}
+    with cluster(server) as c:
+        c.slice("p", plain(1))
+        provide(c)
+        c.must("POST", quotas, named("q", hard=none))
+        c.must("PATCH", f"{quotas}/q/status", {"status": {"hard": none, "used": none}})
+        c.schedule()
+        c.pod("a", containers=[box("x", 1)])
+        c.until(lambda: "exceeded quota" in c.outcome("a"), "the refusal of the claim")
+        c.must("DELETE", f"{quotas}/q")
+        same(devices_of(c, "a"), {"x": "d0"})
+
+
 def case_devices_of_an_interrupted_attempt(server):
     """A new scheduler continues with the pod's claim, or deletes it if it is of no use."""
     def claim_of(pod):

@@ -5,6 +5,7 @@ import os
 import signal
 
 from cases_api import CONFIGMAPS, expect
+from harness.processes import complaint
 
 
 def write(path, data):
@@ -34,6 +35,18 @@ def case_manifests_as_saved(server):
     texts = {item["metadata"]["name"]: item["data"]["text"] for item in found["items"] if "text" in item.get("data", {})}
     names = {"one", "two", "three", "bom", "utf-16", "four", "five", "six", "seven", "eight"}
     expect(code == 200 and texts == dict.fromkeys(names, "ä\nb\n"), texts)
+
+
+def case_manifests_that_are_wrong(server):
+    server.stop()
+    folder = f"{server.folder}/manifests"
+    server.flags += ["--create-manifests", folder]
+    for name, text, says in (("c.yaml", "a: [", "line "), ("b.yaml", "{apiVersion: v1, kind: Map}", "unknown apiVersion or kind"),
+                             ("a.yaml", configmap("A"), "is invalid: metadata.name")):
+        write(f"{folder}/{name}", text.encode())  # it is read before the earlier ones
+        server.launch()
+        expect(server.process.wait(60) == 1 and says in server.whole_log().partition(f"{folder}/{name}: ")[2], name)
+    expect(not complaint(server.whole_log()), "no sanitizer's report")
 
 
 def case_manifests_interrupted(server):

@@ -1,12 +1,14 @@
 """Hollow nodes on a real API server: what they report, and that neither side minds the other's restarts."""
 import base64
 import contextlib
+import json
 import os
 import subprocess
 import tempfile
 
 from harness.checks import expect
 from harness.hollow import STEP_S, HollowNodes
+from harness.issuer import HttpsServer, webhook_config
 from harness.kube import ApiServer, signing_request
 from harness.processes import Cluster, wait_until
 
@@ -215,6 +217,26 @@ def case_hollow_nodes_read_their_config(server):
 
         first = wait_until(lambda: (now := lease()) and now["leaseDurationSeconds"] == 1 and now, STEP_S, "a lease")
         wait_until(lambda: lease()["renewTime"] != first["renewTime"], STEP_S, "renewed")
+
+
+def case_hollow_nodes_ask_again_for_their_config(server):
+    """The first request fails, since the authorizer that alone may allow it does."""
+    def answer(_method, _path, body):
+        question = json.loads(body)
+        if question["spec"].get("resourceAttributes", {}).get("name") == "kubelet-config":
+            asked.append(question)
+        return 404 if asked == [question] else 200, {**question, "status": {"allowed": True}}
+
+    asked = []
+    server.create("/api/v1/namespaces/kube-system/configmaps",
+                  {"metadata": {"name": "kubelet-config"}, "data": {"kubelet": "nodeLeaseDurationSeconds: 7"}})
+    with contextlib.closing(HttpsServer(server.folder, "access", answer)) as hook:
+        server.restart("--authorization-mode=Webhook", "--authorization-webhook-config-file="
+                       + webhook_config(f"{server.folder}/access.conf", hook.url, hook.certificate))
+        with HollowNodes(server, 1, ["--lease-interval", "200ms", "--kubeconfig", server.write_kubeconfig("hollow")]) as hollow:
+            hollow.until(lambda: server.call("GET", f"{LEASES}/node01")[1].get("spec", {}).get("leaseDurationSeconds") == 7,
+                         "the configured lease")
+    expect(len(asked) == 2, asked)
 
 
 def case_hollow_nodes_fail_on_command(server):

@@ -252,6 +252,18 @@ def case_installer_audit_webhook_falls_behind(server):
     expect(len(read(f"{server.folder}/audit.log").splitlines()) == 5, "the log")
 
 
+def case_installer_audit_webhook_is_silent(server):
+    """The server stops all the same, and says what was lost."""
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        config = webhook_config(f"{server.folder}/audit", f"https://127.0.0.1:{silent.getsockname()[1]}", f"{server.pki}/ca.crt")
+        policy = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{"level": "Metadata"}]}
+        server.restart("--audit-policy-file=" + write(f"{server.folder}/policy.json", policy),
+                       f"--audit-webhook-config-file={config}", "--audit-webhook-batch-max-size=1")
+        server.call("GET", f"{CORE}/secrets/a")
+        server.stop()
+    expect("the server is stopping" in server.log_text() and "events were dropped" in server.log_text(), "both events")
+
+
 def case_installer_refusals(server):
     def config(name, value):
         return "--admission-control-config-file=" + write(f"{server.folder}/{name}.json", {

@@ -88,3 +88,6 @@ def case_operator_delay(server):
     expect(watch.next()["object"]["metadata"]["name"] == "late", "watches go on")
     watch.close()
     server.stop()
+    server.flags[-1] = "10ms"
+    server.start().stop()  # one signal is enough once the delay is over
+    expect(server.whole_log().count("stopping after a delay") == 2, "both stops were delayed")

@@ -161,3 +161,25 @@ def case_upstream_pod_security_modes(server):
     check_existing_pods(api)
     check_workloads(api)
     check_audit(api, log)
+
+
+def case_upstream134_pod_security_configuration(server):
+    config = pathlib.Path(server.folder, "admission.json")
+    config.write_text(json.dumps({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration", "plugins": [
+        {"name": "PodSecurity", "configuration": {
+            "apiVersion": "pod-security.admission.config.k8s.io/v1", "kind": "PodSecurityConfiguration",
+            "defaults": {"enforce": "baseline", "warn": "baseline"}, "exemptions": {"namespaces": ["free"]}}}]}), "ascii")
+    server.restart(f"--admission-control-config-file={config}")
+    api = Client(server)
+    ignored = 'namespace "free" is exempt from Pod Security, and the policy ({}) will be ignored'.format
+    for modes, warnings in (
+            ({}, []), ({"enforce": "baseline"}, []), ({"enforce": "privileged", "warn": "privileged"}, []),
+            ({"enforce_version": "v1.30"}, [ignored("enforce=baseline:v1.30")]),
+            ({"warn": "restricted", "audit": "baseline"}, [ignored("audit=baseline:latest, warn=restricted:latest")])):
+        api.must("POST", "/api/v1/namespaces?dryRun=All", {"metadata": {"name": "free", **labels(**modes)["metadata"]}})
+        expect(api.warnings == warnings, (modes, api.warnings))
+    free, other = make_namespace(api, "free"), make_namespace(api, "other")
+    expect_none(api.wrong_answers(None, [("POST", f"{free}/pods", PODS["host"], 201, ""),
+                                         ("POST", f"{other}/pods", PODS["host"], 403, 'violates PodSecurity "baseline:latest"')]))
+    api.must("PATCH", free, labels(enforce="restricted"))
+    expect(api.warnings == [ignored("enforce=restricted:latest")], api.warnings)

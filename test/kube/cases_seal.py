@@ -2,12 +2,13 @@
 import base64
 import json
 import os
+import socket
 import subprocess
 import time
 import urllib.request
 
 from cases_api import expect
-from harness.kms import KmsPlugin
+from harness.kms import KmsPlugin, field
 from harness.processes import free_ports, wait_until
 
 SECRETS = "/api/v1/namespaces/default/secrets"
@@ -43,12 +44,12 @@ def keys(method, *numbers):
     return {method: {"keys": [{"name": f"key{n}", "secret": KEYS[n]} for n in numbers]}}
 
 
-def configure(server, *providers, resources=("secrets",)):
+def configure(server, *providers, resources=("secrets",), later=()):
     """Writes the configuration, at once and all of it."""
     path = f"{server.folder}/encryption.json"
     with open(f"{path}.new", "w", encoding="ascii") as f:
         json.dump({"kind": "EncryptionConfiguration", "apiVersion": "apiserver.config.k8s.io/v1",
-                   "resources": [{"resources": resources, "providers": providers}]}, f)
+                   "resources": [{"resources": resources, "providers": providers}, *later]}, f)
     os.rename(f"{path}.new", path)
     return path
 
@@ -151,6 +152,17 @@ def case_seal_rotation(server):
     expect(word_of(server, "a") == "one", "it is plain text again")
 
 
+def case_seal_resource_in_two_entries(server):
+    """The first entry writes, and both read."""
+    restart(server, keys("aesgcm", 0))
+    put(server, "a", "one")
+    configure(server, keys("secretbox", 1), later=[{"resources": ["secrets"], "providers": [keys("aesgcm", 0)]}])
+    server.restart()
+    expect(word_of(server, "a") == "one" and written_again(server, "a"), "the key of the second entry")
+    server.stop()
+    expect(files_hold(server, b"k8s:enc:secretbox:v1:key1:"), "the key of the first entry")
+
+
 def case_seal_lost_key(server):
     """Without the key of one secret its like are not listed, since one would be missing; everything else goes on."""
     restart(server, keys("aesgcm", 0))
@@ -230,6 +242,33 @@ def case_seal_kms(server):
            metrics, metrics)
     server.stop()
     expect(files_hold(server, b"k8s:enc:kms:v2:mock:") and not files_hold(server, b"swordfish"), "the files")
+    plugin.stop()
+
+
+class NotingPlugin(KmsPlugin):
+    """Adds a second annotation, out of order."""
+
+    EARLIER = field(1, b"a.example.com") + field(2, b"b")
+
+    def _answer(self, request):
+        return super()._answer(request) + (field(3, self.EARLIER) if request and 3 not in request else b"")
+
+
+def case_seal_kms_reload(server):
+    """A provider that stays the same keeps its seed. One that never answers is not used, and the server stops in order."""
+    plugin = NotingPlugin(server.folder).start()
+    kms = {"kms": {"apiVersion": "v2", "name": "mock", "endpoint": plugin.endpoint, "timeout": "10m"}}
+    server.flags += ["--encryption-provider-config-automatic-reload"]
+    restart(server, kms)
+    with socket.create_server(f"{server.folder}/silent.sock", family=socket.AF_UNIX) as silent:
+        silent.settimeout(60)
+        configure(server, {"kms": {**kms["kms"], "name": "silent", "endpoint": f"unix://{silent.getsockname()}"}}, kms)
+        with silent.accept()[0]:
+            put(server, "a", "one")
+            expect(word_of(server, "a") == "one", "it is read")
+            server.stop()
+    expect(len(plugin.connections) == 1 and plugin.calls["Encrypt"] == 1, plugin.calls)
+    expect(files_hold(server, field(4, plugin.EARLIER) + field(4, plugin.NOTE)), "annotations are stored in order")
     plugin.stop()
 
 

@@ -4,14 +4,18 @@ import concurrent.futures
 import contextlib
 import http.client
 import json
+import socket
+import threading
 import urllib.request
 
 from cases_api import CONFIGMAPS, create, expect, make, refused
 from cases_custom import VERSION, WIDGETS, define, definition
 from cases_hostile import connect, sockets, stays_useful
 from cases_way import POD, node, upgraded
+from cases_webhook import VALIDATING, configure
 from harness.kube import STEP_S, make_client
 from harness.processes import free_ports
+from harness.webhook import webhooks
 
 MERGE = "application/merge-patch+json"
 
@@ -70,6 +74,36 @@ def case_budgets_of_clients(server):
     expect(codes == [200] * 8 and len(server.call("GET", f"{CONFIGMAPS}/b")[1]["data"]) == 9, codes)
 
 
+def case_requests_that_do_not_get_their_turn(server):
+    """A webhook holds a large request. Of the client's next ones, one is abandoned and one waits too long."""
+    gate = threading.Event()
+
+    def post(raw, name, size=200000, query=""):
+        raw.sendall(post_head(size, query) + json.dumps(make(name)).encode().ljust(size))
+
+    admit(server, "alice")
+    with webhooks(server.folder, {"/hold": lambda _: {"allowed": gate.wait(STEP_S)}}) as hooks:
+        configure(server, VALIDATING, "hold", hooks.hook("hold.example.com", "/hold", timeoutSeconds=30))
+        server.must("GET", VALIDATING)  # it is in the cache
+        with connect(server, identity="alice") as first:
+            post(first, "first", 2 << 20)
+            server.until(lambda: hooks.seen, "the first request at the webhook")
+            with connect(server, identity="alice") as abandoned:
+                post(abandoned, "abandoned")
+                with connect(server, identity="alice") as late:
+                    post(late, "late", query="?timeout=8s")  # it may wait for a quarter of that
+                    expect(status_of(late) == 429, "no turn")
+                abandoned.shutdown(socket.SHUT_WR)
+                with contextlib.suppress(ConnectionError):
+                    while abandoned.recv(4096):  # until the server has noticed
+                        pass
+            gate.set()
+            expect(status_of(first) == 201, "the first request")
+            post(first, "last")
+            expect(status_of(first) == 201, "the queue moves again")
+        expect([request["name"] for _, request in hooks.seen] == ["first", "last"], hooks.seen)
+
+
 def case_input_that_is_multiplied(server):
     head = "metadata: {name: a}\n"
     for body, why in ((head + "a: &a " + "x" * 100000 + "\nb: [" + "*a," * 90000 + "]", "excessive aliasing"),
@@ -79,6 +113,12 @@ def case_input_that_is_multiplied(server):
                       ("".join(f"%TAG !a{i}! x\n" for i in range(100000)) + "---\n" + head, "too many directives"),
                       ("%TAG !a! " + "x" * 100000 + "\n---\n" + head + "a: [" + "!a!b c," * 90000 + "]", "is too long")):
         refused(server.call("POST", CONFIGMAPS, body, "application/yaml"), 400, "BadRequest", why)
+    create(server, "long", text="x" * 100000)
+    copy = {"op": "copy", "from": "/data", "path": "/metadata/annotations"}
+    copied = server.must("PATCH", f"{CONFIGMAPS}/long", [copy], "application/json-patch+json")
+    expect(copied["metadata"]["annotations"] == copied["data"], "one copy")
+    code, answer = server.call("PATCH", f"{CONFIGMAPS}/long", [copy] * 40, "application/json-patch+json")
+    expect(code == 422, answer)
     item = {"type": "object", "properties": {"text": {"type": "string", "default": "x" * 100000}}}
     schema = {"type": "object", "properties": {"items": {"type": "array", "items": item}}}
     define(server, definition(versions=[{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]))

@@ -57,6 +57,8 @@ def case_top_objects(server):
         expect(asked == 2, "two pages for all of this")
         code, one = server.call("GET", f"{GROUP}/namespaces/default/pods/p")
         expect((code, one["kind"], one["metadata"]["namespace"]) == (200, "PodMetrics", "default"), one)
+        shown = server.call("GET", f"{GROUP}/nodes/n", headers={"Accept": "application/json;as=Table;v=v1;g=meta.k8s.io"})[1]
+        expect([(row["cells"][0], row["cells"][2]) for row in shown["rows"]] == [("n", "900Mi")], shown)
         for path, count in (("nodes?labelSelector=disk%3Dssd", 1), ("nodes?labelSelector=disk%3Dhdd", 0),
                             ("pods?fieldSelector=metadata.name%3Dp", 1), ("pods?fieldSelector=metadata.name%3Dq", 0),
                             ("namespaces/kube-system/pods", 0)):

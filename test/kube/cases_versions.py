@@ -146,6 +146,17 @@ def case_upstream_merge_patch_drops_nulls_in_lists(server):
     assert stored["template"]["spec"]["containers"][0]["resources"] == {}, stored
 
 
+def case_upstream134_refused_strategic_patch_is_shown(server):
+    api = Client(server)
+    api.must("POST", f"{CORE}/configmaps", {"metadata": {"name": "a"}})
+    shown = [api.call("PATCH", f"{CORE}/configmaps/a{query}", patch, None, "application/strategic-merge-patch+json")[1]["message"]
+             for query, patch in (("", {"immutable": True, "data": ["b", 1]}),
+                                  ("?fieldValidation=Strict", {"other": [{"b": 1.5, "a": []}, "c"], "data": None}))]
+    assert shown == [' "" is invalid: patch: Invalid value: ' + text for text in (
+        '"map[data:[b 1] immutable:true]": cannot restore map from slice',
+        '"map[data:<nil> other:[map[a:[] b:1.5] c]]": strict decoding error: unknown field "other"')], shown
+
+
 def case_upstream134_unchanged_endpoints_are_not_checked(server):
     api, slices = Client(server), "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
     api.must("POST", slices, {"metadata": {"name": "a"}, "addressType": "IPv4", "endpoints": [{"addresses": ["10.0.0.1"]}]})

@@ -138,6 +138,16 @@ def case_store_logs(b):
     assert "\tinfo\t" in log_of("--log-format=console")
 
 
+def case_store_refuses_a_wrong_log_rotation(b):
+    client, peer = (f"http://127.0.0.1:{port}" for port in free_ports(2))
+    for wrong in ('{"maxsize": "large"}', '{"maxsize": 1', "compress"):
+        done = subprocess.run([f"{b.binaries}/kvstored", f"--data-dir={b.folder}/data", f"--listen-client-urls={client}",
+                               f"--advertise-client-urls={client}", f"--listen-peer-urls={peer}", "--enable-log-rotation",
+                               f"--log-outputs={b.folder}/store.log", f"--log-rotation-config-json={wrong}"],
+                              capture_output=True, text=True, check=False, timeout=STEP_S)
+        assert done.returncode == 1 and "-config-json must be like" in done.stderr and f"not {wrong}" in done.stderr, done
+
+
 def case_store_tls(b):
     """Certificates of the authority are for 127.0.0.1 and localhost."""
     authority = Authority(b.folder, "ca")
