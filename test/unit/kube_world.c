@@ -630,9 +630,9 @@ char *world_explain(struct kube_world *w,
     struct buf out;
 
     buf_init(&out);
-    assert_int_equal(control_explain_answered(&w->client, controller, state, view_str(key),
-                                              w->now_ns, w->answer, &out),
-                     0);
+    assert_int_equal(
+        control_explain(&w->client, controller, state, view_str(key), w->now_ns, w->answer, &out),
+        0);
     buf_append_u8(&out, '\0');
     return buf_take(&out).data;
 }

@@ -382,21 +382,14 @@ void control_close(struct control *c, void (*cb)(void *ctx), void *ctx);
 
 /* Runs one sync against the client's caches, as of `now_ns`, and appends what it orders to `out`, a
  * line each, without doing it: "create pods default/ {...}", "event Normal ScalingReplicaSet ...",
- * "after POST ...", "again 30000". `state` may be NULL. KVS_E_NOMEM. */
+ * "after POST ...", "again 30000". `state` may be NULL, and so may the answer to what an earlier
+ * sync has asked. KVS_E_NOMEM. */
 KVS_MUST_USE int control_explain(struct kube_client *client,
                                  const struct controller *controller,
                                  void *state,
                                  struct kvs_view key,
                                  uint64_t now_ns,
+                                 const struct control_answer *answer,
                                  struct buf *out);
-
-/* The same, with an answer to what an earlier sync has asked. */
-KVS_MUST_USE int control_explain_answered(struct kube_client *client,
-                                          const struct controller *controller,
-                                          void *state,
-                                          struct kvs_view key,
-                                          uint64_t now_ns,
-                                          const struct control_answer *answer,
-                                          struct buf *out);
 
 #endif

@@ -7,18 +7,8 @@ int control_explain(struct kube_client *client,
                     void *state,
                     struct kvs_view key,
                     uint64_t now_ns,
+                    const struct control_answer *answer,
                     struct buf *out)
-{
-    return control_explain_answered(client, controller, state, key, now_ns, NULL, out);
-}
-
-int control_explain_answered(struct kube_client *client,
-                             const struct controller *controller,
-                             void *state,
-                             struct kvs_view key,
-                             uint64_t now_ns,
-                             const struct control_answer *answer,
-                             struct buf *out)
 {
     struct control c = {.options = {.client = client}};
     struct control_worker w = {.control = &c, .controller = controller, .state = state};
