@@ -98,6 +98,7 @@ int kube_definitions_follow_open(struct kube_definitions_follow *f,
     *f = (struct kube_definitions_follow){
         .definitions = kube_definitions_new(), .cache = cache, .log = log};
     if (f->definitions == NULL) {
+        f->cache = NULL; /* there is nothing to stop */
         return KVS_E_NOMEM;
     }
     follow_wait(f);
