@@ -88,21 +88,15 @@ static void stream_send(struct client_backend *b, struct client_stream *s, const
 static void embedded_pause(struct client_backend *b, struct client_stream *s)
 {
     (void)b;
-    if (is_watch(s)) {
-        embedded_watch_pause(s);
-    } else {
-        embedded_snapshot_pause(s);
-    }
+    kvs_assert(is_watch(s));
+    embedded_watch_pause(s);
 }
 
 static void embedded_resume(struct client_backend *b, struct client_stream *s)
 {
     (void)b;
-    if (is_watch(s)) {
-        embedded_watch_resume(s);
-    } else {
-        embedded_snapshot_resume(s);
-    }
+    kvs_assert(is_watch(s));
+    embedded_watch_resume(s);
 }
 
 static void stream_cancel(struct client_backend *b, struct client_stream *s)

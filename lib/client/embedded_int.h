@@ -58,8 +58,6 @@ void embedded_watch_cancel(struct client_stream *s);
 
 KVS_MUST_USE int
 embedded_snapshot_open(struct embedded *e, struct client_stream *s, const void *first);
-void embedded_snapshot_pause(struct client_stream *s);
-void embedded_snapshot_resume(struct client_stream *s);
 void embedded_snapshot_cancel(struct client_stream *s);
 
 #endif

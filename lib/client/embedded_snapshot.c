@@ -20,8 +20,7 @@ struct node_snapshot {
     struct backup backup;
     struct kvs_view piece; /* what is left of it to deliver */
     int end_code;          /* not 0: ended as soon as possible */
-    bool paused;
-    bool done; /* the sum has been delivered */
+    bool done;             /* the sum has been delivered */
 };
 
 /* ---- the node's thread ---- */
@@ -101,13 +100,13 @@ static void snapshot_pump_task(struct loop_task *t)
     struct node_snapshot *ns = container_of(t, struct node_snapshot, pump);
     int err = ns->end_code;
 
-    if (err == 0 && !ns->done && !ns->paused) {
+    if (err == 0 && !ns->done) {
         err = snapshot_step(ns);
         err = err != 0 ? err : ns->end_code; /* cancelled from within */
     }
     if (err != 0 || ns->done) {
         snapshot_end(ns, err);
-    } else if (!ns->paused) {
+    } else {
         snapshot_pump_later(ns);
     }
 }
@@ -139,27 +138,6 @@ int embedded_snapshot_open(struct embedded *e, struct client_stream *s, const vo
     s->backend = ns;
     embedded_send(e, &ns->msg);
     return 0;
-}
-
-void embedded_snapshot_pause(struct client_stream *s)
-{
-    struct node_snapshot *ns = s->backend;
-
-    if (ns != NULL) {
-        ns->paused = true;
-    }
-}
-
-void embedded_snapshot_resume(struct client_stream *s)
-{
-    struct node_snapshot *ns = s->backend;
-
-    if (ns != NULL && ns->paused) {
-        ns->paused = false;
-        if (!ns->msg.away) {
-            snapshot_pump_later(ns);
-        }
-    }
 }
 
 /* A copy that is being made is awaited. */
