@@ -3,6 +3,7 @@
 One list, run in order against one fresh store for each program, so revisions are the same on both
 sides. {name} in an argument is a value that an earlier step kept (keep=).
 """
+from harness.processes import free_ports
 
 
 class Step:
@@ -22,6 +23,15 @@ class Step:
 
 def S(line, **more):
     return Step(line, **more)
+
+
+def a_learner_comes_and_goes(form, added=None, removed=None):
+    """The order of two members is that of their random ids, so that list is not compared."""
+    [port] = free_ports(1)  # with the same URL in the same second it would get the id of a removed member
+    return [S(f"-w {form} member add n2 --learner --peer-urls=http://127.0.0.1:{port}", message=added,
+              strip=r'(?s),"members":.*|members \{.*'),
+            S("member list", keep=("learner", r"([0-9a-f]+), unstarted"), strip=r"(?s).+"),
+            S(f"-w {form} member remove {{learner}}", message=removed)]
 
 
 TXN = 'mod("txn1") = "0"\n\nput txn1 created\nget txn1\n\nget txn1\ndel txn2\n\n'
@@ -196,11 +206,15 @@ CASES = [
     S("lease keep-alive --once zz", errors="any"),
     S("lease list", strip=r"(?m)^[0-9a-f]{16}$"),
     S("-w table lease list"),
+    S("-w json lease list"),
+    S("-w fields lease list"),
     S("lease revoke {lease}"),
     S("lease revoke {lease}"),
     S("lease revoke"),
     S("lease revoke zz", errors="any"),
     S("get leased"),
+    S("lease grant 300", keep=("lease", r"lease ([0-9a-f]+) granted")), S("-w json lease revoke {lease}"),
+    S("lease grant 300", keep=("lease", r"lease ([0-9a-f]+) granted")), S("-w fields lease revoke {lease}"),
     # members and endpoints
     S("member list"),
     S("-w json member list"),
@@ -213,6 +227,8 @@ CASES = [
     S("member remove"),
     S("member update 1234 --peer-urls=http://127.0.0.1:1"),
     S("member promote 1234"),
+    *a_learner_comes_and_goes("json"),
+    *a_learner_comes_and_goes("protobuf", "MemberAddResponse", "MembersResponse"),
     S("endpoint health", errors="none"),
     S("-w json endpoint health", strip=r'"took":"[^"]+"'),
     S("endpoint status", strip=r", [0-9.]+ [kM]?B.*"),
@@ -222,6 +238,12 @@ CASES = [
     S("-w fields endpoint status", strip=r'"(DBSize|Raft[A-Za-z]+)" : \d+'),
     S("endpoint hashkv", strip=r", \d+"),
     S("-w json endpoint hashkv", strip=r',"hash_revision":\d+|"hash":\d+'),
+    S("-w fields endpoint hashkv", strip=r'(?<="Hash" : )\d+'),
+    S("-w fields endpoint health", strip=r'(?<="Took" : )\S+'),
+    # The widths of a table depend on times, sizes and hashes.
+    S("-w table endpoint health", strip=r"-+| +(?:[0-9.]+[mµ]?s +)?"),
+    S("-w table endpoint hashkv", strip=r"-+| +(?:\d+ +)?"),
+    S("-w table endpoint status", strip=r"-+| +(?:(?:[0-9.]+ [kM]B|[0-9a-f]+) +)?"),
     S("endpoint health --cluster", errors="none"),
     S("alarm list"),
     S("alarm disarm"),

@@ -1,17 +1,19 @@
 """What kvctl must do while things happen: follow without gaps over restarts and failures, wait for
 locks that etcdctl holds, keep a lease alive. Each function is one test; it raises on failure."""
+import contextlib
 import hashlib
 import json
 import os
 import pty
+import re
 import shutil
 import signal
 import subprocess
 import tempfile
 import time
 
-from harness.api import rpc
-from harness.processes import Cluster, complaint, is_etcd, wait_until
+from harness.api import Client, rpc
+from harness.processes import Cluster, complaint, free_ports, is_etcd, wait_until
 from harness.schema import MESSAGES
 
 WAIT_S = float(os.environ.get("KEELSON_STEP_S", "20"))
@@ -282,6 +284,16 @@ def test_protobuf_of_leases(kvctl, server):
         assert message("LeaseRevokeResponse", "lease", "revoke", lease).header.revision == 3
 
 
+def test_fields_of_member_changes(kvctl, server):
+    """etcdctl 3.4 lacks the format there."""
+    url = f"http://127.0.0.1:{free_ports(1)[0]}"
+    with Cluster(server) as c:
+        added = call(kvctl, c.endpoints, "-w", "fields", "member", "add", "n2", "--learner", "--peer-urls", url).splitlines()
+        learner = re.search(r"(\w+), unstarted", call(kvctl, c.endpoints, "member", "list"))[1]
+        assert added[4:] == [f'"MemberID" : {int(learner, 16)}', f'"PeerURL" : "{url}"', '"IsLearner" : true'], added
+        assert call(kvctl, c.endpoints, "-w", "fields", "member", "remove", learner).splitlines() == added[:4]
+
+
 def test_completion_knows_the_formats(kvctl, _):
     script = ('eval "$("$0" completion bash)"; COMP_WORDS=(kvctl -w "$1"); COMP_CWORD=2; _kvctl; '
               'echo "${COMPREPLY[*]}"; COMP_WORDS=(kvctl -w json lease ""); COMP_CWORD=4; _kvctl; '
@@ -377,6 +389,45 @@ def test_check_measures(kvctl, server):
         assert not call(kvctl, cluster.endpoints, "get", "", "--from-key", "--keys-only").strip()
 
 
+def test_a_full_store(kvctl, server):
+    """The alarm is shown as by etcdctl; a check counts the refusals, and shows its progress at a terminal."""
+    if is_etcd(server):
+        return  # its list of alarms has no header, on which etcdctl's fields crash
+    with Cluster(server) as cluster, Client(cluster.endpoints[0]) as client:
+        client.call("Alarm", action=rpc.AlarmRequest.ACTIVATE, memberID=7, alarm=rpc.NOSPACE)
+        ours, theirs = (call(program, cluster.endpoints, "-w", "fields", "alarm", "list") for program in (kvctl, "etcdctl"))
+        assert ours == theirs and "NOSPACE" in ours, (ours, theirs)
+        assert "alarm:NOSPACE" in call(kvctl, cluster.endpoints, "-w", "table", "endpoint", "status")
+        screen, terminal = pty.openpty()
+        check = subprocess.Popen([kvctl, "--endpoints", cluster.endpoints[0], "check", "datascale"], text=True,
+                                 stdout=subprocess.PIPE, stderr=terminal)
+        os.close(terminal)
+        seen = b""
+        with contextlib.suppress(OSError):  # how a terminal tells of its end
+            while more := os.read(screen, 4096):
+                seen += more
+        os.close(screen)
+        text = check.communicate()[0]
+        assert check.returncode == 1 and "FAIL: ERROR(etcdserver: mvcc: database space exceeded) -> 10000\n" in text, text
+        assert re.match(rb"\r\x1b\[KWriting  \[> {23}\]   0% 0 of 10,000", seen) and seen.endswith(b"\r\x1b[K"), seen
+
+
+def test_auth_status(kvctl, server):
+    if is_etcd(server):
+        return  # etcd 3.4 lacks the call
+    with Cluster(server, flags=["--bcrypt-cost=4"]) as c:
+        assert call(kvctl, c.endpoints, "auth", "status") == "Authentication Status: false\nAuthRevision: 1\n"
+        for line in "user add root:pw", "user grant-role root root", "auth enable":
+            call(kvctl, c.endpoints, *line.split())
+        assert call(kvctl, c.endpoints, "--user=root:pw", "auth", "status") == "Authentication Status: true\nAuthRevision: 3\n"
+
+
+def test_help(kvctl, _):
+    for words, expected in ([], "snapshot"), (["lease"], "timetolive"), (["lease", "timetolive"], "--keys"), (["get"], "--prefix"):
+        text = call(kvctl, [], "help", *words)
+        assert expected in text and text == call(kvctl, [], *words, "--help"), text
+
+
 def test_shells_ask_for_words(kvctl, _):
     """completion zsh and fish print scripts that ask this."""
     def words(*typed):
@@ -399,6 +450,7 @@ def test_mistyped(kvctl, _):
             ("--edpoints=x get a", 1, "unknown flag: --edpoints", "--endpoints"),
             ("get --frobnicate a", 1, "unknown flag: --frobnicate", None),
             ("gte a", 1, 'unknown command "gte" for "kvctl"', "kvctl get"),
+            ("help gte", 1, 'unknown command "gte" for "kvctl"', "kvctl get"),
             ("leese grant 9", 1, 'unknown command "leese" for "kvctl"', "kvctl lease"),
             ("mem lsit", 1, 'unknown command "mem lsit" for "kvctl"', "kvctl member list"),
             ("frobnicate", 1, 'unknown command "frobnicate" for "kvctl"', None)):

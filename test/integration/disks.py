@@ -9,7 +9,8 @@ from harness.api import Client, RpcError
 from harness.load import check_hashes, leader_of
 from harness.processes import Cluster, is_etcd, wait_until
 
-from .scenario import Skip, scenario
+from .damage import said, store_file
+from .scenario import SLOW, Skip, scenario
 
 
 @contextlib.contextmanager
@@ -204,3 +205,21 @@ def node_of_another_cluster_is_refused(server):
                     assert reply.count == 0, "the stranger has the cluster's data"
                 except RpcError:
                     pass
+
+
+@scenario
+def a_fault_in_the_mapped_file_is_explained(server):
+    """A read behind the end of the file raises SIGBUS. The member starts again, verifies the file and refuses it."""
+    if is_etcd(server):
+        raise Skip("etcd has another file")
+    with Cluster(server, 1, ["--scrub-interval=0"]) as c:
+        node = c.nodes[0]
+        with Client(node.endpoint) as client:
+            client.call("Put", key=b"k", value=b"v")
+            client.call("Defragment", timeout_s=20 * SLOW)  # leaves no commit under way that could extend the file again
+        os.truncate(store_file(node), 2 * os.sysconf("SC_PAGE_SIZE"))
+        with Client(node.endpoint) as client, contextlib.suppress(RpcError):
+            client.call("Range", key=b"k")
+        status = node.process.wait(20 * SLOW)
+        assert said(node, f"fatal signal while reading {store_file(node)}") == 1, node.log_tail()
+        assert status == 1 and "data.mdb" in node.log_tail(1), (status, node.log_tail())

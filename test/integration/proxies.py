@@ -7,13 +7,14 @@ import subprocess
 import urllib.error
 import urllib.request
 
-from harness.api import Client, RpcError
+from harness.api import Client, RpcError, rpc
 from harness.authority import Authority
 from harness.load import Load, check_cluster, leader_of
 from harness.processes import ETCD, Cluster, is_etcd, wait_until
 from harness.proxy import Proxy
 from harness.schema import MESSAGES
 
+from .gateway import post
 from .scenario import SLOW, Skip, scenario
 from .secured import need_tools, secure
 
@@ -252,6 +253,8 @@ def a_grpc_proxy_with_a_namespace(server):
             key = b"lock/%x" % lease
             assert lock(name + b"\x10" + number + bytes([left]), timeout=10 * SLOW).endswith(b"\x12" + bytes([len(key)]) + key)
             assert direct.call("Range", key=b"team/" + key).count == 1
+            client.channel.unary_unary("/v3lockpb.Lock/Unlock")(b"\x0a" + bytes([len(key)]) + key, timeout=10 * SLOW)
+            assert direct.call("Range", key=b"team/" + key).count == 0
 
 
 @scenario
@@ -308,17 +311,45 @@ def proxies_of_two_kinds_know_each_other(server):
 
 
 @scenario
+def a_grpc_proxy_that_cannot_register_serves(server):
+    """A full store grants no lease. The proxy lists itself meanwhile, and registers when there is room."""
+    if is_etcd(server):
+        raise Skip("etcd's proxy has another log")
+    with Cluster(server, 1) as c, Client(c.nodes[0].endpoint) as direct:
+        direct.call("LeaseGrant", ID=7, TTL=600)
+        direct.call("Alarm", action=rpc.AlarmRequest.ACTIVATE, memberID=1, alarm=rpc.NOSPACE)
+        proxy = grpc_proxy(server, c, "--resolver-prefix", "proxies", "--resolver-ttl", "600")
+        proxy.argv += ["--advertise-client-url", proxy.endpoint]
+        with proxy, Client(proxy.endpoint) as client:
+            wait_until(lambda: re.search("cannot register.*space exceeded", proxy.said()), 20 * SLOW, "a warning")
+            assert [m.clientURLs[0] for m in client.call("MemberList").members] == [proxy.endpoint]
+            assert [post(f"http://{proxy.endpoint}{path}", {})[0] for path in ("/health", "/none")] == [405, 404]
+            # An unknown field of 128 KiB fills the queue to the member, so the stream is paused after each message.
+            renewals = client.keepalive()
+            for _ in range(3):
+                renewals.send(rpc.LeaseKeepAliveRequest.FromString(b"\x08\x07\x7a\x80\x80\x08" + bytes(128 << 10)))
+                assert renewals.receive(10 * SLOW).TTL == 600
+            renewals.close()
+            direct.call("Alarm", action=rpc.AlarmRequest.DEACTIVATE, memberID=1, alarm=rpc.NOSPACE)
+            wait_until(lambda: direct.call("Range", key=f"proxies/{proxy.endpoint}".encode()).count, 20 * SLOW, "its entry")
+
+
+@scenario
 def a_grpc_proxy_without_members(server):
     """Calls wait a while, then say what is wrong; health says so at once; all is well when a member comes."""
     with Cluster(server, 1) as c, grpc_proxy(server, c) as proxy, Client(proxy.endpoint) as client:
         client.call("Put", key=b"a", value=b"1")
         c.nodes[0].kill()
         if not is_etcd(server):
-            try:
-                client.call("Range", key=b"a", timeout_s=60 * SLOW)
-                raise AssertionError("who answered?")
-            except RpcError as e:
-                assert e.code == "UNAVAILABLE" and c.nodes[0].endpoint in e.text, e
+            watch, renewals = client.watch(), client.keepalive()
+            watch.create(key=b"a")
+            renewals.keep_alive(7)
+            for ask in lambda timeout_s: client.call("Range", timeout_s, key=b"a"), watch.receive, renewals.receive:
+                try:
+                    ask(60 * SLOW)
+                    raise AssertionError("who answered?")
+                except RpcError as e:
+                    assert e.code == "UNAVAILABLE" and c.nodes[0].endpoint in e.text, e
         try:
             urllib.request.urlopen(f"http://{proxy.endpoint}/health", timeout=30)
             raise AssertionError("a cluster without members is healthy")

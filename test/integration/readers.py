@@ -137,3 +137,8 @@ def a_range_in_messages(server):
                 raise AssertionError(f"{unsupported} was taken")
             except grpc.RpcError as e:
                 assert e.code() == grpc.StatusCode.UNIMPLEMENTED, e
+        try:
+            in_messages(client, **everything, revision=1000)
+            raise AssertionError("a future revision was read")
+        except grpc.RpcError as e:
+            assert e.code() == grpc.StatusCode.OUT_OF_RANGE and "future revision" in e.details(), e

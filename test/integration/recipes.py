@@ -4,6 +4,8 @@ import json
 import threading
 import urllib.request
 
+import grpc
+
 from harness.api import Client
 from harness.processes import Cluster, wait_until
 
@@ -54,6 +56,41 @@ def locks_are_handed_on_in_order(server):
             wait_until(lambda: waiting[1].answer and waiting[2].answer, 10 * SLOW, "the others' turns")
             assert waiting[1].answer[0] != 200 and b"session is expired" in waiting[1].answer[1]
             assert waiting[2].answer[0] == 200 and keys() == [b"l/4"]
+
+
+@scenario
+def a_client_that_gives_up_leaves_the_queue(server):
+    """The holder names no lease and gets one. The other's lease outlasts the test, but its key does not."""
+    with Cluster(server, 1) as c, Client(c.nodes[0].endpoint) as client:
+        def leases():
+            return [kv.lease for kv in client.call("Range", key=b"l/", range_end=b"l0").kvs]
+
+        assert post(c.nodes[0].client_url + "/v3/lock/lock", {"name": b64(b"l")})[0] == 200
+        [granted] = leases()
+        assert client.call("LeaseTimeToLive", ID=granted).grantedTTL == 60
+        client.call("LeaseGrant", ID=2, TTL=600)
+        waiting = client.channel.unary_unary("/v3lockpb.Lock/Lock").future(b"\x0a\x01l\x10\x02")  # name, lease
+        wait_until(lambda: 2 in leases(), 10 * SLOW, "a key of the one that waits")
+        waiting.cancel()
+        wait_until(lambda: leases() == [granted], 10 * SLOW, "the end of that key")
+
+
+@scenario
+def an_election_has_no_answer_without_a_quorum(server):
+    """The member forgets a question that was given up, and answers the next one when it can."""
+    with Cluster(server, 2) as c, Client(c.nodes[0].endpoint) as client:
+        def leader(timeout_s):
+            try:
+                return client.channel.unary_unary("/v3electionpb.Election/Leader")(b"\x0a\x01e", timeout=timeout_s)
+            except grpc.RpcError as e:
+                assert e.code().name in ("DEADLINE_EXCEEDED", "UNAVAILABLE"), e
+                return None
+
+        client.call("Put", key=b"e/1", value=b"proposal")
+        c.nodes[1].kill()
+        assert leader(0.2) is None
+        c.nodes[1].start()
+        assert wait_until(lambda: leader(5), 20 * SLOW, "an answer").endswith(b"proposal")
 
 
 @scenario

@@ -11,6 +11,7 @@ import urllib.request
 from harness.api import Client
 from harness.authority import Authority
 from harness.processes import Cluster, is_etcd, wait_until
+from harness.schema import MESSAGES
 
 from .members import join
 from .scenario import SLOW, Skip, scenario
@@ -107,6 +108,19 @@ def raft_status_for_scripts(server):
 
 
 @scenario
+def health_is_watched(server):
+    """As gRPC's balancers do it."""
+    serving, service_unknown = 1, 3
+    with Cluster(server, 1) as c, Client(c.nodes[0].endpoint) as client:
+        watch = client.channel.unary_stream("/grpc.health.v1.Health/Watch", lambda m: m.SerializeToString(),
+                                            MESSAGES["HealthCheckResponse"].FromString)
+        for service, status in ("", serving), ("other", service_unknown):
+            stream = watch(MESSAGES["HealthCheckRequest"](service=service), timeout=20 * SLOW)
+            assert next(stream).status == status
+            assert stream.cancel(), "the stream had ended"
+
+
+@scenario
 def http_on_ports_of_its_own(server):
     if is_etcd(server):
         raise Skip("etcd has --listen-client-http-urls from 3.5.10 on")
@@ -178,6 +192,20 @@ def log_files_are_rotated(server):
             assert "x" * (1 << 20) in f.read()
         with open(log, encoding="utf-8") as f:
             assert "ready to serve client requests" in f.read()
+
+
+@scenario
+def a_log_that_cannot_be_written_stops_the_start(server):
+    if is_etcd(server):
+        raise Skip("etcd has other words")
+    with Cluster(server, 1, start=False) as c:
+        node = c.nodes[0]
+        for flag, words in ((f"--log-outputs={c.folder}", f"--log-outputs: {c.folder}: Is a directory"),
+                            ("--enable-log-rotation", "needs exactly one file")):
+            node.flags = [flag]
+            node.start()
+            node.process.wait(20 * SLOW)
+            assert node.kill() == 1 and words in node.log_tail(), node.log_tail()
 
 
 @scenario

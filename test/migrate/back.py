@@ -2,10 +2,11 @@
 import os
 import subprocess
 
-from harness.api import Client
+from harness.api import Client, rpc
 from harness.processes import ETCD, Cluster
 from integration.scenario import scenario, seed
 
+from .served import QUICK, start
 from .store import TIMEOUT_S, Seen, fill, kvctl, restore
 
 
@@ -116,3 +117,16 @@ def what_came_from_an_etcd_has_its_hash_there(server):
                 hashes.append((reply.header.revision, reply.compact_revision, reply.hash))
     assert hashes[0] == hashes[1], hashes
     return f"seed {number}"
+
+
+@scenario
+def an_alarm_is_in_the_backup(server):
+    with Cluster(server) as ours, Cluster(ETCD, flags=QUICK, start=False) as etcd:
+        file = os.path.join(ours.folder, "file")
+        with Client(ours.nodes[0].endpoint) as client:
+            client.call("Alarm", action=rpc.AlarmRequest.ACTIVATE, memberID=7, alarm=rpc.NOSPACE)
+        save(ours.nodes[0], file)
+        restore_etcd(file, etcd)
+        start(etcd.nodes[0])
+        with Client(etcd.nodes[0].endpoint) as client:
+            assert [(a.memberID, a.alarm) for a in client.call("Alarm").alarms] == [(7, rpc.NOSPACE)]

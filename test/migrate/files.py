@@ -1,5 +1,6 @@
 """An etcd's files become members of ours: nothing of its store is missing or changed."""
 import contextlib
+import glob
 import json
 import os
 import subprocess
@@ -8,7 +9,8 @@ from harness.api import Client
 from harness.processes import ETCD, Cluster
 from integration.scenario import scenario, seed
 
-from .store import Seen, fill, kvctl, restore
+from .served import QUICK
+from .store import TIMEOUT_S, Seen, fill, kvctl, put, restore
 
 
 @contextlib.contextmanager
@@ -39,6 +41,22 @@ def a_stopped_etcd_moves_over(server):
 
 
 @scenario
+def a_log_of_two_files_moves_over(server):
+    """etcd begins a new file after 64 MB. The bulk is in a branch that is not taken, so the store stays small."""
+    with Cluster(ETCD, flags=[*QUICK, "--backend-batch-interval=1h"]) as etcd, Cluster(server, start=False) as ours:
+        node = etcd.nodes[0]
+        with Client(node.endpoint) as client:
+            for i in range(48):
+                client.call("Txn", timeout_s=TIMEOUT_S, success=[put(b"%d" % i)], failure=[put(b"bulk", bytes(1_400_000))])
+        seen = Seen(node, 0)
+        node.kill()
+        assert len(glob.glob(f"{node.data_dir}/member/wal/*.wal")) == 2
+        restore(server, node.data_dir, ours)
+        ours.start()
+        seen.check_cluster(ours)
+
+
+@scenario
 def an_etcd_snapshot_moves_over(server):
     number = seed()
     with an_etcd(number) as (etcd, seen), Cluster(server, start=False) as ours:
@@ -52,10 +70,15 @@ def an_etcd_snapshot_moves_over(server):
         ours.start()
         seen.check_cluster(ours)
         with open(file, "r+b") as f:
+            whole = f.read()
             f.seek(5000)
             f.write(b"damage")
         said = kvctl(server, "snapshot", "restore", file, "--data-dir", file + ".d", fails=True)
         assert "its checksum does not match" in said, said
+        with open(file, "r+b") as f:
+            f.write(whole.replace(b"key", b"kez"))  # also the name of the bucket
+        said = kvctl(server, "snapshot", "restore", file, "--data-dir", file + ".d", "--skip-hash-check", fails=True)
+        assert "its data is not in etcd's format" in said, said
     return f"seed {number}"
 
 

@@ -4,6 +4,7 @@ import os
 import random
 from collections.abc import Iterator, Sequence
 from typing import Any
+from unittest import mock
 
 from harness.api import Client, rpc
 from harness.processes import Cluster, wait_until
@@ -12,7 +13,7 @@ from integration.scenario import rounds, scenario
 from .differential import History, prepare
 from .running import Migration
 from .served import PASSWORDS, PEER, QUICK, ROOT_PASSWORD, access, assert_same, data, log_in, start
-from .store import TIMEOUT_S, delete, kvctl, put, restore
+from .store import TIMEOUT_S, delete, kvctl, leases, put, restore
 
 AS_ROOT = [f"--user=root:{ROOT_PASSWORD}", f"--from-user=root:{ROOT_PASSWORD}"]
 
@@ -130,3 +131,39 @@ def revisions_with_many_changes_follow(server: str) -> None:
             with migration_of(server, etcd, ours, "--cut-over") as migration:
                 migration.wait_line("etcd can be stopped now")
                 assert_same(data(etcd.nodes[0]), data(ours.nodes[0]))
+
+
+@scenario
+def a_lease_without_keys_ends_in_the_copy(server: str) -> None:
+    """No event tells of that."""
+    with Cluster(PEER, flags=QUICK) as etcd, Client(etcd.nodes[0].endpoint) as client:
+        client.call("Put", key=b"k")
+        ending, staying = (client.call("LeaseGrant", TTL=3600).ID for _ in range(2))
+        with copy_of(server, etcd) as ours, Client(ours.nodes[0].endpoint) as here:
+            assert set(leases(here)) == {ending, staying}
+            client.call("LeaseRevoke", ID=ending)
+            with migration_of(server, etcd, ours, "--cut-over") as migration:
+                migration.wait_line("etcd can be stopped now")
+                assert set(leases(here)) == {staying}
+
+
+@scenario
+def a_difference_in_an_old_key_is_named(server: str) -> None:
+    """The last revisions are alike, so only the comparison of all keys finds it."""
+    with Cluster(PEER, flags=QUICK) as etcd, Cluster(server, flags=QUICK) as ours:
+        for cluster, key in (etcd, b"only there"), (ours, b"only here"):
+            with Client(cluster.nodes[0].endpoint) as client:
+                client.call("Put", key=key)
+                put_all(client, [b"k%04d" % i for i in range(1100)])
+        status, said = Migration(server, etcd, ours, "--cut-over").wait_end()
+        assert status == 1 and 'first in the key "only here"' in said, said
+
+
+@scenario
+def a_migration_needs_room_for_a_snapshot(server: str) -> None:
+    """Passwords are read from one."""
+    with Cluster(PEER, flags=QUICK, start=False) as etcd:
+        prepare(etcd.nodes[0])
+        with copy_of(server, etcd, AS_ROOT[0]) as ours, mock.patch.dict(os.environ, TMPDIR=f"{ours.folder}/none"):
+            status, said = Migration(server, etcd, ours, "--cut-over", *AS_ROOT).wait_end()
+            assert status == 1 and f"cannot store a snapshot in {ours.folder}/none (TMPDIR)" in said, said

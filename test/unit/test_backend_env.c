@@ -467,6 +467,22 @@ static void test_read_ahead_lasts_as_long_as_the_scan(void **state)
     backend_end(txn);
 }
 
+/* More duplicates than fit into a page get a tree of their own, whose pages are verified, too. */
+static void test_verify_many_duplicates(void **state)
+{
+    struct env *e = *state;
+    char text[128];
+
+    begin(e);
+    for (int i = 0; i < 5000; i++) {
+        snprintf(text, sizeof text, "%016d", i);
+        put(e, BACKEND_IDX, "k", text);
+    }
+    commit(e);
+    snprintf(text, sizeof text, "%s/data.mdb", e->dir);
+    assert_int_equal(backend_verify(text, true, NULL, NULL), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -486,6 +502,7 @@ int main(void)
         WITH_ENV(test_read_ahead_lasts_as_long_as_the_scan),
         WITH_ENV(test_copy_and_replace),
         WITH_ENV(test_copy_open_refuses_other_files),
+        WITH_ENV(test_verify_many_duplicates),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,6 +3,8 @@
 #include "local_store.h"
 #include "test_base.h"
 
+#include <semaphore.h>
+
 struct fixture {
     struct local_store store; /* its client is in the process */
     struct kvs_client *ann;
@@ -178,4 +180,58 @@ TEST_WITH(test_questions_from_both_sides, setup, teardown)
     assert_int_equal(auth(f->ann, &users), KVS_E_PERMISSION_DENIED);
     assert_int_equal(auth(f->ann, &role), 0);
     kvs_client_close(root);
+}
+
+struct counted {
+    sem_t done;
+    size_t n_names;
+};
+
+static void count_names(void *ctx, const struct kvs_error *error, const struct kvs_auth_resp *resp)
+{
+    struct counted *c = ctx;
+
+    c->n_names = error->code == 0 ? resp->n_names : 0;
+    (void)sem_post(&c->done);
+}
+
+TEST_WITH(test_a_question_with_a_callback, setup, teardown)
+{
+    const struct kvs_auth_req users = {.op = KVS_AUTH_USER_LIST};
+    struct fixture *f = *state;
+    struct counted c;
+
+    assert_int_equal(sem_init(&c.done, 0, 0), 0);
+    assert_int_equal(kvs_auth(f->ann, &users, NULL, count_names, &c), 0);
+    assert_int_equal(sem_wait(&c.done), 0);
+    assert_int_equal(c.n_names, 2);
+    (void)sem_destroy(&c.done);
+}
+
+TEST_WITH(test_a_login_at_a_stopped_store, setup, teardown)
+{
+    struct fixture *f = *state;
+
+    kvs_client_close(f->ann);
+    kvs_node_stop(f->store.node);
+    assert_int_equal(kvs_node_wait(f->store.node, NULL), 0);
+    f->ann = client_of(f, "ann", "secret");
+    assert_int_equal(put(f->ann, "a"), KVS_E_UNAVAILABLE);
+}
+
+/* Such a program calls the function, not the macro, and its options end before the user. */
+TEST_WITH(test_a_program_from_before_logins, setup, teardown)
+{
+    struct kvs_client_options options = {.user = "ann", .password = "secret"};
+    struct fixture *f = *state;
+    struct kvs_client *old;
+
+    (kvs_client_options_init)(&options);
+    assert_non_null(options.user);
+    options.endpoints = f->url;
+    options.call_timeout_ms = LOCAL_READY_MS;
+    assert_int_equal(op(f->store.client, KVS_AUTH_ENABLE, "", ""), 0);
+    assert_int_equal(kvs_client_open(&options, &old, NULL), 0);
+    assert_int_equal(put(old, "a"), KVS_E_USER_EMPTY);
+    kvs_client_close(old);
 }

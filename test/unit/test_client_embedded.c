@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 #include "base/buf.h"
+#include "kvstore/limits.h"
 #include "node/digest.h"
 
 /* ---- the transcript ---- */
@@ -202,6 +203,23 @@ static void scene_pages(struct play *p)
     kvs_range_iter_close(iter);
 }
 
+/* The builder has its own copy of a nested transaction. */
+static void scene_built_txn(struct play *p)
+{
+    char key[] = "a";
+    struct kvs_op get = {.type = KVS_OP_RANGE, .u.range.key = view_str(key)};
+    struct kvs_txn_req inner = {.success = &get, .n_success = 1};
+    struct kvs_txn_builder *b = kvs_txn_builder_new();
+    const struct kvs_txn_resp *resp;
+
+    kvs_txn_builder_then(b, &(struct kvs_op){.type = KVS_OP_TXN, .u.txn = &inner});
+    key[0] = '?';
+    assert_int_equal(kvs_txn_sync(p->client, kvs_txn_builder_req(b), NULL, &resp, NULL), 0);
+    assert_int_equal(resp->responses[0].u.txn->responses[0].u.range.count, 1);
+    kvs_resp_free(resp);
+    kvs_txn_builder_free(b);
+}
+
 static void scene_txn(struct play *p)
 {
     struct kvs_op inner_ops[] = {
@@ -395,6 +413,7 @@ static void scene_lock(struct play *p)
     err = kvs_lock_acquire_sync(p->client, name, 21, VIEW_LITERAL("me"), NULL, &first, &error);
     note_error(p, "lock", err, &error);
     note(p, "  %.*s at %" PRId64, VIEW_ARG(kvs_lock_key(first)), kvs_lock_revision(first));
+    assert_int_equal(kvs_lock_header(first).revision, kvs_lock_revision(first));
     err = kvs_lock_acquire_sync(p->client, name, 22, VIEW_LITERAL("you"), &brief, &second, &error);
     note_error(p, "second lock", err, &error);
     assert_int_equal(kvs_election_proclaim_sync(first, VIEW_LITERAL("still me"), NULL), 0);
@@ -428,6 +447,44 @@ static void scene_alarms(struct play *p)
     }
 }
 
+static void scene_limits(struct play *p)
+{
+    const struct kvs_limit_req requests[] = {
+        {.set = true, .limit = {.prefix = VIEW_LITERAL("few/"), .max_keys = 1}},
+        {.set = false},
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(requests); i++) {
+        const struct kvs_limit_list_resp *resp;
+
+        assert_int_equal(kvs_limit_sync(p->client, &requests[i], NULL, &resp, NULL), 0);
+        assert_int_equal(resp->n_limits, 1);
+        assert_true(view_equal_str(resp->limits[0].prefix, "few/"));
+        assert_int_equal(resp->limits[0].keys, i);
+        kvs_resp_free(resp);
+        put_text(p, "few/1", "taken");
+        put_text(p, "few/2", "refused");
+    }
+}
+
+static void change_learner(struct play *p, uint64_t id)
+{
+    char text[64];
+    struct kvs_view url;
+    const struct kvs_member_update_req update = {id, &url, 1};
+    const struct kvs_member_promote_req promote = {.id = id};
+    const struct kvs_member_list_resp *resp;
+
+    (void)snprintf(text, sizeof text, "http://127.0.0.1:%u", local_free_port());
+    url = view_str(text);
+    assert_int_equal(kvs_member_update_sync(p->client, &update, NULL, &resp, NULL), 0);
+    assert_int_equal(resp->n_members, 2);
+    assert_true(view_equal(resp->members[resp->members[0].id == id ? 0 : 1].peer_urls[0], url));
+    kvs_resp_free(resp);
+    assert_int_equal(kvs_member_promote_sync(p->client, &promote, NULL, &resp, NULL),
+                     KVS_E_LEARNER_NOT_READY);
+}
+
 static void scene_members(struct play *p)
 {
     const struct kvs_member_list_req list = {.linearizable = true};
@@ -443,6 +500,7 @@ static void scene_members(struct play *p)
     note_error(p, "member add", err, &error);
     note(p, "  %zu members, the new one at %.*s, learner %d", added->n_members,
          VIEW_ARG(added->member.peer_urls[0]), added->member.is_learner);
+    change_learner(p, added->member.id);
     kvs_resp_free(added);
     err = kvs_member_remove_sync(p->client, &unknown, NULL, &resp, &error);
     note_error(p, "member remove", err, &error);
@@ -551,11 +609,13 @@ static void play(struct kvs_client *client, struct buf *ret_text)
     scene_keys(&p);
     scene_pages(&p);
     scene_txn(&p);
+    scene_built_txn(&p);
     scene_watch(&p);
     scene_compact(&p);
     scene_lease(&p);
     scene_lock(&p);
     scene_alarms(&p);
+    scene_limits(&p);
     scene_snapshot(&p, false);
     scene_snapshot(&p, true);
     scene_maintenance(&p);

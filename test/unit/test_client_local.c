@@ -167,6 +167,62 @@ static void test_deadlines_and_close_without_a_quorum(void **state)
     local_store_stop(&c.stores[0]);
 }
 
+/* Each kind of call waits in another place of the node, and has to be taken out of it. */
+static void test_other_calls_without_a_quorum(void **state)
+{
+    const struct kvs_call_options brief = {.size = sizeof brief, .timeout_ms = 30};
+    struct kvs_op ops[] = {{.type = KVS_OP_RANGE, .u.range.key = VIEW_LITERAL("k")},
+                           {.type = KVS_OP_PUT, .u.put.key = VIEW_LITERAL("k")}};
+    const struct kvs_lease_ttl_req lease = {.id = 1};
+    const struct kvs_lease_ttl_resp *ttl;
+    const struct kvs_txn_resp *done;
+    struct kvs_client *client;
+    struct cluster c;
+
+    (void)state;
+    cluster_start(&c, 1);
+    assert_int_equal(kvs_client_open_node(c.stores[0].node, &client, NULL), 0);
+    c.stores[0].client = client;
+    for (size_t i = 0; i < ARRAY_LEN(ops); i++) {
+        const struct kvs_txn_req txn = {.success = &ops[i], .n_success = 1};
+
+        assert_int_equal(kvs_txn_sync(client, &txn, &brief, &done, NULL), KVS_E_DEADLINE_EXCEEDED);
+    }
+    assert_int_equal(kvs_lease_ttl_sync(client, &lease, &brief, &ttl, NULL),
+                     KVS_E_DEADLINE_EXCEEDED);
+    local_store_stop(&c.stores[0]);
+}
+
+/* The call's deadline ends it, unless the leader has already stepped down. */
+static void test_member_change_after_the_quorum_is_lost(void **state)
+{
+    const struct kvs_call_options brief = {.size = sizeof brief, .timeout_ms = 30};
+    char text[64];
+    struct kvs_view url;
+    struct kvs_member_update_req update = {.peer_urls = &url, .n_peer_urls = 1};
+    const struct kvs_member_list_resp *members;
+    struct cluster c;
+    int leader = 0;
+
+    (void)state;
+    (void)snprintf(text, sizeof text, "http://127.0.0.1:%u", local_free_port());
+    url = view_str(text);
+    cluster_start(&c, MEMBERS);
+    for (int i = 0; i < MEMBERS; i++) {
+        struct kvs_status_resp status;
+
+        local_store_attach(&c.stores[i]);
+        status = status_of(c.stores[i].client);
+        update.id = status.header.member_id;
+        leader = status.leader == update.id ? i : leader;
+    }
+    local_store_stop(&c.stores[(leader + 1) % MEMBERS]);
+    local_store_stop(&c.stores[(leader + 2) % MEMBERS]);
+    assert_int_not_equal(
+        kvs_member_update_sync(c.stores[leader].client, &update, &brief, &members, NULL), 0);
+    local_store_stop(&c.stores[leader]);
+}
+
 /* ---- stopping under load ---- */
 
 /* Puts in flight at a time; each that succeeds is followed by another one. */
@@ -365,15 +421,49 @@ static void test_slow_reader_gets_everything(void **state)
     free(value);
 }
 
+/* ---- an observer ---- */
+
+static void
+tally_leader_cb(void *ctx, const struct kvs_error *error, const struct kvs_range_resp *leader)
+{
+    struct tally *t = ctx;
+
+    assert_true(error->code != 0 || view_equal_str(leader->kvs[0].value, "me"));
+    atomic_store(&t->last_error, error->code);
+    atomic_fetch_add(&t->n_done, 1);
+}
+
+static void test_observer_is_stopped(void **state)
+{
+    struct kvs_election_observer *observer;
+    struct tally t = {0};
+    struct local_store s;
+
+    (void)state;
+    local_store_start(&s);
+    (void)local_put(s.client, "e/1", "me");
+    assert_int_equal(kvs_election_observe(s.client, view_str("e"), tally_leader_cb, &t, &observer),
+                     0);
+    wait_until(&t.n_done, 1);
+    kvs_election_observer_stop(observer);
+    wait_until(&t.n_done, 2);
+    assert_int_equal(t.last_error, KVS_E_CANCELED);
+    local_store_stop(&s);
+    assert_int_equal(t.n_done, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_three_members_in_one_process),
         cmocka_unit_test(test_deadlines_and_close_without_a_quorum),
+        cmocka_unit_test(test_other_calls_without_a_quorum),
+        cmocka_unit_test(test_member_change_after_the_quorum_is_lost),
         cmocka_unit_test(test_node_stops_under_load),
         cmocka_unit_test(test_client_closes_under_load),
         cmocka_unit_test(test_node_closed_before_its_client),
         cmocka_unit_test(test_slow_reader_gets_everything),
+        cmocka_unit_test(test_observer_is_stopped),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

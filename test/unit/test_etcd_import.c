@@ -8,6 +8,7 @@
 #include "etcd/db.h"
 #include "etcd/entry.h"
 #include "etcd/log.h"
+#include "etcd/replay.h"
 #include "etcd/restored.h"
 #include "etcd/import.h"
 #include "test_base.h"
@@ -300,6 +301,44 @@ TEST(test_damage_is_no_end_of_the_log)
     (void)log_read(f->bytes, f->len, &err);
     assert_int_equal(err, KVS_E_DAMAGED);
     free(f);
+}
+
+/* Field 11 of InternalRaftRequest: lease 77 has 300 seconds left, and lease 5 was renewed. */
+TEST(test_lease_checkpoints_in_the_log)
+{
+    char entry[] = "\x5a\x0b\x0a\x05\x08\x4d\x10\xac\x02\x0a\x02\x08\x05";
+    struct etcd_request request;
+    const struct apply_lease_checkpoint *c = &request.entry.u.lease_checkpoint;
+    ARENA(arena);
+
+    assert_int_equal(etcd_entry_read(view_str(entry), &arena, &request), 0);
+    assert_int_equal(request.entry.kind, APPLY_LEASE_CHECKPOINT);
+    assert_int_equal(c->n_items, 2);
+    assert_true(c->items[0].id == 77 && c->items[0].remaining_ttl_s == 300);
+    assert_true(c->items[1].id == 5 && c->items[1].remaining_ttl_s == 0);
+    entry[sizeof entry - 2] = '\x85'; /* a number without an end */
+    assert_int_equal(etcd_entry_read(view_str(entry), &arena, &request), KVS_E_DAMAGED);
+}
+
+/* Since 3.5 the log has the hash, in base64. Field 1100 adds a user. */
+TEST_WITH(test_hashed_passwords_in_the_log, fixture_setup, fixture_teardown)
+{
+    char entry[] = "\xe2\x44\x0d\x0a\1u\x22\10aGFzaA==";
+    struct etcd_replay replay = {.version = 305};
+    struct fixture *f = *state;
+    struct etcd_request request;
+    ARENA(arena);
+
+    assert_int_equal(apply_new(f->m, 0, &replay.state), 0);
+    assert_int_equal(etcd_entry_read(view_str(entry), &arena, &request), 0);
+    assert_int_equal(etcd_replay_auth(&replay, 1, &request, &arena), 0);
+    assert_int_equal(request.entry.kind, APPLY_AUTH);
+    assert_true(view_equal_str(request.entry.u.auth.hash, "hash"));
+    entry[sizeof entry - 2] = '?';
+    assert_int_equal(etcd_entry_read(view_str(entry), &arena, &request), 0);
+    assert_int_equal(etcd_replay_auth(&replay, 1, &request, &arena), 0);
+    assert_int_equal(request.entry.kind, 0);
+    apply_free(replay.state);
 }
 
 struct wal_item {

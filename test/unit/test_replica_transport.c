@@ -1,6 +1,9 @@
 /* The transport over loopback sockets: delivery, and every way of being refused. */
 #include "test_base.h"
 
+#include <netinet/in.h>
+#include <sys/socket.h>
+
 #include "transport_ends.h"
 
 /* ---- delivery ---- */
@@ -294,6 +297,26 @@ static void test_info(void **state)
     assert_true(seen.request.text[0] != '\0');
 }
 
+/* Its machine takes the connection, but the process hangs. */
+static void test_info_of_a_silent_peer(void **state)
+{
+    struct sockaddr_in in = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct info_seen seen = {.request = {.cb = info_cb}};
+    socklen_t len = sizeof in;
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    struct net_addr at;
+
+    (void)state;
+    assert_int_equal(bind(fd, (struct sockaddr *)&in, len), 0);
+    assert_int_equal(listen(fd, 1), 0);
+    assert_int_equal(getsockname(fd, (struct sockaddr *)&in, &len), 0);
+    at = here(ntohs(in.sin_port), false);
+    assert_int_equal(peer_info_fetch(loop, &at, NULL, 20, &seen.request), 0);
+    LOOP_UNTIL(seen.done, WAIT_MS);
+    assert_int_equal(seen.request.status, KVS_E_TIMEOUT);
+    (void)close(fd);
+}
+
 static void
 tell_hash(void *ctx, struct peer_question *question, uint64_t from, kvs_revision revision)
 {
@@ -477,6 +500,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_refused_message_cuts_the_connection, setup, teardown),
         cmocka_unit_test_setup_teardown(test_garbage, setup, teardown),
         cmocka_unit_test_setup_teardown(test_info, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_info_of_a_silent_peer, setup, teardown),
         cmocka_unit_test_setup_teardown(test_hashes_are_told_to_members, setup, teardown),
         cmocka_unit_test_setup_teardown(test_held_up_process_keeps_its_peers, setup, teardown),
         cmocka_unit_test_setup_teardown(test_tls, setup, teardown),

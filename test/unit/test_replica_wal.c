@@ -180,6 +180,22 @@ static void test_reopen(void **state)
     assert_true(wal_term_at(f->wal, 3, &term) && term == 3);
 }
 
+static void test_reserved_segment(void **state)
+{
+    struct fixture *f = *state;
+    struct stat st;
+    char path[128];
+
+    f->options.prealloc = WAL_PREALLOC_RESERVE;
+    assert_int_equal(try_open(f), 0);
+    append_big(f, 1, 10);
+    (void)snprintf(path, sizeof path, "%s/0000000000000001.wal", f->dir);
+    assert_int_equal(stat(path, &st), 0);
+    assert_int_equal(st.st_size, f->options.segment_bytes_first);
+    reopen(f);
+    assert_int_equal(f->recovered.last_index, 1);
+}
+
 static void test_overwrite(void **state)
 {
     struct fixture *f = *state;
@@ -592,6 +608,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WAL_TEST(test_empty),
         WAL_TEST(test_reopen),
+        WAL_TEST(test_reserved_segment),
         WAL_TEST(test_overwrite),
         WAL_TEST(test_from_index),
         WAL_TEST(test_rotate_and_trim),

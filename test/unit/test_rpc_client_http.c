@@ -1,6 +1,7 @@
 /* Plain requests of the client, against our server: answers whole and in pieces, many at once, what
  * breaks off, and coming back. */
 #include "rpc/rpc_client_http.h"
+#include "rpc/rpc_exchange.h"
 #include "rpc_fixture.h"
 
 enum { LARGE = 3 << 20, MANY = 500 };
@@ -400,6 +401,64 @@ static void streams_do_not_hold_back_requests(void **state)
     rpc_server_free(old);
 }
 
+/* ---- proxies ---- */
+
+static void reply_with_status(void *ctx, struct rpc_call *c)
+{
+    rpc_http_reply(c, *(unsigned *)ctx, NULL, NULL, 0, (struct kvs_blob){NULL, 0});
+}
+
+/* The rows are those of grpc-go's HTTPStatusConvTab. */
+static void a_grpc_call_gets_a_plain_answer(void **state)
+{
+    static const unsigned rows[][2] = {
+        {400, RPC_INTERNAL},      {401, RPC_UNAUTHENTICATED}, {403, RPC_PERMISSION_DENIED},
+        {404, RPC_UNIMPLEMENTED}, {429, RPC_UNAVAILABLE},     {502, RPC_UNAVAILABLE},
+        {503, RPC_UNAVAILABLE},   {504, RPC_UNAVAILABLE},     {500, RPC_UNKNOWN},
+    };
+    unsigned status = 0;
+    struct result r;
+
+    (void)state;
+    fixture_init(&fx, NULL, NULL);
+    rpc_http(fx.server, reply_with_status, &status);
+    fx.addr.port = 0;
+    assert_int_equal(rpc_listen(fx.server, &fx.addr, NULL, RPC_LISTEN_HTTP, 0, &fx.addr.port, NULL),
+                     0);
+    fixture_client(&fx);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        status = rows[i][0];
+        fixture_call(&fx, &r, "/a.B/C", "");
+        assert_int_equal(r.status, rows[i][1]);
+        result_fini(&r);
+    }
+    fixture_fini(&fx);
+}
+
+static void exchange_ended(void *ctx, int err, const char *text)
+{
+    assert_int_equal(err, KVS_E_CLOSED);
+    assert_string_equal(text, "given up");
+    *(bool *)ctx = true;
+}
+
+static void an_exchange_is_cut_before_its_tunnel_stands(void **state)
+{
+    static const struct rpc_exchange_ops ops = {.on_end = exchange_ended};
+    const struct rpc_proxy proxy = {.address = fx.addr};
+    struct rpc_exchange *e;
+    bool ended = false;
+
+    (void)state;
+    assert_int_equal(rpc_exchange_start_via(fx.loop, &proxy, &fx.addr, NULL,
+                                            view_str("GET / HTTP/1.1\r\n\r\n"), false, &ops, &ended,
+                                            &e),
+                     0);
+    rpc_exchange_cut(e, "given up");
+    assert_false(ended);
+    fixture_wait(&fx, ended);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -414,6 +473,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(streams_do_not_hold_back_requests, setup, teardown),
         cmocka_unit_test_setup_teardown(a_server_may_come_back, setup, teardown),
         cmocka_unit_test_setup_teardown(a_connection_may_be_replaced, setup, teardown),
+        cmocka_unit_test(a_grpc_call_gets_a_plain_answer),
+        cmocka_unit_test_setup_teardown(an_exchange_is_cut_before_its_tunnel_stands, setup,
+                                        teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

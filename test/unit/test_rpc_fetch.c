@@ -79,6 +79,18 @@ TEST(test_body_up_to_the_limit)
     bench_close(&b);
 }
 
+/* Only the resolver understands this spelling of 127.0.0.1, and it asks no server for it. */
+TEST(test_a_host_is_resolved)
+{
+    struct bench b;
+
+    bench_open(&b);
+    (void)snprintf(b.target.host, sizeof b.target.host, "127.1");
+    assert_string_equal(failure_with_limit(&b, 10), "");
+    assert_int_equal(b.fetch.code, 202);
+    bench_close(&b);
+}
+
 TEST(test_line_breaks_are_refused)
 {
     static const struct net_addr host = {.host = "/no\nsocket"};

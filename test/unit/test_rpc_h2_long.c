@@ -147,6 +147,29 @@ TEST_WITH(too_long_is_an_answer, setup, teardown)
     wanted = NULL;
 }
 
+TEST_WITH(padding_and_priority_are_skipped, setup, teardown)
+{
+    /* The padding's length, the priority, GET https /, and the padding. */
+    uint8_t first[] = {2, 0, 0, 0, 0, 15, 0x82, 0x87, 0x84, 0, 0};
+    static const char rest[] = "\0\6x-same\5again\0\6x-last\4last";
+    const uint8_t flags = END_STREAM | NGHTTP2_FLAG_PADDED | NGHTTP2_FLAG_PRIORITY;
+    struct raw raw;
+
+    want(1);
+    raw_open(&fx, &raw);
+    raw_preface(&raw);
+    raw_frame(&raw, FRAME_HEADERS, flags, 1, first, sizeof first);
+    raw_frame(&raw, FRAME_CONTINUATION, END_HEADERS, 1, rest, sizeof rest - 1);
+    fixture_wait(&fx, n_right + n_wrong == 1 || raw.closed);
+    assert_int_equal(n_right, 1);
+    first[0] = 6;
+    raw_frame(&raw, FRAME_HEADERS, flags, 3, first, sizeof first);
+    raw_expect_goaway(&fx, &raw, NGHTTP2_ENHANCE_YOUR_CALM, "malformed padding");
+    raw_close(&fx, &raw);
+    free(wanted);
+    wanted = NULL;
+}
+
 /* What is no header block ends the connection, with a reason. */
 TEST_WITH(damage_is_told, setup, teardown)
 {
