@@ -52,7 +52,6 @@ struct disk {
     /* Data and what is needed to read them back (size). After an error nothing is known about
      * what is on disk, and calling again does not help. */
     int (*sync)(void *ctx, struct disk_file *file);
-    int (*truncate)(void *ctx, struct disk_file *file, uint64_t size);
     /* Reserves space; the file grows to offset + len and reads as zero where nothing was written.
      */
     int (*allocate)(void *ctx, struct disk_file *file, uint64_t offset, uint64_t len);

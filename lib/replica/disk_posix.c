@@ -251,12 +251,6 @@ static int posix_sync(void *ctx, struct disk_file *file)
     return fdatasync(file->fd) == 0 ? 0 : posix_error(errno);
 }
 
-static int posix_truncate(void *ctx, struct disk_file *file, uint64_t size)
-{
-    (void)ctx;
-    return ftruncate(file->fd, (off_t)size) == 0 ? 0 : posix_error(errno);
-}
-
 static int posix_allocate(void *ctx, struct disk_file *file, uint64_t offset, uint64_t len)
 {
     int rv;
@@ -309,7 +303,6 @@ const struct disk *disk_posix(void)
         .pread = posix_pread,
         .pwrite = posix_pwrite,
         .sync = posix_sync,
-        .truncate = posix_truncate,
         .allocate = posix_allocate,
         .expect_small_writes = posix_expect_small_writes,
     };

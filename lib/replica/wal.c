@@ -318,11 +318,6 @@ uint64_t wal_last_index(const struct wal *w)
     return w->state.last_index;
 }
 
-void wal_hard_state(const struct wal *w, struct wal_hard_state *ret_hard)
-{
-    *ret_hard = w->state.hard;
-}
-
 bool wal_term_at(const struct wal *w, uint64_t index, uint64_t *ret_term)
 {
     return wal_state_term(&w->state, index, ret_term);

@@ -182,7 +182,6 @@ struct wal_stats {
 int wal_failed(const struct wal *w);
 uint64_t wal_base_index(const struct wal *w);
 uint64_t wal_last_index(const struct wal *w);
-void wal_hard_state(const struct wal *w, struct wal_hard_state *ret_hard);
 
 /* Term of an entry in the log, or of the base; false outside, and for a base whose term is
  * unknown. */

@@ -640,25 +640,6 @@ static int sim_sync(void *ctx, struct disk_file *file)
     return rv;
 }
 
-static int sim_truncate(void *ctx, struct disk_file *file, uint64_t size)
-{
-    struct sim_disk *d = ctx;
-    struct sim_inode *inode = file->inode;
-    int rv = op_begin_plain(d);
-
-    kvs_assert(file->life == d->life || d->off);
-    if (rv != 0) {
-        return rv;
-    }
-    inode_reserve(d, inode, size);
-    if (size < inode->now_size) {
-        memset(inode->now + size, 0, inode->now_size - size);
-        mark_dirty(d, inode, size, inode->now_size - size);
-    }
-    file_sizes(inode, size);
-    return 0;
-}
-
 static int sim_allocate(void *ctx, struct disk_file *file, uint64_t offset, uint64_t len)
 {
     struct sim_disk *d = ctx;
@@ -698,7 +679,6 @@ struct sim_disk *sim_disk_new(uint64_t seed)
         .pread = sim_pread,
         .pwrite = sim_pwrite,
         .sync = sim_sync,
-        .truncate = sim_truncate,
         .allocate = sim_allocate,
         .ctx = d,
     };
