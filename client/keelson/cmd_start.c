@@ -290,7 +290,9 @@ int cmd_start(struct cluster *c, bool foreground, bool merge)
         return 1;
     }
     settings = cluster_plan_settings(c);
-    encryption_warn(&settings);
+    if (!encryption_check(&settings, variables_name_own_key(c->dir))) {
+        return 1;
+    }
     rootless = geteuid() != 0 && c->options.machines > 0;
     if (!rootless && cluster_prepare(c, &error) != 0) {
         cluster_release(c);

@@ -52,6 +52,9 @@ def case_secrets_are_encrypted_by_default(keelson: Keelson) -> None:
     wait_until(lambda: kubectl("get", "secrets", "-o=name") == "secret/old\n", STEP_S, "the deletion of the token")
 
     keelson.run("stop", "--dir", folder)
-    own = shutil.copy(f"{folder}/pki/keelson-encryption.yaml", keelson.folder)
+    own = shutil.move(f"{folder}/pki/keelson-encryption.yaml", keelson.folder)
+    for _ in range(2):
+        assert "keelson-encryption.yaml is missing" in keelson.start(folder, status=1)
+    shutil.copy(own, f"{folder}/pki")
     assert "unless yours has its key" in keelson.start(folder, f"{FLAG}={own}")
     assert f"--encryption-provider-config={own}" in arguments(folder, "kube-apiserver")

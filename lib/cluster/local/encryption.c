@@ -37,7 +37,7 @@ const char *encryption_of_user(const struct plan_settings *s)
     return flag != NULL || variable == NULL || *variable == '\0' ? flag : variable;
 }
 
-void encryption_warn(const struct plan_settings *s)
+bool encryption_check(const struct plan_settings *s, bool was_used)
 {
     const char *theirs = encryption_of_user(s);
     const char *ours = plan_encryption_path(s);
@@ -49,4 +49,10 @@ void encryption_warn(const struct plan_settings *s)
             "cannot be read unless yours has its key. Delete the file once you have copied the key",
             ours);
     }
+    if (theirs == NULL && was_used && !files_exists(ours)) {
+        return fail("%s is missing, and the cluster's Secrets cannot be read without it; restore "
+                    "it from a backup, or start over with keelson delete",
+                    ours);
+    }
+    return true;
 }

@@ -15,7 +15,8 @@ KVS_MUST_USE int encryption_write_once(const struct plan_settings *s,
 /* The configuration that the user has named instead; NULL: none. */
 const char *encryption_of_user(const struct plan_settings *s);
 
-/* Prints a warning if the user's configuration replaces one of ours. */
-void encryption_warn(const struct plan_settings *s);
+/* Prints a warning if the user's configuration replaces one of ours. Prints an error and returns
+ * false if ours `was_used`, is still needed, and is missing. */
+bool encryption_check(const struct plan_settings *s, bool was_used);
 
 #endif

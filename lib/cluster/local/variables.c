@@ -89,6 +89,12 @@ int variables_restore(const struct cluster *c, struct kvs_error *error)
     return cluster_exists(c) ? variables_read(textf("%s/program-variables", c->dir), error) : 0;
 }
 
+bool variables_name_own_key(const char *dir)
+{
+    return strstr(text_of(files_read(textf("%s/program-variables", dir))), OWN_ENCRYPTION "\n") !=
+           NULL;
+}
+
 int variables_keep(const struct cluster *c, struct kvs_error *error)
 {
     const struct file_options options = {

@@ -13,6 +13,9 @@ KVS_MUST_USE int variables_restore(const struct cluster *c, struct kvs_error *er
 /* Replaces the kept variables by those of the environment that have a value. KVS_E_IO, likewise. */
 KVS_MUST_USE int variables_keep(const struct cluster *c, struct kvs_error *error);
 
+/* Whether the last successful start encrypted Secrets with the cluster's own key. */
+bool variables_name_own_key(const char *dir);
+
 /* The names of those that are set, as a JSON list. */
 yyjson_mut_val *variables_names(void);
 
