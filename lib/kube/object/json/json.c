@@ -100,18 +100,12 @@ bool kube_stored_is_readable(yyjson_doc *doc)
 /* What Go's decoder says of the character at which it stopped. */
 static const char *syntax_of(yyjson_read_code code)
 {
-    switch (code) {
-    case YYJSON_READ_ERROR_UNEXPECTED_CONTENT:
-        return "after top-level value";
-    case YYJSON_READ_ERROR_INVALID_STRING:
-        return "in string literal";
-    case YYJSON_READ_ERROR_INVALID_NUMBER:
-        return "in numeric literal";
-    case YYJSON_READ_ERROR_LITERAL:
-        return "in literal";
-    default:
-        return "looking for beginning of value";
-    }
+    /* The codes are variables, so they cannot be the labels of a switch. */
+    return code == YYJSON_READ_ERROR_UNEXPECTED_CONTENT ? "after top-level value"
+           : code == YYJSON_READ_ERROR_INVALID_STRING   ? "in string literal"
+           : code == YYJSON_READ_ERROR_INVALID_NUMBER   ? "in numeric literal"
+           : code == YYJSON_READ_ERROR_LITERAL          ? "in literal"
+                                                        : "looking for beginning of value";
 }
 
 static void syntax_error(struct kvs_error *error, struct kvs_view text, const yyjson_read_err *err)
