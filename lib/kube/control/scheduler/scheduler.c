@@ -111,11 +111,18 @@ static void objects_free(struct sched *s)
     }
 }
 
-void sched_free(struct sched *s)
+static void sets_fini(struct sched *s)
 {
     struct pointers *const sets[] = {&s->best,    &s->wanted,    &s->zoned,    &s->counted,
                                      &s->victims, &s->displaced, &s->resources};
 
+    for (size_t i = 0; i < sizeof sets / sizeof sets[0]; i++) {
+        pointers_fini(sets[i]);
+    }
+}
+
+void sched_free(struct sched *s)
+{
     if (s == NULL) {
         return;
     }
@@ -141,9 +148,7 @@ void sched_free(struct sched *s)
     for (uint32_t i = 0; i < s->resources.count; i++) {
         kvs_free(s->resources.at[i]);
     }
-    for (size_t i = 0; i < sizeof sets / sizeof sets[0]; i++) {
-        pointers_fini(sets[i]);
-    }
+    sets_fini(s);
     buf_fini(&s->message);
     buf_fini(&s->preemption);
     buf_fini(&s->scratch);
