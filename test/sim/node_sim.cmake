@@ -12,9 +12,9 @@ target_link_libraries(node_sim PRIVATE kvs_options kvs_base kvs_backend kvs_mvcc
   kvs_apply kvs_replica kvs_sim_disk PkgConfig::OPENSSL)
 set_target_properties(node_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 
-add_test(NAME sim.node_random COMMAND node_sim --seeds 40)
+add_test(NAME sim.node_random COMMAND node_sim --seeds 20)
 if(NOT KVS_TSAN) # one thread: nothing to find in more of them
-  add_test(NAME sim.node_random_more COMMAND node_sim --start 41 --seeds 160)
+  add_test(NAME sim.node_random_more COMMAND node_sim --start 21 --seeds 180)
   kvs_label_tests(sim 400 sim.node_random_more)
   set_tests_properties(sim.node_random_more PROPERTIES COST 60)
 endif()

@@ -9,6 +9,7 @@ add_library(kvs_tests_run STATIC tests_run.c)
 target_link_libraries(kvs_tests_run PRIVATE kvs_options kvs_base PkgConfig::CMOCKA)
 kvs_tests_need(.* DEPS tests_run)
 set_tests_properties(unit.loop_stream unit.loop_tls unit.rpc_limits PROPERTIES PROCESSORS 2 COST 20) # these wait for timeouts
+set_tests_properties(unit.loop_stream unit.replica_chaos PROPERTIES LABELS unit) # too slow for `make test`
 
 # The store.
 kvs_tests_need(base_file WRAP write fsync)
