@@ -1,7 +1,9 @@
 """A cluster as users get it from `keelson start`, with nodes that run containers, in namespaces that have no way out."""
+import contextlib
 import fcntl
 import json
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
@@ -122,13 +124,17 @@ class Started:
         return self.keelson("ssh", self.nodes[node], "--", "sh", "-ec", script, check=check)
 
     def restart(self, program: str, number: int = signal.SIGTERM, node: int = 0) -> None:
-        """Sends a signal to kubelet, containerd or kube-proxy, and waits until the node has started it again."""
-        def pid() -> str:
-            return self.on_node(f"systemctl status {program} | sed -n 's/.*Main PID: \\([0-9]*\\).*/\\1/p'", node).strip()
+        """Sends a signal to kubelet, containerd or kube-proxy, and waits until its successor is ready."""
+        path = pathlib.Path(f"{self.dir}/machines/{self.nodes[node]}/run/keelson/state/{program}.pid")
 
-        old = wait_until(pid, STEP_S, program, 0.2)
+        def state() -> list[str]:
+            with contextlib.suppress(FileNotFoundError):
+                return path.read_text("ascii").split()
+            return []
+
+        old = wait_until(state, STEP_S, program, 0.2)[0]
         self.on_node(f"kill -{int(number)} {old}", node)
-        wait_until(lambda: pid() not in ("", old), STEP_S, f"the restart of {program}", 0.2)
+        wait_until(lambda: (now := state())[1:] == ["ready"] and now[0] != old, STEP_S, f"the restart of {program}", 0.2)
 
     def configure_kubelet(self, **settings: Any) -> None:
         """Changes fields of the nodes' KubeletConfiguration (None removes one) and restarts the kubelets."""
