@@ -29,7 +29,6 @@ _Static_assert(sizeof(size_t) == 8, "LMDB's page numbers have the size of size_t
 
 enum { META_BYTES = 152, DEPTH_MAX = 32, N_METAS = 2 };
 enum { PAGE_BYTES_MIN = 4096, PAGE_BYTES_MAX = 32768 };
-enum { NODE_OVERFLOW = 1, NODE_TREE = 2, NODE_DUPLICATES = 4 };
 
 /* A page, and what its parent says about it. */
 struct place {
@@ -38,14 +37,6 @@ struct place {
     struct kvs_view low;  /* its keys are at least this; empty: no bound */
     struct kvs_view high; /* ... and below this; likewise */
     bool revisited;       /* the walk has paused in it before */
-};
-
-struct node {
-    struct kvs_view key;
-    struct kvs_view inner; /* the bytes after the key */
-    uint32_t value_len;
-    unsigned flags;
-    uint64_t child;
 };
 
 struct walker {
@@ -203,7 +194,7 @@ static int page_read(struct pages *p, uint64_t number, unsigned flags, uint8_t *
     return err;
 }
 
-static int overflow_read(struct walker *k, const struct node *n, struct kvs_view *ret_value)
+static int overflow_read(struct walker *k, const struct pages_node *n, struct kvs_view *ret_value)
 {
     struct pages *p = k->p;
     uint64_t first = load_le64(n->inner.data);
@@ -232,14 +223,13 @@ static int overflow_read(struct walker *k, const struct node *n, struct kvs_view
     return err;
 }
 
-/* False if node `i` is not inside the page. */
-static bool node_read(const struct pages *p, const uint8_t *page, size_t i, struct node *ret)
+bool pages_node_read(const uint8_t *page, size_t page_bytes, size_t i, struct pages_node *ret)
 {
     size_t at = pages_u16(page + PAGE_HEAD + 2 * i);
     bool leaf = pages_u16(page + 10) == PAGE_LEAF;
     size_t inner_len = 0;
 
-    if (at < pages_u16(page + 14) || at % 2 != 0 || at + NODE_HEAD > p->page_bytes) {
+    if (at < pages_u16(page + 14) || at % 2 != 0 || at + NODE_HEAD > page_bytes) {
         return false;
     }
     ret->value_len = load_le32(page + at);
@@ -249,8 +239,7 @@ static bool node_read(const struct pages *p, const uint8_t *page, size_t i, stru
     if (leaf) {
         inner_len = (ret->flags & NODE_OVERFLOW) != 0 ? sizeof(uint64_t) : ret->value_len;
     }
-    if (ret->key.len > BACKEND_KEY_MAX ||
-        at + NODE_HEAD + ret->key.len + inner_len > p->page_bytes) {
+    if (ret->key.len > BACKEND_KEY_MAX || at + NODE_HEAD + ret->key.len + inner_len > page_bytes) {
         return false;
     }
     ret->inner = view_make(page + at + NODE_HEAD + ret->key.len, inner_len);
@@ -274,9 +263,9 @@ page_check(const struct walker *k, const struct place *at, const uint8_t *page, 
     size_t used = 0;
 
     for (size_t i = 0; i < n_nodes; i++) {
-        struct node n;
+        struct pages_node n;
 
-        if (!node_read(k->p, page, i, &n)) {
+        if (!pages_node_read(page, k->p->page_bytes, i, &n)) {
             return page_fault(k->p, at->number, "is malformed");
         }
         used += (NODE_HEAD + n.key.len + n.inner.len + 1) & ~(size_t)1;
@@ -296,7 +285,7 @@ page_check(const struct walker *k, const struct place *at, const uint8_t *page, 
 
 static int page_walk(struct walker *k, const struct place *at);
 
-static int duplicates_walk(const struct walker *k, const struct node *n)
+static int duplicates_walk(const struct walker *k, const struct pages_node *n)
 {
     struct pages_walk w = {.claims = k->w->claims, .until_read = UINT64_MAX};
     struct pages_tree tree;
@@ -309,7 +298,7 @@ static int duplicates_walk(const struct walker *k, const struct node *n)
     return page_walk(&inner, &(struct place){.number = tree.root, .height = tree.depth});
 }
 
-static int record_visit(struct walker *k, const struct place *at, const struct node *n)
+static int record_visit(struct walker *k, const struct place *at, const struct pages_node *n)
 {
     bool duplicates = (k->tree->flags & MDB_DUPSORT) != 0;
     struct kvs_view value = n->inner;
@@ -332,10 +321,10 @@ static int record_visit(struct walker *k, const struct place *at, const struct n
 static int leaf_walk(struct walker *k, const struct place *at, const uint8_t *page, size_t n_nodes)
 {
     struct pages_walk *w = k->w;
-    struct node n = {0};
+    struct pages_node n = {0};
     bool visited = false;
 
-    for (size_t i = 0; i < n_nodes && node_read(k->p, page, i, &n); i++) {
+    for (size_t i = 0; i < n_nodes && pages_node_read(page, k->p->page_bytes, i, &n); i++) {
         if (!at->revisited || key_compare(k, n.key, view_make(w->after, w->after_len)) > 0) {
             int err = record_visit(k, at, &n);
 
@@ -358,13 +347,14 @@ static int
 branch_walk(struct walker *k, const struct place *at, const uint8_t *page, size_t n_nodes)
 {
     struct kvs_view after = view_make(k->w->after, k->w->after_len);
-    struct node n;
+    struct pages_node n;
     int err = 0;
 
-    for (size_t i = 0; err == 0 && i < n_nodes && node_read(k->p, page, i, &n); i++) {
+    for (size_t i = 0; err == 0 && i < n_nodes && pages_node_read(page, k->p->page_bytes, i, &n);
+         i++) {
         struct place child = {n.child, at->height - 1, i > 0 ? n.key : at->low, at->high, false};
 
-        if (i + 1 < n_nodes && node_read(k->p, page, i + 1, &n)) {
+        if (i + 1 < n_nodes && pages_node_read(page, k->p->page_bytes, i + 1, &n)) {
             child.high = n.key;
         }
         child.revisited =

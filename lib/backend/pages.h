@@ -10,6 +10,7 @@
 
 enum { PAGE_HEAD = 16, NODE_HEAD = 8, PAGES_TREE_BYTES = 48 };
 enum { PAGE_BRANCH = 1, PAGE_LEAF = 2, PAGE_OVERFLOW = 4, PAGE_META = 8, PAGE_FIXED = 0x20 };
+enum { NODE_OVERFLOW = 1, NODE_TREE = 2, NODE_DUPLICATES = 4 };
 
 static inline unsigned pages_u16(const uint8_t *at)
 {
@@ -20,6 +21,17 @@ static inline uint64_t pages_child(const uint8_t *branch_node)
 {
     return load_le32(branch_node) | (uint64_t)pages_u16(branch_node + 4) << 32;
 }
+
+struct pages_node {
+    struct kvs_view key;
+    struct kvs_view inner; /* the bytes after the key */
+    uint32_t value_len;
+    unsigned flags;
+    uint64_t child;
+};
+
+/* False if node `i` is not inside the page. Its offset has to be. */
+bool pages_node_read(const uint8_t *page, size_t page_bytes, size_t i, struct pages_node *ret);
 
 struct pages_tree {
     unsigned flags; /* LMDB's, of the table */
