@@ -6,8 +6,8 @@
  * disk or not, so the process has to stop (kvs_err_is_fatal).
  *
  * In an environment with sums, each record has a checksum over its table, key and value, and each
- * table a digest of these. Callers see neither: every read verifies what it returns, and fails with
- * KVS_E_DAMAGED, which is sticky too. */
+ * table a digest of these. Callers see neither. In any environment, reads and writes verify the
+ * pages that they use, and fail with KVS_E_DAMAGED, which is sticky too. */
 #ifndef BACKEND_BACKEND_H
 #define BACKEND_BACKEND_H
 
@@ -21,7 +21,6 @@
 struct backend;
 struct backend_txn;
 struct backend_cursor;
-struct backend_scrub;
 
 /* Longest key of a table, and longest value of a table with duplicates. */
 #define BACKEND_KEY_MAX 511
@@ -41,15 +40,25 @@ enum backend_table {
     BACKEND_TABLE_COUNT,
 };
 
+/* For environments without sums: false if the record is damaged. */
+typedef bool (*backend_record_fn)(enum backend_table table,
+                                  struct kvs_view key,
+                                  struct kvs_view value);
+
 struct backend_options {
     const char *dir; /* made with mode 0700 if it does not exist; copied */
     size_t
         map_bytes; /* address space for the file, a bound of its size; 0: the disk's size twice */
     unsigned readers_max; /* snapshots open at a time; 0: 1024 */
     bool sums;            /* of an environment that is created; an existing one stays as it is */
-    /* Instead of the environment of `dir`, a file at this path that is made for backend_replace: it
-     * has no snapshots, and its commits are not synced. NULL: none. */
+    /* Instead of the environment of `dir`, a file at this path that is made for backend_replace:
+     * its commits are not synced. NULL: none. */
     const char *draft;
+    backend_record_fn check; /* may be NULL */
+    /* From this size on, the sums of the pages are saved in `dir`, and spare the next backend_open
+     * the reading of the whole file, unless `verify` is set. 0: never. */
+    uint64_t large_bytes;
+    bool verify;
 };
 
 /* The one record of BACKEND_META that never has a checksum, so that every release can read it. */
@@ -61,12 +70,19 @@ struct backend_size {
     uint64_t table_bytes[BACKEND_TABLE_COUNT]; /* of these, by table */
 };
 
-/* Opens or creates the environment in `dir`. O(1): nothing is read but the root pages.
+/* Verifies and opens the environment in `dir`, or creates it.
  * The result has one reference. One open environment per directory and process.
- * KVS_E_IO, KVS_E_DAMAGED, KVS_E_NOMEM; `ret_error` (may be NULL) says which call failed. */
+ * KVS_E_IO, KVS_E_DAMAGED, KVS_E_VERSION, KVS_E_NOMEM; `ret_error` (may be NULL) has words. */
 KVS_MUST_USE int backend_open(const struct backend_options *options,
                               struct backend **ret_backend,
                               struct kvs_error *ret_error);
+
+/* Closes and opens LMDB, which frees the pages of its largest transaction. No transaction may be
+ * open, and no other thread may use `b`. Errors as backend_open. */
+KVS_MUST_USE int backend_reopen(struct backend *b, const char *dir);
+
+/* Whether the process has the address space to open one more file of this size. */
+bool backend_can_map(uint64_t file_bytes);
 
 /* One more reference; returns `b`. Any thread. */
 struct backend *backend_ref(struct backend *b);
@@ -77,7 +93,7 @@ void backend_unref(struct backend *b);
 /* 0, or the fatal code of the first failure. Any thread. */
 int backend_failure(const struct backend *b);
 
-/* What was found, if that failure is KVS_E_DAMAGED. Static storage. Any thread. */
+/* What was found, if that failure is KVS_E_DAMAGED; valid as long as `b`. Any thread. */
 const char *backend_damage(const struct backend *b);
 
 /* Makes KVS_E_DAMAGED the failure of the environment, and returns it. `what`: static storage. */
@@ -94,7 +110,7 @@ bool backend_has_sums(const struct backend_txn *txn);
  * KVS_E_TOO_LONG if readers_max are open, KVS_E_NOMEM, or a fatal code. Any thread. */
 KVS_MUST_USE int backend_read_begin(struct backend *b, struct backend_txn **ret_txn);
 
-/* The write transaction; ends with backend_commit or backend_end. Waits for another writer.
+/* The write transaction; ends with backend_commit or backend_end. No other may be open.
  * One thread from begin to end. KVS_E_NOMEM or a fatal code. */
 KVS_MUST_USE int backend_write_begin(struct backend *b, struct backend_txn **ret_txn);
 
@@ -114,17 +130,15 @@ KVS_MUST_USE int backend_get(struct backend_txn *txn,
 
 #define BACKEND_LOCATE_MAX 16
 
-/* For reading many records faster: finds where each key, of at least 8 bytes, probably is. A place
- * may be NULL, and is valid until the transaction ends. */
+/* For reading many records of BACKEND_HIST faster: finds where each key, of at least 8 bytes,
+ * probably is. A place may be NULL, and is valid until the transaction ends. */
 void backend_locate(struct backend_txn *txn,
-                    enum backend_table table,
                     const struct kvs_view *keys,
                     size_t n,
                     const void **ret_places);
 
-/* As backend_get, with such a place or NULL. */
+/* As backend_get for a record of BACKEND_HIST that has to exist, with such a place or NULL. */
 KVS_MUST_USE int backend_get_at(struct backend_txn *txn,
-                                enum backend_table table,
                                 struct kvs_view key,
                                 const void *place,
                                 struct kvs_view *ret_value);
@@ -155,7 +169,7 @@ KVS_MUST_USE int backend_delete_dup(struct backend_txn *txn,
 /* Records in the table as of the transaction: O(1). */
 uint64_t backend_count(struct backend_txn *txn, enum backend_table table);
 
-/* Pages used and free as of the last commit; walks the list of free pages. Any thread. */
+/* Pages used and free as of the last commit. Any thread. */
 KVS_MUST_USE int backend_get_size(struct backend *b, struct backend_size *ret_size);
 
 /* Drops the process's reference to the pages of the mapped file (they stay in the kernel's cache
@@ -183,8 +197,7 @@ void backend_release_heap(void);
 unsigned backend_refs(const struct backend *b);
 
 /* Cursors end before their transaction. Each call that moves returns KVS_E_NOT_FOUND past the
- * last record; views as those of backend_get. With sums, a cursor of a snapshot that goes from the
- * first record to the end also verifies the table's digest. */
+ * last record; views as those of backend_get. */
 KVS_MUST_USE int backend_cursor_open(struct backend_txn *txn,
                                      enum backend_table table,
                                      struct backend_cursor **ret_cursor);
@@ -200,7 +213,7 @@ KVS_MUST_USE int backend_seek(struct backend_cursor *c,
 KVS_MUST_USE int
 backend_next(struct backend_cursor *c, struct kvs_view *ret_key, struct kvs_view *ret_value);
 
-/* To the last record of the table. */
+/* To the last record of the table. Only in the write transaction. */
 KVS_MUST_USE int
 backend_last(struct backend_cursor *c, struct kvs_view *ret_key, struct kvs_view *ret_value);
 
@@ -210,7 +223,7 @@ KVS_MUST_USE int backend_seek_dup(struct backend_cursor *c,
                                   struct kvs_view value,
                                   struct kvs_view *ret_value);
 
-/* To the next value of the same key. */
+/* To the next value of the same key. Only in the write transaction. */
 KVS_MUST_USE int backend_next_dup(struct backend_cursor *c, struct kvs_view *ret_value);
 
 /* A consistent, compacted copy of the environment in a new file of `dir` that has no name any
@@ -239,28 +252,16 @@ KVS_MUST_USE int backend_replace(const char *dir, const char *path);
 /* False if the file system of `dir` has less than `bytes` free. */
 bool backend_has_room(const char *dir, uint64_t bytes);
 
-/* For environments without sums: false if the record is damaged. */
-typedef bool (*backend_record_fn)(enum backend_table table,
-                                  struct kvs_view key,
-                                  struct kvs_view value);
+/* Verifies the file at `path`, which nobody writes, whatever it contains. If it is to replace an
+ * environment, `options` are those of that one, which then need not read it again; otherwise they
+ * have only `check`. Blocks; any thread. Errors as backend_open. */
+KVS_MUST_USE int backend_verify(const char *path,
+                                const struct backend_options *options,
+                                struct kvs_error *ret_error);
 
-/* Verifies the file at `path`, which nobody writes, without LMDB and whatever it contains: all of
- * it, or only what leads to the tables. `check` may be NULL. Blocks; any thread. KVS_E_DAMAGED,
- * KVS_E_VERSION, KVS_E_IO, KVS_E_NOMEM; `ret_error` (may be NULL) says what is wrong. */
-KVS_MUST_USE int
-backend_verify(const char *path, bool whole, backend_record_fn check, struct kvs_error *ret_error);
-
-/* The same for an open environment, in steps between its write transactions. NULL if out of
- * memory. */
-KVS_MUST_USE struct backend_scrub *backend_scrub_new(backend_record_fn check);
-void backend_scrub_free(struct backend_scrub *s); /* NULL is allowed */
-
-/* `b` borrows `s` for its writes and steps. Rewind it first unless `b` is the same file. */
-void backend_scrub_attach(struct backend *b, struct backend_scrub *s);
-void backend_scrub_rewind(struct backend_scrub *s);
-
-/* Reads about `bytes` more. KVS_E_AGAIN: there is more; 0: the pass is complete, and the next call
- * begins another. Errors as backend_verify. The writer's thread, outside of its transactions. */
-KVS_MUST_USE int backend_scrub_step(struct backend *b, uint64_t bytes, struct kvs_error *ret_error);
+/* Verifies about `bytes` more of an open environment. KVS_E_AGAIN: there is more; 0: the pass is
+ * complete, and the next call begins another. KVS_E_DAMAGED, KVS_E_NOMEM. The writer's thread,
+ * outside of its transactions. */
+KVS_MUST_USE int backend_scrub_step(struct backend *b, uint64_t bytes);
 
 #endif

@@ -2,37 +2,32 @@
 #ifndef BACKEND_BACKEND_INT_H
 #define BACKEND_BACKEND_INT_H
 
+#include <limits.h>
 #include <lmdb.h>
+#include <pthread.h>
 #include <stdatomic.h>
 
-#include "backend/backend.h"
+#include "backend/tree.h"
+#include "backend/verify.h"
 
-/* Where the file is mapped; base NULL if that is not known. */
+/* Where the file is mapped. */
 struct backend_map {
     void *base;
     size_t bytes;
 };
 
-struct backend_table_info {
-    const char *name;
-    unsigned flags;
+#define BACKEND_DATA_FILE "data.mdb"
+#define BACKEND_SUMS_FILE "data.mdb.sums"
+
+/* A verified commit. */
+struct backend_state {
+    atomic_uint refs;
+    MDB_txn *pin; /* keeps LMDB from writing over its pages */
+    uint64_t n_pages;
+    uint64_t n_free;
+    uint8_t meta[PAGES_META_BYTES];
+    struct pages_tree trees[BACKEND_TABLE_COUNT];
 };
-
-extern const struct backend_table_info backend_tables[BACKEND_TABLE_COUNT];
-
-#define BACKEND_SUM_BYTES     4
-#define BACKEND_DIGESTS_BYTES (1 + 16 * BACKEND_TABLE_COUNT)
-
-struct backend_digest {
-    uint64_t sum; /* of the records' checksums */
-    uint64_t count;
-};
-
-static inline void backend_digest_add(struct backend_digest *d, uint32_t sum, int sign)
-{
-    d->sum = sign > 0 ? d->sum + sum : d->sum - sum;
-    d->count = sign > 0 ? d->count + 1 : d->count - 1;
-}
 
 struct backend {
     atomic_uint refs;
@@ -46,41 +41,63 @@ struct backend {
     atomic_bool reads_ahead;
     bool sums;
     unsigned page_shift;
-    struct backend_scrub *scrub; /* borrowed; the writer's */
-    bool is_draft;
-    uint64_t roots_sum; /* the writer's */
-    MDB_env *env;
+    struct backend_options options; /* without its strings */
+    char *sums_path;                /* NULL: the sums are not saved */
+    struct verified file;           /* the writer's, except for the sums of a snapshot's pages */
+    char found[PAGES_FAULT_BYTES];  /* the first damage that the writer found */
+    unsigned unverified;            /* of a copy: a bit for each table that was not read yet */
+    pthread_mutex_t lock;           /* for `state` */
+    struct backend_state *state;
+    atomic_uint n_readers;
+    MDB_env *env; /* NULL in a copy */
     MDB_dbi tables[BACKEND_TABLE_COUNT];
     struct backend_map map;
 };
 
-/* Looks up where the environment's file is mapped. */
-void backend_find_map(struct backend *b);
-
 /* Single records go through one cursor a table: the next key of a sorted batch is mostly in the
  * page where it stands, and need not be searched from the root. */
+struct backend_table_use {
+    struct tree_path path;
+
+    /* In the write transaction. */
+    MDB_cursor *cursor;
+    bool has_deleted;
+    uint64_t surrounded[PAGES_DEPTH_MAX]; /* the pages whose neighbours were checked last */
+};
+
 struct backend_txn {
     struct backend *backend;
-    MDB_txn *txn;
+    struct backend_state *state;
     bool writes;
-    MDB_cursor *cursors[BACKEND_TABLE_COUNT];
+    struct tree_cache cache;
+    struct backend_table_use tables[BACKEND_TABLE_COUNT];
 
-    /* With sums. */
-    uint64_t file_bytes; /* at its start, or more */
-    bool digests_changed;
+    /* In the write transaction. */
+    MDB_txn *txn;
+    uint8_t *checked; /* a bit for each page of `state` */
+    bool changed;
     struct backend_digest digests[BACKEND_TABLE_COUNT];
 };
 
 struct backend_cursor {
     struct backend_txn *txn;
     enum backend_table table;
-    MDB_cursor *cursor;
-
-    /* With sums, in a snapshot. */
-    struct kvs_view key; /* where it stands */
-    bool from_first;     /* it has passed every record up to there */
-    struct backend_digest seen;
+    MDB_cursor *cursor;    /* in the write transaction */
+    struct tree_path path; /* in a snapshot */
 };
+
+static inline const uint8_t *backend_mapped(const struct backend *b, uint64_t page)
+{
+    return (const uint8_t *)b->map.base + (page << b->page_shift);
+}
+
+static inline bool backend_is_in_file(const struct backend_txn *txn, struct kvs_view bytes)
+{
+    uint64_t file_bytes = txn->state->n_pages << txn->backend->page_shift;
+    uintptr_t at = (uintptr_t)bytes.data - (uintptr_t)txn->backend->map.base;
+
+    return at <= file_bytes && bytes.len <= file_bytes - at;
+}
 
 /* Around calls of LMDB that read pages: see backend_is_inside. */
 extern _Thread_local volatile bool backend_inside;
@@ -106,61 +123,47 @@ static inline void backend_note_read(struct backend *b)
     }
 }
 
-/* ---- sums.c ---- */
-
-extern const struct kvs_view backend_key_digests;
-
-uint32_t backend_sum(enum backend_table table, struct kvs_view key, struct kvs_view value);
-
-/* Whether a record has no checksum; whether it counts in its table's digest. */
-bool backend_is_bare(enum backend_table table, struct kvs_view key);
-bool backend_is_digested(enum backend_table table, struct kvs_view key);
-
-/* Takes the checksum off `value`. False if it is wrong. */
-bool backend_unwrap(enum backend_table table, struct kvs_view key, struct kvs_view *value);
-
-void backend_digests_encode(const struct backend_digest digests[BACKEND_TABLE_COUNT],
-                            uint8_t to[BACKEND_DIGESTS_BYTES]);
-KVS_MUST_USE int backend_digests_decode(struct kvs_view from,
-                                        struct backend_digest ret_digests[BACKEND_TABLE_COUNT]);
-
-/* Verifies a record that LMDB has returned. `ret_value` is without the checksum. */
+/* Verifies a record's checksum, if the environment has them. `ret_value` is without it. */
 KVS_MUST_USE int backend_check_record(struct backend_txn *txn,
                                       enum backend_table table,
-                                      MDB_val key,
-                                      MDB_val value,
+                                      struct kvs_view key,
+                                      struct kvs_view value,
                                       struct kvs_view *ret_value);
 
-/* A search for `key` has left `cursor` at `next_key` (NULL: at the end). Verifies that the key lies
- * between that record and an intact one before it. Moves the cursor. */
-KVS_MUST_USE int backend_check_gap(struct backend_txn *txn,
-                                   enum backend_table table,
-                                   MDB_cursor *cursor,
-                                   struct kvs_view key,
-                                   const MDB_val *next_key);
+/* What a call of LMDB does at a key. */
+enum backend_reach { BACKEND_FINDS, BACKEND_MOVES, BACKEND_DELETES };
 
-/* ---- txn.c, roots.c, scrub.c ---- */
+/* Checks the pages that such a call can read. KVS_E_DAMAGED, KVS_E_NOMEM. */
+KVS_MUST_USE int backend_guard(struct backend_txn *txn,
+                               enum backend_table table,
+                               struct kvs_view key,
+                               enum backend_reach reach);
 
-/* After a commit, and before a write transaction. KVS_E_DAMAGED, KVS_E_NOMEM. */
-KVS_MUST_USE int backend_note_roots(struct backend *b);
-KVS_MUST_USE int backend_check_roots(struct backend *b);
+/* Before the first read of a table. */
+KVS_MUST_USE int backend_use_table(struct backend *b, enum backend_table table);
 
-KVS_MUST_USE int backend_load_digests(struct backend_txn *txn);
-KVS_MUST_USE int backend_store_digests(struct backend_txn *txn);
+struct backend_state *backend_state_ref(struct backend *b);
+void backend_state_unref(struct backend_state *state); /* NULL is allowed */
 
-/* A record with this checksum was added (`sign` 1) or removed (-1). */
-void backend_scrub_follow(
-    struct backend_scrub *s, enum backend_table table, struct kvs_view key, uint32_t sum, int sign);
+/* Makes b->file the state of new transactions. */
+KVS_MUST_USE int backend_publish(struct backend *b);
+
+/* Takes the result of a call of verify.h on b->file: damage becomes the failure of `b`. */
+int backend_verified(struct backend *b, int err);
+
+/* Writes a compacted copy to the empty file `fd`. */
+KVS_MUST_USE int backend_copy_pages(struct backend *b, int fd);
+
+/* False, with errno set, if it is too long. */
+bool backend_path(const char *dir, const char *name, char path[PATH_MAX]);
+
+bool backend_disk_is_full(const char *path);
 
 /* KVS_E_* for LMDB's result `rc` (or errno); a fatal one sticks to `b` (may be NULL). */
 int backend_translate(struct backend *b, int rc);
 
 /* Fills `ret_error` (may be NULL) with "what: LMDB's text"; returns `code`. */
 int backend_describe(struct kvs_error *ret_error, int code, const char *what, int rc);
-
-/* Opens the tables in an open transaction, or makes them if `create`; finds out whether they have
- * sums, and the size of a page. Returns LMDB's code. */
-int backend_open_tables(struct backend *b, MDB_txn *txn, bool create);
 
 static inline MDB_val backend_val(struct kvs_view view)
 {

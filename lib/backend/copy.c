@@ -1,4 +1,4 @@
-/* Whole environments: copying one, looking into a copy, putting one in another's place. */
+/* Whole environments: copying one, verifying a copy, putting one in another's place. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "backend/backend_int.h"
-#include "base/alloc.h"
 
 #define BACKEND_PATH_MAX 4096
+#define NEXT_SUMS_FILE   "sums.part"
 
 /* A file of `dir` without a name: gone with its last descriptor, even after a crash. */
 static int backend_temp_file(const char *dir, int *ret_fd)
@@ -33,17 +33,6 @@ static int backend_temp_file(const char *dir, int *ret_fd)
     return 0;
 }
 
-static int backend_copy_to(struct backend *b, int fd)
-{
-    int rc;
-
-    backend_enter();
-    rc = mdb_env_copyfd2(b->env, fd, MDB_CP_COMPACT);
-    backend_leave();
-    backend_release_map(b);
-    return rc;
-}
-
 int backend_copy(struct backend *b, const char *dir, int *ret_fd, uint64_t *ret_bytes)
 {
     struct stat st;
@@ -53,13 +42,13 @@ int backend_copy(struct backend *b, const char *dir, int *ret_fd, uint64_t *ret_
     if (rc != 0) {
         return backend_translate(NULL, rc);
     }
-    rc = backend_copy_to(b, fd);
+    rc = backend_copy_pages(b, fd);
     if (rc == 0 && fstat(fd, &st) != 0) {
-        rc = errno;
+        rc = KVS_E_IO;
     }
     if (rc != 0) {
         (void)close(fd);
-        return backend_translate(NULL, rc);
+        return rc;
     }
     *ret_fd = fd;
     *ret_bytes = (uint64_t)st.st_size;
@@ -80,10 +69,12 @@ int backend_shrink(struct backend *b, const char *dir, bool *ret_replaced)
     if (fd < 0) {
         return backend_translate(NULL, errno);
     }
-    rc = backend_translate(NULL, backend_copy_to(b, fd));
+    rc = backend_copy_pages(b, fd);
     (void)close(fd); /* what it has not written is found by the sync */
     if (rc == 0) {
-        rc = backend_verify(path, true, NULL, NULL);
+        rc = backend_verify(
+            path, &(struct backend_options){.dir = dir, .large_bytes = b->options.large_bytes},
+            NULL);
     }
     if (rc != 0) {
         (void)unlink(path);
@@ -93,71 +84,38 @@ int backend_shrink(struct backend *b, const char *dir, bool *ret_replaced)
     return backend_replace(dir, path);
 }
 
-/* The map has the size that the file's header says: reading behind the end of a shorter file would
- * end the process. */
-static int backend_copy_check_size(MDB_env *env)
+int backend_verify(const char *path,
+                   const struct backend_options *options,
+                   struct kvs_error *ret_error)
 {
-    struct stat st;
-    MDB_envinfo info;
-    MDB_stat stat;
-    int fd;
-    int rc;
+    struct verified v = {.check = options->check, .pages.fd = open(path, O_RDONLY | O_CLOEXEC)};
+    char sums[PATH_MAX];
+    int err;
 
-    if ((rc = mdb_env_info(env, &info)) != 0 || (rc = mdb_env_stat(env, &stat)) != 0 ||
-        (rc = mdb_env_get_fd(env, &fd)) != 0) {
-        return rc;
+    if (v.pages.fd < 0) {
+        (void)pages_fault(&v.pages, "%s", strerror(errno));
+        return verify_report(&v, KVS_E_IO, ret_error);
     }
-    if (fstat(fd, &st) != 0) {
-        return errno;
+    err = verify_report(&v, verify_whole(&v, NULL), ret_error);
+    if (err == 0 && options->large_bytes > 0 &&
+        v.pages.n_file * v.pages.page_bytes >= options->large_bytes &&
+        backend_path(options->dir, NEXT_SUMS_FILE, sums)) {
+        page_sums_save(&v.sums, &v.pages, sums);
     }
-    return (uint64_t)st.st_size / stat.ms_psize > info.me_last_pgno ? 0 : MDB_CORRUPTED;
+    verify_fini(&v);
+    return err;
 }
 
-int backend_copy_open(const char *path, struct backend **ret_backend, struct backend_txn **ret_txn)
+/* Sums that belong to another file do no harm. */
+static void backend_replace_sums(const char *dir)
 {
-    struct backend *b = kvs_calloc(1, sizeof *b);
-    struct backend_txn *t = NULL;
-    int rc;
+    char next[PATH_MAX];
+    char sums[PATH_MAX];
 
-    if (b == NULL) {
-        return KVS_E_NOMEM;
+    if (backend_path(dir, NEXT_SUMS_FILE, next) && backend_path(dir, BACKEND_SUMS_FILE, sums) &&
+        rename(next, sums) != 0) {
+        (void)unlink(sums);
     }
-    atomic_init(&b->refs, 1);
-    if ((rc = backend_verify(path, false, NULL, NULL)) != 0) {
-        backend_unref(b);
-        return rc;
-    }
-    /* LMDB raises the size of the map to that of the data. */
-    if ((rc = mdb_env_create(&b->env)) != 0 || (rc = mdb_env_set_mapsize(b->env, 1)) != 0 ||
-        (rc = mdb_env_set_maxdbs(b->env, BACKEND_TABLE_COUNT)) != 0 ||
-        (rc = mdb_env_open(b->env, path, MDB_RDONLY | MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOTLS, 0)) !=
-            0 ||
-        (rc = backend_copy_check_size(b->env)) != 0) {
-        backend_unref(b);
-        return backend_translate(NULL, rc);
-    }
-    rc = backend_read_begin(b, &t);
-    if (rc != 0) {
-        backend_unref(b);
-        return rc;
-    }
-    rc = backend_translate(NULL, backend_open_tables(b, t->txn, false));
-    if (rc == 0 && b->sums) {
-        rc = backend_load_digests(t);
-    }
-    if (rc != 0) {
-        backend_copy_close(b, t);
-        return rc;
-    }
-    *ret_backend = b;
-    *ret_txn = t;
-    return 0;
-}
-
-void backend_copy_close(struct backend *b, struct backend_txn *txn)
-{
-    backend_end(txn);
-    backend_unref(b);
 }
 
 static int backend_sync_path(const char *path, int flags)
@@ -187,6 +145,7 @@ int backend_replace(const char *dir, const char *path)
     if (backend_sync_path(path, O_RDWR) != 0 || rename(path, data) != 0) {
         return KVS_E_IO;
     }
+    backend_replace_sums(dir);
     /* The lock file describes the readers of the old data; an environment that is still open on
      * it keeps its own copy, the next one makes a new file. */
     if (unlink(lock) != 0 && errno != ENOENT) {

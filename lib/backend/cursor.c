@@ -2,7 +2,7 @@
 #include "backend/backend_int.h"
 #include "base/alloc.h"
 #include "base/assert.h"
-#include "base/bytes.h"
+#include "backend/reader.h"
 #include "base/view.h"
 
 int backend_open_cursor(struct backend_txn *txn, enum backend_table table, MDB_cursor **ret_cursor)
@@ -30,16 +30,18 @@ int backend_cursor_open(struct backend_txn *txn,
                         struct backend_cursor **ret_cursor)
 {
     struct backend_cursor *c = kvs_malloc(sizeof *c);
-    int rc;
+    int err;
 
     if (c == NULL) {
         return KVS_E_NOMEM;
     }
     *c = (struct backend_cursor){.txn = txn, .table = table};
-    rc = backend_open_cursor(txn, table, &c->cursor);
-    if (rc != 0) {
+    tree_begin(&c->path, txn, &txn->state->trees[table], table);
+    err = txn->writes ? backend_translate(txn->backend, backend_open_cursor(txn, table, &c->cursor))
+                      : backend_use_table(txn->backend, table);
+    if (err != 0) {
         kvs_free(c);
-        return backend_translate(txn->backend, rc);
+        return err;
     }
     *ret_cursor = c;
     return 0;
@@ -53,56 +55,26 @@ void backend_cursor_close(struct backend_cursor *c)
     }
 }
 
-/* In a snapshot: keys ascend, and all records together make up the digest. */
-static int cursor_pass(struct backend_cursor *c, MDB_cursor_op op, MDB_val key, MDB_val value)
-{
-    if (op != MDB_NEXT_NODUP) {
-        c->from_first = op == MDB_FIRST;
-        c->seen = (struct backend_digest){0};
-    } else if (view_compare(c->key, backend_view(key)) >= 0) {
-        return backend_damaged(c->txn, "keys are out of order");
-    }
-    c->key = backend_view(key);
-    if (c->from_first && backend_is_digested(c->table, c->key)) {
-        backend_digest_add(&c->seen, load_le32(value.mv_data), 1);
-    }
-    return 0;
-}
-
-static int cursor_end(struct backend_cursor *c, MDB_cursor_op op)
-{
-    const struct backend_digest *digest = &c->txn->digests[c->table];
-    bool wrong = op == MDB_FIRST
-                     ? digest->count > 0
-                     : op == MDB_NEXT_NODUP && c->from_first &&
-                           (c->seen.sum != digest->sum || c->seen.count != digest->count);
-
-    return wrong ? backend_damaged(c->txn, "a table does not match its digest") : KVS_E_NOT_FOUND;
-}
-
+/* The guard at the arrival also covers the next step. */
 static int backend_move(struct backend_cursor *c,
-                        MDB_val *key,
+                        struct kvs_view to,
                         MDB_cursor_op op,
                         struct kvs_view *ret_key,
                         struct kvs_view *ret_value)
 {
     struct backend_txn *txn = c->txn;
+    MDB_val key = backend_val(to);
     MDB_val value;
-    int rc = backend_move_cursor(c->cursor, key, &value, op);
-    int err;
+    int err = op != MDB_NEXT_NODUP ? backend_guard(txn, c->table, to, BACKEND_MOVES) : 0;
 
-    backend_note_read(txn->backend);
-    if (rc != 0) {
-        return rc == MDB_NOTFOUND && txn->backend->sums ? cursor_end(c, op)
-                                                        : backend_translate(txn->backend, rc);
+    if (err != 0 ||
+        (err = backend_translate(txn->backend, backend_move_cursor(c->cursor, &key, &value, op))) !=
+            0 ||
+        (err = backend_guard(txn, c->table, backend_view(key), BACKEND_MOVES)) != 0) {
+        return err;
     }
-    *ret_key = backend_view(*key);
-    if (!txn->backend->sums) {
-        *ret_value = backend_view(value);
-        return 0;
-    }
-    err = backend_check_record(txn, c->table, *key, value, ret_value);
-    return err != 0 || txn->writes ? err : cursor_pass(c, op, *key, value);
+    *ret_key = backend_view(key);
+    return backend_check_record(txn, c->table, *ret_key, backend_view(value), ret_value);
 }
 
 int backend_seek(struct backend_cursor *c,
@@ -110,32 +82,28 @@ int backend_seek(struct backend_cursor *c,
                  struct kvs_view *ret_key,
                  struct kvs_view *ret_value)
 {
-    MDB_val k = backend_val(key);
-    int err;
-
     kvs_assert(key.len <= BACKEND_KEY_MAX);
-    err = backend_move(c, &k, key.len > 0 ? MDB_SET_RANGE : MDB_FIRST, ret_key, ret_value);
-    if (!c->txn->backend->sums || key.len == 0 ||
-        (err == 0 ? view_equal(*ret_key, key) : err != KVS_E_NOT_FOUND)) {
-        return err;
-    }
-    err = backend_check_gap(c->txn, c->table, c->cursor, key, err == 0 ? &k : NULL);
-    k = backend_val(key);
-    return err != 0 ? err : backend_move(c, &k, MDB_SET_RANGE, ret_key, ret_value);
+    backend_note_read(c->txn->backend);
+    return c->txn->writes
+               ? backend_move(c, key, key.len > 0 ? MDB_SET_RANGE : MDB_FIRST, ret_key, ret_value)
+               : reader_seek(&c->path, key, ret_key, ret_value);
 }
 
 int backend_next(struct backend_cursor *c, struct kvs_view *ret_key, struct kvs_view *ret_value)
 {
-    MDB_val k;
-
-    return backend_move(c, &k, MDB_NEXT_NODUP, ret_key, ret_value);
+    backend_note_read(c->txn->backend);
+    return c->txn->writes
+               ? backend_move(c, (struct kvs_view){0}, MDB_NEXT_NODUP, ret_key, ret_value)
+               : reader_next(&c->path, ret_key, ret_value);
 }
 
 int backend_last(struct backend_cursor *c, struct kvs_view *ret_key, struct kvs_view *ret_value)
 {
-    MDB_val k;
+    uint8_t greatest[BACKEND_KEY_MAX];
 
-    return backend_move(c, &k, MDB_LAST, ret_key, ret_value);
+    kvs_assert(c->txn->writes);
+    memset(greatest, 0xff, sizeof greatest);
+    return backend_move(c, view_make(greatest, sizeof greatest), MDB_LAST, ret_key, ret_value);
 }
 
 int backend_seek_dup(struct backend_cursor *c,
@@ -145,10 +113,15 @@ int backend_seek_dup(struct backend_cursor *c,
 {
     MDB_val k = backend_val(key);
     MDB_val v = backend_val(value);
-    int rc = backend_move_cursor(c->cursor, &k, &v, MDB_GET_BOTH_RANGE);
+    int err;
 
-    if (rc != 0) {
-        return backend_translate(c->txn->backend, rc);
+    if (!c->txn->writes) {
+        return reader_get(&c->path, key, value, ret_value);
+    }
+    if ((err = backend_guard(c->txn, c->table, key, BACKEND_MOVES)) != 0 ||
+        (err = backend_translate(
+             c->txn->backend, backend_move_cursor(c->cursor, &k, &v, MDB_GET_BOTH_RANGE))) != 0) {
+        return err;
     }
     *ret_value = backend_view(v);
     return 0;
@@ -158,8 +131,10 @@ int backend_next_dup(struct backend_cursor *c, struct kvs_view *ret_value)
 {
     MDB_val k;
     MDB_val v;
-    int rc = backend_move_cursor(c->cursor, &k, &v, MDB_NEXT_DUP);
+    int rc;
 
+    kvs_assert(c->txn->writes);
+    rc = backend_move_cursor(c->cursor, &k, &v, MDB_NEXT_DUP);
     if (rc != 0) {
         return backend_translate(c->txn->backend, rc);
     }

@@ -1,14 +1,13 @@
-/* Finds several records at once. A search by LMDB waits for memory at every step, and a list does
- * one for each key; here the searches advance together, so that their waits overlap. The result is
- * only a hint: backend_get_at verifies it, and asks LMDB if there is none. pages.c has the layout.
- */
+/* Finds several versions at once. A search waits for memory at every step, and a list does one for
+ * each key; here the searches advance together, so that their waits overlap. They check no page, so
+ * the result is only a hint. But a version never changes: a record with its key and a valid
+ * checksum is the right one, wherever it is. Without one, backend_get decides. */
 #include "backend/backend_int.h"
 #include "backend/pages.h"
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/view.h"
 
-#define MAIN_TABLE     1 /* LMDB's handle of the tree that has the tables' roots */
 #define PREFETCH_BYTES 512
 
 /* A binary search in one page for the last node whose key is not above the one looked for. */
@@ -21,11 +20,10 @@ struct search {
 
 static const uint8_t *locate_page(const struct backend_txn *txn, uint64_t number)
 {
-    const struct backend *b = txn->backend;
     const uint8_t *page = NULL;
 
-    if (number < txn->file_bytes >> b->page_shift) {
-        page = (const uint8_t *)b->map.base + (number << b->page_shift);
+    if (number < txn->state->n_pages) {
+        page = backend_mapped(txn->backend, number);
         __builtin_prefetch(page);
     }
     return page;
@@ -101,32 +99,15 @@ static void search_all(
     }
 }
 
-static void locate_root(struct backend_txn *txn, enum backend_table table, struct pages_tree *ret)
-{
-    MDB_val name = backend_val(view_str(backend_tables[table].name));
-    MDB_val value;
-
-    *ret = (struct pages_tree){0};
-    if (txn->backend->sums && !txn->writes && txn->backend->map.base != NULL &&
-        mdb_get(txn->txn, MAIN_TABLE, &name, &value) == 0 &&
-        !pages_tree_parse(backend_view(value), ret)) {
-        ret->depth = 0;
-    }
-}
-
-void backend_locate(struct backend_txn *txn,
-                    enum backend_table table,
-                    const struct kvs_view *keys,
-                    size_t n,
-                    const void **ret_places)
+static void
+locate(struct backend_txn *txn, const struct kvs_view *keys, size_t n, const void **ret_places)
 {
     size_t page_bytes = (size_t)1 << txn->backend->page_shift;
     struct search searches[BACKEND_LOCATE_MAX];
-    struct pages_tree tree;
+    struct pages_tree tree = txn->state->trees[BACKEND_HIST];
 
     kvs_assert(n <= BACKEND_LOCATE_MAX);
-    backend_note_scan(txn, n);
-    locate_root(txn, table, &tree);
+    tree.depth = txn->backend->sums && !txn->writes ? tree.depth : 0;
     for (size_t i = 0; i < n; i++) {
         kvs_assert(keys[i].len >= sizeof(uint64_t));
         searches[i].page = tree.depth > 0 ? locate_page(txn, tree.root) : NULL;
@@ -151,24 +132,45 @@ void backend_locate(struct backend_txn *txn,
     }
 }
 
+void backend_locate(struct backend_txn *txn,
+                    const struct kvs_view *keys,
+                    size_t n,
+                    const void **ret_places)
+{
+    backend_note_scan(txn, n);
+    locate(txn, keys, n, ret_places);
+}
+
+static bool read_at(struct backend_txn *txn,
+                    const uint8_t *node,
+                    struct kvs_view key,
+                    struct kvs_view *ret_value)
+{
+    const uint8_t *value = node + NODE_HEAD + key.len;
+
+    if (!backend_is_in_file(txn, view_make(value, sizeof(uint64_t))) ||
+        memcmp(node + NODE_HEAD, key.data, key.len) != 0) {
+        return false;
+    }
+    if (pages_u16(node + 4) == NODE_OVERFLOW) {
+        value = locate_page(txn, load_le64(value));
+        value = value != NULL ? value + PAGE_HEAD : NULL;
+    }
+    *ret_value = view_make(value, load_le32(node));
+    return value != NULL && backend_is_in_file(txn, *ret_value) &&
+           backend_unwrap(BACKEND_HIST, key, ret_value);
+}
+
 int backend_get_at(struct backend_txn *txn,
-                   enum backend_table table,
                    struct kvs_view key,
                    const void *place,
                    struct kvs_view *ret_value)
 {
-    const uint8_t *node = place;
-    const uint8_t *base = txn->backend->map.base;
-    struct kvs_view found;
-
-    /* A value on overflow pages is so long that the search does not count. */
-    if (node == NULL || pages_u16(node + 4) != 0 || pages_u16(node + 6) != key.len ||
-        (size_t)(node - base) + NODE_HEAD + key.len > txn->file_bytes ||
-        memcmp(node + NODE_HEAD, key.data, key.len) != 0) {
-        return backend_get(txn, table, key, ret_value);
+    backend_note_read(txn->backend);
+    if (place == NULL) {
+        locate(txn, &key, 1, &place);
     }
-    found = view_make(node + NODE_HEAD, key.len);
-    return backend_check_record(txn, table, backend_val(found),
-                                backend_val(view_make(node + NODE_HEAD + key.len, load_le32(node))),
-                                ret_value);
+    return place != NULL && read_at(txn, place, key, ret_value)
+               ? 0
+               : backend_get(txn, BACKEND_HIST, key, ret_value);
 }

@@ -25,9 +25,7 @@
 _Static_assert(sizeof(size_t) == 8, "LMDB's page numbers have the size of size_t");
 
 #define META_MAGIC 0xBEEFC0DEu
-#define NO_ROOT    UINT64_MAX
 
-enum { META_BYTES = 152, DEPTH_MAX = 32, N_METAS = 2 };
 enum { PAGE_BYTES_MIN = 4096, PAGE_BYTES_MAX = 32768 };
 
 /* A page, and what its parent says about it. */
@@ -61,8 +59,7 @@ static int page_fault(struct pages *p, uint64_t number, const char *what)
     return pages_fault(p, "page %" PRIu64 " %s", number, what);
 }
 
-/* A sector that the disk cannot read is damage like any other. */
-static int pages_read(struct pages *p, uint64_t offset, void *to, size_t len)
+int pages_read(struct pages *p, uint64_t offset, void *to, size_t len)
 {
     for (size_t done = 0; done < len;) {
         ssize_t n = pread(p->fd, (uint8_t *)to + done, len - done, (off_t)(offset + done));
@@ -84,12 +81,14 @@ bool pages_tree_parse(struct kvs_view from, struct pages_tree *ret)
     if (from.len != PAGES_TREE_BYTES) {
         return false;
     }
-    *ret = (struct pages_tree){.flags = pages_u16(at + 4),
-                               .depth = pages_u16(at + 6),
-                               .entries = load_le64(at + 32),
-                               .root = load_le64(at + 40)};
-    return ret->root == NO_ROOT ? ret->depth == 0 && ret->entries == 0
-                                : ret->depth > 0 && ret->depth <= DEPTH_MAX;
+    *ret =
+        (struct pages_tree){.flags = pages_u16(at + 4),
+                            .depth = pages_u16(at + 6),
+                            .n_pages = load_le64(at + 8) + load_le64(at + 16) + load_le64(at + 24),
+                            .entries = load_le64(at + 32),
+                            .root = load_le64(at + PAGES_TREE_ROOT)};
+    return ret->root == PAGES_NO_ROOT ? ret->depth == 0 && ret->entries == 0
+                                      : ret->depth > 0 && ret->depth <= PAGES_DEPTH_MAX;
 }
 
 int pages_tree_decode(struct pages *p, struct kvs_view from, struct pages_tree *ret)
@@ -101,10 +100,10 @@ int pages_tree_decode(struct pages *p, struct kvs_view from, struct pages_tree *
     return 0;
 }
 
-static int meta_read(struct pages *p, uint64_t number, uint8_t meta[META_BYTES])
+static int meta_read(struct pages *p, uint64_t number, uint8_t meta[PAGES_META_BYTES])
 {
-    int err = pages_read(p, number * p->page_bytes, meta, META_BYTES);
-    size_t page_bytes = err == 0 ? load_le32(meta + 40) : 0;
+    int err = pages_read(p, number * p->page_bytes, meta, PAGES_META_BYTES);
+    size_t page_bytes = err == 0 ? load_le32(meta + PAGES_META_FREE) : 0;
 
     if (err == 0 && (load_le64(meta) != number || pages_u16(meta + 10) != PAGE_META ||
                      load_le32(meta + 16) != META_MAGIC || page_bytes < PAGE_BYTES_MIN ||
@@ -116,20 +115,22 @@ static int meta_read(struct pages *p, uint64_t number, uint8_t meta[META_BYTES])
     return err;
 }
 
-static int meta_take(struct pages *p, const uint8_t meta[META_BYTES])
+static int meta_take(struct pages *p, const uint8_t meta[PAGES_META_BYTES])
 {
-    uint64_t last = load_le64(meta + 136);
+    uint64_t last = load_le64(meta + PAGES_META_LAST);
     int err;
 
-    if ((err = pages_tree_decode(p, view_make(meta + 40, PAGES_TREE_BYTES), &p->free)) != 0 ||
-        (err = pages_tree_decode(p, view_make(meta + 88, PAGES_TREE_BYTES), &p->main)) != 0) {
+    if ((err = pages_tree_decode(p, view_make(meta + PAGES_META_FREE, PAGES_TREE_BYTES),
+                                 &p->free)) != 0 ||
+        (err = pages_tree_decode(p, view_make(meta + PAGES_META_MAIN, PAGES_TREE_BYTES),
+                                 &p->main)) != 0) {
         return err;
     }
     p->free.flags &= ~(unsigned)MDB_NOSUBDIR; /* the environment's flags are kept there */
     /* Unwritten pages at the end are some of those that one transaction had in memory. */
-    if (p->free.flags != MDB_INTEGERKEY || p->main.flags != 0 || last < N_METAS - 1 ||
+    if (p->free.flags != MDB_INTEGERKEY || p->main.flags != 0 || last < PAGES_METAS - 1 ||
         last > p->n_file + (1 << 20)) {
-        return page_fault(p, p->txn_id % N_METAS, "is not a valid meta page");
+        return page_fault(p, p->txn_id % PAGES_METAS, "is not a valid meta page");
     }
     p->n_pages = last + 1;
     return 0;
@@ -137,8 +138,8 @@ static int meta_take(struct pages *p, const uint8_t meta[META_BYTES])
 
 int pages_read_meta(struct pages *p)
 {
-    uint8_t metas[N_METAS][META_BYTES];
-    uint64_t ids[N_METAS];
+    uint8_t metas[PAGES_METAS][PAGES_META_BYTES];
+    uint64_t ids[PAGES_METAS];
     struct stat st;
     unsigned newer;
     int err;
@@ -154,37 +155,45 @@ int pages_read_meta(struct pages *p)
         err = pages_fault(p, "a meta page has an unknown version");
         return load_le32(metas[0] + 20) == load_le32(metas[1] + 20) ? KVS_E_VERSION : err;
     }
-    ids[0] = load_le64(metas[0] + 144);
-    ids[1] = load_le64(metas[1] + 144);
+    ids[0] = load_le64(metas[0] + PAGES_META_TXN);
+    ids[1] = load_le64(metas[1] + PAGES_META_TXN);
     newer = ids[1] > ids[0];
     p->txn_id = ids[newer];
-    if (p->txn_id % N_METAS != newer || ids[!newer] != p->txn_id - (p->txn_id > 0)) {
+    if (p->txn_id % PAGES_METAS != newer || ids[!newer] != p->txn_id - (p->txn_id > 0)) {
         return pages_fault(p, "the meta pages are not of consecutive transactions");
     }
     p->n_file = (uint64_t)st.st_size / p->page_bytes;
-    return meta_take(p, metas[newer]);
+    p->inode = st.st_ino;
+    memcpy(p->meta, metas[newer], sizeof p->meta);
+    return meta_take(p, p->meta);
 }
 
 int pages_claim(struct pages *p, uint64_t number)
 {
-    uint8_t bit = (uint8_t)(1u << number % 8);
-
-    if (number < N_METAS || number >= p->n_pages) {
+    if (number < PAGES_METAS || number >= p->n_pages) {
         return page_fault(p, number, "does not exist");
     }
-    if (p->claimed != NULL) {
-        if ((p->claimed[number / 8] & bit) != 0) {
-            return page_fault(p, number, "is used twice");
-        }
-        p->claimed[number / 8] |= bit;
-        p->n_claimed++;
+    if (bits_has(p->claimed, number)) {
+        return page_fault(p, number, "is used twice");
     }
+    bits_set(p->claimed, number);
+    p->n_claimed++;
     return 0;
+}
+
+static bool is_skipped(const struct walker *k, uint64_t number)
+{
+    return k->w->skipped != NULL && number < k->p->n_pages && bits_has(k->w->skipped, number);
+}
+
+static uint32_t tally_of(struct kvs_view value)
+{
+    return value.len >= sizeof(uint32_t) ? load_le32(value.data) + 1 : 0;
 }
 
 static int page_read(struct pages *p, uint64_t number, unsigned flags, uint8_t *to, size_t len)
 {
-    int err = number >= N_METAS && number < p->n_pages
+    int err = number >= PAGES_METAS && number < p->n_pages
                   ? pages_read(p, number * p->page_bytes, to, len)
                   : page_fault(p, number, "does not exist");
 
@@ -203,6 +212,9 @@ static int overflow_read(struct walker *k, const struct pages_node *n, struct kv
     uint8_t *at;
     int err;
 
+    if (is_skipped(k, first)) {
+        return 0;
+    }
     if (len > p->n_file * p->page_bytes) {
         return page_fault(p, first, "begins a value that is longer than the file");
     }
@@ -216,34 +228,9 @@ static int overflow_read(struct walker *k, const struct pages_node *n, struct kv
     if (count * p->page_bytes < len || count > p->n_pages - first) {
         return page_fault(p, first, "has a wrong length");
     }
-    for (uint64_t i = 0; k->w->claims && err == 0 && i < count; i++) {
-        err = pages_claim(p, first + i);
-    }
     *ret_value = view_make(at + PAGE_HEAD, n->value_len);
-    return err;
-}
-
-bool pages_node_read(const uint8_t *page, size_t page_bytes, size_t i, struct pages_node *ret)
-{
-    size_t at = pages_u16(page + PAGE_HEAD + 2 * i);
-    bool leaf = pages_u16(page + 10) == PAGE_LEAF;
-    size_t inner_len = 0;
-
-    if (at < pages_u16(page + 14) || at % 2 != 0 || at + NODE_HEAD > page_bytes) {
-        return false;
-    }
-    ret->value_len = load_le32(page + at);
-    ret->flags = pages_u16(page + at + 4);
-    ret->child = pages_child(page + at);
-    ret->key = view_make(page + at + NODE_HEAD, pages_u16(page + at + 6));
-    if (leaf) {
-        inner_len = (ret->flags & NODE_OVERFLOW) != 0 ? sizeof(uint64_t) : ret->value_len;
-    }
-    if (ret->key.len > BACKEND_KEY_MAX || at + NODE_HEAD + ret->key.len + inner_len > page_bytes) {
-        return false;
-    }
-    ret->inner = view_make(page + at + NODE_HEAD + ret->key.len, inner_len);
-    return true;
+    return k->w->visit_pages(k->w->ctx,
+                             &(struct pages_run){first, count, {at, len}, tally_of(*ret_value)});
 }
 
 static int key_compare(const struct walker *k, struct kvs_view a, struct kvs_view b)
@@ -254,45 +241,61 @@ static int key_compare(const struct walker *k, struct kvs_view a, struct kvs_vie
     return view_compare(a, b);
 }
 
-/* The nodes fill the end of the page without a gap, and their keys ascend within the bounds. The
- * first key of a branch is not used. */
-static int
-page_check(const struct walker *k, const struct place *at, const uint8_t *page, size_t n_nodes)
+/* The nodes fill the end of the page without a gap. `ret_flags` has the flags of them all. */
+static bool
+nodes_fit(const uint8_t *page, size_t page_bytes, uint32_t *ret_tally, unsigned *ret_flags)
 {
-    struct kvs_view last = at->low;
+    size_t n_nodes = pages_count(page);
+    uint32_t tally = 0;
+    unsigned flags = 0;
     size_t used = 0;
 
     for (size_t i = 0; i < n_nodes; i++) {
         struct pages_node n;
 
-        if (!pages_node_read(page, k->p->page_bytes, i, &n)) {
-            return page_fault(k->p, at->number, "is malformed");
+        if (!pages_node_read(page, page_bytes, i, &n)) {
+            return false;
         }
         used += (NODE_HEAD + n.key.len + n.inner.len + 1) & ~(size_t)1;
-        if (i == 0 && at->height > 1) {
-            continue;
-        }
-        if (n.key.len == 0 || (last.len > 0 && key_compare(k, n.key, last) < (i > 0 ? 1 : 0)) ||
-            (at->high.len > 0 && key_compare(k, n.key, at->high) >= 0)) {
-            return page_fault(k->p, at->number, "has keys out of order");
+        tally += n.flags == 0 ? tally_of(n.inner) : 0;
+        flags |= n.flags;
+    }
+    *ret_tally = tally;
+    *ret_flags = flags;
+    return used == page_bytes - pages_u16(page + 14);
+}
+
+/* Within the bounds. The first key of a branch is not used. */
+static bool keys_ascend(const struct walker *k, const struct place *at, const uint8_t *page)
+{
+    size_t n_nodes = pages_count(page);
+    size_t stride = at->height == 1 && k->w->visit == NULL && n_nodes > 1 ? n_nodes - 1 : 1;
+    struct kvs_view last = at->low;
+    struct pages_node n;
+
+    for (size_t i = at->height > 1; i < n_nodes && pages_node_read(page, k->p->page_bytes, i, &n);
+         i += stride) {
+        if (n.key.len == 0 || (last.len > 0 && key_compare(k, n.key, last) < (i > 0 ? 1 : 0))) {
+            return false;
         }
         last = n.key;
     }
-    return used == k->p->page_bytes - pages_u16(page + 14)
-               ? 0
-               : page_fault(k->p, at->number, "is malformed");
+    return at->high.len == 0 || key_compare(k, last, at->high) < 0;
 }
 
 static int page_walk(struct walker *k, const struct place *at);
 
 static int duplicates_walk(const struct walker *k, const struct pages_node *n)
 {
-    struct pages_walk w = {.claims = k->w->claims, .until_read = UINT64_MAX};
+    struct pages_walk w = {.visit_pages = k->w->visit_pages,
+                           .ctx = k->w->ctx,
+                           .skipped = k->w->skipped,
+                           .until_read = UINT64_MAX};
     struct pages_tree tree;
     struct walker inner = {.p = k->p, .tree = &tree, .w = &w, .fixed = true};
     int err = pages_tree_decode(k->p, n->inner, &tree);
 
-    if (err != 0 || tree.root == NO_ROOT) {
+    if (err != 0 || tree.root == PAGES_NO_ROOT) {
         return err;
     }
     return page_walk(&inner, &(struct place){.number = tree.root, .height = tree.depth});
@@ -315,7 +318,7 @@ static int record_visit(struct walker *k, const struct place *at, const struct p
     } else if (n->flags == NODE_OVERFLOW) {
         err = overflow_read(k, n, &value);
     }
-    return err != 0 ? err : k->w->visit(k->w->ctx, n->key, value);
+    return err != 0 || k->w->visit == NULL ? err : k->w->visit(k->w->ctx, n->key, value);
 }
 
 static int leaf_walk(struct walker *k, const struct place *at, const uint8_t *page, size_t n_nodes)
@@ -370,12 +373,11 @@ static int page_enter(struct walker *k, const struct place *at, uint8_t *page)
 {
     struct pages *p = k->p;
     unsigned flags = at->height > 1 ? PAGE_BRANCH : k->fixed ? PAGE_LEAF | PAGE_FIXED : PAGE_LEAF;
+    struct pages_run run = {.first = at->number, .count = 1, .bytes = {page, p->page_bytes}};
+    unsigned node_flags = 0;
     size_t end;
     int err = page_read(p, at->number, flags, page, p->page_bytes);
 
-    if (err == 0 && k->w->claims && !at->revisited) {
-        err = pages_claim(p, at->number);
-    }
     if (err != 0) {
         return err;
     }
@@ -385,10 +387,16 @@ static int page_enter(struct walker *k, const struct place *at, uint8_t *page)
         return page_fault(p, at->number, "is malformed");
     }
     if ((flags & PAGE_FIXED) != 0) {
-        return 0;
+        return k->w->visit_pages(k->w->ctx, &run);
     }
-    err = page_check(k, at, page, (end - PAGE_HEAD) / 2);
-    if (err != 0) {
+    if (!nodes_fit(page, p->page_bytes, &run.tally, &node_flags)) {
+        return page_fault(p, at->number, "is malformed");
+    }
+    if (!keys_ascend(k, at, page)) {
+        return page_fault(p, at->number, "has keys out of order");
+    }
+    err = k->w->visit_pages(k->w->ctx, &run);
+    if (err != 0 || (at->height == 1 && k->w->visit == NULL && node_flags == 0)) {
         return err;
     }
     return (at->height > 1 ? branch_walk : leaf_walk)(k, at, page, (end - PAGE_HEAD) / 2);
@@ -396,9 +404,14 @@ static int page_enter(struct walker *k, const struct place *at, uint8_t *page)
 
 static int page_walk(struct walker *k, const struct place *at)
 {
-    uint8_t *page = kvs_malloc(k->p->page_bytes);
-    int err = page != NULL ? page_enter(k, at, page) : KVS_E_NOMEM;
+    uint8_t *page;
+    int err;
 
+    if (is_skipped(k, at->number)) {
+        return 0;
+    }
+    page = kvs_malloc(k->p->page_bytes);
+    err = page != NULL ? page_enter(k, at, page) : KVS_E_NOMEM;
     kvs_free(page);
     return err;
 }
@@ -409,5 +422,5 @@ int pages_walk(struct pages *p, const struct pages_tree *tree, struct pages_walk
     struct place root = {
         .number = tree->root, .height = tree->depth, .revisited = w->after_len > 0};
 
-    return tree->root != NO_ROOT ? page_walk(&k, &root) : 0;
+    return tree->root != PAGES_NO_ROOT ? page_walk(&k, &root) : 0;
 }

@@ -2,48 +2,53 @@
 #include <string.h>
 
 #include "backend/backend_int.h"
+#include "backend/reader.h"
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/view.h"
 
-int backend_load_digests(struct backend_txn *txn)
+/* LMDB takes the transaction's number from its lock file, which may be damaged too. */
+static int begin_writing(struct backend_txn *t)
 {
-    struct kvs_view value = {0};
-    MDB_envinfo info;
-    int err = backend_translate(txn->backend, mdb_env_info(txn->backend->env, &info));
+    struct backend *b = t->backend;
+    int err = backend_verified(b, verify_roots_again(&b->file));
 
-    if (err != 0) {
+    if (err != 0 || (err = backend_translate(b, mdb_txn_begin(b->env, NULL, 0, &t->txn))) != 0) {
         return err;
     }
-    txn->file_bytes = ((uint64_t)info.me_last_pgno + 1) << txn->backend->page_shift;
-    err = backend_get(txn, BACKEND_META, backend_key_digests, &value);
-    if (err == 0) {
-        err = backend_digests_decode(value, txn->digests);
+    if (mdb_txn_id(t->txn) != b->file.pages.txn_id + 1) {
+        return backend_damaged(t, "lock.mdb has changed on disk");
     }
-    return err == KVS_E_NOT_FOUND ? backend_damaged(txn, "the digests are missing") : err;
+    memcpy(t->digests, b->file.digests, sizeof t->digests);
+    t->checked = kvs_calloc(t->state->n_pages / 8 + 1, 1);
+    return t->checked != NULL ? 0 : KVS_E_NOMEM;
 }
 
 static int backend_begin(struct backend *b, bool writes, struct backend_txn **ret_txn)
 {
     struct backend_txn *t;
     int err = backend_failure(b);
-    int rc;
 
-    if (err != 0 || (writes && (err = backend_check_roots(b)) != 0)) {
+    if (err != 0) {
         return err;
     }
-    t = kvs_malloc(sizeof *t);
+    t = kvs_calloc(1, sizeof *t);
     if (t == NULL) {
         return KVS_E_NOMEM;
     }
-    *t = (struct backend_txn){.backend = b, .writes = writes};
-    rc = mdb_txn_begin(b->env, NULL, writes ? 0 : MDB_RDONLY, &t->txn);
-    if (rc != 0) {
-        kvs_free(t);
-        return backend_translate(b, rc);
+    t->backend = b;
+    t->state = backend_state_ref(b);
+    t->writes = writes;
+    for (unsigned i = 0; i < BACKEND_TABLE_COUNT; i++) {
+        tree_begin(&t->tables[i].path, t, &t->state->trees[i], i);
     }
-    if (b->sums && (err = backend_load_digests(t)) != 0) {
+    if (writes) {
+        err = begin_writing(t);
+    } else if (++b->n_readers > b->options.readers_max) {
+        err = KVS_E_TOO_LONG;
+    }
+    if (err != 0) {
         backend_end(t);
         return err;
     }
@@ -66,7 +71,7 @@ bool backend_has_sums(const struct backend_txn *txn)
     return txn->backend->sums;
 }
 
-int backend_store_digests(struct backend_txn *txn)
+static int backend_store_digests(struct backend_txn *txn)
 {
     uint8_t bytes[BACKEND_DIGESTS_BYTES];
 
@@ -77,20 +82,22 @@ int backend_store_digests(struct backend_txn *txn)
 int backend_commit(struct backend_txn *txn)
 {
     struct backend *b = txn->backend;
-    int code = txn->digests_changed ? backend_store_digests(txn) : 0;
+    int err = txn->changed && b->sums ? backend_store_digests(txn) : 0;
     int rc;
 
     kvs_assert(txn->writes);
-    if (code != 0) {
+    if (err != 0 || (err = backend_failure(b)) != 0 || !txn->changed) {
         backend_end(txn);
-        return code;
+        return err;
     }
     backend_enter();
     rc = mdb_txn_commit(txn->txn);
     backend_leave();
-    kvs_free(txn);
+    txn->txn = NULL;
+    backend_end(txn);
     /* Any failure here leaves it open what is on the disk: only stopping is safe. */
-    return rc != 0 ? backend_translate(b, rc) : backend_note_roots(b);
+    err = rc != 0 ? backend_translate(b, rc) : backend_verified(b, verify_commit(&b->file));
+    return err != 0 ? err : backend_publish(b);
 }
 
 void backend_end(struct backend_txn *txn)
@@ -98,49 +105,40 @@ void backend_end(struct backend_txn *txn)
     if (txn == NULL) {
         return;
     }
-    for (size_t i = 0; i < BACKEND_TABLE_COUNT; i++) {
-        mdb_cursor_close(txn->cursors[i]);
-    }
-    mdb_txn_abort(txn->txn);
+    mdb_txn_abort(txn->txn); /* with its cursors */
+    txn->backend->n_readers -= !txn->writes;
+    backend_state_unref(txn->state);
+    tree_cache_fini(&txn->cache);
+    kvs_free(txn->checked);
     kvs_free(txn);
 }
 
-static int txn_cursor(struct backend_txn *txn, enum backend_table table, MDB_cursor **ret_cursor)
+/* Makes the table's cursor ready for a call at `key`. */
+static int txn_prepare(struct backend_txn *txn,
+                       enum backend_table table,
+                       struct kvs_view key,
+                       enum backend_reach reach)
 {
-    int rc = 0;
+    MDB_cursor **cursor = &txn->tables[table].cursor;
+    int rc;
 
-    if (txn->cursors[table] == NULL) {
-        rc = backend_open_cursor(txn, table, &txn->cursors[table]);
-    }
-    *ret_cursor = txn->cursors[table];
-    return rc;
+    kvs_assert(txn->writes && key.len > 0 && key.len <= BACKEND_KEY_MAX);
+    rc = *cursor == NULL ? backend_open_cursor(txn, table, cursor) : 0;
+    return rc != 0 ? backend_translate(txn->backend, rc) : backend_guard(txn, table, key, reach);
 }
 
-/* A damaged key looks like an absent one, but the search ends beside it. */
-static int get_checked(struct backend_txn *txn,
-                       enum backend_table table,
-                       MDB_cursor *cursor,
-                       struct kvs_view key,
-                       struct kvs_view *ret_value)
+static int txn_find(struct backend_txn *txn,
+                    enum backend_table table,
+                    struct kvs_view key,
+                    enum backend_reach reach,
+                    MDB_val *ret_value)
 {
-    struct kvs_view value;
     MDB_val k = backend_val(key);
-    MDB_val v;
-    int rc = backend_move_cursor(cursor, &k, &v, MDB_SET_RANGE);
-    int err;
+    int err = txn_prepare(txn, table, key, reach);
 
-    if (rc != 0 && rc != MDB_NOTFOUND) {
-        return backend_translate(txn->backend, rc);
-    }
-    if (rc == 0 && (err = backend_check_record(txn, table, k, v, &value)) != 0) {
-        return err;
-    }
-    if (rc == 0 && view_equal(backend_view(k), key)) {
-        *ret_value = value;
-        return 0;
-    }
-    err = backend_check_gap(txn, table, cursor, key, rc == 0 ? &k : NULL);
-    return err != 0 ? err : KVS_E_NOT_FOUND;
+    return err != 0 ? err
+                    : backend_translate(txn->backend, backend_move_cursor(txn->tables[table].cursor,
+                                                                          &k, ret_value, MDB_SET));
 }
 
 int backend_get(struct backend_txn *txn,
@@ -148,26 +146,18 @@ int backend_get(struct backend_txn *txn,
                 struct kvs_view key,
                 struct kvs_view *ret_value)
 {
-    MDB_val k = backend_val(key);
-    MDB_cursor *cursor;
     MDB_val v;
-    int rc = txn_cursor(txn, table, &cursor);
+    int err;
 
-    kvs_assert(key.len > 0 && key.len <= BACKEND_KEY_MAX);
     backend_note_read(txn->backend);
-    if (rc == 0 && txn->backend->sums) {
-        return get_checked(txn, table, cursor, key, ret_value);
+    if (!txn->writes) {
+        err = backend_use_table(txn->backend, table);
+        return err != 0
+                   ? err
+                   : reader_get(&txn->tables[table].path, key, (struct kvs_view){0}, ret_value);
     }
-    if (rc == 0) {
-        backend_enter();
-        rc = mdb_get(txn->txn, txn->backend->tables[table], &k, &v);
-        backend_leave();
-    }
-    if (rc != 0) {
-        return backend_translate(txn->backend, rc);
-    }
-    *ret_value = backend_view(v);
-    return 0;
+    err = txn_find(txn, table, key, BACKEND_FINDS, &v);
+    return err != 0 ? err : backend_check_record(txn, table, key, backend_view(v), ret_value);
 }
 
 /* Adds a record's checksum to its table's digest (`sign` 1), or takes it out (-1). */
@@ -176,10 +166,6 @@ static void digest_change(
 {
     if (backend_is_digested(table, key)) {
         backend_digest_add(&txn->digests[table], sum, sign);
-        txn->digests_changed = true;
-        if (txn->backend->scrub != NULL) {
-            backend_scrub_follow(txn->backend->scrub, table, key, sum, sign);
-        }
     }
 }
 
@@ -201,7 +187,7 @@ static int put_summed(struct backend_txn *txn,
                       struct kvs_view value,
                       unsigned flags)
 {
-    MDB_cursor *cursor = txn->cursors[table];
+    MDB_cursor *cursor = txn->tables[table].cursor;
     uint32_t sum = backend_sum(table, key, value);
     MDB_val v = {.mv_size = BACKEND_SUM_BYTES + value.len};
     int rc = put_at(cursor, key, &v, MDB_RESERVE | (flags != 0 ? flags : MDB_NOOVERWRITE));
@@ -231,17 +217,19 @@ static int backend_write(struct backend_txn *txn,
                          unsigned flags)
 {
     MDB_val v = backend_val(value);
-    MDB_cursor *cursor;
-    int rc = txn_cursor(txn, table, &cursor);
+    int err = txn_prepare(txn, table, key, BACKEND_FINDS);
+    int rc;
 
-    kvs_assert(txn->writes && !(txn->backend->sums && table == BACKEND_IDX));
-    kvs_assert(key.len > 0 && key.len <= BACKEND_KEY_MAX);
-    if (rc != 0) {
-        return rc;
+    kvs_assert(!(txn->backend->sums && table == BACKEND_IDX));
+    if (err != 0) {
+        return err;
     }
-    return txn->backend->sums && !backend_is_bare(table, key)
-               ? put_summed(txn, table, key, value, flags)
-               : put_at(cursor, key, &v, flags);
+    txn->changed = true;
+    rc = txn->backend->sums && !backend_is_bare(table, key)
+             ? put_summed(txn, table, key, value, flags)
+             : put_at(txn->tables[table].cursor, key, &v, flags);
+    /* A key out of order means that the caller has lost its place: never mend that silently. */
+    return backend_translate(txn->backend, rc == MDB_KEYEXIST ? MDB_CORRUPTED : rc);
 }
 
 int backend_put(struct backend_txn *txn,
@@ -249,7 +237,7 @@ int backend_put(struct backend_txn *txn,
                 struct kvs_view key,
                 struct kvs_view value)
 {
-    return backend_translate(txn->backend, backend_write(txn, table, key, value, 0));
+    return backend_write(txn, table, key, value, 0);
 }
 
 int backend_append(struct backend_txn *txn,
@@ -257,50 +245,35 @@ int backend_append(struct backend_txn *txn,
                    struct kvs_view key,
                    struct kvs_view value)
 {
-    int rc = backend_write(txn, table, key, value, MDB_APPEND);
-
-    /* A key out of order means that the caller has lost its place: never mend that silently. */
-    return rc == MDB_KEYEXIST ? backend_translate(txn->backend, MDB_CORRUPTED)
-                              : backend_translate(txn->backend, rc);
+    return backend_write(txn, table, key, value, MDB_APPEND);
 }
 
-static int delete_summed(struct backend_txn *txn, enum backend_table table, struct kvs_view key)
-{
-    MDB_val k = backend_val(key);
-    MDB_cursor *cursor;
-    MDB_val v;
-    int rc = txn_cursor(txn, table, &cursor);
-
-    if (rc != 0 || (rc = backend_move_cursor(cursor, &k, &v, MDB_SET)) != 0) {
-        return rc;
-    }
-    if (v.mv_size < BACKEND_SUM_BYTES) {
-        return MDB_CORRUPTED;
-    }
-    digest_change(txn, table, key, load_le32(v.mv_data), -1);
-    backend_enter();
-    rc = mdb_cursor_del(cursor, 0);
-    backend_leave();
-    return rc;
-}
-
-static int
-delete_plain(struct backend_txn *txn, enum backend_table table, MDB_val key, MDB_val *dup)
+static int delete_current(struct backend_txn *txn, enum backend_table table, unsigned flags)
 {
     int rc;
 
+    txn->changed = true;
     backend_enter();
-    rc = mdb_del(txn->txn, txn->backend->tables[table], &key, dup);
+    rc = mdb_cursor_del(txn->tables[table].cursor, flags);
     backend_leave();
-    return rc;
+    return backend_translate(txn->backend, rc);
 }
 
 int backend_delete(struct backend_txn *txn, enum backend_table table, struct kvs_view key)
 {
-    kvs_assert(txn->writes);
-    return backend_translate(txn->backend, txn->backend->sums
-                                               ? delete_summed(txn, table, key)
-                                               : delete_plain(txn, table, backend_val(key), NULL));
+    MDB_val v;
+    int err = txn_find(txn, table, key, BACKEND_DELETES, &v);
+
+    if (err != 0) {
+        return err;
+    }
+    if (txn->backend->sums) {
+        if (v.mv_size < BACKEND_SUM_BYTES) {
+            return backend_translate(txn->backend, MDB_CORRUPTED);
+        }
+        digest_change(txn, table, key, load_le32(v.mv_data), -1);
+    }
+    return delete_current(txn, table, MDB_NODUPDATA);
 }
 
 int backend_delete_dup(struct backend_txn *txn,
@@ -308,17 +281,23 @@ int backend_delete_dup(struct backend_txn *txn,
                        struct kvs_view key,
                        struct kvs_view value)
 {
+    MDB_val k = backend_val(key);
     MDB_val v = backend_val(value);
+    int err = txn_prepare(txn, table, key, BACKEND_DELETES);
 
-    kvs_assert(txn->writes && !txn->backend->sums);
-    return backend_translate(txn->backend, delete_plain(txn, table, backend_val(key), &v));
+    kvs_assert(!txn->backend->sums);
+    if (err == 0) {
+        err = backend_translate(
+            txn->backend, backend_move_cursor(txn->tables[table].cursor, &k, &v, MDB_GET_BOTH));
+    }
+    return err != 0 ? err : delete_current(txn, table, 0);
 }
 
 uint64_t backend_count(struct backend_txn *txn, enum backend_table table)
 {
-    MDB_stat stat;
-    int rc = mdb_stat(txn->txn, txn->backend->tables[table], &stat);
+    MDB_stat stat = {.ms_entries = txn->state->trees[table].entries};
+    int rc = txn->writes ? mdb_stat(txn->txn, txn->backend->tables[table], &stat) : 0;
 
-    kvs_assert(rc == 0);
+    (void)backend_translate(txn->backend, rc); /* the commit fails then */
     return stat.ms_entries;
 }

@@ -57,7 +57,7 @@ static int version_read_at(struct backend_txn *txn,
     int err;
 
     record_rev_encode(rev, key);
-    err = backend_get_at(txn, BACKEND_HIST, view_make(key, sizeof key), place, &value);
+    err = backend_get_at(txn, view_make(key, sizeof key), place, &value);
     if (err == 0) {
         err = version_decode(rev, value, ret_record, ret_links);
     }
@@ -125,7 +125,7 @@ void records_locate(struct backend_txn *txn,
         record_rev_encode(records[i].mod, bytes[i]);
         keys[i] = view_make(bytes[i], RECORD_REV_BYTES);
     }
-    backend_locate(txn, BACKEND_HIST, keys, n, ret_places);
+    backend_locate(txn, keys, n, ret_places);
 }
 
 int record_fill(struct backend_txn *txn, struct record *record)

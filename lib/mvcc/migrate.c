@@ -137,7 +137,7 @@ int migrate_file(struct store_job *j, bool *ret_replaced)
     }
     (void)unlink(path);
     if ((err = migrate_check_room(j)) != 0 || (err = migrate_into(j, path)) != 0 ||
-        (err = backend_verify(path, true, NULL, NULL)) != 0) {
+        (err = mvcc_verify_replacement(j->m, path)) != 0) {
         (void)unlink(path);
         return err;
     }

@@ -466,10 +466,6 @@ struct backend *mvcc_backend_ref(struct mvcc *m);
 KVS_MUST_USE int
 mvcc_snapshot_take(struct backend *b, const char *dir, struct mvcc_snapshot *ret_snapshot);
 
-/* Before a copy: KVS_E_DAMAGED, the store's failure, if the file does not show an entry that was
- * stored, as with a damaged meta page. KVS_E_NOMEM. Any thread. */
-KVS_MUST_USE int mvcc_snapshot_expect(struct backend *b, uint64_t stored_index);
-
 /* What `txn` sees: `ret_snapshot` without descriptor and size. KVS_E_VERSION, KVS_E_DAMAGED. */
 KVS_MUST_USE int mvcc_snapshot_look(struct backend_txn *txn, struct mvcc_snapshot *ret_snapshot);
 
@@ -480,6 +476,9 @@ KVS_MUST_USE int mvcc_snapshot_inspect(const char *path, struct mvcc_snapshot *r
 /* Verifies all of a copy. Blocks; any thread. KVS_E_DAMAGED, KVS_E_VERSION, KVS_E_IO, KVS_E_NOMEM;
  * `ret_error` (may be NULL) names the file and what is wrong. */
 KVS_MUST_USE int mvcc_snapshot_verify(const char *path, struct kvs_error *ret_error);
+
+/* The same for a file that will replace that of `m`, which then need not read it again. */
+KVS_MUST_USE int mvcc_verify_replacement(const struct mvcc *m, const char *path);
 
 /* Replaces the whole state by the copy at `path`, which moves into the store's directory (same
  * file system); generations in memory are forgotten, open reads keep what they see. Atomic: after

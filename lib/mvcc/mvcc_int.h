@@ -61,7 +61,6 @@ struct store_job {
     size_t map_bytes;         /* likewise */
     bool migrates;            /* likewise */
     bool pass_ended;          /* out: JOB_SCRUB */
-    struct kvs_error error;   /* out: likewise */
     struct backend *fresh;    /* out: the environment in the new file */
     int shrink_err;           /* out: why there is none */
     struct backend_size size; /* out */
@@ -89,7 +88,6 @@ struct mvcc {
     struct backend *backend;
     struct mvcc_view *view; /* gens[0] is the active generation */
     int failure;
-    struct kvs_error found; /* by the scrub */
     unsigned format;
 
     struct state_record state;  /* as applied */
@@ -100,8 +98,7 @@ struct mvcc {
 
     struct compact_window window; /* the job's while `storing` */
     bool heap_prepared;           /* the job's, too: of the backend's thread, for large batches */
-    struct backend_scrub *scrub;  /* the job's, too; NULL: none */
-    uint64_t scrub_at_ms;         /* its next step; 0: not planned yet */
+    uint64_t scrub_at_ms;         /* the scrub's next step; 0: not planned yet */
     uint64_t scrub_began_ms;      /* this pass */
     uint64_t map_due_ms;          /* next look at whether the file is still read */
     bool map_is_used;             /* it was read since its pages were released */
@@ -149,8 +146,8 @@ KVS_MUST_USE int migrate_file(struct store_job *j, bool *ret_replaced);
 int store_path(const char *dir, const char *name, char path[STORE_PATH_MAX]);
 
 bool verify_old_record(enum backend_table table, struct kvs_view key, struct kvs_view value);
-KVS_MUST_USE int verify_file(const char *path, bool whole, struct kvs_error *ret_error);
-KVS_MUST_USE int verify_before_open(const struct mvcc *m, struct kvs_error *ret_error);
+KVS_MUST_USE int verify_file(const char *path, struct kvs_error *ret_error);
+KVS_MUST_USE int verify_open(struct mvcc *m, struct kvs_error *ret_error);
 void verify_at_next_start(const char *dir);
 
 /* Fills `ret_error` (may be NULL); returns `err`. */
@@ -331,8 +328,7 @@ void store_set_view(struct mvcc *m, struct mvcc_view *v);
 
 /* open.c: opens `dir` and reads the state; opens only the environment. */
 KVS_MUST_USE int store_load(struct mvcc *m, struct kvs_error *ret_error);
-KVS_MUST_USE int
-store_open_backend(const struct mvcc *m, struct backend **ret, struct kvs_error *ret_error);
+struct backend_options store_backend_options(const struct mvcc *m);
 
 /* The two records of table meta that change; defaults if they are not there. */
 KVS_MUST_USE int state_load(struct backend_txn *txn, struct state_record *ret_state);

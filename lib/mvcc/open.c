@@ -7,17 +7,13 @@
 #include "mvcc/batch.h"
 #include "mvcc/mvcc_int.h"
 
-int store_open_backend(const struct mvcc *m, struct backend **ret, struct kvs_error *ret_error)
+struct backend_options store_backend_options(const struct mvcc *m)
 {
-    const struct backend_options options = {.dir = m->dir,
-                                            .map_bytes = m->options.map_bytes,
-                                            .sums = m->options.new_format != MVCC_FORMAT_FIRST};
-    int err = backend_open(&options, ret, ret_error);
-
-    if (err == 0) {
-        backend_scrub_attach(*ret, m->scrub);
-    }
-    return err;
+    return (struct backend_options){.dir = m->dir,
+                                    .map_bytes = m->options.map_bytes,
+                                    .sums = m->options.new_format != MVCC_FORMAT_FIRST,
+                                    .check = verify_old_record,
+                                    .large_bytes = m->options.verify_max_bytes + 1};
 }
 
 /* A crash, or a copy, may have come between the steps of a batch. */
@@ -67,12 +63,8 @@ static int open_state(struct mvcc *m)
 int store_load(struct mvcc *m, struct kvs_error *ret_error)
 {
     char path[STORE_PATH_MAX];
-    int err;
+    int err = verify_open(m, ret_error);
 
-    if (m->scrub != NULL) {
-        backend_scrub_rewind(m->scrub);
-    }
-    err = store_open_backend(m, &m->backend, ret_error);
     if (err != 0) {
         return err;
     }
@@ -104,9 +96,7 @@ int mvcc_open(const struct mvcc_options *options,
     m->apply.prev_values = true;
     arena_init(&m->apply.scratch, 0);
     m->dir = kvs_strdup(options->dir);
-    m->scrub = options->scrub_interval_ms > 0 ? backend_scrub_new(verify_old_record) : NULL;
-    if (m->dir != NULL && (m->scrub != NULL || options->scrub_interval_ms == 0) &&
-        (err = verify_before_open(m, ret_error)) == 0) {
+    if (m->dir != NULL) {
         err = store_load(m, ret_error);
     }
     if (err != 0) {
@@ -131,7 +121,6 @@ void mvcc_close(struct mvcc *m)
     compact_window_close(&m->window);
     view_unref(m->view);
     backend_unref(m->backend);
-    backend_scrub_free(m->scrub);
     arena_fini(&m->apply.scratch);
     count_cache_fini(&m->counts);
     kvs_free(m->apply.events);

@@ -35,9 +35,7 @@ static int release_reopen(struct mvcc *m)
 
     snap_unref(m->view->snap);
     m->view->snap = NULL;
-    backend_unref(m->backend);
-    m->backend = NULL;
-    err = store_open_backend(m, &m->backend, NULL);
+    err = backend_reopen(m->backend, m->dir);
     return err != 0 ? err : snap_open(m->backend, &m->view->snap);
 }
 

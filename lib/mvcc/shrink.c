@@ -6,20 +6,25 @@
 
 int shrink_job(struct store_job *j)
 {
-    bool replaced;
-    int err =
-        j->migrates ? migrate_file(j, &replaced) : backend_shrink(j->backend, j->dir, &replaced);
+    const struct backend_options options = store_backend_options(j->m);
+    struct backend_size size;
+    bool replaced = false;
+    int err = backend_get_size(j->backend, &size);
 
+    if (err == 0 && !backend_can_map(size.in_use_bytes)) {
+        err = KVS_E_NOMEM;
+    }
+    if (err == 0) {
+        err = j->migrates ? migrate_file(j, &replaced)
+                          : backend_shrink(j->backend, j->dir, &replaced);
+    }
     if (!replaced) {
         j->shrink_err = err;
         return err == KVS_E_DAMAGED ? backend_set_damaged(j->backend, "a copy failed its check")
                                     : 0;
     }
-    if (j->m->scrub != NULL) {
-        backend_scrub_rewind(j->m->scrub);
-    }
     if (err == 0) {
-        err = store_open_backend(j->m, &j->fresh, NULL);
+        err = backend_open(&options, &j->fresh, NULL);
     }
     if (err == 0) {
         j->backend = j->fresh;

@@ -35,23 +35,6 @@ int mvcc_snapshot_look(struct backend_txn *txn, struct mvcc_snapshot *ret_snapsh
     return 0;
 }
 
-int mvcc_snapshot_expect(struct backend *b, uint64_t stored_index)
-{
-    struct state_record state;
-    struct backend_txn *txn;
-    int err = backend_read_begin(b, &txn);
-
-    if (err != 0) {
-        return err;
-    }
-    err = read_result(txn, state_load(txn, &state));
-    if (err == 0 && state.index < stored_index) {
-        err = backend_damaged(txn, "the file shows an older state than was stored");
-    }
-    backend_end(txn);
-    return err;
-}
-
 int mvcc_snapshot_inspect(const char *path, struct mvcc_snapshot *ret_snapshot)
 {
     struct mvcc_snapshot s;
@@ -79,7 +62,7 @@ int mvcc_snapshot_inspect(const char *path, struct mvcc_snapshot *ret_snapshot)
 int mvcc_snapshot_verify(const char *path, struct kvs_error *ret_error)
 {
     struct mvcc_snapshot s;
-    int err = verify_file(path, true, ret_error);
+    int err = verify_file(path, ret_error);
 
     if (err == 0 && (err = mvcc_snapshot_inspect(path, &s)) != 0) {
         (void)verify_describe(ret_error, err, path, "cannot read the state");
@@ -100,8 +83,7 @@ int mvcc_snapshot_take(struct backend *b, const char *dir, struct mvcc_snapshot 
     }
     /* The file has no name; which commit the copy shows is only written inside. */
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    if ((err = verify_file(path, true, NULL)) != 0 ||
-        (err = mvcc_snapshot_inspect(path, &s)) != 0) {
+    if ((err = verify_file(path, NULL)) != 0 || (err = mvcc_snapshot_inspect(path, &s)) != 0) {
         (void)close(fd);
         return err == KVS_E_DAMAGED ? backend_set_damaged(b, "a copy failed its check") : err;
     }

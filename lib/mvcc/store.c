@@ -368,7 +368,6 @@ static void store_job_done(struct backend_job *job)
         store_job_succeeded(m, j);
     } else if (m->failure == 0) {
         m->failure = job->status;
-        m->found = j->error;
     }
     snap_unref(j->snap);
     view_unref(j->view);

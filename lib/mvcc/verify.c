@@ -1,7 +1,6 @@
 /* Looking for damage: in the whole file before it is opened, and in steps while it is in use. */
 #include <fcntl.h>
 #include <stdio.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -46,19 +45,27 @@ int verify_describe(struct kvs_error *ret_error, int err, const char *path, cons
     return error_set(ret_error, err, "%s: %s: %s", path, kvs_strerror(err), what);
 }
 
-int verify_file(const char *path, bool whole, struct kvs_error *ret_error)
+int verify_file(const char *path, struct kvs_error *ret_error)
 {
     struct kvs_error error;
-    int err = backend_verify(path, whole, verify_old_record, &error);
+    int err = backend_verify(path, &(struct backend_options){.check = verify_old_record}, &error);
 
     return err != 0 ? verify_describe(ret_error, err, path, error.msg) : 0;
 }
 
-int verify_before_open(const struct mvcc *m, struct kvs_error *ret_error)
+int mvcc_verify_replacement(const struct mvcc *m, const char *path)
 {
+    const struct backend_options options = store_backend_options(m);
+
+    return backend_verify(path, &options, NULL);
+}
+
+int verify_open(struct mvcc *m, struct kvs_error *ret_error)
+{
+    struct backend_options options = store_backend_options(m);
     char marker[STORE_PATH_MAX];
     char path[STORE_PATH_MAX];
-    struct stat st;
+    struct kvs_error error;
     bool marked;
     int err;
 
@@ -66,24 +73,20 @@ int verify_before_open(const struct mvcc *m, struct kvs_error *ret_error)
         store_path(m->dir, STORE_FILE, path) != 0) {
         return verify_describe(ret_error, KVS_E_IO, m->dir, "the path is too long");
     }
-    if (stat(path, &st) != 0 || st.st_size == 0) {
-        return 0; /* a new store, unless the log says otherwise */
-    }
     marked = access(marker, F_OK) == 0;
-    err = verify_file(
-        path, marked || m->options.verify || (uint64_t)st.st_size <= m->options.verify_max_bytes,
-        ret_error);
+    options.verify = marked || (m->options.verify && m->view == NULL);
+    err = backend_open(&options, &m->backend, &error);
     if (err == 0 && marked) {
         (void)unlink(marker);
     }
-    return err;
+    return err != 0 ? verify_describe(ret_error, err, path, error.msg) : 0;
 }
 
 void verify_tick(struct mvcc *m)
 {
     uint64_t interval_ms = m->options.scrub_interval_ms;
 
-    if (m->scrub != NULL && m->scrub_at_ms == 0) {
+    if (interval_ms > 0 && m->scrub_at_ms == 0) {
         m->scrub_at_ms = m->now_ms + (interval_ms < SCRUB_FIRST_MS ? interval_ms : SCRUB_FIRST_MS);
         m->scrub_began_ms = m->scrub_at_ms;
     }
@@ -97,7 +100,7 @@ void verify_tick(struct mvcc *m)
 
 int scrub_job_step(struct store_job *j)
 {
-    int err = backend_scrub_step(j->backend, j->m->options.scrub_step_bytes, &j->error);
+    int err = backend_scrub_step(j->backend, j->m->options.scrub_step_bytes);
 
     j->pass_ended = err == 0;
     return err == KVS_E_AGAIN || err == KVS_E_NOMEM ? 0 : err;
@@ -124,9 +127,6 @@ int mvcc_failure(const struct mvcc *m)
 
 const char *mvcc_damage(const struct mvcc *m)
 {
-    if (m->found.code != 0) {
-        return m->found.msg;
-    }
     return m->backend != NULL ? backend_damage(m->backend) : "the file cannot be opened again";
 }
 

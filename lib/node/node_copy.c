@@ -6,10 +6,6 @@ static void copy_run(struct node_work *w)
 {
     struct node_copy *c = container_of(w, struct node_copy, work);
 
-    c->status = mvcc_snapshot_expect(c->backend, c->index_min);
-    if (c->status != 0) {
-        return;
-    }
     c->status = c->make != NULL
                     ? c->make(c)
                     : mvcc_snapshot_take(c->backend, c->node->config.data_dir, &c->snapshot);

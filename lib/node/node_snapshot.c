@@ -222,7 +222,7 @@ static void sink_sync_run(struct node_work *w)
 {
     struct node_sink *s = container_of(w, struct node_sink, work);
 
-    s->status = fsync(s->fd) == 0 ? mvcc_snapshot_verify(s->path, NULL) : KVS_E_IO;
+    s->status = fsync(s->fd) == 0 ? mvcc_verify_replacement(s->node->mvcc, s->path) : KVS_E_IO;
 }
 
 /* Nothing to do off the loop: comes back when the store may have finished its job. */

@@ -104,6 +104,8 @@ static inline int fixture_teardown(void **state)
     }
     snprintf(path, sizeof path, "%s/data.mdb", f->dir);
     (void)unlink(path);
+    snprintf(path, sizeof path, "%s/data.mdb.sums", f->dir);
+    (void)unlink(path);
     snprintf(path, sizeof path, "%s/lock.mdb", f->dir);
     (void)unlink(path);
     snprintf(path, sizeof path, "%s/" MVCC_VERIFY_FILE, f->dir);

@@ -131,7 +131,7 @@ static void test_cursor(void **state)
     put(e, BACKEND_CUR, "d", "4");
     put(e, BACKEND_CUR, "c", "3");
     commit(e);
-    assert_int_equal(backend_read_begin(e->b, &r), 0);
+    assert_int_equal(backend_write_begin(e->b, &r), 0);
     assert_int_equal(backend_cursor_open(r, BACKEND_CUR, &c), 0);
     assert_int_equal(backend_seek(c, (struct kvs_view){0}, &key, &value), 0);
     assert_true(view_equal_str(key, "b"));
@@ -480,7 +480,7 @@ static void test_verify_many_duplicates(void **state)
     }
     commit(e);
     snprintf(text, sizeof text, "%s/data.mdb", e->dir);
-    assert_int_equal(backend_verify(text, true, NULL, NULL), 0);
+    assert_int_equal(backend_verify(text, &(struct backend_options){0}, NULL), 0);
 }
 
 int main(void)

@@ -168,7 +168,7 @@ TEST_WITH(test_a_damaged_store_gives_no_copy, fixture_setup, fixture_teardown)
     assert_int_equal(mvcc_failure(f->m), KVS_E_DAMAGED);
 }
 
-/* With the meta pages swapped, LMDB goes on from the commit before the last. */
+/* With the meta pages swapped, LMDB would go on from the commit before the last. */
 TEST_WITH(test_an_older_state_is_neither_copied_nor_continued, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
@@ -189,9 +189,13 @@ TEST_WITH(test_an_older_state_is_neither_copied_nor_continued, fixture_setup, fi
             mvcc_flush(f->m);
             backend_inline_drain(&f->device);
         } else {
-            assert_int_equal(mvcc_snapshot_expect(b, f->index), KVS_E_DAMAGED);
+            struct mvcc_snapshot copy;
+
+            assert_int_equal(mvcc_snapshot_take(b, f->dir, &copy), 0);
+            assert_int_equal(copy.index, f->index);
+            (void)close(copy.fd);
         }
-        assert_int_equal(mvcc_failure(f->m), KVS_E_DAMAGED);
+        assert_int_equal(mvcc_failure(f->m), writes ? KVS_E_DAMAGED : 0);
         backend_unref(b);
         fixture_close(f);
         assert_int_equal(pwrite(fd, metas, sizeof metas, 0), sizeof metas);
@@ -200,24 +204,60 @@ TEST_WITH(test_an_older_state_is_neither_copied_nor_continued, fixture_setup, fi
     }
 }
 
-/* A large file opens unchecked, but not once damage was found in it. */
+static int open_as_large(struct fixture *f)
+{
+    struct mvcc_options options = fixture_options(f);
+
+    if (f->m != NULL) {
+        fixture_close(f);
+    }
+    options.verify_max_bytes = 0;
+    return mvcc_open(&options, &f->m, NULL);
+}
+
+/* A large file opens without being read, but not once damage was found in it. */
 TEST_WITH(test_damage_is_remembered, fixture_setup, fixture_teardown)
 {
     struct fixture *f = *state;
-    struct mvcc_options options = fixture_options(f);
     struct mvcc_read r;
     struct kvs_kv kv;
 
+    assert_int_equal(open_as_large(f), 0);
     fill(f);
-    fixture_close(f);
-    flip_text(f, "second");
-    options.verify_max_bytes = 0;
-    assert_int_equal(mvcc_open(&options, &f->m, NULL), 0);
+    (void)mvcc_shrink(f->m);
+    backend_inline_drain(&f->device);
+    fixture_put(f, "after", "the new file");
+    fixture_store(f);
+    flip_text(f, "/key/0002");
+    assert_int_equal(open_as_large(f), 0);
     mvcc_read_begin(f->m, &r);
     assert_int_equal(mvcc_get(&r, view_str("/key/0002"), 0, &kv), KVS_E_DAMAGED);
     mvcc_read_end(&r);
+    assert_int_equal(open_as_large(f), KVS_E_DAMAGED);
+}
+
+/* As after a power cut, or after an earlier release has written to the store. */
+TEST_WITH(test_outdated_or_damaged_sums_are_made_again, fixture_setup, fixture_teardown)
+{
+    struct fixture *f = *state;
+    char path[128];
+    uint64_t right;
+    int fd;
+
+    assert_int_equal(open_as_large(f), 0);
+    fill(f);
     fixture_close(f);
-    assert_int_equal(mvcc_open(&options, &f->m, NULL), KVS_E_DAMAGED);
+    fixture_open(f);
+    fill(f);
+    right = summary(f);
+    (void)snprintf(path, sizeof path, "%s/data.mdb.sums", f->dir);
+    fd = open(path, O_RDWR | O_CLOEXEC);
+    for (size_t at = 0; at < PAGE + 400; at += at == 35 ? PAGE - 35 : 7) {
+        assert_int_equal(open_as_large(f), 0);
+        assert_int_equal(summary(f), right);
+        flip(fd, at, 1);
+    }
+    (void)close(fd);
 }
 
 static void open_scrubbing(struct fixture *f)
@@ -286,6 +326,7 @@ TEST_WITH(test_scrub_finds_an_old_page, fixture_setup, fixture_teardown)
     }
     assert_int_equal(mvcc_meta_put(f->m, BACKEND_AUTH, view_str("user"), view_str("new-hash")), 0);
     fixture_store(f);
+    assert_int_equal(open_as_large(f), 0);
     fixture_close(f);
     for (off_t at = 0; pread(fd, page, PAGE, at) == PAGE; at += PAGE) {
         if (memmem(page, PAGE, "new-hash", 8) != NULL) {
@@ -297,5 +338,6 @@ TEST_WITH(test_scrub_finds_an_old_page, fixture_setup, fixture_teardown)
     open_scrubbing(f);
     (void)scrub(f, 0, false);
     assert_int_equal(mvcc_failure(f->m), KVS_E_DAMAGED);
-    assert_string_equal(mvcc_damage(f->m), "table auth does not match its digest");
+    assert_non_null(strstr(mvcc_damage(f->m), "has changed on disk"));
+    assert_int_equal(open_as_large(f), KVS_E_DAMAGED); /* by the digests */
 }

@@ -653,11 +653,13 @@ static void test_damaged_value_is_no_answer(void **state)
     struct kvs_kv kv;
     struct kvs_put_req put = {.key = VIEW_LITERAL("a"), .value = VIEW_LITERAL("new")};
 
+    fixture_close(f);
+    options.verify_max_bytes = 0;
+    assert_int_equal(mvcc_open(&options, &f->m, NULL), 0);
     fixture_put(f, "a", "value");
     fixture_put(f, "b", "value");
     fixture_store(f);
     damage(f, BACKEND_CUR, "a", 1, 2);
-    options.verify_max_bytes = 0;
     assert_int_equal(mvcc_open(&options, &f->m, NULL), 0);
     mvcc_read_begin(f->m, &r);
     assert_int_equal(mvcc_get(&r, view_str("a"), 0, &kv), KVS_E_DAMAGED);

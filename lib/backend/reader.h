@@ -1,0 +1,21 @@
+/* Inside lib/backend only: the records of a snapshot, found without LMDB. Results and errors are
+ * those of the calls of the same names in backend.h. A path's slot is its table. */
+#ifndef BACKEND_READER_H
+#define BACKEND_READER_H
+
+#include "backend/tree.h"
+
+/* In a table with duplicates, the first value that is not below `from`. */
+KVS_MUST_USE int reader_get(struct tree_path *path,
+                            struct kvs_view key,
+                            struct kvs_view from,
+                            struct kvs_view *ret_value);
+
+KVS_MUST_USE int reader_seek(struct tree_path *path,
+                             struct kvs_view key,
+                             struct kvs_view *ret_key,
+                             struct kvs_view *ret_value);
+KVS_MUST_USE int
+reader_next(struct tree_path *path, struct kvs_view *ret_key, struct kvs_view *ret_value);
+
+#endif
