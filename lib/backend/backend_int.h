@@ -7,7 +7,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "backend/tree.h"
+#include "backend/btree.h"
 #include "backend/verify.h"
 
 /* Where the file is mapped. */
@@ -57,7 +57,7 @@ struct backend {
 /* Single records go through one cursor a table: the next key of a sorted batch is mostly in the
  * page where it stands, and need not be searched from the root. */
 struct backend_table_use {
-    struct tree_path path;
+    struct btree_path path;
 
     /* In the write transaction. */
     MDB_cursor *cursor;
@@ -65,16 +65,24 @@ struct backend_table_use {
     uint64_t surrounded[PAGES_DEPTH_MAX]; /* the pages whose neighbours were checked last */
 };
 
+/* What the last call has found, if that was backend_get: a put often follows. */
+struct backend_found {
+    enum backend_table table;
+    struct kvs_view key; /* empty: nothing */
+    struct kvs_view value;
+};
+
 struct backend_txn {
     struct backend *backend;
     struct backend_state *state;
     bool writes;
-    struct tree_cache cache;
+    struct btree_cache cache;
     struct backend_table_use tables[BACKEND_TABLE_COUNT];
 
     /* In the write transaction. */
     MDB_txn *txn;
     uint8_t *checked; /* a bit for each page of `state` */
+    struct backend_found found;
     bool changed;
     struct backend_digest digests[BACKEND_TABLE_COUNT];
 };
@@ -82,8 +90,8 @@ struct backend_txn {
 struct backend_cursor {
     struct backend_txn *txn;
     enum backend_table table;
-    MDB_cursor *cursor;    /* in the write transaction */
-    struct tree_path path; /* in a snapshot */
+    MDB_cursor *cursor;     /* in the write transaction */
+    struct btree_path path; /* in a snapshot */
 };
 
 static inline const uint8_t *backend_mapped(const struct backend *b, uint64_t page)

@@ -36,7 +36,7 @@ int backend_cursor_open(struct backend_txn *txn,
         return KVS_E_NOMEM;
     }
     *c = (struct backend_cursor){.txn = txn, .table = table};
-    tree_begin(&c->path, txn, &txn->state->trees[table], table);
+    btree_begin(&c->path, txn, &txn->state->trees[table], table);
     err = txn->writes ? backend_translate(txn->backend, backend_open_cursor(txn, table, &c->cursor))
                       : backend_use_table(txn->backend, table);
     if (err != 0) {

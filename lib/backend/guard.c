@@ -26,35 +26,35 @@ static int or_ended(int err)
 static int guard_subtree(struct backend_txn *txn, struct kvs_view root)
 {
     struct pages_tree tree;
-    struct tree_path path;
+    struct btree_path path;
     const uint8_t *leaf;
     int err;
 
     if (!pages_tree_parse(root, &tree) || tree.depth == 0 || !is_new(txn, tree.root)) {
         return 0;
     }
-    tree_begin(&path, txn, &tree, TREE_SLOT_DUPLICATES);
-    err = tree_step(&path, 0, 0);
-    while (err == 0 && (err = tree_read_leaf(&path, &leaf)) == 0) {
-        err = tree_step(&path, path.depth - 1, 1);
+    btree_begin(&path, txn, &tree, BTREE_SLOT_DUPLICATES);
+    err = btree_step(&path, 0, 0);
+    while (err == 0 && (err = btree_read_leaf(&path, &leaf)) == 0) {
+        err = btree_step(&path, path.depth - 1, 1);
     }
     return or_ended(err);
 }
 
 /* A cursor enters the duplicates of each key that it reaches. */
-static int guard_leaf(struct tree_path *path, enum backend_table table)
+static int guard_leaf(struct btree_path *path, enum backend_table table)
 {
     const uint8_t *leaf;
     int err;
 
-    if (!is_new(path->txn, tree_leaf(path)->page)) {
+    if (!is_new(path->txn, btree_leaf(path)->page)) {
         return 0;
     }
-    err = tree_read_leaf(path, &leaf);
+    err = btree_read_leaf(path, &leaf);
     for (uint32_t i = 0; err == 0 && table == BACKEND_IDX && i < pages_count(leaf); i++) {
         struct pages_node node;
 
-        tree_node(path, leaf, i, &node);
+        btree_node(path, leaf, i, &node);
         err = (node.flags & NODE_TREE) != 0 ? guard_subtree(path->txn, node.inner) : 0;
     }
     return err;
@@ -62,17 +62,17 @@ static int guard_leaf(struct tree_path *path, enum backend_table table)
 
 /* A leaf that has taken in half a page needs no more, unless those records are deleted too, and
  * then their own neighbours are checked. One page more covers the end of a branch. */
-static int guard_side(const struct tree_path *from, unsigned level, int step)
+static int guard_side(const struct btree_path *from, unsigned level, int step)
 {
     const struct backend *b = from->txn->backend;
     size_t page_bytes = (size_t)1 << b->page_shift;
-    struct tree_path path = *from;
+    struct btree_path path = *from;
     size_t passed_bytes = 0;
     bool is_enough = false;
     int err = 0;
 
-    path.slot = TREE_SLOT_NEIGHBOUR;
-    while (!is_enough && (err = tree_step(&path, level, step)) == 0 &&
+    path.slot = BTREE_SLOT_NEIGHBOUR;
+    while (!is_enough && (err = btree_step(&path, level, step)) == 0 &&
            (err = guard_leaf(&path, (enum backend_table)from->slot)) == 0) {
         is_enough = step == 0 || passed_bytes >= page_bytes / 2;
         passed_bytes += page_bytes - pages_u16(backend_mapped(b, path.levels[level].page) + 14);
@@ -82,7 +82,7 @@ static int guard_side(const struct tree_path *from, unsigned level, int step)
 
 static int guard_neighbours(struct backend_table_use *use)
 {
-    const struct tree_path *path = &use->path;
+    const struct btree_path *path = &use->path;
     int err = 0;
 
     for (unsigned level = 1; level < path->depth; level++) {
@@ -96,18 +96,18 @@ static int guard_neighbours(struct backend_table_use *use)
     return err;
 }
 
-static int guard_overflow(struct tree_path *path, const uint8_t *leaf, struct kvs_view key)
+static int guard_overflow(struct btree_path *path, const uint8_t *leaf, struct kvs_view key)
 {
     struct pages_node node = {0};
     struct kvs_view unused;
     bool equal;
-    uint32_t at = tree_search(leaf, key, &equal);
+    uint32_t at = btree_search(leaf, key, &equal);
 
     if (equal) {
-        tree_node(path, leaf, at, &node);
+        btree_node(path, leaf, at, &node);
     }
     return node.flags == NODE_OVERFLOW && is_new(path->txn, load_le64(node.inner.data))
-               ? tree_read_overflow(path->txn, &node, &unused)
+               ? btree_read_overflow(path->txn, &node, &unused)
                : 0;
 }
 
@@ -118,10 +118,10 @@ int backend_guard(struct backend_txn *txn,
 {
     struct backend_table_use *use = &txn->tables[table];
     const uint8_t *leaf;
-    int err = tree_find_leaf(&use->path, key, &leaf);
+    int err = btree_find_leaf(&use->path, key, &leaf);
 
     if (err != 0 || (err = guard_leaf(&use->path, table)) != 0 ||
-        (tree_has_overflow(&use->path) && (err = guard_overflow(&use->path, leaf, key)) != 0)) {
+        (btree_has_overflow(&use->path) && (err = guard_overflow(&use->path, leaf, key)) != 0)) {
         return or_ended(err);
     }
     use->has_deleted |= reach == BACKEND_DELETES;

@@ -9,6 +9,7 @@
 #include "base/view.h"
 
 #define PREFETCH_BYTES 512
+#define PREFETCH_NODES 20
 
 /* A binary search in one page for the last node whose key is not above the one looked for. */
 struct search {
@@ -83,6 +84,16 @@ static bool search_step(struct search *s, size_t page_bytes, struct kvs_view key
     return true;
 }
 
+/* A search that is alone has time to ask for all nodes that it may still need. */
+static void search_alone(struct search *s, size_t page_bytes, struct kvs_view key)
+{
+    while (s->n_left > PREFETCH_NODES && search_step(s, page_bytes, key)) {
+    }
+    for (size_t i = 0; s->probe != NULL && i < s->n_left; i++) {
+        __builtin_prefetch(locate_node(s->page, page_bytes, s->at + i));
+    }
+}
+
 static void search_all(
     struct search *searches, const struct kvs_view *keys, size_t n, size_t page_bytes, bool leaves)
 {
@@ -90,6 +101,9 @@ static void search_all(
 
     for (size_t i = 0; i < n; i++) {
         search_begin(&searches[i], page_bytes, leaves ? PAGE_LEAF : PAGE_BRANCH);
+    }
+    if (n == 1) {
+        search_alone(searches, page_bytes, keys[0]);
     }
     while (more) {
         more = false;

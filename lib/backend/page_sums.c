@@ -116,6 +116,11 @@ void page_sums_drop(struct page_sums *s, const uint8_t *free, uint64_t n_pages)
     }
 }
 
+const struct page_sum *page_sums_entry(const struct page_sums *s, uint64_t number)
+{
+    return entry_of(s, number);
+}
+
 bool page_sums_match(const struct page_sums *s, uint64_t number, struct kvs_view bytes)
 {
     return entry_of(s, number)->sum == sum_of(bytes);

@@ -39,6 +39,7 @@ void page_sums_add(struct page_sums *s, const struct pages_run *run);
 /* Those of the first `n_pages` that have a bit in `free` are no longer in use. */
 void page_sums_drop(struct page_sums *s, const uint8_t *free, uint64_t n_pages);
 
+const struct page_sum *page_sums_entry(const struct page_sums *s, uint64_t number);
 bool page_sums_match(const struct page_sums *s, uint64_t number, struct kvs_view bytes);
 
 /* Their file only saves the next start from reading the whole store. It is not synced, and counts

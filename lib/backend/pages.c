@@ -26,7 +26,7 @@ _Static_assert(sizeof(size_t) == 8, "LMDB's page numbers have the size of size_t
 
 #define META_MAGIC 0xBEEFC0DEu
 
-enum { PAGE_BYTES_MIN = 4096, PAGE_BYTES_MAX = 32768 };
+enum { PAGE_BYTES_MIN = 4096, PAGE_BYTES_MAX = 32768, AHEAD_PAGES_MAX = 16 };
 
 /* A page, and what its parent says about it. */
 struct place {
@@ -37,10 +37,18 @@ struct place {
     bool revisited;       /* the walk has paused in it before */
 };
 
+/* Pages that were written together mostly follow each other, and are read together. */
+struct ahead {
+    uint64_t first;
+    uint64_t count;
+    struct buf bytes;
+};
+
 struct walker {
     struct pages *p;
     const struct pages_tree *tree;
     struct pages_walk *w;
+    struct ahead *ahead;
     bool fixed; /* the tree holds the duplicates of one key */
 };
 
@@ -191,10 +199,37 @@ static uint32_t tally_of(struct kvs_view value)
     return value.len >= sizeof(uint32_t) ? load_le32(value.data) + 1 : 0;
 }
 
-static int page_read(struct pages *p, uint64_t number, unsigned flags, uint8_t *to, size_t len)
+static int ahead_read(const struct walker *k, uint64_t number, uint8_t *to, size_t len)
 {
+    struct ahead *a = k->ahead;
+    struct pages *p = k->p;
+    bool has_it = a->bytes.len > 0 && number - a->first < a->count;
+
+    if (!has_it && len == p->page_bytes) {
+        a->count = number != a->first + a->count ? 1
+                   : a->count < AHEAD_PAGES_MAX  ? 2 * a->count
+                                                 : a->count;
+        a->first = number;
+        buf_clear(&a->bytes);
+        has_it = a->count > 1 && buf_reserve(&a->bytes, a->count * len) != NULL &&
+                 pread(p->fd, a->bytes.data, a->count * len, (off_t)(number * len)) ==
+                     (ssize_t)(a->count * len);
+        a->bytes.len = has_it ? a->count * len : 0;
+    }
+    if (!has_it || len != p->page_bytes) {
+        return pages_read(p, number * p->page_bytes, to, len);
+    }
+    memcpy(to, a->bytes.data + (number - a->first) * len, len);
+    p->read_bytes += len;
+    return 0;
+}
+
+static int
+page_read(const struct walker *k, uint64_t number, unsigned flags, uint8_t *to, size_t len)
+{
+    struct pages *p = k->p;
     int err = number >= PAGES_METAS && number < p->n_pages
-                  ? pages_read(p, number * p->page_bytes, to, len)
+                  ? ahead_read(k, number, to, len)
                   : page_fault(p, number, "does not exist");
 
     if (err == 0 && (load_le64(to) != number || pages_u16(to + 10) != flags)) {
@@ -220,7 +255,7 @@ static int overflow_read(struct walker *k, const struct pages_node *n, struct kv
     }
     buf_clear(&p->value);
     at = buf_reserve(&p->value, len);
-    err = at != NULL ? page_read(p, first, PAGE_OVERFLOW, at, len) : KVS_E_NOMEM;
+    err = at != NULL ? page_read(k, first, PAGE_OVERFLOW, at, len) : KVS_E_NOMEM;
     if (err != 0) {
         return err;
     }
@@ -292,7 +327,7 @@ static int duplicates_walk(const struct walker *k, const struct pages_node *n)
                            .skipped = k->w->skipped,
                            .until_read = UINT64_MAX};
     struct pages_tree tree;
-    struct walker inner = {.p = k->p, .tree = &tree, .w = &w, .fixed = true};
+    struct walker inner = {.p = k->p, .tree = &tree, .w = &w, .ahead = k->ahead, .fixed = true};
     int err = pages_tree_decode(k->p, n->inner, &tree);
 
     if (err != 0 || tree.root == PAGES_NO_ROOT) {
@@ -376,7 +411,7 @@ static int page_enter(struct walker *k, const struct place *at, uint8_t *page)
     struct pages_run run = {.first = at->number, .count = 1, .bytes = {page, p->page_bytes}};
     unsigned node_flags = 0;
     size_t end;
-    int err = page_read(p, at->number, flags, page, p->page_bytes);
+    int err = page_read(k, at->number, flags, page, p->page_bytes);
 
     if (err != 0) {
         return err;
@@ -418,9 +453,12 @@ static int page_walk(struct walker *k, const struct place *at)
 
 int pages_walk(struct pages *p, const struct pages_tree *tree, struct pages_walk *w)
 {
-    struct walker k = {.p = p, .tree = tree, .w = w};
+    struct ahead ahead = {0};
+    struct walker k = {.p = p, .tree = tree, .w = w, .ahead = &ahead};
     struct place root = {
         .number = tree->root, .height = tree->depth, .revisited = w->after_len > 0};
+    int err = tree->root != PAGES_NO_ROOT ? page_walk(&k, &root) : 0;
 
-    return tree->root != PAGES_NO_ROOT ? page_walk(&k, &root) : 0;
+    buf_fini(&ahead.bytes);
+    return err;
 }

@@ -34,25 +34,25 @@ static int subtree_find(struct backend_txn *txn,
 {
     size_t page_bytes = (size_t)1 << txn->backend->page_shift;
     struct pages_tree tree = {0};
-    struct tree_path path;
+    struct btree_path path;
     const uint8_t *leaf;
     int err;
 
     (void)pages_tree_parse(root, &tree); /* it was verified with its page */
-    tree_begin(&path, txn, &tree, TREE_SLOT_DUPLICATES);
-    err = tree_find_leaf(&path, from, &leaf);
-    while (err == 0 && (err = tree_read_leaf(&path, &leaf)) == 0) {
+    btree_begin(&path, txn, &tree, BTREE_SLOT_DUPLICATES);
+    err = btree_find_leaf(&path, from, &leaf);
+    while (err == 0 && (err = btree_read_leaf(&path, &leaf)) == 0) {
         err = fixed_find(txn, view_make(leaf, page_bytes), load_le32(root.data), from, ret_value);
         if (err != KVS_E_NOT_FOUND) {
-            return err != 0 ? err : tree_to_map(&path, leaf, ret_value);
+            return err != 0 ? err : btree_to_map(&path, leaf, ret_value);
         }
-        err = tree_step(&path, path.depth - 1, 1);
+        err = btree_step(&path, path.depth - 1, 1);
     }
     return err;
 }
 
 /* A key's values are in its node, in a small page inside its node, or in a tree of their own. */
-static int duplicate_find(struct tree_path *path,
+static int duplicate_find(struct btree_path *path,
                           const uint8_t *leaf,
                           const struct pages_node *node,
                           struct kvs_view from,
@@ -70,10 +70,10 @@ static int duplicate_find(struct tree_path *path,
     } else {
         err = view_compare(node->inner, from) >= 0 ? 0 : KVS_E_NOT_FOUND;
     }
-    return err != 0 ? err : tree_to_map(path, leaf, ret_value);
+    return err != 0 ? err : btree_to_map(path, leaf, ret_value);
 }
 
-static int record_read(struct tree_path *path,
+static int record_read(struct btree_path *path,
                        const uint8_t *leaf,
                        struct kvs_view from,
                        struct kvs_view *ret_key,
@@ -85,22 +85,22 @@ static int record_read(struct tree_path *path,
     struct kvs_view value;
     int err;
 
-    tree_node(path, leaf, tree_leaf(path)->at, &node);
+    btree_node(path, leaf, btree_leaf(path)->at, &node);
     both = view_make(node.key.data, node.key.len + node.inner.len);
-    err = tree_to_map(path, leaf, &both);
+    err = btree_to_map(path, leaf, &both);
     *ret_key = view_make(both.data, node.key.len);
     value = view_make((const uint8_t *)both.data + node.key.len, node.inner.len);
     if (err == 0 && table == BACKEND_IDX) {
         err = duplicate_find(path, leaf, &node, from, &value);
     } else if (err == 0 && node.flags == NODE_OVERFLOW) {
-        err = tree_read_overflow(path->txn, &node, &value);
+        err = btree_read_overflow(path->txn, &node, &value);
     }
     return err != 0 ? err : backend_check_record(path->txn, table, node.key, value, ret_value);
 }
 
 /* A commit does not verify the keys in its pages. A damaged one looks absent, but the search ends
  * beside it. */
-static int check_gap(struct tree_path *path, const uint8_t *leaf, uint32_t at)
+static int check_gap(struct btree_path *path, const uint8_t *leaf, uint32_t at)
 {
     int err = 0;
 
@@ -108,7 +108,7 @@ static int check_gap(struct tree_path *path, const uint8_t *leaf, uint32_t at)
         struct pages_node node;
         struct kvs_view unused;
 
-        tree_node(path, leaf, i, &node);
+        btree_node(path, leaf, i, &node);
         if (node.flags == 0) {
             err = backend_check_record(path->txn, (enum backend_table)path->slot, node.key,
                                        node.inner, &unused);
@@ -118,18 +118,18 @@ static int check_gap(struct tree_path *path, const uint8_t *leaf, uint32_t at)
 }
 
 static int
-find(struct tree_path *path, struct kvs_view key, const uint8_t **ret_leaf, bool *ret_equal)
+find(struct btree_path *path, struct kvs_view key, const uint8_t **ret_leaf, bool *ret_equal)
 {
-    int err = tree_find_leaf(path, key, ret_leaf);
+    int err = btree_find_leaf(path, key, ret_leaf);
 
     if (err != 0) {
         return err;
     }
-    tree_leaf(path)->at = tree_search(*ret_leaf, key, ret_equal);
-    return *ret_equal ? 0 : check_gap(path, *ret_leaf, tree_leaf(path)->at);
+    btree_leaf(path)->at = btree_search(*ret_leaf, key, ret_equal);
+    return *ret_equal ? 0 : check_gap(path, *ret_leaf, btree_leaf(path)->at);
 }
 
-int reader_get(struct tree_path *path,
+int reader_get(struct btree_path *path,
                struct kvs_view key,
                struct kvs_view from,
                struct kvs_view *ret_value)
@@ -145,19 +145,19 @@ int reader_get(struct tree_path *path,
 }
 
 /* The path may stand after the last record of its leaf. */
-static int read_on(struct tree_path *path, struct kvs_view *ret_key, struct kvs_view *ret_value)
+static int read_on(struct btree_path *path, struct kvs_view *ret_key, struct kvs_view *ret_value)
 {
-    const struct tree_level *at = tree_leaf(path);
+    const struct btree_level *at = btree_leaf(path);
     const uint8_t *leaf;
-    int err = at->at < at->n_nodes ? 0 : tree_step(path, path->depth - 1, 1);
+    int err = at->at < at->n_nodes ? 0 : btree_step(path, path->depth - 1, 1);
 
-    if (err != 0 || (err = tree_read_leaf(path, &leaf)) != 0) {
+    if (err != 0 || (err = btree_read_leaf(path, &leaf)) != 0) {
         return err;
     }
     return record_read(path, leaf, any_value, ret_key, ret_value);
 }
 
-int reader_seek(struct tree_path *path,
+int reader_seek(struct btree_path *path,
                 struct kvs_view key,
                 struct kvs_view *ret_key,
                 struct kvs_view *ret_value)
@@ -169,11 +169,11 @@ int reader_seek(struct tree_path *path,
     return err != 0 ? err : read_on(path, ret_key, ret_value);
 }
 
-int reader_next(struct tree_path *path, struct kvs_view *ret_key, struct kvs_view *ret_value)
+int reader_next(struct btree_path *path, struct kvs_view *ret_key, struct kvs_view *ret_value)
 {
     if (!path->has_leaf) {
         return reader_seek(path, (struct kvs_view){0}, ret_key, ret_value);
     }
-    tree_leaf(path)->at++;
+    btree_leaf(path)->at++;
     return read_on(path, ret_key, ret_value);
 }

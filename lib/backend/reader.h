@@ -3,19 +3,19 @@
 #ifndef BACKEND_READER_H
 #define BACKEND_READER_H
 
-#include "backend/tree.h"
+#include "backend/btree.h"
 
 /* In a table with duplicates, the first value that is not below `from`. */
-KVS_MUST_USE int reader_get(struct tree_path *path,
+KVS_MUST_USE int reader_get(struct btree_path *path,
                             struct kvs_view key,
                             struct kvs_view from,
                             struct kvs_view *ret_value);
 
-KVS_MUST_USE int reader_seek(struct tree_path *path,
+KVS_MUST_USE int reader_seek(struct btree_path *path,
                              struct kvs_view key,
                              struct kvs_view *ret_key,
                              struct kvs_view *ret_value);
 KVS_MUST_USE int
-reader_next(struct tree_path *path, struct kvs_view *ret_key, struct kvs_view *ret_value);
+reader_next(struct btree_path *path, struct kvs_view *ret_key, struct kvs_view *ret_value);
 
 #endif

@@ -41,7 +41,7 @@ static int backend_begin(struct backend *b, bool writes, struct backend_txn **re
     t->state = backend_state_ref(b);
     t->writes = writes;
     for (unsigned i = 0; i < BACKEND_TABLE_COUNT; i++) {
-        tree_begin(&t->tables[i].path, t, &t->state->trees[i], i);
+        btree_begin(&t->tables[i].path, t, &t->state->trees[i], i);
     }
     if (writes) {
         err = begin_writing(t);
@@ -108,7 +108,7 @@ void backend_end(struct backend_txn *txn)
     mdb_txn_abort(txn->txn); /* with its cursors */
     txn->backend->n_readers -= !txn->writes;
     backend_state_unref(txn->state);
-    tree_cache_fini(&txn->cache);
+    btree_cache_fini(&txn->cache);
     kvs_free(txn->checked);
     kvs_free(txn);
 }
@@ -123,22 +123,23 @@ static int txn_prepare(struct backend_txn *txn,
     int rc;
 
     kvs_assert(txn->writes && key.len > 0 && key.len <= BACKEND_KEY_MAX);
+    txn->found.key.len = 0;
     rc = *cursor == NULL ? backend_open_cursor(txn, table, cursor) : 0;
     return rc != 0 ? backend_translate(txn->backend, rc) : backend_guard(txn, table, key, reach);
 }
 
 static int txn_find(struct backend_txn *txn,
                     enum backend_table table,
-                    struct kvs_view key,
+                    MDB_val *key,
                     enum backend_reach reach,
                     MDB_val *ret_value)
 {
-    MDB_val k = backend_val(key);
-    int err = txn_prepare(txn, table, key, reach);
+    int err = txn_prepare(txn, table, backend_view(*key), reach);
 
-    return err != 0 ? err
-                    : backend_translate(txn->backend, backend_move_cursor(txn->tables[table].cursor,
-                                                                          &k, ret_value, MDB_SET));
+    return err != 0
+               ? err
+               : backend_translate(txn->backend, backend_move_cursor(txn->tables[table].cursor, key,
+                                                                     ret_value, MDB_SET_KEY));
 }
 
 int backend_get(struct backend_txn *txn,
@@ -146,6 +147,7 @@ int backend_get(struct backend_txn *txn,
                 struct kvs_view key,
                 struct kvs_view *ret_value)
 {
+    MDB_val k = backend_val(key);
     MDB_val v;
     int err;
 
@@ -156,8 +158,12 @@ int backend_get(struct backend_txn *txn,
                    ? err
                    : reader_get(&txn->tables[table].path, key, (struct kvs_view){0}, ret_value);
     }
-    err = txn_find(txn, table, key, BACKEND_FINDS, &v);
-    return err != 0 ? err : backend_check_record(txn, table, key, backend_view(v), ret_value);
+    err = txn_find(txn, table, &k, BACKEND_FINDS, &v);
+    if (err != 0) {
+        return err;
+    }
+    txn->found = (struct backend_found){table, backend_view(k), backend_view(v)};
+    return backend_check_record(txn, table, key, backend_view(v), ret_value);
 }
 
 /* Adds a record's checksum to its table's digest (`sign` 1), or takes it out (-1). */
@@ -190,8 +196,13 @@ static int put_summed(struct backend_txn *txn,
     MDB_cursor *cursor = txn->tables[table].cursor;
     uint32_t sum = backend_sum(table, key, value);
     MDB_val v = {.mv_size = BACKEND_SUM_BYTES + value.len};
-    int rc = put_at(cursor, key, &v, MDB_RESERVE | (flags != 0 ? flags : MDB_NOOVERWRITE));
+    int rc = MDB_KEYEXIST;
 
+    if (txn->found.key.len > 0) {
+        v = backend_val(txn->found.value);
+    } else {
+        rc = put_at(cursor, key, &v, MDB_RESERVE | (flags != 0 ? flags : MDB_NOOVERWRITE));
+    }
     if (rc == MDB_KEYEXIST && flags == 0) {
         if (v.mv_size < BACKEND_SUM_BYTES) {
             return MDB_CORRUPTED;
@@ -217,7 +228,8 @@ static int backend_write(struct backend_txn *txn,
                          unsigned flags)
 {
     MDB_val v = backend_val(value);
-    int err = txn_prepare(txn, table, key, BACKEND_FINDS);
+    bool was_found = txn->found.table == table && view_equal(txn->found.key, key) && flags == 0;
+    int err = was_found ? 0 : txn_prepare(txn, table, key, BACKEND_FINDS);
     int rc;
 
     kvs_assert(!(txn->backend->sums && table == BACKEND_IDX));
@@ -228,6 +240,7 @@ static int backend_write(struct backend_txn *txn,
     rc = txn->backend->sums && !backend_is_bare(table, key)
              ? put_summed(txn, table, key, value, flags)
              : put_at(txn->tables[table].cursor, key, &v, flags);
+    txn->found.key.len = 0;
     /* A key out of order means that the caller has lost its place: never mend that silently. */
     return backend_translate(txn->backend, rc == MDB_KEYEXIST ? MDB_CORRUPTED : rc);
 }
@@ -261,8 +274,9 @@ static int delete_current(struct backend_txn *txn, enum backend_table table, uns
 
 int backend_delete(struct backend_txn *txn, enum backend_table table, struct kvs_view key)
 {
+    MDB_val k = backend_val(key);
     MDB_val v;
-    int err = txn_find(txn, table, key, BACKEND_DELETES, &v);
+    int err = txn_find(txn, table, &k, BACKEND_DELETES, &v);
 
     if (err != 0) {
         return err;

@@ -113,6 +113,8 @@ static int version_append(struct batch *b, const struct record *r, const struct 
 
 /* ---- versions ---- */
 
+enum { RUN_PREFETCH_BYTES = 320 };
+
 static int run_key(struct batch *b, const struct run *run, const struct gen_key *k)
 {
     struct slot slot;
@@ -135,6 +137,15 @@ static int run_key(struct batch *b, const struct run *run, const struct gen_key 
     return err != 0 ? err : slot_store(b, &slot);
 }
 
+/* Another thread has written the generation, in another order. A key's bytes and its first version
+ * follow it in memory. GCC drops calls of a function that only prefetches. */
+__attribute__((always_inline)) static inline void run_prefetch(const void *from, size_t len)
+{
+    for (size_t at = 0; from != NULL && at < len && at < RUN_PREFETCH_BYTES; at += 64) {
+        __builtin_prefetch((const char *)from + at);
+    }
+}
+
 static int run_write(struct batch *b, const struct gen *g, size_t begin, size_t end)
 {
     struct run run = {g, begin, end, NULL, NULL};
@@ -147,9 +158,14 @@ static int run_write(struct batch *b, const struct gen *g, size_t begin, size_t 
     run.chain = kvs_malloc((end - begin) * sizeof *run.chain);
     err = run.links != NULL && run.chain != NULL ? 0 : KVS_E_NOMEM;
     for (const struct gen_key *k = g->head[0]; err == 0 && k != NULL; k = k->next[0]) {
+        run_prefetch(k->next[0], RUN_PREFETCH_BYTES);
         err = run_key(b, &run, k);
     }
     for (size_t i = begin; err == 0 && i < end; i++) {
+        if (i + 1 < end) {
+            run_prefetch(g->versions[i + 1]->record.value.data,
+                         g->versions[i + 1]->record.value.len);
+        }
         err = version_append(b, &g->versions[i]->record, &run.links[i - begin]);
     }
     kvs_free(run.chain);

@@ -246,6 +246,9 @@ int gen_add(struct gen *g,
     }
     g->versions[g->n_versions++] = v;
     g->dirty = true;
+    for (size_t at = 64; at <= 256; at += 64) { /* where the next key and version will be */
+        __builtin_prefetch((char *)(v + 1) + at, 1);
+    }
     *ret_version = v;
     return 0;
 }

@@ -1,4 +1,4 @@
-#include "backend/tree.h"
+#include "backend/btree.h"
 
 #include "backend/backend_int.h"
 #include "backend/faults.h"
@@ -6,10 +6,13 @@
 #include "base/assert.h"
 #include "base/view.h"
 
-struct tree_copy {
-    uint64_t number;     /* 0: none */
-    int64_t n_overflows; /* -1: not counted yet */
-    uint8_t bytes[];
+enum { LINE_BYTES = 64 };
+
+struct btree_copy {
+    uint64_t number; /* 0: none */
+    int n_overflows; /* -1: not counted yet */
+    uint8_t *bytes;  /* in `room`, at the start of a cache line */
+    uint8_t room[];
 };
 
 static int page_changed(struct backend_txn *txn)
@@ -18,7 +21,7 @@ static int page_changed(struct backend_txn *txn)
     return KVS_E_DAMAGED;
 }
 
-void tree_cache_fini(struct tree_cache *cache)
+void btree_cache_fini(struct btree_cache *cache)
 {
     for (size_t i = 0; i < ARRAY_LEN(cache->slots); i++) {
         if (cache->slots[i] != NULL) {
@@ -27,17 +30,19 @@ void tree_cache_fini(struct tree_cache *cache)
     }
 }
 
-static int copy_load(struct backend_txn *txn, struct tree_copy **slot, uint64_t number)
+static int copy_load(struct backend_txn *txn, struct btree_copy **slot, uint64_t number)
 {
     const struct backend *b = txn->backend;
     size_t page_bytes = (size_t)1 << b->page_shift;
 
-    if (*slot == NULL && (*slot = kvs_malloc(sizeof **slot + page_bytes)) == NULL) {
+    if (*slot == NULL && (*slot = kvs_malloc(sizeof **slot + page_bytes + LINE_BYTES)) == NULL) {
         return KVS_E_NOMEM;
     }
     kvs_assert(number < txn->state->n_pages);
+    __builtin_prefetch(page_sums_entry(&b->file.sums, number));
     faults_unblock();
     (*slot)->number = 0;
+    (*slot)->bytes = (*slot)->room + -(uintptr_t)(*slot)->room % LINE_BYTES;
     (*slot)->n_overflows = -1;
     memcpy((*slot)->bytes, backend_mapped(b, number), page_bytes);
     if (!page_sums_match(&b->file.sums, number, view_make((*slot)->bytes, page_bytes))) {
@@ -47,13 +52,13 @@ static int copy_load(struct backend_txn *txn, struct tree_copy **slot, uint64_t 
     return 0;
 }
 
-static int level_read(struct tree_path *path, unsigned level, const uint8_t **ret_page)
+static int level_read(struct btree_path *path, unsigned level, const uint8_t **ret_page)
 {
     uint64_t number = path->levels[level].page;
     bool is_leaf = level + 1 == path->depth;
-    struct tree_copy **slot =
+    struct btree_copy **slot =
         &path->txn->cache
-             .slots[is_leaf ? path->slot : TREE_LEAF_SLOTS + number % TREE_BRANCH_SLOTS];
+             .slots[is_leaf ? path->slot : BTREE_LEAF_SLOTS + number % BTREE_BRANCH_SLOTS];
     int err = *slot != NULL && (*slot)->number == number ? 0 : copy_load(path->txn, slot, number);
 
     if (err != 0) {
@@ -66,19 +71,19 @@ static int level_read(struct tree_path *path, unsigned level, const uint8_t **re
                : page_changed(path->txn);
 }
 
-void tree_begin(struct tree_path *path,
-                struct backend_txn *txn,
-                const struct pages_tree *tree,
-                unsigned slot)
+void btree_begin(struct btree_path *path,
+                 struct backend_txn *txn,
+                 const struct pages_tree *tree,
+                 unsigned slot)
 {
     path->txn = txn;
     path->slot = slot;
     path->depth = tree->depth;
     path->has_leaf = false;
-    path->levels[0] = (struct tree_level){.page = tree->root};
+    path->levels[0] = (struct btree_level){.page = tree->root};
 }
 
-int tree_read_leaf(struct tree_path *path, const uint8_t **ret_leaf)
+int btree_read_leaf(struct btree_path *path, const uint8_t **ret_leaf)
 {
     return level_read(path, path->depth - 1, ret_leaf);
 }
@@ -100,8 +105,11 @@ static uint32_t search_from(const uint8_t *page, uint32_t low, struct kvs_view k
     *ret_equal = false;
     for (uint32_t high = pages_count(page); low < high;) {
         uint32_t middle = (low + high) / 2;
-        int order = node_compare(page, middle, key);
+        int order;
 
+        __builtin_prefetch(node_of(page, (low + middle) / 2));
+        __builtin_prefetch(node_of(page, (middle + high) / 2));
+        order = node_compare(page, middle, key);
         if (order == 0) {
             *ret_equal = true;
             return middle;
@@ -112,24 +120,24 @@ static uint32_t search_from(const uint8_t *page, uint32_t low, struct kvs_view k
     return low;
 }
 
-uint32_t tree_search(const uint8_t *leaf, struct kvs_view key, bool *ret_equal)
+uint32_t btree_search(const uint8_t *leaf, struct kvs_view key, bool *ret_equal)
 {
     return search_from(leaf, 0, key, ret_equal);
 }
 
-static void level_take(struct tree_path *path, unsigned level, const uint8_t *page, uint32_t at)
+static void level_take(struct btree_path *path, unsigned level, const uint8_t *page, uint32_t at)
 {
     path->levels[level].at = at;
-    path->levels[level + 1] = (struct tree_level){.page = pages_child(node_of(page, at))};
+    path->levels[level + 1] = (struct btree_level){.page = pages_child(node_of(page, at))};
 }
 
 /* The next key of a sorted batch mostly belongs in the same leaf. */
-static bool leaf_covers(struct tree_path *path, struct kvs_view key)
+static bool leaf_covers(struct btree_path *path, struct kvs_view key)
 {
-    const struct tree_copy *leaf = path->txn->cache.slots[path->slot];
+    const struct btree_copy *leaf = path->txn->cache.slots[path->slot];
     bool is_last = true;
 
-    if (!path->has_leaf || leaf == NULL || leaf->number != tree_leaf(path)->page ||
+    if (!path->has_leaf || leaf == NULL || leaf->number != btree_leaf(path)->page ||
         node_compare(leaf->bytes, 0, key) > 0) {
         return false;
     }
@@ -139,7 +147,7 @@ static bool leaf_covers(struct tree_path *path, struct kvs_view key)
     return is_last || node_compare(leaf->bytes, pages_count(leaf->bytes) - 1, key) >= 0;
 }
 
-int tree_find_leaf(struct tree_path *path, struct kvs_view key, const uint8_t **ret_leaf)
+int btree_find_leaf(struct btree_path *path, struct kvs_view key, const uint8_t **ret_leaf)
 {
     if (path->depth == 0) {
         return KVS_E_NOT_FOUND;
@@ -158,15 +166,15 @@ int tree_find_leaf(struct tree_path *path, struct kvs_view key, const uint8_t **
         level_take(path, level, page, equal ? at : at - 1);
     }
     path->has_leaf = true;
-    return tree_read_leaf(path, ret_leaf);
+    return btree_read_leaf(path, ret_leaf);
 }
 
-static bool level_ends(const struct tree_level *level, int step)
+static bool level_ends(const struct btree_level *level, int step)
 {
     return level->at == (step < 0 ? 0 : level->n_nodes - 1);
 }
 
-int tree_step(struct tree_path *path, unsigned level, int step)
+int btree_step(struct btree_path *path, unsigned level, int step)
 {
     unsigned turn = level; /* where the new path leaves the old one */
 
@@ -197,10 +205,10 @@ int tree_step(struct tree_path *path, unsigned level, int step)
     return 0;
 }
 
-void tree_node(const struct tree_path *path,
-               const uint8_t *leaf,
-               uint32_t at,
-               struct pages_node *ret_node)
+void btree_node(const struct btree_path *path,
+                const uint8_t *leaf,
+                uint32_t at,
+                struct pages_node *ret_node)
 {
     bool is_inside =
         pages_node_read(leaf, (size_t)1 << path->txn->backend->page_shift, at, ret_node);
@@ -208,24 +216,24 @@ void tree_node(const struct tree_path *path,
     kvs_assert(is_inside);
 }
 
-bool tree_has_overflow(const struct tree_path *path)
+bool btree_has_overflow(const struct btree_path *path)
 {
-    struct tree_copy *leaf = path->txn->cache.slots[path->slot];
+    struct btree_copy *leaf = path->txn->cache.slots[path->slot];
 
     if (leaf->n_overflows < 0) {
-        unsigned n = 0;
+        int n = 0;
 
         for (uint32_t i = 0; i < pages_count(leaf->bytes); i++) {
-            n += pages_u16(node_of(leaf->bytes, i) + 4) & NODE_OVERFLOW;
+            n += pages_u16(node_of(leaf->bytes, i) + 4) == NODE_OVERFLOW;
         }
         leaf->n_overflows = n;
     }
     return leaf->n_overflows > 0;
 }
 
-int tree_read_overflow(struct backend_txn *txn,
-                       const struct pages_node *node,
-                       struct kvs_view *ret_value)
+int btree_read_overflow(struct backend_txn *txn,
+                        const struct pages_node *node,
+                        struct kvs_view *ret_value)
 {
     uint64_t first = load_le64(node->inner.data);
     const struct backend *b = txn->backend;
@@ -238,10 +246,10 @@ int tree_read_overflow(struct backend_txn *txn,
                : page_changed(txn);
 }
 
-int tree_to_map(struct tree_path *path, const uint8_t *leaf, struct kvs_view *bytes)
+int btree_to_map(struct btree_path *path, const uint8_t *leaf, struct kvs_view *bytes)
 {
     const uint8_t *copy = bytes->data;
 
-    bytes->data = backend_mapped(path->txn->backend, tree_leaf(path)->page) + (copy - leaf);
+    bytes->data = backend_mapped(path->txn->backend, btree_leaf(path)->page) + (copy - leaf);
     return memcmp(bytes->data, copy, bytes->len) == 0 ? 0 : page_changed(path->txn);
 }
