@@ -101,6 +101,8 @@ static int options_copy(struct kvs_node *k, const struct kvs_node_options *optio
         &o->host_whitelist,
         &o->auth_token,
         &o->log_package_levels,
+        &o->join_urls,
+        &o->join_secret,
     };
 
     o->scrub_interval_ms = OPTIONS_SCRUB_MS;

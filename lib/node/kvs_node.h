@@ -307,11 +307,12 @@ void kvs_node_end_local_streams(struct kvs_node *k);
 #define KVS_NODE_OPTIONS_FIRST offsetof(struct kvs_node_options, client_access)
 
 #define KVS_NODE_OPTIONS_SECOND offsetof(struct kvs_node_options, scrub_interval_ms)
+#define KVS_NODE_OPTIONS_THIRD  offsetof(struct kvs_node_options, join_urls)
 
 static inline bool kvs_node_options_known(const struct kvs_node_options *o)
 {
     return o->size == KVS_NODE_OPTIONS_FIRST || o->size == KVS_NODE_OPTIONS_SECOND ||
-           o->size == sizeof *o;
+           o->size == KVS_NODE_OPTIONS_THIRD || o->size == sizeof *o;
 }
 
 #endif

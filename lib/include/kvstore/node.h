@@ -61,6 +61,28 @@ enum kvs_log_level {
 /* One formatted log line with its newline. Called from any of the node's threads, one at a time. */
 typedef void (*kvs_log_fn)(void *ctx, const char *line, size_t len);
 
+/* Later releases may add events: ignore those that you do not know. */
+enum kvs_node_event {
+    KVS_NODE_EVENT_LEADING = 1,   /* this member has become the leader */
+    KVS_NODE_EVENT_FOLLOWING = 2, /* another member has */
+    KVS_NODE_EVENT_NO_LEADER = 3, /* none is known any more; also when the node goes down */
+    /* This member is in touch with a majority, for the first time or again. */
+    KVS_NODE_EVENT_QUORUM_GAINED = 4,
+    /* It has known no leader for three election timeouts, or goes down. */
+    KVS_NODE_EVENT_QUORUM_LOST = 5,
+    KVS_NODE_EVENT_REPAIR_STARTED = 6,  /* its files are damaged; it does not serve meanwhile */
+    KVS_NODE_EVENT_REPAIR_FINISHED = 7, /* they are replaced, and it starts again */
+    KVS_NODE_EVENT_STOPPED = 8,         /* the last event; kvs_node_wait tells why */
+};
+
+/* `leader_id` is the member id of the leader, or 0 if none is known. Called in order on the node's
+ * thread, possibly before kvs_node_open returns, and never if that fails. It must not block or
+ * wait for the store; kvs_node_stop is allowed. A leader that is cut off learns of it late, so use
+ * a lock, not these events, for mutual exclusion. */
+typedef void (*kvs_node_event_fn)(void *ctx, enum kvs_node_event event, uint64_t leader_id);
+
+enum { KVS_NODE_SECRET_BYTES_MIN = 16 };
+
 /* The greatest max_request_bytes: an entry has to fit into a message between members. */
 enum { KVS_NODE_REQUEST_BYTES_MAX = 32 * 1024 * 1024 };
 
@@ -148,6 +170,31 @@ struct kvs_node_options {
     uint32_t reserved;       /* padding in older programs: never looked at */
 
     uint32_t scrub_interval_ms; /* between background checks of the whole file; a day; 0: none */
+    uint32_t reserved2;         /* padding in older programs: never looked at */
+
+    /* Peer addresses of one or more members, with commas between them, through which a node without
+     * data joins their cluster. NULL, or only its own address: it founds a cluster. A node with
+     * data ignores them, so the same options serve at every start. A member that has lost its data
+     * joins anew and replaces its former self; give the founder another member's address for that.
+     *
+     * If the node cannot join at once, kvs_node_open succeeds, and the node keeps trying and is not
+     * ready. A wrong secret is KVS_E_PERMISSION, from kvs_node_open or else from kvs_node_wait. */
+    const char *join_urls;
+    /* The same random text on all members, of at least KVS_NODE_SECRET_BYTES_MIN bytes. Members
+     * speak TLS with a key that is derived from it, and refuse everybody else. It needs
+     * listen_peer_urls, and excludes initial_cluster and other peer certificates. With a secret,
+     * peer addresses are "host:port" or "https://host:port", initial_advertise_peer_urls defaults
+     * to listen_peer_urls, and the name "default" becomes the member's address. */
+    const char *join_secret;
+    /* 3 or 5, the same on all members: the leader keeps so many voters. Further members are
+     * learners that serve reads and writes all the same, and one of them replaces a voter that has
+     * been away for ten election timeouts. 0: every member votes. */
+    uint32_t voters;
+    /* For tests: the data lives in /dev/shm and is gone when the node stops. What a killed process
+     * leaves there is removed by the user's next such node. Excludes data_dir and wal_dir. */
+    bool in_memory;
+    kvs_node_event_fn event_fn; /* NULL: none */
+    void *event_ctx;            /* borrowed until kvs_node_close returns */
 };
 
 /* Fills in etcd's defaults. A program that was compiled with an older, shorter struct keeps it. */
