@@ -19,10 +19,11 @@ static struct kvs_header cluster_header(const struct node *n)
 static int member_list_answer(struct node_call *c)
 {
     struct kvs_member_list_resp *resp = c->resp;
+    struct kvs_member members[APPLY_MEMBERS_MAX];
 
     resp->header = cluster_header(c->node);
-    resp->members =
-        (struct kvs_member *)(uintptr_t)apply_members(node_apply(c->node), &resp->n_members);
+    resp->n_members = node_list_members(c->node, members);
+    resp->members = members;
     return pb_own(client_resp_arena(resp), &etcd_pb_member_list_resp, resp);
 }
 

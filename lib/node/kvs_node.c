@@ -102,7 +102,6 @@ static int options_copy(struct kvs_node *k, const struct kvs_node_options *optio
         &o->auth_token,
         &o->log_package_levels,
         &o->join_urls,
-        &o->join_secret,
     };
 
     o->scrub_interval_ms = OPTIONS_SCRUB_MS;
@@ -112,6 +111,12 @@ static int options_copy(struct kvs_node *k, const struct kvs_node_options *optio
 
         if (err != 0) {
             return err;
+        }
+    }
+    if (o->join_secret != NULL) { /* an empty one is an error, not a port without protection */
+        o->join_secret = arena_strndup(&k->arena, o->join_secret, strlen(o->join_secret));
+        if (o->join_secret == NULL) {
+            return KVS_E_NOMEM;
         }
     }
     if (o->initial_cluster_token == NULL) {
@@ -130,9 +135,6 @@ static int options_check(const struct kvs_node_options *o, struct kvs_error *ret
     if (!kvs_node_options_known(o)) {
         return error_set(ret_error, KVS_E_INVALID,
                          "options not initialised; call kvs_node_options_init first");
-    }
-    if (options_is_empty(o->data_dir)) {
-        return error_set(ret_error, KVS_E_INVALID, "no data directory given");
     }
     if (options_is_empty(o->name) || strlen(o->name) > OPTIONS_NAME_MAX) {
         return error_set(ret_error, KVS_E_INVALID, "the member name is empty or too long");
@@ -177,11 +179,21 @@ static void kvs_node_run(struct kvs_node *k)
 
     while (err == 0) {
         if (k->repair != NULL) {
+            kvs_node_tell(k, KVS_NODE_EVENT_REPAIR_STARTED);
             err = kvs_node_repair(k, &error);
+            if (err == 0) {
+                kvs_node_tell(k, KVS_NODE_EVENT_REPAIR_FINISHED);
+            }
+            err = err != 0 ? err : kvs_node_bring_up(k, &error);
+            continue;
+        }
+        if (k->join_attempts > 0) {
+            err = kvs_node_enter_pause(k);
             err = err != 0 ? err : kvs_node_bring_up(k, &error);
             continue;
         }
         loop_run(k->loop);
+        kvs_node_tell_changes(k);
         if (k->damage.code == 0) {
             return;
         }
@@ -195,11 +207,13 @@ static void *kvs_node_main(void *arg)
 {
     struct kvs_node *k = arg;
 
+    k->told.fn = k->options.event_fn;
     kvs_node_run(k);
     kvs_node_shut_door(k);
     kvs_node_tear_down(k); /* here: what hangs on the loop belongs to this thread */
     atomic_store(&k->state, KVS_NODE_STOPPED);
     mbox_post(k->news, &k->news_stopped);
+    kvs_node_tell(k, KVS_NODE_EVENT_STOPPED);
     return NULL;
 }
 
@@ -278,7 +292,7 @@ int kvs_node_open(const struct kvs_node_options *options,
     err = kvs_node_bring_up(k, ret_error);
     if (err == 0 && pthread_create(&k->thread, NULL, kvs_node_main, k) != 0) {
         /* The loop is ours until a thread runs it: take the orderly way down on this one. */
-        if (k->repair == NULL) {
+        if (k->repair == NULL && k->join_attempts == 0) {
             kvs_node_begin_stop(k, KVS_E_AGAIN);
             loop_run(k->loop);
         }

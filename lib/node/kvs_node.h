@@ -6,6 +6,10 @@
  *   kvs_node_identity.c  who we are: what the log says, and what founds a cluster
  *   kvs_node_first.c     what the first members of a cluster know without asking
  *   kvs_node_join.c      what a newcomer asks, and a member answers
+ *   kvs_node_secret.c    the options of a cluster with a join secret
+ *   kvs_node_enter.c     a newcomer with the secret asks to be added
+ *   kvs_node_admit.c     a member adds it
+ *   kvs_node_events.c    calls options.event_fn
  *   kvs_node_compare.c   members compare their data
  *   kvs_node_probe.c     members ask for each other's level
  *   kvs_node_alone.c     a member that goes on without the others
@@ -29,6 +33,7 @@
 #include "loop/loop.h"
 #include "loop/tls.h"
 #include "node/ident.h"
+#include "node/memory_dir.h"
 #include "node/node.h"
 #include "node/service.h"
 #include "replica/peer_transport.h"
@@ -62,12 +67,21 @@ struct kvs_node_members {
     int error;   /* of that work: errno */
 };
 
+/* What options.event_fn has been told. */
+struct kvs_node_told {
+    kvs_node_event_fn fn; /* NULL until the node's thread runs */
+    uint64_t leader;
+    uint64_t leaderless_since_ms;
+    bool quorum;
+};
+
 struct kvs_node {
     struct kvs_node_options options; /* strings in `arena` */
     struct arena arena;
     struct log *log;
     struct disk_lock *lock; /* of the data directory */
     struct kvs_node_paths paths;
+    struct memory_dir memory; /* of options.in_memory */
     uint64_t seed;
 
     /* Other threads look at these. */
@@ -109,6 +123,7 @@ struct kvs_node {
     struct tls_context *client_tls;
     struct tls_context *peer_server_tls;
     struct tls_context *peer_client_tls;
+    struct kvs_node_told told;
 
     /* Who we are. */
     uint64_t cluster_id;
@@ -116,7 +131,8 @@ struct kvs_node {
     struct ident_cluster cluster; /* new or joined cluster; empty on a restart */
     struct kvs_view *advertised;  /* client URLs */
     size_t n_advertised;
-    uint16_t client_port; /* of the first listener */
+    uint16_t client_port;   /* of the first listener */
+    uint64_t join_attempts; /* that have failed; not 0: the node is down and will try again */
 
     /* Repair. */
     struct kvs_node_members members;
@@ -184,6 +200,26 @@ KVS_MUST_USE int kvs_node_join_peers(struct kvs_node *k);
 /* For peer_transport_options; `ctx` is the node. */
 void kvs_node_describe(void *ctx, struct peer_question *question);
 
+/* kvs_node_secret.c. Checks and completes the options. KVS_E_INVALID, KVS_E_ADDRESS, KVS_E_NOMEM.
+ */
+KVS_MUST_USE int kvs_node_secret_options(struct kvs_node *k, struct kvs_error *ret_error);
+/* KVS_E_INVALID: a stored member would be reached without the secret. */
+KVS_MUST_USE int kvs_node_secret_check_members(struct kvs_node *k, struct kvs_error *ret_error);
+
+/* kvs_node_enter.c. With the store open: asks each of options.join_urls once, unless there is a
+ * log. KVS_E_AGAIN sets `join_attempts`; KVS_E_PERMISSION and other errors are final. */
+KVS_MUST_USE int kvs_node_enter(struct kvs_node *k, struct kvs_error *ret_error);
+/* Turns the loop until the next attempt is due. KVS_E_CANCELED: kvs_node_stop. */
+KVS_MUST_USE int kvs_node_enter_pause(struct kvs_node *k);
+
+/* kvs_node_admit.c. For peer_transport_options; `ctx` is the node. */
+void kvs_node_admit(void *ctx, struct peer_question *question, uint64_t id, struct kvs_view url);
+
+/* kvs_node_events.c */
+void kvs_node_tell(struct kvs_node *k, enum kvs_node_event event);
+/* Of leader and quorum: after each turn, and when the node has gone down. */
+void kvs_node_tell_changes(struct kvs_node *k);
+
 /* kvs_node_compare.c. For peer_transport_options; `ctx` is the node. */
 void kvs_node_tell_hash(void *ctx,
                         struct peer_question *question,
@@ -239,6 +275,8 @@ struct kvs_node_log {
  * kvs_node_identify_joining. */
 KVS_MUST_USE int
 kvs_node_identify(struct kvs_node *k, const char *wal_dir, struct kvs_error *ret_error);
+/* Odd, and the same as long as the handle lives. */
+uint64_t kvs_node_random_id(const struct kvs_node *k);
 /* As one of those who found a cluster. */
 KVS_MUST_USE int kvs_node_identify_new(struct kvs_node *k, struct kvs_error *ret_error);
 /* Recovers the log from where the store ends, and takes its identity. `log` is the caller's to
@@ -282,8 +320,9 @@ void kvs_node_env(struct kvs_node *k, struct node_env *env);
 void kvs_node_begin_turns(struct kvs_node *k);
 void kvs_node_begin_ticks(struct kvs_node *k);
 
-/* kvs_node_open.c: from options to a started node, or to a planned repair (`repair` is set), after
- * which it is called again. On failure the node is down, and kvs_node_tear_down is left to do. */
+/* kvs_node_open.c: from options to a started node, or to a planned repair (`repair` is set) or a
+ * postponed join (`join_attempts`), after which it is called again. On failure the node is down,
+ * and kvs_node_tear_down is left to do. */
 KVS_MUST_USE int kvs_node_bring_up(struct kvs_node *k, struct kvs_error *ret_error);
 
 /* kvs_node_stop.c. Loop thread; `code` 0: on request. When already stopping, a failure hastens it.

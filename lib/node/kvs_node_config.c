@@ -7,6 +7,7 @@
 #include "base/duration.h"
 #include "base/error.h"
 #include "base/view.h"
+#include "loop/tls_secret.h"
 #include "node/kvs_node.h"
 
 #define CONFIG_TICK_MS_MAX  100
@@ -128,6 +129,10 @@ static int config_load_peer_tls(struct kvs_node *k, struct kvs_error *ret_error)
 
     if (err == 0) {
         err = config_tls_limits(&o->tls_limits, &tls, ret_error);
+    }
+    if (err == 0 && o->join_secret != NULL) {
+        return tls_secret_contexts(o->join_secret, &tls, &k->peer_server_tls, &k->peer_client_tls,
+                                   ret_error);
     }
     if (err == 0 && tls.cert_file == NULL && tls.key_file == NULL && o->auto_tls.peer) {
         err = config_self_signed(k, "peer", o->listen_peer_urls, &self, ret_error);
@@ -322,6 +327,8 @@ int kvs_node_config(const struct kvs_node *k,
         .max_learners = o->max_learners,
         .progress_notify_ms = o->watch_progress_notify_ms,
         .strict_reconfig = o->strict_reconfig_check,
+        .has_secret = o->join_secret != NULL,
+        .voters = o->voters,
         .json_gateway = o->enable_grpc_gateway,
         .shrink_free_bytes = (uint64_t)o->bootstrap_defrag_mb * 1024 * 1024,
         .jwt = k->jwt,

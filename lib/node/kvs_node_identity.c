@@ -4,14 +4,28 @@
 #include <inttypes.h>
 
 #include "base/error.h"
+#include "base/rand.h"
 #include "node/kvs_node.h"
+
+enum { IDENTITY_MEMORY_SEGMENT_BYTES = 256 * 1024 };
+
+uint64_t kvs_node_random_id(const struct kvs_node *k)
+{
+    struct rng rng;
+
+    rng_init(&rng, k->seed);
+    return rng_next(&rng) | 1;
+}
 
 int kvs_node_identify_new(struct kvs_node *k, struct kvs_error *ret_error)
 {
     int err = kvs_node_first_members(&k->options, &k->arena, &k->cluster, &k->member_id, ret_error);
 
-    if (err == 0) {
+    if (err == 0 && k->options.join_secret == NULL) {
         k->cluster_id = k->cluster.cluster_id;
+    } else if (err == 0 && k->cluster_id == 0) {
+        /* A founder that has lost its data must not pass for a member of its former cluster. */
+        k->cluster_id = kvs_node_random_id(k);
     }
     return err;
 }
@@ -52,6 +66,8 @@ int kvs_node_open_log(struct kvs_node *k,
         .cluster_id = k->cluster_id,
         .member_id = k->member_id,
         .from_index = stored_index > keep ? stored_index - keep : 0,
+        .segment_bytes_first = k->options.in_memory ? IDENTITY_MEMORY_SEGMENT_BYTES : 0,
+        .segment_bytes_max = k->options.in_memory ? IDENTITY_MEMORY_SEGMENT_BYTES : 0,
         .on_entry = replica_state_entry,
         .ctx = &log->state,
     };
@@ -105,8 +121,8 @@ int kvs_node_found_store(struct kvs_node *k)
 
 int kvs_node_identify(struct kvs_node *k, const char *wal_dir, struct kvs_error *ret_error)
 {
-    if (wal_exists(disk_posix(), wal_dir)) {
-        return 0; /* the log says who we are */
+    if (wal_exists(disk_posix(), wal_dir) || k->options.join_urls != NULL) {
+        return 0; /* the log says who we are, or kvs_node_enter will */
     }
     return k->options.initial_cluster_existing ? kvs_node_identify_joining(k, ret_error)
                                                : kvs_node_identify_new(k, ret_error);

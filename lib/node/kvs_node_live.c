@@ -134,7 +134,8 @@ static int live_submit_work(void *ctx, struct node_work *work)
 
 static void live_check_ready(struct kvs_node *k)
 {
-    if (atomic_load(&k->state) == KVS_NODE_STARTING && node_is_ready(k->node)) {
+    if (atomic_load(&k->state) == KVS_NODE_STARTING && node_is_ready(k->node) &&
+        node_has_settled(k->node)) {
         /* Programs that start etcd wait for these lines. */
         log_info(k->log, "enabled capabilities for version", LOG_STR("version", kvs_version()));
         log_info(k->log, "ready to serve client requests");
@@ -165,6 +166,7 @@ static void live_on_flush(struct loop_hook *hook)
             service_turn(&k->service);
         }
         live_check_ready(k);
+        kvs_node_tell_changes(k);
     }
 }
 

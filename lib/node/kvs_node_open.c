@@ -179,6 +179,7 @@ static int open_transport(struct kvs_node *k, struct kvs_error *ret_error)
         .describe = kvs_node_describe,
         .hash = kvs_node_tell_hash,
         .copy = kvs_node_donate,
+        .join = k->options.join_secret != NULL ? kvs_node_admit : NULL,
         .link = kvs_node_peer_link,
         .ctx = k,
     };
@@ -393,6 +394,9 @@ static int open_running(struct kvs_node *k,
     if (err == 0) {
         err = open_check_cluster(k, store_dir, ret_error);
     }
+    if (err == 0) {
+        err = kvs_node_secret_check_members(k, ret_error);
+    }
     if (err == 0 && k->options.initial_corrupt_check && !new_cluster && k->cluster.n_members == 0) {
         err = kvs_node_compare_first(k, ret_error);
     }
@@ -403,11 +407,37 @@ static int open_running(struct kvs_node *k,
     return err;
 }
 
+/* The options that older programs lack, and that only the node's copy is sure to have. */
+static int open_options(struct kvs_node *k, struct kvs_error *ret_error)
+{
+    struct kvs_node_options *o = &k->options;
+    int err;
+
+    if (o->voters != 0 && o->voters != 3 && o->voters != 5) {
+        return error_set(ret_error, KVS_E_INVALID, "--voters must be 3, 5, or 0 for all members");
+    }
+    if (o->in_memory && (o->data_dir != NULL || o->wal_dir != NULL)) {
+        return error_set(ret_error, KVS_E_INVALID, "in_memory excludes data_dir and wal_dir");
+    }
+    if (!o->in_memory && o->data_dir == NULL) {
+        return error_set(ret_error, KVS_E_INVALID, "no data directory given");
+    }
+    err = kvs_node_secret_options(k, ret_error);
+    if (err == 0 && o->in_memory) {
+        err = memory_dir_create(&k->memory, ret_error);
+        o->data_dir = k->memory.path;
+    }
+    return err;
+}
+
 /* What lasts as long as the handle. */
 static int open_once(struct kvs_node *k, struct kvs_error *ret_error)
 {
-    int err = kvs_node_new_loop(k);
+    int err = open_options(k, ret_error);
 
+    if (err == 0) {
+        err = kvs_node_new_loop(k);
+    }
     if (err == 0) {
         err = open_paths_make(k, &k->paths, ret_error);
     }
@@ -433,8 +463,11 @@ static int open_all(struct kvs_node *k, struct kvs_node_log *log, struct kvs_err
     if (err == 0) {
         err = repair_files_recover(&k->paths, ret_error);
     }
-    if (err == 0) {
+    if (err == 0 && k->store == NULL) { /* it stays open between attempts to join */
         err = open_store(k, k->paths.store, ret_error);
+    }
+    if (err == 0) {
+        err = kvs_node_enter(k, ret_error);
     }
     if (err == 0) {
         err = kvs_node_open_log(k, k->paths.wal, log, ret_error);
@@ -466,6 +499,9 @@ int kvs_node_bring_up(struct kvs_node *k, struct kvs_error *ret_error)
     struct kvs_error error = {0};
     int err = open_all(k, &log, &error);
 
+    if (err == KVS_E_AGAIN && k->join_attempts > 0) {
+        return 0;
+    }
     if (err == 0) {
         err = open_clients(k, &error);
     }

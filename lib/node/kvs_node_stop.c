@@ -187,6 +187,7 @@ void kvs_node_tear_down(struct kvs_node *k)
         disk_posix()->unlock(disk_posix()->ctx, k->lock);
         k->lock = NULL;
     }
+    memory_dir_remove(&k->memory);
     buf_fini(&k->members.bytes);
     auth_jwt_free(k->jwt);
     tls_context_free(k->client_tls);

@@ -90,6 +90,8 @@ struct node_config {
     uint32_t max_learners;
     uint32_t progress_notify_ms;
     bool strict_reconfig;
+    bool has_secret; /* members join by a secret */
+    uint32_t voters; /* that the leader keeps; 0: all members */
     unsigned bcrypt_cost;
     uint64_t token_ttl_ms;      /* of a login that is not used */
     const struct auth_jwt *jwt; /* what logins get instead of simple tokens; borrowed, or NULL */
@@ -138,6 +140,14 @@ const struct node_config *node_config(const struct node *n);
 struct watch_hub *node_watch_hub(struct node *n);
 struct lease_table *node_leases(struct node *n);
 bool node_is_learner(const struct node *n);
+/* It takes writes and linearizable reads: a voter or a standby (node_voters.c). */
+bool node_serves(const struct node *n);
+/* False while the cluster waits for the vote of this standby to outlast a failure. */
+bool node_has_settled(const struct node *n);
+/* The members for clients, to whom standbys are learners. Views as those of apply_members. */
+size_t node_list_members(const struct node *n, struct kvs_member ret_members[APPLY_MEMBERS_MAX]);
+/* False for a peer URL that would bypass the join secret. */
+bool node_url_is_allowed(const struct node *n, struct kvs_view url);
 
 /* A header as of now. */
 struct kvs_header node_header(const struct node *n);
@@ -289,6 +299,7 @@ enum node_change_type {
     NODE_CHANGE_REMOVE = 2,
     NODE_CHANGE_UPDATE = 3,
     NODE_CHANGE_PROMOTE = 4,
+    NODE_CHANGE_JOIN = 5, /* as ADD, with the given member_id */
 };
 
 /* A change of the members: decided by the leader, wherever it is asked for; complete when it is

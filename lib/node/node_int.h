@@ -6,7 +6,8 @@
  *   node_read.c     read index
  *   node_watch.c    watch streams and the hub's effects
  *   node_lease.c    keep-alive, time-to-live, expiry, checkpoints; messages between members
- *   node_member.c   membership: policy, promotion, publication of our attributes
+ *   node_member.c   membership: policy, publication of our attributes
+ *   node_voters.c   who votes
  *   node_auth.c     users and roles: passwords, logins
  *   node_peers.c    who can be reached, who may come in
  *   node_compactor.c compaction by itself
@@ -21,6 +22,7 @@
 #include "base/map.h"
 #include "base/rand.h"
 #include "node/node.h"
+#include "node/voters.h"
 
 /* etcd's request time-out: 5 s for the disk's sake, and two elections. */
 #define NODE_REQUEST_BASE_MS 5000
@@ -117,10 +119,12 @@ struct node {
 
     struct list changes;
     struct list changes_made; /* committed; answered at the end of the batch */
-    /* Of a new voter that has caught up, by the leader (node_promote_caught_up). */
+    /* The leader's change of who votes (node_voters.c). */
     struct replica_conf_change promotion;
     bool promoting;
     uint64_t promotion_deadline_ms;
+    struct voters_member observed[CORE_PEERS_MAX + 1]; /* at the last tick */
+    size_t n_observed;
     uint64_t publish_due_ms;
     bool is_published;                  /* said so in the log */
     struct node_conf confs[NODE_CONFS]; /* newest first */
@@ -263,6 +267,14 @@ const struct core_conf *node_conf_at(const struct node *n, uint64_t index);
 void node_member_tick(struct node *n, uint64_t now_ms);
 void node_changes_applied(struct node *n);
 void node_changes_stop(struct node *n, int err);
+
+/* node_voters.c */
+void node_voters_tick(struct node *n, uint64_t now_ms);
+
+static inline bool node_has_standbys(const struct node *n)
+{
+    return n->config.has_secret || n->config.voters != 0;
+}
 
 /* node_peers.c */
 /* Members or configuration have changed: tells the transport. */

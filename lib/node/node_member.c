@@ -4,7 +4,7 @@
  * A new voter enters Raft's configuration as a learner, although the member table calls it a voter
  * from the start: the answer to MemberAdd may not wait for a process that its caller starts only
  * afterwards, and a member that has nothing yet may not count towards a majority. The leader makes
- * it a voter as soon as it has caught up (node_promote_caught_up). */
+ * it a voter as soon as it has caught up (node_voters.c). */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -73,12 +73,18 @@ static const struct {
     [NODE_CHANGE_REMOVE] = {APPLY_MEMBER_REMOVE, CORE_REMOVE},
     [NODE_CHANGE_UPDATE] = {APPLY_MEMBER_UPDATE, CORE_UPDATE},
     [NODE_CHANGE_PROMOTE] = {APPLY_MEMBER_PROMOTE, CORE_ADD_VOTER},
+    [NODE_CHANGE_JOIN] = {APPLY_MEMBER_ADD, CORE_ADD_LEARNER},
 };
 
-static int node_change_check_urls(const struct node_change *c)
+bool node_url_is_allowed(const struct node *n, struct kvs_view url)
+{
+    return !n->config.has_secret || view_starts_with(url, "https://");
+}
+
+static int node_change_check_urls(const struct node *n, const struct node_change *c)
 {
     for (size_t i = 0; i < c->n_peer_urls; i++) {
-        if (!ident_url_is_valid(c->peer_urls[i])) {
+        if (!ident_url_is_valid(c->peer_urls[i]) || !node_url_is_allowed(n, c->peer_urls[i])) {
             return KVS_E_MEMBER_BAD_URLS;
         }
     }
@@ -91,8 +97,8 @@ static int node_change_prepare(struct node *n, struct node_change *c)
     bool adds = c->type == NODE_CHANGE_ADD || c->type == NODE_CHANGE_ADD_LEARNER;
     int err = node_serve_check(n, false);
 
-    if (err == 0 && adds) {
-        err = node_change_check_urls(c);
+    if (err == 0 && (adds || c->type == NODE_CHANGE_JOIN)) {
+        err = node_change_check_urls(n, c);
     }
     if (err == 0 && adds) {
         uint64_t now_s = n->env.clock->wall_ns(n->env.clock->ctx) / 1000000000u;
@@ -118,7 +124,7 @@ static int node_change_encode(struct node *n, struct node_change *c)
     int err = apply_member_check(n->apply, &entry.u.change, n->config.max_learners);
 
     if (err == 0 && c->type == NODE_CHANGE_UPDATE) {
-        err = node_change_check_urls(c);
+        err = node_change_check_urls(n, c);
     }
     return err != 0 ? err : apply_encode(&entry, &c->entry);
 }
@@ -230,6 +236,12 @@ static bool node_peer_is_active(const struct replica_status *s, uint64_t id)
     return id == s->core.id;
 }
 
+static bool node_member_counts(const struct node *n, const struct kvs_member *m)
+{
+    return node_has_standbys(n) ? core_conf_is_voter(replica_conf(n->replica), m->id)
+                                : !m->is_learner;
+}
+
 static void node_count_voters(struct node *n, uint64_t without, struct node_voters *ret)
 {
     struct replica_status status;
@@ -239,7 +251,7 @@ static void node_count_voters(struct node *n, uint64_t without, struct node_vote
     replica_status(n->replica, &status);
     *ret = (struct node_voters){0};
     for (size_t i = 0; i < n_members; i++) {
-        if (members[i].is_learner || members[i].id == without) {
+        if (!node_member_counts(n, &members[i]) || members[i].id == without) {
             continue;
         }
         ret->total++;
@@ -249,7 +261,8 @@ static void node_count_voters(struct node *n, uint64_t without, struct node_vote
 }
 
 /* etcd's --strict-reconfig-check: a change must leave a quorum of started members, and of members
- * that answer now. For the latter, a new learner counts as the voter that it is to become. */
+ * that answer now. For the latter, a new learner counts as the voter that it is to become. A
+ * standby counts for nothing, so that a join that was given up blocks no other. */
 static int node_strict_check(struct node *n, const struct apply_member_change *change)
 {
     bool removes = change->op == APPLY_MEMBER_REMOVE;
@@ -259,8 +272,8 @@ static int node_strict_check(struct node *n, const struct apply_member_change *c
     struct node_voters v;
     size_t quorum;
 
-    if (!n->config.strict_reconfig || (!removes && !adds) ||
-        (removes && member != NULL && member->is_learner)) {
+    if (!n->config.strict_reconfig || (!removes && !adds) || (adds && node_has_standbys(n)) ||
+        (removes && member != NULL && !node_member_counts(n, member))) {
         return 0;
     }
     node_count_voters(n, removes ? change->id : 0, &v);
@@ -299,7 +312,8 @@ int node_conf_policy(void *ctx,
     (void)conf; /* the member table says the same, with addresses */
     arena_init(&arena, 1024 * 1024);
     err = apply_decode(context, &arena, &entry);
-    if (err == 0 && (entry.kind != APPLY_MEMBER_CHANGE || n_changes != 1 ||
+    if (err == 0 && (entry.kind != APPLY_MEMBER_CHANGE ||
+                     n_changes > (entry.u.change.op == APPLY_MEMBER_UPDATE ? 2U : 1U) ||
                      entry.u.change.id != changes[0].id)) {
         err = KVS_E_MALFORMED;
     }
@@ -339,72 +353,6 @@ const struct core_conf *node_conf_at(const struct node *n, uint64_t index)
         }
     }
     return NULL;
-}
-
-/* --- new voters --- */
-
-static void node_promoted_cb(struct replica_conf_change *change)
-{
-    struct node *n = container_of(change, struct node, promotion);
-
-    n->promoting = false; /* refused or lost: the next tick looks again */
-}
-
-static bool node_may_be_promoted(struct node *n, const struct kvs_member *m)
-{
-    struct replica_status status;
-
-    if (m->is_learner || !core_conf_is_learner(replica_conf(n->replica), m->id) ||
-        !replica_learner_ready(n->replica, m->id) || !node_level_may_vote(n, m->id)) {
-        return false;
-    }
-    replica_status(n->replica, &status);
-    return node_peer_is_active(&status, m->id);
-}
-
-/* The context changes nothing in the member table, where `m` has been a voter all along. */
-static int node_promote(struct node *n, const struct kvs_member *m)
-{
-    const struct core_change change = {CORE_ADD_VOTER, m->id};
-    const struct apply_entry entry = {
-        .kind = APPLY_MEMBER_CHANGE,
-        .u.change = {.op = APPLY_MEMBER_UPDATE,
-                     .id = m->id,
-                     .peer_urls = m->peer_urls,
-                     .n_peer_urls = m->n_peer_urls},
-    };
-    int err;
-
-    buf_clear(&n->scratch);
-    err = apply_encode(&entry, &n->scratch);
-    if (err == 0) {
-        n->promotion = (struct replica_conf_change){.cb = node_promoted_cb};
-        err = replica_change_conf(n->replica, &change, 1, buf_view(&n->scratch), &n->promotion);
-    }
-    return err;
-}
-
-/* Leader: the first new voter that has caught up; one change runs at a time. */
-static void node_promote_caught_up(struct node *n, uint64_t now_ms)
-{
-    size_t n_members;
-    const struct kvs_member *members = apply_members(n->apply, &n_members);
-
-    if (n->promoting && n->promotion_deadline_ms <= now_ms) {
-        replica_conf_cancel(n->replica, &n->promotion);
-        n->promoting = false;
-    }
-    if (n->promoting || !replica_is_leader(n->replica) ||
-        core_conf_is_joint(replica_conf(n->replica)) || !list_empty(&n->changes)) {
-        return;
-    }
-    for (size_t i = 0; i < n_members; i++) {
-        if (node_may_be_promoted(n, &members[i])) {
-            n->promotion_deadline_ms = node_deadline_ms(n);
-            n->promoting = node_promote(n, &members[i]) == 0;
-            return;
-        }
-    }
 }
 
 /* --- what we publish of ourselves --- */
@@ -449,7 +397,7 @@ void node_member_tick(struct node *n, uint64_t now_ms)
 
     node_changes_expire(n, now_ms);
     node_changes_retry(n);
-    node_promote_caught_up(n, now_ms);
+    node_voters_tick(n, now_ms);
     if (!n->is_published && self != NULL && replica_leader(n->replica) != 0 &&
         node_is_published(n, self)) {
         n->is_published = true;

@@ -28,7 +28,7 @@ static uint64_t node_used_bytes(const struct node *n)
 /* `cost_bytes`: etcd's estimate of what a write will cost the store. */
 bool node_has_space(struct node *n, size_t cost_bytes)
 {
-    if (node_read_check(n, false) == KVS_E_STOPPED || node_is_learner(n)) {
+    if (node_read_check(n, false) == KVS_E_STOPPED || !node_serves(n)) {
         return true; /* who may not write at all is told so by node_submit */
     }
     return node_used_bytes(n) + cost_bytes < (uint64_t)n->config.quota_bytes;

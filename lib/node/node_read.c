@@ -9,7 +9,7 @@ int node_serve_check(const struct node *n, bool serializable)
     if (n->failed != 0 || n->closing || !n->started || mvcc_failure(n->mvcc) != 0) {
         return KVS_E_STOPPED;
     }
-    if (!serializable && node_is_learner(n)) {
+    if (!serializable && !node_serves(n)) {
         return KVS_E_NOT_SUPPORTED_FOR_LEARNER;
     }
     return 0;

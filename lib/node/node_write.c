@@ -89,7 +89,7 @@ static int node_write_check(struct node *n, const struct apply_entry *entry)
     if (n->failed != 0 || n->closing || !n->started) {
         return KVS_E_STOPPED;
     }
-    if (node_is_learner(n)) {
+    if (!node_serves(n)) {
         return KVS_E_NOT_SUPPORTED_FOR_LEARNER;
     }
     if (n->writes_by_id.count >= NODE_WRITES_MAX) {

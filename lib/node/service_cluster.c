@@ -16,9 +16,10 @@ static struct kvs_header cluster_header(struct service_call *c)
 static void cluster_answer_list(struct service_call *c)
 {
     struct kvs_member_list_resp resp = {.header = cluster_header(c)};
-    const struct kvs_member *members = apply_members(node_apply(c->service->node), &resp.n_members);
+    struct kvs_member members[APPLY_MEMBERS_MAX];
 
-    resp.members = (struct kvs_member *)members; /* only read */
+    resp.n_members = node_list_members(c->service->node, members);
+    resp.members = members;
     SERVICE_REPLY(c, member_list_resp, &resp);
 }
 

@@ -195,7 +195,7 @@ static const char *probe_disk(struct service *s, int err)
 static const char *probe_learner(struct service *s, int err)
 {
     (void)err;
-    return node_is_learner(s->node) ? "member is learner" : NULL;
+    return !node_serves(s->node) ? "member is learner" : NULL;
 }
 
 /* What is wrong, or NULL. `err` is the outcome of a linearizable read, for whom it concerns. */

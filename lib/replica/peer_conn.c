@@ -154,7 +154,10 @@ static int conn_on_hello(struct peer_conn *c, enum peer_frame_type type, struct 
     if (rc != 0) {
         return rc;
     }
-    if (h.kind == PEER_STREAM_INFO) {
+    if (h.kind == PEER_STREAM_JOIN && (c->t->join == NULL || h.n_urls != 1)) {
+        return KVS_E_MALFORMED;
+    }
+    if (h.kind == PEER_STREAM_INFO || h.kind == PEER_STREAM_JOIN) {
         return peer_question_ask(c, &h);
     }
     why = conn_check(c, &h);

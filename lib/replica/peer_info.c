@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "base/checksum.h"
 #include "replica/peer_msg.h"
+#include "base/view.h"
 #include "replica/peer_transport_int.h"
 
 enum { INFO_BYTES_MAX = 4 << 20 };
@@ -31,6 +32,8 @@ int peer_question_ask(struct peer_conn *c, const struct peer_hello *h)
         t->hash(t->owner_ctx, q, h->from, h->revision);
     } else if (h->kind == PEER_STREAM_COPY && t->copy != NULL) {
         t->copy(t->owner_ctx, q, h->from, h->index_min);
+    } else if (h->kind == PEER_STREAM_JOIN) {
+        t->join(t->owner_ctx, q, h->from, h->urls[0]);
     } else if (h->kind == PEER_STREAM_INFO && t->describe != NULL) {
         t->describe(t->owner_ctx, q);
     } else {
@@ -59,6 +62,11 @@ void peer_question_answer(struct peer_question *question, struct kvs_view info)
         }
     }
     kvs_free(question);
+}
+
+bool peer_question_is_awaited(const struct peer_question *question)
+{
+    return question->conn != NULL && !question->conn->closing;
 }
 
 void peer_question_send(struct peer_question *question,
@@ -264,6 +272,24 @@ int peer_info_fetch(struct loop *loop,
                     struct peer_info_request *request)
 {
     const struct peer_hello hello = {.protocol = PEER_PROTOCOL, .kind = PEER_STREAM_INFO};
+
+    return info_ask(loop, addr, tls, timeout_ms, &hello, request);
+}
+
+int peer_join_fetch(struct loop *loop,
+                    const struct net_addr *addr,
+                    struct tls_context *tls,
+                    unsigned timeout_ms,
+                    const struct peer_join_question *question,
+                    struct peer_info_request *request)
+{
+    const struct peer_hello hello = {
+        .protocol = PEER_PROTOCOL_INTRODUCTION,
+        .kind = PEER_STREAM_JOIN,
+        .from = question->id,
+        .urls = {view_str(question->url)},
+        .n_urls = 1,
+    };
 
     return info_ask(loop, addr, tls, timeout_ms, &hello, request);
 }

@@ -46,6 +46,9 @@ struct peer_transport_options {
     /* `from` asks for a copy of the store as of `index_min` or later (0: for no file); likewise.
      * It may be a guest: the owner checks that it is a member. */
     void (*copy)(void *ctx, struct peer_question *question, uint64_t from, uint64_t index_min);
+    /* A process asks to become the member `id` at `url` (borrowed); likewise. To be set only if
+     * all listeners authenticate. */
+    void (*join)(void *ctx, struct peer_question *question, uint64_t id, struct kvs_view url);
     /* The outgoing Raft connection to `peer` is up at `addr` (borrowed), or down (NULL). May come
      * from inside a call into the transport, and must not make one. May be NULL. */
     void (*link)(void *ctx, uint64_t peer, const struct net_addr *addr);
@@ -73,6 +76,9 @@ void peer_transport_close(struct peer_transport *p, peer_transport_close_cb cb, 
 /* Sends `info` (bytes of the owner; `info.data` NULL: no answer, let it ask somebody else) and
  * frees `question`. */
 void peer_question_answer(struct peer_question *question, struct kvs_view info);
+
+/* False once the asking side has hung up. */
+bool peer_question_is_awaited(const struct peer_question *question);
 
 struct peer_file {
     int fd;
@@ -112,6 +118,19 @@ KVS_MUST_USE int peer_info_fetch(struct loop *loop,
                                  const struct net_addr *addr,
                                  struct tls_context *tls,
                                  unsigned timeout_ms,
+                                 struct peer_info_request *request);
+
+struct peer_join_question {
+    uint64_t id;
+    const char *url; /* shorter than NET_TEXT_MAX; borrowed until `cb` */
+};
+
+/* As peer_info_fetch; asks to be added to the cluster. */
+KVS_MUST_USE int peer_join_fetch(struct loop *loop,
+                                 const struct net_addr *addr,
+                                 struct tls_context *tls,
+                                 unsigned timeout_ms,
+                                 const struct peer_join_question *question,
                                  struct peer_info_request *request);
 
 /* How long a member may take to hash its data. */

@@ -5,11 +5,12 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/text_file.h"
 #include "base/view.h"
 #include "config_file.h"
 #include "config_flags.h"
 
-enum { BCRYPT_COST_LEAST = 4, BCRYPT_COST_MOST = 31 };
+enum { BCRYPT_COST_LEAST = 4, BCRYPT_COST_MOST = 31, SECRET_FILE_BYTES_MAX = 4096 };
 
 static const char default_client_urls[] = "http://localhost:2379";
 static const char default_peer_urls[] = "http://localhost:2380";
@@ -80,6 +81,31 @@ static int config_apply_member(struct config *c, struct kvs_error *ret_error)
     return 0;
 }
 
+static int config_apply_secret(struct config *c, struct kvs_error *ret_error)
+{
+    struct kvs_view secret;
+    BUF(text);
+    int err;
+
+    if (c->join_secret_file == NULL || *c->join_secret_file == '\0') {
+        return 0;
+    }
+    err = text_file_read(c->join_secret_file, SECRET_FILE_BYTES_MAX, &text, ret_error);
+    if (err != 0) {
+        return err;
+    }
+    secret = view_trim_space(buf_view(&text));
+    if (secret.len == 0 || memchr(secret.data, '\0', secret.len) != NULL) {
+        return error_set(ret_error, KVS_E_INVALID, "%s: the join secret is empty or not text",
+                         c->join_secret_file);
+    }
+    if (c->node.listen_peer_urls == default_peer_urls) {
+        c->node.listen_peer_urls += strlen("http://");
+    }
+    c->node.join_secret = arena_strndup(&c->texts, secret.data, secret.len);
+    return c->node.join_secret != NULL ? 0 : error_set(ret_error, KVS_E_NOMEM, "out of memory");
+}
+
 static int config_apply_urls(struct kvs_node_options *o, struct kvs_error *ret_error)
 {
     if (o->listen_client_urls != default_client_urls && o->advertise_client_urls == NULL) {
@@ -90,7 +116,7 @@ static int config_apply_urls(struct kvs_node_options *o, struct kvs_error *ret_e
     if (o->advertise_client_urls == NULL) {
         o->advertise_client_urls = default_client_urls;
     }
-    if (o->initial_advertise_peer_urls == NULL) {
+    if (o->initial_advertise_peer_urls == NULL && o->join_secret == NULL) {
         o->initial_advertise_peer_urls = default_peer_urls;
     }
     return 0;
@@ -129,8 +155,11 @@ static int config_apply_gates(struct config *c,
 
 static int config_apply(struct config *c, struct kvs_error *ret_error)
 {
-    int err = config_apply_urls(&c->node, ret_error);
+    int err = config_apply_secret(c, ret_error);
 
+    if (err == 0) {
+        err = config_apply_urls(&c->node, ret_error);
+    }
     if (err == 0) {
         err = config_apply_member(c, ret_error);
     }

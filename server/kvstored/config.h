@@ -15,6 +15,7 @@ struct config {
     /* As given; checked and turned into `node`'s fields by config_load. */
     const char *config_file;
     const char *initial_cluster_state;
+    const char *join_secret_file;
     const char *metrics;
     const char *feature_gates;
     const char *log_level;

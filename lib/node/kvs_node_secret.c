@@ -1,0 +1,125 @@
+/* What a join secret means for the other options: peer addresses are https, and need no repeating.
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/view.h"
+#include "node/kvs_node.h"
+
+static const char *secret_conflict(const struct kvs_node_options *o)
+{
+    if (o->listen_peer_urls == NULL) {
+        return "needs a peer address to listen on";
+    }
+    if (o->initial_cluster != NULL || o->initial_cluster_existing) {
+        return "cannot be combined with --initial-cluster or --initial-cluster-state";
+    }
+    if (o->peer_tls.cert_file != NULL || o->peer_tls.key_file != NULL ||
+        o->peer_tls.trusted_ca_file != NULL || o->peer_tls.client_cert_auth || o->auto_tls.peer ||
+        o->peer_client_cert_file != NULL || o->peer_client_key_file != NULL) {
+        return "cannot be combined with peer certificates";
+    }
+    return NULL;
+}
+
+/* Rewrites a list as https URLs and leaves out `except`; NULL if none remains. */
+static int
+secret_urls(struct kvs_node *k, const char **urls, const char *except, struct kvs_error *ret_error)
+{
+    struct net_addr addresses[KVS_NODE_LISTENERS_MAX];
+    size_t n = 0;
+    int err = kvs_node_addresses(*urls, addresses, &n, ret_error);
+    BUF(list);
+
+    if (err != 0 || *urls == NULL) {
+        return err;
+    }
+    if (n == 0 || strstr(*urls, "http://") != NULL || strstr(*urls, "unix://") != NULL ||
+        strstr(*urls, "unixs://") != NULL) {
+        return error_set(ret_error, KVS_E_INVALID,
+                         "with a join secret, a peer address is HOST:PORT or https://HOST:PORT, "
+                         "not \"%s\"",
+                         *urls);
+    }
+    for (size_t i = 0; i < n; i++) {
+        char url[NET_TEXT_MAX];
+
+        addresses[i].tls = true;
+        if (strcmp(net_addr_url(&addresses[i], url), except) != 0) {
+            buf_printf(&list, "%s%s", list.len > 0 ? "," : "", url);
+        }
+    }
+    *urls = list.len > 0 ? arena_strndup(&k->arena, (const char *)list.data, list.len) : NULL;
+    return list.failed || (list.len > 0 && *urls == NULL) ? KVS_E_NOMEM : 0;
+}
+
+static int secret_own_address(struct kvs_node *k, struct kvs_error *ret_error)
+{
+    const char **own = &k->options.initial_advertise_peer_urls;
+    struct net_addr addr;
+    int err;
+
+    *own = *own != NULL ? *own : k->options.listen_peer_urls;
+    err = secret_urls(k, own, "", ret_error);
+    if (err == 0 && (net_addr_parse(*own, &addr) != 0 || addr.port == 0 ||
+                     addr.host[strspn(addr.host, "0.:")] == '\0')) {
+        return error_set(ret_error, KVS_E_INVALID,
+                         "other members cannot connect to \"%s\"; give this member's one address "
+                         "in --initial-advertise-peer-urls",
+                         *own);
+    }
+    return err;
+}
+
+int kvs_node_secret_options(struct kvs_node *k, struct kvs_error *ret_error)
+{
+    struct kvs_node_options *o = &k->options;
+    const char *conflict = secret_conflict(o);
+    int err;
+
+    if (o->join_secret == NULL) {
+        return o->join_urls == NULL
+                   ? 0
+                   : error_set(ret_error, KVS_E_INVALID, "joining by address needs a join secret");
+    }
+    if (strlen(o->join_secret) < KVS_NODE_SECRET_BYTES_MIN) {
+        return error_set(ret_error, KVS_E_INVALID, "a join secret needs at least %d bytes",
+                         KVS_NODE_SECRET_BYTES_MIN);
+    }
+    if (conflict != NULL) {
+        return error_set(ret_error, KVS_E_INVALID, "a join secret %s", conflict);
+    }
+    err = secret_urls(k, &o->listen_peer_urls, "", ret_error);
+    if (err == 0) {
+        err = secret_own_address(k, ret_error);
+    }
+    if (err == 0) {
+        err = secret_urls(k, &o->join_urls, o->initial_advertise_peer_urls, ret_error);
+    }
+    if (err == 0 && strcmp(o->name, "default") == 0) {
+        o->name = o->initial_advertise_peer_urls + strlen("https://");
+    }
+    o->initial_cluster_existing = o->join_urls != NULL;
+    o->peer_access.skip_client_san_verification = true; /* all have the same certificate */
+    return err;
+}
+
+int kvs_node_secret_check_members(struct kvs_node *k, struct kvs_error *ret_error)
+{
+    size_t n_members;
+    const struct kvs_member *members = apply_members(node_apply(k->node), &n_members);
+
+    for (size_t i = 0; i < n_members; i++) {
+        for (size_t u = 0; u < members[i].n_peer_urls; u++) {
+            if (!node_url_is_allowed(k->node, members[i].peer_urls[u])) {
+                return error_set(ret_error, KVS_E_INVALID,
+                                 "a join secret needs https peer URLs, and member %" PRIx64
+                                 " has another; update it or, if it is the only member, start "
+                                 "once with --force-new-cluster",
+                                 members[i].id);
+            }
+        }
+    }
+    return 0;
+}
