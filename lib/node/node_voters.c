@@ -147,6 +147,9 @@ void node_voters_tick(struct node *n, uint64_t now_ms)
     }
     step = voters_next(n->observed, n->n_observed, n->config.voters,
                        (uint64_t)VOTERS_AWAY_TIMEOUTS * n->config.election_ms);
+    if (step.promote != 0 && n->promotion.status == KVS_E_UNSUPPORTED) {
+        step.demote = 0; /* libraft changes one voter at a time; the surplus one goes next */
+    }
     if (step.promote != 0 || step.demote != 0) {
         n->promotion_deadline_ms = node_deadline_ms(n);
         n->promoting = node_take_step(n, step) == 0;

@@ -6,7 +6,7 @@ set(sim_lib ${CMAKE_SOURCE_DIR}/lib)
 # The node without sockets: what kvstored adds to it has tests of its own.
 file(GLOB node_pure_sources CONFIGURE_DEPENDS
   ${sim_lib}/node/node.c ${sim_lib}/node/node_*.c ${sim_lib}/node/ident*.c
-  ${sim_lib}/node/digest.c ${sim_lib}/node/levels.c)
+  ${sim_lib}/node/digest.c ${sim_lib}/node/levels.c ${sim_lib}/node/voters.c)
 add_executable(node_sim ${node_sim_sources} ${node_pure_sources})
 target_link_libraries(node_sim PRIVATE kvs_options kvs_base kvs_backend kvs_mvcc kvs_lease kvs_watch
   kvs_apply kvs_replica kvs_sim_disk PkgConfig::OPENSSL)
