@@ -31,9 +31,8 @@ endif()
 
 # ---- shared ----
 
-# All code comes from the modules; CMake wants a source all the same.
-file(CONFIGURE OUTPUT libkvstore.c CONTENT "#include \"kvstore/client.h\"\n")
-add_library(kvstore SHARED ${CMAKE_CURRENT_BINARY_DIR}/libkvstore.c)
+add_library(kvstore SHARED first_release.c)
+set_source_files_properties(first_release.c PROPERTIES COMPILE_OPTIONS -fno-lto) # which does not see .symver
 add_dependencies(kvstore ${modules})
 set_target_properties(kvstore PROPERTIES
   VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}
@@ -90,6 +89,12 @@ if(LLHTTP_LIBRARY)
 endif()
 if(KVS_RAFT_CORE STREQUAL "libraft")
   string(APPEND requires " raft")
+endif()
+# libuv's archive may have another name than its shared library, and then has its own package.
+set(static_requires "${requires}")
+pkg_check_modules(UV_ARCHIVE QUIET libuv-static)
+if(UV_ARCHIVE_FOUND)
+  string(REPLACE libuv libuv-static static_requires "${requires}")
 endif()
 configure_file(kvstore.pc.in kvstore.pc @ONLY)
 configure_file(kvstore-config.cmake.in kvstore-config.cmake @ONLY)

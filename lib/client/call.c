@@ -88,9 +88,11 @@ static int copy_request(struct client_call *call, const void *req)
 static int
 take_options(struct client_call *call, const struct kvs_call_options *options, uint32_t def)
 {
+    int err = client_call_options_check(options, NULL);
+
     call->timeout_ms = def;
-    if (options == NULL) {
-        return 0;
+    if (options == NULL || err != 0) {
+        return err;
     }
     if (options->timeout_ms != 0) {
         call->timeout_ms = options->timeout_ms == KVS_NO_TIMEOUT ? 0 : options->timeout_ms;
@@ -185,8 +187,11 @@ int client_call_sync(struct kvs_client *c,
 {
     struct sync_wait w = {.mbox = NULL};
     struct list messages;
-    int err;
+    int err = client_call_options_check(options, ret_error);
 
+    if (err != 0) {
+        return err;
+    }
     if (client_on_thread(c)) {
         return client_error_set(ret_error, KVS_E_INVALID,
                                 "blocking call on the client's own thread");

@@ -11,6 +11,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/sized.h"
 #include "client/client_int.h"
 
 int client_error_set(struct kvs_error *error, int code, const char *text)
@@ -215,13 +216,14 @@ void kvs_client_options_init_sized(struct kvs_client_options *options, size_t si
         .recv_max_bytes = INT32_MAX,
     };
 
-    kvs_assert(size >= CLIENT_OPTIONS_FIRST && size <= sizeof defaults);
-    memcpy(options, &defaults, size);
+    memset(options, 0, size);
+    sized_copy(options, size, &defaults, sizeof defaults);
 }
 
-void(kvs_client_options_init)(struct kvs_client_options *options)
+int client_call_options_check(const struct kvs_call_options *options, struct kvs_error *ret_error)
 {
-    kvs_client_options_init_sized(options, CLIENT_OPTIONS_FIRST);
+    return options != NULL ? sized_check(options, sizeof *options, "kvs_call_options", ret_error)
+                           : 0;
 }
 
 static int remote_new(struct kvs_client *c,
@@ -237,12 +239,16 @@ int kvs_client_open(const struct kvs_client_options *options,
                     struct kvs_error *ret_error)
 {
     struct kvs_client_options known = {0}; /* what an older program does not know is zero */
+    int err;
 
-    if ((options->size != sizeof known && options->size != CLIENT_OPTIONS_FIRST) ||
-        options->endpoints == NULL) {
+    if (!sized_is_plausible(options->size, CLIENT_OPTIONS_FIRST) || options->endpoints == NULL) {
         return client_error_set(ret_error, KVS_E_INVALID,
                                 "options not initialised; call kvs_client_options_init first");
     }
-    memcpy(&known, options, options->size);
+    err = sized_check(options, sizeof known, "kvs_client_options", ret_error);
+    if (err != 0) {
+        return err;
+    }
+    sized_copy(&known, sizeof known, options, options->size);
     return client_open_backend(&known, remote_new, &known, ret_client, ret_error);
 }

@@ -104,6 +104,9 @@ struct client_call {
     void *ctx;
 };
 
+/* KVS_E_UNSUPPORTED if a newer program sets an unknown option. Both may be NULL. */
+int client_call_options_check(const struct kvs_call_options *options, struct kvs_error *ret_error);
+
 /* Encodes `req` (a struct of the method) and hands the call over. Any thread.
  * KVS_E_NOMEM, KVS_E_CLOSED, KVS_E_TOO_LONG (send_max_bytes). */
 KVS_MUST_USE int client_call_start(struct kvs_client *c,

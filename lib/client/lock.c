@@ -344,7 +344,8 @@ int kvs_lock_acquire(struct kvs_client *client,
         if (value.len > 0) {
             memcpy(t->value.data, value.data, value.len);
         }
-        err = client_submit(client, &t->task);
+        err = client_call_options_check(options, NULL);
+        err = err != 0 ? err : client_submit(client, &t->task);
     }
     if (err != 0) {
         try_free(t);
@@ -378,8 +379,11 @@ int kvs_lock_acquire_sync(struct kvs_client *client,
 {
     struct lock_wait w = {.lock = NULL};
     struct list messages;
-    int err;
+    int err = client_call_options_check(options, ret_error);
 
+    if (err != 0) {
+        return err;
+    }
     if (client_on_thread(client)) {
         return client_error_set(ret_error, KVS_E_INVALID,
                                 "blocking call on the client's own thread");

@@ -81,7 +81,7 @@ int kvs_snapshot(struct kvs_client *client,
                  void *ctx)
 {
     struct snapshot *s = kvs_calloc(1, sizeof *s);
-    int err = 0;
+    int err = client_call_options_check(options, NULL);
 
     if (s == NULL) {
         return KVS_E_NOMEM;
@@ -94,7 +94,7 @@ int kvs_snapshot(struct kvs_client *client,
     /* A program that was compiled earlier has a shorter struct. */
     s->req.etcd_format =
         options != NULL && options->size >= sizeof *options && options->etcd_format;
-    if (options != NULL && options->endpoint != NULL) {
+    if (err == 0 && options != NULL && options->endpoint != NULL) {
         s->endpoint = kvs_strdup(options->endpoint);
         err = s->endpoint == NULL ? KVS_E_NOMEM : 0;
     }
@@ -139,8 +139,11 @@ int kvs_snapshot_sync(struct kvs_client *client,
 {
     struct snapshot_wait w = {.chunk = chunk, .ctx = ctx};
     struct list messages;
-    int err;
+    int err = client_call_options_check(options, ret_error);
 
+    if (err != 0) {
+        return err;
+    }
     if (client_on_thread(client)) {
         return client_error_set(ret_error, KVS_E_INVALID,
                                 "blocking call on the client's own thread");

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/sized.h"
 #include "node/local.h"
 
 /* How long kvs_node_wait_ready sleeps at a time when asked to wait for ever. */
@@ -42,13 +43,17 @@ void kvs_node_options_init_sized(struct kvs_node_options *options, size_t size)
         .scrub_interval_ms = OPTIONS_SCRUB_MS,
     };
 
-    kvs_assert(size >= KVS_NODE_OPTIONS_FIRST && size <= sizeof defaults);
-    memcpy(options, &defaults, size);
+    memset(options, 0, size);
+    sized_copy(options, size, &defaults, sizeof defaults);
 }
 
-void(kvs_node_options_init)(struct kvs_node_options *options)
+int kvs_node_options_check_size(const struct kvs_node_options *o, struct kvs_error *ret_error)
 {
-    kvs_node_options_init_sized(options, KVS_NODE_OPTIONS_FIRST);
+    if (!sized_is_plausible(o->size, offsetof(struct kvs_node_options, client_access))) {
+        return error_set(ret_error, KVS_E_INVALID,
+                         "options not initialised; call kvs_node_options_init first");
+    }
+    return sized_check(o, sizeof *o, "kvs_node_options", ret_error);
 }
 
 /* --- options --- */
@@ -105,7 +110,7 @@ static int options_copy(struct kvs_node *k, const struct kvs_node_options *optio
     };
 
     o->scrub_interval_ms = OPTIONS_SCRUB_MS;
-    memcpy(o, options, options->size); /* all else that an older program does not know is zero */
+    sized_copy(o, sizeof *o, options, options->size); /* the other later options are zero */
     for (size_t i = 0; i < ARRAY_LEN(strings); i++) {
         int err = options_copy_string(k, strings[i]);
 
@@ -132,9 +137,10 @@ static bool options_is_empty(const char *text)
 
 static int options_check(const struct kvs_node_options *o, struct kvs_error *ret_error)
 {
-    if (!kvs_node_options_known(o)) {
-        return error_set(ret_error, KVS_E_INVALID,
-                         "options not initialised; call kvs_node_options_init first");
+    int err = kvs_node_options_check_size(o, ret_error);
+
+    if (err != 0) {
+        return err;
     }
     if (options_is_empty(o->name) || strlen(o->name) > OPTIONS_NAME_MAX) {
         return error_set(ret_error, KVS_E_INVALID, "the member name is empty or too long");

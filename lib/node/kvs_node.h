@@ -342,16 +342,7 @@ void kvs_node_shut_door(struct kvs_node *k);
 void kvs_node_run_tasks(struct kvs_node *k);
 void kvs_node_end_local_streams(struct kvs_node *k);
 
-/* The size of the options in programs that know only their first version. */
-#define KVS_NODE_OPTIONS_FIRST offsetof(struct kvs_node_options, client_access)
-
-#define KVS_NODE_OPTIONS_SECOND offsetof(struct kvs_node_options, scrub_interval_ms)
-#define KVS_NODE_OPTIONS_THIRD  offsetof(struct kvs_node_options, join_urls)
-
-static inline bool kvs_node_options_known(const struct kvs_node_options *o)
-{
-    return o->size == KVS_NODE_OPTIONS_FIRST || o->size == KVS_NODE_OPTIONS_SECOND ||
-           o->size == KVS_NODE_OPTIONS_THIRD || o->size == sizeof *o;
-}
+/* Options may be those of an older or a newer program. KVS_E_INVALID, KVS_E_UNSUPPORTED. */
+int kvs_node_options_check_size(const struct kvs_node_options *o, struct kvs_error *ret_error);
 
 #endif

@@ -22,6 +22,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/sized.h"
 #include "etcd/import.h"
 #include "etcd/restored.h"
 #include "node/digest.h"
@@ -340,11 +341,10 @@ static int restore_check(struct restore *r)
 {
     const struct kvs_node_options *o = r->options;
     const char *name = o->name;
-    int err;
+    int err = kvs_node_options_check_size(o, r->error);
 
-    if (!kvs_node_options_known(o)) {
-        return error_set(r->error, KVS_E_INVALID,
-                         "options not initialised; call kvs_node_options_init first");
+    if (err != 0) {
+        return err;
     }
     if (o->data_dir == NULL || *o->data_dir == '\0' ||
         strlen(o->data_dir) > RESTORE_PATH_MAX - 64) {
@@ -523,7 +523,11 @@ int kvs_snapshot_restore_as(const char *path,
     if (ret_error != NULL) {
         *ret_error = (struct kvs_error){0};
     }
-    memcpy(&r.how, how, how->size < sizeof r.how ? how->size : sizeof r.how);
+    err = sized_check(how, sizeof *how, "kvs_restore_options", ret_error);
+    if (err != 0) {
+        return err;
+    }
+    sized_copy(&r.how, sizeof r.how, how, how->size);
     if (r.how.bump_revision < 0 || (r.how.bump_revision > 0 && !r.how.mark_compacted)) {
         return error_set(ret_error, KVS_E_INVALID,
                          "a revision bump must be positive and requires mark_compacted");

@@ -219,14 +219,14 @@ TEST_WITH(test_a_login_at_a_stopped_store, setup, teardown)
     assert_int_equal(put(f->ann, "a"), KVS_E_UNAVAILABLE);
 }
 
-/* Such a program calls the function, not the macro, and its options end before the user. */
+/* The options of such a program end before the user. */
 TEST_WITH(test_a_program_from_before_logins, setup, teardown)
 {
     struct kvs_client_options options = {.user = "ann", .password = "secret"};
     struct fixture *f = *state;
     struct kvs_client *old;
 
-    (kvs_client_options_init)(&options);
+    kvs_client_options_init_sized(&options, offsetof(struct kvs_client_options, user));
     assert_non_null(options.user);
     options.endpoints = f->url;
     options.call_timeout_ms = LOCAL_READY_MS;

@@ -78,7 +78,7 @@ static int teardown(void **state)
     return 0;
 }
 
-/* A program that was compiled before the struct grew calls the function, with less room. */
+/* A program that was compiled before the struct grew has less room. */
 static void test_options_of_an_older_program(void **state)
 {
     static const size_t old_size = offsetof(struct kvs_node_options, client_access);
@@ -89,7 +89,7 @@ static void test_options_of_an_older_program(void **state)
     embedded_stop(e);
     e->node = NULL;
     memset(&options, 0x5a, sizeof options);
-    (kvs_node_options_init)(&options);
+    kvs_node_options_init_sized(&options, old_size);
     assert_int_equal(options.size, old_size);
     for (size_t i = 0; i < sizeof options - old_size; i++) {
         assert_int_equal(behind[i], 0x5a);
