@@ -17,6 +17,15 @@ include(KeelsonDeps)     # packages, found by name
 include(KeelsonModule)   # kvs_module(), kvs_program(), kvs_unit_tests()
 include(KeelsonProto)    # kvs_proto_library()
 
+set(KVS_LIBRARY_MODULES base loop backend mvcc lease jws auth watch apply replica rpc etcd node client)
+if(KVS_LIBRARY_ONLY)
+  foreach(module ${KVS_LIBRARY_MODULES})
+    add_subdirectory(lib/${module})
+  endforeach()
+  add_subdirectory(lib)
+  return()
+endif()
+
 if(PROJECT_IS_TOP_LEVEL)
   include(KeelsonStatic) # the target property KVS_STATIC_LIBRARIES
   include(KeelsonRare)   # KVS_RARE_SCRIPT

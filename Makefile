@@ -17,7 +17,7 @@ configure = log=$(BUILD)/$1/cmake.log; \
 describe = sed -En 's/^($1):.*\#\# /\1\t/p' Makefile | expand -t 22
 
 help:
-	@$(call describe,run|build|test|unit|test-all|coverage|lint|install|clean|help-all)
+	@$(call describe,run|build|test|unit|test-all|coverage|lint|install|install-library|clean|help-all)
 
 run: quick ## build and start a cluster with three store nodes on loopback; Ctrl-C stops it
 	@$(BUILD)/bin/keelson start --foreground --nodes 3 --dir $(BUILD)/cluster
@@ -260,6 +260,14 @@ tidy: need-deps ## run clang-tidy on all C files of lib, server and client (slow
 
 install: build ## install programs, library, headers and man pages in PREFIX (/usr/local)
 	@cmake --install $(BUILD)/release --prefix $${PREFIX:-/usr/local}
+
+library: need-deps-library ## build only libkvstore, in build/library/lib
+	@$(call configure,library)
+	@cmake --build --preset library -j $(JOBS)
+
+install-library: library ## build and install only libkvstore, its headers and its man page in PREFIX (/usr/local)
+	@cmake --install $(BUILD)/library --prefix $${PREFIX:-/usr/local}
+	@[ -n "$$DESTDIR" ] || [ "$$(id -u)" != 0 ] || /sbin/ldconfig
 
 combined: build ## build the servers as packages have them: one shared library, and launchers
 	@cmake --build --preset release --target combined -j $(JOBS)

@@ -4,16 +4,9 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(OPENSSL REQUIRED IMPORTED_TARGET openssl)
-pkg_check_modules(PROTOBUFC REQUIRED IMPORTED_TARGET libprotobuf-c)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 # Passwords of the store's users.
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
-pkg_check_modules(CMOCKA IMPORTED_TARGET cmocka)
-if(PROJECT_IS_TOP_LEVEL)
-  find_program(PROTOC_C protoc-c REQUIRED)
-else()
-  find_program(PROTOC_C protoc-c) # who embeds the store does not need Kubernetes' part
-endif()
 
 find_library(LMDB_LIBRARY lmdb REQUIRED)
 find_path(LMDB_INCLUDE lmdb.h REQUIRED)
@@ -39,10 +32,6 @@ if(YYJSON_SOURCE)
 else()
   pkg_check_modules(YYJSON REQUIRED IMPORTED_TARGET yyjson)
 endif()
-# Patterns in schemas and expressions; GLib needs it anyway.
-pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
-# Time zones of cron schedules.
-pkg_check_modules(GLIB REQUIRED IMPORTED_TARGET glib-2.0)
 
 # The engine of the Raft core: our own, or libraft, which has to be asked for (docs/internals/decisions/011).
 # With our own, libraft is only built into a second simulator, if it is there.
@@ -55,6 +44,21 @@ pkg_check_modules(RAFT IMPORTED_TARGET raft)
 if(KVS_RAFT_CORE STREQUAL "libraft" AND NOT RAFT_FOUND)
   message(FATAL_ERROR "KVS_RAFT_CORE=libraft needs libraft-dev")
 endif()
+
+if(KVS_LIBRARY_ONLY)
+  return()
+endif()
+pkg_check_modules(PROTOBUFC REQUIRED IMPORTED_TARGET libprotobuf-c)
+pkg_check_modules(CMOCKA IMPORTED_TARGET cmocka)
+if(PROJECT_IS_TOP_LEVEL)
+  find_program(PROTOC_C protoc-c REQUIRED)
+else()
+  find_program(PROTOC_C protoc-c) # who embeds the store does not need Kubernetes' part
+endif()
+# Patterns in schemas and expressions; GLib needs it anyway.
+pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
+# Time zones of cron schedules.
+pkg_check_modules(GLIB REQUIRED IMPORTED_TARGET glib-2.0)
 # YAML of applied objects.
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 # Large answers of the API server, compressed.

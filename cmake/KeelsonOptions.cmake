@@ -6,6 +6,7 @@ option(KVS_FUZZ "libFuzzer targets (clang)" OFF)
 option(KVS_COVERAGE "Programs count the lines that they run, for tools/coverage (clang)" OFF)
 option(KVS_STEPS "Programs count their basic blocks, for test/growth" OFF)
 option(KVS_QUICK "The shortest build: no warnings, and little optimisation of yyjson" OFF)
+option(KVS_LIBRARY_ONLY "Only libkvstore: no programs, no tests, and none of their packages" OFF)
 option(KVS_WERROR "Warnings are errors" OFF)
 option(KVS_HARDEN "Stack protector, fortify, RELRO" OFF)
 

@@ -2,7 +2,7 @@
 # and nothing else, with pkg-config and CMake package files. The modules stay what our own
 # programs and tests link.
 set(modules)
-foreach(module base loop backend mvcc lease jws auth watch apply replica rpc etcd node client)
+foreach(module ${KVS_LIBRARY_MODULES})
   if(NOT TARGET kvs_${module})
     message(STATUS "libkvstore is left out: lib/${module} is missing")
     return()
