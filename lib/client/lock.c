@@ -315,13 +315,19 @@ static void try_task(struct client_task *task)
 
 /* ---- the public side ---- */
 
-int kvs_lock_acquire(struct kvs_client *client,
-                     struct kvs_view name,
-                     kvs_lease_id lease,
-                     struct kvs_view value,
-                     const struct kvs_call_options *options,
-                     kvs_lock_cb cb,
-                     void *ctx)
+void lock_try_cancel(struct lock_try *t)
+{
+    try_deadline_cb(&t->deadline);
+}
+
+int lock_try_start(struct kvs_client *client,
+                   struct kvs_view name,
+                   kvs_lease_id lease,
+                   struct kvs_view value,
+                   const struct kvs_call_options *options,
+                   kvs_lock_cb cb,
+                   void *ctx,
+                   struct lock_try **ret_try)
 {
     struct lock_try *t = kvs_calloc(1, sizeof *t);
     int err = KVS_E_NOMEM;
@@ -349,8 +355,23 @@ int kvs_lock_acquire(struct kvs_client *client,
     }
     if (err != 0) {
         try_free(t);
+        return err;
     }
-    return err;
+    *ret_try = t;
+    return 0;
+}
+
+int kvs_lock_acquire(struct kvs_client *client,
+                     struct kvs_view name,
+                     kvs_lease_id lease,
+                     struct kvs_view value,
+                     const struct kvs_call_options *options,
+                     kvs_lock_cb cb,
+                     void *ctx)
+{
+    struct lock_try *t;
+
+    return lock_try_start(client, name, lease, value, options, cb, ctx, &t);
 }
 
 struct lock_wait {

@@ -24,4 +24,19 @@ struct kvs_range_req lock_owner_req(struct kvs_view prefix, struct kvs_view pref
 /* The comparison that holds while the key is still the one of `lock`. */
 struct kvs_compare lock_still_ours(const struct kvs_lock *lock);
 
+struct lock_try;
+
+/* As kvs_lock_acquire. `*ret_try` is valid on the client's thread until `cb` runs. */
+KVS_MUST_USE int lock_try_start(struct kvs_client *client,
+                                struct kvs_view name,
+                                kvs_lease_id lease,
+                                struct kvs_view value,
+                                const struct kvs_call_options *options,
+                                kvs_lock_cb cb,
+                                void *ctx,
+                                struct lock_try **ret_try);
+
+/* Gives up as at the deadline; `cb` runs later. */
+void lock_try_cancel(struct lock_try *t);
+
 #endif

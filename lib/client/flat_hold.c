@@ -1,0 +1,153 @@
+/* A kept lease of the flat API, and a lock on such a lease.
+ *
+ *   grant -> first renewal -> (a lock: wait in line) -> row
+ *   cancelled or failed, once granted: stop renewing, leave the line, revoke
+ *
+ * A failure ends the call at once, because another program may get the lock. A cancelled call ends
+ * when the lease is revoked. */
+#include <string.h>
+
+#include "base/view.h"
+#include "client/flat_int.h"
+#include "client/lock_int.h"
+
+enum { HOLD_SUFFIX_MAX = 17 }; /* '/' and the lease in hex */
+
+struct hold {
+    struct kvs_call call;
+    kvs_lease_id lease;              /* 0: not granted yet */
+    struct kvs_lease_keeper *keeper; /* NULL: none runs */
+    struct lock_try *attempt;        /* likewise */
+    bool is_lock;
+    bool renewed;
+    bool releasing;
+    size_t name_len;
+    char key[]; /* the lock's name, and then the owner's key */
+};
+
+static void
+hold_revoked_cb(void *ctx, const struct kvs_error *error, const struct kvs_lease_revoke_resp *resp)
+{
+    (void)resp;
+    flat_end(ctx, error->code, error->msg);
+    flat_unref(ctx);
+}
+
+static void hold_attend(struct kvs_call *call)
+{
+    struct hold *h = container_of(call, struct hold, call);
+    const struct kvs_lease_revoke_req req = {h->lease};
+
+    if (h->lease == 0 || h->releasing || !(call->ended || atomic_load(&call->canceled))) {
+        return;
+    }
+    h->releasing = true;
+    if (h->keeper != NULL) {
+        kvs_lease_keeper_stop(h->keeper);
+    }
+    if (h->attempt != NULL) {
+        lock_try_cancel(h->attempt);
+    }
+    if (flat_begin(call)) {
+        flat_begun(call, kvs_lease_revoke(call->db->client, &req, NULL, hold_revoked_cb, call));
+    }
+}
+
+/* After the last callback of a grant, a keeper or an attempt. */
+static void hold_part_ended(struct hold *h, const struct kvs_error *error)
+{
+    if (error->code != 0 && !h->releasing) {
+        flat_end(&h->call, error->code, error->msg);
+    }
+    hold_attend(&h->call);
+    flat_unref(&h->call);
+}
+
+static void hold_locked_cb(void *ctx, const struct kvs_error *error, struct kvs_lock *lock)
+{
+    struct hold *h = ctx;
+
+    h->attempt = NULL;
+    if (lock != NULL) {
+        const struct kvs_kv kv = {
+            .key = {h->key, lock->key.len}, .create_revision = lock->revision, .lease = h->lease};
+
+        memcpy(h->key, lock->key.data, lock->key.len);
+        flat_push(&h->call, &(struct flat_batch){.n_rows = 1, .kv = kv, .header = lock->header});
+        kvs_lock_forget(lock);
+    }
+    hold_part_ended(h, error);
+}
+
+/* The keeper reports a loss in time only once it knows the TTL, so the row waits for that. */
+static void hold_renewed_cb(void *ctx,
+                            const struct kvs_error *error,
+                            const struct kvs_lease_keepalive_resp *resp)
+{
+    struct hold *h = ctx;
+    struct kvs_call *call = &h->call;
+
+    if (error->code != 0) {
+        h->keeper = NULL;
+        hold_part_ended(h, error);
+        return;
+    }
+    if (h->renewed || h->releasing) {
+        return;
+    }
+    h->renewed = true;
+    if (!h->is_lock) {
+        flat_push(call,
+                  &(struct flat_batch){.n_rows = 1, .kv.lease = h->lease, .header = resp->header});
+    } else if (flat_begin(call)) {
+        flat_begun(call, lock_try_start(call->db->client, view_make(h->key, h->name_len), h->lease,
+                                        VIEW_LITERAL(""), NULL, hold_locked_cb, h, &h->attempt));
+    }
+    hold_attend(call);
+}
+
+static void
+hold_granted_cb(void *ctx, const struct kvs_error *error, const struct kvs_lease_grant_resp *resp)
+{
+    struct hold *h = ctx;
+
+    if (resp != NULL && flat_begin(&h->call)) {
+        struct kvs_lease_keeper *keeper = NULL;
+        int err = kvs_lease_keep(h->call.db->client, resp->id, hold_renewed_cb, h, &keeper);
+
+        h->lease = resp->id;
+        h->keeper = err == 0 ? keeper : NULL;
+        flat_begun(&h->call, err);
+    }
+    hold_part_ended(h, error);
+}
+
+static struct kvs_call *
+hold_start(struct kvs_db *db, bool is_lock, struct kvs_view name, int64_t ttl_s)
+{
+    const struct kvs_lease_grant_req req = {.ttl_s = ttl_s};
+    struct kvs_call *call = flat_call_new(db, sizeof(struct hold) + name.len + HOLD_SUFFIX_MAX);
+
+    if (flat_begin(call)) {
+        struct hold *h = container_of(call, struct hold, call);
+
+        h->is_lock = is_lock;
+        h->name_len = name.len;
+        if (name.len > 0) {
+            memcpy(h->key, name.data, name.len);
+        }
+        call->attend = hold_attend;
+        flat_begun(call, kvs_lease_grant(db->client, &req, NULL, hold_granted_cb, h));
+    }
+    return call;
+}
+
+struct kvs_call *kvs_db_lease_keep(struct kvs_db *db, int64_t ttl_s)
+{
+    return hold_start(db, false, VIEW_LITERAL(""), ttl_s);
+}
+
+struct kvs_call *kvs_db_lock(struct kvs_db *db, const void *name, size_t name_len, int64_t ttl_s)
+{
+    return hold_start(db, true, view_make(name, name_len), ttl_s);
+}
