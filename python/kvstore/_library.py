@@ -1,0 +1,74 @@
+"""kvstore/flat.h for ctypes."""
+import os
+from ctypes import CDLL, c_char_p, c_int, c_int64, c_size_t, c_uint64, c_void_p
+from typing import Any
+
+DONE, ROW, PENDING, CONFLICT = range(4)
+REVISION, COUNT, TYPE, CREATE_REVISION, MOD_REVISION, VERSION, LEASE, MEMBER, LEADER = range(9)
+TYPE_DELETE = 1
+PREFIX = ABSENT = c_size_t(-1).value
+E_CLOSED, E_CANCELED = -8, -139
+
+_BYTES = c_char_p, c_size_t
+# The result, and then the arguments.
+_FUNCTIONS: dict[str, tuple[Any, ...]] = {
+    "kvs_err_name": (c_char_p, c_int),
+    "kvs_db_new": (c_void_p,),
+    "kvs_db_set": (c_int, c_void_p, c_char_p, c_char_p),
+    "kvs_db_open": (c_int, c_void_p, c_int),
+    "kvs_db_error": (c_char_p, c_void_p),
+    "kvs_db_close": (None, c_void_p),
+    "kvs_db_get": (c_void_p, c_void_p, *_BYTES),
+    "kvs_db_range": (c_void_p, c_void_p, *_BYTES, *_BYTES, c_int64, c_int64),
+    "kvs_db_put": (c_void_p, c_void_p, *_BYTES, *_BYTES, c_int64),
+    "kvs_db_delete": (c_void_p, c_void_p, *_BYTES, *_BYTES),
+    "kvs_db_swap": (c_void_p, c_void_p, *_BYTES, *_BYTES, *_BYTES, c_int64),
+    "kvs_db_swap_at": (c_void_p, c_void_p, *_BYTES, c_int64, *_BYTES, c_int64),
+    "kvs_db_watch": (c_void_p, c_void_p, *_BYTES, *_BYTES, c_int64),
+    "kvs_db_lease_grant": (c_void_p, c_void_p, c_int64),
+    "kvs_db_lease_renew": (c_void_p, c_void_p, c_int64),
+    "kvs_db_lease_revoke": (c_void_p, c_void_p, c_int64),
+    "kvs_db_lease_keep": (c_void_p, c_void_p, c_int64),
+    "kvs_db_lock": (c_void_p, c_void_p, *_BYTES, c_int64),
+    "kvs_db_status": (c_void_p, c_void_p),
+    "kvs_db_events": (c_void_p, c_void_p),
+    "kvs_db_fd": (c_int, c_void_p),
+    "kvs_db_ready": (c_uint64, c_void_p),
+    "kvs_call_step": (c_int, c_void_p, c_int),
+    "kvs_call_key": (c_void_p, c_void_p),
+    "kvs_call_key_len": (c_size_t, c_void_p),
+    "kvs_call_value": (c_void_p, c_void_p),
+    "kvs_call_value_len": (c_size_t, c_void_p),
+    "kvs_call_int": (c_int64, c_void_p, c_int),
+    "kvs_call_error": (c_char_p, c_void_p),
+    "kvs_call_notify": (None, c_void_p, c_uint64),
+    "kvs_call_cancel": (None, c_void_p),
+    "kvs_call_free": (None, c_void_p),
+}
+
+
+def _load() -> CDLL:
+    try:
+        library = CDLL(os.environ.get("LIBKVSTORE") or "libkvstore.so.0")
+        for name, types in _FUNCTIONS.items():
+            function = getattr(library, name)
+            function.restype, function.argtypes = types[0], types[1:]
+    except (OSError, AttributeError) as error:
+        raise ImportError(f"install libkvstore 0.4 or later, or set LIBKVSTORE to its path: {error}") from None
+    return library
+
+
+lib = _load()
+
+
+class Error(Exception):
+    """A failure of the store. `code` and `name` are those of kvstore/err.h, such as -107 and "COMPACTED"."""
+
+    def __init__(self, code: int, message: bytes) -> None:
+        super().__init__(code, message)
+        self.code = code
+        self.name: str = lib.kvs_err_name(code).decode()
+        self._text = message.decode(errors="replace")
+
+    def __str__(self) -> str:
+        return self._text
