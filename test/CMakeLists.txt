@@ -1,5 +1,5 @@
 include(suites.cmake)
-foreach(folder unit codec sim fault fuzz compat integration nemesis damage migrate kube sidebyside proxy cni conformance node pods console cli keelson plan install cluster ledger tidy)
+foreach(folder unit codec sim fault fuzz compat integration nemesis damage migrate kube sidebyside proxy cni conformance node pods console cli keelson plan install embed cluster ledger tidy)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

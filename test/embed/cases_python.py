@@ -1,0 +1,220 @@
+"""Cases for the package kvstore."""
+import asyncio
+import contextlib
+import gc
+import pathlib
+import re
+import select
+import tempfile
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from built import ROOT
+from harness.checks import equal, expect
+from harness.processes import READY_S, free_ports, wait_until
+from kvstore import Error, EventType, KeyValue, Store
+from kvstore._library import lib
+
+LONG_S = 600
+
+
+def memory(**options: Any) -> Store:
+    return Store(in_memory=True, call_timeout_ms=60000, log_level="error", **options)
+
+
+@contextlib.contextmanager
+def fails(words: str) -> Iterator[None]:
+    try:
+        yield
+    except Exception as error:
+        seen = f"{error.name if isinstance(error, Error) else type(error).__name__}: {error}"
+        expect(words in seen, seen)
+    else:
+        raise AssertionError(f"no failure with {words}")
+
+
+def embedded_and_remote(case: Callable[[Store], None]) -> Callable[[], None]:
+    def both() -> None:
+        with memory() as store:
+            case(store)
+        url = f"http://127.0.0.1:{free_ports(1)[0]}"
+        with memory(listen_client_urls=url), Store(endpoints=url, call_timeout_ms=60000) as store:
+            case(store)
+    return both
+
+
+@embedded_and_remote
+def case_keys(store: Store) -> None:
+    equal([store.put(key, value) for key, value in (("a/1", b"\0\xff"), ("a/2", ""), ("b", "é"), ("a/1", "x"))], [2, 3, 4, 5])
+    equal([store.get(key) for key in ("a/2", "b", "c")], [b"", "é".encode(), None])
+    first = store.range("a/", prefix=True, limit=1)
+    equal((first, first.total, first.revision), ([KeyValue(b"a/1", b"x", 2, 5, 2, 0)], 2, 5))
+    equal([row.value for row in store.range("", "b", revision=4)], [b"\0\xff", b""])
+    equal([store.delete("a/"), store.delete("a/", prefix=True), store.delete("", prefix=True)], [0, 2, 1])
+    with fails("EMPTY_KEY"):
+        store.delete("")
+    with fails("TypeError"):
+        store.put("k", 5)
+    with fails("OverflowError"):
+        store.put("k", "v", lease=2**64)
+
+
+@embedded_and_remote
+def case_swap(store: Store) -> None:
+    for old, new, swaps, left in (("", "a", False, None), (None, "", True, b""), (None, "b", False, b""), ("", "c", True, b"c"),
+                                  ("x", None, False, b"c"), ("c", None, True, None)):
+        equal((store.swap("k", old, new), store.get("k")), (swaps, left))
+    revision = store.put("k", "v")
+    equal([store.swap_at("k", revision, "w"), store.swap_at("k", revision, "x"), store.get("k")], [True, False, b"w"])
+
+
+@embedded_and_remote
+def case_watch(store: Store) -> None:
+    first = store.put("w/old", "")
+    with store.watch("w/", prefix=True) as changes:
+        store.put("other", "")
+        for i in range(50):  # more than the queue holds
+            store.put("w/k", str(i))
+        store.delete("w/", prefix=True)
+        seen = [next(changes) for _ in range(52)]
+        equal(changes.poll(), None)
+    equal(list(changes), [])
+    equal([(c.key, c.value, c.deleted) for c in seen],
+          [*((b"w/k", b"%d" % i, False) for i in range(50)), (b"w/k", b"", True), (b"w/old", b"", True)])
+    equal(next(store.watch("w/old", revision=first)).mod_revision, first)
+
+
+@embedded_and_remote
+def case_leases(store: Store) -> None:
+    granted = store.grant(LONG_S)
+    store.swap("granted", None, "", lease=granted)
+    store.renew(granted)
+    with store.lease(LONG_S) as kept:
+        store.put("kept", "", lease=kept.id)
+        equal([row.lease for row in store.range("", prefix=True)], [granted, kept.id])
+    store.revoke(granted)
+    equal(store.range("", prefix=True), [])
+    with fails("LEASE_NOT_FOUND"):
+        store.renew(granted)
+
+
+def case_a_kept_lease_outlives_its_ttl_and_a_loss_is_told() -> None:
+    with memory() as store, store.watch("short") as changes:
+        kept, lock = store.lease(8), store.lock("lock", 8)
+        store.put("kept", "", lease=kept.id)
+        store.put("short", "", lease=store.grant(9))
+        store.revoke(lock.id)
+        asyncio.run(lock.wait_lost())
+        with fails("LEASE_NOT_FOUND"):
+            lock.release()
+        equal([next(changes).deleted, next(changes).deleted, kept.lost(), store.get("kept")], [False, True, False, b""])
+
+
+@embedded_and_remote
+def case_locks(store: Store) -> None:
+    def count(_: int) -> tuple[int, int]:
+        with store.lock("lock", LONG_S) as lock:
+            n = int(store.get("n") or 0)
+            store.put("n", str(n + 1))
+            return lock.revision, n
+
+    with ThreadPoolExecutor(4) as pool:
+        equal([n for _, n in sorted(pool.map(count, range(12)))], list(range(12)))
+    owner = store.lock("lock", LONG_S).key
+    gc.collect()
+    waiter = store.start.lock("lock", LONG_S)
+    wait_until(lambda: store.range("lock/", prefix=True).total == 2, READY_S, "a line")
+    with fails("TimeoutError"):
+        waiter.result(0)
+    wait_until(lambda: [row.key for row in store.range("lock/", prefix=True)] == [owner], READY_S, "leaving the line")
+
+
+@embedded_and_remote
+def case_asyncio(store: Store) -> None:
+    async def main() -> None:
+        changes = await store.start.watch("k")
+        waiting = asyncio.ensure_future(anext(changes))
+        async with await store.start.lock("lock", LONG_S):
+            with fails("TimeoutError"):
+                await asyncio.wait_for(store.start.lock("lock", LONG_S), 0.05)
+            revisions = await asyncio.gather(*(store.start.put("k", "v") for _ in range(20)))
+        equal((await waiting).mod_revision, min(revisions))
+        lock = await store.start.lock("lock", LONG_S)
+        asyncio.get_running_loop().call_soon(store.close)
+        await lock.wait_lost()
+
+    asyncio.run(asyncio.wait_for(main(), READY_S))
+
+
+def case_another_event_loop() -> None:
+    with memory() as store:
+        results: list[int] = []
+        put = store.start.put("k", "v")
+        put.on_ready(lambda: results.append(put.result()))
+        equal((select.select([store], [], [], READY_S)[0], results), ([store], []))
+        store.dispatch()
+        equal(results, [2])
+
+
+def case_close_and_reopen() -> None:
+    with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(1) as pool:
+        with Store(data_dir=folder, call_timeout_ms=60000) as store:
+            reader = pool.submit(list, store.watch("k"))
+            store.put("k", "v")
+            with fails("LOCKED"):
+                Store(data_dir=folder)
+        with fails("CANCELED"):
+            reader.result()
+        with fails("CLOSED"):
+            store.get("k")
+        with Store(data_dir=pathlib.Path(folder), call_timeout_ms=60000) as store:
+            equal(store.get("k"), b"v")
+
+
+def case_events_and_a_wrong_secret() -> None:
+    first, second = (f"127.0.0.1:{port}" for port in free_ports(2))
+    with memory(listen_peer_urls=second, join_urls=first, join_secret="x" * 16, wait=False) as stranger:
+        equal(stranger.wait_ready(0), False)
+        with memory(listen_peer_urls=first, join_secret="y" * 16) as store:
+            member = store.status().member
+            equal(store.status().leader, member)
+            for events in store.events(), store.events():
+                equal({(e.type, e.leader) for e in (next(events), next(events))},
+                      {(EventType.LEADING, member), (EventType.QUORUM_GAINED, member)})
+            with fails("PERMISSION"):
+                list(stranger.events())
+            with fails("secret"):
+                stranger.wait_ready()
+    with Store(endpoints=first) as remote, fails("UNSUPPORTED"):
+        next(remote.events())
+
+
+def case_bad_options() -> None:
+    for name, value, words in (("data_dri", "x", "did you mean data_dir?"), ("pre_vote", "yes", "true or false"),
+                               ("voters", -3, "whole number"), ("voters", 2**32 + 3, "whole number"),
+                               ("snapshot_count", "1k", "whole number"), ("name", "a\0b", "zero byte"),
+                               ("user", "ann", "without endpoints"), ("endpoints", "", "with endpoints"),
+                               ("election_ms", 7, "[7ms]"), ("client_access_crl_file", "no-such.crl", "revocation lists")):
+        with fails(words):
+            memory(**{name: value})
+
+
+def case_every_field_is_an_option() -> None:
+    text = re.sub(r"/\*.*?\*/", "", "".join(p.read_text() for p in (ROOT / "lib/include/kvstore").iterdir()), flags=re.S)
+
+    def fields(struct: str) -> Iterator[str]:
+        for inner, name in re.findall(r"(?:struct (\w+) )?(\w+);", re.findall(rf"struct {struct} {{(.*?)}}", text, re.S)[0]):
+            yield from (f"{name}.{field}" for field in fields(inner)) if inner else [name]
+
+    for name in *fields("kvs_node_options"), *fields("kvs_client_options"):
+        if not re.search(r"^size$|^reserved|_fn$|_ctx$", name):
+            db = lib.kvs_db_new()
+            lib.kvs_db_set(db, name.encode(), None)
+            equal(lib.kvs_db_error(db).decode(), f"cannot set the option {name}: the value is NULL")
+            lib.kvs_db_close(db)
+
+
+def case_bindings_cannot_get_the_first_releases_options() -> None:
+    for name in "kvs_node_options_init", "kvs_client_options_init":
+        equal((hasattr(lib, name), hasattr(lib, f"{name}_sized")), (False, True))
