@@ -66,7 +66,6 @@ struct kvs_client_options {
 
 /* A program that was compiled with an older, shorter struct keeps it.
  * Fills in defaults: dial 2 s, call 5 s, keepalive 10 s / 6 s, 2 MiB sent, 2 GiB received. */
-KVS_API void kvs_client_options_init(struct kvs_client_options *options);
 KVS_API void kvs_client_options_init_sized(struct kvs_client_options *options, size_t size);
 #define kvs_client_options_init(options) kvs_client_options_init_sized((options), sizeof *(options))
 

@@ -198,7 +198,6 @@ struct kvs_node_options {
 };
 
 /* Fills in etcd's defaults. A program that was compiled with an older, shorter struct keeps it. */
-KVS_API void kvs_node_options_init(struct kvs_node_options *options);
 KVS_API void kvs_node_options_init_sized(struct kvs_node_options *options, size_t size);
 #define kvs_node_options_init(options) kvs_node_options_init_sized((options), sizeof *(options))
 
