@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/checksum.h"
+#include "mvcc/outcome.h"
 
 #define SCRATCH_KEEP_BYTES ((size_t)1024 * 1024) /* more is given back after the entry */
 #define HASH_STEP_RECORDS  4096
@@ -95,6 +96,15 @@ static void apply_begin(struct apply *a, const struct apply_input *input, struct
     *ret = (struct apply_result){0};
 }
 
+static uint64_t apply_outcome(const struct apply *a, const struct apply_result *r)
+{
+    uint64_t outcome = outcome_add(r->outcome, (uint64_t)r->changed << 32 | (uint32_t)r->status);
+
+    outcome = outcome_add(outcome, (uint64_t)r->revision);
+    outcome = outcome_add(outcome, lease_count(a->leases));
+    return outcome_add(outcome, auth_state(a->auth)->revision);
+}
+
 static void apply_end(struct apply *a, const struct apply_input *input, struct apply_result *ret)
 {
     if (mvcc_applied_index(a->store) != input->index) {
@@ -102,6 +112,7 @@ static void apply_end(struct apply *a, const struct apply_input *input, struct a
     }
     limits_applied(&a->limits, ret->events, ret->n_events);
     ret->revision = mvcc_revision(a->store);
+    ret->outcome = apply_outcome(a, ret);
     kvs_assert(ret->n_events == 0 || ret->status == 0);
 }
 

@@ -79,6 +79,7 @@ struct apply_result {
     uint64_t request_id;
     int status; /* 0 or a KVS_E_* result, the same on every member */
     unsigned changed;
+    uint64_t outcome; /* a digest of what the entry did, the same on every member */
     kvs_revision compact_revision;
     const char *limit; /* refused because of one: the words for the client, in input.reply */
 

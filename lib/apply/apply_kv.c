@@ -29,6 +29,7 @@ static int kv_end(struct apply *a, int err, struct apply_result *ret)
     ret->events = commit.events;
     ret->n_events = commit.n_events;
     ret->swept = commit.swept;
+    ret->outcome = commit.outcome;
     return commit.swept ? apply_limits_measure(a) : 0;
 }
 

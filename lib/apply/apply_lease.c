@@ -95,6 +95,7 @@ int apply_lease_revoke(struct apply *a,
     ret->events = commit.events;
     ret->n_events = commit.n_events;
     ret->swept = commit.swept;
+    ret->outcome = commit.n_changes; /* a member that sweeps the keys only counts them */
     ret->u.lease_revoke.header = apply_header(a, input);
     return 0;
 }

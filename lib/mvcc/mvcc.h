@@ -355,6 +355,8 @@ struct mvcc_commit {
     const struct kvs_event *events;
     size_t n_events;
     bool swept; /* a large range was deleted: there are no events here, the history has them all */
+    uint32_t n_changes; /* swept ones included */
+    uint64_t outcome;   /* the branches taken and the records replaced or deleted (outcome.h) */
 };
 
 /* Whether the prev_kv of events has the bytes of its value, or only their number. At first it has;

@@ -75,6 +75,7 @@ struct apply {
     uint64_t index;
     uint64_t term;
     uint32_t n_changes;
+    uint64_t outcome;
     bool swept;          /* n_changes is not the number of events, which are not kept any more */
     bool prev_values;    /* see mvcc_want_prev_values */
     struct rcbuf *owner; /* see mvcc_txn_lend; borrowed */

@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "mvcc/mvcc_int.h"
+#include "mvcc/outcome.h"
 
 struct txn_run {
     struct mvcc *m;        /* NULL: read-only */
@@ -401,6 +402,9 @@ int mvcc_txn_execute(struct mvcc *m,
         return m->failure;
     }
     err = txn_prepare(&t, req, &m->apply.scratch);
+    for (size_t i = 0; i < t.n_path; i++) {
+        m->apply.outcome = outcome_add(m->apply.outcome, t.path[i]);
+    }
     if (err == 0) {
         err = txn_run_path(&t, req, ret_resp);
         kvs_assert(err == 0 || err == KVS_E_NOMEM || kvs_err_is_fatal(err));

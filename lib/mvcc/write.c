@@ -6,9 +6,11 @@
  * has to stop, and the log replays the entry. */
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/checksum.h"
 #include "base/view.h"
 #include "mvcc/index.h"
 #include "mvcc/mvcc_int.h"
+#include "mvcc/outcome.h"
 #include "mvcc/range.h"
 
 #define APPLY_KEEP_EVENTS 4096
@@ -56,6 +58,7 @@ void mvcc_txn_begin(struct mvcc *m, uint64_t index, uint64_t term)
     m->apply.index = index;
     m->apply.term = term;
     m->apply.n_changes = 0;
+    m->apply.outcome = 0;
     m->apply.swept = false;
     m->apply.owner = NULL;
     apply_trim(&m->apply);
@@ -79,8 +82,9 @@ void mvcc_txn_end(struct mvcc *m, struct mvcc_commit *ret_commit)
     if (m->apply.n_changes > 0) {
         m->state.revision++;
     }
-    *ret_commit = (struct mvcc_commit){m->state.revision, m->apply.events,
-                                       m->apply.swept ? 0 : m->apply.n_changes, m->apply.swept};
+    *ret_commit = (struct mvcc_commit){
+        m->state.revision, m->apply.events,    m->apply.swept ? 0 : m->apply.n_changes,
+        m->apply.swept,    m->apply.n_changes, m->apply.outcome};
     mvcc_set_applied(m, m->apply.index, m->apply.term);
 }
 
@@ -126,6 +130,18 @@ static kvs_revision apply_revision(const struct mvcc *m)
 static kvs_revision apply_header_revision(const struct mvcc *m)
 {
     return m->state.revision + (m->apply.n_changes > 0 ? 1 : 0);
+}
+
+/* The entry and the record that it replaces determine the new one. The revision of a record stands
+ * for its key, and the bytes of its value are not always read. */
+static void apply_note_replaced(struct apply *a, const struct record *old)
+{
+    uint64_t outcome = outcome_add(a->outcome, (uint64_t)old->mod.main);
+
+    outcome = outcome_add(outcome, (uint64_t)old->mod.sub << 32 | old->value.len);
+    outcome = outcome_add(outcome, (uint64_t)old->create);
+    outcome = outcome_add(outcome, (uint64_t)old->version);
+    a->outcome = outcome_add(outcome, (uint64_t)old->lease);
 }
 
 static int apply_reserve_event(struct apply *a)
@@ -211,8 +227,12 @@ static int write_apply_put(struct mvcc *m,
     if ((req->ignore_value || req->ignore_lease) && old == NULL) {
         return KVS_E_KEY_NOT_FOUND;
     }
+    if (old != NULL) {
+        apply_note_replaced(&m->apply, old);
+    }
     if (req->ignore_value) {
         r.value = old->value;
+        m->apply.outcome = checksum64(r.value.data, r.value.len, m->apply.outcome);
     }
     if (req->ignore_lease) {
         r.lease = old->lease;
@@ -300,6 +320,7 @@ static int apply_find_victims(struct mvcc *m, const struct kvs_delete_req *req, 
         err = view_get(m->view, req->key, view_hash(m->view, req->key), apply_revision(m), false,
                        &record);
         if (err == 0) {
+            apply_note_replaced(&m->apply, &record);
             return victims_add(&m->apply.scratch, v, &record);
         }
         return err == KVS_E_NOT_FOUND ? 0 : err;
@@ -311,6 +332,7 @@ static int apply_find_victims(struct mvcc *m, const struct kvs_delete_req *req, 
     mvcc_iter_skip_values(&it);
     it.releases_map = true;
     while (err == 0 && (err = iter_next(&it, &record)) == 0) {
+        apply_note_replaced(&m->apply, &record);
         if (v->n < max) {
             err = victims_add(&m->apply.scratch, v, &record);
         } else {

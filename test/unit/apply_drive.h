@@ -25,6 +25,8 @@ struct member {
     uint64_t index;
     uint64_t term;
     uint64_t now_ms;
+    bool sweeps; /* deletes even small ranges without events */
+    bool first_format;
 };
 
 static inline void member_open(struct member *m)
@@ -39,24 +41,31 @@ static inline void member_open(struct member *m)
     options.freeze_bytes = 16 << 10;
     options.compact_step = 5;
     options.hash_seed = 42;
+    options.sweep_min_keys = m->sweeps ? 1 : options.sweep_min_keys;
+    options.new_format = m->first_format ? MVCC_FORMAT_FIRST : MVCC_FORMAT_OWN;
     backend_inline_init(&m->device);
     kvs_assert(mvcc_open(&options, &m->store, &error) == 0);
     kvs_assert(apply_new(m->store, m->now_ms, &m->apply) == 0);
     m->index = mvcc_applied_index(m->store);
 }
 
-static inline void member_init(struct member *m)
+static inline void member_init_as(struct member *m, bool sweeps, bool first_format)
 {
     const char *tmp = getenv("TMPDIR");
     int n;
 
-    *m = (struct member){.term = 1};
+    *m = (struct member){.term = 1, .sweeps = sweeps, .first_format = first_format};
     n = snprintf(m->dir, sizeof m->dir, "%s/apply.XXXXXX",
                  tmp != NULL && strlen(tmp) < 40 ? tmp : "/tmp");
     kvs_assert(n > 0 && mkdtemp(m->dir) != NULL);
     arena_init(&m->reply, 0);
     buf_init(&m->bytes);
     member_open(m);
+}
+
+static inline void member_init(struct member *m)
+{
+    member_init_as(m, false, false);
 }
 
 /* Everything applied is in the file afterwards. */

@@ -291,7 +291,7 @@ static uint64_t outcome_of(const struct apply_result *result)
 {
     uint64_t sum = (uint64_t)(int64_t)result->status + (uint64_t)result->revision * 31;
 
-    sum += result->changed * UINT64_C(1000003);
+    sum += result->changed * UINT64_C(1000003) + result->outcome;
     for (size_t i = 0; i < result->n_events; i++) {
         const struct kvs_event *e = &result->events[i];
 
@@ -374,9 +374,21 @@ static void trouble(struct run *r, struct member *m)
     }
 }
 
+/* Members compare `outcome`, so it must not depend on how they keep their data. */
+static void other_step(struct member *m, const struct logged *l, uint64_t outcome)
+{
+    mvcc_want_prev_values(m->store, false);
+    (void)member_step(m, l, false);
+    assert_true(m->result.outcome == outcome);
+    if (m->index % 23 == 0) {
+        member_store(m);
+    }
+}
+
 static void run_seed(uint64_t seed)
 {
     struct run *r = calloc(1, sizeof *r);
+    struct member other;
 
     assert_non_null(r);
     printf("seed %llu\n", (unsigned long long)seed);
@@ -385,11 +397,14 @@ static void run_seed(uint64_t seed)
     member_init(&r->b);
     bootstrap(&r->a);
     bootstrap(&r->b);
+    member_init_as(&other, true, seed % 2 == 0);
+    bootstrap(&other);
     for (int i = 0; i < STEPS; i++) {
         struct logged *l = log_random(r);
 
         l->outcome = member_step(&r->b, l, false);
         assert_true(member_step(&r->a, l, true) == l->outcome);
+        other_step(&other, l, r->b.result.outcome);
         if (i % HASH_STEP == 0) {
             l->hash = member_hash(&r->b);
             assert_true(member_hash(&r->a) == l->hash);
@@ -403,6 +418,7 @@ static void run_seed(uint64_t seed)
     assert_true(mvcc_revision(r->a.store) > 100);
     member_fini(&r->a);
     member_fini(&r->b);
+    member_fini(&other);
     for (size_t i = 0; i < r->n_log; i++) {
         kvs_free(r->log[i].bytes.data);
     }
