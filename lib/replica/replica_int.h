@@ -28,6 +28,7 @@ enum {
     REPLICA_SENDS_MAX = 2,         /* snapshots sent at the same time */
     REPLICA_WAITS_LOG_MS = 10000,  /* a founder says for whom it waits */
     REPLICA_SEND_RETRY_MS = 1000,  /* after a snapshot that failed */
+    REPLICA_SEND_FULL_MS = 30000,  /* ... at most, while a disk has no room for it */
     REPLICA_SNAP_AGAIN = 20,
     REPLICA_SNAP_AGAIN_MS = 1000,
     REPLICA_SOLE_KEEP = 64,    /* entries kept for nobody in a cluster of one */
@@ -225,6 +226,7 @@ struct replica {
 
     struct list feeds;
     struct list sends;
+    unsigned send_full_ms; /* the last such pause; 0 after a snapshot that was installed */
     struct snap_recv *recv;
     struct snap_installed installed;
     bool offer_unknown; /* an offer of the core that nobody waits for */

@@ -205,15 +205,17 @@ static void recv_sink_cb(void *ctx, int status)
 void replica_recv_offer(struct replica *r, uint64_t from, uint64_t index)
 {
     struct snap_recv *v = r->recv;
+    int err;
 
     if (v == NULL || v->state != SNAP_RECV_OFFERED || v->from != from ||
         v->snapshot.index != index) {
         r->offer_unknown = true;
         return;
     }
-    if (r->owner.snapshot_begin(r->ctx, &v->meta, &v->sink) != 0) {
+    err = r->owner.snapshot_begin(r->ctx, &v->meta, &v->sink);
+    if (err != 0) {
         v->sink = NULL;
-        recv_fail(v, KVS_E_UNAVAILABLE);
+        recv_fail(v, err);
         return;
     }
     log_info(r->log, "receiving snapshot", LOG_HEX("from", from), LOG_U64("index", index),

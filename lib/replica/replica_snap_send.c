@@ -10,6 +10,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "replica/replica_int.h"
 
 enum { SNAP_INSTALL_PATIENCE = 10 };
@@ -27,6 +28,7 @@ static void send_over(struct snap_send *s, bool ok)
     s->report_ms = ok ? now : now + REPLICA_SEND_RETRY_MS;
     if (ok) {
         s->r->snapshots_sent++;
+        s->r->send_full_ms = 0;
         log_info(s->r->log, "sent database snapshot", LOG_HEX("to", s->peer),
                  LOG_U64("bytes", s->acked));
     } else {
@@ -35,6 +37,21 @@ static void send_over(struct snap_send *s, bool ok)
                  LOG_U64("bytes", s->acked));
     }
     s->r->transport->ops->reset_stream(s->r->transport, s->peer, TRANSPORT_SNAPSHOT);
+}
+
+/* Each attempt may cost a copy of the store, and a full disk stays full for a while. */
+static void send_failed(struct snap_send *s, int err, const char *disk)
+{
+    struct replica *r = s->r;
+
+    send_over(s, false);
+    if (err == KVS_E_FULL) {
+        r->send_full_ms =
+            backoff_next(r->send_full_ms, 2 * REPLICA_SEND_RETRY_MS, REPLICA_SEND_FULL_MS);
+        s->report_ms = replica_now_ms(r) + r->send_full_ms;
+        log_warn(r->log, "no disk space for a snapshot", LOG_HEX("to", s->peer),
+                 LOG_STR("disk", disk), LOG_U64("retry-in-ms", r->send_full_ms));
+    }
 }
 
 static void send_free(struct snap_send *s)
@@ -101,13 +118,15 @@ static bool send_slot_free(const struct replica *r)
 static void send_open(struct snap_send *s)
 {
     struct replica *r = s->r;
+    int err;
 
     s->state = SNAP_SEND_OPENING;
     s->progress_ms = replica_now_ms(r);
     s->hold_index = r->stored;
     s->open = (struct replica_snapshot_open){.to = s->peer, .index_min = r->kept_first - 1};
-    if (r->owner.snapshot_open(r->ctx, &s->open) != 0) {
-        send_over(s, false);
+    err = r->owner.snapshot_open(r->ctx, &s->open);
+    if (err != 0) {
+        send_failed(s, err, "sender");
         return;
     }
     s->busy = true;
@@ -219,8 +238,10 @@ void replica_send_ack(struct replica *r, uint64_t from, const struct peer_snap_a
     }
     s->acked = ack->offset;
     s->progress_ms = replica_now_ms(r);
-    if (ack->installed || ack->status != 0) {
-        send_over(s, ack->installed && ack->status == 0);
+    if (ack->status != 0) {
+        send_failed(s, ack->status, "receiver");
+    } else if (ack->installed) {
+        send_over(s, true);
     }
     replica_wake(r);
 }
@@ -246,7 +267,7 @@ static void send_answered(struct snap_send *s)
     if (s->read_status != 0) {
         log_warn(s->r->log, "failed to read snapshot", LOG_HEX("to", s->peer),
                  LOG_STR("error", kvs_strerror(s->read_status)));
-        send_over(s, false);
+        send_failed(s, s->read_status, "sender");
     } else if (s->state == SNAP_SEND_OPENING) {
         send_begin(s);
     } else {
