@@ -113,6 +113,7 @@ static int endpoint_connect(struct endpoint *ep)
         .connect_timeout_ms = r->dial_timeout_ms,
         .keepalive_interval_ms = r->keepalive_time_ms,
         .keepalive_timeout_ms = r->keepalive_timeout_ms,
+        .wait_for_word = true, /* a member under repair accepts connections, but only for HTTP/1 */
         .on_state = endpoint_state_cb,
         .ctx = ep,
     };

@@ -291,7 +291,7 @@ static void conn_ping_cb(struct loop_timer *t)
 static void conn_start_h2(struct rpc_conn *c)
 {
     c->kind = CONN_H2;
-    if (h2_conn_start(c) != 0) {
+    if (c->flags == RPC_LISTEN_HTTP1 || h2_conn_start(c) != 0) {
         conn_close(c);
         return;
     }
@@ -509,11 +509,12 @@ int rpc_listen(struct rpc_server *s,
 {
     static const char *const alpn[] = {[RPC_LISTEN_GRPC] = "h2",
                                        [RPC_LISTEN_HTTP] = "h2,http/1.1",
-                                       [RPC_LISTEN_ALL] = "h2,http/1.1"};
+                                       [RPC_LISTEN_ALL] = "h2,http/1.1",
+                                       [RPC_LISTEN_HTTP1] = "http/1.1"};
     struct rpc_listener *l;
     int err;
 
-    kvs_assert(flags > 0 && flags <= RPC_LISTEN_ALL);
+    kvs_assert(flags < ARRAY_LEN(alpn) && alpn[flags] != NULL);
     l = kvs_calloc(1, sizeof *l);
     if (l == NULL) {
         return KVS_E_NOMEM;

@@ -111,6 +111,7 @@ enum rpc_listen_flags {
     RPC_LISTEN_GRPC = 1, /* gRPC calls are served (else: HTTP only, as --listen-client-http-urls) */
     RPC_LISTEN_HTTP = 2, /* HTTP requests are served */
     RPC_LISTEN_ALL = 3,
+    RPC_LISTEN_HTTP1 = 4 | RPC_LISTEN_HTTP, /* no HTTP/2: to gRPC clients the port is down */
 };
 
 /* May be called several times; `tls` (NULL: clear) is borrowed until the server is freed. `tag`
