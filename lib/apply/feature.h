@@ -13,10 +13,11 @@ struct apply;
 /* Exchanged between members: numbers never change their meaning. */
 enum {
     FEATURE_LEVEL_UNKNOWN = 0,
-    FEATURE_LEVEL_FIRST = 1, /* release 4947dd1 */
-    FEATURE_LEVEL_AUTH = 2,  /* release 518d0edf */
-    FEATURE_LEVEL_SUMS = 3,  /* store format 2 */
-    FEATURE_LEVEL_OWN = FEATURE_LEVEL_SUMS,
+    FEATURE_LEVEL_FIRST = 1,   /* release 4947dd1 */
+    FEATURE_LEVEL_AUTH = 2,    /* release 518d0edf */
+    FEATURE_LEVEL_SUMS = 3,    /* store format 2 */
+    FEATURE_LEVEL_DIGESTS = 4, /* messages about digests and clocks; nothing new is stored */
+    FEATURE_LEVEL_OWN = FEATURE_LEVEL_DIGESTS,
 };
 
 enum feature {

@@ -5,6 +5,7 @@ kvs_module(node
        node_watch.c node_write.c service.c service_admit.c service_auth.c service_caller.c service_cluster.c service_downgrade.c service_gateway.c service_health.c service_http.c service_kv.c node_quota.c
        service_lease.c service_limits.c service_list.c service_maintenance.c service_metrics.c service_recipe.c service_snapshot.c service_unary.c service_watch.c snapshot_restore.c
        snapshot_status.c
+       kvs_node_diverged.c kvs_node_standin.c node_audit.c node_clock.c service_repair.c
        kvs_node_donor.c kvs_node_fetch.c kvs_node_members.c kvs_node_repair.c kvs_node_survey.c repair_files.c repair_format.c
        kvs_node_probe.c levels.c node_level.c
   DEPS base loop backend mvcc lease auth watch apply replica rpc etcd

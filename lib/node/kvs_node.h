@@ -12,6 +12,8 @@
  *   kvs_node_members.c   keeps the members' addresses outside the store
  *   kvs_node_donor.c     gives a copy of the store to a member that repairs itself
  *   kvs_node_repair.c    replaces a damaged store or log (kvs_node_repair.h)
+ *   kvs_node_diverged.c  remembers that the store differs from the majority's
+ *   kvs_node_standin.c   answers health probes during a repair
  *   kvs_node_open.c      what is started in which order
  *   kvs_node_live.c      ticks, turns, wakes: what the parts call while the node lives
  *   kvs_node_stop.c      the way down: leadership, clients, node, log, transport, loop
@@ -126,6 +128,8 @@ struct kvs_node {
     uint64_t n_repairs;
     uint64_t repaired_ms;     /* the end of the last one */
     unsigned repair_pause_ms; /* from then until the next one may begin */
+    struct core_set majority; /* from which the store has diverged; empty: any source will do */
+    struct standin *standin;  /* holds the ports; NULL: `rpc` does, or nobody */
 
     /* The way down. */
     bool stopping;
@@ -213,6 +217,18 @@ void kvs_node_members_tick(struct kvs_node *k);
 KVS_MUST_USE int
 kvs_node_members_load(const struct kvs_node *k, struct arena *arena, struct repair_members *ret);
 
+/* kvs_node_diverged.c. The node has failed with KVS_E_CORRUPT: sets `majority`, and saves it. */
+void kvs_node_save_diverged(struct kvs_node *k);
+/* Before the store is opened: loads `majority`. KVS_E_DAMAGED: the store has diverged. */
+KVS_MUST_USE int kvs_node_check_diverged(struct kvs_node *k, struct kvs_error *ret_error);
+
+/* kvs_node_standin.c. Each may be repeated, and a failure is only logged. If `damage` is set, takes
+ * the ports that `rpc` has closed; connections wait in the kernel's queue. */
+void kvs_node_standin_listen(struct kvs_node *k);
+/* The same once `rpc` is freed, and begins to answer. */
+void kvs_node_standin_serve(struct kvs_node *k);
+void kvs_node_standin_close(struct kvs_node *k);
+
 /* kvs_node_donor.c. For peer_transport_options; `ctx` is the node. */
 void kvs_node_donate(void *ctx, struct peer_question *question, uint64_t from, uint64_t index_min);
 
@@ -285,6 +301,11 @@ void kvs_node_begin_ticks(struct kvs_node *k);
 /* kvs_node_open.c: from options to a started node, or to a planned repair (`repair` is set), after
  * which it is called again. On failure the node is down, and kvs_node_tear_down is left to do. */
 KVS_MUST_USE int kvs_node_bring_up(struct kvs_node *k, struct kvs_error *ret_error);
+/* Whether there are client or metrics ports. */
+bool kvs_node_has_ports(const struct kvs_node_options *o);
+/* Opens them for the node's `rpc`, or for the stand-in's. KVS_E_INVALID, errors of rpc_listen. */
+KVS_MUST_USE int
+kvs_node_listen(struct kvs_node *k, struct rpc_server *rpc, struct kvs_error *ret_error);
 
 /* kvs_node_stop.c. Loop thread; `code` 0: on request. When already stopping, a failure hastens it.
  */

@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "node/kvs_node.h"
+#include "node/tally.h"
 
 enum {
     COMPARE_CONNECT_MS = 5000,
@@ -106,14 +107,13 @@ struct compare_peer {
     struct net_addr urls[IDENT_URLS_MAX];
     size_t n_urls;
     size_t url_at;
-    bool comparable;
     bool damaged;
-    uint64_t hash;
 };
 
 struct compare {
     struct kvs_node *k;
     struct node_hash own;
+    struct tally hashes;             /* that are comparable, this member's among them */
     void (*done)(struct compare *c); /* all have answered or cannot; frees */
     unsigned waiting;
     size_t n_peers;
@@ -175,8 +175,7 @@ static void compare_take_answer(struct compare_peer *p, struct kvs_view info)
                load_le64(at + 20) != (uint64_t)own->compact_revision) {
         compare_note(p, 0, "its history is compacted up to another revision");
     } else {
-        p->comparable = true;
-        p->hash = load_le64(at + 4);
+        tally_add(&p->round->hashes, p->id, load_le64(at + 4));
     }
 }
 
@@ -222,36 +221,11 @@ static int compare_ask(struct compare_peer *p)
 /* False: there is nobody to ask, and `done` will not run. */
 static bool compare_ask_all(struct compare *c)
 {
+    tally_add(&c->hashes, c->k->member_id, c->own.result.hash);
     for (size_t i = 0; i < c->n_peers; i++) {
         c->waiting += compare_ask(&c->peers[i]) == 0 ? 1 : 0;
     }
     return c->waiting > 0;
-}
-
-/* Members with that hash, this one among them. */
-static unsigned compare_count(const struct compare *c, uint64_t hash)
-{
-    unsigned n = c->own.result.hash == hash ? 1 : 0;
-
-    for (size_t i = 0; i < c->n_peers; i++) {
-        n += c->peers[i].comparable && c->peers[i].hash == hash ? 1 : 0;
-    }
-    return n;
-}
-
-/* The hash that most have; our own if no other one has more. */
-static uint64_t compare_right_hash(const struct compare *c)
-{
-    uint64_t right = c->own.result.hash;
-
-    for (size_t i = 0; i < c->n_peers; i++) {
-        const struct compare_peer *p = &c->peers[i];
-
-        if (p->comparable && compare_count(c, p->hash) > compare_count(c, right)) {
-            right = p->hash;
-        }
-    }
-    return right;
 }
 
 /* --- by the clock --- */
@@ -269,18 +243,9 @@ static void compare_end(struct compare *c)
     }
 }
 
-static void compare_accuse(struct kvs_node *k, uint64_t member_id, kvs_revision revision)
-{
-    int err = node_alarm_corrupt(k->node, member_id);
-
-    log_error(k->log, "found data inconsistency with peers, raising the CORRUPT alarm",
-              LOG_HEX("member-id", member_id), LOG_I64("revision", revision),
-              LOG_STR("status", err == 0 ? "raised" : kvs_strerror(err)));
-}
-
 static void compare_judge(struct compare *c)
 {
-    uint64_t right = compare_right_hash(c);
+    uint64_t right = tally_winner(&c->hashes, c->own.result.hash);
     kvs_revision revision = c->own.result.revision;
 
     if (c->k->node == NULL || c->k->stopping) {
@@ -288,13 +253,14 @@ static void compare_judge(struct compare *c)
         return;
     }
     if (c->own.result.hash != right) {
-        compare_accuse(c->k, c->k->member_id, revision);
+        node_accuse(c->k->node, c->k->member_id, revision);
     }
     for (size_t i = 0; i < c->n_peers; i++) {
         const struct compare_peer *p = &c->peers[i];
+        const uint64_t *hash = tally_find(&c->hashes, p->id);
 
-        if (p->damaged || (p->comparable && p->hash != right)) {
-            compare_accuse(c->k, p->id, revision);
+        if (p->damaged || (hash != NULL && *hash != right)) {
+            node_accuse(c->k->node, p->id, revision);
         }
     }
     compare_end(c);
@@ -363,12 +329,9 @@ static int compare_hash_now(struct kvs_node *k, struct mvcc_hash_result *ret_res
 static int compare_first_verdict(const struct compare *c, struct kvs_error *ret_error)
 {
     const struct mvcc_hash_result *own = &c->own.result;
-    unsigned agree = compare_count(c, own->hash);
-    unsigned differ = 0;
+    unsigned agree = tally_count(&c->hashes, own->hash);
+    unsigned differ = (unsigned)c->hashes.n - agree;
 
-    for (size_t i = 0; i < c->n_peers; i++) {
-        differ += c->peers[i].comparable && c->peers[i].hash != own->hash ? 1 : 0;
-    }
     if (differ >= agree) {
         return error_set(ret_error, KVS_E_CORRUPT,
                          "%" PRIx64 " found data inconsistency with peers: %u of them have "

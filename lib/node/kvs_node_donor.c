@@ -72,7 +72,11 @@ static void donor_copied_cb(struct node_copy *copy)
     } else {
         log_warn(k->log, "cannot copy the store for a member's repair",
                  LOG_STR("error", kvs_strerror(copy->status)));
-        peer_question_answer(d->question, (struct kvs_view){0});
+        if (node_serve_check(copy->node, true) == 0) {
+            donor_answer(k, d->question, copy->status); /* the reason makes it back off */
+        } else {
+            peer_question_answer(d->question, (struct kvs_view){0});
+        }
         k->donating = false;
     }
     buf_fini(&d->answer);
@@ -105,6 +109,10 @@ static int donor_begin(struct kvs_node *k, struct peer_question *question, uint6
     }
     if (k->donating || node_stalled(k->node) != NULL) {
         return KVS_E_BUSY;
+    }
+    err = node_copy_check_room(k->node, 0);
+    if (err != 0) {
+        return err;
     }
     d = kvs_malloc(sizeof *d);
     if (d == NULL) {

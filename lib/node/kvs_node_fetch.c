@@ -11,7 +11,7 @@
 #include "node/kvs_node_repair.h"
 #include "node/repair_files.h"
 
-enum { FETCH_SILENCE_MS = 5000 };
+enum { FETCH_SILENCE_MS = 5000, FETCH_SIZE_KNOWN_MS = 300000 };
 
 struct fetch {
     struct repair *r;
@@ -67,7 +67,9 @@ static int fetch_begin(struct fetch *f, uint64_t size_bytes)
     char path[REPAIR_PATH_MAX];
     int err = repair_files_make_room(&k->paths, size_bytes);
 
-    f->r->transferred = true;
+    f->r->costly = true;
+    f->r->copy_bytes = size_bytes;
+    f->r->copy_until_ms = loop_now_ms(k->loop) + FETCH_SIZE_KNOWN_MS;
     f->reply->file_bytes = size_bytes;
     if (err != 0) {
         return err;
@@ -130,6 +132,8 @@ static const char *fetch_refusal_text(int status)
         return "it is busy with another copy, or its disk is stalled";
     case KVS_E_CORRUPT:
         return "it has the CORRUPT alarm";
+    case KVS_E_FULL:
+        return "it has no disk space for a copy of its store";
     default:
         return kvs_strerror(status);
     }
@@ -154,7 +158,10 @@ int repair_ask(struct repair *r,
     int err;
 
     *ret_reply = (struct repair_reply){0};
-    err = fetch_run(&f, addr, index_min);
+    if (index_min > 0 && loop_now_ms(r->k->loop) < r->copy_until_ms) {
+        f.disk_status = repair_files_make_room(&r->k->paths, r->copy_bytes);
+    }
+    err = f.disk_status != 0 ? f.disk_status : fetch_run(&f, addr, index_min);
     if (atomic_load(&r->k->stop_requested)) {
         return KVS_E_CANCELED;
     }
@@ -178,6 +185,7 @@ int repair_ask(struct repair *r,
                            f.request.text[0] != '\0' ? f.request.text : kvs_strerror(err));
     }
     err = ret_reply->answer.status;
+    r->costly = r->costly || err == KVS_E_FULL || err == KVS_E_IO;
     return err == 0 ? 0
                     : repair_note(r, addr, err == KVS_E_AGAIN ? err : KVS_E_UNAVAILABLE, "%s",
                                   fetch_refusal_text(err));

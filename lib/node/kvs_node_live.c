@@ -80,11 +80,16 @@ static void live_wake(void *ctx)
 static void live_stopped(void *ctx, int code, const char *text)
 {
     struct kvs_node *k = ctx;
+    bool diverged = code == KVS_E_CORRUPT;
 
     k->failed = code;
+    if (diverged) {
+        kvs_node_save_diverged(k);
+    }
     /* Raft reports a loss of entries with the same code. That is no case for a repair. */
-    if (code == KVS_E_DAMAGED && mvcc_failure(node_mvcc(k->node)) == code && !k->stopping) {
-        (void)error_set(&k->damage, code, "%s", text);
+    if ((diverged || (code == KVS_E_DAMAGED && mvcc_failure(node_mvcc(k->node)) == code)) &&
+        !k->stopping) {
+        (void)error_set(&k->damage, KVS_E_DAMAGED, "%s", text);
     } else {
         atomic_store(&k->ends, true);
     }

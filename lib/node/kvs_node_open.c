@@ -240,8 +240,12 @@ static size_t open_join_schemes(struct net_addr *addresses, size_t n)
     return kept;
 }
 
-static int open_listen(
-    struct kvs_node *k, const char *urls, unsigned flags, unsigned tag, struct kvs_error *ret_error)
+static int open_listen(struct kvs_node *k,
+                       struct rpc_server *rpc,
+                       const char *urls,
+                       unsigned flags,
+                       unsigned tag,
+                       struct kvs_error *ret_error)
 {
     struct net_addr addresses[KVS_NODE_LISTENERS_MAX];
     size_t n = 0;
@@ -266,13 +270,38 @@ static int open_listen(
                              tag == SERVICE_METRICS_PORT ? "metrics" : "client",
                              net_addr_url(&addresses[i], url));
         }
-        err = rpc_listen(k->rpc, &addresses[i], tls, flags, tag, &port, ret_error);
+        /* gRPC clients would send their share of writes to a stand-in, and not repeat them. */
+        err = rpc_listen(rpc, &addresses[i], tls, rpc == k->rpc ? flags : RPC_LISTEN_HTTP1, tag,
+                         &port, ret_error);
         if (err == 0 && k->client_port == 0) {
             k->client_port = port;
         }
-        if (err == 0 && (tls == NULL || addresses[i].clear_too)) {
+        if (err == 0 && rpc == k->rpc && (tls == NULL || addresses[i].clear_too)) {
             log_info(k->log, "serving client traffic insecurely; this is strongly discouraged!");
         }
+    }
+    return err;
+}
+
+bool kvs_node_has_ports(const struct kvs_node_options *o)
+{
+    return o->listen_client_urls != NULL || o->listen_client_http_urls != NULL ||
+           o->listen_metrics_urls != NULL;
+}
+
+int kvs_node_listen(struct kvs_node *k, struct rpc_server *rpc, struct kvs_error *ret_error)
+{
+    const struct kvs_node_options *o = &k->options;
+    int err = open_listen(k, rpc, o->listen_client_urls,
+                          o->listen_client_http_urls == NULL ? RPC_LISTEN_ALL : RPC_LISTEN_GRPC, 0,
+                          ret_error);
+
+    if (err == 0) {
+        err = open_listen(k, rpc, o->listen_client_http_urls, RPC_LISTEN_HTTP, 0, ret_error);
+    }
+    if (err == 0) {
+        err = open_listen(k, rpc, o->listen_metrics_urls, RPC_LISTEN_HTTP, SERVICE_METRICS_PORT,
+                          ret_error);
     }
     return err;
 }
@@ -297,8 +326,7 @@ static int open_clients(struct kvs_node *k, struct kvs_error *ret_error)
                  LOG_U64("max-request-bytes", o->max_request_bytes),
                  LOG_U64("recommended-request-bytes", OPEN_REQUEST_BYTES));
     }
-    if (o->listen_client_urls == NULL && o->listen_client_http_urls == NULL &&
-        o->listen_metrics_urls == NULL) {
+    if (!kvs_node_has_ports(o)) {
         return 0;
     }
     err = rpc_server_new(k->loop, &limits, k->log, &k->rpc);
@@ -309,19 +337,8 @@ static int open_clients(struct kvs_node *k, struct kvs_error *ret_error)
         k->service.extensive_metrics = o->extensive_metrics;
         k->service.n_repairs = k->n_repairs;
     }
-    if (err == 0) {
-        err = open_listen(k, o->listen_client_urls,
-                          o->listen_client_http_urls == NULL ? RPC_LISTEN_ALL : RPC_LISTEN_GRPC, 0,
-                          ret_error);
-    }
-    if (err == 0) {
-        err = open_listen(k, o->listen_client_http_urls, RPC_LISTEN_HTTP, 0, ret_error);
-    }
-    if (err == 0) {
-        err = open_listen(k, o->listen_metrics_urls, RPC_LISTEN_HTTP, SERVICE_METRICS_PORT,
-                          ret_error);
-    }
-    return err;
+    kvs_node_standin_close(k);
+    return err != 0 ? err : kvs_node_listen(k, k->rpc, ret_error);
 }
 
 /* --- order --- */
@@ -432,6 +449,9 @@ static int open_all(struct kvs_node *k, struct kvs_node_log *log, struct kvs_err
 
     if (err == 0) {
         err = repair_files_recover(&k->paths, ret_error);
+    }
+    if (err == 0) {
+        err = kvs_node_check_diverged(k, ret_error);
     }
     if (err == 0) {
         err = open_store(k, k->paths.store, ret_error);

@@ -211,6 +211,7 @@ int kvs_node_plan_repair(struct kvs_node *k, struct kvs_error *ret_error)
     int err;
 
     kvs_node_reset(k);
+    kvs_node_standin_serve(k);
     k->repair = kvs_calloc(1, sizeof *k->repair);
     if (k->repair == NULL) {
         return error_set(ret_error, KVS_E_NOMEM, "out of memory");
@@ -263,12 +264,34 @@ static void attempt_log_success(const struct repair *r,
              LOG_I64("revision", copy->revision));
 }
 
+/* A member outside the majority may have diverged too. It will do once all of those have left. */
+static int attempt_check_source(struct repair *r, const struct net_addr *source)
+{
+    const struct core_set *majority = &r->k->majority;
+    struct repair_reply reply;
+    int err = repair_ask(r, source, 0, &reply);
+
+    if (err != 0 || core_set_has(majority, reply.member_id)) {
+        return err;
+    }
+    for (size_t i = 0; i < reply.answer.cluster.n_members; i++) {
+        if (core_set_has(majority, reply.answer.cluster.members[i].id)) {
+            return repair_note(r, source, KVS_E_UNAVAILABLE,
+                               "it is not one of the majority that agreed");
+        }
+    }
+    return 0;
+}
+
 static int attempt_store(struct repair *r, const struct net_addr *source)
 {
     struct repair_reply reply;
     struct mvcc_snapshot copy;
-    int err = repair_ask(r, source, r->index_min, &reply);
+    int err = r->k->majority.n > 0 ? attempt_check_source(r, source) : 0;
 
+    if (err == 0) {
+        err = repair_ask(r, source, r->index_min, &reply);
+    }
     if (err == 0) {
         err = attempt_install(r, &reply, r->index_min, 0, &copy);
     }
@@ -320,7 +343,7 @@ static int attempt(struct repair *r, uint64_t number)
     int err = KVS_E_UNAVAILABLE;
 
     buf_clear(&r->why);
-    r->transferred = false;
+    r->costly = false;
     for (size_t i = 0; i < r->n_sources && err != 0 && !repair_is_over(err); i++) {
         const struct net_addr *source = &r->sources[(number + i) % r->n_sources];
 
@@ -376,8 +399,8 @@ static int repair_until_done(struct repair *r)
             logged_sum = sum;
             logged_ms = repair_now_ms(k);
         }
-        retry_ms = r->transferred ? repair_double(retry_ms, PAUSE_MS_MIN, PAUSE_MS_MAX)
-                                  : repair_double(retry_ms, RETRY_MS_MIN, RETRY_MS_MAX);
+        retry_ms = r->costly ? repair_double(retry_ms, PAUSE_MS_MIN, PAUSE_MS_MAX)
+                             : repair_double(retry_ms, RETRY_MS_MIN, RETRY_MS_MAX);
         err = repair_wait(k, repair_now_ms(k) + retry_ms);
     }
     return err;

@@ -30,11 +30,13 @@ struct repair {
     size_t n_sources;
     struct repair_removed removed; /* they may live on in the cluster that this one has left */
     struct repair_survey survey;
+    uint64_t copy_bytes;    /* of the last copy that was offered ... */
+    uint64_t copy_until_ms; /* ... and until when the next one is taken to be as large */
 
     /* The attempt under way. */
     struct arena arena;
-    struct buf why;   /* it has failed, in words */
-    bool transferred; /* a copy has begun to arrive */
+    struct buf why; /* it has failed, in words */
+    bool costly;    /* a copy has begun to arrive, or a disk could not take one */
 };
 
 struct repair_reply {

@@ -95,6 +95,7 @@ static void stop_clients(struct kvs_node *k)
     k->drain_until_ms = clock_ms(loop_clock(k->loop)) + STOP_WRITES_MS;
     k->drain_writes = k->node != NULL ? node_pending_writes(k->node) : 0;
     rpc_drain(k->rpc, STOP_GRACE_MS, stop_clients_gone, k);
+    kvs_node_standin_listen(k);
 }
 
 void kvs_node_stop_tick(struct kvs_node *k)
@@ -177,6 +178,7 @@ void kvs_node_tear_down(struct kvs_node *k)
 {
     kvs_node_reset(k);
     kvs_node_drop_repair(k);
+    kvs_node_standin_close(k);
     backend_thread_free(k->backend);
     k->backend = NULL;
     if (k->loop != NULL) {

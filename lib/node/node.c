@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
+#include "node/node_audit.h"
 
 static int node_copy_config(struct node *n, const struct node_config *config)
 {
@@ -99,6 +100,9 @@ int node_new(const struct node_config *config,
         err = node_watch_init(n);
     }
     if (err == 0) {
+        err = node_audit_init(n);
+    }
+    if (err == 0) {
         err = node_new_replica(n);
     }
     if (err != 0) {
@@ -135,6 +139,7 @@ int node_start(struct node *n, struct replica_state *state)
             node_conf_remember(n, state->applied.index, &state->applied.conf);
         }
         n->progress_due_ms = node_now_ms(n) + n->config.progress_notify_ms;
+        node_audit_begin(n);
         err = replica_start(n->replica, state);
     }
     n->started = err == 0;
@@ -234,6 +239,8 @@ void node_tick(struct node *n)
     node_compactor_tick(n, now_ms);
     node_quota_tick(n, now_ms);
     node_stall_tick(n);
+    node_clock_tick(n, now_ms);
+    node_audit_tick(n, now_ms);
     n->env.wake(n->env.ctx);
 }
 

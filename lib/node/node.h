@@ -377,6 +377,10 @@ struct node_copy {
 
 KVS_MUST_USE int node_copy_store(struct node *n, uint64_t index_min, struct node_copy *c);
 
+/* Before a copy that would be retried: KVS_E_FULL, and a warning once a minute, unless the store's
+ * disk has room for `size_bytes` (0: the store's size) and for the member's own writes. */
+KVS_MUST_USE int node_copy_check_room(struct node *n, uint64_t size_bytes);
+
 /* The hash of the kept state as of `revision` (0: now). */
 struct node_hash {
     void (*cb)(struct node_hash *h); /* in */
@@ -390,8 +394,8 @@ struct node_hash {
 /* Also while the alarm CORRUPT is set: the hashes tell who has to go. */
 KVS_MUST_USE int node_hash(struct node *n, kvs_revision revision, struct node_hash *h);
 
-/* Proposes the alarm CORRUPT for a member. Errors as those of a proposal. */
-KVS_MUST_USE int node_alarm_corrupt(struct node *n, uint64_t member_id);
+/* Logs that a member's data differs at `revision`, and proposes the alarm CORRUPT for it. */
+void node_accuse(struct node *n, uint64_t member_id, kvs_revision revision);
 
 struct node_stats {
     uint64_t puts, deletes, ranges, txns; /* applied or answered here */

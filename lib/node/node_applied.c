@@ -1,6 +1,7 @@
 /* What the replica tells: entries to apply, leaders, configurations; and what follows from each. */
 #include "base/assert.h"
 #include "base/view.h"
+#include "node/node_audit.h"
 #include "node/node_int.h"
 
 static void node_wake(void *ctx)
@@ -45,6 +46,7 @@ static void node_count_applied(struct node *n, const struct apply_result *result
 static void node_applied(struct node *n, const struct apply_result *result)
 {
     node_count_applied(n, result);
+    node_audit_applied(n, result);
     if (result->swept) {
         n->keys_known = false;
         watch_hub_reset(n->hub, result->revision, mvcc_compact_revision(n->mvcc), &n->effects);
@@ -206,7 +208,8 @@ static void node_on_app_message(void *ctx, uint64_t from, struct kvs_view data, 
     struct node *n = ctx;
 
     (void)frame; /* nothing of it is kept */
-    if (n->failed == 0 && n->started) {
+    if (n->failed == 0 && n->started && !node_audit_message(n, from, data) &&
+        !node_clock_message(n, from, data)) {
         node_lease_message(n, from, data);
     }
 }

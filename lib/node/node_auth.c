@@ -31,11 +31,6 @@ static struct auth_store *auth_store_of(const struct node *n)
     return apply_auth_store(n->apply);
 }
 
-static uint64_t wall_ms(const struct node *n)
-{
-    return n->env.clock->wall_ns(n->env.clock->ctx) / 1000000;
-}
-
 /* The name may be anything that somebody typed; the log escapes it. */
 static void auth_finish(struct node_auth *a, int status)
 {
@@ -216,7 +211,7 @@ static int auth_propose(struct node_auth *a)
         entry.u.auth.hash = (struct kvs_view){0};
         entry.u.auth.token = view_make(id, sizeof id);
         entry.u.auth.checked = a->checked;
-        entry.u.auth.now_ms = wall_ms(a->node);
+        entry.u.auth.now_ms = node_cluster_time_ms(a->node);
         entry.u.auth.expires_ms = entry.u.auth.now_ms + a->node->config.token_ttl_ms;
     }
     a->write = (struct node_write){.cb = auth_write_cb, .arena = a->arena, .caller = &a->caller};
@@ -244,8 +239,8 @@ static int answer_jwt(struct node_auth *a)
     BUF(token);
     int err;
 
-    err = auth_jwt_sign(a->node->config.jwt, a->req.user, a->checked, wall_ms(a->node) / 1000,
-                        &token);
+    err = auth_jwt_sign(a->node->config.jwt, a->req.user, a->checked,
+                        node_cluster_time_ms(a->node) / 1000, &token);
     if (err == 0) {
         err = arena_copy(a->arena, buf_view(&token), &a->resp.token);
     }
@@ -422,7 +417,7 @@ static void token_renew(struct node *n, const struct auth_token *token, uint64_t
 bool node_token_user(struct node *n, struct kvs_view secret, struct auth_caller *ret_caller)
 {
     uint8_t id[AUTH_TOKEN_BYTES];
-    uint64_t now_ms = wall_ms(n);
+    uint64_t now_ms = node_cluster_time_ms(n);
     const struct auth_token *token;
 
     digest_sha256(secret, id);
@@ -443,7 +438,8 @@ bool node_jwt_user(struct node *n, struct kvs_view token, struct auth_caller *re
 {
     struct auth_claims claims;
 
-    if (!auth_jwt_read(n->config.jwt, token, wall_ms(n) / 1000, &n->jwt_memory, &claims)) {
+    if (!auth_jwt_read(n->config.jwt, token, node_cluster_time_ms(n) / 1000, &n->jwt_memory,
+                       &claims)) {
         return false;
     }
     *ret_caller = (struct auth_caller){AUTH_CALLER_USER, claims.user, claims.revision};

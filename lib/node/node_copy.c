@@ -2,6 +2,11 @@
  * on a worker -> callback. */
 #include "node/node_int.h"
 
+/* A member whose log finds the disk full stops. A small store is not asked for more than its size.
+ */
+#define COPY_RESERVE_BYTES (UINT64_C(16) << 20)
+#define COPY_WARN_MS       60000
+
 static void copy_run(struct node_work *w)
 {
     struct node_copy *c = container_of(w, struct node_copy, work);
@@ -81,4 +86,28 @@ int node_copy_store(struct node *n, uint64_t index_min, struct node_copy *c)
     }
     n->env.wake(n->env.ctx); /* node_flush starts it: not from inside */
     return 0;
+}
+
+int node_copy_check_room(struct node *n, uint64_t size_bytes)
+{
+    struct backend_size file;
+    size_t overlay_bytes;
+    uint64_t free_bytes;
+
+    if (size_bytes == 0) {
+        mvcc_get_size(n->mvcc, &file, &overlay_bytes);
+        size_bytes = file.in_use_bytes + 2 * (uint64_t)overlay_bytes; /* stored, then copied */
+    }
+    size_bytes += size_bytes < COPY_RESERVE_BYTES ? size_bytes : COPY_RESERVE_BYTES;
+    if (disk_posix()->free_bytes(disk_posix()->ctx, n->config.data_dir, &free_bytes) != 0 ||
+        free_bytes >= size_bytes) {
+        return 0;
+    }
+    if (node_now_ms(n) >= n->room_warn_ms) {
+        n->room_warn_ms = node_now_ms(n) + COPY_WARN_MS;
+        log_warn(n->env.log, "no disk space for a copy of the store",
+                 LOG_STR("path", n->config.data_dir), LOG_U64("needed-bytes", size_bytes),
+                 LOG_U64("free-bytes", free_bytes));
+    }
+    return KVS_E_FULL;
 }

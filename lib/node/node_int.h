@@ -68,6 +68,18 @@ struct node_compactor {
     struct node_compactor_note notes[NODE_COMPACTOR_NOTES];
 };
 
+/* The first byte of a message between nodes; 1 to 3 are those of node_lease.c. */
+enum { NODE_MSG_ASK_DIGEST = 4, NODE_MSG_DIGEST = 5, NODE_MSG_ASK_TIME = 6, NODE_MSG_TIME = 7 };
+
+/* Of a connected member. */
+struct node_clock {
+    uint64_t id; /* 0: the place is free */
+    bool known;
+    int64_t epoch_ms; /* its wall time less this member's monotonic time */
+    uint64_t ask_ms;  /* not before */
+    uint64_t warn_ms; /* likewise */
+};
+
 struct node {
     struct node_config config; /* strings in `arena` */
     struct node_env env;
@@ -132,6 +144,11 @@ struct node {
     uint64_t applying_conf_index;
     struct kvs_view applying_context;
 
+    struct node_audit *audit;
+    struct node_clock clocks[APPLY_MEMBERS_MAX];
+    int64_t clock_shift_ms; /* from this member's wall time to the cluster's */
+    uint64_t room_warn_ms;  /* not before: the next warning of node_copy_check_room */
+
     unsigned n_passwords;  /* being worked on */
     struct buf jwt_memory; /* of the token that was read last */
 
@@ -162,6 +179,14 @@ struct node {
 void node_shrinks_progress(struct node *n, int err);
 /* If the configuration wants it, and there is enough to gain. */
 void node_shrink_at_start(struct node *n);
+
+/* node_clock.c. Milliseconds since 1970, on which the members agree. */
+uint64_t node_cluster_time_ms(const struct node *n);
+/* A member has connected and shown its level. */
+void node_clock_follow(struct node *n, uint64_t id);
+void node_clock_tick(struct node *n, uint64_t now_ms);
+/* False: the message is of another kind. */
+bool node_clock_message(struct node *n, uint64_t from, struct kvs_view data);
 
 /* node_migrate.c */
 void node_migrate_tick(struct node *n, uint64_t now_ms);
@@ -200,6 +225,8 @@ void node_work_done(struct node *n);
 /* Ends a closing node when nothing of it is under way any more: it may be gone afterwards. */
 void node_maybe_closed(struct node *n);
 void node_free(struct node *n);
+/* For questions that are repeated, and their answers: the message may be lost. */
+void node_send(struct node *n, uint64_t to, struct kvs_view data);
 
 /* node_applied.c */
 extern const struct replica_owner node_owner;

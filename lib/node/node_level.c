@@ -156,6 +156,7 @@ void node_level_observed(struct node *n, uint64_t id, uint32_t level)
     levels_observe(&n->levels->table, id, level,
                    n->env.clock->wall_ns(n->env.clock->ctx) / 1000000);
     levels_save(n->levels);
+    node_clock_follow(n, id);
     log_info(n->env.log, "learned a member's level", LOG_HEX("peer-id", id),
              LOG_U64("peer-level", level), LOG_U64("local-level", FEATURE_LEVEL_OWN));
     if (level < feature_level_used(n->apply)) {
@@ -247,6 +248,19 @@ int node_feature_check(struct node *n,
         verdict = err != 0 ? err : verdict;
     }
     return verdict;
+}
+
+bool node_level_hears(const struct node *n, uint64_t id, uint32_t level)
+{
+    return n->levels == NULL || (levels_get(&n->levels->table, id).link == LEVEL_CURRENT &&
+                                 !node_level_is_below(n, id, level));
+}
+
+bool node_level_is_below(const struct node *n, uint64_t id, uint32_t level)
+{
+    uint32_t known = n->levels != NULL ? levels_get(&n->levels->table, id).level : level;
+
+    return known != FEATURE_LEVEL_UNKNOWN && known < level;
 }
 
 bool node_level_may_vote(struct node *n, uint64_t id)

@@ -31,6 +31,12 @@ KVS_MUST_USE int node_feature_check(struct node *n,
                                     struct arena *arena,
                                     const char **ret_text);
 
+/* True if the member is connected, and its process has shown at least `level`. */
+bool node_level_hears(const struct node *n, uint64_t id, uint32_t level);
+
+/* True if the last level that is known of the member is lower. */
+bool node_level_is_below(const struct node *n, uint64_t id, uint32_t level);
+
 /* False while the member might stop at an entry that is already in the log. */
 bool node_level_may_vote(struct node *n, uint64_t id);
 

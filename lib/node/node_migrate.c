@@ -46,6 +46,7 @@ static void migrate_ended(struct node *n, int err, uint64_t now_ms)
 
 void node_migrate_tick(struct node *n, uint64_t now_ms)
 {
+    struct mvcc_data_size size;
     int err;
 
     if (n->migration != 0) {
@@ -60,7 +61,14 @@ void node_migrate_tick(struct node *n, uint64_t now_ms)
     if (n->migrate_at_ms == 0) {
         n->migrate_at_ms = now_ms + migrate_delay_ms(n);
     }
-    if (now_ms >= n->migrate_at_ms) {
+    if (now_ms < n->migrate_at_ms) {
+        return;
+    }
+    mvcc_get_data_size(n->mvcc, &size);
+    err = node_copy_check_room(n, size.in_use_bytes);
+    if (err != 0) {
+        migrate_ended(n, err, now_ms);
+    } else {
         log_info(n->env.log, "migrating the store to format 2");
         n->migration = mvcc_migrate(n->mvcc);
     }

@@ -11,6 +11,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/sabotage.h"
+#include "node/node_audit.h"
 #include "node/node_int.h"
 
 #define SNAPSHOT_PATH_MAX 4096
@@ -142,7 +143,10 @@ int node_snapshot_open(void *ctx, struct replica_snapshot_open *request)
         index_min = mvcc_applied_index(n->mvcc); /* the members of an older state are forgotten */
     }
     n->snapshot_copy = (struct node_copy){.cb = source_copied_cb};
-    err = node_copy_store(n, index_min, &n->snapshot_copy);
+    err = node_copy_check_room(n, 0);
+    if (err == 0) {
+        err = node_copy_store(n, index_min, &n->snapshot_copy);
+    }
     if (err == 0) {
         n->snapshot_request = request;
     }
@@ -187,7 +191,7 @@ static void sink_write_run(struct node_work *w)
             at += n;
             left -= (size_t)n;
         } else if (errno != EINTR) {
-            s->status = errno == ENOSPC ? KVS_E_FULL : KVS_E_IO;
+            s->status = errno == ENOSPC || errno == EDQUOT ? KVS_E_FULL : KVS_E_IO;
         }
     }
 }
@@ -292,6 +296,10 @@ int node_snapshot_begin(void *ctx, const struct snapshot_meta *meta, struct snap
         kvs_free(s);
         return KVS_E_IO;
     }
+    if (node_copy_check_room(n, meta->size_bytes) != 0) { /* a leftover file is empty by now */
+        sink_free(s);
+        return KVS_E_FULL;
+    }
     log_info(n->env.log, "receiving database snapshot", LOG_U64("index", meta->index),
              LOG_U64("bytes", meta->size_bytes));
     *ret = &s->base;
@@ -308,6 +316,7 @@ void node_snapshot_installed(void *ctx, const struct snapshot_meta *meta)
     n->applied_term = meta->term;
     n->compactor.removed = mvcc_physical_revision(n->mvcc);
     node_writes_snapshot(n);
+    node_audit_begin(n);
     n->n_confs = 0;
     node_conf_remember(n, meta->index, meta->conf);
     if (!sabotaged(SABOTAGE_WATCH_NOT_RESET)) {

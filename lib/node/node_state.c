@@ -53,6 +53,13 @@ uint64_t node_deadline_ms(const struct node *n)
     return node_now_ms(n) + NODE_REQUEST_BASE_MS + 2 * (uint64_t)n->config.election_ms;
 }
 
+void node_send(struct node *n, uint64_t to, struct kvs_view data)
+{
+    if (replica_send_app(n->replica, to, data) != 0) {
+        log_debug(n->env.log, "dropped a message to a member", LOG_HEX("to", to));
+    }
+}
+
 /* --- failure, work elsewhere, the end --- */
 
 void node_report(struct node *n, int code, const char *text)
@@ -103,6 +110,7 @@ void node_free(struct node *n)
     apply_free(n->apply);
     mvcc_close(n->mvcc);
     kvs_free(n->levels);
+    kvs_free(n->audit);
     map_fini(&n->writes_by_id);
     buf_fini(&n->scratch);
     buf_fini(&n->jwt_memory);

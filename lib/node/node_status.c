@@ -140,12 +140,15 @@ int node_hash(struct node *n, kvs_revision revision, struct node_hash *h)
     return err;
 }
 
-int node_alarm_corrupt(struct node *n, uint64_t member_id)
+void node_accuse(struct node *n, uint64_t member_id, kvs_revision revision)
 {
     struct apply_entry alarm = {
         .kind = APPLY_ALARM,
         .u.alarm = {.activate = true, .type = KVS_ALARM_CORRUPT, .member_id = member_id},
     };
+    int err = node_submit_quiet(n, &alarm);
 
-    return node_submit_quiet(n, &alarm);
+    log_error(n->env.log, "found data inconsistency with peers, raising the CORRUPT alarm",
+              LOG_HEX("member-id", member_id), LOG_I64("revision", revision),
+              LOG_STR("status", err == 0 ? "raised" : kvs_strerror(err)));
 }

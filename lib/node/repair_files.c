@@ -129,6 +129,9 @@ int repair_files_replace_store(const struct kvs_node_paths *paths, uint64_t size
     if (err == 0) {
         (void)unlink(repair_path(path, paths->store, MVCC_VERIFY_FILE)); /* the copy is verified */
     }
+    if (err == 0 && unlink(repair_path(path, paths->store, REPAIR_DIVERGED)) == 0) {
+        err = files_sync_dir(paths->store);
+    }
     return err;
 }
 

@@ -11,6 +11,9 @@
 /* In the store's directory: the copy while it is received. In the log's: the new log. */
 #define REPAIR_PART "repair.part"
 
+/* In the store's directory: see kvs_node_diverged.c. */
+#define REPAIR_DIVERGED "diverged"
+
 /* In the log's directory: see kvs_node_members.c. */
 #define REPAIR_MEMBERS "members"
 

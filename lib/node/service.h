@@ -41,6 +41,7 @@ struct service {
     const char *origins;    /* of web pages that are served, with commas; NULL: all */
     bool extensive_metrics; /* how long calls take, too */
     const char *hosts;      /* that requests without TLS may name; NULL: all */
+    const char *damage;     /* why `node` is NULL: see service_repair_register */
 };
 
 /* The tag (rpc_listen) of ports that need no certificate: they show figures and health only. */
@@ -91,6 +92,12 @@ KVS_MUST_USE int service_recipe_register(struct service *s);
 KVS_MUST_USE int service_limits_register(struct service *s);
 KVS_MUST_USE int service_health_register(struct service *s);
 void service_http_register(struct service *s);
+
+/* Instead of service_init, while the node is down for a repair. */
+void service_repair_register(struct service *s);
+
+/* Answers health probes and /metrics once damage is found. False: not answered. */
+bool service_repair_handle(struct service *s, struct rpc_call *rpc);
 
 /* Answers 405; `allowed`: the method that it should have been. */
 void service_http_not_allowed(struct rpc_call *rpc, const char *allowed);

@@ -355,7 +355,7 @@ static void http_handle(void *ctx, struct rpc_call *rpc)
     struct kvs_view path = rpc_call_path(rpc);
 
     if ((rpc_call_listener_tag(rpc) != SERVICE_METRICS_PORT && !service_http_admit(ctx, rpc)) ||
-        service_gateway_handle(ctx, rpc)) {
+        service_gateway_handle(ctx, rpc) || service_repair_handle(ctx, rpc)) {
         return;
     }
     for (size_t i = 0; i < ARRAY_LEN(http_paths); i++) {

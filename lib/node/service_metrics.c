@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "kvstore/node.h"
 #include "base/metrics.h"
+#include "node/node_audit.h"
 #include "rpc/rpc_metrics.h"
 
 #define METRICS_LABELS_MAX 256
@@ -221,6 +222,32 @@ static void metrics_round_trips(struct buf *b, const struct replica_status *r)
     }
 }
 
+static void metrics_audit(struct buf *b, const struct node_audit_status *audit)
+{
+    metrics_gauge(b, "kvstore_digest_confirmed_index",
+                  "Index of the last entry whose outcome a majority has confirmed.",
+                  audit->confirmed_index);
+    metrics_counter(b, "kvstore_digest_mismatches_total",
+                    "Digests of other members that differed from this member's.",
+                    audit->n_mismatches);
+}
+
+static void metrics_repairs(struct buf *b, const struct service *s, bool repairing)
+{
+    metrics_gauge(b, "kvstore_repairing", "1 while this member is down for a repair.", repairing);
+    metrics_counter(
+        b, "kvstore_repairs_total",
+        "Times that this process replaced damaged data with a copy from another member.",
+        s->n_repairs);
+}
+
+void service_metrics_write_repairing(const struct service *s, struct buf *b)
+{
+    metrics_gauge(b, "etcd_server_has_leader", "1 if a leader is known.", 0);
+    metrics_repairs(b, s, true);
+    metrics_process(b);
+}
+
 void service_metrics_write(struct service *s, struct buf *b)
 {
     struct replica_status *status = kvs_calloc(1, sizeof *status);
@@ -232,10 +259,8 @@ void service_metrics_write(struct service *s, struct buf *b)
     replica_status(node_replica(s->node), status);
     metrics_server(b, s->node, status);
     metrics_store(b, s->node);
-    metrics_counter(
-        b, "kvstore_repairs_total",
-        "Times that this process replaced damaged data with a copy from another member.",
-        s->n_repairs);
+    metrics_repairs(b, s, false);
+    metrics_audit(b, node_audit_status(s->node));
     metrics_disk(b, node_log_stats(s->node), mvcc_figures(node_mvcc(s->node)));
     metrics_peers(b, status);
     metrics_connections(b, node_config(s->node)->member_id, status);

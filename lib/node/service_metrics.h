@@ -8,4 +8,7 @@
 /* Appends the page. Out of memory marks the buffer. Loop thread. */
 void service_metrics_write(struct service *s, struct buf *b);
 
+/* The same during a repair: only what needs no node. */
+void service_metrics_write_repairing(const struct service *s, struct buf *b);
+
 #endif

@@ -8,7 +8,11 @@ target_compile_options(stall PRIVATE -fno-sanitize=all)
 target_link_options(stall PRIVATE -fno-sanitize=all)
 target_link_libraries(stall PRIVATE kvs_options)
 set_target_properties(stall PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
+if(NOT KVS_TSAN) # see test/nemesis
+  set(skew_library ${PROJECT_BINARY_DIR}/test/libskew.so)
+endif()
 kvs_suite(integration COMMAND run --server ${bin}/kvstored LOAD 2
   ENVIRONMENT KEELSON_FALSIFY=${PROJECT_BINARY_DIR}/test/falsify KEELSON_STALL_LIBRARY=${PROJECT_BINARY_DIR}/test/libstall.so
+    KEELSON_SKEW_LIBRARY=${skew_library}
   CASES QUICK_CASES keepalive_through_a_follower SERIAL_CASES leader_killed_under_load leader_killed_under_many_clients
   WAITING_CASES a_backup_that_nobody_reads_ends)

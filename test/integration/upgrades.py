@@ -17,7 +17,7 @@ from .stalls import metric
 
 Releases = Programs | Imitations
 OLDER, UNKNOWN = "runs an older version", "its version unknown"
-LEVELS = {FIRST: 1, SECOND: 2, CURRENT: 3}
+LEVELS = {FIRST: 1, SECOND: 2, CURRENT: 4}
 
 
 @contextlib.contextmanager

@@ -285,6 +285,7 @@ static void sim_tick(struct sim *s, struct sim_event *e)
     struct sim_node *n = e->node;
 
     if (n->up && n->life == e->life) {
+        sim_deliver_digests(n);
         node_tick(n->node);
         sim_at(s, SIM_TICK_MS * 1000, sim_tick, n, NULL, 0);
     }

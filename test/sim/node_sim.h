@@ -38,6 +38,7 @@ enum {
     SIM_ELECTION_MS = 500,
     SIM_PATH_MAX = 512,
     SIM_REMOVED_MAX = 256,
+    SIM_DIGESTS_MAX = 32,
     SIM_EVENTS_MAX = 1000000, /* of one life: some 30,000 are usual */
 };
 
@@ -66,6 +67,13 @@ struct sim_frame {
     uint64_t from;
     enum transport_stream stream;
     struct rcbuf *frame; /* NULL: `from` became unreachable */
+};
+
+/* A question for a digest, or an answer. */
+struct sim_digest {
+    uint64_t from;
+    size_t len;
+    uint8_t bytes[64];
 };
 
 enum sim_damage {
@@ -108,6 +116,8 @@ struct sim_node {
     size_t n_guests;
     uint64_t removed[SIM_REMOVED_MAX]; /* who gets an answer that says so */
     size_t n_removed;
+    struct sim_digest digests[SIM_DIGESTS_MAX]; /* for its next tick, even in its next life */
+    size_t n_digests;
     struct list works; /* of struct node_work */
     bool log_scheduled;
     bool backend_scheduled;
@@ -218,6 +228,8 @@ struct sim_node *sim_leader(struct sim *s);
 void sim_net_start(struct sim_node *n);
 /* The event of a frame's arrival; its `arg` is a struct sim_frame. */
 void sim_deliver(struct sim *s, struct sim_event *e);
+/* Before each tick. */
+void sim_deliver_digests(struct sim_node *n);
 
 void sim_remove_tree(const char *path);
 

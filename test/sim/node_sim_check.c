@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "node/node_audit.h"
 #include "node_sim.h"
 
 /* table[at], grown with zeros. */
@@ -84,6 +85,10 @@ void sim_check_step(struct sim *s)
     for (unsigned i = 0; i < SIM_NODES_MAX; i++) {
         struct sim_node *n = &s->nodes[i];
 
+        if (n->up && (node_audit_status(n->node)->n_mismatches > 0 ||
+                      apply_alarm_is_set(node_apply(n->node), KVS_ALARM_CORRUPT))) {
+            sim_fail(s, "node %u has seen a digest that differs from its own", i);
+        }
         if (!n->up || n->stopped) {
             continue;
         }

@@ -6,6 +6,10 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/checksum.h"
+#include "base/view.h"
+#include "node/node_audit.h"
+#include "node/node_int.h"
 #include "node_sim.h"
 #include "replica/core.h"
 #include "replica/peer_frame.h"
@@ -140,6 +144,40 @@ static bool sim_may_duplicate(const struct rcbuf *frame)
            *(const uint8_t *)payload.data != CORE_MSG_FORWARD_PROPOSE;
 }
 
+/* Digests travel beside the events and draw no random numbers, so that they do not change the lives
+ * of the seeds that are known to reach rare cases. False: the frame is of another kind. */
+static bool sim_send_digest(struct sim_node *n, struct sim_node *to, const struct rcbuf *frame)
+{
+    const struct sim *s = n->sim;
+    enum peer_frame_type type;
+    struct kvs_view payload;
+    const uint8_t *at;
+
+    peer_frame_split(frame, &type, &payload);
+    at = payload.data;
+    if (type != PEER_FRAME_APP || (at[0] != NODE_MSG_ASK_DIGEST && at[0] != NODE_MSG_DIGEST)) {
+        return false;
+    }
+    if (to != NULL && to->up && !s->cut[n->at][to->at] && to->n_digests < SIM_DIGESTS_MAX &&
+        checksum64(at, payload.len, s->now_us ^ to->id) % 100 >= s->faults.drop_percent) {
+        struct sim_digest *d = &to->digests[to->n_digests++];
+
+        kvs_assert(payload.len <= sizeof d->bytes);
+        *d = (struct sim_digest){.from = n->id, .len = payload.len};
+        memcpy(d->bytes, at, payload.len);
+    }
+    return true;
+}
+
+void sim_deliver_digests(struct sim_node *n)
+{
+    while (n->n_digests > 0 && !n->stopped) {
+        const struct sim_digest d = n->digests[--n->n_digests];
+
+        kvs_assert(node_audit_message(n->node, d.from, view_make(d.bytes, d.len)));
+    }
+}
+
 static void
 sim_send(struct transport *t, uint64_t to, enum transport_stream stream, struct rcbuf *frame)
 {
@@ -147,6 +185,10 @@ sim_send(struct transport *t, uint64_t to, enum transport_stream stream, struct 
     struct sim *s = n->sim;
     struct sim_node *peer = sim_node_of(s, to);
 
+    if (sim_send_digest(n, peer, frame)) {
+        rcbuf_unref(frame);
+        return;
+    }
     s->frames_sent++;
     if (!sim_knows(n, to)) {
         rcbuf_unref(frame);

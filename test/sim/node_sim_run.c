@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
+#include "node/node_audit.h"
 #include "node_world.h"
 
 enum {
@@ -311,6 +312,19 @@ static bool world_watchers_are_level(struct sim *s, void *ctx)
     return true;
 }
 
+static bool world_is_confirmed(struct sim *s, void *ctx)
+{
+    for (unsigned i = 0; i < SIM_NODES_MAX; i++) {
+        struct node *n = s->nodes[i].node;
+
+        if (s->nodes[i].up &&
+            node_audit_status(n)->confirmed_index != mvcc_applied_index(node_mvcc(n))) {
+            return false;
+        }
+    }
+    return world_is_level(s, ctx);
+}
+
 static void world_heal(struct world *w)
 {
     w->nemesis.on = false;
@@ -330,7 +344,7 @@ static void world_heal(struct world *w)
     world_await(w, world_is_level, "all members are level");
     (void)sim_run(&w->sim, 3000000, NULL, NULL); /* whatever nobody waits for */
     world_await(w, world_watchers_are_level, "all watchers have caught up");
-    world_await(w, world_is_level, "all members are level");
+    world_await(w, world_is_confirmed, "all members are level, and their digests confirmed");
 }
 
 static void world_check_nodes(struct world *w)
