@@ -17,7 +17,7 @@ configure = log=$(BUILD)/$1/cmake.log; \
 describe = sed -En 's/^($1):.*\#\# /\1\t/p' Makefile | expand -t 22
 
 help:
-	@$(call describe,run|build|test|unit|test-all|coverage|lint|install|install-library|clean|help-all)
+	@$(call describe,run|build|test|unit|test-all|coverage|lint|install|clean|help-all)
 
 run: quick ## build and start a cluster with three store nodes on loopback; Ctrl-C stops it
 	@$(BUILD)/bin/keelson start --foreground --nodes 3 --dir $(BUILD)/cluster

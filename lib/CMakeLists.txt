@@ -31,8 +31,8 @@ endif()
 
 # ---- shared ----
 
-add_library(kvstore SHARED first_release.c)
-set_source_files_properties(first_release.c PROPERTIES COMPILE_OPTIONS -fno-lto) # which does not see .symver
+add_library(kvstore SHARED earlier_releases.c)
+set_source_files_properties(earlier_releases.c PROPERTIES COMPILE_OPTIONS -fno-lto) # which does not see .symver
 add_dependencies(kvstore ${modules})
 set_target_properties(kvstore PROPERTIES
   VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}

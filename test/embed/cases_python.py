@@ -1,6 +1,7 @@
 """Cases for the package kvstore."""
 import asyncio
 import contextlib
+import ctypes
 import gc
 import pathlib
 import re
@@ -215,6 +216,10 @@ def case_every_field_is_an_option() -> None:
             lib.kvs_db_close(db)
 
 
-def case_bindings_cannot_get_the_first_releases_options() -> None:
-    for name in "kvs_node_options_init", "kvs_client_options_init":
-        equal((hasattr(lib, name), hasattr(lib, f"{name}_sized")), (False, True))
+def case_bindings_of_the_third_release_keep_all_options() -> None:
+    data_dir, crl_file = 2, 33  # in pointers from the start
+    options, node, error = (ctypes.c_char_p * 512)(), ctypes.c_void_p(), ctypes.create_string_buffer(4096)
+    lib.kvs_node_options_init(options)
+    with tempfile.TemporaryDirectory() as folder:
+        options[data_dir], options[crl_file] = folder.encode(), b"no-such.crl"
+        expect(lib.kvs_node_open(options, ctypes.byref(node), error) < 0 and b"revocation" in error.raw, "the list is ignored")

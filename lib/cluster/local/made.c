@@ -77,7 +77,7 @@ static const char *const stores[] = {"store", "etcd-1", "etcd-2", "etcd-3", "etc
 static const struct made made_in_store[] = {
     {"/store",
      {"data.mdb", "data.mdb.damaged", "lock.mdb", "levels", "levels.part", "verify", "migrate.part",
-      "repair.part", "shrink.part", "data.mdb.sums", "sums.part"}},
+      "repair.part", "shrink.part", "data.mdb.sums", "sums.part", "diverged"}},
     {"/wal/damaged", {SEGMENT}},
     {"/wal/repair.part", {"lock", "spare", SEGMENT}},
     {"/wal/repair.ready", {"lock", "spare", SEGMENT}},
