@@ -28,7 +28,8 @@ struct h1 {
     bool headers_done;
     bool answering; /* the request is complete: parsing waits for the response's end */
     bool keep_alive;
-    bool chunked; /* the response's body */
+    bool chunked;      /* the response's body */
+    size_t chunk_left; /* bytes that the open chunk still lacks */
 };
 
 static struct h1 *h1_of(llhttp_t *parser)
@@ -354,6 +355,25 @@ void h1_call_headers(struct rpc_call *c,
     buf_fini(&b);
 }
 
+/* Moves at most `n` bytes. A message is one chunk, however many calls that takes. */
+static int h1_send_chunked(struct h1 *h, size_t n)
+{
+    struct rpc_out *out = &h->call->flow.out;
+    struct stream *s = h->conn->stream;
+    char line[24];
+    int err = 0;
+
+    if (h->chunk_left == 0) {
+        kvs_assert(out->first->chunk_len == 0 || out->at == 0);
+        h->chunk_left = out->first->chunk_len > 0 ? out->first->chunk_len : n;
+        err = stream_write(s, line, (size_t)snprintf(line, sizeof line, "%zx\r\n", h->chunk_left));
+    }
+    n = n < h->chunk_left ? n : h->chunk_left;
+    h->chunk_left -= n;
+    err = err != 0 ? err : rpc_out_write(out, s, n);
+    return err != 0 || h->chunk_left > 0 ? err : stream_write(s, "\r\n", 2);
+}
+
 /* Moves body bytes to the stream. False: out of memory. */
 static bool h1_send_body(struct h1 *h)
 {
@@ -362,16 +382,8 @@ static bool h1_send_body(struct h1 *h)
 
     while (c->flow.out.bytes > 0 && stream_queued(s) < STREAM_QUEUE_HIGH) {
         size_t n = c->flow.out.bytes < H1_CHUNK_MAX ? c->flow.out.bytes : H1_CHUNK_MAX;
-        char line[24];
-        int err = 0;
+        int err = h->chunked ? h1_send_chunked(h, n) : rpc_out_write(&c->flow.out, s, n);
 
-        if (h->chunked) {
-            err = stream_write(s, line, (size_t)snprintf(line, sizeof line, "%zx\r\n", n));
-        }
-        err = err != 0 ? err : rpc_out_write(&c->flow.out, s, n);
-        if (h->chunked && err == 0) {
-            err = stream_write(s, "\r\n", 2);
-        }
         if (err != 0) {
             return false;
         }

@@ -102,6 +102,8 @@ rpc_out_push(struct rpc_out *out, struct rpc_pool *pool, size_t head_len, size_t
         return NULL;
     }
     piece->payload_len = payload_len;
+    piece->chunk_len = out->next_chunk_len;
+    out->next_chunk_len = 0;
     if (out->last != NULL) {
         out->last->next = piece;
     } else {

@@ -36,6 +36,7 @@ struct rpc_piece {
     const uint8_t *payload;
     size_t payload_len;
     size_t head_len;
+    size_t chunk_len; /* of the HTTP/1.1 chunk that begins with this piece; 0: not prescribed */
     uint8_t head[];
 };
 
@@ -46,6 +47,8 @@ struct rpc_out {
     size_t bytes;  /* not yet sent */
     bool finished; /* nothing more will come */
     size_t *total; /* sum of `bytes` over all queues of a connection; NULL: not counted */
+
+    size_t next_chunk_len; /* for the next piece that is pushed */
 };
 
 /* Room for `head_len` bytes in a new last piece; the caller fills piece->head. NULL if out of

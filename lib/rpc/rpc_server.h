@@ -383,8 +383,9 @@ void rpc_http_begin_messages(struct rpc_call *c,
                              const char *protocol,
                              const struct rpc_stream_ops *ops);
 
-/* The next `len` bytes are one message. Write them in this turn of the loop, or call rpc_fail.
- * Errors as rpc_http_write. */
+/* The next `len` bytes are one message of a WebSocket, or one chunk of HTTP/1.1. Write them in this
+ * turn of the loop, or call rpc_fail. A response announces all its bytes so, or none. Errors as
+ * rpc_http_write. */
 KVS_MUST_USE int rpc_http_begin_message(struct rpc_call *c, bool is_text, size_t len);
 
 /* ---- gRPC methods for clients that send and get JSON ---- */

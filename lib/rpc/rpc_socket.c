@@ -59,6 +59,10 @@ int rpc_http_begin_message(struct rpc_call *c, bool is_text, size_t len)
 {
     BUF(head);
 
+    if (c->socket == NULL) {
+        c->flow.out.next_chunk_len = len;
+        return 0;
+    }
     websocket_put_head(&head, is_text ? WEBSOCKET_TEXT : WEBSOCKET_BINARY, len);
     return head.failed ? KVS_E_NOMEM : rpc_http_write(c, buf_view(&head));
 }

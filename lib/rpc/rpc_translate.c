@@ -3,7 +3,8 @@
  *
  *   one answer    200 and the message, or the error's HTTP status and {"error", "message", "code"}
  *   a stream      200, and a line {"result": message} for each, or a last {"error": ...}; without
- *                 any message before it the error's HTTP status */
+ *                 any message before it the error's HTTP status. Each line is one chunk of
+ *                 HTTP/1.1, since clients such as etcd3gw decode chunk by chunk. */
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
@@ -185,6 +186,7 @@ static int send_line(struct rpc_call *c, unsigned http_status, const struct buf 
     if (!c->headers_sent) {
         http_send_headers(c, http_status, "application/json", NULL, 0, SIZE_MAX);
     }
+    c->flow.out.next_chunk_len = line->len;
     return line->len > 0 ? rpc_http_write(c, buf_view(line)) : 0;
 }
 
@@ -213,8 +215,9 @@ int translate_send(struct rpc_call *c, struct kvs_view head, struct kvs_view res
 /* Appends the last line of a stream that failed. */
 static void put_error(struct buf *b, enum rpc_status status, const char *text)
 {
-    buf_printf(b, "{\"error\":{\"grpc_code\":%u,\"http_code\":%u,\"message\":", (unsigned)status,
-               rpc_status_http(status));
+    /* etcd 3.6 has "code", and 3.4 the other two. */
+    buf_printf(b, "{\"error\":{\"code\":%u,\"grpc_code\":%u,\"http_code\":%u,\"message\":",
+               (unsigned)status, (unsigned)status, rpc_status_http(status));
     buf_append_json(b, view_str(text != NULL ? text : ""));
     buf_append_str(b, "}}\n");
 }

@@ -62,11 +62,10 @@ static void api_watch_fresh(struct rpc_call *call);
 
 /* --- frames ----------------------------------------------------------------------------------- */
 
-/* Announces an event of `len` bytes. On a WebSocket, each is one message. */
+/* Announces an event of `len` bytes. Each is one message of a WebSocket, or one chunk. */
 static bool api_watch_announce(struct api_watch *w, size_t len)
 {
-    return w->call->subprotocol == NULL ||
-           rpc_http_begin_message(w->call->call, w->call->format != API_PROTO, len) == 0;
+    return rpc_http_begin_message(w->call->call, w->call->format != API_PROTO, len) == 0;
 }
 
 /* Nothing may follow an event that is missing or incomplete. */
