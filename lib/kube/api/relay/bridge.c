@@ -10,7 +10,8 @@
 enum {
     CLOSE_NORMAL = 1000,
     CLOSE_PROTOCOL = 1002,
-    PART_MAX = 32 * 1024, /* what kubectl sends in one piece */
+    PART_MAX = 32 * 1024,      /* what kubectl sends in one piece */
+    READER_MESSAGE_MAX = 2048, /* as upstream; clients limit the size of a message */
 };
 
 struct bridge {
@@ -230,6 +231,10 @@ bool bridge_from_server(struct bridge *b,
     struct spdy_event event;
 
     if (b->channels == 0) {
+        while (b->answers && data.len > READER_MESSAGE_MAX) {
+            bridge_pass(b, view_make(data.data, READER_MESSAGE_MAX), to_client);
+            data = view_skip(data, READER_MESSAGE_MAX);
+        }
         bridge_pass(b, data, to_client);
         return true;
     }
