@@ -85,15 +85,21 @@ void metrics_histogram_series(struct buf *b,
                               size_t n,
                               double sum_s)
 {
+    const char *comma = *labels != '\0' ? "," : "";
     uint64_t below = 0;
 
     for (size_t i = 0; i < n; i++, bound_s *= 2) {
         below += counts[i];
         if (i + 1 < n) {
-            buf_printf(b, "%s_bucket{%s,le=\"%g\"} %" PRIu64 "\n", name, labels, bound_s, below);
+            buf_printf(b, "%s_bucket{%s%sle=\"%g\"} %" PRIu64 "\n", name, labels, comma, bound_s,
+                       below);
         }
     }
-    buf_printf(b, "%s_bucket{%s,le=\"+Inf\"} %" PRIu64 "\n", name, labels, below);
+    buf_printf(b, "%s_bucket{%s%sle=\"+Inf\"} %" PRIu64 "\n", name, labels, comma, below);
+    if (*labels == '\0') {
+        buf_printf(b, "%s_sum %.9g\n%s_count %" PRIu64 "\n", name, sum_s, name, below);
+        return;
+    }
     buf_printf(b, "%s_sum{%s} %.9g\n%s_count{%s} %" PRIu64 "\n", name, labels, sum_s, name, labels,
                below);
 }

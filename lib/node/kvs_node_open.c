@@ -306,6 +306,7 @@ static int open_clients(struct kvs_node *k, struct kvs_error *ret_error)
         err = service_init(&k->service, k->node, k->loop, k->rpc);
         k->service.origins = o->cors;
         k->service.hosts = o->host_whitelist;
+        k->service.initial_corrupt_check = o->initial_corrupt_check;
         k->service.extensive_metrics = o->extensive_metrics;
         k->service.n_repairs = k->n_repairs;
     }

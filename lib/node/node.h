@@ -160,6 +160,7 @@ struct node_shrink {
     void (*cb)(struct node_shrink *s);
 };
 void node_shrink(struct node *n, struct node_shrink *s);
+bool node_is_shrinking(const struct node *n);
 
 /* --- writes --------------------------------------------------------------------------------- */
 

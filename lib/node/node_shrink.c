@@ -7,6 +7,11 @@ void node_shrink(struct node *n, struct node_shrink *s)
     s->ticket = mvcc_shrink(n->mvcc);
 }
 
+bool node_is_shrinking(const struct node *n)
+{
+    return !list_empty(&n->shrinks);
+}
+
 void node_shrinks_progress(struct node *n, int err)
 {
     struct list done;

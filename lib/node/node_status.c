@@ -62,6 +62,7 @@ int node_status(struct node *n, struct arena *arena, struct kvs_status_resp *ret
     *ret_resp = (struct kvs_status_resp){
         .header = node_header(n),
         .version = kvs_version(),
+        .storage_version = kvs_version(),
         .db_size_bytes = (int64_t)size.total_bytes,
         .db_size_in_use_bytes = (int64_t)size.in_use_bytes,
         .db_size_quota_bytes = n->config.quota_bytes,

@@ -8,6 +8,7 @@
 #include "base/list.h"
 #include "loop/loop.h"
 #include "node/node.h"
+#include "node/service_times.h"
 #include "rpc/rpc_server.h"
 
 /* What a call says of its caller: see service_caller.h. */
@@ -34,6 +35,8 @@ struct service {
     uint64_t no_leader_since_ms; /* 0: there is one */
     struct service_method methods[SERVICE_METHODS_MAX];
     size_t n_methods;
+    struct service_times times;
+    bool initial_corrupt_check;
     struct list held;         /* calls whose login is not known here yet */
     struct list held_streams; /* likewise; of struct service_stream */
     bool ending;

@@ -262,7 +262,8 @@ static int range_stream_open(struct service_call *c,
     return 0;
 }
 
-static void range_answer_stream(struct service_call *c, const struct kvs_range_req *req)
+/* This and the other two ways to answer leave the call to their caller if they fail. */
+static int range_answer_stream(struct service_call *c, const struct kvs_range_req *req)
 {
     struct range_stream *s;
     struct rpc_call *rpc = c->rpc;
@@ -270,33 +271,26 @@ static void range_answer_stream(struct service_call *c, const struct kvs_range_r
     int err = range_stream_open(c, req, &s);
 
     if (err != 0) {
-        service_fail(c, err);
-        return;
+        return err;
     }
-    if (rpc_call_is_json(rpc) && s->bytes > RPC_JSON_MESSAGE_MAX) {
-        range_stream_free(s);
-        rpc_fail(rpc, RPC_RESOURCE_EXHAUSTED, RPC_JSON_TOO_LARGE);
-        return;
-    }
-    if (s->bytes > KV_RANGE_WHOLE_BYTES && !rpc_call_is_json(rpc)) {
+    if (s->bytes > KV_RANGE_WHOLE_BYTES) {
         s->progress_ms = loop_now_ms(s->service->loop);
         list_push_back(&s->service->ranges, &s->link);
         rpc_call_set_user(rpc, s);
         rpc_reply_begin(rpc, s->bytes, range_stream_on_writable);
-        return;
+        return 0;
     }
     err = range_stream_whole(s, &whole);
     range_stream_free(s);
-    if (err != 0) {
-        service_fail(c, err);
-    } else {
+    if (err == 0) {
         service_reply_buf(c, &whole);
     }
+    return err;
 }
 
 /* --- Range: at once -------------------------------------------------------------------------- */
 
-static void range_answer_whole(struct service_call *c, const struct kvs_range_req *req)
+static int range_answer_whole(struct service_call *c, const struct kvs_range_req *req)
 {
     struct kvs_range_resp resp;
     struct mvcc_read read;
@@ -311,15 +305,14 @@ static void range_answer_whole(struct service_call *c, const struct kvs_range_re
         etcd_pb_encode_range_resp(&b, &resp);
     }
     mvcc_read_end(&read); /* the answer is encoded: nothing points into the store any more */
-    if (err != 0) {
-        service_fail(c, err);
-    } else {
+    if (err == 0) {
         service_reply_buf(c, &b);
     }
+    return err;
 }
 
 /* One key by name: the hot path. */
-static void range_answer_key(struct service_call *c, const struct kvs_range_req *req)
+static int range_answer_key(struct service_call *c, const struct kvs_range_req *req)
 {
     struct kvs_header header = node_header(c->service->node);
     struct mvcc_read read;
@@ -354,24 +347,33 @@ static void range_answer_key(struct service_call *c, const struct kvs_range_req 
     }
     mvcc_read_end(&read);
     if (err != 0) {
-        service_fail(c, err);
-        return;
+        return err;
     }
     service_reply_buf(c, &b);
+    return 0;
 }
 
 static void range_answer(struct service_call *c, const struct kvs_range_req *req)
 {
+    struct service *s = c->service;
+    uint64_t begun_ns = clock_ns(loop_clock(s->loop));
+    int err;
+
     if (!service_permit_read(c, req->key, req->range_end)) {
         return;
     }
-    node_stats(c->service->node)->ranges++;
+    node_stats(s->node)->ranges++;
     if (!range_can_stream(req)) {
-        range_answer_whole(c, req);
+        err = range_answer_whole(c, req);
     } else if (req->range_end.len == 0) {
-        range_answer_key(c, req);
+        err = range_answer_key(c, req);
     } else {
-        range_answer_stream(c, req);
+        err = range_answer_stream(c, req);
+    }
+    service_times_add(&s->times, err == 0 ? TIMED_RANGE : TIMED_FAILED_RANGE,
+                      clock_ns(loop_clock(s->loop)) - begun_ns);
+    if (err != 0) {
+        service_fail(c, err);
     }
 }
 

@@ -33,6 +33,8 @@ static void defragment_done(struct node_shrink *s)
         service_fail(c, s->status);
         return;
     }
+    service_times_add(&c->service->times, TIMED_DEFRAG,
+                      clock_ns(loop_clock(c->service->loop)) - c->begun_ns);
     SERVICE_REPLY(c, defragment_resp, &resp);
 }
 
@@ -41,6 +43,7 @@ static void defragment_handle(void *ctx, struct rpc_call *rpc)
     struct service_call *c = service_call_new(ctx, rpc);
 
     if (c != NULL && service_permit_root(c)) {
+        c->begun_ns = clock_ns(loop_clock(c->service->loop));
         c->u.shrink.cb = defragment_done;
         node_shrink(c->service->node, &c->u.shrink);
     }

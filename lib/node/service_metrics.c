@@ -118,6 +118,31 @@ static void metrics_store(struct buf *b, struct node *n)
                     stats->leases_expired);
 }
 
+static void metrics_upkeep(struct buf *b, struct service *s, const struct replica_status *r)
+{
+    char labels[METRICS_LABELS_MAX];
+    size_t n_alarms;
+    const struct kvs_alarm *alarms = apply_alarms(node_apply(s->node), &n_alarms);
+
+    metrics_head(b, "etcd_debugging_server_alarms", "gauge", "1 for each active alarm.");
+    for (size_t i = 0; i < n_alarms; i++) {
+        if (alarms[i].type == KVS_ALARM_NOSPACE || alarms[i].type == KVS_ALARM_CORRUPT) {
+            (void)snprintf(labels, sizeof labels, "alarm_type=\"%s\",server_id=\"%" PRIx64 "\"",
+                           alarms[i].type == KVS_ALARM_NOSPACE ? "NOSPACE" : "CORRUPT",
+                           alarms[i].member_id);
+            metrics_u64(b, "etcd_debugging_server_alarms", labels, 1);
+        }
+    }
+    metrics_gauge(b, "etcd_disk_defrag_inflight", "1 during a defragmentation.",
+                  node_is_shrinking(s->node));
+    metrics_gauge(b, "etcd_server_snapshot_apply_in_progress_total",
+                  "1 while this member takes over a snapshot of the leader.",
+                  r->receiving_snapshot);
+    metrics_head(b, "etcd_server_feature_enabled", "gauge", "1 if a feature gate is on.");
+    metrics_u64(b, "etcd_server_feature_enabled", "name=\"InitialCorruptCheck\",stage=\"ALPHA\"",
+                s->initial_corrupt_check);
+}
+
 static void metrics_log_histogram(struct buf *b,
                                   const char *name,
                                   const char *help,
@@ -240,6 +265,8 @@ void service_metrics_write(struct service *s, struct buf *b)
     metrics_peers(b, status);
     metrics_connections(b, node_config(s->node)->member_id, status);
     metrics_round_trips(b, status);
+    metrics_upkeep(b, s, status);
+    service_times_write(&s->times, b);
     rpc_metrics_write(b, s->rpc);
     if (s->extensive_metrics) {
         rpc_metrics_write_handling(b, s->rpc);

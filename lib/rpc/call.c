@@ -286,8 +286,7 @@ static void call_dispatch(struct rpc_call *c, rpc_handler handler, void *ctx)
     call_release_held(c);
     arena_set_chunk(&c->arena, HANDLER_CHUNK_BYTES);
     if (c->method != NULL) {
-        c->method->figures.started++;
-        c->begun_ns = c->server->limits.times_calls ? clock_ns(loop_clock(c->server->loop)) : 0;
+        call_count_started(c);
         c->server->figures.calls++;
     }
     handler(ctx, c);
@@ -459,12 +458,6 @@ static bool call_keep_request(struct rpc_call *c, struct kvs_view message)
     return false;
 }
 
-static void call_count_received(struct rpc_call *c, struct kvs_view message)
-{
-    c->method->figures.messages_received++;
-    c->server->figures.received_bytes += message.len;
-}
-
 static void call_body_single(struct rpc_call *c, struct kvs_view data)
 {
     struct kvs_view message;
@@ -476,7 +469,7 @@ static void call_body_single(struct rpc_call *c, struct kvs_view data)
     }
     result = rpc_in_feed(&c->in, &data, &message);
     if (result == RPC_IN_MESSAGE) {
-        call_count_received(c, message);
+        call_count_received(c, message.len);
         if (call_keep_request(c, message) && data.len > 0) {
             call_reject(c, RPC_INTERNAL, "more than one request message");
         }
@@ -502,7 +495,7 @@ static size_t call_feed_stream(struct rpc_call *c, struct kvs_view data)
             call_reject_message(c, result);
             break;
         }
-        call_count_received(c, message);
+        call_count_received(c, message.len);
         c->ops->on_message(c, message);
     }
     c->in_feed = false;
@@ -651,12 +644,8 @@ void call_decide(struct rpc_call *c, enum rpc_status status, const char *text)
             c->message = view_make(encoded, rpc_percent_encode(from, encoded));
         }
     }
-    if (c->method != NULL && c->held) {
-        c->method->figures.handled[c->canceled ? RPC_CANCELED : status]++;
-        if (c->begun_ns != 0) {
-            metrics_observe_ns(&c->method->figures.handling,
-                               clock_ns(loop_clock(c->server->loop)) - c->begun_ns);
-        }
+    if (c->is_grpc && c->method != NULL && c->held) {
+        call_count_handled(c);
         c->server->figures.calls--;
     }
 }
@@ -859,7 +848,8 @@ void call_drained(struct rpc_call *c)
     if (c->flow.out.bytes >= RPC_QUEUE_LOW) {
         return;
     }
-    if ((c->replying && c->reply_left > 0) || (c->started && c->was_high)) {
+    if ((c->replying && c->reply_left > 0) || (c->started && c->was_high) ||
+        long_json_has_more(c)) {
         c->was_high = false;
         call_want_writable(c);
     }
@@ -882,6 +872,8 @@ void server_run_writable(struct rpc_server *s)
 
         if (c->replying && c->held) {
             c->on_writable(c);
+        } else if (long_json_has_more(c)) {
+            long_json_go_on(c);
         } else if (c->started && !c->answered && !c->canceled && c->ops->on_writable != NULL) {
             c->ops->on_writable(c);
         }
@@ -938,6 +930,7 @@ void call_off_wire(struct rpc_call *c)
     if (c->account == NULL) {
         call_leave_account(c);
     }
+    long_json_free(c);
     c->conn = NULL;
     c->flow.wire = NULL;
     list_remove(&c->node);

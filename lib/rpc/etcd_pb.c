@@ -563,7 +563,7 @@ static const struct pb_field status_resp_fields[] = {
     {.number = 13,
      .kind = PB_MSG,
      .at = AT(struct kvs_status_resp, downgrade),
-     .has_at = PB_ABSENT,
+     .has_at = PB_ALWAYS,
      .message = &etcd_pb_downgrade,
      .name = "downgradeInfo"},
 };

@@ -8,9 +8,6 @@
 #include "base/view.h"
 #include "rpc/rpc_text.h"
 
-/* Transactions are the only messages that nest; each level takes two of these. */
-#define JSON_DEPTH_MAX 256
-
 static bool is_list(const struct pb_field *f)
 {
     return f->kind == PB_MSG_LIST || f->kind == PB_BYTES_LIST || f->kind == PB_CSTR_LIST ||
@@ -236,7 +233,7 @@ read_message(const struct pb_message *message, yyjson_val *object, unsigned dept
     yyjson_val *key;
     int err = yyjson_is_obj(object) ? 0 : KVS_E_MALFORMED;
 
-    if (depth > JSON_DEPTH_MAX) {
+    if (depth > PB_JSON_DEPTH_MAX) {
         return KVS_E_TOO_MANY_OPS;
     }
     while (err == 0 && (key = yyjson_obj_iter_next(&it)) != NULL) {
@@ -334,18 +331,68 @@ static void write_number(const struct pb_field *f, uint64_t value, struct buf *t
     }
 }
 
-static int write_message(const struct pb_message *message,
-                         struct kvs_view wire,
-                         unsigned depth,
-                         struct buf *to);
-
-static int
-json_write_bytes(const struct pb_field *f, struct kvs_view bytes, unsigned depth, struct buf *to)
+static int writer_open(struct pb_json_writer *w,
+                       const struct pb_message *message,
+                       size_t behind_bytes,
+                       struct buf *to)
 {
-    if (f->message != NULL) {
-        return write_message(f->message, bytes, depth + 1, to);
+    if (w->depth == PB_JSON_DEPTH_MAX) {
+        return KVS_E_TOO_MANY_OPS;
     }
-    if (f->text || f->kind == PB_CSTR || f->kind == PB_CSTR_LIST) {
+    w->open[++w->depth] = (struct pb_json_level){.message = message, .behind_bytes = behind_bytes};
+    buf_append_u8(to, '{');
+    return 0;
+}
+
+static void write_close(const struct pb_json_level *level, struct buf *to)
+{
+    buf_append_str(to, level->last != NULL && is_list(level->last) ? "]}" : "}");
+}
+
+/* What comes before a value of `f`. */
+static void write_name(struct pb_json_level *level, const struct pb_field *f, struct buf *to)
+{
+    if (level->last != NULL) {
+        buf_append_str(to, level->last != f && is_list(level->last) ? "]," : ",");
+    }
+    if (level->last != f || !is_list(f)) {
+        buf_append_json(to, view_str(f->name));
+        buf_append_str(to, is_list(f) ? ":[" : ":");
+    }
+    level->last = f;
+}
+
+/* Reads one field and writes it. A message is only opened: `r` is then at its first field. */
+static int writer_field(struct pb_json_writer *w, struct pb_reader *r, struct buf *to)
+{
+    struct pb_json_level *level = &w->open[w->depth];
+    const struct pb_field *f;
+    struct kvs_view bytes;
+    uint64_t value;
+    uint32_t number;
+    unsigned type;
+
+    if (!pb_read_tag(r, &number, &type)) {
+        return KVS_E_MALFORMED;
+    }
+    f = find_by_number(level->message, number);
+    if (f == NULL) {
+        return pb_skip(r, type) ? 0 : KVS_E_MALFORMED;
+    }
+    write_name(level, f, to);
+    if (f->kind <= PB_U64 || f->kind == PB_ENUM_SET) {
+        if (type != PB_WIRE_VARINT || !pb_read_varint(r, &value)) {
+            return KVS_E_MALFORMED;
+        }
+        write_number(f, value, to);
+    } else if (type != PB_WIRE_LEN || !pb_read_bytes(r, &bytes)) {
+        return KVS_E_MALFORMED;
+    } else if (f->message != NULL) {
+        size_t behind_bytes = level->behind_bytes + (size_t)(r->end - r->at);
+
+        r->at -= bytes.len;
+        return writer_open(w, f->message, behind_bytes, to);
+    } else if (f->text || f->kind == PB_CSTR || f->kind == PB_CSTR_LIST) {
         buf_append_json(to, bytes);
     } else {
         write_base64(to, bytes);
@@ -353,66 +400,43 @@ json_write_bytes(const struct pb_field *f, struct kvs_view bytes, unsigned depth
     return 0;
 }
 
-/* Reads one value and writes it. */
-static int write_value(
-    const struct pb_field *f, unsigned type, struct pb_reader *r, unsigned depth, struct buf *to)
+void pb_json_begin(struct pb_json_writer *w, const struct pb_message *message, struct buf *to)
 {
-    bool is_number = f->kind <= PB_U64 || f->kind == PB_ENUM_SET;
-    struct kvs_view bytes;
-    uint64_t number;
-
-    if (is_number && type == PB_WIRE_VARINT && pb_read_varint(r, &number)) {
-        write_number(f, number, to);
-        return 0;
-    }
-    if (!is_number && type == PB_WIRE_LEN && pb_read_bytes(r, &bytes)) {
-        return json_write_bytes(f, bytes, depth, to);
-    }
-    return KVS_E_MALFORMED;
+    w->depth = 0;
+    w->open[0] = (struct pb_json_level){.message = message};
+    buf_append_u8(to, '{');
 }
 
-static int write_message(const struct pb_message *message,
-                         struct kvs_view wire,
-                         unsigned depth,
-                         struct buf *to)
+int pb_json_feed(struct pb_json_writer *w, struct kvs_view *wire, size_t enough, struct buf *to)
 {
-    struct pb_reader r = pb_reader_make(wire);
-    const struct pb_field *list = NULL; /* that is open */
-    const char *comma = "";
-    int err = depth > JSON_DEPTH_MAX ? KVS_E_TOO_MANY_OPS : 0;
+    while (wire->len > 0 && to->len < enough) {
+        struct pb_reader r =
+            pb_reader_make(view_make(wire->data, wire->len - w->open[w->depth].behind_bytes));
+        int err = writer_field(w, &r, to);
 
-    buf_append_u8(to, '{');
-    while (err == 0 && r.at < r.end) {
-        const struct pb_field *f;
-        uint32_t number;
-        unsigned type;
-
-        if (!pb_read_tag(&r, &number, &type)) {
-            return KVS_E_MALFORMED;
+        if (err != 0) {
+            return err;
         }
-        f = find_by_number(message, number);
-        if (f == NULL) {
-            err = pb_skip(&r, type) ? 0 : KVS_E_MALFORMED;
-            continue;
+        *wire = view_skip(*wire, (size_t)(r.at - (const uint8_t *)wire->data));
+        while (w->depth > 0 && wire->len == w->open[w->depth].behind_bytes) {
+            write_close(&w->open[w->depth--], to);
         }
-        if (list != NULL && list != f) {
-            buf_append_u8(to, ']');
-            list = NULL;
-        }
-        buf_append_str(to, comma);
-        comma = ",";
-        if (list == NULL) {
-            buf_append_json(to, view_str(f->name));
-            buf_append_str(to, is_list(f) ? ":[" : ":");
-            list = is_list(f) ? f : NULL;
-        }
-        err = write_value(f, type, &r, depth, to);
     }
-    buf_append_str(to, list != NULL ? "]}" : "}");
-    return err;
+    return 0;
+}
+
+void pb_json_end(const struct pb_json_writer *w, struct buf *to)
+{
+    write_close(&w->open[0], to);
 }
 
 int pb_json_write(const struct pb_message *message, struct kvs_view wire, struct buf *to)
 {
-    return write_message(message, wire, 0, to);
+    struct pb_json_writer w;
+    int err;
+
+    pb_json_begin(&w, message, to);
+    err = pb_json_feed(&w, &wire, SIZE_MAX, to);
+    pb_json_end(&w, to);
+    return err;
 }

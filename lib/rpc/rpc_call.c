@@ -113,18 +113,41 @@ void rpc_call_on_cancel(struct rpc_call *c, void (*on_cancel)(struct rpc_call *c
     c->on_cancel = on_cancel;
 }
 
-/* ---- unary ---- */
+/* ---- figures ---- */
 
-static void call_count_sent(struct rpc_call *c, size_t len)
+void call_count_started(struct rpc_call *c)
+{
+    c->method->figures.started++;
+    c->begun_ns = c->server->limits.times_calls ? clock_ns(loop_clock(c->server->loop)) : 0;
+}
+
+void call_count_received(struct rpc_call *c, size_t len)
+{
+    c->method->figures.messages_received++;
+    c->server->figures.received_bytes += len;
+}
+
+void call_count_sent(struct rpc_call *c, size_t len)
 {
     c->method->figures.messages_sent++;
     c->server->figures.sent_bytes += len;
 }
 
+void call_count_handled(struct rpc_call *c)
+{
+    c->method->figures.handled[c->canceled ? RPC_CANCELED : c->status]++;
+    if (c->begun_ns != 0) {
+        metrics_observe_ns(&c->method->figures.handling,
+                           clock_ns(loop_clock(c->server->loop)) - c->begun_ns);
+    }
+}
+
+/* ---- unary ---- */
+
 /* True if a reply may still go out; the caller completes the call in any case. */
 static bool reply_allowed(struct rpc_call *c)
 {
-    kvs_assert(c->held && c->kind == RPC_UNARY && !c->replying);
+    kvs_assert(c->held && (c->kind == RPC_UNARY || c->translation != NULL) && !c->replying);
     loop_assert_owner(c->server->loop);
     if (c->answered) {
         return false; /* the deadline was faster */
@@ -153,6 +176,10 @@ void rpc_reply(struct rpc_call *c, struct kvs_blob response)
 {
     size_t len = response.len;
 
+    if (c->translation != NULL && len > LONG_JSON_BYTES) {
+        long_json_reply(c, response);
+        return;
+    }
     if (c->translation != NULL) {
         translate_reply(c, view_make(response.data, len));
         kvs_free(response.data);
@@ -203,11 +230,18 @@ void rpc_fail(struct rpc_call *c, enum rpc_status status, const char *text)
 {
     loop_assert_owner(c->server->loop);
     kvs_assert(c->held && status != RPC_OK && status < RPC_STATUS_COUNT);
+    if (c->translation != NULL && !c->started && c->method != NULL &&
+        c->method->figures.kind != RPC_UNARY) {
+        static const struct rpc_stream_ops nobody = {0};
+
+        http_start(c, &nobody); /* etcd sends a refusal as the stream's only line */
+    }
     if (c->started && (c->is_grpc || c->translation != NULL)) {
         rpc_stream_finish(c, status, text);
         return;
     }
-    if (c->kind == RPC_HTTP) {
+    if (c->kind == RPC_HTTP && !c->replying) {
+        c->status = status;
         http_fail(c, status, text);
         return;
     }
@@ -255,7 +289,7 @@ void rpc_reply_begin(struct rpc_call *c,
     c->reply_left = total_len;
     c->on_writable = on_writable;
     call_want_writable(c);
-    if (!allowed) {
+    if (!allowed || c->translation != NULL) {
         return;
     }
     if (total_len > UINT32_MAX) {
@@ -290,7 +324,9 @@ static void reply_written(struct rpc_call *c, size_t len)
     if (!c->answered) {
         call_decide(c, RPC_OK, NULL);
         call_count_sent(c, 0);
-        call_send_end(c);
+        if (c->is_grpc) {
+            call_send_end(c);
+        }
     }
     call_complete(c);
 }
@@ -306,7 +342,8 @@ int rpc_reply_write(struct rpc_call *c, struct kvs_view data)
     int err = reply_check(c, data.len);
 
     if (err == 0 && c->conn != NULL && !c->answered) {
-        err = rpc_out_copy(&c->flow.out, c->server->pool, data);
+        err = c->translation != NULL ? long_json_write(c, data)
+                                     : rpc_out_copy(&c->flow.out, c->server->pool, data);
         c->server->figures.sent_bytes += err == 0 ? data.len : 0;
     }
     if (err == 0) {
@@ -418,6 +455,7 @@ void rpc_stream_finish(struct rpc_call *c, enum rpc_status status, const char *t
         return;
     }
     if (c->translation != NULL) {
+        c->status = status;
         translate_finish(c, status, text);
         return;
     }

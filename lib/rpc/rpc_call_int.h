@@ -4,6 +4,12 @@
 
 #include "rpc/rpc_server_int.h"
 
+/* The figures of c->method, which count the calls of JSON clients, too. */
+void call_count_started(struct rpc_call *c);
+void call_count_received(struct rpc_call *c, size_t len);
+void call_count_sent(struct rpc_call *c, size_t len);
+void call_count_handled(struct rpc_call *c);
+
 /* Fixes status and text, once; counts it. */
 void call_decide(struct rpc_call *c, enum rpc_status status, const char *text);
 
@@ -43,6 +49,19 @@ void translate_start(struct rpc_call *c, const struct rpc_stream_ops *ops);
 /* One message, in two pieces. As rpc_stream_send. */
 KVS_MUST_USE int translate_send(struct rpc_call *c, struct kvs_view head, struct kvs_view rest);
 void translate_finish(struct rpc_call *c, enum rpc_status status, const char *text);
+
+/* ---- rpc_translate_long.c ---- */
+
+enum { LONG_JSON_BYTES = 256 * 1024 }; /* of protobuf; a shorter answer is translated at once */
+
+/* Queues a piece of rpc_reply_write. KVS_E_NOMEM, KVS_E_INTERNAL. */
+KVS_MUST_USE int long_json_write(struct rpc_call *c, struct kvs_view fields);
+/* As rpc_reply. While there is more, long_json_go_on is due whenever the queue has drained. */
+void long_json_reply(struct rpc_call *c, struct kvs_blob message);
+bool long_json_has_more(const struct rpc_call *c);
+void long_json_go_on(struct rpc_call *c);
+/* Before the call leaves the wire. */
+void long_json_free(struct rpc_call *c);
 
 /* ---- rpc_socket.c: the same for a client with a WebSocket ---- */
 

@@ -63,6 +63,16 @@ void rpc_metrics_write(struct buf *b, const struct rpc_server *rpc)
         rpc_metrics_labels(m, labels);
         metrics_u64(b, "grpc_server_started_total", labels, m->started);
     }
+    metrics_head(b, "grpc_server_msg_received_total", "counter", "Messages received.");
+    for (at = 0; (m = rpc_method_figures_next(rpc, &at)) != NULL;) {
+        rpc_metrics_labels(m, labels);
+        metrics_u64(b, "grpc_server_msg_received_total", labels, m->messages_received);
+    }
+    metrics_head(b, "grpc_server_msg_sent_total", "counter", "Messages sent.");
+    for (at = 0; (m = rpc_method_figures_next(rpc, &at)) != NULL;) {
+        rpc_metrics_labels(m, labels);
+        metrics_u64(b, "grpc_server_msg_sent_total", labels, m->messages_sent);
+    }
     metrics_head(b, "grpc_server_handled_total", "counter", "Calls completed, by code.");
     for (at = 0; (m = rpc_method_figures_next(rpc, &at)) != NULL;) {
         rpc_metrics_labels(m, labels);

@@ -390,9 +390,6 @@ KVS_MUST_USE int rpc_http_begin_message(struct rpc_call *c, bool is_text, size_t
 
 /* ---- gRPC methods for clients that send and get JSON ---- */
 
-enum { RPC_JSON_MESSAGE_MAX = 16 * 1024 * 1024 }; /* of an answer, encoded as protobuf */
-#define RPC_JSON_TOO_LARGE "the response is too large for JSON: set a limit"
-
 struct rpc_json_method {
     const char *path; /* "/service/method", served by rpc_method */
     const struct pb_message *request;
@@ -402,9 +399,8 @@ struct rpc_json_method {
 };
 
 /* In the handler of an HTTP request: carries it out as a call of `m`, which stays valid for the
- * life of the call. The method's handler runs from within and uses the functions for gRPC calls,
- * but not rpc_reply_begin. A message above RPC_JSON_MESSAGE_MAX is refused: it is written in one
- * go, and everybody else waits. */
+ * life of the call. The method's handler runs from within and uses the functions for gRPC calls.
+ * Each rpc_reply_write has to bring whole fields of the response. */
 void rpc_json_call(struct rpc_call *c, const struct rpc_json_method *m);
 
 /* True if the client asks for a WebSocket, and can have one. */

@@ -14,6 +14,7 @@
 #include "rpc/rpc_server.h"
 
 struct h1;
+struct rpc_long_json;
 struct rpc_socket;
 
 enum {
@@ -190,9 +191,10 @@ struct rpc_call {
     struct rpc_server *server;
     struct rpc_conn *conn; /* NULL: off the wire */
     enum rpc_kind kind;
-    struct rpc_method *method;                 /* gRPC only */
+    struct rpc_method *method;                 /* gRPC; of a translation once its handler runs */
     const struct rpc_json_method *translation; /* HTTP that stands for a gRPC call */
     struct rpc_socket *socket;                 /* of a WebSocket whose frames we read */
+    struct rpc_long_json *long_json;           /* of a long answer, while on the wire */
     struct list json_wait;                     /* in server->json_waiting */
     bool has_json_place;                       /* counted in server->n_json */
     unsigned tag;

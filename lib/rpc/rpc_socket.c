@@ -15,7 +15,6 @@ struct rpc_socket {
     struct websocket frames;
     struct buf message; /* the client's, as far as it has come */
     uint16_t close_code;
-    bool begun;                       /* the handler has run */
     const struct rpc_stream_ops *ops; /* the handler's; NULL: it has no stream */
 };
 
@@ -88,14 +87,16 @@ static void socket_request(struct rpc_call *c, struct kvs_view request)
 {
     struct rpc_socket *s = c->socket;
 
-    if (!s->begun) {
-        const struct rpc_method *m = server_find_method(c->server, view_str(c->translation->path));
+    if (c->method == NULL) {
+        struct rpc_method *m = server_find_method(c->server, view_str(c->translation->path));
 
         kvs_assert(m != NULL && m->figures.kind == RPC_BIDI);
-        s->begun = true;
+        c->method = m;
+        call_count_started(c);
         m->handler(m->ctx, c);
     }
     if (!c->answered) {
+        call_count_received(c, request.len);
         s->ops->on_message(c, request);
     }
 }

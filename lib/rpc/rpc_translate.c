@@ -55,6 +55,9 @@ void translate_leave(struct rpc_call *c)
     if (!c->has_json_place) {
         return;
     }
+    if (c->method != NULL) {
+        call_count_handled(c);
+    }
     c->has_json_place = false;
     s->n_json--;
     if (!list_empty(&s->json_waiting)) {
@@ -120,7 +123,7 @@ static bool translate_body(struct rpc_call *c)
 static void translate_request(struct rpc_call *c)
 {
     const struct rpc_json_method *m = c->translation;
-    const struct rpc_method *method = server_find_method(c->server, view_str(m->path));
+    struct rpc_method *method = server_find_method(c->server, view_str(m->path));
 
     kvs_assert(method != NULL);
     if (c->conn->out_bytes > c->server->limits.send_total_max) {
@@ -130,6 +133,9 @@ static void translate_request(struct rpc_call *c)
     if (!translate_body(c)) {
         return;
     }
+    c->method = method;
+    call_count_started(c);
+    call_count_received(c, c->request.len);
     method->handler(method->ctx, c);
     /* A call stays on the wire while its handler runs: it is still there. */
     if (!c->started || c->ops->on_message == NULL) {
@@ -148,10 +154,6 @@ void translate_reply(struct rpc_call *c, struct kvs_view message)
     struct buf b;
     int err;
 
-    if (message.len > RPC_JSON_MESSAGE_MAX) {
-        rpc_fail(c, RPC_RESOURCE_EXHAUSTED, RPC_JSON_TOO_LARGE);
-        return;
-    }
     buf_init(&b);
     err = pb_json_write(c->translation->response, message, &b);
     if (err != 0 || b.failed) {
@@ -159,6 +161,7 @@ void translate_reply(struct rpc_call *c, struct kvs_view message)
         rpc_fail_err(c, err != 0 ? KVS_E_INTERNAL : KVS_E_NOMEM);
         return;
     }
+    call_count_sent(c, message.len);
     rpc_http_reply(c, 200, "application/json", NULL, 0, buf_take(&b));
 }
 
@@ -205,6 +208,7 @@ int translate_send(struct rpc_call *c, struct kvs_view head, struct kvs_view res
                          : pb_json_write(c->translation->response, buf_view(&message), &line);
     buf_append_str(&line, "}\n");
     if (err == 0) {
+        call_count_sent(c, message.len);
         err = send_line(c, 200, &line);
     }
     buf_fini(&line);

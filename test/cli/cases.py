@@ -234,7 +234,7 @@ CASES = [
     S("endpoint status", strip=r", [0-9.]+ [kM]?B.*"),
     # What 3.6 has added is unknown to etcdctl 3.4.
     S("-w json endpoint status",
-      strip=r',"dbSizeQuota":\d+|"(dbSize|dbSizeInUse|raft[A-Za-z]+)":\d+'),
+      strip=r',"storageVersion":"3.6.0"|,"dbSizeQuota":\d+|"(dbSize|dbSizeInUse|raft[A-Za-z]+)":\d+'),
     S("-w fields endpoint status", strip=r'"(DBSize|Raft[A-Za-z]+)" : \d+'),
     S("endpoint hashkv", strip=r", \d+"),
     S("-w json endpoint hashkv", strip=r',"hash_revision":\d+|"hash":\d+'),

@@ -260,6 +260,13 @@ def free_pages_are_given_back_at_the_start(server):
 
 DOCUMENTS = "/usr/share/doc/etcd-server"
 RENAMED = {"etcd_server_proposal_failed_total", "etcd_wal_fsync_durations_seconds_bucket"}  # before etcd 3.1
+MIXIN_OF_3_6 = """etcd_disk_backend_commit_duration_seconds_bucket etcd_disk_wal_fsync_duration_seconds_bucket
+    etcd_mvcc_db_total_size_in_bytes etcd_mvcc_db_total_size_in_use_in_bytes etcd_network_client_grpc_received_bytes_total
+    etcd_network_client_grpc_sent_bytes_total etcd_network_peer_received_bytes_total etcd_network_peer_sent_bytes_total
+    etcd_network_peer_round_trip_time_seconds_bucket etcd_network_peer_sent_failures_total etcd_server_has_leader
+    etcd_server_leader_changes_seen_total etcd_server_proposals_applied_total etcd_server_proposals_committed_total
+    etcd_server_proposals_failed_total etcd_server_proposals_pending etcd_server_quota_backend_bytes grpc_server_handled_total
+    grpc_server_handling_seconds_bucket grpc_server_started_total process_resident_memory_bytes""".split()
 
 
 def names_of_dashboards_and_alerts():
@@ -280,10 +287,8 @@ def dashboards_and_alerts_have_series(server):
     """From the start, so that the first increase of a counter is seen."""
     if is_etcd(server):
         raise Skip("etcd has some only when there is something to count")
-    names = names_of_dashboards_and_alerts()
-    if not names:
-        raise Skip("the documents of Debian's package etcd-server are not installed")
+    names = names_of_dashboards_and_alerts() | set(MIXIN_OF_3_6)
     with Cluster(server, 3, flags=("--metrics=extensive",)) as c:
         with urllib.request.urlopen(c.nodes[0].client_url + "/metrics", timeout=30) as answer:
             series = set(re.findall(r"^(\w+)[{ ]", answer.read().decode(), re.M))
-        assert len(names) > 10 and names <= series, sorted(names - series)
+        assert names <= series, sorted(names - series)
