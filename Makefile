@@ -140,6 +140,11 @@ etcd-tests: build ## run etcd 3.4's end-to-end tests on kvstored; ETCD_TESTS=3.5
 	@tools/etcd-tests-build $(ETCD_TESTS) $(BUILD)/etcd-tests-$(ETCD_TESTS)
 	@test/etcd/run --tests $(BUILD)/etcd-tests-$(ETCD_TESTS) --server $(BUILD)/bin/kvstored
 
+ETCD36 ?= $(PEERS)/etcd36/bin
+
+compat: dev ## compare kvstored with etcd 3.6: make compat ETCD36=FOLDER (root)
+	@test/compat/reference $(BUILD)/dev/bin/kvstored "$(ETCD36)" || [ $$? = 77 ]
+
 clients: dev ## compare etcd and kvstored through unmodified etcd clients (slow)
 	@tools/etcd-clients $(BUILD)/clients
 	@test/clients/run --server $(BUILD)/dev/bin/kvstored --clients $(BUILD)/clients

@@ -44,6 +44,7 @@ case("gateway/watch",
      put(b"w", b"1"),
      gateway("/v3/watch", {"create_request": {"key": b"w", "prev_kv": True}}, lines=1),
      gateway("/v3/watch", {"createRequest": {"key": b"", "range_end": b"", "watch_id": "7"}}, lines=1))
+case("gateway/status", gateway("/v3/maintenance/status", {}))
 case("gateway/errors",
      gateway("/v3/kv/range", {"key": b""}),
      gateway("/v3/kv/put", {"key": b"e", "lease": 99}),

@@ -216,6 +216,9 @@ class Session:
         argv = [self.etcdctl, "--endpoints", self.client.endpoint] + [self._expand(a) for a in args]
         if self.user is not None:
             argv.insert(1, "--user=" + ":".join(self.user))
+        etcdutl = os.path.join(os.path.dirname(self.etcdctl), "etcdutl")
+        if args[0] == "snapshot" and args[1] in ("status", "restore") and os.path.exists(etcdutl):  # etcdctl 3.6 lacks them
+            argv = [etcdutl, *argv[-len(args):]]
         if lines or until is not None:
             return self._ctl_for_a_while(argv, env, lines, until)
         done = subprocess.run(argv, input=self._expand(stdin or "").encode(), capture_output=True, timeout=30, env=env)
@@ -258,7 +261,7 @@ class Session:
         if self.folder is not None:
             text = text.replace(self.folder.name, "<folder>")
         text = re.sub(r"/[0-9a-f]{10,16}\b", "/<lease>", text)  # the key of who has a lock
-        text = re.sub(r"\b\d+\.\d+(\.\d+)? ?(ms|µs|s|kB|MB)\b|\b\d+ (kB|MB)\b", "<amount>", text)
+        text = re.sub(r"\b\d+\.\d+(\.\d+)? ?(ms|µs|s|kB|MB)\b|\b\d+ (kB|MB)\b|\b\d+%", "<amount>", text)
         text = re.sub(r"\btook = \S+", "took = <amount>", text)
         text = re.sub(r"\b3\.\d+\.\d+\b", "<version>", text)
         # A table is as wide as its ids are long.
@@ -266,7 +269,7 @@ class Session:
         text = re.sub(r"^[|].*", lambda m: re.sub(r" +", " ", m[0]), text, flags=re.M)
         text = re.sub(r"\b0*[0-9a-f]{1,16}\b(?=, | \||\b granted| revoked| keepalived)", self._hex, text)
         text = re.sub(r"http://127.0.0.1:\d+", "<url>", text)
-        text = re.sub(r'("(ID|MemberID|ClusterID|Leader|DBSize|RaftIndex|RaftAppliedIndex)" : )\d+', r"\1<number>", text)
+        text = re.sub(r'("(ID|MemberID|ClusterID|Leader|DBSize|DBSizeInUse|RaftIndex|RaftAppliedIndex)" : )\d+', r"\1<number>", text)
         text = re.sub(r'("?(Revision|CreateRevision|ModRevision)"? : ?)(\d+)',
                       lambda m: m[1] + str(self.normal.revision(int(m[3]))), text)
         # What is left of a lease depends on the time of day.

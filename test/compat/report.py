@@ -16,17 +16,18 @@ def etcd_version(binary):
 
 def read_intended(etcd, with_password=False):
     """(pattern of names, places, reason) of each difference to this etcd."""
-    conditions = {"", etcd_version(etcd), "password" if with_password else ""}
+    version = etcd_version(etcd)
     intended = []
     with open(DIFFERENCES, encoding="utf-8") as f:
         for number, line in enumerate(f, 1):
             if line.startswith("#") or not line.strip():
                 continue
             fields = [field.strip() for field in line.split("|", 3)]
-            if len(fields) != 4 or not re.fullmatch(r"(password|\d+\.\d+)?", fields[2]):
+            if len(fields) != 4 or not re.fullmatch(r"(\d+\.\d+ ?)*(password)?", fields[2]):
                 raise SystemExit(f"{DIFFERENCES}:{number}: expected CASES | PLACES | WHEN | reason")
             names, places, when, reason = fields
-            if when in conditions:
+            versions = when.removesuffix("password").split()
+            if (not versions or version in versions) and (with_password or "password" not in when):
                 intended += [(name, places.split(", "), reason) for name in re.split(r", (?=[a-z]+/)", names)]
     return intended
 

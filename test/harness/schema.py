@@ -40,7 +40,9 @@ _MESSAGES = {
     "StatusResponse": """
         header 1 .etcdserverpb.ResponseHeader; version 2 string; dbSize 3 int64; leader 4 uint64;
         raftIndex 5 uint64; raftTerm 6 uint64; raftAppliedIndex 7 uint64; errors 8 string *;
-        dbSizeInUse 9 int64; isLearner 10 bool""",
+        dbSizeInUse 9 int64; isLearner 10 bool; storageVersion 11 string; dbSizeQuota 12 int64;
+        downgradeInfo 13 .keelsontest.DowngradeInfo""",
+    "DowngradeInfo": "enabled 1 bool; targetVersion 2 string",
     "HashKVResponse": """
         header 1 .etcdserverpb.ResponseHeader; hash 2 uint32; compact_revision 3 int64""",
     "MoveLeaderRequest": "targetID 1 uint64",

@@ -3,16 +3,19 @@ import os
 import subprocess
 
 from harness.api import Client, rpc
-from harness.processes import ETCD, Cluster
+from harness.processes import Cluster
 from integration.scenario import scenario, seed
 
-from .served import QUICK, start
+from .served import PEER, QUICK, start
 from .store import TIMEOUT_S, Seen, fill, kvctl, restore
 
 
 def etcdctl(*args):
     env = {"ETCDCTL_API": "3", "PATH": os.environ["PATH"]}
-    done = subprocess.run(["etcdctl", *args], env=env, capture_output=True, text=True, timeout=TIMEOUT_S)
+    program, etcdutl = (os.path.join(os.path.dirname(PEER), name) for name in ("etcdctl", "etcdutl"))
+    if args[0] == "snapshot" and os.path.exists(etcdutl):  # etcdctl 3.6 only works with servers
+        program = etcdutl
+    done = subprocess.run([program, *args], env=env, capture_output=True, text=True, timeout=TIMEOUT_S)
     assert done.returncode == 0, f"{args}: {done.stderr}"
     return done.stdout
 
@@ -48,7 +51,7 @@ def users(client):
 def a_backup_becomes_an_etcd(server):
     """Keys with all their past, leases, users and passwords; and an import of the same file."""
     number = seed()
-    with Cluster(server, 3) as ours, Cluster(ETCD, 3, start=False) as etcd, Cluster(server, start=False) as again:
+    with Cluster(server, 3) as ours, Cluster(PEER, 3, start=False) as etcd, Cluster(server, start=False) as again:
         file = os.path.join(ours.folder, "file")
         with Client(ours.nodes[0].endpoint) as client:
             add_users(client)
@@ -56,7 +59,9 @@ def a_backup_becomes_an_etcd(server):
             known = users(client)
         seen = Seen(ours.nodes[0], compacted)
         save(ours.nodes[1], file)
-        assert kvctl(server, "snapshot", "status", file) == etcdctl("snapshot", "status", file)
+        said, expected = kvctl(server, "snapshot", "status", file).split(", "), etcdctl("snapshot", "status", file).split(", ")
+        compared = 4 if len(expected) == 4 else 2  # etcdutl 3.6 adds a version, and counts live keys instead of records
+        assert said[:compared] == expected[:compared], (said, expected)
         restore_etcd(file, etcd)
         etcd.start()
         seen.check_cluster(etcd)
@@ -100,7 +105,7 @@ def a_backup_script_for_etcd_works_with_us_in_its_place(server):
 def what_came_from_an_etcd_has_its_hash_there(server):
     number = seed()
     hashes = []
-    with Cluster(ETCD) as first, Cluster(server, start=False) as ours, Cluster(ETCD, start=False) as last:
+    with Cluster(PEER) as first, Cluster(server, start=False) as ours, Cluster(PEER, start=False) as last:
         file = os.path.join(ours.folder, "file")
         with Client(first.nodes[0].endpoint) as client:
             fill(client, 400, number, compact_at=(200,))
@@ -121,7 +126,7 @@ def what_came_from_an_etcd_has_its_hash_there(server):
 
 @scenario
 def an_alarm_is_in_the_backup(server):
-    with Cluster(server) as ours, Cluster(ETCD, flags=QUICK, start=False) as etcd:
+    with Cluster(server) as ours, Cluster(PEER, flags=QUICK, start=False) as etcd:
         file = os.path.join(ours.folder, "file")
         with Client(ours.nodes[0].endpoint) as client:
             client.call("Alarm", action=rpc.AlarmRequest.ACTIVATE, memberID=7, alarm=rpc.NOSPACE)
