@@ -344,13 +344,13 @@ static int writer_open(struct pb_json_writer *w,
     return 0;
 }
 
-static void write_close(const struct pb_json_level *level, struct buf *to)
+static void writer_close(const struct pb_json_level *level, struct buf *to)
 {
     buf_append_str(to, level->last != NULL && is_list(level->last) ? "]}" : "}");
 }
 
 /* What comes before a value of `f`. */
-static void write_name(struct pb_json_level *level, const struct pb_field *f, struct buf *to)
+static void writer_name(struct pb_json_level *level, const struct pb_field *f, struct buf *to)
 {
     if (level->last != NULL) {
         buf_append_str(to, level->last != f && is_list(level->last) ? "]," : ",");
@@ -379,7 +379,7 @@ static int writer_field(struct pb_json_writer *w, struct pb_reader *r, struct bu
     if (f == NULL) {
         return pb_skip(r, type) ? 0 : KVS_E_MALFORMED;
     }
-    write_name(level, f, to);
+    writer_name(level, f, to);
     if (f->kind <= PB_U64 || f->kind == PB_ENUM_SET) {
         if (type != PB_WIRE_VARINT || !pb_read_varint(r, &value)) {
             return KVS_E_MALFORMED;
@@ -419,7 +419,7 @@ int pb_json_feed(struct pb_json_writer *w, struct kvs_view *wire, size_t enough,
         }
         *wire = view_skip(*wire, (size_t)(r.at - (const uint8_t *)wire->data));
         while (w->depth > 0 && wire->len == w->open[w->depth].behind_bytes) {
-            write_close(&w->open[w->depth--], to);
+            writer_close(&w->open[w->depth--], to);
         }
     }
     return 0;
@@ -427,7 +427,7 @@ int pb_json_feed(struct pb_json_writer *w, struct kvs_view *wire, size_t enough,
 
 void pb_json_end(const struct pb_json_writer *w, struct buf *to)
 {
-    write_close(&w->open[0], to);
+    writer_close(&w->open[0], to);
 }
 
 int pb_json_write(const struct pb_message *message, struct kvs_view wire, struct buf *to)
