@@ -331,10 +331,10 @@ static void write_number(const struct pb_field *f, uint64_t value, struct buf *t
     }
 }
 
-static int writer_open(struct pb_json_writer *w,
-                       const struct pb_message *message,
-                       size_t behind_bytes,
-                       struct buf *to)
+static int pb_json_put_open(struct pb_json_writer *w,
+                            const struct pb_message *message,
+                            size_t behind_bytes,
+                            struct buf *to)
 {
     if (w->depth == PB_JSON_DEPTH_MAX) {
         return KVS_E_TOO_MANY_OPS;
@@ -344,13 +344,13 @@ static int writer_open(struct pb_json_writer *w,
     return 0;
 }
 
-static void writer_close(const struct pb_json_level *level, struct buf *to)
+static void pb_json_put_close(const struct pb_json_level *level, struct buf *to)
 {
     buf_append_str(to, level->last != NULL && is_list(level->last) ? "]}" : "}");
 }
 
 /* What comes before a value of `f`. */
-static void writer_name(struct pb_json_level *level, const struct pb_field *f, struct buf *to)
+static void pb_json_put_name(struct pb_json_level *level, const struct pb_field *f, struct buf *to)
 {
     if (level->last != NULL) {
         buf_append_str(to, level->last != f && is_list(level->last) ? "]," : ",");
@@ -363,7 +363,7 @@ static void writer_name(struct pb_json_level *level, const struct pb_field *f, s
 }
 
 /* Reads one field and writes it. A message is only opened: `r` is then at its first field. */
-static int writer_field(struct pb_json_writer *w, struct pb_reader *r, struct buf *to)
+static int pb_json_put_field(struct pb_json_writer *w, struct pb_reader *r, struct buf *to)
 {
     struct pb_json_level *level = &w->open[w->depth];
     const struct pb_field *f;
@@ -379,7 +379,7 @@ static int writer_field(struct pb_json_writer *w, struct pb_reader *r, struct bu
     if (f == NULL) {
         return pb_skip(r, type) ? 0 : KVS_E_MALFORMED;
     }
-    writer_name(level, f, to);
+    pb_json_put_name(level, f, to);
     if (f->kind <= PB_U64 || f->kind == PB_ENUM_SET) {
         if (type != PB_WIRE_VARINT || !pb_read_varint(r, &value)) {
             return KVS_E_MALFORMED;
@@ -391,7 +391,7 @@ static int writer_field(struct pb_json_writer *w, struct pb_reader *r, struct bu
         size_t behind_bytes = level->behind_bytes + (size_t)(r->end - r->at);
 
         r->at -= bytes.len;
-        return writer_open(w, f->message, behind_bytes, to);
+        return pb_json_put_open(w, f->message, behind_bytes, to);
     } else if (f->text || f->kind == PB_CSTR || f->kind == PB_CSTR_LIST) {
         buf_append_json(to, bytes);
     } else {
@@ -412,14 +412,14 @@ int pb_json_feed(struct pb_json_writer *w, struct kvs_view *wire, size_t enough,
     while (wire->len > 0 && to->len < enough) {
         struct pb_reader r =
             pb_reader_make(view_make(wire->data, wire->len - w->open[w->depth].behind_bytes));
-        int err = writer_field(w, &r, to);
+        int err = pb_json_put_field(w, &r, to);
 
         if (err != 0) {
             return err;
         }
         *wire = view_skip(*wire, (size_t)(r.at - (const uint8_t *)wire->data));
         while (w->depth > 0 && wire->len == w->open[w->depth].behind_bytes) {
-            writer_close(&w->open[w->depth--], to);
+            pb_json_put_close(&w->open[w->depth--], to);
         }
     }
     return 0;
@@ -427,7 +427,7 @@ int pb_json_feed(struct pb_json_writer *w, struct kvs_view *wire, size_t enough,
 
 void pb_json_end(const struct pb_json_writer *w, struct buf *to)
 {
-    writer_close(&w->open[0], to);
+    pb_json_put_close(&w->open[0], to);
 }
 
 int pb_json_write(const struct pb_message *message, struct kvs_view wire, struct buf *to)

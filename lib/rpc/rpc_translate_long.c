@@ -72,7 +72,7 @@ bool long_json_has_more(const struct rpc_call *c)
 
 void long_json_go_on(struct rpc_call *c)
 {
-    kvs_assert(c->conn != NULL && !c->held);
+    kvs_assert(c->conn != NULL && !c->held && c->long_json != NULL);
     if (long_json_queue(c, &c->long_json->rest, RPC_QUEUE_HIGH, true) != 0) {
         long_json_free(c);
         call_abort(c);
