@@ -3,7 +3,8 @@
  *
  *   one answer    200 and the message, or the error's HTTP status and {"error", "message", "code"}
  *   a stream      200, and a line {"result": message} for each, or a last {"error": ...}; without
- *                 any message before it the error's HTTP status */
+ *                 any message before it the error's HTTP status. Each line is one chunk of
+ *                 HTTP/1.1, since clients such as etcd3gw decode chunk by chunk. */
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
@@ -53,6 +54,9 @@ void translate_leave(struct rpc_call *c)
 
     if (!c->has_json_place) {
         return;
+    }
+    if (c->method != NULL) {
+        call_count_handled(c);
     }
     c->has_json_place = false;
     s->n_json--;
@@ -119,7 +123,7 @@ static bool translate_body(struct rpc_call *c)
 static void translate_request(struct rpc_call *c)
 {
     const struct rpc_json_method *m = c->translation;
-    const struct rpc_method *method = server_find_method(c->server, view_str(m->path));
+    struct rpc_method *method = server_find_method(c->server, view_str(m->path));
 
     kvs_assert(method != NULL);
     if (c->conn->out_bytes > c->server->limits.send_total_max) {
@@ -129,6 +133,9 @@ static void translate_request(struct rpc_call *c)
     if (!translate_body(c)) {
         return;
     }
+    c->method = method;
+    call_count_started(c);
+    call_count_received(c, c->request.len);
     method->handler(method->ctx, c);
     /* A call stays on the wire while its handler runs: it is still there. */
     if (!c->started || c->ops->on_message == NULL) {
@@ -147,10 +154,6 @@ void translate_reply(struct rpc_call *c, struct kvs_view message)
     struct buf b;
     int err;
 
-    if (message.len > RPC_JSON_MESSAGE_MAX) {
-        rpc_fail(c, RPC_RESOURCE_EXHAUSTED, RPC_JSON_TOO_LARGE);
-        return;
-    }
     buf_init(&b);
     err = pb_json_write(c->translation->response, message, &b);
     if (err != 0 || b.failed) {
@@ -158,6 +161,7 @@ void translate_reply(struct rpc_call *c, struct kvs_view message)
         rpc_fail_err(c, err != 0 ? KVS_E_INTERNAL : KVS_E_NOMEM);
         return;
     }
+    call_count_sent(c, message.len);
     rpc_http_reply(c, 200, "application/json", NULL, 0, buf_take(&b));
 }
 
@@ -185,6 +189,7 @@ static int send_line(struct rpc_call *c, unsigned http_status, const struct buf 
     if (!c->headers_sent) {
         http_send_headers(c, http_status, "application/json", NULL, 0, SIZE_MAX);
     }
+    c->flow.out.next_chunk_len = line->len;
     return line->len > 0 ? rpc_http_write(c, buf_view(line)) : 0;
 }
 
@@ -203,6 +208,7 @@ int translate_send(struct rpc_call *c, struct kvs_view head, struct kvs_view res
                          : pb_json_write(c->translation->response, buf_view(&message), &line);
     buf_append_str(&line, "}\n");
     if (err == 0) {
+        call_count_sent(c, message.len);
         err = send_line(c, 200, &line);
     }
     buf_fini(&line);
@@ -213,8 +219,9 @@ int translate_send(struct rpc_call *c, struct kvs_view head, struct kvs_view res
 /* Appends the last line of a stream that failed. */
 static void put_error(struct buf *b, enum rpc_status status, const char *text)
 {
-    buf_printf(b, "{\"error\":{\"grpc_code\":%u,\"http_code\":%u,\"message\":", (unsigned)status,
-               rpc_status_http(status));
+    /* etcd 3.6 has "code", and 3.4 the other two. */
+    buf_printf(b, "{\"error\":{\"code\":%u,\"grpc_code\":%u,\"http_code\":%u,\"message\":",
+               (unsigned)status, (unsigned)status, rpc_status_http(status));
     buf_append_json(b, view_str(text != NULL ? text : ""));
     buf_append_str(b, "}}\n");
 }
