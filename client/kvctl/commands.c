@@ -46,6 +46,7 @@ const struct command *const ctl_commands[] = {
     &command_role_grant,
     &command_role_list,
     &command_role_revoke,
+    &command_salvage,
     &command_snapshot_restore,
     &command_snapshot_save,
     &command_snapshot_status,

@@ -46,6 +46,7 @@ extern const struct command command_role_get;
 extern const struct command command_role_grant;
 extern const struct command command_role_list;
 extern const struct command command_role_revoke;
+extern const struct command command_salvage;
 extern const struct command command_snapshot_restore;
 extern const struct command command_snapshot_save;
 extern const struct command command_snapshot_status;

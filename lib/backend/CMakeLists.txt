@@ -1,5 +1,6 @@
 kvs_module(backend
   SRCS env.c txn.c cursor.c copy.c thread.c inline.c resident.c sums.c pages.c scrub.c roots.c locate.c
+       carve.c
   DEPS base
   LIBS lmdb Threads::Threads)
 if(KVS_VALGRIND)

@@ -4,7 +4,7 @@ kvs_module(node
        contender.c node.c node_applied.c node_auth.c node_compactor.c node_copy.c node_figures.c node_lease.c node_limit.c node_member.c node_peers.c node_read.c node_shrink.c node_migrate.c node_snapshot.c node_stall.c node_state.c node_status.c
        node_watch.c node_write.c service.c service_admit.c service_auth.c service_caller.c service_cluster.c service_downgrade.c service_gateway.c service_health.c service_http.c service_kv.c node_quota.c
        service_lease.c service_limits.c service_list.c service_maintenance.c service_metrics.c service_recipe.c service_snapshot.c service_unary.c service_watch.c snapshot_restore.c
-       snapshot_status.c
+       snapshot_status.c salvage.c salvage_dir.c salvage_replay.c salvage_report.c salvage_tables.c kvs_node_salvage.c
        kvs_node_donor.c kvs_node_fetch.c kvs_node_members.c kvs_node_repair.c kvs_node_survey.c repair_files.c repair_format.c
        kvs_node_probe.c levels.c node_level.c
   DEPS base loop backend mvcc lease auth watch apply replica rpc etcd

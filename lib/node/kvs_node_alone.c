@@ -5,9 +5,12 @@
 #include "base/error.h"
 #include "base/view.h"
 #include "node/kvs_node.h"
+#include "node/salvage.h"
 
-static int
-alone_apply_one(struct apply *a, uint64_t index, const struct core_entry *entry, uint64_t now_ms)
+int alone_apply_one(struct apply *a,
+                    uint64_t index,
+                    const struct core_entry *entry,
+                    uint64_t now_ms)
 {
     const struct apply_input input = {
         .index = index, .term = entry->term, .now_ms = now_ms, .owner = entry->owner};

@@ -77,9 +77,13 @@ int kvs_node_open_log(struct kvs_node *k,
 /* A new cluster's first entry is the same everywhere, so that it need not be agreed upon. */
 int kvs_node_found_log(struct kvs_node_log *log, size_t n_members)
 {
-    log->state.hard =
-        (struct core_hard_state){.term = 1, .vote = replica_first_vote(n_members), .commit = 1};
-    return kvs_node_begin_log(log->wal, 1, 1, n_members);
+    const struct wal_hard_state hard = {.term = 1, .vote = replica_first_vote(n_members)};
+    int err = kvs_node_begin_log(log->wal, 1, 1, n_members);
+
+    log->state.hard = (struct core_hard_state){.term = 1, .vote = hard.vote, .commit = 1};
+    /* Once more: a salvage tells this log from a restored one by it (wal_remains.c). */
+    err = err != 0 ? err : wal_append(log->wal, &hard, NULL, 0);
+    return err != 0 ? err : wal_sync(log->wal);
 }
 
 int kvs_node_found_store(struct kvs_node *k)

@@ -12,13 +12,14 @@
 #include "node/kvs_node.h"
 #include "node/repair_files.h"
 #include "node/repair_format.h"
+#include "node/salvage.h"
 
 enum { MEMBERS_FILE_MAX = IDENT_MEMBERS_MAX * (IDENT_URLS_MAX + 2) * IDENT_URL_BYTES_MAX };
 
-static int members_read(const struct kvs_node *k, struct buf *to)
+int kvs_node_members_read(const char *wal_dir, struct buf *to)
 {
     char path[REPAIR_PATH_MAX];
-    int fd = open(repair_path(path, k->paths.wal, REPAIR_MEMBERS), O_RDONLY | O_CLOEXEC);
+    int fd = open(repair_path(path, wal_dir, REPAIR_MEMBERS), O_RDONLY | O_CLOEXEC);
     uint8_t block[4096];
     ssize_t n;
 
@@ -38,7 +39,7 @@ int kvs_node_members_load(const struct kvs_node *k, struct arena *arena, struct 
     BUF(file);
     int err;
 
-    err = known->len > 0 ? 0 : members_read(k, &file);
+    err = known->len > 0 ? 0 : kvs_node_members_read(k->paths.wal, &file);
     if (err == 0) {
         err = repair_members_decode(buf_view(known->len > 0 ? known : &file), arena, ret);
     }
@@ -73,10 +74,10 @@ static void members_save_run(struct loop_work *w)
     struct kvs_node *k = container_of(w, struct kvs_node, members.work);
     BUF(file);
 
-    k->members.error =
-        members_read(k, &file) == 0 && view_equal(buf_view(&file), buf_view(&k->members.bytes))
-            ? 0
-            : members_write(k);
+    k->members.error = kvs_node_members_read(k->paths.wal, &file) == 0 &&
+                               view_equal(buf_view(&file), buf_view(&k->members.bytes))
+                           ? 0
+                           : members_write(k);
 }
 
 static void members_save_done(struct loop_work *w)

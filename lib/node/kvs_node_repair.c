@@ -10,6 +10,7 @@
 #include "base/view.h"
 #include "node/ident_info.h"
 #include "node/repair_files.h"
+#include "node/salvage.h"
 
 enum {
     REPAIR_POLL_MS = 50, /* for kvs_node_stop, which cannot wake the loop */
@@ -125,9 +126,6 @@ static const char *plan_obstacle(const struct repair *r, const struct wal_recove
     if (r->k->options.force_new_cluster) {
         return "--force-new-cluster disables repair";
     }
-    if (r->n_sources == 0) {
-        return "no other member is known";
-    }
     /* It may have lost an earlier disk, and only finds that out in its first term. */
     return found->hard.vote == CORE_VOTE_NEW ? "this member has never connected to the others"
                                              : NULL;
@@ -189,6 +187,9 @@ static int plan_make(struct repair *r, struct kvs_error *error)
     }
     r->log_damaged = err != 0;
     plan_sources(r);
+    if (r->n_sources == 0 && !k->options.force_new_cluster) {
+        return kvs_node_salvage(k, r->log_damaged, error);
+    }
     if (!r->log_damaged) {
         return plan_store(r, &found, error);
     }
@@ -359,7 +360,8 @@ static int repair_until_done(struct repair *r)
     unsigned retry_ms = 0;
     int err = repair_wait(k, k->repaired_ms + k->repair_pause_ms);
 
-    for (uint64_t number = k->seed + k->n_repairs; err == 0; number++) {
+    /* Without a source, the plan has salvaged the member already. */
+    for (uint64_t number = k->seed + k->n_repairs; err == 0 && r->n_sources > 0; number++) {
         uint64_t sum = 0;
 
         err = attempt(r, number);

@@ -1,5 +1,6 @@
 /* The parsers of a store's file. The input is a list of changes to a small valid file, which is
- * then verified; if it passes, LMDB must be able to read all of it. The input as a whole also goes
+ * then verified; if it passes, LMDB must be able to read all of it. A salvage must not
+ * prove more or fewer keys than it has. The input as a whole also goes
  * to the decoders of records, which otherwise only see bytes with a right checksum. */
 #include <fcntl.h>
 #include <stdio.h>
@@ -11,6 +12,7 @@
 #include "base/view.h"
 #include "mvcc/index.h"
 #include "mvcc/mvcc.h"
+#include "mvcc/remains.h"
 
 enum { FILE_MAX = 256 << 10, PAGE = 4096 };
 
@@ -77,6 +79,27 @@ static void read_all(const char *path)
     backend_copy_close(b, txn);
 }
 
+static void salvage(const char *path)
+{
+    struct remains r = {0};
+    int err = remains_read(&r, path);
+    const struct remains_state *states = (void *)r.states.data;
+
+    for (size_t i = 0; err == 0 && i < r.states.len / sizeof *states; i++) {
+        size_t n;
+        const struct carved *keys = carve_table(r.carve, BACKEND_CUR, &n);
+        size_t n_live = 0;
+
+        err = remains_plan(&r, &states[i]);
+        while (n-- > 0) {
+            n_live += keys[n].live;
+        }
+        kvs_assert(r.proofs[BACKEND_CUR] != CARVE_WHOLE ||
+                   n_live == (states[i].is.index == 150 ? 150 : 200));
+    }
+    remains_fini(&r);
+}
+
 static void decode(struct kvs_view bytes)
 {
     static const char long_key[492];
@@ -114,6 +137,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (mvcc_snapshot_verify(path, NULL) == 0) {
         read_all(path);
     }
+    salvage(path);
     (void)close(fd);
     return 0;
 }

@@ -84,6 +84,11 @@ def half_a_data_directory_is_refused(server):
             node = c.nodes[0]
             put(node, b"a", 10)
             node.stop()
+            node.flags.append("--force-new-cluster")  # begins the log anew: a whole one would stand for the store
+            node.start()
+            node.wait_ready()
+            node.stop()
+            node.flags.pop()
             shutil.rmtree(os.path.join(node.data_dir, part))
             for _ in range(2):  # the first try makes nothing that the second would take for data
                 node.start()

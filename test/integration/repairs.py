@@ -367,26 +367,6 @@ def store_of_another_cluster_is_replaced(server: str) -> None:
 
 
 @scenario
-def damaged_single_member_says_how_to_restore(server: str) -> None:
-    with cluster_with_needle(server, 1) as c:
-        node = c.nodes[0]
-        message = f"{store_file(node)}: stored data is damaged, and no other member is known; restore a backup with: kvctl snapshot"
-        damage_while_running(node)
-        ends(node, message)
-        zero(store_file(node))
-        node.initial_cluster += ",gone=http://127.0.0.1:1"  # the file `members` knows better
-        node.start()
-        ends(node, message)
-        assert said(node, "kvstored: ") == 2 and not said(node, WAITING)
-    with cluster_with_needle(server, 1) as c:
-        node = c.nodes[0]
-        node.stop()
-        zero(segments(node)[0])
-        node.start()
-        ends(node, ".wal: offset 0: bad header; replace this member or, if it is the only one, run: kvctl snapshot restore")
-
-
-@scenario
 def no_repair_without_a_log_or_when_forced(server: str) -> None:
     with cluster_with_needle(server) as c:
         node = follower_of(c)
