@@ -151,11 +151,11 @@ static void branch_search(struct carve *c, struct sheet *s)
     }
 }
 
-/* The checksum tells the table. KVS_E_NOT_FOUND: the node is no record. */
-static int record_read(struct carve *c, const struct pages_node *n, struct carved *r)
+/* Notes its place in `r`. KVS_E_NOT_FOUND: the node is no record. */
+static int
+node_value(struct carve *c, const struct pages_node *n, struct carved *r, struct kvs_view *ret)
 {
     size_t page_bytes = c->file.page_bytes;
-    struct kvs_view bytes = n->inner;
     uint64_t first = n->flags == NODE_OVERFLOW ? load_le64(n->inner.data) : r->page;
 
     if (n->flags > NODE_OVERFLOW || n->key.len == 0 || n->value_len < BACKEND_SUM_BYTES ||
@@ -168,8 +168,18 @@ static int record_read(struct carve *c, const struct pages_node *n, struct carve
     if (r->at + r->len > c->file.n_file * page_bytes) {
         return KVS_E_NOT_FOUND;
     }
-    if (n->flags != 0 && value_read(c, r, &bytes) != 0) {
-        return KVS_E_NOMEM;
+    *ret = n->inner;
+    return n->flags != 0 ? value_read(c, r, ret) : 0;
+}
+
+/* The checksum tells the table. */
+static int record_read(struct carve *c, const struct pages_node *n, struct carved *r)
+{
+    struct kvs_view bytes;
+    int err = node_value(c, n, r, &bytes);
+
+    if (err != 0) {
+        return err;
     }
     r->sum = load_le32(bytes.data);
     r->broken = true;
@@ -177,8 +187,8 @@ static int record_read(struct carve *c, const struct pages_node *n, struct carve
         r->table = (uint8_t)((c->table + i) % BACKEND_TABLE_COUNT);
         r->broken = backend_sum(r->table, n->key, view_skip(bytes, BACKEND_SUM_BYTES)) != r->sum;
     }
-    for (; n->flags != 0 && !r->broken && first * page_bytes < r->at + r->len; first++) {
-        c->sheets[first].is_value = true;
+    for (uint64_t i = 0; n->flags != 0 && !r->broken && i < r->len; i += c->file.page_bytes) {
+        c->sheets[(r->at + i) / c->file.page_bytes].is_value = true;
     }
     return r->broken && r->found_by != BY_BOTH ? KVS_E_NOT_FOUND
                                                : arena_copy(&c->keys, n->key, &r->key);
@@ -269,35 +279,61 @@ static size_t file_page_bytes(const struct carve *c)
     return best;
 }
 
-static int free_visit(void *ctx, struct kvs_view key, struct kvs_view value)
+/* A record of the list of free pages is a count, and as many numbers. */
+static int free_mark(struct carve *c, const struct pages_node *n, uint32_t page)
 {
-    struct carve *c = ctx;
+    struct kvs_view value = {0};
+    int err = node_value(c, n, &(struct carved){.page = page}, &value);
     const uint8_t *numbers = value.data;
 
-    (void)key;
-    for (size_t i = 1; i < value.len / 8 && i <= load_le64(numbers); i++) {
+    for (size_t i = 1; err == 0 && i < value.len / 8 && i <= load_le64(numbers); i++) {
         if (load_le64(numbers + 8 * i) < c->file.n_file) {
             c->sheets[load_le64(numbers + 8 * i)].is_free = true;
         }
     }
-    return 0;
+    return err == KVS_E_NOT_FOUND ? 0 : err;
 }
 
 /* As far as the list can be read. */
+static int free_search(struct carve *c, uint64_t number, unsigned height)
+{
+    struct sheet branch = {0};
+    struct pages_node n;
+    int err = 0;
+
+    if (number >= c->file.n_file || c->sheets[number].chosen) {
+        return 0;
+    }
+    c->sheets[number].chosen = true;
+    file_read(c, number * c->file.page_bytes, c->page, c->file.page_bytes);
+    if (!page_parse(c, height > 1 ? PAGE_BRANCH : PAGE_LEAF)) {
+        return 0;
+    }
+    if (height > 1) {
+        branch_search(c, &branch);
+    }
+    for (size_t i = 0; err == 0 && !c->children.failed && i < branch.n_children; i++) {
+        err = free_search(c, child_of(c, &branch, i), height - 1);
+    }
+    for (size_t at = 0; err == 0 && height == 1 && at < c->file.page_bytes; at += 2) {
+        if (c->found_by[at / 2] != 0 && node_at(c, PAGE_LEAF, at, &n) > 0) {
+            err = free_mark(c, &n, (uint32_t)number);
+        }
+    }
+    return err;
+}
+
 static int file_find_free(struct carve *c)
 {
-    struct pages_walk w = {.visit = free_visit, .ctx = c, .until_read = UINT64_MAX};
     struct pages p = {.fd = c->file.fd};
-    int err = pages_read_meta(&p);
 
-    if (err == 0) {
-        for (uint64_t i = p.n_pages; i < c->file.n_file; i++) {
-            c->sheets[i].is_free = true;
-        }
-        err = pages_walk(&p, &p.free, &w);
+    if (pages_read_meta(&p) != 0) {
+        return 0;
     }
-    buf_fini(&p.value);
-    return err == KVS_E_NOMEM ? err : 0;
+    for (uint64_t i = p.n_pages; i < c->file.n_file; i++) {
+        c->sheets[i].is_free = true;
+    }
+    return free_search(c, p.free.root, p.free.depth);
 }
 
 static bool record_is_copy(const struct carved *a, const struct carved *b)

@@ -159,9 +159,11 @@ static void learn_record(struct wal_remains *r,
         r->runs.len = 0;
         learn_end(r, r->reset_index, term);
         /* An import from etcd may end at entry 1 too, but it closes the log, which marks it. */
-        r->founded = r->reset_index == 1 &&
-                     head_at(r, run.seed, run.offset + wal_record_bytes(record->len), &next) &&
-                     next.type == WAL_HARD;
+        if (run.segment == 1 && run.offset == WAL_HEADER_BYTES + wal_record_bytes(WAL_HARD_BYTES)) {
+            r->founded = head_at(r, run.seed, run.offset + wal_record_bytes(record->len), &next) &&
+                         next.type == WAL_HARD;
+        }
+        r->founded = r->founded && r->reset_index == 1;
     } else if (record->type == WAL_RESET || record->type == WAL_SEAL) {
         r->open_end = true;
     }

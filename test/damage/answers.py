@@ -8,7 +8,7 @@ from harness.api import Client, RpcError, rpc
 from harness.processes import READY_S, Node
 
 from .contents import ALL_KEYS, LEASES, USERS, Contents, Version, version_of
-from .member import Failure, fetch
+from .member import Failure, fetch, has_said
 
 Answer = tuple[str, Any]  # the question's name; a message, or bytes
 EVERYTHING = {"key": b"\0", "range_end": b"\0"}
@@ -57,10 +57,10 @@ def reads(node: Node, contents: Contents, rotation: int = 0) -> Iterator[Answer]
     def past() -> Iterator[Answer]:
         for revision in contents.compacted + 2, contents.revision - 2:
             yield f"revision {revision}", call(client, "Range", **EVERYTHING, revision=revision)
+        yield "earlier count", call(client, "Range", key=b"/k/", range_end=b"/k0", count_only=True, revision=contents.compacted + 2)
 
     def counts() -> Iterator[Answer]:
         yield "count", call(client, "Range", **EVERYTHING, count_only=True)
-        yield "earlier count", call(client, "Range", key=b"/k/", range_end=b"/k0", count_only=True, revision=contents.compacted + 2)
         yield "keys only", call(client, "Range", **EVERYTHING, keys_only=True)
 
     def events() -> Iterator[Answer]:
@@ -80,7 +80,9 @@ def reads(node: Node, contents: Contents, rotation: int = 0) -> Iterator[Answer]
     groups = [ranges, gets, past, counts, events, hashes, rest]
     with Client(node.endpoint) as client:
         for n in range(len(groups)):
-            yield from groups[(n + rotation) % len(groups)]()
+            group = groups[(n + rotation) % len(groups)]
+            if group not in (past, events, hashes) or not has_said(node, "the history is compacted"):
+                yield from group()
 
 
 def writes(node: Node, contents: Contents) -> Iterator[Answer]:

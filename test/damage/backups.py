@@ -12,6 +12,7 @@ from harness.processes import complaint
 from . import answers, member
 from .member import Failure
 from .places import STORE, Files
+from .single import aftermath
 from .store import Case, Store, inflict
 
 
@@ -82,8 +83,7 @@ class Backups:
         if not self.save(saver):
             if saver == "kvctl" and os.path.exists(self.path):
                 raise Failure("a backup that failed left its file")
-            member.check_exit(self.node, STORE)
-            return "refused"
+            return aftermath(self.store, STORE)
         if not (self.status() and self.restore()):
             raise Failure("the backup was saved, but cannot be restored")
         self.expected[saver].check(answers.reads(self.node, self.store.contents))

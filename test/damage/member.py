@@ -69,6 +69,11 @@ def has_reported(node: Node, file: str) -> bool:
         return any(f"/{os.path.basename(file)}" in line and '"level":"info"' not in line for line in log)
 
 
+def has_said(node: Node, text: str) -> bool:
+    with open(node.log_path, errors="replace") as log:
+        return text in log.read()
+
+
 def check_exit(node: Node, file: str) -> None:
     """A member that gives up has to exit with an error, and name the damaged file."""
     poll(lambda: not node.is_running(), f"the exit of {node.name} after an error")

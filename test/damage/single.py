@@ -6,6 +6,7 @@ from harness.api import RpcError
 from harness.processes import Node
 
 from . import answers, member
+from .cluster import write_further
 from .member import Failure
 from .places import STORE, Damage
 from .store import Case, Store, inflict
@@ -22,17 +23,34 @@ def launch(store: Store, *flags: str) -> bool:
     return member.comes_up(node)
 
 
+def has_found(node: Node) -> bool:
+    return member.has_said(node, "rebuilding the store")
+
+
+def aftermath(store: Store, file: str) -> str:
+    """The member has met the damage. It exits and names the file, or repairs itself and has lost at most history."""
+    node = store.nodes[0]
+    member.poll(lambda: not node.is_running() or member.has_said(node, "repaired the"), "the repair or the exit")
+    if not member.comes_up(node):
+        member.check_exit(node, file)
+        if has_found(node) and not member.has_said(node, "kvctl salvage"):
+            raise Failure(f"gives up without naming the command: {node.log_tail(1).strip()}")
+        return "stopped"
+    write_further(store, node)
+    store.after.check(answers.reads(node, store.contents))
+    return "repaired"
+
+
 def start_check(store: Store, case: Case) -> str:
     """Any file is damaged while the member is stopped. It refuses to start, or nothing is ever wrong."""
     node, contents = store.nodes[0], store.contents
     damage = case.choose(store.files[0])
     inflict(node, damage)
-    if not launch(store, "--initial-corrupt-check"):
-        member.check_exit(node, damage.file)
-        return "refused"
+    if not launch(store, "--initial-corrupt-check") or has_found(node):
+        return aftermath(store, damage.file)
     store.before.check(answers.reads(node, contents))
     store.writes.check(answers.writes(node, contents))
-    if member.stop(node) != 0 or not launch(store, "--initial-corrupt-check"):
+    if member.stop(node) != 0 or not launch(store, "--initial-corrupt-check") or has_found(node):
         raise Failure(f"passed the check, but failed after further writes: {node.log_tail(1).strip()}")
     store.after.check(answers.reads(node, contents))
     return "harmless"
@@ -55,22 +73,21 @@ def choose_unchecked(store: Store, case: Case) -> tuple[Damage, bool]:
     return case.choose(store.files[0], [STORE]), large
 
 
-def scrub_finds(store: Store, damage: Damage, large: bool) -> bool:
+def after_scrub(store: Store, damage: Damage, large: bool) -> str:
     """Nothing is read before the scrub has had its turn, and nothing may be wrong after it."""
     node = store.nodes[0]
     if serves_unchecked(store, damage, large, "--scrub-interval=5ms"):
         member.await_scrub(node, STORE)
     if not node.is_running() or member.has_reported(node, STORE):
-        member.check_exit(node, STORE)
-        return True
+        return aftermath(store, STORE)
     store.before.check(answers.reads(node, store.contents))
     store.writes.check(answers.writes(node, store.contents))
     store.after.check(answers.reads(node, store.contents))
-    return False
+    return "harmless"
 
 
 def scrub(store: Store, case: Case) -> str:
-    return "stopped" if scrub_finds(store, *choose_unchecked(store, case)) else "harmless"
+    return after_scrub(store, *choose_unchecked(store, case))
 
 
 def fails_on_requests(node: Node, store: Store, case: Case, incomplete: list[str]) -> bool:
@@ -82,8 +99,7 @@ def fails_on_requests(node: Node, store: Store, case: Case, incomplete: list[str
             if not expected.is_right(name, answer):
                 expected.check_records(name, answer)
                 incomplete.append(name)
-    except RpcError as error:
-        member.poll(lambda: not node.is_running(), f"the exit after the error '{error}'")
+    except RpcError:
         return True
     return False
 
@@ -93,20 +109,15 @@ def read(store: Store, case: Case) -> str:
     node = store.nodes[0]
     damage, large = choose_unchecked(store, case)
     incomplete: list[str] = []
-    if not serves_unchecked(store, damage, large, "--scrub-interval=0"):
-        outcome = "refused"
-    elif fails_on_requests(node, store, case, incomplete) or member.stop(node) != 0:
-        outcome = "stopped"
-    elif not launch(store, "--initial-corrupt-check"):
-        outcome = "refused later"
+    if (not serves_unchecked(store, damage, large, "--scrub-interval=0") or fails_on_requests(node, store, case, incomplete)
+            or member.stop(node) != 0 or not launch(store, "--initial-corrupt-check") or has_found(node)):
+        outcome = aftermath(store, STORE)
     else:
         store.after.check(answers.reads(node, store.contents))
         outcome = "harmless"
-    if outcome != "harmless":
-        member.check_exit(node, STORE)
     if not incomplete or node.fault():
         return outcome
     store.reset()
-    if not scrub_finds(store, damage, large):
+    if after_scrub(store, damage, large) == "harmless":
         raise Failure(f"the scrub does not find what made answers incomplete: {incomplete}")
     return "incomplete until the scrub"

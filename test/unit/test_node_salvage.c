@@ -620,6 +620,10 @@ TEST(a_restored_log_does_not_prove_an_empty_start)
     assert_int_equal(wal_open(&options, &found, &wal, NULL), 0);
     assert_int_equal(kvs_node_begin_log(wal, 1, 1, 1), 0);
     assert_int_equal(wal_close(wal), 0);
+    assert_int_equal(wal_open(&options, &found, &wal, NULL), 0);
+    assert_int_equal(kvs_node_found_log(&(struct kvs_node_log){.wal = wal}, 1),
+                     0); /* as Raft does */
+    assert_int_equal(wal_close(wal), 0);
     assert_int_equal(wal_remains_read(&log, w.to), 0);
     assert_true(log.last_index == 1 && !log.open_end && !log.founded);
     wal_remains_fini(&log);
