@@ -170,6 +170,8 @@ damage: need-deps ## corrupt the store's files and backups, and check the result
 	@$(call configure,release)
 	@cmake --build --preset release --target kvstored kvctl -j $(JOBS)
 	@test/damage/run --server $(BUILD)/release/bin/kvstored --cases $(CASES) $(addprefix --first=,$(SEED))
+	@test/damage/run --server $(BUILD)/release/bin/kvstored --aim bits
+	@test/damage/run --server $(BUILD)/release/bin/kvstored --aim older --cases 1000
 
 node: dev ## run all kubelet tests with real containers (root; slow)
 	@test/node/run --all --bin $(BUILD)/dev/bin

@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "base/sized.h"
 #include "base/tree.h"
 #include "node/repair_files.h"
 #include "node/salvage.h"
@@ -111,8 +112,12 @@ int kvs_salvage(const struct kvs_salvage_options *options,
     int lock;
     int err;
 
-    if (options->size != sizeof *options) {
+    if (!sized_is_plausible(options->size, sizeof *options)) {
         return error_set(ret_error, KVS_E_INVALID, "the options have an unknown size");
+    }
+    err = sized_check(options, sizeof *options, "kvs_salvage_options", ret_error);
+    if (err != 0) {
+        return err;
     }
     if (!is_path(options->from_dir) || !is_path(options->data_dir)) {
         return error_set(ret_error, KVS_E_INVALID, "a data directory's path is empty or too long");

@@ -1,5 +1,5 @@
-/* LMDB trusts its pages, so a damaged one can end the process with a signal, as can a sector of the
- * mapped file that the disk cannot read. */
+/* LMDB trusts its pages, so one that is damaged between its check and its use can end the process
+ * with a signal. */
 #ifndef KVSTORED_CRASH_H
 #define KVSTORED_CRASH_H
 

@@ -1,13 +1,12 @@
 """Asks a member for everything that it stores, and compares with the answers of a member without damage."""
 import contextlib
-import copy
 from collections.abc import Iterator
 from typing import Any
 
 from harness.api import Client, RpcError, rpc
 from harness.processes import READY_S, Node
 
-from .contents import ALL_KEYS, LEASES, USERS, Contents, Version, version_of
+from .contents import ALL_KEYS, LEASES, USERS, Contents
 from .member import Failure, fetch, has_said
 
 Answer = tuple[str, Any]  # the question's name; a message, or bytes
@@ -94,23 +93,10 @@ def encoded(answer: Any) -> bytes:
     return answer if isinstance(answer, bytes) else answer.SerializeToString()
 
 
-def records(answer: Any) -> Iterator[Version | bytes | str]:
-    """The keys with their values and revisions, and all other names and texts, anywhere in an answer."""
-    if isinstance(answer, (bytes, str)):
-        yield answer
-    elif hasattr(answer, "mod_revision"):
-        yield version_of(answer)
-    elif hasattr(answer, "ListFields"):
-        for field, value in answer.ListFields():
-            for item in value if field.label == field.LABEL_REPEATED else [value]:
-                yield from records(item)
-
-
 class Expected:
-    def __init__(self, answers: Iterator[Answer], contents: Contents) -> None:
+    def __init__(self, answers: Iterator[Answer]) -> None:
         self.answers = dict(answers)
         self.encoded = {name: encoded(answer) for name, answer in self.answers.items()}
-        self.contents = contents
 
     def is_right(self, name: str, answer: Any) -> bool:
         return encoded(answer) == self.encoded[name]
@@ -119,22 +105,3 @@ class Expected:
         for name, answer in answers:
             if not self.is_right(name, answer):
                 raise Failure(f"wrong answer: {name}")
-
-    def check_records(self, name: str, answer: Any) -> None:
-        """An answer may lack records or have earlier versions, but has none that were never written."""
-        written = self.contents.written
-        known = {*records(self.answers[name]), *written, *((v[0], b"", *v[2:]) for v in written if name == "keys only")}
-        # The limits count the keys that the member finds.
-        for record in records(answer) if name != "limits" else ():
-            if record not in known:
-                raise Failure(f"{name}: served what was never written: {record!r:.200}")
-
-    def check_the_check(self) -> None:
-        """check_records accepts a missing record and refuses an altered one."""
-        answer = copy.deepcopy(self.answers["gets 0"])
-        del answer.responses[0]
-        self.check_records("gets 0", answer)
-        answer.responses[0].response_range.kvs[0].value += b"!"
-        with contextlib.suppress(Failure):
-            self.check_records("gets 0", answer)
-            raise AssertionError("an altered value passes")

@@ -58,9 +58,8 @@ def repair(store: Store, case: Case) -> str:
     inflict(victim, damage)
     if running and damage.file == STORE:
         with contextlib.suppress(RpcError):
-            for name, answer in answers.reads(victim, store.contents, case.rotation) if reads_at_once else ():
-                if not store.before.is_right(name, answer):
-                    store.before.check_records(name, answer)
+            if reads_at_once or case.aim:
+                store.before.check(answers.reads(victim, store.contents, case.rotation))
         member.await_scrub(victim, STORE)
         write_further(store, others[0])
     else:

@@ -34,7 +34,6 @@ class Contents:
         self.revision = 1
         self.compacted = 0
         self.current: dict[bytes, Version] = {}
-        self.written: set[Version] = set()
 
     def put(self, client: Client, keys: list[bytes], size: int, lease: int = 0) -> None:
         for at in range(0, len(keys), 100):
@@ -44,7 +43,6 @@ class Contents:
             for put in puts:
                 _, _, created, _, version, _ = self.current.get(put.key, (b"", b"", self.revision, 0, 0, 0))
                 self.current[put.key] = put.key, put.value, created, self.revision, version + 1, lease
-                self.written.add(self.current[put.key])
 
     def delete(self, client: Client, key: bytes, end: bytes) -> None:
         self.revision = client.call("DeleteRange", key=key, range_end=end).header.revision

@@ -25,22 +25,24 @@ class StoreParts:
     def __init__(self, data: bytes) -> None:
         self.data = data
         self.parts: Parts = collections.defaultdict(list)
+        self.pages: dict[int, tuple[str, str]] = {}  # by offset: table and kind
         self.unused = set(range(2 * PAGE, len(data) - PAGE + 1, PAGE))
         assert struct.unpack_from("<I", data, 40)[0] == PAGE, "the store has another page size"
         self.parts["meta page"] = [(0, 152), (PAGE, 152)]
         meta = max(0, PAGE, key=lambda at: struct.unpack_from("<Q", data, at + 144))
-        self.tree(meta + 40, "free list")
-        self.tree(meta + 88, "table list")
+        self.tree(meta + 40, "free list", "free list")
+        self.tree(meta + 88, "table list", "table list")
         self.parts["unused page"] = [(at, PAGE) for at in sorted(self.unused)]
 
-    def tree(self, at: int, part: str | None) -> None:
+    def tree(self, at: int, table: str, part: str | None) -> None:
         records, root = struct.unpack_from("<Qq", self.data, at + 32)
         if root >= 0:
-            self.page(root * PAGE, part or ("small table" if records < self.SMALL else None))
+            self.page(root * PAGE, table, part or ("small table" if records < self.SMALL else None))
 
-    def page(self, at: int, part: str | None) -> None:
+    def page(self, at: int, table: str, part: str | None) -> None:
         flags, lower = struct.unpack_from("<HH", self.data, at + 10)
         self.unused.discard(at)
+        self.pages[at] = table, "branch" if flags & self.BRANCH else "leaf"
         self.parts["page header"].append((at, 16))
         if flags & self.FIXED_LEAF:
             return
@@ -49,21 +51,22 @@ class StoreParts:
             if flags & self.BRANCH:
                 child, key_size = struct.unpack_from("<I2xH", self.data, at + offset)
                 self.parts["branch"].append((at + offset, 8 + key_size))
-                self.page(child * PAGE, part)
+                self.page(child * PAGE, table, part)
             else:
-                self.record(at + offset, part)
+                self.record(at + offset, table, part)
 
-    def record(self, at: int, part: str | None) -> None:
+    def record(self, at: int, table: str, part: str | None) -> None:
         size, flags, key_size = struct.unpack_from("<IHH", self.data, at)
         value = at + 8 + key_size
         if flags & self.OVERFLOW:
             first = struct.unpack_from("<Q", self.data, value)[0] * PAGE
             self.unused.difference_update(range(first, first + 16 + size, PAGE))
+            self.pages[first] = table, "overflow"
             self.parts["overflow header"] += [(value, 8), (first, 16)]
             self.parts[part or "overflow page"].append((first + 16, size))
             size = 8
         elif flags & self.SUBTREE:
-            self.tree(value, None if part == "table list" else "value")
+            self.tree(value, self.data[at + 8:value].decode(errors="replace"), None if part == "table list" else "value")
         if part:
             self.parts[part].append((at, 8 + key_size + size))
         else:
@@ -96,17 +99,20 @@ class Damage:
     offset: int
     bit: int  # of a flip
     other: int  # offset of the second page of a swap
+    older: bytes = b""  # what replaces the page
 
     def __str__(self) -> str:
         page = self.offset // PAGE
         what = {"flip": f"bit {self.bit} of byte {self.offset % PAGE} of page {page} flipped", "zero": f"page {page} zeroed",
-                "swap": f"pages {page} and {self.other // PAGE} swapped"}[self.kind]
+                "swap": f"pages {page} and {self.other // PAGE} swapped", "older": f"page {page} is an older one"}[self.kind]
         return f"{self.file}, {self.part}: {what}"
 
     def writes(self, data: bytes) -> list[tuple[int, bytes]]:
         page = self.offset // PAGE * PAGE
         if self.kind == "flip":
             return [(self.offset, bytes([data[self.offset] ^ 1 << self.bit]))]
+        if self.kind == "older":
+            return [(page, self.older)]
         if self.kind == "zero":
             return [(page, bytes(len(data[page:page + PAGE])))]
         return [(page, data[self.other:self.other + PAGE]), (self.other, data[page:page + PAGE])]

@@ -1,5 +1,4 @@
 """Cases with a single member. Each returns its outcome, or raises Failure."""
-import itertools
 import os
 
 from harness.api import RpcError
@@ -59,16 +58,17 @@ def start_check(store: Store, case: Case) -> str:
 def serves_unchecked(store: Store, damage: Damage, large: bool, *flags: str) -> bool:
     """Gets a damage past the check at the start: in a file that is too large for it, or while the member runs."""
     node = store.nodes[0]
-    if not large:
-        member.start([node], *store.flags, *flags)
-    inflict(node, damage)
     if large:
         os.truncate(os.path.join(node.data_dir, STORE), CHECKED_BYTES + (1 << 20))
+    member.start([node], *store.flags, *flags)
+    if large:
+        node.kill()  # it has saved the sums of its pages
+    inflict(node, damage)
     return not large or launch(store, *flags)
 
 
 def choose_unchecked(store: Store, case: Case) -> tuple[Damage, bool]:
-    large = case.rng.random() < 0.5
+    large = case.rng.random() < 0.5 and not case.aim
     case.setting = "stopped, large file" if large else "running"
     return case.choose(store.files[0], [STORE]), large
 
@@ -90,15 +90,10 @@ def scrub(store: Store, case: Case) -> str:
     return after_scrub(store, *choose_unchecked(store, case))
 
 
-def fails_on_requests(node: Node, store: Store, case: Case, incomplete: list[str]) -> bool:
-    """Reads, then writes. Adds the answers that lack records, or have earlier versions, to `incomplete`."""
+def fails_on_requests(node: Node, store: Store, case: Case) -> bool:
     try:
-        for expected, (name, answer) in itertools.chain(
-                zip(itertools.repeat(store.before), answers.reads(node, store.contents, case.rotation)),
-                zip(itertools.repeat(store.writes), answers.writes(node, store.contents))):
-            if not expected.is_right(name, answer):
-                expected.check_records(name, answer)
-                incomplete.append(name)
+        store.before.check(answers.reads(node, store.contents, case.rotation))
+        store.writes.check(answers.writes(node, store.contents))
     except RpcError:
         return True
     return False
@@ -108,16 +103,8 @@ def read(store: Store, case: Case) -> str:
     """Without the scrub: requests meet the damage. Writes on top of it must not hide it from the next check."""
     node = store.nodes[0]
     damage, large = choose_unchecked(store, case)
-    incomplete: list[str] = []
-    if (not serves_unchecked(store, damage, large, "--scrub-interval=0") or fails_on_requests(node, store, case, incomplete)
+    if (not serves_unchecked(store, damage, large, "--scrub-interval=0") or fails_on_requests(node, store, case)
             or member.stop(node) != 0 or not launch(store, "--initial-corrupt-check") or has_found(node)):
-        outcome = aftermath(store, STORE)
-    else:
-        store.after.check(answers.reads(node, store.contents))
-        outcome = "harmless"
-    if not incomplete or node.fault():
-        return outcome
-    store.reset()
-    if after_scrub(store, damage, large) == "harmless":
-        raise Failure(f"the scrub does not find what made answers incomplete: {incomplete}")
-    return "incomplete until the scrub"
+        return aftermath(store, STORE)
+    store.after.check(answers.reads(node, store.contents))
+    return "harmless"

@@ -1,7 +1,9 @@
 """A filled store of one or three members, kept as files from which every case starts, and its right answers."""
 import os
+import pathlib
 import random
 import signal
+from collections.abc import Callable
 
 from harness.api import Client
 from harness.processes import Cluster, Node
@@ -9,7 +11,7 @@ from harness.processes import Cluster, Node
 from . import answers, member
 from .contents import Contents, version_of
 from .member import Failure
-from .places import Damage, Files
+from .places import STORE, Damage, Files
 
 # Members act on a failure, and scrub, at their ticks.
 ALONE = ("--heartbeat-interval=2",)
@@ -21,17 +23,17 @@ class Store:
         self.nodes: list[Node] = cluster.nodes
         self.flags = ALONE if len(self.nodes) == 1 else TOGETHER
         self.contents = Contents()
+        self.earlier: tuple[bytes, ...] = ()  # the first member's file after each step
         self.fill()
         self.files = [Files.read(node.data_dir) for node in self.nodes]
         node = self.nodes[0]
         member.start(self.nodes, *self.flags)
-        self.before = answers.Expected(answers.reads(node, self.contents), self.contents)
-        self.writes = answers.Expected(answers.writes(node, self.contents), self.contents)
-        self.after = answers.Expected(answers.reads(node, self.contents), self.contents)
+        self.before = answers.Expected(answers.reads(node, self.contents))
+        self.writes = answers.Expected(answers.writes(node, self.contents))
+        self.after = answers.Expected(answers.reads(node, self.contents))
         self.stop()
         assert [version_of(kv) for kv in self.before.answers["all keys"].kvs] == sorted(self.contents.current.values())
         assert not any(member.has_reported(node, name) for name in self.files[0].contents)
-        self.before.check_the_check()
 
     def fill(self) -> None:
         """A restart after each step commits it, which leaves free pages and earlier versions of pages."""
@@ -44,6 +46,7 @@ class Store:
                 step(client, self.nodes[0])
             member.poll(lambda: all(map(member.serves, self.nodes)), "the replication")
             self.stop()
+            self.earlier += (pathlib.Path(self.nodes[0].data_dir, STORE).read_bytes(),)
 
     def stop(self) -> None:
         for node in self.nodes:
@@ -65,14 +68,15 @@ class Store:
 class Case:
     """One seed's random choices, and the damage once it is chosen."""
 
-    def __init__(self, seed: int) -> None:
+    def __init__(self, seed: int, aim: Callable[[Files], Damage] | None = None) -> None:
+        self.aim = aim
         self.rng = random.Random(seed)
         self.rotation = self.rng.randrange(1000)
         self.damage: Damage | None = None
         self.setting = ""
 
     def choose(self, files: Files, names: list[str] | None = None) -> Damage:
-        self.damage = files.choose(self.rng, names)
+        self.damage = self.aim(files) if self.aim else files.choose(self.rng, names)
         return self.damage
 
 

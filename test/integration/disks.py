@@ -208,8 +208,8 @@ def node_of_another_cluster_is_refused(server):
 
 
 @scenario
-def a_fault_in_the_mapped_file_is_explained(server):
-    """A read behind the end of the file raises SIGBUS. The member starts again, verifies the file and refuses it."""
+def a_shortened_file_is_damage_like_any_other(server):
+    """A read behind the end of the file raises SIGBUS."""
     if is_etcd(server):
         raise Skip("etcd has another file")
     with Cluster(server, 1, ["--scrub-interval=0"]) as c:
@@ -220,6 +220,8 @@ def a_fault_in_the_mapped_file_is_explained(server):
         os.truncate(store_file(node), 2 * os.sysconf("SC_PAGE_SIZE"))
         with Client(node.endpoint) as client, contextlib.suppress(RpcError):
             client.call("Range", key=b"k")
-        status = node.process.wait(20 * SLOW)
-        assert said(node, f"fatal signal while reading {store_file(node)}") == 1, node.log_tail()
-        assert status == 1 and "data.mdb" in node.log_tail(1), (status, node.log_tail())
+        wait_until(lambda: said(node, "repaired the store"), 20 * SLOW, "the repair")
+        assert said(node, "the file is too short") and not said(node, "fatal signal"), node.log_tail()
+        node.wait_ready()
+        with Client(node.endpoint) as client:
+            assert client.call("Range", key=b"k").kvs[0].value == b"v"
