@@ -118,7 +118,12 @@ static int salvage_load(struct salvage *s)
     for (size_t i = 0; i < s->file.uncertain.len / sizeof *uncertain; i++) {
         salvage_doubt(s, uncertain[i].key, (struct kvs_view){0});
     }
-    if (s->job->complete_only && !s->report->is.complete) {
+    /* A member that is restarted again and again should not write a copy in vain each time. */
+    if (s->job->complete_only &&
+        (!s->report->is.complete || s->log.open_end ||
+         !wal_remains_has(&s->log, s->base.is.index, s->log.last_index) ||
+         (s->file.lost.len > 0 && s->log.last_index == s->base.is.index))) {
+        s->report->is.complete = false;
         return KVS_E_DAMAGED;
     }
     mvcc_options_init(&options);

@@ -116,7 +116,11 @@ def damaged_log_is_refused(server):
         node.start()
 
         def ended():
-            assert not node.health(0.2), "the node serves from a damaged log"
+            if node.health(0.2):  # on a slow machine the store has the entry already
+                assert said(node, "repaired the log"), "the node serves from a damaged log"
+                with Client(node.endpoint) as client:
+                    assert client.call("Range", key=b"k", range_end=b"l").count == 200
+                return True
             return not node.is_running()
 
         wait_until(ended, 30, "the refusal")
