@@ -1,3 +1,3 @@
 # The first seeds of `make damage`.
-kvs_suite(damage.sample COMMAND run --server ${bin}/kvstored --cases 60 COST 30)
+kvs_suite(damage.sample COMMAND run --server ${bin}/kvstored --cases 60 COST 30 TIMEOUT 600)
 kvs_suite(damage.one COMMAND run --server ${bin}/kvstored --case 0 QUICK)

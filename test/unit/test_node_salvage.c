@@ -275,14 +275,14 @@ static void live(void)
 
 static int set_up(void **state)
 {
-    const char *seed = getenv("KEELSON_SEED");
+    const char *seed = getenv("KEELSON_SEED"); /* NOLINT(concurrency-mt-unsafe) */
 
     (void)state;
     (void)snprintf(w.dir, sizeof w.dir, "/dev/shm/salvage.XXXXXX");
     assert_true(mkdtemp(w.dir) != NULL || temp_dir_create(w.dir, sizeof w.dir, "salvage"));
     (void)snprintf(w.file, sizeof w.file, "%s/data.mdb", w.dir);
     (void)snprintf(w.to, sizeof w.to, "%s/new", w.dir);
-    w.all = getenv("KEELSON_SALVAGE_ALL") != NULL;
+    w.all = getenv("KEELSON_SALVAGE_ALL") != NULL; /* NOLINT(concurrency-mt-unsafe) */
     rng_init(&w.rng, seed != NULL ? strtoull(seed, NULL, 10) : 1);
     w.revision = 1;
     w.url = view_str("http://localhost:2380");
