@@ -96,8 +96,6 @@ static bool add_json(struct buf *to, struct kvs_view line)
     struct kube_json_limits limits = {.bytes_max = line.len, .depth_max = KUBE_JSON_DEPTH_MAX};
     yyjson_mut_doc *doc = NULL;
     yyjson_mut_val *root;
-    yyjson_mut_val *key;
-    yyjson_mut_obj_iter each;
     bool ours;
 
     if (!view_starts_with(line, "{") ||
@@ -109,8 +107,7 @@ static bool add_json(struct buf *to, struct kvs_view line)
     if (ours) {
         add_level(to, kube_json_get_str(root, "level"));
         buf_append_view(to, kube_json_get_str(root, "msg"));
-        each = yyjson_mut_obj_iter_with(root);
-        while ((key = yyjson_mut_obj_iter_next(&each)) != NULL) {
+        JSON_EACH_KEY(key, root) {
             if (!is_shown_first(kube_json_str(key))) {
                 buf_append_u8(to, ' ');
                 buf_append_view(to, kube_json_str(key));
@@ -228,9 +225,8 @@ static void add_time(struct buf *to, int64_t time_ns)
 
 void log_line_show(struct buf *to, int64_t time_ns, const char *part, struct kvs_view line)
 {
-    struct buf said;
+    BUF(said);
 
-    buf_init(&said);
     if (!add_json(&said, line) && !add_logfmt(&said, line)) {
         buf_append_view(&said, line);
     }
@@ -240,5 +236,4 @@ void log_line_show(struct buf *to, int64_t time_ns, const char *part, struct kvs
     add_harmless(to, buf_view(&said));
     buf_append_u8(to, '\n');
     to->failed = to->failed || said.failed;
-    buf_fini(&said);
 }

@@ -1,5 +1,6 @@
 #include "base/metrics_filter.h"
 
+#include "base/search.h"
 #include "base/view.h"
 
 static struct kvs_view line_name(const char *line, size_t len)
@@ -11,18 +12,6 @@ static struct kvs_view line_name(const char *line, size_t len)
         to++;
     }
     return view_make(line + from, to - from);
-}
-
-static bool is_listed(struct kvs_view name, const char *names)
-{
-    struct kvs_view item;
-
-    while (view_next_item(&names, &item)) {
-        if (view_equal(item, name)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 void metrics_filter(struct buf *page, const char *names)
@@ -39,7 +28,7 @@ void metrics_filter(struct buf *page, const char *names)
         size_t len = end == NULL ? page->len - at : (size_t)(end - line) + 1;
 
         if (line[0] == '#') {
-            in_listed = is_listed(line_name(line, len), names);
+            in_listed = view_is_listed(line_name(line, len), names);
         }
         if (!in_listed) {
             memmove(page->data + kept, line, len);

@@ -1,9 +1,6 @@
 #include "cel/env.h"
 
-#include <string.h>
-
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "base/view.h"
 #include "cel/env_int.h"
 #include "cel/signature_int.h"
@@ -16,7 +13,6 @@ struct cel_env *cel_env_new(const struct cel_env *base, unsigned features)
     if (env == NULL) {
         return NULL;
     }
-    arena_init(&env->arena, 0);
     env->base = base;
     env->features = features;
     env->container = "";

@@ -7,16 +7,6 @@
 /* What loops collect; no name that a user can write. */
 #define ACCU VIEW_LITERAL("@result")
 
-static struct node *make_const(struct parser *p, uint32_t at, struct cel_value value)
-{
-    struct node *node = parser_node(p, NODE_CONST, at);
-
-    if (node != NULL) {
-        node->u.constant = value;
-    }
-    return parser_done(p, node);
-}
-
 static struct node *make_ident(struct parser *p, uint32_t at, struct kvs_view name)
 {
     struct node *node = parser_node(p, NODE_IDENT, at);
@@ -151,7 +141,7 @@ static struct node *expand_quantifier(struct parser *p, struct node *call, bool 
             .range = call->u.call.target,
             .var = args[0]->u.ident.name,
             .accu = ACCU,
-            .init = make_const(p, at, cel_bool(is_all)),
+            .init = parser_constant(p, at, cel_bool(is_all)),
             .condition = make_call(p, at, "@not_strictly_false", goes_on, NULL),
             .step = make_logic(p, is_all ? NODE_AND : NODE_OR, at, accu, args[1], NULL),
             .result = accu,
@@ -173,7 +163,7 @@ static struct node *expand_exists_one(struct parser *p, struct node *call)
     struct node **args = call->u.call.args;
     uint32_t at = call->at;
     struct node *accu = make_ident(p, at, ACCU);
-    struct node *one = make_const(p, at, cel_int(1));
+    struct node *one = parser_constant(p, at, cel_int(1));
 
     if (!is_name(args[0])) {
         return parser_fail(p, args[0]->at, "argument must be a simple name");
@@ -183,8 +173,8 @@ static struct node *expand_exists_one(struct parser *p, struct node *call)
                          .range = call->u.call.target,
                          .var = args[0]->u.ident.name,
                          .accu = ACCU,
-                         .init = make_const(p, at, cel_int(0)),
-                         .condition = make_const(p, at, cel_bool(true)),
+                         .init = parser_constant(p, at, cel_int(0)),
+                         .condition = parser_constant(p, at, cel_bool(true)),
                          .step = make_logic(p, NODE_CHOICE, at, args[1],
                                             make_call(p, at, "_+_", accu, one), accu),
                          .result = make_call(p, at, "_==_", accu, one),
@@ -213,7 +203,7 @@ make_collection(struct parser *p, struct node *call, struct node *filter, struct
                          .var = var->u.ident.name,
                          .accu = ACCU,
                          .init = make_list(p, at, NULL),
-                         .condition = make_const(p, at, cel_bool(true)),
+                         .condition = parser_constant(p, at, cel_bool(true)),
                          .step = step,
                          .result = accu,
                      });
@@ -242,7 +232,7 @@ static struct node *make_binding(
                          .var = VIEW_LITERAL("@unused"),
                          .accu = name->u.ident.name,
                          .init = value,
-                         .condition = make_const(p, at, cel_bool(false)),
+                         .condition = parser_constant(p, at, cel_bool(false)),
                          .step = make_ident(p, at, name->u.ident.name),
                          .result = body,
                      });
@@ -320,7 +310,7 @@ static struct node *make_transform(struct parser *p, struct node *call, bool kee
                          .var = args[0]->u.ident.name,
                          .accu = ACCU,
                          .init = parser_done(p, parser_node(p, NODE_MAP, at)),
-                         .condition = make_const(p, at, cel_bool(true)),
+                         .condition = parser_constant(p, at, cel_bool(true)),
                          .step = step,
                          .result = accu,
                      });

@@ -222,7 +222,7 @@ static bool expect(struct parser *p, enum token_kind kind, const char *text)
 
 /* ---- literals ---- */
 
-static struct node *constant(struct parser *p, uint32_t at, struct cel_value value)
+struct node *parser_constant(struct parser *p, uint32_t at, struct cel_value value)
 {
     struct node *node = parser_node(p, NODE_CONST, at);
 
@@ -272,7 +272,7 @@ static struct node *parse_number(struct parser *p, uint32_t at, bool is_negative
                            : t->kind == TOKEN_UINT ? "invalid uint literal"
                                                    : "invalid double literal");
     }
-    return constant(p, at, value);
+    return parser_constant(p, at, value);
 }
 
 static struct node *parse_text(struct parser *p)
@@ -288,7 +288,7 @@ static struct node *parse_text(struct parser *p)
     if (err != 0) {
         return parser_fail(p, t->at, "unable to unescape string");
     }
-    return constant(p, t->at, t->kind == TOKEN_STRING ? cel_string(text) : cel_bytes(text));
+    return parser_constant(p, t->at, t->kind == TOKEN_STRING ? cel_string(text) : cel_bytes(text));
 }
 
 /* ---- lists and maps ---- */
@@ -384,7 +384,7 @@ static struct node *parse_field(struct parser *p)
     if (!accept(p, TOKEN_IDENT)) {
         return unexpected(p, "mismatched input", "expecting {'}', ',', IDENTIFIER}");
     }
-    return constant(p, t->at, cel_string(token_text(p, t)));
+    return parser_constant(p, t->at, cel_string(token_text(p, t)));
 }
 
 /* A map, or the members of a struct. */
@@ -504,7 +504,8 @@ static struct node *parse_word(struct parser *p)
 {
     const struct token *t = p->at++;
 
-    return constant(p, t->at, t->kind == TOKEN_NULL ? cel_null() : cel_bool(t->kind == TOKEN_TRUE));
+    return parser_constant(p, t->at,
+                           t->kind == TOKEN_NULL ? cel_null() : cel_bool(t->kind == TOKEN_TRUE));
 }
 
 static struct node *parse_primary(struct parser *p)

@@ -35,6 +35,7 @@ struct node *parser_node(struct parser *p, enum node_kind kind, uint32_t at);
 /* Sets the depth of a node whose parts are complete; NULL if the tree is too deep, or for NULL. */
 struct node *parser_done(struct parser *p, struct node *node);
 
+struct node *parser_constant(struct parser *p, uint32_t at, struct cel_value value);
 struct node *parser_call(struct parser *p,
                          uint32_t at,
                          struct kvs_view name,

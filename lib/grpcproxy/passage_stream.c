@@ -4,7 +4,6 @@
  * It lives until both have ended. If requests may be repeated, those without an answer go to
  * another member when the first goes away, and the client's stream stays. */
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/view.h"
 #include "grpcproxy/metadata.h"
@@ -246,9 +245,6 @@ void passage_stream(void *ctx, struct rpc_call *call)
     s->asked.on_done = asked_on_done;
     s->asked.on_message = asked_on_message;
     s->asked.on_writable = asked_on_writable;
-    arena_init(&s->arena, 0);
-    arena_init(&s->passing, 0);
-    buf_init(&s->unanswered);
     metadata_read(call, &s->metadata);
     if (metadata_own(&s->metadata, &s->arena) != 0) {
         arena_fini(&s->arena);

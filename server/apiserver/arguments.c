@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/search.h"
 #include "base/view.h"
 #include "given_files.h"
 #include "kube/api/users/exchange.h"
@@ -72,18 +73,6 @@ static bool is_given(const char *value)
     return value != NULL && value[0] != '\0';
 }
 
-static bool list_has(const char *list, struct kvs_view wanted)
-{
-    struct kvs_view item;
-
-    while (list != NULL && view_next_item(&list, &item)) {
-        if (view_equal(item, wanted)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static int settle_users(struct arguments *a, struct kvs_error *error)
 {
     struct kube_apiserver_options *o = &a->options;
@@ -91,12 +80,12 @@ static int settle_users(struct arguments *a, struct kvs_error *error)
     struct kvs_view mode;
 
     while (modes != NULL && view_next_item(&modes, &mode)) {
-        if (!list_has("Node,RBAC,Webhook,AlwaysAllow,AlwaysDeny", mode)) {
+        if (!view_is_listed(mode, "Node,RBAC,Webhook,AlwaysAllow,AlwaysDeny")) {
             return flag_invalid(error, "authorization-mode", o->decisions.flags.modes,
                                 "use Node, RBAC, Webhook, AlwaysAllow or AlwaysDeny");
         }
     }
-    if (a->anonymous && list_has(o->decisions.flags.modes, VIEW_LITERAL("AlwaysAllow"))) {
+    if (a->anonymous && view_is_listed(VIEW_LITERAL("AlwaysAllow"), o->decisions.flags.modes)) {
         warnx("warning: --anonymous-auth is turned off, since AlwaysAllow would give anonymous "
               "users full access");
         a->anonymous = false;
@@ -322,7 +311,7 @@ static int settle_admission(struct arguments *a, struct kvs_error *error)
         return flag_invalid(error, "disable-admission-plugins", off, why.msg);
     }
     while (view_next_item(&on, &name)) {
-        if (name.len > 0 && list_has(off, name)) {
+        if (name.len > 0 && view_is_listed(name, off)) {
             warnx("warning: admission plugin %.*s is both enabled and disabled; it is off",
                   (int)name.len, (const char *)name.data);
         }
@@ -405,7 +394,6 @@ int arguments_parse(struct arguments *a, int argc, char **argv, struct kvs_error
                             .audit_format = "json",
                             .audit_throttles = true,
                             .audit_qps = "10"};
-    arena_init(&a->arena, 0);
     kube_apiserver_options_init(&a->options);
     kube_admission_config_init(&a->admission);
     arguments_add_flags(&table, a);

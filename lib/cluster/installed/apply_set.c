@@ -1,9 +1,8 @@
 #include "cluster/installed/apply_set.h"
 
-#include <ctype.h>
-
 #include "cluster/installed/apply_inventory.h"
 #include "cluster/script/deadline.h"
+#include "kube/object/text/percent.h"
 
 enum {
     OBJECTS_MAX = 2000, /* the inventory must fit into a ConfigMap */
@@ -57,13 +56,7 @@ static const char *path_escape(const char *text)
 {
     BUF(b);
 
-    for (; *text != '\0'; text++) {
-        if (isalnum((unsigned char)*text) || strchr("-._:/", *text) != NULL) {
-            buf_append_u8(&b, (uint8_t)*text);
-        } else {
-            buf_printf(&b, "%%%02X", (unsigned char)*text);
-        }
-    }
+    percent_encode(&b, view_str(text), "-._:/");
     return text_take(&b).data;
 }
 

@@ -14,6 +14,7 @@
 #include "cluster/script/files.h"
 #include "kube/access/pki/pki.h"
 #include "kube/object/json/edit.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/json/ring.h"
 
 enum { FILE_BYTES_MAX = 4 << 20 };
@@ -46,16 +47,6 @@ void kubeconfig_context(const struct cluster *c, char ret_name[CONTEXT_MAX])
 
 /* --- trees ------------------------------------------------------------------------------------ */
 
-static yyjson_mut_val *config_entry(yyjson_mut_val *list, struct kvs_view name)
-{
-    JSON_EACH(entry, list) {
-        if (view_equal(kube_json_get_str(entry, "name"), name)) {
-            return entry;
-        }
-    }
-    return NULL;
-}
-
 /* {name: NAME, WHAT: value} in a list, in place of what has that name. */
 static void config_put(struct kube_edit *e,
                        yyjson_mut_val *root,
@@ -65,7 +56,7 @@ static void config_put(struct kube_edit *e,
                        yyjson_mut_val *value)
 {
     yyjson_mut_val *list = edit_list(e, root, lists);
-    yyjson_mut_val *entry = config_entry(list, view_str(name));
+    yyjson_mut_val *entry = kube_json_list_find(list, "name", view_str(name));
 
     if (entry == NULL) {
         entry = yyjson_mut_obj(e->doc);
@@ -79,14 +70,17 @@ static void config_put(struct kube_edit *e,
 static void
 config_add(struct kube_edit *e, yyjson_mut_val *root, const char *name, yyjson_mut_val *from)
 {
-    yyjson_mut_val *context = kube_json_get(
-        config_entry(kube_json_get(from, "contexts"), kube_json_get_str(from, "current-context")),
-        "context");
-    yyjson_mut_val *cluster = kube_json_get(
-        config_entry(kube_json_get(from, "clusters"), kube_json_get_str(context, "cluster")),
-        "cluster");
-    yyjson_mut_val *user = kube_json_get(
-        config_entry(kube_json_get(from, "users"), kube_json_get_str(context, "user")), "user");
+    yyjson_mut_val *context =
+        kube_json_get(kube_json_list_find(kube_json_get(from, "contexts"), "name",
+                                          kube_json_get_str(from, "current-context")),
+                      "context");
+    yyjson_mut_val *cluster =
+        kube_json_get(kube_json_list_find(kube_json_get(from, "clusters"), "name",
+                                          kube_json_get_str(context, "cluster")),
+                      "cluster");
+    yyjson_mut_val *user = kube_json_get(kube_json_list_find(kube_json_get(from, "users"), "name",
+                                                             kube_json_get_str(context, "user")),
+                                         "user");
     yyjson_mut_val *fresh = yyjson_mut_obj(e->doc);
 
     edit_text(e, fresh, "cluster", view_str(name));
@@ -105,11 +99,11 @@ config_drop(struct kube_edit *e, yyjson_mut_val *root, const char *name, yyjson_
 {
     static const char *const lists[] = {"clusters", "users", "contexts"};
     const struct kvs_view view = view_str(name);
-    yyjson_mut_val *ours = config_entry(kube_json_get(from, "clusters"), view);
+    yyjson_mut_val *ours = kube_json_list_find(kube_json_get(from, "clusters"), "name", view);
     yyjson_mut_val *entry;
 
-    if (ours == NULL ||
-        !kube_json_equal(ours, config_entry(kube_json_get(root, "clusters"), view))) {
+    if (ours == NULL || !kube_json_equal(ours, kube_json_list_find(kube_json_get(root, "clusters"),
+                                                                   "name", view))) {
         return false;
     }
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {

@@ -85,13 +85,10 @@ static int config_check_fields(yyjson_mut_val *object,
                                size_t n,
                                struct kvs_error *error)
 {
-    yyjson_mut_obj_iter members = yyjson_mut_obj_iter_with(object);
-    yyjson_mut_val *key;
-
     if (kube_json_is_set(object) && !yyjson_mut_is_obj(object)) {
         return config_refuse(error, name, kube_json_str(object), "must be an object");
     }
-    while ((key = yyjson_mut_obj_iter_next(&members)) != NULL) {
+    JSON_EACH_KEY(key, object) {
         size_t i = 0;
 
         while (i < n && !yyjson_mut_equals_str(key, known[i])) {

@@ -81,8 +81,7 @@ static int mutation_apply(struct mutation *m, size_t index)
         err = kube_request_mutate(q, m->type, patch, &m->input.object, &m->why);
     }
     if (err == KVS_E_MALFORMED) { /* regardless of failurePolicy, as in Kubernetes */
-        kube_status_internal(&m->status, "%.*s", (int)m->why.len,
-                             m->why.len == 0 ? "" : (const char *)m->why.data);
+        kube_status_internal(&m->status, "%.*s", PRINT_VIEW(m->why));
         return KVS_E_INVALID;
     }
     return err == KVS_E_INVALID ? mutation_failed(m, "Invalid") : err;
@@ -231,7 +230,6 @@ static int turn_take(struct hook_run *run, const struct policy_turn *turn)
     yyjson_mut_val *before = m.input.object;
 
     kube_status_init(&m.status);
-    buf_init(&m.why);
     if (err == 0 && m.binding != NULL) {
         err = mutation_evaluate(&m);
     }

@@ -1,10 +1,8 @@
 #include "kube/api/relay/kubelet.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/view.h"
 #include "kube/api/relay/params.h"
 #include "kube/object/text/timestamp.h"

@@ -6,6 +6,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/relay/params.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/text/ip.h"
 #include "kube/object/text/quote.h"
 #include "kube/object/text/url.h"
@@ -203,12 +204,9 @@ int relay_service_port(yyjson_mut_val *service,
 /* The port's number in a subset; 0: it has none of that name. */
 static int64_t subset_port(yyjson_mut_val *subset, struct kvs_view name)
 {
-    JSON_EACH(port, kube_json_get(subset, "ports")) {
-        if (view_equal(kube_json_get_str(port, "name"), name)) {
-            return kube_json_get_int(port, "port", 0);
-        }
-    }
-    return 0;
+    yyjson_mut_val *port = kube_json_list_find(kube_json_get(subset, "ports"), "name", name);
+
+    return kube_json_get_int(port, "port", 0);
 }
 
 int relay_service_target(yyjson_mut_val *endpoints,

@@ -9,8 +9,6 @@
  * removed. */
 #include "kube/api/upkeep/definer.h"
 
-#include <string.h>
-
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"

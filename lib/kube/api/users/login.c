@@ -1,7 +1,5 @@
 #include "kube/api/users/login.h"
 
-#include <string.h>
-
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/clock.h"

@@ -334,8 +334,6 @@ void component_access_check(struct component_access *access, struct rpc_call *ca
     for (size_t i = 0; i < method.len && i < VERB_MAX - 1; i++) {
         r->verb[i] = (char)tolower(((const unsigned char *)method.data)[i]);
     }
-    buf_init(&r->user);
-    buf_init(&r->question);
     request_authenticate(r);
 }
 

@@ -133,8 +133,6 @@ static struct device_object *object_add(struct kube_keymap *map, struct kvs_view
     struct device_object *o = kvs_calloc(1, sizeof *o + key.len);
 
     o->key = view_make(memcpy(o + 1, key.data, key.len), key.len);
-    arena_init(&o->arena, 0);
-    buf_init(&o->refusal);
     must(sched_keep(map, o->key, o));
     return o;
 }

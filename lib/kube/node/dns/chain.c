@@ -1,7 +1,5 @@
 #include "kube/node/dns/chain.h"
 
-#include <string.h>
-
 #include "kube/node/dns/search.h"
 
 enum { ALIASES_MAX = 8 };

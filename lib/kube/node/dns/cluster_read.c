@@ -3,14 +3,7 @@
 
 #include "base/alloc.h"
 #include "kube/node/dns/cluster_int.h"
-
-static struct kvs_view text_of(yyjson_val *object, const char *name)
-{
-    yyjson_val *value = yyjson_obj_get(object, name);
-
-    return yyjson_is_str(value) ? view_make(yyjson_get_str(value), yyjson_get_len(value))
-                                : view_make("", 0);
-}
+#include "kube/object/json/source.h"
 
 /* NUL-terminated strings after the structs. The first byte is a NUL, so offset 0 means "none". */
 struct texts {
@@ -46,7 +39,7 @@ static bool ip_of(struct kvs_view text, uint8_t ret_ip[KUBE_IP_BYTES])
 
 static const char *protocol_of(yyjson_val *port)
 {
-    struct kvs_view text = text_of(port, "protocol");
+    struct kvs_view text = kube_source_get_text(port, "protocol");
 
     return view_equal_str(text, "UDP") ? "udp" : view_equal_str(text, "SCTP") ? "sctp" : "tcp";
 }
@@ -54,24 +47,17 @@ static const char *protocol_of(yyjson_val *port)
 static size_t ports_size(yyjson_val *list)
 {
     size_t size = yyjson_arr_size(list) * sizeof(struct dns_port);
-    yyjson_arr_iter iter;
-    yyjson_val *port;
 
-    yyjson_arr_iter_init(list, &iter);
-    while ((port = yyjson_arr_iter_next(&iter)) != NULL) {
-        size += text_of(port, "name").len + 1;
+    SOURCE_EACH(port, list) {
+        size += kube_source_get_text(port, "name").len + 1;
     }
     return size;
 }
 
 static void ports_read(yyjson_val *list, struct dns_port *to, struct texts *texts)
 {
-    yyjson_arr_iter iter;
-    yyjson_val *port;
-
-    yyjson_arr_iter_init(list, &iter);
-    while ((port = yyjson_arr_iter_next(&iter)) != NULL) {
-        to->name = texts->base + texts_add(texts, text_of(port, "name"));
+    SOURCE_EACH(port, list) {
+        to->name = texts->base + texts_add(texts, kube_source_get_text(port, "name"));
         to->protocol = protocol_of(port);
         to->number = (uint16_t)yyjson_get_int(yyjson_obj_get(port, "port"));
         to++;
@@ -84,18 +70,15 @@ static void ports_read(yyjson_val *list, struct dns_port *to, struct texts *text
 static unsigned service_ips(yyjson_val *spec, struct dns_address *to)
 {
     yyjson_val *list = yyjson_obj_get(spec, "clusterIPs");
-    yyjson_arr_iter iter;
-    yyjson_val *ip;
     unsigned n = 0;
 
-    yyjson_arr_iter_init(list, &iter);
-    while ((ip = yyjson_arr_iter_next(&iter)) != NULL) {
+    SOURCE_EACH(ip, list) {
         if (yyjson_is_str(ip) &&
             ip_of(view_make(yyjson_get_str(ip), yyjson_get_len(ip)), to[n].ip)) {
             to[n++].kind = DNS_CLUSTER_IP;
         }
     }
-    if (n == 0 && ip_of(text_of(spec, "clusterIP"), to[0].ip)) {
+    if (n == 0 && ip_of(kube_source_get_text(spec, "clusterIP"), to[0].ip)) {
         to[n++].kind = DNS_CLUSTER_IP;
     }
     return n;
@@ -106,7 +89,7 @@ struct dns_service_spec *dns_read_service(yyjson_val *object, enum dns_service_t
     yyjson_val *spec = yyjson_obj_get(object, "spec");
     yyjson_val *ports = yyjson_obj_get(spec, "ports");
     size_t n_ips = yyjson_arr_size(yyjson_obj_get(spec, "clusterIPs")) + 1;
-    struct kvs_view external = text_of(spec, "externalName");
+    struct kvs_view external = kube_source_get_text(spec, "externalName");
     size_t ports_at = sizeof(struct dns_service_spec) + n_ips * sizeof(struct dns_address);
     size_t texts_at = ports_at + yyjson_arr_size(ports) * sizeof(struct dns_port);
     struct dns_service_spec *s = kvs_calloc(1, ports_at + ports_size(ports) + external.len + 2);
@@ -118,9 +101,10 @@ struct dns_service_spec *dns_read_service(yyjson_val *object, enum dns_service_t
     s->n_ports = (unsigned)yyjson_arr_size(ports);
     ports_read(ports, (struct dns_port *)((char *)s + ports_at), &texts);
     s->external_name = texts.base + texts_add(&texts, external);
-    *ret_type = view_equal_str(text_of(spec, "type"), "ExternalName") ? DNS_SERVICE_CNAME
-                : s->n_ips > 0                                        ? DNS_SERVICE_IP
-                                                                      : DNS_SERVICE_HEADLESS;
+    *ret_type = view_equal_str(kube_source_get_text(spec, "type"), "ExternalName")
+                    ? DNS_SERVICE_CNAME
+                : s->n_ips > 0 ? DNS_SERVICE_IP
+                               : DNS_SERVICE_HEADLESS;
     return s;
 }
 
@@ -137,11 +121,11 @@ static bool endpoint_is_ready(yyjson_val *endpoint)
 /* Its hostname; else its pod's name, if that is wanted and can be a label. */
 static struct kvs_view endpoint_name(yyjson_val *endpoint, bool with_pod_names, bool *ret_is_pod)
 {
-    struct kvs_view name = text_of(endpoint, "hostname");
+    struct kvs_view name = kube_source_get_text(endpoint, "hostname");
 
     *ret_is_pod = with_pod_names && name.len == 0;
     if (*ret_is_pod) {
-        name = text_of(yyjson_obj_get(endpoint, "targetRef"), "name");
+        name = kube_source_get_text(yyjson_obj_get(endpoint, "targetRef"), "name");
     }
     return name.len <= DNS_LABEL_MAX ? name : view_make("", 0);
 }
@@ -154,12 +138,9 @@ struct slice_size {
 static struct slice_size slice_measure(yyjson_val *endpoints, bool with_pod_names)
 {
     struct slice_size size = {0, 1};
-    yyjson_arr_iter iter;
     bool is_pod_name;
-    yyjson_val *e;
 
-    yyjson_arr_iter_init(endpoints, &iter);
-    while ((e = yyjson_arr_iter_next(&iter)) != NULL) {
+    SOURCE_EACH(e, endpoints) {
         if (endpoint_is_ready(e)) {
             size.n_endpoints += yyjson_arr_size(yyjson_obj_get(e, "addresses"));
             size.text_bytes += endpoint_name(e, with_pod_names, &is_pod_name).len + 1;
@@ -175,11 +156,8 @@ static void slice_read_endpoint(struct dns_slice *slice,
 {
     bool is_pod_name;
     size_t name_at = texts_add(texts, endpoint_name(endpoint, with_pod_names, &is_pod_name));
-    yyjson_arr_iter iter;
-    yyjson_val *ip;
 
-    yyjson_arr_iter_init(yyjson_obj_get(endpoint, "addresses"), &iter);
-    while ((ip = yyjson_arr_iter_next(&iter)) != NULL) {
+    SOURCE_EACH(ip, yyjson_obj_get(endpoint, "addresses")) {
         struct dns_address *a = &slice->endpoints[slice->n_endpoints];
 
         if (yyjson_is_str(ip) && ip_of(view_make(yyjson_get_str(ip), yyjson_get_len(ip)), a->ip)) {
@@ -201,16 +179,13 @@ struct dns_slice *dns_read_slice(struct kvs_view key, yyjson_val *object, bool w
     struct dns_slice *s =
         kvs_calloc(1, ports_at + ports_size(ports) + size.text_bytes + key.len + 1);
     struct texts texts = {(char *)s + texts_at, 1};
-    yyjson_arr_iter iter;
-    yyjson_val *e;
 
     s->text = texts.base;
     s->endpoints = (struct dns_address *)(s + 1);
     s->ports = (struct dns_port *)((char *)s + ports_at);
     s->n_ports = (unsigned)yyjson_arr_size(ports);
     ports_read(ports, (struct dns_port *)((char *)s + ports_at), &texts);
-    yyjson_arr_iter_init(endpoints, &iter);
-    while ((e = yyjson_arr_iter_next(&iter)) != NULL) {
+    SOURCE_EACH(e, endpoints) {
         if (endpoint_is_ready(e)) {
             slice_read_endpoint(s, e, with_pod_names, &texts);
         }
@@ -222,8 +197,8 @@ struct dns_slice *dns_read_slice(struct kvs_view key, yyjson_val *object, bool w
 
 struct kvs_view dns_read_slice_service(yyjson_val *object)
 {
-    return text_of(yyjson_obj_get(yyjson_obj_get(object, "metadata"), "labels"),
-                   "kubernetes.io/service-name");
+    return kube_source_get_text(yyjson_obj_get(yyjson_obj_get(object, "metadata"), "labels"),
+                                "kubernetes.io/service-name");
 }
 
 /* --- pods ------------------------------------------------------------------------------------- */
@@ -231,7 +206,7 @@ struct kvs_view dns_read_slice_service(yyjson_val *object)
 /* A pod that has ended has given its address back. */
 static bool pod_has_ended(yyjson_val *status)
 {
-    struct kvs_view phase = text_of(status, "phase");
+    struct kvs_view phase = kube_source_get_text(status, "phase");
 
     return view_equal_str(phase, "Succeeded") || view_equal_str(phase, "Failed");
 }
@@ -250,7 +225,7 @@ struct dns_pod *dns_read_pod(struct kvs_view key, yyjson_val *object)
     pod->object.key_len = (uint16_t)key.len;
     yyjson_arr_iter_init(ips, &iter);
     while (!pod_has_ended(status) && (ip = yyjson_arr_iter_next(&iter)) != NULL) {
-        if (ip_of(text_of(ip, "ip"), pod->ips[pod->n_ips].ip)) {
+        if (ip_of(kube_source_get_text(ip, "ip"), pod->ips[pod->n_ips].ip)) {
             pod->ips[pod->n_ips++].kind = DNS_POD;
         }
     }

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/must.h"
 #include "base/view.h"
+#include "kube/object/json/source.h"
 
 /* Most objects fit into one chunk of this size. */
 enum { OBJECT_CHUNK_BYTES = 384, AFFINITY_DEFAULT_S = 10800 };
@@ -16,20 +17,9 @@ const char *proxy_protocol_name(enum proxy_protocol protocol)
     return names[protocol];
 }
 
-static struct kvs_view read_text(yyjson_val *value)
-{
-    return yyjson_is_str(value) ? view_make(yyjson_get_str(value), yyjson_get_len(value))
-                                : view_make("", 0);
-}
-
-static struct kvs_view read_member(yyjson_val *object, const char *name)
-{
-    return read_text(yyjson_obj_get(object, name));
-}
-
 static bool read_is(yyjson_val *object, const char *name, const char *text)
 {
-    return view_equal_str(read_member(object, name), text);
+    return view_equal_str(kube_source_get_text(object, name), text);
 }
 
 /* A missing or invalid port is 0. */
@@ -51,15 +41,13 @@ static const struct proxy_service_port *
 read_ports(struct arena *arena, yyjson_val *list, size_t *ret_n)
 {
     struct proxy_service_port *ports = arena_calloc(arena, yyjson_arr_size(list), sizeof *ports);
-    yyjson_arr_iter iter = yyjson_arr_iter_with(list);
-    yyjson_val *port;
     size_t n = 0;
 
-    while ((port = yyjson_arr_iter_next(&iter)) != NULL) {
+    SOURCE_EACH(port, list) {
         ports[n].protocol = read_protocol(port);
         ports[n].port = read_port(port, "port");
         ports[n].node_port = read_port(port, "nodePort");
-        ports[n].name = arena_dup(arena, read_member(port, "name"));
+        ports[n].name = arena_dup(arena, kube_source_get_text(port, "name"));
         n += ports[n].port != 0;
     }
     *ret_n = n;
@@ -68,15 +56,10 @@ read_ports(struct arena *arena, yyjson_val *list, size_t *ret_n)
 
 /* --- services --------------------------------------------------------------------------------- */
 
-static struct kvs_view address_plain(yyjson_val *value)
-{
-    return read_text(value);
-}
-
 /* With ipMode Proxy the load balancer translates the address, so no traffic for it arrives here. */
 static struct kvs_view address_of_balancer(yyjson_val *value)
 {
-    return read_is(value, "ipMode", "Proxy") ? view_make("", 0) : read_member(value, "ip");
+    return read_is(value, "ipMode", "Proxy") ? view_make("", 0) : kube_source_get_text(value, "ip");
 }
 
 static const struct kube_ip *read_addresses(struct arena *arena,
@@ -85,11 +68,9 @@ static const struct kube_ip *read_addresses(struct arena *arena,
                                             size_t *ret_n)
 {
     struct kube_ip *ips = arena_calloc(arena, yyjson_arr_size(list), sizeof *ips);
-    yyjson_arr_iter iter = yyjson_arr_iter_with(list);
-    yyjson_val *value;
     size_t n = 0;
 
-    while ((value = yyjson_arr_iter_next(&iter)) != NULL) {
+    SOURCE_EACH(value, list) {
         n += kube_ip_parse(address(value), &ips[n]);
     }
     *ret_n = n;
@@ -99,11 +80,9 @@ static const struct kube_ip *read_addresses(struct arena *arena,
 static void read_ranges(struct proxy_service *s, yyjson_val *list)
 {
     struct kube_ip_range *ranges = arena_calloc(&s->arena, yyjson_arr_size(list), sizeof *ranges);
-    yyjson_arr_iter iter = yyjson_arr_iter_with(list);
-    yyjson_val *value;
 
     s->has_source_ranges = yyjson_arr_size(list) > 0;
-    while ((value = yyjson_arr_iter_next(&iter)) != NULL) {
+    SOURCE_EACH(value, list) {
         const char *text = yyjson_is_str(value) ? yyjson_get_str(value) : "";
         struct kvs_view trimmed;
 
@@ -133,11 +112,11 @@ static void read_cluster_ips(struct proxy_service *s, yyjson_val *spec)
     struct kube_ip *one;
 
     if (yyjson_arr_size(all) > 0) {
-        s->cluster_ips = read_addresses(&s->arena, all, address_plain, &s->n_cluster_ips);
+        s->cluster_ips = read_addresses(&s->arena, all, kube_source_text, &s->n_cluster_ips);
         return;
     }
     one = arena_alloc(&s->arena, sizeof *one);
-    s->n_cluster_ips = kube_ip_parse(read_member(spec, "clusterIP"), one);
+    s->n_cluster_ips = kube_ip_parse(kube_source_get_text(spec, "clusterIP"), one);
     s->cluster_ips = one;
 }
 
@@ -151,15 +130,13 @@ static bool service_is_ours(yyjson_val *object)
 
 static struct kvs_view read_announcer(yyjson_val *object)
 {
-    return read_member(yyjson_ptr_get(object, "/metadata/annotations"), "keelson.io/announced-by");
+    return kube_source_get_text(yyjson_ptr_get(object, "/metadata/annotations"),
+                                "keelson.io/announced-by");
 }
 
 static bool read_is_at_nodes(yyjson_val *object)
 {
-    yyjson_arr_iter iter = yyjson_arr_iter_with(yyjson_ptr_get(object, "/status/conditions"));
-    yyjson_val *condition;
-
-    while ((condition = yyjson_arr_iter_next(&iter)) != NULL) {
+    SOURCE_EACH(condition, yyjson_ptr_get(object, "/status/conditions")) {
         if (read_is(condition, "type", "keelson.io/NodeAddresses")) {
             return read_is(condition, "status", "True");
         }
@@ -206,8 +183,8 @@ static void service_fill(struct proxy_service *s, yyjson_val *object)
     if (!s->is_at_nodes) {
         s->announcer = arena_dup(&s->arena, read_announcer(object));
     }
-    s->external_ips = read_addresses(&s->arena, yyjson_obj_get(spec, "externalIPs"), address_plain,
-                                     &s->n_external_ips);
+    s->external_ips = read_addresses(&s->arena, yyjson_obj_get(spec, "externalIPs"),
+                                     kube_source_text, &s->n_external_ips);
     s->balancer_ips = read_addresses(&s->arena, ingress, address_of_balancer, &s->n_balancer_ips);
     read_ranges(s, yyjson_obj_get(spec, "loadBalancerSourceRanges"));
 }
@@ -216,7 +193,6 @@ struct proxy_service *proxy_service_read(yyjson_val *object)
 {
     struct proxy_service *s = kvs_calloc(1, sizeof *s);
 
-    arena_init(&s->arena, 0);
     arena_set_chunk(&s->arena, OBJECT_CHUNK_BYTES);
     if (service_is_ours(object)) {
         service_fill(s, object);
@@ -244,27 +220,23 @@ static bool read_condition(yyjson_val *conditions, const char *name, bool absent
 
 static void read_node_hints(yyjson_val *list, const char *node, struct proxy_endpoint *e)
 {
-    yyjson_arr_iter iter = yyjson_arr_iter_with(list);
-    yyjson_val *hint;
-
-    while ((hint = yyjson_arr_iter_next(&iter)) != NULL) {
+    SOURCE_EACH(hint, list) {
         e->has_node_hints = true;
-        e->is_hinted_here = e->is_hinted_here || view_equal_str(read_member(hint, "name"), node);
+        e->is_hinted_here =
+            e->is_hinted_here || view_equal_str(kube_source_get_text(hint, "name"), node);
     }
 }
 
 static void read_zones(struct arena *arena, yyjson_val *list, struct proxy_endpoint *e)
 {
     struct kvs_view *zones;
-    yyjson_arr_iter iter = yyjson_arr_iter_with(list);
-    yyjson_val *zone;
 
     if (yyjson_arr_size(list) == 0) {
         return;
     }
     zones = arena_calloc(arena, yyjson_arr_size(list), sizeof *zones);
-    while ((zone = yyjson_arr_iter_next(&iter)) != NULL) {
-        zones[e->n_zones++] = arena_dup(arena, read_member(zone, "name"));
+    SOURCE_EACH(zone, list) {
+        zones[e->n_zones++] = arena_dup(arena, kube_source_get_text(zone, "name"));
     }
     e->zones = zones;
 }
@@ -276,7 +248,7 @@ static void read_endpoint(struct arena *arena,
                           struct proxy_endpoint *e)
 {
     yyjson_val *conditions = yyjson_obj_get(object, "conditions");
-    struct kvs_view where = read_member(object, "nodeName");
+    struct kvs_view where = kube_source_get_text(object, "nodeName");
 
     e->is_ready = read_condition(conditions, "ready", true);
     e->is_serving = read_condition(conditions, "serving", e->is_ready) &&
@@ -290,15 +262,13 @@ static void read_endpoint(struct arena *arena,
 static void read_endpoints(struct proxy_slice *s, yyjson_val *list, const struct proxy_node *node)
 {
     struct proxy_endpoint *all = arena_calloc(&s->arena, yyjson_arr_size(list), sizeof *all);
-    yyjson_arr_iter iter = yyjson_arr_iter_with(list);
-    yyjson_val *object;
 
     s->endpoints = all;
-    while ((object = yyjson_arr_iter_next(&iter)) != NULL) {
+    SOURCE_EACH(object, list) {
         yyjson_val *first = yyjson_arr_get_first(yyjson_obj_get(object, "addresses"));
         struct proxy_endpoint *e = &all[s->n_endpoints];
 
-        if (!kube_ip_parse(read_text(first), &e->ip) || e->ip.is_four == s->is_six) {
+        if (!kube_ip_parse(kube_source_text(first), &e->ip) || e->ip.is_four == s->is_six) {
             continue;
         }
         read_endpoint(&s->arena, object, node, e);
@@ -309,9 +279,9 @@ static void read_endpoints(struct proxy_slice *s, yyjson_val *list, const struct
 static void slice_name_service(struct proxy_slice *s, yyjson_val *object)
 {
     yyjson_val *meta = yyjson_obj_get(object, "metadata");
-    struct kvs_view namespace = read_member(meta, "namespace");
+    struct kvs_view namespace = kube_source_get_text(meta, "namespace");
     struct kvs_view name =
-        read_member(yyjson_obj_get(meta, "labels"), "kubernetes.io/service-name");
+        kube_source_get_text(yyjson_obj_get(meta, "labels"), "kubernetes.io/service-name");
     char *text = arena_alloc(&s->arena, namespace.len + name.len + 1);
 
     memcpy(text, namespace.data, namespace.len);
@@ -324,7 +294,6 @@ struct proxy_slice *proxy_slice_read(yyjson_val *object, const struct proxy_node
 {
     struct proxy_slice *s = kvs_calloc(1, sizeof *s);
 
-    arena_init(&s->arena, 0);
     arena_set_chunk(&s->arena, OBJECT_CHUNK_BYTES);
     s->is_six = read_is(object, "addressType", "IPv6");
     slice_name_service(s, object);
@@ -347,7 +316,7 @@ static void ranges_add(struct proxy_ranges *r, yyjson_val *text)
 {
     struct kube_ip_range range;
 
-    if (kube_ip_range_parse(read_text(text), &range) && !r->has[!range.ip.is_four]) {
+    if (kube_ip_range_parse(kube_source_text(text), &range) && !r->has[!range.ip.is_four]) {
         r->of[!range.ip.is_four] = kube_ip_range_masked(&range);
         r->has[!range.ip.is_four] = true;
     }
@@ -355,11 +324,8 @@ static void ranges_add(struct proxy_ranges *r, yyjson_val *text)
 
 void proxy_ranges_read(yyjson_val *node, struct proxy_ranges *ret_ranges)
 {
-    yyjson_arr_iter iter = yyjson_arr_iter_with(yyjson_ptr_get(node, "/spec/podCIDRs"));
-    yyjson_val *item;
-
     *ret_ranges = (struct proxy_ranges){0};
-    while ((item = yyjson_arr_iter_next(&iter)) != NULL) {
+    SOURCE_EACH(item, yyjson_ptr_get(node, "/spec/podCIDRs")) {
         ranges_add(ret_ranges, item);
     }
     if (!ret_ranges->has[0] && !ret_ranges->has[1]) {

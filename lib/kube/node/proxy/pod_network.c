@@ -8,6 +8,7 @@
 #include "base/must.h"
 #include "base/view.h"
 #include "kube/node/proxy/pod_network_int.h"
+#include "kube/object/json/source.h"
 
 /* Bytes that a tunnel adds over IPv4; IPv6 adds 20 more. */
 enum { VXLAN_OVERHEAD = 50, WIREGUARD_OVERHEAD = 60, SIX_OVERHEAD = 20, USUAL_MTU = 1500 };
@@ -33,23 +34,15 @@ void pod_network_fini(struct pod_network *n)
 
 /* --- nodes ------------------------------------------------------------------------------------ */
 
-static struct kvs_view node_text(yyjson_val *value)
-{
-    return yyjson_is_str(value) ? view_make(yyjson_get_str(value), yyjson_get_len(value))
-                                : view_make("", 0);
-}
-
 static void node_read(struct network_node *node, yyjson_val *object)
 {
-    yyjson_arr_iter iter = yyjson_arr_iter_with(yyjson_ptr_get(object, "/status/addresses"));
-    yyjson_val *item;
     struct kube_ip ip;
 
     proxy_ranges_read(object, &node->pods);
     pod_published_read(yyjson_ptr_get(object, "/metadata/annotations"), &node->published);
-    while ((item = yyjson_arr_iter_next(&iter)) != NULL) {
+    SOURCE_EACH(item, yyjson_ptr_get(object, "/status/addresses")) {
         if (yyjson_equals_str(yyjson_obj_get(item, "type"), "InternalIP") &&
-            kube_ip_parse(node_text(yyjson_obj_get(item, "address")), &ip) &&
+            kube_ip_parse(kube_source_text(yyjson_obj_get(item, "address")), &ip) &&
             !node->has_address[!ip.is_four]) {
             ip.is_mapped = false;
             node->address[!ip.is_four] = ip;

@@ -25,8 +25,6 @@ struct ruleset_piece {
 void proxy_draft_init(struct proxy_draft *d, struct arena *arena)
 {
     *d = (struct proxy_draft){.arena = arena};
-    buf_init(&d->name);
-    buf_init(&d->text);
 }
 
 void proxy_draft_fini(struct proxy_draft *d)

@@ -12,6 +12,7 @@
 #include "kube/object/cel/schema.h"
 #include "kube/object/cel/schema_int.h"
 #include "kube/object/custom/rules.h"
+#include "kube/object/json/source.h"
 #include "kube/object/text/quote.h"
 #include "kvstore/err.h"
 
@@ -51,14 +52,6 @@ static void *keep(struct compiler *c, size_t size)
 
     c->no_memory = c->no_memory || memory == NULL;
     return memory;
-}
-
-static struct kvs_view text_of(yyjson_val *object, const char *name)
-{
-    yyjson_val *value = yyjson_obj_get(object, name);
-
-    return yyjson_is_str(value) ? view_make(yyjson_get_str(value), yyjson_get_len(value))
-                                : VIEW_LITERAL("");
 }
 
 /* ---- messages ---- */
@@ -270,11 +263,11 @@ static void compile_rule(struct compiler *c,
     struct kube_path at = kube_path_child(path, "rule");
     const struct cel_env *env;
 
-    rule->text = text_of(source, "rule");
-    rule->message = text_of(source, "message");
-    rule->message_text = text_of(source, "messageExpression");
-    rule->reason = text_of(source, "reason");
-    rule->field_path = text_of(source, "fieldPath");
+    rule->text = kube_source_get_text(source, "rule");
+    rule->message = kube_source_get_text(source, "message");
+    rule->message_text = kube_source_get_text(source, "messageExpression");
+    rule->reason = kube_source_get_text(source, "reason");
+    rule->field_path = kube_source_get_text(source, "fieldPath");
     rule->has_option = yyjson_is_bool(yyjson_obj_get(source, "optionalOldSelf"));
     rule->takes_no_old = yyjson_is_true(yyjson_obj_get(source, "optionalOldSelf"));
     compile_field_path(c, node->node, rule, path);
@@ -449,7 +442,6 @@ int kube_cel_rules_new(const struct kube_structural *schema,
         return KVS_E_NOMEM;
     }
     kube_errors_init(&ignored);
-    arena_init(&rules->arena, 0);
     rules->common = errors != NULL ? kube_cel_env_new_strict(minor) : kube_cel_env_new();
     c.no_memory = rules->common == NULL;
     if (!c.no_memory) {

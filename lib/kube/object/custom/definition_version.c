@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/search.h"
 #include "base/view.h"
 #include "kube/object/custom/kind_name.h"
 #include "kube/object/custom/schema_check.h"
@@ -247,18 +248,6 @@ static void check_subresources(struct kube_errors *errors,
 
 /* ---- columns ---- */
 
-static bool is_among(struct kvs_view text, const char *names)
-{
-    struct kvs_view name;
-
-    while (view_next_item(&names, &name)) {
-        if (view_equal(text, name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void
 check_column(struct kube_errors *errors, yyjson_mut_val *column, const struct kube_path *path)
 {
@@ -275,11 +264,11 @@ check_column(struct kube_errors *errors, yyjson_mut_val *column, const struct ku
     (void)snprintf(one_of, sizeof one_of, "must be one of %s", types);
     if (type.len == 0) {
         kube_schema_refuse(errors, KUBE_ERROR_REQUIRED, path, "type", kube_bad_omitted(), one_of);
-    } else if (!is_among(type, types)) {
+    } else if (!view_is_listed(type, types)) {
         kube_schema_refuse(errors, KUBE_ERROR_INVALID, path, "type", kube_bad_string(type), one_of);
     }
     (void)snprintf(one_of, sizeof one_of, "must be one of %s", formats);
-    if (format.len > 0 && !is_among(format, formats)) {
+    if (format.len > 0 && !view_is_listed(format, formats)) {
         kube_schema_refuse(errors, KUBE_ERROR_INVALID, path, "format", kube_bad_string(format),
                            one_of);
     }
@@ -353,7 +342,7 @@ static void check_field(struct kube_errors *errors,
         kube_errors_invalid(errors, path, kube_bad_string(json_path),
                             "must not point to fields in metadata");
     }
-    if (!is_among(kube_json_get_str(field, "type"), "string,boolean,integer")) {
+    if (!view_is_listed(kube_json_get_str(field, "type"), "string,boolean,integer")) {
         kube_errors_invalid(errors, path, kube_bad_string(json_path),
                             "must point to a field of type string, boolean or integer. Enum string "
                             "fields and strings with formats are allowed.");

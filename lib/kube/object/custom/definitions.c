@@ -10,6 +10,7 @@
 #include "base/checksum.h"
 #include "base/map.h"
 #include "base/view.h"
+#include "kube/object/json/source.h"
 #include "kube/object/schema/catalog_gates.h"
 
 /* An interned string; it lives as long as the definitions. */
@@ -75,28 +76,18 @@ static const char *reader_keep(struct definition_reader *r, struct kvs_view text
     return kept == NULL ? "" : kept;
 }
 
-static struct kvs_view reader_view(yyjson_val *object, const char *name)
-{
-    yyjson_val *value = yyjson_obj_get(object, name);
-
-    return yyjson_is_str(value) ? view_make(yyjson_get_str(value), yyjson_get_len(value))
-                                : view_make("", 0);
-}
-
 /* "" if the member is not a string. */
 static const char *reader_text(struct definition_reader *r, yyjson_val *object, const char *name)
 {
-    return reader_keep(r, reader_view(object, name));
+    return reader_keep(r, kube_source_get_text(object, name));
 }
 
 /* The strings of a list, joined with commas. */
 static const char *reader_words(struct definition_reader *r, yyjson_val *object, const char *name)
 {
-    yyjson_arr_iter it = yyjson_arr_iter_with(yyjson_obj_get(object, name));
-    yyjson_val *value;
     BUF(text);
 
-    while ((value = yyjson_arr_iter_next(&it)) != NULL) {
+    SOURCE_EACH(value, yyjson_obj_get(object, name)) {
         if (yyjson_is_str(value)) {
             buf_append_str(&text, text.len == 0 ? "" : ",");
             buf_append(&text, yyjson_get_str(value), yyjson_get_len(value));
@@ -201,8 +192,6 @@ static void
 version_read_columns(struct definition_reader *r, struct definition_version *v, yyjson_val *from)
 {
     yyjson_val *list = yyjson_obj_get(from, "additionalPrinterColumns");
-    yyjson_arr_iter it = yyjson_arr_iter_with(list);
-    yyjson_val *value;
     size_t n = 0;
 
     if (yyjson_arr_size(list) == 0) {
@@ -213,7 +202,7 @@ version_read_columns(struct definition_reader *r, struct definition_version *v, 
         r->failed = true;
         return;
     }
-    while ((value = yyjson_arr_iter_next(&it)) != NULL) {
+    SOURCE_EACH(value, list) {
         v->columns[n++] = (struct kube_custom_column){
             .name = reader_text(r, value, "name"),
             .type = reader_text(r, value, "type"),
@@ -245,11 +234,9 @@ version_read_subresources(struct definition_reader *r, struct kube_defined *c, y
 
 static const char *version_read_selectable(struct definition_reader *r, yyjson_val *from)
 {
-    yyjson_arr_iter it = yyjson_arr_iter_with(yyjson_obj_get(from, "selectableFields"));
-    yyjson_val *value;
     BUF(text);
 
-    while ((value = yyjson_arr_iter_next(&it)) != NULL) {
+    SOURCE_EACH(value, yyjson_obj_get(from, "selectableFields")) {
         const char *path = reader_text(r, value, "jsonPath");
 
         buf_append_str(&text, text.len == 0 ? "" : ",");
@@ -262,11 +249,9 @@ static const char *version_read_selectable(struct definition_reader *r, yyjson_v
 /* The newest version that is served and not deprecated; NULL if there is none. */
 static const char *versions_recommended(yyjson_val *versions)
 {
-    yyjson_arr_iter it = yyjson_arr_iter_with(versions);
     const char *newest = NULL;
-    yyjson_val *version;
 
-    while ((version = yyjson_arr_iter_next(&it)) != NULL) {
+    SOURCE_EACH(version, versions) {
         const char *name = yyjson_get_str(yyjson_obj_get(version, "name"));
 
         if (name != NULL && yyjson_is_true(yyjson_obj_get(version, "served")) &&
@@ -432,10 +417,7 @@ static void definition_read(struct definition_reader *r,
 
 static bool definition_is(yyjson_val *status, const char *type)
 {
-    yyjson_arr_iter it = yyjson_arr_iter_with(yyjson_obj_get(status, "conditions"));
-    yyjson_val *condition;
-
-    while ((condition = yyjson_arr_iter_next(&it)) != NULL) {
+    SOURCE_EACH(condition, yyjson_obj_get(status, "conditions")) {
         if (yyjson_equals_str(yyjson_obj_get(condition, "type"), type)) {
             return yyjson_equals_str(yyjson_obj_get(condition, "status"), "True");
         }
@@ -584,17 +566,13 @@ int kube_custom_webhook(const struct kube_defined *c, yyjson_mut_doc **ret_doc)
 
 int kube_custom_source(const struct kube_defined *c, yyjson_doc **ret_doc, yyjson_val **ret_schema)
 {
-    yyjson_arr_iter it;
-    yyjson_val *from;
-
     *ret_schema = NULL;
     *ret_doc = version_open(version_of(c));
     if (*ret_doc == NULL) {
         return KVS_E_NOMEM;
     }
-    it = yyjson_arr_iter_with(
-        yyjson_obj_get(yyjson_obj_get(yyjson_doc_get_root(*ret_doc), "spec"), "versions"));
-    while ((from = yyjson_arr_iter_next(&it)) != NULL) {
+    SOURCE_EACH(from,
+                yyjson_obj_get(yyjson_obj_get(yyjson_doc_get_root(*ret_doc), "spec"), "versions")) {
         if (yyjson_equals_str(yyjson_obj_get(from, "name"), c->resource.version)) {
             *ret_schema = yyjson_obj_get(yyjson_obj_get(from, "schema"), "openAPIV3Schema");
         }
@@ -654,7 +632,6 @@ struct kube_definitions *kube_definitions_new(void)
         return NULL;
     }
     map_init(&d->texts);
-    arena_init(&d->text_arena, 0);
     d->catalog = kube_catalog_new();
     if (d->catalog == NULL) {
         kube_definitions_free(d);

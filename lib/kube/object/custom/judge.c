@@ -6,6 +6,7 @@
 #include "kube/object/custom/judge.h"
 #include "kube/object/json/json_member.h"
 #include "kube/object/json/list_index.h"
+#include "kube/object/json/source.h"
 #include "kube/object/text/quote.h"
 
 /* The cost of visiting one value, in regex steps. */
@@ -299,10 +300,7 @@ static void judge_required(const struct kube_judge *j,
                            const struct kube_subject *s,
                            struct kube_verdict *verdict)
 {
-    yyjson_arr_iter it = yyjson_arr_iter_with(required);
-    yyjson_val *name;
-
-    while ((name = yyjson_arr_iter_next(&it)) != NULL) {
+    SOURCE_EACH(name, required) {
         struct kvs_view text = kube_source_text(name);
         struct kube_path at = {.parent = s->path, .name = text};
 

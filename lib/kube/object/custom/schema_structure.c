@@ -91,11 +91,6 @@ bool kube_schema_has_unsupported(yyjson_mut_val *schema)
     return is_found;
 }
 
-static bool has(yyjson_mut_val *schema, const char *name)
-{
-    return kube_json_get_bool(schema, name);
-}
-
 static void
 require(struct kube_errors *errors, const struct kube_path *path, const char *name, const char *why)
 {
@@ -317,7 +312,8 @@ static void check_type(struct kube_errors *errors,
     };
     bool has_type = kube_schema_text(schema, "type").len > 0;
 
-    if (has(schema, "x-kubernetes-embedded-resource") && !kube_json_is(schema, "type", "object")) {
+    if (kube_json_get_bool(schema, "x-kubernetes-embedded-resource") &&
+        !kube_json_is(schema, "type", "object")) {
         static const char why[] = "must be object if x-kubernetes-embedded-resource is true";
 
         if (has_type) {
@@ -325,8 +321,8 @@ static void check_type(struct kube_errors *errors,
         } else {
             require(errors, path, "type", why);
         }
-    } else if (!has_type && !has(schema, "x-kubernetes-int-or-string") &&
-               !has(schema, "x-kubernetes-preserve-unknown-fields")) {
+    } else if (!has_type && !kube_json_get_bool(schema, "x-kubernetes-int-or-string") &&
+               !kube_json_get_bool(schema, "x-kubernetes-preserve-unknown-fields")) {
         require(errors, path, "type", missing[level]);
     }
     if (level == LEVEL_ROOT && has_type && !kube_json_is(schema, "type", "object")) {
@@ -340,20 +336,21 @@ check_extensions(struct kube_errors *errors, yyjson_mut_val *schema, const struc
     static const char *const names[] = {"x-kubernetes-preserve-unknown-fields",
                                         "x-kubernetes-embedded-resource"};
 
-    for (size_t i = 0; has(schema, "x-kubernetes-int-or-string") && i < ARRAY_LEN(names); i++) {
-        if (has(schema, names[i])) {
+    for (size_t i = 0;
+         kube_json_get_bool(schema, "x-kubernetes-int-or-string") && i < ARRAY_LEN(names); i++) {
+        if (kube_json_get_bool(schema, names[i])) {
             kube_schema_refuse(errors, KUBE_ERROR_INVALID, path, names[i], kube_bad_bool(true),
                                "must be false if x-kubernetes-int-or-string is true");
         }
     }
-    if (!has(schema, "x-kubernetes-embedded-resource")) {
+    if (!kube_json_get_bool(schema, "x-kubernetes-embedded-resource")) {
         return;
     }
     if (kube_json_get(schema, "additionalProperties") != NULL) {
         forbid(errors, path, "additionalProperties",
                "must not be used if x-kubernetes-embedded-resource is set");
     }
-    if (!has(schema, "x-kubernetes-preserve-unknown-fields") &&
+    if (!kube_json_get_bool(schema, "x-kubernetes-preserve-unknown-fields") &&
         yyjson_mut_obj_size(kube_json_get(schema, "properties")) == 0) {
         require(errors, path, "properties",
                 "must not be empty if x-kubernetes-embedded-resource is true without "
@@ -446,7 +443,7 @@ static void check_level(struct kube_errors *errors,
     check_branches(errors, schema, path, true);
     check_type(errors, schema, level, path);
     check_extensions(errors, schema, path);
-    if (level == LEVEL_ROOT || has(schema, "x-kubernetes-embedded-resource")) {
+    if (level == LEVEL_ROOT || kube_json_get_bool(schema, "x-kubernetes-embedded-resource")) {
         check_metadata(errors, schema, level, path);
     }
 }

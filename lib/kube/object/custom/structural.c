@@ -4,13 +4,13 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/alloc.h"
 #include "base/short_view.h"
 #include "base/view.h"
 #include "kube/object/custom/rules.h"
 #include "kube/object/custom/structural_int.h"
+#include "kube/object/json/source.h"
 
 int kube_compile_refuse(struct kube_compiler *c,
                         const struct kube_json_path *path,
@@ -84,15 +84,13 @@ static unsigned flags_of(yyjson_val *schema)
 static int compile_list_keys(struct kube_compiler *c, struct kube_node *node)
 {
     yyjson_val *keys = yyjson_obj_get(node->source, "x-kubernetes-list-map-keys");
-    yyjson_arr_iter it = yyjson_arr_iter_with(keys);
-    yyjson_val *key;
     BUF(joined);
 
     node->list_keys = "";
     if (yyjson_arr_size(keys) == 0) {
         return 0;
     }
-    while ((key = yyjson_arr_iter_next(&it)) != NULL) {
+    SOURCE_EACH(key, keys) {
         buf_append_str(&joined, joined.len > 0 ? "," : "");
         buf_append_view(&joined, kube_source_text(key));
     }
@@ -308,7 +306,6 @@ int kube_structural_new(yyjson_val *schema,
     if (s == NULL) {
         return KVS_E_NOMEM;
     }
-    arena_init(&s->arena, 0);
     c.arena = &s->arena;
     c.rules = &s->rules;
     if (schema == NULL) {

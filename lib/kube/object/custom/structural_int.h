@@ -5,6 +5,7 @@
 #include "base/arena.h"
 #include "base/view.h"
 #include "kube/object/custom/structural.h"
+#include "kube/object/json/source.h"
 
 struct kube_structural {
     struct arena arena;            /* of the nodes */
@@ -12,13 +13,6 @@ struct kube_structural {
     struct kube_node_rules *rules; /* a chain of all */
     struct kube_node root;
 };
-
-/* The value of a keyword; empty if it is not a string. */
-static inline struct kvs_view kube_source_text(yyjson_val *value)
-{
-    return yyjson_is_str(value) ? view_make(yyjson_get_str(value), yyjson_get_len(value))
-                                : view_make("", 0);
-}
 
 /* The state of a schema's compilation. */
 struct kube_compiler {

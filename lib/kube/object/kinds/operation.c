@@ -180,11 +180,8 @@ field_set(yyjson_mut_doc *doc, yyjson_mut_val *object, struct kvs_view path, yyj
 static bool
 object_reset(yyjson_mut_doc *doc, yyjson_mut_val *object, yyjson_mut_val *old, const char *changes)
 {
-    yyjson_mut_obj_iter members = yyjson_mut_obj_iter_with(old);
-    yyjson_mut_val *key;
-
     (void)yyjson_mut_obj_clear(object);
-    while ((key = yyjson_mut_obj_iter_next(&members)) != NULL) {
+    JSON_EACH_KEY(key, old) {
         yyjson_mut_val *value = words_have(changes, kube_json_str(key))
                                     ? yyjson_mut_null(doc)
                                     : kube_json_copy(doc, yyjson_mut_obj_iter_get_val(key));

@@ -13,14 +13,9 @@ struct reader {
     struct buf *out;
 };
 
-static bool starts_with(struct kvs_view text, const char *prefix)
-{
-    return text.len >= strlen(prefix) && memcmp(text.data, prefix, strlen(prefix)) == 0;
-}
-
 static bool take(struct reader *r, const char *text)
 {
-    bool found = starts_with(view_between(r->at, r->end), text);
+    bool found = view_starts_with(view_between(r->at, r->end), text);
 
     r->at += found ? strlen(text) : 0;
     return found;
@@ -74,8 +69,8 @@ static bool convert(struct reader *r, unsigned depth);
 /* NOLINTNEXTLINE(misc-no-recursion) */
 static bool convert_members(struct reader *r, struct kvs_view type, unsigned depth)
 {
-    bool is_list = starts_with(type, "[]");
-    bool is_versioned = starts_with(type, "v1.");
+    bool is_list = view_starts_with(type, "[]");
+    bool is_versioned = view_starts_with(type, "v1.");
     size_t first;
 
     buf_append_u8(r->out, is_list ? '[' : '{');

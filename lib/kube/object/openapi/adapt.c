@@ -20,11 +20,6 @@ void openapi_put_common(struct openapi *o, yyjson_mut_val *properties, const cha
     }
 }
 
-static bool is_true(yyjson_mut_val *schema, const char *keyword)
-{
-    return kube_json_get_bool(schema, keyword);
-}
-
 /* --- embedded resources ----------------------------------------------------------------------- */
 
 /* The member, created by `make` if it is absent. */
@@ -107,7 +102,7 @@ static void drop_required(yyjson_mut_val *schema)
     yyjson_mut_val *name;
 
     while ((name = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        if (is_true(kube_json_get_view(properties, kube_json_str(name)), "nullable")) {
+        if (kube_json_get_bool(kube_json_get_view(properties, kube_json_str(name)), "nullable")) {
             ring_remove_item(&it);
         }
     }
@@ -118,8 +113,8 @@ static void drop_required(yyjson_mut_val *schema)
 
 static void simplify(yyjson_mut_val *schema)
 {
-    bool may_be_null = is_true(schema, "nullable");
-    bool is_open = is_true(schema, "x-kubernetes-preserve-unknown-fields");
+    bool may_be_null = kube_json_get_bool(schema, "nullable");
+    bool is_open = kube_json_get_bool(schema, "x-kubernetes-preserve-unknown-fields");
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(schema);
     yyjson_mut_val *key;
 
@@ -155,8 +150,8 @@ void openapi_adapt(struct openapi *o, yyjson_mut_val *schema)
     }
     openapi_adapt(o, kube_json_get(schema, "items"));
     openapi_adapt(o, kube_json_get(schema, "additionalProperties"));
-    if (is_true(schema, "x-kubernetes-embedded-resource") &&
-        (o->v3 || !is_true(schema, "x-kubernetes-preserve-unknown-fields"))) {
+    if (kube_json_get_bool(schema, "x-kubernetes-embedded-resource") &&
+        (o->v3 || !kube_json_get_bool(schema, "x-kubernetes-preserve-unknown-fields"))) {
         put_embedded(o, schema);
     }
 }

@@ -2,6 +2,7 @@
 
 #include "kube/object/json/edit.h"
 #include "kube/object/json/list_index.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/text/quantity.h"
 
 struct holding {
@@ -12,12 +13,10 @@ struct holding {
 
 static bool is_infeasible(yyjson_mut_val *status)
 {
-    JSON_EACH(condition, kube_json_get(status, "conditions")) {
-        if (kube_json_is(condition, "type", "PodResizePending")) {
-            return kube_json_is(condition, "reason", "Infeasible");
-        }
-    }
-    return false;
+    yyjson_mut_val *condition = kube_json_list_find(kube_json_get(status, "conditions"), "type",
+                                                    view_str("PodResizePending"));
+
+    return kube_json_is(condition, "reason", "Infeasible");
 }
 
 static yyjson_mut_val *greater(yyjson_mut_val *a, yyjson_mut_val *b)

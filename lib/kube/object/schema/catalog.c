@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/among.h"
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/object/schema/catalog_gates.h"
@@ -120,16 +121,6 @@ static struct kube_group *groups_find(struct kube_catalog *c, const char *name)
     return NULL;
 }
 
-static bool versions_have(const char *const *versions, size_t n, const char *version)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (strcmp(versions[i], version) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* True if the group has a served built-in resource; `version` NULL: in any version. */
 static bool catalog_has_any(const struct kube_catalog *c, const char *group, const char *version)
 {
@@ -159,7 +150,7 @@ group_set_versions(const struct kube_catalog *c, struct kube_group *g, const cha
     }
     for (size_t i = 0; i < c->n_custom; i++) {
         if (strcmp(c->custom[i]->group, g->name) == 0 &&
-            !versions_have(to, n, c->custom[i]->version)) {
+            !view_is_among(view_str(c->custom[i]->version), to, n)) {
             to[n++] = c->custom[i]->version;
         }
     }

@@ -98,7 +98,6 @@ int volume_face_new(yyjson_mut_val *volume, struct volume_face **ret_face)
     if (v == NULL) {
         return KVS_E_NOMEM;
     }
-    arena_init(&v->arena, 0);
     arena_set_chunk(&v->arena, CHUNK_BYTES);
     if (volume_read(v, volume) != 0) {
         volume_face_free(v);
@@ -166,7 +165,6 @@ int claim_face_new(yyjson_mut_val *claim, struct claim_face **ret_face)
     if (c == NULL) {
         return KVS_E_NOMEM;
     }
-    arena_init(&c->arena, 0);
     arena_set_chunk(&c->arena, CHUNK_BYTES);
     if (claim_read(c, claim) != 0) {
         claim_face_free(c);

@@ -1,5 +1,4 @@
 /* Custom resources in the store: each gets its own cache and feed on first use. */
-#include <string.h>
 
 #include "base/alloc.h"
 #include "base/attr.h"
@@ -50,7 +49,6 @@ static struct custom_keeper *keeper_new(struct kube_registry *r, const struct ku
         return NULL;
     }
     list_init(&k->node);
-    buf_init(&k->prefix);
     buf_printf(&k->prefix, "%s%s/", r->prefix, c->resource.storage);
     k->registry = r;
     k->storage = c->resource.storage;

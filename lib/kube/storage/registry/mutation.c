@@ -1,7 +1,5 @@
 #include "kube/storage/registry/mutation.h"
 
-#include <string.h>
-
 #include "base/view.h"
 #include "kube/object/codec/decode.h"
 #include "kube/object/custom/custom.h"

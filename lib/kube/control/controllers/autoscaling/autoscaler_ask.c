@@ -5,6 +5,7 @@
 #include "kube/control/controllers/autoscaling/autoscaler_int.h"
 #include "kube/object/json/lists.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/text/percent.h"
 
 enum { OK = 200, NOT_FOUND = 404, UNAVAILABLE = 503 };
 
@@ -117,21 +118,6 @@ find_version(struct control_sync *s, enum source source, struct kvs_view *ret_re
 
 /* --- paths ------------------------------------------------------------------------------------ */
 
-/* A segment of a path, or a value in a query. */
-static void append_escaped(struct buf *to, struct kvs_view text)
-{
-    const unsigned char *at = text.data;
-
-    for (size_t i = 0; i < text.len; i++) {
-        if ((at[i] != '\0' && strchr("-._~", at[i]) != NULL) || (at[i] >= '0' && at[i] <= '9') ||
-            (at[i] >= 'A' && at[i] <= 'Z') || (at[i] >= 'a' && at[i] <= 'z')) {
-            buf_append_u8(to, at[i]);
-        } else {
-            buf_printf(to, "%%%02X", at[i]);
-        }
-    }
-}
-
 static void
 append_selector(struct buf *path, const char *name, const struct kube_label_selector *selector)
 {
@@ -140,7 +126,7 @@ append_selector(struct buf *path, const char *name, const struct kube_label_sele
     kube_label_selector_print(selector, &text);
     if (text.len > 0) {
         buf_printf(path, "%c%s=", memchr(path->data, '?', path->len) == NULL ? '?' : '&', name);
-        append_escaped(path, buf_view(&text));
+        percent_encode(path, buf_view(&text), PERCENT_UNRESERVED);
     }
 }
 
@@ -180,7 +166,7 @@ static bool append_described(struct control_sync *s, struct buf *path, yyjson_mu
         return false;
     }
     buf_printf(path, "/%s%s%s/", r->plural, r->group[0] == '\0' ? "" : ".", r->group);
-    append_escaped(path, kube_json_get_str(described, "name"));
+    percent_encode(path, kube_json_get_str(described, "name"), PERCENT_UNRESERVED);
     return true;
 }
 
@@ -205,7 +191,7 @@ static bool append_question(struct control_sync *s,
         return false;
     }
     buf_append_str(path, "/");
-    append_escaped(path, kube_json_get_str(identifier, "name"));
+    percent_encode(path, kube_json_get_str(identifier, "name"), PERCENT_UNRESERVED);
     if (source == PODS) {
         append_selector(path, "labelSelector", &t->selector);
     }

@@ -1,9 +1,8 @@
 /* Watches the API server and keeps a compact copy of the cluster's objects. */
-#include <stdio.h>
-#include <string.h>
 
 #include "base/must.h"
 #include "kube/node/dns/driver/server_int.h"
+#include "kube/object/text/percent.h"
 #include "kube/object/text/timestamp.h"
 
 static const struct {
@@ -123,12 +122,7 @@ static const struct kube_reflect_ops follow_ops = {.reset = follow_on_reset,
 static void selector_query(const char *selector, struct buf *to)
 {
     buf_append_str(to, "labelSelector=");
-    for (const char *at = selector; *at != '\0'; at++) {
-        bool is_plain = (*at >= 'a' && *at <= 'z') || (*at >= 'A' && *at <= 'Z') ||
-                        (*at >= '0' && *at <= '9') || strchr("-_.~", *at) != NULL;
-
-        buf_printf(to, is_plain ? "%c" : "%%%02X", (unsigned char)*at);
-    }
+    percent_encode(to, view_str(selector), PERCENT_UNRESERVED);
     buf_append_u8(to, 0);
 }
 

@@ -11,14 +11,12 @@ has(yyjson_mut_val *object, const char *path, const char *text)
 {
     size_t len = strcspn(path, ".");
     yyjson_mut_val *value = kube_json_get_view(object, view_make(path, len));
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(value);
-    yyjson_mut_val *item;
 
     if (path[len] == '\0') {
         return text != NULL ? yyjson_mut_equals_str(value, text)
                             : kube_json_is_set(value) && !yyjson_mut_equals_str(value, "");
     }
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, value) {
         if (has(item, path + len + 1, text)) {
             return true;
         }

@@ -1,12 +1,9 @@
 #include "kube/node/kubelet/cri/config.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/arena.h"
-#include "base/attr.h"
 #include "base/view.h"
 #include "kube/node/kubelet/worker/container_hash.h"
 #include "kube/node/kubelet/admission/sysctl.h"
@@ -95,18 +92,15 @@ static void take_metadata(struct arena *arena, yyjson_mut_val *pod, Cri__PodSand
 {
     yyjson_mut_val *labels = kube_meta_labels(pod);
     yyjson_mut_val *annotations = kube_meta_annotations(pod);
-    yyjson_mut_obj_iter iter = yyjson_mut_obj_iter_with(labels);
-    yyjson_mut_val *key;
 
     to->labels = pbc_list(arena, yyjson_mut_obj_size(labels) + POD_LABELS, sizeof **to->labels);
     to->annotations = pbc_list(arena, yyjson_mut_obj_size(annotations), sizeof **to->annotations);
-    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+    JSON_EACH_KEY(key, labels) {
         put(to->labels, &to->n_labels, yyjson_mut_get_str(key),
             yyjson_mut_get_str(yyjson_mut_obj_iter_get_val(key)));
     }
     put_pod_labels(to->labels, &to->n_labels, pod);
-    iter = yyjson_mut_obj_iter_with(annotations);
-    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+    JSON_EACH_KEY(key, annotations) {
         *to->annotations[to->n_annotations++] =
             (Cri__Annotation){.key = yyjson_mut_get_str(key),
                               .value = pbc_bytes(kube_json_str(yyjson_mut_obj_iter_get_val(key)))};

@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "base/attr.h"
 #include "base/buf.h"
 #include "base/metrics_family.h"
@@ -197,7 +196,6 @@ void cri_call(struct cri *cri,
     c->begun_ns = clock_ns(loop_clock(cri->loop));
     c->done = done;
     c->ctx = ctx;
-    buf_init(&c->request);
     pbc_pack(&c->request, pbc_method_types(&cri_methods[method])->input, request);
     call_send(c);
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/among.h"
 #include "kube/node/kubelet/cri/method.h"
 
 const char *cri_pairs_get(const struct cri_pairs *pairs, const char *key)
@@ -15,20 +16,11 @@ const char *cri_pairs_get(const struct cri_pairs *pairs, const char *key)
     return "";
 }
 
-static bool has_text(const char *const *texts, size_t n, const char *text)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (strcmp(texts[i], text) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool cri_image_is_named(const Cri__Image *image, const char *name)
 {
-    return strcmp(image->id, name) == 0 || has_text(image->repo_tags, image->n_repo_tags, name) ||
-           has_text(image->repo_digests, image->n_repo_digests, name);
+    return strcmp(image->id, name) == 0 ||
+           view_is_among(view_str(name), image->repo_tags, image->n_repo_tags) ||
+           view_is_among(view_str(name), image->repo_digests, image->n_repo_digests);
 }
 
 void cri_why_not_ready(const Cri__StatusResponse *status, char *why, size_t size)

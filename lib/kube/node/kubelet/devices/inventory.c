@@ -50,7 +50,6 @@ struct device_resource *inventory_add(struct device_inventory *all, const char *
     }
     r = kvs_calloc(1, sizeof *r + size);
     memcpy(r->name, name, size);
-    arena_init(&r->arena, 0);
     while (next != &all->resources &&
            strcmp(list_entry(next, struct device_resource, node)->name, name) < 0) {
         next = next->next;
@@ -202,7 +201,6 @@ device_grant_new(const char *uid, const char *container, const char *resource, s
     struct device_grant *g = kvs_calloc(1, sizeof *g);
 
     list_init(&g->node);
-    arena_init(&g->arena, 0);
     g->uid = arena_strndup(&g->arena, uid, strlen(uid));
     g->container = arena_strndup(&g->arena, container, strlen(container));
     g->resource = arena_strndup(&g->arena, resource, strlen(resource));

@@ -4,10 +4,8 @@
 #include "kube/node/kubelet/driver/kubelet.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 
 #include "base/assert.h"

@@ -69,8 +69,6 @@ int kubelet_certificate_ask(struct buf *to,
 void kubelet_certificate_answer_init(struct kubelet_certificate_answer *a)
 {
     *a = (struct kubelet_certificate_answer){.state = KUBELET_CERTIFICATE_PENDING};
-    buf_init(&a->request);
-    buf_init(&a->pem);
 }
 
 void kubelet_certificate_answer_fini(struct kubelet_certificate_answer *a)

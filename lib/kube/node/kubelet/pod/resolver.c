@@ -264,15 +264,13 @@ static void set_option(struct making *m, yyjson_mut_val *option)
 static void apply_config(struct making *m)
 {
     yyjson_mut_val *config = kube_json_get(kube_json_get(m->pod, "spec"), "dnsConfig");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(config, "options"));
-    yyjson_mut_val *option;
 
     if (!kube_json_is_set(config)) {
         return;
     }
     add_list(m, &m->r.servers, config, "nameservers");
     add_list(m, &m->r.searches, config, "searches");
-    while ((option = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(option, kube_json_get(config, "options")) {
         set_option(m, option);
     }
 }

@@ -2,6 +2,7 @@
 
 #include "kube/node/kubelet/containers.h"
 #include "kube/object/json/list_index.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/text/quantity.h"
 
 static const struct {
@@ -124,10 +125,8 @@ bool kubelet_size_changes(yyjson_mut_val *a, yyjson_mut_val *b, const char *reso
 
 bool kubelet_resize_restarts(yyjson_mut_val *container, const char *resource)
 {
-    JSON_EACH(policy, kube_json_get(container, "resizePolicy")) {
-        if (kube_json_is(policy, "resourceName", resource)) {
-            return kube_json_is(policy, "restartPolicy", "RestartContainer");
-        }
-    }
-    return false;
+    yyjson_mut_val *policy = kube_json_list_find(kube_json_get(container, "resizePolicy"),
+                                                 "resourceName", view_str(resource));
+
+    return kube_json_is(policy, "restartPolicy", "RestartContainer");
 }

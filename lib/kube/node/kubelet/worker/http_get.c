@@ -8,6 +8,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/object/schema/version.h"
+#include "kube/object/text/percent.h"
 #include "kube/object/text/quote.h"
 #include "kube/object/text/url.h"
 
@@ -50,24 +51,11 @@ bool kubelet_host_is_valid(struct kvs_view host)
 
 /* --- the target ------------------------------------------------------------------------------- */
 
-static void append_escaped(struct buf *to, struct kvs_view text, const char *allowed)
-{
-    for (size_t i = 0; i < text.len; i++) {
-        uint8_t c = ((const uint8_t *)text.data)[i];
-
-        if (is_allowed(c, allowed)) {
-            buf_append_u8(to, c);
-        } else {
-            buf_printf(to, "%%%02X", c);
-        }
-    }
-}
-
 static void append_query(struct buf *to, struct kvs_view query)
 {
     if (query.len > 0) {
         buf_append_u8(to, '?');
-        append_escaped(to, query, IN_QUERY);
+        percent_encode(to, query, IN_QUERY);
     }
 }
 
@@ -86,12 +74,11 @@ void kubelet_http_get_init(struct kubelet_http_get *g,
     *g = (struct kubelet_http_get){
         .port = port, .tls = kube_json_is(action, "scheme", "HTTPS"), .is_hook = is_hook};
     (void)snprintf(g->host, sizeof g->host, "%s", host);
-    buf_init(&g->target);
     is_url = path.len > 0 && kube_url_parse(path, &url, &why);
     if (!begins_with_slash(url.path)) {
         buf_append_u8(&g->target, '/');
     }
-    append_escaped(&g->target, url.path, is_url ? IN_PATH : IN_TEXT);
+    percent_encode(&g->target, url.path, is_url ? IN_PATH : IN_TEXT);
     append_query(&g->target, url.query);
 }
 
@@ -281,7 +268,7 @@ static void append_segments(struct buf *to, struct kvs_view path)
             to->len -= to->len > 1;
             keep_folder(to);
         } else if (!view_equal_str(segment, ".")) {
-            append_escaped(to, view_make(at, used), IN_PATH);
+            percent_encode(to, view_make(at, used), IN_PATH);
         }
         at += used;
         left -= used;

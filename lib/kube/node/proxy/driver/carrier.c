@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "kube/node/proxy/driver/ip_list.h"
 #include "loop/ready.h"
 
 enum {
@@ -330,15 +331,10 @@ static void endpoint_ready(struct waiter *w, uint32_t events)
 
 static struct kube_ip peer_ip(const struct sockaddr_in6 *peer)
 {
-    struct kube_ip ip = {.is_four = peer->sin6_family == AF_INET};
+    const struct sockaddr_in *four = (const void *)peer;
 
-    if (ip.is_four) {
-        ip.bytes[10] = ip.bytes[11] = 0xff;
-        memcpy(ip.bytes + 12, &((const struct sockaddr_in *)(const void *)peer)->sin_addr, 4);
-    } else {
-        memcpy(ip.bytes, &peer->sin6_addr, KUBE_IP_BYTES);
-    }
-    return ip;
+    return peer->sin6_family == AF_INET ? ip_make(AF_INET, &four->sin_addr)
+                                        : ip_make(AF_INET6, &peer->sin6_addr);
 }
 
 static void port_take(struct carrier_port *p, int fd, const struct sockaddr_in6 *peer)

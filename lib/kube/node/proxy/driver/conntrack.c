@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "kube/node/proxy/driver/ip_list.h"
 
 enum { MESSAGE_BYTES = 1024, ANSWER_BYTES = 32 * 1024 };
 
@@ -32,19 +33,6 @@ struct walk {
 static size_t attribute_size(const struct nlattr *a)
 {
     return ((size_t)a->nla_len + MNL_ALIGNTO - 1) & ~(size_t)(MNL_ALIGNTO - 1);
-}
-
-static struct kube_ip ip_make(int family, const void *bytes)
-{
-    struct kube_ip ip = {.is_four = family == AF_INET};
-
-    if (ip.is_four) {
-        ip.bytes[10] = ip.bytes[11] = 0xff;
-        memcpy(ip.bytes + 12, bytes, 4);
-    } else {
-        memcpy(ip.bytes, bytes, KUBE_IP_BYTES);
-    }
-    return ip;
 }
 
 static int tuple_read_ip(const struct nlattr *a, void *ctx)
@@ -199,7 +187,6 @@ int conntrack_clean(const struct proxy_flows *flows, size_t *ret_n)
     char *answer = kvs_malloc(ANSWER_BYTES);
     int err = s == NULL || mnl_socket_bind(s, 0, MNL_SOCKET_AUTOPID) < 0 ? KVS_E_UNAVAILABLE : 0;
 
-    buf_init(&w.stale);
     if (err == 0 && getifaddrs(&w.here) != 0) {
         w.here = NULL;
     }

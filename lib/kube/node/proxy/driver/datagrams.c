@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/must.h"
 #include "base/view.h"
+#include "kube/node/proxy/driver/ip_list.h"
 #include "loop/udp.h"
 
 enum { KEY_BYTES = 2 * KUBE_IP_BYTES + 2, TALKERS_MAX = 4096 };
@@ -56,15 +57,11 @@ static void talker_answered(void *ctx, struct udp_message *m)
 
 static struct kube_ip peer_read(const struct udp_peer *peer, unsigned char ret_key[KEY_BYTES])
 {
-    struct kube_ip ip = {.is_four = peer->addr.any.sa_family == AF_INET};
+    struct kube_ip ip = peer->addr.any.sa_family == AF_INET
+                            ? ip_make(AF_INET, &peer->addr.in.sin_addr)
+                            : ip_make(AF_INET6, &peer->addr.in6.sin6_addr);
     uint16_t port = ip.is_four ? peer->addr.in.sin_port : peer->addr.in6.sin6_port;
 
-    if (ip.is_four) {
-        ip.bytes[10] = ip.bytes[11] = 0xff;
-        memcpy(ip.bytes + 12, &peer->addr.in.sin_addr, 4);
-    } else {
-        memcpy(ip.bytes, &peer->addr.in6.sin6_addr, KUBE_IP_BYTES);
-    }
     memcpy(ret_key, ip.bytes, KUBE_IP_BYTES);
     memcpy(ret_key + KUBE_IP_BYTES, &port, 2);
     memcpy(ret_key + KUBE_IP_BYTES + 2, &peer->local, KUBE_IP_BYTES);

@@ -10,6 +10,7 @@
 #include "kube/node/proxy/driver/conntrack.h"
 #include "kube/node/proxy/driver/driver_int.h"
 #include "kube/node/proxy/driver/localhost_counter.h"
+#include "kube/object/json/source.h"
 
 enum { PAUSE_LEAST_MS = 500, PAUSE_MOST_MS = 30000 };
 
@@ -338,10 +339,7 @@ static void node_reset(void *ctx)
 
 static bool node_leaves(yyjson_val *object)
 {
-    yyjson_arr_iter iter = yyjson_arr_iter_with(yyjson_ptr_get(object, "/spec/taints"));
-    yyjson_val *taint;
-
-    while ((taint = yyjson_arr_iter_next(&iter)) != NULL) {
+    SOURCE_EACH(taint, yyjson_ptr_get(object, "/spec/taints")) {
         if (yyjson_equals_str(yyjson_obj_get(taint, "key"), "ToBeDeletedByClusterAutoscaler")) {
             return true;
         }

@@ -19,8 +19,6 @@ static double bucket_bound_s(size_t i)
 void proxy_latency_init(struct proxy_latency *l)
 {
     *l = (struct proxy_latency){0};
-    buf_init(&l->changed);
-    buf_init(&l->writing);
 }
 
 void proxy_latency_fini(struct proxy_latency *l)

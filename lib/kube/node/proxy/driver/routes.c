@@ -162,7 +162,6 @@ int routes_apply(const struct pod_route *routes,
     int why = netlink_open(&s, NETLINK_ROUTE);
 
     *error = (struct kvs_error){0};
-    buf_init(&there.routes);
     why = why != 0 ? why : routes_list(&s, AF_INET, &there);
     why = why != 0 ? why : routes_list(&s, AF_INET6, &there);
     if (why == 0) {
@@ -181,7 +180,6 @@ void routes_block(void)
     struct netlink s;
     struct there there = {0};
 
-    buf_init(&there.routes);
     if (netlink_open(&s, NETLINK_ROUTE) == 0 && routes_list(&s, AF_INET, &there) == 0 &&
         routes_list(&s, AF_INET6, &there) == 0) {
         for (size_t i = 0; i < there.n; i++) {

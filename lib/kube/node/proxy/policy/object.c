@@ -1,7 +1,5 @@
 #include "kube/node/proxy/policy/object.h"
 
-#include <string.h>
-
 #include "base/alloc.h"
 #include "base/must.h"
 #include "base/view.h"
@@ -206,7 +204,6 @@ struct policy *policy_read(yyjson_val *object, struct kvs_view namespace)
     struct networkingv1_network_policy policy = {.json = tree_of(object, &scratch)};
     struct policy *p = kvs_calloc(1, sizeof *p);
 
-    arena_init(&p->arena, 0);
     read_selector(FIELD(policy, spec, podSelector), &p->pods);
     policy_read_rules(p, FIELD(policy, spec), namespace);
     policy_read_types(p, FIELD(policy, spec, policyTypes));
@@ -283,7 +280,6 @@ struct policy_pod *policy_pod_read(yyjson_val *object, const char *node)
     struct corev1_pod pod = {.json = tree_of(object, &scratch)};
     struct policy_pod *p = kvs_calloc(1, sizeof *p);
 
-    arena_init(&p->arena, 0);
     arena_set_chunk(&p->arena, OBJECT_CHUNK_BYTES);
     p->is_host = FIELD_IS_TRUE(pod, spec, hostNetwork);
     p->labels = read_labels(&p->arena, FIELD(pod, metadata, labels), &p->n_labels);
@@ -311,7 +307,6 @@ struct policy_namespace *policy_namespace_read(yyjson_val *object)
     struct corev1_namespace namespace = {.json = tree_of(object, &scratch)};
     struct policy_namespace *ns = kvs_calloc(1, sizeof *ns);
 
-    arena_init(&ns->arena, 0);
     arena_set_chunk(&ns->arena, OBJECT_CHUNK_BYTES);
     ns->labels = read_labels(&ns->arena, FIELD(namespace, metadata, labels), &ns->n_labels);
     return ns;

@@ -2,7 +2,6 @@
  * may change while the pod has scheduling gates. Ephemeral containers are added through their
  * subresource. */
 #include <stdio.h>
-#include <string.h>
 
 #include "kube/object/json/list_index.h"
 #include "kube/object/kinds/pods/pod_int.h"
@@ -304,9 +303,8 @@ static void check_ephemeral_kept(const struct check *spec, yyjson_mut_val *old)
             continue;
         }
         buf_init(&text);
-        buf_printf(&text, "existing ephemeral containers \"%.*s\" may not be %s\n", (int)name.len,
-                   name.len == 0 ? "" : (const char *)name.data,
-                   same == NULL ? "removed" : "changed");
+        buf_printf(&text, "existing ephemeral containers \"%.*s\" may not be %s\n",
+                   PRINT_VIEW(name), same == NULL ? "removed" : "changed");
         buf_append_u8(&text, 0);
         if (text.failed) {
             spec->errors->failed = true;

@@ -1,6 +1,4 @@
 /* Validation of webhook configurations. An update may keep what older servers accepted. */
-#include <stdio.h>
-#include <string.h>
 
 #include "base/among.h"
 #include "kube/object/kinds/policy/admission.h"

@@ -1,6 +1,5 @@
 /* Validation of StorageClasses and of the objects of CSI drivers. */
 #include <stdio.h>
-#include <string.h>
 
 #include "base/among.h"
 #include "kube/object/kinds/policy/admission.h"
@@ -232,13 +231,10 @@ void csi_driver_validate(const struct kube_change *change,
     struct kube_path modes_path = kube_path_child(&path, "volumeLifecycleModes");
     struct check spec = {
         .change = change, .errors = errors, .path = &path, .object = kube_json_get(object, "spec")};
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(spec.object, "volumeLifecycleModes"));
-    yyjson_mut_val *mode;
 
     check_choice(&spec, "fsGroupPolicy", policies, ARRAY_LEN(policies));
     check_each(&spec, "tokenRequests", check_token_request, NULL);
-    while ((mode = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(mode, kube_json_get(spec.object, "volumeLifecycleModes")) {
         if (!view_is_among(check_text_of(mode), modes, ARRAY_LEN(modes))) {
             kube_errors_not_supported(errors, &modes_path, kube_bad_string(check_text_of(mode)),
                                       modes, ARRAY_LEN(modes));

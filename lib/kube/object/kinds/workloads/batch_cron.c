@@ -2,21 +2,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/search.h"
 #include "kube/object/kinds/workloads/batch_int.h"
 #include "kube/object/text/cron.h"
 #include "kube/object/text/zone.h"
-
-static bool contains(struct kvs_view text, const char *part)
-{
-    size_t len = strlen(part);
-
-    for (size_t i = 0; i + len <= text.len; i++) {
-        if (memcmp((const char *)text.data + i, part, len) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static void check_schedule(const struct check *spec)
 {
@@ -39,11 +28,11 @@ static void check_schedule(const struct check *spec)
     } else if (err != 0) {
         check_say(spec, "schedule", kube_bad_string(schedule), (const char *)why.data);
     }
-    if (!contains(schedule, "TZ")) {
+    if (!view_contains(schedule, "TZ")) {
         return;
     }
     /* Schedules that name a time zone were once valid; stored ones stay valid. */
-    if (!contains(pod_text(spec->old, "schedule"), "TZ")) {
+    if (!view_contains(pod_text(spec->old, "schedule"), "TZ")) {
         check_say(spec, "schedule", kube_bad_string(schedule),
                   "cannot use TZ or CRON_TZ in schedule, use timeZone field instead");
     } else if (kube_json_is_set(kube_json_get(spec->object, "timeZone"))) {

@@ -3,15 +3,12 @@
  *   claim: FileSystemResizePending --> size of the PersistentVolume --> secret
  *     --> wait for turn --> NodeExpandVolume --> claim: its new size */
 #include <stdio.h>
-#include <string.h>
 
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "base/view.h"
 #include "base/attr.h"
-#include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
-#include "kube/object/meta/object_meta.h"
+#include "kube/node/kubelet/pod/claim.h"
 #include "kube/object/text/quantity.h"
 
 struct growth {
@@ -297,7 +294,6 @@ void csi_grow(struct pod *p, yyjson_mut_val *volume, csi_mounted_fn *done, void 
 
     *g = (struct growth){.pod = p, .volume = volume, .done = done, .ctx = ctx};
     list_init(&g->turn.node);
-    arena_init(&g->arena, 0);
     g->alc = kube_json_arena(&g->arena);
     g->doc = kube_json_new(&g->alc);
     g->claim = kubelet_claim_name(pod_object(p), volume, &g->arena);

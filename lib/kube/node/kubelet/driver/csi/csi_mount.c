@@ -9,10 +9,8 @@
  * does not prove completion: drivers mount first, then fill or resize the volume. */
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "base/attr.h"
 #include "base/must.h"
 #include "base/view.h"
@@ -813,7 +811,6 @@ static struct csi_mounts *mounts_begin(struct pod *p, csi_mounted_fn *done, void
     m->done = done;
     m->ctx = ctx;
     m->group = kube_json_get_int(context, "fsGroup", -1);
-    arena_init(&m->arena, 0);
     m->alc = kube_json_arena(&m->arena);
     m->edit.doc = kube_json_new(&m->alc);
     m->object = kube_json_copy(m->edit.doc, pod_object(p));

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/dra/dra_int.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/pod/resource_claims.h"
 
@@ -173,17 +174,6 @@ static void prepare_next(struct job *j)
 
 static void fetch_next(struct job *j);
 
-static yyjson_mut_val *find_item(yyjson_mut_val *list, const char *key, struct kvs_view value)
-{
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
-
-    do {
-        item = yyjson_mut_arr_iter_next(&it);
-    } while (item != NULL && !view_equal(kube_json_get_str(item, key), value));
-    return item;
-}
-
 /* The claim for extended resources follows those of the spec. */
 static yyjson_mut_val *entry_of(const struct pod *p, size_t at)
 {
@@ -207,8 +197,8 @@ static yyjson_mut_val *reference_of(const struct job *j)
 
     return kube_json_get(entry, "resourceClaimName") != NULL
                ? entry
-               : find_item(kube_json_get(status, "resourceClaimStatuses"), "name",
-                           kube_json_get_str(entry, "name"));
+               : kube_json_list_find(kube_json_get(status, "resourceClaimStatuses"), "name",
+                                     kube_json_get_str(entry, "name"));
 }
 
 /* `driver` empty: any. */
@@ -238,7 +228,7 @@ static const char *find_fault(const struct job *j, yyjson_mut_val *claim, struct
         !kube_json_is(kube_meta_controller(claim), "uid", uid)) {
         return "it was not created for this pod";
     }
-    if (find_item(kube_json_get(status, "reservedFor"), "uid", view_str(uid)) == NULL) {
+    if (kube_json_list_find(kube_json_get(status, "reservedFor"), "uid", view_str(uid)) == NULL) {
         return "it is not reserved for this pod";
     }
     LIST_FOREACH(it, &j->dra->uses)

@@ -3,11 +3,8 @@
 #include "kube/node/kubelet/driver/pods/probes.h"
 
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "base/attr.h"
 #include "base/metrics.h"
 #include "base/view.h"

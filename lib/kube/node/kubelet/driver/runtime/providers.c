@@ -128,8 +128,6 @@ static const char **command_of(const struct answer *a, struct arena *arena)
 static const char **environment_of(const struct answer *a, struct arena *arena)
 {
     struct kubelet_variables all = kubelet_variables_make(arena);
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(a->provider, "env"));
-    yyjson_mut_val *item;
     const char **texts;
 
     for (char **own = environ; *own != NULL; own++) {
@@ -139,7 +137,7 @@ static const char **environment_of(const struct answer *a, struct arena *arena)
             kubelet_variables_set(&all, view_between(*own, equals), view_str(equals + 1));
         }
     }
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(item, kube_json_get(a->provider, "env")) {
         kubelet_variables_set(&all, kube_json_get_str(item, "name"),
                               kube_json_get_str(item, "value"));
     }

@@ -257,8 +257,6 @@ void access_check(struct kubelet *k, struct rpc_call *call, access_allowed_fn *a
     }
     log_debug(k->log, "request", LOG_STR("verb", a->access.verb),
               LOG_STR("subresource", a->access.subresource));
-    buf_init(&a->user);
-    buf_init(&a->question);
     if (peer != NULL && peer->verified && is_master(peer)) {
         check_allow(a);
     } else if (peer != NULL && peer->verified && peer->common_name != NULL) {

@@ -14,6 +14,7 @@
 #include "kube/object/rest/query.h"
 #include "kube/node/kubelet/driver/server/serve.h"
 #include "kube/node/kubelet/driver/volumes/subpath.h"
+#include "kube/object/text/percent.h"
 
 #define TOP   "/var/log"
 #define ROUTE "/logs"
@@ -104,16 +105,6 @@ static void send_file(struct rpc_call *call, const char *path, off_t size)
 
 /* --- directories ------------------------------------------------------------------------------ */
 
-static void append_link(struct buf *to, const char *name)
-{
-    static const char plain[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~";
-
-    for (const char *at = name; *at != '\0'; at++) {
-        buf_printf(to, strchr(plain, *at) != NULL ? "%c" : "%%%02X", (unsigned char)*at);
-    }
-}
-
 static void append_html(struct buf *to, const char *name)
 {
     static const char special[] = "&<>\"'";
@@ -148,7 +139,7 @@ static void send_listing(struct rpc_call *call, const char *path)
         const char *slash = list.entries[i].is_directory ? "/" : "";
 
         buf_append_str(&page, "<a href=\"");
-        append_link(&page, list.entries[i].name);
+        percent_encode(&page, view_str(list.entries[i].name), PERCENT_UNRESERVED);
         buf_printf(&page, "%s\">", slash);
         append_html(&page, list.entries[i].name);
         buf_printf(&page, "%s</a>\n", slash);
@@ -163,7 +154,7 @@ static void redirect_to_listing(struct rpc_call *call, const char *name)
 {
     BUF(location);
 
-    append_link(&location, name);
+    percent_encode(&location, view_str(name), PERCENT_UNRESERVED);
     buf_append_str(&location, "/");
     buf_append_u8(&location, 0);
     if (rpc_http_add_field(call, "location", (const char *)location.data) != 0) {

@@ -465,7 +465,6 @@ measure(const struct serve_request *r, const char *type, enum depth depth, stats
     m->with_pressure =
         m->with_disks && kube_gates_is_on(&r->kubelet->settings.gates, KUBE_GATE_KubeletPSI);
     m->write = write;
-    arena_init(&m->arena, 0);
     runtime_call(r->kubelet, CRI_LIST_STATS, NULL, measured, m);
 }
 
@@ -476,7 +475,6 @@ void stats_collect(struct kubelet *k, stats_done_fn *done)
     m->kubelet = k;
     m->with_disks = true;
     m->done = done;
-    arena_init(&m->arena, 0);
     runtime_call(k, CRI_LIST_STATS, NULL, measured, m);
 }
 

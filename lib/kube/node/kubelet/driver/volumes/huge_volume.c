@@ -1,9 +1,7 @@
 #include "kube/node/kubelet/driver/volumes/huge_volume.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>

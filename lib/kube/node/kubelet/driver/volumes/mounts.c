@@ -157,11 +157,9 @@ static int mount_volume(struct mounting *m, yyjson_mut_val *mount, size_t number
 static int add_devices(struct mounting *m, yyjson_mut_val *container)
 {
     yyjson_mut_val *devices = kube_json_get(container, "volumeDevices");
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(devices);
-    yyjson_mut_val *device;
 
     m->to->devices = pbc_list(m->arena, yyjson_mut_arr_size(devices), sizeof **m->to->devices);
-    while ((device = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    JSON_EACH(device, devices) {
         struct kvs_view name = kube_json_get_str(device, "name");
         Cri__Device *to = m->to->devices[m->to->n_devices++];
         char path[PATH_BYTES];
