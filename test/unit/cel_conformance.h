@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/search.h"
 #include "base/text_file.h"
 #include "cel/collection.h"
 #include "cel/library.h"
@@ -194,11 +195,6 @@ static inline size_t declare(struct cel_env *env,
 
 /* ---- tests ---- */
 
-static inline bool has(struct kvs_view text, const char *what)
-{
-    return memmem(text.data, text.len, what, strlen(what)) != NULL;
-}
-
 /* The error that a test expects, NULL for none. */
 static inline const struct field *expected_error(const struct field *test)
 {
@@ -236,8 +232,9 @@ try_test(const struct cel_env *base, struct arena *arena, const struct field *te
                     &program, &why) != 0) {
         snprintf(text, sizeof text, "%.*s", (int)why.len, (char *)why.data);
         /* That of the type checker, if a test is about it. */
-        said = expected_error(test) != NULL && has(field_text(expected_error(test), "message"),
-                                                   "found no matching overload for 'is")
+        said = expected_error(test) != NULL &&
+                       view_contains(field_text(expected_error(test), "message"),
+                                     "found no matching overload for 'is")
                    ? NULL
                    : text;
     } else {
@@ -262,9 +259,9 @@ static inline bool applies(const struct field *test)
 {
     struct kvs_view expr = field_text(test, "expr");
 
-    return !has(field_text(test, "container"), "cel.expr.conformance") &&
-           !has(expr, "cel.expr.conformance") && !has(expr, "TestAllTypes") &&
-           !has(expr, "google.protobuf.");
+    return !view_contains(field_text(test, "container"), "cel.expr.conformance") &&
+           !view_contains(expr, "cel.expr.conformance") && !view_contains(expr, "TestAllTypes") &&
+           !view_contains(expr, "google.protobuf.");
 }
 
 static inline void run_file(const struct cel_env *env, const char *name, struct tally *total)

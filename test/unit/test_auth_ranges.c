@@ -5,16 +5,8 @@
 #include "base/rand.h"
 #include "base/view.h"
 
-#define ALONE                                                                                      \
-    (struct kvs_view)                                                                              \
-    {                                                                                              \
-        "", 0                                                                                      \
-    }
-#define OPEN                                                                                       \
-    (struct kvs_view)                                                                              \
-    {                                                                                              \
-        "", 1                                                                                      \
-    }
+#define ALONE VIEW_LITERAL("")
+#define OPEN  VIEW_LITERAL("\0")
 
 enum { PERMS_MAX = 4 };
 

@@ -6,16 +6,8 @@
 
 #include "auth_drive.h"
 
-#define ALONE                                                                                      \
-    (struct kvs_view)                                                                              \
-    {                                                                                              \
-        "", 0                                                                                      \
-    }
-#define OPEN                                                                                       \
-    (struct kvs_view)                                                                              \
-    {                                                                                              \
-        "", 1                                                                                      \
-    }
+#define ALONE VIEW_LITERAL("")
+#define OPEN  VIEW_LITERAL("\0")
 
 static int setup(void **state)
 {

@@ -45,10 +45,9 @@ TEST(web_tokens_have_one_text)
     };
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct buf out;
+        BUF(out);
         bool ok;
 
-        buf_init(&out);
         ok = base64url_decode(view_str(cases[i].text), &out);
         if (ok != (cases[i].bytes != NULL)) {
             fail_msg("%s: %d", cases[i].text, ok);
@@ -59,7 +58,6 @@ TEST(web_tokens_have_one_text)
             base64url_encode(view_str(cases[i].bytes), &out);
             assert_true(view_equal_str(buf_view(&out), cases[i].text));
         }
-        buf_fini(&out);
     }
 }
 

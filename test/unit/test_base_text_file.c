@@ -7,31 +7,7 @@
 
 #include "base/attr.h"
 #include "base/text_file.h"
-
-static char path[] = "/tmp/keelson-text-XXXXXX";
-
-static int setup(void **state)
-{
-    int fd = mkstemp(path);
-
-    (void)state;
-    return fd < 0 ? -1 : close(fd);
-}
-
-static int teardown(void **state)
-{
-    (void)state;
-    return unlink(path);
-}
-
-static void write_bytes(const char *bytes, size_t len)
-{
-    FILE *file = fopen(path, "w");
-
-    assert_non_null(file);
-    assert_int_equal(fwrite(bytes, 1, len, file), len);
-    assert_int_equal(fclose(file), 0);
-}
+#include "temp_file.h"
 
 #define BYTES(text) text, sizeof(text) - 1
 
@@ -64,11 +40,11 @@ TEST(encodings)
         int err;
 
         print_message("case %zu\n", i);
-        write_bytes(cases[i].bytes, cases[i].len);
-        err = text_file_read(path, 100, &text, &error);
+        put_file(temp_path, "w", view_make(cases[i].bytes, cases[i].len));
+        err = text_file_read(temp_path, 100, &text, &error);
         if (cases[i].text == NULL) {
             assert_int_equal(err, KVS_E_MALFORMED);
-            assert_non_null(strstr(error.msg, path));
+            assert_non_null(strstr(error.msg, temp_path));
             continue;
         }
         assert_int_equal(err, 0);
@@ -82,9 +58,9 @@ TEST(limits)
     struct kvs_error error = {0};
     BUF(text);
 
-    write_bytes(BYTES("12345"));
-    assert_int_equal(text_file_read(path, 5, &text, &error), 0);
-    assert_int_equal(text_file_read(path, 4, &text, &error), KVS_E_TOO_LONG);
+    put_file(temp_path, "w", view_make(BYTES("12345")));
+    assert_int_equal(text_file_read(temp_path, 5, &text, &error), 0);
+    assert_int_equal(text_file_read(temp_path, 4, &text, &error), KVS_E_TOO_LONG);
     assert_int_equal(text_file_read("/tmp", 5, &text, &error), KVS_E_IO);
     assert_string_equal(error.msg, "/tmp: Is a directory");
     assert_int_equal(text_file_read("/nowhere", 5, &text, &error), KVS_E_IO);
@@ -93,5 +69,5 @@ TEST(limits)
 
 int main(void)
 {
-    return tests_run(setup, teardown);
+    return tests_run(temp_file_create, temp_file_remove);
 }

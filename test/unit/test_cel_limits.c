@@ -106,12 +106,10 @@ static int use_all(void)
     struct cel_program *program = NULL;
     struct cel_run run = {.variables = &x};
     struct cel_value result;
-    struct arena arena;
-    struct buf why;
+    ARENA(arena);
+    BUF(why);
     int err = env == NULL ? KVS_E_NOMEM : cel_env_add_standard(env);
 
-    arena_init(&arena, 0);
-    buf_init(&why);
     run.arena = &arena;
     if (err == 0) {
         err = cel_env_add_library(env, &cel_formatting);
@@ -131,8 +129,6 @@ static int use_all(void)
     }
     cel_program_free(program);
     cel_env_free(env);
-    buf_fini(&why);
-    arena_fini(&arena);
     return err;
 }
 

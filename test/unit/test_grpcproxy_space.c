@@ -1,7 +1,6 @@
 /* --namespace: how keys change on their way through the gRPC proxy, and what proxies write of
  * themselves. */
 
-#include "base/assert.h"
 #include "base/view.h"
 #include "grpcproxy/roster.h"
 #include "grpcproxy/space.h"
@@ -46,14 +45,12 @@ TEST(test_ranges)
         struct kvs_view key = table[i].key;
         struct kvs_view end = table[i].end;
         struct space s;
-        struct arena a;
+        ARENA(a);
 
-        arena_init(&a, 0);
         assert_int_equal(space_init(&s, table[i].prefix, &a), 0);
         assert_int_equal(space_enter_range(&s, &a, &key, &end), 0);
         assert_view(key, table[i].new_key);
         assert_view(end, table[i].new_end);
-        arena_fini(&a);
     }
 }
 
@@ -63,9 +60,8 @@ TEST(test_watches)
     struct kvs_event event = {
         .kv = {.key = V("ns/a")}, .has_prev = true, .prev_kv = {.key = V("ns/a")}};
     struct space s;
-    struct arena a;
+    ARENA(a);
 
-    arena_init(&a, 0);
     assert_int_equal(space_init(&s, V("ns/"), &a), 0);
     assert_int_equal(space_enter_watch(&s, &a, &all), 0);
     assert_view(all.key, V("ns/\0"));
@@ -73,7 +69,6 @@ TEST(test_watches)
     space_leave_events(&s, &event, 1);
     assert_view(event.kv.key, V("a"));
     assert_view(event.prev_kv.key, V("a"));
-    arena_fini(&a);
 }
 
 /* ---- messages ---- */
@@ -102,13 +97,11 @@ static void pass(struct fixture *f,
                  void *ret_out)
 {
     struct kvs_view changed;
-    struct buf b;
+    BUF(b);
 
-    buf_init(&b);
     pb_encode(&b, message, in);
     assert_int_equal(change(&f->s, rule, &f->a, buf_view(&b), &changed), 0);
     assert_int_equal(arena_copy(&f->a, changed, &changed), 0); /* may be `b` itself */
-    buf_fini(&b);
     assert_int_equal(pb_decode(&f->a, changed, message, ret_out), 0);
 }
 
@@ -223,13 +216,10 @@ TEST(test_entries)
         "{\"Op\":0,\"Addr\":\"10.0.0.1:23790\",\"Metadata\":\"{\\\"name\\\":\\\"host\\\"}\"}";
     const struct roster_entry entry = {V("10.0.0.1:23790"), V("host")};
     struct roster_entry out;
-    struct arena a;
-    struct buf key;
-    struct buf value;
+    ARENA(a);
+    BUF(key);
+    BUF(value);
 
-    arena_init(&a, 0);
-    buf_init(&key);
-    buf_init(&value);
     roster_write(&entry, "proxies", &key, &value);
     assert_view(buf_view(&key), V("proxies/10.0.0.1:23790"));
     assert_view(buf_view(&value), view_str(as_etcd));
@@ -239,7 +229,4 @@ TEST(test_entries)
     assert_false(roster_read(V("not JSON"), &a, &out));
     assert_false(roster_read(V("{\"Op\":0}"), &a, &out));
     assert_false(roster_read(V("{\"Addr\":\"a:1\",\"Metadata\":\"x\"}"), &a, &out));
-    buf_fini(&key);
-    buf_fini(&value);
-    arena_fini(&a);
 }

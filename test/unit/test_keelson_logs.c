@@ -10,6 +10,7 @@
 #include "base/view.h"
 #include "keelson/log_file.h"
 #include "keelson/log_line.h"
+#include "temp_file.h"
 
 /* --- lines ------------------------------------------------------------------------------------ */
 
@@ -69,29 +70,9 @@ TEST(lines)
 
 /* --- files ------------------------------------------------------------------------------------ */
 
-static char path[] = "/tmp/keelson-logs-XXXXXX";
-
-static int setup(void **state)
-{
-    int fd = mkstemp(path);
-
-    (void)state;
-    return fd < 0 ? -1 : close(fd);
-}
-
-static int teardown(void **state)
-{
-    (void)state;
-    return unlink(path);
-}
-
 static void add(const char *text)
 {
-    FILE *file = fopen(path, "a");
-
-    assert_non_null(file);
-    assert_true(fputs(text, file) >= 0);
-    assert_int_equal(fclose(file), 0);
+    put_file(temp_path, "a", view_str(text));
 }
 
 static void expect(struct log_file *f, bool all, const char *line, int second)
@@ -109,7 +90,7 @@ TEST(grows)
 {
     struct log_file f;
 
-    assert_true(log_file_open(&f, path));
+    assert_true(log_file_open(&f, temp_path));
     assert_false(log_file_next(&f, true));
     add("earlier\n" AT(11) "\n\nof the same");
     expect(&f, false, "earlier", 11);
@@ -122,11 +103,11 @@ TEST(grows)
     expect(&f, true, AT(12), 12);
     assert_false(log_file_next(&f, true));
 
-    assert_int_equal(truncate(path, 0), 0);
+    assert_int_equal(truncate(temp_path, 0), 0);
     add(AT(13) "\n");
     expect(&f, false, AT(13), 13);
 
-    assert_int_equal(unlink(path), 0);
+    assert_int_equal(unlink(temp_path), 0);
     add(AT(14) "\n");
     assert_false(log_file_next(&f, true));
     log_file_refresh(&f);
@@ -142,8 +123,8 @@ TEST(last_lines)
     static char long_line[70001];
     struct log_file f;
 
-    assert_int_equal(truncate(path, 0), 0);
-    assert_true(log_file_open(&f, path));
+    assert_int_equal(truncate(temp_path, 0), 0);
+    assert_true(log_file_open(&f, temp_path));
     assert_int_equal(log_file_seek_last(&f, 3), 0);
     memset(long_line, 'x', sizeof long_line - 1);
     add(AT(10) "\n" AT(11) "\n");
@@ -158,16 +139,16 @@ TEST(last_lines)
     assert_int_equal(log_file_seek_last(&f, 3), 3);
     expect(&f, true, AT(11), 11);
     log_file_close(&f);
-    assert_true(log_file_open(&f, path));
+    assert_true(log_file_open(&f, temp_path));
     assert_int_equal(log_file_seek_last(&f, 4), 4);
     expect(&f, true, AT(10), 10);
     log_file_close(&f);
-    assert_true(log_file_open(&f, path));
+    assert_true(log_file_open(&f, temp_path));
     assert_int_equal(log_file_seek_last(&f, 5), 4);
     expect(&f, true, AT(10), 10);
     add("unfinished");
     log_file_close(&f);
-    assert_true(log_file_open(&f, path));
+    assert_true(log_file_open(&f, temp_path));
     assert_int_equal(log_file_seek_last(&f, 2), 2);
     expect(&f, true, AT(12), 12);
     expect(&f, true, "unfinished", 12);
@@ -177,5 +158,5 @@ TEST(last_lines)
 int main(void)
 {
     (void)setenv("TZ", "UTC", 1);
-    return tests_run(setup, teardown);
+    return tests_run(temp_file_create, temp_file_remove);
 }

@@ -1,5 +1,4 @@
 /* Which warnings a client gets, and how much of them. */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/buf.h"
@@ -22,10 +21,9 @@ static void say(struct buf *texts, const char *text)
 TEST(test_each_once)
 {
     const char *values[KUBE_WARNINGS_MAX];
-    struct arena arena;
+    ARENA(arena);
     struct buf texts;
 
-    arena_init(&arena, 0);
     buf_init(&texts);
     assert_int_equal(print(&texts, &arena, values), 0);
     say(&texts, "use \"a\\b\"");
@@ -35,7 +33,6 @@ TEST(test_each_once)
     assert_int_equal(print(&texts, &arena, values), 2);
     assert_string_equal(values[0], "299 - \"use \\\"a\\\\b\\\"\"");
     assert_string_equal(values[1], "299 - \"two\"");
-    arena_fini(&arena);
 }
 
 /* 4096 characters, of two bytes each, are whole; one more, and each text is cut. */

@@ -193,9 +193,8 @@ TEST(test_unknown)
 {
     struct audit_policy *policy = NULL;
     struct kvs_error error = {0};
-    struct buf unknown;
+    BUF(unknown);
 
-    buf_init(&unknown);
     assert_int_equal(audit_policy_read(
                          view_str(HEAD "\"a\":1,\"rules\":[{\"level\":\"None\",\"namespace\":\"b\","
                                        "\"resources\":[{\"resource\":\"pods\"}]}]}"),
@@ -203,7 +202,6 @@ TEST(test_unknown)
                      0);
     buf_append_u8(&unknown, 0);
     assert_string_equal(unknown.data, "a, rules[0].namespace, rules[0].resources[0].resource");
-    buf_fini(&unknown);
     audit_policy_free(policy);
 }
 
@@ -237,9 +235,8 @@ TEST(test_line)
                                       .decision = "allow",
                                       .reason = VIEW_LITERAL("\"x\""),
                                       .received = {.seconds = 1}};
-    struct buf line;
+    BUF(line);
 
-    buf_init(&line);
     audit_event_write(&event, AUDIT_COMPLETE, (struct kube_time){2, 5000}, &line);
     buf_append_u8(&line, 0);
     assert_string_equal(
@@ -256,7 +253,6 @@ TEST(test_line)
         "\"stageTimestamp\":\"1970-01-01T00:00:02.000005Z\","
         "\"annotations\":{\"authorization.k8s.io/decision\":\"allow\","
         "\"authorization.k8s.io/reason\":\"\\\"x\\\"\"}}\n");
-    buf_fini(&line);
 }
 
 TEST(test_sources)
@@ -276,14 +272,12 @@ TEST(test_sources)
     };
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct buf to;
+        BUF(to);
 
-        buf_init(&to);
         audit_sources_write(view_str(cases[i].forwarded), view_str(cases[i].real),
                             view_str(cases[i].peer), &to);
         buf_append_u8(&to, 0);
         assert_string_equal(to.data, cases[i].sources);
-        buf_fini(&to);
     }
 }
 
@@ -291,9 +285,8 @@ TEST(test_objects)
 {
     static const char list[] =
         "{\"items\":[{\"metadata\":{\"name\":\"a\",\"managedFields\":[1]}}]}";
-    struct buf to;
+    BUF(to);
 
-    buf_init(&to);
     audit_object_write(view_str(list), &to);
     audit_status_write(
         view_str("{\"kind\":\"Status\",\"code\":1,\"reason\":\"r\",\"status\":\"s\"}"), 404, &to);
@@ -302,5 +295,4 @@ TEST(test_objects)
     assert_string_equal(to.data, "{\"items\":[{\"metadata\":{\"name\":\"a\"}}]}"
                                  "{\"metadata\":{},\"status\":\"s\",\"reason\":\"r\",\"code\":404}"
                                  "{\"metadata\":{},\"code\":200}");
-    buf_fini(&to);
 }

@@ -1,5 +1,4 @@
 /* Kubernetes' functions in expressions, and objects as their variables. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -175,10 +174,9 @@ TEST(true_expressions)
         "'%s:%d'.format([self.metadata.name, self.spec.replicas]) == 'web:3'",
     };
     struct fixture *f = *state;
-    struct buf out;
+    BUF(out);
     int n_wrong = 0;
 
-    buf_init(&out);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         run(f, cases[i], &out);
         if (strcmp((char *)out.data, "true") != 0) {
@@ -186,7 +184,6 @@ TEST(true_expressions)
             n_wrong++;
         }
     }
-    buf_fini(&out);
     assert_int_equal(n_wrong, 0);
 }
 
@@ -217,14 +214,12 @@ TEST(errors)
          "'(kubernetes.Quantity, int)'\n | quantity('1') == 1\n | ..............^"},
     };
     struct fixture *f = *state;
-    struct buf out;
+    BUF(out);
 
-    buf_init(&out);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         run(f, cases[i].text, &out);
         assert_string_equal((char *)out.data, cases[i].error);
     }
-    buf_fini(&out);
 }
 
 /* What an object has and more goes to JSON and back. */
@@ -236,11 +231,9 @@ TEST(to_json)
     struct cel_run run = {.variables = &f->self};
     struct cel_program *program;
     struct cel_value value;
-    struct arena arena;
-    struct buf out;
+    ARENA(arena);
+    BUF(out);
 
-    arena_init(&arena, 0);
-    buf_init(&out);
     run.arena = &arena;
     assert_int_equal(cel_compile(f->env, view_str(text), CEL_UNTYPED, &program, &out), 0);
     value = cel_eval(program, &run);
@@ -249,8 +242,6 @@ TEST(to_json)
     assert_string_equal((char *)out.data, "{\"a\":[1,2.5,true,null],\"b\":\"90s\",\"c\":\"aGk=\","
                                           "\"d\":[{\"port\":80},{\"port\":443}]}");
     cel_program_free(program);
-    buf_fini(&out);
-    arena_fini(&arena);
 }
 
 int main(void)

@@ -1,5 +1,4 @@
 /* x-kubernetes-validations: which rules are refused, and what objects have to keep. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -134,18 +133,14 @@ TEST(objects)
     };
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct buf refused;
-        struct buf broken;
+        BUF(refused);
+        BUF(broken);
 
-        buf_init(&refused);
-        buf_init(&broken);
         judge(cases[i].schema, cases[i].object, cases[i].old, &refused, &broken);
         buf_append_u8(&refused, 0);
         buf_append_u8(&broken, 0);
         assert_string_equal((char *)refused.data, "");
         assert_string_equal((char *)broken.data, cases[i].error);
-        buf_fini(&refused);
-        buf_fini(&broken);
     }
 }
 
@@ -218,13 +213,11 @@ TEST(schemas)
     };
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct buf refused;
+        BUF(refused);
 
-        buf_init(&refused);
         judge(cases[i].schema, NULL, NULL, &refused, NULL);
         buf_append_u8(&refused, 0);
         assert_string_equal((char *)refused.data, cases[i].error);
-        buf_fini(&refused);
     }
 }
 

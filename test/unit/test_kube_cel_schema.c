@@ -1,5 +1,4 @@
 /* Custom resources in expressions: their types, their values, and what a rule may cost. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -163,10 +162,9 @@ TEST(true_rules)
         "has(self.spec.raw) && !has(oldSelf.spec.raw)",
     };
     struct fixture *f = *state;
-    struct buf out;
+    BUF(out);
     int n_wrong = 0;
 
-    buf_init(&out);
     for (size_t i = 0; i < ARRAY_LEN(rules); i++) {
         run(f, rules[i], &out);
         if (strcmp((char *)out.data, "true") != 0) {
@@ -174,7 +172,6 @@ TEST(true_rules)
             n_wrong++;
         }
     }
-    buf_fini(&out);
     assert_int_equal(n_wrong, 0);
 }
 
@@ -193,15 +190,13 @@ TEST(refused_rules)
         {"self.spec.size.x", "ERROR: <input>:1:15: type 'int' does not support field selection"},
     };
     struct fixture *f = *state;
-    struct buf out;
+    BUF(out);
 
-    buf_init(&out);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         run(f, cases[i].rule, &out);
         out.data[strcspn((char *)out.data, "\n")] = 0;
         assert_string_equal((char *)out.data, cases[i].error);
     }
-    buf_fini(&out);
 }
 
 /* Sizes come from the schema: maxLength counts four bytes a character, and without a limit a
@@ -225,16 +220,14 @@ TEST(estimates)
     };
     struct fixture *f = *state;
     struct cel_program *program;
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_int_equal(
             cel_compile(f->env, view_str(cases[i].rule), CEL_ESTIMATED, &program, &why), 0);
         assert_int_equal(cel_program_cost(program).max, cases[i].cost);
         cel_program_free(program);
     }
-    buf_fini(&why);
 }
 
 int main(void)

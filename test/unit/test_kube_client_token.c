@@ -7,6 +7,7 @@
 #include "kube/storage/client/kubeconfig.h"
 #include "rpc_fixture.h"
 #include "temp_dir.h"
+#include "temp_file.h"
 
 static struct fixture fx;
 static struct kube_client *client;
@@ -28,15 +29,6 @@ void __wrap_loop_timer_start_repeat(struct loop_timer *t, uint64_t after_ms, uin
     __real_loop_timer_start_repeat(t, after_ms, every_ms);
 }
 /* NOLINTEND */
-
-static void write_file(const char *path, const char *text)
-{
-    FILE *f = fopen(path, "w");
-
-    assert_non_null(f);
-    assert_true(fputs(text, f) >= 0);
-    assert_int_equal(fclose(f), 0);
-}
 
 static void handle(void *ctx, struct rpc_call *c)
 {
@@ -73,8 +65,8 @@ static int set_up(void **state)
                    "clusters: [{name: c, cluster: {server: \"http://127.0.0.1:%u\"}}]\n"
                    "users: [{name: u, user: {tokenFile: token}}]\n",
                    fx.addr.port);
-    write_file(kubeconfig, text);
-    write_file(token_file, "first\n");
+    put_file(kubeconfig, "w", view_str(text));
+    put_file(token_file, "w", view_str("first\n"));
     options.loop = fx.loop;
     return kube_client_open_https(&options, &client, &error);
 }
@@ -118,7 +110,7 @@ TEST_WITH(test_the_token_file_is_read_again, set_up, tear_down)
 
     assert_non_null(renewal);
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        write_file(token_file, rows[i][0]);
+        put_file(token_file, "w", view_str(rows[i][0]));
         loop_timer_start(renewal, 0);
         fixture_wait(&fx, !renewal->active);
         assert_true(ask(client));

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "base/search.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/runner/events.h"
 #include "kube/control/scheduler/driver/driver.h"
@@ -22,11 +23,6 @@ static void *limited_realloc(void *ctx, void *old, size_t size)
 static void keep_line(void *ctx, const char *line, size_t len)
 {
     buf_append(ctx, line, len);
-}
-
-static bool contains(struct kvs_view text, const char *part)
-{
-    return text.len > 0 && memmem(text.data, text.len, part, strlen(part)) != NULL;
 }
 
 static int set_up(void **state)
@@ -80,7 +76,7 @@ TEST_WITH(test_a_service_that_could_not_be_read_gets_its_pods, set_up, tear_down
     refused_from = LARGE;
     world_control(world, controllers);
     world_advance(world, 1000);
-    assert_true(contains(buf_view(&logged), "a sync failed"));
+    assert_true(view_contains(buf_view(&logged), "a sync failed"));
     assert_int_equal(world_count(world, "endpoints"), 0);
 
     refused_from = SIZE_MAX;
@@ -90,7 +86,7 @@ TEST_WITH(test_a_service_that_could_not_be_read_gets_its_pods, set_up, tear_down
                      "'labels':{'app':'x'}},'spec':{'containers':[{'name':'c'}]},"
                      "'status':{'podIP':'10.0.0.7','podIPs':[{'ip':'10.0.0.7'}]}}");
     world_advance(world, 1000);
-    assert_true(contains(kube_item_json(world_item(world, "endpoints", "a/s")), "10.0.0.7"));
+    assert_true(view_contains(kube_item_json(world_item(world, "endpoints", "a/s")), "10.0.0.7"));
 }
 
 TEST_WITH(test_the_scheduler_starts_again, set_up, tear_down)
@@ -109,10 +105,10 @@ TEST_WITH(test_the_scheduler_starts_again, set_up, tear_down)
     options.sched.config = config;
     assert_int_equal(sched_driver_open(&options, &driver), 0);
     alloc_countdown = 1;
-    while (!contains(kube_item_json(world_item(world, "pods", "a/p")), "\"nodeName\":\"n\"")) {
+    while (!view_contains(kube_item_json(world_item(world, "pods", "a/p")), "\"nodeName\":\"n\"")) {
         (void)loop_turn(world->loop, true);
     }
-    assert_true(contains(buf_view(&logged), "restarting the scheduler"));
+    assert_true(view_contains(buf_view(&logged), "restarting the scheduler"));
     sched_driver_close(driver, set_flag, &is_closed);
     turn_until(&is_closed);
     sched_config_free(config);
@@ -149,7 +145,7 @@ TEST_WITH(test_too_many_events_are_dropped, set_up, tear_down)
     }
     world_settle(world);
     assert_int_equal(world_count(world, "events"), 256);
-    assert_true(contains(buf_view(&logged), "\"dropped\":4"));
+    assert_true(view_contains(buf_view(&logged), "\"dropped\":4"));
     post_event(events, 259);
     world_settle(world);
     assert_int_equal(world_count(world, "events"), 257);

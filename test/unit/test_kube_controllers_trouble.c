@@ -1,7 +1,6 @@
 /* Controllers beside one kind of call that is refused, conflicts or times out for good: all that
  * does not depend on it goes on, and something says why. */
 #include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -66,9 +65,8 @@ static void start(const struct controller *controller, const char *trouble)
 static void put(const char *resource, const char *name, const char *metadata, const char *rest)
 {
     const struct kube_resource *r = control_resource(resource);
-    struct buf json;
+    BUF(json);
 
-    buf_init(&json);
     buf_printf(&json,
                "{'apiVersion':'%s%s%s','kind':'%s','metadata':{'name':'%s','uid':'u-%s','"
                "creationTimestamp':'2026-01-01T00:00:00Z'%s%s},%s}",
@@ -76,7 +74,6 @@ static void put(const char *resource, const char *name, const char *metadata, co
                r->namespaced ? ",'namespace':'a'" : "", metadata, rest);
     buf_append_u8(&json, 0);
     world_put(world, (const char *)json.data);
-    buf_fini(&json);
 }
 
 static void put_many(const char *resource, const char *prefix, unsigned n, const char *rest)
@@ -321,7 +318,7 @@ static void key_beside_many_others(void **state)
 static void failures_are_told(void **state)
 {
     char sample[128];
-    struct buf text;
+    BUF(text);
 
     (void)state;
     put("services", "x", "", "'spec':{'selector':{'app':'x'}}");
@@ -331,10 +328,8 @@ static void failures_are_told(void **state)
     assert_int_equal(count("events", "FailedToCreateEndpoint"), 1);
     (void)snprintf(sample, sizeof sample, "workqueue_retries_total{name=\"%s\"} %zu\n",
                    controller_endpoints.name, world->n_troubled);
-    buf_init(&text);
     control_metrics(world->control, &text);
     assert_non_null(memmem(text.data, text.len, sample, strlen(sample)));
-    buf_fini(&text);
 }
 
 static void warning_after_many_successes(void **state)
@@ -421,18 +416,16 @@ static void deadline_stops_a_burst(void **state)
 
 static void large_pods_are_built_a_few_at_a_time(void **state)
 {
-    struct buf spec;
+    BUF(spec);
     char *ordered;
     size_t len;
 
     (void)state;
-    buf_init(&spec);
     buf_printf(&spec,
                "'spec':{'replicas':20,'podManagementPolicy':'Parallel'," SELECTED
                "'spec':{'containers':[{'name':'c','image':'i','args':['%0300000d']}]}}}%c",
                0, 0);
     put("statefulsets", "x", "", (const char *)spec.data);
-    buf_fini(&spec);
     ordered = world_explain(world, &controller_statefulset, NULL, "a/x");
     len = strlen(ordered);
     kvs_free(ordered);
@@ -482,17 +475,15 @@ static void overlapping_budgets_are_told(void **state)
 
 static void unmirrored_addresses_are_told(void **state)
 {
-    struct buf subsets;
+    BUF(subsets);
 
     (void)state;
-    buf_init(&subsets);
     buf_append_str(&subsets, "'subsets':[{'addresses':[");
     for (unsigned i = 1; i <= 1001; i++) {
         buf_printf(&subsets, "{'ip':'fd00::%u'},", i);
     }
     buf_printf(&subsets, "{'ip':'fd01::1'}]}]%c", 0);
     put("endpoints", "x", "", (const char *)subsets.data);
-    buf_fini(&subsets);
     put("services", "x", "", "'spec':{}");
     start(&controller_endpoint_mirror, NULL);
     world_advance(world, 1000);

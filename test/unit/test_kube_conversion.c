@@ -1,10 +1,9 @@
 /* What a conversion webhook is asked, and which of its answers count. */
 #include "kube/access/webhook/conversion.h"
 
-#include <string.h>
-
 #include "base/attr.h"
 #include "base/view.h"
+#include "json_doc.h"
 #include "test_base.h"
 
 static const struct kube_resource routes = {.group = "example.com",
@@ -37,16 +36,14 @@ TEST(test_question)
     struct kube_item *items[] = {item, item};
     const struct kube_conversion_review review = {
         .version = "v1", .uid = "u", .to = &routes, .items = items, .n = 2};
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     assert_int_equal(kube_conversion_write(&review, &text), 0);
     assert_true(view_equal_str(
         buf_view(&text),
         "{\"kind\":\"ConversionReview\",\"apiVersion\":\"apiextensions.k8s.io/v1\",\"request\":{"
         "\"uid\":\"u\",\"desiredAPIVersion\":\"example.com/v2\",\"objects\":[" BEFORE "," BEFORE
         "]},\"response\":{\"uid\":\"\",\"convertedObjects\":null,\"result\":{\"metadata\":{}}}}"));
-    buf_fini(&text);
     kube_item_unref(item);
 }
 
@@ -63,17 +60,14 @@ TEST(test_versions)
     const struct kube_json_limits limits = kube_json_limits_default();
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        yyjson_mut_doc *doc;
+        DOC(doc) = NULL;
         const char *found;
-        struct buf text;
+        BUF(text);
 
-        buf_init(&text);
         buf_printf(&text, "{\"conversionReviewVersions\":%s}", cases[i].listed);
         assert_int_equal(kube_json_read(buf_view(&text), &limits, kube_json_heap(), &doc, NULL), 0);
         found = kube_conversion_version(yyjson_mut_doc_get_root(doc));
         assert_string_equal(found == NULL ? "" : found, cases[i].taken);
-        yyjson_mut_doc_free(doc);
-        buf_fini(&text);
     }
 }
 
@@ -86,12 +80,11 @@ static void check(const char *version, size_t n, const char *body, const char *s
     struct kube_item *items[] = {item, item};
     const struct kube_conversion_review review = {
         .version = version, .uid = "u", .to = &routes, .items = items, .n = n};
-    yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
+    DOC(doc) = kube_json_new(kube_json_heap());
     yyjson_mut_val *objects;
-    struct buf why;
+    BUF(why);
 
     print_message("%s\n", body);
-    buf_init(&why);
     assert_int_equal(kube_conversion_read(&review, view_str(body), doc, &objects, &why),
                      says == NULL ? 0 : KVS_E_INVALID);
     if (says == NULL) {
@@ -102,8 +95,6 @@ static void check(const char *version, size_t n, const char *body, const char *s
         assert_memory_equal(why.data, start, sizeof start - 1);
         assert_string_equal((const char *)why.data + sizeof start - 1, says);
     }
-    buf_fini(&why);
-    yyjson_mut_doc_free(doc);
     kube_item_unref(item);
 }
 
@@ -159,19 +150,16 @@ TEST(test_metadata)
     struct kube_item *item = item_of(BEFORE);
     const struct kube_conversion_review review = {
         .version = "v1", .uid = "u", .to = &routes, .items = &item, .n = 1};
-    yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
+    DOC(doc) = kube_json_new(kube_json_heap());
     yyjson_mut_val *objects;
     yyjson_mut_val *metadata;
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     assert_int_equal(kube_conversion_read(&review, view_str(body), doc, &objects, &why), 0);
     metadata = kube_json_get(yyjson_mut_arr_get_first(objects), "metadata");
     assert_null(kube_json_get(metadata, "generation"));
     assert_true(kube_json_is(kube_json_get(metadata, "labels"), "z", "1"));
     assert_null(kube_json_get(kube_json_get(metadata, "labels"), "x"));
     assert_true(kube_json_is(metadata, "uid", "u1"));
-    buf_fini(&why);
-    yyjson_mut_doc_free(doc);
     kube_item_unref(item);
 }

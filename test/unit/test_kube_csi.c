@@ -2,23 +2,18 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
+#include "json_doc.h"
 #include "kube/node/kubelet/csi/members.h"
 #include "kube/node/kubelet/csi/volume.h"
 #include "kube/object/volume/csi.h"
-
-static void assert_text(struct buf *got, const char *want)
-{
-    buf_append_u8(got, 0);
-    assert_string_equal((const char *)got->data, want);
-    buf_fini(got);
-}
+#include "kube_expect.h"
 
 /* Sums by another program. */
 TEST(names)
 {
     char hash[CSI_HASH_BYTES];
     char id[CSI_ID_BYTES];
-    struct buf unique;
+    BUF(unique);
 
     csi_hash(view_str("vol-1"), hash);
     assert_string_equal(hash, "d2e8363faaac7ae76def3b14091d8eb5755f6b92e9531627aeec833a8731cc49");
@@ -26,7 +21,6 @@ TEST(names)
     assert_string_equal(id, "csi-26c3cb0fee22bbf031907eecc6142d593848888e039b1ead062456a3447d9fa7");
     csi_inline_handle(view_str("uid-1"), view_str("data"), id);
     assert_string_equal(id, "csi-d6e418cffb6079f9b02d83af7dffbf3511ed5a26b3f106f1f3ca764ed6505c9c");
-    buf_init(&unique);
     csi_write_unique(view_str("d.test"), view_str("vol-1"), &unique);
     assert_text(&unique, "kubernetes.io/csi/d.test^vol-1");
 }
@@ -60,10 +54,10 @@ static void describe(const char *driver_text,
                      unsigned can,
                      struct buf *to)
 {
-    yyjson_mut_doc *object = driver_text != NULL ? doc_of(driver_text) : NULL;
-    yyjson_mut_doc *pod = doc_of(POD);
-    yyjson_mut_doc *volume = doc_of(volume_text);
-    yyjson_mut_doc *bound = bound_text != NULL ? doc_of(bound_text) : NULL;
+    DOC(object) = driver_text != NULL ? doc_of(driver_text) : NULL;
+    DOC(pod) = doc_of(POD);
+    DOC(volume) = doc_of(volume_text);
+    DOC(bound) = bound_text != NULL ? doc_of(bound_text) : NULL;
     Csi__VolumeCapability *capability;
     struct csi_driver driver;
     struct csi_source source;
@@ -89,10 +83,6 @@ static void describe(const char *driver_text,
                    source.readonly ? " readonly" : "", driver.attaches ? " attached" : "");
         write_pairs(to, &context);
     }
-    yyjson_mut_doc_free(object);
-    yyjson_mut_doc_free(pod);
-    yyjson_mut_doc_free(volume);
-    yyjson_mut_doc_free(bound);
 }
 
 TEST(volumes)
@@ -144,9 +134,8 @@ TEST(volumes)
     };
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct buf text;
+        BUF(text);
 
-        buf_init(&text);
         describe(cases[i].driver, cases[i].volume, cases[i].bound, cases[i].can, &text);
         assert_text(&text, cases[i].result);
     }
@@ -174,8 +163,8 @@ TEST(access_types)
 
 TEST(secrets)
 {
-    yyjson_mut_doc *good = doc_of("{'data':{'a':'eHkA','b':''}}");
-    yyjson_mut_doc *bad = doc_of("{'data':{'a':'!'}}");
+    DOC(good) = doc_of("{'data':{'a':'eHkA','b':''}}");
+    DOC(bad) = doc_of("{'data':{'a':'!'}}");
     struct csi_pairs pairs;
     ARENA(arena);
 
@@ -185,8 +174,6 @@ TEST(secrets)
     assert_int_equal(pairs.items[1]->value.len, 0);
     assert_int_equal(csi_read_secret(yyjson_mut_doc_get_root(bad), &arena, &pairs),
                      KVS_E_MALFORMED);
-    yyjson_mut_doc_free(good);
-    yyjson_mut_doc_free(bad);
 }
 
 /* --- drivers ---------------------------------------------------------------------------------- */
@@ -247,9 +234,8 @@ TEST(members)
     for (size_t i = 0; i < ARRAY_LEN(patches); i++) {
         struct kube_edit e = {.doc = doc_of(patches[i].node)};
         struct buf want = text_of(patches[i].patch);
-        struct buf patch;
+        BUF(patch);
 
-        buf_init(&patch);
         csi_members_patch(&e, yyjson_mut_doc_get_root(e.doc), patches[i].member, 1, &patch);
         assert_false(e.failed);
         assert_text(&patch, (const char *)want.data);
@@ -273,18 +259,15 @@ TEST(refusals)
         {{"10.0"}, 1, "None of the versions specified [\"10.0\"] are supported"},
         {{NULL}, 0, "Plugin returned an empty list for supported versions"},
     };
-    yyjson_mut_doc *node = doc_of("{'metadata':{'labels':{'zone':'b'}}}");
-    struct buf why;
+    DOC(node) = doc_of("{'metadata':{'labels':{'zone':'b'}}}");
+    BUF(why);
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        buf_init(&why);
         assert_int_equal(csi_versions_fit(cases[i].versions, cases[i].n, &why),
                          cases[i].why[0] == '\0');
         assert_text(&why, cases[i].why);
     }
-    buf_init(&why);
     assert_false(csi_member_fits(yyjson_mut_doc_get_root(node), &known.info, &why));
     assert_text(&why, "detected topology value collision: driver reported \"zone\":\"a\" but "
                       "existing label is \"zone\":\"b\"");
-    yyjson_mut_doc_free(node);
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/attr.h"
+#include "json_doc.h"
 #include "kube/object/custom/definition.h"
 #include "kube/object/patch/patch_json.h"
 #include "kube/schema_sizes.h"
@@ -53,7 +54,7 @@ static yyjson_mut_doc *changed(const char *patch)
     char list[600];
 
     if (patch[0] != '\0') {
-        yyjson_mut_doc *steps;
+        DOC(steps) = NULL;
         BUF(why);
 
         assert_true(snprintf(list, sizeof list, "[{%s}]", patch) < (int)sizeof list);
@@ -62,7 +63,6 @@ static yyjson_mut_doc *changed(const char *patch)
             fail_msg("%s: %.*s", patch, (int)why.len, (const char *)why.data);
         }
         yyjson_mut_doc_set_root(doc, root);
-        yyjson_mut_doc_free(steps);
     }
     kube_report_init(&report, true);
     if (kube_decode(doc, kube_message_at(KUBE_MESSAGE_APIEXTENSIONS_V1_CUSTOMRESOURCEDEFINITION),
@@ -79,8 +79,8 @@ static yyjson_mut_doc *changed(const char *patch)
 
 static void assert_errors(const char *patch, const char *old_patch, const char *want)
 {
-    yyjson_mut_doc *doc = changed(patch);
-    yyjson_mut_doc *old = old_patch == NULL ? NULL : changed(old_patch);
+    DOC(doc) = changed(patch);
+    DOC(old) = old_patch == NULL ? NULL : changed(old_patch);
     struct kube_errors errors;
     BUF(got);
 
@@ -94,8 +94,6 @@ static void assert_errors(const char *patch, const char *old_patch, const char *
         fail_msg("%s\n  got  %s\n  want %s", patch, (const char *)got.data, want);
     }
     kube_errors_fini(&errors);
-    yyjson_mut_doc_free(old);
-    yyjson_mut_doc_free(doc);
 }
 
 #define PUT(path, value) "'op':'add','path':'" path "','value':" value
@@ -397,12 +395,12 @@ TEST(test_protected_groups)
 
 TEST(test_defaults)
 {
-    yyjson_mut_doc *doc = changed(PUT("/spec/conversion",
-                                      "{'strategy':'Webhook','webhook':{'conversionReviewVersions':"
-                                      "['v1'],'clientConfig':{'service':{'name':'a','namespace':"
-                                      "'b'}}}}"));
+    DOC(doc) = changed(PUT("/spec/conversion",
+                           "{'strategy':'Webhook','webhook':{'conversionReviewVersions':"
+                           "['v1'],'clientConfig':{'service':{'name':'a','namespace':"
+                           "'b'}}}}"));
     yyjson_mut_val *spec = kube_json_get(yyjson_mut_doc_get_root(doc), "spec");
-    yyjson_mut_doc *plain = changed("");
+    DOC(plain) = changed("");
 
     assert_json(kube_json_get(spec, "names"),
                 "{'plural':'engines','shortNames':['eng'],'kind':'Engine','categories':['all'],"
@@ -416,6 +414,4 @@ TEST(test_defaults)
     assert_json(
         kube_json_get(kube_json_get(yyjson_mut_doc_get_root(plain), "status"), "storedVersions"),
         "['v1']");
-    yyjson_mut_doc_free(plain);
-    yyjson_mut_doc_free(doc);
 }

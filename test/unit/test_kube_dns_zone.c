@@ -421,12 +421,11 @@ TEST(test_not_loaded)
 TEST(test_truncation)
 {
     struct fixture f;
-    struct buf slice;
+    BUF(slice);
     const char *text;
     unsigned n = 0;
 
     fixture_init(&f);
-    buf_init(&slice);
     buf_append_str(&slice,
                    "{'metadata':{'labels':{'kubernetes.io/service-name':'db'}},'endpoints':[");
     for (unsigned i = 0; i < 200; i++) {
@@ -443,6 +442,5 @@ TEST(test_truncation)
     assert_int_equal(n, (DNS_UDP_BYTES - DNS_HEADER_BYTES - 31) / 16);
     text = ask(&f, "db.shop.svc.cluster.local A");
     assert_int_equal(strncmp(text, "NOERROR aa: ", 12), 0);
-    buf_fini(&slice);
     dns_cluster_fini(&f.cluster);
 }

@@ -64,11 +64,9 @@ static const struct {
 
 TEST(test_known_values)
 {
-    struct buf sealed;
-    struct buf plain;
+    BUF(sealed);
+    BUF(plain);
 
-    buf_init(&sealed);
-    buf_init(&plain);
     for (size_t i = 0; i < ARRAY_LEN(known); i++) {
         struct seal_key key = key_of(known[i].key_len);
 
@@ -78,8 +76,6 @@ TEST(test_known_values)
                          0);
         assert_true(view_equal_str(buf_view(&plain), known[i].plain));
     }
-    buf_fini(&sealed);
-    buf_fini(&plain);
 }
 
 /* The value of golang.org/x/crypto's test, which NaCl's own C code made. */
@@ -91,18 +87,14 @@ TEST(test_secretbox)
         "439792a23c87db70acb6156dc5ef957ac04f6276cf6093b84be77ff0849cc33e34b7254d5a8f65ad";
     struct seal_key key = {.len = 32};
     uint8_t text[64];
-    struct buf sealed;
-    struct buf plain;
+    BUF(sealed);
+    BUF(plain);
 
     memset(key.bytes, 1, key.len);
     memset(text, 3, sizeof text);
-    buf_init(&sealed);
-    buf_init(&plain);
     hex_read(nonce_and_box, &sealed);
     assert_int_equal(seal_secretbox.open(&key, view_str(CONTEXT), buf_view(&sealed), &plain), 0);
     assert_true(view_equal(buf_view(&plain), view_make(text, sizeof text)));
-    buf_fini(&sealed);
-    buf_fini(&plain);
 }
 
 /* What was sealed opens, of any length; with a byte changed it does not, nor cut off. */
@@ -110,12 +102,10 @@ static void check_cipher(const struct seal_cipher *cipher, size_t key_len, bool 
 {
     struct seal_key key = key_of(key_len);
     uint8_t text[150];
-    struct buf sealed;
-    struct buf plain;
+    BUF(sealed);
+    BUF(plain);
 
     memset(text, 'x', sizeof text);
-    buf_init(&sealed);
-    buf_init(&plain);
     for (size_t len = 0; len <= sizeof text; len += 15) {
         struct kvs_view in = view_make(text, len);
 
@@ -137,8 +127,6 @@ static void check_cipher(const struct seal_cipher *cipher, size_t key_len, bool 
         }
         assert_int_equal(plain.len, len);
     }
-    buf_fini(&sealed);
-    buf_fini(&plain);
 }
 
 TEST(test_ciphers)
@@ -250,8 +238,6 @@ static void fixture_open(struct sealer_fixture *f, const char *config)
     int fd;
 
     *f = (struct sealer_fixture){.path = "/tmp/seal-XXXXXX"};
-    buf_init(&f->stored);
-    buf_init(&f->plain);
     fd = mkstemp(f->path);
     assert_true(fd >= 0 && write(fd, config, strlen(config)) == (ssize_t)strlen(config));
     close(fd);

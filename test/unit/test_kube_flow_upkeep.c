@@ -2,6 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
+#include "json_doc.h"
 #include "kube/access/flow/upkeep.h"
 #include "kube/object/kinds/policy/flow_standard.h"
 #include "kube/object/kinds/strategy.h"
@@ -45,7 +46,7 @@ TEST(test_revise)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         BUF(text);
         BUF(spec);
-        yyjson_mut_doc *doc;
+        DOC(doc) = NULL;
         yyjson_mut_val *object;
         bool changed;
         size_t n;
@@ -68,7 +69,6 @@ TEST(test_revise)
                           KUBE_FLOW_AUTOUPDATE, cases[i].annotation)) {
             fail_msg("%s: %d, %.*s", cases[i].what, changed, (int)text.len, (char *)text.data);
         }
-        yyjson_mut_doc_free(doc);
     }
 }
 
@@ -86,7 +86,7 @@ TEST(test_left_over)
 {
     for (size_t i = 0; i < ARRAY_LEN(left_over); i++) {
         BUF(text);
-        yyjson_mut_doc *doc;
+        DOC(doc) = NULL;
 
         buf_printf(&text,
                    "{'metadata':{'name':'%s','annotations':{'" KUBE_FLOW_AUTOUPDATE "':'%s'}}}",
@@ -95,7 +95,6 @@ TEST(test_left_over)
         doc = doc_of((const char *)text.data);
         assert_int_equal(kube_flow_is_left_over("flowschemas", yyjson_mut_doc_get_root(doc)),
                          left_over[i].goes);
-        yyjson_mut_doc_free(doc);
     }
 }
 
@@ -105,7 +104,7 @@ TEST(test_standard_is_valid)
     struct kube_flow_standard s;
 
     for (size_t i = 0; kube_flow_standard_at(i, &s); i++) {
-        yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
+        DOC(doc) = kube_json_new(kube_json_heap());
         yyjson_mut_val *object = kube_flow_standard_new(i, doc);
         yyjson_mut_val *before = kube_json_copy(doc, object);
         const struct kube_change change = {
@@ -123,14 +122,13 @@ TEST(test_standard_is_valid)
         assert_text(&text, "");
         assert_true(kube_json_equal(before, object));
         kube_errors_fini(&errors);
-        yyjson_mut_doc_free(doc);
     }
 }
 
 TEST(test_dangling)
 {
-    yyjson_mut_doc *doc = doc_of("{'metadata':{'name':'s'},'spec':{'priorityLevelConfiguration':{"
-                                 "'name':'l'}}}");
+    DOC(doc) = doc_of("{'metadata':{'name':'s'},'spec':{'priorityLevelConfiguration':{"
+                      "'name':'l'}}}");
     yyjson_mut_val *schema = yyjson_mut_doc_get_root(doc);
     const struct kvs_view now = VIEW_LITERAL("2026-01-01T00:00:00Z");
     yyjson_mut_val *status;
@@ -150,5 +148,4 @@ TEST(test_dangling)
     assert_true(yyjson_mut_obj_add_val(doc, schema, "status", kube_json_get(status, "status")));
     assert_null(kube_flow_dangling(doc, schema, false, now, &no_memory));
     assert_non_null(kube_flow_dangling(doc, schema, true, now, &no_memory));
-    yyjson_mut_doc_free(doc);
 }

@@ -21,9 +21,8 @@ static void append_random(struct buf *to, struct rng *rng, size_t n, unsigned al
 static struct rcbuf *vary(struct rng *rng, struct kvs_view model)
 {
     struct rcbuf *bytes;
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     for (size_t n = 1 + rng_below(rng, 6); n > 0; n--) {
         struct kvs_view rest = view_skip(model, rng_below(rng, 2) * rng_below(rng, model.len));
 
@@ -32,7 +31,6 @@ static struct rcbuf *vary(struct rng *rng, struct kvs_view model)
     }
     append_random(&text, rng, rng_below(rng, 20), 256);
     bytes = rcbuf_copy(buf_view(&text));
-    buf_fini(&text);
     return bytes;
 }
 
@@ -48,9 +46,8 @@ TEST(test_values_read_back)
         struct rcbuf *expected[KUBE_PACKED_VIEWS];
         struct kvs_view views[KUBE_PACKED_VIEWS];
         struct kube_packed model;
-        struct buf text;
+        BUF(text);
 
-        buf_init(&text);
         append_random(&text, &rng, round % 50 == 0 ? KUBE_PACKED_MAX : 200 + rng_below(&rng, 3000),
                       round % 4 == 0 ? 2 : 256);
         model = kube_packed_make(rcbuf_copy(buf_view(&text)));
@@ -72,7 +69,6 @@ TEST(test_values_read_back)
             rcbuf_unref(shared);
             rcbuf_unref(expected[i]);
         }
-        buf_fini(&text);
     }
     assert_in_range(n_packed, 1000, 1999);
 }
@@ -89,13 +85,12 @@ TEST(test_pods_find_their_siblings)
     kube_cache_loaded(&cache, 1);
     for (unsigned i = 0; i < 1000; i++) {
         struct kube_item *item;
-        struct buf text;
+        BUF(text);
         struct rng rng;
         char key[32];
 
         (void)snprintf(key, sizeof key, "ns/w%u-%u", i % 20, i);
         rng_init(&rng, i % 20);
-        buf_init(&text);
         buf_printf(&text, "{\"metadata\":{\"name\":\"%s\",\"uid\":\"%u\"},\"x\":\"", key + 3, i);
         while (text.len < 4000) {
             buf_printf(&text, "%llx", (unsigned long long)rng_next(&rng));
@@ -105,7 +100,6 @@ TEST(test_pods_find_their_siblings)
         assert_int_equal(kube_cache_apply_put(&cache, item), 0);
         whole += item->json.len;
         kept += item->json.bytes->len;
-        buf_fini(&text);
     }
     assert_true(kept < whole / 15);
     kube_cache_fini(&cache);

@@ -1,6 +1,5 @@
 /* What becomes of the endpoints of a virtual server, and the words in which scripts speak of them.
  */
-#include <string.h>
 
 #include "base/alloc.h"
 #include "base/view.h"
@@ -54,10 +53,9 @@ TEST(test_endpoints)
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct proxy_target *all;
-        struct buf got;
+        BUF(got);
         size_t n;
 
-        buf_init(&got);
         all = words_endpoints(view_str(rows[i].line), &n);
         for (size_t j = 0; j < n; j++) {
             char ip[KUBE_IP_TEXT_MAX];
@@ -67,7 +65,6 @@ TEST(test_endpoints)
         }
         buf_append_u8(&got, '\0');
         assert_string_equal(got.data, rows[i].wanted);
-        buf_fini(&got);
         kvs_free(all);
     }
 }

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "base/search.h"
 #include "kube/node/proxy/pod_network.h"
 
 struct network {
@@ -62,11 +63,6 @@ static const char *routes(struct network *n)
     return text;
 }
 
-static bool says(struct kvs_view text, const char *what)
-{
-    return memmem(text.data, text.len, what, strlen(what)) != NULL;
-}
-
 #define INTERNAL(address) "{type: InternalIP, address: " address "}"
 
 TEST_WITH(test_waits_for_its_range, setup, teardown)
@@ -80,9 +76,9 @@ TEST_WITH(test_waits_for_its_range, setup, teardown)
     assert_int_equal(n->plan.config.len, 0);
     put(n, "me", "podCIDR: 10.244.1.0/24", INTERNAL("192.0.2.1"));
     assert_string_equal(routes(n), "10.244.2.0/24>192.0.2.2 ");
-    assert_true(says(n->plan.config, "\"ranges\": [[{\"subnet\": \"10.244.1.0/24\"}]]"));
-    assert_true(says(n->plan.config, "\"routes\": [{\"dst\": \"0.0.0.0/0\"}]"));
-    assert_true(says(n->plan.config, "\"mtu\": 1400,"));
+    assert_true(view_contains(n->plan.config, "\"ranges\": [[{\"subnet\": \"10.244.1.0/24\"}]]"));
+    assert_true(view_contains(n->plan.config, "\"routes\": [{\"dst\": \"0.0.0.0/0\"}]"));
+    assert_true(view_contains(n->plan.config, "\"mtu\": 1400,"));
 }
 
 TEST_WITH(test_routes_follow_nodes, setup, teardown)
@@ -114,12 +110,14 @@ TEST_WITH(test_both_families, setup, teardown)
     put(n, "b", "podCIDRs: ['fd00:2::/64', 10.244.2.0/24]",
         INTERNAL("192.0.2.2") ", " INTERNAL("'fd99::2'"));
     assert_string_equal(routes(n), "10.244.2.0/24>192.0.2.2 fd00:2::/64>fd99::2 ");
-    assert_true(says(n->plan.config,
-                     "[[{\"subnet\": \"10.244.1.0/24\"}], [{\"subnet\": \"fd00:1::/64\"}]]"));
-    assert_true(says(n->plan.config, "[{\"dst\": \"0.0.0.0/0\"}, {\"dst\": \"::/0\"}]"));
-    assert_true(says(n->plan.rules, "ip saddr 10.244.1.0/24 ip daddr != @cluster masquerade"));
-    assert_true(says(n->plan.rules, "ip6 saddr fd00:1::/64 ip6 daddr != @cluster masquerade"));
-    assert_true(says(n->plan.rules, ", 10.244.0.0/16, 10.244.2.0/24, 192.0.2.2, "));
+    assert_true(view_contains(
+        n->plan.config, "[[{\"subnet\": \"10.244.1.0/24\"}], [{\"subnet\": \"fd00:1::/64\"}]]"));
+    assert_true(view_contains(n->plan.config, "[{\"dst\": \"0.0.0.0/0\"}, {\"dst\": \"::/0\"}]"));
+    assert_true(
+        view_contains(n->plan.rules, "ip saddr 10.244.1.0/24 ip daddr != @cluster masquerade"));
+    assert_true(
+        view_contains(n->plan.rules, "ip6 saddr fd00:1::/64 ip6 daddr != @cluster masquerade"));
+    assert_true(view_contains(n->plan.rules, ", 10.244.0.0/16, 10.244.2.0/24, 192.0.2.2, "));
 }
 
 /* One plugin in place of three, where the runtime finds it. */
@@ -130,10 +128,10 @@ TEST_WITH(test_own_plugin, setup, teardown)
     put(n, "me", "podCIDRs: [10.244.1.0/24, 'fd00:1::/64']", INTERNAL("192.0.2.1"));
     n->nodes.has_plugin = true;
     assert_string_equal(routes(n), "");
-    assert_true(says(n->plan.config, "\"type\": \"keelson-cni\""));
-    assert_true(says(n->plan.config, "\"subnets\": [\"10.244.1.0/24\", \"fd00:1::/64\"]"));
-    assert_true(says(n->plan.config, "\"mtu\": 1400,"));
-    assert_false(says(n->plan.config, "portmap"));
+    assert_true(view_contains(n->plan.config, "\"type\": \"keelson-cni\""));
+    assert_true(view_contains(n->plan.config, "\"subnets\": [\"10.244.1.0/24\", \"fd00:1::/64\"]"));
+    assert_true(view_contains(n->plan.config, "\"mtu\": 1400,"));
+    assert_false(view_contains(n->plan.config, "portmap"));
 }
 
 /* Nodes report themselves every few seconds; only news are work. */
@@ -198,5 +196,5 @@ TEST_WITH(test_wireguard_waits_for_keys, setup, teardown)
         put(n, "b", spec, INTERNAL("'fd99::2'"));
         assert_string_equal(routes(n), i < 2 ? "" : "10.244.2.0/24>10.244.2.0 ");
     }
-    assert_true(says(n->plan.config, "\"mtu\": 1320,"));
+    assert_true(view_contains(n->plan.config, "\"mtu\": 1320,"));
 }

@@ -301,9 +301,8 @@ TEST(test_rejected_policy_stops_no_other)
     static const unsigned ports[] = {80, 666, 81, 82, 83, 666, 84};
     char line[LINE_MAX_LEN];
     struct cluster c;
-    struct buf closed;
+    BUF(closed);
 
-    buf_init(&closed);
     cluster_open(&c);
     (void)cluster_run(&c, "", (const char *)cases.data);
     for (size_t i = 0; i < ARRAY_LEN(ports); i++) {
@@ -323,7 +322,6 @@ TEST(test_rejected_policy_stops_no_other)
                       "policies x/p1 {spec: {podSelector: {}, ingress: [{ports: [{port: 85}]}]}}\n"
                       "yes x/b x/a tcp/85\n");
     assert_false(policy_world_rejected(&c.world)); /* with nothing new, none is to blame */
-    buf_fini(&closed);
     cluster_close(&c);
 }
 

@@ -339,9 +339,8 @@ TEST(test_links)
         for (size_t step = 1; step <= len; step++) {
             struct relay_links *l = relay_links_new(view_str("10.0.0.1:80"),
                                                     view_str("localhost:8001"), view_str("/pre"));
-            struct buf out;
+            BUF(out);
 
-            buf_init(&out);
             for (size_t at = 0; at < len; at += step) {
                 relay_links_feed(
                     l, view_make(cases[i].page + at, len - at < step ? len - at : step), &out);
@@ -349,7 +348,6 @@ TEST(test_links)
             relay_links_end(l, &out);
             buf_append_u8(&out, 0);
             assert_string_equal((const char *)out.data, cases[i].expected);
-            buf_fini(&out);
             relay_links_free(l);
         }
     }
@@ -359,11 +357,9 @@ TEST(test_long_link_stays)
 {
     enum { LONG = 20000 };
     struct relay_links *l = relay_links_new(view_str("h"), view_str("localhost"), view_str("/pre"));
-    struct buf page;
-    struct buf out;
+    BUF(page);
+    BUF(out);
 
-    buf_init(&page);
-    buf_init(&out);
     buf_append_str(&page, "<a href=\"/");
     for (size_t i = 0; i < LONG; i++) {
         buf_append_u8(&page, 'x');
@@ -374,8 +370,6 @@ TEST(test_long_link_stays)
     assert_int_equal(out.len, page.len + 4);
     assert_memory_equal(out.data, page.data, LONG);
     assert_memory_equal(out.data + out.len - 15, "<a href=/pre/x>", 15);
-    buf_fini(&page);
-    buf_fini(&out);
     relay_links_free(l);
 }
 

@@ -44,11 +44,10 @@ static bool hear_client(struct bridge *b,
     struct kvs_view data;
     struct spdy kubelet = {.n_head = 0};
     struct spdy_event e;
-    struct buf out;
+    BUF(out);
     uint32_t last = 0;
     bool goes_on = true;
 
-    buf_init(&out);
     for (size_t at = 0; at < input->len && goes_on; at += step) {
         size_t len = input->len - at < step ? input->len - at : step;
 
@@ -62,18 +61,16 @@ static bool hear_client(struct bridge *b,
         last = e.stream;
         buf_append_view(heard, e.data);
     }
-    buf_fini(&out);
     return goes_on;
 }
 
 TEST(test_client_speaks)
 {
     char many[300];
-    struct buf input;
+    BUF(input);
 
     memset(many, 'x', sizeof many);
     many[0] = BRIDGE_STDIN;
-    buf_init(&input);
     put_frame(&input, 0x82, "\0abc", 4);
     put_frame(&input, 0x89, "ping", 4);
     put_frame(&input, 0x02, "\0d", 2); /* a message in three frames, with a ping between */
@@ -90,31 +87,25 @@ TEST(test_client_speaks)
     put_frame(&input, 0x88, "", 0);
     for (size_t step = 1; step <= input.len; step++) {
         struct bridge *b = bridge_new(ALL);
-        struct buf to_client;
-        struct buf heard;
+        BUF(to_client);
+        BUF(heard);
 
-        buf_init(&to_client);
-        buf_init(&heard);
         assert_false(hear_client(b, &input, step, &to_client, &heard));
         assert_int_equal(heard.len, 2 + 6 + 2 + 2 + 2 + 299 + 2);
         assert_memory_equal(heard.data, "1:abcdef9:{}1:xxx", 17);
         assert_memory_equal(heard.data + heard.len - 3, "x1.", 3);
         assert_int_equal(to_client.len, 6 + 2 + 4);
         assert_memory_equal(to_client.data, "\x8a\4ping\x8a\0\x88\2\3\xe8", 12);
-        buf_fini(&heard);
-        buf_fini(&to_client);
         bridge_free(b);
     }
-    buf_fini(&input);
 }
 
 TEST(test_kubelet_speaks)
 {
     static const char expected[] = "\x82\4\1out\x82\4\2err\x82\3\3{}\x88\2\3\xe8";
     struct spdy kubelet = {.n_head = 0};
-    struct buf input;
+    BUF(input);
 
-    buf_init(&input);
     buf_append(&input, "\x80\3\0\4\0\0\0\4\0\0\0\0", 12); /* settings: none */
     spdy_put_open(&kubelet, &input, 2, "refused");
     spdy_put_data(&input, 3, view_str("out"), false);
@@ -126,12 +117,10 @@ TEST(test_kubelet_speaks)
     spdy_put_reset(&input, 3);
     for (size_t step = input.len; step > 0; step--) {
         struct bridge *b = bridge_new(ALL);
-        struct buf to_client;
-        struct buf to_server;
+        BUF(to_client);
+        BUF(to_server);
         bool goes_on = true;
 
-        buf_init(&to_client);
-        buf_init(&to_server);
         for (size_t at = 0; at < input.len && goes_on; at += step) {
             size_t len = input.len - at < step ? input.len - at : step;
 
@@ -145,24 +134,18 @@ TEST(test_kubelet_speaks)
             assert_memory_equal(to_client.data, expected, sizeof expected - 1);
         }
         assert_memory_equal(to_client.data + to_client.len - 4, "\x88\2\3\xe8", 4);
-        buf_fini(&to_client);
-        buf_fini(&to_server);
         bridge_free(b);
     }
-    buf_fini(&input);
 }
 
 TEST(test_connection_ends_without_status)
 {
     for (int has_status = 0; has_status <= 1; has_status++) {
         struct bridge *b = bridge_new(ALL);
-        struct buf input;
-        struct buf to_client;
-        struct buf to_server;
+        BUF(input);
+        BUF(to_client);
+        BUF(to_server);
 
-        buf_init(&input);
-        buf_init(&to_client);
-        buf_init(&to_server);
         spdy_put_data(&input, has_status ? 7 : 3, view_str("{}"), false);
         assert_true(bridge_from_server(b, buf_view(&input), &to_client, &to_server));
         buf_clear(&to_client);
@@ -175,9 +158,6 @@ TEST(test_connection_ends_without_status)
             assert_non_null(memmem(to_client.data, to_client.len, "\"Failure\"", 9));
         }
         assert_memory_equal(to_client.data + to_client.len - 4, "\x88\2\3\xe8", 4);
-        buf_fini(&input);
-        buf_fini(&to_client);
-        buf_fini(&to_server);
         bridge_free(b);
     }
 }
@@ -199,18 +179,14 @@ TEST(test_bad_frames)
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct bridge *b = bridge_new(0);
-        struct buf to_client;
-        struct buf to_server;
+        BUF(to_client);
+        BUF(to_server);
 
-        buf_init(&to_client);
-        buf_init(&to_server);
         assert_false(
             bridge_from_client(b, view_make(cases[i].bytes, cases[i].len), &to_client, &to_server));
         assert_int_equal(to_server.len, 0);
         assert_int_equal(to_client.len, 4);
         assert_memory_equal(to_client.data, "\x88\2\3\xea", 4);
-        buf_fini(&to_client);
-        buf_fini(&to_server);
         bridge_free(b);
     }
 }
@@ -218,13 +194,10 @@ TEST(test_bad_frames)
 TEST(test_tunnel)
 {
     struct bridge *b = bridge_new(0);
-    struct buf to_client;
-    struct buf to_server;
-    struct buf input;
+    BUF(to_client);
+    BUF(to_server);
+    BUF(input);
 
-    buf_init(&input);
-    buf_init(&to_client);
-    buf_init(&to_server);
     bridge_begin(b, &to_client, &to_server);
     assert_int_equal(to_server.len, 0);
     put_frame(&input, 0x82, "\0ab", 3);
@@ -236,9 +209,6 @@ TEST(test_tunnel)
     bridge_end(b, &to_client);
     assert_int_equal(to_client.len, 10);
     assert_memory_equal(to_client.data, "\x82\4back\x88\2\3\xe8", 10);
-    buf_fini(&input);
-    buf_fini(&to_client);
-    buf_fini(&to_server);
     bridge_free(b);
 }
 
@@ -253,13 +223,10 @@ TEST(test_reader)
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct bridge *b = bridge_new_reader(cases[i].base64);
-        struct buf to_client;
-        struct buf to_server;
-        struct buf input;
+        BUF(to_client);
+        BUF(to_server);
+        BUF(input);
 
-        buf_init(&input);
-        buf_init(&to_client);
-        buf_init(&to_server);
         bridge_begin(b, &to_client, &to_server);
         assert_int_equal(to_client.len, 2);
         to_client.data[1] = '|'; /* in place of the length 0, which would end the text */
@@ -271,9 +238,6 @@ TEST(test_reader)
         buf_append_u8(&to_client, 0);
         assert_string_equal((const char *)to_client.data, cases[i].expected);
         assert_int_equal(to_server.len, 0);
-        buf_fini(&input);
-        buf_fini(&to_client);
-        buf_fini(&to_server);
         bridge_free(b);
     }
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/attr.h"
+#include "json_doc.h"
 #include "kube/object/custom/structural.h"
 
 static struct kube_structural *structural_of(const char *schema)
@@ -105,7 +106,7 @@ TEST(test_normal_form)
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kube_structural *s = NULL;
-        yyjson_mut_doc *doc = doc_of(cases[i].json);
+        DOC(doc) = doc_of(cases[i].json);
         yyjson_mut_val *object = yyjson_mut_doc_get_root(doc);
         struct kube_report report;
         BUF(findings);
@@ -129,7 +130,6 @@ TEST(test_normal_form)
         assert_int_equal(kube_structural_default(s, doc, object), 0);
         assert_json(object, cases[i].want);
         kube_report_fini(&report);
-        yyjson_mut_doc_free(doc);
         kube_structural_free(s);
     }
 }
@@ -155,7 +155,7 @@ TEST(test_what_does_not_fit)
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kube_structural *s = structural_of(cases[i].schema);
-        yyjson_mut_doc *doc = doc_of(cases[i].json);
+        DOC(doc) = doc_of(cases[i].json);
         struct kube_report report;
 
         kube_report_init(&report, true);
@@ -164,7 +164,6 @@ TEST(test_what_does_not_fit)
         buf_append_u8(&report.error, 0);
         assert_string_equal((const char *)report.error.data, cases[i].error);
         kube_report_fini(&report);
-        yyjson_mut_doc_free(doc);
         kube_structural_free(s);
     }
 }
@@ -203,8 +202,8 @@ TEST(test_what_does_not_fit)
 static void errors_of(const char *schema, const char *json, const char *old, struct buf *to)
 {
     struct kube_structural *s = structural_of(schema);
-    yyjson_mut_doc *doc = doc_of(json);
-    yyjson_mut_doc *before = old == NULL ? NULL : doc_of(old);
+    DOC(doc) = doc_of(json);
+    DOC(before) = old == NULL ? NULL : doc_of(old);
     struct kube_errors errors;
 
     kube_errors_init(&errors);
@@ -213,8 +212,6 @@ static void errors_of(const char *schema, const char *json, const char *old, str
     assert_false(errors.failed);
     kube_errors_print(&errors, to);
     kube_errors_fini(&errors);
-    yyjson_mut_doc_free(before);
-    yyjson_mut_doc_free(doc);
     kube_structural_free(s);
 }
 
@@ -461,7 +458,7 @@ static int with_little_memory(void)
         "[\"x\",\"x\"],\"name\":\"A\",\"engine\":\"fast\",\"either\":{},\"size\":\"1\",\"z\":1}}";
     struct kube_json_limits limits = kube_json_limits_default();
     struct kube_structural *s = NULL;
-    yyjson_mut_doc *doc = NULL;
+    DOC(doc) = NULL;
     struct kube_errors errors;
     struct kube_report report;
     int err;
@@ -484,7 +481,6 @@ static int with_little_memory(void)
     kube_structural_free(s);
     kube_errors_fini(&errors);
     kube_report_fini(&report);
-    yyjson_mut_doc_free(doc);
     return err;
 }
 

@@ -94,9 +94,8 @@ TEST(test_urls)
         {"https://a/\x7f", "parse \"https://a/\\x7f\": net/url: invalid control character in URL"},
     };
     struct kube_url url;
-    struct buf why;
+    BUF(why);
 
-    buf_init(&why);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_true(kube_url_parse(view_str(cases[i].text), &url, &why));
         expect_part(url.scheme, cases[i].parts[0]);
@@ -111,5 +110,4 @@ TEST(test_urls)
         assert_false(kube_url_parse(view_str(bad[i][0]), &url, &why));
         assert_string_equal((const char *)why.data, bad[i][1]);
     }
-    buf_fini(&why);
 }

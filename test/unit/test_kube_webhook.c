@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "json_doc.h"
 #include "kube/access/webhook/review.h"
 #include "test_base.h"
 
@@ -15,12 +16,10 @@
 static struct kube_hooks hooks_of(const char *entry)
 {
     struct kube_hooks hooks = {0};
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     buf_printf(&text, "{\"webhooks\":[{\"name\":\"h\",%s}]}", entry);
     assert_int_equal(kube_hooks_add(&hooks, buf_view(&text)), 0);
-    buf_fini(&text);
     assert_int_equal(hooks.n, 1);
     return hooks;
 }
@@ -169,7 +168,7 @@ TEST(test_selectors)
         const struct kube_label label = {
             VIEW_LITERAL("team"),
             view_str(cases[i].namespace_label == NULL ? "" : cases[i].namespace_label)};
-        yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
+        DOC(doc) = kube_json_new(kube_json_heap());
         const struct kube_hook_request request = {
             .resource = kube_resource_find(view_str(""), view_str("v1"), view_str(cases[i].plural)),
             .subresource = "",
@@ -187,7 +186,6 @@ TEST(test_selectors)
         hooks = hooks_of(entry);
         assert_int_equal(kube_hook_matches(&hooks.items[0], &request, &found), cases[i].matches);
         kube_hooks_clear(&hooks);
-        yyjson_mut_doc_free(doc);
     }
 }
 
@@ -200,7 +198,7 @@ TEST(test_shapes)
     const struct kube_resource *other = kube_resource_find(view_str("autoscaling"), view_str("v2"),
                                                            view_str("horizontalpodautoscalers"));
     const struct kube_resource scale = {.group = "autoscaling", .version = "v1", .kind = "Scale"};
-    yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
+    DOC(doc) = kube_json_new(kube_json_heap());
     const struct kube_hook_shape made = {.resource = other, .object = tree(doc, "{\"a\":1}")};
     struct kube_hook_request request = {
         .resource = own, .subresource = "", .object = tree(doc, "{}"), .old = tree(doc, "{}")};
@@ -217,7 +215,6 @@ TEST(test_shapes)
     request.type = &scale;
     assert_true(kube_hook_shape_of(&request, other, &shape));
     assert_ptr_equal(shape.object, request.object);
-    yyjson_mut_doc_free(doc);
 }
 
 /* A question names the kind of its object, which may be another than the resource's. */
@@ -231,9 +228,8 @@ TEST(test_kinds)
         .type = &eviction};
     const struct kube_review review = {
         .request = &request, .resource = request.resource, .uid = "u", .name = VIEW_LITERAL("p")};
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     assert_int_equal(kube_review_write(&review, &text), 0);
     buf_append_u8(&text, 0);
     assert_false(text.failed);
@@ -242,28 +238,22 @@ TEST(test_kinds)
                "\"kind\":{\"group\":\"policy\",\"version\":\"v1\",\"kind\":\"Eviction\"},"
                "\"resource\":{\"group\":\"\",\"version\":\"v1\",\"resource\":\"pods\"},"
                "\"subResource\":\"eviction\","));
-    buf_fini(&text);
 }
 
 static struct kube_status
 answer_of(const struct kube_hook *hook, const char *body, int err, const char *text)
 {
-    yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
+    DOC(doc) = kube_json_new(kube_json_heap());
     struct kube_review_answer answer;
     struct kube_status status;
-    struct buf warnings;
-    struct buf why;
+    BUF(warnings);
+    BUF(why);
 
     print_message("%s\n", body);
     kube_status_init(&status);
-    buf_init(&warnings);
-    buf_init(&why);
     assert_int_equal(
         kube_review_read(hook, "u", view_str(body), doc, &answer, &warnings, &status, &why), err);
     assert_true(view_equal_str(buf_view(err == KVS_E_INVALID ? &status.message : &why), text));
-    buf_fini(&warnings);
-    buf_fini(&why);
-    yyjson_mut_doc_free(doc);
     return status;
 }
 
@@ -331,9 +321,8 @@ TEST(test_refusals)
             "\"name\":\"n\",\"kind\":\"k\",\"retryAfterSeconds\":7,\"causes\":[{\"reason\":\"r\","
             "\"message\":\"c\",\"field\":\"f\"}]}}}"),
         KVS_E_INVALID, "admission webhook \"h\" denied the request: m");
-    struct buf text;
+    BUF(text);
 
-    buf_init(&text);
     kube_status_write(&status, &text);
     assert_true(view_equal_str(
         buf_view(&text),
@@ -342,7 +331,6 @@ TEST(test_refusals)
         "\"details\":{\"name\":\"n\",\"kind\":\"k\",\"causes\":[{\"reason\":\"r\",\"message\":"
         "\"c\","
         "\"field\":\"f\"}],\"retryAfterSeconds\":7},\"code\":429}"));
-    buf_fini(&text);
     kube_status_fini(&status);
 }
 

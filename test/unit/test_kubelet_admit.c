@@ -194,7 +194,6 @@ static void begin(struct admitting *a, const struct admit_case *c)
         .cpus = 2, .memory_bytes = 4 * GI, .disk_bytes = 100 * GI, .pods_max = 3};
 
     *a = (struct admitting){0};
-    arena_init(&a->arena, 0);
     a->docs[PODS_MAX] = doc_of(c->pod);
     a->docs[PODS_MAX + 1] = doc_of(node);
     a->amounts = kubelet_capacity_amounts(&machine, &a->arena);
@@ -274,19 +273,17 @@ TEST(sysctls)
     for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
         char pod[400];
         yyjson_mut_doc *doc;
-        struct buf why;
+        BUF(why);
         bool allowed;
 
         (void)snprintf(pod, sizeof pod,
                        "{'spec':{%s'securityContext':{'sysctls':[{'name':'%s','value':'1'}]}}}",
                        settings[i].spec, settings[i].name);
         doc = doc_of(pod);
-        buf_init(&why);
         allowed = kubelet_sysctls_allow(settings[i].unsafe, yyjson_mut_doc_get_root(doc), &why);
         buf_append_u8(&why, 0);
         assert_string_equal((char *)why.data, settings[i].why);
         assert_int_equal(allowed, settings[i].why[0] == '\0');
-        buf_fini(&why);
         yyjson_mut_doc_free(doc);
     }
 }
@@ -304,13 +301,11 @@ TEST(unsafe_sysctls)
     };
 
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        struct buf why;
+        BUF(why);
 
-        buf_init(&why);
         assert_int_equal(kubelet_sysctls_check(lists[i].list, &why),
                          lists[i].why[0] != '\0' ? KVS_E_INVALID : 0);
         buf_append_u8(&why, 0);
         assert_string_equal((char *)why.data, lists[i].why);
-        buf_fini(&why);
     }
 }

@@ -2,6 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
+#include "json_doc.h"
 #include "kube/node/kubelet/pod/claim.h"
 #include "kube_expect.h"
 
@@ -69,16 +70,16 @@ TEST(claims)
          VOLUME(OF_CLAIM), "PVC was not created for the pod (the pod is not its owner)"},
         {"'emptyDir':{}", NULL, NULL, "no claim"},
     };
-    yyjson_mut_doc *pod = doc_of(POD_OBJECT);
-    yyjson_mut_doc *node = doc_of("{'metadata':{'name':'n','labels':{'zone':'a'}}}");
+    DOC(pod) = doc_of(POD_OBJECT);
+    DOC(node) = doc_of("{'metadata':{'name':'n','labels':{'zone':'a'}}}");
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        yyjson_mut_doc *claim = cases[i].claim != NULL ? doc_of(cases[i].claim) : NULL;
-        yyjson_mut_doc *bound = cases[i].bound != NULL ? doc_of(cases[i].bound) : NULL;
+        DOC(claim) = cases[i].claim != NULL ? doc_of(cases[i].claim) : NULL;
+        DOC(bound) = cases[i].bound != NULL ? doc_of(cases[i].bound) : NULL;
         struct kubelet_claimed found = {.path = {0}};
         struct kvs_view name;
         struct kvs_view volume_name;
-        yyjson_mut_doc *volume;
+        DOC(volume) = NULL;
         ARENA(arena);
         BUF(text);
         char json[200];
@@ -109,12 +110,7 @@ TEST(claims)
             assert_int_equal(err, KVS_E_UNAVAILABLE);
         }
         assert_text(&text, cases[i].result);
-        yyjson_mut_doc_free(volume);
-        yyjson_mut_doc_free(claim);
-        yyjson_mut_doc_free(bound);
     }
-    yyjson_mut_doc_free(pod);
-    yyjson_mut_doc_free(node);
 }
 
 /* Devices are no file systems, and the other way round. */
@@ -133,12 +129,12 @@ TEST(uses)
          "volume v has volumeMode Block, but is specified in volumeMounts", ""},
         {"'containers':[{'volumeMounts':[{'name':'w'}]}]", "", ""},
     };
-    yyjson_mut_doc *volume = doc_of("{'name':'v'}");
+    DOC(volume) = doc_of("{'name':'v'}");
 
     for (size_t i = 0; i < 2 * ARRAY_LEN(cases); i++) {
         const struct kubelet_claimed found = {.is_block = i % 2 == 0};
         const char *expected = found.is_block ? cases[i / 2].of_device : cases[i / 2].of_files;
-        yyjson_mut_doc *pod;
+        DOC(pod) = NULL;
         BUF(why);
         char json[200];
 
@@ -148,7 +144,5 @@ TEST(uses)
                                            yyjson_mut_doc_get_root(volume), &found, &why),
                          expected[0] != '\0' ? KVS_E_UNAVAILABLE : 0);
         assert_text(&why, expected);
-        yyjson_mut_doc_free(pod);
     }
-    yyjson_mut_doc_free(volume);
 }

@@ -2,6 +2,7 @@
 #include "kubelet_fixture.h"
 
 #include "base/attr.h"
+#include "json_doc.h"
 #include "kube/node/kubelet/pod/environment.h"
 #include "kube/node/kubelet/pod/service_variables.h"
 #include "kube_expect.h"
@@ -69,9 +70,6 @@ static void world_init(struct world *w)
     w->objects.doc[KUBELET_SECRET] = doc_of(secrets);
     w->services = doc_of(services);
     w->allocatable = doc_of("{'cpu':'4','memory':'8Gi','ephemeral-storage':'10G'}");
-    arena_init(&w->arena, 0);
-    buf_init(&w->text);
-    buf_init(&w->why);
 }
 
 static void world_fini(struct world *w)
@@ -86,14 +84,12 @@ static void world_fini(struct world *w)
 
 static yyjson_mut_doc *pod_of(const char *container)
 {
-    struct buf text;
+    BUF(text);
     yyjson_mut_doc *doc;
 
-    buf_init(&text);
     buf_printf(&text, "%s%s}]}}", pod_start, container);
     buf_append_u8(&text, '\0');
     doc = doc_of((const char *)text.data);
-    buf_fini(&text);
     return doc;
 }
 
@@ -149,14 +145,13 @@ static void print_variables(struct buf *to, const struct kubelet_environment *en
 
 static void assert_environment(struct world *w, const char *container, const char *expected)
 {
-    yyjson_mut_doc *pod = pod_of(container);
+    DOC(pod) = pod_of(container);
     struct kubelet_environment environment;
 
     print_message("%s\n", container);
     assert_int_equal(run(w, yyjson_mut_doc_get_root(pod), &environment), 0);
     print_variables(&w->text, &environment);
     assert_text(&w->text, expected);
-    yyjson_mut_doc_free(pod);
     arena_reset(&w->arena);
 }
 
@@ -303,7 +298,7 @@ TEST(fields)
         {"metadata.labels['']", "", NULL},
     };
     struct world w;
-    yyjson_mut_doc *pod = pod_of("'env':[]");
+    DOC(pod) = pod_of("'env':[]");
     struct kubelet_pod as_seen;
 
     world_init(&w);
@@ -321,7 +316,6 @@ TEST(fields)
         assert_text(&w.text, cases[i].value != NULL ? cases[i].value : "");
         assert_text(&w.why, cases[i].why != NULL ? cases[i].why : "");
     }
-    yyjson_mut_doc_free(pod);
     world_fini(&w);
 }
 
@@ -344,7 +338,7 @@ TEST(addresses)
 
     world_init(&w);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        yyjson_mut_doc *pod = doc_of(cases[i].pod);
+        DOC(pod) = doc_of(cases[i].pod);
         yyjson_mut_val *reference = yyjson_mut_obj(pod);
         struct kubelet_pod as_seen = {.pod = yyjson_mut_doc_get_root(pod),
                                       .host_ips = host_ips,
@@ -358,7 +352,6 @@ TEST(addresses)
         buf_append_view(&w.text, value);
         assert_text(&w.text, cases[i].value != NULL ? cases[i].value : "");
         assert_text(&w.why, err == 0 ? "" : "host IP unknown; known addresses: []");
-        yyjson_mut_doc_free(pod);
     }
     world_fini(&w);
 }
@@ -389,13 +382,12 @@ TEST(refused)
 
     world_init(&w);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        yyjson_mut_doc *pod = pod_of(cases[i].container);
+        DOC(pod) = pod_of(cases[i].container);
         struct kubelet_environment environment;
 
         print_message("%s\n", cases[i].container);
         assert_int_not_equal(run(&w, yyjson_mut_doc_get_root(pod), &environment), 0);
         assert_text(&w.why, cases[i].why);
-        yyjson_mut_doc_free(pod);
         arena_reset(&w.arena);
     }
     world_fini(&w);
@@ -413,7 +405,7 @@ TEST(services_of_the_namespace)
         {"shop", true, WEB SERVER}, {"shop", false, SERVER}, {"default", true, SERVER},
         {"default", false, SERVER}, {"empty", true, SERVER},
     };
-    yyjson_mut_doc *doc = doc_of(services);
+    DOC(doc) = doc_of(services);
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(yyjson_mut_doc_get_root(doc));
     yyjson_mut_val *all[8];
     size_t n = 0;
@@ -422,35 +414,27 @@ TEST(services_of_the_namespace)
         all[n++] = yyjson_mut_arr_iter_next(&it);
     }
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct arena arena;
+        ARENA(arena);
         struct kubelet_environment environment = {0};
-        struct buf text;
+        BUF(text);
 
-        arena_init(&arena, 0);
-        buf_init(&text);
         environment.variables = kubelet_variables_make(&arena);
         kubelet_service_variables(&environment.variables, all, n, view_str(cases[i].space),
                                   cases[i].links);
         print_variables(&text, &environment);
         assert_text(&text, cases[i].expected);
-        buf_fini(&text);
-        arena_fini(&arena);
     }
-    yyjson_mut_doc_free(doc);
 }
 
 TEST(services_of_six)
 {
-    yyjson_mut_doc *doc =
-        doc_of("{'metadata':{'name':'six','namespace':'n'},'spec':"
-               "{'clusterIP':'fd00::1','ports':[{'port':80,'protocol':'SCTP'}]}}");
+    DOC(doc) = doc_of("{'metadata':{'name':'six','namespace':'n'},'spec':"
+                      "{'clusterIP':'fd00::1','ports':[{'port':80,'protocol':'SCTP'}]}}");
     yyjson_mut_val *service = yyjson_mut_doc_get_root(doc);
-    struct arena arena;
+    ARENA(arena);
     struct kubelet_environment environment = {0};
-    struct buf text;
+    BUF(text);
 
-    arena_init(&arena, 0);
-    buf_init(&text);
     environment.variables = kubelet_variables_make(&arena);
     kubelet_service_variables(&environment.variables, &service, 1, view_str("n"), true);
     print_variables(&text, &environment);
@@ -458,9 +442,6 @@ TEST(services_of_six)
                 "SIX_SERVICE_HOST=fd00::1\nSIX_SERVICE_PORT=80\nSIX_PORT=sctp://[fd00::1]:80\n"
                 "SIX_PORT_80_SCTP=sctp://[fd00::1]:80\nSIX_PORT_80_SCTP_PROTO=sctp\n"
                 "SIX_PORT_80_SCTP_PORT=80\nSIX_PORT_80_SCTP_ADDR=fd00::1\n");
-    buf_fini(&text);
-    arena_fini(&arena);
-    yyjson_mut_doc_free(doc);
 }
 
 /* --- words and paths -------------------------------------------------------------------------- */
@@ -481,19 +462,16 @@ TEST(words)
         {"{'args':['$$$(USER)','$$$$(USER)','$($(USER))','$(USER))']}",
          "$ada|$$(USER)|$($(USER))|ada)|"},
     };
-    struct arena arena;
+    ARENA(arena);
     struct kubelet_variables variables;
-    struct buf text;
-    struct buf why;
+    BUF(text);
+    BUF(why);
 
-    arena_init(&arena, 0);
-    buf_init(&text);
-    buf_init(&why);
     variables = kubelet_variables_make(&arena);
     kubelet_variables_set(&variables, view_str("USER"), view_str("ada"));
     kubelet_variables_set(&variables, view_str("EMPTY"), view_str(""));
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        yyjson_mut_doc *doc = doc_of(cases[i].container);
+        DOC(doc) = doc_of(cases[i].container);
         struct kubelet_words found;
 
         assert_int_equal(
@@ -504,11 +482,7 @@ TEST(words)
             buf_append_u8(&text, '|');
         }
         assert_text(&text, cases[i].expected);
-        yyjson_mut_doc_free(doc);
     }
-    buf_fini(&why);
-    buf_fini(&text);
-    arena_fini(&arena);
 }
 
 TEST(paths)
@@ -525,14 +499,11 @@ TEST(paths)
         {"$(USER)/$(EMPTY)", NULL, "missing value for EMPTY"},
         {"$(Z)$(USER)$(B)$(Z)", NULL, "missing value for B, Z"},
     };
-    struct arena arena;
+    ARENA(arena);
     struct kubelet_variables variables;
-    struct buf text;
-    struct buf why;
+    BUF(text);
+    BUF(why);
 
-    arena_init(&arena, 0);
-    buf_init(&text);
-    buf_init(&why);
     variables = kubelet_variables_make(&arena);
     kubelet_variables_set(&variables, view_str("USER"), view_str("ada"));
     kubelet_variables_set(&variables, view_str("EMPTY"), view_str(""));
@@ -545,9 +516,6 @@ TEST(paths)
         assert_text(&text, cases[i].expected != NULL ? cases[i].expected : "");
         assert_text(&why, cases[i].why);
     }
-    buf_fini(&why);
-    buf_fini(&text);
-    arena_fini(&arena);
 }
 
 /* --- size and memory -------------------------------------------------------------------------- */
@@ -556,12 +524,11 @@ TEST(paths)
 TEST(values_do_not_explode)
 {
     struct world w;
-    struct buf text;
-    yyjson_mut_doc *pod;
+    BUF(text);
+    DOC(pod) = NULL;
     struct kubelet_environment environment;
 
     world_init(&w);
-    buf_init(&text);
     buf_append_str(&text, "'env':[{'name':'A0','value':'0123456789'}");
     for (int i = 1; i < 30; i++) {
         buf_printf(&text, ",{'name':'A%d','value':'$(A%d)$(A%d)'}", i, i - 1, i - 1);
@@ -570,17 +537,14 @@ TEST(values_do_not_explode)
     pod = pod_of((const char *)text.data);
     assert_int_equal(run(&w, yyjson_mut_doc_get_root(pod), &environment), KVS_E_TOO_LONG);
     assert_text(&w.why, "variables expand to more than 8388608 bytes");
-    yyjson_mut_doc_free(pod);
-    buf_fini(&text);
     world_fini(&w);
 }
 
 TEST(many_variables_keep_their_order)
 {
-    struct arena arena;
+    ARENA(arena);
     struct kubelet_variables v;
 
-    arena_init(&arena, 0);
     v = kubelet_variables_make(&arena);
     for (int round = 0; round < 2; round++) {
         for (int i = 0; i < 10000; i++) {
@@ -599,5 +563,4 @@ TEST(many_variables_keep_their_order)
         assert_true(view_equal_str(kubelet_variables_get(&v, view_str(name))->value, name));
     }
     assert_null(kubelet_variables_get(&v, view_str("V10000")));
-    arena_fini(&arena);
 }

@@ -2,6 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
+#include "json_doc.h"
 #include "kube/node/kubelet/pod/host_files.h"
 #include "kube/node/kubelet/pod/resolver.h"
 #include "kube_expect.h"
@@ -45,7 +46,7 @@ TEST(names)
     BUF(text);
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        yyjson_mut_doc *doc = doc_of(cases[i].pod);
+        DOC(doc) = doc_of(cases[i].pod);
         struct kubelet_hostname h;
         int err = kubelet_hostname(yyjson_mut_doc_get_root(doc), view_str("cluster.local"), &arena,
                                    &h, &text);
@@ -59,7 +60,6 @@ TEST(names)
             buf_append_view(&text, h.kernel);
         }
         assert_text(&text, cases[i].expected);
-        yyjson_mut_doc_free(doc);
     }
 }
 
@@ -98,7 +98,7 @@ TEST(hosts)
     BUF(text);
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        yyjson_mut_doc *doc = doc_of(cases[i].pod);
+        DOC(doc) = doc_of(cases[i].pod);
         yyjson_mut_val *pod = yyjson_mut_doc_get_root(doc);
         struct kubelet_hostname h;
 
@@ -109,7 +109,6 @@ TEST(hosts)
             kubelet_hosts_file(pod, &h, ips, cases[i].n_ips, &text);
         }
         assert_text(&text, cases[i].expected);
-        yyjson_mut_doc_free(doc);
     }
 }
 
@@ -184,7 +183,7 @@ TEST(resolvers)
             .n_node_ips = ARRAY_LEN(node_ips),
         };
         struct kubelet_resolver r;
-        yyjson_mut_doc *doc;
+        DOC(doc) = NULL;
 
         buf_printf(&text, POD("p", "%s"), cases[i].spec);
         buf_append_u8(&text, '\0');
@@ -199,7 +198,6 @@ TEST(resolvers)
                        (const char *)w->message.data);
         }
         assert_text(&text, cases[i].expected);
-        yyjson_mut_doc_free(doc);
     }
 }
 
@@ -211,7 +209,7 @@ TEST(searches_have_limits)
         int len;
         size_t kept;
     } cases[] = {{32, 3, 32}, {33, 3, 32}, {10, 210, 9}, {9, 210, 9}, {300, 3, 32}};
-    yyjson_mut_doc *doc = doc_of(POD("p", "'dnsPolicy':'Default'"));
+    DOC(doc) = doc_of(POD("p", "'dnsPolicy':'Default'"));
     ARENA(arena);
     BUF(text);
     BUF(why);
@@ -231,13 +229,12 @@ TEST(searches_have_limits)
         assert_true((r.warnings.first != NULL) == ((size_t)cases[i].n > cases[i].kept));
         buf_clear(&text);
     }
-    yyjson_mut_doc_free(doc);
 }
 
 TEST(bad_file)
 {
     const struct kubelet_resolver_settings settings = {.resolv_conf = view_str("nameserver \n")};
-    yyjson_mut_doc *doc = doc_of(POD("p", ""));
+    DOC(doc) = doc_of(POD("p", ""));
     struct kubelet_resolver r;
     ARENA(arena);
     BUF(why);
@@ -245,5 +242,4 @@ TEST(bad_file)
     assert_int_equal(kubelet_resolver(yyjson_mut_doc_get_root(doc), &settings, &arena, &r, &why),
                      KVS_E_MALFORMED);
     assert_text(&why, "nameserver list is empty ");
-    yyjson_mut_doc_free(doc);
 }

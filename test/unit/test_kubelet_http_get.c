@@ -3,14 +3,9 @@
 
 #include "base/attr.h"
 #include "base/view.h"
+#include "json_doc.h"
 #include "kube/node/kubelet/worker/http_get.h"
-
-static void assert_buf(struct buf *b, const char *expected)
-{
-    buf_append_u8(b, 0);
-    assert_string_equal((const char *)b->data, expected);
-    buf_fini(b);
-}
+#include "kube_expect.h"
 
 #define HOST     " HTTP/1.1\r\nHost: 10.0.0.7:80\r\n"
 #define OURS     "User-Agent: kube-probe/1.36\r\nAccept: */*\r\n"
@@ -35,17 +30,15 @@ TEST(requests)
     };
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        yyjson_mut_doc *doc = doc_of(cases[i][0]);
+        DOC(doc) = doc_of(cases[i][0]);
         struct kubelet_http_get g;
-        struct buf text;
+        BUF(text);
 
-        buf_init(&text);
         kubelet_http_get_init(&g, yyjson_mut_doc_get_root(doc), "10.0.0.7", 80, false);
         assert_int_equal(kubelet_http_get_write(&g, yyjson_mut_doc_get_root(doc), &text, &text),
                          cases[i][1][0] == 'G');
-        assert_buf(&text, cases[i][1]);
+        assert_text(&text, cases[i][1]);
         kubelet_http_get_fini(&g);
-        yyjson_mut_doc_free(doc);
     }
 }
 
@@ -67,22 +60,20 @@ TEST(redirects)
         {"//[fd00::7]:65616", "invalid port"},
         {"/%", "failed to parse Location header \"/%\""},
     };
-    yyjson_mut_doc *doc = doc_of("{'path':'/a/b?q'}");
+    DOC(doc) = doc_of("{'path':'/a/b?q'}");
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_http_get g;
-        struct buf text;
+        BUF(text);
 
-        buf_init(&text);
         kubelet_http_get_init(&g, yyjson_mut_doc_get_root(doc), "fd00::7", 8080, false);
         if (kubelet_http_get_redirect(&g, 302, view_str(cases[i][0]), &text) ==
             KUBELET_REDIRECT_FOLLOWED) {
             kubelet_http_get_name(&g, &text);
         }
-        assert_buf(&text, cases[i][1]);
+        assert_text(&text, cases[i][1]);
         kubelet_http_get_fini(&g);
     }
-    yyjson_mut_doc_free(doc);
 }
 
 TEST(a_host_is_no_socket)

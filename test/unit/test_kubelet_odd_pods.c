@@ -4,6 +4,7 @@
 
 #include "base/attr.h"
 #include "base/rand.h"
+#include "json_doc.h"
 #include "kube/node/kubelet/resources/cgroup.h"
 #include "kube/node/kubelet/pod/environment.h"
 #include "kube/node/kubelet/pod/host_files.h"
@@ -45,23 +46,19 @@ static const char *const odd_values[] = {
 static void
 replace_some(struct rng *rng, yyjson_mut_doc *doc, yyjson_mut_val *value, unsigned one_in)
 {
-    yyjson_mut_arr_iter items = yyjson_mut_arr_iter_with(value);
-    yyjson_mut_val *item;
-
     JSON_EACH_KEY(key, value) {
         replace_some(rng, doc, yyjson_mut_obj_iter_get_val(key), one_in);
     }
-    while ((item = yyjson_mut_arr_iter_next(&items)) != NULL) {
+    JSON_EACH(item, value) {
         replace_some(rng, doc, item, one_in);
     }
     if (rng_below(rng, one_in) == 0) {
-        yyjson_mut_doc *odd = doc_of(odd_values[rng_below(rng, ARRAY_LEN(odd_values))]);
+        DOC(odd) = doc_of(odd_values[rng_below(rng, ARRAY_LEN(odd_values))]);
         yyjson_mut_val *copy = kube_json_copy(doc, yyjson_mut_doc_get_root(odd));
         yyjson_mut_val *next = value->next;
 
         *value = *copy; /* in its place among the others */
         value->next = next;
-        yyjson_mut_doc_free(odd);
     }
 }
 
@@ -131,12 +128,11 @@ TEST(any_pod_is_decided)
     struct rng rng;
 
     for (unsigned round = 0; round < ROUNDS; round++) {
-        yyjson_mut_doc *doc = doc_of(whole_pod);
+        DOC(doc) = doc_of(whole_pod);
 
         rng_init(&rng, round);
         replace_some(&rng, doc, yyjson_mut_doc_get_root(doc), 2 + round % 60);
         decide_all(yyjson_mut_doc_get_root(doc), &objects);
-        yyjson_mut_doc_free(doc);
     }
     free_objects(&held);
 }

@@ -2,6 +2,7 @@
 #include "kubelet_fixture.h"
 
 #include "base/attr.h"
+#include "json_doc.h"
 #include "kube/node/kubelet/pod/payload.h"
 #include "kube_expect.h"
 
@@ -52,9 +53,9 @@ static int run(const char *pod_text,
 {
     struct kubelet_objects objects = {{doc_of(config_maps), doc_of(secrets)}};
     const struct kubelet_lookup lookup = {find_object, &objects};
-    yyjson_mut_doc *pod = doc_of(pod_text);
-    yyjson_mut_doc *volume = doc_of(volume_text);
-    yyjson_mut_doc *allocatable = doc_of("{'memory':'2Gi','cpu':'4'}");
+    DOC(pod) = doc_of(pod_text);
+    DOC(volume) = doc_of(volume_text);
+    DOC(allocatable) = doc_of("{'memory':'2Gi','cpu':'4'}");
     const struct kubelet_pod as_seen = {.pod = yyjson_mut_doc_get_root(pod),
                                         .allocatable = yyjson_mut_doc_get_root(allocatable)};
     struct kubelet_payload payload;
@@ -64,9 +65,6 @@ static int run(const char *pod_text,
     if (err == 0) {
         print_payload(text, &payload);
     }
-    yyjson_mut_doc_free(allocatable);
-    yyjson_mut_doc_free(volume);
-    yyjson_mut_doc_free(pod);
     free_objects(&objects);
     return err;
 }

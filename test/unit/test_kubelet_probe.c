@@ -2,6 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
+#include "json_doc.h"
 #include "kube/node/kubelet/worker/probe.h"
 #include "kube_expect.h"
 
@@ -173,11 +174,10 @@ TEST(containers)
          "0 started|0 ready|",
          7},
     };
-    struct buf log;
+    BUF(log);
 
-    buf_init(&log);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        yyjson_mut_doc *doc = doc_of(cases[i].container);
+        DOC(doc) = doc_of(cases[i].container);
         struct kubelet_probes p;
         int tries;
 
@@ -190,9 +190,7 @@ TEST(containers)
         tries = run(&p, cases[i].answers, (int64_t)cases[i].end_s * 1000, &log);
         assert_text(&log, cases[i].log);
         assert_int_equal(tries, cases[i].tries);
-        yyjson_mut_doc_free(doc);
     }
-    buf_fini(&log);
 }
 
 /* The kubelet comes back while containers run. */
@@ -239,12 +237,11 @@ TEST(resumed)
          {{0}, {0}, {0, 1000, F, 0}},
          "100 ready|120 L|120 kill|"},
     };
-    struct buf log;
+    BUF(log);
 
-    buf_init(&log);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        yyjson_mut_doc *doc = doc_of(cases[i].container);
-        yyjson_mut_doc *status = doc_of(cases[i].status);
+        DOC(doc) = doc_of(cases[i].container);
+        DOC(status) = doc_of(cases[i].status);
         struct kubelet_probes p;
 
         print_message("%zu %s\n", i, cases[i].container);
@@ -254,18 +251,15 @@ TEST(resumed)
         say_state(&log, &p, START_MS + 100000);
         (void)run(&p, cases[i].answers, 130000, &log);
         assert_text(&log, cases[i].log);
-        yyjson_mut_doc_free(status);
-        yyjson_mut_doc_free(doc);
     }
-    buf_fini(&log);
 }
 
 /* --- what comes in between -------------------------------------------------------------------- */
 
 TEST(restarted)
 {
-    yyjson_mut_doc *doc = doc_of("{'readinessProbe':{},'livenessProbe':{'failureThreshold':1,"
-                                 "'initialDelaySeconds':1}}");
+    DOC(doc) = doc_of("{'readinessProbe':{},'livenessProbe':{'failureThreshold':1,"
+                      "'initialDelaySeconds':1}}");
     struct kubelet_probes p;
     struct kubelet_probe_try readiness;
     struct kubelet_probe_try liveness;
@@ -296,7 +290,6 @@ TEST(restarted)
     result = kubelet_probes_answer(&p, readiness, KUBELET_PROBE_OK, START_MS + 1002);
     assert_true(result.changed && p.ready);
     assert_int_equal(kubelet_probes_next_ms(&p), START_MS + 11000);
-    yyjson_mut_doc_free(doc);
 }
 
 TEST(deleted)
@@ -308,11 +301,10 @@ TEST(deleted)
     static const char *const logs[] = {"0 started|0 ready|20 R|30 R|40 R|40 started|50 R|",
                                        "0 waits|"};
     static const struct answers failing[] = {{0, 1, F, 0}, {0, 15000, F, 0}, {0, 1, F, 0}};
-    struct buf log;
+    BUF(log);
 
-    buf_init(&log);
     for (size_t i = 0; i < ARRAY_LEN(containers); i++) {
-        yyjson_mut_doc *doc = doc_of(containers[i]);
+        DOC(doc) = doc_of(containers[i]);
         struct kubelet_probes p;
 
         kubelet_probes_init(&p, yyjson_mut_doc_get_root(doc));
@@ -321,9 +313,7 @@ TEST(deleted)
         kubelet_probes_end(&p);
         (void)run(&p, failing, 50000, &log);
         assert_text(&log, logs[i]);
-        yyjson_mut_doc_free(doc);
     }
-    buf_fini(&log);
 }
 
 /* --- texts ------------------------------------------------------------------------------------ */
@@ -342,9 +332,8 @@ TEST(events)
         {KUBELET_LIVENESS, W, "ProbeWarning", "Liveness probe warning: out"},
         {KUBELET_READINESS, B, "Unhealthy", "Readiness probe errored: out"},
     };
-    struct buf message;
+    BUF(message);
 
-    buf_init(&message);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_string_equal(
             kubelet_probe_event(cases[i].kind, cases[i].answer, view_str("out"), &message),
@@ -355,5 +344,4 @@ TEST(events)
     assert_text(&message, "Container c failed liveness probe, will be restarted");
     kubelet_probe_kill_message(KUBELET_STARTUP, view_str("c"), false, false, &message);
     assert_text(&message, "Container c failed startup probe");
-    buf_fini(&message);
 }

@@ -2,6 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
+#include "json_doc.h"
 #include "kube/node/kubelet/resources/cgroup.h"
 #include "kube_expect.h"
 
@@ -44,11 +45,10 @@ TEST(classes)
     };
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        yyjson_mut_doc *doc = doc_of(cases[i].pod);
+        DOC(doc) = doc_of(cases[i].pod);
 
         print_message("%s\n", cases[i].pod);
         assert_int_equal(kubelet_qos(yyjson_mut_doc_get_root(doc)), cases[i].class);
-        yyjson_mut_doc_free(doc);
     }
 }
 
@@ -155,7 +155,7 @@ TEST(containers)
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         BUF(text);
-        yyjson_mut_doc *doc;
+        DOC(doc) = NULL;
         yyjson_mut_val *pod;
         struct kubelet_resources r;
 
@@ -173,7 +173,6 @@ TEST(containers)
         assert_int_equal(r.memory_bytes, cases[i].r.memory_bytes);
         assert_int_equal(r.oom_score_adj, cases[i].r.oom_score_adj);
         assert_memory_equal(r.page_bytes, cases[i].r.page_bytes, sizeof r.page_bytes);
-        yyjson_mut_doc_free(doc);
     }
 }
 
@@ -197,7 +196,7 @@ TEST(who_goes_first)
     };
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        yyjson_mut_doc *doc = doc_of(cases[i].spec);
+        DOC(doc) = doc_of(cases[i].spec);
         yyjson_mut_val *spec = yyjson_mut_doc_get_root(doc);
         yyjson_mut_val *pod = yyjson_mut_obj(doc);
         yyjson_mut_val *list = kube_json_get(spec, "initContainers");
@@ -208,7 +207,6 @@ TEST(who_goes_first)
         assert_int_equal(kubelet_container_resources(&machine, pod, yyjson_mut_arr_get_first(list))
                              .oom_score_adj,
                          cases[i].score);
-        yyjson_mut_doc_free(doc);
     }
 }
 
@@ -280,7 +278,7 @@ TEST(pods)
     BUF(text);
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        yyjson_mut_doc *doc = doc_of(cases[i].pod);
+        DOC(doc) = doc_of(cases[i].pod);
         struct kubelet_resources r;
 
         print_message("%s\n", cases[i].pod);
@@ -289,7 +287,6 @@ TEST(pods)
             print_files(&text, cases[i].machine, &r, version);
             assert_text(&text, cases[i].files[version - 1]);
         }
-        yyjson_mut_doc_free(doc);
     }
 }
 
@@ -340,7 +337,7 @@ TEST(classes_of_pods)
 
 TEST(the_whole_node)
 {
-    yyjson_mut_doc *doc = doc_of("{'cpu':'4','memory':'7Gi','hugepages-2Mi':'10Mi','pods':'110'}");
+    DOC(doc) = doc_of("{'cpu':'4','memory':'7Gi','hugepages-2Mi':'10Mi','pods':'110'}");
     struct kubelet_resources r;
     struct kube_amounts amounts;
     ARENA(arena);
@@ -351,5 +348,4 @@ TEST(the_whole_node)
     print_files(&text, &machine, &r, 1);
     assert_text(&text, "cpu.shares=4096|memory.limit_in_bytes=7516192768|"
                        "hugetlb.2MB.limit_in_bytes=10485760|hugetlb.1GB.limit_in_bytes=0|");
-    yyjson_mut_doc_free(doc);
 }

@@ -8,6 +8,7 @@
 
 #include "base/view.h"
 #include "kube/node/kubelet/pod/static_pod.h"
+#include "temp_file.h"
 
 #define POD(metadata) "apiVersion: v1\nkind: Pod\nmetadata: " metadata "\nspec: {containers: []}\n"
 #define TOLERATING(list)                                                                           \
@@ -48,13 +49,9 @@ static int teardown(void **state)
 static const char *put(struct fixture *f, const char *name, const char *text)
 {
     char path[sizeof f->paths[0]];
-    FILE *file;
 
     (void)snprintf(path, sizeof path, "%s/%s", f->directory, name);
-    file = fopen(path, "we");
-    assert_non_null(file);
-    assert_true(fputs(text, file) >= 0);
-    assert_int_equal(fclose(file), 0);
+    put_file(path, "we", view_str(text));
     return memcpy(f->paths[f->n_paths++], path, sizeof path);
 }
 

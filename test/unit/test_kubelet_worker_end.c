@@ -167,9 +167,8 @@ TEST(a_deleted_pod_that_waits_has_failed)
 /* The seconds at which `call` is in the trace. */
 static void assert_times(struct world *w, const char *call, const char *expected)
 {
-    struct buf times;
+    BUF(times);
 
-    buf_init(&times);
     for (const char *at = shown(&w->trace); at != NULL; at = strchr(at + 1, ';')) {
         char *name;
         long second = strtol(at + (*at == ';'), &name, 10);
@@ -179,7 +178,6 @@ static void assert_times(struct world *w, const char *call, const char *expected
         }
     }
     assert_string_equal(shown(&times), expected);
-    buf_fini(&times);
 }
 
 #define DOUBLING "0 1 3 7 15 31 47"
@@ -247,16 +245,14 @@ TEST(a_container_that_cannot_be_removed_is_replaced)
 static yyjson_mut_doc *stored(struct world *w, const char *from, const char *to)
 {
     yyjson_mut_doc *doc;
-    struct buf text;
+    BUF(text);
     char *at;
 
-    buf_init(&text);
     kubelet_worker_write_status(w->worker, "u", "r", "10.0.0.1", &text);
     at = strstr(shown(&text), from);
     assert_non_null(at);
     memcpy(at, to, strlen(from));
     doc = doc_of(shown(&text));
-    buf_fini(&text);
     return doc;
 }
 

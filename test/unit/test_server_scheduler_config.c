@@ -8,6 +8,7 @@
 #include "base/attr.h"
 #include "base/nearest.h"
 #include "scheduler/config.h"
+#include "temp_file.h"
 
 #define HEAD "apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n"
 
@@ -19,30 +20,10 @@
 #define ZONES          "maxSkew: 1, topologyKey: zone, whenUnsatisfiable: DoNotSchedule"
 #define EXTENDER(text) "extenders: [{urlPrefix: 'https://a', " text "}]"
 
-static char path[] = "/tmp/keelson-config-XXXXXX";
-
-static int setup(void **state)
-{
-    int fd = mkstemp(path);
-
-    (void)state;
-    return fd < 0 ? -1 : close(fd);
-}
-
-static int teardown(void **state)
-{
-    (void)state;
-    return unlink(path);
-}
-
 static int read_text(const char *text, struct scheduler_config *config, struct kvs_error *error)
 {
-    FILE *file = fopen(path, "w");
-
-    assert_non_null(file);
-    assert_true(fputs(text, file) >= 0);
-    assert_int_equal(fclose(file), 0);
-    return config_read(path, config, error);
+    put_file(temp_path, "w", view_str(text));
+    return config_read(temp_path, config, error);
 }
 
 TEST(values)
@@ -160,7 +141,7 @@ TEST(refusals)
         assert_int_equal(read_text(text, &c, &error), KVS_E_INVALID);
         print_message("%s\n", error.msg);
         assert_non_null(strstr(error.msg, cases[i].why));
-        assert_non_null(strstr(error.msg, path));
+        assert_non_null(strstr(error.msg, temp_path));
     }
     assert_int_equal(read_text("kind: Pod\n", &c, &error), KVS_E_INVALID);
     assert_int_equal(config_read("/nowhere", &c, &error), KVS_E_INVALID);
@@ -190,5 +171,5 @@ TEST(nearest)
 
 int main(void)
 {
-    return tests_run(setup, teardown);
+    return tests_run(temp_file_create, temp_file_remove);
 }

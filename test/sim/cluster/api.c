@@ -1,7 +1,5 @@
 #include "api.h"
 
-#include <stdio.h>
-
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"

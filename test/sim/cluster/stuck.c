@@ -1,10 +1,10 @@
 #include "stuck.h"
 
 #include <fnmatch.h>
-#include <stdio.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/search.h"
 #include "base/view.h"
 #include "objects.h"
 
@@ -21,11 +21,6 @@ static struct {
     bool is_told;
 } stuck;
 
-static bool mentions(struct kvs_view text, const char *word)
-{
-    return memmem(text.data, text.len, word, strlen(word)) != NULL;
-}
-
 /* Those can only be refused, and without a text. */
 static bool is_system_call(void)
 {
@@ -39,15 +34,16 @@ static void stuck_hear(struct kvs_view text)
         const char *resource = strchr(stuck.call, ':');
 
         stuck.is_told = stuck.fate == STUCK_REFUSED
-                            ? mentions(text, is_system_call() ? stuck.call : STUCK_REASON)
-                            : mentions(text, stuck.subject) || mentions(text, "eadline") ||
-                                  (resource != NULL && mentions(text, resource + 1));
+                            ? view_contains(text, is_system_call() ? stuck.call : STUCK_REASON)
+                            : view_contains(text, stuck.subject) ||
+                                  view_contains(text, "eadline") ||
+                                  (resource != NULL && view_contains(text, resource + 1));
     }
 }
 
 void stuck_hear_event(struct kvs_view json)
 {
-    if (mentions(json, "\"Warning\"")) {
+    if (view_contains(json, "\"Warning\"")) {
         yyjson_doc *doc = yyjson_read(json.data, json.len, 0);
         yyjson_val *event = yyjson_doc_get_root(doc);
 
