@@ -16,6 +16,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from harness.files import read_file, write_file
 from harness.keelson import free_row
 from harness.processes import free_ports
 
@@ -90,15 +91,13 @@ class Cluster:
 
     def state(self, part: str) -> list[str]:
         """The process id, and "ready" once the program has told its supervisor."""
-        with open(f"{self.folder}/run/{part}.pid", encoding="ascii") as file:
-            return file.read().split() or ["0"]
+        return read_file(f"{self.folder}/run/{part}.pid").split() or ["0"]
 
     def pid(self, part: str) -> int:
         return int(self.state(part)[0])
 
     def proc(self, part: str, name: str) -> str:
-        with open(f"/proc/{self.pid(part)}/{name}", encoding="utf-8") as file:
-            return file.read()
+        return read_file(f"/proc/{self.pid(part)}/{name}")
 
     def port(self, part: str, flag: str) -> int:
         return int(self.proc(part, "cmdline").split(f"{flag}=")[1].split("\0")[0].split(":")[-1])
@@ -121,8 +120,7 @@ class Cluster:
     def write_node_kubeconfigs(self, nodes: int) -> None:
         """Each node has its own certificate, so the node authorizer and NodeRestriction apply."""
         def write(name: str, content: bytes) -> None:
-            with open(f"{self.folder}/nodes/{name}", "wb") as file:
-                file.write(content)
+            write_file(f"{self.folder}/nodes/{name}", content)
 
         with open(f"{self.folder}/pki/ca.crt", "rb") as crt, open(f"{self.folder}/pki/ca.key", "rb") as pem:
             issuer = x509.load_pem_x509_certificate(crt.read()).subject

@@ -8,6 +8,7 @@ import ssl
 import subprocess
 import tempfile
 
+from harness.files import write_file
 from harness.kube import STEP_S, unverified
 from harness.processes import complaint, wait_until
 
@@ -25,9 +26,7 @@ class Bench:
         """Returns the path. What is no text becomes JSON."""
         path = f"{self.folder}/{name}"
         os.makedirs(os.path.dirname(path), exist_ok=True)
-        with open(path, "w", encoding="utf-8") as f:
-            f.write(content if isinstance(content, str) else json.dumps(content))
-        return path
+        return write_file(path, content if isinstance(content, str) else json.dumps(content))
 
     def start(self, program, *flags, wrapper=()):
         with open(f"{self.folder}/log", "ab") as log:

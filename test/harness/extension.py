@@ -1,14 +1,13 @@
 """An extension API server: it serves flunders of wardle.example.com/v1alpha1 and the pages of a test, and keeps who asked
 for what."""
 import contextlib
-import http.server
 import json
 import ssl
 import subprocess
 import threading
 from collections.abc import Iterator
 
-from harness.https_server import ThreadingServer
+from harness.https_server import QuietHandler, ThreadingServer
 
 GROUP = "wardle.example.com"
 VERBS = ["create", "delete", "get", "list", "watch"]
@@ -53,7 +52,7 @@ class Extension:
             self.certificate = f.read()
         outer = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(QuietHandler):
             protocol_version = "HTTP/1.1"
 
             def answer(self) -> None:
@@ -79,14 +78,6 @@ class Extension:
 
             do_GET = do_POST = do_DELETE = answer  # noqa: N815  # pylint: disable=invalid-name
 
-            def say(self, what: dict, code: int = 200) -> None:
-                text = json.dumps(what).encode()
-                self.send_response(code)
-                self.send_header("Content-Type", "application/json")
-                self.send_header("Content-Length", str(len(text)))
-                self.end_headers()
-                self.wfile.write(text)
-
             def follow(self) -> None:
                 """One event, and a second one when the test says so."""
                 self.send_response(200)
@@ -98,9 +89,6 @@ class Extension:
                     self.wfile.write(json.dumps(event).encode() + b"\n")
                     self.wfile.flush()
                     outer.events.wait(30)
-
-            def log_message(self, format: str, *args: object) -> None:  # pylint: disable=redefined-builtin
-                pass
 
         self.server = ThreadingServer((address, 0), Handler)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

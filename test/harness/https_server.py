@@ -14,6 +14,20 @@ class ThreadingServer(http.server.ThreadingHTTPServer):
     request_queue_size = 128  # Python's 5 would hold up further connections for a second, which is some webhooks' time limit
 
 
+class QuietHandler(http.server.BaseHTTPRequestHandler):
+    def log_message(self, format: str, *args: object) -> None:  # pylint: disable=redefined-builtin
+        pass
+
+    def say(self, value: object, code: int = 200) -> None:
+        """Answers with JSON. Bytes are sent as they are."""
+        body = value if isinstance(value, bytes) else json.dumps(value).encode()
+        self.send_response(code)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
 class HttpsServer:
     """`answer` gets method, path and body, and gives a status and an object, or bytes that are sent as they are; each request
     in a thread of its own."""
@@ -24,24 +38,16 @@ class HttpsServer:
                         "2", "-subj", f"/CN={name}", "-addext", f"subjectAltName=IP:127.0.0.1,DNS:{name}.default.svc",
                         "-keyout", key, "-out", self.certificate], check=True, capture_output=True)
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(QuietHandler):
             protocol_version = "HTTP/1.1"
 
             def answer(self) -> None:
                 request = self.rfile.read(int(self.headers.get("Content-Length", 0)))
                 code, value = answer(self.command, self.path, request)
-                body = value if isinstance(value, bytes) else json.dumps(value).encode()
                 with contextlib.suppress(OSError):  # it may have been waited for long enough
-                    self.send_response(code)
-                    self.send_header("Content-Type", "application/json")
-                    self.send_header("Content-Length", str(len(body)))
-                    self.end_headers()
-                    self.wfile.write(body)
+                    self.say(value, code)
 
             do_GET = do_POST = answer
-
-            def log_message(self, format: str, *args: object) -> None:  # pylint: disable=redefined-builtin
-                pass
 
         self.server = ThreadingServer((host, 0), Handler)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

@@ -5,6 +5,7 @@ import subprocess
 import time
 from collections.abc import Callable
 
+from harness.files import write_json
 from harness.https_server import HttpsServer
 from harness.kube import kubeconfig_for
 
@@ -53,9 +54,7 @@ class Issuer(HttpsServer):
 
 def webhook_config(path: str, url: str, certificate: str) -> str:
     """Writes the kubeconfig of a webhook."""
-    with open(path, "w", encoding="ascii") as f:
-        json.dump(kubeconfig_for(url, certificate, {}), f)
-    return path
+    return write_json(path, kubeconfig_for(url, certificate, {}))
 
 
 class Reviewer(HttpsServer):

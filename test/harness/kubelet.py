@@ -8,6 +8,7 @@ import subprocess
 import threading
 import urllib.parse
 
+from harness.https_server import QuietHandler
 from harness.spdy import Session
 
 
@@ -70,11 +71,8 @@ class _Server(socketserver.ThreadingMixIn, http.server.HTTPServer):
         """Clients that go are part of the tests."""
 
 
-class _Handler(http.server.BaseHTTPRequestHandler):
+class _Handler(QuietHandler):
     protocol_version = "HTTP/1.1"
-
-    def log_message(self, *_):
-        pass
 
     def _answer(self, code, text, fields=()):
         data = text.encode()

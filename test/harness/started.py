@@ -17,6 +17,7 @@ TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path.append(f"{TESTS}/mixed")
 
 import real_node  # noqa: E402
+from harness.files import write_file  # noqa: E402
 from harness.kubectl import Kubectl  # noqa: E402
 from harness.processes import complaint, wait_until  # noqa: E402
 from harness.runner import SKIPPED, clean_up_on_sigterm, skip_if_lacking  # noqa: E402, F401
@@ -73,8 +74,7 @@ def _isolate(network: int) -> None:
     commands = ["link set lo up", *(f"link add keelson{taken} type bridge" for taken in range(network))]
     subprocess.run(["ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
     resolvers = f"{tempfile.gettempdir()}/resolv.conf"
-    with open(resolvers, "w", encoding="ascii") as file:
-        file.write("nameserver 192.0.2.1\n")  # there is no route to it
+    write_file(resolvers, "nameserver 192.0.2.1\n")  # there is no route to it
     if os.path.exists("/etc/resolv.conf"):
         subprocess.run(["mount", "--bind", resolvers, "/etc/resolv.conf"], check=True)
 
@@ -87,8 +87,7 @@ def with_kubelet(bindir: str, kubelet: str) -> str:
     for name in set(os.listdir(bindir)) - {"keelson", "kubelet"}:
         os.symlink(f"{bindir}/{name}", f"{folder}/bin/{name}")
     shutil.copy(f"{bindir}/keelson", f"{folder}/bin")
-    with open(f"{folder}/bin/kubelet", "w", encoding="utf-8") as file:
-        file.write(OTHER_KUBELET.format(settings=" ".join(real_node.SETTINGS), program=kubelet))
+    write_file(f"{folder}/bin/kubelet", OTHER_KUBELET.format(settings=" ".join(real_node.SETTINGS), program=kubelet))
     os.chmod(f"{folder}/bin/kubelet", 0o755)
     return f"{folder}/bin"
 

@@ -8,18 +8,17 @@ import ssl
 import subprocess
 
 from cases_delete import expect, write
+from harness.files import read_file
 from harness.keelson import STEP_S, Keelson
 from harness.processes import wait_until
 
 
 def pid_of(folder: str, part: str) -> int:
-    with open(f"{folder}/run/{part}.pid", encoding="ascii") as file:
-        return int(file.read().split()[0])
+    return int(read_file(f"{folder}/run/{part}.pid").split()[0])
 
 
 def arguments(folder: str, part: str) -> list[str]:
-    with open(f"/proc/{pid_of(folder, part)}/cmdline", encoding="utf-8") as file:
-        return file.read().split("\0")
+    return read_file(f"/proc/{pid_of(folder, part)}/cmdline").split("\0")
 
 
 def kvctl(keelson: Keelson, folder: str, *words: str) -> str:

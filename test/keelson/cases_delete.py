@@ -5,12 +5,12 @@ import shutil
 import subprocess
 
 from harness.checks import expect
+from harness.files import read_bytes, write_file
 
 
 def write(path, text="mine\n"):
     os.makedirs(os.path.dirname(path), exist_ok=True)
-    with open(path, "w") as f:
-        f.write(text)
+    write_file(path, text)
 
 
 def tree(folder):
@@ -22,8 +22,7 @@ def tree(folder):
             if os.path.islink(path):
                 found[path] = os.readlink(path)
             elif os.path.isfile(path):
-                with open(path, "rb") as f:
-                    found[path] = f.read()
+                found[path] = read_bytes(path)
             else:
                 found[path] = None
     return found

@@ -1,6 +1,5 @@
 """Guards from advisories.txt that no other test covers."""
 import base64
-import http.server
 import re
 
 from access import Client, expect_none
@@ -8,6 +7,7 @@ from cases_api import expect
 from cases_extension import FLUNDERS, expose, register
 from cases_way import node, upgraded, with_own_address
 from harness.extension import extension
+from harness.https_server import QuietHandler
 from harness.kube import STEP_S
 from harness.processes import wait_until
 from harness.upstream import UpstreamApiServer
@@ -95,16 +95,13 @@ def check_nothing_is_kept(server):
 
 
 def case_webhook_redirect_is_not_followed(server):
-    class Redirect(http.server.BaseHTTPRequestHandler):
+    class Redirect(QuietHandler):
         def do_POST(self):  # noqa: N802
             self.rfile.read(int(self.headers["Content-Length"]))
             asked.append(self.path.partition("?")[0])
             self.send_response(307)
             self.send_header("Location", f"{hooks.url}/private")
             self.end_headers()
-
-        def log_message(self, *_):
-            pass
 
     asked = []
     with webhooks(server.folder, {}) as hooks:

@@ -5,6 +5,7 @@ import subprocess
 
 from cases_api import expect
 from cases_auth import ALICE, TOKENS
+from harness.files import write_file
 from harness.processes import wait_until
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -29,8 +30,7 @@ def audited(server, policy=POLICY, encoding="utf-8", log="audit.log"):
     path = os.path.join(server.folder, "policy.yaml")
     with open(path, "w", encoding=encoding, newline="") as f:
         f.write(policy)
-    with open(os.path.join(server.folder, "tokens.csv"), "w", encoding="ascii") as f:
-        f.write(TOKENS)
+    write_file(os.path.join(server.folder, "tokens.csv"), TOKENS)
     log = os.path.join(server.folder, log)
     server.restart("--audit-policy-file", path, "--audit-log-path", log, "--token-auth-file",
                    os.path.join(server.folder, "tokens.csv"))
@@ -142,13 +142,11 @@ def case_audit_policy_files(server):
     path = os.path.join(server.folder, "policy.yaml")
     for text, says in (("a: [", "policy.yaml: "), ("kind: Policy\napiVersion: audit.k8s.io/v1beta1\n", "audit.k8s.io/v1, not"),
                        (POLICY.replace("Metadata", "Some"), 'rules[2].level: Unsupported value: "Some": supported values: ')):
-        with open(path, "w", encoding="ascii") as f:
-            f.write(text)
+        write_file(path, text)
         done = subprocess.run([server.binary, "--store", server.store, "--cert-dir", server.pki, *server.flags],
                               capture_output=True, text=True, timeout=60, check=False)
         expect(done.returncode == 1 and says in done.stderr, done)
-    with open(path, "w", encoding="ascii") as f:
-        f.write(POLICY)
+    write_file(path, POLICY)
     server.start()
 
 

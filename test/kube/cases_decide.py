@@ -8,6 +8,7 @@ from cases_auth import ALICE, TOKENS, alice
 from cases_login import MAPS
 from cases_policy import bind, policy
 from cases_webhook import VALIDATING, configure
+from harness.files import write_file, write_json
 from harness.issuer import Reviewer
 from harness.kube import STEP_S, signing_request
 from harness.processes import wait_until
@@ -19,8 +20,7 @@ CONFIG = {"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AuthorizationConf
 
 def tokens(server):
     """The flag for a file of static tokens."""
-    with open(f"{server.folder}/tokens.csv", "w", encoding="ascii") as f:
-        f.write(TOKENS)
+    write_file(f"{server.folder}/tokens.csv", TOKENS)
     return f"--token-auth-file={server.folder}/tokens.csv"
 
 
@@ -126,9 +126,7 @@ def webhook(hook, name, *conditions, **more):
 
 
 def write(path, *authorizers):
-    with open(path, "w", encoding="ascii") as f:
-        json.dump({**CONFIG, "authorizers": authorizers}, f)
-    return path
+    return write_json(path, {**CONFIG, "authorizers": authorizers})
 
 
 def case_decide_with_configuration(server):

@@ -5,13 +5,13 @@ import os
 import signal
 
 from cases_api import CONFIGMAPS, expect
+from harness.files import read_file, write_file
 from harness.processes import complaint
 
 
 def write(path, data):
     os.makedirs(os.path.dirname(path), exist_ok=True)
-    with open(path, "wb") as f:
-        f.write(data)
+    write_file(path, data)
 
 
 def configmap(name):
@@ -83,8 +83,7 @@ def case_certificates_as_saved(server):
     for name, encoding in forms.items():
         for path in (f"{server.pki}/{name}.{end}" for end in ("crt", "key")):
             if os.path.exists(path):
-                with open(path) as f:
-                    kept[path] = f.read()
+                kept[path] = read_file(path)
                 write(path, kept[path].replace("\n", "\r\n").encode(encoding))
     server.start()
     for path, text in kept.items():  # for this client, which wants them plain

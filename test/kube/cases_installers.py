@@ -15,6 +15,7 @@ from cases_auth import alice
 from cases_decide import tokens
 from cases_flags import CORE, start_with
 from cases_login import who
+from harness.files import read_file, write_file
 from harness.issuer import HttpsServer, openssl, webhook_config
 from harness.kube import STEP_S, ApiServer
 from harness.processes import free_ports, wait_until
@@ -24,14 +25,7 @@ POD = {"metadata": {"name": "p"}, "spec": {"serviceAccountName": "a", "container
 
 
 def write(path, value):
-    with open(path, "w", encoding="utf-8") as f:
-        f.write(value if isinstance(value, str) else json.dumps(value))
-    return path
-
-
-def read(path):
-    with open(path, encoding="utf-8") as f:
-        return f.read()
+    return write_file(path, value if isinstance(value, str) else json.dumps(value))
 
 
 def make_pair(stem, name, kind=P256):
@@ -106,7 +100,7 @@ def check_tls(server):
     for name, stem in (("a.example.com", "a"), ("x.b.example.com", "b"), ("b.example.com", "b"),
                        ("c.example.com", "pki/apiserver"), (None, "pki/apiserver")):
         with handshake(server, name) as connection:
-            expect(connection.getpeercert(True) == ssl.PEM_cert_to_DER_cert(read(f"{server.folder}/{stem}.crt")), name)
+            expect(connection.getpeercert(True) == ssl.PEM_cert_to_DER_cert(read_file(f"{server.folder}/{stem}.crt")), name)
     for ciphers, good in (("ECDHE-ECDSA-AES128-GCM-SHA256", True), ("ECDHE-ECDSA-CHACHA20-POLY1305", True),
                           ("ECDHE-ECDSA-AES256-GCM-SHA384", False)):
         expect(speaks(server, version=ssl.TLSVersion.TLSv1_2, ciphers=ciphers) == good, ciphers)
@@ -143,7 +137,7 @@ def case_upstream_installer_flags(server):
     server.restart("--authorization-mode=Node", "--authorization-mode=RBAC", "--etcd-prefix=other", "--storage-backend=etcd3",
                    f"--service-account-signing-key-file={signer}.key", "--api-audiences=one", "--api-audiences=two",
                    "--service-account-key-file=" + write(f"{folder}/keys.pem",
-                                                         read(f"{server.pki}/sa.key") + read(f"{signer}.crt")),
+                                                         read_file(f"{server.pki}/sa.key") + read_file(f"{signer}.crt")),
                    "--service-account-issuer=https://new.example.com", "--service-account-issuer=https://old.example.com",
                    "--service-account-max-token-expiration=2h", "--service-account-extend-token-expiration=true",
                    "--service-account-jwks-uri=https://keys.example.com/k", "--service-account-lookup=true",
@@ -249,7 +243,7 @@ def case_installer_audit_webhook_falls_behind(server):
         expect(names == ["a"], names)
         server.stop()
     expect(names == list("abc") and "events were dropped" in server.log_text(), names)
-    expect(len(read(f"{server.folder}/audit.log").splitlines()) == 5, "the log")
+    expect(len(read_file(f"{server.folder}/audit.log").splitlines()) == 5, "the log")
 
 
 def case_installer_audit_webhook_is_silent(server):
@@ -294,7 +288,7 @@ def case_installer_envtest(server):
     expect(first == assets and assets.startswith(os.path.realpath(server.folder)), assets)
     certs = f"{server.folder}/certs"
     os.mkdir(certs)
-    given = read(make_pair(f"{certs}/apiserver", "localhost") + ".crt")
+    given = read_file(make_pair(f"{certs}/apiserver", "localhost") + ".crt")
     make_pair(f"{certs}/sa-signer", "signer")
     client, peer, port = free_ports(3)
     with contextlib.ExitStack() as stack, open(server.log, "ab") as log:
@@ -317,7 +311,7 @@ def case_installer_envtest(server):
         other.port = port
         write(f"{other.pki}/ca.crt", given)
         for name in ("admin.crt", "admin.key"):
-            write(f"{other.pki}/{name}", read(f"{server.pki}/{name}"))
+            write(f"{other.pki}/{name}", read_file(f"{server.pki}/{name}"))
 
         def is_healthy():
             expect(process.poll() is None, "the API server has ended")
@@ -328,4 +322,4 @@ def case_installer_envtest(server):
         wait_until(is_healthy, 2 * STEP_S, "/healthz")
         other.call("POST", f"{CORE}/serviceaccounts", {"metadata": {"name": "a"}})
         token = request_token(other)["status"]["token"]
-        expect(decode(token)[0]["alg"] == "ES256" and who(other, token) and read(f"{certs}/apiserver.crt") == given, token)
+        expect(decode(token)[0]["alg"] == "ES256" and who(other, token) and read_file(f"{certs}/apiserver.crt") == given, token)

@@ -1,7 +1,6 @@
 """Users whom others know: issuers of OpenID Connect and a webhook for tokens; the same with kubectl."""
 import contextlib
 import itertools
-import json
 import socket
 import threading
 import time
@@ -10,6 +9,7 @@ from cases_api import expect, refused
 from cases_auth import RBAC
 from cases_hostile import sockets, stays_useful
 from cases_kubectl import KUBECTL, says
+from harness.files import read_file, write_json
 from harness.h2 import HEADERS, begin_h2, frames, headers
 from harness.issuer import Issuer, Reviewer, webhook_config
 from harness.kube import STEP_S
@@ -69,11 +69,9 @@ def case_login_with_flags(server):
 def strangers_config(server):
     """A kubeconfig without a user."""
     path = f"{server.folder}/stranger"
-    with open(path, "w", encoding="ascii") as f:
-        json.dump({"apiVersion": "v1", "kind": "Config", "current-context": "c", "contexts": [
-            {"name": "c", "context": {"cluster": "c"}}], "clusters": [{"name": "c", "cluster": {
-                "server": f"https://127.0.0.1:{server.port}", "certificate-authority": f"{server.pki}/ca.crt"}}]}, f)
-    return path
+    return write_json(path, {"apiVersion": "v1", "kind": "Config", "current-context": "c", "contexts": [
+        {"name": "c", "context": {"cluster": "c"}}], "clusters": [{"name": "c", "cluster": {
+            "server": f"https://127.0.0.1:{server.port}", "certificate-authority": f"{server.pki}/ca.crt"}}]})
 
 
 def case_login_key_rotation(server):
@@ -111,15 +109,12 @@ def case_login_slow_issuer(server):
 
 
 def write(path, config):
-    with open(path, "w", encoding="utf-8") as f:
-        json.dump({**CONFIG, **config}, f)
-    return path
+    return write_json(path, {**CONFIG, **config})
 
 
 def entry(issuer, **more):
-    with open(issuer.certificate, encoding="ascii") as f:
-        return {"issuer": {"url": issuer.url, "audiences": ["kubernetes"], "certificateAuthority": f.read()},
-                "claimMappings": {"username": {"claim": "sub", "prefix": ""}}, **more}
+    return {"issuer": {"url": issuer.url, "audiences": ["kubernetes"], "certificateAuthority": read_file(issuer.certificate)},
+            "claimMappings": {"username": {"claim": "sub", "prefix": ""}}, **more}
 
 
 def case_login_with_configuration(server):

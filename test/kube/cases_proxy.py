@@ -7,7 +7,6 @@ from cases_hollow import expect
 from harness.kube import signing_request
 
 REQUESTS = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
-TRUST = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
 PROXY = "front-proxy"  # the certificate that is meant for it
 ALL = "system:authenticated"
 JANE = ("X-Remote-User", "jane")

@@ -8,6 +8,7 @@ import time
 import urllib.request
 
 from cases_api import expect
+from harness.files import read_bytes, write_json
 from harness.kms import KmsPlugin, field
 from harness.processes import free_ports, wait_until
 
@@ -47,9 +48,8 @@ def keys(method, *numbers):
 def configure(server, *providers, resources=("secrets",), later=()):
     """Writes the configuration, at once and all of it."""
     path = f"{server.folder}/encryption.json"
-    with open(f"{path}.new", "w", encoding="ascii") as f:
-        json.dump({"kind": "EncryptionConfiguration", "apiVersion": "apiserver.config.k8s.io/v1",
-                   "resources": [{"resources": resources, "providers": providers}, *later]}, f)
+    write_json(f"{path}.new", {"kind": "EncryptionConfiguration", "apiVersion": "apiserver.config.k8s.io/v1",
+                               "resources": [{"resources": resources, "providers": providers}, *later]})
     os.rename(f"{path}.new", path)
     return path
 
@@ -87,8 +87,7 @@ def files_hold(server, text):
     found = False
     for folder, _, names in os.walk(f"{server.folder}/store"):
         for name in names:
-            with open(os.path.join(folder, name), "rb") as f:
-                found = text in f.read() or found
+            found = text in read_bytes(os.path.join(folder, name)) or found
     return found
 
 

@@ -2,7 +2,6 @@
 import base64
 import contextlib
 import json
-import subprocess
 import types
 from concurrent import futures
 
@@ -11,6 +10,7 @@ import grpc
 from access import Client
 from cases_api import expect
 from cases_restrictions import ACCOUNTS, PODS, WHO, named, pod, token_request
+from harness.issuer import openssl
 from harness.kube import STEP_S
 from harness.messages import build_messages
 from harness.processes import wait_until
@@ -28,10 +28,6 @@ TOKEN = f"{ACCOUNTS}/a/token"
 
 def encode(data):
     return base64.urlsafe_b64encode(data).decode().rstrip("=")
-
-
-def openssl(*words, data=None):
-    return subprocess.run(["openssl", *words], input=data, check=True, capture_output=True).stdout
 
 
 class Signer:

@@ -6,6 +6,7 @@ import os
 from cases_api import expect
 from cases_hollow import program
 from cases_seal import configure, files_hold, keys
+from harness.files import read_file, write_json
 from harness.kube import STEP_S
 from harness.processes import free_ports, wait_until
 
@@ -23,8 +24,7 @@ def open_store(server, *flags):
 
 
 def audit_flags(server):
-    with open(f"{server.folder}/audit.json", "w", encoding="ascii") as f:
-        json.dump({"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{"level": "Metadata"}]}, f)
+    write_json(f"{server.folder}/audit.json", {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{"level": "Metadata"}]})
     return f"--audit-policy-file={server.folder}/audit.json", f"--audit-log-path={server.folder}/audit.log"
 
 
@@ -56,8 +56,7 @@ def deny_pods(server, expression):
 
 def wait_for_log(server, name, text):
     def has_text():
-        with open(f"{server.folder}/{name}.log", encoding="utf-8") as f:
-            return text in f.read()
+        return text in read_file(f"{server.folder}/{name}.log")
     wait_until(has_text, STEP_S, f"{name} logging: {text}")
 
 

@@ -5,7 +5,8 @@ import subprocess
 from access import Client, expect_none
 from cases_api import expect
 from cases_flags import CORE
-from cases_installers import read, write
+from cases_installers import write
+from harness.files import read_file
 from harness.kube import STEP_S
 from harness.processes import wait_until
 from harness.upstream import UpstreamApiServer
@@ -37,7 +38,7 @@ def case_upstream_class_quota_and_foreign_namespaces(server):
 
 def case_upstream_token_of_a_secret_is_admitted_and_audited(server):
     def events():
-        return [json.loads(line) for line in read(log).splitlines(True) if line.endswith("\n")]
+        return [json.loads(line) for line in read_file(log).splitlines(True) if line.endswith("\n")]
 
     def updates(name):
         return {(e["user"]["username"], e["responseStatus"]["code"]) for e in events()

@@ -1,5 +1,6 @@
 """What the system needs comes back when somebody deletes it, or cannot be deleted."""
 from cases_api import expect, refused
+from harness.files import read_file
 from harness.processes import wait_until
 
 NAMESPACES = "/api/v1/namespaces"
@@ -59,10 +60,8 @@ def case_users_of_other_servers_are_described(server):
 
     def check():
         data = server.call("GET", path)[1]["data"]
-        with open(f"{server.pki}/ca.crt", encoding="ascii") as f:
-            expect(data.pop("client-ca-file") == f.read(), data)
-        with open(f"{server.pki}/front-proxy-ca.crt", encoding="ascii") as f:
-            expect(data.pop("requestheader-client-ca-file") == f.read(), data)
+        expect(data.pop("client-ca-file") == read_file(f"{server.pki}/ca.crt"), data)
+        expect(data.pop("requestheader-client-ca-file") == read_file(f"{server.pki}/front-proxy-ca.crt"), data)
         expect(data == {"requestheader-allowed-names": '["front-proxy-client"]',
                         "requestheader-extra-headers-prefix": '["X-Remote-Extra-"]',
                         "requestheader-group-headers": '["X-Remote-Group"]',
@@ -81,10 +80,8 @@ def case_users_of_other_servers_are_described(server):
 def case_what_other_servers_trust_stays(server):
     """Two API servers of a cluster may have CAs and proxies of their own; labels are a user's."""
     path = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
-    with open(f"{server.pki}/front-proxy-ca.crt", encoding="ascii") as f:
-        own = f.read()
-    with open(f"{server.pki}/ca.crt", encoding="ascii") as f:
-        theirs = f.read()
+    own = read_file(f"{server.pki}/front-proxy-ca.crt")
+    theirs = read_file(f"{server.pki}/ca.crt")
     body = server.call("GET", path)[1]
     body["metadata"]["labels"] = {"a": "b"}
     body["data"] |= {"requestheader-client-ca-file": theirs, "requestheader-allowed-names": '["aggregator"]',

@@ -3,7 +3,6 @@ import concurrent.futures
 import contextlib
 import functools
 import http.client
-import http.server
 import os
 import pathlib
 import queue
@@ -17,7 +16,7 @@ import urllib.parse
 from cases_extension import address as own_address
 from cases_hollow import expect
 from harness.duplex import Duplex
-from harness.https_server import ThreadingServer
+from harness.https_server import QuietHandler, ThreadingServer
 from harness.kube import STEP_S, kubectls
 from harness.kubectl import Kubectl
 from harness.kubelet import Kubelet
@@ -295,14 +294,11 @@ def case_exec_is_cut(server):
         expect(status == 1 and b"ended without an exit status" in log, (status, log))
 
 
-class Greeter(http.server.BaseHTTPRequestHandler):
+class Greeter(QuietHandler):
     def do_GET(self):  # noqa: N802
         self.send_response(200)
         self.end_headers()
         self.wfile.write(b"hello")
-
-    def log_message(self, *_):
-        pass
 
 
 def case_port_forward_kubectl(server):

@@ -7,6 +7,7 @@ import re
 import ssl
 import threading
 
+from harness.https_server import QuietHandler
 from harness.kube import STEP_S
 from placement_world import MERGE, PODS
 
@@ -19,7 +20,7 @@ class Extender:
         self.asked = []
         outer = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(QuietHandler):
             def do_POST(self):  # noqa: N802
                 asked = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
                 verb = self.path.removeprefix("/x/")
@@ -31,9 +32,6 @@ class Extender:
                     self.send_header("Content-Length", str(len(data)))
                     self.end_headers()
                     self.wfile.write(data)
-
-            def log_message(self, *_):
-                pass
 
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         if tls:

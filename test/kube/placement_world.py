@@ -1,8 +1,8 @@
 """An API server and a scheduler, ours or Kubernetes' own. Cases make their objects first and then start the scheduler, so that it
 knows all of them; pods come one at a time."""
-import json
 
 from harness.daemon import Daemon
+from harness.files import write_json
 from harness.kube import ApiServer
 
 PODS = "/api/v1/namespaces/default/pods"
@@ -36,10 +36,9 @@ class World:
 
     def start(self, **config):
         self.stop_scheduler()
-        with open(self.config, "w", encoding="utf-8") as f:
-            json.dump({"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration",
-                       "clientConnection": {"kubeconfig": self.api.kubeconfig, **({"qps": 1000} if self.real else {})},
-                       "leaderElection": {"leaderElect": False}, **config}, f)
+        write_json(self.config, {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration",
+                                 "clientConnection": {"kubeconfig": self.api.kubeconfig, **({"qps": 1000} if self.real else {})},
+                                 "leaderElection": {"leaderElect": False}, **config})
         self.scheduler.launch()
 
     def stop_scheduler(self):

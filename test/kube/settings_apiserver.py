@@ -10,6 +10,7 @@ import subprocess
 import threading
 
 from harness.authority import Authority
+from harness.https_server import QuietHandler
 from harness.kube import signing_request
 from harness.processes import complaint, free_ports
 from settings_managers import manage, own_server
@@ -18,20 +19,12 @@ from settings_store import store
 CORE = "/api/v1/namespaces/default"
 
 
-class Echo(http.server.BaseHTTPRequestHandler):
+class Echo(QuietHandler):
     """Answers with the name in the client's certificate."""
 
     def do_GET(self):  # noqa: N802
         name = self.connection.getpeercert()["subject"][0][0][1]
-        body = json.dumps({"client": name}).encode()
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
+        self.say({"client": name})
 
 
 @contextlib.contextmanager

@@ -9,7 +9,7 @@ import ssl
 import subprocess
 
 from harness.bench import listens
-from harness.kube import STEP_S, ApiServer, kubeconfig_for
+from harness.kube import STEP_S, ApiServer, kubeconfig_for, unverified
 from harness.processes import free_ports
 from settings_components import run
 from settings_managers import make_node, manage, own_server
@@ -33,15 +33,9 @@ def pair(b, name, subject, ca=None):
     return stem
 
 
-def client_context():
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    return context
-
-
 def fetch(port, path="/metrics", cert=None, token=None, headers=None):
     """(status code, body)"""
-    context = client_context()
+    context = unverified()
     if cert:
         context.load_cert_chain(f"{cert}.crt", f"{cert}.key")
     with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", port, context=context, timeout=STEP_S)) as connection:
@@ -52,7 +46,7 @@ def fetch(port, path="/metrics", cert=None, token=None, headers=None):
 
 def handshake(port, name=None, tls12_cipher=None):
     """The server's certificate as DER; None if the handshake fails."""
-    context = client_context()
+    context = unverified()
     if tls12_cipher:
         context.maximum_version = ssl.TLSVersion.TLSv1_2
         context.set_ciphers(tls12_cipher)
@@ -325,7 +319,7 @@ def case_serving_certificates_are_approved(b):
     def ask(name, requester, node, names, group="system:nodes"):
         pem = openssl("req", "-new", *NEW_KEY, "-keyout", f"{b.folder}/unused.key", "-addext", f"subjectAltName={names}",
                       "-subj", f"/O=system:nodes/CN=system:node:{node}")
-        context = client_context()
+        context = unverified()
         user = pair(b, "user", f"/O={group}/O=system:bootstrappers/CN=system:node:{requester}", f"{server.pki}/ca")
         context.load_cert_chain(f"{user}.crt", f"{user}.key")
         with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", server.port, context=context, timeout=STEP_S)) as api:

@@ -5,6 +5,7 @@ import os
 import shutil
 import subprocess
 
+from harness.files import read_file, write_file
 from harness.processes import wait_until
 from real_node import shield_place
 from steps import STEP_S
@@ -80,8 +81,7 @@ class Machine:
         assert self.process is not None
         if self.process.poll() is not None:
             raise RuntimeError(f"systemd ended with {self.process.returncode}")
-        with open(f"/proc/{self.process.pid}/task/{self.process.pid}/children", encoding="ascii") as file:
-            children = file.read().split()
+        children = read_file(f"/proc/{self.process.pid}/task/{self.process.pid}/children").split()
         self.enter = ["nsenter", f"--target={''.join(children)}", "--mount", "--pid", "--cgroup", "--uts", "--ipc", "--"]
         return len(children) == 1 and os.path.exists("/run/systemd/private") and self.ask("systemctl", "is-active",
                                                                                           "machine.target") == "active\n"
@@ -89,8 +89,7 @@ class Machine:
     @staticmethod
     def write(path: str, text: str) -> None:
         os.makedirs(os.path.dirname(path), exist_ok=True)
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(text)
+        write_file(path, text)
 
     def ask(self, *command: str) -> str:
         """What it says, whatever its exit status."""

@@ -16,6 +16,7 @@ from typing import NamedTuple
 
 from harness import network, runtimes
 from harness.control_plane import ControlPlane
+from harness.files import read_file, write_file
 from harness.kube import kubeconfig_for, kubectls
 from harness.processes import output, wait_until
 from harness.runner import absent, clean_up_on_sigterm, skip_if_lacking
@@ -130,10 +131,8 @@ def remove_cgroups(name: str) -> bool:
 def make_cgroups(name: str) -> None:
     """The kubelet wants the one that it shall stay in to be there, with all that it controls."""
     if os.path.exists(f"{CGROUPS}/cgroup.controllers"):  # version 2
-        with open(f"{CGROUPS}/cgroup.controllers", encoding="ascii") as f:
-            controlled = {"cpu", "cpuset", "hugetlb", "memory", "pids"} & set(f.read().split())
-        with open(f"{CGROUPS}/cgroup.subtree_control", "w", encoding="ascii") as f:
-            f.write(" ".join(f"+{what}" for what in controlled))
+        controlled = {"cpu", "cpuset", "hugetlb", "memory", "pids"} & set(read_file(f"{CGROUPS}/cgroup.controllers").split())
+        write_file(f"{CGROUPS}/cgroup.subtree_control", " ".join(f"+{what}" for what in controlled))
         os.mkdir(f"{CGROUPS}/{name}")
         return
     for hierarchy in {os.path.realpath(path) for path in glob.glob(f"{CGROUPS}/*") if os.path.exists(f"{path}/tasks")}:
@@ -200,9 +199,7 @@ class RealNodePlane(ControlPlane):
     def _write(self, name: str, content: object) -> str:
         path = f"{self.root}/{name}"
         os.makedirs(os.path.dirname(path), exist_ok=True)
-        with open(path, "w", encoding="utf-8") as f:
-            f.write(content if isinstance(content, str) else json.dumps(content))
-        return path
+        return write_file(path, content if isinstance(content, str) else json.dumps(content))
 
     def start_containerd(self, part: str, place: Place) -> None:
         """With the images of the tests."""

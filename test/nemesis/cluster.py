@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from harness.api import Client, RpcError
+from harness.files import write_file
 from harness.network import Host, run
 from harness.processes import READY_S, Node, wait_until
 
@@ -32,8 +33,7 @@ class Member(Node):
         self.free_disk()
         self.skew_path = f"{folder}/{self.name}.skew"
         self.wall_s = self.monotonic_s = 0
-        with open(self.skew_path, "wb") as file:
-            file.write(bytes(16))
+        write_file(self.skew_path, bytes(16))
         self.environment = {"LD_PRELOAD": skew_library, "KEELSON_SKEW": self.skew_path,
                             "ASAN_OPTIONS": f"{os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0".lstrip(":")}
         self.may_exit = False
@@ -115,8 +115,7 @@ class Cluster:
         self.ever: list[Member] = []
         self._rules: list[list[str]] = []
         for name, value in (("ip_forward", 1), ("conf/all/rp_filter", 0), ("conf/default/rp_filter", 0)):
-            with open(f"/proc/sys/net/ipv4/{name}", "w", encoding="ascii") as file:
-                file.write(str(value))
+            write_file(f"/proc/sys/net/ipv4/{name}", str(value))
 
     def new_member(self, binary: str) -> Member:
         """Not started, and not known to the others."""

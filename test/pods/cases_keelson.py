@@ -3,6 +3,7 @@ import os
 import tempfile
 
 from harness import started
+from harness.files import read_file, write_file
 from images import write_images
 from space import Skip, equal
 
@@ -22,11 +23,9 @@ def case_image_build(s):
         raise Skip("keelson image works with containerd")
     image, folder = "example.test/built:1", tempfile.mkdtemp()
     write_images(f"{folder}/image.tar", {image: ["sh", "-c", "echo built"]}, {})
-    with open(f"{folder}/docker", "w", encoding="ascii") as file:
-        file.write(BUILDER)
+    write_file(f"{folder}/docker", BUILDER)
     os.chmod(f"{folder}/docker", 0o755)
     started.run(["env", f"PATH={folder}:{os.environ['PATH']}", f"{s.cluster.bindir}/keelson", "image", "build", "--dir",
                  s.cluster.dir, "--tag", image, folder])
-    with open(f"{folder}/tag", encoding="ascii") as file:
-        equal(file.read(), f"{image}\n")
+    equal(read_file(f"{folder}/tag"), f"{image}\n")
     equal(s.output("p", {"name": "c", "image": image, "imagePullPolicy": "Never"}), "built\n")

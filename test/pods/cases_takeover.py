@@ -1,11 +1,11 @@
 """Our kubelet takes over running pods from Kubernetes' own ($KEELSON_UPSTREAM) or our previous release ($KEELSON_PREVIOUS)."""
-import json
 import os
 import shutil
 import tempfile
 
 import real_node
 from cases_volumes import EMPTY, at, claim, crash, own_volumes, pod_files
+from harness.files import write_file, write_json
 from harness.started import OTHER_KUBELET
 from space import Skip, alone, container, equal
 
@@ -17,8 +17,7 @@ SHOWN = "e\nm\nlocal\nhost\npart\nsetting\npassword\nsetting\n700\n700\n"
 
 def script(text):
     path = f"{tempfile.mkdtemp()}/kubelet"
-    with open(path, "w", encoding="utf-8") as file:
-        file.write(text)
+    write_file(path, text)
     os.chmod(path, 0o755)
     return path
 
@@ -96,9 +95,8 @@ def case_static_pod_from_kubernetes(s):
     ours = script(f'#!/bin/sh\nexec {copy} "$@" --pod-manifest-path={manifests}\n')
     pod = f"p-{s.cluster.nodes[node]}"
     runs = container("echo first >>/e/key; exec sleep 1000", volumeMounts=[at("e")])
-    with open(f"{manifests}/p.json", "w", encoding="ascii") as file:
-        json.dump({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p", "namespace": s.name},
-                   "spec": {"terminationGracePeriodSeconds": 1, "containers": [runs], "volumes": [EMPTY]}}, file)
+    write_json(f"{manifests}/p.json", {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p", "namespace": s.name},
+                                       "spec": {"terminationGracePeriodSeconds": 1, "containers": [runs], "volumes": [EMPTY]}})
 
     def shows(word):
         s.wait(lambda: s.exec(pod, "cat /e/key", check=False) == f"{word}\n", f"{word} in the emptyDir")

@@ -13,6 +13,7 @@ import time
 from collections.abc import Awaitable, Callable
 
 from harness import network
+from harness.files import read_file
 from harness.kube import STEP_S
 from harness.processes import wait_until
 
@@ -106,15 +107,13 @@ def case_slow_reader(w) -> None:  # type: ignore[no-untyped-def]
     address = make(w, "pour", 7002, _pour)
     with connect(w.pods["c"], address, 80) as client:
         time.sleep(0.3)  # what has room anywhere is under way
-        with open(f"/proc/{w.proxy.process.pid}/statm", encoding="ascii") as f:
-            before = int(f.read().split()[1])
+        before = int(read_file(f"/proc/{w.proxy.process.pid}/statm").split()[1])
         got = 0
         while data := client.recv(1 << 20):
             if got == 0:
                 assert isinstance(network.ask(w.pods["c"], address, 80), list)
             got += len(data)
-        with open(f"/proc/{w.proxy.process.pid}/statm", encoding="ascii") as f:
-            grown = (int(f.read().split()[1]) - before) * os.sysconf("SC_PAGE_SIZE")
+        grown = (int(read_file(f"/proc/{w.proxy.process.pid}/statm").split()[1]) - before) * os.sysconf("SC_PAGE_SIZE")
     assert got == BULK_BYTES, got
     assert grown < BULK_BYTES / 2, grown
 

@@ -1,6 +1,5 @@
 """The two control planes: ours, and one of Kubernetes' own programs. Both are context managers with `connect`."""
 import http.client
-import json
 import os
 import shutil
 import ssl
@@ -9,6 +8,7 @@ import tempfile
 
 from harness import network
 from harness.control_plane import ControlPlane
+from harness.files import write_file, write_json
 from harness.kube import STEP_S, kubeconfig_for
 from harness.processes import free_ports, wait_until
 from harness.upstream import version_of
@@ -89,10 +89,8 @@ class Real:
         folder, store, peer = self.folder, f"http://127.0.0.1:{self.store_port}", f"http://127.0.0.1:{self.peer_port}"
         network.run("ip", "address", "replace", f"{self.ADDRESS}/32", "dev", "lo")
         network.run("openssl", "genrsa", "-out", f"{folder}/sa.key", "2048")
-        with open(f"{folder}/tokens", "w", encoding="ascii") as f:
-            f.write("admin,admin,1,system:masters\n")
-        with open(f"{folder}/kubeconfig", "w", encoding="ascii") as f:
-            json.dump(kubeconfig_for(f"https://127.0.0.1:{self.port}", self.ca, {"token": "admin"}), f)
+        write_file(f"{folder}/tokens", "admin,admin,1,system:masters\n")
+        write_json(f"{folder}/kubeconfig", kubeconfig_for(f"https://127.0.0.1:{self.port}", self.ca, {"token": "admin"}))
         self._run(self.etcd, f"--data-dir={folder}/etcd", f"--listen-client-urls={store}", f"--advertise-client-urls={store}",
                   f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}",
                   "--unsafe-no-fsync")
