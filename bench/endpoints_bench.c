@@ -4,7 +4,6 @@
  *
  * All services select all pods. One pod is replaced, as a rollout does it: it is marked, goes, and
  * another one comes and becomes ready. */
-#include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
 #include <stdint.h>

@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "commands.h"
 #include "output.h"
 
 /* ---- one call ---- */

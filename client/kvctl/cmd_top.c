@@ -6,12 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <termios.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "commands.h"
-#include "endpoints.h"
 #include "interrupt.h"
 #include "output.h"
 #include "page.h"

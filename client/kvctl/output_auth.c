@@ -1,7 +1,6 @@
 /* Users and roles in etcdctl's words and shapes. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/view.h"
 #include "json.h"

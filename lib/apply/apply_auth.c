@@ -1,8 +1,6 @@
 /* Users and roles, and what they forbid. Whether an entry is allowed is decided here, on the state
  * that all members have when they apply it, not where it was proposed. */
 #include "apply/apply_int.h"
-#include "base/assert.h"
-#include "base/view.h"
 
 #define KEY_ALONE ((struct kvs_view){0})
 

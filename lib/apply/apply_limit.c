@@ -1,7 +1,6 @@
 /* Limits: what puts have to respect, and how they are set. How much is under a prefix is measured
  * when the limit is set and when the state is loaded, and counted from then on. */
 #include "apply/apply_int.h"
-#include "base/view.h"
 
 /* --- Respecting ------------------------------------------------------------------------------- */
 

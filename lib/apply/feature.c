@@ -1,7 +1,6 @@
 #include "apply/feature.h"
 
 #include "apply/apply_int.h"
-#include "base/assert.h"
 
 static bool auth_is_on(const struct apply *a)
 {

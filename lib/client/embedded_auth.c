@@ -1,5 +1,4 @@
 /* Users and roles of a node in this process, whose program may do everything. */
-#include "base/assert.h"
 #include "client/embedded_call_int.h"
 
 static void auth_cb(struct node_auth *a)

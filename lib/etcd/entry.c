@@ -1,7 +1,6 @@
 #include "etcd/entry.h"
 
 #include "base/pb_wire.h"
-#include "base/view.h"
 #include "etcd/log.h"
 #include "mvcc/mvcc.h"
 #include "rpc/etcd_pb.h"

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/view.h"
 
 void metadata_read(struct rpc_call *call, struct metadata *ret_metadata)

@@ -1,7 +1,5 @@
 #include "grpcproxy/methods.h"
 
-#include "base/assert.h"
-
 /* A read may be put to another member if the first goes away. */
 #define READ(name, rule)                                                                           \
     {                                                                                              \

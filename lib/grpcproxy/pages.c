@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/metrics.h"
 #include "base/view.h"
 #include "rpc/etcd_pb.h"

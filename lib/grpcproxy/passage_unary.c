@@ -2,7 +2,6 @@
  *
  *   waiting -> asked -> answered
  *      ^---------'  the member went away, and asking again does no harm */
-#include "base/assert.h"
 #include "grpcproxy/metadata.h"
 #include "grpcproxy/passage.h"
 

@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include "base/assert.h"
 #include "base/view.h"
 #include "rpc/etcd_pb.h"
 

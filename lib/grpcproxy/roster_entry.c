@@ -1,8 +1,6 @@
 /* {"Op":0,"Addr":"10.0.0.1:23790","Metadata":"{\"name\":\"host\"}"} under PREFIX/10.0.0.1:23790 */
 #include <stddef.h>
 
-#include "base/assert.h"
-#include "base/view.h"
 #include "grpcproxy/roster.h"
 #include "rpc/pb_json.h"
 

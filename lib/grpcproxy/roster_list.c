@@ -1,5 +1,4 @@
 /* MemberList: the proxies that are registered, or at least this one. */
-#include "base/assert.h"
 #include "base/view.h"
 #include "grpcproxy/roster.h"
 #include "rpc/etcd_pb.h"

@@ -1,7 +1,6 @@
 /* Filling an empty store with another one's history: changes come with the revisions that they
  * have there, and go the way of all writes, through the active generation. */
 #include "base/assert.h"
-#include "base/view.h"
 #include "mvcc/mvcc_int.h"
 
 /* Revisions and versions need room to count on. mvcc_skip stops at half the range, and no store

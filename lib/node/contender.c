@@ -1,10 +1,7 @@
 #include "node/contender.h"
 
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
-#include "base/assert.h"
 #include "base/view.h"
 
 enum {

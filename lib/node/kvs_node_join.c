@@ -9,7 +9,6 @@
 
 #include "base/alloc.h"
 #include "base/error.h"
-#include "base/view.h"
 #include "node/ident_info.h"
 #include "node/kvs_node.h"
 

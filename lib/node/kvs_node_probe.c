@@ -2,7 +2,6 @@
  * upgraded or rolled back. The question is one for the hash at a revision that no store reaches,
  * because each release reacts to that in its own way (docs/internals/format.md, "Levels"). */
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "base/backoff.h"
 #include "node/kvs_node.h"
 #include "node/node_level.h"

@@ -2,7 +2,6 @@
  *
  * Each limit has a time at which all that was taken would have come at its pace. A request moves it
  * on by one interval, and is refused when it is a second ahead: so many may come at once. */
-#include "base/assert.h"
 #include "base/view.h"
 #include "node/node_int.h"
 

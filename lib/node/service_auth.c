@@ -1,5 +1,4 @@
 /* etcdserverpb.Auth: users, roles, logins. All calls are alike: decode, ask the node, encode. */
-#include "base/assert.h"
 #include "node/service_unary.h"
 
 /* X(name, operation, method, request, response) */

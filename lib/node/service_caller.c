@@ -2,7 +2,6 @@
 
 #include "auth/token.h"
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "base/view.h"
 
 /* What follows `word` and any blanks; false if `text` begins otherwise. */

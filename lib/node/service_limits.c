@@ -1,5 +1,4 @@
 /* kvstore.Limits, which etcd does not have: proto/limits.proto. */
-#include "base/assert.h"
 #include "node/service_unary.h"
 
 static void limit_done(struct node_write *w)

@@ -1,8 +1,6 @@
 /* KV.RangeStream: a range in several messages, as etcd 3.7 has it. All show one revision; header,
  * count and `more` come with the last. Each is read for itself, so that a slow client keeps no view
  * of the store; if the revision is compacted meanwhile, the client begins again. */
-#include "base/assert.h"
-#include "base/view.h"
 #include "node/service.h"
 #include "node/service_unary.h"
 #include "rpc/etcd_pb.h"

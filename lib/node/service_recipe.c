@@ -1,6 +1,5 @@
 /* v3lockpb.Lock and v3electionpb.Election: locks and elections for clients without a library for
  * them. Who waits is contender.c's; the rest are single transactions and reads. */
-#include "base/assert.h"
 #include "base/view.h"
 #include "node/contender.h"
 #include "node/service.h"

@@ -4,7 +4,6 @@
  * The format depends on who asks: etcd's tools read etcd's. Clients of ours expect our own, all
  * releases of them, and have to ask for the other. */
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "base/view.h"
 #include "kvstore/node.h"
 #include "node/backup.h"

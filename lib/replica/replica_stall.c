@@ -11,7 +11,6 @@
  * The log says itself whether to hand over helps: what is committed and not on this disk is on
  * those of a majority without it. If all disks are slow, there is nobody better. Of the store the
  * owner says that writes wait for it; then there is little to lose by trying. */
-#include "base/assert.h"
 #include "replica/replica_int.h"
 
 enum {

@@ -1,7 +1,6 @@
 /* Bodies of HTTP requests whose handler runs at the headers (rpc_limits.http_headers_first). Until
  * it asks for the body, the client is held back by the stream's window or by the socket. */
 #include "base/assert.h"
-#include "base/view.h"
 #include "rpc/rpc_call_int.h"
 
 static void body_let_in(struct rpc_call *c)

@@ -8,7 +8,6 @@
 
 #include "base/alloc.h"
 #include "base/arena.h"
-#include "base/assert.h"
 #include "base/buf.h"
 #include "base/view.h"
 #include "loop/stream_pair.h"

@@ -15,7 +15,6 @@
 #include "cluster/installed/settings.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
-#include "cluster/script/run.h"
 #include "failover.h"
 #include "loop/heap.h"
 

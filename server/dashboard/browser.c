@@ -8,7 +8,6 @@
 
 #include "cluster/script/run.h"
 #include "dashboard.h"
-#include "reply.h"
 
 void browser_open(struct dashboard *d)
 {

@@ -2,7 +2,6 @@
  * lib/kube/node/dns. */
 #include <signal.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/alloc.h"
 #include "base/error.h"

@@ -1,9 +1,7 @@
 #include "field_flags.h"
 
-#include <stdio.h>
 #include <string.h>
 
-#include "base/attr.h"
 #include "base/view.h"
 #include "kube/object/json/edit.h"
 

@@ -1,6 +1,5 @@
 /* kubelet: runs the pods that are bound to this node, and reports their status. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"

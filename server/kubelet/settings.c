@@ -4,8 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/attr.h"
-
 #include "base/error.h"
 #include "base/view.h"
 #include "config.h"

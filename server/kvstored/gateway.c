@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 
-#include "base/assert.h"
 #include "shared/limits.h"
 #include "subcommand.h"
 #include "loop/tcp_proxy.h"

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/view.h"
 #include "grpcproxy/grpcproxy.h"
 #include "shared/limits.h"

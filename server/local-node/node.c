@@ -13,7 +13,6 @@
 #include "cluster/script/capable.h"
 #include "cluster/script/run.h"
 #include "cluster/script/scratch.h"
-#include "node_config.h"
 
 static bool node_read(struct node *n, int argc, char **argv)
 {

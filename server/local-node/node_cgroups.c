@@ -2,7 +2,6 @@
  * folder there for a hierarchy, and then fails for want of that of version 2. So the node sees
  * those of version 1 alone. */
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>

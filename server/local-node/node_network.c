@@ -1,5 +1,4 @@
 /* A node's interface, with its end of the cable at the bridge of the cluster's fabric. */
-#include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
 #include <stdio.h>

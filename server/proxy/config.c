@@ -1,6 +1,5 @@
 #include "config.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* What iptables and nftables have a section each for; the mode's own counts. */

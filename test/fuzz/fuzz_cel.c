@@ -2,7 +2,6 @@
  * checker says of its cost holds for the run. */
 #include <stddef.h>
 #include <stdint.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/view.h"

@@ -6,7 +6,6 @@
 
 #include "base/arena.h"
 #include "base/assert.h"
-#include "base/buf.h"
 #include "base/bytes.h"
 #include "base/view.h"
 #include "etcd/db.h"

@@ -2,7 +2,6 @@
  * to the text itself. */
 #include <stddef.h>
 #include <stdint.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "kube/node/dns/config.h"

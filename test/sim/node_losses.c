@@ -4,7 +4,6 @@
  * disks. */
 #include <fcntl.h>
 #include <stdio.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/assert.h"

@@ -1,7 +1,6 @@
 /* Users, roles and who may do what, as rows of a table: a change or a question, and its answer. */
 #include "test_base.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "auth_drive.h"

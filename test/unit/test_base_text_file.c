@@ -1,9 +1,7 @@
 /* One text in every encoding that is marked, and what is none of them. */
 #include "test_base.h"
 
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/attr.h"
 #include "base/text_file.h"

@@ -2,8 +2,6 @@
  * to something, as bbolt's own check demands. */
 #include "test_base.h"
 
-#include <stdio.h>
-
 #include "base/bytes.h"
 #include "base/view.h"
 #include "etcd/bolt.h"

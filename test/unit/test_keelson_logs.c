@@ -1,7 +1,6 @@
 /* Lines of logs as people read them, and files that grow while they are read. */
 #include "test_base.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

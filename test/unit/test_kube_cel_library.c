@@ -1,5 +1,4 @@
 /* Kubernetes' functions in expressions, and objects as their variables. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/view.h"

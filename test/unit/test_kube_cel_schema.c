@@ -1,5 +1,4 @@
 /* Custom resources in expressions: their types, their values, and what a rule may cost. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/view.h"

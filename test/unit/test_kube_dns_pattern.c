@@ -2,7 +2,6 @@
 #include "test_base.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "kube/node/dns/pattern.h"
 

@@ -2,7 +2,6 @@
 #include "kube/object/cache/packed.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "base/buf.h"
 #include "base/rand.h"

@@ -1,9 +1,7 @@
 /* Who answers next. Each row is a call; the endpoints are told by the last number of their address.
  */
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/view.h"
 #include "kube/node/proxy/turns.h"
 #include "test_base.h"
 

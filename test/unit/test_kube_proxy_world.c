@@ -3,10 +3,8 @@
 #include "proxy_objects.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "kube/node/proxy/world.h"
-#include "kube_expect.h"
 
 #define SERVICE(ip)                                                                                \
     "{spec: {clusterIPs: [" ip "], externalIPs: [192.0.2.1], ports: [{port: 53, protocol: UDP, "   \

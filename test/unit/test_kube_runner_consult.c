@@ -4,7 +4,6 @@
 
 #include <string.h>
 
-#include "base/attr.h"
 #include "base/view.h"
 #include "kube_world.h"
 

@@ -1,5 +1,4 @@
 /* Field selectors: what each kind can be selected by, in which version, and what that finds. */
-#include <string.h>
 
 #include "kube/storage/registry/filter.h"
 #include "kube_json_text.h"

@@ -1,6 +1,5 @@
 /* What makes webhook configurations and admission policies wrong. Texts are those of Kubernetes
  * 1.32. */
-#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

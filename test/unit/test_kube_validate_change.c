@@ -1,6 +1,5 @@
 /* What of a pod may change once it is there. Texts are those of
  * Kubernetes 1.32. */
-#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

@@ -1,6 +1,5 @@
 /* Containers of pods: environment, mounts, amounts, probes, and visitors. Texts are those of
  * Kubernetes 1.32. */
-#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

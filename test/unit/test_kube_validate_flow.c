@@ -1,5 +1,4 @@
 /* What is wrong with flow schemas and priority levels, in Kubernetes' words. */
-#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

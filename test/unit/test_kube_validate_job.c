@@ -1,6 +1,5 @@
 /* Jobs and schedules of jobs: counts, indexes, policies, and what may change. Texts are those of
  * Kubernetes 1.32. */
-#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

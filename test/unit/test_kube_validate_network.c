@@ -1,6 +1,5 @@
 /* What makes ingresses, network policies, services and their endpoints wrong. Texts are those of
  * Kubernetes 1.32. */
-#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

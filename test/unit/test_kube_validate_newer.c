@@ -2,7 +2,6 @@
  * Whoever compares verdicts with those of an older server finds the differences explained here;
  * those of versions that an update has to name are in test_kube_rules.c, those of addresses that it
  * leaves out in test_kube_admit_address.c. */
-#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

@@ -1,6 +1,5 @@
 /* Names, DNS, and where pods may run. Texts are those of
  * Kubernetes 1.32. */
-#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

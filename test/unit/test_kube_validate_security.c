@@ -1,6 +1,5 @@
 /* What pods may do on their node, and on which system they run. Texts are those of
  * Kubernetes 1.32. */
-#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

@@ -1,6 +1,5 @@
 /* Where Kubernetes 1.32 judges pods otherwise than 1.20, with the reason. Whoever
  * compares verdicts with those of an older server finds the differences explained here. */
-#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

@@ -1,6 +1,5 @@
 /* Volumes of pods: each kind of source, and what is wrong with it. Texts are those of
  * Kubernetes 1.32. */
-#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

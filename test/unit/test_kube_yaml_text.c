@@ -2,7 +2,6 @@
 #include "kube_json_text.h"
 
 #include "kube/object/json/yaml.h"
-#include "kube_expect.h"
 
 static void expect_json(struct kvs_view text, const char *json)
 {

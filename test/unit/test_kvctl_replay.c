@@ -1,7 +1,6 @@
 /* kvctl migrate: changes that are written to another store, whose client is played here. */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "kvctl/replay.h"
 #include "test_base.h"

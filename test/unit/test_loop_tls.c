@@ -9,9 +9,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-#include "base/alloc.h"
 #include "base/tls_policy.h"
-#include "base/view.h"
 #include "loop/stream.h"
 #include "test_base.h"
 #include "tls_files.h"

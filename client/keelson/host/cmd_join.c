@@ -4,7 +4,6 @@
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/contact.h"
 #include "cluster/installed/enroll.h"
-#include "cluster/installed/generated.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/members.h"

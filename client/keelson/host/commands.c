@@ -4,7 +4,6 @@
 #include "base/duration.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/token.h"
-#include "cluster/script/run.h"
 #include "cmd.h"
 #include "manage.h"
 #include "subcommand.h"

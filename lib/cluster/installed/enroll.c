@@ -16,7 +16,6 @@
 #include "cluster/installed/token.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
-#include "cluster/script/run.h"
 
 bool enroll_is_pending(const struct host *h)
 {

@@ -1,7 +1,6 @@
 #include "cluster/installed/keys.h"
 
 #include <errno.h>
-#include <time.h>
 
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"

@@ -6,7 +6,6 @@
 #include "base/attr.h"
 #include "base/base64.h"
 #include "base/view.h"
-#include "kube/api/api_auth.h"
 #include "kube/api/users/decide.h"
 #include "kube/object/kinds/operation.h"
 #include "kube/object/meta/object_meta.h"

@@ -2,7 +2,6 @@
  * allocation and its users, and resourceclaims/driver for each driver's device status. */
 #include "kube/api/api_plugins.h"
 #include "kube/api/users/decide.h"
-#include "kube/object/meta/object_meta.h"
 #include "kube/object/pod/resource_claims.h"
 
 static bool differs(yyjson_mut_val *a, yyjson_mut_val *b)

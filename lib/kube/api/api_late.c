@@ -2,7 +2,6 @@
  * Long-running requests such as watches have no timeout. */
 #include "base/attr.h"
 #include "base/duration.h"
-#include "base/view.h"
 #include "kube/api/api_int.h"
 #include "kube/api/relay/params.h"
 #include "kube/object/text/duration.h"

@@ -1,7 +1,6 @@
 #include "kube/api/api_watch_list.h"
 
 #include "base/base64.h"
-#include "base/view.h"
 #include "kube/object/rest/query.h"
 
 int api_list_options_check(struct api_call *c, struct kube_status *status)

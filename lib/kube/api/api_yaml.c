@@ -2,7 +2,6 @@
  * apiVersion, items, kind, metadata. */
 #include <string.h>
 
-#include "base/view.h"
 #include "kube/api/api_int.h"
 #include "kube/object/json/json.h"
 #include "kube/object/json/yaml.h"

@@ -5,7 +5,6 @@
 #include "base/alloc.h"
 #include "base/clock.h"
 #include "base/list.h"
-#include "base/rcbuf.h"
 #include "kube/api/upkeep/writer.h"
 #include "kube/access/auth/secret_token.h"
 #include "kube/object/json/edit.h"

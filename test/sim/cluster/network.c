@@ -1,6 +1,5 @@
 #include "network.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "api.h"

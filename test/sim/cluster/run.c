@@ -7,7 +7,6 @@
 #include "faults.h"
 #include "store.h"
 #include "stuck.h"
-#include "user.h"
 
 static struct buf clean_up; /* steps that delete what the story made outside its namespace */
 

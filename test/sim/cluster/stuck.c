@@ -5,7 +5,6 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/search.h"
-#include "base/view.h"
 #include "objects.h"
 
 static struct {

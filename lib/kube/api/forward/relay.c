@@ -2,11 +2,9 @@
  *
  *   wait for fresh caches -> admission -> find the target -> relay -> error, or end of the response
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/view.h"
-#include "kube/api/api_auth.h"
 #include "kube/api/forward/relay_int.h"
 #include "kube/access/auth/front_proxy.h"
 #include "kube/api/relay/params.h"

@@ -1,5 +1,4 @@
 /* Converts objects between versions for admission, locally or with a conversion webhook. */
-#include "base/view.h"
 #include "kube/api/hooks/hook_int.h"
 #include "kube/object/kinds/convert.h"
 

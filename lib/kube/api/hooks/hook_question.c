@@ -7,7 +7,6 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/log.h"
-#include "base/view.h"
 #include "kube/object/kinds/convert.h"
 #include "kube/object/patch/patch_json.h"
 #include "kube/access/webhook/review.h"

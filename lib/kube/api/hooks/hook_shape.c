@@ -2,7 +2,6 @@
  * version. They are converted once per version before the first call, and again after each
  * change. */
 #include "base/arena.h"
-#include "base/view.h"
 #include "kube/api/hooks/hook_int.h"
 #include "kube/api/hooks/policy.h"
 #include "kube/object/kinds/convert.h"

@@ -3,7 +3,6 @@
 #include "kube/api/hooks/policy_int.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/alloc.h"
 #include "base/view.h"

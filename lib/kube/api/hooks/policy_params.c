@@ -1,8 +1,6 @@
 /* Finds the parameters of a policy's binding. */
 #include "kube/api/hooks/policy_int.h"
 
-#include "base/view.h"
-
 static int params_fail(struct policy_params *each, const char *why)
 {
     each->failure = why;

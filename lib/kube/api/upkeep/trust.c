@@ -1,7 +1,6 @@
 #include "kube/api/upkeep/trust.h"
 
 #include "base/attr.h"
-#include "base/rcbuf.h"
 #include "base/text_file.h"
 #include "kube/object/json/edit.h"
 #include "kube/access/pki/pki.h"

@@ -1,11 +1,9 @@
 #include "kube/control/cloud/socket.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
-#include "base/view.h"
 #include "kube/control/cloud/message.h"
 #include "loop/stream.h"
 

@@ -14,9 +14,7 @@
  *     close {tcp ns/web:p}
  *     COMMIT */
 #include <stdio.h>
-#include <string.h>
 
-#include "base/view.h"
 #include "kube/node/proxy/ipt.h"
 
 enum { US_LISTENER = IPT_KIND_COUNT, US_KEY_MAX = IPT_TEXT_MAX + 16 };

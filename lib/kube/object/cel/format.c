@@ -2,13 +2,11 @@
  * valid, else a list of errors. */
 #include <string.h>
 
-#include "base/base64.h"
 #include "base/timestamp.h"
 #include "base/view.h"
 #include "cel/collection.h"
 #include "kube/object/cel/library_int.h"
 #include "kube/object/text/names.h"
-#include "kube/object/text/url.h"
 
 struct format {
     const char *name;

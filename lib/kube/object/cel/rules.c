@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "base/view.h"
 #include "kube/object/cel/environment.h"
 #include "kube/object/cel/field_path.h"
 #include "kube/object/cel/rules_int.h"

@@ -1,5 +1,4 @@
 /* Applies a schema's defaults to an object in normal form. */
-#include "base/view.h"
 #include "kube/object/custom/structural_int.h"
 #include "kube/object/json/json_member.h"
 #include "kube/object/json/ring.h"

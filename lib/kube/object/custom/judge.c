@@ -4,7 +4,6 @@
 
 #include "base/view.h"
 #include "kube/object/custom/judge.h"
-#include "kube/object/json/json_member.h"
 #include "kube/object/json/list_index.h"
 #include "kube/object/json/source.h"
 #include "kube/object/text/quote.h"

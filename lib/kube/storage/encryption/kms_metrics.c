@@ -3,9 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/attr.h"
 #include "base/metrics.h"
-#include "base/view.h"
 #include "kube/storage/encryption/kms_int.h"
 
 enum { LABELS_MAX = 512, HEX_MAX = 2 * KMS_DIGEST_BYTES + 1 };

@@ -1,6 +1,5 @@
 #include "kube/storage/registry/direct.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/attr.h"

@@ -6,7 +6,6 @@
  *                           ... -> request_convert_new -(webhook)-> to be written
  *                                                      -(webhook)-> to be returned */
 #include "base/attr.h"
-#include "base/view.h"
 #include "kube/object/kinds/convert.h"
 #include "kube/storage/registry/registry_int.h"
 

@@ -2,12 +2,9 @@
 
 #include "base/view.h"
 #include "kube/object/codec/null_times.h"
-#include "kube/object/custom/custom.h"
-#include "kube/object/json/edit.h"
 #include "kube/object/json/stored.h"
 #include "kube/object/json/tree.h"
 #include "kube/object/kinds/convert.h"
-#include "kube/object/meta/object_meta.h"
 #include "kube/storage/registry/registry_int.h"
 
 /* The object in the version in which its resource is stored. */

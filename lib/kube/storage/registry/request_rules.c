@@ -1,7 +1,6 @@
 /* CEL expressions: an object must satisfy the rules of its schema, and the expressions in
  * definitions and admission policies must compile. */
 
-#include "base/view.h"
 #include "kube/object/cel/device.h"
 #include "kube/object/cel/environment.h"
 #include "kube/object/cel/policy.h"

@@ -1,5 +1,4 @@
 /* In the end, a service's Endpoints, its slices and the proxy's rules all name its ready pods. */
-#include "base/view.h"
 #include "checks.h"
 #include "proxy.h"
 

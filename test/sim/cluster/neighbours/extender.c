@@ -1,6 +1,5 @@
 /* A scheduler extender behind rpc/rpc_exchange.h. It keeps pods with the label avoid=NODE off that
  * node, prefers n1, and agrees to every preemption. */
-#include "base/alloc.h"
 #include "base/view.h"
 #include "objects.h"
 #include "rpc/rpc_exchange.h"

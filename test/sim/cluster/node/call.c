@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "containers.h"
 
 enum { ANSWER_MS = 3 };
 

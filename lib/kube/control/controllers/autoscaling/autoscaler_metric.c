@@ -1,14 +1,11 @@
 /* One metric of an autoscaler: objects in, a number of pods and a status out. */
-#include <inttypes.h>
 
 #include "kube/control/controllers/autoscaling/autoscaler_int.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/pods.h"
-#include "kube/object/meta/object_meta.h"
 #include "kube/object/text/duration.h"
 #include "kube/object/text/quantity.h"
 #include "kube/object/pod/amounts.h"
-#include "kube/object/pod/resource_claims.h"
 
 /* A resource, of all containers or of one. */
 struct measured {

@@ -5,10 +5,8 @@
  * A deleted secret is also removed from any account that lists it.
  *
  * Keys are "namespace/secret", or "~namespace/account" for all secrets of a changed account. */
-#include "base/rcbuf.h"
 #include "base/view.h"
 #include "kube/control/controllers/controllers.h"
-#include "kube/control/controllers/sync.h"
 #include "kube/object/json/ring.h"
 #include "kube/object/meta/object_meta.h"
 

@@ -7,7 +7,6 @@
  *
  * attacher_detach.c handles volumes that are no longer used, attacher_disks.c iSCSI and Fibre
  * Channel. */
-#include <stdio.h>
 
 #include "base/attr.h"
 #include "base/view.h"
@@ -15,7 +14,6 @@
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/storage/pod_claims.h"
 #include "kube/control/controllers/sync.h"
-#include "kube/object/pod/resource_claims.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/volume/disk.h"
 

@@ -7,9 +7,7 @@
 #include "base/must.h"
 #include "base/view.h"
 #include "kube/control/controllers/storage/attacher_int.h"
-#include "kube/control/controllers/sync.h"
 #include "kube/control/controllers/nodes/taints.h"
-#include "kube/object/meta/object_meta.h"
 
 #define PATIENCE_NS UINT64_C(360000000000)
 

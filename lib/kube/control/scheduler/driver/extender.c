@@ -1,6 +1,5 @@
 /* Requests to extenders, each on its own connection. As in Kubernetes, only one request is in
  * flight at a time, except for bindings, which run concurrently. */
-#include <string.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"

@@ -1,8 +1,5 @@
 #include "kube/node/kubelet/cri/config.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 #include "base/arena.h"
 #include "base/view.h"
 #include "kube/node/kubelet/worker/container_hash.h"

@@ -7,7 +7,6 @@
 #include "base/attr.h"
 #include "base/buf.h"
 #include "base/metrics_family.h"
-#include "base/view.h"
 #include "rpc/rpc_client.h"
 
 enum { BACKOFF_MS = 100, BACKOFF_MAX_MS = 1000, PATH_MAX_BYTES = 96 };

@@ -1,9 +1,7 @@
 #include "kube/node/kubelet/csi/volume.h"
 
 #include <stdio.h>
-#include <string.h>
 
-#include "base/attr.h"
 #include "base/base64.h"
 #include "base/view.h"
 #include "kube/object/json/lists.h"

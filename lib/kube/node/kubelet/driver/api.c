@@ -2,7 +2,6 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/kubelet.h"

@@ -6,7 +6,6 @@
 #include <ctype.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/stat.h>
 
 #include "base/assert.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -14,7 +13,6 @@
 #include "kube/node/kubelet/driver/pods/handlers.h"
 #include "kube/node/kubelet/driver/node/identity.h"
 #include "kube/storage/client/client_https.h"
-#include "kube/object/schema/version.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 #include "base/notify.h"
 #include "loop/heap.h"

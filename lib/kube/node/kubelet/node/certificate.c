@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
-#include "base/attr.h"
 #include "base/base64.h"
 #include "base/view.h"
 #include "kube/object/json/edit.h"

@@ -13,7 +13,6 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
-#include "base/view.h"
 #include "loop/ready.h"
 
 enum {

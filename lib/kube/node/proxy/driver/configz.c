@@ -1,7 +1,6 @@
 #include "kube/node/proxy/driver/configz.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "kube/object/json/edit.h"
 #include "kube/object/text/duration.h"

@@ -1,6 +1,5 @@
 /* The ipvs mode: passes each part of a script to its handler; ../ipvs.c describes the format.
  * Virtual servers and addresses are written over netlink. */
-#include <errno.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,6 @@
 #include "kube/node/proxy/driver/serving.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 
 #include "base/alloc.h"

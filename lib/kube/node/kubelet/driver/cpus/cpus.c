@@ -1,6 +1,5 @@
 /* Assigns CPUs, and keeps the cpusets of running containers up to date. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"

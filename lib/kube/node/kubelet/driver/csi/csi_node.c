@@ -3,7 +3,6 @@
  *   begin --> PATCH Node --> GET CSINode --> POST or PUT --> end
  *     ^        (only what has changed)                        |
  *     `------------- again: a driver has come or gone --------' */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"

@@ -7,10 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/attr.h"
 #include "base/file.h"
 #include "base/must.h"
 #include "base/view.h"

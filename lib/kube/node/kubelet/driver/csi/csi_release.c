@@ -10,7 +10,6 @@
 #include <sys/stat.h>
 
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "base/attr.h"
 #include "base/backoff.h"
 #include "base/view.h"

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "base/attr.h"
 #include "kube/node/kubelet/driver/logs/log_files.h"
 

@@ -5,7 +5,6 @@
 
 #include "base/attr.h"
 #include "base/metrics.h"
-#include "base/view.h"
 #include "kube/storage/client/client_https.h"
 #include "loop/tls.h"
 

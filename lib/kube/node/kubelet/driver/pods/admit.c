@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/view.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/cpus/cpus.h"
 #include "kube/node/kubelet/driver/devices/devices.h"

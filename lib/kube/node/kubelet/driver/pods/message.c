@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/attr.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/pod/log_lines.h"
 

@@ -2,15 +2,12 @@
  * volumes, and its runtime class. They are fetched before use and cached, so containers can restart
  * while the API server is unavailable. */
 #include <stdio.h>
-#include <string.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/node/kubelet/pod/claim.h"
-#include "kube/node/kubelet/pod/payload.h"
-#include "kube/object/meta/object_meta.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/runtime/providers.h"
 

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
 struct pending_call {

@@ -1,6 +1,5 @@
 #include "kube/node/kubelet/driver/volumes/claims.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "base/view.h"
-#include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/driver/volumes/subpath.h"
 #include "kube/node/kubelet/pod/env_file.h"
 

@@ -7,7 +7,6 @@
  *   etc-hosts                         the containers' /etc/hosts */
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
