@@ -1,21 +1,12 @@
 /* Users, roles and who may do what, as rows of a table: a change or a question, and its answer. */
 #include "test_base.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "auth_drive.h"
 
-#define ALONE                                                                                      \
-    (struct kvs_view)                                                                              \
-    {                                                                                              \
-        "", 0                                                                                      \
-    }
-#define OPEN                                                                                       \
-    (struct kvs_view)                                                                              \
-    {                                                                                              \
-        "", 1                                                                                      \
-    }
+#define ALONE VIEW_LITERAL("")
+#define OPEN  VIEW_LITERAL("\0")
 
 static int setup(void **state)
 {

@@ -4,11 +4,9 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "base/attr.h"
 #include "base/buf.h"
 #include "base/metrics_family.h"
-#include "base/view.h"
 #include "rpc/rpc_client.h"
 
 enum { BACKOFF_MS = 100, BACKOFF_MAX_MS = 1000, PATH_MAX_BYTES = 96 };
@@ -197,7 +195,6 @@ void cri_call(struct cri *cri,
     c->begun_ns = clock_ns(loop_clock(cri->loop));
     c->done = done;
     c->ctx = ctx;
-    buf_init(&c->request);
     pbc_pack(&c->request, pbc_method_types(&cri_methods[method])->input, request);
     call_send(c);
 }

@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
-#include "base/attr.h"
 #include "base/base64.h"
 #include "base/view.h"
 #include "kube/object/json/edit.h"
@@ -69,8 +68,6 @@ int kubelet_certificate_ask(struct buf *to,
 void kubelet_certificate_answer_init(struct kubelet_certificate_answer *a)
 {
     *a = (struct kubelet_certificate_answer){.state = KUBELET_CERTIFICATE_PENDING};
-    buf_init(&a->request);
-    buf_init(&a->pem);
 }
 
 void kubelet_certificate_answer_fini(struct kubelet_certificate_answer *a)
