@@ -50,8 +50,11 @@ console/node_modules/.package-lock.json: console/package-lock.json | need-deps-c
 console-test: need-deps build console ## run all browser tests of the console, including the slow ones (root)
 	@test/console/run --bin $(BUILD)/bin .
 
+# Not again for files that have passed; tools/lint does the same for clang-tidy.
 lint-console: console/node_modules/.package-lock.json
-	@cd console && npm run --silent lint && echo "tsc, eslint, prettier: no findings"
+	@cd console && sum=$$(find . -name node_modules -prune -o -type f -exec sha256sum {} + | sort | sha256sum | cut -c-64) && \
+		mark=$${XDG_CACHE_HOME:-$$HOME/.cache}/keelson/lint/$$sum && \
+		{ [ -e "$$mark" ] || npm run --silent lint; } && install -D /dev/null "$$mark" && echo "tsc, eslint, prettier: no findings"
 
 test: dev ## run the quick tests, with sanitizers; root is needed only to install packages
 	@tools/run-tests $(BUILD)/dev $(JOBS) -L quick

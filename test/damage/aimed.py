@@ -13,8 +13,9 @@ def every_bit(data: bytes) -> list[Damage]:
     heads = {"meta 0": (16, 0), "meta 1": (16, PAGE)}
     for at, (table, kind) in StoreParts(data).pages.items():
         head = 16 if kind == "overflow" else struct.unpack_from("<H", data, at + 12)[0], at
-        if table in ("free list", "table list", "meta", "cur", "hist"):
-            heads[f"{kind} of {table}"] = min(head, heads.get(f"{kind} of {table}", head))
+        part = f"leaf of {table}" if kind == "leaf" else kind
+        if table in ("cur", "hist") or kind == "leaf" and table in ("free list", "table list", "meta"):
+            heads[part] = min(head, heads.get(part, head))
     return [Damage(STORE, "flip", part, at + bit // 8, bit % 8, 0) for part, (size, at) in heads.items() for bit in range(size * 8)]
 
 

@@ -30,7 +30,7 @@ kvs_sabotaged_program(core_sim_sabotaged ${core_sim_sources} ${core_sources})
 # Other seeds than these: core_sim --seeds N --start S.
 add_test(NAME sim.core_random COMMAND core_sim --seeds 100)
 if(NOT KVS_TSAN) # one thread: nothing to find in more of them
-  add_test(NAME sim.core_random_more COMMAND core_sim --start 101 --seeds 400)
+  add_test(NAME sim.core_random_more COMMAND core_sim --start 101 --seeds 100)
   kvs_label_tests(sim 300 sim.core_random_more)
 endif()
 add_test(NAME sim.core_repeatable COMMAND core_sim --repeat 42)

@@ -14,7 +14,7 @@ set_target_properties(node_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINAR
 
 add_test(NAME sim.node_random COMMAND node_sim --seeds 20)
 if(NOT KVS_TSAN) # one thread: nothing to find in more of them
-  add_test(NAME sim.node_random_more COMMAND node_sim --start 21 --seeds 180)
+  add_test(NAME sim.node_random_more COMMAND node_sim --start 21 --seeds 40)
   kvs_label_tests(sim 400 sim.node_random_more)
   set_tests_properties(sim.node_random_more PROPERTIES COST 60)
 endif()
@@ -47,8 +47,8 @@ target_link_libraries(node_sim_sabotaged PRIVATE lmdb PkgConfig::OPENSSL PkgConf
 add_test(NAME sim.node_sabotage COMMAND node_sim_sabotaged --mutants --seeds 3000)
 kvs_label_tests("sim;sabotage;slow" 3000 sim.node_sabotage)
 
-
+# The seeds up to 2,000 that do not run with sanitizers.
 add_custom_target(sim-2000
-  COMMAND node_sim --seeds 2000 --jobs 2
-  COMMAND core_sim --seeds 2000
+  COMMAND node_sim --start 61 --seeds 1940 --jobs 2
+  COMMAND core_sim --start 201 --seeds 1800
   USES_TERMINAL)

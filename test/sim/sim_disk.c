@@ -599,10 +599,13 @@ sim_pwrite(void *ctx, struct disk_file *file, const void *from, size_t len, uint
 /* Writes back each dirty sector with `percent`; afterwards none is dirty. */
 static void write_back(struct sim_disk *d, struct sim_inode *inode, unsigned percent)
 {
-    for (uint64_t at = 0; at < inode->capacity; at += d->sector) {
-        bool *dirty = &inode->dirty[at / d->sector];
+    size_t n = (inode->capacity + d->sector - 1) / d->sector;
 
-        if (*dirty && rng_percent(&d->rng, percent)) {
+    for (bool *dirty = inode->dirty;
+         n > 0 && (dirty = memchr(dirty, true, n - (size_t)(dirty - inode->dirty))) != NULL;) {
+        uint64_t at = (uint64_t)(dirty - inode->dirty) * d->sector;
+
+        if (rng_percent(&d->rng, percent)) {
             memcpy(inode->kept + at, inode->now + at, d->sector);
         }
         *dirty = false;

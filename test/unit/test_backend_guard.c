@@ -187,7 +187,7 @@ static void compare_copy(const char *dir, enum backend_table table, struct rng *
 
 static void run(enum backend_table table)
 {
-    const char *rounds = getenv("KEELSON_ROUNDS");
+    const char *rounds = getenv("KEELSON_ROUNDS"); /* NOLINT(concurrency-mt-unsafe) */
     char dir[] = "/dev/shm/guard.XXXXXX";
     const struct backend_options options = {
         .dir = mkdtemp(dir), .map_bytes = MAP_BYTES, .sums = table != BACKEND_IDX};
