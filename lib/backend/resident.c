@@ -23,6 +23,7 @@
 #define HEAP_GAP_BYTES   64 /* between neighbours, at most: what malloc keeps there */
 
 enum {
+    SMALL_FILE_BYTES = 512 << 10, /* stays mapped: the faults would cost more than it takes */
     SCAN_LOOK_VALUES = 1024,
     SCAN_MINOR_FAULTS = 768, /* each maps 64 KiB, or a larger folio */
     SCAN_MAJOR_FAULTS = 8,
@@ -32,8 +33,11 @@ void backend_release_map(struct backend *b)
 {
     size_t n_scanned = b->n_scanned;
     bool is_scanning = atomic_exchange(&b->n_released, n_scanned) != n_scanned;
+    struct backend_state *state = backend_state_ref(b);
+    bool is_small = state->n_pages << b->page_shift <= SMALL_FILE_BYTES;
 
-    if (b->map.base != NULL) {
+    backend_state_unref(state);
+    if (b->map.base != NULL && !is_small) {
         /* Advice: nothing is lost if it is not taken. */
         (void)madvise(b->map.base, b->map.bytes, MADV_DONTNEED);
         if (!is_scanning && atomic_exchange(&b->reads_ahead, false)) {
