@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/tls_policy.h"
 #include "base/view.h"
 #include "kube/access/pki/pki.h"
 #include "kube/access/pki/renewal.h"

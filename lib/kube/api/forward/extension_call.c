@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/api/api_auth.h"
 #include "kube/api/forward/extension_int.h"
 #include "kube/api/api_flow.h"
 #include "kube/access/auth/front_proxy.h"

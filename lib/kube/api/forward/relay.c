@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/api/api_auth.h"
 #include "kube/api/forward/relay_int.h"
 #include "kube/access/auth/front_proxy.h"
 #include "kube/api/relay/params.h"

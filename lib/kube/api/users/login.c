@@ -8,6 +8,7 @@
 #include "base/text_file.h"
 #include "base/view.h"
 #include "jws/token.h"
+#include "kube/api/api_auth.h"
 #include "kube/api/users/file.h"
 #include "kube/api/users/keys.h"
 #include "kube/api/users/reviewer.h"

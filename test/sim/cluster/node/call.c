@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "containers.h"
 
 enum { ANSWER_MS = 3 };
 

@@ -2,6 +2,7 @@
 
 #include <fts.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 
 enum { LINKS_BYTES = 64 * 1024, BLOCK_BYTES = 512 };
