@@ -49,7 +49,8 @@ struct backend {
     pthread_mutex_t lock;           /* for `state` */
     struct backend_state *state;
     atomic_uint n_readers;
-    MDB_env *env; /* NULL in a copy */
+    MDB_env *env;      /* NULL in a copy */
+    bool is_abandoned; /* see calls.h */
     MDB_dbi tables[BACKEND_TABLE_COUNT];
     struct backend_map map;
 };
@@ -106,23 +107,6 @@ static inline bool backend_is_in_file(const struct backend_txn *txn, struct kvs_
 
     return at <= file_bytes && bytes.len <= file_bytes - at;
 }
-
-/* Around calls of LMDB that read pages: see backend_is_inside. */
-extern _Thread_local volatile bool backend_inside;
-
-static inline void backend_enter(void)
-{
-    backend_inside = true;
-}
-
-static inline void backend_leave(void)
-{
-    backend_inside = false;
-}
-
-/* These two return LMDB's codes. */
-int backend_open_cursor(struct backend_txn *txn, enum backend_table table, MDB_cursor **ret_cursor);
-int backend_move_cursor(MDB_cursor *cursor, MDB_val *key, MDB_val *value, MDB_cursor_op op);
 
 static inline void backend_note_read(struct backend *b)
 {

@@ -1,29 +1,9 @@
 /* Cursors over one table. */
-#include "backend/backend_int.h"
+#include "backend/calls.h"
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "backend/reader.h"
 #include "base/view.h"
-
-int backend_open_cursor(struct backend_txn *txn, enum backend_table table, MDB_cursor **ret_cursor)
-{
-    int rc;
-
-    backend_enter();
-    rc = mdb_cursor_open(txn->txn, txn->backend->tables[table], ret_cursor);
-    backend_leave();
-    return rc;
-}
-
-int backend_move_cursor(MDB_cursor *cursor, MDB_val *key, MDB_val *value, MDB_cursor_op op)
-{
-    int rc;
-
-    backend_enter();
-    rc = mdb_cursor_get(cursor, key, value, op);
-    backend_leave();
-    return rc;
-}
 
 int backend_cursor_open(struct backend_txn *txn,
                         enum backend_table table,
@@ -37,7 +17,7 @@ int backend_cursor_open(struct backend_txn *txn,
     }
     *c = (struct backend_cursor){.txn = txn, .table = table};
     btree_begin(&c->path, txn, &txn->state->trees[table], table);
-    err = txn->writes ? backend_translate(txn->backend, backend_open_cursor(txn, table, &c->cursor))
+    err = txn->writes ? backend_translate(txn->backend, call_cursor_open(txn, table, &c->cursor))
                       : backend_use_table(txn->backend, table);
     if (err != 0) {
         kvs_free(c);
@@ -49,10 +29,10 @@ int backend_cursor_open(struct backend_txn *txn,
 
 void backend_cursor_close(struct backend_cursor *c)
 {
-    if (c != NULL) {
+    if (c != NULL && c->cursor != NULL && !c->txn->backend->is_abandoned) {
         mdb_cursor_close(c->cursor);
-        kvs_free(c);
     }
+    kvs_free(c);
 }
 
 /* The guard at the arrival also covers the next step. */
@@ -68,7 +48,7 @@ static int backend_move(struct backend_cursor *c,
     int err = op != MDB_NEXT_NODUP ? backend_guard(txn, c->table, to, BACKEND_MOVES) : 0;
 
     if (err != 0 ||
-        (err = backend_translate(txn->backend, backend_move_cursor(c->cursor, &key, &value, op))) !=
+        (err = backend_translate(txn->backend, call_get(c->txn, c->cursor, &key, &value, op))) !=
             0 ||
         (err = backend_guard(txn, c->table, backend_view(key), BACKEND_MOVES)) != 0) {
         return err;
@@ -119,8 +99,8 @@ int backend_seek_dup(struct backend_cursor *c,
         return reader_get(&c->path, key, value, ret_value);
     }
     if ((err = backend_guard(c->txn, c->table, key, BACKEND_MOVES)) != 0 ||
-        (err = backend_translate(
-             c->txn->backend, backend_move_cursor(c->cursor, &k, &v, MDB_GET_BOTH_RANGE))) != 0) {
+        (err = backend_translate(c->txn->backend,
+                                 call_get(c->txn, c->cursor, &k, &v, MDB_GET_BOTH_RANGE))) != 0) {
         return err;
     }
     *ret_value = backend_view(v);
@@ -134,7 +114,7 @@ int backend_next_dup(struct backend_cursor *c, struct kvs_view *ret_value)
     int rc;
 
     kvs_assert(c->txn->writes);
-    rc = backend_move_cursor(c->cursor, &k, &v, MDB_NEXT_DUP);
+    rc = call_get(c->txn, c->cursor, &k, &v, MDB_NEXT_DUP);
     if (rc != 0) {
         return backend_translate(c->txn->backend, rc);
     }

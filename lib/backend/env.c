@@ -5,8 +5,6 @@
 
 #include "backend/backend_int.h"
 
-_Thread_local volatile bool backend_inside;
-
 const struct backend_table_info backend_tables[BACKEND_TABLE_COUNT] = {
     [BACKEND_META] = {"meta", 0},
     [BACKEND_CUR] = {"cur", 0},
@@ -110,11 +108,6 @@ const char *backend_damage(const struct backend *b)
     const char *what = atomic_load(&b->damage);
 
     return what != NULL ? what : "a page is malformed";
-}
-
-bool backend_is_inside(void)
-{
-    return backend_inside;
 }
 
 int backend_describe(struct kvs_error *ret_error, int code, const char *what, int rc)

@@ -5,7 +5,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "backend/backend_int.h"
+#include "backend/calls.h"
 
 enum { WATCHED_MAX = 4096 };
 
@@ -35,6 +35,7 @@ static bool fault_mend(uint8_t *address)
         if ((uintptr_t)address - w->begin < bytes) {
             (void)backend_set_damaged(w->backend,
                                       "the file is too short, or the disk cannot read it");
+            call_escape();
             return mmap(address - (uintptr_t)address % faults.os_page_bytes, faults.os_page_bytes,
                         PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) != MAP_FAILED;
         }
@@ -82,13 +83,22 @@ static struct watched *watched_by(const struct backend *b)
     return NULL;
 }
 
+/* A program that restores what it had saved earlier removes our handler with that. */
+static bool handler_is_removed(void)
+{
+    struct sigaction now;
+
+    return sigaction(SIGBUS, NULL, &now) == 0 &&
+           (now.sa_handler == SIG_DFL || now.sa_handler == faults.before.sa_handler);
+}
+
 int faults_watch(struct backend *b)
 {
     const struct sigaction ours = {.sa_sigaction = on_fault, .sa_flags = SA_SIGINFO | SA_ONSTACK};
     struct watched *w;
 
     (void)pthread_mutex_lock(&lock);
-    if (!faults.is_set) {
+    if (!faults.is_set || handler_is_removed()) {
         faults.os_page_bytes = (size_t)sysconf(_SC_PAGESIZE);
         faults.is_set = sigaction(SIGBUS, &ours, &faults.before) == 0;
     }

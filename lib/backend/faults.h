@@ -1,7 +1,7 @@
 /* Inside lib/backend only. A read of a mapped file raises SIGBUS if the file has been shortened or
  * the disk cannot read the page. While a map is watched, a handler marks its environment as damaged
- * and puts zeros in the page's place, which no check accepts. Any other SIGBUS goes to the handler
- * that was set before. Any thread. */
+ * and puts zeros in the page's place, which no check accepts, or leaves LMDB's call (calls.h). Any
+ * other SIGBUS goes to the handler that was set before. Any thread. */
 #ifndef BACKEND_FAULTS_H
 #define BACKEND_FAULTS_H
 

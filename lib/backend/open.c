@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include "backend/backend_int.h"
+#include "backend/calls.h"
 #include "backend/faults.h"
 #include "base/alloc.h"
 #include "base/assert.h"
@@ -74,6 +74,7 @@ static int open_env(struct backend *b, const char *dir, const char *draft)
 
     for (;; bytes = bytes / 2 > needed ? bytes / 2 & ~(MAP_UNIT_BYTES - 1) : needed) {
         if ((rc = mdb_env_create(&b->env)) != 0 || (rc = mdb_env_set_mapsize(b->env, bytes)) != 0 ||
+            (rc = mdb_env_set_assert(b->env, call_on_assert)) != 0 ||
             (rc = mdb_env_set_maxdbs(b->env, BACKEND_TABLE_COUNT)) != 0 ||
             (rc = mdb_env_set_maxreaders(b->env, b->options.readers_max + 2)) != 0) {
             return rc;
@@ -183,7 +184,7 @@ static void detach(struct backend *b)
     if (b->map.base != NULL) {
         faults_unwatch(b);
     }
-    if (b->env != NULL) {
+    if (b->env != NULL && !b->is_abandoned) {
         mdb_env_close(b->env);
     } else if (b->map.base != NULL) {
         (void)munmap(b->map.base, b->map.bytes);

@@ -1,7 +1,7 @@
 /* Transactions and single records. */
 #include <string.h>
 
-#include "backend/backend_int.h"
+#include "backend/calls.h"
 #include "backend/reader.h"
 #include "base/alloc.h"
 #include "base/assert.h"
@@ -90,10 +90,7 @@ int backend_commit(struct backend_txn *txn)
         backend_end(txn);
         return err;
     }
-    backend_enter();
-    rc = mdb_txn_commit(txn->txn);
-    backend_leave();
-    txn->txn = NULL;
+    rc = call_commit(txn);
     backend_end(txn);
     /* Any failure here leaves it open what is on the disk: only stopping is safe. */
     err = rc != 0 ? backend_translate(b, rc) : backend_verified(b, verify_commit(&b->file));
@@ -105,7 +102,9 @@ void backend_end(struct backend_txn *txn)
     if (txn == NULL) {
         return;
     }
-    mdb_txn_abort(txn->txn); /* with its cursors */
+    if (txn->txn != NULL && !txn->backend->is_abandoned) {
+        mdb_txn_abort(txn->txn); /* with its cursors */
+    }
     txn->backend->n_readers -= !txn->writes;
     backend_state_unref(txn->state);
     btree_cache_fini(&txn->cache);
@@ -124,7 +123,7 @@ static int txn_prepare(struct backend_txn *txn,
 
     kvs_assert(txn->writes && key.len > 0 && key.len <= BACKEND_KEY_MAX);
     txn->found.key.len = 0;
-    rc = *cursor == NULL ? backend_open_cursor(txn, table, cursor) : 0;
+    rc = *cursor == NULL ? call_cursor_open(txn, table, cursor) : 0;
     return rc != 0 ? backend_translate(txn->backend, rc) : backend_guard(txn, table, key, reach);
 }
 
@@ -136,10 +135,9 @@ static int txn_find(struct backend_txn *txn,
 {
     int err = txn_prepare(txn, table, backend_view(*key), reach);
 
-    return err != 0
-               ? err
-               : backend_translate(txn->backend, backend_move_cursor(txn->tables[table].cursor, key,
-                                                                     ret_value, MDB_SET_KEY));
+    return err != 0 ? err
+                    : backend_translate(txn->backend, call_get(txn, txn->tables[table].cursor, key,
+                                                               ret_value, MDB_SET_KEY));
 }
 
 int backend_get(struct backend_txn *txn,
@@ -175,17 +173,6 @@ static void digest_change(
     }
 }
 
-static int put_at(MDB_cursor *cursor, struct kvs_view key, MDB_val *value, unsigned flags)
-{
-    MDB_val k = backend_val(key);
-    int rc;
-
-    backend_enter();
-    rc = mdb_cursor_put(cursor, &k, value, flags);
-    backend_leave();
-    return rc;
-}
-
 /* The old checksum is taken as it is stored: if it is damaged, the digest shows it from now on. */
 static int put_summed(struct backend_txn *txn,
                       enum backend_table table,
@@ -201,7 +188,7 @@ static int put_summed(struct backend_txn *txn,
     if (txn->found.key.len > 0) {
         v = backend_val(txn->found.value);
     } else {
-        rc = put_at(cursor, key, &v, MDB_RESERVE | (flags != 0 ? flags : MDB_NOOVERWRITE));
+        rc = call_put(txn, cursor, key, &v, MDB_RESERVE | (flags != 0 ? flags : MDB_NOOVERWRITE));
     }
     if (rc == MDB_KEYEXIST && flags == 0) {
         if (v.mv_size < BACKEND_SUM_BYTES) {
@@ -209,7 +196,7 @@ static int put_summed(struct backend_txn *txn,
         }
         digest_change(txn, table, key, load_le32(v.mv_data), -1);
         v = (MDB_val){.mv_size = BACKEND_SUM_BYTES + value.len};
-        rc = put_at(cursor, key, &v, MDB_RESERVE);
+        rc = call_put(txn, cursor, key, &v, MDB_RESERVE);
     }
     if (rc == 0) {
         store_le32(v.mv_data, sum);
@@ -239,7 +226,7 @@ static int backend_write(struct backend_txn *txn,
     txn->changed = true;
     rc = txn->backend->sums && !backend_is_bare(table, key)
              ? put_summed(txn, table, key, value, flags)
-             : put_at(txn->tables[table].cursor, key, &v, flags);
+             : call_put(txn, txn->tables[table].cursor, key, &v, flags);
     txn->found.key.len = 0;
     /* A key out of order means that the caller has lost its place: never mend that silently. */
     return backend_translate(txn->backend, rc == MDB_KEYEXIST ? MDB_CORRUPTED : rc);
@@ -263,13 +250,8 @@ int backend_append(struct backend_txn *txn,
 
 static int delete_current(struct backend_txn *txn, enum backend_table table, unsigned flags)
 {
-    int rc;
-
     txn->changed = true;
-    backend_enter();
-    rc = mdb_cursor_del(txn->tables[table].cursor, flags);
-    backend_leave();
-    return backend_translate(txn->backend, rc);
+    return backend_translate(txn->backend, call_delete(txn, txn->tables[table].cursor, flags));
 }
 
 int backend_delete(struct backend_txn *txn, enum backend_table table, struct kvs_view key)
@@ -301,8 +283,8 @@ int backend_delete_dup(struct backend_txn *txn,
 
     kvs_assert(!txn->backend->sums);
     if (err == 0) {
-        err = backend_translate(
-            txn->backend, backend_move_cursor(txn->tables[table].cursor, &k, &v, MDB_GET_BOTH));
+        err = backend_translate(txn->backend,
+                                call_get(txn, txn->tables[table].cursor, &k, &v, MDB_GET_BOTH));
     }
     return err != 0 ? err : delete_current(txn, table, 0);
 }

@@ -68,6 +68,7 @@ static int range_answer(struct node_call *c)
     if (err == 0) {
         err = range_copy_bytes(client_resp_arena(resp), resp);
     }
+    err = mvcc_confirm(node_mvcc(c->node), err);
     mvcc_read_end(&read);
     resp->header = node_header(c->node);
     return err;
@@ -106,6 +107,7 @@ static int txn_answer(struct node_call *c)
     if (err == 0) {
         err = pb_own(client_resp_arena(resp), &etcd_pb_txn_resp, resp);
     }
+    err = mvcc_confirm(node_mvcc(c->node), err);
     mvcc_read_end(&read);
     revision = resp->header.revision;
     resp->header = node_header(c->node);
@@ -166,6 +168,7 @@ static int lease_ttl_keys(struct node_call *c, struct kvs_lease_ttl_resp *resp)
 
     mvcc_read_begin(node_mvcc(c->node), &read);
     err = mvcc_lease_keys(&read, resp->id, client_resp_arena(resp), &resp->keys, &resp->n_keys);
+    err = mvcc_confirm(node_mvcc(c->node), err);
     mvcc_read_end(&read);
     return err;
 }

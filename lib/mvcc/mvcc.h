@@ -196,6 +196,10 @@ struct mvcc_read {
 void mvcc_read_begin(struct mvcc *m, struct mvcc_read *ret_read);
 void mvcc_read_end(struct mvcc_read *r);
 
+/* Keys and values read as zeros if the file loses their pages after they were checked. Call this
+ * between copying them and using the copies: it returns KVS_E_DAMAGED then, and otherwise `err`. */
+KVS_MUST_USE int mvcc_confirm(const struct mvcc *m, int err);
+
 /* The key as of revision `rev` (0 or less: the view's). `ret_kv->key` may be `key` itself, not a
  * view of the store. KVS_E_NOT_FOUND, KVS_E_COMPACTED,
  * KVS_E_FUTURE_REV, KVS_E_DAMAGED (fatal), KVS_E_NOMEM. */

@@ -52,6 +52,7 @@ void mvcc_options_init(struct mvcc_options *options)
 
 int mvcc_fail(struct mvcc *m, int err)
 {
+    err = mvcc_confirm(m, err);
     /* A replica that cannot apply an entry in full must not apply the next. */
     if (m->failure == 0 && (kvs_err_is_fatal(err) || err == KVS_E_NOMEM || err == KVS_E_TOO_LONG)) {
         m->failure = err;

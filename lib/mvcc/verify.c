@@ -125,6 +125,11 @@ int mvcc_failure(const struct mvcc *m)
     return m->failure == 0 && damaged ? KVS_E_DAMAGED : m->failure;
 }
 
+int mvcc_confirm(const struct mvcc *m, int err)
+{
+    return mvcc_failure(m) == KVS_E_DAMAGED ? KVS_E_DAMAGED : err;
+}
+
 const char *mvcc_damage(const struct mvcc *m)
 {
     return m->backend != NULL ? backend_damage(m->backend) : "the file cannot be opened again";

@@ -113,6 +113,7 @@ static int contender_find_before(struct contender *c, struct kvs_view *ret_key)
     if (err == 0) {
         err = resp.n_kvs == 0 ? KVS_E_NOT_FOUND : arena_copy(arena, resp.kvs[0].key, ret_key);
     }
+    err = mvcc_confirm(node_mvcc(node_of(c)), err);
     mvcc_read_end(&read);
     return err;
 }

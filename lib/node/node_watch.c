@@ -35,7 +35,8 @@ void node_watch_drain(struct node *n)
     while (n->effects.len > 0) {
         now = n->effects;
         n->effects = n->effects_spare;
-        for (size_t i = 0; i < now.len; i++) {
+        /* Damage stops the node, and its watches then resume from what they have received. */
+        for (size_t i = 0; i < now.len && mvcc_confirm(n->mvcc, 0) == 0; i++) {
             struct node_watch *w = watch_stream_user(now.items[i].stream);
 
             w->send(w, &now.items[i]);

@@ -127,7 +127,7 @@ static int range_stream_kv(struct range_stream *s)
     (void)etcd_pb_range_kv_put(at, &kv);
     s->piece.len += size;
     s->n_sent++;
-    return 0;
+    return mvcc_confirm(node_mvcc(s->node), 0);
 }
 
 /* Pass two: fills one piece. */
@@ -290,6 +290,19 @@ static int range_answer_stream(struct service_call *c, const struct kvs_range_re
 
 /* --- Range: at once -------------------------------------------------------------------------- */
 
+/* Ends `read` and sends the answer in `b`, which was encoded from it, unless there is an error. */
+static int read_reply(struct service_call *c, struct mvcc_read *read, struct buf *b, int err)
+{
+    mvcc_read_end(read);
+    err = mvcc_confirm(node_mvcc(c->service->node), err);
+    if (err == 0) {
+        service_reply_buf(c, b);
+    } else {
+        buf_fini(b);
+    }
+    return err;
+}
+
 static int range_answer_whole(struct service_call *c, const struct kvs_range_req *req)
 {
     struct kvs_range_resp resp;
@@ -304,11 +317,7 @@ static int range_answer_whole(struct service_call *c, const struct kvs_range_req
         service_fill_header(c, &resp.header);
         etcd_pb_encode_range_resp(&b, &resp);
     }
-    mvcc_read_end(&read); /* the answer is encoded: nothing points into the store any more */
-    if (err == 0) {
-        service_reply_buf(c, &b);
-    }
-    return err;
+    return read_reply(c, &read, &b, err);
 }
 
 /* One key by name: the hot path. */
@@ -345,12 +354,7 @@ static int range_answer_key(struct service_call *c, const struct kvs_range_req *
         }
         err = 0;
     }
-    mvcc_read_end(&read);
-    if (err != 0) {
-        return err;
-    }
-    service_reply_buf(c, &b);
-    return 0;
+    return read_reply(c, &read, &b, err);
 }
 
 static void range_answer(struct service_call *c, const struct kvs_range_req *req)
@@ -523,11 +527,9 @@ static void txn_answer_read(struct service_call *c, const struct kvs_txn_req *re
         service_fill_header(c, &resp.header);
         etcd_pb_encode_txn_resp(&b, &resp);
     }
-    mvcc_read_end(&read);
+    err = read_reply(c, &read, &b, err);
     if (err != 0) {
         service_fail(c, err);
-    } else {
-        service_reply_buf(c, &b);
     }
 }
 

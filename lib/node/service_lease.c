@@ -70,6 +70,7 @@ static int lease_ttl_keys(struct service_call *c, struct kvs_lease_ttl_resp *res
 
     mvcc_read_begin(node_mvcc(c->service->node), &read);
     err = mvcc_lease_keys(&read, resp->id, rpc_call_arena(c->rpc), &keys, &n);
+    err = mvcc_confirm(node_mvcc(c->service->node), err);
     mvcc_read_end(&read);
     resp->keys = keys;
     resp->n_keys = n;

@@ -79,7 +79,10 @@ static int list_send(struct list_call *l, struct list_resp *resp)
     r->count = last ? l->count : 0;
     r->more = last && r->more;
     pb_encode(&b, &list_resp_pb, resp);
-    err = b.failed ? KVS_E_NOMEM : rpc_stream_send_copy(l->stream.call, buf_view(&b));
+    err = mvcc_confirm(node_mvcc(l->service->node), b.failed ? KVS_E_NOMEM : 0);
+    if (err == 0) {
+        err = rpc_stream_send_copy(l->stream.call, buf_view(&b));
+    }
     if (err == 0 && !last) {
         err = list_go_on(l, r, b.len);
     }

@@ -212,6 +212,7 @@ static int recipe_find_leader(struct node *n,
     if (err == 0) {
         err = arena_copy(arena, resp.kvs[0].value, &ret_kv->value);
     }
+    err = mvcc_confirm(node_mvcc(n), err);
     mvcc_read_end(&read);
     return err;
 }

@@ -85,7 +85,7 @@ static int source_read(void *ctx,
         mvcc_history_close(read.history);
     }
     mvcc_read_end(&view);
-    return err;
+    return mvcc_confirm(ctx, err);
 }
 
 struct watch_source watch_source_mvcc(struct mvcc *store)
