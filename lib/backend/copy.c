@@ -136,20 +136,13 @@ static int backend_sync_path(const char *path, int flags)
 int backend_replace(const char *dir, const char *path)
 {
     char data[BACKEND_PATH_MAX];
-    char lock[BACKEND_PATH_MAX];
 
-    if ((size_t)snprintf(data, sizeof data, "%s/data.mdb", dir) >= sizeof data ||
-        (size_t)snprintf(lock, sizeof lock, "%s/lock.mdb", dir) >= sizeof lock) {
+    if ((size_t)snprintf(data, sizeof data, "%s/data.mdb", dir) >= sizeof data) {
         return KVS_E_IO;
     }
     if (backend_sync_path(path, O_RDWR) != 0 || rename(path, data) != 0) {
         return KVS_E_IO;
     }
     backend_replace_sums(dir);
-    /* The lock file describes the readers of the old data; an environment that is still open on
-     * it keeps its own copy, the next one makes a new file. */
-    if (unlink(lock) != 0 && errno != ENOENT) {
-        return KVS_E_IO;
-    }
     return backend_sync_path(dir, O_RDONLY | O_DIRECTORY);
 }

@@ -10,6 +10,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "backend/calls.h"
 #include "backend/faults.h"
@@ -154,18 +155,25 @@ static int take_state(struct backend *b)
     return backend_publish(b);
 }
 
+/* LMDB maps its lock file and trusts it. No other process shares the store, so the file need not
+ * keep a name, by which it could be damaged. */
+static int remove_lock_file(const char *dir)
+{
+    char path[PATH_MAX];
+
+    return backend_path(dir, "lock.mdb", path) && (unlink(path) == 0 || errno == ENOENT) ? 0
+                                                                                         : errno;
+}
+
 static int
 attach(struct backend *b, const char *dir, const char *draft, struct kvs_error *ret_error)
 {
     bool is_new = b->file.pages.txn_id == 0;
-    int dead;
     int err;
     /* On a full disk LMDB would die of SIGBUS, its lock file being mapped. */
-    int rc = backend_disk_is_full(dir) ? ENOSPC : open_env(b, dir, draft);
+    int rc = backend_disk_is_full(dir) ? ENOSPC : remove_lock_file(dir);
 
-    if (rc == 0) {
-        /* Slots of a process that was killed would keep its pages for ever. */
-        (void)mdb_reader_check(b->env, &dead);
+    if (rc == 0 && (rc = open_env(b, dir, draft)) == 0 && (rc = remove_lock_file(dir)) == 0) {
         rc = open_tables(b, is_new);
     }
     if (rc != 0) {

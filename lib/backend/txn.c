@@ -18,7 +18,7 @@ static int begin_writing(struct backend_txn *t)
         return err;
     }
     if (mdb_txn_id(t->txn) != b->file.pages.txn_id + 1) {
-        return backend_damaged(t, "lock.mdb has changed on disk");
+        return backend_damaged(t, "LMDB's lock table has changed");
     }
     memcpy(t->digests, b->file.digests, sizeof t->digests);
     t->checked = kvs_calloc(t->state->n_pages / 8 + 1, 1);

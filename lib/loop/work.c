@@ -1,4 +1,7 @@
 /* Blocking work on libuv's worker threads, and signals. */
+#include <stdatomic.h>
+#include <sys/mman.h>
+
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "loop/loop_int.h"
@@ -35,6 +38,21 @@ static void work_done_cb(uv_work_t *uv, int status)
     w->done(w);
 }
 
+/* libuv starts four threads for the first work of the process, and aborts if `ulimit -v` leaves no
+ * room for their stacks. */
+static bool workers_can_start(void)
+{
+    static atomic_bool can_start;
+    const size_t bytes = (size_t)36 << 20;
+
+    if (!can_start) {
+        void *probe = mmap(NULL, bytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+        can_start = probe != MAP_FAILED && munmap(probe, bytes) == 0;
+    }
+    return can_start;
+}
+
 int loop_work_submit(struct loop *l, struct loop_work *w)
 {
     struct work_req *req;
@@ -44,7 +62,7 @@ int loop_work_submit(struct loop *l, struct loop_work *w)
     if (l->virtual_clock != NULL) {
         return loop_virtual_submit(l, w);
     }
-    req = kvs_calloc(1, sizeof *req);
+    req = workers_can_start() ? kvs_calloc(1, sizeof *req) : NULL;
     if (req == NULL) {
         return KVS_E_NOMEM;
     }

@@ -174,7 +174,8 @@ int kvs_node_addresses(const char *urls,
         memcpy(one, url.data, url.len);
         one[url.len] = '\0';
         if (net_addr_parse(one, &addresses[n++]) != 0) {
-            return error_set(ret_error, KVS_E_ADDRESS, "bad URL \"%s\"", one);
+            return error_set(ret_error, KVS_E_ADDRESS, "bad URL \"%s\": expected a host and a port",
+                             one);
         }
     }
     *ret_n = n;

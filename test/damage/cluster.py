@@ -53,8 +53,7 @@ def repair(store: Store, case: Case) -> str:
     elif member.stop(victim) != 0:
         raise Failure(f"{victim.name} does not stop in order without damage")
     files = Files.read(victim.data_dir)
-    # While a member runs, lock.mdb is its shared memory and not storage.
-    damage = case.choose(files, [name for name in files.contents if not running or os.path.basename(name) != "lock.mdb"])
+    damage = case.choose(files)
     inflict(victim, damage)
     if running and damage.file == STORE:
         with contextlib.suppress(RpcError):

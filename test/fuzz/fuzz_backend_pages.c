@@ -59,7 +59,7 @@ static void make_valid(void)
     fd = openat(at, "data.mdb", O_RDONLY | O_CLOEXEC);
     valid_len = (size_t)read(fd, valid, sizeof valid);
     kvs_assert(valid_len >= PAGE && valid_len < sizeof valid);
-    kvs_assert(unlinkat(at, "data.mdb", 0) == 0 && unlinkat(at, "lock.mdb", 0) == 0);
+    kvs_assert(unlinkat(at, "data.mdb", 0) == 0);
     kvs_assert(close(fd) == 0 && close(at) == 0 && rmdir(dir) == 0);
 }
 

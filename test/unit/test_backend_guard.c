@@ -199,7 +199,7 @@ static void run(enum backend_table table)
     rng_init(&rng, table);
     assert_int_equal(backend_open(&options, &b, NULL), 0);
     assert_true(backend_path(dir, "data.mdb", path) && unlink(path) == 0);
-    assert_true(backend_path(dir, "lock.mdb", path) && unlink(path) == 0 && rmdir(dir) == 0);
+    assert_int_equal(rmdir(dir), 0); /* there is no lock file to damage */
     for (long n = rounds != NULL ? strtol(rounds, NULL, 10) : 200; n > 0; n--) {
         assert_int_equal(backend_write_begin(b, &txn), 0);
         watch_reads();
