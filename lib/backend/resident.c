@@ -37,9 +37,11 @@ void backend_release_map(struct backend *b)
     bool is_small = state->n_pages << b->page_shift <= SMALL_FILE_BYTES;
 
     backend_state_unref(state);
-    if (b->map.base != NULL && !is_small) {
+    if (b->map.base != NULL) {
         /* Advice: nothing is lost if it is not taken. */
-        (void)madvise(b->map.base, b->map.bytes, MADV_DONTNEED);
+        if (!is_small) {
+            (void)madvise(b->map.base, b->map.bytes, MADV_DONTNEED);
+        }
         if (!is_scanning && atomic_exchange(&b->reads_ahead, false)) {
             (void)madvise(b->map.base, b->map.bytes, MADV_RANDOM);
         }
