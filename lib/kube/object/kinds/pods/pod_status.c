@@ -1,7 +1,9 @@
 /* Validation of a pod's status: addresses, conditions, and containers that must stay terminated. */
 #include "kube/object/json/tree.h"
 #include "kube/object/kinds/pods/container_restart.h"
+#include "kube/object/kinds/devices/device.h"
 #include "kube/object/kinds/pods/pod_int.h"
+#include "kube/object/kinds/status.h"
 #include "kube/object/kinds/texts.h"
 #include "kube/object/kinds/versions.h"
 #include "kube/object/text/ip.h"
