@@ -9,7 +9,7 @@ from harness.processes import READY_S, Node
 from . import answers, member
 from .member import Failure
 from .places import STORE, Files, file_class
-from .store import Case, Store, inflict, pause
+from .store import Case, Store, inflict
 
 REPEATED = ("etcdserver: requested lease not found", "etcdserver: mvcc: required revision has been compacted")
 
@@ -49,7 +49,7 @@ def repair(store: Store, case: Case) -> str:
     victim = leader if leads else next(node for node in store.nodes if node is not leader)
     others = [node for node in store.nodes if node is not victim]
     if running:
-        pause(victim)
+        victim.pause()
     elif member.stop(victim) != 0:
         raise Failure(f"{victim.name} does not stop in order without damage")
     files = Files.read(victim.data_dir)

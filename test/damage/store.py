@@ -80,16 +80,10 @@ class Case:
         return self.damage
 
 
-def pause(node: Node) -> None:
-    """So that the member neither writes during the damage nor sees half of a swap."""
-    node.pause()
-    os.waitid(os.P_PID, node.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
-
-
 def inflict(node: Node, damage: Damage) -> None:
     running = node.is_running()
     if running:
-        pause(node)
+        node.pause()  # so that it neither writes during the damage nor sees half of a swap
     damage.apply(os.path.join(node.data_dir, damage.file))
     if running:
         node.signal(signal.SIGCONT)

@@ -187,7 +187,10 @@ class Node:
         self.process.send_signal(number)
 
     def pause(self):
+        """Returns when all threads have stopped: on a busy machine they run on for a while after the signal."""
         self.signal(signal.SIGSTOP)
+        with contextlib.suppress(ChildProcessError):
+            os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def resume(self):
         self.signal(signal.SIGCONT)
