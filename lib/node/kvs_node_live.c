@@ -89,7 +89,8 @@ static void live_stopped(void *ctx, int code, const char *text)
     /* Raft reports a loss of entries with the same code. That is no case for a repair. */
     if ((diverged || (code == KVS_E_DAMAGED && mvcc_failure(node_mvcc(k->node)) == code)) &&
         !k->stopping) {
-        (void)error_set(&k->damage, KVS_E_DAMAGED, "%s", text);
+        (void)error_set(&k->damage, KVS_E_DAMAGED, "%s",
+                        diverged ? text : mvcc_damage(node_mvcc(k->node)));
     } else {
         atomic_store(&k->ends, true);
     }
