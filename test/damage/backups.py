@@ -48,7 +48,7 @@ class Backups:
             member.start([self.node], *store.flags)
             if not (self.save(saver) and self.status() and self.restore()):
                 raise Failure(f"no backup without damage: {saver}")
-            self.expected[saver] = answers.Expected(answers.reads(self.node, store.contents), store.contents)
+            self.expected[saver] = answers.Expected(answers.reads(self.node, store.contents))
             assert all(self.expected[saver].is_right(name, store.before.answers[name]) for name in ("all keys", "history", "hash"))
         with open(self.path, "rb") as file:
             self.files = Files({STORE: file.read()[:-hashlib.sha256().digest_size]})
