@@ -211,9 +211,11 @@ static int ahead_read(const struct walker *k, uint64_t number, uint8_t *to, size
                                                  : a->count;
         a->first = number;
         buf_clear(&a->bytes);
-        has_it = a->count > 1 && buf_reserve(&a->bytes, a->count * len) != NULL &&
-                 pread(p->fd, a->bytes.data, a->count * len, (off_t)(number * len)) ==
-                     (ssize_t)(a->count * len);
+        if (a->count > 1 && buf_reserve(&a->bytes, a->count * len) == NULL) {
+            return KVS_E_NOMEM;
+        }
+        has_it = a->count > 1 && pread(p->fd, a->bytes.data, a->count * len,
+                                       (off_t)(number * len)) == (ssize_t)(a->count * len);
         a->bytes.len = has_it ? a->count * len : 0;
     }
     if (!has_it || len != p->page_bytes) {
