@@ -13,6 +13,8 @@ set_tests_properties(unit.loop_stream unit.replica_chaos PROPERTIES LABELS unit)
 
 # The store.
 kvs_tests_need(base_file WRAP write fsync)
+kvs_tests_need(client_earlier DEFINE LIBRARY="$<TARGET_FILE:kvstore>")
+add_dependencies(test_client_earlier kvstore)
 kvs_tests_need(loop_tls WRAP SSL_CTX_set_default_verify_paths)
 kvs_tests_need(mvcc_host WRAP mdb_env_set_mapsize mdb_env_open mdb_cursor_put mmap)
 kvs_tests_need("etcd_(import|export)" DEFINE ETCD_FILES="${here}/etcd")
