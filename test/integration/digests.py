@@ -5,7 +5,8 @@ from harness.load import leader_of
 from harness.processes import READY_S, Node, wait_until
 
 from .damage import metric, said, wait_said
-from .hashes import alarms, falsify, member_id
+from .hashes import alarms, falsify
+from .members import member_id
 from .members import join, try_call
 from .repairs import NEEDLE, REPAIRED, WAITING, check_whole, cluster_with_needle, follower_of, wait_for_metric
 from .scenario import scenario

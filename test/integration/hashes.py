@@ -7,6 +7,7 @@ from harness.load import check_hashes, leader_of
 from harness.processes import Cluster, is_etcd, wait_until
 
 from .losses import ends
+from .members import member_id
 from .scenario import SLOW, Skip, scenario
 
 CORRUPT = 2
@@ -31,11 +32,6 @@ def put(node, n):
 def alarms(node):
     with Client(node.endpoint) as client:
         return [a.memberID for a in client.call("Alarm").alarms if a.alarm == CORRUPT]
-
-
-def member_id(node):
-    with Client(node.endpoint) as client:
-        return client.call("Status").header.member_id
 
 
 @scenario

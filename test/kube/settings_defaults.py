@@ -4,7 +4,6 @@ import contextlib
 import http.client
 import json
 import os
-import pathlib
 import socket
 import ssl
 import subprocess
@@ -13,6 +12,7 @@ from typing import Any
 
 from harness import network
 from harness.bench import Bench
+from harness.files import read_file
 from harness.kube import STEP_S, ApiServer
 from harness.runner import Skip
 from settings_certificates import clock_for, start_server
@@ -29,10 +29,6 @@ KEYS = {"pkcs1": ("genrsa", "-traditional", "2048"), "sec1": ("ecparam", "-name"
         "ed25519": ("genpkey", "-algorithm", "ed25519")}
 NO_IDS = "subjectKeyIdentifier=none\nauthorityKeyIdentifier=none\n"
 CA = f"basicConstraints=critical,CA:true\n{NO_IDS}"
-
-
-def text_of(path: str) -> str:
-    return pathlib.Path(path).read_text(encoding="utf-8")
 
 
 def make(b: Bench, path: str, body: dict[str, Any]) -> None:
@@ -72,7 +68,7 @@ def case_defaults_all_addresses(b: Bench) -> None:
         for address in ("0.0.0.0", "", *["::"] * has_ipv6()):
             with own_server(b, f"--bind-address={address}", f"--advertise-address={address}"):
                 token_secret(b)
-                assert f"https://127.0.0.1:{b.server.port}" in text_of(b.server.kubeconfig)
+                assert f"https://127.0.0.1:{b.server.port}" in read_file(b.server.kubeconfig)
 
 
 def case_defaults_one_address(b: Bench) -> None:
@@ -98,14 +94,14 @@ def case_defaults_root_ca(b: Bench) -> None:
         b.until(lambda: b.get(ROOT_CA).get("data") == {"ca.crt": text}, "the CA")
 
     with own_server(b):
-        ca, other = text_of(f"{b.server.pki}/ca.crt"), pair(b, "other", "/CN=other")
+        ca, other = read_file(f"{b.server.pki}/ca.crt"), pair(b, "other", "/CN=other")
         manage(b, PUBLISHER, kubeconfig(b, insecure_skip_tls_verify=True))
         published("")
         assert "set --root-ca-file" in b.logs()
         manage(b, PUBLISHER)
         published(ca)
-        both = ca + text_of(f"{other}.crt")
-        manage(b, PUBLISHER, kubeconfig(b, certificate_authority=b.write("with-key.pem", both + text_of(f"{other}.key"))))
+        both = ca + read_file(f"{other}.crt")
+        manage(b, PUBLISHER, kubeconfig(b, certificate_authority=b.write("with-key.pem", both + read_file(f"{other}.key"))))
         published(both)
         assert token_secret(b)["ca.crt"] == both
 
@@ -147,7 +143,7 @@ def foreign(b: Bench, name: str, key: str, subject: str, extensions: str, ca: st
     signer = ["-CA", f"{ca}.crt", "-CAkey", f"{ca}.key"] if ca else ["-key", key_file]
     text = openssl("x509", "-req", "-text", "-days", str(days), "-extfile", b.write("extensions", extensions), *signer,
                    text=openssl("req", "-new", "-key", key_file, "-subj", subject))
-    b.write(f"{name}.crt", (text + (text_of(f"{ca}.crt") if ca else "the end\n")).replace("\n", "\r\n"))
+    b.write(f"{name}.crt", (text + (read_file(f"{ca}.crt") if ca else "the end\n")).replace("\n", "\r\n"))
     return f"{b.folder}/{name}"
 
 

@@ -5,7 +5,6 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 
 enum { PATIENCE_MS = 5000, KEPT_MS = 2 * CSI_CALL_MS };
