@@ -11,6 +11,7 @@ install(FILES ${PROJECT_SOURCE_DIR}/man/libkvstore.3 DESTINATION share/man/man3 
 set(libdir_to_prefix ../..)
 set(CMAKE_INSTALL_INCLUDEDIR include)
 get_directory_property(requires DIRECTORY ${PROJECT_SOURCE_DIR}/lib DEFINITION requires)
+get_directory_property(static_requires DIRECTORY ${PROJECT_SOURCE_DIR}/lib DEFINITION static_requires)
 configure_file(${PROJECT_SOURCE_DIR}/lib/kvstore.pc.in kvstore.pc @ONLY)
 configure_file(${PROJECT_SOURCE_DIR}/lib/kvstore-config.cmake.in kvstore-config.cmake @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/kvstore.pc DESTINATION ${libdir}/pkgconfig
