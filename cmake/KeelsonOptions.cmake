@@ -1,5 +1,6 @@
 # Compiler settings shared by every target of ours; generated code is built without them.
 option(KVS_ASAN "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
+option(KVS_UBSAN_MESSAGES "With KVS_ASAN: say what is undefined, besides where" OFF)
 option(KVS_TSAN "ThreadSanitizer" OFF)
 option(KVS_VALGRIND "To be run under valgrind: a smaller address space" OFF)
 option(KVS_FUZZ "libFuzzer targets (clang)" OFF)
@@ -29,18 +30,25 @@ if(KVS_HARDEN)
   add_link_options(-Wl,-z,relro,-z,now)
 endif()
 
+macro(kvs_link_into_programs name)
+  add_library(kvs_${name} OBJECT ${PROJECT_SOURCE_DIR}/test/harness/${name}.c)
+  target_compile_definitions(kvs_${name} PRIVATE _GNU_SOURCE)
+  link_libraries($<BUILD_INTERFACE:$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:kvs_${name}>>>)
+endmacro()
+
 # Visibility and sanitizers apply to generated code, too: they change the binary as a whole.
 add_compile_options(-fvisibility=hidden -fno-omit-frame-pointer)
 if(KVS_ASAN)
-  add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=undefined)
-  add_link_options(-fsanitize=address,undefined)
-  # The sanitizers' tables have half a million addresses, which each process of a test would have to relocate.
+  kvs_link_into_programs(asan_options)
+  # The tables behind UBSan's messages are half of each program, and the leak check reads them at every exit.
+  set(on_error $<IF:$<BOOL:${KVS_UBSAN_MESSAGES}>,-fno-sanitize-recover=undefined,-fsanitize-undefined-trap-on-error>)
+  add_compile_options(-fsanitize=address,undefined ${on_error})
+  add_link_options(-fsanitize=address,undefined ${on_error})
+  # Each process of a test would otherwise have to relocate the addresses in the sanitizers' tables.
   string(APPEND CMAKE_EXE_LINKER_FLAGS " -no-pie")
 endif()
 if(KVS_TSAN)
-  add_library(kvs_tsan_close OBJECT ${PROJECT_SOURCE_DIR}/test/harness/tsan_close.c)
-  target_compile_definitions(kvs_tsan_close PRIVATE _GNU_SOURCE)
-  link_libraries($<BUILD_INTERFACE:$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:kvs_tsan_close>>>)
+  kvs_link_into_programs(tsan_close)
   add_compile_options(-fsanitize=thread)
   add_link_options(-fsanitize=thread)
 endif()
