@@ -78,12 +78,14 @@ coverage: need-deps console ## run the tests of test-all; print the coverage of 
 suite:
 	@tools/run-tests $(BUILD)/dev $(JOBS)
 
+NICE = nice -n 19
+
 # In the gaps that tests leave, which wait for timers and processes. Optimising shows warnings that the other builds do
 # not, so the programs are compiled; with LTO, linking them would take longer than that, and no test runs them.
 released:
 	@$(call configure,release)
-	@nice -n 19 ninja -C $(BUILD)/release -j $(JOBS) $$(ninja -C $(BUILD)/release -t inputs programs | grep '\.c\.o$$')
-	@nice -n 19 cmake --build --preset release -j $(JOBS) --target sim-2000
+	@$(NICE) ninja -C $(BUILD)/release -j $(JOBS) $$(ninja -C $(BUILD)/release -t inputs programs | grep '\.c\.o$$')
+	@$(NICE) cmake --build --preset release -j $(JOBS) --target sim-2000
 
 # Without what looks for faults of logic in one thread, once more, in programs that have them.
 tsan: need-deps ## run most of the test suite under ThreadSanitizer

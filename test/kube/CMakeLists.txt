@@ -17,7 +17,7 @@ kvs_suite(kube.settings COMMAND settings ${bin} LOAD 2 CASES QUICK_CASES manager
 kvs_suite(kube.scheduler COMMAND scheduler --apiserver ${bin}/kube-apiserver --scheduler ${bin}/kube-scheduler
   TIMEOUT 900 LOAD 3 CASES QUICK_CASES a_pod_waits_for_a_label)
 kvs_suite(kube.placement COMMAND placement --bin ${bin} LOAD 2 CASES QUICK_CASES extension_points)
-kvs_suite(kube.whole COMMAND whole ${bin} TIMEOUT 600 CASES QUICK_CASES sequence)
+kvs_suite(kube.whole COMMAND whole ${bin} TIMEOUT 600 CASES QUICK_CASES sequence WAITING_CASES metrics)
 kvs_suite(kube.dns COMMAND dns ${bin} LOAD 2 CASES QUICK_CASES services_have_names WAITING_CASES silent_servers_and_clients)
 kvs_suite(kube.flag_names COMMAND flag_names --bin ${bin})
 kvs_suite(kube.operator COMMAND operator ${bin} OPTIONAL TIMEOUT 900 LOAD 3 COST 80)
