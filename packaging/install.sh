@@ -27,6 +27,11 @@ paths_in() { # list
     [ ! -e "$1" ] || cut -c 67- "$1"
 }
 
+# The paths of the first list that the second lacks. Not every busybox has comm.
+only_in() {
+    sort "$stage/$1" "$stage/$2" "$stage/$2" | uniq -u
+}
+
 prefix=/usr/local force='' archive=''
 while [ $# -gt 0 ]; do
     case $1 in
@@ -72,12 +77,12 @@ if [ -n "$archive" ]; then
 else
     cp -R "$here/bin" "$here/lib" "$here/libexec" "$here/share" "$stage"
 fi
-(cd "$stage" && sha256sum --check --quiet "$LIST") || fail "the files do not match their checksums"
-"$stage/bin/keelson" version >/dev/null || fail "the programs do not run here; they need their architecture and glibc 2.36 or newer"
+(cd "$stage" && sha256sum -c "$LIST" >/dev/null) || fail "the files do not match their checksums"
+"$stage/bin/keelson" version >/dev/null || fail "the programs do not run here; they need their architecture, and a file system without noexec"
 
 paths_in "$stage/$LIST" | sort >"$stage/new"
 paths_in "$prefix/$LIST" | sort >"$stage/old"
-comm -23 "$stage/new" "$stage/old" | while read -r path; do
+only_in new old | while read -r path; do
     if [ -z "$force" ] && { [ -e "$prefix/$path" ] || [ -L "$prefix/$path" ]; }; then
         fail "$prefix/$path was not installed by this script; give another --prefix, or --force to replace it"
     fi
@@ -85,7 +90,7 @@ done
 
 # The list goes first, so that an interrupted installation can be repeated. Files are replaced, never written into: a running
 # cluster has hard links to them.
-comm -13 "$stage/new" "$stage/old" | while read -r path; do
+only_in old new | while read -r path; do
     rm -f "$prefix/$path"
 done
 sed -n 's,/[^/]*$,,p' "$stage/new" | sort -u | (cd "$prefix" && xargs mkdir -p "${LIST%/*}")

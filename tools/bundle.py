@@ -10,19 +10,15 @@ import elf
 from debian_root import Root
 
 RUNTIME = ("containerd", "containerd-shim-runc-v2", "ctr", "runc")
-# runc executes itself again from memory, where $ORIGIN means nothing. Machines of `keelson init` have this path; on others
-# that second process uses the system's libseccomp, which systemd and apt need too.
-RUNC_PATH = "$ORIGIN/../../lib/keelson:/var/lib/keelson/programs/current/lib/keelson"
+# No program names these. glibc loads the first two itself. The system's NSS modules may need the others, and must not get those
+# of another glibc.
+IMPLIED = ("libgcc_s.so.1", "libnss_compat.so.2", "libdl.so.2", "libm.so.6", "libpthread.so.0", "libresolv.so.2", "librt.so.1")
 
 
 def copy(source: str, target: str) -> None:
     os.makedirs(os.path.dirname(target), exist_ok=True)
     shutil.copyfile(source, target)
     os.chmod(target, 0o755 if os.access(source, os.X_OK) else 0o644)
-
-
-def set_runpath(path: str, runpath: str) -> None:
-    subprocess.run(["patchelf", "--set-rpath", runpath, path], check=True)
 
 
 def cache_entry(build: str, name: str) -> str:
@@ -94,7 +90,6 @@ class Bundle:
     def add_runtime(self) -> None:
         for name in RUNTIME:
             self._take(self.root.program(name), f"libexec/keelson/{name}")
-        set_runpath(f"{self.prefix}/libexec/keelson/runc", RUNC_PATH)
 
     def add_time_zones(self) -> None:
         """For CronJobs on systems without tzdata."""
@@ -103,16 +98,28 @@ class Bundle:
                         ignore=shutil.ignore_patterns("posix", "right", "localtime", "*.tab", "*.zi", "leap*"))
         self.record_package("tzdata")
 
+    def _programs(self) -> list[str]:
+        return [path for folder in ("bin", "libexec/keelson") for path in glob.glob(f"{glob.escape(self.prefix)}/{folder}/*")]
+
     def add_libraries(self) -> None:
-        """All that the tree's programs need, except glibc's. Call it after add_runtime()."""
-        programs = glob.glob(f"{glob.escape(self.prefix)}/bin/*")
-        runtime = glob.glob(f"{glob.escape(self.prefix)}/libexec/keelson/*")
-        for path in elf.libraries(programs + runtime, self.root.path):
-            if self.root.owner(path) != "libc6":
-                set_runpath(self._take(path, f"lib/{self.name}/{os.path.basename(path)}"), "$ORIGIN")
-        for program in programs:
+        """All that the tree's programs need. Call it after add_runtime()."""
+        programs = self._programs()
+        for path in {*elf.libraries(programs, self.root.path), *(elf.locate(name, programs[0], self.root.path) for name in IMPLIED)}:
+            # Programs of release 0.3 search /usr/lib/keelson with the system's loader, so they must not find a glibc there.
+            folder = f"{self.name}/glibc" if self.root.owner(path) == "libc6" else self.name
+            self._take(path, f"lib/{folder}/{os.path.basename(path)}")
+
+    def bind_programs(self, build: str) -> None:
+        """Makes them use the tree's libraries and loader. They cannot be stripped afterwards."""
+        with open(f"{build}/packaging/loader/enter.bin", "rb") as file:
+            code = file.read()
+        for program in filter(elf.interpreter, self._programs()):
+            lib = os.path.relpath(f"{self.prefix}/lib", os.path.dirname(program))
             # lib/keelson comes first for kvstored and kvctl too: `keelson init` copies only that.
-            set_runpath(program, ":".join(f"$ORIGIN/../lib/{name}" for name in dict.fromkeys(("keelson", self.name))))
+            rpath = ":".join(f"$ORIGIN/{lib}/{name}:$ORIGIN/{lib}/{name}/glibc" for name in dict.fromkeys(("keelson", self.name)))
+            # Unlike a RUNPATH, an RPATH also applies to the libraries, and comes before LD_LIBRARY_PATH.
+            subprocess.run(["patchelf", "--force-rpath", "--set-rpath", rpath, program], check=True)
+            elf.replace_interpreter(program, code)
 
     def write_list(self) -> None:
         os.makedirs(self.notices, exist_ok=True)

@@ -1,11 +1,25 @@
 """What a program of any architecture needs in order to run. Unlike ldd, this runs nothing."""
 import os
 import re
+import struct
 import subprocess
-from typing import Iterable
+from typing import Iterable, NamedTuple
 
 # By e_machine: the name that Debian and Kubernetes use, and the multiarch directory.
 MACHINES = {62: ("amd64", "x86_64-linux-gnu"), 183: ("arm64", "aarch64-linux-gnu")}
+PT_LOAD, PT_INTERP, PT_PHDR = 1, 3, 6
+SEGMENT = struct.Struct("<IIQQQQQQ")
+
+
+class Segment(NamedTuple):
+    type: int
+    flags: int
+    offset: int
+    address: int
+    physical_address: int
+    file_size: int
+    size: int
+    alignment: int
 
 
 def _machine(path: str) -> tuple[str, str]:
@@ -40,12 +54,6 @@ def needed(path: str) -> list[str]:
     return _find(r"\(NEEDED\).*\[(.*)\]", "--dynamic", path)
 
 
-def glibc_version(paths: Iterable[str]) -> tuple[int, int]:
-    """The oldest glibc that has all symbols of these files."""
-    names = (name for path in paths for name in _find(r"Name: GLIBC_(2\.\d+|ABI_DT_RELR)", "--version-info", path))
-    return max((2, 36 if name == "ABI_DT_RELR" else int(name[2:])) for name in names)
-
-
 def locate(name: str, user: str, root: str) -> str:
     """The path within `root` of the library `name`, which the file `user` needs."""
     for folder in f"/lib/{triplet(user)}", f"/usr/lib/{triplet(user)}", "/usr/lib", "/usr/local/lib":
@@ -64,3 +72,25 @@ def libraries(programs: Iterable[str], root: str = "") -> list[str]:
                 found[name] = locate(name, user, root)
                 users.append(root + found[name])
     return sorted(found.values())
+
+
+def replace_interpreter(path: str, code: bytes) -> None:
+    """Makes the kernel start the program at `code`, without a dynamic loader; see packaging/loader/README.md."""
+    page = 0x10000 if architecture(path) == "arm64" else 0x1000
+    with open(path, "r+b") as file:
+        entry, table, count = struct.unpack("<24xQQ16xH", file.read(58))
+        file.seek(table)
+        segments = [Segment(*fields) for fields in SEGMENT.iter_unpack(file.read(count * SEGMENT.size))]
+        assert {PT_INTERP, PT_PHDR} <= {segment.type for segment in segments}, path
+        offset = file.seek(-(-file.seek(0, os.SEEK_END) // page) * page)
+        address = -(-max(segment.address + segment.size for segment in segments) // page) * page
+        added = code + struct.pack("<Q", entry)
+        # The loader computes the program's base address from where it finds this table.
+        added += b"".join(SEGMENT.pack(*(segment._replace(address=address + len(added)) if segment.type == PT_PHDR else segment))
+                          for segment in segments)
+        file.write(added)
+        segments.append(Segment(PT_LOAD, 0b101, offset, address, address, len(added), len(added), page))
+        file.seek(table)
+        file.writelines(SEGMENT.pack(*segment) for segment in segments if segment.type != PT_INTERP)
+        file.seek(24)
+        file.write(struct.pack("<Q", address))

@@ -11,7 +11,7 @@ add_library(keelson-servers SHARED on_demand.c)
 set_target_properties(keelson-servers PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${to}/lib/keelson INSTALL_RPATH "$ORIGIN"
   KVS_STATIC_LIBRARIES "OPENSSL;YAML;XXHASH;SODIUM;PCRE2;ZLIB;PROTOBUFC")
 target_link_options(keelson-servers PRIVATE
-  -Wl,--version-script=${here}/exports.map,-T,${KVS_RARE_SCRIPT},-z,defs,--as-needed,--gc-sections)
+  -Wl,--version-script=${here}/exports.map,-T,${KVS_RARE_SCRIPT},-z,defs,--as-needed,--gc-sections,--disable-new-dtags)
 check_linker_flag(C -Wl,--fatal-warnings,-z,pack-relative-relocs KVS_PACKS_RELOCATIONS)
 if(KVS_PACKS_RELOCATIONS)
   target_link_options(keelson-servers PRIVATE -Wl,-z,pack-relative-relocs)

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/ioctl.h>
-#include <sys/pidfd.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
@@ -216,7 +216,7 @@ static void command_find_process(struct command *c)
     if (pid == 0) {
         return;
     }
-    fd = pidfd_open(pid, 0);
+    fd = (int)syscall(SYS_pidfd_open, pid, 0);
     if (fd >= 0 && !is_of_container(pid, noted_process(c->pipes, "init"))) {
         (void)close(fd);
         fd = -1;
