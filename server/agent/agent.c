@@ -70,8 +70,8 @@ static yyjson_mut_val *known_servers(const struct host *h)
 
     JSON_EACH_KEY(name, kube_json_get(h->cluster, "servers")) {
         if (!h->is_server || !yyjson_mut_equals_str(name, h->name)) {
-            json_push(list,
-                      textf("%s:" HOST_API_PORT, json_str(yyjson_mut_obj_iter_get_val(name), "")));
+            json_push(list, textf("%s:" HOST_API_PORT,
+                                  address_host(json_str(yyjson_mut_obj_iter_get_val(name), ""))));
         }
     }
     for (uint64_t turns = hash_text(h->name, 0) % 15; turns > 0; turns--) {
@@ -84,7 +84,7 @@ static yyjson_mut_val *known_servers(const struct host *h)
         json_push(list, json_str(h->machine, "contact"));
     }
     if (*virtual != '\0' && !h->is_server) {
-        json_push(list, textf("%s:" HOST_API_PORT, virtual));
+        json_push(list, textf("%s:" HOST_API_PORT, address_host(virtual)));
     }
     return list;
 }

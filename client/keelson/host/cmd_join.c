@@ -14,6 +14,7 @@
 #include "cluster/plan/user_flags.h"
 #include "cluster/script/files.h"
 #include "cmd.h"
+#include "cluster/script/address_text.h"
 
 enum { SERVERS_MAX = 7 };
 
@@ -150,7 +151,7 @@ static bool join(struct join *j, const struct settings_flags *flags)
 {
     struct host *h = &j->host;
     yyjson_mut_val *given = settings_gather(flags, h->machine);
-    const char *peer = text_of(view_make(j->contact, strcspn(j->contact, ":")));
+    const char *peer = address_without_port(j->contact);
 
     if (given == NULL || !check_flags(h, &flags->extra_config) ||
         !settings_place(h->machine, given, peer)) {

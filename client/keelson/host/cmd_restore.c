@@ -11,6 +11,7 @@
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 #include "cmd.h"
+#include "cluster/script/address_text.h"
 
 #define WORK     HOST_GENERATED "/backup"
 #define SNAPSHOT WORK "/store.db"
@@ -43,7 +44,7 @@ static bool restore_files(yyjson_mut_val *files)
 /* The revision jumps ahead, so that clients that have seen later changes list everything again. */
 static bool restore_store(const struct host *h, const char *file)
 {
-    const char *url = textf("https://%s:" HOST_PEER_PORT, h->address);
+    const char *url = textf("https://%s:" HOST_PEER_PORT, address_host(h->address));
     FILE *snapshot;
     bool ok;
 

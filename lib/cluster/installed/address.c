@@ -2,146 +2,241 @@
 
 #include <arpa/inet.h>
 #include <net/if.h>
-#include <sys/ioctl.h>
-#include <sys/socket.h>
 #include <unistd.h>
+
+#include <linux/rtnetlink.h>
 
 #include "kube/object/text/ip.h"
 
 /* Reserved for documentation, so that only a default route leads there. */
-#define ANY_REMOTE "203.0.113.1"
+#define ANY_REMOTE_FOUR "203.0.113.1"
+#define ANY_REMOTE_SIX  "2001:db8:ffff:ffff::1"
+/* Loopback, link-local, and the IPv4 side of a translator on an IPv6-only machine (RFC 7335). */
+#define NOT_FOR_NODES "127.0.0.0/8,169.254.0.0/16,192.0.0.0/29,::1"
 
-bool address_is_valid(const char *text)
+enum { DUMP_BYTES = 8192 };
+
+struct own {
+    struct own *next;
+    const char *address;
+    struct ifaddrmsg facts;
+};
+
+union address_socket address_to_socket(const char *address, unsigned port)
 {
-    struct in_addr address;
+    union address_socket s = {.six.sin6_port = htons((uint16_t)port)};
 
-    return inet_pton(AF_INET, text, &address) == 1;
+    if (inet_pton(AF_INET, address, &s.four.sin_addr) == 1) {
+        s.any.sa_family = AF_INET;
+    } else if (inet_pton(AF_INET6, address, &s.six.sin6_addr) == 1) {
+        s.any.sa_family = AF_INET6;
+    }
+    return s;
 }
 
-static const char *address_text(const struct sockaddr *address)
+static const char *address_print(int family, const void *bytes)
 {
-    struct sockaddr_in in;
-    char text[INET_ADDRSTRLEN] = "";
+    char text[INET6_ADDRSTRLEN] = "";
 
-    memcpy(&in, address, sizeof in);
-    (void)inet_ntop(AF_INET, &in.sin_addr, text, sizeof text);
+    (void)inet_ntop(family, bytes, text, sizeof text);
     return textf("%s", text);
 }
 
-/* Unlike getifaddrs, this does not list the interfaces of all pods. */
-static size_t address_list(struct ifreq **ret_list)
+const char *address_of_socket(const struct sockaddr *socket)
 {
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    struct ifconf config = {0};
+    size_t at = socket->sa_family == AF_INET6 ? offsetof(struct sockaddr_in6, sin6_addr)
+                                              : offsetof(struct sockaddr_in, sin_addr);
 
-    if (ioctl(fd, SIOCGIFCONF, &config) == 0) {
-        config.ifc_buf = scratch_alloc((size_t)config.ifc_len + 1);
-    }
-    if (config.ifc_buf == NULL || ioctl(fd, SIOCGIFCONF, &config) != 0) {
-        config.ifc_len = 0;
-    }
-    (void)close(fd);
-    *ret_list = config.ifc_req;
-    return (size_t)config.ifc_len / sizeof(struct ifreq);
+    return address_print(socket->sa_family, (const char *)socket + at);
 }
 
-static struct ifreq *address_find(const char *address)
+/* NULL for a duplicate, and for a link-local IPv6 address, of which there is one for each pod. */
+static struct own *own_parse(struct nlmsghdr *message, int family)
 {
-    struct ifreq *list;
-    size_t n = address_list(&list);
+    struct ifaddrmsg *facts = NLMSG_DATA(message);
+    long left = (long)IFA_PAYLOAD(message);
+    struct own *own;
 
-    for (size_t i = 0; i < n; i++) {
-        if (text_is(address_text(&list[i].ifr_addr), address)) {
-            return &list[i];
+    if (facts->ifa_family != family || (facts->ifa_flags & IFA_F_DADFAILED) != 0 ||
+        (family == AF_INET6 && facts->ifa_scope == RT_SCOPE_LINK)) {
+        return NULL;
+    }
+    own = scratch_alloc(sizeof *own);
+    *own = (struct own){.address = "", .facts = *facts};
+    for (struct rtattr *a = IFA_RTA(facts); RTA_OK(a, left); a = RTA_NEXT(a, left)) {
+        /* Where there are both, IFA_ADDRESS may be the other end of the link. */
+        if (a->rta_type == IFA_LOCAL || (a->rta_type == IFA_ADDRESS && *own->address == '\0')) {
+            own->address = address_print(family, RTA_DATA(a));
         }
     }
-    return NULL;
+    return own;
 }
 
-/* Without the ":LABEL" of an alias. */
-static const char *address_device(const struct ifreq *entry)
+/* Unlike getifaddrs, this has the addresses' flags, and does not list the interfaces of all pods.
+ */
+static const struct own *own_list(bool is_six)
 {
-    return text_of(view_make(entry->ifr_name, strcspn(entry->ifr_name, ":")));
+    const struct {
+        struct nlmsghdr header;
+        struct ifaddrmsg facts;
+    } request = {.header = {.nlmsg_len = sizeof request,
+                            .nlmsg_type = RTM_GETADDR,
+                            .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
+                 .facts.ifa_family = is_six ? AF_INET6 : AF_INET};
+    struct nlmsghdr answer[DUMP_BYTES / sizeof(struct nlmsghdr)];
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+    bool has_more = send(fd, &request, sizeof request, 0) > 0;
+    struct own *first = NULL;
+    struct own **end = &first;
+
+    while (has_more) {
+        ssize_t left = recv(fd, answer, sizeof answer, 0);
+
+        has_more = left > 0;
+        for (struct nlmsghdr *m = answer; has_more && NLMSG_OK(m, left); m = NLMSG_NEXT(m, left)) {
+            has_more = m->nlmsg_type == RTM_NEWADDR;
+            *end = has_more ? own_parse(m, request.facts.ifa_family) : NULL;
+            end = *end != NULL ? &(*end)->next : end;
+        }
+    }
+    (void)close(fd);
+    return first;
+}
+
+static const struct own *own_find(const char *address)
+{
+    const struct own *own = own_list(address_is_six(address));
+
+    while (own != NULL && !text_is(own->address, address)) {
+        own = own->next;
+    }
+    return own;
 }
 
 const char *address_interface(const char *address)
 {
-    const struct ifreq *entry = address_find(address);
+    const struct own *own = own_find(address);
 
-    return entry == NULL ? NULL : address_device(entry);
+    return own == NULL ? NULL : if_indextoname(own->facts.ifa_index, scratch_alloc(IF_NAMESIZE));
+}
+
+const char *address_subnet(const char *address)
+{
+    const struct own *own = own_find(address);
+    char *text = scratch_alloc(KUBE_IP_TEXT_MAX);
+    struct kube_ip_range range;
+
+    if (own == NULL || !kube_ip_parse(view_str(address), &range.ip)) {
+        return NULL;
+    }
+    /* DHCPv6 gives an address without the length of the link's prefix. */
+    range.bits = own->facts.ifa_prefixlen == 128 ? 64 : own->facts.ifa_prefixlen;
+    range = kube_ip_range_masked(&range);
+    (void)kube_ip_range_print(&range, text);
+    return text;
 }
 
 bool address_is_neighbor(const char *address, const char *other)
 {
-    struct ifreq *entry = address_find(address);
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    bool has_mask = entry != NULL && ioctl(fd, SIOCGIFNETMASK, entry) == 0;
-    in_addr_t mask = has_mask ? inet_addr(address_text(&entry->ifr_netmask)) : 0;
-    in_addr_t host = inet_addr(other) & ~mask;
+    const char *subnet = address_subnet(address);
+    in_addr_t next = htonl(ntohl(inet_addr(other)) + 1);
 
-    (void)close(fd);
-    return has_mask && ((inet_addr(address) ^ inet_addr(other)) & mask) == 0 && host != 0 &&
-           host != ~mask;
+    return subnet != NULL && address_ranges_overlap(subnet, other) &&
+           !view_starts_with(view_str(subnet), textf("%s/", other)) &&
+           (address_is_six(other) || address_ranges_overlap(subnet, address_print(AF_INET, &next)));
+}
+
+yyjson_mut_val *address_candidates(const char *interface, bool is_six)
+{
+    unsigned index = interface == NULL ? 0 : if_nametoindex(interface);
+    unsigned passing = is_six ? IFA_F_TEMPORARY | IFA_F_DEPRECATED : 0;
+    yyjson_mut_val *list = jsonf("[]");
+
+    for (const struct own *own = own_list(is_six); own != NULL; own = own->next) {
+        if ((interface == NULL || own->facts.ifa_index == index) &&
+            (own->facts.ifa_flags & passing) == 0 &&
+            !address_ranges_overlap(NOT_FOR_NODES, own->address)) {
+            json_push(list, own->address);
+        }
+    }
+    return list;
+}
+
+/* The kernel prefers a temporary IPv6 address as the source, which is gone after a few days. */
+static const char *address_lasting(const char *source)
+{
+    const char *interface = address_interface(source);
+    yyjson_mut_val *candidates = interface == NULL ? NULL : address_candidates(interface, true);
+
+    if (json_has(candidates, source)) {
+        return source;
+    }
+    JSON_EACH(candidate, candidates) {
+        if (address_is_neighbor(source, json_str(candidate, ""))) {
+            return json_str(candidate, "");
+        }
+    }
+    return yyjson_mut_get_str(yyjson_mut_arr_get_first(candidates));
 }
 
 static const char *address_source(const char *peer)
 {
-    struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(9)};
-    struct sockaddr from = {0};
-    socklen_t len = sizeof from;
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    bool ok = inet_pton(AF_INET, peer, &to.sin_addr) == 1 &&
-              connect(fd, (const struct sockaddr *)&to, sizeof to) == 0 &&
-              getsockname(fd, &from, &len) == 0;
+    union address_socket s = address_to_socket(peer, 9);
+    socklen_t len = sizeof s;
+    int fd = socket(s.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool ok = connect(fd, &s.any, sizeof s) == 0 && getsockname(fd, &s.any, &len) == 0;
+    const char *source = address_of_socket(&s.any);
 
     (void)close(fd);
-    return ok && !text_is(address_text(&from), "0.0.0.0") ? address_text(&from) : NULL;
+    if (!ok || text_is(source, "0.0.0.0")) {
+        return NULL;
+    }
+    return address_is_six(source) ? address_lasting(source) : source;
+}
+
+const char *address_default(bool is_six)
+{
+    return address_source(is_six ? ANY_REMOTE_SIX : ANY_REMOTE_FOUR);
 }
 
 const char *address_towards(const char *peer)
 {
-    const char *source = peer == NULL ? NULL : address_source(peer);
+    const char *source = peer == NULL ? address_default(false) : address_source(peer);
+    const char *six;
 
-    return source != NULL ? source : address_source(ANY_REMOTE);
+    if (peer != NULL) {
+        return source != NULL ? source : address_default(address_is_six(peer));
+    }
+    if (source != NULL && !address_ranges_overlap(NOT_FOR_NODES, source)) {
+        return source;
+    }
+    six = address_default(true);
+    return six != NULL ? six : source;
 }
 
 static bool address_is_usable(const struct host *h, const char *address)
 {
     return address != NULL && !text_is(address, json_str(h->cluster, "virtualAddress")) &&
-           !view_starts_with(view_str(address), "169.254.");
+           !address_ranges_overlap(NOT_FOR_NODES, address);
 }
 
 const char *address_current(const struct host *h)
 {
     const char *interface = json_str(h->machine, "interface");
     const char *fallback;
-    struct ifreq *list;
-    size_t n;
 
-    if (address_find(h->address) != NULL) {
+    if (own_find(h->address) != NULL) {
         return h->address;
     }
-    n = address_list(&list);
-    for (size_t i = 0; i < n; i++) {
-        const char *address = address_text(&list[i].ifr_addr);
-
-        if (text_is(address_device(&list[i]), interface) && address_is_usable(h, address)) {
-            return address;
+    JSON_EACH(address, address_candidates(interface, address_is_six(h->address))) {
+        if (address_is_usable(h, json_str(address, ""))) {
+            return json_str(address, "");
         }
     }
     /* While the interface exists, it may still be waiting for DHCP. */
     if (kube_json_get_bool(h->machine, "fixedAddress") || if_nametoindex(interface) != 0) {
         return NULL;
     }
-    fallback = address_towards(NULL);
+    fallback = address_default(address_is_six(h->address));
     return address_is_usable(h, fallback) ? fallback : NULL;
-}
-
-bool address_ranges_overlap(const char *a, const char *b)
-{
-    struct kube_ip_range first;
-    struct kube_ip_range second;
-
-    return kube_ip_range_parse(view_str(a), &first) && kube_ip_range_parse(view_str(b), &second) &&
-           (kube_ip_range_has(&first, &second.ip) || kube_ip_range_has(&second, &first.ip));
 }

@@ -1,21 +1,42 @@
-/* The IPv4 addresses of this machine. Results are scratch memory. */
+/* The IPv4 and IPv6 addresses of this machine. Results are scratch memory. */
 #ifndef KEELSON_HOST_ADDRESS_H
 #define KEELSON_HOST_ADDRESS_H
 
-#include "cluster/installed/state.h"
+#include <netinet/in.h>
+#include <sys/socket.h>
 
-bool address_is_valid(const char *text);
+#include "cluster/installed/state.h"
+#include "cluster/script/address_text.h"
+
+/* For socket(s.any.sa_family, ...) and connect(fd, &s.any, sizeof s). */
+union address_socket {
+    struct sockaddr_in6 six;
+    struct sockaddr_in four;
+    struct sockaddr any;
+};
+
+/* The family is AF_UNSPEC if `address` is invalid. */
+union address_socket address_to_socket(const char *address, unsigned port);
+/* The address, without the port. */
+const char *address_of_socket(const struct sockaddr *socket);
+
 /* The interface that has `address`; NULL if none has. */
 const char *address_interface(const char *address);
+/* The subnet of this machine's `address`, such as "192.168.1.0/24"; NULL if it lacks the address.
+ */
+const char *address_subnet(const char *address);
 /* Whether `other` is in the subnet of this machine's `address`, and not its first or last. */
 bool address_is_neighbor(const char *address, const char *other);
-/* The source address for packets to `peer`, or for the default route if `peer` is NULL or has no
- * route. NULL if there is none. Sends nothing. */
+/* The addresses of one family on `interface` (NULL: on any) that a node can have, as a JSON list:
+ * none that is loopback, link-local, temporary or deprecated. */
+yyjson_mut_val *address_candidates(const char *interface, bool is_six);
+/* This machine's address on the default route of that family; NULL if there is none. */
+const char *address_default(bool is_six);
+/* This machine's address on the route to `peer`, or else on the default route of that family. With
+ * `peer` NULL, IPv4 is preferred. NULL if there is none. Sends nothing. */
 const char *address_towards(const char *peer);
 /* The node's address as it should be now: the saved one while the machine has it, else its
  * successor. NULL if there is none. */
 const char *address_current(const struct host *h);
-/* Whether two IPv4 ranges such as "10.0.0.0/8" share addresses. */
-bool address_ranges_overlap(const char *a, const char *b);
 
 #endif

@@ -6,6 +6,7 @@
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
+#include "cluster/script/address_text.h"
 
 /* The user's file, or a new one. NULL if it is not YAML. */
 static yyjson_mut_val *admin_read(void)
@@ -69,8 +70,9 @@ bool admin_write(const struct host *h)
                               "it away to get a new one");
         return true;
     }
-    json_set_str(cluster, "server",
-                 textf("https://%s:" HOST_API_PORT, *virtual != '\0' ? virtual : h->address));
+    json_set_str(
+        cluster, "server",
+        textf("https://%s:" HOST_API_PORT, address_host(*virtual != '\0' ? virtual : h->address)));
     json_set_str(cluster, "certificate-authority-data",
                  text_base64(files_read(HOST_PKI "/cluster-ca.crt")));
     json_set_str(user, "client-certificate-data", text_base64(view_between(cert, key)));

@@ -1,6 +1,5 @@
 #include "cluster/installed/contact.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
 #include <signal.h>
@@ -13,12 +12,24 @@
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "kube/access/pki/pin.h"
+#include "cluster/installed/address.h"
 
 enum { CONNECT_S = 10 };
 
-static bool resolve(const char *server, struct sockaddr_in *ret_address)
+/* Of a name's addresses, the first IPv4 one to which there is a route; else the first of all. */
+static const char *best_address(const struct addrinfo *found)
 {
-    const struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
+    for (const struct addrinfo *a = found; a != NULL; a = a->ai_next) {
+        if (a->ai_family == AF_INET && address_towards(address_of_socket(a->ai_addr)) != NULL) {
+            return address_of_socket(a->ai_addr);
+        }
+    }
+    return address_of_socket(found->ai_addr);
+}
+
+const char *contact_resolve(const char *server)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     struct kvs_view rest = view_str(server);
     struct addrinfo *found = NULL;
     const char *host;
@@ -28,53 +39,51 @@ static bool resolve(const char *server, struct sockaddr_in *ret_address)
     int err;
 
     (void)view_cut_prefix(rest, "https://", &rest);
-    host = text_of(view_trim(rest, "/"));
-    port = strchr(host, ':');
-    number = strtol(port == NULL ? HOST_API_PORT : port + 1, &end, 10);
-    if (*end != '\0' || number < 1 || number > UINT16_MAX) {
-        return fail("%s is not an IPv4 address or a name, with an optional port",
-                    text_quoted(server));
+    rest = view_trim(rest, "/");
+    host = address_without_port(text_of(rest));
+    if (!view_cut_prefix(rest, host, &rest)) {
+        (void)view_cut_prefix(rest, address_host(host), &rest);
     }
-    err = getaddrinfo(text_of(view_make(host, strcspn(host, ":"))), NULL, &hints, &found);
-    if (err != 0) {
-        return fail("cannot resolve %s: %s", text_quoted(server), gai_strerror(err));
-    }
-    memcpy(ret_address, found->ai_addr, sizeof *ret_address);
-    ret_address->sin_port = htons((uint16_t)number);
-    freeaddrinfo(found);
-    return true;
-}
-
-const char *contact_resolve(const char *server)
-{
-    struct sockaddr_in address = {0};
-    char text[INET_ADDRSTRLEN];
-
-    if (!resolve(server, &address)) {
+    port = rest.len == 0 ? ":" HOST_API_PORT : text_of(rest);
+    number = strtol(port + 1, &end, 10);
+    if (*port != ':' || *end != '\0' || number < 1 || number > UINT16_MAX ||
+        (address_is_six(host) && !address_is_valid(host))) {
+        (void)fail("%s is not an address or a name, with an optional port, as in 192.0.2.1:6443 "
+                   "or [2001:db8::1]:6443",
+                   text_quoted(server));
         return NULL;
     }
-    return textf("%s:%u", inet_ntop(AF_INET, &address.sin_addr, text, sizeof text),
-                 ntohs(address.sin_port));
+    err = getaddrinfo(host, NULL, &hints, &found);
+    if (err != 0) {
+        (void)fail("cannot resolve %s: %s", text_quoted(server), gai_strerror(err));
+        return NULL;
+    }
+    host = best_address(found);
+    freeaddrinfo(found);
+    return textf("%s:%ld", address_host(host), number);
 }
 
 /* `data` is NULL after an error. */
 static struct kvs_view fetch_ca(const char *contact, const struct token *token)
 {
     const struct timeval limit = {.tv_sec = CONNECT_S};
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    struct sockaddr_in address;
+    const union address_socket address = address_to_socket(
+        address_without_port(contact), (unsigned)strtoul(strrchr(contact, ':') + 1, NULL, 10));
+    int fd = socket(address.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     struct kvs_error error;
     struct kvs_view text;
     BUF(ca);
-    bool ok = resolve(contact, &address);
+    bool ok = true;
 
     (void)signal(SIGPIPE, SIG_IGN);
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
-    if (ok && connect(fd, (const struct sockaddr *)&address, sizeof address) != 0) {
+    if (fd < 0 || connect(fd, &address.any, sizeof address) != 0) {
         ok = fail("cannot connect to %s: %s; check the address, the firewall, and keelson status "
                   "on that server",
-                  contact, strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));
+                  contact,
+                  fd < 0 ? "this machine has no IPv6"
+                         : strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));
     }
     if (ok && kube_pki_fetch_pinned(fd, token->pin.data, &ca, &error) != 0) {
         ok = fail("%s: %s; use a current token of this cluster, from keelson token create", contact,

@@ -5,7 +5,7 @@
 #include "cluster/installed/token.h"
 #include "cluster/script/api.h"
 
-/* Resolves "HOST", "HOST:PORT" or an https URL to "ADDRESS:PORT". */
+/* Resolves "HOST", "HOST:PORT" or an https URL to "ADDRESS:PORT", with IPv6 in brackets. */
 const char *contact_resolve(const char *server);
 /* Finds the CA that the token pins, and opens a client that verifies the server with it and
  * authenticates with the token. Writes no file. */

@@ -4,12 +4,14 @@
 #include "cluster/script/api.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
+#include "cluster/script/address_text.h"
 
 enum { CALL_MS = 3000, CHANGE_MS = 60000, MOVE_MS = 20000 };
 
 static struct api *store_open(const char *address)
 {
-    struct api *api = api_open(HOST_STORE_CONF, textf("https://%s:" HOST_STORE_PORT, address));
+    struct api *api =
+        api_open(HOST_STORE_CONF, textf("https://%s:" HOST_STORE_PORT, address_host(address)));
 
     if (api != NULL) {
         api_set_timeout(api, CALL_MS);
@@ -55,7 +57,7 @@ static struct api_response list(const struct host *h)
 
 static const char *peer_url(const char *address)
 {
-    return textf("https://%s:" HOST_PEER_PORT, address);
+    return textf("https://%s:" HOST_PEER_PORT, address_host(address));
 }
 
 /* A member has no name until it has started. */

@@ -14,6 +14,7 @@
  *
  * `machine`:
  *     id, name, address, interface, controlPlane
+ *     secondAddress  in a dual-stack cluster, the node's address of the other family
  *     fixedAddress   the user chose the address, so it only moves within its interface
  *     components     flags for this machine, on top of the cluster's
  *     proven         {components}: the cluster's flags with which this machine was last healthy
@@ -36,7 +37,7 @@ struct host {
     yyjson_mut_val *machine; /* HOST_MACHINE */
     yyjson_mut_val *cluster; /* HOST_CLUSTER */
     const char *name;        /* of the node */
-    const char *address;     /* IPv4 */
+    const char *address;     /* of the cluster's primary family */
     bool is_server;          /* runs the control plane */
 };
 

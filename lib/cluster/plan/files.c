@@ -3,6 +3,7 @@
 #include "cluster/plan/template.h"
 #include "cluster/plan/user_flags.h"
 #include "kube/object/schema/version.h"
+#include "cluster/script/address_text.h"
 
 const char *plan_kubeconfig(const char *cluster, const char *user)
 {
@@ -32,7 +33,7 @@ static const char *store_environment(const struct plan_settings *s)
     const char *state = s->installed.store_state;
 
     if (*members == '\0') {
-        members = textf("%s=https://%s:" HOST_PEER_PORT, s->name, s->address);
+        members = textf("%s=https://%s:" HOST_PEER_PORT, s->name, address_host(s->address));
     }
     return textf("ETCD_INITIAL_CLUSTER=%s\nETCD_INITIAL_CLUSTER_STATE=%s\n"
                  "ETCD_INITIAL_CLUSTER_TOKEN=%s\n",

@@ -3,6 +3,7 @@
 
 #include "cluster/plan/plan_int.h"
 #include "cluster/plan/user_flags.h"
+#include "cluster/script/address_text.h"
 
 /* The flags of one process. */
 struct line {
@@ -72,7 +73,7 @@ static void store_flags(const struct line *l)
     const char *cert = plan_path(s, "pki/store/server.crt", PKI("store.pem"));
     const char *key = plan_path(s, "pki/store/server.key", PKI("store.pem"));
     const char *listens = s->is_local ? "127.0.0.1" : "0.0.0.0";
-    const char *address = s->is_local ? "127.0.0.1" : s->address;
+    const char *address = s->is_local ? "127.0.0.1" : address_host(s->address);
     const char *name = s->is_local ? plan_process_name(l->id, l->member) : s->name;
     unsigned port = plan_port(s, COMPONENT_STORE, l->member);
     /* Such a store stands in for the embedded one, with its name and data. */

@@ -1,9 +1,8 @@
 #include "cluster/plan/plan.h"
 
-#include <arpa/inet.h>
-
 #include "base/assert.h"
 #include "cluster/plan/plan_int.h"
+#include "kube/object/text/ip.h"
 
 /* A single local store runs inside the API server, unless it has flags of its own. */
 static unsigned count_local_stores(const struct plan_settings *s)
@@ -52,12 +51,14 @@ const char *plan_store_urls(const struct plan_settings *s)
 
 const char *plan_service_address(const char *range, unsigned n)
 {
-    char text[INET_ADDRSTRLEN] = "";
-    struct in_addr address = {0};
+    char text[KUBE_IP_TEXT_MAX] = "";
+    struct kube_ip ip;
 
-    (void)inet_pton(AF_INET, text_of(view_make(range, strcspn(range, "/"))), &address);
-    address.s_addr = htonl(ntohl(address.s_addr) + n);
-    (void)inet_ntop(AF_INET, &address, text, sizeof text);
+    kvs_assert(n < 16); /* the size of the smallest range */
+    if (kube_ip_parse(view_make(range, strcspn(range, "/")), &ip)) {
+        ip.bytes[KUBE_IP_BYTES - 1] |= (unsigned char)n;
+        (void)kube_ip_print(&ip, text);
+    }
     return textf("%s", text);
 }
 

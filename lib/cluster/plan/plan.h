@@ -97,7 +97,7 @@ const char *plan_process_name(enum component_id id, unsigned member);
 const char *plan_encryption_path(const struct plan_settings *s);
 /* The store's URLs for clients on this machine, with commas between them. */
 const char *plan_store_urls(const struct plan_settings *s);
-/* The address number `n` of a service range: 1 is the API server, 10 is DNS. */
+/* The address number `n` of the first service range: 1 is the API server, 10 is DNS. */
 const char *plan_service_address(const char *range, unsigned n);
 /* addons.c: whether the setting `addons` has this one on. */
 bool plan_has_addon(yyjson_mut_val *addons, const char *name);
