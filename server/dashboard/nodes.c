@@ -2,11 +2,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "cluster/installed/units.h"
 #include "cluster/local/probe.h"
 #include "cluster/plan/node_paths.h"
 #include "cluster/script/files.h"
 #include "site.h"
+#include "cluster/installed/manager.h"
+#include "cluster/installed/state.h"
 #include "tile.h"
 
 struct node_tiles {
@@ -79,11 +80,7 @@ static void read_local(struct cluster *c, const char *node, const struct node_ti
 
 static void read_unit(yyjson_mut_val *tile, enum component_id id)
 {
-    const char *pid = unit_property(id, "MainPID");
-
-    if (*pid != '\0') {
-        read_process(tile, "", strtol(pid, NULL, 10));
-    }
+    read_process(tile, "", manager_pid(id));
 }
 
 static void ask_node(struct report *r, const char *path, const struct node_tiles *t)

@@ -10,8 +10,8 @@
 #include "cluster/installed/teardown.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
-#include "cluster/script/run.h"
 #include "cmd.h"
+#include "cluster/installed/manager.h"
 #include "kube/object/text/names.h"
 
 enum { CALL_MS = 5000, FAILOVER_MS = 15000 };
@@ -86,16 +86,15 @@ static bool leave(struct host *h, struct api *api)
     }
     /* The kubelet would register the node again, and this API server is about to lose its store.
      * Scheduler and controllers stop before it, and so release their leases. */
-    (void)run_quietly(ARGS("systemctl", "stop", components[COMPONENT_KUBELET].unit), NULL);
+    manager_stop(COMPONENT_KUBELET);
     if (h->is_server) {
-        (void)run_quietly(ARGS("systemctl", "stop", components[COMPONENT_SCHEDULER].unit,
-                               components[COMPONENT_CONTROLLERS].unit,
-                               components[COMPONENT_APISERVER].unit),
-                          NULL);
+        manager_stop(COMPONENT_SCHEDULER);
+        manager_stop(COMPONENT_CONTROLLERS);
+        manager_stop(COMPONENT_APISERVER);
     }
     api_set_timeout(api, FAILOVER_MS);
     if (h->is_server && !members_remove_server(h, h->name)) {
-        (void)run_quietly(ARGS("systemctl", "start", "keelson.target"), NULL);
+        (void)manager_start(MANAGER_ALL);
         return fail("the node stays cordoned; kubectl uncordon %s undoes that", h->name);
     }
     return (!h->is_server || shared_set_server(h, api, h->name, NULL)) && delete_node(api, h->name);

@@ -10,6 +10,7 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
+#include "cluster/installed/manager.h"
 #include "cmd.h"
 
 #define WORK     HOST_GENERATED "/backup"
@@ -48,7 +49,7 @@ static bool restore_store(const struct host *h, const char *file)
     bool ok;
 
     /* An earlier attempt may have started them. */
-    (void)run_quietly(ARGS("systemctl", "stop", "keelson.target", "keelson-*.service"), NULL);
+    manager_stop(MANAGER_ALL);
     if (!files_remove(HOST_STORE "/store") || !files_remove(HOST_STORE "/wal") ||
         !files_remove(HOST_STORE "/lock") || !files_make_dir(WORK, 0700)) {
         return false;

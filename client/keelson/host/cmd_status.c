@@ -14,6 +14,7 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cmd.h"
+#include "cluster/installed/manager.h"
 #include "flags/release.h"
 
 enum { CALL_MS = 3000, DAY_S = 24 * 3600, CERTIFICATE_WARNING_DAYS = 30, CA_WARNING_DAYS = 365 };
@@ -35,8 +36,8 @@ static bool print_components(const struct host *h)
 
             ok = print_line(components[id].name, "Running",
                             problem == NULL ? NULL
-                                            : textf("Unhealthy (%s); see journalctl -u %s", problem,
-                                                    components[id].unit)) &&
+                                            : textf("Unhealthy (%s); see %s", problem,
+                                                    manager_log_command(id))) &&
                  ok;
         }
     }
@@ -146,7 +147,8 @@ bool cmd_host_status(void)
     ok = print_node(&h) && ok;
     ok = print_certificates(&h) && ok;
     if (fallback_is_active(&h)) {
-        ok = print_line("flags", NULL, "not applied; see journalctl -u keelson-agent");
+        ok = print_line("flags", NULL,
+                        textf("not applied; see %s", manager_log_command(COMPONENT_AGENT)));
     }
     if (h.is_server) {
         int64_t last_s = backup_last_scheduled_s(&h);

@@ -10,11 +10,11 @@
 #include "cluster/installed/programs.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/sync.h"
-#include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
+#include "cluster/installed/manager.h"
 #include "cmd.h"
 
 #define UNPACKED HOST_PROGRAMS "/unpacked"
@@ -86,7 +86,7 @@ static const char *process_ids(const struct host *h)
 
     for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
         if (component_runs_on(id, h)) {
-            ids = textf("%s %s", ids, unit_property(id, "MainPID"));
+            ids = textf("%s %d", ids, (int)manager_pid(id));
         }
     }
     return ids;
@@ -101,7 +101,7 @@ static bool stays_up(const struct host *h)
     while (deadline_pause(&deadline)) {
     }
     return text_is(before, process_ids(h)) ||
-           fail("a component of the new version exited; see journalctl -u 'keelson-*'");
+           fail("a component of the new version exited; see %s", manager_log_command(MANAGER_ALL));
 }
 
 static bool peers_are_healthy(const struct host *h)

@@ -16,6 +16,7 @@
 #include "cluster/installed/shared.h"
 #include "cluster/installed/sync.h"
 #include "cluster/installed/token.h"
+#include "cluster/installed/manager.h"
 #include "cluster/plan/paths.h"
 
 enum { DAY_S = 24 * 3600 };
@@ -177,7 +178,8 @@ bool manage_sync(bool start)
         ok = sync_content(&h, ok) && ok;
         return (!fallback_is_active(&h) ||
                 fail("this machine keeps its earlier flags, because a component was unhealthy with "
-                     "the cluster's; journalctl -u keelson-agent has the cause")) &&
+                     "the cluster's; %s has the cause",
+                     manager_log_command(COMPONENT_AGENT))) &&
                ok;
     }
     if (!sync_machine(&h, &(struct sync_options){.start = true}) || !services_wait(&h)) {

@@ -1,11 +1,9 @@
 #include "cluster/installed/health.h"
 
-#include <stdlib.h>
-
-#include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/run.h"
+#include "cluster/installed/manager.h"
 #include "kube/object/json/lists.h"
 
 enum { CHECK_MS = 3000, WAIT_MS = 60000, CRASH_CHECK_MS = 1000, CRASHES_MAX = 3 };
@@ -40,7 +38,7 @@ const char *health_problem(enum component_id id)
                    : "it does not answer on " HOST_SOCKET;
     }
     if (components[id].health_path == NULL) {
-        return text_is(unit_property(id, "SubState"), "running") ? NULL : "it is not running";
+        return manager_pid(id) != 0 ? NULL : "it is not running";
     }
     api = api_open(kubeconfigs[id], textf("%s://127.0.0.1:%u", scheme, components[id].port));
     if (api == NULL) {
@@ -61,11 +59,10 @@ bool health_wait(enum component_id id)
     uint64_t next_check_ms = deadline_now_ms() + CRASH_CHECK_MS;
     long first_restarts = -1;
     const char *problem;
-    const char *log = "";
 
     while ((problem = health_problem(id)) != NULL && deadline_pause(&deadline)) {
         if (deadline_now_ms() >= next_check_ms) {
-            long restarts = strtol(unit_property(id, "NRestarts"), NULL, 10);
+            long restarts = manager_restarts(id);
 
             first_restarts = first_restarts < 0 ? restarts : first_restarts;
             if (restarts - first_restarts >= CRASHES_MAX) {
@@ -78,11 +75,8 @@ bool health_wait(enum component_id id)
     if (problem == NULL) {
         return true;
     }
-    (void)run_quietly(ARGS("journalctl", "--no-pager", "--output=cat", "--lines=4",
-                           textf("_SYSTEMD_UNIT=%s.service", components[id].unit)),
-                      &log);
-    return fail("the %s is not healthy: %s. The end of journalctl -u %s:\n%s",
-                components[id].description, problem, components[id].unit, log);
+    return fail("the %s is not healthy: %s. The end of %s:\n%s", components[id].description,
+                problem, manager_log_command(id), manager_log(id, 4));
 }
 
 static yyjson_mut_val *ready_condition(yyjson_mut_val *node)

@@ -3,6 +3,7 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/api.h"
 #include "cluster/script/deadline.h"
+#include "cluster/installed/manager.h"
 #include "cluster/script/files.h"
 
 enum { CALL_MS = 3000, CHANGE_MS = 60000, MOVE_MS = 20000 };
@@ -144,9 +145,9 @@ bool members_promote(const struct host *h)
             r = call(h, "promote", textf("{%s}", id_of(own)));
         }
     } while (deadline_pause(&deadline));
-    return fail("this server's store did not catch up: %s. See journalctl -u keelson-store; "
-                "port " HOST_PEER_PORT " must be open between servers",
-                r.message);
+    return fail("this server's store did not catch up: %s. See %s; port " HOST_PEER_PORT
+                " must be open between servers",
+                r.message, manager_log_command(COMPONENT_STORE));
 }
 
 bool members_follow_address(struct host *h)

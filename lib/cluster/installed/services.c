@@ -9,7 +9,7 @@
 #include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
-#include "cluster/script/run.h"
+#include "cluster/installed/manager.h"
 
 enum { LOCK_WAIT_MS = 90000, LOCK_API_MS = 3000 };
 
@@ -71,20 +71,16 @@ bool services_write(const struct host *h, bool renew)
 bool services_restart(enum component_id id, const struct host *h)
 {
     struct kvs_view stamp = view_str(stamp_of(id, h));
-    const char *unit = components[id].unit;
 
     /* This process may be the agent's child, and end with it. */
     if (id == COMPONENT_AGENT) {
-        return files_write(stamp_path(id), stamp, 0600) &&
-               run_checked(ARGS("systemctl", "restart", unit));
+        return files_write(stamp_path(id), stamp, 0600) && manager_restart(id, true);
     }
     /* Its first start overlaps with that of the control plane. */
     if (id == COMPONENT_CONTAINERD && !files_exists(stamp_path(id))) {
-        return run_checked(ARGS("systemctl", "restart", "--no-block", unit)) &&
-               files_write(stamp_path(id), stamp, 0600);
+        return manager_restart(id, false) && files_write(stamp_path(id), stamp, 0600);
     }
-    return run_checked(ARGS("systemctl", "restart", unit)) &&
-           files_write(stamp_path(id), stamp, 0600);
+    return manager_restart(id, true) && files_write(stamp_path(id), stamp, 0600);
 }
 
 static bool service_update(enum component_id id, const struct host *h, bool start)
@@ -97,7 +93,7 @@ static bool service_update(enum component_id id, const struct host *h, bool star
     if (is_outdated(id, h)) {
         ok = services_restart(id, h);
     } else if (start) {
-        ok = run_checked(ARGS("systemctl", "start", components[id].unit));
+        ok = manager_start(id);
     } else {
         return true;
     }

@@ -16,7 +16,7 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
-#include "cluster/script/run.h"
+#include "cluster/installed/manager.h"
 #include "kube/object/json/lists.h"
 
 enum { REGISTER_MS = 60000 };
@@ -53,8 +53,7 @@ bool sync_local(struct host *h, const struct sync_options *options)
         return false;
     }
     if (h->is_server && !text_is(json_str(h->machine, "peerAddress"), h->address) &&
-        !(run_checked(ARGS("systemctl", "start", components[COMPONENT_STORE].unit)) &&
-          members_follow_address(h))) {
+        !(manager_start(COMPONENT_STORE) && members_follow_address(h))) {
         return false;
     }
     return services_update(h, COMPONENT_COUNT - 1, options->start);
@@ -95,9 +94,8 @@ static bool wait_registered(const struct host *h, struct api *api)
         r = api_get(api, textf("/api/v1/nodes/%s", h->name));
     } while (!node_has_address(r.body, h->address) && deadline_pause(&deadline));
     return node_has_address(r.body, h->address) ||
-           fail("the kubelet has not registered the node %s at %s; see journalctl -u "
-                "keelson-kubelet. %s",
-                h->name, h->address, r.message);
+           fail("the kubelet has not registered the node %s at %s; see %s. %s", h->name, h->address,
+                manager_log_command(COMPONENT_KUBELET), r.message);
 }
 
 static bool sync_worker_certificates(struct host *h, bool renew)

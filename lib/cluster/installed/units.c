@@ -91,14 +91,3 @@ bool units_remove(void)
     }
     return unit_remove(UNITS_TARGET) && units_reload() && ok;
 }
-
-const char *unit_property(enum component_id id, const char *property)
-{
-    const char *value;
-
-    return run_quietly(
-               ARGS("systemctl", "show", "--value", "--property", property, components[id].unit),
-               &value)
-               ? value
-               : "";
-}

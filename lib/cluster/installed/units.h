@@ -12,7 +12,5 @@ const char *unit_text(enum component_id id, const struct host *h);
 bool units_write(const struct host *h);
 /* Stops and removes all of them. */
 bool units_remove(void);
-/* A property as `systemctl show` prints it; "" if it is unknown. */
-const char *unit_property(enum component_id id, const char *property);
 
 #endif
