@@ -327,6 +327,9 @@ cluster-packages: need-deps $(if $(filter file,$(origin DIST)),combined console)
 cluster: cluster-packages ## take four installed machines through faults, upgrades and a restore; PHASES (all) (root; slow)
 	@PEERS="$(PEERS)" test/cluster/run --dist $(DIST) $(PHASES)
 
+situations: cluster-packages ## install clusters behind firewalls, NAT and VPNs, and break them on purpose; ONLY (all) (root; slow)
+	@PEERS="$(PEERS)" test/cluster/situations --jobs $(JOBS) $(DIST) $(ONLY)
+
 FROM ?= 8432b834
 
 cluster-upgrade: cluster-packages build ## upgrade a local and an installed cluster of the commit FROM, and go back (root; slow)

@@ -54,6 +54,10 @@ def condition(item: dict[str, Any], kind: str) -> dict[str, str]:
     return next((each for each in item["status"].get("conditions", []) if each["type"] == kind), {"status": "Unknown"})
 
 
+def in_url(address: str) -> str:
+    return f"[{address}]" if ":" in address else address
+
+
 def try_keelson(machine: Machine, *words: str) -> Result:
     done = machine.ask("keelson", *words)
     if report := complaint(done.stderr):
@@ -103,8 +107,8 @@ class Cluster:
         self._used_addresses[subnet] += 1
         return f"{machines.SUBNETS[subnet]}.{self._used_addresses[subnet]}"
 
-    def new_machine(self, name: str, subnet: int = 0) -> Machine:
-        machine = self.lab.add(name, self.new_address(subnet), **self.hardware)
+    def new_machine(self, name: str, subnet: int = 0, **hardware: Any) -> Machine:
+        machine = self.lab.add(name, self.new_address(subnet), **{**self.hardware, **hardware})
         install(machine, self.source)
         for image in self.images:
             machine.copy_in(image, f"{DATA}/images/{pathlib.Path(image).name}")
@@ -161,7 +165,7 @@ class Cluster:
     @property
     def kubectl(self) -> Kubectl:
         """On the client, with a copy of admin.conf."""
-        kubectl = Kubectl(self.kubeconfig, f"--server=https://{self.endpoint or self.server.address}:6443",
+        kubectl = Kubectl(self.kubeconfig, f"--server=https://{in_url(self.endpoint or self.server.address)}:6443",
                           f"--cache-dir={self.lab.folder}/kubectl", timeout_s=STEP_S)
         kubectl.command[:0] = self.lab.on_client()
         return kubectl
@@ -196,7 +200,7 @@ class Cluster:
     def kvctl(self, server: Machine, *words: str) -> str:
         """With the credentials of that machine's API server, on its own store member."""
         flag = process(server, "kube-apiserver").flag
-        return server.run(f"{DATA}/programs/current/bin/kvctl", f"--endpoints=https://{server.address}:2379",
+        return server.run(f"{DATA}/programs/current/bin/kvctl", f"--endpoints=https://{in_url(server.address)}:2379",
                           f"--cacert={flag('etcd-cafile')}", f"--cert={flag('etcd-certfile')}", f"--key={flag('etcd-keyfile')}",
                           *words)
 
@@ -227,7 +231,7 @@ class Cluster:
         assert sorted(each["ip"] for subset in endpoints for each in subset["addresses"]) == addresses, f"endpoints: {endpoints}"
         members = json.loads(self.kvctl(self.server, "member", "list", "--write-out=json"))["members"]
         assert sorted(url for member in members if not member.get("isLearner") for url in member["peerURLs"]) == [
-            f"https://{address}:2380" for address in addresses] and len(members) == len(addresses), f"store members: {members}"
+            f"https://{in_url(address)}:2380" for address in addresses] and len(members) == len(addresses), f"store: {members}"
         for machine in self.members:
             keelson(machine, "status")
 
@@ -237,6 +241,15 @@ class Cluster:
         journal = machines.execute(["journalctl", "--no-pager", f"--directory={machine.disk}/var/log/journal"], check=False).stdout
         return journal + "".join(f"\n== {path.parent}\n{path.read_text(errors='replace')}"
                                  for path in pathlib.Path(machine.disk, "var/log/pods").glob("*/*/*.log"))
+
+    def save_logs(self, folder: str) -> None:
+        os.makedirs(folder, exist_ok=True)
+        for machine in self.lab.machines():
+            log = self.log(machine)
+            with open(f"{folder}/{machine}.log", "w", encoding="utf-8") as file:
+                file.write(log)
+            journal = log.split("\n== ")[0].splitlines()
+            print(f"== {file.name}", *(line[:200] for line in journal[-8:]), sep="\n")
 
     def check_log(self, machine: Machine) -> None:
         log = self.log(machine)

@@ -13,8 +13,8 @@ PACKAGES = "systemd,systemd-sysv,dbus,nftables"
 UNUSED = ("usr/share/doc", "usr/share/info", "usr/share/locale", "usr/share/man", "var/cache/apt", "var/lib/apt/lists", "dev")
 
 
-def _folder(release: int) -> str:
-    return f"{CACHE}/debian-{release}-{hashlib.sha256(PACKAGES.encode()).hexdigest()[:8]}"
+def _folder(release: int, packages: str = PACKAGES) -> str:
+    return f"{CACHE}/debian-{release}-{hashlib.sha256(packages.encode()).hexdigest()[:8]}"
 
 
 def _mirror() -> str:
@@ -30,9 +30,10 @@ def missing(release: int) -> str:
     return "debootstrap" if shutil.which("debootstrap") is None else "" if _mirror() else "a Debian archive in apt's sources"
 
 
-def root(release: int) -> str:
-    """The directory; callers must not change it. The first call downloads about 50 MB."""
-    folder = _folder(release)
+def root(release: int, more: str = "") -> str:
+    """The directory; callers must not change it. The first call downloads about 50 MB. `more` lists further packages."""
+    packages = f"{PACKAGES},{more}".rstrip(",")
+    folder = _folder(release, packages)
     os.makedirs(CACHE, exist_ok=True)
     with open(f"{folder}.lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -41,7 +42,7 @@ def root(release: int) -> str:
             shutil.rmtree(new, ignore_errors=True)
             # The namespaces take debootstrap's mounts and processes with them if it is interrupted.
             done = subprocess.run(["unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "debootstrap",
-                                   "--variant=minbase", f"--include={PACKAGES}", SUITES[release], new, _mirror()],
+                                   "--variant=minbase", f"--include={packages}", SUITES[release], new, _mirror()],
                                   capture_output=True, text=True, check=False)
             if done.returncode != 0:
                 raise RuntimeError(f"debootstrap failed:\n{done.stdout[-2000:]}{done.stderr[-2000:]}")

@@ -20,11 +20,13 @@ import sys
 import time
 import uuid
 import zlib
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from cluster import debian
+from cluster import surroundings as around
 from harness import network
 from harness.processes import wait_until
+from harness.runner import Skip, absent
 from real_node import CGROUPS, make_cgroups, remove_cgroups
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -38,7 +40,7 @@ PROFILES = "LLVM_PROFILE_FILE=/dev/shm/%m%c.profraw"  # see boot
 ENVIRONMENT = ("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root", "DEBIAN_FRONTEND=noninteractive", PROFILES)
 SANITIZERS = "ASAN_OPTIONS=quarantine_size_mb=16:malloc_context_size=6"  # a lab runs some thirty servers
 MASKED = ("console-getty.service", "getty.target", "timers.target", "systemd-journald-audit.socket", "dev-hugepages.mount",
-          "sys-fs-fuse-connections.mount")
+          "sys-fs-fuse-connections.mount", "firewalld.service")
 FILES = {"etc/systemd/journald.conf": "[Journal]\nStorage=persistent\nReadKMsg=no\nAudit=no\nRateLimitBurst=0\nSystemMaxUse=128M\n",
          "etc/systemd/system.conf": f"[Manager]\nDefaultEnvironment={SANITIZERS} {PROFILES.replace('%', '%%')}\nShowStatus=no\n"}
 NETWORK = f"""link set lo up
@@ -180,15 +182,21 @@ class Lab:
     def machines(self) -> list[Machine]:
         return [Machine(self, os.path.basename(path)) for path in sorted(glob.glob(f"{self.folder}/machines/*"))]
 
-    def add(self, name: str, address: str, release: int = 12, disk_mib: int = 4096, movable_clock: bool = False) -> Machine:
+    def add(self, name: str, address: str, release: int = 12, disk_mib: int = 4096, movable_clock: bool = False,
+            surroundings: Collection[str] = ()) -> Machine:
         """Makes and boots a machine. Its disk is in memory, or with `disk_mib` 0 a directory of the real disk. It has its own
         copy of every file, so hard links work and no page is shared with another machine."""
+        chosen = [around.ALL[each] for each in surroundings]
+        if lacks := absent(*(each.program for each in chosen if each.program)):
+            raise Skip(f"this machine lacks {lacks}")
+        packages = ",".join(each.packages for each in chosen if each.packages)
         machine = Machine(self, name)
         root = f"{machine.folder}/root"
         os.makedirs(root)
+        pathlib.Path(machine.folder, "surroundings").write_text(" ".join(surroundings), encoding="ascii")
         if disk_mib:
             self.run("mount", "-t", "tmpfs", "-o", f"size={disk_mib}m,mode=755", "disk", root)
-        self.run("cp", "-a", f"{debian.root(release)}/.", root)
+        self.run("cp", "-a", f"{debian.root(release, packages)}/.", root)
         files = {**FILES, "etc/hostname": f"{name}\n", "etc/machine-id": f"{uuid.uuid4().hex}\n",
                  "etc/hosts": f"127.0.0.1 localhost\n127.0.1.1 {name}\n", "etc/resolv.conf": "nameserver 192.168.83.1\n"}
         if movable_clock:
@@ -199,8 +207,18 @@ class Lab:
             pathlib.Path(machine.disk, path).write_text(text, encoding="ascii")
         for unit in MASKED:
             os.symlink("/dev/null", f"{machine.disk}/etc/systemd/system/{unit}")
-        machine.boot(address)
+        machine.boot(address, vpn_delay_s=0)
+        for script in (each.set_up for each in chosen if each.set_up):
+            machine.sh(script)
+        if "http-proxy" in surroundings:
+            self._start_proxy()
         return machine
+
+    def _start_proxy(self) -> None:
+        config = pathlib.Path(self.folder, "proxy.conf")
+        if not config.exists():
+            config.write_text(around.PROXY_CONFIG % self.folder, encoding="ascii")
+            self.run("sh", "-c", 'tinyproxy -c "$0" >/dev/null 2>&1', str(config))
 
     @property
     def clock_offset_s(self) -> int:
@@ -237,7 +255,16 @@ class Machine:
         return f"/proc/{self.lab.keeper}/root{self.folder}/root"
 
     @property
+    def surroundings(self) -> list[str]:
+        return pathlib.Path(self.folder, "surroundings").read_text(encoding="ascii").split()
+
+    @property
     def address(self) -> str:
+        """The one that the cluster should use."""
+        return around.address(self.surroundings, self.lan_address)
+
+    @property
+    def lan_address(self) -> str:
         return pathlib.Path(self.folder, "address").read_text(encoding="ascii")
 
     @property
@@ -252,11 +279,14 @@ class Machine:
         pathlib.Path(self.folder, "address").write_text(address, encoding="ascii")
         return bridge, f"{subnet}.1"
 
-    def boot(self, address: str = "") -> None:
+    def boot(self, address: str = "", vpn_delay_s: int = around.VPN_DELAY_S) -> None:
         """Returns when a user could log in; services may still be starting."""
         assert not self.init, f"{self} is running"
         self.power_off()
-        bridge, gateway = self._set_address(address or self.address)
+        bridge, gateway = self._set_address(address or self.lan_address)
+        chosen = [around.ALL[name] for name in self.surroundings]
+        for file, parts in ("router", [each.router for each in chosen]), ("network", [each.machine for each in chosen]):
+            pathlib.Path(self.folder, file).write_text(around.script(self.lan_address, *parts), encoding="ascii")
         make_cgroups(self.cgroup)
         if os.path.exists(f"{CGROUPS}/unified/cgroup.procs"):
             os.mkdir(f"{CGROUPS}/unified/{self.cgroup}")
@@ -268,7 +298,7 @@ class Machine:
         log = pathlib.Path(self.folder, "console")
         with open(log, "wb") as console:
             subprocess.run([*self.lab.enter(), "setsid", "--fork", f"{HERE}/boot", self.folder, self.cgroup, bridge, self._link,
-                            mac, self.address, gateway, DROPPED], stdin=subprocess.DEVNULL, stdout=console, stderr=console,
+                            mac, self.lan_address, gateway, DROPPED], stdin=subprocess.DEVNULL, stdout=console, stderr=console,
                            check=True)
 
         def is_up() -> bool:
@@ -276,6 +306,16 @@ class Machine:
             return bool(self.init) and os.path.exists(f"/proc/{self.init}/root/run/systemd/private") and self.ask(
                 "systemctl", "is-active", "systemd-user-sessions", "systemd-logind").stdout == "active\n" * 2
         wait_until(is_up, STEP_S, f"the boot of {self}", 0.1)
+        if "late-vpn" in self.surroundings:
+            self.start_vpn(vpn_delay_s)
+
+    def start_vpn(self, delay_s: int = 0) -> None:
+        """Does not wait for the delay."""
+        script = around.script(self.lan_address, around.VPN_UP)
+        self.inspect("sh", "-ec", f"(sleep {delay_s}; {script}) >/dev/null 2>&1 &" if delay_s else script)
+
+    def stop_vpn(self) -> None:
+        self.inspect("ip", "link", "delete", "vpn0")
 
     def power_off(self) -> None:
         """Nothing more reaches the wire. What was written but not synced is kept, unlike on real hardware."""
@@ -301,7 +341,7 @@ class Machine:
 
     def change_address(self, address: str) -> None:
         """While it runs, as a DHCP client would."""
-        old = self.address
+        old = self.lan_address
         bridge, gateway = self._set_address(address)
         self.lab.run("ip", "link", "set", self._link, "master", bridge)
         self.inspect("ip", "-batch", "-", stdin=f"address delete {old}/24 dev eth0\naddress add {address}/24 dev eth0\n"
@@ -312,7 +352,8 @@ class Machine:
         if not (init := self.init):
             raise RuntimeError(f"{self} is off")
         return ["nsenter", f"--target={init}", "--mount", "--pid", "--net", "--uts", "--ipc", "--cgroup", "--", "/usr/bin/setpriv",
-                f"--bounding-set={DROPPED}", "/usr/bin/env", "-i", "--chdir=/root", *ENVIRONMENT, SANITIZERS]
+                f"--bounding-set={DROPPED}", "/usr/bin/env", "-i", "--chdir=/root", *ENVIRONMENT,
+                *(variable for name in self.surroundings for variable in around.ALL[name].environment), SANITIZERS]
 
     def ask(self, *command: str, stdin: str = "") -> Result:
         """Runs a command there, whatever its exit status."""

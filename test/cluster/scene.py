@@ -63,8 +63,8 @@ class Scene(Cluster):
         self.fresh: dict[str, set[str]] = {}  # each machine's state before its first keelson command
         self.records: list[str] = []  # the addresses that the client knows
 
-    def new_machine(self, name: str, subnet: int = 0) -> Machine:
-        machine = super().new_machine(name, subnet)
+    def new_machine(self, name: str, subnet: int = 0, **hardware: Any) -> Machine:
+        machine = super().new_machine(name, subnet, **hardware)
         self.fresh[name] = residue.state(machine)
         return machine
 
