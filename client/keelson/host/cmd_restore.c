@@ -10,7 +10,9 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
+#include "cluster/installed/manager.h"
 #include "cmd.h"
+#include "cluster/script/address_text.h"
 
 #define WORK     HOST_GENERATED "/backup"
 #define SNAPSHOT WORK "/store.db"
@@ -43,12 +45,12 @@ static bool restore_files(yyjson_mut_val *files)
 /* The revision jumps ahead, so that clients that have seen later changes list everything again. */
 static bool restore_store(const struct host *h, const char *file)
 {
-    const char *url = textf("https://%s:" HOST_PEER_PORT, h->address);
+    const char *url = textf("https://%s:" HOST_PEER_PORT, address_host(h->address));
     FILE *snapshot;
     bool ok;
 
     /* An earlier attempt may have started them. */
-    (void)run_quietly(ARGS("systemctl", "stop", "keelson.target", "keelson-*.service"), NULL);
+    manager_stop(MANAGER_ALL);
     if (!files_remove(HOST_STORE "/store") || !files_remove(HOST_STORE "/wal") ||
         !files_remove(HOST_STORE "/lock") || !files_make_dir(WORK, 0700)) {
         return false;

@@ -3,13 +3,16 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/api.h"
 #include "cluster/script/deadline.h"
+#include "cluster/installed/manager.h"
 #include "cluster/script/files.h"
+#include "cluster/script/address_text.h"
 
 enum { CALL_MS = 3000, CHANGE_MS = 60000, MOVE_MS = 20000 };
 
 static struct api *store_open(const char *address)
 {
-    struct api *api = api_open(HOST_STORE_CONF, textf("https://%s:" HOST_STORE_PORT, address));
+    struct api *api =
+        api_open(HOST_STORE_CONF, textf("https://%s:" HOST_STORE_PORT, address_host(address)));
 
     if (api != NULL) {
         api_set_timeout(api, CALL_MS);
@@ -55,7 +58,7 @@ static struct api_response list(const struct host *h)
 
 static const char *peer_url(const char *address)
 {
-    return textf("https://%s:" HOST_PEER_PORT, address);
+    return textf("https://%s:" HOST_PEER_PORT, address_host(address));
 }
 
 /* A member has no name until it has started. */
@@ -144,9 +147,9 @@ bool members_promote(const struct host *h)
             r = call(h, "promote", textf("{%s}", id_of(own)));
         }
     } while (deadline_pause(&deadline));
-    return fail("this server's store did not catch up: %s. See journalctl -u keelson-store; "
-                "port " HOST_PEER_PORT " must be open between servers",
-                r.message);
+    return fail("this server's store did not catch up: %s. See %s; port " HOST_PEER_PORT
+                " must be open between servers",
+                r.message, manager_log_command(COMPONENT_STORE));
 }
 
 bool members_follow_address(struct host *h)
