@@ -8,7 +8,7 @@ import subprocess
 from harness.network import run
 
 CACHE = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "keelson")
-SUITES = {12: "bookworm", 13: "trixie"}
+SUITES = {11: "bullseye", 12: "bookworm", 13: "trixie"}
 PACKAGES = "systemd,systemd-sysv,dbus,nftables"
 UNUSED = ("usr/share/doc", "usr/share/info", "usr/share/locale", "usr/share/man", "var/cache/apt", "var/lib/apt/lists", "dev")
 
