@@ -1,19 +1,23 @@
 #include "cluster/script/shell.h"
 
-#include <string.h>
+#include "cluster/script/scratch.h"
 
-void shell_write(FILE *to, const char *word)
+const char *shell_word(const char *word)
 {
     static const char plain[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=./:,@%";
+    BUF(quoted);
 
     if (*word != '\0' && word[strspn(word, plain)] == '\0') {
-        (void)fputs(word, to);
-        return;
+        return word;
     }
-    (void)fputc('\'', to);
     for (; *word != '\0'; word++) {
-        (void)fputs(*word == '\'' ? "'\\''" : (const char[]){*word, '\0'}, to);
+        buf_append_str(&quoted, *word == '\'' ? "'\\''" : (const char[]){*word, '\0'});
     }
-    (void)fputc('\'', to);
+    return textf("'%s'", text_of(buf_view(&quoted)));
+}
+
+void shell_write(FILE *to, const char *word)
+{
+    (void)fputs(shell_word(word), to);
 }

@@ -6,5 +6,7 @@
 
 /* Writes one word of a command line, in quotes if it needs them. */
 void shell_write(FILE *to, const char *word);
+/* The same as text, in scratch memory. */
+const char *shell_word(const char *word);
 
 #endif
