@@ -301,7 +301,7 @@ dist-programs-$(NATIVE): need-deps-build sysroot-$(NATIVE)
 dist-programs-$(FOREIGN): cross ;
 
 need-debian-12:
-	@grep -qx VERSION_CODENAME=bookworm /etc/os-release || { echo "run this on Debian 12: the programs must work with its C library" >&2; exit 1; }
+	@grep -qx VERSION_CODENAME=bookworm /etc/os-release || { echo "run this on Debian 12: the programs are bundled with its libraries" >&2; exit 1; }
 
 # Downloaded each time, for the security updates of what is bundled.
 sysroot-%:
@@ -315,8 +315,16 @@ cross-test: cross console ## run the unit tests and a cluster of the arm64 build
 	@ninja -C $(BUILD)/cross -j $(JOBS) $$(ninja -C $(BUILD)/cross -t targets all | sed -n 's,^\(test/test_[a-z0-9_]*\):.*,\1,p')
 	@test/install/emulated $(BUILD)/cross $(BUILD)/sysroot-$(FOREIGN) -j $(JOBS)
 
-dist-test: need-deps ## install what make dist built on fresh Debian 12 and 13 machines, and run pods (root)
-	@test/install/dist $(BUILD)/dist
+dist-test: need-deps ## install what make dist built on fresh Debian 11, 12 and 13 machines, and run pods; ONLY="archive 11" (root)
+	@test/install/dist $(BUILD)/dist $(ONLY)
+
+ARCHIVE ?= $(BUILD)/dist/keelson-*-linux-arm64.tar.gz
+
+vm-arm64: need-deps-vm $(BUILD)/machine-arm64 ## run containers from the arm64 archive of make dist, or ARCHIVE, in a virtual machine (root)
+	@test/install/vm $(ARCHIVE) $(BUILD)/machine-arm64
+
+$(BUILD)/machine-arm64:
+	@tools/debian-unpack $@ bookworm arm64 linux-image-arm64 systemd busybox-static kmod policycoreutils
 
 # Where the next targets find packages and the archive; for those of `make dist`, DIST=build/dist.
 DIST ?= $(BUILD)/cluster-dist
@@ -356,4 +364,4 @@ clean: ## remove build/
 	rm -rf $(BUILD)
 
 help-all: ## list all targets
-	@$(call describe,[a-z-]+)
+	@$(call describe,[a-z0-9-]+)

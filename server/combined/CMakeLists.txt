@@ -13,7 +13,9 @@ set_target_properties(keelson-servers PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${to}/
 target_link_options(keelson-servers PRIVATE
   -Wl,--version-script=${here}/exports.map,-T,${KVS_RARE_SCRIPT},-z,defs,--as-needed,--gc-sections,--disable-new-dtags)
 check_linker_flag(C -Wl,--fatal-warnings,-z,pack-relative-relocs KVS_PACKS_RELOCATIONS)
-if(KVS_PACKS_RELOCATIONS)
+include(CheckSymbolExists)
+check_symbol_exists(DT_RELR elf.h KVS_LOADS_PACKED_RELOCATIONS) # since glibc 2.36
+if(KVS_PACKS_RELOCATIONS AND KVS_LOADS_PACKED_RELOCATIONS)
   target_link_options(keelson-servers PRIVATE -Wl,-z,pack-relative-relocs)
 endif()
 

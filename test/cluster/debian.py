@@ -10,6 +10,7 @@ from harness.network import run
 CACHE = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "keelson")
 SUITES = {11: "bullseye", 12: "bookworm", 13: "trixie"}
 PACKAGES = "systemd,systemd-sysv,dbus,nftables"
+EXTRA = {11: ",rpm"}  # version 4.16, as in RHEL 9
 UNUSED = ("usr/share/doc", "usr/share/info", "usr/share/locale", "usr/share/man", "var/cache/apt", "var/lib/apt/lists", "dev")
 
 
@@ -32,7 +33,7 @@ def missing(release: int) -> str:
 
 def root(release: int, more: str = "") -> str:
     """The directory; callers must not change it. The first call downloads about 50 MB. `more` lists further packages."""
-    packages = f"{PACKAGES},{more}".rstrip(",")
+    packages = f"{PACKAGES}{EXTRA.get(release, '')},{more}".rstrip(",")
     folder = _folder(release, packages)
     os.makedirs(CACHE, exist_ok=True)
     with open(f"{folder}.lock", "w", encoding="ascii") as lock:

@@ -57,8 +57,8 @@ busybox chroot /root /bin/sh -ec '
 rm -f /.dockerenv
 : >/etc/fstab
 mkdir -p /lib/modules /run/lock /run/systemd/system
-mount --bind {modules} /lib/modules
-mount --bind {kernel}/kernel /lib/modules/{version}/kernel
+mount --bind {kernel}/kernel {modules}/{version}/kernel
+mount --rbind {modules} /lib/modules
 cat >/run/systemd/system/command.service <<END
 [Unit]
 DefaultDependencies=no
@@ -128,12 +128,12 @@ class _Modules:
         self.files[f"{name}.ko"] = content
 
 
-def _pack(folder: str, modules: _Modules, start: str, command: str) -> str:
+def _pack(folder: str, modules: _Modules, start: str, command: str, busybox: str) -> str:
     """The first files that the machine sees, as an archive."""
     root = f"{folder}/root"
     for name in ("bin", "lib", "proc"):
         os.makedirs(f"{root}/{name}")
-    shutil.copy(shutil.which("busybox") or "", f"{root}/bin/busybox")
+    shutil.copy(busybox, f"{root}/bin/busybox")
     for name, content in modules.files.items():
         with open(f"{root}/lib/{name}", "wb") as f:
             f.write(content)
@@ -147,7 +147,7 @@ def _pack(folder: str, modules: _Modules, start: str, command: str) -> str:
     return f"{folder}/initrd"
 
 
-def _prepare_boot(folder: str, kernel: str) -> str:
+def _prepare_boot(folder: str, kernel: str, root: str) -> str:
     """The disk and the index of the modules in `kernel`. Returns the end of the first program."""
     version = os.path.basename(kernel)
     index = f"{folder}/lib/modules/{version}"
@@ -157,35 +157,41 @@ def _prepare_boot(folder: str, kernel: str) -> str:
     os.remove(f"{index}/kernel")
     os.mkdir(f"{index}/kernel")
     subprocess.run(["mkfs.ext4", "-q", "-O", "^has_journal", f"{folder}/disk", "8G"], check=True, stdout=subprocess.DEVNULL)
-    return _BOOT.format(modules=os.path.dirname(index), kernel=kernel, version=version)
+    return _BOOT.format(modules=os.path.dirname(index).removeprefix(root), kernel=kernel.removeprefix(root), version=version)
 
 
 def run(command: list[str], modules: tuple[str, ...] = (), timeout_s: float = 600, memory_mib: int = 2048,
-        systemd: bool = False, prefix: str = "", selinux: bool = False, emulated_cpus: int = 1) -> int:
+        systemd: bool = False, prefix: str = "", selinux: bool = False, emulated_cpus: int = 1, root: str = "") -> int:
     """Runs a command there, as root, and shows what it prints. `modules`: patterns of those that it needs; with `systemd`,
     which needs kmod and e2fsprogs, they are loaded on demand and /var/tmp is a disk. `prefix` starts each line. Returns
-    its status. With `selinux` the kernel has that instead of AppArmor, without a policy."""
-    found = next(kernel for kernel in map(_find_kernel, _folders()) if kernel)
+    its status. With `selinux` the kernel has that instead of AppArmor, without a policy. `root` is a folder that it sees
+    instead of this machine's files, with a kernel and busybox for amd64 or arm64."""
+    found = next(kernel for kernel in map(_find_kernel, (root,) if root else _folders()) if kernel)
+    busybox = f"{root}/bin/busybox" if root else shutil.which("busybox") or ""
     needed = _Modules(found[1])
     for pattern in (*_ALWAYS, *modules, *(("ext4", "virtio_blk") if systemd else ())):
         needed.add(pattern)
     status = None
-    with tempfile.TemporaryDirectory(prefix="keelson-machine-") as folder:
+    with tempfile.TemporaryDirectory(prefix="keelson-machine-", dir=root or None) as folder:
         text = (f"export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; "
-                f"cd {shlex.quote(os.getcwd())} && exec {shlex.join(command)} 2>&1")
-        start = _prepare_boot(folder, found[1]) if systemd else _RUN
+                f"cd {shlex.quote('/' if root else os.getcwd())} && exec {shlex.join(command)} 2>&1")
+        start = _prepare_boot(folder, found[1], root) if systemd else _RUN
         disk = ["-drive", f"file={folder}/disk,format=raw,if=virtio,cache=unsafe"] if systemd else []
         processor = ["-accel", "kvm", "-cpu", "max", "-smp", str(min(os.cpu_count() or 1, 4))]
         settings = "console=ttyS0 quiet loglevel=3 panic=-1 no_timer_check mitigations=off"
-        if os.environ.get("KEELSON_EMULATE") or not os.access("/dev/kvm", os.W_OK):
+        qemu = "qemu-system-x86_64"
+        if found[0].endswith("arm64"):
+            qemu, processor = "qemu-system-aarch64", ["-machine", "virt", "-cpu", "cortex-a72", "-smp", str(emulated_cpus)]
+            settings = f"{settings.replace('ttyS0', 'ttyAMA0')} norandmaps init_on_alloc=0 cryptomgr.notests"
+        elif os.environ.get("KEELSON_EMULATE") or not os.access("/dev/kvm", os.W_OK):
             processor, settings = [*_EMULATED, "-smp", str(emulated_cpus)], f"{settings} {_EMULATED_SETTINGS}"
         if selinux:
             settings += " security=selinux"
         machine = subprocess.Popen(
-            ["timeout", str(timeout_s), "qemu-system-x86_64", *processor, *disk, "-m", str(memory_mib),
+            ["timeout", str(timeout_s), qemu, *processor, *disk, "-m", str(memory_mib),
              "-display", "none", "-serial", "stdio", "-no-reboot", "-nic", "none",
-             "-virtfs", "local,path=/,mount_tag=files,security_model=none,readonly=on,multidevs=remap",
-             "-kernel", found[0], "-initrd", _pack(folder, needed, start, text),
+             "-virtfs", f"local,path={root}/,mount_tag=files,security_model=none,readonly=on,multidevs=remap",
+             "-kernel", found[0], "-initrd", _pack(folder, needed, start, text, busybox),
              "-append", settings],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, errors="replace")
         assert machine.stdout

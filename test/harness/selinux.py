@@ -31,6 +31,17 @@ _POLICY = f"""
 
 (mlsconstrain (file (read write)) (or (neq t1 container_t) (and (neq t2 node_file_t) (dom h1 h2))))
 """
+# The same with the types and transitions of container-selinux that installed machines use. As there, a program that enters a
+# domain lacks the permission noatsecure, so its dynamic loader ignores $ORIGIN.
+WITH_CONTAINER_TYPES = _POLICY.replace("dyntransition", "dyntransition noatsecure").replace(
+    "(process (all))", "(process (transition dyntransition))") + """
+(type bin_t) (type lib_t) (type container_var_lib_t) (type container_ro_file_t)
+(type container_runtime_exec_t) (type container_runtime_t) (type kubelet_exec_t) (type kubelet_t)
+(typetransition kernel_t container_runtime_exec_t process container_runtime_t)
+(typetransition kernel_t kubelet_exec_t process kubelet_t)
+(filecon "/.*" any node)
+(selinuxuserdefault system_u ((s0) (s0))) (userprefix system_u user)
+"""
 
 
 def enforce() -> None:

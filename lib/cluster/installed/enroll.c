@@ -16,6 +16,8 @@
 #include "cluster/installed/token.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
+#include "cluster/script/run.h"
+#include "kube/object/schema/version.h"
 
 bool enroll_is_pending(const struct host *h)
 {
@@ -134,5 +136,10 @@ bool enroll_print_welcome(const struct host *h)
                  "These tokens are secret and expire in 24 hours. keelson token create prints "
                  "new ones.\n",
                  h->name, h->address, server, worker);
+    if (!run_exists("kubectl")) {
+        (void)printf("\nTo get kubectl: curl -fLO https://dl.k8s.io/release/" KUBE_VERSION
+                     "/bin/linux/" KUBE_ARCHITECTURE
+                     "/kubectl && install kubectl /usr/local/bin\n");
+    }
     return true;
 }

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
+#include "cluster/installed/labels.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
@@ -137,7 +138,8 @@ static bool copy_file(const char *from, const char *to, const struct stat *info)
     return ok;
 }
 
-/* A hard link would let the owner of the source change what root runs. */
+/* A hard link would let the owner of the source change what root runs. It also has the source's
+ * SELinux label. */
 static bool stage_file(const char *from, const char *to)
 {
     struct stat info;
@@ -148,7 +150,7 @@ static bool stage_file(const char *from, const char *to)
     if (!files_make_dir(text_of(view_between(to, strrchr(to, '/'))), 0755)) {
         return false;
     }
-    if (info.st_uid == 0 && (info.st_mode & (S_IWGRP | S_IWOTH)) == 0 &&
+    if (info.st_uid == 0 && (info.st_mode & (S_IWGRP | S_IWOTH)) == 0 && !labels_are_used() &&
         linkat(AT_FDCWD, from, AT_FDCWD, to, AT_SYMLINK_FOLLOW) == 0) {
         return true;
     }
@@ -187,9 +189,11 @@ const char *programs_current(void)
 
 const char *programs_runtime_id(void)
 {
+    static const char libc[] = HOST_CURRENT "/lib/keelson/glibc/libc.so.6";
     uint64_t hash = 0;
 
-    return hash_file(HOST_CURRENT "/libexec/keelson/containerd", &hash)
+    return hash_file(HOST_CURRENT "/libexec/keelson/containerd", &hash) &&
+                   (!files_exists(libc) || hash_file(libc, &hash))
                ? textf("%016llx", (unsigned long long)hash)
                : programs_current();
 }

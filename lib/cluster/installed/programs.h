@@ -17,7 +17,7 @@ bool programs_check(const char *prefix);
 const char *programs_stage(const char *prefix);
 /* The ID of the version in use; "" if none. */
 const char *programs_current(void);
-/* A hash of the containerd in use, which many versions share. */
+/* A hash of the containerd in use and its C library, which many versions share. */
 const char *programs_runtime_id(void);
 bool programs_switch(const char *id);
 /* Removes all versions but the current one and `keep`. */

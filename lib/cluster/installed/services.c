@@ -3,6 +3,7 @@
 #include "base/checksum.h"
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/generated.h"
+#include "cluster/installed/labels.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/lock.h"
 #include "cluster/installed/programs.h"
@@ -65,7 +66,7 @@ static bool is_outdated(enum component_id id, const struct host *h)
 
 bool services_write(const struct host *h, bool renew)
 {
-    return certificates_write(h, renew) && generated_write(h) && units_write(h);
+    return certificates_write(h, renew) && generated_write(h) && labels_write() && units_write(h);
 }
 
 bool services_restart(enum component_id id, const struct host *h)
