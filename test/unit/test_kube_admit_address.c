@@ -22,12 +22,12 @@ static void test_ranges(void **state)
     };
     static const char *const bad[][2] = {
         {"10.96.0.0", "30000-32767"},       {"10.96.0.0/33", "30000-32767"},
-        {"10.96.0.0/31", "30000-32767"},    {"fd00::/108", "30000-32767"},
+        {"10.96.0.0/31", "30000-32767"},    {"fd00::/107", "30000-32767"},
         {"10.96.0.0/16x", "30000-32767"},   {"", "30000-32767"},
         {"10.96.0.0/16", "32767-30000"},    {"10.96.0.0/16", "0-100"},
         {"10.96.0.0/16", "30000-99999"},    {"10.96.0.0/16", "30000"},
         {"10.96.0.0/16", "30000-32767,5"},  {"10.96.0.0/16,10.97.0.0/16", "30000-32767"},
-        {"10.96.0.0/16,fd00::/64", "5-5"},  {"fd00::/108,10.96.0.0/16", "30000-32767"},
+        {"10.96.0.0/16,fd00::/64", "5-5"},  {"fd00::/108,fd01::/108", "30000-32767"},
         {"10.96.0.0/16,fd00::/127", "5-5"}, {"10.96.0.0/16,fd00::/108,fd01::/108", "5-5"},
     };
     struct kube_address_ranges r;
@@ -320,9 +320,15 @@ static void test_two_families(void **state)
         {SPEC("'type':'ExternalName','externalName':'a.b'"), SPEC(REQUIRE BOTH BOTH_IPS PORT),
          "spec.clusterIPs", "", "-10.96.0.9 -" SIX},
     };
+    static const struct service six_first[] = {
+        {SPEC(PORT), NULL, "spec.ipFamilies", "['IPv6']", "+*"},
+        {SPEC("'clusterIP':'None'"), NULL, "spec.ipFamilies", "['IPv6','IPv4']", ""},
+    };
 
     (void)state;
     run_services_in("10.96.0.0/16,fd00:96::/112", services, ARRAY_LEN(services));
+    run_services_in("fd00:96::/112,10.96.0.0/16", six_first, ARRAY_LEN(six_first));
+    run_services_in("fd00:96::/112", six_first, ARRAY_LEN(six_first));
 }
 
 /* --- choosing --------------------------------------------------------------------------------- */

@@ -62,7 +62,7 @@ struct apiserver {
     struct kube_registrar *registrar;     /* likewise */
     struct kube_flow_keeper *flow_keeper; /* likewise */
     struct kube_default_cidr *cidr;       /* likewise */
-    char address[PRESENCE_ADDRESS_MAX];
+    char address[KUBE_IP_TEXT_MAX];
     struct paths paths;
     struct kube_front_proxy proxies; /* settled */
     struct kube_trust trust;
@@ -470,10 +470,11 @@ static int apiserver_show(struct apiserver *s)
         .loop = s->loop,
         .registry = s->registry,
         .ranges = &s->ranges,
-        .address = !s->options->no_endpoints &&
-                           kube_presence_address(s->options->advertise_address, s->address)
-                       ? s->address
-                       : NULL,
+        .address =
+            !s->options->no_endpoints && kube_presence_address(s->options->advertise_address,
+                                                               s->ranges.is_six_first, s->address)
+                ? s->address
+                : NULL,
         .node_port = s->options->service_node_port,
         .no_endpoints = s->options->no_endpoints,
         .port = kube_api_port(s->api),
@@ -753,8 +754,10 @@ static int apiserver_open(struct apiserver *s)
         err = apiserver_open_sealer(s);
     }
     if (err == 0) {
-        err = apiserver_certificates(s->options, &s->paths, s->ranges.of[KUBE_ADDRESS_IP].first,
-                                     s->error);
+        char service_ip[KUBE_IP_TEXT_MAX];
+
+        kube_address_of_api(&s->ranges, service_ip);
+        err = apiserver_certificates(s->options, &s->paths, service_ip, s->error);
     }
     if (err == 0 && s->options->check_files != NULL) {
         err = s->options->check_files(s->options->check_ctx, s->error);

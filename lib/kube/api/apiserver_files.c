@@ -1,6 +1,5 @@
 #include "kube/api/apiserver_files.h"
 
-#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -71,11 +70,9 @@ static bool uses_own(const char *given, const char *own)
 
 static int ensure_serving(const struct kube_apiserver_options *o,
                           const struct paths *p,
-                          uint32_t service_ip,
+                          const char *service_ip,
                           struct kvs_error *error)
 {
-    const struct in_addr ip = {htonl(service_ip)};
-    char service[INET_ADDRSTRLEN];
     const char *const fixed[] = {"kubernetes",
                                  "kubernetes.default",
                                  "kubernetes.default.svc",
@@ -83,7 +80,7 @@ static int ensure_serving(const struct kube_apiserver_options *o,
                                  "localhost",
                                  "127.0.0.1",
                                  "::1",
-                                 inet_ntop(AF_INET, &ip, service, sizeof service),
+                                 service_ip,
                                  o->advertise_address == NULL ? "127.0.0.1" : o->advertise_address};
     size_t n = ARRAY_LEN(fixed) + o->n_tls_sans;
     const char **names = kvs_calloc(n, sizeof *names);
@@ -140,7 +137,7 @@ static int ensure_clients(const struct kube_apiserver_options *o,
 
 int apiserver_certificates(const struct kube_apiserver_options *o,
                            const struct paths *p,
-                           uint32_t service_ip,
+                           const char *service_ip,
                            struct kvs_error *error)
 {
     int err;

@@ -32,10 +32,10 @@ void apiserver_paths(const struct kube_apiserver_options *o, struct paths *p);
 KVS_MUST_USE int apiserver_make_dir(const char *dir);
 
 /* Creates the CAs and certificates that are missing, and renews our own. `service_ip`: that of the
- * service `kubernetes`, in host order. Errors of kube/access/pki/pki.h, described in `error`. */
+ * service `kubernetes`. Errors of kube/access/pki/pki.h, described in `error`. */
 KVS_MUST_USE int apiserver_certificates(const struct kube_apiserver_options *o,
                                         const struct paths *p,
-                                        uint32_t service_ip,
+                                        const char *service_ip,
                                         struct kvs_error *error);
 
 /* Warns about each --tls-san that the serving certificate lacks. */

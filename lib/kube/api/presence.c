@@ -26,7 +26,7 @@ static const char leases[] = KUBE_SERVERS_PREFIX;
 
 /* A server: what its key says. */
 struct presence_server {
-    uint32_t ip; /* host order */
+    struct kube_ip ip;
     uint16_t port;
 };
 
@@ -54,13 +54,25 @@ struct kube_presence {
 
 /* --- this machine ----------------------------------------------------------------------------- */
 
-static bool address_is_usable(uint32_t ip)
+static bool address_take(const char *text, bool is_six, char ret_text[KUBE_IP_TEXT_MAX])
 {
-    return ip != INADDR_ANY && ip >> 24 != 127 && ip >> 16 != 0xa9fe; /* loopback, link-local */
+    static const char *const unusable[] = {"0.0.0.0/32", "127.0.0.0/8", "169.254.0.0/16", "::/127",
+                                           "fe80::/10"};
+    struct kube_ip_range range;
+    struct kube_ip ip;
+    bool ok = kube_ip_parse(view_str(text), &ip) && ip.is_four != is_six;
+
+    for (size_t i = 0; ok && i < ARRAY_LEN(unusable); i++) {
+        ok = kube_ip_range_parse(view_str(unusable[i]), &range) && !kube_ip_range_has(&range, &ip);
+    }
+    return ok && kube_ip_print(&ip, ret_text) > 0;
 }
 
-static bool address_of_interface(char ret_text[PRESENCE_ADDRESS_MAX])
+static bool address_of_interface(bool is_six, char ret_text[KUBE_IP_TEXT_MAX])
 {
+    int family = is_six ? AF_INET6 : AF_INET;
+    size_t at =
+        is_six ? offsetof(struct sockaddr_in6, sin6_addr) : offsetof(struct sockaddr_in, sin_addr);
     struct ifaddrs *all;
     bool found = false;
 
@@ -68,29 +80,21 @@ static bool address_of_interface(char ret_text[PRESENCE_ADDRESS_MAX])
         return false;
     }
     for (const struct ifaddrs *i = all; i != NULL && !found; i = i->ifa_next) {
-        struct sockaddr_in in;
+        char text[KUBE_IP_TEXT_MAX];
 
-        if (i->ifa_addr == NULL || i->ifa_addr->sa_family != AF_INET ||
-            (i->ifa_flags & IFF_UP) == 0) {
-            continue;
-        }
-        memcpy(&in, i->ifa_addr, sizeof in);
-        found = address_is_usable(ntohl(in.sin_addr.s_addr)) &&
-                inet_ntop(AF_INET, &in.sin_addr, ret_text, PRESENCE_ADDRESS_MAX) != NULL;
+        found = i->ifa_addr != NULL && i->ifa_addr->sa_family == family &&
+                (i->ifa_flags & IFF_UP) != 0 &&
+                inet_ntop(family, (const char *)i->ifa_addr + at, text, sizeof text) != NULL &&
+                address_take(text, is_six, ret_text);
     }
     freeifaddrs(all);
     return found;
 }
 
-bool kube_presence_address(const char *advertised, char ret_text[PRESENCE_ADDRESS_MAX])
+bool kube_presence_address(const char *advertised, bool is_six, char ret_text[KUBE_IP_TEXT_MAX])
 {
-    struct in_addr in;
-
-    if (advertised != NULL && inet_pton(AF_INET, advertised, &in) == 1 &&
-        address_is_usable(ntohl(in.s_addr))) {
-        return inet_ntop(AF_INET, &in, ret_text, PRESENCE_ADDRESS_MAX) != NULL;
-    }
-    return address_of_interface(ret_text);
+    return (advertised != NULL && address_take(advertised, is_six, ret_text)) ||
+           address_of_interface(is_six, ret_text);
 }
 
 /* --- the end of a round ----------------------------------------------------------------------- */
@@ -135,17 +139,22 @@ static void presence_end(struct kube_presence *p, int err)
 
 /* --- objects ---------------------------------------------------------------------------------- */
 
-static void ip_print(uint32_t ip, struct buf *to)
+static void ip_print(const struct kube_ip *ip, struct buf *to)
 {
-    buf_printf(to, "%u.%u.%u.%u", ip >> 24, ip >> 16 & 0xff, ip >> 8 & 0xff, ip & 0xff);
+    char text[KUBE_IP_TEXT_MAX];
+
+    buf_append(to, text, kube_ip_print(ip, text));
 }
 
 static void service_write(struct kube_presence *p)
 {
+    char ip[KUBE_IP_TEXT_MAX];
+
+    kube_address_of_api(p->options.ranges, ip);
     buf_append_str(&p->body,
                    "{\"metadata\":{\"name\":\"kubernetes\",\"labels\":{\"component\":"
                    "\"apiserver\",\"provider\":\"kubernetes\"}},\"spec\":{\"clusterIP\":\"");
-    ip_print(p->options.ranges->of[KUBE_ADDRESS_IP].first, &p->body);
+    buf_append_str(&p->body, ip);
     buf_printf(&p->body, "\",\"ports\":[{\"name\":\"https\",\"port\":443,\"targetPort\":%u",
                p->options.port);
     if (p->options.node_port != 0) {
@@ -165,7 +174,7 @@ addresses_write(struct kube_presence *p, size_t from, const char *head, const ch
     for (; i < p->n_servers && p->servers[i].port == p->servers[from].port; i++) {
         buf_append_str(&p->body, i == from ? "" : ",");
         buf_append_str(&p->body, head);
-        ip_print(p->servers[i].ip, &p->body);
+        ip_print(&p->servers[i].ip, &p->body);
         buf_append_str(&p->body, tail);
     }
     return i;
@@ -196,10 +205,11 @@ static void endpoints_write(struct kube_presence *p)
 /* A slice has one port, so it shows the servers of the first only. */
 static void slice_write(struct kube_presence *p)
 {
-    buf_append_str(&p->body,
-                   "{\"metadata\":{\"name\":\"kubernetes\",\"labels\":{"
-                   "\"kubernetes.io/service-name\":\"kubernetes\"}},\"addressType\":\"IPv4\","
-                   "\"endpoints\":[");
+    buf_printf(&p->body,
+               "{\"metadata\":{\"name\":\"kubernetes\",\"labels\":{"
+               "\"kubernetes.io/service-name\":\"kubernetes\"}},\"addressType\":\"%s\","
+               "\"endpoints\":[",
+               p->options.ranges->is_six_first ? "IPv6" : "IPv4");
     (void)addresses_write(p, 0, "{\"addresses\":[\"", "\"],\"conditions\":{\"ready\":true}}");
     port_write(p, p->servers[0].port);
 }
@@ -316,15 +326,14 @@ static int server_order(const void *a, const void *b)
     if (one->port != other->port) {
         return one->port < other->port ? -1 : 1;
     }
-    return one->ip < other->ip ? -1 : one->ip > other->ip;
+    return memcmp(one->ip.bytes, other->ip.bytes, KUBE_IP_BYTES);
 }
 
-/* "10.0.0.1:6443" */
+/* "10.0.0.1:6443", or "fd00::1:6443" */
 static bool server_parse(struct kvs_view text, struct presence_server *ret_server)
 {
-    char copy[32];
+    char copy[KUBE_IP_TEXT_MAX];
     char *colon;
-    struct in_addr in;
     unsigned port;
 
     if (text.len >= sizeof copy) {
@@ -332,16 +341,12 @@ static bool server_parse(struct kvs_view text, struct presence_server *ret_serve
     }
     memcpy(copy, text.data, text.len);
     copy[text.len] = '\0';
-    colon = strchr(copy, ':');
+    colon = strrchr(copy, ':');
     if (colon == NULL || sscanf(colon + 1, "%5u", &port) != 1 || port > UINT16_MAX) {
         return false;
     }
-    *colon = '\0';
-    if (inet_pton(AF_INET, copy, &in) != 1) {
-        return false;
-    }
-    *ret_server = (struct presence_server){.ip = ntohl(in.s_addr), .port = (uint16_t)port};
-    return true;
+    ret_server->port = (uint16_t)port;
+    return kube_ip_parse(view_between(copy, colon), &ret_server->ip);
 }
 
 static size_t presence_prefix(const struct kube_presence *p)

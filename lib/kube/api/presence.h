@@ -16,7 +16,7 @@ struct kube_presence_options {
     struct loop *loop;
     struct kube_registry *registry;
     const struct kube_address_ranges *ranges;
-    const char *address; /* that others reach this server at: IPv4; NULL: they cannot */
+    const char *address; /* that others reach this server at; NULL: they cannot */
     uint16_t port;
     uint16_t node_port; /* of the service, when it is created; 0: it has none */
     bool no_endpoints;  /* somebody else keeps them */
@@ -29,11 +29,9 @@ struct kube_presence_options {
     void *first_ctx;
 };
 
-#define PRESENCE_ADDRESS_MAX 16 /* with its NUL */
-
-/* An address of this machine for the options: `advertised` (may be NULL) if others can use it, else
- * that of its first interface. False: there is none, only the service can be kept. */
-bool kube_presence_address(const char *advertised, char ret_text[PRESENCE_ADDRESS_MAX]);
+/* An address in the primary family of services: `advertised` (may be NULL) if others can use it,
+ * else that of its first interface. False: there is none, only the service can be kept. */
+bool kube_presence_address(const char *advertised, bool is_six, char ret_text[KUBE_IP_TEXT_MAX]);
 
 /* The registry is ready. Borrows what the options point to. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_presence_open(const struct kube_presence_options *options,

@@ -12,6 +12,7 @@
 #define KUBE_ADDRESS_H
 
 #include "kube/access/admission/admission.h"
+#include "kube/object/text/ip.h"
 
 /* Node ports of one service at most: a transaction of the store has a limit. */
 #define KUBE_NODE_PORTS_MAX 50
@@ -28,7 +29,7 @@ enum kube_address_kind {
 
 struct kube_address_range {
     uint32_t first;    /* IPv4 or the end of an IPv6 address, host order; or port */
-    uint32_t count;    /* 0: the cluster has none (IPv6) */
+    uint32_t count;    /* 0: the cluster lacks this family */
     uint32_t reserved; /* of the first, for those who ask */
     uint8_t network[KUBE_ADDRESS_NETWORK];
     char text[52]; /* "10.96.0.0/16", "fd00:96::/108", "30000-32767" */
@@ -36,19 +37,23 @@ struct kube_address_range {
 
 struct kube_address_ranges {
     struct kube_address_range of[KUBE_ADDRESS_KIND_COUNT];
-    bool has_cidrs; /* ServiceCIDRs add ranges, and IPs have objects (ip_address.h) */
+    bool is_six_first; /* IPv6 is the primary family, which services get by default */
+    bool has_cidrs;    /* ServiceCIDRs add ranges, and IPs have objects (ip_address.h) */
 };
 
 /* The defaults. */
 #define KUBE_SERVICE_IPS "10.96.0.0/16"
 #define KUBE_NODE_PORTS  "30000-32767"
 
-/* From texts like the defaults; `ips` may name a second range, with IPv6 addresses, behind a comma.
+/* From texts like the defaults; `ips` may name a second range, of the other family, behind a comma.
  * KVS_E_INVALID with a text in `error`. */
 KVS_MUST_USE int kube_address_ranges_parse(const char *ips,
                                            const char *ports,
                                            struct kube_address_ranges *ret_ranges,
                                            struct kvs_error *error);
+
+/* The address of the service `kubernetes`: the first of the primary range. */
+void kube_address_of_api(const struct kube_address_ranges *ranges, char ret_text[KUBE_IP_TEXT_MAX]);
 
 /* One address of a service. */
 struct kube_address {

@@ -178,17 +178,18 @@ static bool range_parse_ips(struct kvs_view text, struct kube_address_ranges *re
     return ret->of[kind].count == 0 && address_range_of(text, kind, &ret->of[kind]);
 }
 
-/* One of IPv4, and perhaps one of IPv6 behind it. */
+/* One range, or one of each family. */
 static bool range_parse_families(const char *text, struct kube_address_ranges *ret)
 {
     struct kvs_view one;
 
     while (view_next_item(&text, &one)) {
-        if (!range_parse_ips(one, ret) || ret->of[KUBE_ADDRESS_IP].count == 0) {
+        if (!range_parse_ips(one, ret)) {
             return false;
         }
+        ret->is_six_first = ret->is_six_first || ret->of[KUBE_ADDRESS_IP].count == 0;
     }
-    return ret->of[KUBE_ADDRESS_IP].count > 0;
+    return ret->is_six_first || ret->of[KUBE_ADDRESS_IP].count > 0;
 }
 
 static bool range_parse_ports(const char *text, struct kube_address_range *ret)
@@ -223,6 +224,15 @@ int kube_address_ranges_parse(const char *ips,
     }
     *ret_ranges = ranges;
     return 0;
+}
+
+void kube_address_of_api(const struct kube_address_ranges *ranges, char ret_text[KUBE_IP_TEXT_MAX])
+{
+    struct kube_address first = {.kind = ranges->is_six_first ? KUBE_ADDRESS_IP6 : KUBE_ADDRESS_IP};
+
+    first.number = ranges->of[first.kind].first;
+    memcpy(first.network, ranges->of[first.kind].network, KUBE_ADDRESS_NETWORK);
+    address_print(&first, ret_text);
 }
 
 bool address_range_has(const struct kube_address_range *range, const struct kube_address *address)

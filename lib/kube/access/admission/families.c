@@ -304,7 +304,7 @@ static void add_missing(struct families *f)
     struct kube_edit *e = &f->a->edit;
     yyjson_mut_val *families;
 
-    edit_default_list(e, f->spec, "ipFamilies", "IPv4");
+    edit_default_list(e, f->spec, "ipFamilies", family_names[f->ranges->is_six_first]);
     families = kube_json_get(f->spec, "ipFamilies");
     if (!is_single(f) && yyjson_mut_arr_size(families) == 1 &&
         (cluster_has_two(f) || is_free_of_families(f->spec))) {

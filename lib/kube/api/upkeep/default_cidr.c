@@ -38,9 +38,14 @@ static yyjson_mut_val *wanted_cidrs(const struct kube_default_cidr *k, struct ku
 {
     yyjson_mut_val *list = yyjson_mut_arr(e->doc);
 
-    edit_push(e, list, yyjson_mut_str(e->doc, k->ranges->of[KUBE_ADDRESS_IP].text));
-    if (k->ranges->of[KUBE_ADDRESS_IP6].count > 0) {
-        edit_push(e, list, yyjson_mut_str(e->doc, k->ranges->of[KUBE_ADDRESS_IP6].text));
+    for (int i = 0; i < 2; i++) {
+        bool is_six = (i == 0) == k->ranges->is_six_first;
+        const struct kube_address_range *range =
+            &k->ranges->of[is_six ? KUBE_ADDRESS_IP6 : KUBE_ADDRESS_IP];
+
+        if (range->count > 0) {
+            edit_push(e, list, yyjson_mut_str(e->doc, range->text));
+        }
     }
     return list;
 }
