@@ -52,9 +52,9 @@ def seeing(b, files):
 
 
 def case_registration(b):
-    start(b, flags=["--node-ip=127.0.0.7", "--node-labels=a=b,c=d", "--register-with-taints=k=v:NoExecute"])
+    start(b, flags=["--node-ip=127.0.0.7,0::1", "--node-labels=a=b,c=d", "--register-with-taints=k=v:NoExecute"])
     node = node_of(b)
-    assert {"type": "InternalIP", "address": "127.0.0.7"} in node["status"]["addresses"], node
+    assert node["status"]["addresses"][:2] == [{"type": "InternalIP", "address": ip} for ip in ("127.0.0.7", "::1")], node
     assert node["metadata"]["labels"].items() >= {"a": "b", "c": "d", "kubernetes.io/hostname": b.node}.items(), node
     assert {"key": "k", "value": "v", "effect": "NoExecute"} in node["spec"]["taints"], node
     assert os.path.isdir(f"{b.folder}/root") and os.path.isdir(f"{b.folder}/logs/pods")

@@ -77,3 +77,14 @@ const struct pbc_method cri_methods[CRI_METHOD_COUNT] = {
     [CRI_IMAGE_FS] = {&cri__image_service__descriptor, "ImageFsInfo"},
     [CRI_RUNTIME_CONFIG] = {&cri__runtime_service__descriptor, "RuntimeConfig"},
 };
+
+void cri_sandbox_ips(const Cri__PodSandboxStatus *s, const char *node_ip, const char *ret_ips[2])
+{
+    const char *first = s->network->ip;
+    const char *second =
+        s->network->n_additional_ips > 0 ? s->network->additional_ips[0]->ip : NULL;
+    bool swaps = second != NULL && (strchr(first, ':') == NULL) != (strchr(node_ip, ':') == NULL);
+
+    ret_ips[swaps] = first[0] != '\0' ? first : NULL;
+    ret_ips[!swaps] = second;
+}

@@ -47,16 +47,8 @@ bool cri_image_is_named(const Cri__Image *image, const char *name);
  * settings. */
 void cri_why_not_ready(const Cri__StatusResponse *status, char *why, size_t size);
 
-/* The address of the other IP family; NULL if there is none. */
-static inline const char *cri_sandbox_second_ip(const Cri__PodSandboxStatus *s)
-{
-    return s->network->n_additional_ips > 0 ? s->network->additional_ips[0]->ip : NULL;
-}
-
-/* NULL if it has none, as with hostNetwork. */
-static inline const char *cri_sandbox_ip(const Cri__PodSandboxStatus *s)
-{
-    return s->network->ip[0] != '\0' ? s->network->ip : NULL;
-}
+/* The sandbox's addresses, of which the first is in the family of `node_ip` if there are two. NULL
+ * for those that it lacks, as with hostNetwork. */
+void cri_sandbox_ips(const Cri__PodSandboxStatus *s, const char *node_ip, const char *ret_ips[2]);
 
 #endif

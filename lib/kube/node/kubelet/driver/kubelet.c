@@ -245,7 +245,7 @@ static void write_lower(const char *from, char *to, size_t size)
     to[i] = '\0';
 }
 
-/* Fills in the defaults that depend on the machine: the node's name and address, and the
+/* Fills in the defaults that depend on the machine: the node's name, and the
  * certificate directory. */
 static void kubelet_name(struct kubelet *k)
 {
@@ -255,9 +255,6 @@ static void kubelet_name(struct kubelet *k)
     write_lower(k->options.hostname != NULL ? k->options.hostname : m->hostname, k->identity.node,
                 sizeof k->identity.node);
     k->options.hostname = k->identity.node;
-    if (k->options.node_ip != NULL) {
-        (void)snprintf(m->address, sizeof m->address, "%s", k->options.node_ip);
-    }
     (void)snprintf(k->identity.user, sizeof k->identity.user, "system:node:%s",
                    k->options.hostname);
     if (k->options.cert_dir == NULL) {
@@ -295,6 +292,11 @@ int kubelet_init(struct kubelet *k,
     measures_open(k);
     err = folder_make_all(k->options.root_dir, error); /* needed to measure the disk capacity */
     kubelet_name(k);
+    if (err == 0 && !machine_set_addresses(&k->node.machine, k->options.node_ip)) {
+        err = error_set(error, KVS_E_INVALID,
+                        "invalid --node-ip \"%s\": must be an address, or one of each IP family",
+                        k->options.node_ip);
+    }
     return err;
 }
 

@@ -512,7 +512,7 @@ struct node_state {
 struct identity_state {
     char node[254];       /* NAME */
     char user[272];       /* "system:node:NAME" */
-    const char *names[2]; /* for the serving certificate */
+    const char *names[3]; /* for the serving certificate */
     char dir[PATH_BYTES];
     struct certificate client;
     struct certificate server;

@@ -445,24 +445,31 @@ static void write_conditions(const struct kubelet_worker *w, const char *phase, 
 /* Address lists would otherwise be merged with the stored ones of an earlier sandbox. */
 #define REPLACE "{\"$patch\":\"replace\"}"
 
+/* A machine may have no address, and an empty one makes the whole status invalid. */
+static void write_ips(const char *field, struct kvs_view first, const char *second, struct buf *to)
+{
+    if (first.len == 0) {
+        return;
+    }
+    buf_printf(to, "\"%s\":\"%.*s\",\"%ss\":[{\"ip\":\"%.*s\"},", field, PRINT_VIEW(first), field,
+               PRINT_VIEW(first));
+    if (second != NULL && second[0] != '\0') {
+        buf_printf(to, "{\"ip\":\"%s\"},", second);
+    }
+    buf_append_str(to, REPLACE "],");
+}
+
 static void write_addresses(const struct kubelet_worker *w, const char *host_ip, struct buf *to)
 {
-    const char *ip = w->ip;
+    struct kvs_view first = {0};
+    const char *second = host_ip;
 
-    if (w->host_network) {
-        ip = w->sandbox != KUBELET_SANDBOX_NONE ? host_ip : NULL;
-    }
-    /* A machine may have no address, and an empty one makes the whole status invalid. */
-    if (host_ip[0] != '\0') {
-        buf_printf(to, "\"hostIP\":\"%s\",\"hostIPs\":[{\"ip\":\"%s\"}," REPLACE "],", host_ip,
-                   host_ip);
-    }
-    if (ip != NULL && ip[0] != '\0') {
-        buf_printf(to, "\"podIP\":\"%s\",\"podIPs\":[{\"ip\":\"%s\"}", ip, ip);
-        if (!w->host_network && w->second_ip != NULL) {
-            buf_printf(to, ",{\"ip\":\"%s\"}", w->second_ip);
-        }
-        buf_append_str(to, "," REPLACE "],");
+    (void)view_next_item(&second, &first);
+    write_ips("hostIP", first, second, to);
+    if (w->host_network && w->sandbox != KUBELET_SANDBOX_NONE) {
+        write_ips("podIP", first, second, to);
+    } else if (!w->host_network && w->ip != NULL) {
+        write_ips("podIP", view_str(w->ip), w->second_ip, to);
     }
 }
 

@@ -91,8 +91,9 @@ int identity_open(struct kubelet *k, struct kvs_error *error)
     if (err == 0 && k->settings.server_bootstrap && k->settings.cert_file == NULL) {
         k->identity.names[0] = k->options.hostname;
         k->identity.names[1] = k->node.machine.address;
+        k->identity.names[2] = k->node.machine.second_address;
         k->identity.server.subject = (struct kube_pki_subject){
-            .names = k->identity.names, .n_names = ARRAY_LEN(k->identity.names)};
+            .names = k->identity.names, .n_names = k->identity.names[2][0] != '\0' ? 3 : 2};
         err = identity_begin(k, &k->identity.server, &kubelet_certificate_server, server_renewed,
                              error);
     }

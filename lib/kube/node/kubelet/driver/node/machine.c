@@ -1,6 +1,8 @@
 #include "kube/node/kubelet/driver/node/machine.h"
 #include "kube/object/schema/version.h"
 #include "kube/node/kubelet/driver/listing.h"
+#include "base/view.h"
+#include "kube/object/text/ip.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -122,16 +124,20 @@ static void read_os(char text[MACHINE_TEXT_MAX])
 }
 
 /* The interface of the default route; "" if there is none. */
-static void default_interface(char name[IF_NAMESIZE])
+static void default_interface(bool is_six, char name[IF_NAMESIZE])
 {
-    FILE *file = fopen("/proc/net/route", "re");
+    FILE *file = fopen(is_six ? "/proc/net/ipv6_route" : "/proc/net/route", "re");
     char line[MACHINE_TEXT_MAX];
     char found[IF_NAMESIZE];
-    unsigned long destination;
+    unsigned long destination; /* of IPv6, its prefix length */
 
     name[0] = '\0';
     while (file != NULL && name[0] == '\0' && fgets(line, sizeof line, file) != NULL) {
-        if (sscanf(line, "%15s %lx", found, &destination) == 2 && destination == 0) {
+        int n = is_six
+                    ? sscanf(line, "%*s %lx %*s %*s %*s %*s %*s %*s %*s %15s", &destination, found)
+                    : sscanf(line, "%15s %lx", found, &destination);
+
+        if (n == 2 && destination == 0 && strcmp(found, "lo") != 0) {
             memcpy(name, found, sizeof found);
         }
     }
@@ -140,30 +146,71 @@ static void default_interface(char name[IF_NAMESIZE])
     }
 }
 
-static void read_address(char text[64])
+static void read_address(bool is_six, char text[64])
 {
+    int family = is_six ? AF_INET6 : AF_INET;
     char wanted[IF_NAMESIZE];
     struct ifaddrs *all = NULL;
 
     text[0] = '\0';
-    default_interface(wanted);
+    default_interface(is_six, wanted);
     if (getifaddrs(&all) != 0) {
         return;
     }
     for (const struct ifaddrs *a = all; a != NULL; a = a->ifa_next) {
-        bool fits = a->ifa_addr != NULL && a->ifa_addr->sa_family == AF_INET &&
+        const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)a->ifa_addr;
+        bool fits = a->ifa_addr != NULL && a->ifa_addr->sa_family == family &&
+                    !(is_six && IN6_IS_ADDR_LINKLOCAL(&in6->sin6_addr)) &&
                     (a->ifa_flags & IFF_LOOPBACK) == 0 && (a->ifa_flags & IFF_UP) != 0;
 
         if (fits && (text[0] == '\0' || strcmp(a->ifa_name, wanted) == 0)) {
             const struct sockaddr_in *in = (const struct sockaddr_in *)a->ifa_addr;
 
-            (void)inet_ntop(AF_INET, &in->sin_addr, text, 64);
+            (void)inet_ntop(family, is_six ? (const void *)&in6->sin6_addr : &in->sin_addr, text,
+                            64);
             if (strcmp(a->ifa_name, wanted) == 0) {
                 break;
             }
         }
     }
     freeifaddrs(all);
+}
+
+static void read_any_address(bool prefers_six, char text[64])
+{
+    read_address(prefers_six, text);
+    if (text[0] == '\0') {
+        read_address(!prefers_six, text);
+    }
+}
+
+static bool is_unspecified(const char *address)
+{
+    return strcmp(address, "0.0.0.0") == 0 || strcmp(address, "::") == 0;
+}
+
+bool machine_set_addresses(struct machine *m, const char *node_ip)
+{
+    struct kube_ip ips[2] = {{.is_four = true}};
+    struct kvs_view item;
+    size_t n = 0;
+
+    for (; node_ip != NULL && view_next_item(&node_ip, &item); n++) {
+        if (n == 2 || !kube_ip_parse(item, &ips[n])) {
+            return false;
+        }
+        (void)kube_ip_print(&ips[n], n == 0 ? m->address : m->second_address);
+    }
+    if (n == 2 && (ips[0].is_four == ips[1].is_four || is_unspecified(m->address) ||
+                   is_unspecified(m->second_address))) {
+        return false;
+    }
+    if (is_unspecified(m->address)) {
+        read_any_address(!ips[0].is_four, m->address);
+    }
+    (void)snprintf(m->addresses, sizeof m->addresses, "%s%s%s", m->address, n == 2 ? "," : "",
+                   m->second_address);
+    return true;
 }
 
 static void read_pools(struct machine *m)
@@ -204,10 +251,10 @@ void machine_read(struct machine *m, const char *root_dir)
         memcpy(m->system_uuid, m->machine_id, sizeof m->system_uuid);
     }
     read_os(m->os_image);
-    read_address(m->address);
     m->cpus = (unsigned)sysconf(_SC_NPROCESSORS_ONLN);
     m->memory_bytes = memory_line("MemTotal:");
     m->swap_bytes = memory_line("SwapTotal:");
+    read_any_address(false, m->address);
     read_pools(m);
     if (statvfs(root_dir, &disk) == 0) {
         m->disk_bytes = (int64_t)disk.f_blocks * (int64_t)disk.f_frsize;

@@ -13,7 +13,9 @@ enum { MACHINE_TEXT_MAX = 256 };
 
 struct machine {
     char hostname[MACHINE_TEXT_MAX];
-    char address[64]; /* of the default route's interface, else the first found */
+    char address[64];        /* of the default route's interface, else the first found */
+    char second_address[64]; /* of the other IP family; "": none */
+    char addresses[128];     /* both, with a comma */
     char machine_id[MACHINE_TEXT_MAX];
     char system_uuid[MACHINE_TEXT_MAX];
     char boot_id[MACHINE_TEXT_MAX];
@@ -30,6 +32,11 @@ struct machine {
 
 /* Fills in `m`; unreadable values are "" or 0. Blocks for less than a millisecond. */
 void machine_read(struct machine *m, const char *root_dir);
+
+/* After machine_read, sets the addresses from the value of --node-ip. Without one, or with
+ * "0.0.0.0" or "::", which name the preferred family, it is an interface's. False: not one address,
+ * nor one of each family. */
+bool machine_set_addresses(struct machine *m, const char *node_ip);
 
 /* The number of free process IDs, and their total. */
 void machine_processes(int64_t *ret_available, int64_t *ret_most);

@@ -226,10 +226,13 @@ static void write_addresses(const struct kubelet *k, int64_t now_ms, struct buf 
     if (is_in_cloud(k) && (k->node.registered || now_ms == 0)) {
         return;
     }
-    buf_printf(to,
-               ",\"addresses\":[{\"type\":\"InternalIP\",\"address\":\"%s\"},"
-               "{\"type\":\"Hostname\",\"address\":\"%s\"}]",
-               k->node.machine.address, k->options.hostname);
+    buf_printf(to, ",\"addresses\":[{\"type\":\"InternalIP\",\"address\":\"%s\"},",
+               k->node.machine.address);
+    if (k->node.machine.second_address[0] != '\0') {
+        buf_printf(to, "{\"type\":\"InternalIP\",\"address\":\"%s\"},",
+                   k->node.machine.second_address);
+    }
+    buf_printf(to, "{\"type\":\"Hostname\",\"address\":\"%s\"}]", k->options.hostname);
 }
 
 static struct kube_amounts with_devices(const struct kubelet *k,

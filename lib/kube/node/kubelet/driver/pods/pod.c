@@ -120,7 +120,7 @@ static void pod_report(struct pod *p)
     }
     pod_path(p, "/status", &path);
     buf_init(&body);
-    kubelet_worker_write_status(p->worker, uid, k->node.runtime_name, k->node.machine.address,
+    kubelet_worker_write_status(p->worker, uid, k->node.runtime_name, k->node.machine.addresses,
                                 &body);
     p->reporting = true;
     pod_hold(p);
@@ -382,7 +382,7 @@ static void pod_reconcile(struct pod *p, yyjson_mut_val *stored)
     struct kubelet *k = p->kubelet;
 
     kubelet_worker_reconcile(p->worker, kube_json_get(stored, "status"), k->node.runtime_name,
-                             k->node.machine.address, kubelet_now_ms(k));
+                             k->node.machine.addresses, kubelet_now_ms(k));
 }
 
 struct pod *

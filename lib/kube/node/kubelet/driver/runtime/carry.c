@@ -163,11 +163,11 @@ static void sandbox_known(void *ctx, const struct cri_result *result)
 
     if (!work_has_failed(w, result)) {
         const Cri__PodSandboxStatusResponse *status = result->answer;
+        const char *ips[2];
 
-        work_end(w, &(struct kubelet_answer){.ok = true,
-                                             .id = w->id,
-                                             .ip = cri_sandbox_ip(status->status),
-                                             .second_ip = cri_sandbox_second_ip(status->status)});
+        cri_sandbox_ips(status->status, kubelet_of(w)->node.machine.address, ips);
+        work_end(w, &(struct kubelet_answer){
+                        .ok = true, .id = w->id, .ip = ips[0], .second_ip = ips[1]});
     }
 }
 

@@ -36,19 +36,21 @@ static const char *copy(struct arena *arena, struct kvs_view text)
     return arena_strndup(arena, text.len > 0 ? text.data : "", text.len);
 }
 
-struct kubelet_pod config_downward_pod(const struct pod *p, struct kvs_view addresses[3])
+struct kubelet_pod config_downward_pod(const struct pod *p, struct kvs_view addresses[4])
 {
     const struct kubelet *k = p->kubelet;
 
     addresses[0] = view_str(k->node.machine.address);
-    addresses[1] = p->worker->host_network ? addresses[0] : view_str(cri_text(p->worker->ip));
-    addresses[2] = view_str(p->worker->host_network ? "" : cri_text(p->worker->second_ip));
+    addresses[1] = view_str(k->node.machine.second_address);
+    addresses[2] = p->worker->host_network ? addresses[0] : view_str(cri_text(p->worker->ip));
+    addresses[3] =
+        p->worker->host_network ? addresses[1] : view_str(cri_text(p->worker->second_ip));
     return (struct kubelet_pod){.pod = pod_object(p),
                                 .allocatable = yyjson_mut_doc_get_root(k->node.allocatable),
-                                .pod_ips = &addresses[1],
-                                .n_pod_ips = addresses[2].len > 0 ? 2 : addresses[1].len > 0,
+                                .pod_ips = &addresses[2],
+                                .n_pod_ips = addresses[3].len > 0 ? 2 : addresses[2].len > 0,
                                 .host_ips = &addresses[0],
-                                .n_host_ips = 1};
+                                .n_host_ips = addresses[1].len > 0 ? 2 : 1};
 }
 
 /* --- sandboxes -------------------------------------------------------------------------------- */
@@ -264,7 +266,7 @@ static int config_process(struct pod *p,
                           struct kubelet_environment *ret_environment,
                           struct buf *why)
 {
-    struct kvs_view addresses[3];
+    struct kvs_view addresses[4];
     struct kubelet_pod pod = config_downward_pod(p, addresses);
     struct kubelet_environment_needs needs = {.pod = &pod,
                                               .container = container,

@@ -7,7 +7,7 @@
 #include "kube/node/kubelet/driver/kubelet.h"
 
 /* The pod as the downward API sees it. The result borrows from `addresses`. */
-struct kubelet_pod config_downward_pod(const struct pod *p, struct kvs_view addresses[3]);
+struct kubelet_pod config_downward_pod(const struct pod *p, struct kvs_view addresses[4]);
 
 /* The node's parameters for converting resources to cgroup values. */
 struct kubelet_machine config_machine(const struct kubelet *k);

@@ -97,9 +97,9 @@ static void sandbox_known(void *ctx, const struct cri_result *result)
         status != NULL && !k->stopping ? owner_of(k, CRI_PAIRS(status->status, labels)) : NULL;
 
     if (p != NULL && needs_address(p)) {
-        const char *const ips[2] = {cri_sandbox_ip(status->status),
-                                    cri_sandbox_second_ip(status->status)};
+        const char *ips[2];
 
+        cri_sandbox_ips(status->status, k->node.machine.address, ips);
         kubelet_worker_see_sandbox(p->worker, status->status->id, ips,
                                    status->status->metadata->attempt,
                                    status->status->state == CRI_SANDBOX_READY, kubelet_now_ms(k));

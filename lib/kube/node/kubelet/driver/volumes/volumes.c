@@ -50,7 +50,7 @@ write_payload(struct pod *p, yyjson_mut_val *volume, const char *path, struct kv
 {
     const struct kubelet_lookup objects = references_lookup(p);
     int64_t now_ms = kubelet_now_ms(p->kubelet);
-    struct kvs_view addresses[3];
+    struct kvs_view addresses[4];
     struct kubelet_pod pod = config_downward_pod(p, addresses);
     struct kubelet_payload payload;
     ARENA(arena);
