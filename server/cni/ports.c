@@ -81,6 +81,9 @@ void ports_script(const struct cni_records *r,
     buf_printf(to, "add table %s host-ports\ndelete table %s host-ports\n", ip, ip);
     begin = to->len;
     buf_printf(to, "table %s host-ports {\nchain ports {\n", ip);
+    if (is_six) { /* IPv6 cannot route it; if it is refused, a client of localhost tries IPv4 */
+        buf_append_str(to, "ip6 daddr ::1 return\n");
+    }
     empty = to->len;
     add_ports(r, call, is_six, to);
     if (to->len == empty) {

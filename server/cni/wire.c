@@ -284,7 +284,7 @@ static int list_addresses(struct netlink *socket, struct addresses *a)
 /* With an address of its own, which does not change with the pods that come and go. */
 static int make_bridge(struct wire *w, const struct cni_call *call)
 {
-    const struct ifinfomsg head = {.ifi_flags = IFF_UP, .ifi_change = IFF_UP};
+    const struct ifinfomsg head = {.ifi_family = AF_UNSPEC};
     struct kube_ip gateway = records_gateway(&call->subnets[!call->has_subnet[0]]);
     char room[NETLINK_MESSAGE_BYTES];
     struct nlmsghdr *message = netlink_message(
@@ -326,14 +326,17 @@ static int settle_gateway(struct wire *w, int bridge, const struct kube_ip_range
     return err == EEXIST ? 0 : err;
 }
 
-/* A pod could announce itself as the node's IPv6 router (CVE-2020-10749). The setting does not
- * exist on a kernel without IPv6. */
-static void ignore_router_advertisements(const char *bridge)
+/* A pod could announce itself as the node's IPv6 router (CVE-2020-10749). While the bridge checks
+ * that its link-local address is unique, nothing is forwarded to pods. The settings do not exist on
+ * a kernel without IPv6. */
+static void configure_six(const char *bridge)
 {
     struct kvs_error ignored = {0};
     char name[64];
 
     (void)snprintf(name, sizeof name, "net/ipv6/conf/%s/accept_ra", bridge);
+    (void)sysctl_set(name, 0, &ignored);
+    (void)snprintf(name, sizeof name, "net/ipv6/conf/%s/accept_dad", bridge);
     (void)sysctl_set(name, 0, &ignored);
 }
 
@@ -342,8 +345,6 @@ int wire_bridge(struct wire *w,
                 struct wire_end *ret_bridge,
                 struct cni_fault *fault)
 {
-    static const char *const forwarding[2] = {"net/ipv4/ip_forward",
-                                              "net/ipv6/conf/all/forwarding"};
     struct kvs_error error = {0};
     int err = wire_find(&w->node, call->bridge, ret_bridge);
 
@@ -352,7 +353,7 @@ int wire_bridge(struct wire *w,
         err = err != 0 ? err : wire_find(&w->node, call->bridge, ret_bridge);
     }
     if (err == 0) {
-        ignore_router_advertisements(call->bridge);
+        configure_six(call->bridge);
     }
     if (err == 0 && (ret_bridge->flags & IFF_UP) == 0) {
         err = switch_end(&w->node, ret_bridge->index, true, NULL);
@@ -360,7 +361,7 @@ int wire_bridge(struct wire *w,
     for (int six = 0; err == 0 && six < 2; six++) {
         if (call->has_subnet[six]) {
             err = settle_gateway(w, ret_bridge->index, &call->subnets[six]);
-            if (err == 0 && sysctl_set(forwarding[six], 1, &error) != 0) {
+            if (err == 0 && sysctl_forward(six != 0, &error) != 0) {
                 return cni_fail(fault, CNI_FAILED, "%s", error.msg);
             }
         }

@@ -36,9 +36,13 @@ void pod_network_fini(struct pod_network *n)
 
 static void node_read(struct network_node *node, yyjson_val *object)
 {
+    struct kube_ip_range first;
     struct kube_ip ip;
 
     proxy_ranges_read(object, &node->pods);
+    node->is_six_first =
+        kube_ip_range_parse(kube_source_text(yyjson_ptr_get(object, "/spec/podCIDR")), &first) &&
+        !first.ip.is_four;
     pod_published_read(yyjson_ptr_get(object, "/metadata/annotations"), &node->published);
     SOURCE_EACH(item, yyjson_ptr_get(object, "/status/addresses")) {
         if (yyjson_equals_str(yyjson_obj_get(item, "type"), "InternalIP") &&
@@ -194,15 +198,15 @@ static struct pod_peer peer_make(const struct network_node *node, bool is_six)
     return peer;
 }
 
-/* The tunnel runs over IPv4 if the node has such an address, and carries both families. Mode auto
- * always leaves room for it: a running pod keeps its MTU when a distant node joins. */
+/* The tunnel runs over the primary family if the node has such an address, and carries both. Mode
+ * auto always leaves room for it: a running pod keeps its MTU when a distant node joins. */
 static void plan_tunnel(const struct pod_network *n,
                         const struct network_node *here,
                         unsigned mtu,
                         struct pod_tunnel *t)
 {
     bool is_wireguard = n->settings->network.mode == POD_NETWORK_WIREGUARD;
-    bool is_six = !here->has_address[0];
+    bool is_six = !here->has_address[0] || (here->is_six_first && here->has_address[1]);
     unsigned overhead =
         (is_wireguard ? WIREGUARD_OVERHEAD : VXLAN_OVERHEAD) + (is_six ? SIX_OVERHEAD : 0U);
 

@@ -3,9 +3,12 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <ifaddrs.h>
+#include <linux/filter.h>
 #include <net/if.h>
 #include <net/if_arp.h>
+#include <netinet/icmp6.h>
 #include <netinet/if_ether.h>
+#include <netinet/ip6.h>
 #include <netpacket/packet.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -13,6 +16,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/ndp.h"
 #include "loop/ready.h"
 
 enum {
@@ -25,24 +29,25 @@ enum {
 
 struct announced {
     struct kube_ip ip;
-    unsigned n_left; /* gratuitous ARPs still to send */
+    unsigned n_left; /* announcements still to send */
 };
 
 struct proxy_announcer {
     struct loop *loop;
     struct log *log;
-    struct loop_ready *ready; /* the packet socket; NULL until the first announcement */
+    struct loop_ready *ready;         /* the packet socket; NULL until the first announcement */
+    struct loop_ready *solicitations; /* the same for IPv6 */
+    int ndp;                          /* sends for IPv6, and holds its multicast groups; -1: none */
     struct loop_timer again;
     struct announced *items;
     size_t n;
 };
 
-static const struct announced *announced_find(const struct proxy_announcer *a,
-                                              const unsigned char *four)
+static const struct announced *announced_find(const struct proxy_announcer *a, const void *bytes)
 {
     size_t i = 0;
 
-    while (i < a->n && memcmp(a->items[i].ip.bytes + FOUR_AT, four, FOUR_BYTES) != 0) {
+    while (i < a->n && memcmp(a->items[i].ip.bytes, bytes, KUBE_IP_BYTES) != 0) {
         i++;
     }
     return i < a->n ? &a->items[i] : NULL;
@@ -75,6 +80,22 @@ static void say(const struct proxy_announcer *a,
                  (const struct sockaddr *)&address, sizeof address);
 }
 
+/* Cards and switches pass solicitations only to the members of the address's group. */
+static void say_six(const struct proxy_announcer *a, unsigned index, const struct kube_ip *ip)
+{
+    struct ipv6_mreq group = {.ipv6mr_interface = index};
+    struct in6_addr target;
+
+    memcpy(&target, ip->bytes, sizeof target);
+    group.ipv6mr_multiaddr = ndp_group(&target);
+    if (setsockopt(a->ndp, IPPROTO_IPV6, IPV6_JOIN_GROUP, &group, sizeof group) != 0 &&
+        errno == ENOMEM) {
+        log_error(a->log, "too many IPv6 addresses to announce; raise net.core.optmem_max",
+                  LOG_U64("addresses", a->n));
+    }
+    (void)ndp_advertise(a->ndp, index, &target, NULL);
+}
+
 /* --- interfaces ------------------------------------------------------------------------------- */
 
 static const struct sockaddr_ll *ethernet_of(const struct ifaddrs *i)
@@ -100,8 +121,10 @@ static void say_everywhere(const struct proxy_announcer *a, const struct kube_ip
     for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
         const struct sockaddr_ll *link = ethernet_of(i);
 
-        if (link != NULL) {
+        if (link != NULL && ip->is_four && a->ready != NULL) {
             say(a, link, four, everybody, four);
+        } else if (link != NULL && !ip->is_four && strncmp(i->ifa_name, "veth", 4) != 0) {
+            say_six(a, (unsigned)link->sll_ifindex, ip);
         }
     }
     freeifaddrs(all);
@@ -131,7 +154,8 @@ static void announcer_read(void *ctx)
     struct proxy_announcer *a = ctx;
 
     for (int i = 0; i < PACKETS_MAX; i++) {
-        struct ether_arp arp;
+        unsigned char target[KUBE_IP_BYTES] = {[10] = 0xff, 0xff};
+        struct ether_arp arp = {0};
         struct sockaddr_ll from = {0};
         socklen_t from_len = sizeof from;
         ssize_t len = recvfrom(loop_ready_fd(a->ready), &arp, sizeof arp, MSG_DONTWAIT,
@@ -140,9 +164,10 @@ static void announcer_read(void *ctx)
         if (len < 0) {
             return;
         }
+        memcpy(target + FOUR_AT, arp.arp_tpa, FOUR_BYTES);
         if ((size_t)len == sizeof arp && from.sll_pkttype != PACKET_OUTGOING &&
             arp.ea_hdr.ar_op == htons(ARPOP_REQUEST) && arp.ea_hdr.ar_pro == htons(ETH_P_IP) &&
-            announced_find(a, arp.arp_tpa) != NULL) {
+            announced_find(a, target) != NULL) {
             answer(a, from.sll_ifindex, &arp);
         }
     }
@@ -154,6 +179,50 @@ static void announcer_listen(struct proxy_announcer *a)
 
     if (fd < 0 || loop_ready_new(a->loop, fd, announcer_read, a, &a->ready) != 0) {
         log_error(a->log, "this node cannot announce load balancer addresses",
+                  LOG_STR("error", strerror(errno)));
+    }
+}
+
+struct solicitation {
+    struct ip6_hdr ip;
+    struct nd_neighbor_solicit icmp;
+};
+
+static void announcer_read_six(void *ctx)
+{
+    struct proxy_announcer *a = ctx;
+    struct solicitation s;
+    struct sockaddr_ll from = {0};
+    socklen_t from_len = sizeof from;
+    ssize_t len = recvfrom(loop_ready_fd(a->solicitations), &s, sizeof s, 0,
+                           (struct sockaddr *)&from, &from_len);
+
+    if (len == (ssize_t)sizeof s && from.sll_pkttype != PACKET_OTHERHOST && s.ip.ip6_hlim == 255 &&
+        announced_find(a, &s.icmp.nd_ns_target) != NULL) {
+        (void)ndp_advertise(a->ndp, (unsigned)from.sll_ifindex, &s.icmp.nd_ns_target,
+                            IN6_IS_ADDR_UNSPECIFIED(&s.ip.ip6_src) ? NULL : &s.ip.ip6_src);
+    }
+}
+
+/* A neighbor confirms an address by asking the address itself, which only a packet socket sees. */
+static void announcer_listen_six(struct proxy_announcer *a)
+{
+    struct sock_filter steps[] = {
+        BPF_STMT(BPF_LD | BPF_B | BPF_ABS, offsetof(struct solicitation, ip.ip6_nxt)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, IPPROTO_ICMPV6, 0, 3),
+        BPF_STMT(BPF_LD | BPF_B | BPF_ABS, offsetof(struct solicitation, icmp.nd_ns_type)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ND_NEIGHBOR_SOLICIT, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, sizeof(struct solicitation)),
+        BPF_STMT(BPF_RET | BPF_K, 0)};
+    const struct sock_fprog filter = {ARRAY_LEN(steps), steps};
+    const struct sockaddr_ll all = {.sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_IPV6)};
+    int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+    if (fd < 0 || loop_ready_new(a->loop, fd, announcer_read_six, a, &a->solicitations) != 0 ||
+        setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) != 0 ||
+        bind(fd, (const struct sockaddr *)&all, sizeof all) != 0 ||
+        (a->ndp = ndp_open(false)) < 0) {
+        log_error(a->log, "this node cannot announce IPv6 load balancer addresses",
                   LOG_STR("error", strerror(errno)));
     }
 }
@@ -182,6 +251,7 @@ struct proxy_announcer *proxy_announcer_open(struct loop *l, struct log *log)
 
     a->loop = l;
     a->log = log;
+    a->ndp = -1;
     loop_timer_init(l, &a->again, announcer_repeat);
     return a;
 }
@@ -191,6 +261,10 @@ void proxy_announcer_close(struct proxy_announcer *a)
     if (a != NULL) {
         loop_timer_stop(&a->again);
         loop_ready_close(a->ready);
+        loop_ready_close(a->solicitations);
+        if (a->ndp >= 0) {
+            (void)close(a->ndp);
+        }
         kvs_free(a->items);
         kvs_free(a);
     }
@@ -199,25 +273,24 @@ void proxy_announcer_close(struct proxy_announcer *a)
 void proxy_announcer_set(struct proxy_announcer *a, const struct kube_ip *ips, size_t n)
 {
     struct announced *items = kvs_calloc(n + 1, sizeof *items);
-    bool has_new = false;
-    size_t count = 0;
+    bool has_new[2] = {false, false};
 
     for (size_t i = 0; i < n; i++) {
-        const struct announced *old =
-            ips[i].is_four ? announced_find(a, ips[i].bytes + FOUR_AT) : NULL;
+        const struct announced *old = announced_find(a, ips[i].bytes);
 
-        if (ips[i].is_four) {
-            items[count++] = (struct announced){ips[i], old != NULL ? old->n_left : TIMES};
-            has_new = has_new || old == NULL;
-        }
+        items[i] = (struct announced){ips[i], old != NULL ? old->n_left : TIMES};
+        has_new[!ips[i].is_four] |= old == NULL;
     }
     kvs_free(a->items);
     a->items = items;
-    a->n = count;
-    if (has_new && a->ready == NULL) {
+    a->n = n;
+    if (has_new[0] && a->ready == NULL) {
         announcer_listen(a);
     }
-    if (has_new && a->ready != NULL) {
+    if (has_new[1] && a->solicitations == NULL) {
+        announcer_listen_six(a);
+    }
+    if (has_new[0] || has_new[1]) {
         announcer_repeat(&a->again);
     }
 }

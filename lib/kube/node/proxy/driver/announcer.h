@@ -1,6 +1,7 @@
-/* Announces load balancer addresses on the nodes' network: answers ARP requests for them, and sends
- * gratuitous ARP for new ones. The addresses are not assigned in the kernel, so only services are
- * reachable at them, and nothing remains when the process exits. Loop thread. */
+/* Announces load balancer addresses on the nodes' network: answers ARP requests and neighbor
+ * solicitations for them, and tells all of new ones. The addresses are not assigned in the kernel,
+ * so only services are reachable at them, and nothing remains when the process exits. Loop thread.
+ */
 #ifndef KUBE_PROXY_ANNOUNCER_H
 #define KUBE_PROXY_ANNOUNCER_H
 
@@ -14,7 +15,7 @@ struct proxy_announcer;
 struct proxy_announcer *proxy_announcer_open(struct loop *l, struct log *log);
 void proxy_announcer_close(struct proxy_announcer *a); /* NULL is allowed */
 
-/* Replaces the addresses with a copy of `ips`; IPv6 addresses are not announced. */
+/* Replaces the addresses with a copy of `ips`. */
 void proxy_announcer_set(struct proxy_announcer *a, const struct kube_ip *ips, size_t n);
 
 #endif

@@ -97,8 +97,10 @@ static void job_set(struct network_job *job)
     struct kvs_error *forwarding = &job->errors[PART_FORWARDING];
     struct kvs_error *bridge = &job->errors[PART_BRIDGE];
 
-    if (sysctl_set("net/ipv4/ip_forward", 1, forwarding) == 0 && job->plan.pods.has[1]) {
-        (void)sysctl_set("net/ipv6/conf/all/forwarding", 1, forwarding);
+    for (int six = 0; six < 2; six++) {
+        if (job->plan.pods.has[six]) {
+            (void)sysctl_forward(six != 0, forwarding);
+        }
     }
     if (sysctl_set(BRIDGE_FILTER, 1, bridge) == 0 && job->plan.pods.has[1]) {
         (void)sysctl_set("net/bridge/bridge-nf-call-ip6tables", 1, bridge);

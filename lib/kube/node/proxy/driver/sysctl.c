@@ -1,5 +1,6 @@
 #include "kube/node/proxy/driver/sysctl.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -60,4 +61,45 @@ int sysctl_set(const char *name, uint64_t value, struct kvs_error *error)
     err = write(fd, text, (size_t)n) == n ? 0 : sysctl_fail(name, error);
     (void)close(fd);
     return err;
+}
+
+static bool sysctl_is(const char *name, uint64_t value)
+{
+    struct kvs_error ignored;
+    uint64_t now;
+
+    return sysctl_get(name, &now, &ignored) == 0 && now == value;
+}
+
+/* When forwarding begins, the kernel deletes the routes from advertisements and ignores further
+ * ones, except where accept_ra is 2. The entry "default" covers interfaces that appear later. */
+static int sysctl_keep_advertisements(struct kvs_error *error)
+{
+    DIR *interfaces = opendir("/proc/sys/net/ipv6/conf");
+    const struct dirent *entry;
+    int err = 0;
+
+    if (interfaces == NULL) {
+        return sysctl_fail("net/ipv6/conf", error);
+    }
+    while (err == 0 && (entry = readdir(interfaces)) != NULL) {
+        char accepts[64];
+        char forwards[64];
+
+        (void)snprintf(accepts, sizeof accepts, "net/ipv6/conf/%.16s/accept_ra", entry->d_name);
+        (void)snprintf(forwards, sizeof forwards, "net/ipv6/conf/%.16s/forwarding", entry->d_name);
+        if (sysctl_is(accepts, 1) && sysctl_is(forwards, 0)) {
+            err = sysctl_set(accepts, 2, error);
+        }
+    }
+    (void)closedir(interfaces);
+    return err;
+}
+
+int sysctl_forward(bool is_six, struct kvs_error *error)
+{
+    const char *name = is_six ? "net/ipv6/conf/all/forwarding" : "net/ipv4/ip_forward";
+    int err = is_six && sysctl_is(name, 0) ? sysctl_keep_advertisements(error) : 0;
+
+    return err != 0 ? err : sysctl_set(name, 1, error);
 }

@@ -2,6 +2,7 @@
 #ifndef KUBE_PROXY_SYSCTL_H
 #define KUBE_PROXY_SYSCTL_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "kvstore/err.h"
@@ -12,5 +13,8 @@
 int sysctl_set(const char *name, uint64_t value, struct kvs_error *error);
 /* Reads the parameter's first number. Errors likewise. */
 int sysctl_get(const char *name, uint64_t *ret_value, struct kvs_error *error);
+/* Turns on the forwarding of one IP family. Interfaces that accept router advertisements go on
+ * doing so. Errors likewise. */
+int sysctl_forward(bool is_six, struct kvs_error *error);
 
 #endif

@@ -67,8 +67,9 @@ bool underlay_find(const struct kube_ip *address, struct underlay *ret_underlay)
 
 int underlay_watch(struct loop *l, void (*cb)(void *ctx), void *ctx, struct loop_ready **ret_watch)
 {
-    const struct sockaddr_nl groups = {
-        .nl_family = AF_NETLINK, .nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE};
+    const struct sockaddr_nl groups = {.nl_family = AF_NETLINK,
+                                       .nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR |
+                                                    RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_ROUTE};
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
 
     if (fd >= 0 && bind(fd, (const void *)&groups, sizeof groups) != 0) {

@@ -19,7 +19,7 @@ KVS_MUST_USE int
 underlay_watch(struct loop *l, void (*cb)(void *ctx), void *ctx, struct loop_ready **ret_watch);
 
 /* Reads pending notifications. True if an IPv4 address or an interface other than a pod's has
- * changed, or if one of our IPv4 routes was deleted. */
+ * changed, or if one of our routes was deleted. */
 bool underlay_has_changed(struct loop_ready *watch);
 
 #endif
