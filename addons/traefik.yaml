@@ -24,6 +24,9 @@ kind: Service
 metadata: {name: traefik, namespace: $namespace}
 spec:
   type: LoadBalancer
+#if dual_stack
+  ipFamilyPolicy: RequireDualStack
+#end
   externalTrafficPolicy: Local
   allocateLoadBalancerNodePorts: false
   selector: {app.kubernetes.io/name: traefik}

@@ -12,6 +12,7 @@
 #include "base/checksum.h"
 #include "base/notify.h"
 #include "cluster/installed/address.h"
+#include "cluster/installed/families.h"
 #include "cluster/installed/settings.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
@@ -116,6 +117,7 @@ static void follow_inputs(struct agent *a, const struct host *h)
         }
         a->address_hash = hash_text(address, 0);
     }
+    hash = hash_text(families_current_second(h), hash);
     hash = hash_folder(HOST_IMAGES, hash_status("/etc/resolv.conf", hash));
     if (h->is_server) {
         hash = hash_folder(HOST_MANIFESTS, hash);

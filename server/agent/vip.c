@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "cluster/installed/address.h"
+#include "cluster/installed/families.h"
 #include "cluster/installed/vip_link.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/api.h"
@@ -22,7 +23,7 @@ enum { RENEW_S = 2, CALL_MS = 1500, ADDRESS_S = 6, TAKEOVER_S = 9, ANNOUNCE_ROUN
 struct vip {
     struct api *api;
     char interface[IF_NAMESIZE];
-    char address[INET_ADDRSTRLEN]; /* "": not held */
+    char address[INET6_ADDRSTRLEN]; /* "": not held */
     uint64_t renewed_ms;
     unsigned n_rounds; /* since it was taken */
     char seen[32];     /* the Lease's resource version */
@@ -94,8 +95,9 @@ static void vip_hold(struct vip *v, const char *interface, const char *address)
 static void vip_round(struct vip *v, const struct host *h)
 {
     const char *address = json_str(h->cluster, "virtualAddress");
-    const char *interface = address_interface(h->address);
-    bool is_lost = interface == NULL || !address_is_neighbor(h->address, address);
+    const char *own = families_address(h, address);
+    const char *interface = address_interface(own);
+    bool is_lost = interface == NULL || !address_is_neighbor(own, address);
 
     if (!text_is(address, v->address)) {
         vip_drop(v);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "cluster/installed/enroll.h"
+#include "cluster/installed/families.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/preflight.h"
 #include "cluster/installed/services.h"
@@ -27,13 +28,13 @@ static bool create(struct host *h, yyjson_mut_val *given)
 {
     if (h->cluster == NULL) {
         h->cluster = settings_defaults();
+        families_set_ranges(h, given);
         json_set_str(h->cluster, "id", text_hex(keys_random(16)));
     }
-    h->address = json_str(h->machine, "address");
     /* Once the store exists, it holds addresses from the ranges. */
     return settings_merge(h->cluster, given, !files_exists(HOST_STORE)) &&
-           preflight_check_virtual_address(h) && enroll_begin(h) && ensure_keys() &&
-           enroll_first_server(h) && enroll_finish(h);
+           families_place(h, given) && preflight_check_virtual_address(h) && enroll_begin(h) &&
+           ensure_keys() && enroll_first_server(h) && enroll_finish(h);
 }
 
 /* The other machines get the settings only if this one is healthy with them. */
@@ -42,8 +43,7 @@ static bool try_here(struct host *h, yyjson_mut_val *given)
     yyjson_mut_val *before = json_parse(view_str(json_text(h->cluster)));
     const char *rejected = json_str(h->machine, "rejected");
 
-    h->address = json_str(h->machine, "address");
-    if (!settings_merge(h->cluster, given, false) ||
+    if (!settings_merge(h->cluster, given, false) || !families_place(h, given) ||
         (!text_is(json_str(before, "virtualAddress"), json_str(h->cluster, "virtualAddress")) &&
          !preflight_check_virtual_address(h))) {
         return false;

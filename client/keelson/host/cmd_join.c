@@ -4,6 +4,7 @@
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/contact.h"
 #include "cluster/installed/enroll.h"
+#include "cluster/installed/families.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/members.h"
@@ -12,9 +13,9 @@
 #include "cluster/installed/sync.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/user_flags.h"
+#include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
 #include "cmd.h"
-#include "cluster/script/address_text.h"
 
 enum { SERVERS_MAX = 7 };
 
@@ -160,7 +161,7 @@ static bool join(struct join *j, const struct settings_flags *flags)
     j->api = j->has_token ? contact_open(j->contact, &j->token)
                           : api_open(HOST_NODE_CONF, textf("https://%s", j->contact));
     h->cluster = j->api == NULL ? NULL : fetch_cluster(j);
-    if (h->cluster == NULL || !check_name(j)) {
+    if (h->cluster == NULL || !families_place(h, given) || !check_name(j)) {
         return false;
     }
     if (h->is_server && !enroll_is_pending(h) &&

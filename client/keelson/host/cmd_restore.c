@@ -4,15 +4,16 @@
 
 #include "cluster/installed/archive.h"
 #include "cluster/installed/enroll.h"
+#include "cluster/installed/families.h"
 #include "cluster/installed/keys.h"
+#include "cluster/installed/manager.h"
 #include "cluster/installed/preflight.h"
 #include "cluster/installed/shared.h"
 #include "cluster/plan/paths.h"
+#include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
-#include "cluster/installed/manager.h"
 #include "cmd.h"
-#include "cluster/script/address_text.h"
 
 #define WORK     HOST_GENERATED "/backup"
 #define SNAPSHOT WORK "/store.db"
@@ -110,10 +111,9 @@ static bool prepare(struct host *h, yyjson_mut_val *state, const struct settings
     }
     json_set(h->cluster, "servers", NULL);
     if (given == NULL || !settings_place(h->machine, given, NULL) ||
-        !settings_merge(h->cluster, changes, false)) {
+        !settings_merge(h->cluster, changes, false) || !families_place(h, given)) {
         return false;
     }
-    h->address = json_str(h->machine, "address");
     json_set_str(h->machine, "peerAddress", h->address);
     return preflight_check_virtual_address(h) ||
            fail("choose another one with --virtual-address, or none with --virtual-address=");

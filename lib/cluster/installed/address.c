@@ -2,10 +2,14 @@
 
 #include <arpa/inet.h>
 #include <net/if.h>
+#include <net/route.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include <linux/rtnetlink.h>
 
+#include "cluster/script/files.h"
 #include "kube/object/text/ip.h"
 
 /* Reserved for documentation, so that only a default route leads there. */
@@ -160,6 +164,59 @@ yyjson_mut_val *address_candidates(const char *interface, bool is_six)
         }
     }
     return list;
+}
+
+static bool route_parse_four(const char *line, struct address_route *route)
+{
+    char *at = (char *)line + strcspn(line, "\t");
+    unsigned long fields[7]; /* destination, gateway, flags, three counters, mask */
+
+    route->interface = text_of(view_between(line, at));
+    for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
+        fields[i] = strtoul(at, &at, 16);
+    }
+    route->to = textf("%s/%d", address_print(AF_INET, &(uint32_t){(uint32_t)fields[0]}),
+                      __builtin_popcountl(fields[6]));
+    route->is_on_link = fields[1] == 0;
+    return fields[2] != 0; /* not the heading */
+}
+
+static bool route_parse_six(const char *line, struct address_route *route)
+{
+    unsigned char to[sizeof(struct in6_addr)];
+    char *interface = scratch_alloc(IF_NAMESIZE);
+    char digits[2 * sizeof to + 1] = "";
+    char bits[3];
+    char flags[9];
+
+    if (sscanf(line, "%32s %2s %*s %*s %*s %*s %*s %*s %8s %15s", digits, bits, flags, interface) !=
+        4) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof to; i++) {
+        to[i] = (unsigned char)strtoul((char[]){digits[2 * i], digits[2 * i + 1], '\0'}, NULL, 16);
+    }
+    route->to = textf("%s/%lu", address_print(AF_INET6, to), strtoul(bits, NULL, 16));
+    route->interface = interface;
+    route->is_on_link = (strtoul(flags, NULL, 16) & (RTF_GATEWAY | RTF_REJECT)) == 0;
+    return true;
+}
+
+const struct address_route *address_routes(bool is_six)
+{
+    const char *rest = text_of(files_read(is_six ? "/proc/net/ipv6_route" : "/proc/net/route"));
+    const struct address_route *first = NULL;
+    const char *line;
+
+    while (text_next_line(&rest, &line)) {
+        struct address_route *route = scratch_alloc(sizeof *route);
+
+        if (is_six ? route_parse_six(line, route) : route_parse_four(line, route)) {
+            route->next = first;
+            first = route;
+        }
+    }
+    return first;
 }
 
 /* The kernel prefers a temporary IPv6 address as the source, which is gone after a few days. */

@@ -15,6 +15,13 @@ union address_socket {
     struct sockaddr any;
 };
 
+struct address_route {
+    const struct address_route *next;
+    const char *to; /* a range */
+    const char *interface;
+    bool is_on_link;
+};
+
 /* The family is AF_UNSPEC if `address` is invalid. */
 union address_socket address_to_socket(const char *address, unsigned port);
 /* The address, without the port. */
@@ -30,6 +37,8 @@ bool address_is_neighbor(const char *address, const char *other);
 /* The addresses of one family on `interface` (NULL: on any) that a node can have, as a JSON list:
  * none that is loopback, link-local, temporary or deprecated. */
 yyjson_mut_val *address_candidates(const char *interface, bool is_six);
+/* This machine's routes of one family, in no order. */
+const struct address_route *address_routes(bool is_six);
 /* This machine's address on the default route of that family; NULL if there is none. */
 const char *address_default(bool is_six);
 /* This machine's address on the route to `peer`, or else on the default route of that family. With

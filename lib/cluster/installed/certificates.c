@@ -54,6 +54,9 @@ static void add_api_names(const struct host *h, yyjson_mut_val *names)
     json_push(names, "kubernetes.default.svc");
     json_push(names, textf("kubernetes.default.svc.%s", json_str(h->cluster, "clusterDomain")));
     json_push(names, plan_service_address(json_str(h->cluster, "serviceCIDR"), 1));
+    if (*json_str(h->machine, "secondAddress") != '\0') {
+        json_push(names, json_str(h->machine, "secondAddress"));
+    }
     if (*json_str(h->cluster, "virtualAddress") != '\0') {
         json_push(names, json_str(h->cluster, "virtualAddress"));
     }

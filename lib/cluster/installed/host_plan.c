@@ -25,6 +25,7 @@ struct plan_settings host_plan_settings(const struct host *h)
         .is_node = true,
         .name = h->name,
         .address = h->address,
+        .second_address = yyjson_mut_get_str(json_find(h->machine, "secondAddress")),
         .pod_cidr = json_str(h->cluster, "podCIDR"),
         .service_cidr = json_str(h->cluster, "serviceCIDR"),
         .domain = json_str(h->cluster, "clusterDomain"),

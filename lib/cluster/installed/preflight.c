@@ -1,6 +1,5 @@
 #include "cluster/installed/preflight.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/mount.h>
@@ -16,6 +15,7 @@
 
 #include "cluster/installed/address.h"
 #include "cluster/installed/admin.h"
+#include "cluster/installed/families.h"
 #include "cluster/installed/generated.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/teardown.h"
@@ -106,16 +106,23 @@ static bool check_disk(void)
            fail("%s has %llu MB free; make room for at least %d MB", dir, free_mb, FREE_MB_MIN);
 }
 
-static bool check_port(const char *port, const char *user)
+/* A kernel without that family has no listener in it. */
+static bool is_in_use(const char *address, const char *port)
 {
-    const struct sockaddr_in any = {.sin_family = AF_INET,
-                                    .sin_port = htons((uint16_t)strtoul(port, NULL, 10))};
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const union address_socket at = address_to_socket(address, (unsigned)strtoul(port, NULL, 10));
+    int fd = socket(at.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     int reuses = 1;
-    bool is_free = setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses) == 0 &&
-                   bind(fd, (const struct sockaddr *)&any, sizeof any) == 0;
+    bool is_used = setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses) == 0 &&
+                   bind(fd, &at.any, sizeof at) != 0 && errno == EADDRINUSE;
 
     (void)close(fd);
+    return is_used;
+}
+
+static bool check_port(const char *port, const char *user)
+{
+    bool is_free = !is_in_use("0.0.0.0", port) && !is_in_use("::", port);
+
     return is_free || fail("port %s is in use, and the %s needs it; stop the program that ss -ltnp "
                            "'sport = %s' shows",
                            port, user, port);
@@ -141,40 +148,41 @@ static bool check_ports(const struct host *h)
     return ok;
 }
 
-/* A route that is much wider than the range, as a VPN's, loses against the cluster's own. */
-static bool check_range(const struct host *h, const char *key, const char *flag)
+static long prefix_length(const char *range)
 {
-    const char *range = json_str(h->cluster, key);
-    const char *line = text_of(files_read("/proc/net/route"));
-    long bits = strtol(range + strcspn(range, "/") + 1, NULL, 10);
-    const char *clash = address_ranges_overlap(range, textf("%s/32", h->address))
-                            ? textf("the address %s", h->address)
-                            : NULL;
+    return strtol(range + strcspn(range, "/") + 1, NULL, 10);
+}
 
-    while (clash == NULL && (line = strchr(line, '\n')) != NULL && *++line != '\0') {
-        size_t name_len = strcspn(line, "\t");
-        unsigned long fields[7]; /* destination, gateway, flags, three counters, mask */
-        char text[INET_ADDRSTRLEN];
-        char *at = (char *)(uintptr_t)line + name_len;
-        const char *route;
-        int route_bits;
+/* A route that is much wider than the range, as a VPN's, loses against the cluster's own. */
+static const char *find_clash(const struct host *h, const char *range)
+{
+    if (address_ranges_overlap(range, families_address(h, range))) {
+        return textf("the address %s", families_address(h, range));
+    }
+    for (const struct address_route *r = address_routes(address_is_six(range)); r != NULL;
+         r = r->next) {
+        long widest_link = address_is_six(range) ? 16 : 2;
 
-        for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
-            fields[i] = strtoul(at, &at, 16);
-        }
-        route_bits = __builtin_popcountl(fields[6]);
-        route = textf("%s/%d",
-                      inet_ntop(AF_INET, &(struct in_addr){(uint32_t)fields[0]}, text, sizeof text),
-                      route_bits);
-        if ((fields[1] == 0 ? route_bits > 1 : route_bits >= bits) &&
-            address_ranges_overlap(range, route)) {
-            clash = textf("the route to %s on %.*s", route, (int)name_len, line);
+        if (prefix_length(r->to) >= (r->is_on_link ? widest_link : prefix_length(range)) &&
+            address_ranges_overlap(range, r->to)) {
+            return textf("the route to %s on %s", r->to, r->interface);
         }
     }
-    return clash == NULL ||
-           fail("the cluster's range %s overlaps %s; remove that, or create the cluster with "
-                "another %s",
-                range, clash, flag);
+    return NULL;
+}
+
+static bool check_range(const struct host *h, const char *key, const char *flag)
+{
+    JSON_EACH(range, address_split(json_str(h->cluster, key))) {
+        const char *clash = find_clash(h, json_str(range, ""));
+
+        if (clash != NULL) {
+            return fail("the cluster's range %s overlaps %s; remove that, or create the cluster "
+                        "with another %s",
+                        json_str(range, ""), clash, flag);
+        }
+    }
+    return true;
 }
 
 static bool check_files(const struct host *h)
@@ -209,6 +217,7 @@ static bool check_files(const struct host *h)
 bool preflight_check_virtual_address(const struct host *h)
 {
     const char *virtual = json_str(h->cluster, "virtualAddress");
+    const char *own = families_address(h, virtual);
     int err;
 
     JSON_EACH_KEY(name, kube_json_get(h->cluster, "servers")) {
@@ -220,16 +229,16 @@ bool preflight_check_virtual_address(const struct host *h)
     if (*virtual == '\0') {
         return true;
     }
-    if (!address_is_neighbor(h->address, virtual)) {
+    if (!address_is_neighbor(own, virtual)) {
         return fail("the virtual address %s is not in the subnet of %s, or is its network or "
                     "broadcast address",
-                    virtual, h->address);
+                    virtual, own);
     }
-    err = vip_link_probe(address_interface(h->address), virtual);
+    err = vip_link_probe(address_interface(own), virtual);
     if (err == EADDRINUSE) {
         return fail("another machine has the virtual address %s; choose an unused one", virtual);
     }
-    return err == 0 || fail("cannot send ARP requests for the virtual address: %s", strerror(err));
+    return err == 0 || fail("cannot ask the network for the virtual address: %s", strerror(err));
 }
 
 bool preflight_check(const struct host *h)
@@ -244,6 +253,7 @@ bool preflight_check(const struct host *h)
     }
     ok = check_disk() && ok;
     ok = check_ports(h) && ok;
+    ok = families_check_machine(h) && ok;
     ok = check_range(h, "podCIDR", "--pod-cidr") && ok;
     ok = check_range(h, "serviceCIDR", "--service-cidr") && ok;
     return check_files(h) && ok;

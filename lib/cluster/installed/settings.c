@@ -9,6 +9,7 @@
 #include "base/text_file.h"
 #include "cluster/installed/addons.h"
 #include "cluster/installed/address.h"
+#include "cluster/installed/families.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/registries.h"
 #include "cluster/plan/paths.h"
@@ -17,7 +18,6 @@
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 #include "kube/object/json/yaml.h"
-#include "kube/object/text/ip.h"
 #include "kube/object/text/names.h"
 
 enum { FILE_BYTES_MAX = 1 << 20, BACKUP_INTERVAL_MIN_MS = 60 * 1000, NAMES_MAX = 100 };
@@ -32,49 +32,6 @@ static bool check_name(const char *key, yyjson_mut_val *value)
             yyjson_mut_get_len(value) <= 63) ||
            fail("%s: %s is not a DNS name of at most 63 lowercase letters, digits, '-' and '.'",
                 key, json_text(value));
-}
-
-static bool check_address(const char *key, yyjson_mut_val *value)
-{
-    const char *text = json_str(value, "");
-
-    return (address_is_valid(text) &&
-            !address_ranges_overlap("127.0.0.0/8", textf("%s/32", text)) &&
-            !text_is(text, "0.0.0.0")) ||
-           fail("%s: %s is not an IPv4 address that other machines can reach", key,
-                json_text(value));
-}
-
-static bool check_virtual_address(const char *key, yyjson_mut_val *value)
-{
-    return yyjson_mut_equals_str(value, "") || check_address(key, value);
-}
-
-static bool check_range(const char *key, yyjson_mut_val *value, unsigned least, unsigned most)
-{
-    struct kube_ip_range range;
-    char masked[KUBE_IP_TEXT_MAX];
-
-    if (!kube_ip_range_parse(kube_json_str(value), &range) || !range.ip.is_four ||
-        range.ip.is_mapped || range.bits < least || range.bits > most) {
-        return fail("%s: %s is not one IPv4 range with a prefix length of %u to %u", key,
-                    json_text(value), least, most);
-    }
-    range = kube_ip_range_masked(&range);
-    (void)kube_ip_range_print(&range, masked);
-    return yyjson_mut_equals_str(value, masked) ||
-           fail("%s: %s is not the start of a range; did you mean %s?", key, json_text(value),
-                masked);
-}
-
-static bool check_pods(const char *key, yyjson_mut_val *value)
-{
-    return check_range(key, value, 8, 24);
-}
-
-static bool check_services(const char *key, yyjson_mut_val *value)
-{
-    return check_range(key, value, 12, 28);
 }
 
 static bool check_network(const char *key, yyjson_mut_val *value)
@@ -181,12 +138,12 @@ static const struct setting {
     bool (*check)(const char *key, yyjson_mut_val *value);
 } settings[] = {
     {"name", SCOPE_MACHINE, check_name},
-    {"address", SCOPE_MACHINE, check_address},
-    {"podCIDR", SCOPE_FIXED, check_pods},
-    {"serviceCIDR", SCOPE_FIXED, check_services},
+    {"address", SCOPE_MACHINE, families_check_addresses},
+    {"podCIDR", SCOPE_FIXED, families_check_pods},
+    {"serviceCIDR", SCOPE_FIXED, families_check_services},
     {"clusterDomain", SCOPE_FIXED, check_name},
     {"podNetwork", SCOPE_FIXED, check_network},
-    {"virtualAddress", SCOPE_CLUSTER, check_virtual_address},
+    {"virtualAddress", SCOPE_CLUSTER, families_check_virtual_address},
     {"tlsSANs", SCOPE_CLUSTER, check_names},
     {"registries", SCOPE_CLUSTER, check_registries},
     {"components", SCOPE_CLUSTER, check_components},
@@ -346,8 +303,7 @@ yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_v
 
 yyjson_mut_val *settings_defaults(void)
 {
-    return jsonf("{\"podCIDR\":\"10.244.0.0/16\",\"serviceCIDR\":\"" PLAN_SERVICE_CIDR "\","
-                 "\"clusterDomain\":\"" PLAN_DOMAIN "\",\"podNetwork\":\"auto\","
+    return jsonf("{\"clusterDomain\":\"" PLAN_DOMAIN "\",\"podNetwork\":\"auto\","
                  "\"backup\":{\"interval\":\"12h\",\"keep\":5},\"generation\":0}");
 }
 
@@ -374,10 +330,7 @@ bool settings_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new)
                      yyjson_mut_obj_iter_get_val(name));
         }
     }
-    return !address_ranges_overlap(json_str(cluster, "podCIDR"),
-                                   json_str(cluster, "serviceCIDR")) ||
-           fail("podCIDR %s and serviceCIDR %s overlap", json_str(cluster, "podCIDR"),
-                json_str(cluster, "serviceCIDR"));
+    return families_check_cluster(cluster);
 }
 
 bool settings_match(yyjson_mut_val *cluster, yyjson_mut_val *given)
@@ -439,7 +392,7 @@ static const char *settings_host_name(void)
 bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *peer)
 {
     const char *name = json_str(given, "name");
-    const char *address = json_str(given, "address");
+    const char *address = families_given_address(machine, given);
 
     if (*json_str(machine, "name") == '\0') {
         json_set_str(machine, "name", *name != '\0' ? name : settings_host_name());
@@ -467,7 +420,7 @@ bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *
     }
     json_set_str(machine, "address", address);
     json_set_str(machine, "interface", address_interface(address));
-    return check_address("address", kube_json_get(machine, "address"));
+    return families_check_addresses("address", kube_json_get(machine, "address"));
 }
 
 int64_t settings_backup_interval_s(yyjson_mut_val *cluster)

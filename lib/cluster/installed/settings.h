@@ -25,7 +25,7 @@ struct settings_flags {
  * cluster's or the machine's document; may be NULL). */
 yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far);
 
-/* The settings of a new cluster. */
+/* The settings of a new cluster, without its ranges (families.h). */
 yyjson_mut_val *settings_defaults(void);
 
 /* Copies the cluster-wide settings of `given` to `cluster`, and checks them together. Ranges,

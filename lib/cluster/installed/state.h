@@ -14,7 +14,7 @@
  *
  * `machine`:
  *     id, name, address, interface, controlPlane
- *     secondAddress  in a dual-stack cluster, the node's address of the other family
+ *     secondAddress, secondInterface   of the other family in a dual-stack cluster (families.h)
  *     fixedAddress   the user chose the address, so it only moves within its interface
  *     components     flags for this machine, on top of the cluster's
  *     proven         {components}: the cluster's flags with which this machine was last healthy

@@ -8,7 +8,9 @@
 #include "cluster/installed/backup.h"
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/fallback.h"
+#include "cluster/installed/families.h"
 #include "cluster/installed/images.h"
+#include "cluster/installed/manager.h"
 #include "cluster/installed/members.h"
 #include "cluster/installed/roles.h"
 #include "cluster/installed/services.h"
@@ -16,7 +18,6 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
-#include "cluster/installed/manager.h"
 #include "kube/object/json/lists.h"
 
 enum { REGISTER_MS = 60000 };
@@ -49,7 +50,7 @@ static bool follow_address(struct host *h)
 
 bool sync_local(struct host *h, const struct sync_options *options)
 {
-    if (!follow_address(h) || !services_write(h, options->renew)) {
+    if (!follow_address(h) || !families_follow_second(h) || !services_write(h, options->renew)) {
         return false;
     }
     if (h->is_server && !text_is(json_str(h->machine, "peerAddress"), h->address) &&

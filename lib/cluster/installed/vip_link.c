@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <net/if.h>
+#include <netinet/icmp6.h>
 #include <netinet/if_ether.h>
 #include <netpacket/packet.h>
 #include <poll.h>
@@ -14,6 +15,8 @@
 
 #include <linux/rtnetlink.h>
 
+#include "base/ndp.h"
+#include "cluster/installed/address.h"
 #include "cluster/script/deadline.h"
 
 enum { PROBES = 3, PROBE_MS = 100 };
@@ -21,26 +24,32 @@ enum { PROBES = 3, PROBE_MS = 100 };
 struct address_request {
     struct nlmsghdr header;
     struct ifaddrmsg message;
-    struct rtattr local_header;
-    in_addr_t local;
     struct rtattr lifetime_header;
     struct ifa_cacheinfo lifetime;
+    struct rtattr flags_header;
+    uint32_t flags;
+    struct rtattr local_header;
+    struct in6_addr local; /* with IPv4, the message ends after four of these bytes */
 };
 
+/* An IPv6 address is added as deprecated, so that it is never the source of a new connection. */
 static int change(uint16_t type, const char *interface, const char *address, unsigned lifetime_s)
 {
-    const struct address_request request = {
-        .header = {.nlmsg_len = sizeof request,
+    bool is_six = address_is_six(address);
+    unsigned char len = is_six ? sizeof(struct in6_addr) : sizeof(in_addr_t);
+    struct address_request request = {
+        .header = {.nlmsg_len = (uint32_t)offsetof(struct address_request, local) + len,
                    .nlmsg_type = type,
                    .nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK |
                                   (type == RTM_NEWADDR ? NLM_F_CREATE | NLM_F_REPLACE : 0)},
-        .message = {.ifa_family = AF_INET,
-                    .ifa_prefixlen = 32,
+        .message = {.ifa_family = is_six ? AF_INET6 : AF_INET,
+                    .ifa_prefixlen = is_six ? 128 : 32,
                     .ifa_index = if_nametoindex(interface)},
-        .local_header = {RTA_LENGTH(sizeof request.local), IFA_LOCAL},
-        .local = inet_addr(address),
         .lifetime_header = {RTA_LENGTH(sizeof request.lifetime), IFA_CACHEINFO},
-        .lifetime = {.ifa_prefered = lifetime_s, .ifa_valid = lifetime_s}};
+        .lifetime = {.ifa_prefered = is_six ? 0 : lifetime_s, .ifa_valid = lifetime_s},
+        .flags_header = {RTA_LENGTH(sizeof request.flags), IFA_FLAGS},
+        .flags = is_six ? IFA_F_NODAD | IFA_F_NOPREFIXROUTE : 0,
+        .local_header = {(unsigned short)RTA_LENGTH(len), IFA_LOCAL}};
     struct {
         struct nlmsghdr header;
         struct nlmsgerr result;
@@ -51,7 +60,9 @@ static int change(uint16_t type, const char *interface, const char *address, uns
     if (fd < 0) {
         return errno;
     }
-    if (send(fd, &request, sizeof request, 0) < 0 || recv(fd, &answer, sizeof answer, 0) < 0) {
+    (void)inet_pton(request.message.ifa_family, address, &request.local);
+    if (send(fd, &request, request.header.nlmsg_len, 0) < 0 ||
+        recv(fd, &answer, sizeof answer, 0) < 0) {
         err = errno;
     } else {
         err = -answer.result.error;
@@ -99,27 +110,41 @@ static int send_request(int fd, const char *interface, in_addr_t sender, in_addr
 
 int vip_link_announce(const char *interface, const char *address)
 {
-    int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    const union address_socket ip = address_to_socket(address, 0);
+    bool is_six = address_is_six(address);
+    int fd = is_six ? ndp_open(false) : socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     int err;
 
     if (fd < 0) {
         return errno;
     }
-    err = send_request(fd, interface, inet_addr(address), inet_addr(address));
+    err = is_six ? ndp_advertise(fd, if_nametoindex(interface), &ip.six.sin6_addr, NULL)
+                 : send_request(fd, interface, inet_addr(address), inet_addr(address));
     (void)close(fd);
     return err;
 }
 
-static bool hears_from(int fd, in_addr_t ip)
+/* Reads one packet. */
+static bool is_claimed(int fd, const union address_socket *ip)
+{
+    struct nd_neighbor_advert advert;
+    struct ether_arp arp;
+
+    if (ip->any.sa_family == AF_INET6) {
+        return recv(fd, &advert, sizeof advert, 0) == (ssize_t)sizeof advert &&
+               IN6_ARE_ADDR_EQUAL(&advert.nd_na_target, &ip->six.sin6_addr);
+    }
+    return recv(fd, &arp, sizeof arp, 0) == (ssize_t)sizeof arp &&
+           memcmp(arp.arp_spa, &ip->four.sin_addr, sizeof arp.arp_spa) == 0;
+}
+
+static bool hears_from(int fd, const union address_socket *ip)
 {
     uint64_t end_ms = deadline_now_ms() + PROBE_MS;
     struct pollfd readable = {.fd = fd, .events = POLLIN};
-    struct ether_arp arp;
 
     for (uint64_t now_ms = deadline_now_ms(); now_ms < end_ms; now_ms = deadline_now_ms()) {
-        if (poll(&readable, 1, (int)(end_ms - now_ms)) == 1 &&
-            recv(fd, &arp, sizeof arp, 0) == (ssize_t)sizeof arp &&
-            memcmp(arp.arp_spa, &ip, sizeof ip) == 0) {
+        if (poll(&readable, 1, (int)(end_ms - now_ms)) == 1 && is_claimed(fd, ip)) {
             return true;
         }
     }
@@ -131,16 +156,19 @@ int vip_link_probe(const char *interface, const char *address)
     const struct sockaddr_ll local = {.sll_family = AF_PACKET,
                                       .sll_protocol = htons(ETH_P_ARP),
                                       .sll_ifindex = (int)if_nametoindex(interface)};
-    int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    const union address_socket ip = address_to_socket(address, 0);
+    bool is_six = address_is_six(address);
+    int fd = is_six ? ndp_open(true) : socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     int err;
 
     if (fd < 0) {
         return errno;
     }
-    err = bind(fd, (const struct sockaddr *)&local, sizeof local) == 0 ? 0 : errno;
+    err = is_six || bind(fd, (const struct sockaddr *)&local, sizeof local) == 0 ? 0 : errno;
     for (int i = 0; err == 0 && i < PROBES; i++) {
-        err = send_request(fd, interface, INADDR_ANY, inet_addr(address));
-        if (err == 0 && hears_from(fd, inet_addr(address))) {
+        err = is_six ? ndp_solicit(fd, if_nametoindex(interface), &ip.six.sin6_addr)
+                     : send_request(fd, interface, INADDR_ANY, inet_addr(address));
+        if (err == 0 && hears_from(fd, &ip)) {
             err = EADDRINUSE;
         }
     }

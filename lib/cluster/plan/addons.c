@@ -43,6 +43,7 @@ static void add_traefik(const struct plan_settings *s, yyjson_mut_val *addons)
     add(addons, "traefik.yaml", ingress || gateway, ARGS(
         "namespace", TRAEFIK_NAMESPACE,
         "image", TRAEFIK_IMAGE,
+        "dual_stack", template_bool(s->second_address != NULL),
         "ingress", template_bool(ingress),
         "gateway", template_bool(gateway)));
 }

@@ -297,7 +297,8 @@ static void kubelet_flags(const struct line *l)
     set(l, ARGS(
         "kubeconfig", plan_path(s, textf("pki/kubelet-%s.conf", s->name), HOST_NODE_CONF),
         "hostname-override", s->name,
-        "node-ip", s->address,
+        "node-ip", s->second_address == NULL ? s->address
+                                             : textf("%s,%s", s->address, s->second_address),
         "pod-infra-container-image", PLAN_PAUSE_IMAGE,
         "client-ca-file", cluster_ca(s)));
     if (s->is_local) {

@@ -56,6 +56,7 @@ struct plan_settings {
     bool is_node;
     const char *name;
     const char *address;
+    const char *second_address; /* of the other IP family; NULL: none */
     const char *pod_cidr;
     const char *service_cidr;
     const char *domain;
