@@ -13,6 +13,7 @@
 #include "flags/flags.h"
 #include "kube/node/proxy/driver/driver.h"
 #include "kube/node/proxy/driver/process.h"
+#include "kube/node/proxy/pod_network.h"
 #include "kube/object/schema/version.h"
 #include "shared/limits.h"
 #include "shared/named_files.h"
@@ -35,6 +36,8 @@ struct arguments {
     const char *node_ports;
     const char *cni_folder;
     const char *pod_network;
+    const char *mtu;
+    const char *service_routes;
     const char *detect;
     const char *bridge;
     const char *prefix;
@@ -83,6 +86,11 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
         {NULL, "pod-network", FLAG_STRING, &a->pod_network, "routes",
          "how pods reach other nodes: routes, vxlan, wireguard, or auto (routes within a subnet, "
          "else vxlan)"},
+        {NULL, "pod-network-mtu", FLAG_STRING, &a->mtu, "",
+         "auto: all pods, also running ones, follow the smallest MTU of all nodes; a number also "
+         "limits it"},
+        {NULL, "service-routes", FLAG_STRING, &a->service_routes, "",
+         "service CIDRs that get a route while this node has no default route"},
         {NULL, "wireguard-key-dir", FLAG_STRING, &a->settings.network.key_folder, KEY_FOLDER,
          "directory of this node's WireGuard key, which is created if it is missing"},
         {"Rules", "proxy-mode", FLAG_STRING, &a->mode, "iptables",
@@ -332,6 +340,31 @@ static int main_network(struct arguments *a, struct kvs_error *error)
     return 0;
 }
 
+static int main_paths(struct arguments *a, struct kvs_error *error)
+{
+    struct proxy_network_settings *s = &a->settings.network;
+    struct kube_ip_range range;
+    struct kvs_view item;
+
+    s->shares_mtu = a->mtu[0] != '\0';
+    s->mtu_max = pod_mtu_parse(a->mtu);
+    if (s->shares_mtu && s->mtu_max == 0 && strcmp(a->mtu, "auto") != 0) {
+        return main_refuse(error, "pod-network-mtu", "must be auto or a number from 576 to 65535");
+    }
+    for (const char *list = a->service_routes; view_next_item(&list, &item);) {
+        if (s->n_services == PROXY_RANGES_MAX || !kube_ip_range_parse(item, &range) ||
+            range.bits == 0) {
+            return main_refuse(error, "service-routes", a->service_routes);
+        }
+        s->services[s->n_services++] = kube_ip_range_masked(&range);
+    }
+    if (a->cni_folder == NULL && (s->shares_mtu || s->n_services > 0)) {
+        return main_refuse(error, s->shares_mtu ? "pod-network-mtu" : "service-routes",
+                           "needs --cni-conf-dir");
+    }
+    return 0;
+}
+
 static int main_settle(struct arguments *a, struct kvs_error *error)
 {
     struct proxy_config *c = &a->config;
@@ -350,6 +383,7 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
     }
     err = main_ipvs(a, error);
     err = err != 0 ? err : main_network(a, error);
+    err = err != 0 ? err : main_paths(a, error);
     err = err != 0 ? err : process_flags_settle(&a->shared, error);
     if (err != 0) {
         return err;
@@ -445,6 +479,8 @@ int main(int argc, char **argv)
                                                    .tcp_close_wait_ms = 3600 * 1000}},
                           .settings.network.key_folder = KEY_FOLDER,
                           .pod_network = "routes",
+                          .mtu = "",
+                          .service_routes = "",
                           .detect = "ClusterCIDR",
                           .bridge = "",
                           .prefix = "",

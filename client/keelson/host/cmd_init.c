@@ -3,6 +3,7 @@
 
 #include "cluster/installed/enroll.h"
 #include "cluster/installed/keys.h"
+#include "cluster/installed/network.h"
 #include "cluster/installed/preflight.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
@@ -43,7 +44,7 @@ static bool try_here(struct host *h, yyjson_mut_val *given)
     const char *rejected = json_str(h->machine, "rejected");
 
     h->address = json_str(h->machine, "address");
-    if (!settings_merge(h->cluster, given, false) ||
+    if (!settings_merge(h->cluster, given, false) || !network_check_change(h, before) ||
         (!text_is(json_str(before, "virtualAddress"), json_str(h->cluster, "virtualAddress")) &&
          !preflight_check_virtual_address(h))) {
         return false;
@@ -94,7 +95,11 @@ bool cmd_init(const struct settings_flags *flags)
         return false;
     }
     if (enroll_is_pending(&h)) {
-        return create(&h, given) && enroll_print_welcome(&h);
+        if (!create(&h, given)) {
+            return false;
+        }
+        network_print_capacity(&h);
+        return enroll_print_welcome(&h);
     }
     user_flags_warn_of_registration(&flags->extra_config);
     before = json_parse(view_str(json_text(h.cluster)));

@@ -7,6 +7,7 @@
 #include "cluster/installed/health.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/members.h"
+#include "cluster/installed/network.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
 #include "cluster/installed/sync.h"
@@ -160,7 +161,7 @@ static bool join(struct join *j, const struct settings_flags *flags)
     j->api = j->has_token ? contact_open(j->contact, &j->token)
                           : api_open(HOST_NODE_CONF, textf("https://%s", j->contact));
     h->cluster = j->api == NULL ? NULL : fetch_cluster(j);
-    if (h->cluster == NULL || !check_name(j)) {
+    if (h->cluster == NULL || !check_name(j) || !network_check_room(h, j->api)) {
         return false;
     }
     if (h->is_server && !enroll_is_pending(h) &&

@@ -49,6 +49,17 @@ static bool is_word(const char *const *words, size_t n_words, const char *word)
         NULL, "virtual-address", FLAG_STRING, &given.settings.virtual_address, "IP",               \
             "an unused address in the servers' subnet, which one healthy server holds"             \
     }
+/* clang-format off */
+#define FLAGS_OF_SITE                                                                              \
+    {NULL, "open-firewall", FLAG_OPTIONAL, &given.settings.open_firewall, "",                      \
+     "add the rules that the cluster needs to this machine's ufw or firewalld"},                   \
+    {NULL, "http-proxy", FLAG_STRING, &given.settings.http_proxy, "URL",                           \
+     "this machine's proxy for registries without TLS ($HTTP_PROXY); empty: none"},                \
+    {NULL, "https-proxy", FLAG_STRING, &given.settings.https_proxy, "URL",                         \
+     "this machine's proxy for other registries ($HTTPS_PROXY); empty: none"},                     \
+    {NULL, "no-proxy", FLAG_STRING, &given.settings.no_proxy, "LIST",                              \
+     "registries that this machine reaches directly ($NO_PROXY)"}
+/* clang-format on */
 
 /* --- membership ------------------------------------------------------------------------------- */
 
@@ -66,7 +77,10 @@ static const struct flag init_flags[] = {
     {NULL, "cluster-domain", FLAG_STRING, &given.settings.cluster_domain, "DOMAIN",
      "DNS domain of services (cluster.local)"},
     {NULL, "pod-network", FLAG_STRING, &given.settings.pod_network, "KIND",
-     "auto, routes, vxlan, wireguard, or none to install your own (auto)"},
+     "vxlan, wireguard, routes, auto, or none to install your own (vxlan)"},
+    {NULL, "mtu", FLAG_STRING, &given.settings.mtu, "BYTES",
+     "the largest packet that passes between the machines (0: as their interfaces say)"},
+    FLAGS_OF_SITE,
     {NULL, "disable", FLAG_LIST, &given.settings.disable, "ADDON",
      "do not install this add-on; may be repeated"},
     {NULL, "extra-config", FLAG_LIST, &given.settings.extra_config, "COMPONENT.FLAG=VALUE",
@@ -100,6 +114,7 @@ static const struct flag join_flags[] = {
     FLAG_ADDRESS,
     {NULL, "extra-config", FLAG_LIST, &given.settings.extra_config, "COMPONENT.FLAG=VALUE",
      "a flag for a component on this machine; COMPONENT.FLAG- removes it; may be repeated"},
+    FLAGS_OF_SITE,
 };
 
 static const struct subcommand join_command;
@@ -310,7 +325,7 @@ static const struct subcommand backup_command = {
     .run = run_backup};
 
 static const struct flag restore_flags[] = {FLAG_CONFIG, FLAG_NAME, FLAG_ADDRESS,
-                                            FLAG_VIRTUAL_ADDRESS};
+                                            FLAG_VIRTUAL_ADDRESS, FLAGS_OF_SITE};
 
 static const struct subcommand restore_command;
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "cluster/installed/addons.h"
+#include "cluster/installed/firewall.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/images.h"
 #include "cluster/installed/keys.h"
@@ -60,7 +61,8 @@ bool enroll_begin(struct host *h)
         }
         json_set(h->machine, "found", teardown_find_existing());
     }
-    if (!host_save(h) || !programs_check(programs_own())) {
+    if (!firewall_check(h, false, true) || !host_save(h) || !firewall_open(h) ||
+        !programs_check(programs_own())) {
         return false;
     }
     id = programs_stage(programs_own());

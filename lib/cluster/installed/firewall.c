@@ -192,7 +192,16 @@ bool firewall_suspect(const struct host *h, yyjson_mut_val *findings)
     return true;
 }
 
-bool firewall_check(const struct host *h, bool has_peers)
+bool firewall_check_setting(const char *key, yyjson_mut_val *value)
+{
+    const char *text = yyjson_mut_is_str(value) ? json_str(value, "") : json_text(value);
+
+    return text_is(text, "true") || text_is(text, "false")
+               ? yyjson_mut_set_bool(value, text_is(text, "true"))
+               : fail("%s: %s is not true or false", key, json_text(value));
+}
+
+bool firewall_check(const struct host *h, bool has_peers, bool may_refuse)
 {
     struct survey s = survey(h, PACKET_CERTAIN);
     size_t n_automatic = yyjson_mut_obj_size(s.automatic);
@@ -204,17 +213,14 @@ bool firewall_check(const struct host *h, bool has_peers)
         return true;
     }
     report(&s, "blocks",
-           is_needed ? "Allow that"
-                     : "The cluster works for now, but further machines and some pods need that. "
-                       "Allow it",
-           findings);
+           is_needed ? "Allow that" : "Other machines and some pods need that. Allow it", findings);
     finding_print_all(stderr, findings);
     (void)fputc('\n', stderr);
     if (opens) {
-        return fail("only ufw and firewalld can be opened for you; run the commands above") ||
-               !is_needed;
+        (void)fail("only ufw and firewalld can be opened for you; run the commands above");
+        return !may_refuse || !is_needed;
     }
-    return !is_needed || n_automatic == 0 ||
+    return !may_refuse || !is_needed || n_automatic == 0 ||
            fail("the firewall would block the cluster; run the commands above and repeat this one, "
                 "or add --open-firewall to it");
 }

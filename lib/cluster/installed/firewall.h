@@ -16,9 +16,11 @@ bool firewall_suspect(const struct host *h, yyjson_mut_val *findings);
 /* What other machines must reach on a server or a worker, as "10250/tcp, 8472/udp". */
 const char *firewall_ports(yyjson_mut_val *cluster, bool is_server);
 
-/* Before a machine is changed. Prints the commands that the firewall lacks. False if the cluster
- * cannot work without them, and they are those of ufw or firewalld. */
-bool firewall_check(const struct host *h, bool has_peers);
+/* Before a machine is changed. Prints the commands that the firewall lacks. False if `may_refuse`,
+ * the cluster cannot work without them, and they are those of ufw or firewalld. */
+bool firewall_check(const struct host *h, bool has_peers, bool may_refuse);
+/* Checks openFirewall, and turns a text into a boolean. */
+bool firewall_check_setting(const char *key, yyjson_mut_val *value);
 /* With the setting openFirewall: adds the rules that ufw or firewalld lacks, removes those of ours
  * that are not needed any more, and saves the machine's state. */
 bool firewall_open(struct host *h);

@@ -64,6 +64,8 @@ static bool link_resolvers(void)
 bool generated_write(const struct host *h)
 {
     return write_planned(h) && (!h->is_server || write_server(h)) && link_resolvers() &&
+           (text_is(json_str(h->cluster, "podNetwork"), "wireguard") ||
+            files_remove(HOST_GENERATED "/wireguard")) &&
            files_make_dir(HOST_IMAGES, 0700) && files_make_dir(HOST_CNI "/net.d", 0700) &&
            files_link(host_program("keelson-cni"), HOST_CNI "/bin/keelson-cni") &&
            files_link(host_program("keelson-cni"), HOST_CNI "/bin/loopback");

@@ -34,6 +34,7 @@ struct plan_settings host_plan_settings(const struct host *h)
         .may_lower_score = capable_of_lower_scores(),
         .installed = {.id = json_str(h->machine, "id"),
                       .pod_network = json_str(h->cluster, "podNetwork"),
+                      .mtu = (unsigned)kube_json_get_int(h->cluster, "mtu", 0),
                       .virtual_address = json_str(h->cluster, "virtualAddress"),
                       .store_members = json_str(h->machine, "initialStore.cluster"),
                       .store_state = json_str(h->machine, "initialStore.state"),

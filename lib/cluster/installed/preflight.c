@@ -17,6 +17,7 @@
 #include "cluster/installed/address.h"
 #include "cluster/installed/admin.h"
 #include "cluster/installed/generated.h"
+#include "cluster/installed/network.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/teardown.h"
 #include "cluster/installed/units.h"
@@ -237,11 +238,7 @@ bool preflight_check(const struct host *h)
     bool ok = programs_check(programs_own());
 
     ok = check_kernel() && ok;
-    if (text_is(json_str(h->cluster, "podNetwork"), "wireguard") &&
-        !files_exists("/sys/module/wireguard") &&
-        !run_quietly(ARGS("modprobe", "wireguard"), NULL)) {
-        ok = fail("the kernel has no WireGuard; install its module \"wireguard\"");
-    }
+    ok = network_check_kernel(h) && ok;
     ok = check_disk() && ok;
     ok = check_ports(h) && ok;
     ok = check_range(h, "podCIDR", "--pod-cidr") && ok;

@@ -25,7 +25,7 @@ static const struct role {
     {"keelson:approve-renewal", NODES,
      "system:certificates.k8s.io:certificatesigningrequests:selfnodeclient", NULL, false},
     {"keelson:check-node-name", JOINER, NULL,
-     "{apiGroups: [\"\"], resources: [nodes], verbs: [get]}", false},
+     "{apiGroups: [\"\"], resources: [nodes], verbs: [get, list]}", false},
     /* For `keelson reset`. NodeRestriction limits a node to its own object. */
     {"keelson:leave", NODES, NULL, "{apiGroups: [\"\"], resources: [nodes], verbs: [delete]}",
      false},

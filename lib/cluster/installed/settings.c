@@ -9,6 +9,9 @@
 #include "base/text_file.h"
 #include "cluster/installed/addons.h"
 #include "cluster/installed/address.h"
+#include "cluster/installed/firewall.h"
+#include "cluster/installed/http_proxy.h"
+#include "cluster/installed/network.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/registries.h"
 #include "cluster/plan/paths.h"
@@ -185,7 +188,12 @@ static const struct setting {
     {"podCIDR", SCOPE_FIXED, check_pods},
     {"serviceCIDR", SCOPE_FIXED, check_services},
     {"clusterDomain", SCOPE_FIXED, check_name},
-    {"podNetwork", SCOPE_FIXED, check_network},
+    {"podNetwork", SCOPE_CLUSTER, check_network},
+    {"mtu", SCOPE_CLUSTER, network_check_mtu},
+    {"openFirewall", SCOPE_MACHINE, firewall_check_setting},
+    {"httpProxy", SCOPE_MACHINE, http_proxy_check_url},
+    {"httpsProxy", SCOPE_MACHINE, http_proxy_check_url},
+    {"noProxy", SCOPE_MACHINE, http_proxy_check_list},
     {"virtualAddress", SCOPE_CLUSTER, check_virtual_address},
     {"tlsSANs", SCOPE_CLUSTER, check_names},
     {"registries", SCOPE_CLUSTER, check_registries},
@@ -291,6 +299,11 @@ settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson
                                     {"virtualAddress", f->virtual_address},
                                     {"podCIDR", f->pod_cidr},
                                     {"serviceCIDR", f->service_cidr},
+                                    {"mtu", f->mtu},
+                                    {"openFirewall", f->open_firewall},
+                                    {"httpProxy", f->http_proxy},
+                                    {"httpsProxy", f->https_proxy},
+                                    {"noProxy", f->no_proxy},
                                     {"clusterDomain", f->cluster_domain},
                                     {"podNetwork", f->pod_network}};
     struct kvs_view item;
@@ -347,12 +360,15 @@ yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_v
 yyjson_mut_val *settings_defaults(void)
 {
     return jsonf("{\"podCIDR\":\"10.244.0.0/16\",\"serviceCIDR\":\"" PLAN_SERVICE_CIDR "\","
-                 "\"clusterDomain\":\"" PLAN_DOMAIN "\",\"podNetwork\":\"auto\","
+                 "\"clusterDomain\":\"" PLAN_DOMAIN "\",\"podNetwork\":\"vxlan\","
                  "\"backup\":{\"interval\":\"12h\",\"keep\":5},\"generation\":0}");
 }
 
 bool settings_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new)
 {
+    if (!network_check_merge(cluster, given, is_new)) {
+        return false;
+    }
     for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
         const char *key = settings[i].key;
         yyjson_mut_val *value = kube_json_get(given, key);
@@ -441,6 +457,12 @@ bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *
     const char *name = json_str(given, "name");
     const char *address = json_str(given, "address");
 
+    if (!http_proxy_place(machine, given)) {
+        return false;
+    }
+    if (kube_json_get(given, "openFirewall") != NULL) {
+        json_set(machine, "openFirewall", kube_json_get(given, "openFirewall"));
+    }
     if (*json_str(machine, "name") == '\0') {
         json_set_str(machine, "name", *name != '\0' ? name : settings_host_name());
         if (!check_name("host name (set another with --name)", kube_json_get(machine, "name"))) {
@@ -457,8 +479,8 @@ bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *
     } else {
         address = address_towards(peer);
     }
-    if (address == NULL) {
-        return fail("this machine has no default route; choose its address with --address");
+    if (address == NULL && (address = network_only_address()) == NULL) {
+        return false;
     }
     if (address_interface(address) == NULL) {
         return fail("no interface of this machine has the address %s; correct --address or the "

@@ -13,6 +13,11 @@ struct settings_flags {
     const char *virtual_address;
     const char *pod_cidr;
     const char *service_cidr;
+    const char *mtu;
+    const char *open_firewall;
+    const char *http_proxy;
+    const char *https_proxy;
+    const char *no_proxy;
     const char *cluster_domain;
     const char *pod_network;
     struct flag_list tls_sans;
@@ -28,8 +33,8 @@ yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_v
 /* The settings of a new cluster. */
 yyjson_mut_val *settings_defaults(void);
 
-/* Copies the cluster-wide settings of `given` to `cluster`, and checks them together. Ranges,
- * domain and pod network can only be set if `is_new`. */
+/* Copies the cluster-wide settings of `given` to `cluster`, and checks them together. Ranges
+ * and domain can only be set if `is_new`. */
 bool settings_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new);
 
 /* Whether the cluster-wide settings in `given`, except `components`, equal the cluster's. */

@@ -3,6 +3,7 @@
  *
  * `cluster` is the same on all members; the API server distributes it (shared.h):
  *     id, podCIDR, serviceCIDR, clusterDomain, podNetwork, virtualAddress     strings
+ *     mtu         a limit for the network between the machines; absent or 0: none
  *     tlsSANs     list of names
  *     addons      {NAME: bool}; absent names have their default
  *     registries  as in the configuration file (registries.h)
@@ -19,6 +20,8 @@
  *     components     flags for this machine, on top of the cluster's
  *     proven         {components}: the cluster's flags with which this machine was last healthy
  *     rejected       a hash of newer flags that failed here; while it is set, `proven` is used
+ *     httpProxy, httpsProxy, noProxy, proxyEnvironment     see http_proxy.h; may hold passwords
+ *     openFirewall   Keelson may add rules, which it records in `firewallRules`
  *     contact        "HOST:PORT" that was given to `join`, until the first sync
  *     pending        "init", "join" or "restore" until that command has succeeded
  *     peerAddress    the address under which the store knows this member

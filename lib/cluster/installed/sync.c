@@ -8,6 +8,7 @@
 #include "cluster/installed/backup.h"
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/fallback.h"
+#include "cluster/installed/firewall.h"
 #include "cluster/installed/images.h"
 #include "cluster/installed/members.h"
 #include "cluster/installed/roles.h"
@@ -56,7 +57,9 @@ bool sync_local(struct host *h, const struct sync_options *options)
         !(manager_start(COMPONENT_STORE) && members_follow_address(h))) {
         return false;
     }
-    return services_update(h, COMPONENT_COUNT - 1, options->start);
+    bool is_open = firewall_open(h);
+
+    return services_update(h, COMPONENT_COUNT - 1, options->start) && is_open;
 }
 
 static bool sync_settings(struct host *h)

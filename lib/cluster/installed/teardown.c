@@ -9,6 +9,7 @@
 
 #include "base/tree.h"
 #include "cluster/installed/admin.h"
+#include "cluster/installed/firewall.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
@@ -210,6 +211,7 @@ bool teardown_run(const struct host *h, bool delete_volumes)
     if (!ok) {
         return false;
     }
+    firewall_close(h);
     remove_runtime_traces();
     ok = unmount_below(HOST_RUN) && unmount_below(HOST_CONTAINERD) &&
          remove_kubelet_files(found, delete_volumes) && remove_network() && empty_dir(HOST_RUN) &&

@@ -272,6 +272,7 @@ static void containerd_flags(const struct line *l)
 static void proxy_flags(const struct line *l)
 {
     const char *network = l->s->installed.pod_network;
+    unsigned mtu = l->s->installed.mtu;
 
     set(l, ARGS("hostname-override", l->s->name, "cluster-cidr", l->s->pod_cidr));
     if (l->s->is_local) {
@@ -282,6 +283,8 @@ static void proxy_flags(const struct line *l)
     if (!text_is(network, "none")) {
         set(l, ARGS(
             "pod-network", network,
+            "pod-network-mtu", mtu == 0 ? "auto" : textf("%u", mtu),
+            "service-routes", l->s->service_cidr,
             "cni-conf-dir", HOST_CNI "/net.d",
             "cni-bin-dir", HOST_CNI "/bin"));
     }

@@ -12,6 +12,7 @@
 
 /* Bytes that a tunnel adds over IPv4; IPv6 adds 20 more. */
 enum { VXLAN_OVERHEAD = 50, WIREGUARD_OVERHEAD = 60, SIX_OVERHEAD = 20, USUAL_MTU = 1500 };
+enum { SIX_MTU_MIN = 1280 };
 
 void pod_network_init(struct pod_network *n,
                       const struct proxy_settings *settings,
@@ -192,6 +193,25 @@ static struct pod_peer peer_make(const struct network_node *node, bool is_six)
         peer.mac[i] = (unsigned char)(sum >> (8 * i));
     }
     return peer;
+}
+
+static unsigned smaller_mtu(unsigned a, unsigned b)
+{
+    return a == 0 || (b != 0 && b < a) ? b : a;
+}
+
+/* A node silently drops a neighbour's packets if they exceed its own MTU. */
+static unsigned
+shared_mtu(const struct pod_network *n, const struct network_node *here, unsigned own)
+{
+    struct kube_keymap_at at = kube_keymap_seek(&n->nodes, view_make("", 0));
+    unsigned mtu = smaller_mtu(own, n->settings->network.mtu_max);
+    const struct network_node *node;
+
+    while ((node = kube_keymap_next(&n->nodes, &at, NULL)) != NULL) {
+        mtu = node != here || own == 0 ? smaller_mtu(mtu, node->published.mtu) : mtu;
+    }
+    return mtu;
 }
 
 /* The tunnel runs over IPv4 if the node has such an address, and carries both families. Mode auto
@@ -380,7 +400,13 @@ struct pod_network_plan pod_network_plan(struct pod_network *n, unsigned mtu, st
         return plan;
     }
     plan.pods = here->pods;
-    plan_tunnel(n, here, mtu, &plan.tunnel);
+    plan_tunnel(n, here, n->settings->network.shares_mtu ? shared_mtu(n, here, mtu) : mtu,
+                &plan.tunnel);
+    /* With less, an interface loses its IPv6 addresses. The tunnel's packets are then fragmented.
+     */
+    if (here->pods.has[1] && plan.tunnel.mtu != 0 && plan.tunnel.mtu < SIX_MTU_MIN) {
+        plan.tunnel.mtu = SIX_MTU_MIN;
+    }
     mtu = plan.tunnel.mtu;
     buf_init(&config);
     buf_init(&rules);

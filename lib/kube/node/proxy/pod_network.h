@@ -24,6 +24,8 @@ enum {
     POD_VXLAN_PORT = 8472,
     POD_VXLAN_ID = 75,
     POD_WIREGUARD_PORT = 51820,
+    POD_MTU_MIN = 576,
+    POD_MTU_MAX = 65535,
     POD_MAC_BYTES = 6,
     POD_KEY_BYTES = 32,
     POD_KEY_TEXT_LEN = 44, /* in base64 */
@@ -38,6 +40,7 @@ struct pod_key {
 struct pod_published {
     struct proxy_ranges subnets; /* mode auto: its addresses, with their prefix lengths */
     struct pod_key key;          /* mode wireguard: its public key */
+    unsigned mtu;                /* with `shares_mtu`: of its interface; 0: unknown */
 };
 
 struct pod_network {
@@ -109,6 +112,8 @@ void pod_published_patch(const struct pod_published *p, struct buf *to);
 
 /* False if `text` is not a key in base64. */
 bool pod_key_parse(struct kvs_view text, struct pod_key *ret_key);
+/* 0 unless `text` (may be NULL) is a number from POD_MTU_MIN to POD_MTU_MAX. */
+unsigned pod_mtu_parse(const char *text);
 
 /* Orders by destination, for qsort and bsearch over struct pod_route. */
 int pod_route_compare(const void *a, const void *b);

@@ -1,10 +1,12 @@
 /* The annotations in which a node tells the others about its part of the pod network. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/base64.h"
 #include "base/view.h"
 #include "kube/node/proxy/pod_network_int.h"
 
+#define MTU        "keelson.io/mtu"
 #define SUBNETS    "keelson.io/subnets"
 #define PUBLIC_KEY "keelson.io/wireguard-public-key"
 
@@ -23,6 +25,14 @@ bool pod_key_parse(struct kvs_view text, struct pod_key *ret_key)
     return ret_key->is_set;
 }
 
+unsigned pod_mtu_parse(const char *text)
+{
+    char *end;
+    unsigned long mtu = strtoul(text != NULL ? text : "", &end, 10);
+
+    return *end == '\0' && mtu >= POD_MTU_MIN && mtu <= POD_MTU_MAX ? (unsigned)mtu : 0;
+}
+
 void pod_published_read(yyjson_val *annotations, struct pod_published *p)
 {
     const char *list = yyjson_get_str(yyjson_obj_get(annotations, SUBNETS));
@@ -37,11 +47,12 @@ void pod_published_read(yyjson_val *annotations, struct pod_published *p)
         }
     }
     (void)pod_key_parse(view_str(key != NULL ? key : ""), &p->key);
+    p->mtu = pod_mtu_parse(yyjson_get_str(yyjson_obj_get(annotations, MTU)));
 }
 
 bool pod_published_equal(const struct pod_published *a, const struct pod_published *b)
 {
-    return proxy_ranges_equal(&a->subnets, &b->subnets) &&
+    return proxy_ranges_equal(&a->subnets, &b->subnets) && a->mtu == b->mtu &&
            memcmp(&a->key, &b->key, sizeof a->key) == 0;
 }
 
@@ -59,6 +70,11 @@ void pod_published_patch(const struct pod_published *p, struct buf *to)
         }
     }
     buf_append_str(to, between[0] == ',' ? "\"" : "null");
+    if (p->mtu != 0) {
+        buf_printf(to, ",\"" MTU "\":\"%u\"", p->mtu);
+    } else {
+        buf_append_str(to, ",\"" MTU "\":null");
+    }
     base64_encode(text, view_make(p->key.bytes, POD_KEY_BYTES));
     if (p->key.is_set) {
         buf_printf(to, ",\"" PUBLIC_KEY "\":\"%.*s\"}}}", POD_KEY_TEXT_LEN, text);

@@ -106,6 +106,27 @@ static void rules_wireguard(const struct rules *r)
                r->ip, r->ip, r->pods, r->ip, r->ip, r->pods);
 }
 
+/* The connections of the API server, the store and the kubelet take the same path as the pods'
+ * packets. Both directions are limited, so that this also helps a machine that is about to join. */
+static void rules_segments(const struct rules *r)
+{
+    static const char *const hooks[][2] = {{"input", "iif"}, {"output", "oif"}};
+    static const char *const ends[] = {"sport", "dport"};
+    unsigned size = r->n->settings->network.mtu_max - (r->is_six ? 60 : 40);
+
+    for (size_t i = 0; i < ARRAY_LEN(hooks); i++) {
+        buf_printf(r->to, "chain segments-%s {\ntype filter hook %s priority -150\n", hooks[i][0],
+                   hooks[i][0]);
+        for (size_t end = 0; end < ARRAY_LEN(ends); end++) {
+            buf_printf(r->to,
+                       "tcp flags syn %s != lo tcp %s { 2379, 2380, 6443, 10250 } "
+                       "tcp option maxseg size set %u\n",
+                       hooks[i][1], ends[end], size);
+        }
+        buf_append_str(r->to, "}\n");
+    }
+}
+
 void pod_network_rules(const struct pod_network *n,
                        const struct network_node *here,
                        const struct pod_tunnel *tunnel,
@@ -129,6 +150,9 @@ void pod_network_rules(const struct pod_network *n,
                    r.ip, r.ip, r.ip);
         rules_set(&r, "cluster", network_near[six], OF_PODS | OF_DIRECT_NODES);
         rules_masquerade(&r, tunnel->device);
+        if (n->settings->network.mtu_max != 0) {
+            rules_segments(&r);
+        }
         if (has_vxlan) {
             rules_vxlan(&r);
         } else if (is_encrypted) {

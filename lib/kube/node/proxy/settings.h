@@ -49,6 +49,10 @@ struct proxy_network_settings {
     enum pod_network_mode mode;
     const char *plugin_folder; /* of the runtime's CNI plugins; NULL: the usual places */
     const char *key_folder;    /* of the WireGuard key */
+    bool shares_mtu;           /* all pods, also running ones, follow the nodes' smallest MTU */
+    unsigned mtu_max;          /* of the network between the nodes; 0: no limit */
+    struct kube_ip_range services[PROXY_RANGES_MAX]; /* get routes if there is no default route */
+    size_t n_services;
 };
 
 struct proxy_settings {

@@ -16,8 +16,10 @@
 #include "kube/node/proxy/driver/conf_file.h"
 #include "kube/node/proxy/driver/forward.h"
 #include "kube/node/proxy/driver/nft.h"
+#include "kube/node/proxy/driver/pod_mtu.h"
 #include "kube/node/proxy/driver/publisher.h"
 #include "kube/node/proxy/driver/routes.h"
+#include "kube/node/proxy/driver/service_routes.h"
 #include "kube/node/proxy/driver/sysctl.h"
 #include "kube/node/proxy/driver/tunnel.h"
 #include "kube/node/proxy/driver/underlay.h"
@@ -39,6 +41,8 @@ enum part {
     PART_TUNNEL,
     PART_PLUGINS,
     PART_FILE,
+    PART_SERVICES,
+    PART_MTU,
     PART_COUNT
 };
 
@@ -53,6 +57,8 @@ static const char *const part_troubles[PART_COUNT] = {
     [PART_TUNNEL] = "failed to set up the tunnel; pods cannot reach other nodes through it",
     [PART_PLUGINS] = "CNI plugins are missing; new pods will not start",
     [PART_FILE] = "failed to write the CNI configuration; new pods will not start",
+    [PART_SERVICES] = "failed to add a route to the services; this node cannot reach them",
+    [PART_MTU] = "failed to change the MTU of running pods; restart them",
 };
 
 /* A job for the worker. */
@@ -60,6 +66,8 @@ struct network_job {
     struct proxy_errand errand;
     struct arena arena; /* of the plan */
     struct pod_network_plan plan;
+    const struct proxy_settings *settings;
+    unsigned device; /* with the node's address */
     const char *folder;
     struct pod_key private_key; /* of WireGuard */
     struct pod_key public_key;
@@ -105,6 +113,20 @@ static void job_set(struct network_job *job)
     }
 }
 
+/* A node also forwards the clients of a service to the pods of other nodes. */
+static void job_accept(struct network_job *job)
+{
+    const struct proxy_ranges *cluster = &job->settings->pods;
+    struct proxy_ranges pods = job->plan.pods;
+
+    for (int six = 0; six < 2; six++) {
+        if (cluster->has[six] && kube_ip_range_has(&cluster->of[six], &pods.of[six].ip)) {
+            pods.of[six] = cluster->of[six];
+        }
+    }
+    job->errors[PART_FIREWALL].code = forward_accept(&pods, &job->errors[PART_FIREWALL]);
+}
+
 /* True if the kernel has these rules. */
 static bool job_write_rules(struct network_job *job)
 {
@@ -144,10 +166,13 @@ static void job_run(struct proxy_errand *errand)
 {
     struct network_job *job = container_of(errand, struct network_job, errand);
     const struct pod_key *key = job->private_key.is_set ? &job->private_key : NULL;
+    const struct proxy_network_settings *s = &job->settings->network;
     unsigned tunnel = 0;
 
     job_set(job);
-    job->errors[PART_FIREWALL].code = forward_accept(&job->plan.pods, &job->errors[PART_FIREWALL]);
+    (void)service_routes_apply(s->services, s->n_services, job->device,
+                               &job->errors[PART_SERVICES]);
+    job_accept(job);
     if (job_write_rules(job)) {
         (void)tunnel_apply(&job->plan, key, &tunnel, &job->public_key, &job->errors[PART_TUNNEL]);
     } else if (key != NULL) {
@@ -160,6 +185,9 @@ static void job_run(struct proxy_errand *errand)
     (void)routes_apply(job->plan.routes, job->plan.n_routes, tunnel, &job->errors[PART_ROUTES]);
     (void)conf_file_write(job->folder, FILE_NAME, job->plan.config, &job->changed_file,
                           &job->errors[PART_FILE]);
+    if (s->shares_mtu && job->plan.tunnel.mtu != 0) {
+        (void)pod_mtu_apply(job->plan.tunnel.mtu, &job->errors[PART_MTU]);
+    }
 }
 
 /* --- the loop --------------------------------------------------------------------------------- */
@@ -192,6 +220,9 @@ static void network_publish(struct proxy_network *n)
     }
     n->published.key =
         n->job.private_key.is_set && !n->job.public_key.is_set ? now->key : n->job.public_key;
+    if (n->options.settings->network.shares_mtu) {
+        n->published.mtu = n->mtu >= POD_MTU_MIN && n->mtu <= POD_MTU_MAX ? n->mtu : now->mtu;
+    }
     if (!pod_published_equal(now, &n->published)) {
         proxy_publisher_send(&n->publisher, &n->published);
     }
@@ -238,6 +269,7 @@ static void network_inspect(struct proxy_network *n)
             continue;
         }
         n->mtu = found.mtu;
+        n->job.device = found.index;
         if (n->options.settings->network.mode == POD_NETWORK_AUTO) {
             subnets->of[six] = (struct kube_ip_range){*address, found.bits};
             subnets->has[six] = true;
@@ -394,6 +426,7 @@ int proxy_network_open(const struct proxy_network_options *options,
     n->options = *options;
     n->job.errand = (struct proxy_errand){.run = job_run, .done = network_done};
     n->job.folder = options->folder;
+    n->job.settings = options->settings;
     n->again_ms = AGAIN_LEAST_MS;
     arena_init(&n->job.arena, 0);
     buf_init(&n->rules);

@@ -11,6 +11,7 @@
 #include "kube/node/proxy/driver/network.h"
 #include "kube/node/proxy/driver/nft.h"
 #include "kube/node/proxy/driver/routes.h"
+#include "kube/node/proxy/driver/service_routes.h"
 #include "kube/node/proxy/driver/tunnel.h"
 
 struct link {
@@ -119,7 +120,7 @@ int proxy_network_clean(struct kvs_error *error)
         is_there[i] = nft_run(false, false, script, NULL, error) == 0;
     }
     forward_clean();
-    if (routes_apply(NULL, 0, 0, error) != 0) {
+    if (routes_apply(NULL, 0, 0, error) != 0 || service_routes_apply(NULL, 0, 0, error) != 0) {
         return error->code;
     }
     why = tunnel_remove(NULL);

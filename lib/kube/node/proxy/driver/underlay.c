@@ -55,7 +55,8 @@ bool underlay_find(const struct kube_ip *address, struct underlay *ret_underlay)
 
         if (bytes != NULL && mask != NULL && (i->ifa_flags & IFF_LOOPBACK) == 0 &&
             memcmp(bytes, address->bytes + KUBE_IP_BYTES - len, len) == 0) {
-            *ret_underlay = (struct underlay){.mtu = interface_mtu(i->ifa_name)};
+            *ret_underlay = (struct underlay){.index = if_nametoindex(i->ifa_name),
+                                              .mtu = interface_mtu(i->ifa_name)};
             for (size_t at = 0; at < len; at++) {
                 ret_underlay->bits += (unsigned)__builtin_popcount(mask[at]);
             }
@@ -94,7 +95,7 @@ static int notification_read(const struct nlmsghdr *message, void *ctx)
     if (type == RTM_NEWLINK || type == RTM_DELLINK) {
         return mnl_attr_parse(message, sizeof(struct ifinfomsg), link_attribute, ctx);
     }
-    if (type == RTM_NEWADDR || type == RTM_DELADDR ||
+    if (type == RTM_NEWADDR || type == RTM_DELADDR || route->rtm_dst_len == 0 ||
         (type == RTM_DELROUTE && route->rtm_protocol == ROUTES_PROTOCOL)) {
         *(bool *)ctx = true;
     }

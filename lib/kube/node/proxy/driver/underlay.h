@@ -6,6 +6,7 @@
 #include "loop/ready.h"
 
 struct underlay {
+    unsigned index;
     unsigned mtu;
     unsigned bits; /* prefix length of the address */
 };
@@ -19,7 +20,7 @@ KVS_MUST_USE int
 underlay_watch(struct loop *l, void (*cb)(void *ctx), void *ctx, struct loop_ready **ret_watch);
 
 /* Reads pending notifications. True if an IPv4 address or an interface other than a pod's has
- * changed, or if one of our IPv4 routes was deleted. */
+ * changed, or a default route, or if one of our IPv4 routes was deleted. */
 bool underlay_has_changed(struct loop_ready *watch);
 
 #endif
