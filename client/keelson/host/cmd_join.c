@@ -4,6 +4,7 @@
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/contact.h"
 #include "cluster/installed/enroll.h"
+#include "cluster/installed/firewall.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/members.h"
@@ -53,9 +54,12 @@ static yyjson_mut_val *fetch_cluster(const struct join *j)
         return NULL;
     }
     if (r.code == 0) {
-        (void)fail("cannot connect to %s: %s. The clocks of both machines must be right.%s",
-                   j->contact, r.message,
-                   j->has_token ? "" : " If the cluster's CA has changed, join with a token.");
+        (void)fail(
+            "cannot connect to %s: %s. The clocks of both machines must be right.%s", j->contact,
+            r.message,
+            j->has_token
+                ? " " CONTACT_MTU_HINT
+                : " If the cluster's CA has changed, join with a token. " FIREWALL_ON_SERVER);
         return NULL;
     }
     cluster = shared_get_cluster(j->api);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "cluster/installed/firewall.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "kube/access/pki/pin.h"
@@ -80,14 +81,17 @@ static struct kvs_view fetch_ca(const char *contact, const struct token *token)
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
     if (fd < 0 || connect(fd, &address.any, sizeof address) != 0) {
         ok = fail("cannot connect to %s: %s; check the address, the firewall, and keelson status "
-                  "on that server",
+                  "on that server. " FIREWALL_ON_SERVER,
                   contact,
                   fd < 0 ? "this machine has no IPv6"
                          : strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));
     }
     if (ok && kube_pki_fetch_pinned(fd, token->pin.data, &ca, &error) != 0) {
-        ok = fail("%s: %s; use a current token of this cluster, from keelson token create", contact,
-                  error.msg);
+        ok = fail("%s: %s; %s", contact, error.msg,
+                  error.code == KVS_E_TLS && errno == EAGAIN
+                      ? "the server accepts connections, but its answer does not "
+                        "arrive. " CONTACT_MTU_HINT
+                      : "use a current token of this cluster, from keelson token create");
     }
     (void)close(fd);
     text = text_take(&ca);

@@ -5,6 +5,10 @@
 #include "cluster/installed/token.h"
 #include "cluster/script/api.h"
 
+/* For a connection that opens, and then stalls. */
+#define CONTACT_MTU_HINT                                                                           \
+    "If the network drops large packets, run keelson init --mtu 1280 on a server"
+
 /* Resolves "HOST", "HOST:PORT" or an https URL to "ADDRESS:PORT", with IPv6 in brackets. */
 const char *contact_resolve(const char *server);
 /* Finds the CA that the token pins, and opens a client that verifies the server with it and

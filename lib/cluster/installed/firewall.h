@@ -7,6 +7,11 @@
 #include "cluster/installed/finding.h"
 #include "cluster/installed/state.h"
 
+/* For an error about a server that cannot be reached. */
+#define FIREWALL_ON_SERVER                                                                         \
+    "On that server, keelson init prints the commands that its firewall lacks, and keelson init "  \
+    "--open-firewall runs them; a provider's firewall must allow the port too"
+
 /* Adds the finding "firewall" if it certainly drops traffic that the cluster needs now.
  * `has_peers`: there are other nodes. */
 void firewall_diagnose(const struct host *h, bool has_peers, yyjson_mut_val *findings);

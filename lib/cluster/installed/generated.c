@@ -18,6 +18,12 @@ bool generated_is_ours(const char *path)
     return !files_exists(path) || view_starts_with(files_read(path), GENERATED_MARK);
 }
 
+static bool remove_unused_secrets(const struct plan_installed *s)
+{
+    return (s->proxy_variables != NULL || files_remove(HOST_PROXY_ENV)) &&
+           (text_is(s->pod_network, "wireguard") || files_remove(HOST_GENERATED "/wireguard"));
+}
+
 static bool write_planned(const struct host *h)
 {
     struct plan_settings settings = host_plan_settings(h);
@@ -36,7 +42,7 @@ static bool write_planned(const struct host *h)
             return false;
         }
     }
-    return ok;
+    return remove_unused_secrets(&settings.installed) && ok;
 }
 
 static bool write_server(const struct host *h)
@@ -64,8 +70,6 @@ static bool link_resolvers(void)
 bool generated_write(const struct host *h)
 {
     return write_planned(h) && (!h->is_server || write_server(h)) && link_resolvers() &&
-           (text_is(json_str(h->cluster, "podNetwork"), "wireguard") ||
-            files_remove(HOST_GENERATED "/wireguard")) &&
            files_make_dir(HOST_IMAGES, 0700) && files_make_dir(HOST_CNI "/net.d", 0700) &&
            files_link(host_program("keelson-cni"), HOST_CNI "/bin/keelson-cni") &&
            files_link(host_program("keelson-cni"), HOST_CNI "/bin/loopback");

@@ -1,5 +1,6 @@
 #include "cluster/installed/host_plan.h"
 
+#include "cluster/installed/http_proxy.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/capable.h"
 #include "cluster/script/files.h"
@@ -39,6 +40,7 @@ struct plan_settings host_plan_settings(const struct host *h)
                       .store_members = json_str(h->machine, "initialStore.cluster"),
                       .store_state = json_str(h->machine, "initialStore.state"),
                       .registry_tables = "",
+                      .proxy_variables = http_proxy_variables(h),
                       .has_kubelet_certificate = files_exists(HOST_PKI "/kubelet.pem"),
                       .addons = json_find(h->cluster, "addons")}};
 }

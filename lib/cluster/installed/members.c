@@ -126,7 +126,8 @@ bool members_add(struct host *h)
     } while (r.ok || deadline_pause(&deadline));
     return fail("cannot add this server to the store: %s. Ports " HOST_STORE_PORT
                 " and " HOST_PEER_PORT " must be open between servers; remove a server that is "
-                "lost or failed to join with keelson remove",
+                "lost or failed to join with keelson remove. keelson init on a server prints the "
+                "commands that its firewall lacks",
                 r.message);
 }
 

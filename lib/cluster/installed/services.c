@@ -37,7 +37,8 @@ static const char *stamp_of(enum component_id id, const struct host *h)
 
         /* The others are read again while the component runs, or only at its first start. */
         if ((view_ends_with(path, ".conf") && !view_ends_with(path, "resolv.conf")) ||
-            view_ends_with(path, ".yaml") || view_ends_with(path, ".toml")) {
+            view_ends_with(path, ".yaml") || view_ends_with(path, ".toml") ||
+            view_equal_str(path, HOST_PROXY_ENV)) {
             const char *text = text_of(files_read(text_of(path)));
 
             hash = hash_pki_files(text, hash_text(view_str(text), hash));

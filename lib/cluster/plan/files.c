@@ -157,6 +157,9 @@ static void add_node(const struct plan_settings *s, yyjson_mut_val *files)
                      textf("%s%s", containerd_config(s), s->installed.registry_tables));
         add_kubeconfig(files, "node", COMPONENT_AGENT);
     }
+    if (s->installed.proxy_variables != NULL) {
+        json_set_str(files, HOST_PROXY_ENV, s->installed.proxy_variables);
+    }
 }
 
 yyjson_mut_val *plan_files(const struct plan_settings *s)

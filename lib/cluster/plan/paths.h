@@ -22,6 +22,7 @@
 #define HOST_CNI         HOST_GENERATED "/cni"
 #define HOST_REGISTRIES  HOST_GENERATED "/registries"
 #define HOST_PINNED      HOST_GENERATED "/pinned-images"
+#define HOST_PROXY_ENV   HOST_GENERATED "/http-proxy.env"
 #define HOST_NODE_CONF   HOST_GENERATED "/node.conf"
 #define HOST_MASTER_CONF HOST_GENERATED "/master.conf" /* for our own commands on servers */
 #define HOST_STORE_CONF  HOST_GENERATED "/store.conf"

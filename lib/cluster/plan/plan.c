@@ -91,7 +91,10 @@ struct plan plan_make(const struct plan_settings *s)
         for (unsigned i = 0; i < plan_count(s, id); i++) {
             kvs_assert(plan.n_processes < PLAN_PROCESSES_MAX);
             plan.processes[plan.n_processes++] = (struct plan_process){
-                .id = id, .name = plan_process_name(id, i), .args = plan_args(s, id, i)};
+                .id = id,
+                .name = plan_process_name(id, i),
+                .args = plan_args(s, id, i),
+                .uses_proxy = id == COMPONENT_CONTAINERD && s->installed.proxy_variables != NULL};
         }
     }
     return plan;

@@ -45,6 +45,7 @@ struct plan_installed {
     const char *store_members;   /* at the store's first start; "": only this one */
     const char *store_state;     /* likewise; "": "existing" */
     const char *registry_tables; /* the end of containerd's configuration */
+    const char *proxy_variables; /* for containerd, as lines of NAME=VALUE; NULL: none */
     bool has_kubelet_certificate;
     yyjson_mut_val *addons; /* {NAME: bool}; absent names have their default */
 };
@@ -73,6 +74,7 @@ struct plan_process {
     enum component_id id;
     const char *name;     /* for our supervisor: "etcd-2", "kube-scheduler" */
     yyjson_mut_val *args; /* without the program */
+    bool uses_proxy;      /* it reads HOST_PROXY_ENV */
 };
 
 struct plan {

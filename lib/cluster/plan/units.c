@@ -112,6 +112,9 @@ const char *plan_unit(const struct plan_process *process, const char *program)
         buf_append_str(&arguments, " \\\n  ");
         append_argument(&arguments, json_str(argument, ""));
     }
+    if (process->uses_proxy) {
+        unit.settings = textf("%sEnvironmentFile=" HOST_PROXY_ENV "\n", unit.settings);
+    }
     unit.arguments = text_take(&arguments).data;
     return unit_fill(&unit, id == COMPONENT_CONTAINERD || id == COMPONENT_AGENT ? "notify" : "exec",
                      false);
