@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "agent/agent.h"
+#include "agent/tunnel.h"
 #include "agent/vip.h"
 #include "local-node/node.h"
 #include "local-node/node_config.h"
@@ -37,6 +38,9 @@ int main(int argc, char **argv)
     }
     if (strcmp(first, "run-agent") == 0) {
         return agent_run() ? 0 : 1;
+    }
+    if (strcmp(first, "run-tunnel") == 0) {
+        return tunnel_run() ? 0 : 1;
     }
     if (strcmp(first, "run-vip") == 0) {
         return vip_run() ? 0 : 1;

@@ -12,6 +12,7 @@
 #include "base/checksum.h"
 #include "base/notify.h"
 #include "cluster/installed/address.h"
+#include "cluster/installed/nat.h"
 #include "cluster/installed/settings.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
@@ -95,6 +96,7 @@ static bool follow_servers(struct agent *a, const struct host *h)
     uint64_t hash = hash_text(json_text(servers), 0);
 
     hash = hash_status(HOST_PKI "/node.pem", hash_status(HOST_PKI "/cluster-ca.crt", hash));
+    a->failover.is_behind_nat = nat_is_behind(h);
     if (hash == a->servers_hash) {
         return true;
     }

@@ -1,5 +1,6 @@
 #include "failover.h"
 
+#include "cluster/installed/nat.h"
 #include "cluster/installed/shared.h"
 #include "cluster/plan/paths.h"
 #include "kube/object/schema/version.h"
@@ -52,6 +53,41 @@ static void start_watch(struct failover *f)
     f->is_watching = kube_https_start(f->https, &f->watch, &question) == 0;
 }
 
+/* An event is a line that starts with its type. Those of the type MODIFIED are frequent, and change
+ * nothing for this machine. */
+static void on_nat_nodes(struct rpc_client_call *call, struct kvs_view bytes)
+{
+    struct failover *f = container_of(call, struct failover, nat_watch.call);
+    const char *text = bytes.data;
+
+    for (size_t i = 0; i < bytes.len && f->nat_watch.code == 200; i++) {
+        f->has_news = f->has_news || (f->nat_column == strlen("{\"type\":\"") && text[i] != 'M');
+        f->nat_column = text[i] == '\n' ? 0 : f->nat_column + 1;
+    }
+}
+
+static void on_nat_watch_end(struct rpc_client_call *call,
+                             enum rpc_status status,
+                             const char *text,
+                             struct kvs_view body)
+{
+    (void)status;
+    (void)text;
+    (void)body;
+    container_of(call, struct failover, nat_watch.call)->is_watching_nat = false;
+}
+
+static void start_nat_watch(struct failover *f)
+{
+    const struct rpc_http_question question = {.method = "GET",
+                                               .path = VIEW_LITERAL(NAT_NODES "&watch=1")};
+
+    f->nat_column = 0;
+    f->nat_watch =
+        (struct rpc_client_http){.call = {.on_done = on_nat_watch_end, .on_message = on_nat_nodes}};
+    f->is_watching_nat = kube_https_start(f->https, &f->nat_watch, &question) == 0;
+}
+
 static void check_failed(struct failover *f, const char *reason)
 {
     if (f->n_failures++ == 0) {
@@ -86,10 +122,16 @@ static void on_checked(struct rpc_client_call *call,
     } else if (status != RPC_OK || f->check.code != 200) {
         check_failed(f, status != RPC_OK ? text : "not ready");
     } else {
+        if (f->n_failures > 0 && f->is_behind_nat) {
+            tcp_proxy_switch(f->proxy, &f->active); /* the NAT may have forgotten them all */
+        }
         f->n_failures = 0;
         use_server(f, &f->servers[f->checked]);
         if (!f->is_watching) {
             start_watch(f);
+        }
+        if (!f->is_watching_nat) {
+            start_nat_watch(f);
         }
         loop_timer_start(&f->timer, f->n_servers > 1 ? CHECK_EVERY_MS : CHECK_ALONE_MS);
     }

@@ -1,6 +1,6 @@
 /* Forwards 127.0.0.1:HOST_BALANCER_PORT to one API server. It checks /readyz of that server, and
  * moves all connections to the next one that is ready when the check fails. It also watches the
- * cluster's settings there. Loop thread. */
+ * cluster's settings and the nodes behind NAT there. Loop thread. */
 #ifndef KEELSON_HOST_FAILOVER_H
 #define KEELSON_HOST_FAILOVER_H
 
@@ -12,7 +12,8 @@ enum { FAILOVER_SERVERS_MAX = 16 };
 
 /* Caller's storage, for the rest of the process. */
 struct failover {
-    bool has_news; /* the settings may have changed; the caller clears it */
+    bool has_news;      /* the settings may have changed; the caller clears it */
+    bool is_behind_nat; /* the caller sets it */
 
     struct loop *loop;
     struct log *log;
@@ -25,6 +26,9 @@ struct failover {
     struct kube_https *https;
     struct rpc_client_http check;
     struct rpc_client_http watch;
+    struct rpc_client_http nat_watch;
+    size_t nat_column; /* in the line that is being received */
+    bool is_watching_nat;
     bool is_checking;
     bool is_watching;
     bool must_reconnect;

@@ -216,7 +216,8 @@ class Cluster:
             node = nodes[machine.name]
             assert condition(node, "Ready")["status"] == "True", f"{machine}: {condition(node, 'Ready')}"
             assert not node["spec"].get("taints"), f"{machine}: {node['spec']['taints']}"
-            assert {"type": "InternalIP", "address": machine.address} in node["status"]["addresses"], f"{machine}: old address"
+            assert ({"type": "InternalIP", "address": machine.address} in node["status"]["addresses"] or
+                    node["metadata"]["annotations"].get("keelson.io/private-address") == machine.address), f"{machine}: old address"
             boot = pathlib.Path(f"/proc/{machine.init}/root/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
             assert node["status"]["nodeInfo"]["bootID"] == boot, f"{machine} has not reported since its boot"
         for kind, counts in (("deployments", ("replicas", "updatedReplicas", "availableReplicas")),

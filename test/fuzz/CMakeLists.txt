@@ -40,6 +40,8 @@ if(KVS_FUZZ)
   target_sources(fuzz_kube_cloud PRIVATE ${PROJECT_SOURCE_DIR}/lib/kube/control/cloud/message.c) # likewise
   target_sources(fuzz_peer_msg PRIVATE ${PROJECT_SOURCE_DIR}/lib/node/repair_format.c ${PROJECT_SOURCE_DIR}/lib/node/ident_info.c
     ${PROJECT_SOURCE_DIR}/lib/node/levels.c)
+  target_sources(fuzz_tunnel PRIVATE ${PROJECT_SOURCE_DIR}/server/agent/tunnel_wire.c)
+  target_include_directories(fuzz_tunnel PRIVATE ${PROJECT_SOURCE_DIR}/server)
   target_sources(fuzz_cni PRIVATE ${PROJECT_SOURCE_DIR}/server/cni/call.c ${PROJECT_SOURCE_DIR}/server/cni/answer.c
     ${PROJECT_SOURCE_DIR}/server/cni/records.c)
   target_include_directories(fuzz_cni PRIVATE ${PROJECT_SOURCE_DIR}/server/cni)

@@ -54,6 +54,7 @@ int main(void)
     settings.installed = (struct plan_installed){.id = "a",
                                                  .pod_network = "auto",
                                                  .virtual_address = "192.0.2.9",
+                                                 .has_tunnel = true,
                                                  .store_members = "",
                                                  .store_state = "",
                                                  .registry_tables = "",

@@ -198,3 +198,18 @@ TEST_WITH(test_wireguard_waits_for_keys, setup, teardown)
     }
     assert_true(view_contains(n->plan.config, "\"mtu\": 1320,"));
 }
+
+TEST_WITH(test_wireguard_lets_nodes_behind_nat_pass, setup, teardown)
+{
+    struct network *n = *state;
+    yyjson_doc *doc = object_read("{metadata: {labels: {keelson.io/behind-nat: 'true'}}, "
+                                  "spec: {podCIDR: 10.244.2.0/24}}");
+
+    n->settings.network.mode = POD_NETWORK_WIREGUARD;
+    put(n, "me", "podCIDR: 10.244.1.0/24", INTERNAL("192.0.2.1"));
+    pod_network_put(&n->nodes, view_str("home"), yyjson_doc_get_root(doc));
+    yyjson_doc_free(doc);
+    assert_string_equal(routes(n), "10.244.2.0/24>10.244.2.1 ");
+    assert_true(n->plan.routes[0].is_relayed);
+    assert_true(view_contains(n->plan.rules, "iifname != { \"keelson-wg\", \"keelson-nat\" }"));
+}

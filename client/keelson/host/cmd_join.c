@@ -7,6 +7,7 @@
 #include "cluster/installed/health.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/members.h"
+#include "cluster/installed/nat.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
 #include "cluster/installed/sync.h"
@@ -176,6 +177,9 @@ static bool join(struct join *j, const struct settings_flags *flags)
         json_set(h->machine, "components", kube_json_get(given, "components"));
     }
     json_set_str(h->machine, "contact", j->contact);
+    if (!nat_detect(h, j->api, j->has_token ? &j->token : NULL)) {
+        return false;
+    }
     if (!enroll_is_pending(h)) {
         user_flags_warn_of_registration(&flags->extra_config);
         return reconnect(j);

@@ -95,6 +95,8 @@ static const struct flag join_flags[] = {
     {NULL, "token", FLAG_STRING, &given.token, "TOKEN",
      "from keelson init or keelson token create ($KEELSON_TOKEN)"},
     {NULL, "control-plane", FLAG_BOOL, &given.control_plane, "", "join as a server"},
+    {NULL, "behind-nat", FLAG_OPTIONAL, &given.settings.behind_nat, "",
+     "reach this worker through a tunnel; --behind-nat=false never does (auto: if NAT is found)"},
     FLAG_CONFIG,
     FLAG_NAME,
     FLAG_ADDRESS,

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "cluster/installed/keys.h"
+#include "cluster/installed/nat.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/deadline.h"
@@ -72,7 +73,7 @@ static struct kube_pki_subject leaf_subject(const struct host *h, const struct l
     }
     if (leaf->names != NAMES_NONE && leaf->names != NAMES_LOOPBACK) {
         json_push(names, h->name);
-        json_push(names, h->address);
+        json_push(names, nat_node_address(h));
     }
     if (leaf->names == NAMES_API) {
         add_api_names(h, names);

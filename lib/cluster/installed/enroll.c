@@ -6,6 +6,7 @@
 #include "cluster/installed/health.h"
 #include "cluster/installed/images.h"
 #include "cluster/installed/keys.h"
+#include "cluster/installed/nat.h"
 #include "cluster/installed/preflight.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/roles.h"
@@ -107,6 +108,7 @@ bool enroll_finish(struct host *h)
     api = sync_open_api(h);
     /* Without a pod network, the node is not Ready until the user has installed one. */
     ok = api != NULL && (!h->is_server || addons_sync(h, api, true)) && services_wait(h) &&
+         nat_wait(h, api) &&
          (text_is(json_str(h->cluster, "podNetwork"), "none") || health_wait_node(h, api));
     api_close(api);
     if (ok) {

@@ -1,5 +1,6 @@
 #include "cluster/installed/host_plan.h"
 
+#include "cluster/installed/nat.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/capable.h"
 #include "cluster/script/files.h"
@@ -24,7 +25,7 @@ struct plan_settings host_plan_settings(const struct host *h)
         .is_server = h->is_server,
         .is_node = true,
         .name = h->name,
-        .address = h->address,
+        .address = nat_node_address(h),
         .pod_cidr = json_str(h->cluster, "podCIDR"),
         .service_cidr = json_str(h->cluster, "serviceCIDR"),
         .domain = json_str(h->cluster, "clusterDomain"),
@@ -39,6 +40,7 @@ struct plan_settings host_plan_settings(const struct host *h)
                       .store_state = json_str(h->machine, "initialStore.state"),
                       .registry_tables = "",
                       .has_kubelet_certificate = files_exists(HOST_PKI "/kubelet.pem"),
+                      .has_tunnel = nat_has_tunnel(h),
                       .addons = json_find(h->cluster, "addons")}};
 }
 

@@ -2,6 +2,7 @@
 
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/lock.h"
+#include "cluster/installed/nat.h"
 
 #define RBAC   "/apis/rbac.authorization.k8s.io/v1"
 #define NODES  "{kind: Group, name: \"system:nodes\"}"
@@ -26,6 +27,8 @@ static const struct role {
      "system:certificates.k8s.io:certificatesigningrequests:selfnodeclient", NULL, false},
     {"keelson:check-node-name", JOINER, NULL,
      "{apiGroups: [\"\"], resources: [nodes], verbs: [get]}", false},
+    {"keelson:client-address", NODES ", " JOINER, NULL,
+     "{nonResourceURLs: [" NAT_ECHO_PATH "], verbs: [get]}", false},
     /* For `keelson reset`. NodeRestriction limits a node to its own object. */
     {"keelson:leave", NODES, NULL, "{apiGroups: [\"\"], resources: [nodes], verbs: [delete]}",
      false},

@@ -5,6 +5,8 @@
 #include "cluster/installed/generated.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/lock.h"
+#include "cluster/installed/nat.h"
+#include "cluster/installed/nat_device.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
@@ -45,6 +47,10 @@ static const char *stamp_of(enum component_id id, const struct host *h)
     }
     if (id == COMPONENT_VIP) {
         hash = hash_pki_files(text_of(files_read(HOST_MASTER_CONF)), hash);
+    }
+    if (id == COMPONENT_TUNNEL) {
+        hash =
+            hash_pki_files(nat_tunnel_inputs(h), hash_text(view_str(nat_tunnel_inputs(h)), hash));
     }
     /* A restarted containerd can lose a sandbox on an overloaded machine, so avoid that. It finds
      * the current shim and runc through its PATH. */
@@ -88,7 +94,7 @@ static bool service_update(enum component_id id, const struct host *h, bool star
     bool ok;
 
     if (!component_runs_on(id, h)) {
-        return files_remove(stamp_path(id));
+        return files_remove(stamp_path(id)) && (id != COMPONENT_TUNNEL || nat_device_remove());
     }
     if (is_outdated(id, h)) {
         ok = services_restart(id, h);

@@ -9,6 +9,7 @@
 #include "base/text_file.h"
 #include "cluster/installed/addons.h"
 #include "cluster/installed/address.h"
+#include "cluster/installed/nat.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/registries.h"
 #include "cluster/plan/paths.h"
@@ -182,6 +183,7 @@ static const struct setting {
 } settings[] = {
     {"name", SCOPE_MACHINE, check_name},
     {"address", SCOPE_MACHINE, check_address},
+    {"behindNAT", SCOPE_MACHINE, nat_check_setting},
     {"podCIDR", SCOPE_FIXED, check_pods},
     {"serviceCIDR", SCOPE_FIXED, check_services},
     {"clusterDomain", SCOPE_FIXED, check_name},
@@ -288,6 +290,7 @@ settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson
 {
     const char *const texts[][2] = {{"name", f->name},
                                     {"address", f->address},
+                                    {"behindNAT", f->behind_nat},
                                     {"virtualAddress", f->virtual_address},
                                     {"podCIDR", f->pod_cidr},
                                     {"serviceCIDR", f->service_cidr},
@@ -441,6 +444,9 @@ bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *
     const char *name = json_str(given, "name");
     const char *address = json_str(given, "address");
 
+    if (!nat_choose(machine, given)) {
+        return false;
+    }
     if (*json_str(machine, "name") == '\0') {
         json_set_str(machine, "name", *name != '\0' ? name : settings_host_name());
         if (!check_name("host name (set another with --name)", kube_json_get(machine, "name"))) {

@@ -10,6 +10,7 @@ struct settings_flags {
     const char *config;
     const char *name;
     const char *address;
+    const char *behind_nat;
     const char *virtual_address;
     const char *pod_cidr;
     const char *service_cidr;

@@ -23,6 +23,7 @@
  *     pending        "init", "join" or "restore" until that command has succeeded
  *     peerAddress    the address under which the store knows this member
  *     initialStore   {cluster, state}: the store's flags for its first start
+ *     nat            see nat.h
  *     previous       the programs to return to, during an upgrade
  *     found          paths that existed before; `reset` leaves them */
 #ifndef KEELSON_HOST_STATE_H

@@ -10,6 +10,7 @@
 #include "cluster/installed/fallback.h"
 #include "cluster/installed/images.h"
 #include "cluster/installed/members.h"
+#include "cluster/installed/nat.h"
 #include "cluster/installed/roles.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
@@ -92,8 +93,8 @@ static bool wait_registered(const struct host *h, struct api *api)
 
     do {
         r = api_get(api, textf("/api/v1/nodes/%s", h->name));
-    } while (!node_has_address(r.body, h->address) && deadline_pause(&deadline));
-    return node_has_address(r.body, h->address) ||
+    } while (!node_has_address(r.body, nat_node_address(h)) && deadline_pause(&deadline));
+    return node_has_address(r.body, nat_node_address(h)) ||
            fail("the kubelet has not registered the node %s at %s; see %s. %s", h->name, h->address,
                 manager_log_command(COMPONENT_KUBELET), r.message);
 }
@@ -133,7 +134,7 @@ bool sync_machine(struct host *h, const struct sync_options *options)
     if (!sync_local(h, options) && (options->start || options->renew)) {
         return false;
     }
-    return sync_settings(h) && fallback_try_flags(h) && sync_local(h, &plain) &&
+    return sync_settings(h) && fallback_try_flags(h) && nat_sync(h) && sync_local(h, &plain) &&
            (h->is_server || sync_worker_certificates(h, options->renew)) && report(h);
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/tree.h"
 #include "cluster/installed/admin.h"
+#include "cluster/installed/nat_device.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
@@ -197,7 +198,7 @@ static bool remove_network(void)
     const char *proxy = programs_find(HOST_CURRENT, "kube-proxy");
     const char *name = json_str(json_parse(files_read(HOST_CNI "/net.d/10-pods.conflist")), "name");
 
-    return (proxy == NULL || run_checked(ARGS(proxy, "--cleanup"))) &&
+    return (proxy == NULL || run_checked(ARGS(proxy, "--cleanup"))) && nat_device_remove() &&
            (*name == '\0' || files_remove(textf("/var/lib/cni/networks/%s", name)));
 }
 

@@ -13,4 +13,5 @@ const struct component components[COMPONENT_COUNT] = {
     {"kube-proxy", "keelson-proxy", "kube-proxy", "service proxy", false, 10256, "/livez"},
     {"kubelet", "keelson-kubelet", "kubelet", "kubelet", false, 10248, "/healthz"},
     {"vip", "keelson-vip", "keelson", "virtual address", true, 0, NULL},
+    {"tunnel", "keelson-tunnel", "keelson", "tunnel for workers behind NAT", false, 6445, NULL},
 };

@@ -15,6 +15,7 @@ enum component_id {
     COMPONENT_PROXY,
     COMPONENT_KUBELET,
     COMPONENT_VIP,
+    COMPONENT_TUNNEL,
     COMPONENT_COUNT,
 };
 

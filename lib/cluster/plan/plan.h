@@ -45,6 +45,7 @@ struct plan_installed {
     const char *store_state;     /* likewise; "": "existing" */
     const char *registry_tables; /* the end of containerd's configuration */
     bool has_kubelet_certificate;
+    bool has_tunnel;        /* some worker is behind NAT */
     yyjson_mut_val *addons; /* {NAME: bool}; absent names have their default */
 };
 

@@ -23,6 +23,7 @@ static const struct shared {
     [COMPONENT_PROXY] = {NODE, false},
     [COMPONENT_KUBELET] = {"KillMode=process\n" NODE, false},
     [COMPONENT_VIP] = {NODE, false},
+    [COMPONENT_TUNNEL] = {NODE "LimitNOFILE=65536\n", false},
     [COMPONENT_COUNT] = {"", true}, /* programs that are no component */
 };
 

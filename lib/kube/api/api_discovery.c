@@ -9,6 +9,7 @@
 #include "base/view.h"
 #include "kube/api/forward/extension.h"
 #include "kube/api/api_int.h"
+#include "kube/object/meta/behind_nat.h"
 #include "kube/object/openapi/discovery.h"
 #include "kube/object/schema/version.h"
 
@@ -214,12 +215,27 @@ static void api_version(struct api_call *c)
     buf_fini(&json);
 }
 
+static void api_client_address(struct api_call *c)
+{
+    const struct stream_peer *peer = rpc_call_peer(c->call);
+    BUF(json);
+
+    if (!api_refuse_method(c)) {
+        buf_printf(&json, "{\"address\":\"%s\"}\n", peer == NULL ? "" : peer->address);
+        api_reply_plain(c, 200, &json);
+    }
+}
+
 bool api_open_path(struct api_call *c)
 {
     struct kvs_view path = rpc_call_path(c->call);
 
     if (view_equal_str(path, "/version") || view_equal_str(path, "/version/")) {
         api_version(c);
+        return true;
+    }
+    if (view_equal_str(path, NAT_ECHO_PATH)) {
+        api_client_address(c);
         return true;
     }
     return api_health(c);

@@ -9,6 +9,7 @@
 #include "base/view.h"
 #include "kube/node/proxy/pod_network_int.h"
 #include "kube/object/json/source.h"
+#include "kube/object/meta/behind_nat.h"
 
 /* Bytes that a tunnel adds over IPv4; IPv6 adds 20 more. */
 enum { VXLAN_OVERHEAD = 50, WIREGUARD_OVERHEAD = 60, SIX_OVERHEAD = 20, USUAL_MTU = 1500 };
@@ -51,6 +52,23 @@ static void node_read(struct network_node *node, yyjson_val *object)
     }
 }
 
+/* The private address of a node behind NAT means nothing on other nodes. */
+static void node_read_nat(struct network_node *node, yyjson_val *object, bool is_here)
+{
+    yyjson_val *annotations = yyjson_ptr_get(object, "/metadata/annotations");
+    struct kube_ip ip;
+
+    if (yyjson_obj_get(yyjson_ptr_get(object, "/metadata/labels"), NAT_LABEL) == NULL) {
+        return;
+    }
+    node->is_behind_nat = true;
+    node->has_address[0] = node->has_address[1] = false;
+    if (is_here && kube_ip_parse(kube_source_get_text(annotations, NAT_ANNOTATION), &ip)) {
+        node->address[!ip.is_four] = ip;
+        node->has_address[!ip.is_four] = true;
+    }
+}
+
 /* Nodes update their status often, mostly without a change that matters here. */
 static bool node_is_same(const struct network_node *a, const struct network_node *b)
 {
@@ -61,7 +79,7 @@ static bool node_is_same(const struct network_node *a, const struct network_node
         is_same = is_same && a->has_address[six] == b->has_address[six] &&
                   memcmp(&a->address[six], &b->address[six], sizeof a->address[six]) == 0;
     }
-    return is_same;
+    return is_same && a->is_behind_nat == b->is_behind_nat;
 }
 
 void pod_network_put(struct pod_network *n, struct kvs_view name, yyjson_val *object)
@@ -73,6 +91,7 @@ void pod_network_put(struct pod_network *n, struct kvs_view name, yyjson_val *ob
     node->name_len = name.len;
     node->is_listed = true;
     node_read(node, object);
+    node_read_nat(node, object, view_equal_str(name, n->here));
     must(kube_keymap_put(&n->nodes, view_make(node->name, name.len), node, &old));
     n->is_dirty = n->is_dirty || old == NULL || !node_is_same(old, node);
     kvs_free(old);
@@ -177,6 +196,9 @@ bool pod_network_is_direct(const struct pod_network *n,
 {
     enum pod_network_mode mode = n->settings->network.mode;
 
+    if (a->is_behind_nat || b->is_behind_nat) {
+        return false;
+    }
     return mode == POD_NETWORK_ROUTES ||
            (mode == POD_NETWORK_AUTO && node_sees(a, b, is_six) && node_sees(b, a, is_six));
 }
@@ -211,7 +233,7 @@ static void plan_tunnel(const struct pod_network *n,
         return;
     }
     t->mtu = (mtu > overhead ? mtu : USUAL_MTU) - overhead;
-    if (here->has_address[is_six]) {
+    if (here->has_address[is_six] && !here->is_behind_nat) {
         t->device = is_wireguard ? POD_WIREGUARD_DEVICE : POD_VXLAN_DEVICE;
         t->own = peer_make(here, is_six);
         t->own.pods = here->pods;
@@ -228,6 +250,23 @@ static struct pod_route route_through(const struct pod_peer *peer, const struct 
         memcpy(route.via.bytes + KUBE_IP_BYTES - POD_MAC_BYTES, peer->mac, POD_MAC_BYTES);
     }
     return route;
+}
+
+struct kube_ip pod_network_gateway(const struct kube_ip_range *pods)
+{
+    struct kube_ip ip = pods->ip;
+
+    ip.bytes[KUBE_IP_BYTES - 1] |= 1;
+    return ip;
+}
+
+/* The device ignores the gateway, which tells this route from the other kinds. */
+static struct pod_route route_relayed(const struct kube_ip_range *to)
+{
+    const struct kube_ip local = {.bytes = {0xfe, 0x80, [KUBE_IP_BYTES - 1] = 1}};
+
+    return (struct pod_route){
+        .to = *to, .via = to->ip.is_four ? pod_network_gateway(to) : local, .is_relayed = true};
 }
 
 static void plan_routes(const struct pod_network *n,
@@ -256,8 +295,11 @@ static void plan_routes(const struct pod_network *n,
         for (int six = 0; six < 2 && node != here; six++) {
             bool is_direct = pod_network_is_direct(n, here, node, six != 0);
 
-            if (node->pods.has[six] && is_direct && node->has_address[six]) {
-                routes[count++] = (struct pod_route){node->pods.of[six], node->address[six], NULL};
+            if (node->pods.has[six] && (here->is_behind_nat || node->is_behind_nat)) {
+                routes[count++] = route_relayed(&node->pods.of[six]);
+            } else if (node->pods.has[six] && is_direct && node->has_address[six]) {
+                routes[count++] =
+                    (struct pod_route){.to = node->pods.of[six], .via = node->address[six]};
             } else if (node->pods.has[six] && peer != NULL && here->pods.has[six]) {
                 routes[count++] = route_through(peer, &node->pods.of[six]);
             }

@@ -70,6 +70,7 @@ struct pod_route {
     struct kube_ip_range to;
     struct kube_ip via;
     const struct pod_peer *peer; /* through the tunnel; NULL: a plain route */
+    bool is_relayed;             /* through NAT_DEVICE instead: one end is behind NAT */
 };
 
 struct pod_network_plan {
@@ -100,6 +101,9 @@ struct pod_network_plan pod_network_plan(struct pod_network *n, unsigned mtu, st
 
 /* The address of this node by family (0: IPv4), NULL if it has none. */
 const struct kube_ip *pod_network_address(const struct pod_network *n, bool is_six);
+
+/* The node's own address in its pod range. */
+struct kube_ip pod_network_gateway(const struct kube_ip_range *pods);
 
 /* What this node's annotations say now; NULL if there is no such node. */
 const struct pod_published *pod_network_published(const struct pod_network *n);

@@ -11,6 +11,7 @@ struct network_node {
     struct kube_ip address[2];
     bool has_address[2];
     struct pod_published published;
+    bool is_behind_nat;
     bool is_listed;
     size_t name_len;
     char name[];

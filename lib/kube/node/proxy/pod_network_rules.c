@@ -1,6 +1,7 @@
 /* The nftables rules of the pod network: masquerading, and the filters that guard a tunnel. */
 #include "base/view.h"
 #include "kube/node/proxy/pod_network_int.h"
+#include "kube/object/meta/behind_nat.h"
 
 /* Multicast, broadcast and link-local destinations, which are never masqueraded. */
 static const char *const network_near[2] = {"224.0.0.0/4, 255.255.255.255", "fe80::/10, ff00::/8"};
@@ -47,6 +48,16 @@ static void rules_set(const struct rules *r, const char *name, const char *first
     buf_append_str(r->to, " }\n}\n");
 }
 
+static bool has_node_behind_nat(const struct pod_network *n)
+{
+    struct kube_keymap_at at = kube_keymap_seek(&n->nodes, view_make("", 0));
+    const struct network_node *node;
+
+    while ((node = kube_keymap_next(&n->nodes, &at, NULL)) != NULL && !node->is_behind_nat) {
+    }
+    return node != NULL;
+}
+
 /* Replies must return the way that the request came. So a pod's traffic to the address of a node
  * behind the tunnel, which does not enter it, is masqueraded; and whatever enters it gets a source
  * in this node's pod range.
@@ -64,6 +75,10 @@ static void rules_masquerade(const struct rules *r, const char *device)
     }
     if (r->pods[0] != '\0' && device != NULL) {
         buf_printf(r->to, "oifname \"%s\" %s saddr != %s masquerade fully-random\n", device, ip,
+                   r->pods);
+    }
+    if (r->pods[0] != '\0' && has_node_behind_nat(r->n)) {
+        buf_printf(r->to, "oifname \"" NAT_DEVICE "\" %s saddr != %s masquerade fully-random\n", ip,
                    r->pods);
     }
     if (r->pods[0] != '\0' && r->n->lacks_bridge_filter) { /* replies would cross the bridge */
@@ -97,13 +112,17 @@ static void rules_vxlan(const struct rules *r)
 /* Without the device or a node's key, packets would follow the default route unencrypted. */
 static void rules_wireguard(const struct rules *r)
 {
+    const char *devices = has_node_behind_nat(r->n) ? "{ \"" POD_WIREGUARD_DEVICE
+                                                      "\", \"" NAT_DEVICE "\" }"
+                                                    : "\"" POD_WIREGUARD_DEVICE "\"";
+
     rules_set(r, "pods", r->pods, OF_PODS);
     buf_printf(r->to,
                "chain encrypted-in {\ntype filter hook prerouting priority -300\n"
-               "%s saddr @pods %s saddr != %s iifname != \"" POD_WIREGUARD_DEVICE "\" drop\n}\n"
+               "%s saddr @pods %s saddr != %s iifname != %s drop\n}\n"
                "chain encrypted-out {\ntype filter hook postrouting priority 0\n"
-               "%s daddr @pods %s daddr != %s oifname != \"" POD_WIREGUARD_DEVICE "\" drop\n}\n",
-               r->ip, r->ip, r->pods, r->ip, r->ip, r->pods);
+               "%s daddr @pods %s daddr != %s oifname != %s drop\n}\n",
+               r->ip, r->ip, r->pods, devices, r->ip, r->ip, r->pods, devices);
 }
 
 void pod_network_rules(const struct pod_network *n,

@@ -23,6 +23,7 @@ static const struct {
     {"2380/TCP", "the store"},
     {"6443/TCP", "the API server"},
     {"6444/TCP", "the API server"},
+    {"6445/TCP", "the pod network"},
     {"10250/TCP", "the kubelet"},
     {"10256/TCP", "kube-proxy"},
     {"10257/TCP", "the controller manager"},

@@ -15,6 +15,7 @@
 #include "kube/storage/client/reflect.h"
 #include "kube/node/proxy/driver/conf_file.h"
 #include "kube/node/proxy/driver/forward.h"
+#include "kube/node/proxy/driver/nat_link.h"
 #include "kube/node/proxy/driver/nft.h"
 #include "kube/node/proxy/driver/publisher.h"
 #include "kube/node/proxy/driver/routes.h"
@@ -37,6 +38,7 @@ enum part {
     PART_RULES,
     PART_HOST_PORTS,
     PART_TUNNEL,
+    PART_NAT,
     PART_PLUGINS,
     PART_FILE,
     PART_COUNT
@@ -51,6 +53,7 @@ static const char *const part_troubles[PART_COUNT] = {
     [PART_RULES] = "failed to write masquerading rules; pods cannot leave the cluster",
     [PART_HOST_PORTS] = "failed to restore the rules of host ports",
     [PART_TUNNEL] = "failed to set up the tunnel; pods cannot reach other nodes through it",
+    [PART_NAT] = "failed to set up the device for nodes behind NAT",
     [PART_PLUGINS] = "CNI plugins are missing; new pods will not start",
     [PART_FILE] = "failed to write the CNI configuration; new pods will not start",
 };
@@ -157,6 +160,7 @@ static void job_run(struct proxy_errand *errand)
         tunnel = if_nametoindex(job->plan.tunnel.device);
     }
     job_restore_ports(job);
+    (void)nat_link_apply(&job->plan.pods, &job->errors[PART_NAT]);
     (void)routes_apply(job->plan.routes, job->plan.n_routes, tunnel, &job->errors[PART_ROUTES]);
     (void)conf_file_write(job->folder, FILE_NAME, job->plan.config, &job->changed_file,
                           &job->errors[PART_FILE]);

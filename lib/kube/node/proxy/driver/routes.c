@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <linux/rtnetlink.h>
+#include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -9,6 +10,7 @@
 #include "base/buf.h"
 #include "base/error.h"
 #include "kube/node/proxy/driver/netlink.h"
+#include "kube/object/meta/behind_nat.h"
 
 /* Our routes in the kernel: an array of struct pod_route. */
 struct there {
@@ -53,6 +55,17 @@ static int there_route(const struct nlmsghdr *message, void *ctx)
     return MNL_CB_OK;
 }
 
+/* 0 for a plain route, and if the device is missing. */
+static unsigned route_device(const struct pod_route *r, unsigned tunnel)
+{
+    return r->is_relayed ? if_nametoindex(NAT_DEVICE) : r->peer != NULL ? tunnel : 0;
+}
+
+static bool route_is_possible(const struct pod_route *r, unsigned tunnel)
+{
+    return (r->peer == NULL && !r->is_relayed) || route_device(r, tunnel) != 0;
+}
+
 enum change { ROUTE_ADD, ROUTE_REPLACE, ROUTE_BLOCK, ROUTE_DELETE };
 
 static int
@@ -65,6 +78,7 @@ routes_change(struct netlink *s, const struct pod_route *r, enum change change, 
                    [ROUTE_REPLACE] = {NLM_F_CREATE | NLM_F_REPLACE, RTN_UNICAST},
                    [ROUTE_BLOCK] = {NLM_F_REPLACE, RTN_UNREACHABLE},
                    [ROUTE_DELETE] = {0, RTN_UNSPEC}};
+    unsigned device = route_device(r, tunnel);
     char room[NETLINK_MESSAGE_BYTES];
     const struct rtmsg head = {.rtm_family = r->to.ip.is_four ? AF_INET : AF_INET6,
                                .rtm_dst_len = (unsigned char)r->to.bits,
@@ -72,7 +86,7 @@ routes_change(struct netlink *s, const struct pod_route *r, enum change change, 
                                .rtm_protocol = ROUTES_PROTOCOL,
                                .rtm_scope = RT_SCOPE_UNIVERSE,
                                .rtm_type = changes[change].type,
-                               .rtm_flags = r->peer != NULL && r->via.is_four ? RTNH_F_ONLINK : 0};
+                               .rtm_flags = device != 0 && r->via.is_four ? RTNH_F_ONLINK : 0};
     struct nlmsghdr *message =
         netlink_message(s, room, change == ROUTE_DELETE ? RTM_DELROUTE : RTM_NEWROUTE,
                         NLM_F_ACK | changes[change].flags, &head, sizeof head);
@@ -81,8 +95,8 @@ routes_change(struct netlink *s, const struct pod_route *r, enum change change, 
     if (head.rtm_type == RTN_UNICAST) {
         netlink_put_ip(message, RTA_GATEWAY, &r->via);
     }
-    if (r->peer != NULL) {
-        mnl_attr_put_u32(message, RTA_OIF, tunnel);
+    if (device != 0) {
+        mnl_attr_put_u32(message, RTA_OIF, device);
     }
     return netlink_ask(s, message, NULL, NULL);
 }
@@ -131,7 +145,7 @@ static void routes_settle(struct netlink *s,
     for (size_t i = 0; i < there->n; i++) {
         const struct pod_route *wanted = routes_find(routes, n, &old[i]);
 
-        if (wanted == NULL || (wanted->peer != NULL && tunnel == 0)) {
+        if (wanted == NULL || !route_is_possible(wanted, tunnel)) {
             int why = routes_change(s, &old[i], ROUTE_DELETE, 0);
 
             refused(&old[i], why == ESRCH ? 0 : why, error); /* gone meanwhile */
@@ -143,7 +157,7 @@ static void routes_settle(struct netlink *s,
     for (size_t i = 0; i < n; i++) {
         const struct pod_route *is = routes_find(old, there->n, &routes[i]);
 
-        if ((routes[i].peer == NULL || tunnel != 0) &&
+        if (route_is_possible(&routes[i], tunnel) &&
             (is == NULL || memcmp(is->via.bytes, routes[i].via.bytes, KUBE_IP_BYTES) != 0)) {
             refused(&routes[i],
                     routes_change(s, &routes[i], is != NULL ? ROUTE_REPLACE : ROUTE_ADD, tunnel),
