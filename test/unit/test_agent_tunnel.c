@@ -3,6 +3,8 @@
 
 #include <arpa/inet.h>
 
+#undef fail /* scratch.h has a function of this name */
+
 #include "agent/tunnel_nodes.h"
 #include "cluster/script/scratch.h"
 
