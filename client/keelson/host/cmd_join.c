@@ -157,6 +157,11 @@ static bool join(struct join *j, const struct settings_flags *flags)
         !settings_place(h->machine, given, peer)) {
         return false;
     }
+    if (enroll_is_pending(h) && text_is(peer, json_str(h->machine, "address"))) {
+        return fail("%s is this machine's own address. If the server has it too, give the server "
+                    "another one with keelson init --address, which prints new join commands",
+                    peer);
+    }
     j->api = j->has_token ? contact_open(j->contact, &j->token)
                           : api_open(HOST_NODE_CONF, textf("https://%s", j->contact));
     h->cluster = j->api == NULL ? NULL : fetch_cluster(j);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "cluster/installed/addons.h"
+#include "cluster/installed/address.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/images.h"
 #include "cluster/installed/keys.h"
@@ -115,6 +116,24 @@ bool enroll_finish(struct host *h)
     return ok && host_save(h);
 }
 
+/* The default route may lead through a card that other machines cannot reach, as with Vagrant. */
+static void print_other_addresses(const struct host *h)
+{
+    JSON_EACH(item, address_candidates(NULL, address_is_six(h->address))) {
+        const char *address = json_str(item, "");
+        const char *interface = address_interface(address);
+
+        if (interface != NULL && !text_is(interface, json_str(h->machine, "interface")) &&
+            !address_ranges_overlap(json_str(h->cluster, "podCIDR"), address) &&
+            !address_ranges_overlap(json_str(h->cluster, "serviceCIDR"), address) &&
+            !files_exists(textf("/sys/class/net/%s/bridge", interface))) {
+            (void)printf("\nIf other machines should reach this one through %s, first run:\n"
+                         "  $ keelson init --address %s\n",
+                         interface, address);
+        }
+    }
+}
+
 bool enroll_print_welcome(const struct host *h)
 {
     struct api *api = sync_open_api(h);
@@ -134,5 +153,8 @@ bool enroll_print_welcome(const struct host *h)
                  "These tokens are secret and expire in 24 hours. keelson token create prints "
                  "new ones.\n",
                  h->name, h->address, server, worker);
+    if (!kube_json_get_bool(h->machine, "fixedAddress")) {
+        print_other_addresses(h);
+    }
     return true;
 }
