@@ -9,6 +9,7 @@
 #include "cluster/installed/keys.h"
 #include "cluster/installed/members.h"
 #include "cluster/installed/network.h"
+#include "cluster/installed/nat.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
 #include "cluster/installed/sync.h"
@@ -162,6 +163,11 @@ static bool join(struct join *j, const struct settings_flags *flags)
         !settings_place(h->machine, given, peer)) {
         return false;
     }
+    if (enroll_is_pending(h) && text_is(peer, json_str(h->machine, "address"))) {
+        return fail("%s is this machine's own address. If the server has it too, give the server "
+                    "another one with keelson init --address, which prints new join commands",
+                    peer);
+    }
     j->api = j->has_token ? contact_open(j->contact, &j->token)
                           : api_open(HOST_NODE_CONF, textf("https://%s", j->contact));
     h->cluster = j->api == NULL ? NULL : fetch_cluster(j);
@@ -181,6 +187,9 @@ static bool join(struct join *j, const struct settings_flags *flags)
         json_set(h->machine, "components", kube_json_get(given, "components"));
     }
     json_set_str(h->machine, "contact", j->contact);
+    if (!nat_detect(h, j->api, j->has_token ? &j->token : NULL)) {
+        return false;
+    }
     if (!enroll_is_pending(h)) {
         user_flags_warn_of_registration(&flags->extra_config);
         return reconnect(j);

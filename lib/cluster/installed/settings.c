@@ -12,6 +12,7 @@
 #include "cluster/installed/firewall.h"
 #include "cluster/installed/http_proxy.h"
 #include "cluster/installed/network.h"
+#include "cluster/installed/nat.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/registries.h"
 #include "cluster/plan/paths.h"
@@ -185,6 +186,7 @@ static const struct setting {
 } settings[] = {
     {"name", SCOPE_MACHINE, check_name},
     {"address", SCOPE_MACHINE, check_address},
+    {"behindNAT", SCOPE_MACHINE, nat_check_setting},
     {"podCIDR", SCOPE_FIXED, check_pods},
     {"serviceCIDR", SCOPE_FIXED, check_services},
     {"clusterDomain", SCOPE_FIXED, check_name},
@@ -296,6 +298,7 @@ settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson
 {
     const char *const texts[][2] = {{"name", f->name},
                                     {"address", f->address},
+                                    {"behindNAT", f->behind_nat},
                                     {"virtualAddress", f->virtual_address},
                                     {"podCIDR", f->pod_cidr},
                                     {"serviceCIDR", f->service_cidr},
@@ -457,7 +460,7 @@ bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *
     const char *name = json_str(given, "name");
     const char *address = json_str(given, "address");
 
-    if (!http_proxy_place(machine, given)) {
+    if (!nat_choose(machine, given) || !http_proxy_place(machine, given)) {
         return false;
     }
     if (kube_json_get(given, "openFirewall") != NULL) {

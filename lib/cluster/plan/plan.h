@@ -47,6 +47,7 @@ struct plan_installed {
     const char *registry_tables; /* the end of containerd's configuration */
     const char *proxy_variables; /* for containerd, as lines of NAME=VALUE; NULL: none */
     bool has_kubelet_certificate;
+    bool has_tunnel;        /* some worker is behind NAT */
     yyjson_mut_val *addons; /* {NAME: bool}; absent names have their default */
 };
 
