@@ -1,10 +1,8 @@
 /* What an installed machine makes of its firewall's rules and of its proxy variables. */
-#include "test_base.h"
-
-#include <stdlib.h>
-
 #include "cluster/installed/firewall_int.h"
 #include "cluster/installed/http_proxy.h"
+
+#include "test_base.h" /* last, because cmocka has a macro `fail` */
 
 enum fate { PASSES, DOUBTFUL, DROPPED };
 
