@@ -18,5 +18,7 @@ bool cmd_upgrade(const char *source, bool force);
 /* Also works for users who cannot read the state. */
 bool cmd_host_is_member(void);
 bool cmd_host_status(void);
+/* `report` is the path of a file for a bug report, or NULL. */
+bool cmd_doctor(bool as_json, const char *report);
 
 #endif

@@ -1,6 +1,7 @@
 /* keelson init: creates a cluster, or changes the settings of an existing one. */
 #include <stdio.h>
 
+#include "cluster/doctor/doctor.h"
 #include "cluster/installed/enroll.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/preflight.h"
@@ -94,7 +95,7 @@ bool cmd_init(const struct settings_flags *flags)
         return false;
     }
     if (enroll_is_pending(&h)) {
-        return create(&h, given) && enroll_print_welcome(&h);
+        return create(&h, given) && enroll_print_welcome(&h) && doctor_check_setup(&h);
     }
     user_flags_warn_of_registration(&flags->extra_config);
     before = json_parse(view_str(json_text(h.cluster)));
@@ -102,7 +103,7 @@ bool cmd_init(const struct settings_flags *flags)
         return false;
     }
     if (!settings_print_changes(before, h.cluster)) {
-        return enroll_print_welcome(&h);
+        return enroll_print_welcome(&h) && doctor_check_setup(&h);
     }
     (void)printf("The other machines follow now; keelson status names any that cannot.\n");
     return true;

@@ -1,6 +1,7 @@
 /* keelson join: adds this machine to a cluster, or reconnects a member. */
 #include <stdio.h>
 
+#include "cluster/doctor/doctor.h"
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/contact.h"
 #include "cluster/installed/enroll.h"
@@ -205,5 +206,5 @@ bool cmd_join(const char *server,
         (void)printf("Add another server: %zu tolerate no more failures than %zu.\n", n_servers,
                      n_servers - 1);
     }
-    return true;
+    return doctor_check_setup(&j.host);
 }

@@ -1,13 +1,12 @@
-/* keelson status on a member: checks each component, the node, the other servers and the dates. */
+/* keelson status on a member: a line for each of its parts, and the findings of the quick checks.
+ */
 #include <stdio.h>
-#include <time.h>
 
+#include "cluster/doctor/doctor.h"
 #include "cluster/installed/addons.h"
 #include "cluster/installed/backup.h"
-#include "cluster/installed/certificates.h"
 #include "cluster/installed/fallback.h"
 #include "cluster/installed/health.h"
-#include "cluster/installed/members.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/sync.h"
 #include "cluster/installed/units.h"
@@ -17,8 +16,6 @@
 #include "cluster/installed/manager.h"
 #include "flags/release.h"
 
-enum { CALL_MS = 3000, DAY_S = 24 * 3600, CERTIFICATE_WARNING_DAYS = 30, CA_WARNING_DAYS = 365 };
-
 /* `problem` NULL: `good` is printed. */
 static bool print_line(const char *name, const char *good, const char *problem)
 {
@@ -26,39 +23,29 @@ static bool print_line(const char *name, const char *good, const char *problem)
     return problem == NULL;
 }
 
-static bool print_components(const struct host *h)
+static void print_components(const struct doctor *d)
 {
-    bool ok = true;
-
     for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
-        if (component_runs_on(id, h)) {
-            const char *problem = health_problem(id);
-
-            ok = print_line(components[id].name, "Running",
-                            problem == NULL ? NULL
-                                            : textf("Unhealthy (%s); see %s", problem,
-                                                    manager_log_command(id))) &&
-                 ok;
+        if (component_runs_on(id, d->host)) {
+            (void)print_line(
+                components[id].name, "Running",
+                d->problems[id] == NULL
+                    ? NULL
+                    : textf("Unhealthy (%s); see %s", d->problems[id], manager_log_command(id)));
         }
     }
-    return ok;
 }
 
-static bool print_node(const struct host *h)
+static bool print_node(const struct doctor *d)
 {
-    struct api_response r = {.message = "no credentials"};
-    struct api *api = sync_open_api(h);
     const char *problem = NULL;
 
-    if (api != NULL) {
-        api_set_timeout(api, CALL_MS);
-        r = api_once(api, "GET", textf("/api/v1/nodes/%s", h->name), NULL);
-        api_close(api);
+    if (d->node.json == NULL) {
+        problem = textf("Unknown (%s)", d->nodes.ok ? "not found" : d->nodes.message);
+    } else if (!health_node_is_ready(d->node.json)) {
+        problem = "NotReady";
     }
-    if (!health_node_is_ready(r.body)) {
-        problem = r.ok ? "NotReady" : textf("Unknown (%s)", r.message);
-    }
-    JSON_EACH(condition, json_find(r.body, "status.conditions")) {
+    JSON_EACH(condition, json_find(d->node.json, "status.conditions")) {
         if (problem == NULL && kube_json_is(condition, "status", "True") &&
             !kube_json_is(condition, "type", "Ready")) {
             problem = textf("Ready, but %s", json_str(condition, "type"));
@@ -67,60 +54,33 @@ static bool print_node(const struct host *h)
     return print_line("node", "Ready", problem);
 }
 
-/* Another server's failure is shown, but is not this machine's. */
-static void print_servers(const struct host *h)
+static void print_servers(const struct doctor *d)
 {
-    JSON_EACH_KEY(key, kube_json_get(h->cluster, "servers")) {
-        const char *name = yyjson_mut_get_str(key);
-
-        if (!text_is(name, h->name)) {
-            (void)print_line(textf("store on %s", name),
-                             members_is_healthy(h, name) ? "Running" : "Unreachable or unhealthy",
-                             NULL);
+    for (const struct doctor_server *s = d->servers; s < d->servers + d->n_servers; s++) {
+        if (!s->is_here) {
+            (void)print_line(textf("store on %s", s->name), "Running",
+                             s->store.ok ? NULL : "Unreachable or unhealthy");
         }
     }
 }
 
-/* Problems of the cluster, which a server shows although they are not its own. */
-static void print_cluster(const struct host *h)
+/* These leave the exit status alone. */
+static void print_cluster(const struct doctor *d)
 {
-    struct api *api = sync_open_api(h);
-    struct api_response r;
+    struct api *api = d->nodes.ok ? sync_open_api(d->host) : NULL;
 
-    if (api == NULL) {
-        return;
-    }
-    api_set_timeout(api, CALL_MS);
-    r = api_once(api, "GET", "/api/v1/nodes?labelSelector=" FALLBACK_LABEL, NULL);
-    JSON_EACH(node, kube_json_get(r.body, "items")) {
-        if (!text_is(json_str(node, "metadata.name"), h->name)) {
+    FIELD_EACH(node, JSON_AS(corev1_node_list, d->nodes.body), items) {
+        if (node.json != d->node.json &&
+            kube_json_get(FIELD(node, metadata, labels).json, FALLBACK_LABEL) != NULL) {
             (void)printf("flags: not applied on %s; see keelson status there\n",
-                         json_str(node, "metadata.name"));
+                         text_of(FIELD_TEXT(node, metadata, name)));
         }
     }
-    if (r.ok) {
-        addons_print_problems(h, api);
+    if (api != NULL) {
+        api_set_timeout(api, d->patience_ms);
+        addons_print_problems(d->host, api);
+        api_close(api);
     }
-    api_close(api);
-}
-
-static bool print_certificates(const struct host *h)
-{
-    const char *problem = NULL;
-    int64_t first_s = INT64_MAX;
-
-    JSON_EACH(entry, certificates_list(h)) {
-        int64_t expires_s = kube_json_get_int(entry, "expires", 0);
-        int64_t days = (expires_s - time(NULL)) / DAY_S;
-
-        first_s = expires_s < first_s ? expires_s : first_s;
-        if (days <
-            (kube_json_get_bool(entry, "authority") ? CA_WARNING_DAYS : CERTIFICATE_WARNING_DAYS)) {
-            problem = textf("%s is missing, has expired or expires soon; see keelson certs",
-                            json_str(entry, "name"));
-        }
-    }
-    return print_line("certificates", textf("valid until %.10s", text_time(first_s)), problem);
 }
 
 bool cmd_host_is_member(void)
@@ -131,6 +91,7 @@ bool cmd_host_is_member(void)
 bool cmd_host_status(void)
 {
     struct kvs_view problems = view_trim_space(files_read(HOST_PROBLEMS));
+    struct doctor d;
     struct host h;
     bool ok;
 
@@ -143,9 +104,10 @@ bool cmd_host_status(void)
         return fail("keelson %s has not finished", json_str(h.machine, "pending"));
     }
     (void)printf("version: %s (%s)\n", release_version(), programs_current());
-    ok = print_components(&h);
-    ok = print_node(&h) && ok;
-    ok = print_certificates(&h) && ok;
+    d = doctor_examine(&h, DOCTOR_QUICK);
+    print_components(&d);
+    ok = print_node(&d);
+    (void)print_line("certificates", d.certificates, NULL);
     if (fallback_is_active(&h)) {
         ok = print_line("flags", NULL,
                         textf("not applied; see %s", manager_log_command(COMPONENT_AGENT)));
@@ -153,11 +115,13 @@ bool cmd_host_status(void)
     if (h.is_server) {
         int64_t last_s = backup_last_scheduled_s(&h);
 
-        print_servers(&h);
-        print_cluster(&h);
+        print_servers(&d);
+        print_cluster(&d);
         (void)print_line("last scheduled backup", last_s == 0 ? "none" : text_time(last_s), NULL);
     }
-    return print_line("sync", "no errors",
-                      problems.len == 0 ? NULL : textf("failed\n%s", text_of(problems))) &&
-           ok;
+    ok = print_line("sync", "no errors",
+                    problems.len == 0 ? NULL : textf("failed\n%s", text_of(problems))) &&
+         ok;
+    finding_print_all(stdout, d.findings);
+    return ok && yyjson_mut_arr_size(d.findings) == 0;
 }

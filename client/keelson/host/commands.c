@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/duration.h"
+#include "cluster/doctor/doctor.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/token.h"
 #include "cmd.h"
@@ -12,6 +13,8 @@ static struct {
     struct settings_flags settings;
     const char *token;
     const char *ttl;
+    const char *output;
+    const char *report;
     const char *verify;
     bool control_plane;
     bool delete_volumes;
@@ -21,6 +24,9 @@ static struct {
 
 static int status_of(bool ok)
 {
+    if (!ok) {
+        doctor_explain_failure();
+    }
     return ok ? 0 : 1;
 }
 
@@ -208,6 +214,37 @@ static const struct subcommand remove_command = {
 
 /* --- maintenance ------------------------------------------------------------------------------ */
 
+static const struct flag doctor_flags[] = {
+    {NULL, "output", FLAG_STRING, &given.output, "FORMAT", "text or json (text)"},
+    {NULL, "report", FLAG_STRING, &given.report, "FILE",
+     "also write a new file for a bug report: settings and logs, without secrets"},
+};
+
+static int run_doctor(const char *const *words, size_t n_words)
+{
+    const char *format = given.output != NULL ? given.output : "text";
+
+    (void)words;
+    (void)n_words;
+    if (!text_is(format, "text") && !text_is(format, "json")) {
+        (void)fail("--output: %s is neither text nor json", text_quoted(format));
+        return SUBCOMMAND_USAGE;
+    }
+    programs_delegate();
+    return cmd_doctor(text_is(format, "json"), given.report) ? 0 : 1;
+}
+
+static const struct subcommand doctor_command = {
+    .name = "doctor",
+    .summary = "find out why an installed cluster does not work",
+    .description = "Checks this machine, the servers and the nodes, and sends traffic from a pod's "
+                   "position. Each finding names its cause and the fix. The exit status is 0 only "
+                   "without findings.",
+    .flags = doctor_flags,
+    .n_flags = ARRAY_LEN(doctor_flags),
+    .letters = (const struct flag_letter[]){{'o', "output"}, {0, NULL}},
+    .run = run_doctor};
+
 static const struct subcommand addons_command;
 
 static int run_addons(const char *const *words, size_t n_words)
@@ -383,6 +420,7 @@ const struct subcommand *const host_commands[] = {&init_command,
                                                   &token_command,
                                                   &reset_command,
                                                   &remove_command,
+                                                  &doctor_command,
                                                   &addons_command,
                                                   &certs_command,
                                                   &secrets_command,

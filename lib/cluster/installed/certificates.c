@@ -270,11 +270,12 @@ static void list_add(yyjson_mut_val *list, const char *name, const char *path, b
     struct kube_pki_life life;
 
     if (!kube_pki_read_life(files_read(path), &life)) {
-        life.until_s = 0;
+        life.from_s = life.until_s = 0;
     }
-    (void)yyjson_mut_arr_append(list,
-                                jsonf("{\"name\":\"%s\",\"expires\":%lld,\"authority\":%s}", name,
-                                      (long long)life.until_s, is_authority ? "true" : "false"));
+    (void)yyjson_mut_arr_append(list, jsonf("{\"name\":\"%s\",\"starts\":%lld,\"expires\":%lld,"
+                                            "\"authority\":%s}",
+                                            name, (long long)life.from_s, (long long)life.until_s,
+                                            is_authority ? "true" : "false"));
 }
 
 yyjson_mut_val *certificates_list(const struct host *h)

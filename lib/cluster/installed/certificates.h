@@ -16,8 +16,8 @@ bool certificates_write(const struct host *h, bool renew);
 /* For workers: requests the certificate "node" or "kubelet" from the API server if it is due. */
 bool certificates_request(const struct host *h, struct api *api, const char *name, bool renew);
 
-/* The machine's certificates and CAs: a list of {name, expires (seconds since 1970; 0 if it cannot
- * be read), authority (bool)}. */
+/* The machine's certificates and CAs: a list of {name, starts, expires (seconds since 1970; 0 if it
+ * cannot be read), authority (bool)}. */
 yyjson_mut_val *certificates_list(const struct host *h);
 
 #endif

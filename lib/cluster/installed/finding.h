@@ -16,7 +16,7 @@ struct finding {
     const char *cause;    /* whole sentences */
     const char *fix;      /* whole sentences; may be NULL if there are commands */
     const char *commands; /* one a line, for a root shell on this machine; may be NULL */
-    bool is_elsewhere;    /* the fault is not this machine's, so `init` and `join` succeed */
+    bool is_elsewhere;    /* the fault may be another machine's: `init` and `join` succeed */
 };
 
 /* Appends {id, cause, fix, commands: [], elsewhere} to a list. */

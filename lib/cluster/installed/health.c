@@ -1,8 +1,12 @@
 #include "cluster/installed/health.h"
 
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
-#include "cluster/script/run.h"
 #include "cluster/installed/manager.h"
 #include "kube/object/json/lists.h"
 
@@ -15,42 +19,61 @@ static const char *const kubeconfigs[COMPONENT_COUNT] = {
     [COMPONENT_SCHEDULER] = HOST_MASTER_CONF,
 };
 
-/* The line of a verbose answer that says what failed. */
-static const char *first_failure(const char *message)
+const char *health_reason(struct api_response r)
 {
+    const char *message = *r.message != '\0' ? r.message : json_text(r.body);
     const char *failure = strstr(message, "[-]");
     const char *line = failure != NULL ? failure + strlen("[-]") : message;
 
     return textf("%.*s", (int)strcspn(line, "\n"), line);
 }
 
-const char *health_problem(enum component_id id)
+/* A server of HTTP/2 answers the preface with its settings. Starting ctr takes much longer. */
+static bool runtime_answers(unsigned timeout_ms)
+{
+    static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0";
+    const struct sockaddr_un address = {AF_UNIX, HOST_SOCKET};
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    char answer[64];
+    bool ok;
+
+    if (fd < 0) {
+        return false;
+    }
+    ok = connect(fd, (const struct sockaddr *)&address, sizeof address) == 0 &&
+         send(fd, preface, sizeof preface - 1, MSG_NOSIGNAL) > 0 &&
+         poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, (int)timeout_ms) > 0 &&
+         read(fd, answer, sizeof answer) > 0;
+    (void)close(fd);
+    return ok;
+}
+
+struct api_request health_request(enum component_id id)
 {
     const char *scheme = kubeconfigs[id] != NULL ? "https" : "http";
-    struct api_response r;
-    struct api *api;
 
+    return (struct api_request){.kubeconfig = kubeconfigs[id],
+                                .server = textf("%s://127.0.0.1:%u", scheme, components[id].port),
+                                .path = components[id].health_path};
+}
+
+const char *health_judge(enum component_id id, struct api_response r, unsigned timeout_ms)
+{
     if (id == COMPONENT_CONTAINERD) {
-        return run_quietly(ARGS(host_program("ctr"), "--address", (HOST_SOCKET), "--timeout=3s",
-                                "--connect-timeout=3s", "version"),
-                           &r.message)
-                   ? NULL
-                   : "it does not answer on " HOST_SOCKET;
+        return runtime_answers(timeout_ms) ? NULL : "it does not answer on " HOST_SOCKET;
     }
     if (components[id].health_path == NULL) {
         return manager_pid(id) != 0 ? NULL : "it is not running";
     }
-    api = api_open(kubeconfigs[id], textf("%s://127.0.0.1:%u", scheme, components[id].port));
-    if (api == NULL) {
-        return "its kubeconfig cannot be used";
-    }
-    api_set_timeout(api, CHECK_MS);
-    r = api_once(api, "GET", components[id].health_path, NULL);
-    api_close(api);
-    if (r.ok) {
-        return NULL;
-    }
-    return first_failure(*r.message != '\0' ? r.message : json_text(r.body));
+    return r.ok ? NULL : health_reason(r);
+}
+
+const char *health_problem(enum component_id id)
+{
+    struct api_request request = health_request(id);
+
+    api_get_all(&request, 1, CHECK_MS);
+    return health_judge(id, request.response, CHECK_MS);
 }
 
 bool health_wait(enum component_id id)

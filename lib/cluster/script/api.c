@@ -1,5 +1,7 @@
 #include "cluster/script/api.h"
 
+#include <time.h>
+
 #include "base/alloc.h"
 #include "cluster/script/deadline.h"
 #include "kube/object/schema/version.h"
@@ -52,6 +54,17 @@ void api_set_timeout(struct api *api, unsigned timeout_ms)
     api->timeout_ms = timeout_ms;
 }
 
+static int64_t clock_ahead_s(const struct rpc_client_http *http)
+{
+    struct kvs_view date;
+    struct tm parts = {0};
+
+    return rpc_client_http_field(http, "date", &date) &&
+                   strptime(text_of(date), "%a, %d %b %Y %T GMT", &parts) != NULL
+               ? timegm(&parts) - time(NULL)
+               : 0;
+}
+
 static void api_on_done(struct rpc_client_call *call,
                         enum rpc_status status,
                         const char *text,
@@ -69,6 +82,7 @@ static void api_on_done(struct rpc_client_call *call,
     r->ok = r->code >= 200 && r->code < 300;
     r->body = json_parse(body);
     r->message = "";
+    r->ahead_s = clock_ahead_s(&x->http);
     if (!r->ok) {
         r->message = r->body != NULL ? json_str(r->body, "message")
                                      : textf("status %u: %s", r->code, text_of(body));
@@ -129,6 +143,64 @@ struct api_response
 api_once(struct api *api, const char *method, const char *path, const char *body)
 {
     return api_exchange(api, method, path, NULL, body);
+}
+
+/* `https` is opened if it is NULL. */
+static void api_start_get(struct loop *loop,
+                          struct kube_https **https,
+                          const struct api_request *request,
+                          unsigned timeout_ms,
+                          struct exchange *x)
+{
+    const struct rpc_http_question question = {
+        .method = "GET", .path = view_str(request->path), .timeout_ms = timeout_ms};
+    struct kvs_error error = {KVS_E_NOMEM, "out of memory"};
+
+    x->http.call.on_done = api_on_done;
+    if (loop == NULL ||
+        (*https == NULL && kube_https_open_at(loop, NULL, request->kubeconfig, request->server,
+                                              "keelson/" KUBE_VERSION, https, &error) != 0) ||
+        kube_https_start(*https, &x->http, &question) != 0) {
+        x->response.message = textf("%s", error.msg);
+        x->is_done = true;
+    }
+}
+
+static bool api_may_share(const struct api_request *a, const struct api_request *b)
+{
+    return a->server == NULL && b->server == NULL && a->kubeconfig != NULL &&
+           b->kubeconfig != NULL && text_is(a->kubeconfig, b->kubeconfig);
+}
+
+void api_get_all(struct api_request *requests, size_t n, unsigned timeout_ms)
+{
+    struct {
+        struct kube_https *https;
+        struct exchange exchange;
+    } *calls = scratch_alloc(n * sizeof *calls);
+    struct loop *loop;
+
+    if (loop_new(&loop) != 0) {
+        loop = NULL;
+    }
+    for (size_t i = 0, owner = 0; i < n; i++) {
+        owner = api_may_share(&requests[owner], &requests[i]) ? owner : i;
+        if (requests[i].path != NULL) {
+            api_start_get(loop, &calls[owner].https, &requests[i], timeout_ms, &calls[i].exchange);
+        }
+    }
+    for (size_t i = 0; i < n; i++) {
+        while (requests[i].path != NULL && !calls[i].exchange.is_done) {
+            (void)loop_turn(loop, true);
+        }
+        requests[i].response = calls[i].exchange.response;
+    }
+    for (size_t i = 0; i < n; i++) {
+        kube_https_close(calls[i].https);
+    }
+    if (loop != NULL) {
+        loop_free(loop);
+    }
 }
 
 bool api_apply(struct api *api, const char *path, const char *object)

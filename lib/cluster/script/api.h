@@ -14,6 +14,14 @@ struct api_response {
     bool ok;              /* 2xx */
     yyjson_mut_val *body; /* NULL unless it is JSON */
     const char *message;  /* the reason if not `ok`, else "" */
+    int64_t ahead_s;      /* by how much the server's clock is ahead of ours */
+};
+
+struct api_request {
+    const char *kubeconfig; /* these two as for api_open */
+    const char *server;
+    const char *path; /* NULL: the request is skipped */
+    struct api_response response;
 };
 
 /* `server` is a URL that replaces the kubeconfig's, or NULL. Connects on demand. */
@@ -34,6 +42,10 @@ struct api_response api_get(struct api *api, const char *path);
 /* As api_call with JSON, without retries. */
 struct api_response
 api_once(struct api *api, const char *method, const char *path, const char *body);
+
+/* Sends GET requests side by side, without retries. Prints nothing. Neighbors with the same
+ * kubeconfig and no `server` share a connection. */
+void api_get_all(struct api_request *requests, size_t n, unsigned timeout_ms);
 
 /* Forced server-side apply, as the field manager "keelson". */
 bool api_apply(struct api *api, const char *path, const char *object);

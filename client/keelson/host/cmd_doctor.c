@@ -1,0 +1,42 @@
+/* keelson doctor: runs all checks, and prints the result for people or as JSON. */
+#include "cluster/doctor/doctor.h"
+#include "cmd.h"
+
+static void print_text(const struct doctor *d)
+{
+    JSON_EACH(line, d->passed) {
+        (void)printf("ok: %s\n", json_str(line, ""));
+    }
+    JSON_EACH(line, d->notes) {
+        (void)printf("note: %s\n", json_str(line, ""));
+    }
+    finding_print_all(stdout, d->findings);
+    if (yyjson_mut_arr_size(d->findings) == 0) {
+        (void)printf("No problems were found on %s.\n", d->host->name);
+    }
+}
+
+bool cmd_doctor(bool as_json, const char *report)
+{
+    struct doctor d;
+    struct host h;
+
+    if (!host_load(&h)) {
+        return false;
+    }
+    d = doctor_examine(&h, DOCTOR_FULL);
+    if (as_json) {
+        (void)printf("%s\n", json_text(doctor_to_json(&d)));
+    } else {
+        print_text(&d);
+    }
+    if (report != NULL) {
+        if (!doctor_write_report(&d, report)) {
+            return false;
+        }
+        (void)fflush(stdout);
+        (void)fprintf(
+            stderr, "Wrote %s. It has names and addresses; read it before you share it.\n", report);
+    }
+    return yyjson_mut_arr_size(d.findings) == 0;
+}

@@ -1,0 +1,109 @@
+#include "cluster/doctor/doctor.h"
+
+#include "base/among.h"
+#include "cluster/doctor/doctor_int.h"
+#include "cluster/installed/firewall.h"
+#include "cluster/script/files.h"
+
+/* Most other faults also make the sync fail. */
+static void check_sync(struct doctor *d)
+{
+    struct kvs_view errors = view_trim_space(files_read(HOST_PROBLEMS));
+
+    JSON_EACH(finding, d->findings) {
+        if (!kube_json_get_bool(finding, "elsewhere")) {
+            return;
+        }
+    }
+    if (errors.len > 0) {
+        DOCTOR_FIND(d, "sync-failed",
+                    textf("The agent cannot apply the settings or folders:\n%s", text_of(errors)),
+                    "Correct that. The agent tries again within 30 seconds; this does so now:",
+                    "keelson sync");
+    }
+}
+
+static bool check_finished(struct doctor *d)
+{
+    const char *command = json_str(d->host->machine, "pending");
+
+    if (*command != '\0') {
+        DOCTOR_FIND(d, "unfinished", textf("keelson %s has not finished on this machine.", command),
+                    "Repeat it to see its error, or undo it with keelson reset.");
+    }
+    return *command == '\0';
+}
+
+/* `init` and `join` have read the rules before they began. */
+static bool check_firewall(struct doctor *d)
+{
+    yyjson_mut_val *nodes = FIELD(JSON_AS(corev1_node_list, d->nodes.body), items).json;
+
+    if (d->depth != DOCTOR_SETUP) {
+        firewall_diagnose(d->host, yyjson_mut_arr_size(nodes) > 1, d->findings);
+    }
+    return !finding_exists(d->findings, "firewall");
+}
+
+struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
+{
+    struct doctor d = doctor_survey(h, depth);
+    bool ok = doctor_check_disk_space(&d);
+
+    ok = check_firewall(&d) && ok;
+    if (!check_finished(&d)) {
+        return d;
+    }
+    ok = doctor_check_certificates(&d) && ok;
+    ok = doctor_check_address(&d) && ok;
+    ok = ok && doctor_check_servers(&d);
+    ok = doctor_check_components(&d, !ok) && ok;
+    if (ok && doctor_check_own_node(&d)) {
+        doctor_check_disk_speed(&d);
+        doctor_check_other_nodes(&d);
+        doctor_check_clocks(&d);
+        doctor_check_traffic(&d);
+        if (depth != DOCTOR_SETUP) {
+            check_sync(&d);
+        }
+    } else {
+        json_push(d.notes, "Other nodes and traffic were not checked.");
+    }
+    return d;
+}
+
+bool doctor_check_setup(const struct host *h)
+{
+    static const char *const warnings[] = {"certificate-expiring", "clock-skew", "disk-low",
+                                           "disk-slow", "node-pressure"};
+    struct doctor d = doctor_examine(h, DOCTOR_SETUP);
+
+    (void)fflush(stdout);
+    finding_print_all(stderr, d.findings);
+    JSON_EACH(finding, d.findings) {
+        if (!kube_json_get_bool(finding, "elsewhere") &&
+            !view_is_among(view_str(json_str(finding, "id")), warnings, ARRAY_LEN(warnings))) {
+            return fail("this machine is a member, but does not work yet; apply the fix above, "
+                        "and check it with keelson doctor");
+        }
+    }
+    return true;
+}
+
+void doctor_explain_failure(void)
+{
+    struct doctor d;
+    struct host h;
+
+    /* The command has reported a state that cannot be read. */
+    if (!yyjson_mut_is_obj(json_parse(files_read(HOST_MACHINE))) ||
+        !yyjson_mut_is_obj(json_parse(files_read(HOST_CLUSTER))) || !host_load(&h) ||
+        *json_str(h.machine, "pending") != '\0') {
+        return;
+    }
+    d = doctor_survey(&h, DOCTOR_SETUP);
+    if (!d.nodes.ok &&
+        !(doctor_check_certificates(&d) && doctor_check_address(&d) && doctor_check_servers(&d))) {
+        finding_print_all(stderr, d.findings);
+    }
+}

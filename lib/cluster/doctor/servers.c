@@ -1,0 +1,231 @@
+/* The store and the API servers: lost data, alarms, the quorum, and single servers. */
+#include <sys/stat.h>
+#include <time.h>
+
+#include "cluster/doctor/doctor_int.h"
+#include "cluster/installed/health.h"
+#include "cluster/script/address_text.h"
+#include "cluster/script/files.h"
+
+#define KVCTL                                                                                      \
+    HOST_CURRENT "/bin/kvctl --endpoints https://127.0.0.1:" HOST_STORE_PORT " --cacert " HOST_PKI \
+                 "/store-ca.crt --cert " HOST_PKI "/store-client.pem --key " HOST_PKI              \
+                 "/store-client.pem"
+#define STORE_PORTS "TCP ports " HOST_STORE_PORT " and " HOST_PEER_PORT
+
+static bool says(struct api_response r, const char *text)
+{
+    return strstr(health_reason(r), text) != NULL;
+}
+
+static const char *place_flags(const struct host *h)
+{
+    return textf("--name %s --address %s", h->name, h->address);
+}
+
+static const char *restore_command(const struct host *h, const char *file)
+{
+    return textf("keelson reset --force && keelson restore %s %s", file, place_flags(h));
+}
+
+/* Of those whose names a shell takes as they are. NULL if there is none. */
+static const char *newest_backup(void)
+{
+    const char *newest = NULL;
+    time_t newest_s = 0;
+
+    JSON_EACH(name, files_list(HOST_BACKUPS)) {
+        const char *path = textf(HOST_BACKUPS "/%s", json_str(name, ""));
+        struct stat info;
+
+        if (path[strspn(path, "abcdefghijklmnopqrstuvwxyzTZ0123456789/.:-")] == '\0' &&
+            strstr(path, ".tar") != NULL && stat(path, &info) == 0 && info.st_mtime >= newest_s) {
+            newest = path;
+            newest_s = info.st_mtime;
+        }
+    }
+    return newest;
+}
+
+/* `healthy` is another server that has a quorum, or NULL. */
+static void report_lost_data(struct doctor *d, const struct doctor_server *healthy)
+{
+    const char *backup = newest_backup();
+    const char *fix = "run keelson reset --force, and keelson restore with a backup.";
+    const char *commands = NULL;
+
+    if (healthy != NULL) {
+        fix = "leave the cluster and join it again; the other servers have the data:";
+        commands = textf("token=$(keelson token create --control-plane | grep -o 'K1[.][^ ]*') && "
+                         "keelson reset && KEELSON_TOKEN=$token keelson join '%s' "
+                         "--control-plane %s",
+                         address_host(healthy->address), place_flags(d->host));
+    } else if (d->n_servers > 1) {
+        fix = "the store has no quorum; keelson doctor on a server that has its data prints the "
+              "commands for a restore.";
+    } else if (backup != NULL) {
+        fix = "restore the newest backup; later changes are lost:";
+        commands = restore_command(d->host, backup);
+    }
+    d->problems[COMPONENT_STORE] = "its data is gone from " HOST_STORE;
+    DOCTOR_FIND(d, "store-data-lost", "The store's data is gone from " HOST_STORE ".",
+                textf("If it is on a disk that is not mounted, mount that. Otherwise %s", fix),
+                commands);
+}
+
+static void report_full_store(struct doctor *d)
+{
+    struct api *api = api_open(HOST_STORE_CONF, NULL);
+    yyjson_mut_val *status =
+        api == NULL ? NULL : api_once(api, "POST", "/v3/maintenance/status", "{}").body;
+    long long size = json_decimal(status, "dbSize");
+
+    api_close(api);
+    DOCTOR_FIND(
+        d, "store-full",
+        textf("The store has reached its quota at %lld MB (alarm NOSPACE), and accepts only "
+              "deletions.",
+              size / 1000000),
+        "Delete the objects that fill it, or raise the quota. Run this on each server:",
+        textf("keelson init --extra-config store.quota-backend-bytes=%lld", 2 * size + 2000000000));
+}
+
+static bool check_alarms(struct doctor *d, struct api_response own)
+{
+    if (says(own, "NOSPACE")) {
+        report_full_store(d);
+    } else if (says(own, "CORRUPT")) {
+        DOCTOR_FIND(d, "store-corrupt",
+                    "The data of a member of the store differs from the others' (alarm CORRUPT).",
+                    "These commands name its server. Run keelson reset --force there, and here "
+                    "the first command with disarm in place of list. Then remove that server with "
+                    "keelson remove, and join it again.",
+                    KVCTL " alarm list\n" KVCTL " member list");
+    } else if (says(own, "DISK STALLED")) {
+        DOCTOR_FIND(d, "disk-stalled",
+                    textf("The store's disk does not complete writes (%s).", health_reason(own)),
+                    "Repair or replace the disk of " HOST_STORE "; the kernel may know the cause:",
+                    "dmesg | tail");
+    } else {
+        return true;
+    }
+    return false;
+}
+
+static void report_lost_quorum(struct doctor *d, yyjson_mut_val *silent)
+{
+    const char *file = textf(HOST_BACKUPS "/rescue-%lld.tar", (long long)time(NULL));
+
+    DOCTOR_FIND(d, "quorum-lost",
+                textf("The store has lost its quorum: it needs %zu of the %zu servers, and gets no "
+                      "answer from %s. Pods keep running, but nothing can be changed.",
+                      d->n_servers / 2 + 1, d->n_servers, doctor_names(silent)),
+                "Start those servers, run keelson doctor there, and allow " STORE_PORTS
+                " between all servers. Only if they are lost for good, restore the cluster from "
+                "this server's data:",
+                textf("keelson backup %s && %s", file, restore_command(d->host, file)));
+}
+
+static bool check_store(struct doctor *d)
+{
+    struct api_response own = {.message = ""};
+    const struct doctor_server *healthy = NULL;
+    yyjson_mut_val *silent = jsonf("[]");
+
+    for (const struct doctor_server *s = d->servers; s < d->servers + d->n_servers; s++) {
+        if (s->is_here) {
+            own = s->store;
+        } else if (s->store.ok || s->api.ok) {
+            healthy = s;
+        } else if (s->store.code == 0) {
+            json_push(silent, s->name);
+        }
+    }
+    if (yyjson_mut_arr_size(files_list(HOST_STORE "/store")) == 0) {
+        report_lost_data(d, healthy);
+        return false;
+    }
+    if (own.ok) {
+        json_push(d->passed, "The store has its quorum, and no alarm.");
+        return true;
+    }
+    if (!check_alarms(d, own)) {
+        return false;
+    }
+    if (healthy == NULL && 2 * yyjson_mut_arr_size(silent) >= d->n_servers) {
+        report_lost_quorum(d, silent);
+        return false;
+    }
+    if (d->n_servers > 1 && says(own, "NO LEADER")) {
+        DOCTOR_FIND(d, "store-cut-off",
+                    "This server's store is not part of a quorum, although enough servers run: "
+                    "they do not reach each other on TCP port " HOST_PEER_PORT ".",
+                    "Allow that port between all servers, in their firewalls and in the "
+                    "provider's. No restore is needed.");
+        return false;
+    }
+    return true; /* it is a matter of this machine's components */
+}
+
+static bool check_reach(struct doctor *d)
+{
+    yyjson_mut_val *reasons = jsonf("[]");
+
+    for (const struct doctor_server *s = d->servers; s < d->servers + d->n_servers; s++) {
+        if (s->api.code == 401 || says(s->api, "certificate")) {
+            DOCTOR_FIND(d, "credentials-refused",
+                        textf("This machine and %s do not accept each other's certificates (%s). "
+                              "The machine was removed, the CA was replaced, or a clock is wrong; "
+                              "this one says %s.",
+                              s->name, health_reason(s->api), text_time(time(NULL))),
+                        "If the clocks are right, run keelson token create on a server, and the "
+                        "command that it prints on this machine.");
+            return false;
+        }
+        if (s->api.ok) {
+            return true;
+        }
+        json_push(reasons, textf("%s at %s (%s)", s->name, s->address, health_reason(s->api)));
+    }
+    DOCTOR_FIND(d, "api-unreachable",
+                textf("No API server is ready: %s. The servers are off, TCP port " HOST_API_PORT
+                      " is blocked, or the store has lost its quorum.",
+                      doctor_names(reasons)),
+                "Run keelson doctor on a server. If half of them or more are lost for good, "
+                "keelson restore recreates the cluster from a backup. If they have new addresses, "
+                "run keelson join ADDRESS here.",
+                NULL, true);
+    return false;
+}
+
+static void check_other_server(struct doctor *d, const struct doctor_server *s)
+{
+    bool lacks_store = d->host->is_server && !s->store.ok;
+
+    if (!lacks_store && s->api.ok) {
+        return;
+    }
+    json_push(d->explained, s->name);
+    DOCTOR_FIND(d, "server-down",
+                textf("The %s on %s at %s is not healthy, or cannot be reached (%s).",
+                      lacks_store ? "store" : "API server", s->name, s->address,
+                      health_reason(lacks_store ? s->store : s->api)),
+                textf("Start that machine, run keelson doctor there, and allow %s to it. If it is "
+                      "lost for good, run keelson remove %s on a server.",
+                      lacks_store ? STORE_PORTS : "TCP port " HOST_API_PORT, s->name),
+                NULL, true);
+}
+
+bool doctor_check_servers(struct doctor *d)
+{
+    if (d->host->is_server ? !check_store(d) : !d->nodes.ok && !check_reach(d)) {
+        return false;
+    }
+    /* The others may lack their quorum because of this server. */
+    for (size_t i = 0; i < d->n_servers && d->problems[COMPONENT_STORE] == NULL; i++) {
+        if (!d->servers[i].is_here) {
+            check_other_server(d, &d->servers[i]);
+        }
+    }
+    return true;
+}
