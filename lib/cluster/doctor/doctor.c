@@ -3,6 +3,7 @@
 #include "base/among.h"
 #include "cluster/doctor/doctor_int.h"
 #include "cluster/installed/firewall.h"
+#include "cluster/installed/nat.h"
 #include "cluster/script/files.h"
 
 /* Most other faults also make the sync fail. */
@@ -45,6 +46,14 @@ static bool check_firewall(struct doctor *d)
     return !finding_exists(d->findings, "firewall");
 }
 
+static bool check_tunnel(struct doctor *d)
+{
+    if (!finding_exists(d->findings, "server-down")) {
+        nat_diagnose(d->host, d->findings);
+    }
+    return !finding_exists(d->findings, "tunnel-down");
+}
+
 struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
 {
     struct doctor d = doctor_survey(h, depth);
@@ -58,7 +67,7 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
     ok = doctor_check_address(&d) && ok;
     ok = ok && doctor_check_servers(&d);
     ok = doctor_check_components(&d, !ok) && ok;
-    if (ok && doctor_check_own_node(&d)) {
+    if (ok && doctor_check_own_node(&d) && check_tunnel(&d)) {
         doctor_check_disk_speed(&d);
         doctor_check_other_nodes(&d);
         doctor_check_clocks(&d);
