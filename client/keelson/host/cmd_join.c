@@ -1,13 +1,17 @@
 /* keelson join: adds this machine to a cluster, or reconnects a member. */
 #include <stdio.h>
 
+#include "cluster/doctor/doctor.h"
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/contact.h"
 #include "cluster/installed/enroll.h"
 #include "cluster/installed/families.h"
+#include "cluster/installed/firewall.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/members.h"
+#include "cluster/installed/network.h"
+#include "cluster/installed/nat.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
 #include "cluster/installed/sync.h"
@@ -53,9 +57,12 @@ static yyjson_mut_val *fetch_cluster(const struct join *j)
         return NULL;
     }
     if (r.code == 0) {
-        (void)fail("cannot connect to %s: %s. The clocks of both machines must be right.%s",
-                   j->contact, r.message,
-                   j->has_token ? "" : " If the cluster's CA has changed, join with a token.");
+        (void)fail(
+            "cannot connect to %s: %s. The clocks of both machines must be right.%s", j->contact,
+            r.message,
+            j->has_token
+                ? " " CONTACT_MTU_HINT
+                : " If the cluster's CA has changed, join with a token. " FIREWALL_ON_SERVER);
         return NULL;
     }
     cluster = shared_get_cluster(j->api);
@@ -158,10 +165,16 @@ static bool join(struct join *j, const struct settings_flags *flags)
         !settings_place(h->machine, given, peer)) {
         return false;
     }
+    if (enroll_is_pending(h) && text_is(peer, json_str(h->machine, "address"))) {
+        return fail("%s is this machine's own address. If the server has it too, give the server "
+                    "another one with keelson init --address, which prints new join commands",
+                    peer);
+    }
     j->api = j->has_token ? contact_open(j->contact, &j->token)
                           : api_open(HOST_NODE_CONF, textf("https://%s", j->contact));
     h->cluster = j->api == NULL ? NULL : fetch_cluster(j);
-    if (h->cluster == NULL || !families_place(h, given) || !check_name(j)) {
+    if (h->cluster == NULL || !families_place(h, given) || !check_name(j) ||
+        !network_check_room(h, j->api)) {
         return false;
     }
     if (h->is_server && !enroll_is_pending(h) &&
@@ -177,6 +190,9 @@ static bool join(struct join *j, const struct settings_flags *flags)
         json_set(h->machine, "components", kube_json_get(given, "components"));
     }
     json_set_str(h->machine, "contact", j->contact);
+    if (!nat_detect(h, j->api, j->has_token ? &j->token : NULL)) {
+        return false;
+    }
     if (!enroll_is_pending(h)) {
         user_flags_warn_of_registration(&flags->extra_config);
         return reconnect(j);
@@ -206,5 +222,5 @@ bool cmd_join(const char *server,
         (void)printf("Add another server: %zu tolerate no more failures than %zu.\n", n_servers,
                      n_servers - 1);
     }
-    return true;
+    return doctor_check_setup(&j.host);
 }

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "cluster/installed/keys.h"
+#include "cluster/installed/nat.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/deadline.h"
@@ -75,7 +76,7 @@ static struct kube_pki_subject leaf_subject(const struct host *h, const struct l
     }
     if (leaf->names != NAMES_NONE && leaf->names != NAMES_LOOPBACK) {
         json_push(names, h->name);
-        json_push(names, h->address);
+        json_push(names, nat_node_address(h));
     }
     if (leaf->names == NAMES_API) {
         add_api_names(h, names);
@@ -273,11 +274,12 @@ static void list_add(yyjson_mut_val *list, const char *name, const char *path, b
     struct kube_pki_life life;
 
     if (!kube_pki_read_life(files_read(path), &life)) {
-        life.until_s = 0;
+        life.from_s = life.until_s = 0;
     }
-    (void)yyjson_mut_arr_append(list,
-                                jsonf("{\"name\":\"%s\",\"expires\":%lld,\"authority\":%s}", name,
-                                      (long long)life.until_s, is_authority ? "true" : "false"));
+    (void)yyjson_mut_arr_append(list, jsonf("{\"name\":\"%s\",\"starts\":%lld,\"expires\":%lld,"
+                                            "\"authority\":%s}",
+                                            name, (long long)life.from_s, (long long)life.until_s,
+                                            is_authority ? "true" : "false"));
 }
 
 yyjson_mut_val *certificates_list(const struct host *h)

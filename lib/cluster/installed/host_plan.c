@@ -1,5 +1,7 @@
 #include "cluster/installed/host_plan.h"
 
+#include "cluster/installed/http_proxy.h"
+#include "cluster/installed/nat.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/capable.h"
 #include "cluster/script/files.h"
@@ -18,14 +20,22 @@ static yyjson_mut_val *user_flags(const struct host *h)
     return all;
 }
 
+static const char *second_address(const struct host *h)
+{
+    const char *in_tunnel = strchr(json_str(h->machine, "nat.addresses"), ',');
+
+    return in_tunnel != NULL ? in_tunnel + 1
+                             : yyjson_mut_get_str(json_find(h->machine, "secondAddress"));
+}
+
 struct plan_settings host_plan_settings(const struct host *h)
 {
     return (struct plan_settings){
         .is_server = h->is_server,
         .is_node = true,
         .name = h->name,
-        .address = h->address,
-        .second_address = yyjson_mut_get_str(json_find(h->machine, "secondAddress")),
+        .address = nat_node_address(h),
+        .second_address = second_address(h),
         .pod_cidr = json_str(h->cluster, "podCIDR"),
         .service_cidr = json_str(h->cluster, "serviceCIDR"),
         .domain = json_str(h->cluster, "clusterDomain"),
@@ -35,11 +45,14 @@ struct plan_settings host_plan_settings(const struct host *h)
         .may_lower_score = capable_of_lower_scores(),
         .installed = {.id = json_str(h->machine, "id"),
                       .pod_network = json_str(h->cluster, "podNetwork"),
+                      .mtu = (unsigned)kube_json_get_int(h->cluster, "mtu", 0),
                       .virtual_address = json_str(h->cluster, "virtualAddress"),
                       .store_members = json_str(h->machine, "initialStore.cluster"),
                       .store_state = json_str(h->machine, "initialStore.state"),
                       .registry_tables = "",
+                      .proxy_variables = http_proxy_variables(h),
                       .has_kubelet_certificate = files_exists(HOST_PKI "/kubelet.pem"),
+                      .has_tunnel = nat_has_tunnel(h),
                       .addons = json_find(h->cluster, "addons")}};
 }
 

@@ -5,6 +5,8 @@
 #include "cluster/installed/generated.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/lock.h"
+#include "cluster/installed/nat.h"
+#include "cluster/installed/nat_device.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
@@ -37,7 +39,8 @@ static const char *stamp_of(enum component_id id, const struct host *h)
 
         /* The others are read again while the component runs, or only at its first start. */
         if ((view_ends_with(path, ".conf") && !view_ends_with(path, "resolv.conf")) ||
-            view_ends_with(path, ".yaml") || view_ends_with(path, ".toml")) {
+            view_ends_with(path, ".yaml") || view_ends_with(path, ".toml") ||
+            view_equal_str(path, HOST_PROXY_ENV)) {
             const char *text = text_of(files_read(text_of(path)));
 
             hash = hash_pki_files(text, hash_text(view_str(text), hash));
@@ -45,6 +48,10 @@ static const char *stamp_of(enum component_id id, const struct host *h)
     }
     if (id == COMPONENT_VIP) {
         hash = hash_pki_files(text_of(files_read(HOST_MASTER_CONF)), hash);
+    }
+    if (id == COMPONENT_TUNNEL) {
+        hash =
+            hash_pki_files(nat_tunnel_inputs(h), hash_text(view_str(nat_tunnel_inputs(h)), hash));
     }
     /* A restarted containerd can lose a sandbox on an overloaded machine, so avoid that. It finds
      * the current shim and runc through its PATH. */
@@ -88,7 +95,7 @@ static bool service_update(enum component_id id, const struct host *h, bool star
     bool ok;
 
     if (!component_runs_on(id, h)) {
-        return files_remove(stamp_path(id));
+        return files_remove(stamp_path(id)) && (id != COMPONENT_TUNNEL || nat_device_remove());
     }
     if (is_outdated(id, h)) {
         ok = services_restart(id, h);

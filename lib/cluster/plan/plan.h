@@ -40,11 +40,14 @@ struct plan_local {
 struct plan_installed {
     const char *id;
     const char *pod_network;
+    unsigned mtu; /* of the network between the machines; 0: that of their interfaces */
     const char *virtual_address; /* "": none */
     const char *store_members;   /* at the store's first start; "": only this one */
     const char *store_state;     /* likewise; "": "existing" */
     const char *registry_tables; /* the end of containerd's configuration */
+    const char *proxy_variables; /* for containerd, as lines of NAME=VALUE; NULL: none */
     bool has_kubelet_certificate;
+    bool has_tunnel;        /* some worker is behind NAT */
     yyjson_mut_val *addons; /* {NAME: bool}; absent names have their default */
 };
 
@@ -73,6 +76,7 @@ struct plan_process {
     enum component_id id;
     const char *name;     /* for our supervisor: "etcd-2", "kube-scheduler" */
     yyjson_mut_val *args; /* without the program */
+    bool uses_proxy;      /* it reads HOST_PROXY_ENV */
 };
 
 struct plan {

@@ -23,6 +23,7 @@ static const struct shared {
     [COMPONENT_PROXY] = {NODE, false},
     [COMPONENT_KUBELET] = {"KillMode=process\n" NODE, false},
     [COMPONENT_VIP] = {NODE, false},
+    [COMPONENT_TUNNEL] = {NODE "LimitNOFILE=65536\n", false},
     [COMPONENT_COUNT] = {"", true}, /* programs that are no component */
 };
 
@@ -111,6 +112,9 @@ const char *plan_unit(const struct plan_process *process, const char *program)
     JSON_EACH(argument, process->args) {
         buf_append_str(&arguments, " \\\n  ");
         append_argument(&arguments, json_str(argument, ""));
+    }
+    if (process->uses_proxy) {
+        unit.settings = textf("%sEnvironmentFile=" HOST_PROXY_ENV "\n", unit.settings);
     }
     unit.arguments = text_take(&arguments).data;
     return unit_fill(&unit, id == COMPONENT_CONTAINERD || id == COMPONENT_AGENT ? "notify" : "exec",

@@ -12,6 +12,7 @@ struct network_node {
     bool has_address[2];
     struct pod_published published;
     bool is_six_first; /* among its pod ranges */
+    bool is_behind_nat;
     bool is_listed;
     size_t name_len;
     char name[];
