@@ -13,13 +13,16 @@ enum { FULL_MB = 32, FULL_INODES = 100, LOW_MB = 1024, LOW_PERCENT = 10, WRITES 
 bool doctor_check_address(struct doctor *d)
 {
     const struct host *h = d->host;
+    const char *second = json_str(h->machine, "secondAddress");
+    bool has_first = address_interface(h->address) != NULL;
 
-    if (address_interface(h->address) != NULL) {
+    if (has_first && (*second == '\0' || address_interface(second) != NULL)) {
         return true;
     }
     DOCTOR_FIND(d, "address-missing",
-                textf("This machine has lost its address %s on %s.", h->address,
-                      json_str(h->machine, "interface")),
+                textf("This machine has lost its address %s on %s.",
+                      has_first ? second : h->address,
+                      json_str(h->machine, has_first ? "interface" : "secondInterface")),
                 textf("Bring that interface or VPN up again. To move to another address, run "
                       "keelson %s --address ADDRESS.",
                       h->is_server ? "init" : "join SERVER"));

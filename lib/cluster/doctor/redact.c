@@ -46,9 +46,10 @@ static void redact_value(yyjson_mut_val *value, bool is_secret, yyjson_mut_val *
 yyjson_mut_val *redact_settings(yyjson_mut_val *document, yyjson_mut_val *secrets)
 {
     static const char *const harmless[] = {
-        "address", "clusterDomain", "components", "contact",       "found",      "interface",
-        "name",    "peerAddress",   "pending",    "podCIDR",       "podNetwork", "proven",
-        "servers", "serviceCIDR",   "tlsSANs",    "virtualAddress"};
+        "address",     "clusterDomain", "components",    "contact",         "found",
+        "interface",   "name",          "peerAddress",   "pending",         "podCIDR",
+        "podNetwork",  "proven",        "secondAddress", "secondInterface", "servers",
+        "serviceCIDR", "tlsSANs",       "virtualAddress"};
     yyjson_mut_val *copy = json_parse(view_str(json_text(document)));
 
     JSON_EACH_KEY(key, copy) {

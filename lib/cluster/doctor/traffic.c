@@ -58,7 +58,9 @@ static bool check_forwarding(struct doctor *d)
                         textf("%s forwarding is turned off, so pods reach no other machine.",
                               address_family(six != 0)),
                         "Remove that setting from /etc/sysctl.conf and /etc/sysctl.d, and run:",
-                        textf("echo 1 >%s", paths[six]));
+                        /* The proxy keeps the routes from router advertisements. */
+                        six != 0 ? manager_command("restart", COMPONENT_PROXY)
+                                 : textf("echo 1 >%s", paths[six]));
             return false;
         }
     }

@@ -89,8 +89,9 @@ static long node_bits(yyjson_mut_val *cluster, bool is_six)
                                       textf("node-cidr-mask-size-ipv%d", is_six ? 6 : 4));
     long bits;
 
-    size =
-        size != NULL ? size : user_flags_get(flags, COMPONENT_CONTROLLERS, "node-cidr-mask-size");
+    size = size != NULL || is_six
+               ? size
+               : user_flags_get(flags, COMPONENT_CONTROLLERS, "node-cidr-mask-size");
     bits = size != NULL ? strtol(size, NULL, 0) : 0;
     return bits > 0 ? bits : is_six ? 64 : 24;
 }

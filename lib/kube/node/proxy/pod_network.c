@@ -144,6 +144,13 @@ const struct kube_ip *pod_network_address(const struct pod_network *n, bool is_s
     return here != NULL && here->has_address[is_six] ? &here->address[is_six] : NULL;
 }
 
+bool pod_network_is_over_six(const struct pod_network *n)
+{
+    const struct network_node *here = kube_keymap_get(&n->nodes, view_str(n->here));
+
+    return here != NULL && (!here->has_address[0] || (here->is_six_first && here->has_address[1]));
+}
+
 const struct pod_published *pod_network_published(const struct pod_network *n)
 {
     const struct network_node *here = kube_keymap_get(&n->nodes, view_str(n->here));
@@ -248,7 +255,7 @@ static void plan_tunnel(const struct pod_network *n,
                         struct pod_tunnel *t)
 {
     bool is_wireguard = n->settings->network.mode == POD_NETWORK_WIREGUARD;
-    bool is_six = !here->has_address[0] || (here->is_six_first && here->has_address[1]);
+    bool is_six = pod_network_is_over_six(n);
     unsigned overhead =
         (is_wireguard ? WIREGUARD_OVERHEAD : VXLAN_OVERHEAD) + (is_six ? SIX_OVERHEAD : 0U);
 

@@ -107,6 +107,8 @@ const struct kube_ip *pod_network_address(const struct pod_network *n, bool is_s
 
 /* The node's own address in its pod range. */
 struct kube_ip pod_network_gateway(const struct kube_ip_range *pods);
+/* The family of the address that a tunnel uses. */
+bool pod_network_is_over_six(const struct pod_network *n);
 
 /* What this node's annotations say now; NULL if there is no such node. */
 const struct pod_published *pod_network_published(const struct pod_network *n);

@@ -274,8 +274,10 @@ static void network_inspect(struct proxy_network *n)
         if (address == NULL || !underlay_find(address, &found)) {
             continue;
         }
-        n->mtu = found.mtu;
-        n->job.device = found.index;
+        if ((six != 0) == pod_network_is_over_six(&n->nodes)) {
+            n->mtu = found.mtu;
+            n->job.device = found.index;
+        }
         if (n->options.settings->network.mode == POD_NETWORK_AUTO) {
             subnets->of[six] = (struct kube_ip_range){*address, found.bits};
             subnets->has[six] = true;

@@ -223,6 +223,9 @@ static bool is_in_cloud(const struct kubelet *k)
 /* With a cloud provider, the cloud sets the addresses once the node is registered. */
 static void write_addresses(const struct kubelet *k, int64_t now_ms, struct buf *to)
 {
+    /* A patch would merge the two of one type. The hash, at time 0, is always that of a patch. */
+    bool is_patch = k->node.registered || !k->settings.register_node || now_ms == 0;
+
     if (is_in_cloud(k) && (k->node.registered || now_ms == 0)) {
         return;
     }
@@ -232,7 +235,8 @@ static void write_addresses(const struct kubelet *k, int64_t now_ms, struct buf 
         buf_printf(to, "{\"type\":\"InternalIP\",\"address\":\"%s\"},",
                    k->node.machine.second_address);
     }
-    buf_printf(to, "{\"type\":\"Hostname\",\"address\":\"%s\"}]", k->options.hostname);
+    buf_printf(to, "{\"type\":\"Hostname\",\"address\":\"%s\"}%s]", k->options.hostname,
+               is_patch ? ",{\"$patch\":\"replace\"}" : "");
 }
 
 static struct kube_amounts with_devices(const struct kubelet *k,
