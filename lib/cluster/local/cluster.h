@@ -7,7 +7,7 @@
 
 #include "base/attr.h"
 #include "cluster/local/fabric.h"
-#include "cluster/local/supervisor.h"
+#include "cluster/script/supervisor.h"
 #include "cluster/plan/plan.h"
 #include "flags/flags.h"
 

@@ -1,4 +1,4 @@
-#include "cluster/local/supervisor.h"
+#include "cluster/script/supervisor.h"
 
 #include <errno.h>
 #include <fcntl.h>
