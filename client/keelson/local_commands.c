@@ -6,6 +6,8 @@
 #include "cluster/script/shell.h"
 #include "commands.h"
 #include "host/cmd.h"
+#include "cluster/installed/manager.h"
+#include "cluster/installed/supervised.h"
 #include "subcommand.h"
 
 enum { FOLLOW_LINES = 20, SERVICE_WAIT_S = 20, NO_CLUSTER_NEEDED = -1 };
@@ -209,15 +211,20 @@ static const struct subcommand start = {
     SHOWING("dir nodes machines hollow name port store-port foreground merge extra-config ports"),
     .run = run_start};
 
+static bool means_installed(void)
+{
+    return given.options.dir == NULL && getenv("KEELSON_HOME") == NULL &&
+           cluster_find(&cluster, &given.options) && !cluster_exists(&cluster) &&
+           cmd_host_is_member();
+}
+
 static int run_status(const char *const *words, size_t n_words)
 {
     int status;
 
     (void)words;
     (void)n_words;
-    if (given.options.dir == NULL && getenv("KEELSON_HOME") == NULL &&
-        cluster_find(&cluster, &given.options) && !cluster_exists(&cluster) &&
-        cmd_host_is_member()) {
+    if (means_installed()) {
         return cmd_host_status() ? 0 : 1;
     }
     return find_cluster(7, &status) ? cmd_status(&cluster) : status;
@@ -324,7 +331,15 @@ static int run_logs(const char *const *words, size_t n_words)
     int status;
 
     (void)n_words;
-    if (!find_cluster(1, &status)) {
+    if (!manager_is_systemd() && means_installed()) {
+        if (!check_flags()) {
+            return SUBCOMMAND_USAGE;
+        }
+        if (!host_load(&(struct host){0})) {
+            return 1;
+        }
+        cluster = (struct cluster){.dir = HOST_LOGS, .log_dir = SUPERVISED_LOGS};
+    } else if (!find_cluster(1, &status)) {
         return status;
     }
     wanted.last = given.lines != NULL ? (int)given.last : given.follow ? FOLLOW_LINES : LOGS_ALL;

@@ -13,6 +13,8 @@ bool cmd_join(const char *server,
 bool cmd_restore(const char *file, const struct settings_flags *flags);
 bool cmd_reset(bool delete_volumes, bool force);
 bool cmd_remove(const char *name);
+/* `keelson run-unit NAME`, with which the supervisor starts a component. Returns an exit status. */
+int cmd_run_unit(const char *name);
 /* `source` NULL: the programs beside this command. */
 bool cmd_upgrade(const char *source, bool force);
 /* Also works for users who cannot read the state. */

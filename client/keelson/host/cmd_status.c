@@ -125,7 +125,7 @@ static bool print_certificates(const struct host *h)
 
 bool cmd_host_is_member(void)
 {
-    return files_exists(HOST_MACHINE) || files_exists(UNITS_TARGET);
+    return files_exists(HOST_MACHINE) || units_exist();
 }
 
 bool cmd_host_status(void)

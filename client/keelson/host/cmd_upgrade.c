@@ -37,9 +37,10 @@ static const char *find_prefix(const char *source)
         (void)fail("install a package with apt, which then runs keelson upgrade");
         return NULL;
     }
+    /* GNU tar takes a colon before the first slash for the end of a host name. */
     if (!files_remove(UNPACKED) || !files_make_dir(UNPACKED, 0700) ||
-        !run_checked(
-            ARGS("tar", "--no-same-owner", "--force-local", "-C", (UNPACKED), "-xf", source))) {
+        !run_checked(ARGS("tar", "-xof", *source == '/' ? source : textf("./%s", source), "-C",
+                          (UNPACKED)))) {
         return NULL;
     }
     names = files_list(UNPACKED);
@@ -53,9 +54,11 @@ static const char *find_prefix(const char *source)
 /* Archives have checksums; the copies of earlier versions do not. */
 static bool is_intact(const char *prefix)
 {
+    static const char script[] = "cd \"$0\" && out=$(LC_ALL=C sha256sum -c " SUMS ") || "
+                                 "{ echo \"$out\" | grep -v ': OK$'; exit 1; }";
+
     return !files_exists(textf("%s/" SUMS, prefix)) ||
-           run_checked(ARGS("sh", "-c", "cd \"$1\" && sha256sum --check --quiet \"$2\"", "sh",
-                            prefix, SUMS));
+           run_checked(ARGS("sh", "-c", script, prefix));
 }
 
 static const char *stage(const char *source)

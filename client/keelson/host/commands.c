@@ -83,10 +83,9 @@ static int run_init(const char *const *words, size_t n_words)
 static const struct subcommand init_command = {
     .name = "init",
     .summary = "create a cluster with this machine as its first server",
-    .description =
-        "Checks the machine, installs the control plane and a node as systemd units, and "
-        "prints the commands that add machines. Repeat it on any server to change the "
-        "cluster's settings, or after a failure.",
+    .description = "Checks the machine, installs the control plane and a node as services, and "
+                   "prints the commands that add machines. Repeat it on any server to change the "
+                   "cluster's settings, or after a failure.",
     .flags = init_flags,
     .n_flags = ARRAY_LEN(init_flags),
     .run = run_init};
@@ -378,16 +377,10 @@ static const struct subcommand sync_command = {
     .n_flags = ARRAY_LEN(sync_flags),
     .run = run_sync};
 
-const struct subcommand *const host_commands[] = {&init_command,
-                                                  &join_command,
-                                                  &token_command,
-                                                  &reset_command,
-                                                  &remove_command,
-                                                  &addons_command,
-                                                  &certs_command,
-                                                  &secrets_command,
-                                                  &backup_command,
-                                                  &restore_command,
-                                                  &upgrade_command,
-                                                  &sync_command,
-                                                  NULL};
+const struct subcommand *const host_commands[] = {&init_command,       &join_command,
+                                                  &token_command,      &reset_command,
+                                                  &remove_command,     &addons_command,
+                                                  &certs_command,      &secrets_command,
+                                                  &backup_command,     &restore_command,
+                                                  &upgrade_command,    &sync_command,
+                                                  &supervisor_command, NULL};

@@ -15,6 +15,7 @@
 #include "cluster/installed/teardown.h"
 #include "cluster/installed/token.h"
 #include "cluster/plan/paths.h"
+#include "cluster/installed/manager.h"
 #include "cluster/script/files.h"
 
 bool enroll_is_pending(const struct host *h)
@@ -111,6 +112,7 @@ bool enroll_finish(struct host *h)
     api_close(api);
     if (ok) {
         json_set(h->machine, "pending", NULL);
+        manager_print_boot_command();
     }
     return ok && host_save(h);
 }

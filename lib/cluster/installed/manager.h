@@ -31,5 +31,7 @@ const char *manager_log(enum component_id id, unsigned n_lines);
 const char *manager_log_command(enum component_id id);
 /* `verb` is "start", "stop" or "restart". */
 const char *manager_command(const char *verb, enum component_id id);
+/* Says what the init system must run at boot, unless we have arranged that. */
+void manager_print_boot_command(void);
 
 #endif

@@ -61,8 +61,7 @@ static bool has_nftables(void)
 static bool check_kernel(void)
 {
     static const char *const controllers[] = {"cpu", "memory", "pids"};
-    bool ok = files_exists("/run/systemd/system") ||
-              fail("systemd is not running; on a machine without it, use keelson start");
+    bool ok = units_check();
 
     for (size_t i = 0; i < ARRAY_LEN(controllers); i++) {
         if (!has_word("/sys/fs/cgroup/cgroup.controllers", controllers[i]) &&

@@ -14,10 +14,12 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
+#include "cluster/installed/boot.h"
 #include "cluster/script/run.h"
 
 #define POD_CGROUPS     "/sys/fs/cgroup/{,*/}kubepods{,.slice}"
 #define RUNTIME_CGROUPS "/sys/fs/cgroup/{,*/}system.slice/keelson-{containerd,kubelet}.service"
+#define OWN_CGROUPS     "/sys/fs/cgroup/{,*/}" BOOT_CGROUP
 #define TASKS           HOST_RUN "/containerd/io.containerd.runtime.v2.task/k8s.io"
 #define CNI_RESULTS     "/var/lib/cni/results"
 
@@ -204,13 +206,14 @@ static bool remove_network(void)
 bool teardown_run(const struct host *h, bool delete_volumes)
 {
     yyjson_mut_val *found = kube_json_get(h->machine, "found");
-    bool ok =
-        units_remove() && end_cgroups(POD_CGROUPS, TERMINATE_MS) && end_cgroups(RUNTIME_CGROUPS, 0);
+    bool ok = units_remove() && end_cgroups(POD_CGROUPS, TERMINATE_MS) &&
+              end_cgroups(RUNTIME_CGROUPS, 0) && end_cgroups(OWN_CGROUPS, 0);
 
     if (!ok) {
         return false;
     }
     remove_runtime_traces();
+    boot_unmount_run();
     ok = unmount_below(HOST_RUN) && unmount_below(HOST_CONTAINERD) &&
          remove_kubelet_files(found, delete_volumes) && remove_network() && empty_dir(HOST_RUN) &&
          admin_remove();

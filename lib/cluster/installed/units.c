@@ -4,6 +4,11 @@
 #include "cluster/plan/paths.h"
 #include "cluster/plan/units.h"
 #include "cluster/script/files.h"
+#include "cluster/installed/manager.h"
+#include "cluster/installed/supervised.h"
+#include "cluster/installed/openrc.h"
+#include "cluster/installed/boot.h"
+#include "cluster/plan/user_flags.h"
 #include "cluster/script/run.h"
 
 #define WANTED HOST_UNITS "/multi-user.target.wants/keelson.target"
@@ -12,7 +17,8 @@
 
 const char *unit_path(enum component_id id)
 {
-    return textf(HOST_UNITS "/%s.service", components[id].unit);
+    return textf("%s/%s.service", manager_is_systemd() ? HOST_UNITS : SUPERVISED_UNITS,
+                 components[id].unit);
 }
 
 const char *unit_text(enum component_id id, const struct host *h)
@@ -22,6 +28,17 @@ const char *unit_text(enum component_id id, const struct host *h)
 
     return textf(GENERATED_MARK "%s",
                  plan_unit(plan_find(&plan, id), host_program(components[id].program)));
+}
+
+bool units_check(void)
+{
+    return manager_is_systemd() ||
+           (boot_mount_cgroups() && (!openrc_is_running() || openrc_check()));
+}
+
+bool units_exist(void)
+{
+    return files_exists(UNITS_TARGET) || files_exists(SUPERVISED_LOCK);
 }
 
 static bool unit_write(const char *path, const char *text)
@@ -54,11 +71,33 @@ static bool units_reload(void)
            (run_checked(ARGS("systemctl", "daemon-reload")) && files_remove(RELOAD));
 }
 
+static bool write_supervised(const struct host *h)
+{
+    const char *driver =
+        user_flags_get(host_plan_settings(h).flags, COMPONENT_KUBELET, "cgroup-driver");
+    bool ok = driver == NULL || !text_is(driver, "systemd") ||
+              fail("the cgroup driver systemd needs systemd; use --extra-config "
+                   "kubelet.cgroup-driver=cgroupfs on this machine");
+
+    for (enum component_id id = 0; ok && id < COMPONENT_COUNT; id++) {
+        if (component_runs_on(id, h)) {
+            ok = files_write(unit_path(id), view_str(unit_text(id, h)), 0600);
+        } else if (files_exists(unit_path(id))) {
+            supervised_stop(id);
+            ok = files_remove(unit_path(id));
+        }
+    }
+    return ok && (!openrc_is_running() || openrc_install());
+}
+
 bool units_write(const struct host *h)
 {
     const char *wants = "";
     bool ok = true;
 
+    if (!manager_is_systemd()) {
+        return write_supervised(h);
+    }
     for (enum component_id id = 0; ok && id < COMPONENT_COUNT; id++) {
         if (component_runs_on(id, h)) {
             wants = textf("%sWants=%s.service\n", wants, components[id].unit);
@@ -86,6 +125,10 @@ bool units_remove(void)
 {
     bool ok = files_remove(WANTED);
 
+    if (!manager_is_systemd()) {
+        manager_stop(MANAGER_ALL);
+        return supervised_remove();
+    }
     for (enum component_id id = COMPONENT_COUNT; id > 0; id--) {
         ok = unit_remove(unit_path(id - 1)) && ok;
     }

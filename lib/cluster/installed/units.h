@@ -1,4 +1,5 @@
-/* The systemd units of a member: keelson.target, and a service for each component. */
+/* The units of a member: a service for each component, and keelson.target. Without systemd, our
+ * supervisor runs the same services from another folder. */
 #ifndef KEELSON_HOST_UNITS_H
 #define KEELSON_HOST_UNITS_H
 
@@ -8,6 +9,10 @@
 
 const char *unit_path(enum component_id id);
 const char *unit_text(enum component_id id, const struct host *h);
+/* Before a machine becomes a member: whether the service manager can run them. */
+bool units_check(void);
+/* Also works for users other than root. */
+bool units_exist(void);
 /* Writes and enables the units, and stops and removes those that the machine no longer needs. */
 bool units_write(const struct host *h);
 /* Stops and removes all of them. */

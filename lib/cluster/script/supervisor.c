@@ -1,5 +1,6 @@
 #include "cluster/script/supervisor.h"
 
+#include <time.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -16,6 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster/script/files.h"
 #include "cluster/script/deadline.h"
 
 enum {
@@ -25,6 +27,8 @@ enum {
     FAILURES_AT_START = 3,
     TICK_MS = 5000,
     STOP_MS = 15000,
+    LASTING_PAUSE_MS = 1000,
+    ADOPTED_POLL_MS = 500,
     LOG_END = 190,
     APART = CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC,
 };
@@ -49,11 +53,67 @@ static int running_fail(struct running *r, int code, const char *what, const cha
 
 /* --- one process ------------------------------------------------------------------------------ */
 
+/* Tells a process from a later one with the same ID. "" once all its threads have ended. */
+static const char *process_birth(pid_t pid)
+{
+    const char *fields = strrchr(text_of(files_read(textf("/proc/%d/stat", (int)pid))), ')');
+    char state;
+    char threads[24];
+    char birth[24];
+
+    if (fields == NULL ||
+        sscanf(fields,
+               ") %c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %23s %*s %23s",
+               &state, threads, birth) != 3 ||
+        (state == 'Z' && text_is(threads, "1"))) {
+        return "";
+    }
+    return textf("%s", birth);
+}
+
+struct part_record supervisor_record(const char *state_dir, const char *name)
+{
+    yyjson_mut_val *record = json_parse(files_read(textf("%s/%s.json", state_dir, name)));
+    pid_t pid = (pid_t)kube_json_get_int(record, "pid", 0);
+    const char *birth = process_birth(pid);
+    bool runs = *birth != '\0' && text_is(birth, json_str(record, "birth"));
+
+    return (struct part_record){runs ? pid : 0, runs && kube_json_get_bool(record, "ready"),
+                                (unsigned)kube_json_get_int(record, "starts", 0)};
+}
+
+static void part_write_record(const struct running *r, const struct part *p, pid_t pid)
+{
+    const char *record =
+        textf("{\"pid\":%d,\"birth\":\"%s\",\"ready\":%s,\"starts\":%u}\n", (int)pid,
+              process_birth(pid), p->state == PART_READY ? "true" : "false", p->starts);
+
+    (void)files_write(textf("%s/%s.json", r->s->state_dir, p->name), view_str(record), 0600);
+}
+
+/* It counts as ready, since it may have said so while nobody listened. */
+static void part_adopt(const struct running *r, struct part *p)
+{
+    struct part_record record = supervisor_record(r->s->state_dir, p->name);
+    siginfo_t info;
+
+    p->starts = record.starts;
+    p->pid = record.pid;
+    if (p->pid != 0) {
+        p->state = PART_READY;
+        p->is_adopted = waitid(P_PID, (id_t)p->pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0;
+    }
+}
+
 static void part_write_pid(const struct running *r, const struct part *p)
 {
     char path[PATH_LEN_MAX];
     FILE *file;
 
+    if (r->s->is_lasting) {
+        part_write_record(r, p, p->pid);
+        return;
+    }
     (void)snprintf(path, sizeof path, "%s/%s.pid", r->s->state_dir, p->name);
     if (p->pid == 0) {
         (void)unlink(path);
@@ -66,7 +126,7 @@ static void part_write_pid(const struct running *r, const struct part *p)
     }
 }
 
-/* In the child: only calls that are allowed between fork and exec. */
+/* In the child. */
 static void part_become(const struct running *r, const struct part *p, int log, pid_t parent)
 {
     sigset_t none;
@@ -81,11 +141,16 @@ static void part_become(const struct running *r, const struct part *p, int log, 
             _exit(1);
         }
     }
+    if (r->s->is_lasting) {
+        /* Once the next supervisor can find it, it may outlive this one. */
+        part_write_record(r, p, getpid());
+        (void)setsid();
+        (void)prctl(PR_SET_PDEATHSIG, 0);
+    }
     (void)dup2(log, STDOUT_FILENO);
     (void)dup2(log, STDERR_FILENO);
     (void)execvp(p->args[0], p->args);
     (void)dprintf(STDERR_FILENO, "%s: %s\n", p->args[0], strerror(errno));
-    (void)r;
     _exit(127);
 }
 
@@ -103,9 +168,15 @@ static int part_start(struct running *r, struct part *p)
 
     (void)snprintf(path, sizeof path, "%s/%s.log", r->s->log_dir, p->name);
     log = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    if (r->s->is_lasting) {
+        p->start_at_ms = deadline_now_ms() + LASTING_PAUSE_MS;
+        log = log >= 0 ? log : open("/dev/null", O_WRONLY | O_CLOEXEC); /* the disk may be full */
+    }
     if (log < 0) {
         return running_fail(r, KVS_E_IO, path, strerror(errno));
     }
+    p->starts++;
+    p->is_told_to_stop = false;
     p->pid = part_fork(p);
     if (p->pid == 0) {
         part_become(r, p, log, parent);
@@ -145,6 +216,19 @@ static void part_log_end(const struct running *r, const struct part *p, char tex
     }
 }
 
+static void part_log_exit(const struct running *r, const struct part *p, int status)
+{
+    int log = open(textf("%s/%s.log", r->s->log_dir, p->name), O_WRONLY | O_APPEND | O_CLOEXEC);
+    const char *how = WIFSIGNALED(status) ? textf(" by signal %d", WTERMSIG(status))
+                                          : textf(" with status %d", WEXITSTATUS(status));
+
+    if (log >= 0) {
+        (void)dprintf(log, "time=\"%s\" level=info msg=\"process %d has ended%s\"\n",
+                      text_time(time(NULL)), (int)p->pid, p->is_adopted ? "" : how);
+        (void)close(log);
+    }
+}
+
 static void part_ended(struct running *r, struct part *p, int status)
 {
     bool gives_up = p->apart && WIFEXITED(status) && WEXITSTATUS(status) == PART_GIVES_UP;
@@ -152,6 +236,14 @@ static void part_ended(struct running *r, struct part *p, int status)
     unsigned pause_ms = PAUSE_MIN_MS << doublings;
     char text[LOG_END + 1];
 
+    if (r->s->is_lasting) {
+        part_log_exit(r, p, status);
+        (void)kill(-p->pid, SIGTERM); /* its children; containers have groups of their own */
+        p->pid = 0;
+        p->is_adopted = false;
+        p->state = PART_WAITING;
+        return;
+    }
     p->pid = 0;
     p->failures = p->state == PART_READY ? 0 : p->failures + 1;
     p->state = PART_WAITING;
@@ -188,7 +280,7 @@ static int running_start(struct running *r)
             int left = (int)(p->start_at_ms - now);
 
             wait_ms = wait_ms < 0 || left < wait_ms ? left : wait_ms;
-        } else if (part_start(r, p) != 0) {
+        } else if (part_start(r, p) != 0 && !r->s->is_lasting) {
             r->status = r->error->code;
             r->stopping = true;
         }
@@ -209,7 +301,7 @@ static void running_on_ready(struct running *r, pid_t pid)
         }
         n_ready += p->state == PART_READY || p->off;
     }
-    if (n_ready == r->s->n_parts && !r->was_ready) {
+    if (n_ready == r->s->n_parts && !r->was_ready && !r->s->is_lasting) {
         r->was_ready = true;
         r->s->ready(r->s->ctx);
     }
@@ -260,17 +352,25 @@ static void running_notice(struct running *r)
     }
 }
 
+static void running_stop_unwanted(struct running *r)
+{
+    for (size_t i = 0; i < r->s->n_parts; i++) {
+        struct part *p = &r->s->parts[i];
+
+        if (p->off && p->pid != 0 && !p->is_told_to_stop) {
+            p->is_told_to_stop = true;
+            (void)kill(p->pid, SIGTERM);
+        }
+    }
+}
+
 static void running_reload(struct running *r)
 {
     if (r->s->reload == NULL || r->stopping) {
         return;
     }
     r->s->reload(r->s->ctx);
-    for (size_t i = 0; i < r->s->n_parts; i++) {
-        if (r->s->parts[i].off && r->s->parts[i].pid != 0) {
-            (void)kill(r->s->parts[i].pid, SIGTERM);
-        }
-    }
+    running_stop_unwanted(r);
 }
 
 static void running_signal(struct running *r)
@@ -287,12 +387,28 @@ static void running_signal(struct running *r)
     running_reap(r);
 }
 
+/* Their end causes no SIGCHLD. Returns how much of `wait_ms` the caller may wait. */
+static int running_poll_adopted(struct running *r, int wait_ms)
+{
+    for (size_t i = 0; i < r->s->n_parts; i++) {
+        struct part *p = &r->s->parts[i];
+
+        if (p->is_adopted && supervisor_record(r->s->state_dir, p->name).pid == 0) {
+            part_ended(r, p, 0);
+            wait_ms = 0;
+        } else if (p->is_adopted && wait_ms > ADOPTED_POLL_MS) {
+            wait_ms = ADOPTED_POLL_MS;
+        }
+    }
+    return wait_ms;
+}
+
 static void running_wait(struct running *r, int wait_ms)
 {
     struct pollfd fds[] = {{.fd = r->signals, .events = POLLIN},
                            {.fd = r->notices, .events = POLLIN}};
 
-    if (poll(fds, 2, wait_ms) <= 0) {
+    if (poll(fds, 2, running_poll_adopted(r, wait_ms)) <= 0) {
         return;
     }
     if (fds[1].revents != 0) {
@@ -376,8 +492,12 @@ int supervisor_run(struct supervisor *s, struct kvs_error *error)
     int err = running_open(&r);
 
     for (size_t i = 0; i < s->n_parts; i++) {
+        if (s->is_lasting) {
+            part_adopt(&r, &s->parts[i]);
+        }
         part_write_pid(&r, &s->parts[i]); /* a crash may have left some */
     }
+    running_stop_unwanted(&r);
     while (err == 0 && !r.stopping) {
         int wait_ms = running_start(&r);
 

@@ -41,6 +41,9 @@ struct part {
     pid_t pid; /* 0: not running */
     unsigned failures;
     uint64_t start_at_ms; /* monotonic */
+    unsigned starts;
+    bool is_adopted; /* the child of an earlier supervisor */
+    bool is_told_to_stop;
 };
 
 struct supervisor {
@@ -48,7 +51,10 @@ struct supervisor {
     size_t n_parts;
     const char *log_dir;   /* NAME.log each */
     const char *state_dir; /* NAME.pid each, while it runs; the socket for READY=1 */
-    /* Runs once, when every part is ready for the first time. */
+    /* Parts outlive a killed supervisor, and the next one takes them over. They are started again
+     * for ever, at most once a second. `tick` must reset the scratch memory. */
+    bool is_lasting;
+    /* Runs once, when every part is ready for the first time. Not if `is_lasting`. */
     void (*ready)(void *ctx);
     void (*tick)(void *ctx); /* at least every five seconds; may be NULL */
     /* Runs after SIGUSR1, and may change which parts are `off`. May be NULL. */
@@ -60,5 +66,14 @@ struct supervisor {
  * that ends three times ends all, with the end of its log in `error`. KVS_E_IO, KVS_E_UNAVAILABLE.
  */
 KVS_MUST_USE int supervisor_run(struct supervisor *s, struct kvs_error *error);
+
+struct part_record {
+    pid_t pid; /* 0: not running */
+    bool is_ready;
+    unsigned starts;
+};
+
+/* A part of a lasting supervisor, which need not be running. Uses scratch memory. */
+struct part_record supervisor_record(const char *state_dir, const char *name);
 
 #endif
