@@ -3,9 +3,11 @@
 #include <stdio.h>
 
 #include "cluster/installed/addons.h"
+#include "cluster/installed/address.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/images.h"
 #include "cluster/installed/keys.h"
+#include "cluster/installed/nat.h"
 #include "cluster/installed/preflight.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/roles.h"
@@ -108,6 +110,7 @@ bool enroll_finish(struct host *h)
     api = sync_open_api(h);
     /* Without a pod network, the node is not Ready until the user has installed one. */
     ok = api != NULL && (!h->is_server || addons_sync(h, api, true)) && services_wait(h) &&
+         nat_wait(h, api) &&
          (text_is(json_str(h->cluster, "podNetwork"), "none") || health_wait_node(h, api));
     api_close(api);
     if (ok) {
@@ -115,6 +118,24 @@ bool enroll_finish(struct host *h)
         manager_print_boot_command();
     }
     return ok && host_save(h);
+}
+
+/* The default route may lead through a card that other machines cannot reach, as with Vagrant. */
+static void print_other_addresses(const struct host *h)
+{
+    JSON_EACH(item, address_candidates(NULL, address_is_six(h->address))) {
+        const char *address = json_str(item, "");
+        const char *interface = address_interface(address);
+
+        if (interface != NULL && !text_is(interface, json_str(h->machine, "interface")) &&
+            !address_ranges_overlap(json_str(h->cluster, "podCIDR"), address) &&
+            !address_ranges_overlap(json_str(h->cluster, "serviceCIDR"), address) &&
+            !files_exists(textf("/sys/class/net/%s/bridge", interface))) {
+            (void)printf("\nIf other machines should reach this one through %s, first run:\n"
+                         "  $ keelson init --address %s\n",
+                         interface, address);
+        }
+    }
 }
 
 bool enroll_print_welcome(const struct host *h)
@@ -136,5 +157,8 @@ bool enroll_print_welcome(const struct host *h)
                  "These tokens are secret and expire in 24 hours. keelson token create prints "
                  "new ones.\n",
                  h->name, h->address, server, worker);
+    if (!kube_json_get_bool(h->machine, "fixedAddress")) {
+        print_other_addresses(h);
+    }
     return true;
 }
