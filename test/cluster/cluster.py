@@ -240,6 +240,8 @@ class Cluster:
     def log(machine: Machine) -> str:
         """Its journal and the output of its containers, also while it is off."""
         journal = machines.execute(["journalctl", "--no-pager", f"--directory={machine.disk}/var/log/journal"], check=False).stdout
+        for path in sorted(pathlib.Path(machine.disk, "var/log/keelson/components").glob("*.log")):
+            journal += f"\n-- {path.name}\n{path.read_text(errors='replace')}"
         return journal + "".join(f"\n== {path.parent}\n{path.read_text(errors='replace')}"
                                  for path in pathlib.Path(machine.disk, "var/log/pods").glob("*/*/*.log"))
 
@@ -254,6 +256,7 @@ class Cluster:
 
     def check_log(self, machine: Machine) -> None:
         log = self.log(machine)
-        crash = re.search(r"^.*code=(dumped|killed), status=\d+/(SEGV|ABRT|BUS|ILL|FPE).*$", log, re.M)
+        crash = re.search(r"^.*(code=(dumped|killed), status=\d+/(SEGV|ABRT|BUS|ILL|FPE)|ended by signal (4|6|7|8|11)\b).*$",
+                          log, re.M)
         if report := complaint(log) or (crash and crash[0]):
             raise SanitizerReport(f"on {machine}:\n{report}")

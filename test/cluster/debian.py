@@ -30,9 +30,9 @@ def missing(release: int) -> str:
     return "debootstrap" if shutil.which("debootstrap") is None else "" if _mirror() else "a Debian archive in apt's sources"
 
 
-def root(release: int, more: str = "") -> str:
+def root(release: int, more: str = "", base: str = PACKAGES) -> str:
     """The directory; callers must not change it. The first call downloads about 50 MB. `more` lists further packages."""
-    packages = f"{PACKAGES},{more}".rstrip(",")
+    packages = f"{base},{more}".rstrip(",")
     folder = _folder(release, packages)
     os.makedirs(CACHE, exist_ok=True)
     with open(f"{folder}.lock", "w", encoding="ascii") as lock:

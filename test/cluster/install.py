@@ -5,6 +5,7 @@ import shutil
 
 from cluster.machines import Machine
 from harness.network import run
+from harness.runner import Skip
 from oci_archive import libraries
 
 PROGRAMS = ("keelson", "keelson-cni", "kube-apiserver", "kube-controller-manager", "kube-dns", "kube-proxy", "kube-scheduler",
@@ -18,13 +19,16 @@ def from_build(machine: Machine, build: str) -> None:
     files = {f"bin/{name}": f"{build}/bin/{name}" for name in PROGRAMS if os.path.exists(f"{build}/bin/{name}")}
     files |= {f"libexec/keelson/{name}": shutil.which(name) or name for name in RUNTIME}
     for library in {library for program in files.values() for library in libraries(program)}:
-        if not os.path.lexists(machine.disk + library):
+        if machine.init_system == "busybox":
+            machine.copy_in(library, library)
+        elif not os.path.lexists(machine.disk + library):
             files[f"lib/{os.path.basename(library)}"] = library
     for folder, _, names in os.walk(f"{build}/share", followlinks=True):
         files |= {os.path.relpath(f"{folder}/{name}", build): f"{folder}/{name}" for name in names}
     for path, source in files.items():
         machine.copy_in(source, f"/usr/local/{path}")
-    machine.run("ldconfig")
+    if machine.init_system != "busybox":
+        machine.run("ldconfig")
 
 
 def only(pattern: str) -> str:
@@ -52,11 +56,21 @@ def from_archive(machine: Machine, archive: str) -> None:
                "rm -r /tmp/archive /tmp/unpacked")
 
 
+def archive_of(source: str) -> str:
+    if os.path.isfile(source):
+        return source
+    if not glob.glob(f"{source}/keelson-*.tar.gz"):
+        raise Skip(f"{source} has no archive")
+    return only(f"{source}/keelson-*-linux-ARCH.tar.gz")
+
+
 def install(machine: Machine, source: str) -> None:
     """`source` is a build directory, a directory of packages or an archive."""
     if os.path.isfile(source):
         from_archive(machine, source)
     elif os.path.exists(f"{source}/bin/keelson"):
         from_build(machine, source)
+    elif machine.init_system == "busybox":
+        from_archive(machine, archive_of(source))
     else:
         from_packages(machine, source)

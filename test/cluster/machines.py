@@ -22,7 +22,7 @@ import uuid
 import zlib
 from collections.abc import Collection, Iterator
 
-from cluster import debian
+from cluster import debian, other_inits
 from cluster import surroundings as around
 from harness import network
 from harness.processes import wait_until
@@ -37,7 +37,8 @@ STEP_S = float(os.environ.get("KEELSON_STEP_S", "180"))
 # These reach the real machine's clock, kernel, kernel log and audit.
 DROPPED = "-sys_time,-sys_module,-sys_rawio,-syslog,-audit_control,-audit_read,-mac_admin,-wake_alarm"
 PROFILES = "LLVM_PROFILE_FILE=/dev/shm/%m%c.profraw"  # see boot
-ENVIRONMENT = ("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root", "DEBIAN_FRONTEND=noninteractive", PROFILES)
+ENVIRONMENT = ("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/bin", "HOME=/root", "DEBIAN_FRONTEND=noninteractive",
+               PROFILES)
 SANITIZERS = "ASAN_OPTIONS=quarantine_size_mb=16:malloc_context_size=6"  # a lab runs some thirty servers
 MASKED = ("console-getty.service", "getty.target", "timers.target", "systemd-journald-audit.socket", "dev-hugepages.mount",
           "sys-fs-fuse-connections.mount", "firewalld.service")
@@ -183,9 +184,9 @@ class Lab:
         return [Machine(self, os.path.basename(path)) for path in sorted(glob.glob(f"{self.folder}/machines/*"))]
 
     def add(self, name: str, address: str, release: int = 12, disk_mib: int = 4096, movable_clock: bool = False,
-            surroundings: Collection[str] = ()) -> Machine:
+            surroundings: Collection[str] = (), init: str = "systemd") -> Machine:
         """Makes and boots a machine. Its disk is in memory, or with `disk_mib` 0 a directory of the real disk. It has its own
-        copy of every file, so hard links work and no page is shared with another machine."""
+        copy of every file, so hard links work and no page is shared with another machine. For `init`, see other_inits."""
         chosen = [around.ALL[each] for each in surroundings]
         if lacks := absent(*(each.program for each in chosen if each.program)):
             raise Skip(f"this machine lacks {lacks}")
@@ -196,16 +197,24 @@ class Lab:
         pathlib.Path(machine.folder, "surroundings").write_text(" ".join(surroundings), encoding="ascii")
         if disk_mib:
             self.run("mount", "-t", "tmpfs", "-o", f"size={disk_mib}m,mode=755", "disk", root)
-        self.run("cp", "-a", f"{debian.root(release, packages)}/.", root)
-        files = {**FILES, "etc/hostname": f"{name}\n", "etc/machine-id": f"{uuid.uuid4().hex}\n",
-                 "etc/hosts": f"127.0.0.1 localhost\n127.0.1.1 {name}\n", "etc/resolv.conf": "nameserver 192.168.83.1\n"}
+        pathlib.Path(machine.folder, "init-system").write_text(f"{init}\n", encoding="ascii")
+        files = {"etc/hostname": f"{name}\n", "etc/resolv.conf": "nameserver 192.168.83.1\n"}
+        if init != "busybox":
+            base = debian.PACKAGES if init == "systemd" else other_inits.OPENRC_PACKAGES
+            self.run("cp", "-a", f"{debian.root(release, packages, base)}/.", root)
+            files["etc/hosts"] = f"127.0.0.1 localhost\n127.0.1.1 {name}\n"
+        if init == "systemd":
+            files |= {**FILES, "etc/machine-id": f"{uuid.uuid4().hex}\n"}
+        else:
+            other_inits.prepare(pathlib.Path(machine.disk), init)
+            files["etc/default/keelson"] = f"{SANITIZERS}\n{PROFILES}\n"
         if movable_clock:
             execute(["cc", "-O2", "-shared", "-fPIC", "-o", f"{machine.disk}/usr/lib/clock.so", f"{HERE}/clock.c"])
             pathlib.Path(machine.disk, "etc/clock-offset").write_bytes(struct.pack("q", self.clock_offset_s))
             files["etc/ld.so.preload"] = "/usr/lib/clock.so\n"
         for path, text in files.items():
             pathlib.Path(machine.disk, path).write_text(text, encoding="ascii")
-        for unit in MASKED:
+        for unit in MASKED if init == "systemd" else ():
             os.symlink("/dev/null", f"{machine.disk}/etc/systemd/system/{unit}")
         machine.boot(address, vpn_delay_s=0)
         for script in (each.set_up for each in chosen if each.set_up):
@@ -268,8 +277,12 @@ class Machine:
         return pathlib.Path(self.folder, "address").read_text(encoding="ascii")
 
     @property
+    def init_system(self) -> str:
+        return pathlib.Path(self.folder, "init-system").read_text(encoding="ascii").strip()
+
+    @property
     def init(self) -> int:
-        """The process ID of its systemd, or 0 while it is off."""
+        """The process ID of its init, or 0 while it is off."""
         return _running(f"{self.folder}/init")
 
     def _set_address(self, address: str) -> tuple[str, str]:
@@ -303,6 +316,8 @@ class Machine:
 
         def is_up() -> bool:
             assert self.init or not log.stat().st_size, f"{self} does not boot: {log.read_text(encoding='utf-8')}"
+            if self.init_system != "systemd":
+                return os.path.exists(f"/proc/{self.init}/root{other_inits.BOOTED}")
             return bool(self.init) and os.path.exists(f"/proc/{self.init}/root/run/systemd/private") and self.ask(
                 "systemctl", "is-active", "systemd-user-sessions", "systemd-logind").stdout == "active\n" * 2
         wait_until(is_up, STEP_S, f"the boot of {self}", 0.1)
@@ -326,7 +341,7 @@ class Machine:
         execute([*self.lab.enter(), "ip", "link", "delete", self._link], check=False)
 
     def shut_down(self) -> None:
-        self.ask("systemctl", "poweroff")
+        self.ask("systemctl" if self.init_system == "systemd" else "busybox", "poweroff")
         wait_until(lambda: not self.init, STEP_S, f"the shutdown of {self}")
         self.power_off()
 
@@ -351,9 +366,10 @@ class Machine:
         """The beginning of a command that runs there as root."""
         if not (init := self.init):
             raise RuntimeError(f"{self} is off")
-        return ["nsenter", f"--target={init}", "--mount", "--pid", "--net", "--uts", "--ipc", "--cgroup", "--", "/usr/bin/setpriv",
-                f"--bounding-set={DROPPED}", "/usr/bin/env", "-i", "--chdir=/root", *ENVIRONMENT,
-                *(variable for name in self.surroundings for variable in around.ALL[name].environment), SANITIZERS]
+        nsenter = ["nsenter", f"--target={init}", "--mount", "--pid", "--net", "--uts", "--ipc", "--cgroup"]
+        login = ["/usr/bin/setpriv", f"--bounding-set={DROPPED}", "/usr/bin/env", "-i", "--chdir=/root", *ENVIRONMENT,
+                 *(variable for name in self.surroundings for variable in around.ALL[name].environment), SANITIZERS]
+        return [*login, *nsenter, "--wdns=/root", "--"] if self.init_system == "busybox" else [*nsenter, "--", *login]
 
     def ask(self, *command: str, stdin: str = "") -> Result:
         """Runs a command there, whatever its exit status."""
@@ -374,7 +390,7 @@ class Machine:
         return execute(["nsenter", f"--target={self.init}", "--net", "--", *command], stdin).stdout
 
     def write(self, path: str, text: str) -> None:
-        self.run("install", "-D", "--mode=644", "/dev/stdin", path, stdin=text)
+        self.run("sh", "-ec", 'umask 022; mkdir -p "$(dirname "$0")"; rm -f "$0"; cat >"$0"', path, stdin=text)
 
     def copy_in(self, source: str, path: str) -> None:
         with open(source, "rb") as file:

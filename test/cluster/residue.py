@@ -6,7 +6,7 @@ from cluster.machines import Machine
 from cluster.processes import processes
 
 # Debian's own bookkeeping, the test's, and the lock of our commands, which cannot be removed while it is held.
-IGNORED = re.compile(r"file (/var/log/(journal|apt)|/var/cache|/var/lib/(dpkg|apt|systemd)|/run/(systemd|log|credentials)|"
+IGNORED = re.compile(r"file (/var/log/(journal|apt)|/var/cache|/var/lib/(dpkg|apt|systemd)|/run/(systemd|openrc|log|credentials)|"
                      r"/(var/)?tmp/systemd-private|/root/)|(mount|cgroup) .*(/run/credentials|\.mount$|/systemd-[^/]*\.service)|"
                      r"process \(|file /run/keelson\.lock$|file /tmp/namespace-dev-\w+(/dev)?$")
 
@@ -15,16 +15,16 @@ def state(machine: Machine) -> set[str]:
     """A line for each process, rule, route, link, address, mount, cgroup, unit and file."""
     found = {
         "process": "\n".join(each.name for each in processes(machine)),
-        "nftables": machine.run("nft", "--stateless", "list", "ruleset"),
+        "nftables": (machine.inspect if machine.init_system == "busybox" else machine.run)("nft", "--stateless", "list", "ruleset"),
         "iptables": machine.inspect("iptables-legacy-save") if shutil.which("iptables-legacy-save") else "",
         "route": machine.inspect("ip", "-4", "route", "show", "table", "all"),
         "rule": machine.inspect("ip", "rule"),
         "link": re.sub(r"[@ ].*", "", machine.inspect("ip", "-brief", "link")),
         "address": "\n".join(re.findall(r"inet (\S+)", machine.inspect("ip", "-4", "address"))),
-        "mount": machine.run("findmnt", "--list", "--noheadings", "--output=TARGET"),
+        "mount": machine.run("cut", "-d", " ", "-f2", "/proc/mounts"),
         "cgroup": machine.ask("find", "/sys/fs/cgroup", "-type", "d").stdout,
-        "unit": "\n".join(re.findall(r"^\S*(?:keelson|kube|containerd)\S* +\S+", machine.run(
-            "sh", "-c", "systemctl --plain list-units --all; systemctl list-unit-files").replace("  ", " "), re.M)),
+        "unit": "\n".join(re.findall(r"^\S*(?:keelson|kube|containerd)\S* +\S+", machine.ask(
+            "sh", "-c", "systemctl --plain list-units --all; systemctl list-unit-files").stdout.replace("  ", " "), re.M)),
         "file": machine.ask("find", "/", "/run", "/dev/shm", "-xdev", "!", "-name", "*.profraw").stdout}
     lines = {f"{kind} {' '.join(line.split())}" for kind, text in found.items() for line in text.splitlines()}
     # systemd adds its own cgroups to further hierarchies when a service asks for a controller.
