@@ -92,6 +92,7 @@ def case_short_without_systemd(c: Cluster) -> None:
     assert re.search(r"CapEff:\s0+\n.*NoNewPrivs:\s1", s1.run("cat", f"/proc/{api.pid}/status"), re.S)
     assert "Read-only" in s1.ask("touch", f"/proc/{api.pid}/root/etc/new").stderr
     assert "DEBIAN_FRONTEND" not in s1.run("cat", f"/proc/{api.pid}/environ")
+    assert "loading cgroup" not in keelson(s1, "logs", "containerd")
 
     _crash(s1, "kube-proxy")
     assert "has ended by signal 9" in keelson(s1, "logs", "kube-proxy")

@@ -21,7 +21,7 @@ static bool mount_new(const char *type, const char *path, const char *options)
             fail("cannot mount %s at %s: %s", type, path, strerror(errno)));
 }
 
-/* The lines of /proc/self/cgroup are "NUMBER:CONTROLLER,...:PATH". */
+/* The lines of /proc/self/cgroup are "NUMBER:CONTROLLER,...:PATH". containerd needs them all. */
 static bool mount_hierarchies(const char *lines)
 {
     bool ok = mount_new("tmpfs", CGROUPS, "mode=755");
@@ -33,8 +33,8 @@ static bool mount_hierarchies(const char *lines)
         struct kvs_view name;
 
         for (const char *rest = names; ok && view_next_item(&rest, &name);) {
-            ok = name.len == 0 || view_starts_with(name, "name=") ||
-                 mount_new("cgroup", textf(CGROUPS "/%s", text_of(name)), names);
+            (void)view_cut_prefix(name, "name=", &name);
+            ok = name.len == 0 || mount_new("cgroup", textf(CGROUPS "/%s", text_of(name)), names);
         }
     }
     return ok;

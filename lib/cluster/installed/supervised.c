@@ -11,6 +11,7 @@
 #include "cluster/installed/unit_exec.h"
 #include "cluster/installed/units.h"
 #include "cluster/script/deadline.h"
+#include "cluster/installed/finding.h"
 #include "cluster/script/files.h"
 
 enum { START_MS = 90000, STOP_MS = 30000, ATTEMPTS = 3 };
@@ -162,4 +163,16 @@ bool supervised_remove(void)
         (void)printf("If your init system runs keelson supervisor, remove that entry.\n");
     }
     return files_remove(SUPERVISED_LOCK);
+}
+
+void supervised_diagnose(const struct host *h, yyjson_mut_val *findings)
+{
+    (void)h;
+    if (!manager_is_systemd() && supervised_supervisor() == 0) {
+        finding_add(findings,
+                    (struct finding){
+                        .id = "supervisor-stopped",
+                        .cause = "The supervisor is not running, so nothing restarts a component.",
+                        .commands = manager_command("start", MANAGER_ALL)});
+    }
 }

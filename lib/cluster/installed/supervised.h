@@ -9,6 +9,7 @@
 
 #include "cluster/plan/components.h"
 #include "cluster/plan/paths.h"
+#include "cluster/installed/state.h"
 #include "cluster/script/supervisor.h"
 
 #define SUPERVISED_PROGRAM HOST_CURRENT "/bin/keelson"
@@ -29,5 +30,8 @@ bool supervised_start(enum component_id id, bool anew, bool waits);
 void supervised_stop(enum component_id id);
 /* Ends the supervisor for good. */
 bool supervised_remove(void);
+
+/* For doctor (finding.h). */
+void supervised_diagnose(const struct host *h, yyjson_mut_val *findings);
 
 #endif

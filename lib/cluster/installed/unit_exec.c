@@ -135,18 +135,23 @@ static bool forbid_privileges(const char *value)
     return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
 }
 
+static bool mount_again(const char *folder, unsigned long flags)
+{
+    struct statvfs info;
+
+    return statvfs(folder, &info) != 0 ||
+           (mount(folder, folder, NULL, MS_BIND | MS_REC, NULL) == 0 &&
+            mount(NULL, folder, NULL,
+                  MS_REMOUNT | MS_BIND | flags | (info.f_flag & (ST_NOSUID | ST_NODEV | ST_NOEXEC)),
+                  NULL) == 0);
+}
+
 static bool make_read_only(const char *const *folders)
 {
     bool ok = unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0;
-    struct statvfs info;
 
     for (; ok && *folders != NULL; folders++) {
-        ok = statvfs(*folders, &info) != 0 ||
-             (mount(*folders, *folders, NULL, MS_BIND | MS_REC, NULL) == 0 &&
-              mount(NULL, *folders, NULL,
-                    MS_REMOUNT | MS_BIND | MS_RDONLY |
-                        (info.f_flag & (ST_NOSUID | ST_NODEV | ST_NOEXEC)),
-                    NULL) == 0);
+        ok = mount_again(*folders, MS_RDONLY);
     }
     return ok;
 }
@@ -163,6 +168,12 @@ static bool protect_system(const char *value)
     return make_read_only(ARGS("/bin", "/boot", "/etc", "/lib", "/sbin", "/usr"));
 }
 
+/* It follows the two above in a unit. */
+static bool allow_writing(const char *folder)
+{
+    return mount_again(folder, 0);
+}
+
 static bool set_type(const char *value)
 {
     return text_is(value, "notify") || unsetenv("NOTIFY_SOCKET") == 0;
@@ -173,6 +184,7 @@ static bool run_before(const char *command)
     bool may_fail = *command == '-';
     const char *const *args = run_args(split(command + may_fail, " ", "%$"));
 
+    errno = ECANCELED;
     return (may_fail ? run_quietly(args, NULL) : run_visibly(args)) || may_fail;
 }
 
@@ -192,13 +204,14 @@ static bool apply(const char *name, const char *value)
         {"CapabilityBoundingSet", drop_capabilities},
         {"Environment", set_variables},
         {"EnvironmentFile", read_variables},
-        {"ExecStart", become}, /* the last line of a unit */
+        {"ExecStart", become},
         {"ExecStartPre", run_before},
         {"LimitNOFILE", limit_files},
         {"NoNewPrivileges", forbid_privileges},
         {"OOMScoreAdjust", set_score},
         {"ProtectHome", protect_home},
         {"ProtectSystem", protect_system},
+        {"ReadWritePaths", allow_writing},
         {"Type", set_type},
     };
 
@@ -223,6 +236,7 @@ void unit_exec(enum component_id id)
 {
     const char *socket = getenv("NOTIFY_SOCKET");
     const char *text = text_of(files_read(unit_path(id)));
+    const char *command = NULL;
     const char *name;
     const char *value;
     bool ok;
@@ -232,7 +246,13 @@ void unit_exec(enum component_id id)
     ok = unit_reset_environment() && setenv("NOTIFY_SOCKET", socket, 1) == 0 &&
          boot_enter_cgroup(components[id].name) && limit_files("524288");
     while (ok && next_setting(&text, &name, &value)) {
-        ok = apply(name, value);
+        if (text_is(name, "ExecStart")) {
+            command = value;
+        } else {
+            ok = apply(name, value);
+        }
     }
-    (void)fail("cannot run %s", unit_path(id));
+    if (ok && command != NULL) {
+        (void)apply("ExecStart", command);
+    }
 }
