@@ -1,4 +1,5 @@
 """Machines without systemd."""
+import glob
 import os
 import re
 import tempfile
@@ -6,7 +7,7 @@ import tempfile
 from cluster import residue
 from cluster.caller import PAGE
 from cluster.cluster import DATA, Cluster, eventually, join_line, keelson, refused, try_keelson, until
-from cluster.install import archive_of
+from cluster.install import archive_of, from_packages
 from cluster.machines import Machine
 from cluster.processes import Process, process, processes, runs_file_ending
 from cluster.scene import IMAGE
@@ -170,6 +171,12 @@ def case_openrc(c: Cluster) -> None:
     assert not _components(s1)
     s1.run("rc-service", "keelson", "start")
     _check_pods(c)
+    if glob.glob(f"{c.source}/*.deb"):
+        s1.run("dpkg", "--remove", "keelson")
+        assert not _components(s1) and "keelson" not in s1.run("rc-update", "show", "default")
+        with tempfile.TemporaryDirectory() as scratch:
+            from_packages(s1, Versions(lambda _: c.source, scratch).packages(1))
+        assert runs_file_ending(s1, _supervisor(s1), mark(1))
     assert _containers(s1) == containers
     s1.reboot()
     _check_pods(c)
