@@ -61,12 +61,13 @@ static bool restore_store(const struct host *h, const char *file)
     }
     ok = archive_read(file, snapshot) != NULL;
     (void)fclose(snapshot);
-    ok = ok && run_checked(ARGS("env", "-i", host_program("kvctl"), "snapshot", "restore",
-                                (SNAPSHOT), ("--data-dir=" HOST_STORE), textf("--name=%s", h->name),
-                                textf("--initial-cluster=%s=%s", h->name, url),
-                                textf("--initial-advertise-peer-urls=%s", url),
-                                textf("--initial-cluster-token=%s", json_str(h->machine, "id")),
-                                "--bump-revision=1000000000", "--mark-compacted"));
+    ok = ok &&
+         run_without_variables(ARGS(host_program("kvctl"), "snapshot", "restore", (SNAPSHOT),
+                                    ("--data-dir=" HOST_STORE), textf("--name=%s", h->name),
+                                    textf("--initial-cluster=%s=%s", h->name, url),
+                                    textf("--initial-advertise-peer-urls=%s", url),
+                                    textf("--initial-cluster-token=%s", json_str(h->machine, "id")),
+                                    "--bump-revision=1000000000", "--mark-compacted"));
     return files_remove(WORK) && ok;
 }
 

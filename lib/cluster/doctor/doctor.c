@@ -4,6 +4,7 @@
 #include "cluster/doctor/doctor_int.h"
 #include "cluster/installed/firewall.h"
 #include "cluster/installed/nat.h"
+#include "cluster/installed/supervised.h"
 #include "cluster/script/files.h"
 
 /* Most other faults also make the sync fail. */
@@ -63,6 +64,7 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
     if (!check_finished(&d)) {
         return d;
     }
+    supervised_diagnose(h, d.findings);
     ok = doctor_check_certificates(&d) && ok;
     ok = doctor_check_address(&d) && ok;
     ok = ok && doctor_check_servers(&d);

@@ -70,11 +70,11 @@ static bool take_snapshot(void)
 
     /* Settings for etcdctl in the user's shell would conflict with the flags. */
     return files_remove(WORK) && files_make_dir(WORK, 0700) && has_room() &&
-           run_checked(ARGS(
-               "env", "-i", kvctl, ("--endpoints=https://127.0.0.1:" HOST_STORE_PORT),
+           run_without_variables(ARGS(
+               kvctl, ("--endpoints=https://127.0.0.1:" HOST_STORE_PORT),
                ("--cacert=" HOST_PKI "/store-ca.crt"), ("--cert=" HOST_PKI "/store-client.pem"),
                ("--key=" HOST_PKI "/store-client.pem"), "snapshot", "save", (SNAPSHOT))) &&
-           run_checked(ARGS("env", "-i", kvctl, "snapshot", "status", (SNAPSHOT)));
+           run_without_variables(ARGS(kvctl, "snapshot", "status", (SNAPSHOT)));
 }
 
 static bool write_new(const char *path, const char *state)

@@ -87,6 +87,14 @@ bool run_checked(const char *const args[])
     return run_quietly(args, &output) || fail("%s failed: %s", args[0], output);
 }
 
+bool run_without_variables(const char *const args[])
+{
+    const char *output;
+
+    return run((struct program_options){.argv = args, .environment = ARGS(NULL)}, &output) ||
+           fail("%s failed: %s", args[0], output);
+}
+
 const char *const *run_args(yyjson_mut_val *list)
 {
     const char **args = scratch_alloc((yyjson_mut_arr_size(list) + 1) * sizeof *args);

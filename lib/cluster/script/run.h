@@ -9,6 +9,8 @@
 bool run_quietly(const char *const args[], const char **ret_output);
 /* Prints its output if it fails. */
 bool run_checked(const char *const args[]);
+/* The same with an empty environment. */
+bool run_without_variables(const char *const args[]);
 /* Prints nothing. KVS_E_UNAVAILABLE, with its output in `error` (may be NULL). */
 int run_with_input(const char *const args[], const char *input, struct kvs_error *error);
 /* With the standard input, output and error of this process. */
