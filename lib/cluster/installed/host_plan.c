@@ -1,5 +1,6 @@
 #include "cluster/installed/host_plan.h"
 
+#include "cluster/installed/http_proxy.h"
 #include "cluster/installed/nat.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/capable.h"
@@ -35,10 +36,12 @@ struct plan_settings host_plan_settings(const struct host *h)
         .may_lower_score = capable_of_lower_scores(),
         .installed = {.id = json_str(h->machine, "id"),
                       .pod_network = json_str(h->cluster, "podNetwork"),
+                      .mtu = (unsigned)kube_json_get_int(h->cluster, "mtu", 0),
                       .virtual_address = json_str(h->cluster, "virtualAddress"),
                       .store_members = json_str(h->machine, "initialStore.cluster"),
                       .store_state = json_str(h->machine, "initialStore.state"),
                       .registry_tables = "",
+                      .proxy_variables = http_proxy_variables(h),
                       .has_kubelet_certificate = files_exists(HOST_PKI "/kubelet.pem"),
                       .has_tunnel = nat_has_tunnel(h),
                       .addons = json_find(h->cluster, "addons")}};
