@@ -85,7 +85,7 @@ static void print_cluster(const struct doctor *d)
 
 bool cmd_host_is_member(void)
 {
-    return files_exists(HOST_MACHINE) || files_exists(UNITS_TARGET);
+    return files_exists(HOST_MACHINE) || units_exist();
 }
 
 bool cmd_host_status(void)
