@@ -65,3 +65,34 @@ TEST(test_cross_signed_chain)
     assert_true(is_accepted(&leaf, &cross, &old_cert));
     assert_true(is_accepted(&leaf, &cross, &next_cert));
 }
+
+TEST(test_authority_from_the_future_is_backdated)
+{
+    const struct kube_pki_subject subject = {.common_name = "leaf", .client = true, .days = 2};
+    BUF(cert);
+    BUF(key);
+    BUF(leaf);
+    BUF(future);
+    BUF(repaired);
+    struct kube_pki_authority ca = authority_new("ca", &cert, &key);
+    struct kube_pki_life life;
+    BIO *out = BIO_new(BIO_s_mem());
+    X509 *changed = parse(&cert);
+    char *text;
+    long len;
+
+    assert_int_equal(kube_pki_issue(&ca, ca.key, &subject, &leaf, NULL), 0);
+    assert_true(kube_pki_read_life(buf_view(&leaf), &life));
+    assert_int_equal(life.from_s, KUBE_PKI_START_S);
+
+    assert_non_null(X509_gmtime_adj(X509_getm_notBefore(changed), 3600));
+    assert_true(i2d_re_X509_tbs(changed, NULL) > 0 && PEM_write_bio_X509(out, changed));
+    len = BIO_get_mem_data(out, &text);
+    buf_append(&future, text, (size_t)len);
+    BIO_free(out);
+    X509_free(changed);
+    assert_false(is_accepted(&leaf, &future, &future));
+    ca.cert = buf_view(&future);
+    assert_int_equal(kube_pki_backdate(&ca, &repaired, NULL), 0);
+    assert_true(is_accepted(&leaf, &repaired, &repaired));
+}

@@ -77,6 +77,7 @@ int api_auth_new(const struct kube_api_options *options,
     a->proxies = options->proxies;
     a->token_usage = options->token_usage;
     a->log = options->log;
+    a->removed.secrets = o.secrets;
     list_init(&a->waiting);
     buf_init(&a->ca);
     if (options->client_ca_file != NULL) {
@@ -130,6 +131,7 @@ void api_auth_unref(struct api_auth *a)
     if (--a->refs == 0) {
         jwt_key_free(a->key);
         buf_fini(&a->ca);
+        kube_removed_fini(&a->removed);
         kvs_free(a);
     }
 }
@@ -361,12 +363,27 @@ static int auth_find_user(struct api_call *c)
     return auth_by_subprotocol(c, err);
 }
 
+int api_check_removed(const struct api_call *c)
+{
+    const struct stream_peer *peer = rpc_call_peer(c->call);
+
+    return peer != NULL && (peer->verified || peer->is_proxy)
+               ? kube_removed_check(&c->api->auth->removed, peer->common_name, peer->uid)
+               : 0;
+}
+
 static int auth_identify(struct api_call *c, struct kube_status *status)
 {
     int err;
 
     c->user = *kube_user_anonymous();
-    err = auth_find_user(c);
+    err = api_check_removed(c);
+    if (err == KVS_E_PERMISSION) {
+        kube_status_unauthorized(status);
+        buf_append_str(&status->message, ": " KUBE_REMOVED_MESSAGE);
+        return KVS_E_INVALID;
+    }
+    err = err != 0 ? err : auth_find_user(c);
     if (err == KVS_E_INVALID) {
         kube_status_unauthorized(status);
     }

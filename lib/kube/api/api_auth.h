@@ -13,6 +13,7 @@
 #include "kube/api/api_int.h"
 #include "kube/access/auth/authenticator.h"
 #include "kube/access/auth/authorizer.h"
+#include "kube/access/auth/removed.h"
 
 struct api_auth {
     unsigned refs;                            /* the server, and work that goes on without it */
@@ -31,6 +32,7 @@ struct api_auth {
     const struct kube_front_proxy *proxies; /* likewise; NULL: there are none */
     struct kube_token_usage *token_usage;   /* likewise; NULL once the server has gone */
     char issuer_token[64]; /* with which token_issuer.c calls this server; empty: none */
+    struct kube_removed removed;
     struct log *log;
 };
 
@@ -61,6 +63,8 @@ void api_key_wait(struct api_auth *a, struct api_key_wait *w);
 /* Who asks, and for what: sets c->user and c->access. API_WAITS: to be called again. KVS_E_INVALID
  * with `status` set: the call ends there. */
 KVS_MUST_USE int api_identify(struct api_call *c, struct kube_status *status);
+/* kube_removed_check for the certificate of the call's connection. */
+KVS_MUST_USE int api_check_removed(const struct api_call *c);
 /* Whether they may. Likewise; with c->failure set instead of `status` if nobody could decide. */
 KVS_MUST_USE int api_may(struct api_call *c, struct kube_status *status);
 

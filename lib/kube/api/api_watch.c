@@ -16,6 +16,7 @@
 #include "base/rand.h"
 #include "base/view.h"
 #include "kube/api/hooks/batch.h"
+#include "kube/api/api_auth.h"
 #include "kube/api/api_flow.h"
 #include "kube/api/api_int.h"
 #include "kube/api/api_share.h"
@@ -409,7 +410,8 @@ static void api_watch_pump(struct api_watch *w)
     struct rpc_call *call = w->call->call;
     struct api_shares *shares = api_share_start(w->call);
     size_t budget = PIECE;
-    bool more = true;
+    bool is_refused = api_check_removed(w->call) != 0;
+    bool more = !is_refused;
 
     while (more && budget > 0 && !rpc_queue_is_full(call) && !api_watch_pauses(w)) {
         more = api_watch_step(w, &budget);
@@ -420,7 +422,7 @@ static void api_watch_pump(struct api_watch *w)
     } else if (rpc_queue_is_full(call)) {
         loop_timer_start(&w->pause, API_UNREAD_MS);
     }
-    if (kube_scan_hold(&w->scan) != 0) {
+    if (kube_scan_hold(&w->scan) != 0 || is_refused) {
         rpc_http_end(call); /* better none than one with a gap */
     } else if (budget == 0) {
         rpc_call_in_turn(call, api_watch_go_on);

@@ -20,6 +20,9 @@ struct kube_pki_subject {
     bool server;
     bool client;
     unsigned days;
+    /* Of an installed machine, for authority.h and request.h: "keelson:TAG". NULL: none. */
+    const char *uid;
+    bool is_revocable; /* by kube_pki_revoke; its serial number then follows from its names */
 };
 
 /* A CA in `cert_file` and `key_file`, unless `cert_file` is there. KVS_E_IO, KVS_E_TLS,

@@ -11,6 +11,8 @@
 #include "base/attr.h"
 #include "kube/access/pki/pki.h"
 
+#define PKI_UID "1.3.6.1.4.1.57683.2" /* Kubernetes' attribute of a subject */
+
 enum {
     PKI_BACKDATED_S = 3600, /* clocks of a cluster differ a little */
     PKI_DAY_S = 24 * 3600,
@@ -40,6 +42,8 @@ int pki_write_file(
 int pki_write_cert(const char *file, X509 *cert, bool once, struct kvs_error *error);
 
 bool pki_name_add(X509_NAME *name, const char *field, const char *text);
+/* The UID in `name` if it is that of an installed machine, else NULL. Borrowed. */
+const char *pki_machine_uid(const X509_NAME *name);
 /* "DNS:localhost,IP:127.0.0.1", ended by a 0 byte. */
 void pki_write_names(const struct kube_pki_subject *subject, struct buf *to);
 bool pki_has_names(X509 *cert, const struct kube_pki_subject *subject);

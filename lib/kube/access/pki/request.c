@@ -58,6 +58,7 @@ request_make(X509_REQ *request, EVP_PKEY *key, const struct kube_pki_subject *su
            X509_REQ_set_pubkey(request, key) == 1 &&
            (subject->organization == NULL || pki_name_add(name, "O", subject->organization)) &&
            pki_name_add(name, "CN", subject->common_name) && request_add_names(request, subject) &&
+           (subject->uid == NULL || pki_name_add(name, PKI_UID, subject->uid)) &&
            X509_REQ_sign(request, key, pki_digest(key)) > 0 &&
            PEM_write_bio_X509_REQ(to, request) == 1;
 }

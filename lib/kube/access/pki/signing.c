@@ -387,6 +387,18 @@ static bool cert_end_with(X509 *cert, const X509 *ca)
            X509_set1_notAfter(cert, X509_get0_notAfter(ca)) == 1;
 }
 
+/* An installed machine keeps its UID, by which it can be revoked. It must not be locked out when
+ * the clock is set back; but it computes the renewal of a shorter certificate from its start. */
+static bool cert_for_machine(X509 *cert, const X509 *ca, const X509_REQ *from, int64_t seconds)
+{
+    const char *uid = pki_machine_uid(X509_REQ_get_subject_name(from));
+    bool is_short = seconds < (int64_t)365 * PKI_DAY_S ||
+                    ASN1_TIME_compare(X509_get0_notAfter(cert), X509_get0_notAfter(ca)) == 0;
+
+    return uid == NULL || (pki_name_add(X509_get_subject_name(cert), PKI_UID, uid) &&
+                           (is_short || X509_set1_notBefore(cert, X509_get0_notBefore(ca)) == 1));
+}
+
 static int cert_make(X509_REQ *from,
                      X509_NAME *subject,
                      X509_EXTENSION *names,
@@ -404,9 +416,10 @@ static int cert_make(X509_REQ *from,
     if (err == 0 && X509_cmp_current_time(X509_get0_notAfter(ca)) < 0) {
         err = error_set(error, KVS_E_TLS, "%.200s: the CA has expired", ca_cert_file);
     }
-    if (err == 0 && (cert == NULL || X509_set_subject_name(cert, subject) != 1 ||
-                     !cert_end_with(cert, ca) || !cert_extend(cert, ca, r, names) ||
-                     !pki_sign(cert, ca, ca_key) || !cert_write(cert, to))) {
+    if (err == 0 &&
+        (cert == NULL || X509_set_subject_name(cert, subject) != 1 || !cert_end_with(cert, ca) ||
+         !cert_extend(cert, ca, r, names) || !cert_for_machine(cert, ca, from, r->seconds) ||
+         !pki_sign(cert, ca, ca_key) || !cert_write(cert, to))) {
         const char *reason = ERR_reason_error_string(ERR_peek_error());
 
         err = error_set(error, KVS_E_TLS, "%.150s: cannot create the certificate: %s", ca_cert_file,

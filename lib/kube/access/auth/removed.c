@@ -1,0 +1,57 @@
+#include "kube/access/auth/removed.h"
+
+#include <stdio.h>
+
+#include "kube/access/auth/rbac_int.h"
+#include "kube/object/json/fields.h"
+
+void kube_removed_fini(struct kube_removed *r)
+{
+    yyjson_mut_doc_free(r->doc);
+    r->doc = NULL;
+    r->revision = 0;
+}
+
+/* While the cache is being listed again, the old state applies. */
+static int removed_refresh(struct kube_removed *r)
+{
+    const struct kube_item *item =
+        kube_cache_get(r->secrets, VIEW_LITERAL("kube-system/" KUBE_REMOVED_SECRET));
+    yyjson_mut_doc *doc = NULL;
+
+    if (item == NULL ? !r->secrets->loaded : item->revision == r->revision) {
+        return 0;
+    }
+    if (item != NULL && rbac_parse(item, &doc) != 0) {
+        return KVS_E_NOMEM;
+    }
+    kube_removed_fini(r);
+    r->doc = doc;
+    r->revision = item == NULL ? 0 : item->revision;
+    return 0;
+}
+
+int kube_removed_check(struct kube_removed *r, const char *user, const char *uid)
+{
+    struct kvs_view node = VIEW_LITERAL("");
+    struct kvs_view tag = VIEW_LITERAL("");
+    bool is_node = user != NULL && view_cut_prefix(view_str(user), "system:node:", &node);
+    bool has_tag = uid != NULL && view_cut_prefix(view_str(uid), KUBE_REMOVED_UID, &tag);
+    yyjson_mut_val *data;
+    char key[64];
+
+    if (!is_node && !has_tag) {
+        return 0;
+    }
+    if (removed_refresh(r) != 0) {
+        return KVS_E_NOMEM;
+    }
+    data = FIELD(JSON_AS(corev1_secret, yyjson_mut_doc_get_root(r->doc)), data).json;
+    if (is_node) {
+        yyjson_mut_val *needed = kube_json_get_view(data, node);
+
+        return needed == NULL || view_equal(kube_json_str(needed), tag) ? 0 : KVS_E_PERMISSION;
+    }
+    (void)snprintf(key, sizeof key, "_%.*s", (int)tag.len, (const char *)tag.data);
+    return kube_json_get(data, key) == NULL ? 0 : KVS_E_PERMISSION;
+}

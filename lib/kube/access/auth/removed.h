@@ -1,0 +1,31 @@
+/* The client certificates of machines that were removed from an installed cluster. A machine's
+ * certificate has the UID "keelson:TAG". The Secret kube-system/keelson-removed has these keys:
+ *
+ *     NODE   a machine of this name was removed. The user system:node:NODE now needs the tag that
+ *            is the value, as it is written in JSON. It is random, so no earlier certificate has it
+ *     _TAG   a server was removed. Certificates of other users with this tag are refused
+ *
+ * One thread, that of the caches. */
+#ifndef KUBE_AUTH_REMOVED_H
+#define KUBE_AUTH_REMOVED_H
+
+#include "kube/object/cache/cache.h"
+#include "kube/object/json/json.h"
+
+#define KUBE_REMOVED_SECRET  "keelson-removed"
+#define KUBE_REMOVED_UID     "keelson:"
+#define KUBE_REMOVED_MESSAGE "this machine was removed from the cluster"
+
+/* All zero at first, except `secrets`. */
+struct kube_removed {
+    const struct kube_cache *secrets;
+    uint64_t revision; /* of `doc` */
+    yyjson_mut_doc *doc;
+};
+
+void kube_removed_fini(struct kube_removed *r);
+/* `user` and `uid` are of a certificate's subject, and may be NULL. KVS_E_PERMISSION if its machine
+ * was removed; KVS_E_NOMEM. */
+KVS_MUST_USE int kube_removed_check(struct kube_removed *r, const char *user, const char *uid);
+
+#endif
