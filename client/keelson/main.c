@@ -5,6 +5,8 @@
 
 #include "agent/agent.h"
 #include "agent/vip.h"
+#include "cluster/installed/standing.h"
+#include "cluster/installed/succession.h"
 #include "local-node/node.h"
 #include "local-node/node_config.h"
 #include "local-node/port_forward.h"
@@ -40,6 +42,12 @@ int main(int argc, char **argv)
     }
     if (strcmp(first, "run-vip") == 0) {
         return vip_run() ? 0 : 1;
+    }
+    if (strcmp(first, "run-gate") == 0) {
+        return argc == 3 && standing_allows(argv[2]) ? 0 : 1;
+    }
+    if (strcmp(first, "run-patrol") == 0) {
+        return succession_patrol() ? 0 : 1;
     }
     if (strcmp(first, "run-port") == 0) {
         return port_forward_main(argc - 2, argv + 2);

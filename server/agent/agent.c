@@ -12,7 +12,10 @@
 #include "base/checksum.h"
 #include "base/notify.h"
 #include "cluster/installed/address.h"
+#include "cluster/installed/manager.h"
+#include "cluster/installed/relocation.h"
 #include "cluster/installed/settings.h"
+#include "cluster/installed/standing.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "failover.h"
@@ -21,6 +24,7 @@
 #define OUTPUT HOST_RUN "/sync-output"
 
 enum { TICK_MS = 1000, PERIOD_S = 3600, RETRY_MIN_MS = 1000, RETRY_MAX_MS = 30000 };
+enum { PATROL_MS = 10000, BARRED_CHECK_S = 2, BARRED_STOP_S = 30 };
 
 struct agent {
     struct loop *loop;
@@ -32,7 +36,9 @@ struct agent {
     uint64_t inputs_hash;
     bool inputs_changed;
     bool is_due;
-    pid_t child; /* 0: none */
+    pid_t child;  /* 0: none */
+    pid_t patrol; /* likewise */
+    uint64_t patrol_at_ms;
     uint64_t retry_ms;
     uint64_t retry_at_ms; /* 0: the last sync succeeded */
 };
@@ -95,6 +101,7 @@ static bool follow_servers(struct agent *a, const struct host *h)
     uint64_t hash = hash_text(json_text(servers), 0);
 
     hash = hash_status(HOST_PKI "/node.pem", hash_status(HOST_PKI "/cluster-ca.crt", hash));
+    hash = hash_status(HOST_NODE_CONF, hash);
     if (hash == a->servers_hash) {
         return true;
     }
@@ -107,8 +114,9 @@ static void follow_inputs(struct agent *a, const struct host *h)
 {
     int64_t backups_s = h->is_server ? settings_backup_interval_s(h->cluster) : 0;
     int64_t period_s = backups_s > 0 && backups_s < PERIOD_S ? backups_s : PERIOD_S;
-    const char *address = address_current(h);
-    uint64_t hash = hash_text(address == NULL ? "" : address, (uint64_t)(time(NULL) / period_s));
+    yyjson_mut_val *choices = relocation_choices(h);
+    const char *address = yyjson_mut_arr_size(choices) > 0 ? json_text(choices) : NULL;
+    uint64_t hash = hash_text(json_text(choices), (uint64_t)(time(NULL) / period_s));
 
     if (address != NULL && hash_text(address, 0) != a->address_hash) {
         if (a->address_hash != 0) {
@@ -162,6 +170,40 @@ static void sync_start(struct agent *a)
     }
 }
 
+static void patrol_if_due(struct agent *a, const struct host *h)
+{
+    const char *program = HOST_CURRENT "/bin/keelson";
+
+    if (a->patrol != 0 && waitpid(a->patrol, NULL, WNOHANG) == a->patrol) {
+        a->patrol = 0;
+    }
+    if (a->patrol == 0 && h->is_server && json_decimal(h->cluster, "restores") > 0 &&
+        *json_str(h->machine, "pending") == '\0' && loop_now_ms(a->loop) >= a->patrol_at_ms) {
+        a->patrol_at_ms = loop_now_ms(a->loop) + PATROL_MS;
+        (void)posix_spawn(&a->patrol, program, NULL, NULL, /* a sync reports a missing program */
+                          (char *const *)ARGS(program, "run-patrol"), environ);
+    }
+}
+
+/* Contacts nobody. Components that fail at their gate would be restarted forever, so it stops them.
+ * A network card that was merely late ends the wait; the agent then exits and is restarted. */
+static bool wait_while_barred(struct host *h)
+{
+    notify_service_manager("READY=1");
+    (void)unsetenv("NOTIFY_SOCKET");
+    for (unsigned s = 0; *standing_reason(h) != '\0'; s += BARRED_CHECK_S) {
+        if (s % BARRED_STOP_S == 0) {
+            standing_enforce(h);
+        }
+        (void)sleep(BARRED_CHECK_S);
+        scratch_reset();
+        if (!host_load(h)) {
+            return false;
+        }
+    }
+    return manager_start(MANAGER_ALL);
+}
+
 static void agent_tick(struct loop_timer *t)
 {
     struct agent *a = container_of(t, struct agent, tick);
@@ -173,9 +215,12 @@ static void agent_tick(struct loop_timer *t)
     }
     if (host_load(&h) && follow_servers(a, &h)) {
         follow_inputs(a, &h);
+        patrol_if_due(a, &h);
     }
-    if (a->child == 0 && (a->is_due || a->failover.has_news ||
-                          (a->retry_at_ms != 0 && loop_now_ms(a->loop) >= a->retry_at_ms))) {
+    if (a->child == 0 && *json_str(h.machine, "barred") != '\0') {
+        loop_stop(a->loop);
+    } else if (a->child == 0 && (a->is_due || a->failover.has_news ||
+                                 (a->retry_at_ms != 0 && loop_now_ms(a->loop) >= a->retry_at_ms))) {
         sync_start(a);
     }
     scratch_reset();
@@ -186,11 +231,18 @@ bool agent_run(void)
     static struct agent a = {.retry_ms = RETRY_MIN_MS};
     struct host h;
 
+    if (!host_load(&h)) {
+        return false;
+    }
+    if (!standing_require(&h)) {
+        return wait_while_barred(&h);
+    }
     if (loop_new(&a.loop) != 0) {
         return fail("out of memory");
     }
     failover_init(&a.failover, a.loop, log_new(LOG_INFO, LOG_FORMAT_CONSOLE, NULL, NULL));
-    if (!host_load(&h) || !follow_servers(&a, &h)) {
+    a.failover.is_server = h.is_server;
+    if (!follow_servers(&a, &h)) {
         return false;
     }
     notify_service_manager("READY=1");

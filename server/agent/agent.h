@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-/* Returns only after an error. */
+/* Returns only after an error, or when the machine's standing has changed. */
 bool agent_run(void);
 
 #endif

@@ -1,5 +1,6 @@
 #include "failover.h"
 
+#include "cluster/installed/removal.h"
 #include "cluster/installed/shared.h"
 #include "cluster/plan/paths.h"
 #include "kube/object/schema/version.h"
@@ -18,10 +19,11 @@ static bool addr_equal(const struct net_addr *a, const struct net_addr *b)
 
 static void on_settings(struct rpc_client_call *call, struct kvs_view bytes)
 {
-    struct failover *f = container_of(call, struct failover, watch.call);
+    struct failover_watch *w = container_of(call, struct failover_watch, http.call);
+    struct failover *f = w->owner;
 
     (void)bytes;
-    f->has_news = f->has_news || f->watch.code == 200;
+    f->has_news = f->has_news || w->http.code == 200;
 }
 
 static void on_watch_end(struct rpc_client_call *call,
@@ -29,27 +31,27 @@ static void on_watch_end(struct rpc_client_call *call,
                          const char *text,
                          struct kvs_view body)
 {
-    struct failover *f = container_of(call, struct failover, watch.call);
+    struct failover_watch *w = container_of(call, struct failover_watch, http.call);
+    struct failover *f = w->owner;
 
     (void)status;
     (void)text;
     (void)body;
-    f->is_watching = false;
-    if (f->watch.code == 200 && !f->is_checking) {
+    w->owner = NULL;
+    if (w->http.code == 200 && !f->is_checking) {
         loop_timer_start(&f->timer, 1); /* the server may be stopping */
     }
 }
 
-static void start_watch(struct failover *f)
+static void keep_watching(struct failover *f, struct failover_watch *w, const char *path)
 {
-    const struct rpc_http_question question = {
-        .method = "GET",
-        .path =
-            VIEW_LITERAL(SHARED_SECRETS "?watch=1&fieldSelector=metadata.name%3Dkeelson-cluster")};
+    const struct rpc_http_question question = {.method = "GET", .path = view_str(path)};
 
-    f->watch =
-        (struct rpc_client_http){.call = {.on_done = on_watch_end, .on_message = on_settings}};
-    f->is_watching = kube_https_start(f->https, &f->watch, &question) == 0;
+    if (w->owner == NULL) {
+        w->http =
+            (struct rpc_client_http){.call = {.on_done = on_watch_end, .on_message = on_settings}};
+        w->owner = kube_https_start(f->https, &w->http, &question) == 0 ? f : NULL;
+    }
 }
 
 static void check_failed(struct failover *f, const char *reason)
@@ -84,12 +86,19 @@ static void on_checked(struct rpc_client_call *call,
     if (f->must_reconnect) {
         loop_timer_start(&f->timer, 1);
     } else if (status != RPC_OK || f->check.code != 200) {
+        if (f->check.code == 401 && !f->is_refused) { /* a sync finds out why */
+            f->is_refused = true;
+            f->has_news = true;
+        }
         check_failed(f, status != RPC_OK ? text : "not ready");
     } else {
         f->n_failures = 0;
+        f->is_refused = false;
         use_server(f, &f->servers[f->checked]);
-        if (!f->is_watching) {
-            start_watch(f);
+        keep_watching(f, &f->settings,
+                      SHARED_SECRETS "?watch=1&fieldSelector=metadata.name%3Dkeelson-cluster");
+        if (f->is_server) {
+            keep_watching(f, &f->leavers, "/api/v1/nodes?watch=1&labelSelector=" REMOVAL_LABEL);
         }
         loop_timer_start(&f->timer, f->n_servers > 1 ? CHECK_EVERY_MS : CHECK_ALONE_MS);
     }

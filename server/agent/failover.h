@@ -10,9 +10,15 @@
 
 enum { FAILOVER_SERVERS_MAX = 16 };
 
+struct failover_watch {
+    struct rpc_client_http http;
+    struct failover *owner; /* NULL while it is not open */
+};
+
 /* Caller's storage, for the rest of the process. */
 struct failover {
-    bool has_news; /* the settings may have changed; the caller clears it */
+    bool has_news;  /* the settings may have changed; the caller clears it */
+    bool is_server; /* the caller sets it: workers that want to leave are news too */
 
     struct loop *loop;
     struct log *log;
@@ -24,9 +30,10 @@ struct failover {
     size_t n_failures;
     struct kube_https *https;
     struct rpc_client_http check;
-    struct rpc_client_http watch;
+    struct failover_watch settings;
+    struct failover_watch leavers;
     bool is_checking;
-    bool is_watching;
+    bool is_refused; /* since the last successful check */
     bool must_reconnect;
     struct loop_timer timer;
 };

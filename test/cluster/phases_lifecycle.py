@@ -109,7 +109,7 @@ def reset(scene: Scene) -> None:
             eventually(lambda: residue.check_unchanged(machine, scene.fresh[machine.name], kept), 10)
             scene.forget(machine)
             if scene.members:
-                assert sorted(eventually(scene.nodes)) == sorted(member.name for member in scene.members)
+                until(lambda: sorted(scene.nodes()) == sorted(member.name for member in scene.members), f"{machine} to be deleted")
         keelson(first, "reset")
         assert first.run("cat", data, *OWN_FILES) == "precious\n" + "".join(OWN_FILES.values())
         if scene.lab.clock_offset_s:  # the client, whose clock has not moved, would refuse the new CA

@@ -3,6 +3,7 @@
 #define KEELSON_HOST_CMD_H
 
 #include "cluster/installed/settings.h"
+#include "cluster/installed/succession.h"
 
 bool cmd_init(const struct settings_flags *flags);
 /* `token` may be NULL. */
@@ -10,9 +11,11 @@ bool cmd_join(const char *server,
               const char *token,
               bool as_server,
               const struct settings_flags *flags);
-bool cmd_restore(const char *file, const struct settings_flags *flags);
+bool cmd_restore(const char *file, const struct settings_flags *flags, enum succession_mode mode);
 bool cmd_reset(bool delete_volumes, bool force);
 bool cmd_remove(const char *name);
+/* `address` may be NULL. */
+bool cmd_adopt(const char *address);
 /* `source` NULL: the programs beside this command. */
 bool cmd_upgrade(const char *source, bool force);
 /* Also works for users who cannot read the state. */

@@ -4,6 +4,7 @@
 #include "cluster/installed/enroll.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/preflight.h"
+#include "cluster/installed/relocation.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
 #include "cluster/installed/sync.h"
@@ -71,7 +72,7 @@ static bool change(struct host *h, yyjson_mut_val *given)
     if (!h->is_server) {
         return fail("this machine is a worker of a cluster; run keelson reset first");
     }
-    if (!try_here(h, given)) {
+    if (!relocation_apply_given(h) || !try_here(h, given)) {
         return false;
     }
     api = sync_open_api(h);

@@ -7,8 +7,11 @@
 #include "cluster/installed/health.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/members.h"
+#include "cluster/installed/relocation.h"
+#include "cluster/installed/removal.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
+#include "cluster/installed/succession.h"
 #include "cluster/installed/sync.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/user_flags.h"
@@ -47,6 +50,10 @@ static yyjson_mut_val *fetch_cluster(const struct join *j)
     yyjson_mut_val *cluster;
     struct api_response r = api_once(j->api, "GET", "/version", NULL);
 
+    if (removal_is_reported(r)) {
+        (void)fail(KUBE_REMOVED_MESSAGE "; run keelson reset first");
+        return NULL;
+    }
     if (r.code == 401 && j->has_token) {
         (void)fail("the token has expired or was deleted; run keelson token create on a server");
         return NULL;
@@ -54,7 +61,9 @@ static yyjson_mut_val *fetch_cluster(const struct join *j)
     if (r.code == 0) {
         (void)fail("cannot connect to %s: %s. The clocks of both machines must be right.%s",
                    j->contact, r.message,
-                   j->has_token ? "" : " If the cluster's CA has changed, join with a token.");
+                   j->has_token ? ""
+                                : " If the cluster's CA has changed, or an older backup was "
+                                  "restored, join with a token.");
         return NULL;
     }
     cluster = shared_get_cluster(j->api);
@@ -63,7 +72,12 @@ static yyjson_mut_val *fetch_cluster(const struct join *j)
         (void)fail("this machine belongs to another cluster; run keelson reset first");
         return NULL;
     }
-    return cluster;
+    if (j->host.is_server && !enroll_is_pending(&j->host) &&
+        succession_is_older(j->host.cluster, cluster)) {
+        (void)fail("this server is from before the restore; run keelson reset --force first");
+        return NULL;
+    }
+    return cluster != NULL && succession_may_follow(&j->host, cluster) ? cluster : NULL;
 }
 
 /* A machine may take the place of a worker that is gone, and keeps its labels and volumes. */
@@ -128,7 +142,8 @@ static bool reconnect(struct join *j)
 {
     struct host *h = &j->host;
 
-    return host_save(h) && (h->is_server || certificates_request(h, j->api, "node", false)) &&
+    return relocation_apply_given(h) && host_save(h) &&
+           (h->is_server || certificates_request(h, j->api, "node", false)) &&
            sync_local(h, &(struct sync_options){.start = true});
 }
 
@@ -180,7 +195,7 @@ static bool join(struct join *j, const struct settings_flags *flags)
         user_flags_warn_of_registration(&flags->extra_config);
         return reconnect(j);
     }
-    return h->is_server ? join_server(j) : join_worker(j);
+    return removal_admit(h, j->api) && (h->is_server ? join_server(j) : join_worker(j));
 }
 
 bool cmd_join(const char *server,

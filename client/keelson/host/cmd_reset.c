@@ -1,11 +1,14 @@
 /* keelson reset and keelson remove: a machine leaves the cluster, or is removed from it. */
 #include <stdio.h>
 
+#include "cluster/installed/certificates.h"
 #include "cluster/installed/drain.h"
 #include "cluster/installed/enroll.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/members.h"
+#include "cluster/installed/removal.h"
 #include "cluster/installed/shared.h"
+#include "cluster/installed/standing.h"
 #include "cluster/installed/sync.h"
 #include "cluster/installed/teardown.h"
 #include "cluster/plan/paths.h"
@@ -29,6 +32,27 @@ static bool delete_node(struct api *api, const char *name)
         (void)drain_delete_pods(api, name); /* the pod garbage collector deletes what remains */
     }
     return ok;
+}
+
+static void print_kept_keys(const char *name, bool is_revoked)
+{
+    (void)printf("The programs of %s %s. A server also holds the cluster's keys and admin.conf: if "
+                 "someone else may have its disk or backups, run keelson certs rotate-ca and "
+                 "keelson secrets rotate-key on a server. SECURITY.md says what these do not "
+                 "replace.\n",
+                 name,
+                 is_revoked ? "have lost their access" : "keep their access until the CAs change");
+}
+
+static bool leave_as_worker(const struct host *h, struct api *api)
+{
+    (void)drain_delete_pods(api, h->name); /* the pod garbage collector deletes what remains */
+    if (removal_request(h, api)) {
+        return true;
+    }
+    (void)printf("No server has revoked this machine's certificates.\n");
+    (void)api_delete(api, node_path(h->name));
+    return false;
 }
 
 static bool is_last_server(const struct host *h)
@@ -93,11 +117,18 @@ static bool leave(struct host *h, struct api *api)
         manager_stop(COMPONENT_APISERVER);
     }
     api_set_timeout(api, FAILOVER_MS);
-    if (h->is_server && !members_remove_server(h, h->name)) {
+    if (!h->is_server) {
+        return leave_as_worker(h, api);
+    }
+    if (!members_remove_server(h, h->name)) {
         (void)manager_start(MANAGER_ALL);
         return fail("the node stays cordoned; kubectl uncordon %s undoes that", h->name);
     }
-    return (!h->is_server || shared_set_server(h, api, h->name, NULL)) && delete_node(api, h->name);
+    if (!shared_set_server(h, api, h->name, NULL) || !delete_node(api, h->name)) {
+        return false;
+    }
+    print_kept_keys(h->name, removal_revoke(h, api, h->name));
+    return true;
 }
 
 /* Marks the machine first, so that no sync registers it again and a repetition skips this. */
@@ -127,6 +158,17 @@ static bool leave_once(struct host *h, bool force)
     return true;
 }
 
+/* What the cluster has under this machine's name then belongs to another one. */
+static bool is_barred(struct host *h)
+{
+    if (*standing_reason(h) == '\0') {
+        (void)(standing_verify(h) && standing_verify_alone(h));
+    }
+    return *standing_reason(h) != '\0' &&
+           printf("This machine does not act as %s, so the cluster is not changed.\n", h->name) !=
+               0;
+}
+
 bool cmd_reset(bool delete_volumes, bool force)
 {
     struct host h = {0};
@@ -143,7 +185,7 @@ bool cmd_reset(bool delete_volumes, bool force)
     if (!host_load(&h) && !force) {
         return fail("keelson reset --force continues without that file");
     }
-    if (h.cluster != NULL && !text_is(json_str(h.machine, "pending"), "reset") &&
+    if (h.cluster != NULL && !text_is(json_str(h.machine, "pending"), "reset") && !is_barred(&h) &&
         !leave_once(&h, force)) {
         return false;
     }
@@ -164,10 +206,16 @@ static bool remove_machine(struct host *h, struct api *api, const char *name)
 {
     struct api_response r = api_get(api, node_path(name));
     bool is_server = kube_json_get(kube_json_get(h->cluster, "servers"), name) != NULL;
+    bool has_tag =
+        kube_json_get(json_find(h->cluster, "serverIDs"), name) != NULL; /* since 0.4.0 */
     yyjson_mut_val *owner =
         kube_json_get(json_find(r.body, "metadata.annotations"), SHARED_MACHINE);
 
-    if (!r.ok && (r.code != 404 || !is_server)) {
+    if (r.code == 404 && !is_server) { /* someone may have used kubectl delete node */
+        return removal_revoke(h, api, name) &&
+               fail("%s; if a machine had this name, it has now lost its access", r.message);
+    }
+    if (!r.ok && r.code != 404) {
         return fail("%s", r.message);
     }
     /* After a restore, nodes have no owner and are Ready as in the backup. */
@@ -175,9 +223,17 @@ static bool remove_machine(struct host *h, struct api *api, const char *name)
         (!is_server && health_node_is_ready(r.body) && !yyjson_mut_equals_str(owner, ""))) {
         return fail("%s is running; run keelson reset there, or wait until it is NotReady", name);
     }
-    return (!is_server ||
-            (members_remove_server(h, name) && shared_set_server(h, api, name, NULL))) &&
-           delete_node(api, name);
+    if (is_server && !(members_remove_server(h, name) && shared_set_server(h, api, name, NULL) &&
+                       certificates_write(h, false))) {
+        return false;
+    }
+    if (!removal_revoke(h, api, name) || !delete_node(api, name)) {
+        return false;
+    }
+    if (is_server) {
+        print_kept_keys(name, has_tag);
+    }
+    return true;
 }
 
 bool cmd_remove(const char *name)

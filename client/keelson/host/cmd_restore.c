@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "cluster/installed/address.h"
 #include "cluster/installed/archive.h"
 #include "cluster/installed/enroll.h"
 #include "cluster/installed/keys.h"
@@ -94,10 +95,14 @@ static const char *release_claims(const struct host *h, struct api *api)
     return ok ? others : NULL;
 }
 
-static bool prepare(struct host *h, yyjson_mut_val *state, const struct settings_flags *flags)
+static bool prepare(struct host *h,
+                    yyjson_mut_val *state,
+                    const struct settings_flags *flags,
+                    enum succession_mode mode)
 {
     yyjson_mut_val *given = settings_gather(flags, NULL);
     yyjson_mut_val *changes = flags->config != NULL ? given : jsonf("{}");
+    const char *old_virtual;
 
     /* Of a file that the user did not name, only name and address count. It may be outdated. */
     if (flags->config == NULL && flags->virtual_address != NULL) {
@@ -108,18 +113,22 @@ static bool prepare(struct host *h, yyjson_mut_val *state, const struct settings
         *json_str(h->cluster, "podCIDR") == '\0') {
         return fail("the backup lacks the cluster's keys or settings");
     }
-    json_set(h->cluster, "servers", NULL);
-    if (given == NULL || !settings_place(h->machine, given, NULL) ||
-        !settings_merge(h->cluster, changes, false)) {
+    old_virtual = json_str(h->cluster, "virtualAddress");
+    if (given == NULL || !succession_prepare(h->cluster, kube_json_get(state, "keys"), mode) ||
+        !settings_place(h->machine, given, NULL) || !settings_merge(h->cluster, changes, false)) {
         return false;
     }
     h->address = json_str(h->machine, "address");
     json_set_str(h->machine, "peerAddress", h->address);
+    if (mode == SUCCESSION_REPLACE && address_is_neighbor(h->address, old_virtual) &&
+        text_is(old_virtual, json_str(h->cluster, "virtualAddress"))) {
+        return true; /* an old server holds it until it stops */
+    }
     return preflight_check_virtual_address(h) ||
            fail("choose another one with --virtual-address, or none with --virtual-address=");
 }
 
-bool cmd_restore(const char *file, const struct settings_flags *flags)
+bool cmd_restore(const char *file, const struct settings_flags *flags, enum succession_mode mode)
 {
     yyjson_mut_val *state;
     const char *others;
@@ -134,7 +143,7 @@ bool cmd_restore(const char *file, const struct settings_flags *flags)
                     "backups and volumes");
     }
     state = archive_read(file, NULL);
-    if (state == NULL || !prepare(&h, state, flags) || !enroll_begin(&h) ||
+    if (state == NULL || !prepare(&h, state, flags, mode) || !enroll_begin(&h) ||
         !keys_save(kube_json_get(state, "keys")) || !restore_files(kube_json_get(state, "files")) ||
         !restore_store(&h, file) || !enroll_first_server(&h)) {
         return false;
@@ -151,5 +160,5 @@ bool cmd_restore(const char *file, const struct settings_flags *flags)
                      "remove NAME so that their pods move at once.\n",
                      others);
     }
-    return enroll_print_welcome(&h);
+    return enroll_print_welcome(&h) && succession_finish(&h, mode);
 }

@@ -9,6 +9,8 @@
 #include "cluster/installed/health.h"
 #include "cluster/installed/members.h"
 #include "cluster/installed/programs.h"
+#include "cluster/installed/relocation.h"
+#include "cluster/installed/standing.h"
 #include "cluster/installed/sync.h"
 #include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
@@ -134,6 +136,7 @@ bool cmd_host_status(void)
     struct host h;
     bool ok;
 
+    relocation_warn();
     programs_delegate();
     if (!host_load(&h)) {
         return false;
@@ -143,6 +146,9 @@ bool cmd_host_status(void)
         return fail("keelson %s has not finished", json_str(h.machine, "pending"));
     }
     (void)printf("version: %s (%s)\n", release_version(), programs_current());
+    if (!standing_require(&h)) {
+        return false;
+    }
     ok = print_components(&h);
     ok = print_node(&h) && ok;
     ok = print_certificates(&h) && ok;

@@ -8,6 +8,7 @@
 #include "cluster/installed/lock.h"
 #include "cluster/installed/members.h"
 #include "cluster/installed/programs.h"
+#include "cluster/installed/relocation.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/sync.h"
 #include "cluster/plan/paths.h"
@@ -180,6 +181,7 @@ bool cmd_upgrade(const char *source, bool force)
     if (!host_begin(&h, false)) {
         return false;
     }
+    relocation_warn();
     id = stage(source);
     if (id == NULL) {
         return false;

@@ -17,6 +17,8 @@ static struct {
     bool delete_volumes;
     bool force;
     bool start;
+    bool replace;
+    bool separate;
 } given;
 
 static int status_of(bool ok)
@@ -202,9 +204,29 @@ static const struct subcommand remove_command = {
     .synopsis = "NODE",
     .summary = "remove a lost machine from the cluster",
     .description = "Run this on a server. It deletes the node with its pods, and its member of the "
-                   "store. For a machine that still works, use keelson reset there.",
+                   "store, and revokes its certificates. For a machine that still works, use "
+                   "keelson reset there.",
     .max_words = 1,
     .run = run_remove};
+
+static const struct flag adopt_flags[] = {FLAG_ADDRESS};
+
+static int run_adopt(const char *const *words, size_t n_words)
+{
+    (void)words;
+    (void)n_words;
+    programs_delegate();
+    return status_of(cmd_adopt(given.settings.address));
+}
+
+static const struct subcommand adopt_command = {
+    .name = "adopt",
+    .summary = "continue as a member after the disk has moved to other hardware",
+    .description = "A member's disk on other hardware counts as a copy, and stays out of the "
+                   "cluster. Run this there if the original is off for good.",
+    .flags = adopt_flags,
+    .n_flags = ARRAY_LEN(adopt_flags),
+    .run = run_adopt};
 
 /* --- maintenance ------------------------------------------------------------------------------ */
 
@@ -309,14 +331,29 @@ static const struct subcommand backup_command = {
     .n_flags = ARRAY_LEN(backup_flags),
     .run = run_backup};
 
-static const struct flag restore_flags[] = {FLAG_CONFIG, FLAG_NAME, FLAG_ADDRESS,
-                                            FLAG_VIRTUAL_ADDRESS};
+static const struct flag restore_flags[] = {
+    FLAG_CONFIG,
+    FLAG_NAME,
+    FLAG_ADDRESS,
+    FLAG_VIRTUAL_ADDRESS,
+    {NULL, "replace", FLAG_BOOL, &given.replace, "",
+     "continue if the old cluster is running, and stop its servers for good"},
+    {NULL, "separate", FLAG_BOOL, &given.separate, "",
+     "create a copy for tests, which never stops the old cluster"},
+};
 
 static const struct subcommand restore_command;
 
 static int run_restore(const char *const *words, size_t n_words)
 {
-    return n_words == 1 ? status_of(cmd_restore(words[0], &given.settings))
+    enum succession_mode mode = given.replace ? SUCCESSION_REPLACE : SUCCESSION_IF_GONE;
+
+    if (given.replace && given.separate) {
+        (void)fail("--replace and --separate exclude each other");
+        return SUBCOMMAND_USAGE;
+    }
+    mode = given.separate ? SUCCESSION_SEPARATE : mode;
+    return n_words == 1 ? status_of(cmd_restore(words[0], &given.settings, mode))
                         : subcommand_usage(&restore_command);
 }
 
@@ -324,8 +361,9 @@ static const struct subcommand restore_command = {
     .name = "restore",
     .synopsis = "FILE",
     .summary = "create a cluster from a backup",
-    .description = "This machine becomes the only server; others join as after keelson init. The "
-                   "servers of the old cluster must be gone or reset.",
+    .description =
+        "This machine becomes the only server; others join as after keelson init. The "
+        "servers of the old cluster must be gone. If they return, they are stopped for good.",
     .max_words = 1,
     .flags = restore_flags,
     .n_flags = ARRAY_LEN(restore_flags),
@@ -378,16 +416,10 @@ static const struct subcommand sync_command = {
     .n_flags = ARRAY_LEN(sync_flags),
     .run = run_sync};
 
-const struct subcommand *const host_commands[] = {&init_command,
-                                                  &join_command,
-                                                  &token_command,
-                                                  &reset_command,
-                                                  &remove_command,
-                                                  &addons_command,
-                                                  &certs_command,
-                                                  &secrets_command,
-                                                  &backup_command,
-                                                  &restore_command,
-                                                  &upgrade_command,
-                                                  &sync_command,
-                                                  NULL};
+const struct subcommand *const host_commands[] = {&init_command,    &join_command,
+                                                  &token_command,   &reset_command,
+                                                  &remove_command,  &adopt_command,
+                                                  &addons_command,  &certs_command,
+                                                  &secrets_command, &backup_command,
+                                                  &restore_command, &upgrade_command,
+                                                  &sync_command,    NULL};

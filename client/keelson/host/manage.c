@@ -14,6 +14,7 @@
 #include "cluster/installed/rotation.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
+#include "cluster/installed/standing.h"
 #include "cluster/installed/sync.h"
 #include "cluster/installed/token.h"
 #include "cluster/installed/manager.h"
@@ -149,7 +150,9 @@ bool manage_backup(const char *path)
 {
     struct host h;
 
-    if (!host_begin(&h, true) || (path != NULL && !backup_write(&h, path))) {
+    if (!host_lock() || !host_load(&h) ||
+        !(text_is(standing_reason(&h), STANDING_REPLACED) || host_require(&h, true)) ||
+        (path != NULL && !backup_write(&h, path))) {
         return false;
     }
     path = path != NULL ? path : backup_write_kind(&h, "manual", false);
@@ -175,7 +178,7 @@ bool manage_sync(bool start)
     if (!start) {
         bool ok = sync_machine(&h, &(struct sync_options){0});
 
-        ok = sync_content(&h, ok) && ok;
+        ok = *standing_reason(&h) == '\0' && sync_content(&h, ok) && ok;
         return (!fallback_is_active(&h) ||
                 fail("this machine keeps its earlier flags, because a component was unhealthy with "
                      "the cluster's; %s has the cause",

@@ -213,30 +213,3 @@ const char *address_towards(const char *peer)
     six = address_default(true);
     return six != NULL ? six : source;
 }
-
-static bool address_is_usable(const struct host *h, const char *address)
-{
-    return address != NULL && !text_is(address, json_str(h->cluster, "virtualAddress")) &&
-           !address_ranges_overlap(NOT_FOR_NODES, address);
-}
-
-const char *address_current(const struct host *h)
-{
-    const char *interface = json_str(h->machine, "interface");
-    const char *fallback;
-
-    if (own_find(h->address) != NULL) {
-        return h->address;
-    }
-    JSON_EACH(address, address_candidates(interface, address_is_six(h->address))) {
-        if (address_is_usable(h, json_str(address, ""))) {
-            return json_str(address, "");
-        }
-    }
-    /* While the interface exists, it may still be waiting for DHCP. */
-    if (kube_json_get_bool(h->machine, "fixedAddress") || if_nametoindex(interface) != 0) {
-        return NULL;
-    }
-    fallback = address_default(address_is_six(h->address));
-    return address_is_usable(h, fallback) ? fallback : NULL;
-}

@@ -35,8 +35,5 @@ const char *address_default(bool is_six);
 /* This machine's address on the route to `peer`, or else on the default route of that family. With
  * `peer` NULL, IPv4 is preferred. NULL if there is none. Sends nothing. */
 const char *address_towards(const char *peer);
-/* The node's address as it should be now: the saved one while the machine has it, else its
- * successor. NULL if there is none. */
-const char *address_current(const struct host *h);
 
 #endif

@@ -3,18 +3,26 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include "base/checksum.h"
 #include "cluster/installed/keys.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
+#include "kube/access/auth/removed.h"
 #include "kube/access/pki/authority.h"
 #include "kube/access/pki/request.h"
 
 #define REQUESTS "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 
-enum { VALID_DAYS = 365, DAY_S = 24 * 3600, SIGNING_MS = 30000 };
+enum {
+    VALID_DAYS = 365,
+    SUCCESSOR_DAYS = 3650,
+    HOUR_S = 3600,
+    DAY_S = 24 * HOUR_S,
+    SIGNING_MS = 30000
+};
 
 enum names { NAMES_NONE, NAMES_NODE, NAMES_LOOPBACK, NAMES_STORE, NAMES_API };
 
@@ -49,7 +57,9 @@ static const char *leaf_path(const struct leaf *leaf)
 
 static void add_api_names(const struct host *h, yyjson_mut_val *names)
 {
-    json_push(names, "kubernetes");
+    for (long long n = 0; n <= json_decimal(h->cluster, "restores"); n++) {
+        json_push(names, plan_server_name(n));
+    }
     json_push(names, "kubernetes.default");
     json_push(names, "kubernetes.default.svc");
     json_push(names, textf("kubernetes.default.svc.%s", json_str(h->cluster, "clusterDomain")));
@@ -60,6 +70,23 @@ static void add_api_names(const struct host *h, yyjson_mut_val *names)
     JSON_EACH(name, kube_json_get(h->cluster, "tlsSANs")) {
         json_push(names, json_str(name, ""));
     }
+}
+
+/* Copies of admin.conf must outlast the server that they came from, so that has none. */
+static const char *leaf_uid(const struct host *h, const struct leaf *leaf)
+{
+    if (text_is(leaf->name, "admin") || leaf->names == NAMES_API || leaf->names == NAMES_LOOPBACK) {
+        return NULL;
+    }
+    return textf(KUBE_REMOVED_UID "%s",
+                 json_str(h->machine, leaf->user == NULL ? "nodeTag" : "id"));
+}
+
+/* An empty tag is not needed, and a signer of release 0.3.0 drops it. */
+static bool has_tag(struct kvs_view cert, const struct kube_pki_subject *subject)
+{
+    return subject->uid == NULL || text_is(subject->uid, KUBE_REMOVED_UID) ||
+           kube_pki_has_uid(cert, subject->uid);
 }
 
 static struct kube_pki_subject leaf_subject(const struct host *h, const struct leaf *leaf)
@@ -84,7 +111,9 @@ static struct kube_pki_subject leaf_subject(const struct host *h, const struct l
         .n_names = yyjson_mut_arr_size(names),
         .server = leaf->names != NAMES_NONE,
         .client = leaf->names == NAMES_NONE || leaf->names == NAMES_STORE,
-        .days = VALID_DAYS};
+        .days = VALID_DAYS,
+        .uid = leaf_uid(h, leaf),
+        .is_revocable = text_is(leaf->authority, "store")};
 }
 
 /* The first line of the file, which PEM readers skip. A name that is removed changes it too. */
@@ -98,8 +127,20 @@ static const char *leaf_heading(const struct kube_pki_subject *subject)
     return textf("%s\n", line);
 }
 
-static bool
-leaf_is_current(const struct leaf *leaf, const struct kube_pki_subject *subject, const char *ca)
+/* Only a server knows how long its certificates last, and can replace one that has expired. */
+static bool is_from_future(struct kube_pki_life life, bool is_self_issued)
+{
+    int64_t now_s = time(NULL);
+
+    return now_s > KUBE_PKI_START_S &&
+           (life.from_s > now_s ||
+            (is_self_issued && life.until_s > now_s + (int64_t)VALID_DAYS * DAY_S + HOUR_S));
+}
+
+static bool leaf_is_current(const struct host *h,
+                            const struct leaf *leaf,
+                            const struct kube_pki_subject *subject,
+                            const char *ca)
 {
     struct kvs_view text = files_read(leaf_path(leaf));
     struct kube_pki_life life;
@@ -108,7 +149,8 @@ leaf_is_current(const struct leaf *leaf, const struct kube_pki_subject *subject,
 
     if (!view_starts_with(text, leaf_heading(subject)) ||
         kube_pki_check_pair(text, text, NULL, &life, &error) != 0 ||
-        !kube_pki_is_issued_by(text, view_str(ca))) {
+        !kube_pki_is_issued_by(text, view_str(ca)) || !has_tag(text, subject) ||
+        is_from_future(life, h->is_server)) {
         return false;
     }
     validity_s = life.until_s - life.from_s;
@@ -132,30 +174,114 @@ static const char *api_chain(yyjson_mut_val *keys)
     return textf("%s%s", chain, json_str(keys_signer(keys, "cluster"), "cert"));
 }
 
+static struct kube_pki_authority authority_of(yyjson_mut_val *signer)
+{
+    return (struct kube_pki_authority){view_str(json_str(signer, "cert")),
+                                       view_str(json_str(signer, "key"))};
+}
+
+/* A new certificate, `chain` and the key. */
+static const char *
+new_pair(yyjson_mut_val *signer, const struct kube_pki_subject *subject, const char *chain)
+{
+    const struct kube_pki_authority ca = authority_of(signer);
+    const char *key = keys_new_private();
+    struct kvs_error error;
+    BUF(cert);
+
+    if (key == NULL) {
+        return NULL;
+    }
+    if (kube_pki_issue(&ca, view_str(key), subject, &cert, &error) != 0) {
+        (void)fail("%s: %s", subject->common_name, error.msg);
+        return NULL;
+    }
+    return textf("%s%s%s", text_of(buf_view(&cert)), chain, key);
+}
+
 static bool
 leaf_issue(const struct host *h, yyjson_mut_val *keys, const struct leaf *leaf, bool renew)
 {
     yyjson_mut_val *signer = keys_signer(keys, leaf->authority);
-    const struct kube_pki_authority ca = {view_str(json_str(signer, "cert")),
-                                          view_str(json_str(signer, "key"))};
     const struct kube_pki_subject subject = leaf_subject(h, leaf);
-    struct kvs_error error;
-    BUF(text);
-    const char *key;
+    const char *pair;
 
-    if (!renew && leaf_is_current(leaf, &subject, ca.cert.data)) {
+    if (!renew && leaf_is_current(h, leaf, &subject, json_str(signer, "cert"))) {
         return true;
     }
-    key = keys_new_private();
-    if (key == NULL) {
-        return false;
+    pair = new_pair(signer, &subject, leaf->names == NAMES_API ? api_chain(keys) : "");
+    return pair != NULL && files_write(leaf_path(leaf),
+                                       view_str(textf("%s%s", leaf_heading(&subject), pair)), 0600);
+}
+
+const char *certificates_for_successor(yyjson_mut_val *keys)
+{
+    const struct kube_pki_subject subject = {.common_name = "keelson-restore",
+                                             .organization = "system:masters",
+                                             .client = true,
+                                             .days = SUCCESSOR_DAYS};
+
+    return new_pair(keys_signer(keys, "cluster"), &subject, "");
+}
+
+/* The store reads the file again by itself. Its first line stands for the inputs. */
+static bool write_revocations(const struct host *h, yyjson_mut_val *keys)
+{
+    yyjson_mut_val *removed = json_find(h->cluster, "removedServers");
+    const char *inputs = textf("%s%s", json_text(removed), keys_bundle(keys, "store"));
+    const char *heading =
+        textf("# %llx\n", (unsigned long long)checksum64(inputs, strlen(inputs), 0));
+    struct kube_pki_subject *subjects =
+        scratch_alloc((yyjson_mut_arr_size(removed) + 1) * ARRAY_LEN(leaves) * sizeof *subjects);
+    struct kvs_error error;
+    size_t n = 0;
+    BUF(text);
+
+    if (view_starts_with(files_read(HOST_STORE_CRL), heading)) {
+        return true;
     }
-    buf_append_str(&text, leaf_heading(&subject));
-    if (kube_pki_issue(&ca, view_str(key), &subject, &text, &error) != 0) {
-        return fail("%s: %s", leaf_path(leaf), error.msg);
+    JSON_EACH(id, removed) {
+        for (size_t i = 0; i < ARRAY_LEN(leaves); i++) {
+            if (text_is(leaves[i].authority, "store")) {
+                subjects[n].common_name = leaves[i].user;
+                subjects[n++].uid = textf(KUBE_REMOVED_UID "%s", json_str(id, ""));
+            }
+        }
     }
-    buf_printf(&text, "%s%s", leaf->names == NAMES_API ? api_chain(keys) : "", key);
-    return files_write(leaf_path(leaf), text_take(&text), 0600);
+    buf_append_str(&text, heading);
+    JSON_EACH(all, kube_json_get(keys, "authorities")) {
+        const struct kube_pki_authority ca = authority_of(kube_json_get(all, "store"));
+
+        if (kube_pki_revoke(&ca, subjects, n, &text, &error) != 0) {
+            return fail("%s", error.msg);
+        }
+    }
+    return files_write(HOST_STORE_CRL, text_take(&text), 0600);
+}
+
+bool certificates_need_backdating(yyjson_mut_val *keys)
+{
+    struct kube_pki_life life;
+
+    return kube_pki_read_life(authority_of(keys_signer(keys, "cluster")).cert, &life) &&
+           is_from_future(life, false);
+}
+
+bool certificates_backdate(yyjson_mut_val *keys, const void *unused)
+{
+    (void)unused;
+    JSON_EACH_KEY(name, yyjson_mut_arr_get_first(kube_json_get(keys, "authorities"))) {
+        yyjson_mut_val *signer = yyjson_mut_obj_iter_get_val(name);
+        const struct kube_pki_authority ca = authority_of(signer);
+        struct kvs_error error;
+        BUF(cert);
+
+        if (kube_pki_backdate(&ca, &cert, &error) != 0) {
+            return fail("%s", error.msg);
+        }
+        json_set_str(signer, "cert", text_take(&cert).data);
+    }
+    return true;
 }
 
 static bool write_text(const char *name, const char *text)
@@ -175,7 +301,11 @@ static bool write_server(const struct host *h, bool renew)
 {
     static const char *const authorities[] = {KEYS_AUTHORITIES};
     yyjson_mut_val *keys = keys_load();
-    bool ok = keys != NULL && write_signer(keys, "cluster") && write_signer(keys, "kubelet") &&
+    bool ok = keys != NULL &&
+              (!certificates_need_backdating(keys) ||
+               (certificates_backdate(keys, NULL) && keys_save(keys))) &&
+              write_revocations(h, keys) && write_signer(keys, "cluster") &&
+              write_signer(keys, "kubelet") &&
               write_text("sa.key", json_str(keys, "serviceAccount.private")) &&
               write_text("sa.pub", json_str(keys, "serviceAccount.public"));
 
@@ -246,8 +376,9 @@ bool certificates_request(const struct host *h, struct api *api, const char *nam
     const char *key;
     const char *body;
     const char *cert;
+    struct kube_pki_life life;
 
-    if (!renew && leaf_is_current(leaf, &subject, ca)) {
+    if (!renew && leaf_is_current(h, leaf, &subject, ca)) {
         return true;
     }
     key = keys_new_private();
@@ -258,6 +389,12 @@ bool certificates_request(const struct host *h, struct api *api, const char *nam
     }
     if (!kube_pki_is_issued_by(view_str(cert), view_str(ca))) {
         return fail("the %s certificate was not signed by the current CA", name);
+    }
+    if (!has_tag(view_str(cert), &subject)) {
+        return fail("a removed machine had this name, so all servers must be upgraded first");
+    }
+    if (kube_pki_read_life(view_str(cert), &life) && is_from_future(life, false)) {
+        return fail("the new %s certificate is not valid yet; correct the clocks", name);
     }
     return files_write(leaf_path(leaf),
                        view_str(textf("%s%s%s", leaf_heading(&subject), cert, key)), 0600);

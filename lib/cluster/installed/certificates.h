@@ -1,6 +1,6 @@
 /* The certificates of this machine. Each is a file HOST_PKI/NAME.pem that also holds its key, so
  * that both are replaced together. A certificate is renewed when less than a third of its validity
- * is left, or when its names or its CA have changed. */
+ * is left, when its names or its CA have changed, or when it is from the future. */
 #ifndef KEELSON_HOST_CERTIFICATES_H
 #define KEELSON_HOST_CERTIFICATES_H
 
@@ -12,6 +12,14 @@
 /* Writes the trusted CAs. On a server, also writes the keys and issues what is due, or everything
  * with `renew`. */
 bool certificates_write(const struct host *h, bool renew);
+
+/* Whether the CAs are not valid yet: release 0.3.0 made them while the clock was ahead. */
+bool certificates_need_backdating(yyjson_mut_val *keys);
+/* Repairs that; a shared_change_fn. Their keys stay, and so does what they have signed. */
+bool certificates_backdate(yyjson_mut_val *keys, const void *unused);
+
+/* An administrator's certificate and key that last as long as the CA. */
+const char *certificates_for_successor(yyjson_mut_val *keys);
 
 /* For workers: requests the certificate "node" or "kubelet" from the API server if it is due. */
 bool certificates_request(const struct host *h, struct api *api, const char *name, bool renew);

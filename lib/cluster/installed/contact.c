@@ -4,11 +4,9 @@
 #include <netdb.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/file.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "kube/access/pki/pin.h"
@@ -97,9 +95,7 @@ static struct kvs_view fetch_ca(const char *contact, const struct token *token)
 struct api *contact_open(const char *contact, const struct token *token)
 {
     struct kvs_view ca = fetch_ca(contact, token);
-    struct api *api = NULL;
     const char *config;
-    int fd;
 
     if (ca.data == NULL) {
         return NULL;
@@ -108,11 +104,5 @@ struct api *contact_open(const char *contact, const struct token *token)
                                    "certificate-authority-data: %s",
                                    contact, text_base64(ca)),
                              textf("token: \"%s.%s\"", token->id, token->secret));
-    fd = memfd_create("kubeconfig", MFD_CLOEXEC); /* open until the process ends */
-    if (fd < 0 || file_write_all(fd, view_str(config)) != 0) {
-        (void)fail("cannot create a kubeconfig in memory: %s", strerror(errno));
-    } else {
-        api = api_open(textf("/proc/self/fd/%d", fd), NULL);
-    }
-    return api;
+    return api_open_text(config);
 }

@@ -8,9 +8,11 @@
 #include "cluster/installed/keys.h"
 #include "cluster/installed/preflight.h"
 #include "cluster/installed/programs.h"
+#include "cluster/installed/removal.h"
 #include "cluster/installed/roles.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
+#include "cluster/installed/standing.h"
 #include "cluster/installed/sync.h"
 #include "cluster/installed/teardown.h"
 #include "cluster/installed/token.h"
@@ -35,9 +37,10 @@ bool enroll_open(struct host *h, const char *command, bool is_server)
         *h = (struct host){.is_server = is_server};
         h->machine = jsonf("{\"id\":\"%s\",\"controlPlane\":%s,\"pending\":\"%s\"}",
                            text_hex(keys_random(16)), is_server ? "true" : "false", command);
+        json_set(h->machine, "fixedAddress", jsonf("true"));
         return true;
     }
-    if (!host_load(h)) {
+    if (!host_load(h) || !standing_require(h)) {
         return false;
     }
     return !enroll_is_pending(h) || text_is(json_str(h->machine, "pending"), command) ||
@@ -87,7 +90,8 @@ bool enroll_first_server(struct host *h)
         return false;
     }
     api = api_open(HOST_MASTER_CONF, HOST_LOCAL_API);
-    ok = api != NULL && roles_apply(api) && shared_publish(h, api);
+    ok = api != NULL && roles_apply(api) && shared_publish(h, api) && removal_admit(h, api) &&
+         removal_revoke(h, api, NULL);
     api_close(api);
     return ok;
 }

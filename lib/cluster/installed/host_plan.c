@@ -38,6 +38,7 @@ struct plan_settings host_plan_settings(const struct host *h)
                       .store_members = json_str(h->machine, "initialStore.cluster"),
                       .store_state = json_str(h->machine, "initialStore.state"),
                       .registry_tables = "",
+                      .restores = json_decimal(h->cluster, "restores"),
                       .has_kubelet_certificate = files_exists(HOST_PKI "/kubelet.pem"),
                       .addons = json_find(h->cluster, "addons")}};
 }

@@ -5,6 +5,7 @@
  *     serviceAccount  {private, public}
  *     encryption      list of {name, secret}
  *     sealKey         encrypts this document in the API server
+ *     predecessors    list of {endpoints, ca, pair}: how to reach the clusters before each restore
  *     rotating        {authorities: STEP, encryption: STEP} while a rotation is under way
  *
  * The first entry of `authorities` signs and the first of `encryption` encrypts. The others are

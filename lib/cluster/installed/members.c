@@ -152,6 +152,17 @@ bool members_promote(const struct host *h)
                 r.message, manager_log_command(COMPONENT_STORE));
 }
 
+bool members_wait_for_quorum(const struct host *h)
+{
+    struct deadline deadline = deadline_in(MOVE_MS);
+    struct api_response r;
+
+    do {
+        r = list(h);
+    } while (!r.ok && deadline_pause(&deadline));
+    return r.ok || fail("the store has no quorum: %s", r.message);
+}
+
 bool members_follow_address(struct host *h)
 {
     struct deadline deadline = deadline_in(MOVE_MS);
@@ -165,6 +176,11 @@ bool members_follow_address(struct host *h)
         r = list(h);
         own = find(r, h->name, json_str(h->machine, "peerAddress"));
         if (own != NULL) {
+            /* A request that seems to fail may still take effect. */
+            json_set_str(h->machine, "peerAddress", "unknown");
+            if (!host_save(h)) {
+                return false;
+            }
             r = call(h, "update",
                      textf("{%s,\"peerURLs\":[\"%s\"]}", id_of(own), peer_url(h->address)));
         }

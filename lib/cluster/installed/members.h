@@ -8,6 +8,7 @@
 bool members_add(struct host *h);
 /* Makes it a voter, once it has caught up. */
 bool members_promote(const struct host *h);
+bool members_wait_for_quorum(const struct host *h);
 /* Tells the store this server's new address, if it has changed. */
 bool members_follow_address(struct host *h);
 /* Removes the member of the server `name`, if there is one. */

@@ -2,6 +2,7 @@
 
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/lock.h"
+#include "cluster/installed/removal.h"
 
 #define RBAC   "/apis/rbac.authorization.k8s.io/v1"
 #define NODES  "{kind: Group, name: \"system:nodes\"}"
@@ -32,6 +33,10 @@ static const struct role {
     {"keelson:settings", NODES ", " JOINER, NULL,
      "{apiGroups: [\"\"], resources: [secrets], resourceNames: [keelson-cluster], "
      "verbs: [get, list, watch]}",
+     true},
+    {"keelson:removed", NODES ", " JOINER, NULL,
+     "{apiGroups: [\"\"], resources: [secrets], resourceNames: [" KUBE_REMOVED_SECRET "], "
+     "verbs: [get]}",
      true},
     {"keelson:lock", NODES, NULL,
      "{apiGroups: [\"\"], resources: [configmaps], resourceNames: [keelson-lock], "
@@ -65,6 +70,8 @@ bool roles_apply(struct api *api)
             return false;
         }
     }
-    return api_apply(api, LOCK_PATH,
+    return api_apply(api, REMOVAL_SECRET,
+                     "{apiVersion: v1, kind: Secret, metadata: {name: " KUBE_REMOVED_SECRET "}}") &&
+           api_apply(api, LOCK_PATH,
                      "{apiVersion: v1, kind: ConfigMap, metadata: {name: keelson-lock}}");
 }

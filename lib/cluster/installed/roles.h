@@ -6,7 +6,7 @@
 
 #define ROLES_JOINERS "system:bootstrappers:keelson"
 
-/* Creates or repairs them, and the ConfigMap of lock.h. */
+/* Creates or repairs them, the ConfigMap of lock.h and the Secret of removal.h. */
 bool roles_apply(struct api *api);
 
 #endif

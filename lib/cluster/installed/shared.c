@@ -4,14 +4,18 @@
 #include "cluster/installed/settings.h"
 #include "cluster/script/deadline.h"
 
-#define CLUSTER SHARED_SECRETS "/keelson-cluster"
-#define KEYS    SHARED_SECRETS "/keelson-keys"
+#define KEYS SHARED_SECRETS "/keelson-keys"
 
 enum { CONFLICTS_MS = 15000 };
 
+yyjson_mut_val *shared_decode_cluster(struct api_response r)
+{
+    return json_parse(text_from_base64(json_str(r.body, "data.cluster")));
+}
+
 static yyjson_mut_val *cluster_of(struct api_response r)
 {
-    yyjson_mut_val *cluster = json_parse(text_from_base64(json_str(r.body, "data.cluster")));
+    yyjson_mut_val *cluster = shared_decode_cluster(r);
 
     if (r.code == 401) {
         (void)fail("the API server rejects this machine's credentials; if they have expired, run "
@@ -45,7 +49,7 @@ static yyjson_mut_val *keys_of(struct api_response r, const char *seal_key)
 
 yyjson_mut_val *shared_get_cluster(struct api *api)
 {
-    return cluster_of(api_get(api, CLUSTER));
+    return cluster_of(api_get(api, SHARED_CLUSTER));
 }
 
 yyjson_mut_val *shared_get_keys(struct api *api, const char *seal_key)
@@ -73,7 +77,7 @@ static bool publish_keys(struct api *api, yyjson_mut_val *keys)
     return publish(api, "keys", keys_seal(json_str(keys, "sealKey"), json_text(keys)));
 }
 
-static bool publish_cluster(struct api *api, yyjson_mut_val *cluster)
+bool shared_publish_cluster(struct api *api, yyjson_mut_val *cluster)
 {
     return publish(api, "cluster", text_base64(view_str(json_text(cluster))));
 }
@@ -82,7 +86,7 @@ bool shared_publish(struct host *h, struct api *api)
 {
     yyjson_mut_val *keys = keys_load();
 
-    return keys != NULL && publish_keys(api, keys) && publish_cluster(api, h->cluster);
+    return keys != NULL && publish_keys(api, keys) && shared_publish_cluster(api, h->cluster);
 }
 
 static bool fetch_keys(struct api *api)
@@ -99,13 +103,16 @@ static bool fetch_keys(struct api *api)
 
 bool shared_fetch(struct host *h, struct api *api)
 {
-    struct api_response r = api_get(api, CLUSTER);
+    struct api_response r = api_get(api, SHARED_CLUSTER);
     yyjson_mut_val *cluster = h->cluster;
 
     if (r.code == 404 && h->is_server) {
-        cluster = publish_cluster(api, cluster) ? cluster : NULL;
+        cluster = shared_publish_cluster(api, cluster) ? cluster : NULL;
     } else {
         cluster = cluster_of(r);
+    }
+    if (cluster != NULL && !text_is(json_str(cluster, "id"), json_str(h->cluster, "id"))) {
+        return fail("the API server belongs to another cluster");
     }
     if (cluster == NULL || (h->is_server && !fetch_keys(api))) {
         return false;
@@ -135,14 +142,15 @@ bool shared_change(struct host *h, struct api *api, shared_change_fn *change, co
     yyjson_mut_val *cluster;
 
     do {
-        r = api_get(api, CLUSTER);
+        r = api_get(api, SHARED_CLUSTER);
         cluster = cluster_of(r);
         if (cluster == NULL || !change(cluster, argument)) {
             return false;
         }
         if (!kube_json_equal(cluster, cluster_of(r))) {
             next_generation(cluster);
-            r = replace(api, CLUSTER, r, "cluster", text_base64(view_str(json_text(cluster))));
+            r = replace(api, SHARED_CLUSTER, r, "cluster",
+                        text_base64(view_str(json_text(cluster))));
         }
     } while (r.code == 409 && deadline_pause(&deadline));
     if (!r.ok) {
@@ -202,16 +210,24 @@ bool shared_merge(struct host *h, struct api *api, yyjson_mut_val *given)
 static bool set_server(yyjson_mut_val *cluster, const void *argument)
 {
     const char *const *entry = argument;
+    yyjson_mut_val *ids = json_object(cluster, "serverIDs");
+    yyjson_mut_val *id = kube_json_get(ids, entry[0]);
 
     if (entry[1] == NULL) {
+        if (id != NULL) {
+            json_push(json_list(cluster, "removedServers"), json_str(id, ""));
+        }
         json_set(json_object(cluster, "servers"), entry[0], NULL);
+        json_set(ids, entry[0], NULL);
     } else {
         json_set_str(json_object(cluster, "servers"), entry[0], entry[1]);
+        json_set_str(ids, entry[0], entry[2]);
     }
     return true;
 }
 
 bool shared_set_server(struct host *h, struct api *api, const char *name, const char *address)
 {
-    return shared_change(h, api, set_server, (const char *const[]){name, address});
+    return shared_change(h, api, set_server,
+                         (const char *const[]){name, address, json_str(h->machine, "id")});
 }

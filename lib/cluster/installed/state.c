@@ -6,6 +6,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "cluster/installed/standing.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 
@@ -76,6 +77,9 @@ bool host_require(const struct host *h, bool needs_server)
     if (*json_str(h->machine, "pending") != '\0') {
         return fail("keelson %s has not finished on this machine; repeat it, or run keelson reset",
                     json_str(h->machine, "pending"));
+    }
+    if (!standing_require(h)) {
+        return false;
     }
     return h->is_server || !needs_server ||
            fail("run this command on a machine of the control plane");

@@ -9,13 +9,18 @@
  *     backup      {interval, keep}
  *     components  {COMPONENT: {FLAG: VALUE}}
  *     servers     {NODE: ADDRESS}: the machines of the control plane
+ *     serverIDs, removedServers      {NODE: `id` of its machine}, and a list of former ones
+ *     restores, restoredAt, replacedBy   strings: a count, seconds, an address (succession.h)
  *     trust       {cluster: PEM, kubelet: PEM}: accepted CAs; the first one signs
  *     generation  counts changes
  *
  * `machine`:
  *     id, name, address, interface, controlPlane
  *     secondAddress  in a dual-stack cluster, the node's address of the other family
- *     fixedAddress   the user chose the address, so it only moves within its interface
+ *     fixedAddress   false only if release 0.3.0 chose the address, and may have changed it
+ *     formerAddresses              see relocation.h
+ *     hardware, barred, adoptions  see standing.h
+ *     nodeTag        for the node's certificates, if a removed machine had its name (removal.h)
  *     components     flags for this machine, on top of the cluster's
  *     proven         {components}: the cluster's flags with which this machine was last healthy
  *     rejected       a hash of newer flags that failed here; while it is set, `proven` is used

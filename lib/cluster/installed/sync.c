@@ -9,10 +9,14 @@
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/fallback.h"
 #include "cluster/installed/images.h"
+#include "cluster/installed/keys.h"
 #include "cluster/installed/members.h"
+#include "cluster/installed/relocation.h"
+#include "cluster/installed/removal.h"
 #include "cluster/installed/roles.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
+#include "cluster/installed/standing.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
@@ -28,28 +32,9 @@ struct api *sync_open_api(const struct host *h)
     return api_open(h->is_server ? HOST_MASTER_CONF : HOST_NODE_CONF, NULL);
 }
 
-static bool follow_address(struct host *h)
-{
-    const char *address = address_current(h);
-
-    if (address == NULL) {
-        return fail("this machine no longer has the address %s, nor another one on %s; choose one "
-                    "with keelson %s --address",
-                    h->address, json_str(h->machine, "interface"),
-                    h->is_server ? "init" : "join SERVER");
-    }
-    if (text_is(address, h->address)) {
-        return true;
-    }
-    (void)printf("The address has changed from %s to %s.\n", h->address, address);
-    json_set_str(h->machine, "address", address);
-    json_set_str(h->machine, "interface", address_interface(address));
-    return host_save(h);
-}
-
 bool sync_local(struct host *h, const struct sync_options *options)
 {
-    if (!follow_address(h) || !services_write(h, options->renew)) {
+    if (!standing_require(h) || !relocation_follow(h) || !services_write(h, options->renew)) {
         return false;
     }
     if (h->is_server && !text_is(json_str(h->machine, "peerAddress"), h->address) &&
@@ -59,10 +44,19 @@ bool sync_local(struct host *h, const struct sync_options *options)
     return services_update(h, COMPONENT_COUNT - 1, options->start);
 }
 
+static bool wait_for_api(struct api *api)
+{
+    struct api_response r = api_get(api, SHARED_CLUSTER);
+
+    return (r.code != 0 && r.code < 500) ||
+           fail("cannot read the cluster's settings: %s", r.message);
+}
+
+/* The standing is verified again, because the cluster may not have answered the first time. */
 static bool sync_settings(struct host *h)
 {
     struct api *api = sync_open_api(h);
-    bool ok = api != NULL && shared_fetch(h, api);
+    bool ok = api != NULL && wait_for_api(api) && standing_verify(h) && shared_fetch(h, api);
 
     if (ok && h->is_server &&
         kube_json_get(kube_json_get(h->cluster, "servers"), h->name) == NULL) {
@@ -70,7 +64,9 @@ static bool sync_settings(struct host *h)
     }
     if (ok && h->is_server) {
         ok = shared_set_server(h, api, h->name, h->address) && shared_fetch(h, api) &&
-             roles_apply(api);
+             roles_apply(api) && removal_serve(h, api) &&
+             (!certificates_need_backdating(keys_load()) ||
+              shared_change_keys(h, api, certificates_backdate, NULL));
     }
     api_close(api);
     if (ok) {
@@ -116,9 +112,10 @@ static bool report(const struct host *h)
         api != NULL && wait_registered(h, api) &&
         api_patch(api, textf("/api/v1/nodes/%s", h->name),
                   textf("{\"metadata\":{\"annotations\":{\"" SHARED_MACHINE "\":\"%s\","
+                        "\"" STANDING_ADOPTIONS "\":\"%lld\","
                         "\"" SHARED_GENERATION "\":\"%lld\"},\"labels\":{\"" FALLBACK_LABEL
                         "\":%s%s}}}",
-                        json_str(h->machine, "id"),
+                        json_str(h->machine, "id"), json_decimal(h->machine, "adoptions"),
                         (long long)kube_json_get_int(h->cluster, "generation", 0),
                         fallback_is_active(h) ? "\"\"" : "null",
                         h->is_server ? ",\"node-role.kubernetes.io/control-plane\":\"\"" : ""));
@@ -129,8 +126,12 @@ static bool report(const struct host *h)
 
 bool sync_machine(struct host *h, const struct sync_options *options)
 {
+    if (!standing_verify(h)) {
+        return false;
+    }
     /* Newer settings may repair a component that fails with the present ones. */
-    if (!sync_local(h, options) && (options->start || options->renew)) {
+    if (!sync_local(h, options) &&
+        (options->start || options->renew || *standing_reason(h) != '\0')) {
         return false;
     }
     return sync_settings(h) && fallback_try_flags(h) && sync_local(h, &plain) &&

@@ -115,6 +115,11 @@ static bool end_cgroups(const char *pattern, unsigned grace_ms)
     return true;
 }
 
+bool teardown_stop_pods(void)
+{
+    return end_cgroups(POD_CGROUPS, TERMINATE_MS);
+}
+
 /* --- mounts and files ------------------------------------------------------------------------- */
 
 /* A disk that the user has mounted at `dir` itself stays. */
@@ -204,8 +209,7 @@ static bool remove_network(void)
 bool teardown_run(const struct host *h, bool delete_volumes)
 {
     yyjson_mut_val *found = kube_json_get(h->machine, "found");
-    bool ok =
-        units_remove() && end_cgroups(POD_CGROUPS, TERMINATE_MS) && end_cgroups(RUNTIME_CGROUPS, 0);
+    bool ok = units_remove() && teardown_stop_pods() && end_cgroups(RUNTIME_CGROUPS, 0);
 
     if (!ok) {
         return false;

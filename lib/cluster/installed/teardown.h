@@ -11,6 +11,9 @@ extern const char *const teardown_own_paths[];
  * list of paths, for `found` in its state. */
 yyjson_mut_val *teardown_find_existing(void);
 
+/* Ends the processes of all pods. The kubelet must have stopped. */
+bool teardown_stop_pods(void);
+
 /* Stops components and containers, and removes units, mounts, cgroups, network rules and files.
  * Backups and the user's files stay. The state goes last, so that this can be repeated. */
 bool teardown_run(const struct host *h, bool delete_volumes);

@@ -30,4 +30,10 @@ struct component {
 
 extern const struct component components[COMPONENT_COUNT];
 
+/* Whether `keelson run-gate NAME` must succeed before it starts on an installed machine. */
+static inline bool component_is_gated(enum component_id id)
+{
+    return id != COMPONENT_CONTAINERD && id != COMPONENT_AGENT;
+}
+
 #endif

@@ -10,15 +10,25 @@ const char *plan_kubeconfig(const char *cluster, const char *user)
     return template_fill("kubeconfig.yaml", ARGS("cluster", cluster, "user", user));
 }
 
+const char *plan_server_name(long long restores)
+{
+    return restores == 0 ? "kubernetes" : textf("restore-%lld.keelson.internal", restores);
+}
+
 /* A node may reach a server under an address that the server's certificate lacks. */
-static void add_kubeconfig(yyjson_mut_val *files, const char *name, enum component_id server)
+static void add_kubeconfig(const struct plan_settings *s,
+                           yyjson_mut_val *files,
+                           const char *name,
+                           enum component_id server)
 {
     bool is_store = server == COMPONENT_STORE;
     const char *pair = textf(PKI("%s.pem"), is_store ? "store-client" : name);
     const char *cluster =
         textf("server: \"https://127.0.0.1:%u\", certificate-authority: %s%s",
               components[server].port, is_store ? PKI("store-ca.crt") : PKI("cluster-ca.crt"),
-              text_is(name, "node") ? ", tls-server-name: kubernetes" : "");
+              text_is(name, "node")
+                  ? textf(", tls-server-name: %s", plan_server_name(s->installed.restores))
+                  : "");
 
     json_set_str(
         files, textf(GENERATED("%s.conf"), name),
@@ -45,12 +55,12 @@ static void add_installed_server(const struct plan_settings *s, yyjson_mut_val *
     json_set_str(files, GENERATED("store.env"), store_environment(s));
     json_set_str(files, GENERATED("audit-policy.yaml"),
                  template_fill("audit-policy.yaml", ARGS(NULL)));
-    add_kubeconfig(files, "master", COMPONENT_AGENT);
-    add_kubeconfig(files, "store", COMPONENT_STORE);
+    add_kubeconfig(s, files, "master", COMPONENT_AGENT);
+    add_kubeconfig(s, files, "store", COMPONENT_STORE);
     /* These two watch this machine's store. Through the agent they could keep their leases while
      * that is lost; this machine's API server fails with it, so another server takes over. */
-    add_kubeconfig(files, "scheduler", COMPONENT_APISERVER);
-    add_kubeconfig(files, "controller-manager", COMPONENT_APISERVER);
+    add_kubeconfig(s, files, "scheduler", COMPONENT_APISERVER);
+    add_kubeconfig(s, files, "controller-manager", COMPONENT_APISERVER);
 }
 
 static const char *quoted_path(const struct plan_settings *s, const char *name)
@@ -155,7 +165,7 @@ static void add_node(const struct plan_settings *s, yyjson_mut_val *files)
     } else {
         json_set_str(files, GENERATED("containerd.toml"),
                      textf("%s%s", containerd_config(s), s->installed.registry_tables));
-        add_kubeconfig(files, "node", COMPONENT_AGENT);
+        add_kubeconfig(s, files, "node", COMPONENT_AGENT);
     }
 }
 

@@ -106,6 +106,7 @@ static void store_flags(const struct line *l)
     } else {
         /* Only servers have certificates of this CA, and they may connect from another address. */
         set(l, ARGS("peer-skip-client-san-verification", "true"));
+        set(l, ARGS("client-crl-file", (HOST_STORE_CRL)));
     }
 }
 

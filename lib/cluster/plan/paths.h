@@ -24,6 +24,7 @@
 #define HOST_PINNED      HOST_GENERATED "/pinned-images"
 #define HOST_NODE_CONF   HOST_GENERATED "/node.conf"
 #define HOST_MASTER_CONF HOST_GENERATED "/master.conf" /* for our own commands on servers */
+#define HOST_STORE_CRL   HOST_GENERATED "/store.crl"
 #define HOST_STORE_CONF  HOST_GENERATED "/store.conf"
 
 #define HOST_RUN      "/run/keelson"

@@ -44,6 +44,7 @@ struct plan_installed {
     const char *store_members;   /* at the store's first start; "": only this one */
     const char *store_state;     /* likewise; "": "existing" */
     const char *registry_tables; /* the end of containerd's configuration */
+    long long restores;          /* how often the cluster was restored from a backup */
     bool has_kubelet_certificate;
     yyjson_mut_val *addons; /* {NAME: bool}; absent names have their default */
 };
@@ -101,6 +102,9 @@ const char *plan_store_urls(const struct plan_settings *s);
 const char *plan_service_address(const char *range, unsigned n);
 /* addons.c: whether the setting `addons` has this one on. */
 bool plan_has_addon(yyjson_mut_val *addons, const char *name);
+/* files.c: the name that nodes expect in an API server's certificate after so many restores.
+ * Servers from before the last one lack it. */
+const char *plan_server_name(long long restores);
 /* files.c: `cluster` and `user` are the fields of these two mappings, as "key: value, ...". */
 const char *plan_kubeconfig(const char *cluster, const char *user);
 

@@ -108,6 +108,10 @@ const char *plan_unit(const struct plan_process *process, const char *program)
     struct unit unit = {id, program, components[id].description, after[id], particulars[id], NULL};
     BUF(arguments);
 
+    if (component_is_gated(id)) {
+        unit.settings = textf("ExecStartPre=" HOST_CURRENT "/bin/keelson run-gate %s\n%s",
+                              components[id].name, or_empty(unit.settings));
+    }
     JSON_EACH(argument, process->args) {
         buf_append_str(&arguments, " \\\n  ");
         append_argument(&arguments, json_str(argument, ""));

@@ -1,6 +1,11 @@
 #include "cluster/script/api.h"
 
+#include <errno.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
 #include "base/alloc.h"
+#include "base/file.h"
 #include "cluster/script/deadline.h"
 #include "kube/object/schema/version.h"
 #include "kube/storage/client/https.h"
@@ -11,6 +16,7 @@ struct api {
     struct loop *loop;
     struct kube_https *https;
     unsigned timeout_ms;
+    int text_fd; /* of api_open_text; 0: none */
 };
 
 struct exchange {
@@ -35,6 +41,21 @@ struct api *api_open(const char *kubeconfig, const char *server)
     return api;
 }
 
+struct api *api_open_text(const char *kubeconfig)
+{
+    int fd = memfd_create("kubeconfig", MFD_CLOEXEC);
+    bool ok = (fd >= 0 && file_write_all(fd, view_str(kubeconfig)) == 0) ||
+              fail("cannot create a kubeconfig in memory: %s", strerror(errno));
+    struct api *api = ok ? api_open(textf("/proc/self/fd/%d", fd), NULL) : NULL;
+
+    if (api != NULL) {
+        api->text_fd = fd;
+    } else if (fd >= 0) {
+        (void)close(fd);
+    }
+    return api;
+}
+
 void api_close(struct api *api)
 {
     if (api == NULL) {
@@ -43,6 +64,9 @@ void api_close(struct api *api)
     kube_https_close(api->https);
     if (api->loop != NULL) {
         loop_free(api->loop);
+    }
+    if (api->text_fd > 0) {
+        (void)close(api->text_fd);
     }
     kvs_free(api);
 }

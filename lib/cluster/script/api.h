@@ -18,6 +18,8 @@ struct api_response {
 
 /* `server` is a URL that replaces the kubeconfig's, or NULL. Connects on demand. */
 struct api *api_open(const char *kubeconfig, const char *server);
+/* The same with the text of a kubeconfig. Writes no file. */
+struct api *api_open_text(const char *kubeconfig);
 void api_close(struct api *api); /* NULL is allowed */
 
 /* How long a request may take, including retries after connection errors, 429 and 503. Initially

@@ -301,3 +301,11 @@ yyjson_mut_val *json_object(yyjson_mut_val *object, const char *name)
     }
     return kube_json_get(object, name);
 }
+
+yyjson_mut_val *json_list(yyjson_mut_val *object, const char *name)
+{
+    if (!yyjson_mut_is_arr(kube_json_get(object, name))) {
+        json_set(object, name, jsonf("[]"));
+    }
+    return kube_json_get(object, name);
+}

@@ -67,5 +67,7 @@ void json_push(yyjson_mut_val *list, const char *text);
 bool json_has(yyjson_mut_val *list, const char *text);
 /* The member `name`, which is added as an empty object if it is absent. */
 yyjson_mut_val *json_object(yyjson_mut_val *object, const char *name);
+/* The same for a list. */
+yyjson_mut_val *json_list(yyjson_mut_val *object, const char *name);
 
 #endif
