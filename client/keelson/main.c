@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "agent/agent.h"
+#include "agent/tunnel.h"
 #include "agent/vip.h"
 #include "cluster/installed/standing.h"
 #include "cluster/installed/succession.h"
@@ -39,6 +40,9 @@ int main(int argc, char **argv)
     }
     if (strcmp(first, "run-agent") == 0) {
         return agent_run() ? 0 : 1;
+    }
+    if (strcmp(first, "run-tunnel") == 0) {
+        return tunnel_run() ? 0 : 1;
     }
     if (strcmp(first, "run-vip") == 0) {
         return vip_run() ? 0 : 1;

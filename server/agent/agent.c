@@ -13,6 +13,7 @@
 #include "base/notify.h"
 #include "cluster/installed/address.h"
 #include "cluster/installed/manager.h"
+#include "cluster/installed/nat.h"
 #include "cluster/installed/relocation.h"
 #include "cluster/installed/settings.h"
 #include "cluster/installed/standing.h"
@@ -102,6 +103,7 @@ static bool follow_servers(struct agent *a, const struct host *h)
 
     hash = hash_status(HOST_PKI "/node.pem", hash_status(HOST_PKI "/cluster-ca.crt", hash));
     hash = hash_status(HOST_NODE_CONF, hash);
+    a->failover.is_behind_nat = nat_is_behind(h);
     if (hash == a->servers_hash) {
         return true;
     }

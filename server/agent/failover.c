@@ -1,5 +1,6 @@
 #include "failover.h"
 
+#include "cluster/installed/nat.h"
 #include "cluster/installed/removal.h"
 #include "cluster/installed/shared.h"
 #include "cluster/plan/paths.h"
@@ -17,13 +18,19 @@ static bool addr_equal(const struct net_addr *a, const struct net_addr *b)
     return a->port == b->port && text_is(a->host, b->host);
 }
 
-static void on_settings(struct rpc_client_call *call, struct kvs_view bytes)
+/* An event is a line that starts with its type. For nodes, those of the type MODIFIED are frequent,
+ * and change nothing for this machine. */
+static void on_events(struct rpc_client_call *call, struct kvs_view bytes)
 {
     struct failover_watch *w = container_of(call, struct failover_watch, http.call);
     struct failover *f = w->owner;
+    const char *text = bytes.data;
 
-    (void)bytes;
-    f->has_news = f->has_news || w->http.code == 200;
+    for (size_t i = 0; i < bytes.len && w->http.code == 200; i++) {
+        f->has_news = f->has_news || w == &f->settings ||
+                      (w->column == strlen("{\"type\":\"") && text[i] != 'M');
+        w->column = text[i] == '\n' ? 0 : w->column + 1;
+    }
 }
 
 static void on_watch_end(struct rpc_client_call *call,
@@ -49,7 +56,8 @@ static void keep_watching(struct failover *f, struct failover_watch *w, const ch
 
     if (w->owner == NULL) {
         w->http =
-            (struct rpc_client_http){.call = {.on_done = on_watch_end, .on_message = on_settings}};
+            (struct rpc_client_http){.call = {.on_done = on_watch_end, .on_message = on_events}};
+        w->column = 0;
         w->owner = kube_https_start(f->https, &w->http, &question) == 0 ? f : NULL;
     }
 }
@@ -92,6 +100,9 @@ static void on_checked(struct rpc_client_call *call,
         }
         check_failed(f, status != RPC_OK ? text : "not ready");
     } else {
+        if (f->n_failures > 0 && f->is_behind_nat) {
+            tcp_proxy_switch(f->proxy, &f->active); /* the NAT may have forgotten them all */
+        }
         f->n_failures = 0;
         f->is_refused = false;
         use_server(f, &f->servers[f->checked]);
@@ -100,6 +111,7 @@ static void on_checked(struct rpc_client_call *call,
         if (f->is_server) {
             keep_watching(f, &f->leavers, "/api/v1/nodes?watch=1&labelSelector=" REMOVAL_LABEL);
         }
+        keep_watching(f, &f->nat_nodes, NAT_NODES "&watch=1");
         loop_timer_start(&f->timer, f->n_servers > 1 ? CHECK_EVERY_MS : CHECK_ALONE_MS);
     }
 }

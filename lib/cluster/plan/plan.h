@@ -46,6 +46,7 @@ struct plan_installed {
     const char *registry_tables; /* the end of containerd's configuration */
     long long restores;          /* how often the cluster was restored from a backup */
     bool has_kubelet_certificate;
+    bool has_tunnel;        /* some worker is behind NAT */
     yyjson_mut_val *addons; /* {NAME: bool}; absent names have their default */
 };
 
