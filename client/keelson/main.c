@@ -11,6 +11,7 @@
 #include "local-node/node.h"
 #include "local-node/node_config.h"
 #include "local-node/port_forward.h"
+#include "host/cmd.h"
 #include "subcommand.h"
 
 /* Ordinary users' PATH often lacks the folders of ip and iptables. */
@@ -52,6 +53,9 @@ int main(int argc, char **argv)
     }
     if (strcmp(first, "run-patrol") == 0) {
         return succession_patrol() ? 0 : 1;
+    }
+    if (strcmp(first, "run-unit") == 0 && argc == 3) {
+        return cmd_run_unit(argv[2]);
     }
     if (strcmp(first, "run-port") == 0) {
         return port_forward_main(argc - 2, argv + 2);

@@ -141,7 +141,7 @@ def case_identity_late_vpn(c: Cluster) -> None:
 
     server.run("systemctl", "stop", "keelson-agent")
     state = json.loads(server.run("cat", f"{DATA}/machine.json"))
-    del state["hardware"], state["fixedAddress"]
+    del state["hardware"], state["keptInterface"]
     server.write(f"{DATA}/machine.json", json.dumps({**state, "address": f"{SUBNETS[0]}.12", "interface": "eth0"}))
     paste_fix(server, try_keelson(server, "status").stderr)
     eventually(c.check_healthy)

@@ -16,10 +16,14 @@ bool cmd_reset(bool delete_volumes, bool force);
 bool cmd_remove(const char *name);
 /* `address` may be NULL. */
 bool cmd_adopt(const char *address);
+/* `keelson run-unit NAME`, with which the supervisor starts a component. Returns an exit status. */
+int cmd_run_unit(const char *name);
 /* `source` NULL: the programs beside this command. */
 bool cmd_upgrade(const char *source, bool force);
 /* Also works for users who cannot read the state. */
 bool cmd_host_is_member(void);
 bool cmd_host_status(void);
+/* `report` is the path of a file for a bug report, or NULL. */
+bool cmd_doctor(bool as_json, const char *report);
 
 #endif

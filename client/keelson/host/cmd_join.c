@@ -1,12 +1,15 @@
 /* keelson join: adds this machine to a cluster, or reconnects a member. */
 #include <stdio.h>
 
+#include "cluster/doctor/doctor.h"
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/contact.h"
 #include "cluster/installed/enroll.h"
+#include "cluster/installed/firewall.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/members.h"
+#include "cluster/installed/network.h"
 #include "cluster/installed/nat.h"
 #include "cluster/installed/relocation.h"
 #include "cluster/installed/removal.h"
@@ -62,9 +65,9 @@ static yyjson_mut_val *fetch_cluster(const struct join *j)
     if (r.code == 0) {
         (void)fail("cannot connect to %s: %s. The clocks of both machines must be right.%s",
                    j->contact, r.message,
-                   j->has_token ? ""
+                   j->has_token ? " " CONTACT_MTU_HINT
                                 : " If the cluster's CA has changed, or an older backup was "
-                                  "restored, join with a token.");
+                                  "restored, join with a token. " FIREWALL_ON_SERVER);
         return NULL;
     }
     cluster = shared_get_cluster(j->api);
@@ -181,7 +184,7 @@ static bool join(struct join *j, const struct settings_flags *flags)
     j->api = j->has_token ? contact_open(j->contact, &j->token)
                           : api_open(HOST_NODE_CONF, textf("https://%s", j->contact));
     h->cluster = j->api == NULL ? NULL : fetch_cluster(j);
-    if (h->cluster == NULL || !check_name(j)) {
+    if (h->cluster == NULL || !check_name(j) || !network_check_room(h, j->api)) {
         return false;
     }
     if (h->is_server && !enroll_is_pending(h) &&
@@ -229,5 +232,5 @@ bool cmd_join(const char *server,
         (void)printf("Add another server: %zu tolerate no more failures than %zu.\n", n_servers,
                      n_servers - 1);
     }
-    return true;
+    return doctor_check_setup(&j.host);
 }

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/duration.h"
+#include "cluster/doctor/doctor.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/token.h"
 #include "cmd.h"
@@ -12,6 +13,8 @@ static struct {
     struct settings_flags settings;
     const char *token;
     const char *ttl;
+    const char *output;
+    const char *report;
     const char *verify;
     bool control_plane;
     bool delete_volumes;
@@ -23,6 +26,9 @@ static struct {
 
 static int status_of(bool ok)
 {
+    if (!ok) {
+        doctor_explain_failure();
+    }
     return ok ? 0 : 1;
 }
 
@@ -51,6 +57,17 @@ static bool is_word(const char *const *words, size_t n_words, const char *word)
         NULL, "virtual-address", FLAG_STRING, &given.settings.virtual_address, "IP",               \
             "an unused address in the servers' subnet, which one healthy server holds"             \
     }
+/* clang-format off */
+#define FLAGS_OF_SITE                                                                              \
+    {NULL, "open-firewall", FLAG_OPTIONAL, &given.settings.open_firewall, "",                      \
+     "add the rules that the cluster needs to this machine's ufw or firewalld"},                   \
+    {NULL, "http-proxy", FLAG_STRING, &given.settings.http_proxy, "URL",                           \
+     "this machine's proxy for registries without TLS ($HTTP_PROXY); empty: none"},                \
+    {NULL, "https-proxy", FLAG_STRING, &given.settings.https_proxy, "URL",                         \
+     "this machine's proxy for other registries ($HTTPS_PROXY); empty: none"},                     \
+    {NULL, "no-proxy", FLAG_STRING, &given.settings.no_proxy, "LIST",                              \
+     "registries that this machine reaches directly ($NO_PROXY)"}
+/* clang-format on */
 
 /* --- membership ------------------------------------------------------------------------------- */
 
@@ -68,7 +85,10 @@ static const struct flag init_flags[] = {
     {NULL, "cluster-domain", FLAG_STRING, &given.settings.cluster_domain, "DOMAIN",
      "DNS domain of services (cluster.local)"},
     {NULL, "pod-network", FLAG_STRING, &given.settings.pod_network, "KIND",
-     "auto, routes, vxlan, wireguard, or none to install your own (auto)"},
+     "vxlan, wireguard, routes, auto, or none to install your own (vxlan)"},
+    {NULL, "mtu", FLAG_STRING, &given.settings.mtu, "BYTES",
+     "the largest packet that passes between the machines (0: as their interfaces say)"},
+    FLAGS_OF_SITE,
     {NULL, "disable", FLAG_LIST, &given.settings.disable, "ADDON",
      "do not install this add-on; may be repeated"},
     {NULL, "extra-config", FLAG_LIST, &given.settings.extra_config, "COMPONENT.FLAG=VALUE",
@@ -85,10 +105,9 @@ static int run_init(const char *const *words, size_t n_words)
 static const struct subcommand init_command = {
     .name = "init",
     .summary = "create a cluster with this machine as its first server",
-    .description =
-        "Checks the machine, installs the control plane and a node as systemd units, and "
-        "prints the commands that add machines. Repeat it on any server to change the "
-        "cluster's settings, or after a failure.",
+    .description = "Checks the machine, installs the control plane and a node as services, and "
+                   "prints the commands that add machines. Repeat it on any server to change the "
+                   "cluster's settings, or after a failure.",
     .flags = init_flags,
     .n_flags = ARRAY_LEN(init_flags),
     .run = run_init};
@@ -104,6 +123,7 @@ static const struct flag join_flags[] = {
     FLAG_ADDRESS,
     {NULL, "extra-config", FLAG_LIST, &given.settings.extra_config, "COMPONENT.FLAG=VALUE",
      "a flag for a component on this machine; COMPONENT.FLAG- removes it; may be repeated"},
+    FLAGS_OF_SITE,
 };
 
 static const struct subcommand join_command;
@@ -232,6 +252,37 @@ static const struct subcommand adopt_command = {
 
 /* --- maintenance ------------------------------------------------------------------------------ */
 
+static const struct flag doctor_flags[] = {
+    {NULL, "output", FLAG_STRING, &given.output, "FORMAT", "text or json (text)"},
+    {NULL, "report", FLAG_STRING, &given.report, "FILE",
+     "also write a new file for a bug report: settings and logs, without secrets"},
+};
+
+static int run_doctor(const char *const *words, size_t n_words)
+{
+    const char *format = given.output != NULL ? given.output : "text";
+
+    (void)words;
+    (void)n_words;
+    if (!text_is(format, "text") && !text_is(format, "json")) {
+        (void)fail("--output: %s is neither text nor json", text_quoted(format));
+        return SUBCOMMAND_USAGE;
+    }
+    programs_delegate();
+    return cmd_doctor(text_is(format, "json"), given.report) ? 0 : 1;
+}
+
+static const struct subcommand doctor_command = {
+    .name = "doctor",
+    .summary = "find out why an installed cluster does not work",
+    .description = "Checks this machine, the servers and the nodes, and sends traffic from a pod's "
+                   "position. Each finding names its cause and the fix. The exit status is 0 only "
+                   "without findings.",
+    .flags = doctor_flags,
+    .n_flags = ARRAY_LEN(doctor_flags),
+    .letters = (const struct flag_letter[]){{'o', "output"}, {0, NULL}},
+    .run = run_doctor};
+
 static const struct subcommand addons_command;
 
 static int run_addons(const char *const *words, size_t n_words)
@@ -338,6 +389,7 @@ static const struct flag restore_flags[] = {
     FLAG_NAME,
     FLAG_ADDRESS,
     FLAG_VIRTUAL_ADDRESS,
+    FLAGS_OF_SITE,
     {NULL, "replace", FLAG_BOOL, &given.replace, "",
      "continue if the old cluster is running, and stop its servers for good"},
     {NULL, "separate", FLAG_BOOL, &given.separate, "",
@@ -418,10 +470,8 @@ static const struct subcommand sync_command = {
     .n_flags = ARRAY_LEN(sync_flags),
     .run = run_sync};
 
-const struct subcommand *const host_commands[] = {&init_command,    &join_command,
-                                                  &token_command,   &reset_command,
-                                                  &remove_command,  &adopt_command,
-                                                  &addons_command,  &certs_command,
-                                                  &secrets_command, &backup_command,
-                                                  &restore_command, &upgrade_command,
-                                                  &sync_command,    NULL};
+const struct subcommand *const host_commands[] = {
+    &init_command,    &join_command,    &token_command,      &reset_command,
+    &remove_command,  &adopt_command,   &doctor_command,     &addons_command,
+    &certs_command,   &secrets_command, &backup_command,     &restore_command,
+    &upgrade_command, &sync_command,    &supervisor_command, NULL};

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "cluster/installed/addons.h"
+#include "cluster/installed/firewall.h"
 #include "cluster/installed/address.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/images.h"
@@ -19,6 +20,7 @@
 #include "cluster/installed/teardown.h"
 #include "cluster/installed/token.h"
 #include "cluster/plan/paths.h"
+#include "cluster/installed/manager.h"
 #include "cluster/script/files.h"
 
 bool enroll_is_pending(const struct host *h)
@@ -39,7 +41,7 @@ bool enroll_open(struct host *h, const char *command, bool is_server)
         *h = (struct host){.is_server = is_server};
         h->machine = jsonf("{\"id\":\"%s\",\"controlPlane\":%s,\"pending\":\"%s\"}",
                            text_hex(keys_random(16)), is_server ? "true" : "false", command);
-        json_set(h->machine, "fixedAddress", jsonf("true"));
+        json_set(h->machine, "keptInterface", jsonf("true"));
         return true;
     }
     if (!host_load(h) || !standing_require(h)) {
@@ -65,7 +67,8 @@ bool enroll_begin(struct host *h)
         }
         json_set(h->machine, "found", teardown_find_existing());
     }
-    if (!host_save(h) || !programs_check(programs_own())) {
+    if (!firewall_check(h, false, true) || !host_save(h) || !firewall_open(h) ||
+        !programs_check(programs_own())) {
         return false;
     }
     id = programs_stage(programs_own());
@@ -118,6 +121,7 @@ bool enroll_finish(struct host *h)
     api_close(api);
     if (ok) {
         json_set(h->machine, "pending", NULL);
+        manager_print_boot_command();
     }
     return ok && host_save(h);
 }

@@ -197,6 +197,7 @@ void relocation_diagnose(const struct host *h, yyjson_mut_val *findings)
 {
     const char *fallback = address_default(address_is_six(h->address));
     bool is_suspect = !yyjson_mut_is_true(json_find(h->machine, "fixedAddress")) &&
+                      !yyjson_mut_is_true(json_find(h->machine, "keptInterface")) &&
                       fallback != NULL && text_is(h->address, fallback);
     const char *left = is_suspect ? address_left(h) : NULL;
 

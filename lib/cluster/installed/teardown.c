@@ -9,16 +9,19 @@
 
 #include "base/tree.h"
 #include "cluster/installed/admin.h"
+#include "cluster/installed/firewall.h"
 #include "cluster/installed/nat_device.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
+#include "cluster/installed/boot.h"
 #include "cluster/script/run.h"
 
 #define POD_CGROUPS     "/sys/fs/cgroup/{,*/}kubepods{,.slice}"
 #define RUNTIME_CGROUPS "/sys/fs/cgroup/{,*/}system.slice/keelson-{containerd,kubelet}.service"
+#define OWN_CGROUPS     "/sys/fs/cgroup/{,*/}" BOOT_CGROUP
 #define TASKS           HOST_RUN "/containerd/io.containerd.runtime.v2.task/k8s.io"
 #define CNI_RESULTS     "/var/lib/cni/results"
 
@@ -210,12 +213,15 @@ static bool remove_network(void)
 bool teardown_run(const struct host *h, bool delete_volumes)
 {
     yyjson_mut_val *found = kube_json_get(h->machine, "found");
-    bool ok = units_remove() && teardown_stop_pods() && end_cgroups(RUNTIME_CGROUPS, 0);
+    bool ok = units_remove() && teardown_stop_pods() && end_cgroups(RUNTIME_CGROUPS, 0) &&
+              end_cgroups(OWN_CGROUPS, 0);
 
     if (!ok) {
         return false;
     }
+    firewall_close(h);
     remove_runtime_traces();
+    boot_unmount_run();
     ok = unmount_below(HOST_RUN) && unmount_below(HOST_CONTAINERD) &&
          remove_kubelet_files(found, delete_volumes) && remove_network() && empty_dir(HOST_RUN) &&
          admin_remove();
