@@ -93,10 +93,10 @@ bool doctor_check_certificates(struct doctor *d)
 /* {NODE: seconds by which its clock is ahead}. Workers may not read the others' leases. */
 static yyjson_mut_val *read_clocks(const struct doctor *d)
 {
-    struct api_request leases = doctor_request(d, d->host->is_server ? LEASES : NULL);
+    struct api_request leases = {.path = d->host->is_server ? LEASES : NULL};
     yyjson_mut_val *clocks = jsonf("{}");
 
-    api_get_all(&leases, 1, d->patience_ms);
+    api_get_all(d->api, &leases, 1, d->patience_ms);
     ITEMS_EACH(node, d->peers) {
         json_set(clocks, doctor_node_name(node), leases.response.ok ? jsonf("0") : NULL);
     }

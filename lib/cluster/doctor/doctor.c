@@ -61,11 +61,12 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
 
     ok = check_firewall(&d) && ok;
     if (!check_finished(&d)) {
+        api_close(d.api);
         return d;
     }
     ok = doctor_check_certificates(&d) && ok;
     ok = doctor_check_address(&d) && ok;
-    ok = ok && doctor_check_servers(&d);
+    ok = ok && doctor_check_mtu_of_servers(&d) && doctor_check_servers(&d);
     ok = doctor_check_components(&d, !ok) && ok;
     if (ok && doctor_check_own_node(&d) && check_tunnel(&d)) {
         doctor_check_disk_speed(&d);
@@ -78,6 +79,7 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
     } else {
         json_push(d.notes, "Other nodes and traffic were not checked.");
     }
+    api_close(d.api);
     return d;
 }
 
@@ -111,6 +113,7 @@ void doctor_explain_failure(void)
         return;
     }
     d = doctor_survey(&h, DOCTOR_SETUP);
+    api_close(d.api);
     if (!d.nodes.ok &&
         !(doctor_check_certificates(&d) && doctor_check_address(&d) && doctor_check_servers(&d))) {
         finding_print_all(stderr, d.findings);

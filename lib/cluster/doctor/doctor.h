@@ -25,17 +25,19 @@ struct doctor_server {
 
 struct doctor {
     const struct host *host;
+    struct api *api; /* during the examination; may be NULL */
     enum doctor_depth depth;
     unsigned patience_ms; /* for one answer; longer on a busy machine */
 
     yyjson_mut_val *findings;
     yyjson_mut_val *passed;    /* a list of sentences */
     yyjson_mut_val *notes;     /* likewise: what was not checked, and why */
-    yyjson_mut_val *explained; /* the names of nodes that have a finding, and get no further one */
+    yyjson_mut_val *explained; /* the names of nodes that are not probed any further */
 
     const char *problems[COMPONENT_COUNT]; /* NULL: healthy, or not on this machine */
     struct doctor_server *servers;
     size_t n_servers;
+    bool has_store_data;
     struct api_response nodes;
     struct corev1_node node;        /* this machine's */
     struct corev1_node_items peers; /* the other nodes that are tried */

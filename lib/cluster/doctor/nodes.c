@@ -74,10 +74,11 @@ bool doctor_check_own_node(struct doctor *d)
     return health_node_is_ready(d->node.json);
 }
 
-/* Simulated nodes never get the annotation. */
+/* Simulated nodes lack the annotation, and a restore empties it. */
 static bool has_joined(struct corev1_node node)
 {
-    return kube_json_get(FIELD(node, metadata, annotations).json, SHARED_MACHINE) != NULL;
+    return kube_json_str(kube_json_get(FIELD(node, metadata, annotations).json, SHARED_MACHINE))
+               .len > 0;
 }
 
 /* Those that follow this node by name, so that the machines together try all nodes. */
@@ -90,8 +91,7 @@ static void choose_peers(struct doctor *d)
         FIELD_EACH(node, JSON_AS(corev1_node_list, d->nodes.body), items) {
             int order = strcmp(doctor_node_name(node), d->host->name);
 
-            if ((wraps ? order < 0 : order > 0) && has_joined(node) &&
-                health_node_is_ready(node.json) &&
+            if ((wraps ? order < 0 : order > 0) && health_node_is_ready(node.json) &&
                 !json_has(d->explained, doctor_node_name(node)) && n++ < most) {
                 (void)yyjson_mut_arr_append(d->peers.json, kube_json_copy(json_doc(), node.json));
             }
@@ -102,11 +102,24 @@ static void choose_peers(struct doctor *d)
     }
 }
 
+static const char *address_of(const struct doctor *d, const char *name)
+{
+    ITEMS_EACH(node, d->peers) {
+        FIELD_EACH(address, node, status, addresses) {
+            if (text_is(doctor_node_name(node), name) &&
+                field_is(FIELD(address, type), "InternalIP")) {
+                return text_of(FIELD_TEXT(address, address));
+            }
+        }
+    }
+    return d->host->address;
+}
+
 static bool ask_kubelets(const struct doctor *d, struct api_request *requests, size_t n)
 {
     bool ok = true;
 
-    api_get_all(requests, n, d->patience_ms);
+    api_get_all(d->api, requests, n, d->patience_ms);
     for (size_t i = 0; i < n; i++) {
         requests[i].path = requests[i].response.ok ? NULL : requests[i].path;
         ok = ok && requests[i].path == NULL;
@@ -122,6 +135,7 @@ static void check_kubelets(struct doctor *d)
     yyjson_mut_val *names = jsonf("[]");
     yyjson_mut_val *failed = jsonf("[]");
     const char *reason = NULL;
+    const char *first;
     size_t i = 0;
 
     json_push(names, d->host->name);
@@ -129,8 +143,7 @@ static void check_kubelets(struct doctor *d)
         json_push(names, doctor_node_name(node));
     }
     JSON_EACH(name, names) {
-        requests[i++] =
-            doctor_request(d, textf("/api/v1/nodes/%s/proxy/healthz", json_str(name, "")));
+        requests[i++].path = textf("/api/v1/nodes/%s/proxy/healthz", json_str(name, ""));
     }
     while (!ask_kubelets(d, requests, n) && deadline_pause(&deadline)) {
     }
@@ -146,6 +159,10 @@ static void check_kubelets(struct doctor *d)
     if (reason == NULL) {
         json_push(d->passed,
                   textf("The API server reaches the kubelet on %s.", doctor_names(names)));
+        return;
+    }
+    first = json_str(yyjson_mut_arr_get_first(failed), "");
+    if (strstr(reason, "refused") == NULL && !doctor_check_mtu(d, first, address_of(d, first))) {
         return;
     }
     DOCTOR_FIND(d, "kubelet-unreachable",
@@ -175,6 +192,8 @@ void doctor_check_other_nodes(struct doctor *d)
             json_push(not_ready, textf("%s (%s)", name,
                                        is_silent ? "its kubelet has stopped reporting"
                                                  : text_of(FIELD_TEXT(ready, message))));
+            json_push(d->explained, name);
+        } else if (!has_joined(node)) {
             json_push(d->explained, name);
         } else if (pressure_of(node) != NULL) {
             json_push(pressed, pressure_of(node));

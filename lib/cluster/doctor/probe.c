@@ -23,6 +23,7 @@ static void send_ping(const struct probe *p, int fd, unsigned size)
     uint8_t packet[PACKET_BYTES_MAX] = {0};
 
     packet[0] = address_is_six(p->addresses[0]) ? ICMP6_ECHO_REQUEST : ICMP_ECHO;
+    dns_put16(packet + 2, 0xffffU - dns_get16(packet)); /* the checksum of IPv4 */
     if (size >= SMALL_BYTES && size <= sizeof packet) {
         (void)send(fd, packet, size - ip_header_bytes(p), 0);
     }
@@ -69,10 +70,11 @@ static struct pollfd start_attempt(struct probe *p, const char *address)
     const union address_socket to = address_to_socket(address, p->port);
     bool is_six = to.any.sa_family == AF_INET6;
     bool is_tcp = p->kind == PROBE_CONNECT || p->kind == PROBE_REACH;
+    int datagrams = p->kind == PROBE_SIZE ? SOCK_RAW : SOCK_DGRAM;
     int icmp = is_six ? IPPROTO_ICMPV6 : IPPROTO_ICMP;
     struct pollfd attempt = {
         .fd = socket(to.any.sa_family,
-                     (is_tcp ? SOCK_STREAM : SOCK_DGRAM) | SOCK_NONBLOCK | SOCK_CLOEXEC,
+                     (is_tcp ? SOCK_STREAM : datagrams) | SOCK_NONBLOCK | SOCK_CLOEXEC,
                      p->kind == PROBE_SIZE ? icmp : 0),
         .events = is_tcp ? POLLOUT : POLLIN};
 
@@ -102,6 +104,20 @@ static void read_connection(struct probe *p, int fd)
     p->error = err == 0 || (p->was_answered && p->kind == PROBE_REACH) ? NULL : strerror(err);
 }
 
+/* Only with IPv4 does the packet start with its IP header. */
+static void read_ping(struct probe *p, const uint8_t *packet, unsigned len)
+{
+    bool is_six = address_is_six(p->addresses[0]);
+    unsigned size = is_six ? len + ip_header_bytes(p) : len;
+
+    if (size >= SMALL_BYTES &&
+        (is_six ? packet[0] == ICMP6_ECHO_REPLY : packet[ip_header_bytes(p)] == ICMP_ECHOREPLY)) {
+        p->was_answered = true;
+        p->largest = size > p->largest ? size : p->largest;
+        p->error = p->largest >= p->size ? NULL : p->error;
+    }
+}
+
 static void read_datagram(struct probe *p, int fd)
 {
     uint8_t packet[PACKET_BYTES_MAX];
@@ -111,11 +127,7 @@ static void read_datagram(struct probe *p, int fd)
     if (len < 0) {
         p->error = strerror(errno);
     } else if (p->kind == PROBE_SIZE) {
-        unsigned size = (unsigned)len + ip_header_bytes(p);
-
-        p->was_answered = true;
-        p->largest = size > p->largest ? size : p->largest;
-        p->error = p->largest >= p->size ? NULL : p->error;
+        read_ping(p, packet, (unsigned)len);
     } else if (len >= DNS_HEADER_BYTES) {
         unsigned code = dns_get16(packet + 2) & DNS_FLAG_RCODE;
 
@@ -142,7 +154,7 @@ static void step(struct probe *p, const char *address, struct pollfd *attempt, b
 
 static bool has_failed(const struct probe *p)
 {
-    return p->error != NULL && (p->kind != PROBE_SIZE || p->was_answered);
+    return p->error != NULL && (p->kind != PROBE_SIZE || p->was_answered || p->needs_answer);
 }
 
 static bool step_all(struct probe *first, struct pollfd *attempt, bool repeats)

@@ -19,7 +19,8 @@ struct probe {
     const char *addresses[PROBE_ADDRESSES_MAX]; /* one answer is enough; unused ones are NULL */
     unsigned port;
     const char *query;
-    unsigned size; /* of the IP packet */
+    unsigned size;     /* of the IP packet */
+    bool needs_answer; /* it fails also if no small ping returns */
 
     /* Results: */
     const char *error; /* NULL: it has passed */

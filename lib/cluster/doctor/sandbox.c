@@ -53,16 +53,6 @@ call_plugin(const struct sandbox *s, const char *command, const char *id, const 
     return *message != '\0' ? message : textf("%s", error.msg);
 }
 
-static void set_sysctl(const char *name, const char *value)
-{
-    int fd = open(textf("/proc/sys/net/%s", name), O_WRONLY | O_CLOEXEC);
-
-    if (fd >= 0) {
-        (void)!write(fd, value, strlen(value)); /* the probes can do without it */
-        (void)close(fd);
-    }
-}
-
 static bool make_namespace(struct sandbox *s)
 {
     s->home = open(NAMESPACE, O_RDONLY | O_CLOEXEC);
@@ -70,7 +60,6 @@ static bool make_namespace(struct sandbox *s)
         return false;
     }
     s->pod = open(NAMESPACE, O_RDONLY); /* the plugin inherits it */
-    set_sysctl("ipv4/ping_group_range", textf("%u %u", getegid(), getegid()));
     sandbox_leave(s);
     return s->pod >= 0;
 }

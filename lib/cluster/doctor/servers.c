@@ -141,7 +141,7 @@ static bool check_store(struct doctor *d)
             json_push(silent, s->name);
         }
     }
-    if (yyjson_mut_arr_size(files_list(HOST_STORE "/store")) == 0) {
+    if (!d->has_store_data) {
         report_lost_data(d, healthy);
         return false;
     }

@@ -6,6 +6,7 @@
 #include "base/timestamp.h"
 #include "cluster/doctor/doctor_int.h"
 #include "cluster/installed/health.h"
+#include "cluster/installed/sync.h"
 #include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
 
@@ -17,12 +18,6 @@ static unsigned patience_ms(void)
     double ms = PATIENCE_MS * (1 + load / 2 / (double)sysconf(_SC_NPROCESSORS_ONLN));
 
     return ms < PATIENCE_MAX_MS ? (unsigned)ms : PATIENCE_MAX_MS;
-}
-
-struct api_request doctor_request(const struct doctor *d, const char *path)
-{
-    return (struct api_request){
-        .kubeconfig = d->host->is_server ? HOST_MASTER_CONF : HOST_NODE_CONF, .path = path};
 }
 
 const char *doctor_node_name(struct corev1_node node)
@@ -80,6 +75,8 @@ struct doctor doctor_survey(const struct host *h, enum doctor_depth depth)
     bool is_asked[COMPONENT_COUNT];
     struct doctor d = {.host = h,
                        .depth = depth,
+                       .api = sync_open_api(h),
+                       .has_store_data = yyjson_mut_arr_size(files_list(HOST_STORE "/store")) > 0,
                        .patience_ms = patience_ms(),
                        .findings = jsonf("[]"),
                        .passed = jsonf("[]"),
@@ -97,8 +94,8 @@ struct doctor doctor_survey(const struct host *h, enum doctor_depth depth)
     JSON_EACH_KEY(name, servers) {
         add_server(&d, name, &of_servers[2 * d.n_servers]);
     }
-    requests[n - 1] = doctor_request(&d, "/api/v1/nodes");
-    api_get_all(requests, n, d.patience_ms);
+    requests[n - 1].path = "/api/v1/nodes";
+    api_get_all(d.api, requests, n, d.patience_ms);
 
     for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
         d.problems[id] =

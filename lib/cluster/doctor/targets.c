@@ -171,17 +171,14 @@ static void read_lists(struct search *s)
     size_t n = LIST_PEERS;
 
     s->lists = scratch_alloc((n + yyjson_mut_arr_size(d->peers.json)) * sizeof *s->lists);
-    s->lists[LIST_POLICIES] = doctor_request(d, "/apis/networking.k8s.io/v1/networkpolicies");
-    s->lists[LIST_PENDING] =
-        doctor_request(d, textf(PODS_ON, PENDING_MAX, d->host->name, "Pending"));
-    s->lists[LIST_DNS_SERVICE] =
-        doctor_request(d, SYSTEM "/services?fieldSelector=metadata.name%3Dkube-dns");
-    s->lists[LIST_DNS_PODS] = doctor_request(d, SYSTEM "/pods?labelSelector=k8s-app%3Dkube-dns");
+    s->lists[LIST_POLICIES].path = "/apis/networking.k8s.io/v1/networkpolicies";
+    s->lists[LIST_PENDING].path = textf(PODS_ON, PENDING_MAX, d->host->name, "Pending");
+    s->lists[LIST_DNS_SERVICE].path = SYSTEM "/services?fieldSelector=metadata.name%3Dkube-dns";
+    s->lists[LIST_DNS_PODS].path = SYSTEM "/pods?labelSelector=k8s-app%3Dkube-dns";
     ITEMS_EACH(node, d->peers) {
-        s->lists[n++] =
-            doctor_request(d, textf(PODS_ON, PODS_PER_PEER, doctor_node_name(node), "Running"));
+        s->lists[n++].path = textf(PODS_ON, PODS_PER_PEER, doctor_node_name(node), "Running");
     }
-    api_get_all(s->lists, n, d->patience_ms);
+    api_get_all(d->api, s->lists, n, d->patience_ms);
     FIELD_EACH(policy,
                JSON_AS(networkingv1_network_policy_list, s->lists[LIST_POLICIES].response.body),
                items) {
@@ -213,12 +210,6 @@ struct targets targets_find(const struct doctor *d, unsigned mtu)
         json_push(s.targets.notes,
                   "Pods and DNS were not tried: the pod network is not Keelson's.");
         return s.targets;
-    }
-    FIELD_EACH(range, d->node, spec, podCIDRs) {
-        add(&s, TARGET_MACHINE, d->host->name,
-            (struct probe){.kind = PROBE_REACH,
-                           .addresses = {address_in(text_of(field_text(range)), 1)},
-                           .port = components[COMPONENT_APISERVER].port});
     }
     ITEMS_EACH(node, d->peers) {
         FIELD_EACH(range, node, spec, podCIDRs) {

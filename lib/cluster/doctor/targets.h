@@ -6,7 +6,6 @@
 #include "cluster/doctor/probe.h"
 
 enum target_kind {
-    TARGET_MACHINE,     /* this machine, without being forwarded */
     TARGET_PEER,        /* a pod on another node */
     TARGET_SIZE,        /* the same with large packets */
     TARGET_API,         /* an API server's own address */

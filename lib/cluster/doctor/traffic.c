@@ -6,6 +6,8 @@
 #include "cluster/installed/firewall.h"
 #include "cluster/script/files.h"
 
+enum { TUNNEL_BYTES_MIN = 50 };
+
 /* Of the targets of one kind. */
 struct outcome {
     yyjson_mut_val *passed; /* names of nodes */
@@ -110,7 +112,8 @@ static void report_firewall(struct doctor *d, const char *cause, const char *cha
     DOCTOR_FIND(d, "firewall", cause,
                 textf("Accept all packets from and to %s in its %s chain; nft list ruleset and "
                       "iptables-save show the rules.",
-                      setting(d, "podCIDR"), chain));
+                      setting(d, "podCIDR"), chain),
+                NULL, text_is(chain, "forward"));
 }
 
 static void report_peers(struct doctor *d, const struct outcome *o)
@@ -138,16 +141,13 @@ static void report_peers(struct doctor *d, const struct outcome *o)
 
 static void report_size(struct doctor *d, const struct outcome *o)
 {
-    DOCTOR_FIND(
-        d, "mtu",
-        textf("Large packets to the pods on %s are lost: those of %u bytes arrive, but pods "
-              "send up to %u. The network's MTU is smaller than that of the machines.",
-              doctor_names(o->failed), o->probe->largest, o->probe->size),
-        "Lower the MTU on each machine, also in its network configuration, and then "
-        "recreate the pods. On this one:",
-        textf("echo %u >/sys/class/net/%s/mtu", o->probe->largest,
-              json_str(d->host->machine, "interface")),
-        true);
+    const char *mode = setting(d, "podNetwork");
+    bool is_tunneled = text_is(mode, "vxlan") || text_is(mode, "wireguard");
+
+    if (!finding_exists(d->findings, "mtu")) {
+        doctor_report_mtu(d, textf("the pods on %s", doctor_names(o->failed)), o->probe,
+                          is_tunneled ? TUNNEL_BYTES_MIN : 0);
+    }
 }
 
 static void report_dns(struct doctor *d, const struct outcome *o)
@@ -169,28 +169,28 @@ static void report_dns(struct doctor *d, const struct outcome *o)
 /* A pod's own way out, then the ways between the nodes. */
 static bool judge_paths(struct doctor *d, const struct targets *t)
 {
-    struct outcome machine = outcome_of(t, TARGET_MACHINE);
     struct outcome peers = outcome_of(t, TARGET_PEER);
     struct outcome api = outcome_of(t, TARGET_API);
-    const struct probe *inner = machine.probe != NULL ? machine.probe : peers.probe;
+    bool is_here = json_has(api.failed, d->host->name);
 
-    if (inner == NULL && api.probe == NULL) {
+    if (peers.probe == NULL && api.probe == NULL) {
         return true;
     }
-    if ((inner != NULL && find_overlap(d, inner->addresses[0])) ||
-        suspect_firewall(d, machine.probe == NULL)) {
+    if ((peers.probe != NULL && find_overlap(d, peers.probe->addresses[0])) ||
+        suspect_firewall(d, !is_here)) {
         return false;
     }
-    if (machine.probe != NULL || json_has(api.failed, d->host->name)) {
-        report_firewall(d, "This machine's firewall blocks what pods send to the machine itself.",
+    if (is_here) {
+        report_firewall(d, "This machine's firewall blocks what pods send to the API server here.",
                         "input");
     } else if (peers.probe != NULL && api.probe != NULL &&
                !text_is(setting(d, "podNetwork"), "routes") && machine_reaches(d, peers.probe)) {
-        report_firewall(d,
-                        textf("This machine's firewall does not forward the packets of pods: the "
-                              "machine reaches the pods on %s, but a pod here does not.",
-                              doctor_names(peers.failed)),
-                        "forward");
+        report_firewall(
+            d,
+            textf("This machine's firewall seems not to forward the packets of pods: the "
+                  "machine reaches the pods on %s, but a pod here does not.",
+                  doctor_names(peers.failed)),
+            "forward");
     } else if (peers.probe != NULL) {
         report_peers(d, &peers);
     } else {
@@ -218,7 +218,8 @@ static void judge_services(struct doctor *d, const struct targets *t)
                     textf("Pods reach the API servers, but not their service at %s (%s). The rules "
                           "for services are missing, as after the reload of a firewall.",
                           service.probe->addresses[0], service.probe->error),
-                    NULL, manager_command("restart", COMPONENT_PROXY));
+                    NULL, manager_command("restart", COMPONENT_PROXY),
+                    d->depth == DOCTOR_SETUP && yyjson_mut_arr_size(d->peers.json) > 0);
     } else if (t->dns_problem != NULL) {
         DOCTOR_FIND(d, "dns-down", textf("The add-on dns does not work: %s.", t->dns_problem),
                     "See kubectl -n kube-system logs -l k8s-app=kube-dns. On a server, keelson "
@@ -236,10 +237,10 @@ static void judge_services(struct doctor *d, const struct targets *t)
     }
 }
 
-static void judge(struct doctor *d, const struct targets *t)
+void doctor_judge_traffic(struct doctor *d, const struct targets *t)
 {
     static const char *const what[] = {[TARGET_PEER] = "the pod network on",
-                                       [TARGET_SIZE] = "with full-size packets the pod network on",
+                                       [TARGET_SIZE] = "the pod network with full-size packets on",
                                        [TARGET_API] = "the API server on",
                                        [TARGET_DNS] = "the DNS server on",
                                        [TARGET_SERVICE] = "the API's service at",
@@ -289,7 +290,7 @@ static void check_from(struct doctor *d, const struct sandbox *pod)
         t = targets_find(d, pod->mtu);
         (void)try_targets(pod, &t, d->patience_ms * (d->depth == DOCTOR_SETUP ? 3 : 1));
     }
-    judge(d, &t);
+    doctor_judge_traffic(d, &t);
 }
 
 void doctor_check_traffic(struct doctor *d)

@@ -80,8 +80,9 @@ static struct kvs_view fetch_ca(const char *contact, const struct token *token)
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
     if (fd < 0 || connect(fd, &address.any, sizeof address) != 0) {
-        ok = fail("cannot connect to %s: %s; check the address, the firewall, and keelson status "
-                  "on that server. " FIREWALL_ON_SERVER,
+        ok = fail("cannot connect to %s: %s; check the address, the firewall, and keelson doctor "
+                  "on that server, which also finds a lost quorum and prints the "
+                  "restore. " FIREWALL_ON_SERVER,
                   contact,
                   fd < 0 ? "this machine has no IPv6"
                          : strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));

@@ -72,7 +72,7 @@ const char *health_problem(enum component_id id)
 {
     struct api_request request = health_request(id);
 
-    api_get_all(&request, 1, CHECK_MS);
+    api_get_all(NULL, &request, 1, CHECK_MS);
     return health_judge(id, request.response, CHECK_MS);
 }
 

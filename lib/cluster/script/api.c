@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "base/alloc.h"
+#include "base/must.h"
 #include "cluster/script/deadline.h"
 #include "kube/object/schema/version.h"
 #include "kube/storage/client/https.h"
@@ -145,61 +146,54 @@ api_once(struct api *api, const char *method, const char *path, const char *body
     return api_exchange(api, method, path, NULL, body);
 }
 
-/* `https` is opened if it is NULL. */
-static void api_start_get(struct loop *loop,
-                          struct kube_https **https,
-                          const struct api_request *request,
-                          unsigned timeout_ms,
-                          struct exchange *x)
+/* Returns the connection if it has opened one. */
+static struct kube_https *
+api_start_get(const struct api *api, const struct api_request *request, struct exchange *x)
 {
     const struct rpc_http_question question = {
-        .method = "GET", .path = view_str(request->path), .timeout_ms = timeout_ms};
-    struct kvs_error error = {KVS_E_NOMEM, "out of memory"};
+        .method = "GET", .path = view_str(request->path), .timeout_ms = api->timeout_ms};
+    struct kvs_error error = {KVS_E_INVALID, "no credentials"};
+    struct kube_https *own = NULL;
+    bool ok = request->server == NULL
+                  ? api->https != NULL
+                  : kube_https_open_at(api->loop, NULL, request->kubeconfig, request->server,
+                                       "keelson/" KUBE_VERSION, &own, &error) == 0;
 
     x->http.call.on_done = api_on_done;
-    if (loop == NULL ||
-        (*https == NULL && kube_https_open_at(loop, NULL, request->kubeconfig, request->server,
-                                              "keelson/" KUBE_VERSION, https, &error) != 0) ||
-        kube_https_start(*https, &x->http, &question) != 0) {
-        x->response.message = textf("%s", error.msg);
+    if (!ok || kube_https_start(own != NULL ? own : api->https, &x->http, &question) != 0) {
+        x->response.message = ok ? "out of memory" : textf("%s", error.msg);
         x->is_done = true;
     }
+    return own;
 }
 
-static bool api_may_share(const struct api_request *a, const struct api_request *b)
+void api_get_all(struct api *api, struct api_request *requests, size_t n, unsigned timeout_ms)
 {
-    return a->server == NULL && b->server == NULL && a->kubeconfig != NULL &&
-           b->kubeconfig != NULL && text_is(a->kubeconfig, b->kubeconfig);
-}
-
-void api_get_all(struct api_request *requests, size_t n, unsigned timeout_ms)
-{
+    struct api common = api != NULL ? *api : (struct api){0};
     struct {
         struct kube_https *https;
         struct exchange exchange;
     } *calls = scratch_alloc(n * sizeof *calls);
-    struct loop *loop;
 
-    if (loop_new(&loop) != 0) {
-        loop = NULL;
+    if (api == NULL) {
+        must(loop_new(&common.loop));
     }
-    for (size_t i = 0, owner = 0; i < n; i++) {
-        owner = api_may_share(&requests[owner], &requests[i]) ? owner : i;
+    common.timeout_ms = timeout_ms;
+    (void)loop_turn(common.loop, false); /* as in api_exchange */
+    for (size_t i = 0; i < n; i++) {
         if (requests[i].path != NULL) {
-            api_start_get(loop, &calls[owner].https, &requests[i], timeout_ms, &calls[i].exchange);
+            calls[i].https = api_start_get(&common, &requests[i], &calls[i].exchange);
         }
     }
     for (size_t i = 0; i < n; i++) {
         while (requests[i].path != NULL && !calls[i].exchange.is_done) {
-            (void)loop_turn(loop, true);
+            (void)loop_turn(common.loop, true);
         }
         requests[i].response = calls[i].exchange.response;
-    }
-    for (size_t i = 0; i < n; i++) {
         kube_https_close(calls[i].https);
     }
-    if (loop != NULL) {
-        loop_free(loop);
+    if (api == NULL) {
+        loop_free(common.loop);
     }
 }
 

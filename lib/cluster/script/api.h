@@ -43,9 +43,9 @@ struct api_response api_get(struct api *api, const char *path);
 struct api_response
 api_once(struct api *api, const char *method, const char *path, const char *body);
 
-/* Sends GET requests side by side, without retries. Prints nothing. Neighbors with the same
- * kubeconfig and no `server` share a connection. */
-void api_get_all(struct api_request *requests, size_t n, unsigned timeout_ms);
+/* Sends GET requests side by side, without retries. Prints nothing. Those without a `server` use
+ * `api`, and fail if that is NULL. */
+void api_get_all(struct api *api, struct api_request *requests, size_t n, unsigned timeout_ms);
 
 /* Forced server-side apply, as the field manager "keelson". */
 bool api_apply(struct api *api, const char *path, const char *object);
