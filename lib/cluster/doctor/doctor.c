@@ -66,6 +66,7 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
     ok = check_firewall(&d) && ok;
     standing_diagnose(h, d.findings);
     if (*standing_reason(h) != '\0' || !check_finished(&d)) {
+        api_close(d.api);
         return d;
     }
     supervised_diagnose(h, d.findings);
@@ -73,7 +74,7 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
     succession_diagnose(h, d.findings);
     ok = doctor_check_certificates(&d) && ok;
     ok = doctor_check_address(&d) && ok;
-    ok = ok && doctor_check_servers(&d);
+    ok = ok && doctor_check_mtu_of_servers(&d) && doctor_check_servers(&d);
     ok = doctor_check_components(&d, !ok) && ok;
     if (ok && doctor_check_own_node(&d) && check_tunnel(&d)) {
         doctor_check_disk_speed(&d);
@@ -86,6 +87,7 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
     } else {
         json_push(d.notes, "Other nodes and traffic were not checked.");
     }
+    api_close(d.api);
     return d;
 }
 
@@ -119,6 +121,7 @@ void doctor_explain_failure(void)
         return;
     }
     d = doctor_survey(&h, DOCTOR_SETUP);
+    api_close(d.api);
     if (!d.nodes.ok &&
         !(doctor_check_certificates(&d) && doctor_check_address(&d) && doctor_check_servers(&d))) {
         finding_print_all(stderr, d.findings);
