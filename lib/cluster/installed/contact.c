@@ -4,11 +4,9 @@
 #include <netdb.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/file.h"
 #include "cluster/installed/firewall.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
@@ -80,8 +78,9 @@ static struct kvs_view fetch_ca(const char *contact, const struct token *token)
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
     if (fd < 0 || connect(fd, &address.any, sizeof address) != 0) {
-        ok = fail("cannot connect to %s: %s; check the address, the firewall, and keelson status "
-                  "on that server. " FIREWALL_ON_SERVER,
+        ok = fail("cannot connect to %s: %s; check the address, the firewall, and keelson doctor "
+                  "on that server, which also finds a lost quorum and prints the "
+                  "restore. " FIREWALL_ON_SERVER,
                   contact,
                   fd < 0 ? "this machine has no IPv6"
                          : strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));
@@ -101,9 +100,7 @@ static struct kvs_view fetch_ca(const char *contact, const struct token *token)
 struct api *contact_open(const char *contact, const struct token *token)
 {
     struct kvs_view ca = fetch_ca(contact, token);
-    struct api *api = NULL;
     const char *config;
-    int fd;
 
     if (ca.data == NULL) {
         return NULL;
@@ -112,11 +109,5 @@ struct api *contact_open(const char *contact, const struct token *token)
                                    "certificate-authority-data: %s",
                                    contact, text_base64(ca)),
                              textf("token: \"%s.%s\"", token->id, token->secret));
-    fd = memfd_create("kubeconfig", MFD_CLOEXEC); /* open until the process ends */
-    if (fd < 0 || file_write_all(fd, view_str(config)) != 0) {
-        (void)fail("cannot create a kubeconfig in memory: %s", strerror(errno));
-    } else {
-        api = api_open(textf("/proc/self/fd/%d", fd), NULL);
-    }
-    return api;
+    return api_open_text(config);
 }
