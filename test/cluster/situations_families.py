@@ -5,7 +5,7 @@ from typing import Any
 from cluster.cluster import ADMIN, Cluster, condition, eventually, in_url, join_line, keelson, refused, until
 from cluster.machines import Machine
 from cluster.scene import IMAGE, LARGE
-from cluster.situations_readme import INIT, with_fix
+from cluster.situations_readme import INIT, check_traffic, with_fix
 from cluster.surroundings import variables
 
 VIRTUAL, BALANCED, ROUTER = "2001:db8:81::100", "2001:db8:81::200", "2001:db8:81::1"
@@ -118,6 +118,7 @@ def check_refusals(machine: Machine, temporary: str) -> None:
                           ("temporary", f"--address={temporary}"),
                           ("no interface", f"--address={machine.lan_address},2001:db8::1"),
                           ("only IPv6 ranges", pods, f"--address={machine.lan_address}"),
+                          ("needs an MTU of 1350", pods, "--mtu=1349"),
                           ("only IPv4 ranges", f"--virtual-address={VIRTUAL}")):
         refused(machine, cause, *INIT, *flags)
     refused(machine, "optional port", "join", f"[{ROUTER}")
@@ -139,8 +140,10 @@ def case_short_dual_stack(c: Cluster) -> None:
     c.fetch_credentials()
     c.apply(APPLICATION)
     until(lambda: serves(c, BALANCED, 80), "an answer at the load balancer's address")
+    set_six(worker, "eth0/mtu", 1492)  # as a router's advertisement would
     c.join(worker, join_line(printed, server=False))
     check_cluster(c, 6, 4, ports=(81, 30080))
+    assert "mtu 1422" in worker.inspect("ip", "link", "show", "cni0")
 
 
 def case_families_ipv6_servers(c: Cluster) -> None:
@@ -210,6 +213,18 @@ def case_families_small_mtu(c: Cluster) -> None:
     server, worker = (c.new_machine(name, surroundings=("dual-stack", "small-mtu")) for name in ("s1", "w1"))
     c.build(server, [worker], *INIT, "--pod-cidr=10.1.0.0/16,fd00:1::/56")
     check_cluster(c, 4, 6)
+    check_doctor(c)
+
+
+def case_families_behind_nat(c: Cluster) -> None:
+    server, worker = (c.new_machine(name, i, surroundings=("dual-stack",)) for i, name in enumerate(("s1", "w1")))
+    printed = keelson(server, *INIT, "--pod-cidr=fd00:1::/56,10.1.0.0/16")
+    keelson(worker, *join_line(printed, server=False), "--behind-nat=true")
+    c.servers, c.workers = [server], [worker]
+    c.fetch_credentials()
+    assert node_addresses(c, worker) == ["fd00:1:0:1::1", "10.1.1.1"]
+    c.apply(APPLICATION)
+    eventually(lambda: check_traffic(c))
     check_doctor(c)
 
 

@@ -47,7 +47,7 @@ static bool try_here(struct host *h, yyjson_mut_val *given)
     const char *rejected = json_str(h->machine, "rejected");
 
     if (!settings_merge(h->cluster, given, false) || !families_place(h, given) ||
-        !network_check_change(h, before) ||
+        !families_check_mtu(h) || !network_check_change(h, before) ||
         (!text_is(json_str(before, "virtualAddress"), json_str(h->cluster, "virtualAddress")) &&
          !preflight_check_virtual_address(h))) {
         return false;

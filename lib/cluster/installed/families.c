@@ -1,8 +1,10 @@
 #include "cluster/installed/families.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "cluster/installed/address.h"
+#include "cluster/installed/nat.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
 #include "cluster/script/resolvers.h"
@@ -10,6 +12,8 @@
 
 /* Unspecified, loopback, link-local and multicast. */
 #define UNROUTED_SIX "::/96,fe80::/10,ff00::/8"
+
+enum { SIX_MTU_MIN = 1280, VXLAN_OVER_SIX_BYTES = 70 };
 
 /* The arrays are by family, IPv4 first. */
 struct range_kind {
@@ -306,8 +310,28 @@ static bool has_name_server_of_six(void)
     return false;
 }
 
+/* Linux fragments the packets of VXLAN over IPv4, but not over IPv6. */
+bool families_check_mtu(const struct host *h)
+{
+    const char *interface = json_str(h->machine, "interface");
+    const char *path = textf("/proc/sys/net/ipv6/conf/%s/mtu", interface);
+    long own = strtol(text_of(files_read(path)), NULL, 10);
+    long limit = (long)kube_json_get_int(h->cluster, "mtu", 0);
+    long mtu = limit > 0 && limit < own ? limit : own;
+
+    return !address_is_six(h->address) || !text_is(json_str(h->cluster, "podNetwork"), "vxlan") ||
+           nat_is_behind(h) || mtu == 0 || mtu >= SIX_MTU_MIN + VXLAN_OVER_SIX_BYTES ||
+           fail("VXLAN over IPv6 needs an MTU of %d, but that of %s is %ld; raise it, choose "
+                "keelson init --pod-network routes or wireguard, or put IPv4 ranges first",
+                SIX_MTU_MIN + VXLAN_OVER_SIX_BYTES, mtu == own ? interface : "the setting mtu",
+                mtu);
+}
+
 bool families_check_machine(const struct host *h)
 {
+    if (!families_check_mtu(h)) {
+        return false;
+    }
     if (h->is_server && !cluster_has(h->cluster, false) && !has_name_server_of_six()) {
         (void)fail("warning: pods will resolve only the cluster's names, because they cannot reach "
                    "IPv4 or link-local name servers; add another to /etc/resolv.conf");

@@ -21,7 +21,9 @@ const char *families_given_address(yyjson_mut_val *machine, yyjson_mut_val *give
 /* Completes settings_place once the ranges are known: `address` becomes one of the primary family,
  * and `secondAddress` one of the other. */
 bool families_place(struct host *h, yyjson_mut_val *given);
-/* Whether this machine can run pods of the cluster's families. */
+/* Whether the network carries the smallest packets that IPv6 allows for pods. */
+bool families_check_mtu(const struct host *h);
+/* The same, and whether this machine can run pods of the cluster's families. */
 bool families_check_machine(const struct host *h);
 
 /* The node's address in the family of `other`; "" if it has none. */

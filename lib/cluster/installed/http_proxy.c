@@ -161,10 +161,11 @@ const char *http_proxy_variables(const struct host *h)
     if (!has_proxy(h->machine)) {
         return NULL;
     }
-    direct = textf("localhost,127.0.0.0/8,::1,.svc,.%s,%s,%s,%s,%s,%s,%s",
-                   json_str(h->cluster, "clusterDomain"), json_str(h->cluster, "podCIDR"),
-                   json_str(h->cluster, "serviceCIDR"), json_str(h->cluster, "virtualAddress"),
-                   h->name, h->address, json_str(h->machine, "noProxy"));
+    direct =
+        textf("localhost,127.0.0.0/8,::1,.svc,.%s,%s,%s,%s,%s,%s,%s,%s",
+              json_str(h->cluster, "clusterDomain"), json_str(h->cluster, "podCIDR"),
+              json_str(h->cluster, "serviceCIDR"), json_str(h->cluster, "virtualAddress"), h->name,
+              h->address, json_str(h->machine, "secondAddress"), json_str(h->machine, "noProxy"));
     return textf("HTTP_PROXY=%s\nHTTPS_PROXY=%s\nNO_PROXY=%s\n", json_str(h->machine, "httpProxy"),
                  json_str(h->machine, "httpsProxy"), list_text(yyjson_mut_str(json_doc(), direct)));
 }

@@ -12,6 +12,7 @@
 
 #include "kube/node/proxy/driver/netlink.h"
 #include "kube/node/proxy/driver/routes.h"
+#include "kube/node/proxy/driver/sysctl.h"
 
 enum { NOTIFICATION_BYTES = 8192 };
 
@@ -40,6 +41,17 @@ static unsigned interface_mtu(const char *name)
     return (unsigned)request.ifr_mtu;
 }
 
+/* A router may advertise less than the interface has. */
+static unsigned interface_mtu_of_six(const char *name)
+{
+    struct kvs_error ignored;
+    char setting[64];
+    uint64_t mtu;
+
+    (void)snprintf(setting, sizeof setting, "net/ipv6/conf/%s/mtu", name);
+    return sysctl_get(setting, &mtu, &ignored) == 0 ? (unsigned)mtu : interface_mtu(name);
+}
+
 bool underlay_find(const struct kube_ip *address, struct underlay *ret_underlay)
 {
     size_t len = address->is_four ? 4 : KUBE_IP_BYTES;
@@ -55,8 +67,10 @@ bool underlay_find(const struct kube_ip *address, struct underlay *ret_underlay)
 
         if (bytes != NULL && mask != NULL && (i->ifa_flags & IFF_LOOPBACK) == 0 &&
             memcmp(bytes, address->bytes + KUBE_IP_BYTES - len, len) == 0) {
-            *ret_underlay = (struct underlay){.index = if_nametoindex(i->ifa_name),
-                                              .mtu = interface_mtu(i->ifa_name)};
+            *ret_underlay =
+                (struct underlay){.index = if_nametoindex(i->ifa_name),
+                                  .mtu = address->is_four ? interface_mtu(i->ifa_name)
+                                                          : interface_mtu_of_six(i->ifa_name)};
             for (size_t at = 0; at < len; at++) {
                 ret_underlay->bits += (unsigned)__builtin_popcount(mask[at]);
             }
