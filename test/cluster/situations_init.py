@@ -47,8 +47,12 @@ def _supervisor(machine: Machine) -> Process:
 
 
 def _components(machine: Machine) -> set[Process]:
-    return {each for each in processes(machine) if not each.in_pod and (
-        each.name.startswith("kube") or each.name in ("kvstored", "containerd") or "run-agent" in each.arguments)}
+    def find() -> set[Process]:
+        found = {each for each in processes(machine) if not each.in_pod and (
+            each.name.startswith("kube") or each.name in ("kvstored", "containerd") or "run-agent" in each.arguments)}
+        assert len({each.name for each in found}) == len(found), f"duplicates: {found}"  # briefly, when one forks
+        return found
+    return eventually(find)
 
 
 def _containers(machine: Machine) -> set[Process]:
@@ -105,7 +109,7 @@ def case_short_without_systemd(c: Cluster) -> None:
     _start_at_boot(s1, printed)
     s1.sh(f"yes {'x' * 999} | head -c 20000000 >>{LOGS}/agent.log")
     until(lambda: sum(os.path.getsize(f"{s1.disk}{LOGS}/agent.log{end}") for end in ("", ".1")) < 17 << 20, "the rotation")
-    until(lambda: _components(s1) == components, "the same components")
+    assert _components(s1) == components
     _crash(s1, "kube-proxy")  # which is not this supervisor's child
 
     refused(s1, "no component .*kubelet", "supervisor", "stop", "nothing")
@@ -166,7 +170,7 @@ def case_openrc(c: Cluster) -> None:
     _kill(s1, process(s1, "supervise-daemon"))
     _kill(s1, _supervisor(s1))
     keelson(s1, "supervisor", "start")
-    until(lambda: _components(s1) == components, "the same components")
+    assert _components(s1) == components
     s1.run("rc-service", "keelson", "stop")
     assert not _components(s1)
     s1.run("rc-service", "keelson", "start")
