@@ -1,6 +1,7 @@
 #include "failover.h"
 
 #include "cluster/installed/nat.h"
+#include "cluster/installed/removal.h"
 #include "cluster/installed/shared.h"
 #include "cluster/plan/paths.h"
 #include "kube/object/schema/version.h"
@@ -17,12 +18,19 @@ static bool addr_equal(const struct net_addr *a, const struct net_addr *b)
     return a->port == b->port && text_is(a->host, b->host);
 }
 
-static void on_settings(struct rpc_client_call *call, struct kvs_view bytes)
+/* An event is a line that starts with its type. For nodes, those of the type MODIFIED are frequent,
+ * and change nothing for this machine. */
+static void on_events(struct rpc_client_call *call, struct kvs_view bytes)
 {
-    struct failover *f = container_of(call, struct failover, watch.call);
+    struct failover_watch *w = container_of(call, struct failover_watch, http.call);
+    struct failover *f = w->owner;
+    const char *text = bytes.data;
 
-    (void)bytes;
-    f->has_news = f->has_news || f->watch.code == 200;
+    for (size_t i = 0; i < bytes.len && w->http.code == 200; i++) {
+        f->has_news = f->has_news || w == &f->settings ||
+                      (w->column == strlen("{\"type\":\"") && text[i] != 'M');
+        w->column = text[i] == '\n' ? 0 : w->column + 1;
+    }
 }
 
 static void on_watch_end(struct rpc_client_call *call,
@@ -30,62 +38,28 @@ static void on_watch_end(struct rpc_client_call *call,
                          const char *text,
                          struct kvs_view body)
 {
-    struct failover *f = container_of(call, struct failover, watch.call);
+    struct failover_watch *w = container_of(call, struct failover_watch, http.call);
+    struct failover *f = w->owner;
 
     (void)status;
     (void)text;
     (void)body;
-    f->is_watching = false;
-    if (f->watch.code == 200 && !f->is_checking) {
+    w->owner = NULL;
+    if (w->http.code == 200 && !f->is_checking) {
         loop_timer_start(&f->timer, 1); /* the server may be stopping */
     }
 }
 
-static void start_watch(struct failover *f)
+static void keep_watching(struct failover *f, struct failover_watch *w, const char *path)
 {
-    const struct rpc_http_question question = {
-        .method = "GET",
-        .path =
-            VIEW_LITERAL(SHARED_SECRETS "?watch=1&fieldSelector=metadata.name%3Dkeelson-cluster")};
+    const struct rpc_http_question question = {.method = "GET", .path = view_str(path)};
 
-    f->watch =
-        (struct rpc_client_http){.call = {.on_done = on_watch_end, .on_message = on_settings}};
-    f->is_watching = kube_https_start(f->https, &f->watch, &question) == 0;
-}
-
-/* An event is a line that starts with its type. Those of the type MODIFIED are frequent, and change
- * nothing for this machine. */
-static void on_nat_nodes(struct rpc_client_call *call, struct kvs_view bytes)
-{
-    struct failover *f = container_of(call, struct failover, nat_watch.call);
-    const char *text = bytes.data;
-
-    for (size_t i = 0; i < bytes.len && f->nat_watch.code == 200; i++) {
-        f->has_news = f->has_news || (f->nat_column == strlen("{\"type\":\"") && text[i] != 'M');
-        f->nat_column = text[i] == '\n' ? 0 : f->nat_column + 1;
+    if (w->owner == NULL) {
+        w->http =
+            (struct rpc_client_http){.call = {.on_done = on_watch_end, .on_message = on_events}};
+        w->column = 0;
+        w->owner = kube_https_start(f->https, &w->http, &question) == 0 ? f : NULL;
     }
-}
-
-static void on_nat_watch_end(struct rpc_client_call *call,
-                             enum rpc_status status,
-                             const char *text,
-                             struct kvs_view body)
-{
-    (void)status;
-    (void)text;
-    (void)body;
-    container_of(call, struct failover, nat_watch.call)->is_watching_nat = false;
-}
-
-static void start_nat_watch(struct failover *f)
-{
-    const struct rpc_http_question question = {.method = "GET",
-                                               .path = VIEW_LITERAL(NAT_NODES "&watch=1")};
-
-    f->nat_column = 0;
-    f->nat_watch =
-        (struct rpc_client_http){.call = {.on_done = on_nat_watch_end, .on_message = on_nat_nodes}};
-    f->is_watching_nat = kube_https_start(f->https, &f->nat_watch, &question) == 0;
 }
 
 static void check_failed(struct failover *f, const char *reason)
@@ -120,19 +94,24 @@ static void on_checked(struct rpc_client_call *call,
     if (f->must_reconnect) {
         loop_timer_start(&f->timer, 1);
     } else if (status != RPC_OK || f->check.code != 200) {
+        if (f->check.code == 401 && !f->is_refused) { /* a sync finds out why */
+            f->is_refused = true;
+            f->has_news = true;
+        }
         check_failed(f, status != RPC_OK ? text : "not ready");
     } else {
         if (f->n_failures > 0 && f->is_behind_nat) {
             tcp_proxy_switch(f->proxy, &f->active); /* the NAT may have forgotten them all */
         }
         f->n_failures = 0;
+        f->is_refused = false;
         use_server(f, &f->servers[f->checked]);
-        if (!f->is_watching) {
-            start_watch(f);
+        keep_watching(f, &f->settings,
+                      SHARED_SECRETS "?watch=1&fieldSelector=metadata.name%3Dkeelson-cluster");
+        if (f->is_server) {
+            keep_watching(f, &f->leavers, "/api/v1/nodes?watch=1&labelSelector=" REMOVAL_LABEL);
         }
-        if (!f->is_watching_nat) {
-            start_nat_watch(f);
-        }
+        keep_watching(f, &f->nat_nodes, NAT_NODES "&watch=1");
         loop_timer_start(&f->timer, f->n_servers > 1 ? CHECK_EVERY_MS : CHECK_ALONE_MS);
     }
 }

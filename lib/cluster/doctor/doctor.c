@@ -4,6 +4,9 @@
 #include "cluster/doctor/doctor_int.h"
 #include "cluster/installed/firewall.h"
 #include "cluster/installed/nat.h"
+#include "cluster/installed/relocation.h"
+#include "cluster/installed/standing.h"
+#include "cluster/installed/succession.h"
 #include "cluster/installed/supervised.h"
 #include "cluster/script/files.h"
 
@@ -61,13 +64,17 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
     bool ok = doctor_check_disk_space(&d);
 
     ok = check_firewall(&d) && ok;
-    if (!check_finished(&d)) {
+    standing_diagnose(h, d.findings);
+    if (*standing_reason(h) != '\0' || !check_finished(&d)) {
+        api_close(d.api);
         return d;
     }
     supervised_diagnose(h, d.findings);
+    relocation_diagnose(h, d.findings);
+    succession_diagnose(h, d.findings);
     ok = doctor_check_certificates(&d) && ok;
     ok = doctor_check_address(&d) && ok;
-    ok = ok && doctor_check_servers(&d);
+    ok = ok && doctor_check_mtu_of_servers(&d) && doctor_check_servers(&d);
     ok = doctor_check_components(&d, !ok) && ok;
     if (ok && doctor_check_own_node(&d) && check_tunnel(&d)) {
         doctor_check_disk_speed(&d);
@@ -80,6 +87,7 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
     } else {
         json_push(d.notes, "Other nodes and traffic were not checked.");
     }
+    api_close(d.api);
     return d;
 }
 
@@ -109,10 +117,11 @@ void doctor_explain_failure(void)
     /* The command has reported a state that cannot be read. */
     if (!yyjson_mut_is_obj(json_parse(files_read(HOST_MACHINE))) ||
         !yyjson_mut_is_obj(json_parse(files_read(HOST_CLUSTER))) || !host_load(&h) ||
-        *json_str(h.machine, "pending") != '\0') {
+        *json_str(h.machine, "pending") != '\0' || *standing_reason(&h) != '\0') {
         return;
     }
     d = doctor_survey(&h, DOCTOR_SETUP);
+    api_close(d.api);
     if (!d.nodes.ok &&
         !(doctor_check_certificates(&d) && doctor_check_address(&d) && doctor_check_servers(&d))) {
         finding_print_all(stderr, d.findings);
