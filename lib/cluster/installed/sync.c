@@ -8,8 +8,10 @@
 #include "cluster/installed/backup.h"
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/fallback.h"
+#include "cluster/installed/families.h"
 #include "cluster/installed/firewall.h"
 #include "cluster/installed/images.h"
+#include "cluster/installed/manager.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/members.h"
 #include "cluster/installed/nat.h"
@@ -22,7 +24,6 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
-#include "cluster/installed/manager.h"
 #include "kube/object/json/lists.h"
 
 enum { REGISTER_MS = 60000 };
@@ -36,7 +37,8 @@ struct api *sync_open_api(const struct host *h)
 
 bool sync_local(struct host *h, const struct sync_options *options)
 {
-    if (!standing_require(h) || !relocation_follow(h) || !services_write(h, options->renew)) {
+    if (!standing_require(h) || !relocation_follow(h) || !families_follow_second(h) ||
+        !services_write(h, options->renew)) {
         return false;
     }
     if (h->is_server && !text_is(json_str(h->machine, "peerAddress"), h->address) &&
