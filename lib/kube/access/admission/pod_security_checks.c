@@ -45,7 +45,7 @@ static bool profile_is_loose(struct finding *f, struct field_text type)
     bool is_loose = !field_is(type, "RuntimeDefault") && !field_is(type, "Localhost");
 
     if (is_loose) {
-        finding_add(f, &f->values, field_text(type));
+        finding_put(f, &f->values, field_text(type));
     }
     return is_loose;
 }
@@ -192,7 +192,7 @@ static bool has_loose_selinux(struct finding *f, const struct common_settings *s
     struct kvs_view type = FIELD_TEXT(s->selinux, type);
 
     if (!is_allowed(f, types, type)) {
-        finding_add(f, &f->values, type);
+        finding_put(f, &f->values, type);
         return true;
     }
     return has_selinux_user(f, s) || has_selinux_role(f, s);
@@ -228,7 +228,7 @@ adds_others(struct finding *f, struct corev1_container container, const struct a
 
     FIELD_EACH(item, container, securityContext, capabilities, add) {
         if (!is_allowed(f, list, field_text(item))) {
-            finding_add(f, &f->values, field_text(item));
+            finding_put(f, &f->values, field_text(item));
             adds = true;
         }
     }
@@ -296,13 +296,13 @@ static void check_no_capabilities(struct finding *f)
 static void check_host_namespaces(struct finding *f)
 {
     if (FIELD_IS_TRUE(f->spec, hostNetwork)) {
-        finding_add(f, &f->values, view_str("hostNetwork=true"));
+        finding_put(f, &f->values, view_str("hostNetwork=true"));
     }
     if (FIELD_IS_TRUE(f->spec, hostPID)) {
-        finding_add(f, &f->values, view_str("hostPID=true"));
+        finding_put(f, &f->values, view_str("hostPID=true"));
     }
     if (FIELD_IS_TRUE(f->spec, hostIPC)) {
-        finding_add(f, &f->values, view_str("hostIPC=true"));
+        finding_put(f, &f->values, view_str("hostIPC=true"));
     }
     finding_say_list(f, &f->values, "");
 }
@@ -339,7 +339,7 @@ static void check_host_ports(struct finding *f)
 static void add_host(struct finding *f, struct kvs_view host)
 {
     if (host.len > 0) {
-        finding_add(f, &f->values, host);
+        finding_put(f, &f->values, host);
     }
 }
 
@@ -380,7 +380,7 @@ static void check_host_paths(struct finding *f)
 {
     FIELD_EACH(volume, f->spec, volumes) {
         if (FIELD_IS_SET(volume, hostPath)) {
-            finding_add(f, &f->names, FIELD_TEXT(volume, name));
+            finding_put(f, &f->names, FIELD_TEXT(volume, name));
         }
     }
     if (f->names.n > 0) {
@@ -413,8 +413,8 @@ static void check_volume_types(struct finding *f)
         struct kvs_view type = restricted_source(f, volume);
 
         if (type.len > 0) {
-            finding_add(f, &f->names, FIELD_TEXT(volume, name));
-            finding_add(f, &f->values, type);
+            finding_put(f, &f->names, FIELD_TEXT(volume, name));
+            finding_put(f, &f->values, type);
         }
     }
     if (f->names.n > 0) {
@@ -446,7 +446,7 @@ static void check_sysctls(struct finding *f)
 
     FIELD_EACH(sysctl, f->spec, securityContext, sysctls) {
         if (!is_allowed(f, safe, FIELD_TEXT(sysctl, name))) {
-            finding_add(f, &f->values, FIELD_TEXT(sysctl, name));
+            finding_put(f, &f->values, FIELD_TEXT(sysctl, name));
         }
     }
     finding_say_list(f, &f->values, "");
@@ -474,7 +474,7 @@ static bool unmasks_proc(struct finding *f, struct corev1_container container)
     bool unmasks = kube_json_is_set(type.json) && !field_is(type, "Default");
 
     if (unmasks) {
-        finding_add(f, &f->values, field_text(type));
+        finding_put(f, &f->values, field_text(type));
     }
     return unmasks;
 }

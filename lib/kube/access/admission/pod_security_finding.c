@@ -7,7 +7,7 @@
 #include "base/view.h"
 #include "kube/object/pod/containers.h"
 
-void finding_add(struct finding *f, struct texts *to, struct kvs_view text)
+void finding_put(struct finding *f, struct texts *to, struct kvs_view text)
 {
     if ((to->n & (to->n - 1)) == 0) { /* full at each power of two */
         struct kvs_view *grown = arena_calloc(f->arena, to->n == 0 ? 1 : 2 * to->n, sizeof *grown);
@@ -31,7 +31,7 @@ void finding_add_buf(struct finding *f, struct texts *to, struct buf *text)
     if (text->failed || arena_copy(f->arena, buf_view(text), &copy) != 0) {
         f->detail.failed = true;
     } else {
-        finding_add(f, to, copy);
+        finding_put(f, to, copy);
     }
     buf_fini(text);
 }
@@ -48,7 +48,7 @@ bool finding_in_containers(struct finding *f, finding_test_fn *test)
     finding_reset(f);
     POD_EACH_CONTAINER(container, f->spec) {
         if (test(f, container)) {
-            finding_add(f, &f->names, FIELD_TEXT(container, name));
+            finding_put(f, &f->names, FIELD_TEXT(container, name));
         }
     }
     return f->names.n > 0;
@@ -68,7 +68,7 @@ bool finding_in_pod(struct finding *f, finding_settings_fn *test)
         struct corev1_security_context own = FIELD(container, securityContext);
 
         if (test(f, COMMON_SETTINGS(own))) {
-            finding_add(f, &f->names, FIELD_TEXT(container, name));
+            finding_put(f, &f->names, FIELD_TEXT(container, name));
         }
     }
     f->in_pod = test(f, COMMON_SETTINGS(of_pod));

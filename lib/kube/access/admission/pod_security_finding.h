@@ -44,7 +44,7 @@ bool finding_in_containers(struct finding *f, finding_test_fn *test);
 /* The same, and also tests the pod's spec. */
 bool finding_in_pod(struct finding *f, finding_settings_fn *test);
 
-void finding_add(struct finding *f, struct texts *to, struct kvs_view text);
+void finding_put(struct finding *f, struct texts *to, struct kvs_view text);
 /* Adds a copy of `text`, and frees the buffer. */
 void finding_add_buf(struct finding *f, struct texts *to, struct buf *text);
 
