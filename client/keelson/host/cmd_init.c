@@ -1,9 +1,13 @@
 /* keelson init: creates a cluster, or changes the settings of an existing one. */
 #include <stdio.h>
 
+#include "cluster/doctor/doctor.h"
 #include "cluster/installed/enroll.h"
+#include "cluster/installed/families.h"
 #include "cluster/installed/keys.h"
+#include "cluster/installed/network.h"
 #include "cluster/installed/preflight.h"
+#include "cluster/installed/relocation.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
 #include "cluster/installed/sync.h"
@@ -27,13 +31,13 @@ static bool create(struct host *h, yyjson_mut_val *given)
 {
     if (h->cluster == NULL) {
         h->cluster = settings_defaults();
+        families_set_ranges(h, given);
         json_set_str(h->cluster, "id", text_hex(keys_random(16)));
     }
-    h->address = json_str(h->machine, "address");
     /* Once the store exists, it holds addresses from the ranges. */
     return settings_merge(h->cluster, given, !files_exists(HOST_STORE)) &&
-           preflight_check_virtual_address(h) && enroll_begin(h) && ensure_keys() &&
-           enroll_first_server(h) && enroll_finish(h);
+           families_place(h, given) && preflight_check_virtual_address(h) && enroll_begin(h) &&
+           ensure_keys() && enroll_first_server(h) && enroll_finish(h);
 }
 
 /* The other machines get the settings only if this one is healthy with them. */
@@ -42,8 +46,8 @@ static bool try_here(struct host *h, yyjson_mut_val *given)
     yyjson_mut_val *before = json_parse(view_str(json_text(h->cluster)));
     const char *rejected = json_str(h->machine, "rejected");
 
-    h->address = json_str(h->machine, "address");
-    if (!settings_merge(h->cluster, given, false) ||
+    if (!settings_merge(h->cluster, given, false) || !families_place(h, given) ||
+        !families_check_mtu(h) || !network_check_change(h, before) ||
         (!text_is(json_str(before, "virtualAddress"), json_str(h->cluster, "virtualAddress")) &&
          !preflight_check_virtual_address(h))) {
         return false;
@@ -71,7 +75,7 @@ static bool change(struct host *h, yyjson_mut_val *given)
     if (!h->is_server) {
         return fail("this machine is a worker of a cluster; run keelson reset first");
     }
-    if (!try_here(h, given)) {
+    if (!relocation_apply_given(h) || !try_here(h, given)) {
         return false;
     }
     api = sync_open_api(h);
@@ -94,7 +98,11 @@ bool cmd_init(const struct settings_flags *flags)
         return false;
     }
     if (enroll_is_pending(&h)) {
-        return create(&h, given) && enroll_print_welcome(&h);
+        if (!create(&h, given)) {
+            return false;
+        }
+        network_print_capacity(&h);
+        return enroll_print_welcome(&h) && doctor_check_setup(&h);
     }
     user_flags_warn_of_registration(&flags->extra_config);
     before = json_parse(view_str(json_text(h.cluster)));
@@ -102,7 +110,7 @@ bool cmd_init(const struct settings_flags *flags)
         return false;
     }
     if (!settings_print_changes(before, h.cluster)) {
-        return enroll_print_welcome(&h);
+        return enroll_print_welcome(&h) && doctor_check_setup(&h);
     }
     (void)printf("The other machines follow now; keelson status names any that cannot.\n");
     return true;

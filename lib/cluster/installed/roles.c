@@ -2,6 +2,8 @@
 
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/lock.h"
+#include "cluster/installed/nat.h"
+#include "cluster/installed/removal.h"
 
 #define RBAC   "/apis/rbac.authorization.k8s.io/v1"
 #define NODES  "{kind: Group, name: \"system:nodes\"}"
@@ -25,13 +27,19 @@ static const struct role {
     {"keelson:approve-renewal", NODES,
      "system:certificates.k8s.io:certificatesigningrequests:selfnodeclient", NULL, false},
     {"keelson:check-node-name", JOINER, NULL,
-     "{apiGroups: [\"\"], resources: [nodes], verbs: [get]}", false},
+     "{apiGroups: [\"\"], resources: [nodes], verbs: [get, list]}", false},
+    {"keelson:client-address", NODES ", " JOINER, NULL,
+     "{nonResourceURLs: [" NAT_ECHO_PATH "], verbs: [get]}", false},
     /* For `keelson reset`. NodeRestriction limits a node to its own object. */
     {"keelson:leave", NODES, NULL, "{apiGroups: [\"\"], resources: [nodes], verbs: [delete]}",
      false},
     {"keelson:settings", NODES ", " JOINER, NULL,
      "{apiGroups: [\"\"], resources: [secrets], resourceNames: [keelson-cluster], "
      "verbs: [get, list, watch]}",
+     true},
+    {"keelson:removed", NODES ", " JOINER, NULL,
+     "{apiGroups: [\"\"], resources: [secrets], resourceNames: [" KUBE_REMOVED_SECRET "], "
+     "verbs: [get]}",
      true},
     {"keelson:lock", NODES, NULL,
      "{apiGroups: [\"\"], resources: [configmaps], resourceNames: [keelson-lock], "
@@ -65,6 +73,8 @@ bool roles_apply(struct api *api)
             return false;
         }
     }
-    return api_apply(api, LOCK_PATH,
+    return api_apply(api, REMOVAL_SECRET,
+                     "{apiVersion: v1, kind: Secret, metadata: {name: " KUBE_REMOVED_SECRET "}}") &&
+           api_apply(api, LOCK_PATH,
                      "{apiVersion: v1, kind: ConfigMap, metadata: {name: keelson-lock}}");
 }

@@ -3,26 +3,36 @@
  *
  * `cluster` is the same on all members; the API server distributes it (shared.h):
  *     id, podCIDR, serviceCIDR, clusterDomain, podNetwork, virtualAddress     strings
+ *     mtu         a limit for the network between the machines; absent or 0: none
  *     tlsSANs     list of names
  *     addons      {NAME: bool}; absent names have their default
  *     registries  as in the configuration file (registries.h)
  *     backup      {interval, keep}
  *     components  {COMPONENT: {FLAG: VALUE}}
  *     servers     {NODE: ADDRESS}: the machines of the control plane
+ *     serverIDs, removedServers      {NODE: `id` of its machine}, and a list of former ones
+ *     restores, restoredAt, replacedBy   strings: a count, seconds, an address (succession.h)
  *     trust       {cluster: PEM, kubelet: PEM}: accepted CAs; the first one signs
  *     generation  counts changes
  *
  * `machine`:
  *     id, name, address, interface, controlPlane
- *     secondAddress  in a dual-stack cluster, the node's address of the other family
- *     fixedAddress   the user chose the address, so it only moves within its interface
+ *     secondAddress, secondInterface   of the other family in a dual-stack cluster (families.h)
+ *     fixedAddress   the user chose the address
+ *     keptInterface  false if it joined with release 0.3.0, which moved nodes between interfaces
+ *     formerAddresses              see relocation.h
+ *     hardware, barred, adoptions  see standing.h
+ *     nodeTag        for the node's certificates, if a removed machine had its name (removal.h)
  *     components     flags for this machine, on top of the cluster's
  *     proven         {components}: the cluster's flags with which this machine was last healthy
  *     rejected       a hash of newer flags that failed here; while it is set, `proven` is used
+ *     httpProxy, httpsProxy, noProxy, proxyEnvironment     see http_proxy.h; may hold passwords
+ *     openFirewall   Keelson may add rules, which it records in `firewallRules`
  *     contact        "HOST:PORT" that was given to `join`, until the first sync
  *     pending        "init", "join" or "restore" until that command has succeeded
  *     peerAddress    the address under which the store knows this member
  *     initialStore   {cluster, state}: the store's flags for its first start
+ *     nat            see nat.h
  *     previous       the programs to return to, during an upgrade
  *     found          paths that existed before; `reset` leaves them */
 #ifndef KEELSON_HOST_STATE_H

@@ -9,16 +9,20 @@
 
 #include "base/tree.h"
 #include "cluster/installed/admin.h"
+#include "cluster/installed/firewall.h"
 #include "cluster/installed/labels.h"
+#include "cluster/installed/nat_device.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
+#include "cluster/installed/boot.h"
 #include "cluster/script/run.h"
 
 #define POD_CGROUPS     "/sys/fs/cgroup/{,*/}kubepods{,.slice}"
 #define RUNTIME_CGROUPS "/sys/fs/cgroup/{,*/}system.slice/keelson-{containerd,kubelet}.service"
+#define OWN_CGROUPS     "/sys/fs/cgroup/{,*/}" BOOT_CGROUP
 #define TASKS           HOST_RUN "/containerd/io.containerd.runtime.v2.task/k8s.io"
 #define CNI_RESULTS     "/var/lib/cni/results"
 
@@ -116,6 +120,11 @@ static bool end_cgroups(const char *pattern, unsigned grace_ms)
     return true;
 }
 
+bool teardown_stop_pods(void)
+{
+    return end_cgroups(POD_CGROUPS, TERMINATE_MS);
+}
+
 /* --- mounts and files ------------------------------------------------------------------------- */
 
 /* A disk that the user has mounted at `dir` itself stays. */
@@ -198,21 +207,23 @@ static bool remove_network(void)
     const char *proxy = programs_find(HOST_CURRENT, "kube-proxy");
     const char *name = json_str(json_parse(files_read(HOST_CNI "/net.d/10-pods.conflist")), "name");
 
-    return (proxy == NULL || run_checked(ARGS(proxy, "--cleanup"))) &&
+    return (proxy == NULL || run_checked(ARGS(proxy, "--cleanup"))) && nat_device_remove() &&
            (*name == '\0' || files_remove(textf("/var/lib/cni/networks/%s", name)));
 }
 
 bool teardown_run(const struct host *h, bool delete_volumes)
 {
     yyjson_mut_val *found = kube_json_get(h->machine, "found");
-    bool ok =
-        units_remove() && end_cgroups(POD_CGROUPS, TERMINATE_MS) && end_cgroups(RUNTIME_CGROUPS, 0);
+    bool ok = units_remove() && teardown_stop_pods() && end_cgroups(RUNTIME_CGROUPS, 0) &&
+              end_cgroups(OWN_CGROUPS, 0);
 
     if (!ok) {
         return false;
     }
+    firewall_close(h);
     labels_remove();
     remove_runtime_traces();
+    boot_unmount_run();
     ok = unmount_below(HOST_RUN) && unmount_below(HOST_CONTAINERD) &&
          remove_kubelet_files(found, delete_volumes) && remove_network() && empty_dir(HOST_RUN) &&
          admin_remove();

@@ -106,6 +106,7 @@ static void store_flags(const struct line *l)
     } else {
         /* Only servers have certificates of this CA, and they may connect from another address. */
         set(l, ARGS("peer-skip-client-san-verification", "true"));
+        set(l, ARGS("client-crl-file", (HOST_STORE_CRL)));
     }
 }
 
@@ -272,6 +273,7 @@ static void containerd_flags(const struct line *l)
 static void proxy_flags(const struct line *l)
 {
     const char *network = l->s->installed.pod_network;
+    unsigned mtu = l->s->installed.mtu;
 
     set(l, ARGS("hostname-override", l->s->name, "cluster-cidr", l->s->pod_cidr));
     if (l->s->is_local) {
@@ -282,6 +284,8 @@ static void proxy_flags(const struct line *l)
     if (!text_is(network, "none")) {
         set(l, ARGS(
             "pod-network", network,
+            "pod-network-mtu", mtu == 0 ? "auto" : textf("%u", mtu),
+            "service-routes", l->s->service_cidr,
             "cni-conf-dir", HOST_CNI "/net.d",
             "cni-bin-dir", HOST_CNI "/bin"));
     }
@@ -297,7 +301,8 @@ static void kubelet_flags(const struct line *l)
     set(l, ARGS(
         "kubeconfig", plan_path(s, textf("pki/kubelet-%s.conf", s->name), HOST_NODE_CONF),
         "hostname-override", s->name,
-        "node-ip", s->address,
+        "node-ip", s->second_address == NULL ? s->address
+                                             : textf("%s,%s", s->address, s->second_address),
         "pod-infra-container-image", PLAN_PAUSE_IMAGE,
         "client-ca-file", cluster_ca(s)));
     if (s->is_local) {

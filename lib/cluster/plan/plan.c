@@ -18,6 +18,9 @@ unsigned plan_count(const struct plan_settings *s, enum component_id id)
     if (!(components[id].is_for_servers ? s->is_server : s->is_node)) {
         return 0;
     }
+    if (id == COMPONENT_TUNNEL) {
+        return s->installed.has_tunnel;
+    }
     if (!s->is_local) {
         return id != COMPONENT_VIP || *s->installed.virtual_address != '\0';
     }
@@ -91,7 +94,10 @@ struct plan plan_make(const struct plan_settings *s)
         for (unsigned i = 0; i < plan_count(s, id); i++) {
             kvs_assert(plan.n_processes < PLAN_PROCESSES_MAX);
             plan.processes[plan.n_processes++] = (struct plan_process){
-                .id = id, .name = plan_process_name(id, i), .args = plan_args(s, id, i)};
+                .id = id,
+                .name = plan_process_name(id, i),
+                .args = plan_args(s, id, i),
+                .uses_proxy = id == COMPONENT_CONTAINERD && s->installed.proxy_variables != NULL};
         }
     }
     return plan;

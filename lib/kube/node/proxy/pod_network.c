@@ -9,9 +9,11 @@
 #include "base/view.h"
 #include "kube/node/proxy/pod_network_int.h"
 #include "kube/object/json/source.h"
+#include "kube/object/meta/behind_nat.h"
 
 /* Bytes that a tunnel adds over IPv4; IPv6 adds 20 more. */
 enum { VXLAN_OVERHEAD = 50, WIREGUARD_OVERHEAD = 60, SIX_OVERHEAD = 20, USUAL_MTU = 1500 };
+enum { SIX_MTU_MIN = 1280 };
 
 void pod_network_init(struct pod_network *n,
                       const struct proxy_settings *settings,
@@ -36,9 +38,13 @@ void pod_network_fini(struct pod_network *n)
 
 static void node_read(struct network_node *node, yyjson_val *object)
 {
+    struct kube_ip_range first;
     struct kube_ip ip;
 
     proxy_ranges_read(object, &node->pods);
+    node->is_six_first =
+        kube_ip_range_parse(kube_source_text(yyjson_ptr_get(object, "/spec/podCIDR")), &first) &&
+        !first.ip.is_four;
     pod_published_read(yyjson_ptr_get(object, "/metadata/annotations"), &node->published);
     SOURCE_EACH(item, yyjson_ptr_get(object, "/status/addresses")) {
         if (yyjson_equals_str(yyjson_obj_get(item, "type"), "InternalIP") &&
@@ -48,6 +54,23 @@ static void node_read(struct network_node *node, yyjson_val *object)
             node->address[!ip.is_four] = ip;
             node->has_address[!ip.is_four] = true;
         }
+    }
+}
+
+/* The private address of a node behind NAT means nothing on other nodes. */
+static void node_read_nat(struct network_node *node, yyjson_val *object, bool is_here)
+{
+    yyjson_val *annotations = yyjson_ptr_get(object, "/metadata/annotations");
+    struct kube_ip ip;
+
+    if (yyjson_obj_get(yyjson_ptr_get(object, "/metadata/labels"), NAT_LABEL) == NULL) {
+        return;
+    }
+    node->is_behind_nat = true;
+    node->has_address[0] = node->has_address[1] = false;
+    if (is_here && kube_ip_parse(kube_source_get_text(annotations, NAT_ANNOTATION), &ip)) {
+        node->address[!ip.is_four] = ip;
+        node->has_address[!ip.is_four] = true;
     }
 }
 
@@ -61,7 +84,7 @@ static bool node_is_same(const struct network_node *a, const struct network_node
         is_same = is_same && a->has_address[six] == b->has_address[six] &&
                   memcmp(&a->address[six], &b->address[six], sizeof a->address[six]) == 0;
     }
-    return is_same;
+    return is_same && a->is_behind_nat == b->is_behind_nat;
 }
 
 void pod_network_put(struct pod_network *n, struct kvs_view name, yyjson_val *object)
@@ -73,6 +96,7 @@ void pod_network_put(struct pod_network *n, struct kvs_view name, yyjson_val *ob
     node->name_len = name.len;
     node->is_listed = true;
     node_read(node, object);
+    node_read_nat(node, object, view_equal_str(name, n->here));
     must(kube_keymap_put(&n->nodes, view_make(node->name, name.len), node, &old));
     n->is_dirty = n->is_dirty || old == NULL || !node_is_same(old, node);
     kvs_free(old);
@@ -118,6 +142,13 @@ const struct kube_ip *pod_network_address(const struct pod_network *n, bool is_s
     const struct network_node *here = kube_keymap_get(&n->nodes, view_str(n->here));
 
     return here != NULL && here->has_address[is_six] ? &here->address[is_six] : NULL;
+}
+
+bool pod_network_is_over_six(const struct pod_network *n)
+{
+    const struct network_node *here = kube_keymap_get(&n->nodes, view_str(n->here));
+
+    return here != NULL && (!here->has_address[0] || (here->is_six_first && here->has_address[1]));
 }
 
 const struct pod_published *pod_network_published(const struct pod_network *n)
@@ -177,6 +208,9 @@ bool pod_network_is_direct(const struct pod_network *n,
 {
     enum pod_network_mode mode = n->settings->network.mode;
 
+    if (a->is_behind_nat || b->is_behind_nat) {
+        return false;
+    }
     return mode == POD_NETWORK_ROUTES ||
            (mode == POD_NETWORK_AUTO && node_sees(a, b, is_six) && node_sees(b, a, is_six));
 }
@@ -194,15 +228,34 @@ static struct pod_peer peer_make(const struct network_node *node, bool is_six)
     return peer;
 }
 
-/* The tunnel runs over IPv4 if the node has such an address, and carries both families. Mode auto
- * always leaves room for it: a running pod keeps its MTU when a distant node joins. */
+static unsigned smaller_mtu(unsigned a, unsigned b)
+{
+    return a == 0 || (b != 0 && b < a) ? b : a;
+}
+
+/* A node silently drops a neighbour's packets if they exceed its own MTU. */
+static unsigned
+shared_mtu(const struct pod_network *n, const struct network_node *here, unsigned own)
+{
+    struct kube_keymap_at at = kube_keymap_seek(&n->nodes, view_make("", 0));
+    unsigned mtu = smaller_mtu(own, n->settings->network.mtu_max);
+    const struct network_node *node;
+
+    while ((node = kube_keymap_next(&n->nodes, &at, NULL)) != NULL) {
+        mtu = node != here || own == 0 ? smaller_mtu(mtu, node->published.mtu) : mtu;
+    }
+    return mtu;
+}
+
+/* The tunnel runs over the primary family if the node has such an address, and carries both. Mode
+ * auto always leaves room for it: a running pod keeps its MTU when a distant node joins. */
 static void plan_tunnel(const struct pod_network *n,
                         const struct network_node *here,
                         unsigned mtu,
                         struct pod_tunnel *t)
 {
     bool is_wireguard = n->settings->network.mode == POD_NETWORK_WIREGUARD;
-    bool is_six = !here->has_address[0];
+    bool is_six = pod_network_is_over_six(n);
     unsigned overhead =
         (is_wireguard ? WIREGUARD_OVERHEAD : VXLAN_OVERHEAD) + (is_six ? SIX_OVERHEAD : 0U);
 
@@ -211,7 +264,7 @@ static void plan_tunnel(const struct pod_network *n,
         return;
     }
     t->mtu = (mtu > overhead ? mtu : USUAL_MTU) - overhead;
-    if (here->has_address[is_six]) {
+    if (here->has_address[is_six] && !here->is_behind_nat) {
         t->device = is_wireguard ? POD_WIREGUARD_DEVICE : POD_VXLAN_DEVICE;
         t->own = peer_make(here, is_six);
         t->own.pods = here->pods;
@@ -228,6 +281,23 @@ static struct pod_route route_through(const struct pod_peer *peer, const struct 
         memcpy(route.via.bytes + KUBE_IP_BYTES - POD_MAC_BYTES, peer->mac, POD_MAC_BYTES);
     }
     return route;
+}
+
+struct kube_ip pod_network_gateway(const struct kube_ip_range *pods)
+{
+    struct kube_ip ip = pods->ip;
+
+    ip.bytes[KUBE_IP_BYTES - 1] |= 1;
+    return ip;
+}
+
+/* The device ignores the gateway, which tells this route from the other kinds. */
+static struct pod_route route_relayed(const struct kube_ip_range *to)
+{
+    const struct kube_ip local = {.bytes = {0xfe, 0x80, [KUBE_IP_BYTES - 1] = 1}};
+
+    return (struct pod_route){
+        .to = *to, .via = to->ip.is_four ? pod_network_gateway(to) : local, .is_relayed = true};
 }
 
 static void plan_routes(const struct pod_network *n,
@@ -256,8 +326,11 @@ static void plan_routes(const struct pod_network *n,
         for (int six = 0; six < 2 && node != here; six++) {
             bool is_direct = pod_network_is_direct(n, here, node, six != 0);
 
-            if (node->pods.has[six] && is_direct && node->has_address[six]) {
-                routes[count++] = (struct pod_route){node->pods.of[six], node->address[six], NULL};
+            if (node->pods.has[six] && (here->is_behind_nat || node->is_behind_nat)) {
+                routes[count++] = route_relayed(&node->pods.of[six]);
+            } else if (node->pods.has[six] && is_direct && node->has_address[six]) {
+                routes[count++] =
+                    (struct pod_route){.to = node->pods.of[six], .via = node->address[six]};
             } else if (node->pods.has[six] && peer != NULL && here->pods.has[six]) {
                 routes[count++] = route_through(peer, &node->pods.of[six]);
             }
@@ -380,7 +453,13 @@ struct pod_network_plan pod_network_plan(struct pod_network *n, unsigned mtu, st
         return plan;
     }
     plan.pods = here->pods;
-    plan_tunnel(n, here, mtu, &plan.tunnel);
+    plan_tunnel(n, here, n->settings->network.shares_mtu ? shared_mtu(n, here, mtu) : mtu,
+                &plan.tunnel);
+    /* With less, an interface loses its IPv6 addresses. The tunnel's packets are then fragmented.
+     */
+    if (here->pods.has[1] && plan.tunnel.mtu != 0 && plan.tunnel.mtu < SIX_MTU_MIN) {
+        plan.tunnel.mtu = SIX_MTU_MIN;
+    }
     mtu = plan.tunnel.mtu;
     buf_init(&config);
     buf_init(&rules);
