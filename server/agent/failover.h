@@ -1,6 +1,6 @@
 /* Forwards 127.0.0.1:HOST_BALANCER_PORT to one API server. It checks /readyz of that server, and
  * moves all connections to the next one that is ready when the check fails. It also watches the
- * cluster's settings there. Loop thread. */
+ * cluster's settings and the nodes behind NAT there. Loop thread. */
 #ifndef KEELSON_HOST_FAILOVER_H
 #define KEELSON_HOST_FAILOVER_H
 
@@ -10,9 +10,17 @@
 
 enum { FAILOVER_SERVERS_MAX = 16 };
 
+struct failover_watch {
+    struct rpc_client_http http;
+    struct failover *owner; /* NULL while it is not open */
+    size_t column;          /* in the line that is being received */
+};
+
 /* Caller's storage, for the rest of the process. */
 struct failover {
-    bool has_news; /* the settings may have changed; the caller clears it */
+    bool has_news;      /* the settings may have changed; the caller clears it */
+    bool is_server;     /* the caller sets it: workers that want to leave are news too */
+    bool is_behind_nat; /* the caller sets it */
 
     struct loop *loop;
     struct log *log;
@@ -24,9 +32,11 @@ struct failover {
     size_t n_failures;
     struct kube_https *https;
     struct rpc_client_http check;
-    struct rpc_client_http watch;
+    struct failover_watch settings;
+    struct failover_watch leavers;
+    struct failover_watch nat_nodes;
     bool is_checking;
-    bool is_watching;
+    bool is_refused; /* since the last successful check */
     bool must_reconnect;
     struct loop_timer timer;
 };

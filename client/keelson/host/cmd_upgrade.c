@@ -8,13 +8,14 @@
 #include "cluster/installed/lock.h"
 #include "cluster/installed/members.h"
 #include "cluster/installed/programs.h"
+#include "cluster/installed/relocation.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/sync.h"
-#include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
+#include "cluster/installed/manager.h"
 #include "cmd.h"
 
 #define UNPACKED HOST_PROGRAMS "/unpacked"
@@ -37,9 +38,10 @@ static const char *find_prefix(const char *source)
         (void)fail("install a package with apt, which then runs keelson upgrade");
         return NULL;
     }
+    /* GNU tar takes a colon before the first slash for the end of a host name. */
     if (!files_remove(UNPACKED) || !files_make_dir(UNPACKED, 0700) ||
-        !run_checked(
-            ARGS("tar", "--no-same-owner", "--force-local", "-C", (UNPACKED), "-xf", source))) {
+        !run_checked(ARGS("tar", "-xof", *source == '/' ? source : textf("./%s", source), "-C",
+                          (UNPACKED)))) {
         return NULL;
     }
     names = files_list(UNPACKED);
@@ -53,9 +55,11 @@ static const char *find_prefix(const char *source)
 /* Archives have checksums; the copies of earlier versions do not. */
 static bool is_intact(const char *prefix)
 {
+    static const char script[] = "cd \"$0\" && out=$(LC_ALL=C sha256sum -c " SUMS ") || "
+                                 "{ echo \"$out\" | grep -v ': OK$'; exit 1; }";
+
     return !files_exists(textf("%s/" SUMS, prefix)) ||
-           run_checked(ARGS("sh", "-c", "cd \"$1\" && sha256sum --check --quiet \"$2\"", "sh",
-                            prefix, SUMS));
+           run_checked(ARGS("sh", "-c", script, prefix));
 }
 
 static const char *stage(const char *source)
@@ -86,7 +90,7 @@ static const char *process_ids(const struct host *h)
 
     for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
         if (component_runs_on(id, h)) {
-            ids = textf("%s %s", ids, unit_property(id, "MainPID"));
+            ids = textf("%s %d", ids, (int)manager_pid(id));
         }
     }
     return ids;
@@ -101,7 +105,7 @@ static bool stays_up(const struct host *h)
     while (deadline_pause(&deadline)) {
     }
     return text_is(before, process_ids(h)) ||
-           fail("a component of the new version exited; see journalctl -u 'keelson-*'");
+           fail("a component of the new version exited; see %s", manager_log_command(MANAGER_ALL));
 }
 
 static bool peers_are_healthy(const struct host *h)
@@ -180,6 +184,7 @@ bool cmd_upgrade(const char *source, bool force)
     if (!host_begin(&h, false)) {
         return false;
     }
+    relocation_warn();
     id = stage(source);
     if (id == NULL) {
         return false;

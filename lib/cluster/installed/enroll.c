@@ -3,19 +3,27 @@
 #include <stdio.h>
 
 #include "cluster/installed/addons.h"
+#include "cluster/installed/firewall.h"
+#include "cluster/installed/address.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/images.h"
 #include "cluster/installed/keys.h"
+#include "cluster/installed/nat.h"
 #include "cluster/installed/preflight.h"
 #include "cluster/installed/programs.h"
+#include "cluster/installed/removal.h"
 #include "cluster/installed/roles.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
+#include "cluster/installed/standing.h"
 #include "cluster/installed/sync.h"
 #include "cluster/installed/teardown.h"
 #include "cluster/installed/token.h"
 #include "cluster/plan/paths.h"
+#include "cluster/installed/manager.h"
 #include "cluster/script/files.h"
+#include "cluster/script/run.h"
+#include "kube/object/schema/version.h"
 
 bool enroll_is_pending(const struct host *h)
 {
@@ -35,9 +43,10 @@ bool enroll_open(struct host *h, const char *command, bool is_server)
         *h = (struct host){.is_server = is_server};
         h->machine = jsonf("{\"id\":\"%s\",\"controlPlane\":%s,\"pending\":\"%s\"}",
                            text_hex(keys_random(16)), is_server ? "true" : "false", command);
+        json_set(h->machine, "keptInterface", jsonf("true"));
         return true;
     }
-    if (!host_load(h)) {
+    if (!host_load(h) || !standing_require(h)) {
         return false;
     }
     return !enroll_is_pending(h) || text_is(json_str(h->machine, "pending"), command) ||
@@ -60,7 +69,8 @@ bool enroll_begin(struct host *h)
         }
         json_set(h->machine, "found", teardown_find_existing());
     }
-    if (!host_save(h) || !programs_check(programs_own())) {
+    if (!firewall_check(h, false, true) || !host_save(h) || !firewall_open(h) ||
+        !programs_check(programs_own())) {
         return false;
     }
     id = programs_stage(programs_own());
@@ -87,7 +97,8 @@ bool enroll_first_server(struct host *h)
         return false;
     }
     api = api_open(HOST_MASTER_CONF, HOST_LOCAL_API);
-    ok = api != NULL && roles_apply(api) && shared_publish(h, api);
+    ok = api != NULL && roles_apply(api) && shared_publish(h, api) && removal_admit(h, api) &&
+         removal_revoke(h, api, NULL);
     api_close(api);
     return ok;
 }
@@ -107,12 +118,32 @@ bool enroll_finish(struct host *h)
     api = sync_open_api(h);
     /* Without a pod network, the node is not Ready until the user has installed one. */
     ok = api != NULL && (!h->is_server || addons_sync(h, api, true)) && services_wait(h) &&
+         nat_wait(h, api) &&
          (text_is(json_str(h->cluster, "podNetwork"), "none") || health_wait_node(h, api));
     api_close(api);
     if (ok) {
         json_set(h->machine, "pending", NULL);
+        manager_print_boot_command();
     }
     return ok && host_save(h);
+}
+
+/* The default route may lead through a card that other machines cannot reach, as with Vagrant. */
+static void print_other_addresses(const struct host *h)
+{
+    JSON_EACH(item, address_candidates(NULL, address_is_six(h->address))) {
+        const char *address = json_str(item, "");
+        const char *interface = address_interface(address);
+
+        if (interface != NULL && !text_is(interface, json_str(h->machine, "interface")) &&
+            !address_ranges_overlap(json_str(h->cluster, "podCIDR"), address) &&
+            !address_ranges_overlap(json_str(h->cluster, "serviceCIDR"), address) &&
+            !files_exists(textf("/sys/class/net/%s/bridge", interface))) {
+            (void)printf("\nIf other machines should reach this one through %s, first run:\n"
+                         "  $ keelson init --address %s\n",
+                         interface, address);
+        }
+    }
 }
 
 bool enroll_print_welcome(const struct host *h)
@@ -134,5 +165,13 @@ bool enroll_print_welcome(const struct host *h)
                  "These tokens are secret and expire in 24 hours. keelson token create prints "
                  "new ones.\n",
                  h->name, h->address, server, worker);
+    if (!kube_json_get_bool(h->machine, "fixedAddress")) {
+        print_other_addresses(h);
+    }
+    if (!run_exists("kubectl")) {
+        (void)printf("\nTo get kubectl: curl -fLO https://dl.k8s.io/release/" KUBE_VERSION
+                     "/bin/linux/" KUBE_ARCHITECTURE
+                     "/kubectl && install kubectl /usr/local/bin\n");
+    }
     return true;
 }

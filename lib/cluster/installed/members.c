@@ -3,13 +3,16 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/api.h"
 #include "cluster/script/deadline.h"
+#include "cluster/installed/manager.h"
 #include "cluster/script/files.h"
+#include "cluster/script/address_text.h"
 
 enum { CALL_MS = 3000, CHANGE_MS = 60000, MOVE_MS = 20000 };
 
 static struct api *store_open(const char *address)
 {
-    struct api *api = api_open(HOST_STORE_CONF, textf("https://%s:" HOST_STORE_PORT, address));
+    struct api *api =
+        api_open(HOST_STORE_CONF, textf("https://%s:" HOST_STORE_PORT, address_host(address)));
 
     if (api != NULL) {
         api_set_timeout(api, CALL_MS);
@@ -55,7 +58,7 @@ static struct api_response list(const struct host *h)
 
 static const char *peer_url(const char *address)
 {
-    return textf("https://%s:" HOST_PEER_PORT, address);
+    return textf("https://%s:" HOST_PEER_PORT, address_host(address));
 }
 
 /* A member has no name until it has started. */
@@ -123,7 +126,8 @@ bool members_add(struct host *h)
     } while (r.ok || deadline_pause(&deadline));
     return fail("cannot add this server to the store: %s. Ports " HOST_STORE_PORT
                 " and " HOST_PEER_PORT " must be open between servers; remove a server that is "
-                "lost or failed to join with keelson remove",
+                "lost or failed to join with keelson remove. keelson init on a server prints the "
+                "commands that its firewall lacks",
                 r.message);
 }
 
@@ -144,9 +148,20 @@ bool members_promote(const struct host *h)
             r = call(h, "promote", textf("{%s}", id_of(own)));
         }
     } while (deadline_pause(&deadline));
-    return fail("this server's store did not catch up: %s. See journalctl -u keelson-store; "
-                "port " HOST_PEER_PORT " must be open between servers",
-                r.message);
+    return fail("this server's store did not catch up: %s. See %s; port " HOST_PEER_PORT
+                " must be open between servers",
+                r.message, manager_log_command(COMPONENT_STORE));
+}
+
+bool members_wait_for_quorum(const struct host *h)
+{
+    struct deadline deadline = deadline_in(MOVE_MS);
+    struct api_response r;
+
+    do {
+        r = list(h);
+    } while (!r.ok && deadline_pause(&deadline));
+    return r.ok || fail("the store has no quorum: %s", r.message);
 }
 
 bool members_follow_address(struct host *h)
@@ -162,6 +177,11 @@ bool members_follow_address(struct host *h)
         r = list(h);
         own = find(r, h->name, json_str(h->machine, "peerAddress"));
         if (own != NULL) {
+            /* A request that seems to fail may still take effect. */
+            json_set_str(h->machine, "peerAddress", "unknown");
+            if (!host_save(h)) {
+                return false;
+            }
             r = call(h, "update",
                      textf("{%s,\"peerURLs\":[\"%s\"]}", id_of(own), peer_url(h->address)));
         }

@@ -3,13 +3,16 @@
 #include "base/checksum.h"
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/generated.h"
+#include "cluster/installed/labels.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/lock.h"
+#include "cluster/installed/nat.h"
+#include "cluster/installed/nat_device.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
-#include "cluster/script/run.h"
+#include "cluster/installed/manager.h"
 
 enum { LOCK_WAIT_MS = 90000, LOCK_API_MS = 3000 };
 
@@ -37,7 +40,8 @@ static const char *stamp_of(enum component_id id, const struct host *h)
 
         /* The others are read again while the component runs, or only at its first start. */
         if ((view_ends_with(path, ".conf") && !view_ends_with(path, "resolv.conf")) ||
-            view_ends_with(path, ".yaml") || view_ends_with(path, ".toml")) {
+            view_ends_with(path, ".yaml") || view_ends_with(path, ".toml") ||
+            view_equal_str(path, HOST_PROXY_ENV)) {
             const char *text = text_of(files_read(text_of(path)));
 
             hash = hash_pki_files(text, hash_text(view_str(text), hash));
@@ -45,6 +49,10 @@ static const char *stamp_of(enum component_id id, const struct host *h)
     }
     if (id == COMPONENT_VIP) {
         hash = hash_pki_files(text_of(files_read(HOST_MASTER_CONF)), hash);
+    }
+    if (id == COMPONENT_TUNNEL) {
+        hash =
+            hash_pki_files(nat_tunnel_inputs(h), hash_text(view_str(nat_tunnel_inputs(h)), hash));
     }
     /* A restarted containerd can lose a sandbox on an overloaded machine, so avoid that. It finds
      * the current shim and runc through its PATH. */
@@ -65,26 +73,22 @@ static bool is_outdated(enum component_id id, const struct host *h)
 
 bool services_write(const struct host *h, bool renew)
 {
-    return certificates_write(h, renew) && generated_write(h) && units_write(h);
+    return certificates_write(h, renew) && generated_write(h) && labels_write() && units_write(h);
 }
 
 bool services_restart(enum component_id id, const struct host *h)
 {
     struct kvs_view stamp = view_str(stamp_of(id, h));
-    const char *unit = components[id].unit;
 
     /* This process may be the agent's child, and end with it. */
     if (id == COMPONENT_AGENT) {
-        return files_write(stamp_path(id), stamp, 0600) &&
-               run_checked(ARGS("systemctl", "restart", unit));
+        return files_write(stamp_path(id), stamp, 0600) && manager_restart(id, true);
     }
     /* Its first start overlaps with that of the control plane. */
     if (id == COMPONENT_CONTAINERD && !files_exists(stamp_path(id))) {
-        return run_checked(ARGS("systemctl", "restart", "--no-block", unit)) &&
-               files_write(stamp_path(id), stamp, 0600);
+        return manager_restart(id, false) && files_write(stamp_path(id), stamp, 0600);
     }
-    return run_checked(ARGS("systemctl", "restart", unit)) &&
-           files_write(stamp_path(id), stamp, 0600);
+    return manager_restart(id, true) && files_write(stamp_path(id), stamp, 0600);
 }
 
 static bool service_update(enum component_id id, const struct host *h, bool start)
@@ -92,12 +96,12 @@ static bool service_update(enum component_id id, const struct host *h, bool star
     bool ok;
 
     if (!component_runs_on(id, h)) {
-        return files_remove(stamp_path(id));
+        return files_remove(stamp_path(id)) && (id != COMPONENT_TUNNEL || nat_device_remove());
     }
     if (is_outdated(id, h)) {
         ok = services_restart(id, h);
     } else if (start) {
-        ok = run_checked(ARGS("systemctl", "start", components[id].unit));
+        ok = manager_start(id);
     } else {
         return true;
     }

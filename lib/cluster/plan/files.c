@@ -3,21 +3,32 @@
 #include "cluster/plan/template.h"
 #include "cluster/plan/user_flags.h"
 #include "kube/object/schema/version.h"
+#include "cluster/script/address_text.h"
 
 const char *plan_kubeconfig(const char *cluster, const char *user)
 {
     return template_fill("kubeconfig.yaml", ARGS("cluster", cluster, "user", user));
 }
 
+const char *plan_server_name(long long restores)
+{
+    return restores == 0 ? "kubernetes" : textf("restore-%lld.keelson.internal", restores);
+}
+
 /* A node may reach a server under an address that the server's certificate lacks. */
-static void add_kubeconfig(yyjson_mut_val *files, const char *name, enum component_id server)
+static void add_kubeconfig(const struct plan_settings *s,
+                           yyjson_mut_val *files,
+                           const char *name,
+                           enum component_id server)
 {
     bool is_store = server == COMPONENT_STORE;
     const char *pair = textf(PKI("%s.pem"), is_store ? "store-client" : name);
     const char *cluster =
         textf("server: \"https://127.0.0.1:%u\", certificate-authority: %s%s",
               components[server].port, is_store ? PKI("store-ca.crt") : PKI("cluster-ca.crt"),
-              text_is(name, "node") ? ", tls-server-name: kubernetes" : "");
+              text_is(name, "node")
+                  ? textf(", tls-server-name: %s", plan_server_name(s->installed.restores))
+                  : "");
 
     json_set_str(
         files, textf(GENERATED("%s.conf"), name),
@@ -32,7 +43,7 @@ static const char *store_environment(const struct plan_settings *s)
     const char *state = s->installed.store_state;
 
     if (*members == '\0') {
-        members = textf("%s=https://%s:" HOST_PEER_PORT, s->name, s->address);
+        members = textf("%s=https://%s:" HOST_PEER_PORT, s->name, address_host(s->address));
     }
     return textf("ETCD_INITIAL_CLUSTER=%s\nETCD_INITIAL_CLUSTER_STATE=%s\n"
                  "ETCD_INITIAL_CLUSTER_TOKEN=%s\n",
@@ -44,12 +55,12 @@ static void add_installed_server(const struct plan_settings *s, yyjson_mut_val *
     json_set_str(files, GENERATED("store.env"), store_environment(s));
     json_set_str(files, GENERATED("audit-policy.yaml"),
                  template_fill("audit-policy.yaml", ARGS(NULL)));
-    add_kubeconfig(files, "master", COMPONENT_AGENT);
-    add_kubeconfig(files, "store", COMPONENT_STORE);
+    add_kubeconfig(s, files, "master", COMPONENT_AGENT);
+    add_kubeconfig(s, files, "store", COMPONENT_STORE);
     /* These two watch this machine's store. Through the agent they could keep their leases while
      * that is lost; this machine's API server fails with it, so another server takes over. */
-    add_kubeconfig(files, "scheduler", COMPONENT_APISERVER);
-    add_kubeconfig(files, "controller-manager", COMPONENT_APISERVER);
+    add_kubeconfig(s, files, "scheduler", COMPONENT_APISERVER);
+    add_kubeconfig(s, files, "controller-manager", COMPONENT_APISERVER);
 }
 
 static const char *quoted_path(const struct plan_settings *s, const char *name)
@@ -154,7 +165,10 @@ static void add_node(const struct plan_settings *s, yyjson_mut_val *files)
     } else {
         json_set_str(files, GENERATED("containerd.toml"),
                      textf("%s%s", containerd_config(s), s->installed.registry_tables));
-        add_kubeconfig(files, "node", COMPONENT_AGENT);
+        add_kubeconfig(s, files, "node", COMPONENT_AGENT);
+    }
+    if (s->installed.proxy_variables != NULL) {
+        json_set_str(files, HOST_PROXY_ENV, s->installed.proxy_variables);
     }
 }
 

@@ -3,6 +3,7 @@
 
 #include "cluster/plan/plan_int.h"
 #include "cluster/plan/user_flags.h"
+#include "cluster/script/address_text.h"
 
 /* The flags of one process. */
 struct line {
@@ -72,7 +73,7 @@ static void store_flags(const struct line *l)
     const char *cert = plan_path(s, "pki/store/server.crt", PKI("store.pem"));
     const char *key = plan_path(s, "pki/store/server.key", PKI("store.pem"));
     const char *listens = s->is_local ? "127.0.0.1" : "0.0.0.0";
-    const char *address = s->is_local ? "127.0.0.1" : s->address;
+    const char *address = s->is_local ? "127.0.0.1" : address_host(s->address);
     const char *name = s->is_local ? plan_process_name(l->id, l->member) : s->name;
     unsigned port = plan_port(s, COMPONENT_STORE, l->member);
     /* Such a store stands in for the embedded one, with its name and data. */
@@ -105,6 +106,7 @@ static void store_flags(const struct line *l)
     } else {
         /* Only servers have certificates of this CA, and they may connect from another address. */
         set(l, ARGS("peer-skip-client-san-verification", "true"));
+        set(l, ARGS("client-crl-file", (HOST_STORE_CRL)));
     }
 }
 
@@ -271,6 +273,7 @@ static void containerd_flags(const struct line *l)
 static void proxy_flags(const struct line *l)
 {
     const char *network = l->s->installed.pod_network;
+    unsigned mtu = l->s->installed.mtu;
 
     set(l, ARGS("hostname-override", l->s->name, "cluster-cidr", l->s->pod_cidr));
     if (l->s->is_local) {
@@ -281,6 +284,8 @@ static void proxy_flags(const struct line *l)
     if (!text_is(network, "none")) {
         set(l, ARGS(
             "pod-network", network,
+            "pod-network-mtu", mtu == 0 ? "auto" : textf("%u", mtu),
+            "service-routes", l->s->service_cidr,
             "cni-conf-dir", HOST_CNI "/net.d",
             "cni-bin-dir", HOST_CNI "/bin"));
     }
@@ -296,7 +301,8 @@ static void kubelet_flags(const struct line *l)
     set(l, ARGS(
         "kubeconfig", plan_path(s, textf("pki/kubelet-%s.conf", s->name), HOST_NODE_CONF),
         "hostname-override", s->name,
-        "node-ip", s->address,
+        "node-ip", s->second_address == NULL ? s->address
+                                             : textf("%s,%s", s->address, s->second_address),
         "pod-infra-container-image", PLAN_PAUSE_IMAGE,
         "client-ca-file", cluster_ca(s)));
     if (s->is_local) {

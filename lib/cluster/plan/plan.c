@@ -1,9 +1,8 @@
 #include "cluster/plan/plan.h"
 
-#include <arpa/inet.h>
-
 #include "base/assert.h"
 #include "cluster/plan/plan_int.h"
+#include "kube/object/text/ip.h"
 
 /* A single local store runs inside the API server, unless it has flags of its own. */
 static unsigned count_local_stores(const struct plan_settings *s)
@@ -18,6 +17,9 @@ unsigned plan_count(const struct plan_settings *s, enum component_id id)
 {
     if (!(components[id].is_for_servers ? s->is_server : s->is_node)) {
         return 0;
+    }
+    if (id == COMPONENT_TUNNEL) {
+        return s->installed.has_tunnel;
     }
     if (!s->is_local) {
         return id != COMPONENT_VIP || *s->installed.virtual_address != '\0';
@@ -52,12 +54,14 @@ const char *plan_store_urls(const struct plan_settings *s)
 
 const char *plan_service_address(const char *range, unsigned n)
 {
-    char text[INET_ADDRSTRLEN] = "";
-    struct in_addr address = {0};
+    char text[KUBE_IP_TEXT_MAX] = "";
+    struct kube_ip ip;
 
-    (void)inet_pton(AF_INET, text_of(view_make(range, strcspn(range, "/"))), &address);
-    address.s_addr = htonl(ntohl(address.s_addr) + n);
-    (void)inet_ntop(AF_INET, &address, text, sizeof text);
+    kvs_assert(n < 16); /* the size of the smallest range */
+    if (kube_ip_parse(view_make(range, strcspn(range, "/")), &ip)) {
+        ip.bytes[KUBE_IP_BYTES - 1] |= (unsigned char)n;
+        (void)kube_ip_print(&ip, text);
+    }
     return textf("%s", text);
 }
 
@@ -90,7 +94,10 @@ struct plan plan_make(const struct plan_settings *s)
         for (unsigned i = 0; i < plan_count(s, id); i++) {
             kvs_assert(plan.n_processes < PLAN_PROCESSES_MAX);
             plan.processes[plan.n_processes++] = (struct plan_process){
-                .id = id, .name = plan_process_name(id, i), .args = plan_args(s, id, i)};
+                .id = id,
+                .name = plan_process_name(id, i),
+                .args = plan_args(s, id, i),
+                .uses_proxy = id == COMPONENT_CONTAINERD && s->installed.proxy_variables != NULL};
         }
     }
     return plan;

@@ -40,11 +40,15 @@ struct plan_local {
 struct plan_installed {
     const char *id;
     const char *pod_network;
+    unsigned mtu; /* of the network between the machines; 0: that of their interfaces */
     const char *virtual_address; /* "": none */
     const char *store_members;   /* at the store's first start; "": only this one */
     const char *store_state;     /* likewise; "": "existing" */
     const char *registry_tables; /* the end of containerd's configuration */
+    long long restores;          /* how often the cluster was restored from a backup */
+    const char *proxy_variables; /* for containerd, as lines of NAME=VALUE; NULL: none */
     bool has_kubelet_certificate;
+    bool has_tunnel;        /* some worker is behind NAT */
     yyjson_mut_val *addons; /* {NAME: bool}; absent names have their default */
 };
 
@@ -56,6 +60,7 @@ struct plan_settings {
     bool is_node;
     const char *name;
     const char *address;
+    const char *second_address; /* of the other IP family; NULL: none */
     const char *pod_cidr;
     const char *service_cidr;
     const char *domain;
@@ -72,6 +77,7 @@ struct plan_process {
     enum component_id id;
     const char *name;     /* for our supervisor: "etcd-2", "kube-scheduler" */
     yyjson_mut_val *args; /* without the program */
+    bool uses_proxy;      /* it reads HOST_PROXY_ENV */
 };
 
 struct plan {
@@ -97,10 +103,13 @@ const char *plan_process_name(enum component_id id, unsigned member);
 const char *plan_encryption_path(const struct plan_settings *s);
 /* The store's URLs for clients on this machine, with commas between them. */
 const char *plan_store_urls(const struct plan_settings *s);
-/* The address number `n` of a service range: 1 is the API server, 10 is DNS. */
+/* The address number `n` of the first service range: 1 is the API server, 10 is DNS. */
 const char *plan_service_address(const char *range, unsigned n);
 /* addons.c: whether the setting `addons` has this one on. */
 bool plan_has_addon(yyjson_mut_val *addons, const char *name);
+/* files.c: the name that nodes expect in an API server's certificate after so many restores.
+ * Servers from before the last one lack it. */
+const char *plan_server_name(long long restores);
 /* files.c: `cluster` and `user` are the fields of these two mappings, as "key: value, ...". */
 const char *plan_kubeconfig(const char *cluster, const char *user);
 

@@ -23,6 +23,7 @@ static const struct shared {
     [COMPONENT_PROXY] = {NODE, false},
     [COMPONENT_KUBELET] = {"KillMode=process\n" NODE, false},
     [COMPONENT_VIP] = {NODE, false},
+    [COMPONENT_TUNNEL] = {NODE "LimitNOFILE=65536\n", false},
     [COMPONENT_COUNT] = {"", true}, /* programs that are no component */
 };
 
@@ -108,9 +109,16 @@ const char *plan_unit(const struct plan_process *process, const char *program)
     struct unit unit = {id, program, components[id].description, after[id], particulars[id], NULL};
     BUF(arguments);
 
+    if (component_is_gated(id)) {
+        unit.settings = textf("ExecStartPre=" HOST_CURRENT "/bin/keelson run-gate %s\n%s",
+                              components[id].name, or_empty(unit.settings));
+    }
     JSON_EACH(argument, process->args) {
         buf_append_str(&arguments, " \\\n  ");
         append_argument(&arguments, json_str(argument, ""));
+    }
+    if (process->uses_proxy) {
+        unit.settings = textf("%sEnvironmentFile=" HOST_PROXY_ENV "\n", unit.settings);
     }
     unit.arguments = text_take(&arguments).data;
     return unit_fill(&unit, id == COMPONENT_CONTAINERD || id == COMPONENT_AGENT ? "notify" : "exec",
