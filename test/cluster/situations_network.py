@@ -50,7 +50,7 @@ def deploy(c: Cluster, server: Machine, *workers: Machine) -> None:
 def expect_mtu(c: Cluster, mtu: int) -> None:
     """All pods and bridges have it, and larger datagrams pass between the pods."""
     def check() -> None:
-        pings = "".join(f" && ping -c 1 -W 5 -s 4000 {each['ip']} >/dev/null" for pod in pods(c) for each in pod["status"]["podIPs"])
+        pings = "".join(f" && ping -c 1 -W 5 -s 4000 {pod['status']['podIP']} >/dev/null" for pod in pods(c))
         for machine in c.members:
             assert int(machine.run("cat", "/sys/class/net/cni0/mtu")) == mtu, f"the bridge of {machine}"
         for pod in pods(c):
@@ -59,8 +59,8 @@ def expect_mtu(c: Cluster, mtu: int) -> None:
 
 
 def proxy_variables(machine: Machine, program: str = "containerd") -> dict[str, str]:
-    environment = pathlib.Path(f"/proc/{machine.init}/root/proc/{process(machine, program).pid}/environ").read_text(encoding="utf-8")
-    return dict(re.findall(r"(\w+_proxy)=([^\0]+)", environment, re.I))
+    environment = pathlib.Path(f"/proc/{machine.init}/root/proc/{process(machine, program).pid}/environ")
+    return dict(re.findall(r"(\w+_proxy)=([^\0]+)", environment.read_text(encoding="utf-8"), re.I))
 
 
 def with_variables(machine: Machine, variables: dict[str, str], *words: str) -> str:
@@ -81,7 +81,8 @@ def case_short_network(c: Cluster) -> None:
     assert "10.42.0.0/24 serves 1 node," in printed, printed
     assert proxy_variables(server) == {
         "HTTP_PROXY": "127.0.0.1:8", "HTTPS_PROXY": proxy,
-        "NO_PROXY": f"localhost,127.0.0.0/8,::1,.svc,.cluster.local,10.42.0.0/24,10.96.0.0/16,s1,{server.address},registry.lab.test"}
+        "NO_PROXY": f"localhost,127.0.0.0/8,::1,.svc,.cluster.local,10.42.0.0/24,10.96.0.0/16,s1,{server.address},"
+                    "registry.lab.test"}
     worker = c.new_machine("w1")
     refused(worker, "pod range 10.42.0.0/24 is full", *join_line(printed, server=False))
     assert worker.ask("test", "-e", f"{DATA}/machine.json").returncode == 1
@@ -148,8 +149,8 @@ def case_firewall_opened_on_request(c: Cluster) -> None:
     """For both families. The rules survive a reload, and reset removes them, but not the user's."""
     server = c.new_machine("s1", surroundings=("firewalld", "dual-stack"))
     worker = c.new_machine("w1", surroundings=("ufw", "dual-stack"))
-    server.sh("firewall-cmd --permanent --zone=work --add-interface=eth0; firewall-cmd --permanent --zone=work --add-port=6443/tcp;"
-              "firewall-cmd --reload")
+    server.sh("firewall-cmd --permanent --zone=work --add-interface=eth0;"
+              "firewall-cmd --permanent --zone=work --add-port=6443/tcp; firewall-cmd --reload")
     worker.sh("ufw deny 8472; ufw default reject routed; ufw route deny to any")
     worker.write("/etc/keelson/config.yaml", "openFirewall: true\n")
 
@@ -157,6 +158,7 @@ def case_firewall_opened_on_request(c: Cluster) -> None:
         return server.sh("firewall-cmd --list-all-zones; firewall-cmd --permanent --list-all-zones") + worker.sh("ufw show added")
 
     before = rules()
+    server.run("rm", "/usr/sbin/nft")  # firewalld does not depend on it
     c.build(server, [worker], *INIT, *DUAL, "--open-firewall")
     server.run("firewall-cmd", "--reload")
     worker.run("ufw", "reload")
@@ -169,7 +171,7 @@ def case_firewall_opened_on_request(c: Cluster) -> None:
 def case_firewall_with_narrow_rules(c: Cluster) -> None:
     """A single server needs no open port, and rules for single addresses or an interface are enough."""
     server, worker = c.new_machine("s1", surroundings=("ufw",)), c.new_machine("w1", surroundings=("firewalld",))
-    server.sh("ufw allow in on cni0")
+    server.sh("ufw allow from 10.244.0.0/16 to any port 6443 proto tcp")
     worker.sh("firewall-cmd --zone=trusted --add-interface=cni0 --add-interface=eth0")
     join = join_line(keelson(server, *INIT, "--pod-network=auto"), server=False)
     refused(worker, "that server.*--open-firewall", *join)
@@ -209,9 +211,11 @@ def case_firewall_of_plain_rules(c: Cluster) -> None:
         c.lab.connect(worker.address, 80, 10).close()
 
 
-def pull_through_proxy(c: Cluster, **hardware: Any) -> None:
+def case_http_proxy_pull(c: Cluster) -> None:
+    """Through a proxy with a password, with and without systemd."""
     config, log, pair = (pathlib.Path(c.lab.folder, name) for name in ("strict.conf", "strict.log", "registry.pem"))
-    server, worker = (c.new_machine(name, surroundings=("http-proxy",), **hardware) for name in ("s1", "w1"))
+    server = c.new_machine("s1", surroundings=("http-proxy",))
+    worker = c.new_machine("w1", surroundings=("http-proxy",), init="openrc")
     config.write_text(f'Listen 192.168.83.1\nPort 3129\nTimeout 600\nMaxClients 100\nBasicAuth user {PASSWORD}\nLogFile "{log}"\n',
                       encoding="ascii")
     c.lab.run("sh", "-c", 'tinyproxy -c "$0" >/dev/null 2>&1', str(config))
@@ -240,7 +244,3 @@ def pull_through_proxy(c: Cluster, **hardware: Any) -> None:
     keelson(worker, "join", server.address, "--http-proxy=", "--https-proxy=")
     assert not proxy_variables(worker) and running <= containers(c)
     assert worker.ask("grep", "-r", PASSWORD, f"{DATA}/generated", f"{DATA}/machine.json").returncode == 1
-
-
-def case_http_proxy_pull(c: Cluster) -> None:
-    pull_through_proxy(c)

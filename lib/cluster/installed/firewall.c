@@ -69,18 +69,6 @@ static const char *joined(yyjson_mut_val *list, const char *between)
     return text;
 }
 
-const char *firewall_ports(yyjson_mut_val *cluster, bool is_server)
-{
-    yyjson_mut_val *ports = jsonf("[]");
-
-    for (const struct need *n = needs; n < needs + ARRAY_LEN(needs); n++) {
-        if (n->way == MACHINE_TO_HERE && need_applies(n, cluster, is_server)) {
-            json_push(ports, textf("%u/%s", n->port, n->protocol));
-        }
-    }
-    return joined(ports, ", ");
-}
-
 static void survey_need(struct survey *s,
                         const struct host *h,
                         struct wall *walls,

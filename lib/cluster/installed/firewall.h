@@ -18,8 +18,6 @@ void firewall_diagnose(const struct host *h, bool has_peers, yyjson_mut_val *fin
 /* For when traffic is known to be lost: adds that finding also if only narrower rules, or rules
  * that are not understood, could let it pass. Whether it has added one. */
 bool firewall_suspect(const struct host *h, yyjson_mut_val *findings);
-/* What other machines must reach on a server or a worker, as "10250/tcp, 8472/udp". */
-const char *firewall_ports(yyjson_mut_val *cluster, bool is_server);
 
 /* Before a machine is changed. Prints the commands that the firewall lacks. False if `may_refuse`,
  * the cluster cannot work without them, and they are those of ufw or firewalld. */
