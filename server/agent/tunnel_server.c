@@ -4,6 +4,7 @@
 #include "base/must.h"
 #include "cluster/plan/components.h"
 #include "cluster/plan/paths.h"
+#include "kube/access/auth/removed.h"
 #include "kube/object/schema/version.h"
 #include "kube/storage/client/reflect.h"
 #include "tunnel_int.h"
@@ -20,7 +21,10 @@ struct hub {
     uint64_t version;           /* of the routes */
     struct listener *listener;
     struct kube_https *https;
-    struct kube_reflect *reflect;
+    struct kube_reflect *nodes_watch;
+    struct kube_reflect *removed_watch;
+    struct kube_resource secrets;
+    yyjson_mut_doc *removed; /* the Secret of removed.h; NULL: not read yet */
 };
 
 struct guest {
@@ -90,12 +94,19 @@ static void node_disconnect(struct tunnel_node *node, const char *reason)
     }
 }
 
+static bool guest_is_revoked(const struct guest *g, const char *name)
+{
+    return g->hub->removed == NULL ||
+           kube_removed_has_node(yyjson_mut_doc_get_root(g->hub->removed), view_str(name),
+                                 stream_peer(g->link.stream)->uid);
+}
+
 static bool guest_opened(struct tunnel_link *link, const char *name)
 {
     struct guest *g = container_of(link, struct guest, link);
     struct tunnel_node *node = kube_keymap_get(&g->hub->nodes.by_name, view_str(name));
 
-    if (node == NULL || text_is(name, g->hub->name)) {
+    if (node == NULL || text_is(name, g->hub->name) || guest_is_revoked(g, name)) {
         return false;
     }
     node_disconnect(node, "it has connected again");
@@ -205,13 +216,13 @@ static void nodes_loaded(void *ctx, uint64_t revision)
     }
 }
 
-static void nodes_progress(void *ctx, uint64_t revision)
+static void ignore_revision(void *ctx, uint64_t revision)
 {
     (void)ctx;
     (void)revision;
 }
 
-static void nodes_wake(void *ctx)
+static void ignore(void *ctx)
 {
     (void)ctx;
 }
@@ -221,8 +232,43 @@ static const struct kube_reflect_ops nodes_ops = {.reset = nodes_reset,
                                                   .loaded = nodes_loaded,
                                                   .changed = nodes_put,
                                                   .deleted = nodes_deleted,
-                                                  .progress = nodes_progress,
-                                                  .wake = nodes_wake};
+                                                  .progress = ignore_revision,
+                                                  .wake = ignore};
+
+/* --- removed machines ------------------------------------------------------------------------- */
+
+static int removed_put(void *ctx, const struct kube_reflect_object *o)
+{
+    yyjson_mut_doc *doc = yyjson_mut_doc_new(NULL);
+    yyjson_mut_val *secret = yyjson_val_mut_copy(doc, o->root);
+    struct hub *hub = ctx;
+
+    if (secret == NULL) {
+        yyjson_mut_doc_free(doc);
+        return KVS_E_NOMEM;
+    }
+    yyjson_mut_doc_set_root(doc, secret);
+    yyjson_mut_doc_free(hub->removed);
+    hub->removed = doc;
+    LIST_FOREACH(at, &hub->guests)
+    {
+        struct guest *g = list_entry(at, struct guest, in_hub);
+
+        if (g->node != NULL && guest_is_revoked(g, g->node->name)) {
+            node_disconnect(g->node, "it was removed");
+        }
+    }
+    return 0;
+}
+
+/* A deleted Secret applies until a server writes a new one. */
+static const struct kube_reflect_ops removed_ops = {.reset = ignore,
+                                                    .put = removed_put,
+                                                    .loaded = ignore_revision,
+                                                    .changed = removed_put,
+                                                    .deleted = removed_put,
+                                                    .progress = ignore_revision,
+                                                    .wake = ignore};
 
 bool tunnel_server_open(struct tunnel *t, const struct host *h)
 {
@@ -253,6 +299,12 @@ bool tunnel_server_open(struct tunnel *t, const struct host *h)
     listener_set_log(hub->listener, t->log);
     must(kube_reflect_open(t->loop, t->log, hub->https,
                            kube_resource_find(view_str(""), view_str("v1"), view_str("nodes")),
-                           NULL, &nodes_ops, hub, &hub->reflect));
+                           NULL, &nodes_ops, hub, &hub->nodes_watch));
+    /* A node may not ask for it across all namespaces. */
+    hub->secrets = *kube_resource_find(view_str(""), view_str("v1"), view_str("secrets"));
+    hub->secrets.plural = "namespaces/kube-system/secrets";
+    must(kube_reflect_open(t->loop, t->log, hub->https, &hub->secrets,
+                           "fieldSelector=metadata.name%3D" KUBE_REMOVED_SECRET, &removed_ops, hub,
+                           &hub->removed_watch));
     return true;
 }

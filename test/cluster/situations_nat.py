@@ -9,7 +9,7 @@ import subprocess
 from typing import Any
 
 from cluster import residue
-from cluster.cluster import DATA, Cluster, condition, eventually, in_url, join_line, keelson, refused, try_keelson, until
+from cluster.cluster import DATA, Cluster, condition, eventually, join_line, keelson, refused, try_keelson, until
 from cluster.machines import STEP_S, Machine
 from cluster.processes import processes
 from cluster.scene import IMAGE, LARGE
@@ -169,7 +169,7 @@ def case_nat_is_not_a_load_balancer(c: Cluster) -> None:
     c.lab.run("nft", "table ip balancer { chain in { type nat hook prerouting priority 0; "
                      f"ip daddr 192.168.85.1 dnat to {server.address}; }}; "
                      "chain out { type nat hook postrouting priority 0; ct status dnat masquerade; }; }")
-    c.join(worker, [word.replace(in_url(server.address), "192.168.85.1") for word in words])
+    c.join(worker, [word.replace(server.address, "192.168.85.1") for word in words])
     assert is_without_tunnel(worker)
 
 

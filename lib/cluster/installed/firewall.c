@@ -1,10 +1,14 @@
 #include "cluster/installed/firewall.h"
 
 #include "cluster/installed/firewall_int.h"
+#include "cluster/installed/nat.h"
 #include "cluster/script/address_text.h"
 #include "cluster/script/run.h"
 
 #define OUR_MODES "auto routes vxlan wireguard"
+/* In place of modes: some worker is behind NAT, or this one is. */
+#define WITH_NAT   "with NAT"
+#define BEHIND_NAT "behind NAT"
 
 enum way { MACHINE_TO_HERE, POD_TO_HERE, POD_TO_POD, CLIENT_TO_POD };
 /* From when on a cluster is broken without it. */
@@ -32,6 +36,9 @@ static const struct need {
     {POD_TO_POD, ALWAYS, "tcp", 0, false, OUR_MODES, "cni0"},
     {POD_TO_POD, WITH_PEERS, "tcp", 0, false, "vxlan", "keelson-vxlan"},
     {POD_TO_POD, WITH_PEERS, "tcp", 0, false, "wireguard", "keelson-wg"},
+    {MACHINE_TO_HERE, ALWAYS, "tcp", 6445, true, WITH_NAT, NULL},
+    {POD_TO_POD, ALWAYS, "tcp", 0, false, WITH_NAT, NAT_DEVICE},
+    {POD_TO_HERE, ALWAYS, "tcp", 10250, false, BEHIND_NAT, NAT_DEVICE},
     {CLIENT_TO_POD, ADVISED, "tcp", 0, false, OUR_MODES, NULL},
 };
 
@@ -50,6 +57,18 @@ static bool need_applies(const struct need *n, yyjson_mut_val *cluster, bool is_
 {
     return (is_server || !n->is_for_servers) &&
            (n->modes == NULL || strstr(n->modes, json_str(cluster, "podNetwork")) != NULL);
+}
+
+static bool need_applies_here(const struct need *n, const struct host *h)
+{
+    if (n->modes != NULL && text_is(n->modes, WITH_NAT)) {
+        return (nat_has_tunnel(h) || nat_is_behind(h)) && (h->is_server || !n->is_for_servers);
+    }
+    if (n->modes != NULL && text_is(n->modes, BEHIND_NAT)) {
+        return nat_is_behind(h);
+    }
+    return need_applies(n, h->cluster, h->is_server) &&
+           (n->way != MACHINE_TO_HERE || !nat_is_behind(h));
 }
 
 static void push_once(yyjson_mut_val *list, const char *text)
@@ -141,7 +160,7 @@ static struct survey survey(const struct host *h, enum packet_doubt doubt)
 
     while (view_next_item(&ranges, &pods)) {
         for (const struct need *n = needs; n < needs + ARRAY_LEN(needs); n++) {
-            if (need_applies(n, h->cluster, h->is_server)) {
+            if (need_applies_here(n, h)) {
                 survey_need(&s, h, walls, n, text_of(pods), doubt);
             }
         }

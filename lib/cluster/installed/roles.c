@@ -39,7 +39,7 @@ static const struct role {
      true},
     {"keelson:removed", NODES ", " JOINER, NULL,
      "{apiGroups: [\"\"], resources: [secrets], resourceNames: [" KUBE_REMOVED_SECRET "], "
-     "verbs: [get]}",
+     "verbs: [get, list, watch]}",
      true},
     {"keelson:lock", NODES, NULL,
      "{apiGroups: [\"\"], resources: [configmaps], resourceNames: [keelson-lock], "

@@ -31,6 +31,16 @@ static int removed_refresh(struct kube_removed *r)
     return 0;
 }
 
+bool kube_removed_has_node(yyjson_mut_val *secret, struct kvs_view node, const char *uid)
+{
+    yyjson_mut_val *needed =
+        kube_json_get_view(FIELD(JSON_AS(corev1_secret, secret), data).json, node);
+    struct kvs_view tag = VIEW_LITERAL("");
+
+    (void)view_cut_prefix(view_str(uid != NULL ? uid : ""), KUBE_REMOVED_UID, &tag);
+    return needed != NULL && !view_equal(kube_json_str(needed), tag);
+}
+
 int kube_removed_check(struct kube_removed *r, const char *user, const char *uid)
 {
     struct kvs_view node = VIEW_LITERAL("");
@@ -48,9 +58,8 @@ int kube_removed_check(struct kube_removed *r, const char *user, const char *uid
     }
     data = FIELD(JSON_AS(corev1_secret, yyjson_mut_doc_get_root(r->doc)), data).json;
     if (is_node) {
-        yyjson_mut_val *needed = kube_json_get_view(data, node);
-
-        return needed == NULL || view_equal(kube_json_str(needed), tag) ? 0 : KVS_E_PERMISSION;
+        return kube_removed_has_node(yyjson_mut_doc_get_root(r->doc), node, uid) ? KVS_E_PERMISSION
+                                                                                 : 0;
     }
     (void)snprintf(key, sizeof key, "_%.*s", (int)tag.len, (const char *)tag.data);
     return kube_json_get(data, key) == NULL ? 0 : KVS_E_PERMISSION;

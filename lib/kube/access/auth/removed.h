@@ -27,5 +27,7 @@ void kube_removed_fini(struct kube_removed *r);
 /* `user` and `uid` are of a certificate's subject, and may be NULL. KVS_E_PERMISSION if its machine
  * was removed; KVS_E_NOMEM. */
 KVS_MUST_USE int kube_removed_check(struct kube_removed *r, const char *user, const char *uid);
+/* The same for a node, by a copy of the Secret. */
+bool kube_removed_has_node(yyjson_mut_val *secret, struct kvs_view node, const char *uid);
 
 #endif

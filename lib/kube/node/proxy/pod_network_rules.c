@@ -112,9 +112,8 @@ static void rules_vxlan(const struct rules *r)
 /* Without the device or a node's key, packets would follow the default route unencrypted. */
 static void rules_wireguard(const struct rules *r)
 {
-    const char *devices = has_node_behind_nat(r->n) ? "{ \"" POD_WIREGUARD_DEVICE
-                                                      "\", \"" NAT_DEVICE "\" }"
-                                                    : "\"" POD_WIREGUARD_DEVICE "\"";
+    static const char both[] = "{ \"" POD_WIREGUARD_DEVICE "\", \"" NAT_DEVICE "\" }";
+    const char *devices = has_node_behind_nat(r->n) ? both : "\"" POD_WIREGUARD_DEVICE "\"";
 
     rules_set(r, "pods", r->pods, OF_PODS);
     buf_printf(r->to,
