@@ -17,7 +17,7 @@
  *
  * `machine`:
  *     id, name, address, interface, controlPlane
- *     secondAddress  in a dual-stack cluster, the node's address of the other family
+ *     secondAddress, secondInterface   of the other family in a dual-stack cluster (families.h)
  *     fixedAddress   the user chose the address
  *     keptInterface  false if it joined with release 0.3.0, which moved nodes between interfaces
  *     formerAddresses              see relocation.h
