@@ -163,6 +163,15 @@ def case_nat_server_with_firewall(c: Cluster) -> None:
     eventually(lambda: check_traffic(c))
 
 
+def case_nat_without_systemd(c: Cluster) -> None:
+    server, worker = c.new_machine("s1", init="busybox"), c.new_machine("w1", surroundings=NAT, init="busybox")
+    c.join(worker, join_line(c.found(server, *INIT), server=False))
+    c.apply(APPLICATION)
+    eventually(lambda: check_reached(c, worker, server))
+    keelson(worker, "reset")
+    until(lambda: is_without_tunnel(server) and is_without_tunnel(worker), "the end of the tunnel")
+
+
 def case_nat_is_not_a_load_balancer(c: Cluster) -> None:
     server, worker = c.new_machine("s1"), c.new_machine("w1", 1)
     words = join_line(c.found(server, *INIT), server=False)
