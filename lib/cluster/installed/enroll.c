@@ -22,6 +22,8 @@
 #include "cluster/plan/paths.h"
 #include "cluster/installed/manager.h"
 #include "cluster/script/files.h"
+#include "cluster/script/run.h"
+#include "kube/object/schema/version.h"
 
 bool enroll_is_pending(const struct host *h)
 {
@@ -165,6 +167,11 @@ bool enroll_print_welcome(const struct host *h)
                  h->name, h->address, server, worker);
     if (!kube_json_get_bool(h->machine, "fixedAddress")) {
         print_other_addresses(h);
+    }
+    if (!run_exists("kubectl")) {
+        (void)printf("\nTo get kubectl: curl -fLO https://dl.k8s.io/release/" KUBE_VERSION
+                     "/bin/linux/" KUBE_ARCHITECTURE
+                     "/kubectl && install kubectl /usr/local/bin\n");
     }
     return true;
 }
