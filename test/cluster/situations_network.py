@@ -136,6 +136,7 @@ def case_network_drops_large_packets(c: Cluster) -> None:
 
 def case_network_default_route_comes_and_goes(c: Cluster) -> None:
     server = c.new_machine("s1", surroundings=("no-gateway",))
+    server.write("/etc/resolv.conf", "")
     server.inspect("ip", "address", "add", "192.168.90.1/24", "dev", "eth0")
     refused(server, f"--address {server.address} or 192.168.90.1", *INIT)
     keelson(server, *INIT, f"--address={server.address}")

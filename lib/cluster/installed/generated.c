@@ -52,16 +52,20 @@ static bool write_server(const struct host *h)
 }
 
 /* A link, so that it follows the machine's file. Pods cannot reach name servers on loopback. */
-static bool link_resolvers(void)
+static bool link_resolvers(const struct host *h)
 {
     static const char upstream[] = "/run/systemd/resolve/resolv.conf";
     struct resolvers resolvers;
 
     resolvers_find(&resolvers);
+    if (!resolvers.are_reachable) { /* the cluster's DNS does not start without any name server */
+        return write_file(HOST_GENERATED "/resolv.conf",
+                          textf("%snameserver %s\n", resolvers.text, h->address));
+    }
     if (!resolvers.has_loopback && files_exists("/etc/resolv.conf")) {
         return files_link("/etc/resolv.conf", HOST_GENERATED "/resolv.conf");
     }
-    if (resolvers.are_reachable && files_exists(upstream)) {
+    if (files_exists(upstream)) {
         return files_link(upstream, HOST_GENERATED "/resolv.conf");
     }
     return write_file(HOST_GENERATED "/resolv.conf", resolvers.text);
@@ -69,7 +73,7 @@ static bool link_resolvers(void)
 
 bool generated_write(const struct host *h)
 {
-    return write_planned(h) && (!h->is_server || write_server(h)) && link_resolvers() &&
+    return write_planned(h) && (!h->is_server || write_server(h)) && link_resolvers(h) &&
            files_make_dir(HOST_IMAGES, 0700) && files_make_dir(HOST_CNI "/net.d", 0700) &&
            files_link(host_program("keelson-cni"), HOST_CNI "/bin/keelson-cni") &&
            files_link(host_program("keelson-cni"), HOST_CNI "/bin/loopback");
