@@ -16,7 +16,6 @@ from typing import Any
 from cluster import machines
 from cluster.cluster import DATA, Cluster, condition, eventually, keelson, refused, try_keelson, until
 from cluster.machines import Machine
-from cluster.processes import process
 from cluster.scene import IMAGE
 
 # kube-proxy would repair some faults before they are seen.
@@ -163,7 +162,7 @@ def stopped_component(c: Cluster) -> None:
 
 
 def hanging_runtime(c: Cluster) -> None:
-    os.kill(process(c.workers[0], "containerd").pid, signal.SIGSTOP)
+    c.workers[0].run("systemctl", "kill", "--kill-whom=main", "--signal=STOP", "keelson-containerd")
     repair(c.workers[0], "component-unhealthy", "container runtime")
 
 
@@ -326,10 +325,11 @@ def store_cut_off(c: Cluster) -> None:
 
 
 def full_store(c: Cluster) -> None:
-    alarm = {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": str(c.store_status(c.server)["header"]["member_id"])}
-    pki = f"{c.server.disk}{DATA}/pki"
-    c.server.inspect("curl", "--fail", "--noproxy", "*", "--cacert", f"{pki}/store-ca.crt", "--cert", f"{pki}/store-client.pem",
-                     "--data", json.dumps(alarm), "https://127.0.0.1:2379/v3/maintenance/alarm")
+    quota = c.store_status(c.server)["dbSize"] + 1_000_000
+    keelson(c.server, "init", f"--extra-config=store.quota-backend-bytes={quota}")
+    with contextlib.suppress(AssertionError):
+        for i in range(quota // 100_000):
+            c.kvctl(c.server, "put", f"/filler/{i}", "x" * 120_000)
     repair(c.server, "store-full", "NOSPACE")
 
 
@@ -367,7 +367,7 @@ def case_doctor_faults(c: Cluster) -> str:
               forwarding_off, lost_plugin, flushed_rules, firewall_drops_forwarding, firewall_rejects_pods, blocked_tunnel,
               blocked_second_family, overlapping_network, blocked_kubelet, blocked_dns, deleted_dns_service, small_mtu,
               small_mtu_breaks_tls, blocked_api, lost_address, clock_ahead, clock_years_behind, expired_certificate, deleted_node,
-              lost_worker, store_cut_off, lost_store, full_store, lost_quorum)
+              lost_worker, store_cut_off, lost_store, lost_quorum, full_store)
     for fault in faults:
         fault(c)
         recovers(*c.members)

@@ -86,7 +86,7 @@ static void report_full_store(struct doctor *d)
         textf("The store has reached its quota at %lld MB (alarm NOSPACE), and accepts only "
               "deletions.",
               size / 1000000),
-        "Delete the objects that fill it, or raise the quota. Run this on each server:",
+        "Delete the objects that fill it, or raise the quota on all servers at the same time:",
         textf("keelson init --extra-config store.quota-backend-bytes=%lld", 2 * size + 2000000000));
 }
 
