@@ -4,6 +4,9 @@
 #include "cluster/doctor/doctor_int.h"
 #include "cluster/installed/firewall.h"
 #include "cluster/installed/nat.h"
+#include "cluster/installed/relocation.h"
+#include "cluster/installed/standing.h"
+#include "cluster/installed/succession.h"
 #include "cluster/installed/supervised.h"
 #include "cluster/script/files.h"
 
@@ -61,11 +64,14 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
     bool ok = doctor_check_disk_space(&d);
 
     ok = check_firewall(&d) && ok;
-    if (!check_finished(&d)) {
+    standing_diagnose(h, d.findings);
+    if (*standing_reason(h) != '\0' || !check_finished(&d)) {
         api_close(d.api);
         return d;
     }
     supervised_diagnose(h, d.findings);
+    relocation_diagnose(h, d.findings);
+    succession_diagnose(h, d.findings);
     ok = doctor_check_certificates(&d) && ok;
     ok = doctor_check_address(&d) && ok;
     ok = ok && doctor_check_mtu_of_servers(&d) && doctor_check_servers(&d);
@@ -111,7 +117,7 @@ void doctor_explain_failure(void)
     /* The command has reported a state that cannot be read. */
     if (!yyjson_mut_is_obj(json_parse(files_read(HOST_MACHINE))) ||
         !yyjson_mut_is_obj(json_parse(files_read(HOST_CLUSTER))) || !host_load(&h) ||
-        *json_str(h.machine, "pending") != '\0') {
+        *json_str(h.machine, "pending") != '\0' || *standing_reason(&h) != '\0') {
         return;
     }
     d = doctor_survey(&h, DOCTOR_SETUP);
