@@ -12,6 +12,7 @@
 #include "base/checksum.h"
 #include "base/notify.h"
 #include "cluster/installed/address.h"
+#include "cluster/installed/families.h"
 #include "cluster/installed/manager.h"
 #include "cluster/installed/nat.h"
 #include "cluster/installed/relocation.h"
@@ -126,6 +127,7 @@ static void follow_inputs(struct agent *a, const struct host *h)
         }
         a->address_hash = hash_text(address, 0);
     }
+    hash = hash_text(families_current_second(h), hash);
     hash = hash_folder(HOST_IMAGES, hash_status("/etc/resolv.conf", hash));
     if (h->is_server) {
         hash = hash_folder(HOST_MANIFESTS, hash);

@@ -5,15 +5,16 @@
 #include "cluster/installed/address.h"
 #include "cluster/installed/archive.h"
 #include "cluster/installed/enroll.h"
+#include "cluster/installed/families.h"
 #include "cluster/installed/keys.h"
+#include "cluster/installed/manager.h"
 #include "cluster/installed/preflight.h"
 #include "cluster/installed/shared.h"
 #include "cluster/plan/paths.h"
+#include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
-#include "cluster/installed/manager.h"
 #include "cmd.h"
-#include "cluster/script/address_text.h"
 
 #define WORK     HOST_GENERATED "/backup"
 #define SNAPSHOT WORK "/store.db"
@@ -116,12 +117,13 @@ static bool prepare(struct host *h,
     }
     old_virtual = json_str(h->cluster, "virtualAddress");
     if (given == NULL || !succession_prepare(h->cluster, kube_json_get(state, "keys"), mode) ||
-        !settings_place(h->machine, given, NULL) || !settings_merge(h->cluster, changes, false)) {
+        !settings_place(h->machine, given, NULL) || !settings_merge(h->cluster, changes, false) ||
+        !families_place(h, given)) {
         return false;
     }
-    h->address = json_str(h->machine, "address");
     json_set_str(h->machine, "peerAddress", h->address);
-    if (mode == SUCCESSION_REPLACE && address_is_neighbor(h->address, old_virtual) &&
+    if (mode == SUCCESSION_REPLACE &&
+        address_is_neighbor(families_address(h, old_virtual), old_virtual) &&
         text_is(old_virtual, json_str(h->cluster, "virtualAddress"))) {
         return true; /* an old server holds it until it stops */
     }

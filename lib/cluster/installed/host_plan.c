@@ -20,6 +20,14 @@ static yyjson_mut_val *user_flags(const struct host *h)
     return all;
 }
 
+static const char *second_address(const struct host *h)
+{
+    const char *in_tunnel = strchr(json_str(h->machine, "nat.addresses"), ',');
+
+    return in_tunnel != NULL ? in_tunnel + 1
+                             : yyjson_mut_get_str(json_find(h->machine, "secondAddress"));
+}
+
 struct plan_settings host_plan_settings(const struct host *h)
 {
     return (struct plan_settings){
@@ -27,6 +35,7 @@ struct plan_settings host_plan_settings(const struct host *h)
         .is_node = true,
         .name = h->name,
         .address = nat_node_address(h),
+        .second_address = second_address(h),
         .pod_cidr = json_str(h->cluster, "podCIDR"),
         .service_cidr = json_str(h->cluster, "serviceCIDR"),
         .domain = json_str(h->cluster, "clusterDomain"),
