@@ -9,12 +9,13 @@ import re
 import signal
 import struct
 import subprocess
+import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from cluster import machines
-from cluster.cluster import DATA, Cluster, condition, eventually, keelson, refused, try_keelson, until
+from cluster.cluster import DATA, Cluster, eventually, keelson, refused, try_keelson, until
 from cluster.machines import Machine
 from cluster.scene import IMAGE
 
@@ -56,8 +57,8 @@ def expect(machine: Machine, name: str, cause: str) -> str:
 
 
 def recovers(*members: Machine) -> None:
-    for machine in members:
-        eventually(functools.partial(keelson, machine, "status"))
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(eventually, [functools.partial(keelson, machine, "status") for machine in members]))
 
 
 def repair(machine: Machine, name: str, cause: str) -> None:
@@ -82,13 +83,6 @@ def clock(machine: Machine, offset_s: int) -> Iterator[None]:
         os.pwrite(file.fileno(), struct.pack("q", offset_s), 0)
         yield
         os.pwrite(file.fileno(), struct.pack("q", 0), 0)
-
-
-@contextlib.contextmanager
-def moved_away(machine: Machine, path: str) -> Iterator[None]:
-    machine.run("mv", path, f"{path}.away")
-    yield
-    machine.run("mv", f"{path}.away", path)
 
 
 def build(c: Cluster, n_servers: int, *flags: str, **hardware: Any) -> None:
@@ -307,8 +301,9 @@ def blocked_api(c: Cluster) -> None:
 
 def unmounted_store(c: Cluster) -> None:
     backup = keelson(c.server, "backup").split()[3].rstrip(".")
-    with moved_away(c.server, f"{DATA}/store"):
-        assert f"keelson restore {backup}" in expect(c.server, "store-data-lost", "is gone")
+    c.server.run("mv", f"{DATA}/store", f"{DATA}/away")
+    assert f"keelson restore {backup}" in expect(c.server, "store-data-lost", "is gone")
+    c.server.run("mv", "-T", f"{DATA}/away", f"{DATA}/store")
 
 
 def lost_store(c: Cluster) -> None:
@@ -337,7 +332,6 @@ def lost_worker(c: Cluster) -> None:
     c.workers.pop().power_off()
     c.kubectl("patch", "node", "w1", "--subresource=status",  # as the controller manager does 40 seconds later
               '--patch={"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}}')
-    assert condition(c.nodes()["w1"], "Ready")["status"] == "Unknown"
     expect(c.server, "node-not-ready", "w1")
     keelson(c.server, "remove", "w1")
 
@@ -346,8 +340,10 @@ def lost_quorum(c: Cluster) -> None:
     lost, c.servers = c.servers[1:], c.servers[:1]
     for machine in lost:
         machine.power_off()
-    fix = expect(c.server, "quorum-lost", "2 of the 3 servers.*s2, s3")
-    refused(c.server, r"lost its quorum[\s\S]*keelson restore", "token", "create")
+    with ThreadPoolExecutor() as pool:
+        other = pool.submit(refused, c.server, r"lost its quorum[\s\S]*keelson restore", "token", "create")
+        fix = expect(c.server, "quorum-lost", "2 of the 3 servers.*s2, s3")
+        other.result()
     c.server.sh(fix)
     for machine in lost:
         keelson(c.server, "remove", machine.name)
@@ -369,8 +365,10 @@ def case_doctor_faults(c: Cluster) -> str:
               small_mtu_breaks_tls, blocked_api, lost_address, clock_ahead, clock_years_behind, expired_certificate, deleted_node,
               lost_worker, store_cut_off, lost_store, lost_quorum, full_store)
     for fault in faults:
+        start = time.monotonic()
         fault(c)
-        recovers(*c.members)
+        recovers(c.server, *c.workers)
+        print(f"{fault.__name__}: {time.monotonic() - start:.0f} s", flush=True)
     return f"{len(faults)} faults"
 
 

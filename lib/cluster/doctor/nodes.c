@@ -64,7 +64,8 @@ bool doctor_check_own_node(struct doctor *d)
                     NULL, true);
     } else if (d->node.json == NULL) {
         DOCTOR_FIND(d, "node-deleted", textf("The node %s was deleted.", d->host->name),
-                    "The kubelet registers it when it starts. It may get another pod range, so recreate its pods afterwards.",
+                    "The kubelet registers it when it starts. It may get another pod range, so "
+                    "recreate its pods afterwards.",
                     textf("%s\nkeelson sync", manager_command("restart", COMPONENT_KUBELET)));
     } else if (!health_node_is_ready(d->node.json)) {
         report_not_ready(d);
