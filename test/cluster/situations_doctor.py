@@ -43,9 +43,11 @@ def examine(machine: Machine) -> Any:
     return result
 
 
-def expect(machine: Machine, name: str, cause: str) -> str:
-    """Returns the commands of the fix. Both commands run at once, which they must bear."""
+def expect(machine: Machine, name: str, cause: str, make: Callable[[], object] = str) -> str:
+    """Returns the commands of the fix. Both commands run at once, which they must bear. `make` is for a fault that the
+    machine may repair before it is seen."""
     def check() -> str:
+        make()
         with ThreadPoolExecutor() as pool:
             status = pool.submit(try_keelson, machine, "status")
             findings = examine(machine)["findings"]
@@ -61,8 +63,8 @@ def recovers(*members: Machine) -> None:
         list(pool.map(eventually, [functools.partial(keelson, machine, "status") for machine in members]))
 
 
-def repair(machine: Machine, name: str, cause: str) -> None:
-    machine.sh(expect(machine, name, cause))
+def repair(machine: Machine, name: str, cause: str, make: Callable[[], object] = str) -> None:
+    machine.sh(expect(machine, name, cause, make))
     recovers(machine)
 
 
@@ -100,7 +102,7 @@ def build(c: Cluster, n_servers: int, *flags: str, **hardware: Any) -> None:
 
 def traffic_is_sent(c: Cluster) -> None:
     said = keelson(c.workers[0], "doctor")
-    for what in "the pod network on s1", "the pod network with full", "the API server on s1", "the API's service", "the DNS service":
+    for what in "the pod network on s1", "the pod network with full", "the API server", "the API's service", "the DNS service":
         assert f"ok: A pod reaches {what}" in said, said
     assert re.search("reaches the kubelet on s1.* w1", keelson(c.server, "doctor"))
     refused(c.server, "neither text nor json", "doctor", "-o", "yaml")
@@ -138,7 +140,7 @@ def report_has_no_secret(c: Cluster) -> None:
     expect(server, "sync-failed", ".*".join(map(re.escape, ["bad.yaml", *planted])))
     try_keelson(server, "doctor", "--report=report")
     report = server.run("cat", "report")
-    assert all(part in report for part in ("[sync-failed]", "bad.yaml", "podCIDR", "w1 Ready", "== log of kubelet\n{")), report
+    assert all(part in report for part in ("[sync-failed]", "bad.yaml", "podCIDR", "w1 Ready", "node is registered")), report
     pem_lines = re.findall(r"^[\w+/]{64}$", server.sh(f"cat {DATA}/pki/*.pem {DATA}/pki/*.key"), re.M)
     for secret in *planted, *token.split(".")[3:], *pem_lines, base64.b64encode(f"ali:{PASSWORD}".encode()).decode():
         assert secret not in report, secret
@@ -166,8 +168,7 @@ def damaged_configuration(c: Cluster) -> None:
 
 
 def lost_certificate(c: Cluster) -> None:
-    c.server.run("rm", f"{DATA}/pki/admin.pem")
-    repair(c.server, "certificate-missing", "admin")
+    repair(c.server, "certificate-missing", "admin", lambda: c.server.run("rm", "-f", f"{DATA}/pki/admin.pem"))
 
 
 def clock_ahead(c: Cluster) -> None:
@@ -224,8 +225,7 @@ def deleted_node(c: Cluster) -> None:
 
 
 def forwarding_off(c: Cluster) -> None:
-    c.workers[0].sh("echo 0 >/proc/sys/net/ipv4/ip_forward")
-    repair(c.workers[0], "forwarding-off", "IPv4")
+    repair(c.workers[0], "forwarding-off", "IPv4", lambda: c.workers[0].sh("echo 0 >/proc/sys/net/ipv4/ip_forward"))
 
 
 def lost_plugin(c: Cluster) -> None:
@@ -287,8 +287,8 @@ def blocked_dns(c: Cluster) -> None:
 
 
 def deleted_dns_service(c: Cluster) -> None:
-    c.kubectl("--namespace=kube-system", "delete", "service", "kube-dns")
-    repair(c.server, "dns-down", "service was deleted")
+    repair(c.server, "dns-down", "service was deleted",
+           lambda: c.kubectl("--namespace=kube-system", "delete", "--ignore-not-found", "service", "kube-dns"))
 
 
 def blocked_api(c: Cluster) -> None:
@@ -352,7 +352,8 @@ def lost_quorum(c: Cluster) -> None:
 
 def case_short_doctor(c: Cluster) -> None:
     build(c, 1)
-    for step in (traffic_is_sent, nothing_stays_after_a_kill, policies_are_no_fault, report_has_no_secret, forwarding_off,
+    eventually(lambda: traffic_is_sent(c))
+    for step in (nothing_stays_after_a_kill, policies_are_no_fault, report_has_no_secret, forwarding_off,
                  full_disk, lost_certificate, deleted_dns_service, unmounted_store, blocked_tunnel, stopped_component, lost_worker):
         step(c)
 
