@@ -21,6 +21,7 @@ struct rpc_exchange;
 struct rpc_proxy {
     struct net_addr address;
     struct tls_context *tls; /* towards the proxy; NULL: in the clear */
+    const char *fields;      /* more for CONNECT, each with its line end; may be NULL */
 };
 
 struct rpc_exchange_ops {

@@ -143,7 +143,7 @@ int rpc_tunnel_open(struct loop *l,
     t->waiting = waiting;
     if (http_request_begin(&request, VIEW_LITERAL("CONNECT"),
                            view_str(net_addr_text(target, address)), target)) {
-        buf_append_str(&request, "\r\n");
+        buf_printf(&request, "%s\r\n", proxy->fields != NULL ? proxy->fields : "");
         err = request.failed ? KVS_E_NOMEM
                              : rpc_exchange_start(l, &proxy->address, proxy->tls,
                                                   buf_view(&request), false, &ops, t, &t->proxy);

@@ -1,0 +1,33 @@
+/* The objects of an S3-compatible store, named by "s3://BUCKET/KEY". The bucket is sent as a part
+ * of the path. */
+#ifndef CLUSTER_BACKUP_S3_H
+#define CLUSTER_BACKUP_S3_H
+
+#include <stdio.h>
+
+#include "cluster/backup/http.h"
+#include "cluster/backup/s3_text.h"
+
+#define S3_SCHEME "s3://"
+
+struct s3 {
+    const struct http_server *server;
+    const struct http_server *proxy; /* NULL: none */
+    const char *ca;                  /* PEM; "": the system's */
+    const char *region;
+    struct s3_credentials credentials;
+    /* A file that names the upload in progress, so that the next one can discard the parts of a
+     * killed process. May be NULL. */
+    const char *journal;
+};
+
+/* Writes the content of a file, and prints its errors. */
+typedef bool s3_content_fn(FILE *to, const void *argument);
+
+/* `folder` ends with a slash. The names directly in it that begin with `start`. */
+yyjson_mut_val *s3_list(const struct s3 *s, const char *folder, const char *start);
+bool s3_write(const struct s3 *s, const char *url, s3_content_fn *content, const void *argument);
+FILE *s3_read(const struct s3 *s, const char *url);
+bool s3_remove(const struct s3 *s, const char *url);
+
+#endif
