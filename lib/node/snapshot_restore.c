@@ -306,20 +306,31 @@ static void remove_folder(const char *path)
     (void)nftw(path, remove_one, RESTORE_FOLDERS, FTW_DEPTH | FTW_PHYS);
 }
 
-/* Of a log directory that was empty before. */
+static int remove_file(void *dir, const char *name)
+{
+    char path[2 * RESTORE_PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%s/%s", (const char *)dir, name);
+    (void)unlink(path);
+    return 0;
+}
+
+/* Of a log directory that was empty before. It may be a link or a mount point. */
 static void remove_wal_files(const char *path, bool made)
 {
-    remove_folder(path);
-    if (!made) {
-        (void)mkdir(path, 0700);
+    (void)disk_posix()->list(NULL, path, remove_file, (void *)(uintptr_t)path);
+    if (made) {
+        (void)rmdir(path);
     }
 }
 
-/* What a restore left that was killed is no content. */
+/* What a restore left that was killed is no content, nor is what a new file system has. */
 static int refuse_entry(void *ctx, const char *name)
 {
     (void)ctx;
-    return strcmp(name, KVS_NODE_RESTORE_PART) == 0 ? 0 : KVS_E_INVALID;
+    return strcmp(name, KVS_NODE_RESTORE_PART) == 0 || strcmp(name, "lost+found") == 0
+               ? 0
+               : KVS_E_INVALID;
 }
 
 static bool restore_has_wal_dir(const struct restore *r)
