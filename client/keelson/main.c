@@ -6,6 +6,7 @@
 #include "agent/agent.h"
 #include "agent/tunnel.h"
 #include "agent/vip.h"
+#include "cluster/installed/disks.h"
 #include "local-node/node.h"
 #include "local-node/node_config.h"
 #include "local-node/port_forward.h"
@@ -44,6 +45,9 @@ int main(int argc, char **argv)
     }
     if (strcmp(first, "run-vip") == 0) {
         return vip_run() ? 0 : 1;
+    }
+    if (strcmp(first, "run-on-disks") == 0) {
+        return disks_run(argc - 2, argv + 2);
     }
     if (strcmp(first, "run-port") == 0) {
         return port_forward_main(argc - 2, argv + 2);

@@ -1,7 +1,7 @@
 if(NOT TARGET kvs_kube_pki)
   return()
 endif()
-foreach(module script plan local installed)
+foreach(module script backup plan local installed)
   file(GLOB ${module} CONFIGURE_DEPENDS ${module}/*.c)
 endforeach()
 
@@ -12,6 +12,7 @@ add_custom_command(OUTPUT template_files.c
   VERBATIM)
 
 kvs_module(cluster_script SRCS ${script} DEPS kube kube_client kube_encryption)
+kvs_module(cluster_backup SRCS ${backup} DEPS cluster_script rpc LIBS PkgConfig::OPENSSL PkgConfig::SODIUM)
 kvs_module(cluster_plan SRCS ${plan} ${CMAKE_CURRENT_BINARY_DIR}/template_files.c DEPS cluster_script flags)
 kvs_module(cluster_local SRCS ${local} DEPS cluster_plan kube_pki)
-kvs_module(cluster_installed SRCS ${installed} DEPS cluster_plan kube_pki LIBS PkgConfig::OPENSSL)
+kvs_module(cluster_installed SRCS ${installed} DEPS cluster_backup gzip cluster_plan kube_pki LIBS PkgConfig::OPENSSL)

@@ -1,27 +1,24 @@
 #include "agent.h"
 
-#include <fcntl.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/checksum.h"
 #include "base/notify.h"
 #include "cluster/installed/address.h"
+#include "cluster/installed/backup.h"
+#include "cluster/installed/backup_settings.h"
 #include "cluster/installed/nat.h"
-#include "cluster/installed/settings.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "failover.h"
+#include "job.h"
 #include "loop/heap.h"
 
-#define OUTPUT HOST_RUN "/sync-output"
-
-enum { TICK_MS = 1000, PERIOD_S = 3600, RETRY_MIN_MS = 1000, RETRY_MAX_MS = 30000 };
+enum { TICK_MS = 1000, PERIOD_S = 3600, SYNC_RETRY_MS = 30000, BACKUP_RETRY_MS = 600000 };
 
 struct agent {
     struct loop *loop;
@@ -32,10 +29,8 @@ struct agent {
     uint64_t address_hash;
     uint64_t inputs_hash;
     bool inputs_changed;
-    bool is_due;
-    pid_t child; /* 0: none */
-    uint64_t retry_ms;
-    uint64_t retry_at_ms; /* 0: the last sync succeeded */
+    struct job sync;
+    struct job backup; /* apart, so that a slow place delays no sync */
 };
 
 static uint64_t hash_text(const char *text, uint64_t hash)
@@ -107,7 +102,8 @@ static bool follow_servers(struct agent *a, const struct host *h)
 /* A change counts once the inputs have been stable for a tick, since files may be half copied. */
 static void follow_inputs(struct agent *a, const struct host *h)
 {
-    int64_t backups_s = h->is_server ? settings_backup_interval_s(h->cluster) : 0;
+    int64_t backups_s =
+        h->is_server || backup_is_sent(h->cluster, false) ? backup_interval_s(h->cluster) : 0;
     int64_t period_s = backups_s > 0 && backups_s < PERIOD_S ? backups_s : PERIOD_S;
     const char *address = address_current(h);
     uint64_t hash = hash_text(address == NULL ? "" : address, (uint64_t)(time(NULL) / period_s));
@@ -119,73 +115,47 @@ static void follow_inputs(struct agent *a, const struct host *h)
         a->address_hash = hash_text(address, 0);
     }
     hash = hash_folder(HOST_IMAGES, hash_status("/etc/resolv.conf", hash));
+    hash = hash_status(BACKUP_CREDENTIALS, hash);
     if (h->is_server) {
         hash = hash_folder(HOST_MANIFESTS, hash);
     }
     if (hash == a->inputs_hash && a->inputs_changed) {
-        a->is_due = true;
+        a->sync.is_due = true;
     }
     a->inputs_changed = hash != a->inputs_hash;
     a->inputs_hash = hash;
 }
 
-static void sync_ended(struct agent *a, bool ok)
-{
-    a->child = 0;
-    (void)fputs(text_of(files_read(OUTPUT)), stderr);
-    if (ok) {
-        (void)unlink(HOST_PROBLEMS);
-        a->retry_ms = RETRY_MIN_MS;
-        a->retry_at_ms = 0;
-        return;
-    }
-    (void)rename(OUTPUT, HOST_PROBLEMS);
-    a->retry_at_ms = loop_now_ms(a->loop) + a->retry_ms;
-    a->retry_ms = 2 * a->retry_ms < RETRY_MAX_MS ? 2 * a->retry_ms : RETRY_MAX_MS;
-}
-
-static void sync_start(struct agent *a)
-{
-    const char *program = host_program("keelson");
-    posix_spawn_file_actions_t actions;
-    int err;
-
-    a->is_due = false;
-    a->failover.has_news = false;
-    (void)files_make_dir(HOST_RUN, 0700); /* the spawn reports a failure */
-    (void)posix_spawn_file_actions_init(&actions);
-    (void)posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, OUTPUT,
-                                           O_WRONLY | O_CREAT | O_TRUNC, 0600);
-    err = posix_spawn(&a->child, program, &actions, NULL, (char *const *)ARGS(program, "sync"),
-                      environ);
-    (void)posix_spawn_file_actions_destroy(&actions);
-    if (err != 0) {
-        sync_ended(a, fail("cannot run %s: %s", program, strerror(err)));
-    }
-}
-
 static void agent_tick(struct loop_timer *t)
 {
     struct agent *a = container_of(t, struct agent, tick);
+    uint64_t now_ms = loop_now_ms(a->loop);
+    bool has_synced = job_collect(&a->sync, now_ms);
     struct host h;
-    int status;
 
-    if (a->child != 0 && waitpid(a->child, &status, WNOHANG) == a->child) {
-        sync_ended(a, WIFEXITED(status) && WEXITSTATUS(status) == 0);
-    }
+    (void)job_collect(&a->backup, now_ms);
     if (host_load(&h) && follow_servers(a, &h)) {
         follow_inputs(a, &h);
     }
-    if (a->child == 0 && (a->is_due || a->failover.has_news ||
-                          (a->retry_at_ms != 0 && loop_now_ms(a->loop) >= a->retry_at_ms))) {
-        sync_start(a);
+    /* Settings, credentials or the period may be new. A sync that keeps failing hurries no retry.
+     */
+    if (has_synced && backup_is_sent(h.cluster, h.is_server) &&
+        (a->sync.retry_ms == 0 || a->backup.retry_ms == 0)) {
+        a->backup.is_due = true;
     }
+    a->sync.is_due = a->sync.is_due || a->failover.has_news;
+    a->failover.has_news = false;
+    job_start_if_due(&a->sync, now_ms);
+    job_start_if_due(&a->backup, now_ms);
     scratch_reset();
 }
 
 bool agent_run(void)
 {
-    static struct agent a = {.retry_ms = RETRY_MIN_MS};
+    static struct agent a = {.sync = {"sync", NULL, HOST_RUN "/sync-output", HOST_PROBLEMS,
+                                      .retry_max_ms = SYNC_RETRY_MS},
+                             .backup = {"backup", "--scheduled", BACKUP_OUTPUT, BACKUP_PROBLEMS,
+                                        .retry_max_ms = BACKUP_RETRY_MS}};
     struct host h;
 
     if (loop_new(&a.loop) != 0) {

@@ -3,6 +3,7 @@
 #define KEELSON_HOST_CMD_H
 
 #include "cluster/installed/settings.h"
+#include "cmd_backup.h"
 
 bool cmd_init(const struct settings_flags *flags);
 /* `token` may be NULL. */
@@ -10,7 +11,9 @@ bool cmd_join(const char *server,
               const char *token,
               bool as_server,
               const struct settings_flags *flags);
-bool cmd_restore(const char *file, const struct settings_flags *flags);
+bool cmd_restore(const char *file,
+                 const struct settings_flags *flags,
+                 const struct backup_flags *backup);
 bool cmd_reset(bool delete_volumes, bool force);
 bool cmd_remove(const char *name);
 /* `source` NULL: the programs beside this command. */

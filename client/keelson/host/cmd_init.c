@@ -7,6 +7,7 @@
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
 #include "cluster/installed/sync.h"
+#include "cluster/installed/unread.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/user_flags.h"
 #include "cluster/script/files.h"
@@ -31,7 +32,7 @@ static bool create(struct host *h, yyjson_mut_val *given)
     }
     h->address = json_str(h->machine, "address");
     /* Once the store exists, it holds addresses from the ranges. */
-    return settings_merge(h->cluster, given, !files_exists(HOST_STORE)) &&
+    return settings_merge(h->cluster, given, files_is_empty(HOST_STORE)) &&
            preflight_check_virtual_address(h) && enroll_begin(h) && ensure_keys() &&
            enroll_first_server(h) && enroll_finish(h);
 }
@@ -90,7 +91,8 @@ bool cmd_init(const struct settings_flags *flags)
         return false;
     }
     given = settings_gather(flags, h.cluster);
-    if (given == NULL || !settings_place(h.machine, given, NULL)) {
+    if (given == NULL || !unread_check(&h, given, flags->config) ||
+        !settings_place(h.machine, given, NULL)) {
         return false;
     }
     if (enroll_is_pending(&h)) {

@@ -11,6 +11,7 @@
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
 #include "cluster/installed/sync.h"
+#include "cluster/installed/unread.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/user_flags.h"
 #include "cluster/script/files.h"
@@ -166,7 +167,7 @@ static bool join(struct join *j, const struct settings_flags *flags)
     j->api = j->has_token ? contact_open(j->contact, &j->token)
                           : api_open(HOST_NODE_CONF, textf("https://%s", j->contact));
     h->cluster = j->api == NULL ? NULL : fetch_cluster(j);
-    if (h->cluster == NULL || !check_name(j)) {
+    if (h->cluster == NULL || !check_name(j) || !unread_check(h, given, flags->config)) {
         return false;
     }
     if (h->is_server && !enroll_is_pending(h) &&

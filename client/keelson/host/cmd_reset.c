@@ -1,6 +1,8 @@
 /* keelson reset and keelson remove: a machine leaves the cluster, or is removed from it. */
 #include <stdio.h>
 
+#include "cluster/installed/backup.h"
+#include "cluster/installed/disks.h"
 #include "cluster/installed/drain.h"
 #include "cluster/installed/enroll.h"
 #include "cluster/installed/health.h"
@@ -100,6 +102,23 @@ static bool leave(struct host *h, struct api *api)
     return (!h->is_server || shared_set_server(h, api, h->name, NULL)) && delete_node(api, h->name);
 }
 
+static bool save_cluster(const struct host *h, bool force)
+{
+    const char *path;
+
+    if (!is_last_server(h) || enroll_is_pending(h) || files_is_empty(HOST_STORE)) {
+        return true;
+    }
+    path = backup_write_last(h);
+    if (path != NULL) {
+        (void)printf("This is the last server. To get the cluster back: keelson restore %s\n",
+                     path);
+    }
+    return path != NULL || force ||
+           fail("nothing was deleted, since this is the last server and no backup could be taken; "
+                "keelson reset --force continues without one");
+}
+
 /* Marks the machine first, so that no sync registers it again and a repetition skips this. */
 static bool leave_once(struct host *h, bool force)
 {
@@ -119,6 +138,9 @@ static bool leave_once(struct host *h, bool force)
                     "which stops the cluster unless most servers are still healthy; run keelson "
                     "backup first");
     }
+    if (!save_cluster(h, force)) {
+        return false;
+    }
     if (!has_left && !is_last_server(h)) {
         (void)printf("If the cluster still exists, run keelson remove %s on a server.\n", h->name);
     }
@@ -134,7 +156,10 @@ bool cmd_reset(bool delete_volumes, bool force)
     if (!host_lock()) {
         return false;
     }
-    if (!files_exists(HOST_MACHINE)) {
+    if (!disks_check(COMPONENT_COUNT) && !force) {
+        return fail("keelson reset --force continues, and leaves what is on that disk");
+    }
+    if (!files_exists(HOST_MACHINE) && !(force && cmd_host_is_member())) {
         (void)printf("This machine is not part of a cluster.\n");
         return !delete_volumes || yyjson_mut_arr_size(files_list(HOST_VOLUMES)) == 0 ||
                fail("the volumes in " HOST_VOLUMES " were not deleted, since they may belong to "

@@ -3,10 +3,13 @@
 #include <stdio.h>
 
 #include "cluster/installed/archive.h"
+#include "cluster/installed/data_dir.h"
+#include "cluster/installed/disks.h"
 #include "cluster/installed/enroll.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/preflight.h"
 #include "cluster/installed/shared.h"
+#include "cluster/installed/unread.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
@@ -43,23 +46,26 @@ static bool restore_files(yyjson_mut_val *files)
 }
 
 /* The revision jumps ahead, so that clients that have seen later changes list everything again. */
-static bool restore_store(const struct host *h, const char *file)
+static bool restore_store(const struct host *h, struct backup_source *source, const char *state)
 {
     const char *url = textf("https://%s:" HOST_PEER_PORT, address_host(h->address));
+    yyjson_mut_val *again;
     FILE *snapshot;
     bool ok;
 
     /* An earlier attempt may have started them. */
     manager_stop(MANAGER_ALL);
-    if (!files_remove(HOST_STORE "/store") || !files_remove(HOST_STORE "/wal") ||
-        !files_remove(HOST_STORE "/lock") || !files_make_dir(WORK, 0700)) {
+    if (!files_clear(HOST_STORE) || !files_make_dir(WORK, 0700)) {
         return false;
     }
     snapshot = fopen(SNAPSHOT, "we");
     if (snapshot == NULL) {
         return fail("cannot create " SNAPSHOT ": %s", strerror(errno));
     }
-    ok = archive_read(file, snapshot) != NULL;
+    source->archive.snapshot = snapshot;
+    again = backup_source_read(source);
+    ok = again != NULL && (text_is(json_text(again), state) ||
+                           fail("%s has changed while it was read", source->archive.name));
     (void)fclose(snapshot);
     ok = ok && run_checked(ARGS("env", "-i", host_program("kvctl"), "snapshot", "restore",
                                 (SNAPSHOT), ("--data-dir=" HOST_STORE), textf("--name=%s", h->name),
@@ -94,12 +100,15 @@ static const char *release_claims(const struct host *h, struct api *api)
     return ok ? others : NULL;
 }
 
-static bool prepare(struct host *h, yyjson_mut_val *state, const struct settings_flags *flags)
+static bool prepare(struct host *h,
+                    yyjson_mut_val *state,
+                    yyjson_mut_val *given,
+                    const struct settings_flags *flags)
 {
-    yyjson_mut_val *given = settings_gather(flags, NULL);
     yyjson_mut_val *changes = flags->config != NULL ? given : jsonf("{}");
 
-    /* Of a file that the user did not name, only name and address count. It may be outdated. */
+    /* Of a file that the user did not name, only the machine's settings count. It may be outdated.
+     */
     if (flags->config == NULL && flags->virtual_address != NULL) {
         json_set_str(changes, "virtualAddress", flags->virtual_address);
     }
@@ -109,7 +118,7 @@ static bool prepare(struct host *h, yyjson_mut_val *state, const struct settings
         return fail("the backup lacks the cluster's keys or settings");
     }
     json_set(h->cluster, "servers", NULL);
-    if (given == NULL || !settings_place(h->machine, given, NULL) ||
+    if (!unread_check(h, given, flags->config) || !settings_place(h->machine, given, NULL) ||
         !settings_merge(h->cluster, changes, false)) {
         return false;
     }
@@ -119,9 +128,41 @@ static bool prepare(struct host *h, yyjson_mut_val *state, const struct settings
            fail("choose another one with --virtual-address, or none with --virtual-address=");
 }
 
-bool cmd_restore(const char *file, const struct settings_flags *flags)
+/* A volume is bound to the name of its node. */
+static bool claim_volumes(yyjson_mut_val *state, yyjson_mut_val *machine)
 {
-    yyjson_mut_val *state;
+    const char *node = json_str(state, "node");
+
+    if (*json_str(machine, "name") == '\0') {
+        json_set_str(machine, "name", node);
+    }
+    return text_is(json_str(machine, "name"), node) ||
+           fail("the volumes in this backup belong to the node %s, not %s; use that name, or "
+                "--only cluster",
+                node, json_str(machine, "name"));
+}
+
+static bool
+restore_volumes(struct backup_source *source, yyjson_mut_val *state, yyjson_mut_val *given)
+{
+    yyjson_mut_val *member = json_parse(files_read(HOST_MACHINE));
+    yyjson_mut_val *machine = jsonf("{}");
+
+    if (!host_lock() || !claim_volumes(state, member != NULL ? member : given) ||
+        !disks_check(COMPONENT_COUNT) || !data_dir_choose(machine, given) ||
+        !data_dir_link(machine) || backup_source_read(source) == NULL) {
+        return false;
+    }
+    return member != NULL ||
+           printf("Now join this machine with --name %s.\n", json_str(state, "node")) > 0;
+}
+
+static bool restore_cluster(struct backup_source *source,
+                            yyjson_mut_val *state,
+                            yyjson_mut_val *given,
+                            const struct settings_flags *flags)
+{
+    const char *as_read = json_text(state);
     const char *others;
     struct api *api;
     struct host h;
@@ -133,10 +174,9 @@ bool cmd_restore(const char *file, const struct settings_flags *flags)
         return fail("this machine is part of a cluster; run keelson reset first, which keeps "
                     "backups and volumes");
     }
-    state = archive_read(file, NULL);
-    if (state == NULL || !prepare(&h, state, flags) || !enroll_begin(&h) ||
+    if (!prepare(&h, state, given, flags) || !enroll_begin(&h) ||
         !keys_save(kube_json_get(state, "keys")) || !restore_files(kube_json_get(state, "files")) ||
-        !restore_store(&h, file) || !enroll_first_server(&h)) {
+        !restore_store(&h, source, as_read) || !enroll_first_server(&h)) {
         return false;
     }
     api = api_open(HOST_MASTER_CONF, HOST_LOCAL_API);
@@ -152,4 +192,33 @@ bool cmd_restore(const char *file, const struct settings_flags *flags)
                      others);
     }
     return enroll_print_welcome(&h);
+}
+
+bool cmd_restore(const char *file,
+                 const struct settings_flags *flags,
+                 const struct backup_flags *backup)
+{
+    const char *only = backup->only != NULL ? backup->only : "";
+    yyjson_mut_val *given = settings_gather(flags, NULL);
+    struct backup_source source;
+    yyjson_mut_val *state;
+    bool has_volumes;
+
+    if (given == NULL || !backup_source_open(&source, file, backup, given)) {
+        return false;
+    }
+    source.archive.skips_volumes = true; /* they may be large, so they are read only once */
+    state = backup_source_read(&source);
+    if (state == NULL) {
+        return false;
+    }
+    has_volumes = kube_json_get_bool(state, "volumes") && !text_is(only, "cluster");
+    source.archive.skips_volumes = !has_volumes;
+    source.archive.volumes = HOST_VOLUMES;
+    if (text_is(only, "volumes") || (has_volumes && json_find(state, "keys") == NULL)) {
+        return has_volumes ? restore_volumes(&source, state, given)
+                           : fail("%s has no volumes", file);
+    }
+    return (!has_volumes || claim_volumes(state, given)) &&
+           restore_cluster(&source, state, given, flags);
 }

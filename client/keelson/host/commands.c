@@ -3,6 +3,7 @@
 
 #include "base/duration.h"
 #include "cluster/installed/programs.h"
+#include "cluster/installed/spelling.h"
 #include "cluster/installed/token.h"
 #include "cmd.h"
 #include "manage.h"
@@ -12,7 +13,11 @@ static struct {
     struct settings_flags settings;
     const char *token;
     const char *ttl;
+    struct backup_flags backup;
     const char *verify;
+    const char *new_key;
+    bool list;
+    bool scheduled;
     bool control_plane;
     bool delete_volumes;
     bool force;
@@ -39,6 +44,11 @@ static bool is_word(const char *const *words, size_t n_words, const char *word)
         NULL, "name", FLAG_STRING, &given.settings.name, "NAME",                                   \
             "name of the node (the host name)"                                                     \
     }
+#define FLAG_DATA_DIR                                                                              \
+    {                                                                                              \
+        NULL, "data-dir", FLAG_STRING, &given.settings.data_dir, "FOLDER",                         \
+            "where the store, images and volumes are kept (/var/lib/keelson)"                      \
+    }
 #define FLAG_ADDRESS                                                                               \
     {                                                                                              \
         NULL, "address", FLAG_STRING, &given.settings.address, "IP",                               \
@@ -55,6 +65,7 @@ static bool is_word(const char *const *words, size_t n_words, const char *word)
 static const struct flag init_flags[] = {
     FLAG_CONFIG,
     FLAG_NAME,
+    FLAG_DATA_DIR,
     FLAG_ADDRESS,
     FLAG_VIRTUAL_ADDRESS,
     {NULL, "tls-san", FLAG_LIST, &given.settings.tls_sans, "NAME",
@@ -99,6 +110,7 @@ static const struct flag join_flags[] = {
      "reach this worker through a tunnel; --behind-nat=false never does (auto: if NAT is found)"},
     FLAG_CONFIG,
     FLAG_NAME,
+    FLAG_DATA_DIR,
     FLAG_ADDRESS,
     {NULL, "extra-config", FLAG_LIST, &given.settings.extra_config, "COMPONENT.FLAG=VALUE",
      "a flag for a component on this machine; COMPONENT.FLAG- removes it; may be repeated"},
@@ -140,7 +152,8 @@ static int run_token(const char *const *words, size_t n_words)
     programs_delegate();
     if (is_word(words, n_words, "create")) {
         if (given.ttl != NULL &&
-            (!duration_parse_ms(given.ttl, 365 * ttl_ms, &ttl_ms) || ttl_ms < 1000)) {
+            (!duration_parse_ms(spelling_duration(given.ttl), 365 * ttl_ms, &ttl_ms) ||
+             ttl_ms < 1000)) {
             (void)fail("--ttl: %s is not a duration from 1s to 8760h", text_quoted(given.ttl));
             return SUBCOMMAND_USAGE;
         }
@@ -186,7 +199,8 @@ static const struct subcommand reset_command = {
     .name = "reset",
     .summary = "leave the cluster and remove it from this machine",
     .description = "Stops this machine's pods, and removes what init or join created. Volumes, "
-                   "backups and your own files stay. On the last server, this deletes the cluster.",
+                   "backups and your own files stay. On the last server, this takes a backup and "
+                   "deletes the cluster.",
     .flags = reset_flags,
     .n_flags = ARRAY_LEN(reset_flags),
     .run = run_reset};
@@ -279,46 +293,121 @@ static const struct subcommand secrets_command = {
     .max_words = 1,
     .run = run_secrets};
 
+#define FLAG_KEY                                                                                   \
+    {                                                                                              \
+        NULL, "key", FLAG_STRING, &given.backup.key, "FILE",                                       \
+            "the secret key of an encrypted backup"                                                \
+    }
+#define FLAG_S3_ENDPOINT                                                                           \
+    {                                                                                              \
+        NULL, "s3-endpoint", FLAG_STRING, &given.backup.endpoint, "URL",                           \
+            "the store that has the bucket (backup.endpoint)"                                      \
+    }
+#define FLAG_S3_REGION                                                                             \
+    {                                                                                              \
+        NULL, "s3-region", FLAG_STRING, &given.backup.region, "NAME",                              \
+            "its region (backup.region, or us-east-1)"                                             \
+    }
+#define FLAG_S3_CA                                                                                 \
+    {                                                                                              \
+        NULL, "s3-ca", FLAG_STRING, &given.backup.ca, "FILE",                                      \
+            "its CA (backup.caFile, or the system's)"                                              \
+    }
+
 static const struct flag backup_flags[] = {
+    {NULL, "volumes", FLAG_BOOL, &given.backup.volumes, "",
+     "add this machine's volumes of the default storage class (backup.volumes)"},
+    {NULL, "encrypt-to", FLAG_LIST, &given.backup.encrypt_to, "KEY",
+     "encrypt for this public key; may be repeated (backup.encryptTo)"},
+    {NULL, "new-key", FLAG_STRING, &given.new_key, "FILE",
+     "write a new secret key instead, and print its public key"},
+    {NULL, "list", FLAG_BOOL, &given.list, "", "name the backups in the folder or bucket instead"},
     {NULL, "verify", FLAG_STRING, &given.verify, "FILE",
      "check an existing backup instead; works on any machine"},
+    {NULL, "scheduled", FLAG_BOOL, &given.scheduled, "",
+     "as the agent does: send a backup to backup.to if one is due, and delete old ones"},
+    FLAG_KEY,
+    FLAG_S3_ENDPOINT,
+    FLAG_S3_REGION,
+    FLAG_S3_CA,
 };
 
 static const struct subcommand backup_command;
 
+static bool backup_flags_conflict(size_t n_words)
+{
+    const struct backup_flags *f = &given.backup;
+    bool writes = f->volumes || f->encrypt_to.n > 0 || (n_words > 0 && !given.list);
+    bool names_store = f->endpoint != NULL || f->region != NULL || f->ca != NULL;
+
+    return writes + given.list + given.scheduled + (given.verify != NULL) +
+                   (given.new_key != NULL) >
+               1 ||
+           (f->key != NULL && given.verify == NULL) ||
+           (names_store && (given.scheduled || given.new_key != NULL));
+}
+
 static int run_backup(const char *const *words, size_t n_words)
 {
+    if (backup_flags_conflict(n_words) || is_word(words, n_words, "")) {
+        return subcommand_usage(&backup_command);
+    }
     if (given.verify != NULL) {
-        return n_words == 0 ? status_of(manage_verify_backup(given.verify))
-                            : subcommand_usage(&backup_command);
+        return status_of(cmd_backup_verify(given.verify, &given.backup));
+    }
+    if (given.new_key != NULL) {
+        return status_of(cmd_backup_new_key(given.new_key));
+    }
+    if (given.list) {
+        return status_of(cmd_backup_list(words[0], &given.backup));
     }
     if (is_word(words, n_words, "-")) {
         (void)fail("a backup cannot be written to standard output; name a file");
         return SUBCOMMAND_USAGE;
     }
     programs_delegate();
-    return status_of(manage_backup(words[0]));
+    return status_of(given.scheduled ? cmd_backup_scheduled()
+                                     : cmd_backup(words[0], &given.backup));
 }
 
 static const struct subcommand backup_command = {
     .name = "backup",
-    .synopsis = "[FILE]",
+    .synopsis = "[PLACE]",
     .summary = "write the store, keys and settings to one file",
-    .description = "Run this on a server. The default is a new file in /var/lib/keelson/backups. "
-                   "The file gives full control of the cluster. It does not contain volumes.",
+    .description = "Run this on a server, or with --volumes on any machine. PLACE is a new file, a "
+                   "folder or s3://BUCKET/FOLDER; the default is the setting backup.to, or else "
+                   "/var/lib/keelson/backups. Unless it is encrypted, the file gives full control "
+                   "of the cluster.",
     .max_words = 1,
     .flags = backup_flags,
     .n_flags = ARRAY_LEN(backup_flags),
     .run = run_backup};
 
-static const struct flag restore_flags[] = {FLAG_CONFIG, FLAG_NAME, FLAG_ADDRESS,
-                                            FLAG_VIRTUAL_ADDRESS};
+static const struct flag restore_flags[] = {
+    FLAG_CONFIG,
+    FLAG_NAME,
+    FLAG_ADDRESS,
+    FLAG_VIRTUAL_ADDRESS,
+    FLAG_DATA_DIR,
+    {NULL, "only", FLAG_STRING, &given.backup.only, "PART",
+     "cluster, or volumes, which also works on a member (all that the backup has)"},
+    FLAG_KEY,
+    FLAG_S3_ENDPOINT,
+    FLAG_S3_REGION,
+    FLAG_S3_CA,
+};
 
 static const struct subcommand restore_command;
 
 static int run_restore(const char *const *words, size_t n_words)
 {
-    return n_words == 1 ? status_of(cmd_restore(words[0], &given.settings))
+    const char *only = given.backup.only;
+
+    if (only != NULL && !text_is(only, "cluster") && !text_is(only, "volumes")) {
+        (void)fail("--only: %s is not cluster or volumes", text_quoted(only));
+        return SUBCOMMAND_USAGE;
+    }
+    return n_words == 1 ? status_of(cmd_restore(words[0], &given.settings, &given.backup))
                         : subcommand_usage(&restore_command);
 }
 
@@ -327,7 +416,8 @@ static const struct subcommand restore_command = {
     .synopsis = "FILE",
     .summary = "create a cluster from a backup",
     .description = "This machine becomes the only server; others join as after keelson init. The "
-                   "servers of the old cluster must be gone or reset.",
+                   "servers of the old cluster must be gone or reset. FILE may be in a bucket: "
+                   "s3://BUCKET/NAME. A worker's backup restores only its volumes.",
     .max_words = 1,
     .flags = restore_flags,
     .n_flags = ARRAY_LEN(restore_flags),

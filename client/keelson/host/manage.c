@@ -5,8 +5,6 @@
 
 #include "cluster/installed/addons.h"
 #include "cluster/installed/apply.h"
-#include "cluster/installed/archive.h"
-#include "cluster/installed/backup.h"
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/fallback.h"
 #include "cluster/installed/health.h"
@@ -143,25 +141,6 @@ bool manage_rotate_encryption(void)
     struct host h;
 
     return host_begin(&h, true) && rotation_replace_encryption(&h);
-}
-
-bool manage_backup(const char *path)
-{
-    struct host h;
-
-    if (!host_begin(&h, true) || (path != NULL && !backup_write(&h, path))) {
-        return false;
-    }
-    path = path != NULL ? path : backup_write_kind(&h, "manual", false);
-    return path != NULL && printf("Wrote and verified %s.\n", path) > 0;
-}
-
-bool manage_verify_backup(const char *path)
-{
-    yyjson_mut_val *state = archive_read(path, NULL);
-
-    return state != NULL &&
-           printf("%s is intact; it was taken at %s.\n", path, json_str(state, "created")) > 0;
 }
 
 bool manage_sync(bool start)

@@ -15,8 +15,6 @@ bool manage_renew_certificates(void);
 bool manage_rotate_authorities(void);
 bool manage_list_encryption(void);
 bool manage_rotate_encryption(void);
-bool manage_backup(const char *path); /* NULL: the default */
-bool manage_verify_backup(const char *path);
 bool manage_sync(bool start);
 
 #endif

@@ -47,7 +47,7 @@ static bool admin_replace(struct kvs_view text)
     options.mode = old.st_mode & 0777;
     options.uid = old.st_uid;
     options.gid = old.st_gid;
-    err = file_replace(HOST_ADMIN, text, &options);
+    err = file_replace(files_resolve(HOST_ADMIN), text, &options);
     return err == 0 || fail("cannot write " HOST_ADMIN ": %s", strerror(err));
 }
 

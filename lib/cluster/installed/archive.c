@@ -1,184 +1,173 @@
 #include "cluster/installed/archive.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
 
-#include <openssl/evp.h>
-#include <openssl/sha.h>
+#include "cluster/backup/age.h"
+#include "cluster/backup/volumes.h"
+#include "gzip/stream.h"
 
-enum {
-    BLOCK = 512,
-    CHUNK_BYTES = 64 * 1024,
-    /* Offsets in a header. */
-    AT_MODE = 100,
-    AT_UID = 108,
-    AT_GID = 116,
-    AT_SIZE = 124,
-    AT_TIME = 136,
-    AT_SUM = 148,
-    AT_TYPE = 156,
-    AT_MAGIC = 257,
-    SUM_LEN = 8,
-    NUMBER_LEN = 12,
-};
+#define NOT_OURS "it is not a file of keelson backup, or its beginning is damaged"
 
-#define MEMBER_BYTES_MAX 077777777777ULL
-
-static const char zeros[2 * BLOCK];
-
-static size_t padding(uint64_t size)
-{
-    return (size_t)((BLOCK - size % BLOCK) % BLOCK);
-}
-
-static unsigned header_sum(const char header[BLOCK])
-{
-    unsigned sum = 0;
-
-    for (size_t i = 0; i < BLOCK; i++) {
-        sum += i >= AT_SUM && i < AT_SUM + SUM_LEN ? ' ' : (unsigned char)header[i];
-    }
-    return sum;
-}
-
-/* Copies `size` bytes (`to` may be NULL), and appends their line to `sums`. */
-static bool copy_member(FILE *from, FILE *to, uint64_t size, const char *name, const char **sums)
-{
-    uint8_t chunk[CHUNK_BYTES];
-    uint8_t sum[SHA256_DIGEST_LENGTH] = {0};
-    EVP_MD_CTX *hash = EVP_MD_CTX_new();
-    bool ok = hash != NULL && EVP_DigestInit_ex(hash, EVP_sha256(), NULL) == 1;
-
-    while (ok && size > 0) {
-        size_t len = size < sizeof chunk ? (size_t)size : sizeof chunk;
-
-        ok = fread(chunk, 1, len, from) == len && (to == NULL || fwrite(chunk, 1, len, to) == len);
-        ok = ok && EVP_DigestUpdate(hash, chunk, len) == 1;
-        size -= len;
-    }
-    ok = ok && EVP_DigestFinal_ex(hash, sum, NULL) == 1;
-    EVP_MD_CTX_free(hash);
-    *sums = textf("%s%s  %s\n", *sums, text_hex(view_make(sum, sizeof sum)), name);
-    return ok;
-}
+enum { LAYERS_MAX = 3 };
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-/* Closes `from`, which may be NULL. */
-static bool write_member(FILE *to, const char *name, FILE *from, uint64_t size, const char **sums)
+/* The content is `text`, or if that is NULL the file. Appends its line to `sums`. */
+static bool
+write_member(struct tar *t, const char *name, const char *text, FILE *from, const char **sums)
 {
-    char header[BLOCK] = "";
+    struct tar_entry e = {.type = TAR_FILE, .mode = 0600, .time_s = (uint64_t)time(NULL)};
+    char chunk[TAR_CHUNK_BYTES];
+    struct stat info = {0};
+    bool ok = from == NULL || fstat(fileno(from), &info) == 0;
+
+    (void)snprintf(e.name, sizeof e.name, "%s", name);
+    e.size = text != NULL ? strlen(text) : (uint64_t)info.st_size;
+    ok = ok && tar_put_entry(t, &e);
+    (void)tar_sum(t);
+    ok = ok && (text == NULL || tar_put(t, text, e.size));
+    for (uint64_t left = (uint64_t)info.st_size, len; ok && left > 0; left -= len) {
+        len = left < sizeof chunk ? left : sizeof chunk;
+        ok = fread(chunk, 1, len, from) == len && tar_put(t, chunk, len);
+    }
+    *sums = textf("%s%s  %s\n", *sums, tar_sum(t), name);
+    return ok && tar_put_padding(t, e.size);
+}
+
+static bool cannot_write(const struct archive *a)
+{
+    return errno != ECANCELED && fail("cannot write %s: %s", a->name, strerror(errno));
+}
+
+bool archive_write(FILE *to, const struct archive *a, yyjson_mut_val *state)
+{
+    FILE *plain = yyjson_mut_arr_size(a->keys) > 0 ? age_encrypt(to, a->keys) : to;
+    const char *sums = "";
+    struct tar t;
     bool ok;
 
-    if (from == NULL) {
-        return false;
+    if (plain == NULL) {
+        return cannot_write(a);
     }
-    memcpy(header, name, strlen(name) + 1);
-    memcpy(header + AT_MODE, "0000600", 8);
-    memcpy(header + AT_UID, "0000000", 8);
-    memcpy(header + AT_GID, "0000000", 8);
-    memcpy(header + AT_SIZE, textf("%011llo", (unsigned long long)size), NUMBER_LEN);
-    memcpy(header + AT_TIME, textf("%011llo", (unsigned long long)time(NULL)), NUMBER_LEN);
-    header[AT_TYPE] = '0';
-    memcpy(header + AT_MAGIC, "ustar\00000", 9);
-    memcpy(header + AT_SUM, textf("%07o", header_sum(header)), SUM_LEN);
-    errno = EFBIG;
-    ok = size <= MEMBER_BYTES_MAX && fwrite(header, 1, BLOCK, to) == BLOCK &&
-         copy_member(from, to, size, name, sums) &&
-         fwrite(zeros, 1, padding(size), to) == padding(size);
-    (void)fclose(from);
-    return ok;
-}
-
-static bool write_text(FILE *to, const char *name, const char *text, const char **sums)
-{
-    return write_member(to, name, fmemopen((void *)(uintptr_t)text, strlen(text), "r"),
-                        strlen(text), sums);
-}
-
-bool archive_write(FILE *to, const char *path, const char *state, const char *snapshot_path)
-{
-    const char *sums = "";
-    struct stat info;
-
-    return (write_text(to, "cluster.json", state, &sums) && stat(snapshot_path, &info) == 0 &&
-            write_member(to, "store.db", fopen(snapshot_path, "re"), (uint64_t)info.st_size,
-                         &sums) &&
-            write_text(to, "SHA256SUMS", sums, &sums) &&
-            fwrite(zeros, 1, sizeof zeros, to) == sizeof zeros && fflush(to) == 0) ||
-           fail("cannot write %s: %s", path, strerror(errno));
+    json_set(state, "format", jsonf("1"));
+    json_set(state, "volumes", a->volumes != NULL ? jsonf("true") : NULL);
+    t = tar_open(plain);
+    ok = (write_member(&t, "cluster.json", json_text(state), NULL, &sums) &&
+          write_member(&t, "store.db", NULL, a->snapshot, &sums) &&
+          write_member(&t, "SHA256SUMS", sums, NULL, &sums) &&
+          (a->volumes == NULL || volumes_pack(&t, a->volumes)) && tar_put_end(&t)) ||
+         cannot_write(a);
+    tar_close(&t);
+    return plain == to || fclose(plain) == 0 ? ok : ok && cannot_write(a);
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-static bool read_member(FILE *from, const char *name, FILE *to, uint64_t most, const char **sums)
+/* Into `text` or `to`, which may both be NULL. Appends its line to `sums`. */
+static bool
+read_member(struct tar *t, const char *name, struct buf *text, FILE *to, const char **sums)
 {
-    char header[BLOCK];
-    uint64_t size;
+    char chunk[TAR_CHUNK_BYTES];
+    struct tar_entry e;
 
-    if (fread(header, 1, BLOCK, from) != BLOCK || strncmp(header, name, AT_MODE) != 0 ||
-        strtoul(text_of(view_make(header + AT_SUM, SUM_LEN)), NULL, 8) != header_sum(header)) {
+    if (!tar_get_entry(t, &e)) {
         return false;
     }
-    size = strtoull(text_of(view_make(header + AT_SIZE, NUMBER_LEN)), NULL, 8);
-    return size <= most && copy_member(from, to, size, name, sums) &&
-           fread(header, 1, padding(size), from) == padding(size);
-}
-
-/* `data` is NULL on failure. */
-static struct kvs_view read_text(FILE *from, const char *name, const char **sums)
-{
-    struct kvs_view text = {0};
-    char *bytes = NULL;
-    size_t len = 0;
-    FILE *to = open_memstream(&bytes, &len);
-    bool ok = to != NULL && read_member(from, name, to, ARCHIVE_STATE_BYTES_MAX, sums);
-
-    if (to != NULL && fclose(to) == 0 && ok) {
-        text = view_make(text_of(view_make(bytes, len)), len);
+    if (!text_is(e.name, name) || (text != NULL && e.size > ARCHIVE_STATE_BYTES_MAX)) {
+        return tar_damaged();
     }
-    free(bytes);
-    return text;
+    (void)tar_sum(t);
+    for (uint64_t left = e.size, len; left > 0; left -= len) {
+        len = left < sizeof chunk ? left : sizeof chunk;
+        if (!tar_get(t, chunk, len) || (to != NULL && fwrite(chunk, 1, len, to) != len)) {
+            return false;
+        }
+        if (text != NULL) {
+            buf_append(text, chunk, len);
+        }
+    }
+    *sums = textf("%s%s  %s\n", *sums, tar_sum(t), name);
+    return tar_get_padding(t, e.size) && (to == NULL || fflush(to) == 0);
 }
 
-static const char *read_members(FILE *from, FILE *snapshot, struct kvs_view *ret_state)
+static bool refuse(const struct archive *a, const char *cause)
+{
+    return fail("cannot read the backup %s: %s", a->name, cause);
+}
+
+static bool cannot_read(const struct archive *a, const char *if_damaged)
+{
+    if (errno == ENOKEY) {
+        return refuse(a, a->keys == NULL ? "it is encrypted; name its secret key with --key FILE"
+                                         : "it is encrypted for another key");
+    }
+    return errno != ECANCELED && refuse(a, errno == EBADMSG ? if_damaged : strerror(errno));
+}
+
+static bool read_members(struct tar *t, const struct archive *a, yyjson_mut_val **ret_state)
 {
     const char *sums = "";
     const char *ignored = "";
+    bool has_volumes;
+    BUF(stated_sums);
+    BUF(state);
 
-    *ret_state = read_text(from, "cluster.json", &sums);
-    if (ret_state->data == NULL) {
-        return "it is not a file of keelson backup, or its beginning is damaged";
+    if (!read_member(t, "cluster.json", &state, NULL, &sums)) {
+        return cannot_read(a, NOT_OURS);
     }
-    if (!read_member(from, "store.db", snapshot, MEMBER_BYTES_MAX, &sums) ||
-        (snapshot != NULL && fflush(snapshot) != 0)) {
-        return snapshot != NULL && ferror(snapshot) != 0 ? strerror(errno)
-                                                         : "it is truncated or damaged";
+    if (!read_member(t, "store.db", NULL, a->snapshot, &sums) ||
+        !read_member(t, "SHA256SUMS", &stated_sums, NULL, &ignored)) {
+        return cannot_read(a, "it is truncated or damaged");
     }
-    if (!view_equal_str(read_text(from, "SHA256SUMS", &ignored), sums)) {
-        return "it is damaged: the checksums do not match";
+    if (!view_equal_str(buf_view(&stated_sums), sums)) {
+        return refuse(a, "it is damaged: the checksums do not match");
     }
-    return NULL;
+    *ret_state = json_parse(text_take(&state));
+    if (kube_json_get_int(*ret_state, "format", 0) != 1) {
+        return refuse(a, "it has the format of a later version");
+    }
+    has_volumes = kube_json_get_bool(*ret_state, "volumes");
+    if (has_volumes && a->skips_volumes) {
+        return true;
+    }
+    if (has_volumes && !volumes_unpack(t, a->volumes)) {
+        return cannot_read(a, "its volumes are truncated or damaged; keelson restore --only "
+                              "cluster restores the rest");
+    }
+    return tar_get_end(t) || cannot_read(a, "its end is truncated or damaged");
 }
 
-yyjson_mut_val *archive_read(const char *path, FILE *snapshot)
+/* The first byte tells them apart: "age-encryption.org", gzip's, and "cluster.json". */
+static bool unwrap(FILE **from, yyjson_mut_val *keys)
 {
-    FILE *from = fopen(path, "re");
-    struct kvs_view text = {0};
-    const char *problem = from == NULL ? strerror(errno) : read_members(from, snapshot, &text);
-    yyjson_mut_val *state = problem == NULL ? json_parse(text) : NULL;
+    for (unsigned i = 0; i < LAYERS_MAX; i++) {
+        int first = ungetc(getc(*from), *from);
+        FILE *inner;
 
+        if (first != 'a' && first != GZIP_FIRST_BYTE) {
+            break;
+        }
+        inner = first == 'a' ? age_decrypt(*from, keys) : gzip_decompress(*from);
+        if (inner == NULL) {
+            return false;
+        }
+        *from = inner;
+    }
+    return ferror(*from) == 0;
+}
+
+yyjson_mut_val *archive_read(FILE *from, const struct archive *a)
+{
+    bool ok = (from != NULL && unwrap(&from, a->keys)) || cannot_read(a, NOT_OURS);
+    struct tar t = tar_open(from);
+    yyjson_mut_val *state = NULL;
+
+    ok = ok && read_members(&t, a, &state);
+    tar_close(&t);
     if (from != NULL) {
         (void)fclose(from);
     }
-    if (problem == NULL && kube_json_get_int(state, "format", 0) != 1) {
-        problem = "it has the format of a later version";
-    }
-    if (problem != NULL) {
-        (void)fail("cannot read the backup %s: %s", path, problem);
-        return NULL;
-    }
-    return state;
+    return ok ? state : NULL;
 }

@@ -1,8 +1,4 @@
-/* The file format of a backup: a tar archive (ustar) with three members, in this order:
- *
- *     cluster.json   {format: 1, created, cluster, keys, files: {PATH BELOW /etc/keelson: BASE64}}
- *     store.db       a snapshot, as `kvctl snapshot save` writes it
- *     SHA256SUMS     of the other two, as sha256sum writes it */
+/* The file of a backup; docs/internals/format.md describes it. */
 #ifndef KEELSON_HOST_ARCHIVE_H
 #define KEELSON_HOST_ARCHIVE_H
 
@@ -12,10 +8,19 @@
 
 enum { ARCHIVE_STATE_BYTES_MAX = 128 << 20 };
 
-/* `path` is for messages. */
-bool archive_write(FILE *to, const char *path, const char *state, const char *snapshot_path);
-/* Verifies the checksums and returns cluster.json. Copies store.db to `snapshot`, unless that is
- * NULL. */
-yyjson_mut_val *archive_read(const char *path, FILE *snapshot);
+/* Where the parts come from, or go to. */
+struct archive {
+    const char *name;     /* for messages */
+    yyjson_mut_val *keys; /* age.h: public ones to write, secret ones to read; may be NULL */
+    FILE *snapshot;       /* NULL: a worker has none; reading only verifies it */
+    const char *volumes;  /* their folder; NULL likewise */
+    bool skips_volumes;   /* reading stops before them */
+};
+
+/* `state` becomes cluster.json. */
+bool archive_write(FILE *to, const struct archive *a, yyjson_mut_val *state);
+/* Decrypts and decompresses as needed, verifies the checksums and returns cluster.json. Closes
+ * `from`; if that is NULL, errno is the error. */
+yyjson_mut_val *archive_read(FILE *from, const struct archive *a);
 
 #endif

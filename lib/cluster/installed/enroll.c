@@ -4,6 +4,8 @@
 
 #include "cluster/installed/addons.h"
 #include "cluster/installed/address.h"
+#include "cluster/installed/data_dir.h"
+#include "cluster/installed/disks.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/images.h"
 #include "cluster/installed/keys.h"
@@ -30,7 +32,7 @@ bool enroll_open(struct host *h, const char *command, bool is_server)
     if (*json_str(json_parse(files_read(HOST_MACHINE)), "pending") == '\0') {
         programs_delegate();
     }
-    if (!host_lock()) {
+    if (!host_lock() || !disks_check(COMPONENT_COUNT)) {
         return false;
     }
     if (!files_exists(HOST_MACHINE)) {
@@ -61,6 +63,9 @@ bool enroll_begin(struct host *h)
             return false;
         }
         json_set(h->machine, "found", teardown_find_existing());
+        if (!data_dir_link(h->machine)) {
+            return false;
+        }
     }
     if (!host_save(h) || !programs_check(programs_own())) {
         return false;

@@ -200,7 +200,7 @@ bool images_sync(const struct host *h)
         const char *name = json_str(entry, "");
         const char *archive = textf(HOST_IMAGES "/%s", name);
 
-        if (name[0] != '.' && !text_is(name, "lost+found")) {
+        if (name[0] != '.') {
             json_set_str(current, record_name(archive), "");
             ok = sync_archive(&runtime, archive) && ok;
         }

@@ -45,7 +45,7 @@ static struct api_response call(const struct host *h, const char *verb, const ch
             best = r.code != 0 || best.code == 0 ? r : best;
         }
     }
-    if (best.code == 0 && files_exists(HOST_STORE)) {
+    if (best.code == 0 && !files_is_empty(HOST_STORE)) {
         best = call_at("127.0.0.1", verb, body);
     }
     return best;
@@ -108,7 +108,7 @@ bool members_add(struct host *h)
 
         r = list(h);
         own = find(r, h->name, h->address);
-        if (own != NULL && !kube_json_is(own, "name", "") && !files_exists(HOST_STORE)) {
+        if (own != NULL && !kube_json_is(own, "name", "") && files_is_empty(HOST_STORE)) {
             return fail("the store already has a member named %s; run keelson remove %s on a "
                         "server, then repeat this command",
                         h->name, h->name);
@@ -116,7 +116,7 @@ bool members_add(struct host *h)
         if (own != NULL) {
             return save_initial(h, r);
         }
-        if (r.ok && !files_remove(HOST_STORE)) { /* of a member that has been removed */
+        if (r.ok && !files_clear(HOST_STORE)) { /* of a member that has been removed */
             return false;
         }
         if (r.ok) {

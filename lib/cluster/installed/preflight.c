@@ -16,6 +16,8 @@
 
 #include "cluster/installed/address.h"
 #include "cluster/installed/admin.h"
+#include "cluster/installed/data_dir.h"
+#include "cluster/installed/disks.h"
 #include "cluster/installed/generated.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/teardown.h"
@@ -87,18 +89,20 @@ static bool check_kernel(void)
     return ok;
 }
 
-static bool check_disk(void)
+static bool check_disk(const char *dir)
 {
-    const char *dir = files_exists(HOST_DATA) ? HOST_DATA : "/var/lib";
     struct statfs info;
     unsigned long long free_mb;
 
+    while (!files_exists(dir)) {
+        dir = files_parent(dir);
+    }
     if (statfs(dir, &info) != 0) {
         return fail("cannot read %s: %s", dir, strerror(errno));
     }
     if (info.f_type == OVERLAYFS_SUPER_MAGIC || (info.f_flags & (ST_NOEXEC | ST_RDONLY)) != 0) {
         return fail("%s is read-only, mounted with noexec or on an overlay; mount another file "
-                    "system at " HOST_DATA,
+                    "system at " HOST_DATA ", or name one with --data-dir",
                     dir);
     }
     free_mb = (unsigned long long)info.f_bavail * (unsigned long long)info.f_bsize >> 20;
@@ -242,7 +246,10 @@ bool preflight_check(const struct host *h)
         !run_quietly(ARGS("modprobe", "wireguard"), NULL)) {
         ok = fail("the kernel has no WireGuard; install its module \"wireguard\"");
     }
-    ok = check_disk() && ok;
+    ok = check_disk(data_dir_of(h->machine)) && ok;
+    ok = (!h->is_server || (disks_check_access(data_dir_of(h->machine)) &&
+                            disks_check_access(HOST_STORE) && disks_check_path(HOST_LOGS))) &&
+         ok;
     ok = check_ports(h) && ok;
     ok = check_range(h, "podCIDR", "--pod-cidr") && ok;
     ok = check_range(h, "serviceCIDR", "--service-cidr") && ok;

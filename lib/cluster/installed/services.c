@@ -2,6 +2,7 @@
 
 #include "base/checksum.h"
 #include "cluster/installed/certificates.h"
+#include "cluster/installed/disks.h"
 #include "cluster/installed/generated.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/lock.h"
@@ -71,7 +72,7 @@ static bool is_outdated(enum component_id id, const struct host *h)
 
 bool services_write(const struct host *h, bool renew)
 {
-    return certificates_write(h, renew) && generated_write(h) && units_write(h);
+    return disks_record() && certificates_write(h, renew) && generated_write(h) && units_write(h);
 }
 
 bool services_restart(enum component_id id, const struct host *h)

@@ -4,14 +4,16 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/duration.h"
 #include "base/nearest.h"
 #include "base/text_file.h"
 #include "cluster/installed/addons.h"
 #include "cluster/installed/address.h"
+#include "cluster/installed/backup_settings.h"
+#include "cluster/installed/data_dir.h"
 #include "cluster/installed/nat.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/registries.h"
+#include "cluster/installed/spelling.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "cluster/plan/user_flags.h"
@@ -21,7 +23,7 @@
 #include "kube/object/text/ip.h"
 #include "kube/object/text/names.h"
 
-enum { FILE_BYTES_MAX = 1 << 20, BACKUP_INTERVAL_MIN_MS = 60 * 1000, NAMES_MAX = 100 };
+enum { FILE_BYTES_MAX = 1 << 20, NAMES_MAX = 100 };
 
 /* --- single settings -------------------------------------------------------------------------- */
 
@@ -103,38 +105,6 @@ static bool check_names(const char *key, yyjson_mut_val *value)
     return true;
 }
 
-static bool backup_interval_ms(yyjson_mut_val *interval, uint64_t *ret_ms)
-{
-    *ret_ms = 0;
-    return text_is(json_text(interval), "0") ||
-           (duration_parse_ms(json_str(interval, ""), INT64_MAX, ret_ms) &&
-            (*ret_ms == 0 || *ret_ms >= BACKUP_INTERVAL_MIN_MS));
-}
-
-static bool check_backup(const char *key, yyjson_mut_val *value)
-{
-    uint64_t ms;
-
-    if (!yyjson_mut_is_obj(value)) {
-        return fail("%s must be a mapping with interval and keep", key);
-    }
-    JSON_EACH_KEY(name, value) {
-        yyjson_mut_val *item = yyjson_mut_obj_iter_get_val(name);
-
-        if (yyjson_mut_equals_str(name, "interval")) {
-            if (!backup_interval_ms(item, &ms)) {
-                return fail("%s.interval: %s is not 0 or a duration of at least 1m, such as 12h",
-                            key, json_text(item));
-            }
-        } else if (!yyjson_mut_equals_str(name, "keep")) {
-            return fail("%s: unknown key %s; there are interval and keep", key, json_text(name));
-        } else if (kube_json_get_int(value, "keep", 0) < 1) {
-            return fail("%s.keep: %s is not a positive number", key, json_text(item));
-        }
-    }
-    return true;
-}
-
 static bool check_addons(const char *key, yyjson_mut_val *value)
 {
     (void)key;
@@ -182,6 +152,7 @@ static const struct setting {
     bool (*check)(const char *key, yyjson_mut_val *value);
 } settings[] = {
     {"name", SCOPE_MACHINE, check_name},
+    {"dataDir", SCOPE_MACHINE, data_dir_check_setting},
     {"address", SCOPE_MACHINE, check_address},
     {"behindNAT", SCOPE_MACHINE, nat_check_setting},
     {"podCIDR", SCOPE_FIXED, check_pods},
@@ -193,7 +164,7 @@ static const struct setting {
     {"registries", SCOPE_CLUSTER, check_registries},
     {"components", SCOPE_CLUSTER, check_components},
     {"addons", SCOPE_MERGED, check_addons},
-    {"backup", SCOPE_MERGED, check_backup},
+    {"backup", SCOPE_MERGED, backup_settings_check},
 };
 
 static bool settings_check_one(const char *key, yyjson_mut_val *value)
@@ -219,6 +190,7 @@ static yyjson_mut_val *settings_parse(const char *path, struct kvs_view stream)
 {
     const struct kube_json_limits limits = kube_json_limits_default();
     yyjson_mut_val *found = NULL;
+    const struct kvs_view whole = stream;
     struct kvs_view document;
 
     while (kube_yaml_next(&stream, &document)) {
@@ -231,14 +203,18 @@ static yyjson_mut_val *settings_parse(const char *path, struct kvs_view stream)
         err = kube_yaml_read_into(json_doc(), document, &limits, &value, &duplicates, &error);
         twice = text_of(view_trim_space(text_take(&duplicates)));
         if (err != 0 || *twice != '\0') {
-            (void)fail("%s: %s", path, err != 0 ? error.msg : twice);
+            (void)fail("%s: %s%s", path, err != 0 ? error.msg : twice,
+                       err != 0 ? spelling_tab_hint(whole) : "");
             return NULL;
         }
         if (kube_json_is_set(value) && (found != NULL || !yyjson_mut_is_obj(value))) {
             (void)fail("%s must contain one YAML mapping", path);
             return NULL;
         }
-        found = kube_json_is_set(value) ? value : found;
+        if (kube_json_is_set(value)) {
+            spelling_normalize(value, document);
+            found = value;
+        }
     }
     return found != NULL ? found : jsonf("{}");
 }
@@ -289,6 +265,7 @@ static bool
 settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson_mut_val *so_far)
 {
     const char *const texts[][2] = {{"name", f->name},
+                                    {"dataDir", f->data_dir},
                                     {"address", f->address},
                                     {"behindNAT", f->behind_nat},
                                     {"virtualAddress", f->virtual_address},
@@ -377,6 +354,9 @@ bool settings_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new)
                      yyjson_mut_obj_iter_get_val(name));
         }
     }
+    if (!backup_settings_are_complete(cluster)) {
+        return false;
+    }
     return !address_ranges_overlap(json_str(cluster, "podCIDR"),
                                    json_str(cluster, "serviceCIDR")) ||
            fail("podCIDR %s and serviceCIDR %s overlap", json_str(cluster, "podCIDR"),
@@ -420,6 +400,8 @@ bool settings_print_changes(yyjson_mut_val *before, yyjson_mut_val *after)
         has_changed = true;
         if (text_is(key, "registries")) {
             (void)printf("Changed registries.\n"); /* they contain passwords */
+        } else if (*json_str(old, "ca") != '\0' || *json_str(value, "ca") != '\0') {
+            (void)printf("Changed %s.\n", key); /* a certificate would fill the screen */
         } else {
             (void)printf("Changed %s from %s to %s.\n", key, old == NULL ? "none" : json_text(old),
                          json_text(value));
@@ -445,6 +427,9 @@ bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *
     const char *address = json_str(given, "address");
 
     if (!nat_choose(machine, given)) {
+        return false;
+    }
+    if (!data_dir_choose(machine, given)) {
         return false;
     }
     if (*json_str(machine, "name") == '\0') {
@@ -474,12 +459,4 @@ bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *
     json_set_str(machine, "address", address);
     json_set_str(machine, "interface", address_interface(address));
     return check_address("address", kube_json_get(machine, "address"));
-}
-
-int64_t settings_backup_interval_s(yyjson_mut_val *cluster)
-{
-    uint64_t ms;
-
-    return backup_interval_ms(json_find(cluster, "backup.interval"), &ms) ? (int64_t)(ms / 1000)
-                                                                          : 0;
 }

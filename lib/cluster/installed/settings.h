@@ -9,6 +9,7 @@
 struct settings_flags {
     const char *config;
     const char *name;
+    const char *data_dir;
     const char *address;
     const char *behind_nat;
     const char *virtual_address;
@@ -42,8 +43,5 @@ bool settings_print_changes(yyjson_mut_val *before, yyjson_mut_val *after);
 /* Sets name and address in `machine` from `given`, or to their defaults if it has none yet. `peer`
  * (may be NULL) is an address that the machine has to reach. */
 bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *peer);
-
-/* 0: no scheduled backups. */
-int64_t settings_backup_interval_s(yyjson_mut_val *cluster);
 
 #endif

@@ -1,11 +1,10 @@
 #include "cluster/installed/state.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
-#include <sys/file.h>
 #include <unistd.h>
 
+#include "cluster/installed/disks.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 
@@ -22,7 +21,8 @@ static yyjson_mut_val *read_object(const char *path)
     yyjson_mut_val *object = text.data == NULL ? NULL : json_parse(text);
 
     if (text.data == NULL && errno == ENOENT) {
-        (void)fail("this machine is not part of a cluster; see keelson init and keelson join");
+        (void)(disks_check(COMPONENT_COUNT) &&
+               fail("this machine is not part of a cluster; see keelson init and keelson join"));
     } else if (text.data == NULL) {
         (void)fail("cannot read %s: %s", path,
                    errno == EACCES ? "this command needs root" : strerror(errno));
@@ -50,25 +50,19 @@ bool host_save(struct host *h)
 
 bool host_lock(void)
 {
-    int fd;
-
     if (geteuid() != 0) {
         return fail("this command needs root; run it with sudo");
     }
     if (getenv(HOST_LOCK_HELD) != NULL) {
         return true;
     }
-    /* Not in HOST_RUN, which `reset` removes while it holds the lock. */
-    fd = open("/run/keelson.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (fd < 0 || flock(fd, LOCK_EX) != 0) {
-        return fail("cannot lock /run/keelson.lock: %s", strerror(errno));
-    }
-    return true;
+    return files_lock(HOST_LOCK) >= 0;
 }
 
 bool host_begin(struct host *h, bool needs_server)
 {
-    return host_lock() && host_load(h) && host_require(h, needs_server);
+    return host_lock() && disks_check(COMPONENT_COUNT) && host_load(h) &&
+           host_require(h, needs_server);
 }
 
 bool host_require(const struct host *h, bool needs_server)

@@ -6,7 +6,7 @@
  *     tlsSANs     list of names
  *     addons      {NAME: bool}; absent names have their default
  *     registries  as in the configuration file (registries.h)
- *     backup      {interval, keep}
+ *     backup      backup_settings.h
  *     components  {COMPONENT: {FLAG: VALUE}}
  *     servers     {NODE: ADDRESS}: the machines of the control plane
  *     trust       {cluster: PEM, kubelet: PEM}: accepted CAs; the first one signs
@@ -24,6 +24,7 @@
  *     peerAddress    the address under which the store knows this member
  *     initialStore   {cluster, state}: the store's flags for its first start
  *     nat            see nat.h
+ *     dataDir        where the links of data_dir.h lead
  *     previous       the programs to return to, during an upgrade
  *     found          paths that existed before; `reset` leaves them */
 #ifndef KEELSON_HOST_STATE_H
@@ -31,6 +32,8 @@
 
 #include "cluster/script/scratch.h"
 
+/* Not in HOST_RUN, which `reset` removes while it holds the lock. */
+#define HOST_LOCK "/run/keelson.lock"
 /* Set for a child process whose parent holds the machine's lock. */
 #define HOST_LOCK_HELD "KEELSON_LOCK_HELD"
 
@@ -51,7 +54,7 @@ bool host_save(struct host *h);
 bool host_lock(void);
 /* Whether the machine has finished joining, and with `needs_server` runs the control plane. */
 bool host_require(const struct host *h, bool needs_server);
-/* host_lock, host_load and host_require. */
+/* host_lock, disks_check, host_load and host_require. */
 bool host_begin(struct host *h, bool needs_server);
 /* The path of one of the running version's programs or of its container runtime. */
 const char *host_program(const char *name);

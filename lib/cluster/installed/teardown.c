@@ -9,6 +9,8 @@
 
 #include "base/tree.h"
 #include "cluster/installed/admin.h"
+#include "cluster/installed/data_dir.h"
+#include "cluster/installed/disks.h"
 #include "cluster/installed/nat_device.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/units.h"
@@ -127,6 +129,7 @@ static bool unmount_below(const char *dir)
     struct kvs_view all;
     bool ok;
 
+    dir = files_resolve(dir);
     ok = !files_exists(dir) || tree_mounts(dir, &points) ||
          fail("cannot list the mounts in %s", dir);
     all = text_take(&points);
@@ -136,23 +139,11 @@ static bool unmount_below(const char *dir)
     while ((last = yyjson_mut_arr_remove_last(list)) != NULL) {
         const char *point = json_str(last, "");
 
-        if (!view_ends_with(view_str(point), dir) && umount2(point, MNT_DETACH) != 0 &&
-            errno != EINVAL && errno != ENOENT) {
+        if (!text_is(point, dir) && umount2(point, MNT_DETACH) != 0 && errno != EINVAL &&
+            errno != ENOENT) {
             ok = fail("cannot unmount %s: %s", point, strerror(errno));
         }
     }
-    return ok;
-}
-
-/* The directory itself may be a mount point, or a link to another disk. */
-static bool empty_dir(const char *dir)
-{
-    bool ok = true;
-
-    JSON_EACH(name, files_list(dir)) {
-        ok = files_remove(textf("%s/%s", dir, json_str(name, ""))) && ok;
-    }
-    (void)rmdir(dir);
     return ok;
 }
 
@@ -184,13 +175,15 @@ static bool remove_kubelet_files(yyjson_mut_val *found, bool delete_volumes)
             const char *path = textf("%s/%s", kubelet_dirs[i], json_str(name, ""));
 
             if (!json_has(found, path) && !text_is(path, HOST_VOLUMES) &&
+                !text_is(path, HOST_KUBELET "/pods") &&
                 !text_is(path, HOST_KUBELET "/config.json") &&
                 !text_is(path, HOST_KUBELET "/seccomp")) {
                 ok = files_remove(path) && ok;
             }
         }
     }
-    return ok && empty_dir(HOST_KUBELET "/pods") && (!delete_volumes || empty_dir(HOST_VOLUMES));
+    return ok && files_clear(HOST_KUBELET "/pods") &&
+           (!delete_volumes || files_clear(HOST_VOLUMES));
 }
 
 static bool remove_network(void)
@@ -213,16 +206,20 @@ bool teardown_run(const struct host *h, bool delete_volumes)
     }
     remove_runtime_traces();
     ok = unmount_below(HOST_RUN) && unmount_below(HOST_CONTAINERD) &&
-         remove_kubelet_files(found, delete_volumes) && remove_network() && empty_dir(HOST_RUN) &&
+         remove_kubelet_files(found, delete_volumes) && remove_network() && files_clear(HOST_RUN) &&
          admin_remove();
     for (size_t i = 0; ok && teardown_own_paths[i] != NULL; i++) {
-        ok = empty_dir(teardown_own_paths[i]);
+        ok = files_clear(teardown_own_paths[i]);
     }
-    ok = ok && files_remove(HOST_MACHINE) && files_remove(HOST_CLUSTER);
-    for (size_t i = 0; ok && i < ARRAY_LEN(created_dirs); i++) {
+    if (!ok || !files_remove(DISKS_RECORD) || !files_remove(HOST_MACHINE) ||
+        !files_remove(HOST_CLUSTER)) {
+        return false;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(created_dirs); i++) {
+        data_dir_unlink(h->machine); /* each may make room for the other */
         if (!json_has(found, created_dirs[i])) {
             (void)rmdir(created_dirs[i]);
         }
     }
-    return ok;
+    return true;
 }

@@ -1,5 +1,6 @@
 #include "cluster/installed/units.h"
 
+#include "cluster/installed/disks.h"
 #include "cluster/installed/generated.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/units.h"
@@ -20,8 +21,8 @@ const char *unit_text(enum component_id id, const struct host *h)
     const struct plan_settings settings = host_plan_settings(h);
     const struct plan plan = plan_make(&settings);
 
-    return textf(GENERATED_MARK "%s",
-                 plan_unit(plan_find(&plan, id), host_program(components[id].program)));
+    return textf(GENERATED_MARK "%s%s", plan_unit(plan_find(&plan, id), disks_unit_program(id)),
+                 disks_unit_settings(id));
 }
 
 static bool unit_write(const char *path, const char *text)

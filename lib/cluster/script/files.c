@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -19,6 +20,13 @@ bool files_exists(const char *path)
     struct stat info;
 
     return lstat(path, &info) == 0;
+}
+
+bool files_is_dir(const char *path)
+{
+    struct stat info;
+
+    return stat(path, &info) == 0 && S_ISDIR(info.st_mode);
 }
 
 struct kvs_view files_read(const char *path)
@@ -45,16 +53,46 @@ struct kvs_view files_read(const char *path)
     return text_take(&content);
 }
 
-static const char *parent_of(const char *path)
+const char *files_parent(const char *path)
 {
     const char *slash = strrchr(path, '/');
 
     return slash == NULL ? "." : text_of(view_between(path, slash == path ? slash + 1 : slash));
 }
 
+const char *files_resolve(const char *path)
+{
+    const char *rest = "";
+    char real[PATH_MAX];
+
+    for (; realpath(path, real) == NULL; path = files_parent(path)) {
+        if (text_is(path, files_parent(path))) {
+            return textf("%s%s", path, rest);
+        }
+        rest = *basename(path) == '\0' ? rest : textf("/%s%s", basename(path), rest);
+    }
+    return textf("%s%s", text_is(real, "/") && *rest != '\0' ? "" : real, rest);
+}
+
+bool files_is_within(const char *path, const char *dir)
+{
+    return text_is(dir, "/") || view_starts_with(view_str(textf("%s/", path)), textf("%s/", dir));
+}
+
+int files_lock(const char *path)
+{
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+    if (fd < 0 || flock(fd, LOCK_EX) != 0) {
+        (void)fail("cannot lock %s: %s", path, strerror(errno));
+        return -1;
+    }
+    return fd;
+}
+
 void files_sync_parent(const char *path)
 {
-    int fd = open(parent_of(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int fd = open(files_parent(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (fd >= 0) {
         (void)fsync(fd);
@@ -79,7 +117,7 @@ bool files_write(const char *path, struct kvs_view content, mode_t mode)
     if (old.data != NULL && view_equal(old, content)) {
         return true;
     }
-    if (!files_make_dir(parent_of(path), (mode & S_IROTH) != 0 ? 0755 : 0700)) {
+    if (!files_make_dir(files_parent(path), (mode & S_IROTH) != 0 ? 0755 : 0700)) {
         return false;
     }
     err = file_replace(path, content, &options);
@@ -94,7 +132,7 @@ int files_put(const char *path, struct kvs_view content, mode_t mode, struct kvs
 {
     const struct file_options options = {.mode = mode, .exact_mode = true, .concurrent = true};
 
-    (void)file_make_dirs(parent_of(path), 0755); /* file_replace reports a failure */
+    (void)file_make_dirs(files_parent(path), 0755); /* file_replace reports a failure */
     errno = file_replace(path, content, &options);
     return errno == 0 ? 0 : error_errno(error, path);
 }
@@ -108,7 +146,7 @@ bool files_link(const char *target, const char *path)
     if (len > 0 && view_equal_str(view_make(old, (size_t)len), target)) {
         return true;
     }
-    if (!files_make_dir(parent_of(path), 0700)) {
+    if (!files_make_dir(files_parent(path), 0700)) {
         return false;
     }
     (void)unlink(next);
@@ -138,13 +176,43 @@ yyjson_mut_val *files_list(const char *dir)
     int n = scandir(dir, &entries, NULL, by_bytes);
 
     for (int i = 0; i < n; i++) {
-        if (!text_is(entries[i]->d_name, ".") && !text_is(entries[i]->d_name, "..")) {
+        if (!text_is(entries[i]->d_name, ".") && !text_is(entries[i]->d_name, "..") &&
+            !text_is(entries[i]->d_name, "lost+found")) {
             json_push(names, entries[i]->d_name);
         }
         free(entries[i]);
     }
     free(entries);
     return names;
+}
+
+bool files_is_empty(const char *dir)
+{
+    return yyjson_mut_arr_size(files_list(dir)) == 0;
+}
+
+bool files_clear(const char *dir)
+{
+    bool ok = true;
+
+    JSON_EACH(name, files_list(dir)) {
+        ok = files_remove(textf("%s/%s", dir, json_str(name, ""))) && ok;
+    }
+    (void)rmdir(dir);
+    return ok;
+}
+
+/* Whether a link leads to, or above, a directory on the way to it. */
+static bool is_loop(const char *link)
+{
+    const char *target = files_resolve(link);
+
+    for (const char *at = files_parent(link); strlen(at) > 1; at = files_parent(at)) {
+        if (files_is_within(files_resolve(at), target)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 yyjson_mut_val *files_tree(const char *dir)
@@ -159,7 +227,7 @@ yyjson_mut_val *files_tree(const char *dir)
             const char *path = textf("%s/%s", dir, relative);
             struct stat info;
 
-            if (lstat(path, &info) == 0 && S_ISDIR(info.st_mode)) {
+            if (files_is_dir(path) && (*files_link_target(path) == '\0' || !is_loop(path))) {
                 json_push(pending, textf("%s/", relative));
             } else if (stat(path, &info) == 0 && S_ISREG(info.st_mode)) {
                 json_push(files, relative);

@@ -12,6 +12,7 @@
 #include "kube/object/json/json.h"
 #include "kube/object/json/tree.h"
 #include "kube/object/json/yaml_int.h"
+#include "kube/object/json/yaml_spelled.h"
 #include "yaml/events.h"
 
 enum { DEPTH_MAX = KUBE_JSON_DEPTH_MAX, ANCHORS_MAX = 10000, DUPLICATES_BYTES_MAX = 64 * 1024 };
@@ -40,6 +41,7 @@ struct yaml_reader {
     struct arena arena;
     unsigned depth_max;
     unsigned depth;
+    bool keeps_spelling;
     struct yaml_level levels[DEPTH_MAX];
     struct map anchors; /* struct yaml_anchor, by a hash of the name */
     size_t n_values;
@@ -395,7 +397,7 @@ static int yaml_scalar(struct yaml_reader *r, const yaml_event_t *event)
     if (err != 0) {
         return err;
     }
-    if (plain) {
+    if (plain && !r->keeps_spelling) {
         value = yaml_plain(r->doc, text, &bad);
     } else {
         value = yaml_tagged(r->doc, text, tag == NULL ? "" : tag, &bad);
@@ -597,4 +599,19 @@ int kube_yaml_read_into(yyjson_mut_doc *doc,
                                        : yaml_read(r, text, ret_value);
     kvs_free(r);
     return err;
+}
+
+yyjson_mut_val *kube_yaml_read_spelled(yyjson_mut_doc *doc, struct kvs_view text)
+{
+    struct yaml_reader *r = text.len == 0 ? NULL : kvs_calloc(1, sizeof *r);
+    yyjson_mut_val *value = NULL;
+
+    if (r != NULL) {
+        r->doc = doc;
+        r->depth_max = DEPTH_MAX;
+        r->keeps_spelling = true;
+        (void)yaml_read(r, text, &value); /* it stays NULL */
+    }
+    kvs_free(r);
+    return value;
 }

@@ -1,0 +1,15 @@
+/* The usual ways to write a setting, brought to the one that is stored. Earlier releases read that
+ * one too. */
+#ifndef CLUSTER_INSTALLED_SPELLING_H
+#define CLUSTER_INSTALLED_SPELLING_H
+
+#include "cluster/script/scratch.h"
+
+/* Replaces days and weeks with hours: "1d" becomes "24h". Other text stays. */
+const char *spelling_duration(const char *text);
+/* `settings` were read from the YAML in `document`. */
+void spelling_normalize(yyjson_mut_val *settings, struct kvs_view document);
+/* What to add to a syntax error in this YAML; "" unless a line is indented with a tab. */
+const char *spelling_tab_hint(struct kvs_view yaml);
+
+#endif
