@@ -10,6 +10,7 @@
 #include "local-node/node.h"
 #include "local-node/node_config.h"
 #include "local-node/port_forward.h"
+#include "host/cmd.h"
 #include "subcommand.h"
 
 /* Ordinary users' PATH often lacks the folders of ip and iptables. */
@@ -48,6 +49,9 @@ int main(int argc, char **argv)
     }
     if (strcmp(first, "run-on-disks") == 0) {
         return disks_run(argc - 2, argv + 2);
+    }
+    if (strcmp(first, "run-unit") == 0 && argc == 3) {
+        return cmd_run_unit(argv[2]);
     }
     if (strcmp(first, "run-port") == 0) {
         return port_forward_main(argc - 2, argv + 2);

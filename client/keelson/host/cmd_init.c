@@ -1,8 +1,10 @@
 /* keelson init: creates a cluster, or changes the settings of an existing one. */
 #include <stdio.h>
 
+#include "cluster/doctor/doctor.h"
 #include "cluster/installed/enroll.h"
 #include "cluster/installed/keys.h"
+#include "cluster/installed/network.h"
 #include "cluster/installed/preflight.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
@@ -44,7 +46,7 @@ static bool try_here(struct host *h, yyjson_mut_val *given)
     const char *rejected = json_str(h->machine, "rejected");
 
     h->address = json_str(h->machine, "address");
-    if (!settings_merge(h->cluster, given, false) ||
+    if (!settings_merge(h->cluster, given, false) || !network_check_change(h, before) ||
         (!text_is(json_str(before, "virtualAddress"), json_str(h->cluster, "virtualAddress")) &&
          !preflight_check_virtual_address(h))) {
         return false;
@@ -96,7 +98,11 @@ bool cmd_init(const struct settings_flags *flags)
         return false;
     }
     if (enroll_is_pending(&h)) {
-        return create(&h, given) && enroll_print_welcome(&h);
+        if (!create(&h, given)) {
+            return false;
+        }
+        network_print_capacity(&h);
+        return enroll_print_welcome(&h) && doctor_check_setup(&h);
     }
     user_flags_warn_of_registration(&flags->extra_config);
     before = json_parse(view_str(json_text(h.cluster)));
@@ -104,7 +110,7 @@ bool cmd_init(const struct settings_flags *flags)
         return false;
     }
     if (!settings_print_changes(before, h.cluster)) {
-        return enroll_print_welcome(&h);
+        return enroll_print_welcome(&h) && doctor_check_setup(&h);
     }
     (void)printf("The other machines follow now; keelson status names any that cannot.\n");
     return true;

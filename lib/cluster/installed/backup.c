@@ -70,8 +70,8 @@ static bool has_room(void)
 /* Settings for etcdctl in the user's shell would conflict with the flags. */
 static bool ask_store(const char *group, const char *verb, const char *argument)
 {
-    return run_checked(
-        ARGS("env", "-i", host_program("kvctl"), ("--endpoints=https://127.0.0.1:" HOST_STORE_PORT),
+    return run_without_variables(
+        ARGS(host_program("kvctl"), ("--endpoints=https://127.0.0.1:" HOST_STORE_PORT),
              ("--cacert=" HOST_PKI "/store-ca.crt"), ("--cert=" HOST_PKI "/store-client.pem"),
              ("--key=" HOST_PKI "/store-client.pem"), group, verb, argument));
 }
@@ -327,7 +327,7 @@ void backup_diagnose(const struct host *h, yyjson_mut_val *findings)
 {
     struct kvs_view errors = view_trim_space(files_read(BACKUP_PROBLEMS));
     const char *to = json_str(h->cluster, "backup.to");
-    struct finding f = {.id = "backup-not-sent", .is_elsewhere = true};
+    struct finding f = {.id = "backup-not-sent"};
     struct stat running;
 
     (void)view_cut_prefix(errors, "keelson: ", &errors);

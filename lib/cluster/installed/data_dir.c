@@ -42,7 +42,10 @@ static bool check_target(const char *dir)
     }
     /* `reset` deletes what is there under the names of our folders. */
     JSON_EACH(name, files_list(dir)) {
-        if (!json_has(jsonf("[\"backups\",\"images\",\"volumes\"]"), json_str(name, ""))) {
+        const char *path = textf("%s/%s", dir, json_str(name, ""));
+
+        if (!(files_is_dir(path) && files_is_empty(path)) &&
+            !json_has(jsonf("[\"backups\",\"images\",\"volumes\"]"), json_str(name, ""))) {
             return fail(
                 "dataDir: %s contains %s; choose an empty or new folder, such as %s/keelson", dir,
                 json_str(name, ""), dir);

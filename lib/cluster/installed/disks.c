@@ -8,6 +8,7 @@
 
 #include "cluster/installed/finding.h"
 #include "cluster/installed/generated.h"
+#include "cluster/installed/openrc.h"
 #include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
@@ -101,8 +102,8 @@ static struct finding examine_folders(enum component_id id)
             f = examine(folders[i].path, is_member ? DISKS_RECORD : FSTAB, mounted);
         }
     }
-    if (f.cause == NULL && !is_member && files_exists(UNITS_TARGET) &&
-        generated_is_ours(UNITS_TARGET)) {
+    if (f.cause == NULL && !is_member &&
+        (view_starts_with(files_read(UNITS_TARGET), GENERATED_MARK) || openrc_is_installed())) {
         f.cause = textf("%s has no machine.json, although this machine is a member of a cluster.",
                         files_resolve(HOST_DATA));
         f.fix = "Mount its disk. If the data is lost, run keelson reset --force.";

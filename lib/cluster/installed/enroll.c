@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "cluster/installed/addons.h"
+#include "cluster/installed/firewall.h"
 #include "cluster/installed/address.h"
 #include "cluster/installed/data_dir.h"
 #include "cluster/installed/disks.h"
@@ -19,6 +20,7 @@
 #include "cluster/installed/teardown.h"
 #include "cluster/installed/token.h"
 #include "cluster/plan/paths.h"
+#include "cluster/installed/manager.h"
 #include "cluster/script/files.h"
 
 bool enroll_is_pending(const struct host *h)
@@ -67,7 +69,8 @@ bool enroll_begin(struct host *h)
             return false;
         }
     }
-    if (!host_save(h) || !programs_check(programs_own())) {
+    if (!firewall_check(h, false, true) || !host_save(h) || !firewall_open(h) ||
+        !programs_check(programs_own())) {
         return false;
     }
     id = programs_stage(programs_own());
@@ -119,6 +122,7 @@ bool enroll_finish(struct host *h)
     api_close(api);
     if (ok) {
         json_set(h->machine, "pending", NULL);
+        manager_print_boot_command();
     }
     return ok && host_save(h);
 }

@@ -19,6 +19,7 @@
 #include "cluster/installed/data_dir.h"
 #include "cluster/installed/disks.h"
 #include "cluster/installed/generated.h"
+#include "cluster/installed/network.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/teardown.h"
 #include "cluster/installed/units.h"
@@ -63,8 +64,7 @@ static bool has_nftables(void)
 static bool check_kernel(void)
 {
     static const char *const controllers[] = {"cpu", "memory", "pids"};
-    bool ok = files_exists("/run/systemd/system") ||
-              fail("systemd is not running; on a machine without it, use keelson start");
+    bool ok = units_check();
 
     for (size_t i = 0; i < ARRAY_LEN(controllers); i++) {
         if (!has_word("/sys/fs/cgroup/cgroup.controllers", controllers[i]) &&
@@ -241,11 +241,7 @@ bool preflight_check(const struct host *h)
     bool ok = programs_check(programs_own());
 
     ok = check_kernel() && ok;
-    if (text_is(json_str(h->cluster, "podNetwork"), "wireguard") &&
-        !files_exists("/sys/module/wireguard") &&
-        !run_quietly(ARGS("modprobe", "wireguard"), NULL)) {
-        ok = fail("the kernel has no WireGuard; install its module \"wireguard\"");
-    }
+    ok = network_check_kernel(h) && ok;
     ok = check_disk(data_dir_of(h->machine)) && ok;
     ok = (!h->is_server || (disks_check_access(data_dir_of(h->machine)) &&
                             disks_check_access(HOST_STORE) && disks_check_path(HOST_LOGS))) &&

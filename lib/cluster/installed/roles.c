@@ -26,7 +26,7 @@ static const struct role {
     {"keelson:approve-renewal", NODES,
      "system:certificates.k8s.io:certificatesigningrequests:selfnodeclient", NULL, false},
     {"keelson:check-node-name", JOINER, NULL,
-     "{apiGroups: [\"\"], resources: [nodes], verbs: [get]}", false},
+     "{apiGroups: [\"\"], resources: [nodes], verbs: [get, list]}", false},
     {"keelson:client-address", NODES ", " JOINER, NULL,
      "{nonResourceURLs: [" NAT_ECHO_PATH "], verbs: [get]}", false},
     /* For `keelson reset`. NodeRestriction limits a node to its own object. */

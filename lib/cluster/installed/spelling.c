@@ -22,6 +22,8 @@ static const struct rule {
              {"/clusterDomain", TEXT},
              {"/tlsSANs", LIST},
              {"/tlsSANs/-", TEXT},
+             {"/mtu", TYPED},
+             {"/openFirewall", TYPED},
              {"/addons/*", TYPED},
              {"/backup/interval", DURATION},
              {"/backup/keep", TYPED},
