@@ -1,13 +1,49 @@
-/* What `keelson join` and `keelson restore` read from their users: a token, and a backup. */
+/* What `keelson join` and `keelson restore` read: a token, settings, a backup, and an S3 store's
+ * texts. */
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include "archive.h"
 #include "base/file.h"
+#include "cluster/backup/age.h"
+#include "cluster/backup/s3.h"
+#include "cluster/backup/volumes.h"
+#include "cluster/installed/spelling.h"
 #include "token_text.h"
 
+/* The example of age's specification; the corpus has a backup for it. */
+#define SECRET "AGE-SECRET-KEY-1GFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPQ4EGAEX"
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void read_texts(const char *text)
+{
+    const struct http_server *server = http_server_parse(text);
+    yyjson_mut_val *settings = json_from_yaml(view_str(text), NULL);
+
+    if (settings != NULL) {
+        spelling_normalize(settings, view_str(text));
+    }
+    (void)spelling_tab_hint(view_str(text));
+    (void)http_is_direct(server != NULL ? server : http_server_parse("http://192.0.2.1"), text);
+    (void)age_key_parse(AGE_PUBLIC, text);
+    (void)s3_parse_credentials(text);
+    while (s3_next_element(&text, "Key") != NULL) {
+    }
+}
+
+/* Volumes also on their own, since few changed backups get as far. */
+static void read_backup(const char *path, FILE *quiet)
+{
+    const struct archive a = {path, jsonf("[\"" SECRET "\"]"), .snapshot = quiet};
+    struct tar t = tar_open(fopen(path, "re"));
+
+    (void)volumes_unpack(&t, NULL);
+    (void)fseek(t.file, 0, SEEK_SET);
+    (void)archive_read(t.file, &a);
+    tar_close(&t);
+}
 
 static void check_token(const char *text)
 {
@@ -33,7 +69,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     stderr = quiet;
     check_token(text_of(view_make(data, size)));
-    (void)archive_read(textf("/proc/self/fd/%d", fd), quiet);
+    read_texts(text_of(view_make(data, size)));
+    read_backup(textf("/proc/self/fd/%d", fd), quiet);
     stderr = errors;
     (void)close(fd);
     scratch_reset();

@@ -65,4 +65,5 @@ kvs_tests_need(hollow_pod SRCS ${server}/hollow-nodes/pod.c ${server}/hollow-nod
 kvs_tests_need(cluster_network DEPS cluster_installed)
 kvs_tests_need(agent_tunnel SRCS ${server}/agent/tunnel_nodes.c ${server}/agent/tunnel_wire.c INCLUDE ${server} DEPS cluster_script)
 kvs_tests_need(hollow_recent SRCS ${server}/hollow-nodes/recent.c DEPS base)
+kvs_tests_need(cluster_backup DEPS cluster_installed)
 kvs_tests_need(keelson_logs SRCS ${client}/keelson/log_file.c ${client}/keelson/log_line.c INCLUDE ${client} DEPS kube)
