@@ -1,8 +1,10 @@
 #include "agent.h"
 
+#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -11,7 +13,11 @@
 #include "cluster/installed/address.h"
 #include "cluster/installed/backup.h"
 #include "cluster/installed/backup_settings.h"
+#include "cluster/installed/families.h"
+#include "cluster/installed/manager.h"
 #include "cluster/installed/nat.h"
+#include "cluster/installed/relocation.h"
+#include "cluster/installed/standing.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "failover.h"
@@ -19,6 +25,7 @@
 #include "loop/heap.h"
 
 enum { TICK_MS = 1000, PERIOD_S = 3600, SYNC_RETRY_MS = 30000, BACKUP_RETRY_MS = 600000 };
+enum { PATROL_MS = 10000, BARRED_CHECK_S = 2, BARRED_STOP_S = 30 };
 
 struct agent {
     struct loop *loop;
@@ -31,6 +38,8 @@ struct agent {
     bool inputs_changed;
     struct job sync;
     struct job backup; /* apart, so that a slow place delays no sync */
+    pid_t patrol;      /* 0: none */
+    uint64_t patrol_at_ms;
 };
 
 static uint64_t hash_text(const char *text, uint64_t hash)
@@ -91,6 +100,7 @@ static bool follow_servers(struct agent *a, const struct host *h)
     uint64_t hash = hash_text(json_text(servers), 0);
 
     hash = hash_status(HOST_PKI "/node.pem", hash_status(HOST_PKI "/cluster-ca.crt", hash));
+    hash = hash_status(HOST_NODE_CONF, hash);
     a->failover.is_behind_nat = nat_is_behind(h);
     if (hash == a->servers_hash) {
         return true;
@@ -105,8 +115,9 @@ static void follow_inputs(struct agent *a, const struct host *h)
     int64_t backups_s =
         h->is_server || backup_is_sent(h->cluster, false) ? backup_interval_s(h->cluster) : 0;
     int64_t period_s = backups_s > 0 && backups_s < PERIOD_S ? backups_s : PERIOD_S;
-    const char *address = address_current(h);
-    uint64_t hash = hash_text(address == NULL ? "" : address, (uint64_t)(time(NULL) / period_s));
+    yyjson_mut_val *choices = relocation_choices(h);
+    const char *address = yyjson_mut_arr_size(choices) > 0 ? json_text(choices) : NULL;
+    uint64_t hash = hash_text(json_text(choices), (uint64_t)(time(NULL) / period_s));
 
     if (address != NULL && hash_text(address, 0) != a->address_hash) {
         if (a->address_hash != 0) {
@@ -114,6 +125,7 @@ static void follow_inputs(struct agent *a, const struct host *h)
         }
         a->address_hash = hash_text(address, 0);
     }
+    hash = hash_text(families_current_second(h), hash);
     hash = hash_folder(HOST_IMAGES, hash_status("/etc/resolv.conf", hash));
     hash = hash_status(BACKUP_CREDENTIALS, hash);
     if (h->is_server) {
@@ -126,6 +138,40 @@ static void follow_inputs(struct agent *a, const struct host *h)
     a->inputs_hash = hash;
 }
 
+static void patrol_if_due(struct agent *a, const struct host *h)
+{
+    const char *program = HOST_CURRENT "/bin/keelson";
+
+    if (a->patrol != 0 && waitpid(a->patrol, NULL, WNOHANG) == a->patrol) {
+        a->patrol = 0;
+    }
+    if (a->patrol == 0 && h->is_server && json_decimal(h->cluster, "restores") > 0 &&
+        *json_str(h->machine, "pending") == '\0' && loop_now_ms(a->loop) >= a->patrol_at_ms) {
+        a->patrol_at_ms = loop_now_ms(a->loop) + PATROL_MS;
+        (void)posix_spawn(&a->patrol, program, NULL, NULL, /* a sync reports a missing program */
+                          (char *const *)ARGS(program, "run-patrol"), environ);
+    }
+}
+
+/* Contacts nobody. Components that fail at their gate would be restarted forever, so it stops them.
+ * A network card that was merely late ends the wait; the agent then exits and is restarted. */
+static bool wait_while_barred(struct host *h)
+{
+    notify_service_manager("READY=1");
+    (void)unsetenv("NOTIFY_SOCKET");
+    for (unsigned s = 0; *standing_reason(h) != '\0'; s += BARRED_CHECK_S) {
+        if (s % BARRED_STOP_S == 0) {
+            standing_enforce(h);
+        }
+        (void)sleep(BARRED_CHECK_S);
+        scratch_reset();
+        if (!host_load(h)) {
+            return false;
+        }
+    }
+    return manager_start(MANAGER_ALL);
+}
+
 static void agent_tick(struct loop_timer *t)
 {
     struct agent *a = container_of(t, struct agent, tick);
@@ -136,9 +182,13 @@ static void agent_tick(struct loop_timer *t)
     (void)job_collect(&a->backup, now_ms);
     if (host_load(&h) && follow_servers(a, &h)) {
         follow_inputs(a, &h);
+        patrol_if_due(a, &h);
     }
-    /* Settings, credentials or the period may be new. A sync that keeps failing hurries no retry.
-     */
+    if (a->sync.child == 0 && *json_str(h.machine, "barred") != '\0') {
+        loop_stop(a->loop);
+        return;
+    }
+    /* Settings, credentials or the period may be new. A failing sync hurries no retry. */
     if (has_synced && backup_is_sent(h.cluster, h.is_server) &&
         (a->sync.retry_ms == 0 || a->backup.retry_ms == 0)) {
         a->backup.is_due = true;
@@ -158,11 +208,18 @@ bool agent_run(void)
                                         .retry_max_ms = BACKUP_RETRY_MS}};
     struct host h;
 
+    if (!host_load(&h)) {
+        return false;
+    }
+    if (!standing_require(&h)) {
+        return wait_while_barred(&h);
+    }
     if (loop_new(&a.loop) != 0) {
         return fail("out of memory");
     }
     failover_init(&a.failover, a.loop, log_new(LOG_INFO, LOG_FORMAT_CONSOLE, NULL, NULL));
-    if (!host_load(&h) || !follow_servers(&a, &h)) {
+    a.failover.is_server = h.is_server;
+    if (!follow_servers(&a, &h)) {
         return false;
     }
     notify_service_manager("READY=1");

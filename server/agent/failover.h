@@ -10,9 +10,16 @@
 
 enum { FAILOVER_SERVERS_MAX = 16 };
 
+struct failover_watch {
+    struct rpc_client_http http;
+    struct failover *owner; /* NULL while it is not open */
+    size_t column;          /* in the line that is being received */
+};
+
 /* Caller's storage, for the rest of the process. */
 struct failover {
     bool has_news;      /* the settings may have changed; the caller clears it */
+    bool is_server;     /* the caller sets it: workers that want to leave are news too */
     bool is_behind_nat; /* the caller sets it */
 
     struct loop *loop;
@@ -25,12 +32,11 @@ struct failover {
     size_t n_failures;
     struct kube_https *https;
     struct rpc_client_http check;
-    struct rpc_client_http watch;
-    struct rpc_client_http nat_watch;
-    size_t nat_column; /* in the line that is being received */
-    bool is_watching_nat;
+    struct failover_watch settings;
+    struct failover_watch leavers;
+    struct failover_watch nat_nodes;
     bool is_checking;
-    bool is_watching;
+    bool is_refused; /* since the last successful check */
     bool must_reconnect;
     struct loop_timer timer;
 };

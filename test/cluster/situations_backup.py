@@ -216,7 +216,7 @@ def case_disks_missing_at_boot(c: Cluster) -> None:
     """Links and mount points stay through join and reset, and nothing starts on an empty folder."""
     first, second = c.new_machine("s1"), c.new_machine("s2")
     linked = [f"{DATA}/{name}" for name in ("store", "containerd", "pki", "programs", "generated", "backups")] + ["/var/lib/kubelet"]
-    mounted = (f"{DATA}/store", VOLUMES)
+    mounted = (f"{DATA}/store", f"{DATA}/containerd", VOLUMES)
     for point in mounted:
         add_disk(first, point)
     second.sh("; ".join(f"ln -s /ssd{path} {path}" for path in linked))
@@ -236,7 +236,8 @@ def case_disks_missing_at_boot(c: Cluster) -> None:
     first.power_off()
     first.boot()
     expect_problem(first, f"{DATA}/store, which is not mounted")
-    until(lambda: all("not mounted" in first.journal(f"--unit=keelson-{unit}") for unit in ("store", "kubelet")), "both to refuse")
+    for unit in ("store", "containerd", "kubelet"):
+        until(lambda: "not mounted" in first.journal(f"--unit=keelson-{unit}"), f"the {unit} to refuse")
     for command in ("init", "reset", "sync"):
         refused(first, "not mounted", command)
     assert not first.run("find", *mounted, "-mindepth", "1")

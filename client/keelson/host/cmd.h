@@ -3,6 +3,7 @@
 #define KEELSON_HOST_CMD_H
 
 #include "cluster/installed/settings.h"
+#include "cluster/installed/succession.h"
 #include "cmd_backup.h"
 
 bool cmd_init(const struct settings_flags *flags);
@@ -13,9 +14,12 @@ bool cmd_join(const char *server,
               const struct settings_flags *flags);
 bool cmd_restore(const char *file,
                  const struct settings_flags *flags,
-                 const struct backup_flags *backup);
+                 const struct backup_flags *backup,
+                 enum succession_mode mode);
 bool cmd_reset(bool delete_volumes, bool force);
 bool cmd_remove(const char *name);
+/* `address` may be NULL. */
+bool cmd_adopt(const char *address);
 /* `keelson run-unit NAME`, with which the supervisor starts a component. Returns an exit status. */
 int cmd_run_unit(const char *name);
 /* `source` NULL: the programs beside this command. */

@@ -4,6 +4,7 @@
 #include "cluster/installed/backup.h"
 #include "cluster/installed/backup_settings.h"
 #include "cluster/installed/settings.h"
+#include "cluster/installed/standing.h"
 #include "cluster/script/files.h"
 
 /* For this command only; `cluster` is not saved. */
@@ -88,7 +89,8 @@ bool cmd_backup(const char *place, const struct backup_flags *flags)
     struct host h;
 
     if (!host_load(&h) || !apply_flags(h.cluster, flags) ||
-        !host_require(&h, !yyjson_mut_is_true(json_find(h.cluster, "backup.volumes")))) {
+        !((h.is_server && text_is(standing_reason(&h), STANDING_REPLACED)) ||
+          host_require(&h, !yyjson_mut_is_true(json_find(h.cluster, "backup.volumes"))))) {
         return false;
     }
     path = backup_send(&h, or_default(place, h.cluster));

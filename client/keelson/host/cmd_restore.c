@@ -2,20 +2,22 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "cluster/installed/address.h"
 #include "cluster/installed/archive.h"
 #include "cluster/installed/data_dir.h"
 #include "cluster/installed/disks.h"
 #include "cluster/installed/enroll.h"
+#include "cluster/installed/families.h"
 #include "cluster/installed/keys.h"
+#include "cluster/installed/manager.h"
 #include "cluster/installed/preflight.h"
 #include "cluster/installed/shared.h"
 #include "cluster/installed/unread.h"
 #include "cluster/plan/paths.h"
+#include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
-#include "cluster/installed/manager.h"
 #include "cmd.h"
-#include "cluster/script/address_text.h"
 
 #define WORK     HOST_GENERATED "/backup"
 #define SNAPSHOT WORK "/store.db"
@@ -104,12 +106,13 @@ static const char *release_claims(const struct host *h, struct api *api)
 static bool prepare(struct host *h,
                     yyjson_mut_val *state,
                     yyjson_mut_val *given,
-                    const struct settings_flags *flags)
+                    const struct settings_flags *flags,
+                    enum succession_mode mode)
 {
     yyjson_mut_val *changes = flags->config != NULL ? given : jsonf("{}");
+    const char *old_virtual;
 
-    /* Of a file that the user did not name, only the machine's settings count. It may be outdated.
-     */
+    /* A file that the user did not name may be outdated, so only the machine's settings count. */
     if (flags->config == NULL && flags->virtual_address != NULL) {
         json_set_str(changes, "virtualAddress", flags->virtual_address);
     }
@@ -118,13 +121,19 @@ static bool prepare(struct host *h,
         *json_str(h->cluster, "podCIDR") == '\0') {
         return fail("the backup lacks the cluster's keys or settings");
     }
-    json_set(h->cluster, "servers", NULL);
-    if (!unread_check(h, given, flags->config) || !settings_place(h->machine, given, NULL) ||
-        !settings_merge(h->cluster, changes, false)) {
+    old_virtual = json_str(h->cluster, "virtualAddress");
+    if (!unread_check(h, given, flags->config) ||
+        !succession_prepare(h->cluster, kube_json_get(state, "keys"), mode) ||
+        !settings_place(h->machine, given, NULL) || !settings_merge(h->cluster, changes, false) ||
+        !families_place(h, given)) {
         return false;
     }
-    h->address = json_str(h->machine, "address");
     json_set_str(h->machine, "peerAddress", h->address);
+    if (mode == SUCCESSION_REPLACE &&
+        address_is_neighbor(families_address(h, old_virtual), old_virtual) &&
+        text_is(old_virtual, json_str(h->cluster, "virtualAddress"))) {
+        return true; /* an old server holds it until it stops */
+    }
     return preflight_check_virtual_address(h) ||
            fail("choose another one with --virtual-address, or none with --virtual-address=");
 }
@@ -161,7 +170,8 @@ restore_volumes(struct backup_source *source, yyjson_mut_val *state, yyjson_mut_
 static bool restore_cluster(struct backup_source *source,
                             yyjson_mut_val *state,
                             yyjson_mut_val *given,
-                            const struct settings_flags *flags)
+                            const struct settings_flags *flags,
+                            enum succession_mode mode)
 {
     const char *as_read = json_text(state);
     const char *others;
@@ -175,7 +185,7 @@ static bool restore_cluster(struct backup_source *source,
         return fail("this machine is part of a cluster; run keelson reset first, which keeps "
                     "backups and volumes");
     }
-    if (!prepare(&h, state, given, flags) || !enroll_begin(&h) ||
+    if (!prepare(&h, state, given, flags, mode) || !enroll_begin(&h) ||
         !keys_save(kube_json_get(state, "keys")) || !restore_files(kube_json_get(state, "files")) ||
         !restore_store(&h, source, as_read) || !enroll_first_server(&h)) {
         return false;
@@ -192,12 +202,13 @@ static bool restore_cluster(struct backup_source *source,
                      "remove NAME so that their pods move at once.\n",
                      others);
     }
-    return enroll_print_welcome(&h);
+    return enroll_print_welcome(&h) && succession_finish(&h, mode);
 }
 
 bool cmd_restore(const char *file,
                  const struct settings_flags *flags,
-                 const struct backup_flags *backup)
+                 const struct backup_flags *backup,
+                 enum succession_mode mode)
 {
     const char *only = backup->only != NULL ? backup->only : "";
     yyjson_mut_val *given = settings_gather(flags, NULL);
@@ -221,5 +232,5 @@ bool cmd_restore(const char *file,
                            : fail("%s has no volumes", file);
     }
     return (!has_volumes || claim_volumes(state, given)) &&
-           restore_cluster(&source, state, given, flags);
+           restore_cluster(&source, state, given, flags, mode);
 }

@@ -8,6 +8,7 @@
 #include "cluster/installed/fallback.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/programs.h"
+#include "cluster/installed/relocation.h"
 #include "cluster/installed/sync.h"
 #include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
@@ -95,6 +96,7 @@ bool cmd_host_status(void)
     struct host h;
     bool ok;
 
+    relocation_warn();
     programs_delegate();
     if (!host_load(&h)) {
         return false;

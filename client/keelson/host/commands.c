@@ -25,6 +25,8 @@ static struct {
     bool delete_volumes;
     bool force;
     bool start;
+    bool replace;
+    bool separate;
 } given;
 
 static int status_of(bool ok)
@@ -88,9 +90,9 @@ static const struct flag init_flags[] = {
     {NULL, "tls-san", FLAG_LIST, &given.settings.tls_sans, "NAME",
      "adds a name or address to the API servers' certificates; NAME- removes it; may be repeated"},
     {NULL, "pod-cidr", FLAG_STRING, &given.settings.pod_cidr, "RANGE",
-     "addresses of pods (10.244.0.0/16)"},
+     "addresses of pods; IPV4,IPV6 for dual stack (10.244.0.0/16 or fd00:10:244::/56)"},
     {NULL, "service-cidr", FLAG_STRING, &given.settings.service_cidr, "RANGE",
-     "addresses of services (10.96.0.0/16)"},
+     "addresses of services, likewise (10.96.0.0/16 or fd00:10:96::/112)"},
     {NULL, "cluster-domain", FLAG_STRING, &given.settings.cluster_domain, "DOMAIN",
      "DNS domain of services (cluster.local)"},
     {NULL, "pod-network", FLAG_STRING, &given.settings.pod_network, "KIND",
@@ -238,9 +240,29 @@ static const struct subcommand remove_command = {
     .synopsis = "NODE",
     .summary = "remove a lost machine from the cluster",
     .description = "Run this on a server. It deletes the node with its pods, and its member of the "
-                   "store. For a machine that still works, use keelson reset there.",
+                   "store, and revokes its certificates. For a machine that still works, use "
+                   "keelson reset there.",
     .max_words = 1,
     .run = run_remove};
+
+static const struct flag adopt_flags[] = {FLAG_ADDRESS};
+
+static int run_adopt(const char *const *words, size_t n_words)
+{
+    (void)words;
+    (void)n_words;
+    programs_delegate();
+    return status_of(cmd_adopt(given.settings.address));
+}
+
+static const struct subcommand adopt_command = {
+    .name = "adopt",
+    .summary = "continue as a member after the disk has moved to other hardware",
+    .description = "A member's disk on other hardware counts as a copy, and stays out of the "
+                   "cluster. Run this there if the original is off for good.",
+    .flags = adopt_flags,
+    .n_flags = ARRAY_LEN(adopt_flags),
+    .run = run_adopt};
 
 /* --- maintenance ------------------------------------------------------------------------------ */
 
@@ -447,19 +469,29 @@ static const struct flag restore_flags[] = {
     FLAG_S3_ENDPOINT,
     FLAG_S3_REGION,
     FLAG_S3_CA,
+    {NULL, "replace", FLAG_BOOL, &given.replace, "",
+     "continue if the old cluster is running, and stop its servers for good"},
+    {NULL, "separate", FLAG_BOOL, &given.separate, "",
+     "create a copy for tests, which never stops the old cluster"},
 };
 
 static const struct subcommand restore_command;
 
 static int run_restore(const char *const *words, size_t n_words)
 {
+    enum succession_mode mode = given.replace ? SUCCESSION_REPLACE : SUCCESSION_IF_GONE;
     const char *only = given.backup.only;
 
     if (only != NULL && !text_is(only, "cluster") && !text_is(only, "volumes")) {
         (void)fail("--only: %s is not cluster or volumes", text_quoted(only));
         return SUBCOMMAND_USAGE;
     }
-    return n_words == 1 ? status_of(cmd_restore(words[0], &given.settings, &given.backup))
+    if (given.replace && given.separate) {
+        (void)fail("--replace and --separate exclude each other");
+        return SUBCOMMAND_USAGE;
+    }
+    mode = given.separate ? SUCCESSION_SEPARATE : mode;
+    return n_words == 1 ? status_of(cmd_restore(words[0], &given.settings, &given.backup, mode))
                         : subcommand_usage(&restore_command);
 }
 
@@ -467,9 +499,10 @@ static const struct subcommand restore_command = {
     .name = "restore",
     .synopsis = "FILE",
     .summary = "create a cluster from a backup",
-    .description = "This machine becomes the only server; others join as after keelson init. The "
-                   "servers of the old cluster must be gone or reset. FILE may be in a bucket: "
-                   "s3://BUCKET/NAME. A worker's backup restores only its volumes.",
+    .description =
+        "This machine becomes the only server; others join as after keelson init. The "
+        "servers of the old cluster must be gone. If they return, they are stopped for good. "
+        "FILE may be s3://BUCKET/NAME. A worker's backup restores only its volumes.",
     .max_words = 1,
     .flags = restore_flags,
     .n_flags = ARRAY_LEN(restore_flags),
@@ -523,6 +556,7 @@ static const struct subcommand sync_command = {
     .run = run_sync};
 
 const struct subcommand *const host_commands[] = {
-    &init_command,    &join_command,    &token_command, &reset_command,      &remove_command,
-    &doctor_command,  &addons_command,  &certs_command, &secrets_command,    &backup_command,
-    &restore_command, &upgrade_command, &sync_command,  &supervisor_command, NULL};
+    &init_command,    &join_command,    &token_command,      &reset_command,
+    &remove_command,  &adopt_command,   &doctor_command,     &addons_command,
+    &certs_command,   &secrets_command, &backup_command,     &restore_command,
+    &upgrade_command, &sync_command,    &supervisor_command, NULL};

@@ -12,6 +12,7 @@
 #include "cluster/installed/rotation.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
+#include "cluster/installed/standing.h"
 #include "cluster/installed/sync.h"
 #include "cluster/installed/token.h"
 #include "cluster/installed/manager.h"
@@ -154,7 +155,7 @@ bool manage_sync(bool start)
     if (!start) {
         bool ok = sync_machine(&h, &(struct sync_options){0});
 
-        ok = sync_content(&h, ok) && ok;
+        ok = *standing_reason(&h) == '\0' && sync_content(&h, ok) && ok;
         return (!fallback_is_active(&h) ||
                 fail("this machine keeps its earlier flags, because a component was unhealthy with "
                      "the cluster's; %s has the cause",

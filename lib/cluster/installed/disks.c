@@ -183,40 +183,38 @@ bool disks_record(void)
                           : files_write(DISKS_RECORD, view_str(text), 0600));
 }
 
-const char *disks_unit_program(enum component_id id)
+bool disks_allow(const char *component)
 {
-    const char *program = host_program(components[id].program);
+    enum component_id id = 0;
 
-    for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
-        if (folders[i].user == id && *separate_disk(folders[i].path, recorded_points()) != '\0') {
-            return textf("%s run-on-disks %s %s", host_program("keelson"), components[id].name,
-                         program);
-        }
+    while (id < COMPONENT_COUNT && !text_is(component, components[id].name)) {
+        id++;
     }
-    return program;
+    return disks_check(id);
 }
 
-int disks_run(int argc, char **argv)
+/* The units of the control plane have these read-only. */
+static const char *allow_writing(const char *folder)
 {
-    for (enum component_id id = 0; argc > 1 && id < COMPONENT_COUNT; id++) {
-        if (text_is(argv[0], components[id].name) && disks_check(id)) {
-            (void)execv(argv[1], argv + 1);
-            (void)fail("cannot run %s: %s", argv[1], strerror(errno));
+    static const char *const closed[] = {"/home", "/root", "/usr", "/etc", "/boot"};
+
+    for (size_t i = 0; i < ARRAY_LEN(closed); i++) {
+        if (files_is_within(files_resolve(folder), files_resolve(closed[i]))) {
+            return textf("ReadWritePaths=%s\n", folder);
         }
     }
-    return 1;
+    return "";
 }
 
 const char *disks_unit_settings(enum component_id id)
 {
-    static const char *const protected[] = {"/home", "/root", "/usr", "/etc", "/boot"};
-    const char *folder = id == COMPONENT_STORE ? HOST_STORE : HOST_LOGS;
-
-    for (size_t i = 0;
-         (id == COMPONENT_STORE || id == COMPONENT_APISERVER) && i < ARRAY_LEN(protected); i++) {
-        if (files_is_within(files_resolve(folder), files_resolve(protected[i]))) {
-            return textf("ReadWritePaths=%s\n", folder);
-        }
+    if (id == COMPONENT_STORE || id == COMPONENT_APISERVER) {
+        return allow_writing(id == COMPONENT_STORE ? HOST_STORE : HOST_LOGS);
+    }
+    /* Only where it is needed, since a changed unit restarts containerd. */
+    if (id == COMPONENT_CONTAINERD && *separate_disk(HOST_CONTAINERD, recorded_points()) != '\0') {
+        return textf("ExecStartPre=" HOST_CURRENT "/bin/keelson run-gate %s\n",
+                     components[id].name);
     }
     return "";
 }

@@ -19,12 +19,9 @@ bool disks_check_access(const char *folder);
 /* Fails, and keeps the record, if a disk is missing. */
 bool disks_record(void);
 
-/* How a unit starts the component's program. If it has a folder on another disk, that is through
- * `keelson run-on-disks COMPONENT PROGRAM ARGUMENT...`, which fails while the disk is missing. */
-const char *disks_unit_program(enum component_id id);
-/* That command; returns only after an error. */
-int disks_run(int argc, char **argv);
-/* The lines that a unit needs if its folder leads to where units may not write. */
+/* For the service manager, before it starts the component of this name. */
+bool disks_allow(const char *component);
+/* The lines that the component's unit needs because of where its folder is. */
 const char *disks_unit_settings(enum component_id id);
 
 #endif

@@ -27,7 +27,8 @@ const char *unit_text(enum component_id id, const struct host *h)
     const struct plan_settings settings = host_plan_settings(h);
     const struct plan plan = plan_make(&settings);
 
-    return textf(GENERATED_MARK "%s%s", plan_unit(plan_find(&plan, id), disks_unit_program(id)),
+    return textf(GENERATED_MARK "%s%s",
+                 plan_unit(plan_find(&plan, id), host_program(components[id].program)),
                  disks_unit_settings(id));
 }
 

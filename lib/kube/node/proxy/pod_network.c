@@ -38,9 +38,13 @@ void pod_network_fini(struct pod_network *n)
 
 static void node_read(struct network_node *node, yyjson_val *object)
 {
+    struct kube_ip_range first;
     struct kube_ip ip;
 
     proxy_ranges_read(object, &node->pods);
+    node->is_six_first =
+        kube_ip_range_parse(kube_source_text(yyjson_ptr_get(object, "/spec/podCIDR")), &first) &&
+        !first.ip.is_four;
     pod_published_read(yyjson_ptr_get(object, "/metadata/annotations"), &node->published);
     SOURCE_EACH(item, yyjson_ptr_get(object, "/status/addresses")) {
         if (yyjson_equals_str(yyjson_obj_get(item, "type"), "InternalIP") &&
@@ -140,6 +144,13 @@ const struct kube_ip *pod_network_address(const struct pod_network *n, bool is_s
     return here != NULL && here->has_address[is_six] ? &here->address[is_six] : NULL;
 }
 
+bool pod_network_is_over_six(const struct pod_network *n)
+{
+    const struct network_node *here = kube_keymap_get(&n->nodes, view_str(n->here));
+
+    return here != NULL && (!here->has_address[0] || (here->is_six_first && here->has_address[1]));
+}
+
 const struct pod_published *pod_network_published(const struct pod_network *n)
 {
     const struct network_node *here = kube_keymap_get(&n->nodes, view_str(n->here));
@@ -236,15 +247,15 @@ shared_mtu(const struct pod_network *n, const struct network_node *here, unsigne
     return mtu;
 }
 
-/* The tunnel runs over IPv4 if the node has such an address, and carries both families. Mode auto
- * always leaves room for it: a running pod keeps its MTU when a distant node joins. */
+/* The tunnel runs over the primary family if the node has such an address, and carries both. Mode
+ * auto always leaves room for it: a running pod keeps its MTU when a distant node joins. */
 static void plan_tunnel(const struct pod_network *n,
                         const struct network_node *here,
                         unsigned mtu,
                         struct pod_tunnel *t)
 {
     bool is_wireguard = n->settings->network.mode == POD_NETWORK_WIREGUARD;
-    bool is_six = !here->has_address[0];
+    bool is_six = pod_network_is_over_six(n);
     unsigned overhead =
         (is_wireguard ? WIREGUARD_OVERHEAD : VXLAN_OVERHEAD) + (is_six ? SIX_OVERHEAD : 0U);
 

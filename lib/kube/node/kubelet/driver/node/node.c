@@ -223,13 +223,20 @@ static bool is_in_cloud(const struct kubelet *k)
 /* With a cloud provider, the cloud sets the addresses once the node is registered. */
 static void write_addresses(const struct kubelet *k, int64_t now_ms, struct buf *to)
 {
+    /* A patch would merge the two of one type. The hash, at time 0, is always that of a patch. */
+    bool is_patch = k->node.registered || !k->settings.register_node || now_ms == 0;
+
     if (is_in_cloud(k) && (k->node.registered || now_ms == 0)) {
         return;
     }
-    buf_printf(to,
-               ",\"addresses\":[{\"type\":\"InternalIP\",\"address\":\"%s\"},"
-               "{\"type\":\"Hostname\",\"address\":\"%s\"}]",
-               k->node.machine.address, k->options.hostname);
+    buf_printf(to, ",\"addresses\":[{\"type\":\"InternalIP\",\"address\":\"%s\"},",
+               k->node.machine.address);
+    if (k->node.machine.second_address[0] != '\0') {
+        buf_printf(to, "{\"type\":\"InternalIP\",\"address\":\"%s\"},",
+                   k->node.machine.second_address);
+    }
+    buf_printf(to, "{\"type\":\"Hostname\",\"address\":\"%s\"}%s]", k->options.hostname,
+               is_patch ? ",{\"$patch\":\"replace\"}" : "");
 }
 
 static struct kube_amounts with_devices(const struct kubelet *k,
