@@ -145,7 +145,8 @@ def seaweedfs(lab: Lab, authority: Authority) -> Iterator[None]:
     certificate, key = authority.issue("store", f"IP:{CLIENT}")
     folder.mkdir()
     (folder / "users.json").write_text(json.dumps({"identities": [{
-        "name": "tester", "credentials": [{"accessKey": ACCESS_KEY, "secretKey": SECRET_KEY}], "actions": ["Read", "Write", "List"]}]}))
+        "name": "tester", "credentials": [{"accessKey": ACCESS_KEY, "secretKey": SECRET_KEY}],
+        "actions": ["Read", "Write", "List"]}]}))
     with open(folder / "log", "wb") as log, subprocess.Popen(
             [*weed, "-logtostderr", "server", "-master.telemetry=false", f"-ip={CLIENT}", "-dir=.", "-master.volumeSizeLimitMB=200",
              "-volume.max=20", "-s3", "-s3.config=users.json", "-s3.port.https=8443", f"-s3.cert.file={certificate}",

@@ -59,7 +59,7 @@ def expect_problem(machine: Machine, cause: str) -> None:
 def init_with_users_files(server: Machine) -> None:
     public = keelson(server, "backup", "--new-key", "key").split()[-1]
     for text, cause in (("backup:\n\tkeep: 1", "line 2 is indented with a tab"), ("dataDir: /usr", "choose an empty or new folder"),
-                        ("backup: {to: here, endpoint: a, encryptTo: age1x, secret: x}", "(?s)absolute.*https.*public.*Credentials")):
+                        ("backup: {to: a, endpoint: a, encryptTo: a, secret: x}", "(?s)absolute.*https.*public.*Credentials")):
         server.write("/root/bad.yaml", text)
         refused(server, cause, *INIT, "--config=bad.yaml")
     server.write("/etc/keelson/config.yml", f"name: 007\nhttpsProxy: {PROXY}\n{SETTINGS}  encryptTo: {public}\n")
@@ -112,7 +112,8 @@ def case_short_backup_leaves_and_returns(c: Cluster) -> None:
         refused(server, r"(?s)not mounted.*\$ mount /home/ssd", *INIT)
         server.run("mount", "/home/ssd")
         assert "server 007 is running" in keelson(server, "restore", url, "--key", "key", *STORE)
-        assert tree(server) == before and server.run("cat", f"{DATA}/pki/keys.json", "/etc/keelson/linked/file") == identity + "mine\n"
+        assert tree(server) == before
+        assert server.run("cat", f"{DATA}/pki/keys.json", "/etc/keelson/linked/file") == identity + "mine\n"
         assert "Kept the volume" in keelson(server, "restore", url, "--key", "key", "--only", "volumes")
         server.run("ls", "/home/ssd/wal")
 
@@ -169,7 +170,8 @@ def case_backup_with_other_tools(c: Cluster) -> None:
         server.copy_in(path, f"/usr/bin/{name}")
     server.sh(TREE)
     keelson(server, *INIT)
-    ours, theirs = keelson(server, "backup", "--new-key=ours").split()[-1], server.sh("age-keygen -o theirs; age-keygen -y theirs").strip()
+    ours = keelson(server, "backup", "--new-key=ours").split()[-1]
+    theirs = server.sh("age-keygen -o theirs; age-keygen -y theirs").strip()
     path = written(keelson(server, "backup", "/mnt", "--volumes", "--encrypt-to", ours, "--encrypt-to", theirs))
     server.sh(f"age -d -i ours {path} >plain; age -d -i theirs {path} | tar -x --numeric-owner; sha256sum -c SHA256SUMS; "
               f"gzip -1 <plain | age -r {theirs} >again; printf changed | dd of=plain bs=1M seek=8 conv=notrunc")
@@ -215,7 +217,8 @@ def case_backup_place_hangs_or_is_absent(c: Cluster) -> None:
 def case_disks_missing_at_boot(c: Cluster) -> None:
     """Links and mount points stay through join and reset, and nothing starts on an empty folder."""
     first, second = c.new_machine("s1"), c.new_machine("s2")
-    linked = [f"{DATA}/{name}" for name in ("store", "containerd", "pki", "programs", "generated", "backups")] + ["/var/lib/kubelet"]
+    linked = [f"{DATA}/{name}" for name in ("store", "containerd", "pki", "programs", "generated", "backups")]
+    linked.append("/var/lib/kubelet")
     mounted = (f"{DATA}/store", f"{DATA}/containerd", VOLUMES)
     for point in mounted:
         add_disk(first, point)

@@ -72,8 +72,9 @@ bool standing_require(const struct host *h)
 
 static bool is_exempt(const struct host *h, const char *component)
 {
-    return text_is(component, components[COMPONENT_STORE].name) &&
-           text_is(json_str(h->machine, "barred"), STANDING_REPLACED);
+    return text_is(component, components[COMPONENT_CONTAINERD].name) ||
+           (text_is(component, components[COMPONENT_STORE].name) &&
+            text_is(json_str(h->machine, "barred"), STANDING_REPLACED));
 }
 
 bool standing_allows(const char *component)
