@@ -84,6 +84,7 @@ def _reset(machine: Machine, fresh: set[str]) -> None:
 def case_short_without_systemd(c: Cluster) -> None:
     s1 = c.new_machine("s1", init="busybox")
     fresh, audit = residue.state(s1), "/var/log/keelson/a \"b\" 'c' 5%% $$d\\e"
+    s1.run("tee", "-a", "/etc/default/keelson", stdin="ONE=it's\n# it's=so\nexport TWO=\"a b\"\n")
     os.rename(f"{s1.disk}/bin", f"{s1.disk}/hidden")  # no program of the machine is needed
     printed = keelson(s1, *INIT, f"--extra-config=apiserver.audit-log-path={audit}")
     keelson(s1, "backup")
@@ -96,7 +97,8 @@ def case_short_without_systemd(c: Cluster) -> None:
     assert api.flag("audit-log-path") == audit, api
     assert re.search(r"CapEff:\s0+\n.*NoNewPrivs:\s1", s1.run("cat", f"/proc/{api.pid}/status"), re.S)
     assert "Read-only" in s1.ask("touch", f"/proc/{api.pid}/root/etc/new").stderr
-    assert "DEBIAN_FRONTEND" not in s1.run("cat", f"/proc/{api.pid}/environ")
+    variables = s1.run("cat", f"/proc/{api.pid}/environ")
+    assert "ONE=it's\0TWO=a b\0" in variables and "DEBIAN_FRONTEND" not in variables, variables
     assert "loading cgroup" not in keelson(s1, "logs", "containerd")
 
     _crash(s1, "kube-proxy")

@@ -91,7 +91,11 @@ static bool read_variables(const char *path)
     }
     while (next_setting(&text, &name, &value)) {
         name += view_starts_with(view_str(name), "export ") ? strlen("export ") : 0;
-        if (setenv(name, json_str(yyjson_mut_arr_get_first(split(value, "", "")), ""), 1) != 0) {
+        /* Elsewhere a quote is an ordinary character, as in a proxy's password. */
+        if (*value == '"' || *value == '\'') {
+            value = json_str(yyjson_mut_arr_get_first(split(value, "", "")), "");
+        }
+        if (setenv(name, value, 1) != 0) {
             return false;
         }
     }
