@@ -52,7 +52,7 @@ def from_packages(machine: Machine, folder: str) -> None:
 
 def from_archive(machine: Machine, archive: str) -> None:
     machine.copy_in(archive, "/tmp/archive")
-    machine.sh("mkdir /tmp/unpacked; tar -xf /tmp/archive -C /tmp/unpacked; /tmp/unpacked/*/install.sh; "
+    machine.sh("mkdir /tmp/unpacked; tar -xzf /tmp/archive -C /tmp/unpacked; /tmp/unpacked/*/install.sh; "
                "rm -r /tmp/archive /tmp/unpacked")
 
 

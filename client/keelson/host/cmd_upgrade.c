@@ -1,4 +1,6 @@
 /* keelson upgrade: replaces the programs of this machine, and goes back if they are not healthy. */
+#include <unistd.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,12 +18,28 @@
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 #include "cluster/installed/manager.h"
+#include "cluster/installed/images.h"
 #include "cmd.h"
 
 #define UNPACKED HOST_PROGRAMS "/unpacked"
 #define SUMS     "share/doc/keelson/SHA256SUMS"
 
 enum { TURN_MS = 600000, PEERS_MS = 30000, STABLE_MS = 5000 };
+
+/* busybox's tar may know gzip only by the file's name. GNU tar takes a colon before the first slash
+ * for the end of a host name. */
+static bool unpack(const char *archive)
+{
+    int fd = open(archive, O_RDONLY | O_CLOEXEC);
+    const char *format = NULL;
+
+    if (fd >= 0) {
+        format = images_decompressor(fd);
+        (void)close(fd);
+    }
+    return run_checked(ARGS("tar", format != NULL && text_is(format, "gzip") ? "-xzof" : "-xof",
+                            *archive == '/' ? archive : textf("./%s", archive), "-C", (UNPACKED)));
+}
 
 static const char *find_prefix(const char *source)
 {
@@ -38,10 +56,7 @@ static const char *find_prefix(const char *source)
         (void)fail("install a package with apt, which then runs keelson upgrade");
         return NULL;
     }
-    /* GNU tar takes a colon before the first slash for the end of a host name. */
-    if (!files_remove(UNPACKED) || !files_make_dir(UNPACKED, 0700) ||
-        !run_checked(ARGS("tar", "-xof", *source == '/' ? source : textf("./%s", source), "-C",
-                          (UNPACKED)))) {
+    if (!files_remove(UNPACKED) || !files_make_dir(UNPACKED, 0700) || !unpack(source)) {
         return NULL;
     }
     names = files_list(UNPACKED);
