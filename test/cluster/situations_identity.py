@@ -7,6 +7,7 @@ import uuid
 
 from cluster.cluster import DATA, Cluster, eventually, join_line, keelson, refused, try_keelson, until
 from cluster.machines import STEP_S, SUBNETS, Machine
+from cluster.phases_faults import VISITOR
 from cluster.processes import processes
 from cluster.scene import IMAGE
 from cluster.situations_readme import INIT, paste_fix
@@ -15,7 +16,6 @@ SECRETS = "/api/v1/namespaces/kube-system/secrets"
 SETTINGS = f"{SECRETS}/keelson-cluster"
 GATED = {"kvstored", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy"}
 TEMPORARY = f"{SUBNETS[0]}.77"
-POD = '---\n{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {nodeName: w1, containers: [{name: c, image: "%s"}]}}' % IMAGE
 
 
 def build(c: Cluster, *names: str) -> list[Machine]:
@@ -273,6 +273,6 @@ def case_identity_clock_ahead(c: Cluster) -> None:
     until(lambda: all(int(line.split()[2]) <= 365 for line in keelson(server, "certs").splitlines()[1:] if "-ca " not in line),
           "the server to replace its certificates")
     worker.run("systemctl", "restart", "keelson.target")
-    c.apply(POD)
-    eventually(lambda: c.kubectl("exec", "web", "--", "nslookup", "kubernetes.default.svc.cluster.local"))
+    c.apply(VISITOR % {"name": "web", "node": worker, "image": IMAGE})
+    eventually(lambda: c.kubectl("exec", "web", "--", "sh", "-c", "timeout 5 wget -qO- http://web/"))
     eventually(c.check_healthy)
