@@ -10,6 +10,7 @@
 #include "base/tree.h"
 #include "cluster/installed/admin.h"
 #include "cluster/installed/firewall.h"
+#include "cluster/installed/labels.h"
 #include "cluster/installed/nat_device.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/units.h"
@@ -220,6 +221,7 @@ bool teardown_run(const struct host *h, bool delete_volumes)
         return false;
     }
     firewall_close(h);
+    labels_remove();
     remove_runtime_traces();
     boot_unmount_run();
     ok = unmount_below(HOST_RUN) && unmount_below(HOST_CONTAINERD) &&
