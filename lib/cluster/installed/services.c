@@ -4,6 +4,7 @@
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/disks.h"
 #include "cluster/installed/generated.h"
+#include "cluster/installed/labels.h"
 #include "cluster/installed/health.h"
 #include "cluster/installed/lock.h"
 #include "cluster/installed/nat.h"
@@ -73,7 +74,8 @@ static bool is_outdated(enum component_id id, const struct host *h)
 
 bool services_write(const struct host *h, bool renew)
 {
-    return disks_record() && certificates_write(h, renew) && generated_write(h) && units_write(h);
+    return disks_record() && certificates_write(h, renew) && generated_write(h) && labels_write() &&
+           units_write(h);
 }
 
 bool services_restart(enum component_id id, const struct host *h)

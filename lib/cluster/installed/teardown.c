@@ -12,6 +12,7 @@
 #include "cluster/installed/data_dir.h"
 #include "cluster/installed/disks.h"
 #include "cluster/installed/firewall.h"
+#include "cluster/installed/labels.h"
 #include "cluster/installed/nat_device.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/units.h"
@@ -213,6 +214,7 @@ bool teardown_run(const struct host *h, bool delete_volumes)
         return false;
     }
     firewall_close(h);
+    labels_remove();
     remove_runtime_traces();
     boot_unmount_run();
     ok = unmount_below(HOST_RUN) && unmount_below(HOST_CONTAINERD) &&
