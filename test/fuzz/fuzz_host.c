@@ -25,7 +25,7 @@ static void read_texts(const char *text)
     if (settings != NULL) {
         spelling_normalize(settings, view_str(text));
     }
-    (void)spelling_tab_hint(view_str(text));
+    (void)spelling_hint(view_str(text));
     (void)http_is_direct(server != NULL ? server : http_server_parse("http://192.0.2.1"), text);
     (void)age_key_parse(AGE_PUBLIC, text);
     (void)s3_parse_credentials(text);

@@ -149,3 +149,9 @@ TEST(settings_are_read_in_their_usual_spellings)
                             json_text(json_from_yaml(view_str(pairs[i][1]), NULL)));
     }
 }
+
+TEST(pasted_characters_are_named)
+{
+    assert_non_null(strstr(spelling_hint(view_str("a:\n\xc2\xa0x: 1")), "line 2 has a no-break"));
+    assert_non_null(strstr(spelling_hint(view_str("```yaml")), "line 1 is a fence"));
+}

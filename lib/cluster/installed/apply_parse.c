@@ -79,7 +79,7 @@ static bool add_document(struct apply_set *set, const char *file, unsigned n, st
     }
     twice = view_trim_space(text_take(&duplicates));
     if (err != 0) {
-        return fail("%s: %s%s", at, error.msg, spelling_tab_hint(text));
+        return fail("%s: %s%s", at, error.msg, spelling_hint(text));
     }
     /* Usually two objects that were joined, of which the first would be pruned. */
     if (twice.len > 0) {

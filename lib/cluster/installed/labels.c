@@ -40,18 +40,7 @@ bool labels_are_used(void)
     return files_exists(ENFORCE) && files_exists("/etc/selinux/config");
 }
 
-/* The policy knows files by their paths without links. The end of `path` need not exist yet. */
-static const char *real_path(const char *path)
-{
-    const char *rest = path + strlen(path);
-    char real[PATH_MAX];
-
-    while (rest > path && realpath(text_of(view_between(path, rest)), real) == NULL) {
-        rest = memrchr(path, '/', (size_t)(rest - path));
-    }
-    return rest > path ? textf("%s%s", real, rest) : path;
-}
-
+/* The policy knows files by their paths without links. */
 static const char *module_text(void)
 {
     BUF(text);
@@ -61,7 +50,7 @@ static const char *module_text(void)
             rule->type == NULL ? "" : textf("system_u object_r %s ((s0) (s0))", rule->type);
 
         buf_append_str(&text, "(filecon \"");
-        for (const uint8_t *c = (const uint8_t *)real_path(rule->folder); *c != '\0'; c++) {
+        for (const uint8_t *c = (const uint8_t *)files_resolve(rule->folder); *c != '\0'; c++) {
             bool is_plain = isalnum(*c) || strchr("/_-", *c) != NULL;
 
             buf_append_str(&text, textf(is_plain ? "%c" : "[\\x%02x]", *c));
@@ -83,10 +72,10 @@ static bool load(const char *text)
 /* Images and volumes may have millions of files; new ones get the label of their folder. */
 static bool relabel(void)
 {
-    return run_checked(ARGS("restorecon", "-i", real_path(HOST_DATA), real_path(HOST_CONTAINERD),
-                            real_path(HOST_VOLUMES))) &&
-           run_checked(ARGS("restorecon", "-i", "-R", real_path(HOST_PROGRAMS),
-                            real_path(HOST_GENERATED), real_path(HOST_PKI)));
+    return run_checked(ARGS("restorecon", "-i", files_resolve(HOST_DATA),
+                            files_resolve(HOST_CONTAINERD), files_resolve(HOST_VOLUMES))) &&
+           run_checked(ARGS("restorecon", "-i", "-R", files_resolve(HOST_PROGRAMS),
+                            files_resolve(HOST_GENERATED), files_resolve(HOST_PKI)));
 }
 
 bool labels_write(void)
