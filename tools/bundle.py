@@ -104,7 +104,8 @@ class Bundle:
     def add_libraries(self) -> None:
         """All that the tree's programs need. Call it after add_runtime()."""
         programs = self._programs()
-        for path in {*elf.libraries(programs, self.root.path), *(elf.locate(name, programs[0], self.root.path) for name in IMPLIED)}:
+        implied = [elf.locate(name, programs[0], self.root.path) for name in IMPLIED]
+        for path in {*elf.libraries(programs, self.root.path), *implied}:
             # Programs of release 0.3 search /usr/lib/keelson with the system's loader, so they must not find a glibc there.
             folder = f"{self.name}/glibc" if self.root.owner(path) == "libc6" else self.name
             self._take(path, f"lib/{folder}/{os.path.basename(path)}")

@@ -4,11 +4,12 @@
  * There is no C library yet, and nothing here may need relocation or writable data. */
 #include <elf.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
+
+#include <linux/limits.h>
 
 #include "machine.h"
 
