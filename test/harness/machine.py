@@ -181,7 +181,8 @@ def run(command: list[str], modules: tuple[str, ...] = (), timeout_s: float = 60
         settings = "console=ttyS0 quiet loglevel=3 panic=-1 no_timer_check mitigations=off"
         qemu = "qemu-system-x86_64"
         if found[0].endswith("arm64"):
-            qemu, processor = "qemu-system-aarch64", ["-machine", "virt", "-cpu", "cortex-a72", "-smp", str(emulated_cpus)]
+            # Its clock counts instructions, so the programs' timeouts do not depend on how fast the emulator is.
+            qemu, processor = "qemu-system-aarch64", ["-machine", "virt", "-cpu", "cortex-a72", "-icount", "shift=0"]
             settings = f"{settings.replace('ttyS0', 'ttyAMA0')} norandmaps init_on_alloc=0 cryptomgr.notests"
         elif os.environ.get("KEELSON_EMULATE") or not os.access("/dev/kvm", os.W_OK):
             processor, settings = [*_EMULATED, "-smp", str(emulated_cpus)], f"{settings} {_EMULATED_SETTINGS}"
