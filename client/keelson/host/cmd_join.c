@@ -18,6 +18,7 @@
 #include "cluster/installed/shared.h"
 #include "cluster/installed/succession.h"
 #include "cluster/installed/sync.h"
+#include "cluster/installed/unread.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/user_flags.h"
 #include "cluster/script/address_text.h"
@@ -186,7 +187,7 @@ static bool join(struct join *j, const struct settings_flags *flags)
                           : api_open(HOST_NODE_CONF, textf("https://%s", j->contact));
     h->cluster = j->api == NULL ? NULL : fetch_cluster(j);
     if (h->cluster == NULL || !families_place(h, given) || !check_name(j) ||
-        !network_check_room(h, j->api)) {
+        !network_check_room(h, j->api) || !unread_check(h, given, flags->config)) {
         return false;
     }
     if (h->is_server && !enroll_is_pending(h) &&
