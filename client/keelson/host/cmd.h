@@ -4,6 +4,7 @@
 
 #include "cluster/installed/settings.h"
 #include "cluster/installed/succession.h"
+#include "cmd_backup.h"
 
 bool cmd_init(const struct settings_flags *flags);
 /* `token` may be NULL. */
@@ -11,7 +12,10 @@ bool cmd_join(const char *server,
               const char *token,
               bool as_server,
               const struct settings_flags *flags);
-bool cmd_restore(const char *file, const struct settings_flags *flags, enum succession_mode mode);
+bool cmd_restore(const char *file,
+                 const struct settings_flags *flags,
+                 const struct backup_flags *backup,
+                 enum succession_mode mode);
 bool cmd_reset(bool delete_volumes, bool force);
 bool cmd_remove(const char *name);
 /* `address` may be NULL. */

@@ -2,6 +2,8 @@
 
 #include "base/among.h"
 #include "cluster/doctor/doctor_int.h"
+#include "cluster/installed/backup.h"
+#include "cluster/installed/disks.h"
 #include "cluster/installed/firewall.h"
 #include "cluster/installed/nat.h"
 #include "cluster/installed/relocation.h"
@@ -64,8 +66,10 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
     bool ok = doctor_check_disk_space(&d);
 
     ok = check_firewall(&d) && ok;
+    disks_diagnose(h, d.findings);
     standing_diagnose(h, d.findings);
-    if (*standing_reason(h) != '\0' || !check_finished(&d)) {
+    if (*standing_reason(h) != '\0' || finding_exists(d.findings, "disk-missing") ||
+        !check_finished(&d)) {
         api_close(d.api);
         return d;
     }
@@ -83,6 +87,7 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
         doctor_check_traffic(&d);
         if (depth != DOCTOR_SETUP) {
             check_sync(&d);
+            backup_diagnose(h, d.findings);
         }
     } else {
         json_push(d.notes, "Other nodes and traffic were not checked.");

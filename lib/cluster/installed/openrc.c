@@ -28,20 +28,21 @@ bool openrc_is_running(void)
     return files_exists("/run/openrc/softlevel");
 }
 
-static bool is_installed(void)
+bool openrc_is_installed(void)
 {
     return view_starts_with(files_read(SCRIPT), HEAD);
 }
 
 bool openrc_check(void)
 {
-    return !files_exists(SCRIPT) || is_installed() ||
+    return !files_exists(SCRIPT) || openrc_is_installed() ||
            fail(SCRIPT " was not written by keelson; move it away");
 }
 
 bool openrc_install(void)
 {
-    return openrc_check() && (is_installed() || files_link(SCRIPT, RUNLEVELS "/default/keelson")) &&
+    return openrc_check() &&
+           (openrc_is_installed() || files_link(SCRIPT, RUNLEVELS "/default/keelson")) &&
            files_write(SCRIPT, view_str(script), 0755);
 }
 
@@ -56,7 +57,7 @@ bool openrc_remove(void)
 {
     bool ok = true;
 
-    if (!is_installed()) {
+    if (!openrc_is_installed()) {
         return true;
     }
     (void)run_quietly(ARGS("rc-service", "keelson", "stop"), NULL);
