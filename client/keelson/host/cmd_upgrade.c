@@ -1,10 +1,10 @@
 /* keelson upgrade: replaces the programs of this machine, and goes back if they are not healthy. */
-#include <unistd.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cluster/installed/backup.h"
 #include "cluster/installed/lock.h"
@@ -26,7 +26,7 @@
 
 enum { TURN_MS = 600000, PEERS_MS = 30000, STABLE_MS = 5000 };
 
-/* busybox's tar may know gzip only by the file's name. GNU tar takes a colon before the first slash
+/* busybox's tar may not recognize gzip by itself. GNU tar takes a colon before the first slash
  * for the end of a host name. */
 static bool unpack(const char *archive)
 {
