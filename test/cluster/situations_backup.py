@@ -12,6 +12,7 @@ from harness.authority import Authority
 INIT = ("init", "--disable=ingress,dns")
 VOLUMES = "/var/lib/kubelet/provisioned"
 CONFIG, CREDENTIALS_FILE = "/etc/keelson/config.yaml", "/etc/keelson/s3-credentials"
+KEYS = (f"{DATA}/pki/cluster-ca.crt", f"{DATA}/pki/sa.key")
 FOLDER = "s3://bucket/a b&c"
 STORE = (f"--s3-endpoint={ENDPOINT}", f"--s3-region={REGION}", "--s3-ca=ca.crt")
 SETTINGS = f"""backup:
@@ -99,7 +100,7 @@ def case_short_backup_leaves_and_returns(c: Cluster) -> None:
         assert not store.uploads and SECRET_KEY not in server.run("cat", f"{DATA}/cluster.json") + server.journal()
         keelson(server, "token", "create", "--ttl=1d")
 
-        identity = server.run("cat", f"{DATA}/pki/keys.json")
+        identity = server.run("cat", *KEYS)
         last = re.findall(r"keelson restore (\S+)", keelson(server, "reset", "--delete-volumes"))[0]
         assert server.sh(f"gzip -1 {last}; head -c -2 {last}.gz >cut; ls /data/store/; rm -r /etc/keelson/linked") == "lost+found\n"
         keelson(server, "backup", "--verify", f"{last}.gz")
@@ -113,7 +114,7 @@ def case_short_backup_leaves_and_returns(c: Cluster) -> None:
         server.run("mount", "/home/ssd")
         assert "server 007 is running" in keelson(server, "restore", url, "--key", "key", *STORE)
         assert tree(server) == before
-        assert server.run("cat", f"{DATA}/pki/keys.json", "/etc/keelson/linked/file") == identity + "mine\n"
+        assert server.run("cat", *KEYS, "/etc/keelson/linked/file") == identity + "mine\n"
         assert "Kept the volume" in keelson(server, "restore", url, "--key", "key", "--only", "volumes")
         server.run("ls", "/home/ssd/wal")
 
