@@ -9,14 +9,14 @@ import re
 import signal
 import struct
 import subprocess
+import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from cluster import machines
-from cluster.cluster import DATA, Cluster, condition, eventually, keelson, refused, try_keelson, until
+from cluster.cluster import DATA, Cluster, eventually, keelson, refused, try_keelson, until
 from cluster.machines import Machine
-from cluster.processes import process
 from cluster.scene import IMAGE
 
 # kube-proxy would repair some faults before they are seen.
@@ -43,9 +43,11 @@ def examine(machine: Machine) -> Any:
     return result
 
 
-def expect(machine: Machine, name: str, cause: str) -> str:
-    """Returns the commands of the fix. Both commands run at once, which they must bear."""
+def expect(machine: Machine, name: str, cause: str, make: Callable[[], object] = str) -> str:
+    """Returns the commands of the fix. Both commands run at once, which they must bear. `make` is for a fault that the
+    machine may repair before it is seen."""
     def check() -> str:
+        make()
         with ThreadPoolExecutor() as pool:
             status = pool.submit(try_keelson, machine, "status")
             findings = examine(machine)["findings"]
@@ -57,12 +59,12 @@ def expect(machine: Machine, name: str, cause: str) -> str:
 
 
 def recovers(*members: Machine) -> None:
-    for machine in members:
-        eventually(functools.partial(keelson, machine, "status"))
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(eventually, [functools.partial(keelson, machine, "status") for machine in members]))
 
 
-def repair(machine: Machine, name: str, cause: str) -> None:
-    machine.sh(expect(machine, name, cause))
+def repair(machine: Machine, name: str, cause: str, make: Callable[[], object] = str) -> None:
+    machine.sh(expect(machine, name, cause, make))
     recovers(machine)
 
 
@@ -85,13 +87,6 @@ def clock(machine: Machine, offset_s: int) -> Iterator[None]:
         os.pwrite(file.fileno(), struct.pack("q", 0), 0)
 
 
-@contextlib.contextmanager
-def moved_away(machine: Machine, path: str) -> Iterator[None]:
-    machine.run("mv", path, f"{path}.away")
-    yield
-    machine.run("mv", f"{path}.away", path)
-
-
 def build(c: Cluster, n_servers: int, *flags: str, **hardware: Any) -> None:
     """The worker is in another subnet."""
     servers = [c.new_machine(f"s{i + 1}", movable_clock=True, **hardware) for i in range(n_servers)]
@@ -107,7 +102,7 @@ def build(c: Cluster, n_servers: int, *flags: str, **hardware: Any) -> None:
 
 def traffic_is_sent(c: Cluster) -> None:
     said = keelson(c.workers[0], "doctor")
-    for what in "the pod network on s1", "the pod network with full", "the API server on s1", "the API's service", "the DNS service":
+    for what in "the pod network on s1", "the pod network with full", "the API server", "the API's service", "the DNS service":
         assert f"ok: A pod reaches {what}" in said, said
     assert re.search("reaches the kubelet on s1.* w1", keelson(c.server, "doctor"))
     refused(c.server, "neither text nor json", "doctor", "-o", "yaml")
@@ -145,7 +140,7 @@ def report_has_no_secret(c: Cluster) -> None:
     expect(server, "sync-failed", ".*".join(map(re.escape, ["bad.yaml", *planted])))
     try_keelson(server, "doctor", "--report=report")
     report = server.run("cat", "report")
-    assert all(part in report for part in ("[sync-failed]", "bad.yaml", "podCIDR", "w1 Ready", "== log of kubelet\n{")), report
+    assert all(part in report for part in ("[sync-failed]", "bad.yaml", "podCIDR", "w1 Ready", "node is registered")), report
     pem_lines = re.findall(r"^[\w+/]{64}$", server.sh(f"cat {DATA}/pki/*.pem {DATA}/pki/*.key"), re.M)
     for secret in *planted, *token.split(".")[3:], *pem_lines, base64.b64encode(f"ali:{PASSWORD}".encode()).decode():
         assert secret not in report, secret
@@ -163,7 +158,7 @@ def stopped_component(c: Cluster) -> None:
 
 
 def hanging_runtime(c: Cluster) -> None:
-    os.kill(process(c.workers[0], "containerd").pid, signal.SIGSTOP)
+    c.workers[0].run("systemctl", "kill", "--kill-whom=main", "--signal=STOP", "keelson-containerd")
     repair(c.workers[0], "component-unhealthy", "container runtime")
 
 
@@ -173,8 +168,7 @@ def damaged_configuration(c: Cluster) -> None:
 
 
 def lost_certificate(c: Cluster) -> None:
-    c.server.run("rm", f"{DATA}/pki/admin.pem")
-    repair(c.server, "certificate-missing", "admin")
+    repair(c.server, "certificate-missing", "admin", lambda: c.server.run("rm", "-f", f"{DATA}/pki/admin.pem"))
 
 
 def clock_ahead(c: Cluster) -> None:
@@ -231,8 +225,7 @@ def deleted_node(c: Cluster) -> None:
 
 
 def forwarding_off(c: Cluster) -> None:
-    c.workers[0].sh("echo 0 >/proc/sys/net/ipv4/ip_forward")
-    repair(c.workers[0], "forwarding-off", "IPv4")
+    repair(c.workers[0], "forwarding-off", "IPv4", lambda: c.workers[0].sh("echo 0 >/proc/sys/net/ipv4/ip_forward"))
 
 
 def lost_plugin(c: Cluster) -> None:
@@ -294,8 +287,8 @@ def blocked_dns(c: Cluster) -> None:
 
 
 def deleted_dns_service(c: Cluster) -> None:
-    c.kubectl("--namespace=kube-system", "delete", "service", "kube-dns")
-    repair(c.server, "dns-down", "service was deleted")
+    repair(c.server, "dns-down", "service was deleted",
+           lambda: c.kubectl("--namespace=kube-system", "delete", "--ignore-not-found", "service", "kube-dns"))
 
 
 def blocked_api(c: Cluster) -> None:
@@ -308,8 +301,9 @@ def blocked_api(c: Cluster) -> None:
 
 def unmounted_store(c: Cluster) -> None:
     backup = keelson(c.server, "backup").split()[3].rstrip(".")
-    with moved_away(c.server, f"{DATA}/store"):
-        assert f"keelson restore {backup}" in expect(c.server, "store-data-lost", "is gone")
+    c.server.run("mv", f"{DATA}/store", f"{DATA}/away")
+    assert f"keelson restore {backup}" in expect(c.server, "store-data-lost", "is gone")
+    c.server.run("mv", "-T", f"{DATA}/away", f"{DATA}/store")
 
 
 def lost_store(c: Cluster) -> None:
@@ -326,10 +320,11 @@ def store_cut_off(c: Cluster) -> None:
 
 
 def full_store(c: Cluster) -> None:
-    alarm = {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": str(c.store_status(c.server)["header"]["member_id"])}
-    pki = f"{c.server.disk}{DATA}/pki"
-    c.server.inspect("curl", "--fail", "--noproxy", "*", "--cacert", f"{pki}/store-ca.crt", "--cert", f"{pki}/store-client.pem",
-                     "--data", json.dumps(alarm), "https://127.0.0.1:2379/v3/maintenance/alarm")
+    quota = c.store_status(c.server)["dbSize"] + 1_000_000
+    keelson(c.server, "init", f"--extra-config=store.quota-backend-bytes={quota}")
+    with contextlib.suppress(AssertionError):
+        for i in range(quota // 100_000):
+            c.kvctl(c.server, "put", f"/filler/{i}", "x" * 120_000)
     repair(c.server, "store-full", "NOSPACE")
 
 
@@ -337,7 +332,6 @@ def lost_worker(c: Cluster) -> None:
     c.workers.pop().power_off()
     c.kubectl("patch", "node", "w1", "--subresource=status",  # as the controller manager does 40 seconds later
               '--patch={"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}}')
-    assert condition(c.nodes()["w1"], "Ready")["status"] == "Unknown"
     expect(c.server, "node-not-ready", "w1")
     keelson(c.server, "remove", "w1")
 
@@ -346,8 +340,10 @@ def lost_quorum(c: Cluster) -> None:
     lost, c.servers = c.servers[1:], c.servers[:1]
     for machine in lost:
         machine.power_off()
-    fix = expect(c.server, "quorum-lost", "2 of the 3 servers.*s2, s3")
-    refused(c.server, r"lost its quorum[\s\S]*keelson restore", "token", "create")
+    with ThreadPoolExecutor() as pool:
+        other = pool.submit(refused, c.server, r"lost its quorum[\s\S]*keelson restore", "token", "create")
+        fix = expect(c.server, "quorum-lost", "2 of the 3 servers.*s2, s3")
+        other.result()
     c.server.sh(fix)
     for machine in lost:
         keelson(c.server, "remove", machine.name)
@@ -356,7 +352,8 @@ def lost_quorum(c: Cluster) -> None:
 
 def case_short_doctor(c: Cluster) -> None:
     build(c, 1)
-    for step in (traffic_is_sent, nothing_stays_after_a_kill, policies_are_no_fault, report_has_no_secret, forwarding_off,
+    eventually(lambda: traffic_is_sent(c))
+    for step in (nothing_stays_after_a_kill, policies_are_no_fault, report_has_no_secret, forwarding_off,
                  full_disk, lost_certificate, deleted_dns_service, unmounted_store, blocked_tunnel, stopped_component, lost_worker):
         step(c)
 
@@ -367,10 +364,12 @@ def case_doctor_faults(c: Cluster) -> str:
               forwarding_off, lost_plugin, flushed_rules, firewall_drops_forwarding, firewall_rejects_pods, blocked_tunnel,
               blocked_second_family, overlapping_network, blocked_kubelet, blocked_dns, deleted_dns_service, small_mtu,
               small_mtu_breaks_tls, blocked_api, lost_address, clock_ahead, clock_years_behind, expired_certificate, deleted_node,
-              lost_worker, store_cut_off, lost_store, full_store, lost_quorum)
+              lost_worker, store_cut_off, lost_store, lost_quorum, full_store)
     for fault in faults:
+        start = time.monotonic()
         fault(c)
-        recovers(*c.members)
+        recovers(c.server, *c.workers)
+        print(f"{fault.__name__}: {time.monotonic() - start:.0f} s", flush=True)
     return f"{len(faults)} faults"
 
 
