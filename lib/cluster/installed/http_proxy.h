@@ -1,5 +1,5 @@
 /* The HTTP proxy through which this machine pulls images: its settings httpProxy, httpsProxy and
- * noProxy. Only containerd gets them. No message contains a password. Scratch memory. */
+ * noProxy. containerd and backups use them. No message contains a password. Scratch memory. */
 #ifndef CLUSTER_INSTALLED_HTTP_PROXY_H
 #define CLUSTER_INSTALLED_HTTP_PROXY_H
 
