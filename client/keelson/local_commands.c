@@ -331,9 +331,14 @@ static int run_logs(const char *const *words, size_t n_words)
     int status;
 
     (void)n_words;
-    if (!manager_is_systemd() && means_installed()) {
+    if (means_installed()) {
         if (!check_flags()) {
             return SUBCOMMAND_USAGE;
+        }
+        if (manager_is_systemd()) {
+            (void)fail("the logs of this machine are in the journal: %s",
+                       manager_log_command(MANAGER_ALL));
+            return 1;
         }
         if (!host_load(&(struct host){0})) {
             return 1;
