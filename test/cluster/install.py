@@ -1,6 +1,7 @@
 """The ways in which Keelson gets onto a test machine. None needs a network."""
 import glob
 import os
+import pathlib
 import shutil
 
 from cluster.machines import Machine
@@ -26,7 +27,10 @@ def from_build(machine: Machine, build: str) -> None:
     for folder, _, names in os.walk(f"{build}/share", followlinks=True):
         files |= {os.path.relpath(f"{folder}/{name}", build): f"{folder}/{name}" for name in names}
     for path, source in files.items():
-        machine.copy_in(source, f"/usr/local/{path}")
+        target = pathlib.Path(machine.disk, "usr/local", path)
+        target.parent.mkdir(parents=True, exist_ok=True)
+        target.unlink(missing_ok=True)
+        shutil.copy(source, target)
     if machine.init_system != "busybox":
         machine.run("ldconfig")
 

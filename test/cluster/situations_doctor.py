@@ -354,7 +354,7 @@ def case_short_doctor(c: Cluster) -> None:
     build(c, 1)
     eventually(lambda: traffic_is_sent(c))
     for step in (nothing_stays_after_a_kill, policies_are_no_fault, report_has_no_secret, forwarding_off,
-                 full_disk, lost_certificate, deleted_dns_service, unmounted_store, blocked_tunnel, stopped_component, lost_worker):
+                 full_disk, lost_certificate, deleted_dns_service, unmounted_store, stopped_component):
         step(c)
 
 

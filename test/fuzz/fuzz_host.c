@@ -1,5 +1,5 @@
-/* What `keelson join` and `keelson restore` read: a token, settings, a backup, and an S3 store's
- * texts. */
+/* What `keelson join` and `keelson restore` read: a token, settings, a backup, an S3 store's texts,
+ * and the listings of firewalls. */
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -9,6 +9,7 @@
 #include "cluster/backup/age.h"
 #include "cluster/backup/s3.h"
 #include "cluster/backup/volumes.h"
+#include "cluster/installed/packet_filter.h"
 #include "cluster/installed/spelling.h"
 #include "token_text.h"
 
@@ -31,6 +32,16 @@ static void read_texts(const char *text)
     (void)s3_parse_credentials(text);
     while (s3_next_element(&text, "Key") != NULL) {
     }
+}
+
+static void read_firewalls(const char *text)
+{
+    const struct packet p = {
+        .protocol = "tcp", .port = 6443, .pods = "10.244.0.0/16", .in = "eth0"};
+    yyjson_mut_val *of_nft = packet_filter_from_nft(json_parse(view_str(text)));
+
+    (void)packet_filter_drops(of_nft, "INPUT", true, &p, PACKET_LIKELY);
+    (void)packet_filter_drops(packet_filter_from_iptables(text), "INPUT", true, &p, PACKET_CERTAIN);
 }
 
 /* Volumes also on their own, since few changed backups get as far. */
@@ -70,6 +81,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     stderr = quiet;
     check_token(text_of(view_make(data, size)));
     read_texts(text_of(view_make(data, size)));
+    read_firewalls(text_of(view_make(data, size)));
     read_backup(textf("/proc/self/fd/%d", fd), quiet);
     stderr = errors;
     (void)close(fd);
