@@ -106,6 +106,9 @@ static bool move(struct host *h, const char *address)
             (void)(set_address(h, old, old_interface) && tell_store(h));
             return fail("the address %s is not used, because the store fails with it", address);
         }
+    } else if (h->is_server && !is_known) {
+        /* The next sync tells the store, and must not take the old address for the better one. */
+        json_set_str(h->machine, "peerAddress", "unknown");
     }
     (void)printf("The address has changed from %s to %s.\n", old, address);
     return set_address(h, address, interface);
