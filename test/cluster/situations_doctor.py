@@ -226,6 +226,13 @@ def deleted_node(c: Cluster) -> None:
 
 def forwarding_off(c: Cluster) -> None:
     repair(c.workers[0], "forwarding-off", "IPv4", lambda: c.workers[0].sh("echo 0 >/proc/sys/net/ipv4/ip_forward"))
+    repair(c.workers[0], "forwarding-off", "on cni0", lambda: c.workers[0].sh("echo 0 >/proc/sys/net/ipv4/conf/cni0/forwarding"))
+
+
+def deleted_route(c: Cluster) -> None:
+    worker = c.workers[0]
+    worker.inspect("ip", "-4", "route", "flush", "dev", "cni0")
+    worker.inspect("sh", "-c", expect(worker, "pod-route-missing", "10.244"))  # the machine has no ip
 
 
 def lost_plugin(c: Cluster) -> None:
@@ -360,11 +367,11 @@ def case_short_doctor(c: Cluster) -> None:
 
 def case_doctor_faults(c: Cluster) -> str:
     build(c, 3, *DUAL_STACK, surroundings=("dual-stack",))
-    faults = (stopped_component, hanging_runtime, damaged_configuration, lost_certificate, full_disk, read_only_disk, slow_disk,
-              forwarding_off, lost_plugin, flushed_rules, firewall_drops_forwarding, firewall_rejects_pods, blocked_tunnel,
-              blocked_second_family, overlapping_network, blocked_kubelet, blocked_dns, deleted_dns_service, small_mtu,
-              small_mtu_breaks_tls, blocked_api, lost_address, clock_ahead, clock_years_behind, expired_certificate, deleted_node,
-              lost_worker, store_cut_off, lost_store, lost_quorum, full_store)
+    faults = (deleted_route, stopped_component, hanging_runtime, damaged_configuration, lost_certificate, full_disk,
+              read_only_disk, slow_disk, forwarding_off, lost_plugin, flushed_rules, firewall_drops_forwarding,
+              firewall_rejects_pods, blocked_tunnel, blocked_second_family, overlapping_network, blocked_kubelet, blocked_dns,
+              deleted_dns_service, small_mtu, small_mtu_breaks_tls, blocked_api, lost_address, clock_ahead, clock_years_behind,
+              expired_certificate, deleted_node, lost_worker, store_cut_off, lost_store, lost_quorum, full_store)
     for fault in faults:
         start = time.monotonic()
         fault(c)

@@ -1,5 +1,6 @@
 /* This machine's components: stopped, exiting again and again, or unhealthy. */
 #include "cluster/doctor/doctor_int.h"
+#include "cluster/installed/units.h"
 #include "cluster/script/deadline.h"
 
 enum { RESTART_MS = 1500, LOG_LINES = 3 }; /* the manager waits a second before a restart */
@@ -57,6 +58,10 @@ bool doctor_check_components(struct doctor *d, bool has_cause)
         DOCTOR_FIND(d, "component-stopped",
                     textf("These components are stopped: %s.", doctor_names(stopped)), NULL,
                     "keelson sync --start");
+    }
+    if (units_are_disabled()) {
+        json_push(d->notes,
+                  "Keelson does not start at boot; systemctl enable keelson.target changes that.");
     }
     if (ok) {
         json_push(d->passed, "This machine's components are healthy.");

@@ -5,6 +5,7 @@
 #include "cluster/installed/address.h"
 #include "cluster/installed/firewall.h"
 #include "cluster/script/files.h"
+#include "cluster/script/shell.h"
 
 enum { TUNNEL_BYTES_MIN = 50 };
 
@@ -63,6 +64,46 @@ static bool check_forwarding(struct doctor *d)
                         /* The proxy keeps the routes from router advertisements. */
                         six != 0 ? manager_command("restart", COMPONENT_PROXY)
                                  : textf("echo 1 >%s", paths[six]));
+            return false;
+        }
+    }
+    return true;
+}
+
+/* For IPv4, each interface has a setting too, which network managers may reset. */
+static bool check_interfaces_forward(struct doctor *d)
+{
+    const char *const names[] = {"cni0", "keelson-vxlan", "keelson-wg", "keelson-nat",
+                                 json_str(d->host->machine, "interface")};
+
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        const char *path = textf("/proc/sys/net/ipv4/conf/%s/forwarding", names[i]);
+
+        if (address_of_family(setting(d, "podCIDR"), false) != NULL &&
+            view_starts_with(files_read(path), "0")) {
+            DOCTOR_FIND(d, "forwarding-off",
+                        textf("IPv4 forwarding is turned off on %s.", names[i]),
+                        "Remove that setting from the network's configuration, and run:",
+                        textf("echo 1 >%s", shell_word(path)));
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool check_route_to_pods(struct doctor *d)
+{
+    FIELD_EACH(item, d->node, spec, podCIDRs) {
+        const char *range = text_of(field_text(item));
+        const struct address_route *r = address_routes(address_is_six(range));
+
+        while (r != NULL && !text_is(r->to, range)) {
+            r = r->next;
+        }
+        if (r == NULL) {
+            DOCTOR_FIND(d, "pod-route-missing",
+                        textf("This machine has no route to its own pods, in %s.", range), NULL,
+                        textf("ip route add %s dev cni0", range));
             return false;
         }
     }
@@ -178,7 +219,8 @@ static bool judge_paths(struct doctor *d, const struct targets *t)
     if (peers.probe == NULL && api.probe == NULL) {
         return true;
     }
-    if ((peers.probe != NULL && find_overlap(d, peers.probe->addresses[0])) ||
+    if ((!t->is_from_machine && !check_route_to_pods(d)) ||
+        (peers.probe != NULL && find_overlap(d, peers.probe->addresses[0])) ||
         suspect_firewall(d, !is_here)) {
         return false;
     }
@@ -304,7 +346,7 @@ void doctor_check_traffic(struct doctor *d)
         check_from(d, &pod);
         return;
     }
-    if (!check_forwarding(d)) {
+    if (!check_forwarding(d) || !check_interfaces_forward(d)) {
         return;
     }
     error = sandbox_open(&pod, FIELD(d->node, spec, podCIDRs).json);

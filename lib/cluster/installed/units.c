@@ -38,6 +38,11 @@ bool units_check(void)
            (boot_mount_cgroups() && (!openrc_is_running() || openrc_check()));
 }
 
+bool units_are_disabled(void)
+{
+    return manager_is_systemd() && !files_exists(WANTED);
+}
+
 bool units_exist(void)
 {
     return files_exists(UNITS_TARGET) || files_exists(SUPERVISED_LOCK) || openrc_is_installed();

@@ -13,6 +13,8 @@ const char *unit_text(enum component_id id, const struct host *h);
 bool units_check(void);
 /* Also works for users other than root. */
 bool units_exist(void);
+/* Whether systemd would not start them at the next boot. */
+bool units_are_disabled(void);
 /* Writes and enables the units, and stops and removes those that the machine no longer needs. */
 bool units_write(const struct host *h);
 /* Stops and removes all of them. */
