@@ -25,12 +25,6 @@ __attribute__((constructor)) static void map_offset(void)
     }
 }
 
-/* AddressSanitizer otherwise refuses to start behind this library. */
-const char *__asan_default_options(void)
-{
-    return "verify_asan_link_order=0";
-}
-
 int clock_gettime(clockid_t id, struct timespec *now)
 {
     int err = (int)syscall(SYS_clock_gettime, id, now);

@@ -27,8 +27,8 @@ PODS = f"""---
  template: {{metadata: {{labels: {{app: web}}}}, spec: {{containers: [{{name: c, image: "{IMAGE}"}}]}}}}}}}}"""
 POLICIES = "".join(f"""---
 {{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {{name: none, namespace: {namespace}}},
- spec: {{podSelector: {{}}, policyTypes: [Ingress]}}}}
-""" for namespace in ("default", "kube-system")) + f"""---
+ spec: {{podSelector: {{}}, ingress: [{rule}]}}}}
+""" for namespace, rule in (("default", ""), ("kube-system", "{from: [{namespaceSelector: {}}]}"))) + f"""---
 {{apiVersion: v1, kind: Pod, metadata: {{name: stuck}}, spec: {{nodeName: w1, volumes: [{{name: v, configMap: {{name: absent}}}}],
  containers: [{{name: c, image: "{IMAGE}", volumeMounts: [{{name: v, mountPath: /v}}]}}]}}}}
 """
@@ -122,11 +122,13 @@ def nothing_stays_after_a_kill(c: Cluster) -> None:
     until(lambda: traces() == before, "their removal")
 
 
-def policies_are_no_fault(c: Cluster) -> None:
+def policies(c: Cluster) -> None:
     c.apply(POLICIES)
     until(lambda: "elements" in c.workers[0].ask("nft", "list set ip network-policy starting").stdout, "the policies")
     for machine in c.server, c.workers[0]:
         assert "reaches the pod network on" in keelson(machine, "doctor")
+    c.kubectl("patch", "--namespace=kube-system", "networkpolicy/none", '--patch={"spec": {"ingress": null}}')
+    expect(c.server, "dns-policy", "NetworkPolicy")
     c.kubectl("delete", "--force", "--filename=-", stdin=POLICIES)
 
 
@@ -320,6 +322,12 @@ def lost_store(c: Cluster) -> None:
     repair(c.servers[2], "store-data-lost", "is gone")
 
 
+def damaged_store(c: Cluster) -> None:
+    c.servers[2].sh(f"systemctl stop keelson-store; for file in $(find {DATA}/store -type f -size +15k); do "
+                    "yes | head -c 16384 1<>$file; done; systemctl start --no-block keelson-store")
+    repair(c.servers[2], "store-data-damaged", "are damaged")
+
+
 def store_cut_off(c: Cluster) -> None:
     address = c.servers[2].address
     with provider_drops(c, f"ip saddr {address} tcp dport 2380 drop; ip daddr {address} tcp dport 2380"):
@@ -344,6 +352,9 @@ def lost_worker(c: Cluster) -> None:
 
 
 def lost_quorum(c: Cluster) -> None:
+    key = keelson(c.server, "backup", "--new-key", "key").split()[-1]
+    c.server.write("/root/encrypted.yaml", f"backup: {{to: /srv, encryptTo: {key}}}")  # the fix must work without the key
+    keelson(c.server, "init", "--config=/root/encrypted.yaml")
     lost, c.servers = c.servers[1:], c.servers[:1]
     for machine in lost:
         machine.power_off()
@@ -360,7 +371,7 @@ def lost_quorum(c: Cluster) -> None:
 def case_short_doctor(c: Cluster) -> None:
     build(c, 1)
     eventually(lambda: traffic_is_sent(c))
-    for step in (nothing_stays_after_a_kill, policies_are_no_fault, report_has_no_secret, forwarding_off,
+    for step in (nothing_stays_after_a_kill, policies, report_has_no_secret, forwarding_off,
                  full_disk, lost_certificate, deleted_dns_service, unmounted_store, stopped_component):
         step(c)
 
@@ -371,7 +382,7 @@ def case_doctor_faults(c: Cluster) -> str:
               read_only_disk, slow_disk, forwarding_off, lost_plugin, flushed_rules, firewall_drops_forwarding,
               firewall_rejects_pods, blocked_tunnel, blocked_second_family, overlapping_network, blocked_kubelet, blocked_dns,
               deleted_dns_service, small_mtu, small_mtu_breaks_tls, blocked_api, lost_address, clock_ahead, clock_years_behind,
-              expired_certificate, deleted_node, lost_worker, store_cut_off, lost_store, lost_quorum, full_store)
+              expired_certificate, deleted_node, lost_worker, store_cut_off, lost_store, damaged_store, lost_quorum, full_store)
     for fault in faults:
         start = time.monotonic()
         fault(c)

@@ -256,11 +256,17 @@ def case_identity_old_servers_return(c: Cluster) -> None:
 
 def case_identity_separate_restore(c: Cluster) -> None:
     build(c, "s1")
+    c.server.write("/etc/keelson/config.yaml", "backup: {to: /srv}")
+    keelson(c.server, "init")
     trial = c.new_machine("trial")
     hand_backup(c, trial)
     before = c.get(SETTINGS)["data"]
     keelson(trial, "restore", "/root/backup", "--separate")
     keelson(trial, "run-patrol")
+    keelson(trial, "backup", "--scheduled")
+    assert trial.run("ls", "/srv") == "", "the copy has sent a backup to the original's place"
+    kubelet = "/api/v1/nodes/s1/proxy/healthz"
+    assert c.request(kubelet)[0] == 200 != c.request(kubelet, trial.address)[0]
     assert c.get(SETTINGS)["data"] == before != c.get(SETTINGS, trial.address)["data"]
     eventually(c.check_healthy)
 

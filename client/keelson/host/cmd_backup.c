@@ -23,7 +23,9 @@ static bool apply_flags(yyjson_mut_val *cluster, const struct backup_flags *f)
         }
     }
     for (size_t i = 0; i < f->encrypt_to.n; i++) {
-        json_push(keys, f->encrypt_to.items[i]);
+        if (f->encrypt_to.n > 1 || !text_is(f->encrypt_to.items[i], "none")) {
+            json_push(keys, f->encrypt_to.items[i]);
+        }
     }
     json_set(changes, "encryptTo", f->encrypt_to.n > 0 ? keys : NULL);
     json_set(changes, "volumes", f->volumes ? jsonf("true") : NULL);

@@ -80,7 +80,7 @@ static bool restore_store(const struct host *h, struct backup_source *source, co
 }
 
 /* The machines of the backup hold no lease and no node name any more. Returns the other nodes. */
-static const char *release_claims(const struct host *h, struct api *api)
+static const char *release_claims(const struct host *h, struct api *api, enum succession_mode mode)
 {
     struct api_response r = api_get(api, "/api/v1/nodes");
     const char *others = "";
@@ -96,6 +96,10 @@ static const char *release_claims(const struct host *h, struct api *api)
         if (!text_is(name, h->name)) {
             others = textf("%s %s", others, name);
         }
+        /* The original's kubelets would accept the requests of a copy, which has the same CA. */
+        ok = ok &&
+             (mode != SUCCESSION_SEPARATE || api_patch(api, textf("/api/v1/nodes/%s/status", name),
+                                                       "{\"status\":{\"addresses\":null}}"));
         ok = ok && api_patch(api, textf("/api/v1/nodes/%s", name),
                              "{\"metadata\":{\"annotations\":{\"" SHARED_MACHINE "\":\"\"},"
                              "\"labels\":{\"node-role.kubernetes.io/control-plane\":null}}}");
@@ -191,7 +195,7 @@ static bool restore_cluster(struct backup_source *source,
         return false;
     }
     api = api_open(HOST_MASTER_CONF, HOST_LOCAL_API);
-    others = api == NULL ? NULL : release_claims(&h, api);
+    others = api == NULL ? NULL : release_claims(&h, api, mode);
     api_close(api);
     if (others == NULL || !enroll_finish(&h)) {
         return false;

@@ -391,7 +391,7 @@ static const struct flag backup_flags[] = {
     {NULL, "volumes", FLAG_BOOL, &given.backup.volumes, "",
      "add this machine's volumes of the default storage class (backup.volumes)"},
     {NULL, "encrypt-to", FLAG_LIST, &given.backup.encrypt_to, "KEY",
-     "encrypt for this public key; may be repeated (backup.encryptTo)"},
+     "encrypt for this public key, or for none; may be repeated (backup.encryptTo)"},
     {NULL, "new-key", FLAG_STRING, &given.new_key, "FILE",
      "write a new secret key instead, and print its public key"},
     {NULL, "list", FLAG_BOOL, &given.list, "", "name the backups in the folder or bucket instead"},

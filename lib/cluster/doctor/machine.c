@@ -56,8 +56,8 @@ static bool check_space(struct doctor *d, const char *path, const struct statvfs
 
 bool doctor_check_disk_space(struct doctor *d)
 {
-    static const char *const paths[] = {HOST_DATA, HOST_STORE, HOST_CONTAINERD, HOST_KUBELET,
-                                        HOST_RUN};
+    static const char *const paths[] = {HOST_DATA,    HOST_STORE,   HOST_CONTAINERD,
+                                        HOST_KUBELET, HOST_VOLUMES, HOST_RUN};
     yyjson_mut_val *seen = jsonf("[]");
     bool ok = true;
 

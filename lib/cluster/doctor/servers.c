@@ -23,9 +23,11 @@ static const char *place_flags(const struct host *h)
     return textf("--name %s --address %s", h->name, h->address);
 }
 
+/* Nothing is deleted unless the restore can read the file. */
 static const char *restore_command(const struct host *h, const char *file)
 {
-    return textf("keelson reset --force && keelson restore %s %s", file, place_flags(h));
+    return textf("keelson backup --verify %s && keelson reset --force && keelson restore %s %s",
+                 file, file, place_flags(h));
 }
 
 /* Of those whose names a shell takes as they are. NULL if there is none. */
@@ -39,12 +41,21 @@ static const char *newest_backup(void)
         struct stat info;
 
         if (path[strspn(path, "abcdefghijklmnopqrstuvwxyzTZ0123456789/.:-")] == '\0' &&
-            strstr(path, ".tar") != NULL && stat(path, &info) == 0 && info.st_mtime >= newest_s) {
+            view_ends_with(view_str(path), ".tar") && stat(path, &info) == 0 &&
+            info.st_mtime >= newest_s) {
             newest = path;
             newest_s = info.st_mtime;
         }
     }
     return newest;
+}
+
+static const char *rejoin_command(const struct doctor *d, const struct doctor_server *healthy)
+{
+    return textf("token=$(keelson token create --control-plane | grep -o 'K1[.][^ ]*') && "
+                 "keelson reset && KEELSON_TOKEN=$token keelson join '%s' "
+                 "--control-plane %s",
+                 address_host(healthy->address), place_flags(d->host));
 }
 
 /* `healthy` is another server that has a quorum, or NULL. */
@@ -56,10 +67,7 @@ static void report_lost_data(struct doctor *d, const struct doctor_server *healt
 
     if (healthy != NULL) {
         fix = "leave the cluster and join it again; the other servers have the data:";
-        commands = textf("token=$(keelson token create --control-plane | grep -o 'K1[.][^ ]*') && "
-                         "keelson reset && KEELSON_TOKEN=$token keelson join '%s' "
-                         "--control-plane %s",
-                         address_host(healthy->address), place_flags(d->host));
+        commands = rejoin_command(d, healthy);
     } else if (d->n_servers > 1) {
         fix = "the store has no quorum; keelson doctor on a server that has its data prints the "
               "commands for a restore.";
@@ -116,14 +124,15 @@ static void report_lost_quorum(struct doctor *d, yyjson_mut_val *silent)
 {
     const char *file = textf(HOST_BACKUPS "/rescue-%lld.tar", (long long)time(NULL));
 
-    DOCTOR_FIND(d, "quorum-lost",
-                textf("The store has lost its quorum: it needs %zu of the %zu servers, and gets no "
-                      "answer from %s. Pods keep running, but nothing can be changed.",
-                      d->n_servers / 2 + 1, d->n_servers, doctor_names(silent)),
-                "Start those servers, run keelson doctor there, and allow " STORE_PORTS
-                " between all servers. Only if they are lost for good, restore the cluster from "
-                "this server's data:",
-                textf("keelson backup %s && %s", file, restore_command(d->host, file)));
+    DOCTOR_FIND(
+        d, "quorum-lost",
+        textf("The store has lost its quorum: it needs %zu of the %zu servers, and gets no "
+              "answer from %s. Pods keep running, but nothing can be changed.",
+              d->n_servers / 2 + 1, d->n_servers, doctor_names(silent)),
+        "Start those servers, run keelson doctor there, and allow " STORE_PORTS
+        " between all servers. Only if they are lost for good, restore the cluster from "
+        "this server's data:",
+        textf("keelson backup --encrypt-to none %s && %s", file, restore_command(d->host, file)));
 }
 
 static bool check_store(struct doctor *d)
@@ -148,6 +157,15 @@ static bool check_store(struct doctor *d)
     if (own.ok) {
         json_push(d->passed, "The store has its quorum, and no alarm.");
         return true;
+    }
+    /* The store names that command when it cannot open its files. */
+    if (own.code == 0 && healthy != NULL &&
+        strstr(manager_log(COMPONENT_STORE, 3), "kvctl salvage") != NULL) {
+        DOCTOR_FIND(d, "store-data-damaged", "The store's files in " HOST_STORE " are damaged.",
+                    "Check the disk. Then leave the cluster and join it again; the other servers "
+                    "have the data:",
+                    rejoin_command(d, healthy));
+        return false;
     }
     if (!check_alarms(d, own)) {
         return false;

@@ -110,6 +110,26 @@ static const char *dns_pod_problem(struct corev1_pod pod)
                : NULL;
 }
 
+/* Whether a policy isolates all pods of kube-system, and none admits anything. */
+static bool system_is_closed(const struct search *s)
+{
+    bool is_closed = false;
+
+    FIELD_EACH(policy,
+               JSON_AS(networkingv1_network_policy_list, s->lists[LIST_POLICIES].response.body),
+               items) {
+        if (!field_is(FIELD(policy, metadata, namespace), "kube-system")) {
+            continue;
+        }
+        if (yyjson_mut_arr_size(FIELD(policy, spec, ingress).json) > 0) {
+            return false;
+        }
+        is_closed = is_closed || (yyjson_mut_obj_size(FIELD(policy, spec, podSelector).json) == 0 &&
+                                  json_has(FIELD(policy, spec, policyTypes).json, "Ingress"));
+    }
+    return is_closed;
+}
+
 static void add_dns(struct search *s)
 {
     yyjson_mut_val *services = s->lists[LIST_DNS_SERVICE].response.body;
@@ -130,6 +150,7 @@ static void add_dns(struct search *s)
         }
         if (is_guarded(s, pod)) {
             json_push(s->targets.notes, "DNS was not tried: kube-system has a NetworkPolicy.");
+            s->targets.is_dns_closed = system_is_closed(s);
             return;
         }
         FIELD_EACH(ip, pod, status, podIPs) {

@@ -24,6 +24,7 @@ struct targets {
     struct probe *first;     /* each is part of a target */
     yyjson_mut_val *notes;   /* what was left out */
     const char *dns_problem; /* why no DNS pod is ready; NULL if one is, or may be soon */
+    bool is_dns_closed;      /* by a NetworkPolicy, for all pods */
     bool is_from_machine;    /* a pod's position cannot be used */
 };
 

@@ -264,6 +264,12 @@ static void judge_services(struct doctor *d, const struct targets *t)
                           service.probe->addresses[0], service.probe->error),
                     NULL, manager_command("restart", COMPONENT_PROXY),
                     d->depth == DOCTOR_SETUP && yyjson_mut_arr_size(d->peers.json) > 0);
+    } else if (t->is_dns_closed) {
+        DOCTOR_FIND(d, "dns-policy",
+                    "A NetworkPolicy in kube-system lets no pod reach the DNS servers.",
+                    "Add one that admits port 53, UDP and TCP, to the pods with the label "
+                    "k8s-app=kube-dns. See kubectl -n kube-system get networkpolicies.",
+                    NULL, true);
     } else if (t->dns_problem != NULL) {
         DOCTOR_FIND(d, "dns-down", textf("The add-on dns does not work: %s.", t->dns_problem),
                     "See kubectl -n kube-system logs -l k8s-app=kube-dns. On a server, keelson "

@@ -332,6 +332,7 @@ bool settings_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new)
 bool settings_match(yyjson_mut_val *cluster, yyjson_mut_val *given)
 {
     yyjson_mut_val *merged = json_parse(view_str(json_text(cluster)));
+    bool ok = true;
 
     if (!settings_merge(merged, given, true)) {
         return false;
@@ -343,12 +344,12 @@ bool settings_match(yyjson_mut_val *cluster, yyjson_mut_val *given)
 
         if (value != NULL && !text_is(key, "components") &&
             (old == NULL || !kube_json_equal(value, old))) {
-            return fail("%s differs from the cluster's setting; remove it from this machine's "
-                        "configuration file, or change it with keelson init on a server",
-                        key);
+            ok = fail("%s differs from the cluster's setting; remove it from this machine's "
+                      "configuration file, or change it with keelson init on a server",
+                      key);
         }
     }
-    return true;
+    return ok;
 }
 
 bool settings_print_changes(yyjson_mut_val *before, yyjson_mut_val *after)

@@ -97,6 +97,17 @@ static bool add_predecessor(yyjson_mut_val *cluster, yyjson_mut_val *keys)
                                      text_quoted(keys_bundle(keys, "cluster")), text_quoted(pair)));
 }
 
+/* A copy's backups would be the newest ones in the original's place. */
+static void keep_backups_here(yyjson_mut_val *backup)
+{
+    if (*json_str(backup, "to") != '\0') {
+        (void)printf("This copy sends no backups to %s.\n", json_str(backup, "to"));
+    }
+    json_set(backup, "to", NULL);
+    json_set(backup, "encryptTo", NULL);
+    json_set(backup, "volumes", NULL);
+}
+
 bool succession_prepare(yyjson_mut_val *cluster, yyjson_mut_val *keys, enum succession_mode mode)
 {
     long long before_s = json_decimal(cluster, "restoredAt");
@@ -106,6 +117,7 @@ bool succession_prepare(yyjson_mut_val *cluster, yyjson_mut_val *keys, enum succ
     if (mode == SUCCESSION_SEPARATE) {
         json_set_str(cluster, "id", text_hex(keys_random(16)));
         json_set(keys, "predecessors", NULL);
+        keep_backups_here(json_object(cluster, "backup"));
     } else if (!add_predecessor(cluster, keys)) {
         return false;
     }
