@@ -1,6 +1,5 @@
 """The README's commands in each surrounding. They give a working cluster, or stop with a fix that works as it is printed."""
 import functools
-import json
 import re
 import shlex
 
@@ -13,7 +12,8 @@ APPLICATION = f"""---
 {{apiVersion: apps/v1, kind: DaemonSet, metadata: {{name: web}}, spec: {{selector: {{matchLabels: {{app: web}}}},
  template: {{metadata: {{labels: {{app: web}}}}, spec: {{containers: [{{name: c, image: "{IMAGE}"}}]}}}}}}}}
 ---
-{{apiVersion: v1, kind: Service, metadata: {{name: web}}, spec: {{type: LoadBalancer, selector: {{app: web}}, ports: [{{port: 80}}]}}}}
+{{apiVersion: v1, kind: Service, metadata: {{name: web}}, spec: {{type: LoadBalancer,
+ selector: {{app: web}}, ports: [{{port: 80}}]}}}}
 """
 
 
@@ -33,7 +33,7 @@ def with_fix(machine: Machine, stops: bool, *words: str) -> str:
 
 def check_traffic(c: Cluster) -> None:
     pods = c.get("/api/v1/namespaces/default/pods")["items"]
-    assert [condition(pod, "Ready")["status"] for pod in pods] == ["True"] * len(c.members), json.dumps([pod["status"] for pod in pods])
+    assert [condition(pod, "Ready")["status"] for pod in pods] == ["True"] * len(c.members), [pod["status"] for pod in pods]
     hosts = ["web", *(in_url(each["ip"]) for pod in pods for each in pod["status"]["podIPs"])]
     script = "; ".join(f"timeout 10 wget -qO- 'http://{host}/large' | wc -c" for host in hosts)
     for name in (pod["metadata"]["name"] for pod in pods):

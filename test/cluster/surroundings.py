@@ -36,7 +36,8 @@ nsenter --net=$folder/../../client sh -ec 'ip address replace 2001:db8:83::2/64 
 MACHINE_6 = "ip address add $six/64 dev eth0 nodad; ip route add default via $gateway6"
 VPN_HUB = """
 ip link add vpn mtu 1280 address 02:00:00:00:00:03 up type bridge 2>/dev/null && ip address add 100.64.0.1/16 dev vpn
-ip link show vpn$number >/dev/null 2>&1 || ip link add vpn$number mtu 1280 master vpn up type vxlan id $number remote $lan dstport 4789
+ip link show vpn$number >/dev/null 2>&1 ||
+    ip link add vpn$number mtu 1280 master vpn up type vxlan id $number remote $lan dstport 4789
 """
 VPN_UP = """
 ip link add vpn0 mtu 1280 type vxlan id $number remote ${lan%.*}.1 dstport 4789
@@ -71,10 +72,12 @@ PROXY_CONFIG = 'Listen 192.168.83.1\nPort 3128\nTimeout 600\nMaxClients 100\nLog
 
 ALL = {
     "ufw": Surrounding(packages=FIREWALLS, set_up="ufw allow 22/tcp; ufw --force enable"),
-    "firewalld": Surrounding(packages=FIREWALLS, set_up="systemctl unmask firewalld; systemctl start firewalld; firewall-cmd --reload"),
+    "firewalld": Surrounding(packages=FIREWALLS,
+                             set_up="systemctl unmask firewalld; systemctl start firewalld; firewall-cmd --reload"),
     "address-filter": Surrounding(router=FILTER),
     "two-cards": Surrounding(machine=SECOND_CARD),
-    "nat": Surrounding("private", NAT, "ip -4 address flush eth0; ip address add $private/16 dev eth0; ip route add default via 172.20.0.1"),
+    "nat": Surrounding("private", NAT,
+                       "ip -4 address flush eth0; ip address add $private/16 dev eth0; ip route add default via 172.20.0.1"),
     "vpn": Surrounding("vpn", VPN_HUB, VPN_UP),
     "late-vpn": Surrounding("vpn", VPN_HUB),
     "small-mtu": Surrounding(router="ip link set $link mtu 1300", machine="ip link set eth0 mtu 1300"),
@@ -82,7 +85,8 @@ ALL = {
     "dual-stack": Surrounding("", ROUTER_6, MACHINE_6),
     "ipv6-only": Surrounding("six", ROUTER_6, f"ip -4 address flush eth0; {MACHINE_6}",
                              set_up="echo nameserver 2001:db8:83::1 >/etc/resolv.conf"),
-    "http-proxy": Surrounding(router=ONLY_BY_PROXY, environment=(f"http_proxy={PROXY}", f"https_proxy={PROXY}"), program="tinyproxy"),
+    "http-proxy": Surrounding(router=ONLY_BY_PROXY, environment=(f"http_proxy={PROXY}", f"https_proxy={PROXY}"),
+                              program="tinyproxy"),
 }
 
 
