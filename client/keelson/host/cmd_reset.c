@@ -142,8 +142,9 @@ static bool save_cluster(const struct host *h, bool force)
     }
     path = backup_write_last(h);
     if (path != NULL) {
-        (void)printf("This is the last server. To get the cluster back: keelson restore %s\n",
-                     path);
+        (void)printf("This is the last server. To get the cluster back: keelson restore %s --name "
+                     "%s --address %s\n",
+                     path, h->name, h->address);
     }
     return path != NULL || force ||
            fail("nothing was deleted, since this is the last server and no backup could be taken; "

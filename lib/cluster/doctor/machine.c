@@ -22,7 +22,7 @@ bool doctor_check_address(struct doctor *d)
     DOCTOR_FIND(d, "address-missing",
                 textf("This machine has lost its address %s on %s.",
                       has_first ? second : h->address,
-                      json_str(h->machine, has_first ? "interface" : "secondInterface")),
+                      json_str(h->machine, has_first ? "secondInterface" : "interface")),
                 textf("Bring that interface or VPN up again. To move to another address, run "
                       "keelson %s --address ADDRESS.",
                       h->is_server ? "init" : "join SERVER"));

@@ -168,6 +168,10 @@ static bool series_list(struct series *s, const struct host *h)
         (text_is(s->folder, HOST_BACKUPS "/") && !files_make_dir(HOST_BACKUPS, 0700))) {
         return false;
     }
+    if (s->s3 == NULL && text_is(s->folder, place_folder(json_str(h->cluster, "backup.to"))) &&
+        !disks_check_backups(s->folder)) {
+        return false;
+    }
     s->names = place_list(s->s3, s->folder, s->start);
     return s->names != NULL;
 }

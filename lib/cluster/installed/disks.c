@@ -51,12 +51,12 @@ static yyjson_mut_val *mount_points(const char *table)
     return points;
 }
 
-static yyjson_mut_val *recorded_points(void)
+static yyjson_mut_val *recorded_points(const char *record)
 {
     yyjson_mut_val *points = jsonf("[]");
     const char *line;
 
-    for (const char *text = text_of(files_read(DISKS_RECORD)); text_next_line(&text, &line);) {
+    for (const char *text = text_of(files_read(record)); text_next_line(&text, &line);) {
         if (*line == '/') {
             json_push(points, line);
         }
@@ -77,7 +77,7 @@ static struct finding examine(const char *path, const char *table, yyjson_mut_va
             real = files_link_target(at);
         }
     }
-    JSON_EACH(item, text_is(table, FSTAB) ? mount_points(FSTAB) : recorded_points()) {
+    JSON_EACH(item, text_is(table, FSTAB) ? mount_points(FSTAB) : recorded_points(table)) {
         const char *point = json_str(item, "");
 
         if (files_is_within(real, point) && !json_has(mounted, point)) {
@@ -183,6 +183,15 @@ bool disks_record(void)
                           : files_write(DISKS_RECORD, view_str(text), 0600));
 }
 
+bool disks_check_backups(const char *folder)
+{
+    static const char record[] = HOST_GENERATED "/backup-disk";
+    yyjson_mut_val *mounted = mount_points(MOUNTS);
+
+    return report(examine(folder, record, mounted)) &&
+           files_write(record, view_str(textf("%s\n", separate_disk(folder, mounted))), 0600);
+}
+
 bool disks_allow(const char *component)
 {
     enum component_id id = 0;
@@ -212,7 +221,8 @@ const char *disks_unit_settings(enum component_id id)
         return allow_writing(id == COMPONENT_STORE ? HOST_STORE : HOST_LOGS);
     }
     /* Only where it is needed, since a changed unit restarts containerd. */
-    if (id == COMPONENT_CONTAINERD && *separate_disk(HOST_CONTAINERD, recorded_points()) != '\0') {
+    if (id == COMPONENT_CONTAINERD &&
+        *separate_disk(HOST_CONTAINERD, recorded_points(DISKS_RECORD)) != '\0') {
         return textf("ExecStartPre=" HOST_CURRENT "/bin/keelson run-gate %s\n",
                      components[id].name);
     }

@@ -13,8 +13,6 @@
 /* Unspecified, loopback, link-local and multicast. */
 #define UNROUTED_SIX "::/96,fe80::/10,ff00::/8"
 
-enum { SIX_MTU_MIN = 1280, VXLAN_OVER_SIX_BYTES = 70 };
-
 /* The arrays are by family, IPv4 first. */
 struct range_kind {
     const char *defaults[2];
@@ -320,11 +318,10 @@ bool families_check_mtu(const struct host *h)
     long mtu = limit > 0 && limit < own ? limit : own;
 
     return !address_is_six(h->address) || !text_is(json_str(h->cluster, "podNetwork"), "vxlan") ||
-           nat_is_behind(h) || mtu == 0 || mtu >= SIX_MTU_MIN + VXLAN_OVER_SIX_BYTES ||
+           nat_is_behind(h) || mtu == 0 || mtu >= FAMILIES_VXLAN_MTU_MIN ||
            fail("VXLAN over IPv6 needs an MTU of %d, but that of %s is %ld; raise it, choose "
                 "keelson init --pod-network routes or wireguard, or put IPv4 ranges first",
-                SIX_MTU_MIN + VXLAN_OVER_SIX_BYTES, mtu == own ? interface : "the setting mtu",
-                mtu);
+                FAMILIES_VXLAN_MTU_MIN, mtu == own ? interface : "the setting mtu", mtu);
 }
 
 bool families_check_machine(const struct host *h)

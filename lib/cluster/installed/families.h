@@ -5,6 +5,9 @@
 
 #include "cluster/installed/state.h"
 
+/* The least MTU of IPv6, and what VXLAN over IPv6 adds to it. */
+enum { FAMILIES_VXLAN_MTU_MIN = 1280 + 70 };
+
 /* Checks of single settings. They replace `value` with its usual spelling, in which it is stored
  * and compared. All but the last accept one item of each family. */
 bool families_check_pods(const char *key, yyjson_mut_val *value);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "cluster/installed/address.h"
+#include "cluster/installed/families.h"
 #include "cluster/installed/firewall.h"
 #include "cluster/installed/sync.h"
 #include "cluster/plan/user_flags.h"
@@ -67,18 +68,38 @@ static struct corev1_node_items list_nodes(struct api *api, size_t limit)
     return JSON_AS(corev1_node_items, kube_json_get(r.body, "items"));
 }
 
+static bool nodes_carry_mode(const struct host *h, struct corev1_node_items nodes)
+{
+    if (!address_is_six(h->address) || !has_mode(h->cluster, "vxlan")) {
+        return true;
+    }
+    ITEMS_EACH(node, nodes) {
+        long long mtu = json_decimal(
+            kube_json_get(FIELD(node, metadata, annotations).json, "keelson.io/mtu"), "");
+
+        if (mtu > 0 && mtu < FAMILIES_VXLAN_MTU_MIN) {
+            return fail("VXLAN over IPv6 needs an MTU of %d, but that of the node %s is %lld",
+                        FAMILIES_VXLAN_MTU_MIN, text_of(FIELD_TEXT(node, metadata, name)), mtu);
+        }
+    }
+    return true;
+}
+
 bool network_check_change(const struct host *h, yyjson_mut_val *before)
 {
+    struct corev1_node_items nodes = {0};
     struct api *api;
-    bool has_peers;
 
     if (has_mode(before, json_str(h->cluster, "podNetwork"))) {
         return firewall_check(h, false, false);
     }
     api = sync_open_api(h);
-    has_peers = api != NULL && yyjson_mut_arr_size(list_nodes(api, 2).json) > 1;
+    if (api != NULL) {
+        nodes = list_nodes(api, 0);
+    }
     api_close(api);
-    return network_check_kernel(h) && firewall_check(h, has_peers, true);
+    return network_check_kernel(h) && nodes_carry_mode(h, nodes) &&
+           firewall_check(h, yyjson_mut_arr_size(nodes.json) > 1, true);
 }
 
 /* The prefix length of each node's part. */

@@ -28,7 +28,9 @@ static yyjson_mut_val *read_object(const char *path)
         (void)fail("cannot read %s: %s", path,
                    errno == EACCES ? "this command needs root" : strerror(errno));
     } else if (!yyjson_mut_is_obj(object)) {
-        (void)fail("%s is damaged: it is not a JSON object", path);
+        (void)fail("%s is damaged: it is not a JSON object. Run keelson reset --force, and then "
+                   "join again or restore a backup",
+                   path);
         return NULL;
     }
     return object;
