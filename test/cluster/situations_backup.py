@@ -101,7 +101,8 @@ def case_short_backup_leaves_and_returns(c: Cluster) -> None:
         keelson(server, "token", "create", "--ttl=1d")
 
         identity = server.run("cat", *KEYS)
-        last = re.findall(r"keelson restore (\S+)", keelson(server, "reset", "--delete-volumes"))[0]
+        last = re.findall(rf"keelson restore (\S+) --name 007 --address {server.address}\n",
+                          keelson(server, "reset", "--delete-volumes"))[0]
         assert server.sh(f"gzip -1 {last}; head -c -2 {last}.gz >cut; ls /data/store/; rm -r /etc/keelson/linked") == "lost+found\n"
         keelson(server, "backup", "--verify", f"{last}.gz")
         refused(server, "truncated", "backup", "--verify", "cut")
@@ -213,6 +214,8 @@ def case_backup_place_hangs_or_is_absent(c: Cluster) -> None:
     keelson(server, "backup", "--scheduled")
     _, mine, new = server.run("ls", "/nas").split()
     assert mine == f"{old}.gz" and "the cluster and the volumes" in keelson(server, "backup", "--verify", f"/nas/{new}")
+    server.sh("umount /nas; rm /etc/fstab")
+    refused(server, "/nas, which is not mounted", "backup")
 
 
 def case_disks_missing_at_boot(c: Cluster) -> None:

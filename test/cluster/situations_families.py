@@ -193,6 +193,9 @@ def case_families_ipv6_modes(c: Cluster) -> None:
         way = "keelson-vxlan" if mode == "vxlan" else f"via {server.address}"
         until(lambda: way in worker.inspect("ip", "route", "get", "fd00:10:244::2"), f"the route of {mode}")
         check_cluster(c, 6)
+    worker.inspect("ip", "link", "set", "eth0", "mtu", "1300")
+    until(lambda: c.nodes()["w1"]["metadata"]["annotations"]["keelson.io/mtu"] == "1300", "the worker's MTU")
+    refused(server, "the node w1 is 1300", "init", "--pod-network=vxlan")
 
 
 def case_families_ipv4_first(c: Cluster) -> None:

@@ -106,6 +106,7 @@ def case_readme_vanishing_vpn(c: Cluster) -> None:
     for machine in c.members:
         machine.stop_vpn()
         refused(machine, "vpn0", "sync")
+        assert f"lost its address {machine.address} on vpn0" in try_keelson(machine, "doctor").stdout
         machine.start_vpn()
     eventually(lambda: check_traffic(c))
     eventually(c.check_healthy)
