@@ -323,7 +323,7 @@ def lost_store(c: Cluster) -> None:
 
 
 def damaged_store(c: Cluster) -> None:
-    c.servers[2].sh(f"systemctl stop keelson-store; for file in $(find {DATA}/store -type f -size +15k); do "
+    c.servers[2].sh(f"systemctl stop keelson-store; for file in $(find {DATA}/store -type f); do "
                     "yes | head -c 16384 1<>$file; done; systemctl start --no-block keelson-store")
     repair(c.servers[2], "store-data-damaged", "are damaged")
 
