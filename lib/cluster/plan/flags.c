@@ -286,8 +286,8 @@ static void proxy_flags(const struct line *l)
             "pod-network", network,
             "pod-network-mtu", mtu == 0 ? "auto" : textf("%u", mtu),
             "service-routes", l->s->service_cidr,
-            "cni-conf-dir", HOST_CNI "/net.d",
-            "cni-bin-dir", HOST_CNI "/bin"));
+            "cni-conf-dir", (HOST_CNI "/net.d"),
+            "cni-bin-dir", (HOST_CNI "/bin")));
     }
     if (text_is(network, "wireguard")) {
         set(l, ARGS("wireguard-key-dir", GENERATED("wireguard")));
