@@ -60,7 +60,7 @@ Result = subprocess.CompletedProcess[str]
 
 def missing(release: int = 12) -> str:
     """What this machine lacks for a lab, or ""."""
-    return network.missing("nsenter", "cc", "flock") or debian.missing(release) or (
+    return network.missing("nsenter", "cc") or debian.missing(release) or (
         "" if any(os.access(path, os.W_OK) for path in (f"{CGROUPS}/cgroup.procs", f"{CGROUPS}/systemd/tasks"))
         else "writable cgroups")
 
@@ -91,6 +91,16 @@ def _remove(folder: str) -> None:
     shutil.rmtree(folder)
 
 
+def _remove_if_abandoned(folder: str) -> None:
+    with contextlib.suppress(FileNotFoundError, BlockingIOError):
+        held = os.open(folder, os.O_RDONLY)
+        try:
+            fcntl.flock(held, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            _remove(folder)
+        finally:
+            os.close(held)
+
+
 def keep(folder: str, detached: bool) -> None:
     """The keeper's parent, which removes the lab once the keeper is killed or, unless `detached`, standard input ends."""
     script = f'read -r status </proc/self/stat; echo "$status" >"$0/keeper"; {"sleep infinity" if detached else "cat"}; exit'
@@ -119,9 +129,7 @@ class Lab:
         with open(f"{LABS[:-1]}.lock", "w", encoding="ascii") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             for other in glob.glob(f"{LABS}*"):  # left if the keeper's parent was killed too
-                if execute(["flock", "--nonblock", other, "true"], check=False).returncode == 0:
-                    with contextlib.suppress(FileNotFoundError):
-                        _remove(other)
+                _remove_if_abandoned(other)
             os.mkdir(self.folder, 0o700)
             held = os.open(self.folder, os.O_RDONLY)
             fcntl.flock(held, fcntl.LOCK_EX)
