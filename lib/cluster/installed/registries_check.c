@@ -106,8 +106,7 @@ static bool check_auth(yyjson_mut_val *auth, const char *at)
         struct kvs_view text = kube_json_str(yyjson_mut_obj_iter_get_val(key));
 
         if (text.len == 0) {
-            return fail("%s.%s: must be a string that is not empty", at,
-                        json_str(key, ""));
+            return fail("%s.%s: must be a string that is not empty", at, json_str(key, ""));
         }
         for (const uint8_t *c = text.data; c < (const uint8_t *)text.data + text.len; c++) {
             if (*c < ' ' || *c == 0x7f) {

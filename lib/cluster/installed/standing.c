@@ -77,13 +77,6 @@ static bool is_exempt(const struct host *h, const char *component)
             text_is(json_str(h->machine, "barred"), STANDING_REPLACED));
 }
 
-bool standing_allows(const char *component)
-{
-    struct host h;
-
-    return host_load(&h) && (is_exempt(&h, component) || standing_require(&h));
-}
-
 void standing_enforce(const struct host *h)
 {
     for (enum component_id id = COMPONENT_COUNT; id > 0; id--) {
@@ -177,6 +170,17 @@ static bool original_answers(const struct host *h)
     answers = api != NULL && api_once(api, "GET", "/healthz", NULL).code != 0;
     api_close(api);
     return answers;
+}
+
+/* A copy's kubelet would overwrite the status of the original's node and pods before the agent has
+ * barred it. */
+bool standing_allows(const char *component)
+{
+    struct host h;
+
+    return host_load(&h) && (is_exempt(&h, component) || standing_require(&h)) &&
+           (!text_is(component, components[COMPONENT_KUBELET].name) || !original_answers(&h) ||
+            fail("the kubelet of %s is running on another machine, at %s", h.name, h.address));
 }
 
 bool standing_verify_alone(struct host *h)
