@@ -9,7 +9,7 @@ from harness.keelson import Keelson
 
 
 def flags_in(text: str) -> list[str]:
-    return re.findall(r"^  (?:-\w, )?(--[a-z-]+)", text, re.M)
+    return re.findall(r"^  (?:-\w, )?(--[a-z0-9-]+)", text, re.M)
 
 
 def case_help_of_each_command(keelson: Keelson) -> None:
