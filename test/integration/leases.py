@@ -57,10 +57,11 @@ def keepalive_through_a_follower(server):
 
 @scenario
 def all_keys_of_a_lease_go_in_one_revision(server):
-    with Cluster(server, 1) as c, Client(c.nodes[0].endpoint) as client:
-        client.call("LeaseGrant", ID=400, TTL=2)
-        for i in range(500):
-            last = client.call("Put", key=b"l/%03d" % i, value=b"1", lease=400).header.revision
+    # In one request: on a busy machine, the lease would end before the last of 500.
+    puts = [{"request_put": {"key": b"l/%03d" % i, "value": b"1", "lease": 400}} for i in reversed(range(500))]
+    with Cluster(server, 1, ("--max-txn-ops=500",)) as c, Client(c.nodes[0].endpoint) as client:
+        client.call("LeaseGrant", ID=400, TTL=3)
+        last = client.call("Txn", success=puts).header.revision
         stream = client.watch()
         stream.create(key=b"l/", range_end=b"l0", start_revision=last + 1)
         assert stream.receive(5.0).created

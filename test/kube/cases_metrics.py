@@ -99,15 +99,21 @@ def seconds_left(certificate):
     return ssl.cert_time_to_seconds(text.stdout.strip().removeprefix("notAfter=")) - time.time()
 
 
+def has_accepted_names(server):
+    """A write is sent again if its definition changes meanwhile, even in its status. A list also waits for the cache."""
+    item, = server.must("GET", DEFINITIONS)["items"]
+    return item["status"]["acceptedNames"] == item["spec"]["names"]
+
+
 def case_metrics_of_refusals_and_definitions(server):
     server.restart("--enable-priority-and-fairness=false", "--max-mutating-requests-inflight=1",
                    "--authorization-mode=AlwaysAllow")
     define(server, definition())
     for name in "a", "b":  # a changed definition continues its series
+        wait_until(lambda: has_accepted_names(server), STEP_S, "the definition's status")
         expect(server.call("POST", WIDGETS, widget(name))[0] == 201, name)
         change = {"spec": {"names": {"shortNames": [f"w{name}"]}}}
         expect(server.call("PATCH", f"{DEFINITIONS}/widgets.example.com", change, MERGE)[0] == 200, "changed")
-        server.must("GET", DEFINITIONS)  # waits for the cache; a write that rests on an older definition is sent again
     page = scrape(server)
     expect(page.sum(f"{SLI}_count", resource="widgets", verb="POST") == 2, "requests")
     writes = page.sum("etcd_request_duration_seconds_count", operation="create", type="widgets.example.com")
