@@ -73,13 +73,18 @@ bool tls_use_cert_text(SSL_CTX *ctx, const char *text)
 
 bool tls_use_key_text(SSL_CTX *ctx, const char *text)
 {
+    static const char mark[] = "PRIVATE KEY-----";
     EVP_PKEY *key = NULL;
     bool ok;
 
     while (key == NULL && *text != '\0') {
+        const char *block = text;
         BIO *bio = pem_open_block(&text);
 
-        key = bio == NULL ? NULL : PEM_read_bio_PrivateKey(bio, NULL, NULL, NULL);
+        /* OpenSSL takes longer to refuse another block than to read a key. */
+        if (bio != NULL && memmem(block, (size_t)(text - block), mark, sizeof mark - 1) != NULL) {
+            key = PEM_read_bio_PrivateKey(bio, NULL, NULL, NULL);
+        }
         BIO_free(bio);
     }
     ok = pem_finish(key != NULL) && SSL_CTX_use_PrivateKey(ctx, key) == 1;

@@ -42,13 +42,18 @@ static const char *certs_parse(struct kvs_view text, X509 **ret_first)
 
 EVP_PKEY *pki_parse_key(struct kvs_view text)
 {
+    static const char mark[] = "PRIVATE KEY-----";
     char password[] = ""; /* without one, OpenSSL would ask at the terminal */
     EVP_PKEY *key = NULL;
 
     while (key == NULL && text.len > 0) {
+        const struct kvs_view from = text;
         BIO *bio = pki_next_block(&text);
 
-        key = bio == NULL ? NULL : PEM_read_bio_PrivateKey(bio, NULL, NULL, password);
+        /* OpenSSL takes longer to refuse another block than to read a key. */
+        if (bio != NULL && memmem(from.data, from.len - text.len, mark, sizeof mark - 1) != NULL) {
+            key = PEM_read_bio_PrivateKey(bio, NULL, NULL, password);
+        }
         BIO_free(bio);
     }
     ERR_clear_error();
