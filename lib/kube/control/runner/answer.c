@@ -181,6 +181,7 @@ bool control_judge(struct control_effect *e)
     if (e->method == CONTROL_CREATE) {
         control_turns_note(e, true);
     }
+    control_contest_note(e);
     answer_notify(e->run, e, true);
     return true;
 }

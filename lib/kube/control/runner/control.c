@@ -5,7 +5,6 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
-#include "base/metrics.h"
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/storage/client/client_as.h"
@@ -227,30 +226,6 @@ static void control_timer(struct loop_timer *t)
     (void)control_tick(container_of(t, struct control, timer));
 }
 
-void control_metrics(const struct control *c, struct buf *to)
-{
-    metrics_head(to, "workqueue_depth", "gauge", "[ALPHA] Current depth of workqueue");
-    for (size_t i = 0; i < c->n_workers; i++) {
-        const struct control_worker *w = &c->workers[i];
-        char name[80];
-        uint64_t depth = 0;
-
-        for (const struct list *at = w->ready.next; at != &w->ready; at = at->next) {
-            depth++;
-        }
-        (void)snprintf(name, sizeof name, "name=\"%s\"", w->controller->name);
-        metrics_u64(to, "workqueue_depth", name, depth);
-    }
-    metrics_head(to, "workqueue_retries_total", "counter",
-                 "[ALPHA] Syncs that failed and are retried");
-    for (size_t i = 0; i < c->n_workers; i++) {
-        char name[80];
-
-        (void)snprintf(name, sizeof name, "name=\"%s\"", c->workers[i].controller->name);
-        metrics_u64(to, "workqueue_retries_total", name, c->workers[i].n_retries);
-    }
-}
-
 bool control_is_idle(const struct control *c)
 {
     size_t events = 0;
@@ -275,6 +250,7 @@ static void control_free(struct control *c)
         kvs_free(w->state);
         kvs_free(w->follows);
     }
+    control_contests_expire(c, UINT64_MAX);
     kvs_free(c->later.keys);
     kvs_free(c->workers);
     kvs_free(c);

@@ -29,6 +29,7 @@ struct control_key {
     bool changed;                   /* while busy */
     unsigned failures;              /* in a row */
     uint64_t due_ns;                /* LATER: monotonic */
+    uint64_t ready_ns;              /* READY: since when, monotonic */
     uint64_t rest_ns;               /* its last sync took long: not before this time, monotonic */
     bool idle;                      /* LATER: only so that it rests; forgotten then */
     size_t at;                      /* LATER: position in the heap */
@@ -58,7 +59,7 @@ struct control_follow {
     struct kube_cache_watch watch;
 };
 
-enum { CONTROL_WRITTEN = 256 };
+enum { CONTROL_WRITTEN = 256, CONTROL_WAIT_BOUNDS = 10 };
 
 /* One controller at work. */
 struct control_worker {
@@ -71,6 +72,9 @@ struct control_worker {
     unsigned n_slow;         /* of these: not counted against controller->syncs_max */
     size_t n_slow_runs;
     uint64_t n_retries;
+    uint64_t n_adds;
+    uint64_t waits[CONTROL_WAIT_BOUNDS + 1]; /* a histogram of how long keys were READY */
+    double waited_s;
     uint64_t log_ns; /* when `n_logged` starts again */
     unsigned n_logged;
     uint64_t n_unlogged; /* failures since the last line */
@@ -110,6 +114,8 @@ struct control {
     size_t n_closing; /* recorders of events that are still ending */
     void (*close_cb)(void *ctx);
     void *close_ctx;
+    struct map contests; /* contest.c */
+    uint64_t expiry_ns;  /* when those that are over are next dropped */
 };
 
 struct control_map {
@@ -346,6 +352,20 @@ void control_send_starved(struct control *c);
 bool control_judge(struct control_effect *e);
 /* Logs that a sync could not order anything. */
 void control_tell_no_memory(struct control_key *k);
+
+/* --- contest.c -------------------------------------------------------------------------------- */
+
+/* Call when an effect has succeeded, in the call's callback. */
+void control_contest_note(const struct control_effect *e);
+/* Gives up the updates of objects that are contested; the key comes again when they are free. */
+void control_contest_hold(struct control_run *r);
+/* Drops those that are over at this time; UINT64_MAX frees everything. */
+void control_contests_expire(struct control *c, uint64_t now_ns);
+
+/* --- metrics.c -------------------------------------------------------------------------------- */
+
+/* Call when a READY key is taken. */
+void control_measure_wait(const struct control_key *k);
 
 /* --- overlap.c -------------------------------------------------------------------------------- */
 

@@ -90,6 +90,8 @@ static void queue_insert(struct control_key *k, struct list *at)
     struct control *c = k->worker->control;
 
     k->state = CONTROL_KEY_READY;
+    k->ready_ns = clock_ns(c->options.clock);
+    k->worker->n_adds++;
     list_insert_before(at, &k->node);
     c->n_ready++;
     loop_hook_mark(&c->hook);
@@ -184,6 +186,7 @@ struct control_key *control_queue_take(struct control_worker *w)
     k = container_of(node, struct control_key, node);
     kvs_assert(k->state == CONTROL_KEY_READY && k->worker == w);
     kvs_assert(w->control->n_ready > 0);
+    control_measure_wait(k);
     k->state = CONTROL_KEY_BUSY;
     k->changed = false;
     w->control->n_ready--;

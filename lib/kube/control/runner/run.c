@@ -227,6 +227,7 @@ void control_run_start(struct control_run *r)
             control_events_post(r->worker->events, &said->event);
         }
         control_turns_assign(r);
+        control_contest_hold(r);
         control_send_begin(r);
     }
     control_run_step(r);

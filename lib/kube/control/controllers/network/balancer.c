@@ -467,6 +467,8 @@ static void sync_service(struct control_sync *s, struct balancer *b, struct kvs_
     v.spec = kube_json_get(v.object, "spec");
     if (v.object == NULL) {
         release(s, b, key);
+    } else if (b->is_off) {
+        leave(&v, annotation(v.object, ANNOUNCED_BY).len > 0);
     } else if (!is_ours(b, v.object, key)) {
         leave(&v, false);
     } else if (kube_json_is(v.spec, "type", "LoadBalancer")) {
@@ -491,14 +493,14 @@ static void balancer_sync(struct control_sync *s, struct kvs_view key)
     }
     /* After a release, the pool sees the service again when the write arrives. */
     is_released = is_service && balancer_nodes_release(s, key, is_at_nodes);
-    if (s->edit.failed || b->is_off || (is_released && has_ranges)) {
+    if (s->edit.failed || (is_released && !is_at_nodes)) {
         return;
     }
-    if (view_equal(key, all_services)) {
+    if (is_at_nodes && view_equal(key, all_services)) {
         balancer_nodes_sync(s, &b->nodes);
     } else if (is_at_nodes && (is_service || node_note(s, b, key))) {
         control_queue(s, all_services);
-    } else if (has_ranges && is_service) {
+    } else if (is_service) {
         sync_service(s, b, key);
     } else if (has_ranges && node_note(s, b, key)) {
         queue_all(s);
