@@ -218,6 +218,7 @@ void loop_free(struct loop *l)
     loop_workers_fini(l);
     loop_free_chunks(l);
     metrics_family_fini(&l->requests);
+    metrics_family_fini(&l->request_times);
     kvs_free(l->read_buffer);
     kvs_free(l);
 }

@@ -75,6 +75,7 @@ struct loop {
     uint64_t burst_until_ms;      /* a leaky bucket of accepted TLS connections */
     struct stream_totals totals;
     struct metrics_family requests;
+    struct metrics_family request_times;
 };
 
 /* The parts of a loop and of a turn that do not depend on libuv. */

@@ -45,7 +45,7 @@ void client_stream_finish(struct rpc_client_stream *s, enum rpc_status status, c
     s->over = true;
     s->status = status;
     if (s->method != NULL && s->http_status < 200) {
-        loop_requests_count(s->client->loop, s->client->authority, s->method, 0);
+        loop_requests_count(s->client->loop, s->client->authority, s->method, 0, s->began_ns);
     }
     if (text != NULL) {
         buf_clear(&s->text);

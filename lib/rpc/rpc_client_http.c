@@ -38,7 +38,7 @@ static void http_begin_head(struct rpc_client_stream *s, struct kvs_view value)
     h->code = s->http_status;
     h->fields = NULL;
     if (h->code >= 200) {
-        loop_requests_count(s->client->loop, s->client->authority, s->method, h->code);
+        loop_requests_count(s->client->loop, s->client->authority, s->method, h->code, s->began_ns);
     }
 }
 
@@ -110,6 +110,7 @@ static int http_fill(struct rpc_client_stream *s, const struct rpc_http_question
         err = rpc_out_copy(&s->flow.out, s->client->pool, question->body);
     }
     if (err == 0) {
+        s->began_ns = clock_ns(loop_clock(s->client->loop));
         s->method = arena_strndup(&s->arena, question->method, strlen(question->method));
         err = s->method != NULL ? 0 : KVS_E_NOMEM;
     }

@@ -91,6 +91,7 @@ struct rpc_client_stream {
     struct arena arena;
     const char *path;
     const char *method;           /* of a plain request */
+    uint64_t began_ns;            /* likewise */
     struct client_fields *fields; /* NULL: none */
     struct loop_timer deadline;
     uint64_t deadline_ms;               /* 0: none */

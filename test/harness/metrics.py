@@ -36,6 +36,8 @@ NEEDED: dict[str, dict[str, tuple[str, ...]]] = {
         "scheduler_scheduling_attempt_duration_seconds": ("profile result", doubling(0.001, 15)),
     },
     "kubelet": {
+        "rest_client_request_duration_seconds": ("host verb", "0.005 0.025 0.1 0.25 0.5 1 2 4 8 15 30 60"),
+        "kubelet_cgroup_manager_duration_seconds": ("operation_type", DEFAULT_BOUNDS),
         "kubelet_evictions": ("eviction_signal",),
         "kubelet_node_name": ("node",),
         "kubelet_pleg_relist_duration_seconds": ("", DEFAULT_BOUNDS),

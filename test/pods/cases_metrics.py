@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import time
 
 from cases_volumes import EMPTY, SLEEP, at, claim
 from harness import cgroups
@@ -14,6 +15,7 @@ def scrape(s, page=""):
 
 
 def case_containers(s):
+    began = time.time()
     busy = container(f"head -c 2000000 /dev/zero >/tmp/f; timeout 3 sh -c 'while :; do :; done'; {SLEEP}", "busy",
                      resources={"limits": {"cpu": "50m"}})
     probe = {"exec": {"command": ["test", "-e", "/tmp/ready"]}, "periodSeconds": 1, "timeoutSeconds": 20}
@@ -40,6 +42,10 @@ def case_containers(s):
     assert periods >= throttled and seconds > 0, (periods, throttled, seconds)
     equal(page.sum("container_cpu_cfs_periods_total", container="c", **pod), None)
     equal(page.sum("container_oom_events_total", **pod), 0)
+    for name, limits in ("busy", [5000, 100000, 0]), ("c", [None, 100000, 32 << 20]):
+        equal([page.sum(f"container_spec_{what}", container=name, **pod)
+               for what in ("cpu_quota", "cpu_period", "memory_limit_bytes")], limits)
+    assert began - 1 <= page.sum("container_last_seen", container="c", **pod) <= time.time()
     # With version 2 the whole container is killed. Kubernetes' kubelet does not show the kill at once.
     if not cgroups.UNIFIED and not s.is_upstream:
         s.exec("p", "exec dd if=/dev/zero of=/dev/null bs=200M count=1", check=False)
@@ -71,6 +77,8 @@ def case_node(s):
         for name, labels, least in (("kubelet_evictions", {"eviction_signal": "emptydirfs.limit"}, 1),
                                     ("kubelet_pod_start_duration_seconds_count", {}, 3),
                                     ("kubelet_pod_worker_duration_seconds_count", {"operation_type": "create"}, 3),
+                                    ("kubelet_cgroup_manager_duration_seconds_count", {"operation_type": "create"}, 3),
+                                    ("rest_client_request_duration_seconds_count", {"verb": "POST"}, 1),
                                     ("kubelet_pleg_relist_duration_seconds_count", {}, 1),
                                     ("kubelet_runtime_operations_total", {"operation_type": "run_podsandbox"}, 3)):
             assert page.sum(name, **labels) - (before.sum(name, **labels) or 0) >= least, name

@@ -274,25 +274,28 @@ TEST(cgroup_files)
         "usage_usec 9\nnr_periods 50\nnr_throttled 7\nthrottled_usec 1500000\n";
     struct {
         int version;
-        const char *files[11];
+        const char *files[21];
         int64_t expected[KUBELET_CGROUP_VALUES]; /* -1: not known */
     } cases[] = {
         {1,
          {"cpu.cfs_quota_us", "10000\n", "cpu.stat", cpu1, "memory.stat",
           "cache 1\nswap 2\ntotal_cache 4096\ntotal_swapcached 3\ntotal_swap 8192\n",
-          "memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n"},
-         {50, 7, 1500000000, 4096, 8192, 2}},
+          "memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n",
+          "cpu.cfs_period_us", "100000\n", "cpu.shares", "102\n", "memory.limit_in_bytes",
+          "65536\n", "memory.soft_limit_in_bytes", "9223372036854771712\n"},
+         {50, 7, 1500000000, 4096, 8192, 2, 10000, 100000, 102, 65536, -1, 0}},
         {1,
          {"cpu.cfs_quota_us", "-1\n", "cpu.stat", cpu1, "memory.stat", "total_cache 0\n"},
-         {-1, -1, -1, 0, -1, -1}},
+         {-1, -1, -1, 0, -1, -1, -1, -1, -1, -1, -1, -1}},
         {2,
          {"cpu.max", "10000 100000\n", "cpu.stat", cpu2, "memory.stat",
           "anon 1\ninactive_file 2\nfile_mapped 3\nfile 4096\n", "memory.swap.current", "8192\n",
-          "memory.events", "oom 5\noom_kill 2\noom_group_kill 1\n"},
-         {50, 7, 1500000000, 4096, 8192, 2}},
+          "memory.events", "oom 5\noom_kill 2\noom_group_kill 1\n", "cpu.weight", "39\n",
+          "memory.max", "65536\n", "memory.swap.max", "max\n", "memory.min", "4096\n"},
+         {50, 7, 1500000000, 4096, 8192, 2, 10000, 100000, 998, 65536, 0, 4096}},
         {2,
          {"cpu.max", "max 100000\n", "cpu.stat", cpu2, "memory.stat", "file "},
-         {-1, -1, -1, -1, -1, -1}},
+         {-1, -1, -1, -1, -1, -1, -1, 100000, -1, -1, -1, -1}},
     };
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -303,6 +306,41 @@ TEST(cgroup_files)
             assert_int_equal(got.is_known[v] ? (int64_t)got.values[v] : -1, cases[i].expected[v]);
         }
     }
+}
+
+TEST(io_files)
+{
+    const char *files[] = {
+        "blkio.throttle.io_serviced",
+        "8:16 Read 1\n8:16 Write 0\n8:0 Read 2\n8:0 Write 3\n8:0 Total 5\nTotal 6\n",
+        "blkio.throttle.io_service_bytes",
+        "8:0 Read 1024\n8:0 Write 4096\n8:0 Sync 7\n8:16 Read 512\n",
+        "io.stat",
+        "8:16 rbytes=512 wbytes=0 rios=1 wios=0\n9:0\n8:0 rbytes=1024 wbytes=4096 rios=2 wios=3 "
+        "dios=9\n",
+        NULL};
+    static const uint64_t expected[2][KUBELET_IO_COUNTS] = {{1, 0, 512, 0}, {2, 3, 1024, 4096}};
+    struct kubelet_container_usage container = containers[0];
+    struct kubelet_pod_usage pod = {.namespace = "n",
+                                    .name = "p",
+                                    .sandbox_id = "",
+                                    .containers = &container,
+                                    .n_containers = 1};
+    ARENA(arena);
+    BUF(got);
+
+    for (int version = 1; version <= 2; version++) {
+        container.io = kubelet_usage_io(version, read_file, files, &arena);
+        assert_memory_equal(container.io->counts, expected[0], sizeof expected[0]);
+        assert_memory_equal(container.io->next->counts, expected[1], sizeof expected[1]);
+        assert_null(container.io->next->next);
+    }
+    kubelet_usage_cadvisor(&got, &(struct kubelet_node_usage){.pods = &pod, .n_pods = 1});
+    buf_append_u8(&got, '\0');
+    assert_non_null(
+        strstr((const char *)got.data,
+               "\ncontainer_fs_writes_bytes_total{container=\"c\",namespace=\"n\",pod=\"p\","
+               "image=\"web:1\",name=\"1f\",device=\"8:0\"} 4096 1600000100500\n"));
 }
 
 TEST(pressure_files)

@@ -588,6 +588,7 @@ struct measures_state {
     struct metrics_family intervals;
     struct metrics_family evictions;
     struct metrics_family failures;
+    struct metrics_family cgroups;
     uint64_t relist_ns; /* start of the last poll; 0: none yet */
     uint64_t userns_starts;
     uint64_t userns_errors;

@@ -65,12 +65,33 @@ enum kubelet_cgroup_value {
     KUBELET_CACHE_BYTES,
     KUBELET_SWAP_BYTES,
     KUBELET_OOM_KILLS,
+    KUBELET_CPU_QUOTA_US, /* only with a CPU limit */
+    KUBELET_CPU_PERIOD_US,
+    KUBELET_CPU_SHARES,
+    KUBELET_MEMORY_LIMIT_BYTES, /* these three are 0 without a limit */
+    KUBELET_SWAP_LIMIT_BYTES,
+    KUBELET_RESERVATION_BYTES,
     KUBELET_CGROUP_VALUES,
 };
 
 struct kubelet_cgroup_usage {
     uint64_t values[KUBELET_CGROUP_VALUES];
     bool is_known[KUBELET_CGROUP_VALUES];
+};
+
+enum {
+    KUBELET_READS,
+    KUBELET_WRITES,
+    KUBELET_READ_BYTES,
+    KUBELET_WRITTEN_BYTES,
+    KUBELET_IO_COUNTS
+};
+
+/* A container's cumulative use of one block device. */
+struct kubelet_io {
+    struct kubelet_io *next;
+    char device[40]; /* "/dev/sda", or "8:0" if its name is not known */
+    uint64_t counts[KUBELET_IO_COUNTS];
 };
 
 enum { KUBELET_PSI_CPU, KUBELET_PSI_MEMORY, KUBELET_PSI_IO, KUBELET_PSI_COUNT };
@@ -97,6 +118,7 @@ struct kubelet_container_usage {
     const char *log_path;        /* the directory; NULL: do not measure disks */
     struct kubelet_disk logs;
     struct kubelet_cgroup_usage cgroup;
+    struct kubelet_io *io;
     struct kubelet_psi pressure[KUBELET_PSI_COUNT];
 };
 
@@ -153,6 +175,10 @@ void kubelet_usage_cgroup(int version,
                           kubelet_cgroup_read_fn *read_file,
                           void *ctx,
                           struct kubelet_cgroup_usage *ret_usage);
+
+/* The devices that a cgroup has used, by their numbers. The list is in `arena`. */
+struct kubelet_io *
+kubelet_usage_io(int version, kubelet_cgroup_read_fn *read_file, void *ctx, struct arena *arena);
 
 /* Reads the pressure files of a cgroup of version 2. */
 void kubelet_usage_pressure(kubelet_cgroup_read_fn *read_file,

@@ -1,4 +1,4 @@
-/* A container's throttling, cache, swap and OOM kills, from the files of its cgroup. */
+/* A container's limits, throttling, cache, swap and OOM kills, from the files of its cgroup. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,12 +7,13 @@
 struct source {
     const char *controller;
     const char *file;
-    const char *key; /* the prefix of its line; "": the file is a number */
+    const char
+        *key; /* the prefix of its line; "": the file is a number; NULL: its second word is */
     uint64_t factor;
 };
 
-/* By cgroup version; the CPU quota follows the values. */
-static const struct source sources[2][KUBELET_CGROUP_VALUES + 1] = {
+/* By cgroup version. */
+static const struct source sources[2][KUBELET_CGROUP_VALUES] = {
     {
         [KUBELET_CFS_PERIODS] = {"cpu", "cpu.stat", "nr_periods ", 1},
         [KUBELET_CFS_THROTTLED] = {"cpu", "cpu.stat", "nr_throttled ", 1},
@@ -20,7 +21,12 @@ static const struct source sources[2][KUBELET_CGROUP_VALUES + 1] = {
         [KUBELET_CACHE_BYTES] = {"memory", "memory.stat", "total_cache ", 1},
         [KUBELET_SWAP_BYTES] = {"memory", "memory.stat", "total_swap ", 1},
         [KUBELET_OOM_KILLS] = {"memory", "memory.oom_control", "oom_kill ", 1},
-        [KUBELET_CGROUP_VALUES] = {"cpu", "cpu.cfs_quota_us", "", 1},
+        [KUBELET_CPU_QUOTA_US] = {"cpu", "cpu.cfs_quota_us", "", 1},
+        [KUBELET_CPU_PERIOD_US] = {"cpu", "cpu.cfs_period_us", "", 1},
+        [KUBELET_CPU_SHARES] = {"cpu", "cpu.shares", "", 1},
+        [KUBELET_MEMORY_LIMIT_BYTES] = {"memory", "memory.limit_in_bytes", "", 1},
+        [KUBELET_SWAP_LIMIT_BYTES] = {"memory", "memory.memsw.limit_in_bytes", "", 1},
+        [KUBELET_RESERVATION_BYTES] = {"memory", "memory.soft_limit_in_bytes", "", 1},
     },
     {
         [KUBELET_CFS_PERIODS] = {"cpu", "cpu.stat", "nr_periods ", 1},
@@ -29,7 +35,12 @@ static const struct source sources[2][KUBELET_CGROUP_VALUES + 1] = {
         [KUBELET_CACHE_BYTES] = {"memory", "memory.stat", "file ", 1},
         [KUBELET_SWAP_BYTES] = {"memory", "memory.swap.current", "", 1},
         [KUBELET_OOM_KILLS] = {"memory", "memory.events", "oom_kill ", 1},
-        [KUBELET_CGROUP_VALUES] = {"cpu", "cpu.max", "", 1},
+        [KUBELET_CPU_QUOTA_US] = {"cpu", "cpu.max", "", 1},
+        [KUBELET_CPU_PERIOD_US] = {"cpu", "cpu.max", NULL, 1},
+        [KUBELET_CPU_SHARES] = {"cpu", "cpu.weight", "", 1},
+        [KUBELET_MEMORY_LIMIT_BYTES] = {"memory", "memory.max", "", 1},
+        [KUBELET_SWAP_LIMIT_BYTES] = {"memory", "memory.swap.max", "", 1},
+        [KUBELET_RESERVATION_BYTES] = {"memory", "memory.min", "", 1},
     },
 };
 
@@ -37,9 +48,10 @@ static const struct source sources[2][KUBELET_CGROUP_VALUES + 1] = {
 static bool find_number(const struct buf *text, const struct source *s, uint64_t *ret_value)
 {
     const char *at = (const char *)text->data;
-    size_t len = strlen(s->key);
+    size_t len = s->key != NULL ? strlen(s->key) : 1;
 
-    while (at != NULL && strncmp(at, s->key, len) != 0) {
+    at = s->key != NULL ? at : strchr(at, ' ');
+    while (at != NULL && s->key != NULL && strncmp(at, s->key, len) != 0) {
         at = strchr(at, '\n');
         at = at != NULL ? at + 1 : NULL;
     }
@@ -66,18 +78,27 @@ void kubelet_usage_cgroup(int version,
     const struct source *all = sources[version - 1];
     const char *loaded = "";
     BUF(text);
-    uint64_t quota;
-    bool is_limited;
+    uint64_t *values = ret_usage->values;
+    bool *is_known = ret_usage->is_known;
 
     *ret_usage = (struct kubelet_cgroup_usage){0};
-    load(read_file, ctx, &all[KUBELET_CGROUP_VALUES], &text);
-    is_limited = find_number(&text, &all[KUBELET_CGROUP_VALUES], &quota);
-    for (size_t i = is_limited ? 0 : KUBELET_CACHE_BYTES; i < KUBELET_CGROUP_VALUES; i++) {
+    for (size_t i = 0; i < KUBELET_CGROUP_VALUES; i++) {
         if (strcmp(loaded, all[i].file) != 0) {
             load(read_file, ctx, &all[i], &text);
             loaded = all[i].file;
         }
-        ret_usage->is_known[i] = find_number(&text, &all[i], &ret_usage->values[i]);
+        is_known[i] = find_number(&text, &all[i], &values[i]);
+        if (i >= KUBELET_MEMORY_LIMIT_BYTES) { /* no limit is "max", or a huge number */
+            is_known[i] = text.len > 1;
+            values[i] = values[i] > UINT64_C(1) << 62 ? 0 : values[i];
+        }
+    }
+    for (size_t i = KUBELET_CFS_PERIODS; i <= KUBELET_CFS_THROTTLED_NS; i++) {
+        is_known[i] = is_known[i] && is_known[KUBELET_CPU_QUOTA_US];
+    }
+    /* Weights from 1 to 10,000 stand for shares from 2 to 262,144. */
+    if (version == 2 && values[KUBELET_CPU_SHARES] > 0) {
+        values[KUBELET_CPU_SHARES] = 2 + (values[KUBELET_CPU_SHARES] - 1) * 262142 / 9999;
     }
 }
 

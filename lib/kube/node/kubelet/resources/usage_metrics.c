@@ -6,7 +6,7 @@
 #include "base/metrics.h"
 #include "kube/node/kubelet/resources/usage.h"
 
-enum value { CPU, WORKING, USED, RSS, BEGAN, WRITTEN };
+enum value { CPU, WORKING, USED, RSS, BEGAN, WRITTEN, SEEN };
 
 struct series {
     const char *name;
@@ -27,6 +27,8 @@ whole_value(enum value value, const struct kubelet_usage *usage, const struct ku
         return usage->rss_bytes;
     case WRITTEN:
         return disk->used_bytes;
+    case SEEN:
+        return (uint64_t)usage->at_ms / 1000;
     case CPU:
     case BEGAN:
         break;
@@ -57,6 +59,7 @@ static void write_value(struct buf *to,
     case USED:
     case RSS:
     case WRITTEN:
+    case SEEN:
         buf_printf(to, "%" PRIu64, whole_value(s->value, usage, disk));
         break;
     }
@@ -242,6 +245,19 @@ static void write_cgroups(struct buf *to, const struct kubelet_node_usage *node)
         [KUBELET_SWAP_BYTES] = {"container_memory_swap", "gauge", "Bytes that are swapped out."},
         [KUBELET_OOM_KILLS] = {"container_oom_events_total", "counter",
                                "Processes of the container that were killed for lack of memory."},
+        [KUBELET_CPU_QUOTA_US] = {"container_spec_cpu_quota", "gauge",
+                                  "Microseconds of CPU that it may use in each period."},
+        [KUBELET_CPU_PERIOD_US] = {"container_spec_cpu_period", "gauge",
+                                   "Microseconds in a period of the CPU limit."},
+        [KUBELET_CPU_SHARES] = {"container_spec_cpu_shares", "gauge",
+                                "Its weight when the CPU is scarce; 1024 for each requested core."},
+        [KUBELET_MEMORY_LIMIT_BYTES] = {"container_spec_memory_limit_bytes", "gauge",
+                                        "Bytes of memory that it may use; 0 without a limit."},
+        [KUBELET_SWAP_LIMIT_BYTES] =
+            {"container_spec_memory_swap_limit_bytes", "gauge",
+             "Its limit of swap; with cgroup v1, of memory and swap together."},
+        [KUBELET_RESERVATION_BYTES] = {"container_spec_memory_reservation_limit_bytes", "gauge",
+                                       "Bytes of memory that it keeps when memory is scarce."},
     };
 
     for (int v = 0; v < KUBELET_CGROUP_VALUES; v++) {
@@ -253,6 +269,33 @@ static void write_cgroups(struct buf *to, const struct kubelet_node_usage *node)
                 if (pod->containers[j].cgroup.is_known[v]) {
                     write_cgroup_value(to, series[v].name, pod, &pod->containers[j],
                                        (enum kubelet_cgroup_value)v);
+                }
+            }
+        }
+    }
+}
+
+static void write_io(struct buf *to, const struct kubelet_node_usage *node)
+{
+    static const char *const series[KUBELET_IO_COUNTS][2] = {
+        [KUBELET_READS] = {"container_fs_reads_total", "Reads from the device."},
+        [KUBELET_WRITES] = {"container_fs_writes_total", "Writes to the device."},
+        [KUBELET_READ_BYTES] = {"container_fs_reads_bytes_total", "Bytes read from the device."},
+        [KUBELET_WRITTEN_BYTES] = {"container_fs_writes_bytes_total",
+                                   "Bytes written to the device."},
+    };
+    char labels[LABELS_MAX];
+
+    for (int v = 0; v < KUBELET_IO_COUNTS; v++) {
+        metrics_head(to, series[v][0], "counter", series[v][1]);
+        for (size_t i = 0; i < node->n_pods; i++) {
+            for (size_t j = 0; j < node->pods[i].n_containers; j++) {
+                const struct kubelet_container_usage *c = &node->pods[i].containers[j];
+
+                (void)container_labels(&node->pods[i], c, true, labels);
+                for (const struct kubelet_io *io = c->io; io != NULL; io = io->next) {
+                    buf_printf(to, "%s{%s,device=\"%s\"} %" PRIu64 " %" PRId64 "\n", series[v][0],
+                               labels, io->device, io->counts[v], c->usage.at_ms);
                 }
             }
         }
@@ -320,6 +363,7 @@ void kubelet_usage_cadvisor(struct buf *to, const struct kubelet_node_usage *nod
          CPU},
         {"container_fs_usage_bytes", "gauge",
          "Number of bytes that are consumed by the container on this filesystem.", WRITTEN},
+        {"container_last_seen", "gauge", "When it was last measured, in seconds since 1970.", SEEN},
         {"container_memory_rss", "gauge", "Size of RSS in bytes.", RSS},
         {"container_memory_usage_bytes", "gauge",
          "Current memory usage in bytes, including all memory regardless of when it was accessed",
@@ -336,6 +380,7 @@ void kubelet_usage_cadvisor(struct buf *to, const struct kubelet_node_usage *nod
         write_containers(to, &series[i], node, true);
     }
     write_cgroups(to, node);
+    write_io(to, node);
     if (node->pressure[KUBELET_PSI_CPU].is_known) {
         write_pressure(to, node);
     }

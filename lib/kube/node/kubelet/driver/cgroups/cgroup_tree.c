@@ -39,6 +39,14 @@ bool cgroup_tree_is_writable(void)
     return access(file, W_OK) == 0;
 }
 
+bool cgroup_tree_exists(const char *path)
+{
+    char folder[FILE_PATH_BYTES];
+
+    locate("memory", path, "", folder);
+    return access(folder, F_OK) == 0;
+}
+
 bool cgroup_tree_has_controller(const char *name)
 {
     char file[FILE_PATH_BYTES];
@@ -286,8 +294,25 @@ void cgroup_tree_pressure(const char *path, struct kubelet_psi ret[KUBELET_PSI_C
     }
 }
 
+static struct kubelet_io *name_devices(struct kubelet_io *first)
+{
+    for (struct kubelet_io *io = first; io != NULL; io = io->next) {
+        char target[FILE_PATH_BYTES] = "";
+        char link[FILE_PATH_BYTES];
+
+        (void)snprintf(link, sizeof link, "/sys/dev/block/%s", io->device);
+        if (readlink(link, target, sizeof target - 1) > 0) {
+            (void)snprintf(io->device, sizeof io->device, "/dev/%.32s", basename(target));
+        }
+    }
+    return first;
+}
+
 /* Runtimes name container cgroups differently, so this searches the pod's cgroup for them. */
-void cgroup_tree_measure(struct kubelet_pod_usage *pod, bool with_values, bool with_pressure)
+void cgroup_tree_measure(struct kubelet_pod_usage *pod,
+                         bool with_values,
+                         bool with_pressure,
+                         struct arena *arena)
 {
     char folder[FILE_PATH_BYTES];
     char path[PATH_BYTES];
@@ -308,6 +333,8 @@ void cgroup_tree_measure(struct kubelet_pod_usage *pod, bool with_values, bool w
                 (void)snprintf(path, sizeof path, "%s/%s", pod->cgroup_path, entry->d_name);
                 if (with_values) {
                     kubelet_usage_cgroup(version(), read_file, path, &pod->containers[i].cgroup);
+                    pod->containers[i].io =
+                        name_devices(kubelet_usage_io(version(), read_file, path, arena));
                 }
                 if (with_pressure) {
                     cgroup_tree_pressure(path, pod->containers[i].pressure);

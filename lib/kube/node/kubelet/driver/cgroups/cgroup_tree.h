@@ -8,6 +8,7 @@
 
 /* False if this process may not create cgroups. Then the runtime may not either. */
 bool cgroup_tree_is_writable(void);
+bool cgroup_tree_exists(const char *path);
 
 bool cgroup_tree_has_controller(const char *name);
 
@@ -33,7 +34,10 @@ uint64_t cgroup_tree_container_bytes(const char *pod_path, const char *id);
 /* Unsets the CPU and memory limits that are lower than the cgroup's present ones. */
 void cgroup_tree_drop_lower(const char *path, struct kubelet_resources *limits);
 /* Sets `cgroup` and `pressure`, as requested, from the cgroups at and below `cgroup_path`. */
-void cgroup_tree_measure(struct kubelet_pod_usage *pod, bool with_values, bool with_pressure);
+void cgroup_tree_measure(struct kubelet_pod_usage *pod,
+                         bool with_values,
+                         bool with_pressure,
+                         struct arena *arena);
 /* Leaves `ret` unchanged with cgroup v1. */
 void cgroup_tree_pressure(const char *path, struct kubelet_psi ret[KUBELET_PSI_COUNT]);
 

@@ -11,6 +11,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
+#include "kube/node/kubelet/driver/server/measures.h"
 #include "kube/node/kubelet/resources/cgroup.h"
 #include "kube/node/kubelet/containers.h"
 
@@ -26,6 +27,8 @@ struct change {
     bool only_raises;
     struct kubelet_machine machine;
     struct kubelet_resources limits;
+    const char *operation; /* for the metric */
+    uint64_t took_ns;
     int err;
     struct kvs_error error;
     void (*ended)(struct change *c);
@@ -61,7 +64,9 @@ path_of(const struct kubelet *k, enum kubelet_qos class, const char *uid, char r
 static void change_run(struct loop_work *work)
 {
     struct change *c = container_of(work, struct change, work);
+    uint64_t began_ns = clock_ns(clock_system());
 
+    c->operation = c->removes ? "destroy" : cgroup_tree_exists(c->path) ? "update" : "create";
     if (c->path[0] == '\0') {
         c->err = error_set(&c->error, KVS_E_INVALID, "the cgroup has no valid name");
     } else if (c->removes) {
@@ -72,6 +77,7 @@ static void change_run(struct loop_work *work)
         }
         c->err = cgroup_tree_apply(c->path, c->systemd, &c->machine, &c->limits, &c->error);
     }
+    c->took_ns = clock_ns(clock_system()) - began_ns;
 }
 
 static void run_first(struct kubelet *k)
@@ -93,6 +99,7 @@ static void change_done(struct loop_work *work)
     if (!list_empty(&k->cgroups.changes)) {
         run_first(k);
     }
+    measures_cgroup_changed(k, c->operation, c->took_ns);
     c->ended(c);
     kvs_free(c);
     kubelet_end_work(k);

@@ -27,6 +27,9 @@ static const struct metrics_spec relists = {
 static const struct metrics_spec intervals = {"kubelet_pleg_relist_interval_seconds",
                                               "Seconds from one such list to the next.", seconds,
                                               ARRAY_LEN(seconds)};
+static const struct metrics_spec cgroups = {"kubelet_cgroup_manager_duration_seconds",
+                                            "Seconds that it takes to change a cgroup.", seconds,
+                                            ARRAY_LEN(seconds)};
 static const struct metrics_spec evictions = {.name = "kubelet_evictions",
                                               .help = "Pods that have been evicted."};
 static const struct metrics_spec failures = {.name = "keelson_kubelet_failures_total",
@@ -48,6 +51,14 @@ void measures_failed(struct kubelet *k, const char *reason)
 
     (void)snprintf(labels, sizeof labels, "reason=\"%.80s\"", reason);
     metrics_family_add(&k->measures.failures, &failures, labels, 1);
+}
+
+void measures_cgroup_changed(struct kubelet *k, const char *operation, uint64_t took_ns)
+{
+    char labels[40];
+
+    (void)snprintf(labels, sizeof labels, "operation_type=\"%s\"", operation);
+    metrics_family_add(&k->measures.cgroups, &cgroups, labels, (double)took_ns / 1e9);
 }
 
 /* --- evictions -------------------------------------------------------------------------------- */
@@ -84,6 +95,7 @@ void measures_close(struct kubelet *k)
     metrics_family_fini(&k->measures.intervals);
     metrics_family_fini(&k->measures.evictions);
     metrics_family_fini(&k->measures.failures);
+    metrics_family_fini(&k->measures.cgroups);
 }
 
 /* --- pods ------------------------------------------------------------------------------------- */
@@ -185,6 +197,7 @@ static void write_work(const struct kubelet *k, struct buf *to)
     metrics_family_write(&k->measures.intervals, &intervals, to);
     metrics_family_write(&k->measures.evictions, &evictions, to);
     metrics_family_write(&k->measures.failures, &failures, to);
+    metrics_family_write(&k->measures.cgroups, &cgroups, to);
     metrics_counter(to, "kubelet_started_user_namespaced_pods_total",
                     "Attempts to start a pod in a user namespace.", k->measures.userns_starts);
     metrics_counter(to, "kubelet_started_user_namespaced_pods_errors_total",

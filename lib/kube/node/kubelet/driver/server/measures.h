@@ -16,6 +16,7 @@ void measures_answered(struct pod *p, const struct kubelet_answer *answer);
 void measures_relist_begin(struct kubelet *k);
 void measures_relist_end(struct kubelet *k);
 void measures_evicted(struct kubelet *k, const char *signal);
+void measures_cgroup_changed(struct kubelet *k, const char *operation, uint64_t took_ns);
 /* Kubernetes has no such metric. */
 void measures_failed(struct kubelet *k, const char *reason);
 

@@ -298,7 +298,7 @@ static void read_disks(struct loop_work *work)
     for (size_t i = 0; i < m->node.n_pods; i++) {
         disks_tree(m->node.pods[i].hosts_path, &m->node.pods[i].hosts);
         if (m->node.pods[i].cgroup_path != NULL) {
-            cgroup_tree_measure(&m->node.pods[i], m->with_cgroups, m->with_pressure);
+            cgroup_tree_measure(&m->node.pods[i], m->with_cgroups, m->with_pressure, &m->arena);
         }
         if (m->pids[i] > 0) {
             disks_links(m->pids[i], &m->arena, &m->node.pods[i].links);
