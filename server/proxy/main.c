@@ -50,6 +50,7 @@ struct arguments {
     struct process_flags shared;
     struct arena arena;
     bool cleanup;
+    bool cleanup_services;
     bool check;
     bool version;
     bool help;
@@ -95,6 +96,10 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
          "directory of this node's WireGuard key, which is created if it is missing"},
         {"Rules", "proxy-mode", FLAG_STRING, &a->mode, "iptables",
          "iptables, nftables, ipvs or userspace"},
+        {NULL, "ignore-services", FLAG_BOOL, &a->settings.no_services, "false",
+         "leave services to another program"},
+        {NULL, "ignore-network-policies", FLAG_BOOL, &a->settings.no_policies, "false",
+         "leave NetworkPolicies to another program, and remove their rules"},
         {NULL, "masquerade-all", FLAG_BOOL, &c->masquerade_all, "false",
          "masquerade all traffic to cluster IPs"},
         {NULL, "iptables-masquerade-bit", FLAG_UINT, &c->masquerade_bit, "14",
@@ -129,6 +134,8 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
          "ipvs mode: timeout of UDP flows"},
         {NULL, "cleanup", FLAG_BOOL, &a->cleanup, "",
          "remove all rules, routes and devices and exit"},
+        {NULL, "cleanup-services", FLAG_BOOL, &a->cleanup_services, "",
+         "remove only the rules of services and exit"},
         {"Connection tracking", "conntrack-max-per-core", FLAG_U32, &t->max_per_core, "32768",
          "maximum number of tracked connections per core"},
         {NULL, "conntrack-min", FLAG_U32, &t->min, "131072",
@@ -452,6 +459,10 @@ static int main_run(struct arguments *a, struct kvs_error *error)
     }
     if (a->cleanup) {
         return proxy_driver_clean(error);
+    }
+    if (a->cleanup_services) {
+        proxy_driver_clean_services();
+        return 0;
     }
     err = named_files_check(&a->files, &config, 1, error);
     err = err != 0 ? err : main_settle(a, error);

@@ -79,6 +79,24 @@ TEST(containerd_notices_a_change)
     end(&p);
 }
 
+TEST(chained_plugins_are_kept)
+{
+    struct place p;
+    BUF(there);
+
+    begin(&p);
+    write_file(
+        &p, "{\"plugins\": [{\"mtu\": 1, \"type\": \"bridge\"}, {\"type\": \"mesh\", \"a\": [1]}]}",
+        true);
+    write_file(&p, "{\"plugins\":[{\"type\":\"bridge\",\"mtu\":1}]}", false);
+    write_file(&p, "{\"plugins\":[{\"type\":\"keelson-cni\"}]}", true);
+    assert_int_equal(text_file_read(p.file, 100, &there, NULL), 0);
+    assert_true(
+        view_equal_str(buf_view(&there),
+                       "{\"plugins\":[{\"type\":\"keelson-cni\"},{\"type\":\"mesh\",\"a\":[1]}]}"));
+    end(&p);
+}
+
 TEST(a_failure_names_the_file)
 {
     struct kvs_error error = {0};

@@ -60,6 +60,8 @@ struct proxy_settings {
     struct proxy_ranges pods;
     /* Identifies pods by their interface instead: "cni0", or "veth*". Empty: by CIDR. */
     char pod_interface[PROXY_INTERFACE_MAX + 1];
+    bool no_services; /* another program implements them */
+    bool no_policies; /* likewise */
     bool masquerade_all;
     uint32_t masquerade_mark; /* one bit: packets whose source is to be masqueraded */
     struct kube_ip_range node_ports[PROXY_RANGES_MAX]; /* addresses that serve node ports */

@@ -9,20 +9,13 @@
 #include "base/file.h"
 #include "base/text_file.h"
 #include "base/view.h"
+#include "kube/node/proxy/driver/cni_chain.h"
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 
 static int file_fail(const char *path, int why, struct kvs_error *error)
 {
     return error_set(error, KVS_E_IO, "%s: %s", path, strerror(why));
-}
-
-static bool file_says(const char *path, struct kvs_view text)
-{
-    BUF(there);
-
-    return text_file_read(path, FILE_BYTES_MAX, &there, NULL) == 0 &&
-           view_equal(buf_view(&there), text);
 }
 
 int conf_file_write(const char *folder,
@@ -37,13 +30,18 @@ int conf_file_write(const char *folder,
     char part[PATH_MAX];
     const struct file_options options = {
         .mode = 0600, .exact_mode = true, .sync = true, .temporary = part};
+    ARENA(arena);
+    BUF(there);
     int why;
 
     if (snprintf(path, sizeof path, "%s/%s", folder, name) >= PATH_MAX ||
         snprintf(part, sizeof part, "%s/.%s.new", folder, name) >= PATH_MAX) {
         return file_fail(folder, ENAMETOOLONG, error);
     }
-    if (file_says(path, text)) {
+    if (text_file_read(path, FILE_BYTES_MAX, &there, NULL) == 0) {
+        text = cni_chain_merge(text, buf_view(&there), &arena);
+    }
+    if (view_equal(buf_view(&there), text)) {
         *ret_changed = false;
         return 0;
     }

@@ -1,4 +1,4 @@
-/* A small file that another program reads whenever it changes. Blocking; any thread. */
+/* A CNI configuration, which the runtime reads whenever it changes. Blocking; any thread. */
 #ifndef KUBE_PROXY_CONF_FILE_H
 #define KUBE_PROXY_CONF_FILE_H
 
@@ -8,7 +8,8 @@
 #include "kvstore/types.h"
 
 /* Atomically writes `text` to FOLDER/NAME, and creates the directory if needed. A file that already
- * has this content is left alone (`ret_changed` false). KVS_E_IO, with a message in `error`. */
+ * has this content is left alone (`ret_changed` false). KVS_E_IO, with a message in `error`.
+ * Plugins that others have added to the file are kept. */
 int conf_file_write(const char *folder,
                     const char *name,
                     struct kvs_view text,

@@ -89,6 +89,14 @@ static void driver_settle(struct proxy_driver *d)
     d->waiting_since = proxy_world_is_dirty(&d->world) ? loop_now_ms(d->options.loop) : 0;
 }
 
+static void driver_become_ready(struct proxy_driver *d)
+{
+    d->is_ready = true;
+    if (d->options.ready != NULL) {
+        d->options.ready(d->options.ctx);
+    }
+}
+
 static void driver_written(struct proxy_driver *d)
 {
     const struct clock *clock = loop_clock(d->options.loop);
@@ -107,14 +115,11 @@ static void driver_written(struct proxy_driver *d)
         loop_timer_start(&d->pause, d->options.min_sync_ms);
     }
     if (!d->is_ready) {
-        d->is_ready = true;
         log_info(d->options.log, "rules of all services are in place",
                  LOG_STR("mode", d->ops->mode->name),
                  LOG_U64("services", d->world.objects[PROXY_SERVICES].count),
                  LOG_DURATION("took", d->job.took_ns));
-        if (d->options.ready != NULL) {
-            d->options.ready(d->options.ctx);
-        }
+        driver_become_ready(d);
     }
 }
 
@@ -223,6 +228,9 @@ static void driver_work(struct loop_hook *hook)
     ARENA(arena);
     int err;
 
+    if (d->settings.no_services && !d->is_ready) {
+        driver_become_ready(d);
+    }
     if (!driver_knows_pods(d) || !driver_may_write(d)) {
         return;
     }
@@ -355,7 +363,9 @@ static int node_put(void *ctx, const struct kube_reflect_object *o)
 
     f->driver->node_leaves = node_leaves(o->root);
     proxy_ranges_read(o->root, &f->driver->ranges);
-    proxy_policies_set_node(f->driver->policies, o->root);
+    if (f->driver->policies != NULL) {
+        proxy_policies_set_node(f->driver->policies, o->root);
+    }
     proxy_world_set_zone(&f->driver->world,
                          view_make(yyjson_is_str(zone) ? yyjson_get_str(zone) : "",
                                    yyjson_is_str(zone) ? yyjson_get_len(zone) : 0));
@@ -400,6 +410,9 @@ static void driver_follow(struct proxy_driver *d)
 
     (void)snprintf(this_node, sizeof this_node, "fieldSelector=metadata.name%%3D%s", d->node);
     for (size_t i = 0; i < ARRAY_LEN(all); i++) {
+        if (d->settings.no_services && all[i].ops == &feed_ops) {
+            continue;
+        }
         d->feeds[i] = (struct proxy_feed){.driver = d, .kind = (enum proxy_kind)i};
         must(kube_reflect_open(
             d->options.loop, d->options.log, d->https,
@@ -427,7 +440,11 @@ static int driver_open_parts(struct proxy_driver *d, struct kvs_error *error)
                                                   .folder = d->options.cni_folder,
                                                   .sync_ms = d->options.sync_ms};
 
-    d->policies = proxy_policies_open(&policies);
+    if (d->settings.no_policies) {
+        proxy_policies_clean();
+    } else {
+        d->policies = proxy_policies_open(&policies);
+    }
     return network.folder == NULL ? 0 : proxy_network_open(&network, &d->network, error);
 }
 
@@ -574,15 +591,20 @@ void proxy_driver_close(struct proxy_driver *d, void (*cb)(void *ctx), void *ctx
     proxy_worker_end(&d->worker, driver_closed);
 }
 
+void proxy_driver_clean_services(void)
+{
+    for (size_t i = 0; i < ARRAY_LEN(driver_modes); i++) {
+        driver_modes[i]->clean(NULL);
+    }
+    localhost_counter_remove();
+}
+
 int proxy_driver_clean(struct kvs_error *error)
 {
     int err = proxy_network_clean(error);
 
-    for (size_t i = 0; i < ARRAY_LEN(driver_modes); i++) {
-        driver_modes[i]->clean(NULL);
-    }
+    proxy_driver_clean_services();
     proxy_policies_clean();
-    localhost_counter_remove();
     return err;
 }
 

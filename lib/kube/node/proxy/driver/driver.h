@@ -58,6 +58,9 @@ void proxy_driver_close(struct proxy_driver *d, void (*cb)(void *ctx), void *ctx
 /* True if a mode has this name, whether or not it works on this machine. */
 bool proxy_driver_has_mode(const char *name);
 
+/* Removes only the rules of services, in all modes. Blocking. */
+void proxy_driver_clean_services(void);
+
 /* Removes the rules of all modes and the pod network, as --cleanup does. Blocking. Errors as
  * proxy_network_clean. */
 KVS_MUST_USE int proxy_driver_clean(struct kvs_error *error);
