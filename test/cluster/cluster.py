@@ -96,7 +96,7 @@ class Cluster:
         self.workers: list[Machine] = []
         self.kubeconfig = f"{lab.folder}/admin.conf"
         self.endpoint = ""  # the address for kubectl; by default that of the first running server
-        self._tls = ssl.create_default_context()
+        self._tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         self._used_addresses = [10, 10]
 
     @property

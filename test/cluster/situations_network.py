@@ -91,7 +91,6 @@ def case_short_network(c: Cluster) -> None:
     expect_mtu(c, 1450)
 
     running = containers(c)
-    refused(server, "cannot be changed", "init", "--pod-network=none")
     keelson(server, "init", "--pod-network=routes", "--mtu=1300")
     expect_mtu(c, 1300)
     assert containers(c) == running

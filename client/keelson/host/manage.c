@@ -83,6 +83,7 @@ bool manage_set_addon(const char *name, bool is_enabled)
     return close_with(api,
                       api != NULL && shared_merge(&h, api, given) &&
                           addons_sync(&h, api, !needs_definitions) &&
+                          sync_local(&h, &(struct sync_options){0}) &&
                           printf("%s is %s.\n", name, is_enabled ? "enabled" : "disabled") > 0);
 }
 

@@ -9,10 +9,10 @@
 #include "base/assert.h"
 #include "base/program.h"
 #include "cluster/plan/paths.h"
+#include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
 #include "cluster/script/random.h"
 
-#define CONFIG    HOST_CNI "/net.d/10-pods.conflist"
 #define NAMESPACE "/proc/thread-self/ns/net"
 
 enum { USUAL_MTU = 1500 };
@@ -35,7 +35,7 @@ static const char *
 call_plugin(const struct sandbox *s, const char *command, const char *id, const char *config)
 {
     const struct program_options options = {
-        .argv = ARGS((HOST_CNI "/bin/keelson-cni")),
+        .argv = ARGS(s->plugin),
         .environment = ARGS(textf("CNI_COMMAND=%s", command), textf("CNI_CONTAINERID=%s", id),
                             textf("CNI_NETNS=/proc/self/fd/%d", s->pod), "CNI_IFNAME=eth0"),
         .input = view_str(config),
@@ -85,16 +85,22 @@ static bool start_cleaner(struct sandbox *s, const char *id, const char *config)
 }
 
 /* In ipvs mode, pods use the standard plugins. keelson-cni shares their bridge and records. */
-const char *sandbox_open(struct sandbox *s, yyjson_mut_val *subnets)
+const char *sandbox_open(struct sandbox *s, yyjson_mut_val *subnets, bool has_private_cni)
 {
-    yyjson_mut_val *list = json_parse(files_read(CONFIG));
+    const char *path = textf("%s" HOST_CNI_FILE, plan_cni_conf(has_private_cni));
+    yyjson_mut_val *list = json_parse(files_read(path));
     yyjson_mut_val *plugin = yyjson_mut_arr_get_first(kube_json_get(list, "plugins"));
     const char *id = textf("doctor-%s", text_hex(keys_random(8)));
     const char *config;
 
-    *s = (struct sandbox){-1, -1, -1, -1, (unsigned)kube_json_get_int(plugin, "mtu", USUAL_MTU)};
+    *s = (struct sandbox){-1,
+                          -1,
+                          -1,
+                          -1,
+                          (unsigned)kube_json_get_int(plugin, "mtu", USUAL_MTU),
+                          textf("%s/keelson-cni", plan_cni_bin(has_private_cni))};
     if (plugin == NULL) {
-        return CONFIG " is missing or damaged";
+        return textf("%s is missing or damaged", path);
     }
     config = textf("{\"cniVersion\":\"0.4.0\",\"type\":\"keelson-cni\",\"name\":%s,\"bridge\":%s,"
                    "\"mtu\":%u,\"subnets\":%s}",

@@ -13,11 +13,12 @@ struct sandbox {
     int lifeline; /* once it is closed, `cleaner` releases the pod's addresses */
     pid_t cleaner;
     unsigned mtu;
+    const char *plugin;
 };
 
 /* `subnets` is a list of the node's ranges. Returns NULL, or the reason for a failure. Call
  * sandbox_close in either case. */
-const char *sandbox_open(struct sandbox *s, yyjson_mut_val *subnets);
+const char *sandbox_open(struct sandbox *s, yyjson_mut_val *subnets, bool has_private_cni);
 void sandbox_close(struct sandbox *s);
 /* Sockets that are made between these two are the pod's. */
 void sandbox_enter(const struct sandbox *s);

@@ -3,7 +3,10 @@
 #include "cluster/doctor/sandbox.h"
 #include "cluster/doctor/targets.h"
 #include "cluster/installed/address.h"
+#include "cluster/installed/cni_folders.h"
 #include "cluster/installed/firewall.h"
+#include "cluster/plan/paths.h"
+#include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
 #include "cluster/script/shell.h"
 
@@ -46,6 +49,11 @@ static struct outcome outcome_of(const struct targets *targets, enum target_kind
 static const char *setting(const struct doctor *d, const char *name)
 {
     return json_str(d->host->cluster, name);
+}
+
+static bool has_addon(const struct doctor *d, const char *name)
+{
+    return plan_has_addon(json_find(d->host->cluster, "addons"), name);
 }
 
 /* Before the plugin runs, which would turn it on without a word. */
@@ -249,6 +257,18 @@ static bool judge_paths(struct doctor *d, const struct targets *t)
     return false;
 }
 
+static void report_no_proxy(struct doctor *d)
+{
+    if (d->depth == DOCTOR_SETUP) {
+        json_push(d->notes, "Services do not work until you install a replacement for kube-proxy.");
+        return;
+    }
+    DOCTOR_FIND(d, "service-rules",
+                "Services do not work: the add-on kube-proxy is off, and nothing replaces it here.",
+                "Install or repair its replacement, or enable the add-on on a server.",
+                d->host->is_server ? "keelson addons enable kube-proxy" : NULL);
+}
+
 static void judge_services(struct doctor *d, const struct targets *t)
 {
     struct outcome service = outcome_of(t, TARGET_SERVICE);
@@ -257,7 +277,9 @@ static void judge_services(struct doctor *d, const struct targets *t)
     /* Services keep the endpoints of a failed server for a while. */
     bool has_endpoints = !finding_exists(d->findings, "server-down");
 
-    if (service.probe != NULL && has_endpoints) {
+    if (service.probe != NULL && has_endpoints && !has_addon(d, "kube-proxy")) {
+        report_no_proxy(d);
+    } else if (service.probe != NULL && has_endpoints) {
         DOCTOR_FIND(d, "service-rules",
                     textf("Pods reach the API servers, but not their service at %s (%s). The rules "
                           "for services are missing, as after the reload of a firewall.",
@@ -348,6 +370,14 @@ void doctor_check_traffic(struct doctor *d)
     struct sandbox pod = {0};
     const char *error;
 
+    if (!has_addon(d, "network-policy")) {
+        json_push(d->notes, "Keelson does not enforce NetworkPolicies: that add-on is off.");
+    }
+    if (cni_folders_are_private(d->host)) {
+        json_push(d->notes, "Plugins in " USUAL_CNI_CONF
+                            " have no effect: it holds another network, or it or " USUAL_CNI_BIN
+                            " cannot be written. Correct that, and run keelson sync.");
+    }
     if (text_is(setting(d, "podNetwork"), "none")) {
         check_from(d, &pod);
         return;
@@ -355,7 +385,8 @@ void doctor_check_traffic(struct doctor *d)
     if (!check_forwarding(d) || !check_interfaces_forward(d)) {
         return;
     }
-    error = sandbox_open(&pod, FIELD(d->node, spec, podCIDRs).json);
+    error =
+        sandbox_open(&pod, FIELD(d->node, spec, podCIDRs).json, cni_folders_are_private(d->host));
     if (error == NULL) {
         check_from(d, &pod);
     } else if (strstr(error, "are in use") != NULL) {

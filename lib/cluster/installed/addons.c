@@ -11,11 +11,21 @@
 #define INGRESS_CLASSES "/apis/networking.k8s.io/v1/ingressclasses"
 #define COREFILE        "/api/v1/namespaces/kube-system/configmaps/coredns"
 
-enum addon { ADDON_DNS, ADDON_STORAGE, ADDON_INGRESS, ADDON_GATEWAY, ADDON_COUNT };
+enum addon {
+    ADDON_DNS,
+    ADDON_STORAGE,
+    ADDON_INGRESS,
+    ADDON_GATEWAY,
+    ADDON_BALANCER,
+    ADDON_PROXY,
+    ADDON_POLICY,
+    ADDON_METRICS,
+    ADDON_COUNT
+};
 
 static const struct {
     const char *name;
-    const char *object; /* the path of an object that shows that it is installed */
+    const char *object; /* shows that it is installed; NULL: it is a part of a component */
     const char *space;  /* of its DaemonSet; NULL: it has none */
     const char *daemon_set;
 } addons[ADDON_COUNT] = {
@@ -26,6 +36,10 @@ static const struct {
     [ADDON_GATEWAY] = {"gateway",
                        GATEWAY_API "/v1/namespaces/" TRAEFIK_NAMESPACE "/gateways/traefik",
                        TRAEFIK_NAMESPACE, "traefik"},
+    [ADDON_BALANCER] = {.name = "load-balancer"},
+    [ADDON_PROXY] = {.name = "kube-proxy"},
+    [ADDON_POLICY] = {.name = "network-policy"},
+    [ADDON_METRICS] = {.name = "metrics"},
 };
 
 static bool is_enabled(const struct host *h, enum addon addon)
@@ -243,6 +257,9 @@ static const char *addon_status(struct api *api, enum addon addon)
     if (obstacle == NULL || *obstacle != '\0') {
         return obstacle == NULL ? NULL : textf("not ready: %s", obstacle);
     }
+    if (addons[addon].object == NULL) {
+        return "built in";
+    }
     r = api_get(api, addons[addon].object);
     if (r.code == 404) {
         return "not ready: not installed yet";
@@ -258,7 +275,7 @@ static const char *addon_status(struct api *api, enum addon addon)
         r = api_get(api, "/api/v1/namespaces/" TRAEFIK_NAMESPACE "/services/traefik");
         if (kube_json_is_empty(json_find(r.body, "status.loadBalancer.ingress"))) {
             return "not ready: the service " TRAEFIK_NAMESPACE "/traefik has no address; another "
-                   "service may have port 80 or 443";
+                   "service may have port 80 or 443, or no load balancer runs";
         }
     }
     return addons[addon].space == NULL ? "ready" : pods_status(api, addon);
@@ -268,7 +285,7 @@ bool addons_print(const struct host *h, struct api *api)
 {
     bool ok = true;
 
-    (void)printf("%-9s %-9s %s\n", "NAME", "ENABLED", "STATUS");
+    (void)printf("%-15s %-9s %s\n", "NAME", "ENABLED", "STATUS");
     for (enum addon i = 0; i < ADDON_COUNT; i++) {
         const char *status = "-";
 
@@ -276,7 +293,7 @@ bool addons_print(const struct host *h, struct api *api)
             status = ok ? addon_status(api, i) : NULL;
             ok = status != NULL;
         }
-        (void)printf("%-9s %-9s %s\n", addons[i].name, is_enabled(h, i) ? "yes" : "no",
+        (void)printf("%-15s %-9s %s\n", addons[i].name, is_enabled(h, i) ? "yes" : "no",
                      status == NULL ? "unknown" : status);
     }
     return ok;
@@ -285,7 +302,8 @@ bool addons_print(const struct host *h, struct api *api)
 void addons_print_problems(const struct host *h, struct api *api)
 {
     for (enum addon i = 0; i < ADDON_COUNT; i++) {
-        const char *status = is_enabled(h, i) ? addon_status(api, i) : NULL;
+        const char *status =
+            is_enabled(h, i) && addons[i].object != NULL ? addon_status(api, i) : NULL;
 
         if (status != NULL && !view_starts_with(view_str(status), "ready")) {
             (void)printf("add-on %s: %s\n", addons[i].name, status);

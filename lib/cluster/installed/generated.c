@@ -1,6 +1,7 @@
 #include "cluster/installed/generated.h"
 
 #include "cluster/installed/admin.h"
+#include "cluster/installed/cni_folders.h"
 #include "cluster/installed/host_plan.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/registries.h"
@@ -73,8 +74,6 @@ static bool link_resolvers(const struct host *h)
 
 bool generated_write(const struct host *h)
 {
-    return write_planned(h) && (!h->is_server || write_server(h)) && link_resolvers(h) &&
-           files_make_dir(HOST_IMAGES, 0700) && files_make_dir(HOST_CNI "/net.d", 0700) &&
-           files_link(host_program("keelson-cni"), HOST_CNI "/bin/keelson-cni") &&
-           files_link(host_program("keelson-cni"), HOST_CNI "/bin/loopback");
+    return cni_folders_write(h) && write_planned(h) && (!h->is_server || write_server(h)) &&
+           link_resolvers(h) && files_make_dir(HOST_IMAGES, 0700);
 }

@@ -1,5 +1,6 @@
 #include "cluster/installed/host_plan.h"
 
+#include "cluster/installed/cni_folders.h"
 #include "cluster/installed/http_proxy.h"
 #include "cluster/installed/nat.h"
 #include "cluster/plan/paths.h"
@@ -53,6 +54,7 @@ struct plan_settings host_plan_settings(const struct host *h)
                       .restores = json_decimal(h->cluster, "restores"),
                       .proxy_variables = http_proxy_variables(h),
                       .has_kubelet_certificate = files_exists(HOST_PKI "/kubelet.pem"),
+                      .has_private_cni = cni_folders_are_private(h),
                       .has_tunnel = nat_has_tunnel(h),
                       .addons = json_find(h->cluster, "addons")}};
 }

@@ -5,6 +5,7 @@
 #include "cluster/installed/address.h"
 #include "cluster/installed/families.h"
 #include "cluster/installed/firewall.h"
+#include "cluster/installed/nat.h"
 #include "cluster/installed/sync.h"
 #include "cluster/plan/user_flags.h"
 #include "cluster/script/files.h"
@@ -31,15 +32,10 @@ bool network_check_mtu(const char *key, yyjson_mut_val *value)
     return yyjson_mut_set_uint(value, mtu);
 }
 
-bool network_check_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new)
+bool network_check_merge(yyjson_mut_val *cluster, yyjson_mut_val *given)
 {
     bool has_plugin = has_mode(has_mode(given, "") ? cluster : given, "none");
 
-    if (!is_new && has_plugin != has_mode(cluster, "none")) {
-        return fail("podNetwork is %s, and cannot be changed to or from none in an existing "
-                    "cluster",
-                    json_str(cluster, "podNetwork"));
-    }
     return !has_plugin || kube_json_get_int(given, "mtu", 0) == 0 ||
            fail("mtu has no effect with podNetwork none; set it in your network plugin");
 }
@@ -92,6 +88,13 @@ bool network_check_change(const struct host *h, yyjson_mut_val *before)
 
     if (has_mode(before, json_str(h->cluster, "podNetwork"))) {
         return firewall_check(h, false, false);
+    }
+    if (has_mode(h->cluster, "none") && nat_has_tunnel(h)) {
+        return fail("workers behind NAT need Keelson's pod network; remove them first");
+    }
+    if (has_mode(h->cluster, "none") || has_mode(before, "none")) {
+        (void)printf("Running pods stay on the old network. Once the new one is installed, drain "
+                     "and reboot each machine.\n");
     }
     api = sync_open_api(h);
     if (api != NULL) {

@@ -8,7 +8,7 @@
 /* Checks the setting `mtu`, and turns a text into a number. */
 bool network_check_mtu(const char *key, yyjson_mut_val *value);
 /* Whether `given` may be merged into the settings of `cluster`. */
-bool network_check_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new);
+bool network_check_merge(yyjson_mut_val *cluster, yyjson_mut_val *given);
 /* Whether the kernel has the tunnel of the cluster's mode. */
 bool network_check_kernel(const struct host *h);
 /* Whether this server can change from the settings `before` to those in `h`. */

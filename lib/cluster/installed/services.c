@@ -2,6 +2,7 @@
 
 #include "base/checksum.h"
 #include "cluster/installed/certificates.h"
+#include "cluster/installed/cni_folders.h"
 #include "cluster/installed/disks.h"
 #include "cluster/installed/generated.h"
 #include "cluster/installed/labels.h"
@@ -12,7 +13,9 @@
 #include "cluster/installed/programs.h"
 #include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
+#include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
+#include "cluster/script/run.h"
 #include "cluster/installed/manager.h"
 
 enum { LOCK_WAIT_MS = 90000, LOCK_API_MS = 3000 };
@@ -110,6 +113,19 @@ static bool service_update(enum component_id id, const struct host *h, bool star
     return ok && ((id != COMPONENT_STORE && id != COMPONENT_APISERVER) || health_wait(id));
 }
 
+/* Only once: the rules of Kubernetes' own kube-proxy have the same names as ours. */
+static bool remove_service_rules(const struct host *h)
+{
+    const char *done = HOST_GENERATED "/stamps/services-removed";
+
+    if (plan_has_addon(json_find(h->cluster, "addons"), "kube-proxy")) {
+        return files_remove(done);
+    }
+    return files_exists(done) ||
+           (run_checked(ARGS(host_program("kube-proxy"), "--cleanup-services")) &&
+            files_write(done, view_str("yes\n"), 0600));
+}
+
 /* Servers take turns, so that the store keeps its quorum and an API server stays up. */
 static bool needs_turn(const struct host *h)
 {
@@ -130,7 +146,8 @@ bool services_update(const struct host *h, enum component_id last, bool start)
         has_lock = lock_take(api, h->name, "restart", LOCK_WAIT_MS, NULL);
     }
     for (enum component_id id = 0; id <= last; id++) {
-        ok = service_update(id, h, start) && ok;
+        ok = service_update(id, h, start) &&
+             (id != COMPONENT_PROXY || (remove_service_rules(h) && cni_folders_give_way(h))) && ok;
         if (!ok && start) {
             break;
         }

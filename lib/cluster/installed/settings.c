@@ -302,7 +302,7 @@ yyjson_mut_val *settings_defaults(void)
 
 bool settings_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new)
 {
-    if (!network_check_merge(cluster, given, is_new)) {
+    if (!network_check_merge(cluster, given)) {
         return false;
     }
     for (size_t i = 0; i < ARRAY_LEN(settings); i++) {

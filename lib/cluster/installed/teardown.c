@@ -9,6 +9,7 @@
 
 #include "base/tree.h"
 #include "cluster/installed/admin.h"
+#include "cluster/installed/cni_folders.h"
 #include "cluster/installed/data_dir.h"
 #include "cluster/installed/disks.h"
 #include "cluster/installed/firewall.h"
@@ -198,10 +199,9 @@ static bool remove_kubelet_files(yyjson_mut_val *found, bool delete_volumes)
 static bool remove_network(void)
 {
     const char *proxy = programs_find(HOST_CURRENT, "kube-proxy");
-    const char *name = json_str(json_parse(files_read(HOST_CNI "/net.d/10-pods.conflist")), "name");
 
     return (proxy == NULL || run_checked(ARGS(proxy, "--cleanup"))) && nat_device_remove() &&
-           (*name == '\0' || files_remove(textf("/var/lib/cni/networks/%s", name)));
+           files_remove("/var/lib/cni/networks/pods") && cni_folders_remove();
 }
 
 bool teardown_run(const struct host *h, bool delete_volumes)

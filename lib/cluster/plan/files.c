@@ -113,7 +113,6 @@ static void add_local_node(const struct plan_settings *s, yyjson_mut_val *files)
 static const char *containerd_config(const struct plan_settings *s)
 {
     const char *driver = user_flags_get(s->flags, COMPONENT_KUBELET, "cgroup-driver");
-    bool has_own_cni = !s->is_local && !text_is(s->installed.pod_network, "none");
 
     return template_fill("containerd.toml", ARGS(
         "installed", template_bool(!s->is_local),
@@ -124,8 +123,8 @@ static const char *containerd_config(const struct plan_settings *s)
         "lacks_cgroups", template_bool(s->local.lacks_cgroups),
         "restricts_score", template_bool(!s->may_lower_score),
         "is_guest", template_bool(s->is_guest),
-        "cni_bin", has_own_cni ? HOST_CNI "/bin" : "/opt/cni/bin",
-        "cni_conf", has_own_cni ? HOST_CNI "/net.d" : "/etc/cni/net.d",
+        "cni_bin", plan_cni_bin(s->installed.has_private_cni),
+        "cni_conf", plan_cni_conf(s->installed.has_private_cni),
         "runc", s->runc,
         "has_slices", template_bool(driver != NULL && text_is(driver, "systemd")),
         "registries", s->is_local ? "/etc/containerd/certs.d" : HOST_REGISTRIES));

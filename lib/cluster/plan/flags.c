@@ -277,7 +277,7 @@ static void proxy_flags(const struct line *l)
 
     set(l, ARGS("hostname-override", l->s->name, "cluster-cidr", l->s->pod_cidr));
     if (l->s->is_local) {
-        set(l, ARGS("config", (NODE_CONFIG_PROXY), "cni-conf-dir", "/etc/cni/net.d"));
+        set(l, ARGS("config", (NODE_CONFIG_PROXY), "cni-conf-dir", USUAL_CNI_CONF));
         return;
     }
     set(l, ARGS("kubeconfig", (HOST_NODE_CONF)));
@@ -286,8 +286,8 @@ static void proxy_flags(const struct line *l)
             "pod-network", network,
             "pod-network-mtu", mtu == 0 ? "auto" : textf("%u", mtu),
             "service-routes", l->s->service_cidr,
-            "cni-conf-dir", (HOST_CNI "/net.d"),
-            "cni-bin-dir", (HOST_CNI "/bin")));
+            "cni-conf-dir", plan_cni_conf(l->s->installed.has_private_cni),
+            "cni-bin-dir", plan_cni_bin(l->s->installed.has_private_cni)));
     }
     if (text_is(network, "wireguard")) {
         set(l, ARGS("wireguard-key-dir", GENERATED("wireguard")));
@@ -327,6 +327,24 @@ static void kubelet_flags(const struct line *l)
 }
 /* clang-format on */
 
+/* An add-on that is off stays off, whatever the user's flags say. */
+static void turn_off_addons(const struct line *l)
+{
+    yyjson_mut_val *addons = l->s->installed.addons;
+
+    if (l->id == COMPONENT_CONTROLLERS && !plan_has_addon(addons, "load-balancer")) {
+        set(l, ARGS("load-balancer-node-addresses", "false"));
+        json_set(l->flags, "load-balancer-extra-addresses", NULL);
+        json_set(l->flags, "load-balancer-ip-ranges", NULL);
+    }
+    if (l->id == COMPONENT_PROXY && !plan_has_addon(addons, "kube-proxy")) {
+        set(l, ARGS("ignore-services", "true"));
+    }
+    if (l->id == COMPONENT_PROXY && !plan_has_addon(addons, "network-policy")) {
+        set(l, ARGS("ignore-network-policies", "true"));
+    }
+}
+
 yyjson_mut_val *plan_args(const struct plan_settings *s, enum component_id id, unsigned member)
 {
     static void (*const writers[COMPONENT_COUNT])(const struct line *l) = {
@@ -344,6 +362,10 @@ yyjson_mut_val *plan_args(const struct plan_settings *s, enum component_id id, u
     }
     writers[id](&line);
     json_merge(line.flags, kube_json_get(s->flags, components[id].name));
+    turn_off_addons(&line);
     user_flags_push(args, "--", line.flags);
+    if (id == COMPONENT_APISERVER && !plan_has_addon(s->installed.addons, "metrics")) {
+        json_push(args, "--runtime-config=metrics.k8s.io/v1beta1=false"); /* adds to the user's */
+    }
     return args;
 }

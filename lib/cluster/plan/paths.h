@@ -20,6 +20,7 @@
 #define HOST_CURRENT     HOST_PROGRAMS "/current" /* bin, lib, libexec and share */
 #define HOST_GENERATED   HOST_DATA "/generated"   /* derived from the settings */
 #define HOST_CNI         HOST_GENERATED "/cni"
+#define HOST_CNI_FILE    "/10-pods.conflist" /* in either folder of configurations */
 #define HOST_REGISTRIES  HOST_GENERATED "/registries"
 #define HOST_PINNED      HOST_GENERATED "/pinned-images"
 #define HOST_PROXY_ENV   HOST_GENERATED "/http-proxy.env"
@@ -27,6 +28,9 @@
 #define HOST_MASTER_CONF HOST_GENERATED "/master.conf" /* for our own commands on servers */
 #define HOST_STORE_CRL   HOST_GENERATED "/store.crl"
 #define HOST_STORE_CONF  HOST_GENERATED "/store.conf"
+
+#define USUAL_CNI_BIN  "/opt/cni/bin"
+#define USUAL_CNI_CONF "/etc/cni/net.d"
 
 #define HOST_RUN      "/run/keelson"
 #define HOST_SOCKET   HOST_RUN "/containerd.sock"

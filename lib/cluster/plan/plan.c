@@ -52,6 +52,16 @@ const char *plan_store_urls(const struct plan_settings *s)
     return urls;
 }
 
+const char *plan_cni_bin(bool is_private)
+{
+    return is_private ? HOST_CNI "/bin" : USUAL_CNI_BIN;
+}
+
+const char *plan_cni_conf(bool is_private)
+{
+    return is_private ? HOST_CNI "/net.d" : USUAL_CNI_CONF;
+}
+
 const char *plan_service_address(const char *range, unsigned n)
 {
     char text[KUBE_IP_TEXT_MAX] = "";

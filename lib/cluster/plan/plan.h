@@ -48,6 +48,7 @@ struct plan_installed {
     long long restores;          /* how often the cluster was restored from a backup */
     const char *proxy_variables; /* for containerd, as lines of NAME=VALUE; NULL: none */
     bool has_kubelet_certificate;
+    bool has_private_cni;   /* the usual folders cannot be used */
     bool has_tunnel;        /* some worker is behind NAT */
     yyjson_mut_val *addons; /* {NAME: bool}; absent names have their default */
 };
@@ -105,6 +106,9 @@ const char *plan_encryption_path(const struct plan_settings *s);
 const char *plan_store_urls(const struct plan_settings *s);
 /* The address number `n` of the first service range: 1 is the API server, 10 is DNS. */
 const char *plan_service_address(const char *range, unsigned n);
+/* The folders with CNI plugins and with their configuration. */
+const char *plan_cni_bin(bool is_private);
+const char *plan_cni_conf(bool is_private);
 /* addons.c: whether the setting `addons` has this one on. */
 bool plan_has_addon(yyjson_mut_val *addons, const char *name);
 /* files.c: the name that nodes expect in an API server's certificate after so many restores.

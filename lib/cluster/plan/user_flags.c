@@ -23,8 +23,9 @@ static const struct reserved {
                                " service-cluster-ip-range "},
     [COMPONENT_SCHEDULER] = {" kubeconfig secure-port ", STORE_CLIENT, ""},
     [COMPONENT_PROXY] =
-        {" kubeconfig config hostname-override cluster-cidr healthz-bind-address cleanup ", "",
-         " pod-network "},
+        {" kubeconfig config hostname-override cluster-cidr healthz-bind-address cleanup "
+         "cleanup-services ",
+         "", " pod-network ignore-services ignore-network-policies "},
     [COMPONENT_KUBELET] = {" kubeconfig hostname-override node-ip cgroup-root "
                            "container-runtime-endpoint healthz-port cluster-domain ",
                            " config healthz-bind-address ",

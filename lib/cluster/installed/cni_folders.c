@@ -1,0 +1,130 @@
+#include "cluster/installed/cni_folders.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cluster/plan/paths.h"
+#include "cluster/script/files.h"
+#include "cluster/script/shell.h"
+
+#define PRIVATE_FILE HOST_CNI "/net.d" HOST_CNI_FILE
+#define USUAL_FILE   USUAL_CNI_CONF HOST_CNI_FILE
+#define IS_SHARED    HOST_CNI "/shared"  /* exists while our network is in the usual folders */
+#define CREATED      HOST_CNI "/created" /* lists those that were not there before */
+#define WRAPPER      "#!/bin/sh\n# Written by Keelson. You may replace this file.\n"
+
+enum { WRAPPER_BYTES_MAX = 4096 };
+
+static const char *const folders[] = {"/opt", "/opt/cni", USUAL_CNI_BIN, "/etc/cni",
+                                      USUAL_CNI_CONF};
+
+static bool has_own_network(const struct host *h)
+{
+    return !text_is(json_str(h->cluster, "podNetwork"), "none");
+}
+
+bool cni_folders_are_private(const struct host *h)
+{
+    return has_own_network(h) && !files_exists(IS_SHARED);
+}
+
+/* A folder that cannot be made is no error. */
+static bool make_folders(void)
+{
+    yyjson_mut_val *created = json_parse(files_read(CREATED));
+
+    created = created != NULL ? created : jsonf("[]");
+    for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
+        if (mkdir(folders[i], 0755) == 0 && !json_has(created, folders[i])) {
+            (void)chmod(folders[i], 0755);
+            json_push(created, folders[i]);
+        }
+    }
+    return files_write(CREATED, view_str(json_text(created)), 0600);
+}
+
+/* Scripts rather than links: copying another plugin over a link would overwrite its target. */
+static bool offer_plugins(const char *source)
+{
+    JSON_EACH(name, files_list(source)) {
+        const char *from = textf("%s/%s", source, json_str(name, ""));
+        const char *to = textf(USUAL_CNI_BIN "/%s", json_str(name, ""));
+
+        if (!files_exists(to) && !files_is_dir(from) && access(from, X_OK) == 0 &&
+            !files_write(to, view_str(textf(WRAPPER "exec %s \"$@\"\n", shell_word(from))), 0755)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool may_share(void)
+{
+    JSON_EACH(item, files_list(USUAL_CNI_CONF)) {
+        struct kvs_view name = view_str(textf("/%s", json_str(item, "")));
+
+        if (!view_equal_str(name, HOST_CNI_FILE) &&
+            (view_ends_with(name, ".conf") || view_ends_with(name, ".conflist") ||
+             view_ends_with(name, ".json"))) {
+            return false;
+        }
+    }
+    return access(USUAL_CNI_CONF, W_OK) == 0 && access(USUAL_CNI_BIN "/keelson-cni", X_OK) == 0;
+}
+
+/* The runtime restarts before kube-proxy does, and must find the network at once. */
+static bool share(void)
+{
+    struct kvs_view config = files_read(PRIVATE_FILE);
+
+    return (config.len > 0 ? files_write(USUAL_FILE, config, 0600) : files_remove(USUAL_FILE)) &&
+           files_write(IS_SHARED, view_str("yes\n"), 0600);
+}
+
+bool cni_folders_write(const struct host *h)
+{
+    if (!files_make_dir(HOST_CNI "/net.d", 0700) ||
+        !files_link(host_program("keelson-cni"), HOST_CNI "/bin/keelson-cni") ||
+        !files_link(host_program("keelson-cni"), HOST_CNI "/bin/loopback") || !make_folders()) {
+        return false;
+    }
+    if (access(USUAL_CNI_BIN, W_OK) == 0 &&
+        !(offer_plugins(HOST_CNI "/bin") && offer_plugins("/usr/lib/cni") &&
+          offer_plugins("/usr/libexec/cni"))) {
+        return false;
+    }
+    return !cni_folders_are_private(h) || !may_share() || share();
+}
+
+static bool withdraw_network(void)
+{
+    return (!files_exists(IS_SHARED) || files_remove(USUAL_FILE)) && files_remove(IS_SHARED) &&
+           files_remove(PRIVATE_FILE);
+}
+
+bool cni_folders_give_way(const struct host *h)
+{
+    return has_own_network(h) || withdraw_network();
+}
+
+bool cni_folders_remove(void)
+{
+    yyjson_mut_val *created = json_parse(files_read(CREATED));
+    bool ok = withdraw_network();
+
+    JSON_EACH(name, files_list(USUAL_CNI_BIN)) {
+        const char *path = textf(USUAL_CNI_BIN "/%s", json_str(name, ""));
+        struct stat info;
+
+        if (lstat(path, &info) == 0 && S_ISREG(info.st_mode) && info.st_size < WRAPPER_BYTES_MAX &&
+            view_starts_with(files_read(path), WRAPPER)) {
+            ok = files_remove(path) && ok;
+        }
+    }
+    for (size_t i = ARRAY_LEN(folders); i > 0; i--) {
+        if (json_has(created, folders[i - 1])) {
+            (void)rmdir(folders[i - 1]);
+        }
+    }
+    return ok;
+}

@@ -1,0 +1,17 @@
+/* The usual CNI folders, which other programs write to as well. A machine uses private ones while
+ * the usual ones are read-only, or hold a network from before ours: the runtime would give that to
+ * the pods. What is installed there after ours takes effect. */
+#ifndef CLUSTER_INSTALLED_CNI_FOLDERS_H
+#define CLUSTER_INSTALLED_CNI_FOLDERS_H
+
+#include "cluster/installed/state.h"
+
+/* Chooses the folders and fills them. Call before the plan is made. */
+bool cni_folders_write(const struct host *h);
+bool cni_folders_are_private(const struct host *h);
+/* Removes our network's configuration if that is off. Call once kube-proxy no longer writes it. */
+bool cni_folders_give_way(const struct host *h);
+/* Removes what Keelson has put into the usual ones. */
+bool cni_folders_remove(void);
+
+#endif
