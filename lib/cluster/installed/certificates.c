@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/checksum.h"
 #include "cluster/installed/keys.h"
@@ -141,6 +142,35 @@ static bool is_from_future(struct kube_pki_life life, bool is_self_issued)
             (is_self_issued && life.until_s > now_s + (int64_t)VALID_DAYS * DAY_S + HOUR_S));
 }
 
+/* Parsing all pairs would be most of a sync's work, so a verdict is kept until the next boot. */
+static bool leaf_is_sound(const struct leaf *leaf,
+                          struct kvs_view text,
+                          const struct kube_pki_subject *subject,
+                          const char *ca,
+                          struct kube_pki_life *ret_life)
+{
+    const char *path = textf(HOST_RUN "/verified-%s", leaf->name);
+    const char *inputs = textf("%s %s", ca, subject->uid != NULL ? subject->uid : "");
+    struct {
+        uint64_t hash;
+        struct kube_pki_life life;
+    } verdict = {.hash = checksum64(text.data, text.len, checksum64(inputs, strlen(inputs), 0))};
+    struct kvs_view kept = files_read(path);
+    struct kvs_error error;
+
+    if (kept.len == sizeof verdict && memcmp(kept.data, &verdict.hash, sizeof verdict.hash) == 0) {
+        memcpy(&verdict, kept.data, sizeof verdict);
+    } else if (kube_pki_check_pair(text, text, NULL, &verdict.life, &error) != 0 ||
+               !kube_pki_is_issued_by(text, view_str(ca)) || !has_tag(text, subject)) {
+        return false;
+    } else if (files_is_dir(HOST_RUN) &&
+               files_put(path, view_make(&verdict, sizeof verdict), 0600, &error) != 0) {
+        (void)unlink(path); /* it is then verified again */
+    }
+    *ret_life = verdict.life;
+    return true;
+}
+
 static bool leaf_is_current(const struct host *h,
                             const struct leaf *leaf,
                             const struct kube_pki_subject *subject,
@@ -148,13 +178,10 @@ static bool leaf_is_current(const struct host *h,
 {
     struct kvs_view text = files_read(leaf_path(leaf));
     struct kube_pki_life life;
-    struct kvs_error error;
     int64_t validity_s;
 
     if (!view_starts_with(text, leaf_heading(subject)) ||
-        kube_pki_check_pair(text, text, NULL, &life, &error) != 0 ||
-        !kube_pki_is_issued_by(text, view_str(ca)) || !has_tag(text, subject) ||
-        is_from_future(life, h->is_server)) {
+        !leaf_is_sound(leaf, text, subject, ca, &life) || is_from_future(life, h->is_server)) {
         return false;
     }
     validity_s = life.until_s - life.from_s;
