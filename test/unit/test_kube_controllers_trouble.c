@@ -473,6 +473,27 @@ static void overlapping_budgets_are_told(void **state)
     assert_int_equal(count("events", "MultiplePodDisruptionBudgets"), 1);
 }
 
+/* The ReplicaSet's status differs after each round. */
+static void undone_updates_are_told(void **state)
+{
+    char rest[400];
+
+    (void)state;
+    put("deployments", "x", "", "'spec':{'replicas':0," WORKLOAD "}");
+    put("replicasets", "r", OWNED_BY("apps/v1", "Deployment"),
+        "'spec':{'replicas':0," WORKLOAD "}");
+    start(&controller_deployment, NULL);
+    for (unsigned i = 1; i <= 10; i++) {
+        (void)snprintf(rest, sizeof rest, "{\"status\":{\"observedGeneration\":%u}}", i);
+        world_call(world, "PATCH", "/apis/apps/v1/namespaces/a/replicasets/r/status", rest);
+        world_call(world, "PATCH", "/apis/apps/v1/namespaces/a/replicasets/r",
+                   "{\"spec\":{\"minReadySeconds\":5}}");
+        world_settle(world);
+    }
+    assert_int_equal(count("events", "UpdatesUndone"), 1);
+    assert_int_equal(count("replicasets", "minReadySeconds"), 1);
+}
+
 static void unmirrored_addresses_are_told(void **state)
 {
     BUF(subsets);
@@ -520,6 +541,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(restless_garbage_is_collected, set_up, tear_down),
         cmocka_unit_test_setup_teardown(attachment_goes_when_no_longer_required, set_up, tear_down),
         cmocka_unit_test_setup_teardown(overlapping_budgets_are_told, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(undone_updates_are_told, set_up, tear_down),
         cmocka_unit_test_setup_teardown(unmirrored_addresses_are_told, set_up, tear_down),
     };
     int failed = 0;

@@ -90,6 +90,9 @@ contest_follow(struct control_contest *t, const struct control_effect *e, uint64
     if (kube_json_read_into(e->run->sync.edit.doc, e->call.json, &limits, &object, NULL) != 0) {
         return;
     }
+    if (!view_ends_with(e->path, "/status")) {
+        kube_json_remove(object, "status"); /* another controller follows the contest there */
+    }
     result = hash_value(object, 0);
     t->repeats = result == t->result ? t->repeats + 1 : 0;
     t->result = result;
