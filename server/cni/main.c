@@ -235,6 +235,11 @@ int main(int argc, char **argv)
     struct kvs_error error = {0};
 
     kvs_alloc_exit_on_failure();
+    /* As the interpreter of a script, it gets the script's path first. */
+    if (argc > 1 && argv[1][0] == '/') {
+        argc--;
+        argv++;
+    }
     if (flags_parse(&flags, argc, argv, &error) != 0) {
         (void)fprintf(stderr, "keelson-cni: %s\n", error.msg);
         return 2;

@@ -62,10 +62,11 @@ def addons_come_and_go(c: Cluster) -> None:
 
 def chained_plugin_is_called(c: Cluster) -> None:
     config = json.loads(c.server.run("cat", OURS))
-    c.server.write(f"{PLUGINS}/mesh", MESH)
-    c.server.run("chmod", "+x", f"{PLUGINS}/mesh")
     c.server.write(f"{NETWORKS}/new", json.dumps({**config, "plugins": [*config["plugins"], {"type": "mesh"}]}))
     c.server.run("mv", f"{NETWORKS}/new", OURS)
+    until(lambda: f"{PLUGINS}/mesh is missing" in try_keelson(c.server, "status").stdout, "the missing plugin's finding")
+    c.server.write(f"{PLUGINS}/mesh", MESH)
+    c.server.run("chmod", "+x", f"{PLUGINS}/mesh")
     keelson(c.server, "init", "--mtu=1400")
     until(lambda: [each.get("mtu") for each in json.loads(c.server.run("cat", OURS))["plugins"]] == [1350, None], "the new MTU")
     c.kubectl("run", "meshed", f"--image={IMAGE}")
@@ -81,7 +82,7 @@ def start(c: Cluster) -> None:
         server.copy_in(f"{plugins()}/{name}", f"/usr/lib/cni/{name}")
     c.found(server, "init", "--disable=ingress", "--disable=dns")
     assert run_pod(c, "web").startswith("10.244.")
-    assert f"Plugins in {NETWORKS} have no effect" in keelson(server, "doctor")
+    assert "05-earlier.conflist is another network" in keelson(server, "doctor")
     server.sh(f"rm {NETWORKS}/05-earlier.conflist; keelson sync")
 
 

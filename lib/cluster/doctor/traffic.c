@@ -365,6 +365,28 @@ static void check_from(struct doctor *d, const struct sandbox *pod)
     doctor_judge_traffic(d, &t);
 }
 
+/* The probe calls only keelson-cni, and a pod needs all of them. */
+static bool check_plugins(struct doctor *d)
+{
+    const char *obstacle = cni_folders_are_private(d->host) ? cni_folders_obstacle() : NULL;
+    const char *missing = cni_folders_missing_plugin(d->host);
+
+    if (obstacle != NULL) {
+        json_push(d->notes,
+                  textf("Plugins in " USUAL_CNI_CONF
+                        " have no effect, because %s. Correct that, and run keelson sync.",
+                        obstacle));
+    }
+    if (missing != NULL) {
+        DOCTOR_FIND(d, "cni",
+                    textf("New pods get no network on this machine: %s is missing.", missing),
+                    "Install that plugin, or remove it from the CNI configuration. This adds "
+                    "Keelson's plugins and those of your distribution:",
+                    "keelson sync");
+    }
+    return missing == NULL;
+}
+
 void doctor_check_traffic(struct doctor *d)
 {
     struct sandbox pod = {0};
@@ -373,10 +395,8 @@ void doctor_check_traffic(struct doctor *d)
     if (!has_addon(d, "network-policy")) {
         json_push(d->notes, "Keelson does not enforce NetworkPolicies: that add-on is off.");
     }
-    if (cni_folders_are_private(d->host)) {
-        json_push(d->notes, "Plugins in " USUAL_CNI_CONF
-                            " have no effect: it holds another network, or it or " USUAL_CNI_BIN
-                            " cannot be written. Correct that, and run keelson sync.");
+    if (!check_plugins(d)) {
+        return;
     }
     if (text_is(setting(d, "podNetwork"), "none")) {
         check_from(d, &pod);

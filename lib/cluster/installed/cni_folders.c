@@ -4,14 +4,14 @@
 #include <unistd.h>
 
 #include "cluster/plan/paths.h"
+#include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
-#include "cluster/script/shell.h"
 
 #define PRIVATE_FILE HOST_CNI "/net.d" HOST_CNI_FILE
 #define USUAL_FILE   USUAL_CNI_CONF HOST_CNI_FILE
 #define IS_SHARED    HOST_CNI "/shared"  /* exists while our network is in the usual folders */
 #define CREATED      HOST_CNI "/created" /* lists those that were not there before */
-#define WRAPPER      "#!/bin/sh\n# Written by Keelson. You may replace this file.\n"
+#define WRAPPER      "\n# Written by Keelson. You may replace this file.\n"
 
 enum { WRAPPER_BYTES_MAX = 4096 };
 
@@ -43,7 +43,8 @@ static bool make_folders(void)
     return files_write(CREATED, view_str(json_text(created)), 0600);
 }
 
-/* Scripts rather than links: copying another plugin over a link would overwrite its target. */
+/* Scripts rather than links: copying another plugin over a link would overwrite its target. The
+ * plugin itself is their interpreter, so they need no shell. */
 static bool offer_plugins(const char *source)
 {
     JSON_EACH(name, files_list(source)) {
@@ -51,25 +52,61 @@ static bool offer_plugins(const char *source)
         const char *to = textf(USUAL_CNI_BIN "/%s", json_str(name, ""));
 
         if (!files_exists(to) && !files_is_dir(from) && access(from, X_OK) == 0 &&
-            !files_write(to, view_str(textf(WRAPPER "exec %s \"$@\"\n", shell_word(from))), 0755)) {
+            !files_write(to, view_str(textf("#!%s" WRAPPER, from)), 0755)) {
             return false;
         }
     }
     return true;
 }
 
-static bool may_share(void)
+/* The path of the first configuration other than `skipped`, or NULL. */
+static const char *first_network(const char *folder, const char *skipped)
 {
-    JSON_EACH(item, files_list(USUAL_CNI_CONF)) {
-        struct kvs_view name = view_str(textf("/%s", json_str(item, "")));
+    JSON_EACH(name, files_list(folder)) {
+        struct kvs_view path = view_str(textf("%s/%s", folder, json_str(name, "")));
 
-        if (!view_equal_str(name, HOST_CNI_FILE) &&
-            (view_ends_with(name, ".conf") || view_ends_with(name, ".conflist") ||
-             view_ends_with(name, ".json"))) {
-            return false;
+        if (!view_equal_str(path, skipped) &&
+            (view_ends_with(path, ".conf") || view_ends_with(path, ".conflist") ||
+             view_ends_with(path, ".json"))) {
+            return path.data;
         }
     }
-    return access(USUAL_CNI_CONF, W_OK) == 0 && access(USUAL_CNI_BIN "/keelson-cni", X_OK) == 0;
+    return NULL;
+}
+
+const char *cni_folders_obstacle(void)
+{
+    const char *other = first_network(USUAL_CNI_CONF, USUAL_FILE);
+
+    if (other != NULL) {
+        return textf("%s is another network", other);
+    }
+    if (access(USUAL_CNI_CONF, W_OK) != 0) {
+        return USUAL_CNI_CONF " is read-only";
+    }
+    return access(USUAL_CNI_BIN "/keelson-cni", X_OK) != 0 ? USUAL_CNI_BIN
+               " is read-only or runs no programs"
+                                                           : NULL;
+}
+
+const char *cni_folders_missing_plugin(const struct host *h)
+{
+    bool is_private = cni_folders_are_private(h);
+    const char *path = first_network(plan_cni_conf(is_private), "");
+    yyjson_mut_val *config = path != NULL ? json_parse(files_read(path)) : NULL;
+    yyjson_mut_val *types = jsonf("[\"loopback\"]");
+
+    json_push(types, json_str(config, "type"));
+    JSON_EACH(plugin, kube_json_get(config, "plugins")) {
+        json_push(types, json_str(plugin, "type"));
+    }
+    JSON_EACH(type, types) {
+        path = textf("%s/%s", plan_cni_bin(is_private), json_str(type, ""));
+        if (*json_str(type, "") != '\0' && access(path, X_OK) != 0) {
+            return path;
+        }
+    }
+    return NULL;
 }
 
 /* The runtime restarts before kube-proxy does, and must find the network at once. */
@@ -93,7 +130,7 @@ bool cni_folders_write(const struct host *h)
           offer_plugins("/usr/libexec/cni"))) {
         return false;
     }
-    return !cni_folders_are_private(h) || !may_share() || share();
+    return !cni_folders_are_private(h) || cni_folders_obstacle() != NULL || share();
 }
 
 static bool withdraw_network(void)
@@ -117,7 +154,7 @@ bool cni_folders_remove(void)
         struct stat info;
 
         if (lstat(path, &info) == 0 && S_ISREG(info.st_mode) && info.st_size < WRAPPER_BYTES_MAX &&
-            view_starts_with(files_read(path), WRAPPER)) {
+            view_ends_with(files_read(path), WRAPPER)) {
             ok = files_remove(path) && ok;
         }
     }

@@ -9,6 +9,10 @@
 /* Chooses the folders and fills them. Call before the plan is made. */
 bool cni_folders_write(const struct host *h);
 bool cni_folders_are_private(const struct host *h);
+/* Why a machine cannot move to the usual folders, or NULL. */
+const char *cni_folders_obstacle(void);
+/* The path of a plugin that the runtime would call and not find, or NULL. */
+const char *cni_folders_missing_plugin(const struct host *h);
 /* Removes our network's configuration if that is off. Call once kube-proxy no longer writes it. */
 bool cni_folders_give_way(const struct host *h);
 /* Removes what Keelson has put into the usual ones. */

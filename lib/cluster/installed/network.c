@@ -93,7 +93,7 @@ bool network_check_change(const struct host *h, yyjson_mut_val *before)
         return fail("workers behind NAT need Keelson's pod network; remove them first");
     }
     if (has_mode(h->cluster, "none") || has_mode(before, "none")) {
-        (void)printf("Running pods stay on the old network. Once the new one is installed, drain "
+        (void)printf("Running pods stay on the old network. Once all nodes are Ready again, drain "
                      "and reboot each machine.\n");
     }
     api = sync_open_api(h);

@@ -200,6 +200,11 @@ static bool remove_network(void)
 {
     const char *proxy = programs_find(HOST_CURRENT, "kube-proxy");
 
+    JSON_EACH(result, files_list(CNI_RESULTS)) { /* of pods that ended under another network */
+        if (view_starts_with(kube_json_str(result), "pods-")) {
+            (void)unlink(textf(CNI_RESULTS "/%s", json_str(result, "")));
+        }
+    }
     return (proxy == NULL || run_checked(ARGS(proxy, "--cleanup"))) && nat_device_remove() &&
            files_remove("/var/lib/cni/networks/pods") && cni_folders_remove();
 }
