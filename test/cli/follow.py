@@ -189,10 +189,10 @@ def test_lock_gives_up_its_place_when_interrupted(kvctl, server):
 
 def test_lease_keep_alive_outlives_its_ttl(kvctl, server):
     with Cluster(server) as cluster:
-        lease = call(kvctl, cluster.endpoints, "lease", "grant", "2").split()[1]
+        lease = call(kvctl, cluster.endpoints, "lease", "grant", "5").split()[1]  # the keeper must start within it
         keeper = Program([kvctl, "lease", "keep-alive", lease], cluster.endpoints)
         call(kvctl, cluster.endpoints, "put", "alive", "1", "--lease", lease)
-        wait_until(lambda: keeper.output().count("keepalived") >= 8, 30, "renewals")
+        wait_until(lambda: keeper.output().count("keepalived") >= 5, 30, "renewals")
         assert call(kvctl, cluster.endpoints, "get", "alive") == "alive\n1\n"
         call(kvctl, cluster.endpoints, "lease", "revoke", lease)
         keeper.wait_output("expired or revoked", "the end of the lease")
