@@ -316,8 +316,8 @@ TEST(io_files)
         "blkio.throttle.io_service_bytes",
         "8:0 Read 1024\n8:0 Write 4096\n8:0 Sync 7\n8:16 Read 512\n",
         "io.stat",
-        "8:16 rbytes=512 wbytes=0 rios=1 wios=0\n9:0\n8:0 rbytes=1024 wbytes=4096 rios=2 wios=3 "
-        "dios=9\n",
+        ("8:16 rbytes=512 wbytes=0 rios=1 wios=0\n9:0\n8:0 rbytes=1024 wbytes=4096 rios=2 wios=3 "
+         "dios=9\n"),
         NULL};
     static const uint64_t expected[2][KUBELET_IO_COUNTS] = {{1, 0, 512, 0}, {2, 3, 1024, 4096}};
     struct kubelet_container_usage container = containers[0];
