@@ -145,12 +145,12 @@ def case_probe_has_own_grace(s):
 @alone
 def case_kubelet_stops_while_probes_wait(s):
     """The harness finds a sanitizer's report in the log; the container must not be blamed."""
-    never_answers = "nc -ll -p 80 -e sh -c 'touch /tmp/asked; sleep 1000'"
+    never_answers = "nc -ll -p 80 -e sh -c 'echo asked >>/tmp/asked; sleep 1000'"
     s.pod("p", container(never_answers, livenessProbe={
         "httpGet": {"port": 80}, "timeoutSeconds": 900, "initialDelaySeconds": 3, "failureThreshold": 1}),
           nodeName=s.cluster.nodes[0])
     s.wait_ready("p")
-    s.wait(lambda: "/tmp/asked\n" == s.exec("p", "ls /tmp/asked; true"), "the probe")
+    s.wait(lambda: s.exec("p", "cat /tmp/asked; true") == "asked\n", "the probe")
     s.cluster.restart("kubelet")
-    s.wait(lambda: s.exec("p", "ps | grep -c 'sleep 100[0]$'", check=False).strip() == "2", "the next kubelet's probe")
+    s.wait(lambda: s.exec("p", "cat /tmp/asked", check=False) == "asked\n" * 2, "the next kubelet's probe")
     equal(s.container_status("p")["restartCount"], 0)
