@@ -1,7 +1,7 @@
 # kvs_suite(GROUP.NAME COMMAND script [argument...] ...) registers a Python script of the calling folder, with the label GROUP.
 #
 #   TIMEOUT seconds   of each test; the default is 300
-#   LOAD slots        ctest runs with 4 slots for each core: 4 keeps a core busy, 1 mostly waits. The default is 4.
+#   LOAD slots        ctest runs with 5 slots for each core: 4 keeps a core busy, 1 mostly waits. The default is 4.
 #   COST seconds      about how long it takes; ctest starts the longest first
 #   ENVIRONMENT NAME=VALUE...
 #   OPTIONAL          exit status 77 is a skip, not a failure

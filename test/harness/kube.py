@@ -97,12 +97,12 @@ class Session:
         self._headers = headers or {}
         self._local = threading.local()
 
-    def exchange(self, method, path, text, kind):
+    def exchange(self, method, path, text, kind, headers=None):
         """The response and its body."""
         connection = vars(self._local).pop("connection", None)
         if connection is None or self._is_closed(connection):
             connection = self._connect()
-        answer = _exchange(connection, method, path, text, {"Content-Type": kind, **self._headers})
+        answer = _exchange(connection, method, path, text, {"Content-Type": kind, **self._headers, **(headers or {})})
         self._local.connection = connection
         return answer
 
@@ -144,7 +144,7 @@ class ApiServer(Daemon):
         self.pki = f"{self.folder}/pki"
         self.kubeconfig = f"{self.folder}/kubeconfig"
         self.port = free_ports(1)[0]
-        self.keeps_connections = False  # for the administrator's calls
+        self.keeps_connections = True  # for the administrator's calls
         self._session = Session(self.connect)
         self._contexts = {}
         super().__init__(f"{self.folder}/log")
@@ -214,8 +214,8 @@ class ApiServer(Daemon):
         """(status code, decoded body)"""
         if body is not None and not isinstance(body, (str, bytes)):
             body = json.dumps(body)
-        if self.keeps_connections and identity == "admin" and not headers:
-            response, data = self._session.exchange(method, path, body, content_type)
+        if self.keeps_connections and identity == "admin" and set(headers or ()) <= {"Accept", "User-Agent"}:
+            response, data = self._session.exchange(method, path, body, content_type, headers)
         else:
             with contextlib.closing(self.connect(identity)) as connection:
                 response, data = _exchange(connection, method, path, body, {"Content-Type": content_type, **(headers or {})})
