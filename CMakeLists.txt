@@ -29,6 +29,7 @@ endif()
 if(PROJECT_IS_TOP_LEVEL)
   include(KeelsonStatic) # the target property KVS_STATIC_LIBRARIES
   include(KeelsonRare)   # KVS_RARE_SCRIPT
+  include(KeelsonRuntime)
   enable_testing()
 endif()
 

@@ -272,6 +272,7 @@ tidy: need-deps ## run clang-tidy on all C files of lib, server and client (slow
 
 install: build ## install programs, library, headers and man pages in PREFIX (/usr/local)
 	@cmake --install $(BUILD)/release --prefix $${PREFIX:-/usr/local}
+	@cmake --install $(BUILD)/release --prefix $${PREFIX:-/usr/local} --component runtime
 
 library: need-deps-library ## build only libkvstore, in build/library/lib
 	@$(call configure,library)
@@ -307,7 +308,7 @@ need-debian-12:
 
 # Downloaded each time, for the security updates of what is bundled.
 sysroot-%:
-	@tools/debian-unpack $(BUILD)/$@ bookworm $* $$(tools/deps --libraries) libc6-dev libcmocka-dev containerd runc tzdata
+	@tools/debian-unpack $(BUILD)/$@ bookworm $* $$(tools/deps --libraries) libc6-dev libcmocka-dev libseccomp2 tzdata
 
 cross: need-debian-12 need-deps-cross sysroot-$(FOREIGN)
 	@$(call configure,cross)

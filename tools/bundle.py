@@ -10,6 +10,7 @@ import elf
 from debian_root import Root
 
 RUNTIME = ("containerd", "containerd-shim-runc-v2", "ctr", "runc")
+RUNTIME_FOLDER = "/usr/local/share/keelson/runtime"  # from tools/deps
 # No program names these. glibc loads the first two itself. The system's NSS modules may need the others, and must not get those
 # of another glibc.
 IMPLIED = ("libgcc_s.so.1", "libnss_compat.so.2", "libdl.so.2", "libm.so.6", "libpthread.so.0", "libresolv.so.2", "librt.so.1")
@@ -87,9 +88,11 @@ class Bundle:
         self.record_package(self.root.owner(path))
         return f"{self.prefix}/{target}"
 
-    def add_runtime(self) -> None:
+    def add_runtime(self, runtime: Root) -> None:
+        """`runtime` is from tools/runtime."""
         for name in RUNTIME:
-            self._take(self.root.program(name), f"libexec/keelson/{name}")
+            copy(f"{runtime.path}/programs/{name}", f"{self.prefix}/libexec/keelson/{name}")
+            self.record_package(runtime.owner(runtime.program(name)), runtime)
 
     def add_time_zones(self) -> None:
         """For CronJobs on systems without tzdata."""

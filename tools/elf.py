@@ -1,4 +1,5 @@
 """What a program of any architecture needs in order to run. Unlike ldd, this runs nothing."""
+import mmap
 import os
 import re
 import struct
@@ -8,6 +9,7 @@ from typing import Iterable, NamedTuple
 # By e_machine: the name that Debian and Kubernetes use, and the multiarch directory.
 MACHINES = {62: ("amd64", "x86_64-linux-gnu"), 183: ("arm64", "aarch64-linux-gnu")}
 PT_LOAD, PT_INTERP, PT_PHDR = 1, 3, 6
+C23 = "__isoc23_"
 SEGMENT = struct.Struct("<IIQQQQQQ")
 
 
@@ -94,3 +96,26 @@ def replace_interpreter(path: str, code: bytes) -> None:
         file.writelines(SEGMENT.pack(*segment) for segment in segments if segment.type != PT_INTERP)
         file.seek(24)
         file.write(struct.pack("<Q", address))
+
+
+def allow_glibc(path: str, minor: int) -> None:
+    """Lets a program that was built with a later glibc run with 2.`minor`. Since 2.38, strtol and its relatives have a second name,
+    under which they also read "0b" numbers. These calls get the first name back. Any other newer function is an error."""
+    offsets = {name: int(offset, 16) for name in (".dynsym", ".gnu.version", ".gnu.version_r")
+               for offset in _find(rf" {re.escape(name)} +\w+ +\w+ (\w+)", "--section-headers", path)}
+    symbols = (re.split(r":.* |@GLIBC_2\.", line) for line in _find(r"\d+: .* UND \w+@GLIBC_2\.\d+", "--dyn-syms", path))
+    versions = sorted((int(line.split(".")[1]), offsets[".gnu.version_r"] + int(line.split(":")[0], 16))
+                      for line in _find(r"0x\w+: +Name: GLIBC_2\.\d+", "--version-info", path))
+    with open(path, "r+b") as file, mmap.mmap(file.fileno(), 0) as data:
+        for index, name, version in symbols:
+            if int(version) <= minor:
+                continue
+            if not name.startswith(f"{C23}strto"):
+                raise SystemExit(f"{path} needs {name} of glibc 2.{version}")
+            at = offsets[".dynsym"] + 24 * int(index)
+            struct.pack_into("<I", data, at, struct.unpack_from("<I", data, at)[0] + len(C23))
+            struct.pack_into("<H", data, offsets[".gnu.version"] + 2 * int(index), 1)  # any version
+        # The loader checks each version in this list, so the unused ones repeat the hash and name of the oldest.
+        for at in (at for version, at in versions if version > minor):
+            for field in 0, 8:
+                data.move(at + field, versions[0][1] + field, 4)

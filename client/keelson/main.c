@@ -13,6 +13,7 @@
 #include "local-node/node_config.h"
 #include "local-node/port_forward.h"
 #include "host/cmd.h"
+#include "local-node/no_cgroups.h"
 #include "subcommand.h"
 
 /* Ordinary users' PATH often lacks the folders of ip and iptables. */
@@ -57,6 +58,9 @@ int main(int argc, char **argv)
     }
     if (strcmp(first, "run-unit") == 0 && argc == 3) {
         return cmd_run_unit(argv[2]);
+    }
+    if (strcmp(first, "run-without-cgroups") == 0 && argc > 2) {
+        return no_cgroups_main(argv + 2);
     }
     if (strcmp(first, "run-port") == 0) {
         return port_forward_main(argc - 2, argv + 2);

@@ -17,6 +17,7 @@
 #include "cluster/installed/manager.h"
 #include "cluster/installed/nat.h"
 #include "cluster/installed/relocation.h"
+#include "cluster/installed/runtime.h"
 #include "cluster/installed/standing.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
@@ -127,6 +128,7 @@ static void follow_inputs(struct agent *a, const struct host *h)
     }
     hash = hash_text(families_current_second(h), hash);
     hash = hash_folder(HOST_IMAGES, hash_status("/etc/resolv.conf", hash));
+    hash = hash_folder(HOST_DROP_INS, hash_text(json_text(runtime_handlers(h->machine)), hash));
     hash = hash_status(BACKUP_CREDENTIALS, hash);
     if (h->is_server) {
         hash = hash_folder(HOST_MANIFESTS, hash);
@@ -183,6 +185,7 @@ static void agent_tick(struct loop_timer *t)
     if (host_load(&h) && follow_servers(a, &h)) {
         follow_inputs(a, &h);
         patrol_if_due(a, &h);
+        runtime_offer_socket();
     }
     if (a->sync.child == 0 && *json_str(h.machine, "barred") != '\0') {
         loop_stop(a->loop);

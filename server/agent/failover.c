@@ -2,6 +2,7 @@
 
 #include "cluster/installed/nat.h"
 #include "cluster/installed/removal.h"
+#include "cluster/installed/runtime_classes.h"
 #include "cluster/installed/shared.h"
 #include "cluster/plan/paths.h"
 #include "kube/object/schema/version.h"
@@ -110,6 +111,7 @@ static void on_checked(struct rpc_client_call *call,
                       SHARED_SECRETS "?watch=1&fieldSelector=metadata.name%3Dkeelson-cluster");
         if (f->is_server) {
             keep_watching(f, &f->leavers, "/api/v1/nodes?watch=1&labelSelector=" REMOVAL_LABEL);
+            keep_watching(f, &f->new_runtimes, RUNTIME_CLASSES_NODES "&watch=1");
         }
         keep_watching(f, &f->nat_nodes, NAT_NODES "&watch=1");
         loop_timer_start(&f->timer, f->n_servers > 1 ? CHECK_EVERY_MS : CHECK_ALONE_MS);

@@ -34,6 +34,7 @@ struct failover {
     struct rpc_client_http check;
     struct failover_watch settings;
     struct failover_watch leavers;
+    struct failover_watch new_runtimes;
     struct failover_watch nat_nodes;
     bool is_checking;
     bool is_refused; /* since the last successful check */

@@ -51,7 +51,7 @@ void job_start_if_due(struct job *j, uint64_t now_ms)
     }
     j->is_due = false;
     program = host_program("keelson");
-    (void)files_make_dir(HOST_RUN, 0700); /* the spawn reports a failure */
+    (void)files_make_dir(HOST_RUN, 0711); /* the spawn reports a failure */
     (void)posix_spawn_file_actions_init(&actions);
     (void)posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, j->output,
                                            O_WRONLY | O_CREAT | O_TRUNC, 0600);

@@ -13,6 +13,7 @@
 #include "cluster/script/capable.h"
 #include "cluster/script/run.h"
 #include "cluster/script/scratch.h"
+#include "no_cgroups.h"
 
 static bool node_read(struct node *n, int argc, char **argv)
 {
@@ -42,24 +43,29 @@ static bool node_read(struct node *n, int argc, char **argv)
 
 /* crun does the same as runc in a third less CPU time for a whole pod, but the machine's may be too
  * old for the containerd that comes with us. */
+static const char *node_runc(const struct node *n)
+{
+    return capable_runtime(n->bin) == NULL && run_exists("crun") ? "crun" : "runc";
+}
+
 static struct plan node_plan(const struct node *n)
 {
-    const struct plan_settings settings = {
-        .is_local = true,
-        .is_node = true,
-        .name = n->name,
-        .address = n->address,
-        .pod_cidr = n->fabric.pods,
-        .service_cidr = PLAN_SERVICE_CIDR,
-        .domain = PLAN_DOMAIN,
-        .flags = extra_config_flags(&n->extra_config),
-        .runc = capable_runtime(n->bin) == NULL && run_exists("crun") ? "crun" : "runc",
-        .is_guest = capable_is_guest(),
-        .may_lower_score = capable_of_lower_scores(),
-        .local = {.dir = n->dir,
-                  .is_first_node = n->number == 1,
-                  .lacks_cgroups = !capable_of_cgroups(),
-                  .cgroup = n->cgroup}};
+    const struct plan_settings settings = {.is_local = true,
+                                           .is_node = true,
+                                           .name = n->name,
+                                           .address = n->address,
+                                           .pod_cidr = n->fabric.pods,
+                                           .service_cidr = PLAN_SERVICE_CIDR,
+                                           .domain = PLAN_DOMAIN,
+                                           .flags = extra_config_flags(&n->extra_config),
+                                           .runc = capable_of_cgroups() ? node_runc(n)
+                                                                        : NO_CGROUPS_RUNTIME,
+                                           .is_guest = capable_is_guest(),
+                                           .may_lower_score = capable_of_lower_scores(),
+                                           .local = {.dir = n->dir,
+                                                     .is_first_node = n->number == 1,
+                                                     .lacks_cgroups = !capable_of_cgroups(),
+                                                     .cgroup = n->cgroup}};
 
     return plan_make(&settings);
 }
@@ -142,6 +148,9 @@ int node_main(int argc, char **argv)
     if (err == 0) {
         plan = node_plan(&n);
         err = node_write_files(&plan, &error);
+    }
+    if (err == 0 && !capable_of_cgroups()) {
+        err = no_cgroups_install(n.bin, node_runc(&n), &error);
     }
     if (err == 0) {
         err = node_run(&n, &plan, outer, &error);

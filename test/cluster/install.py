@@ -4,6 +4,7 @@ import os
 import pathlib
 import shutil
 
+from bundle import RUNTIME, RUNTIME_FOLDER
 from cluster.machines import Machine
 from harness.network import run
 from harness.runner import Skip
@@ -12,13 +13,12 @@ from oci_archive import libraries
 PROGRAMS = ("keelson", "keelson-cni", "kube-apiserver", "kube-controller-manager", "kube-dns", "kube-proxy", "kube-scheduler",
             "kubelet", "kvctl", "kvstored")
 PACKAGES = ("keelson", "kvstored", "kvctl")
-RUNTIME = ("containerd", "containerd-shim-runc-v2", "ctr", "runc")
 
 
 def from_build(machine: Machine, build: str) -> None:
-    """For development: copies a build directory's programs and data, and this machine's runtime, to /usr/local."""
+    """For development: copies a build directory's programs and data, and the included runtime, to /usr/local."""
     files = {f"bin/{name}": f"{build}/bin/{name}" for name in PROGRAMS if os.path.exists(f"{build}/bin/{name}")}
-    files |= {f"libexec/keelson/{name}": shutil.which(name) or name for name in RUNTIME}
+    files |= {f"libexec/keelson/{name}": f"{RUNTIME_FOLDER}/programs/{name}" for name in RUNTIME}
     for library in {library for program in files.values() for library in libraries(program)}:
         if machine.init_system == "busybox":
             machine.copy_in(library, library)

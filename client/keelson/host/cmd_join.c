@@ -119,7 +119,7 @@ static bool register_server(struct host *h)
     struct api *api;
     bool ok;
 
-    if (!services_write(h, false) || !services_restart(COMPONENT_CONTAINERD, h) ||
+    if (!services_write(h, false) || !services_update(h, COMPONENT_CONTAINERD, true) ||
         !services_restart(COMPONENT_AGENT, h)) {
         return false;
     }

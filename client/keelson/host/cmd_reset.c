@@ -9,6 +9,7 @@
 #include "cluster/installed/health.h"
 #include "cluster/installed/members.h"
 #include "cluster/installed/removal.h"
+#include "cluster/installed/runtime.h"
 #include "cluster/installed/shared.h"
 #include "cluster/installed/standing.h"
 #include "cluster/installed/sync.h"
@@ -219,6 +220,10 @@ bool cmd_reset(bool delete_volumes, bool force)
         return false;
     }
     (void)printf("This machine is no longer part of a cluster.\n");
+    if (!runtime_is_ours(&h)) {
+        (void)printf(
+            "Its own runtime keeps images and stopped pods; crictl rmp -af removes the pods.\n");
+    }
     if (yyjson_mut_arr_size(files_list(HOST_VOLUMES)) > 0) {
         (void)printf("Volumes remain in " HOST_VOLUMES ".\n");
     }

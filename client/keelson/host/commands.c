@@ -71,6 +71,8 @@ static bool is_word(const char *const *words, size_t n_words, const char *word)
 #define FLAGS_OF_SITE                                                                              \
     {NULL, "open-firewall", FLAG_OPTIONAL, &given.settings.open_firewall, "",                      \
      "add the rules that the cluster needs to this machine's ufw or firewalld"},                   \
+    {NULL, "runtime-endpoint", FLAG_STRING, &given.settings.runtime_endpoint, "SOCKET",            \
+     "use the machine's own container runtime (the included containerd)"},                         \
     {NULL, "http-proxy", FLAG_STRING, &given.settings.http_proxy, "URL",                           \
      "this machine's proxy for registries without TLS ($HTTP_PROXY); empty: none"},                \
     {NULL, "https-proxy", FLAG_STRING, &given.settings.https_proxy, "URL",                         \

@@ -71,8 +71,8 @@ bool boot_prepare(void)
            (files_exists("/etc/hosts") ||
             files_write("/etc/hosts", VIEW_LITERAL("127.0.0.1 localhost\n::1 localhost\n"),
                         0644)) &&
-           files_make_dir(HOST_RUN, 0700) &&
-           (is_in_memory(HOST_RUN) || mount_new("tmpfs", HOST_RUN, "mode=700"));
+           files_make_dir(HOST_RUN, 0711) &&
+           (is_in_memory(HOST_RUN) || mount_new("tmpfs", HOST_RUN, "mode=711"));
 }
 
 void boot_unmount_run(void)

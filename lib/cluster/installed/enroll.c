@@ -15,6 +15,7 @@
 #include "cluster/installed/programs.h"
 #include "cluster/installed/removal.h"
 #include "cluster/installed/roles.h"
+#include "cluster/installed/runtime.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
 #include "cluster/installed/standing.h"
@@ -129,6 +130,7 @@ bool enroll_finish(struct host *h)
     if (ok) {
         json_set(h->machine, "pending", NULL);
         manager_print_boot_command();
+        runtime_warn_of_unused(h);
     }
     return ok && host_save(h);
 }

@@ -1,10 +1,15 @@
 #include "cluster/installed/generated.h"
 
+#include <errno.h>
+#include <sys/stat.h>
+
 #include "cluster/installed/admin.h"
 #include "cluster/installed/cni_folders.h"
+#include "cluster/installed/drop_ins.h"
 #include "cluster/installed/host_plan.h"
 #include "cluster/installed/keys.h"
 #include "cluster/installed/registries.h"
+#include "cluster/installed/runtime.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cluster/script/resolvers.h"
@@ -37,9 +42,15 @@ static bool write_planned(const struct host *h)
     }
     ok = registries_write(h, &tables);
     settings.installed.registry_tables = text_take(&tables).data;
+    settings.installed.handlers = runtime_handlers(h->machine);
     settings.encryption_keys = kube_json_get(keys, "encryption");
     JSON_EACH_KEY(path, plan_make(&settings).files) {
-        if (!write_file(json_str(path, ""), json_str(yyjson_mut_obj_iter_get_val(path), ""))) {
+        const char *text = json_str(yyjson_mut_obj_iter_get_val(path), "");
+
+        if (yyjson_mut_equals_str(path, HOST_RUNTIME_CONF)) {
+            text = drop_ins_merge(text);
+        }
+        if (!write_file(json_str(path, ""), text)) {
             return false;
         }
     }
@@ -72,8 +83,16 @@ static bool link_resolvers(const struct host *h)
     return write_file(HOST_GENERATED "/resolv.conf", resolvers.text);
 }
 
+/* A pod in a user namespace must reach its root directory, which is in there. */
+static bool open_run_folder(void)
+{
+    return files_make_dir(HOST_RUN, 0711) &&
+           (chmod(HOST_RUN, 0711) == 0 || fail("cannot change " HOST_RUN ": %s", strerror(errno)));
+}
+
 bool generated_write(const struct host *h)
 {
-    return cni_folders_write(h) && write_planned(h) && (!h->is_server || write_server(h)) &&
-           link_resolvers(h) && files_make_dir(HOST_IMAGES, 0700);
+    return open_run_folder() && cni_folders_write(h) && write_planned(h) &&
+           (!h->is_server || write_server(h)) && link_resolvers(h) &&
+           files_make_dir(HOST_IMAGES, 0700);
 }

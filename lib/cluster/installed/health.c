@@ -1,10 +1,6 @@
 #include "cluster/installed/health.h"
 
-#include <poll.h>
-#include <sys/socket.h>
-#include <sys/un.h>
-#include <unistd.h>
-
+#include "cluster/installed/runtime.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/installed/manager.h"
@@ -28,26 +24,6 @@ const char *health_reason(struct api_response r)
     return textf("%.*s", (int)strcspn(line, "\n"), line);
 }
 
-/* A server of HTTP/2 answers the preface with its settings. Starting ctr takes much longer. */
-static bool runtime_answers(unsigned timeout_ms)
-{
-    static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0";
-    const struct sockaddr_un address = {AF_UNIX, HOST_SOCKET};
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    char answer[64];
-    bool ok;
-
-    if (fd < 0) {
-        return false;
-    }
-    ok = connect(fd, (const struct sockaddr *)&address, sizeof address) == 0 &&
-         send(fd, preface, sizeof preface - 1, MSG_NOSIGNAL) > 0 &&
-         poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, (int)timeout_ms) > 0 &&
-         read(fd, answer, sizeof answer) > 0;
-    (void)close(fd);
-    return ok;
-}
-
 struct api_request health_request(enum component_id id)
 {
     const char *scheme = kubeconfigs[id] != NULL ? "https" : "http";
@@ -60,7 +36,8 @@ struct api_request health_request(enum component_id id)
 const char *health_judge(enum component_id id, struct api_response r, unsigned timeout_ms)
 {
     if (id == COMPONENT_CONTAINERD) {
-        return runtime_answers(timeout_ms) ? NULL : "it does not answer on " HOST_SOCKET;
+        return runtime_answers(HOST_SOCKET, timeout_ms) ? NULL
+                                                        : "it does not answer on " HOST_SOCKET;
     }
     if (components[id].health_path == NULL) {
         return manager_pid(id) != 0 ? NULL : "it is not running";

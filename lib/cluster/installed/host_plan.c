@@ -3,6 +3,7 @@
 #include "cluster/installed/cni_folders.h"
 #include "cluster/installed/http_proxy.h"
 #include "cluster/installed/nat.h"
+#include "cluster/installed/runtime.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/capable.h"
 #include "cluster/script/files.h"
@@ -53,6 +54,9 @@ struct plan_settings host_plan_settings(const struct host *h)
                       .registry_tables = "",
                       .restores = json_decimal(h->cluster, "restores"),
                       .proxy_variables = http_proxy_variables(h),
+                      .runtime_socket = runtime_is_ours(h) ? NULL : runtime_socket(h),
+                      .default_handler =
+                          yyjson_mut_get_str(json_find(h->machine, "defaultRuntime")),
                       .has_kubelet_certificate = files_exists(HOST_PKI "/kubelet.pem"),
                       .has_private_cni = cni_folders_are_private(h),
                       .has_tunnel = nat_has_tunnel(h),

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
+#include "cluster/installed/runtime.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
@@ -15,13 +16,13 @@
 
 #define OWN_ARCHIVE HOST_CURRENT "/share/keelson/images.tar"
 #define RECORDS     HOST_GENERATED "/imported"
-#define CTR_ADDRESS "--address=" HOST_SOCKET
 #define CTR_SPACE   "--namespace=k8s.io"
 
 enum { SOCKET_MS = 15000 };
 
 struct runtime {
-    const char *images; /* each between two line ends; NULL until it is needed */
+    const char *address; /* the flag for ctr */
+    const char *images;  /* each between two line ends; NULL until it is needed */
 };
 
 static const char *record_name(const char *archive)
@@ -37,12 +38,12 @@ static const char *last_line(const char *text)
     return end == NULL ? text : end + 1;
 }
 
-static bool runtime_open(struct runtime *runtime)
+static bool runtime_open(struct runtime *runtime, const struct host *h)
 {
     struct deadline deadline = deadline_in(SOCKET_MS);
 
-    *runtime = (struct runtime){0};
-    while (!files_exists(HOST_SOCKET)) {
+    *runtime = (struct runtime){.address = textf("--address=%s", runtime_socket(h))};
+    while (!files_exists(runtime_socket(h))) {
         if (!deadline_pause(&deadline)) {
             return fail("cannot import images: the container runtime is not running");
         }
@@ -52,8 +53,8 @@ static bool runtime_open(struct runtime *runtime)
 
 static bool runtime_has(struct runtime *runtime, const char *images)
 {
-    const char *const args[] = {host_program("ctr"), (CTR_ADDRESS), CTR_SPACE, "images", "list",
-                                "--quiet",           NULL};
+    const char *const args[] = {
+        host_program("ctr"), runtime->address, CTR_SPACE, "images", "list", "--quiet", NULL};
     const char *output;
     const char *image;
 
@@ -101,14 +102,16 @@ static const char *decompressor_of(const char *archive)
 }
 
 /* Returns the images, each followed by a line end. NULL after an error. */
-static const char *runtime_import(const char *archive)
+static const char *runtime_import(const struct runtime *runtime, const char *archive)
 {
-    static const char pipeline[] =
-        "\"$1\" -dc <\"$2\" | \"$3\" " CTR_ADDRESS " " CTR_SPACE " images import -";
+    static const char pipeline[] = "from=$1; shift; \"$0\" -dc <\"$from\" | \"$@\"";
     const char *decompressor = decompressor_of(archive);
-    const char *ctr = host_program("ctr");
-    const char *const plain[] = {ctr, (CTR_ADDRESS), CTR_SPACE, "images", "import", archive, NULL};
-    const char *const piped[] = {"/bin/sh", "-c", pipeline, "sh", decompressor, archive, ctr, NULL};
+    /* Without --local, ctr 2 shortens the names that it prints. */
+    const char *const *piped = ARGS(
+        "/bin/sh", "-c", pipeline, decompressor, archive, host_program("ctr"), runtime->address,
+        CTR_SPACE, "images", "import", runtime_is_current() ? "--local" : "--no-unpack=false",
+        decompressor == NULL ? archive : "-");
+    const char *const *plain = piped + 5;
     const char *output;
     struct kvs_view images;
     struct kvs_view rest;
@@ -172,7 +175,7 @@ static bool sync_archive(struct runtime *runtime, const char *archive)
         runtime_has(runtime, recorded.data)) {
         return true;
     }
-    images = runtime_import(archive);
+    images = runtime_import(runtime, archive);
     return images != NULL && files_write(record, view_str(textf("%s%s", version, images)), 0600) &&
            write_pinned();
 }
@@ -181,8 +184,10 @@ bool images_sync_own(const struct host *h)
 {
     struct runtime runtime;
 
-    (void)h;
-    return runtime_open(&runtime) && sync_archive(&runtime, OWN_ARCHIVE) && write_pinned();
+    if (!runtime_is_containerd(h)) {
+        return write_pinned();
+    }
+    return runtime_open(&runtime, h) && sync_archive(&runtime, OWN_ARCHIVE) && write_pinned();
 }
 
 bool images_sync(const struct host *h)
@@ -191,8 +196,11 @@ bool images_sync(const struct host *h)
     struct runtime runtime;
     bool ok;
 
-    (void)h;
-    if (!runtime_open(&runtime)) {
+    if (!runtime_is_containerd(h)) {
+        return files_is_empty(HOST_IMAGES) ||
+               fail("the archives in " HOST_IMAGES " can only be imported into containerd");
+    }
+    if (!runtime_open(&runtime, h)) {
         return false;
     }
     ok = sync_archive(&runtime, OWN_ARCHIVE);

@@ -17,6 +17,7 @@
 #include "cluster/installed/nat.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/registries.h"
+#include "cluster/installed/runtime.h"
 #include "cluster/installed/spelling.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
@@ -115,6 +116,9 @@ static const struct setting {
     {"dataDir", SCOPE_MACHINE, data_dir_check_setting},
     {"address", SCOPE_MACHINE, families_check_addresses},
     {"behindNAT", SCOPE_MACHINE, nat_check_setting},
+    {"runtimeEndpoint", SCOPE_MACHINE, runtime_check_endpoint},
+    {"runtimeHandlers", SCOPE_MACHINE, runtime_check_handlers},
+    {"defaultRuntime", SCOPE_MACHINE, runtime_check_default},
     {"podCIDR", SCOPE_FIXED, families_check_pods},
     {"serviceCIDR", SCOPE_FIXED, families_check_services},
     {"clusterDomain", SCOPE_FIXED, check_name},
@@ -233,6 +237,7 @@ settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson
                                     {"dataDir", f->data_dir},
                                     {"address", f->address},
                                     {"behindNAT", f->behind_nat},
+                                    {"runtimeEndpoint", f->runtime_endpoint},
                                     {"virtualAddress", f->virtual_address},
                                     {"podCIDR", f->pod_cidr},
                                     {"serviceCIDR", f->service_cidr},
@@ -396,7 +401,7 @@ bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *
     if (!nat_choose(machine, given) || !http_proxy_place(machine, given)) {
         return false;
     }
-    if (!data_dir_choose(machine, given)) {
+    if (!data_dir_choose(machine, given) || !runtime_place(machine, given)) {
         return false;
     }
     if (kube_json_get(given, "openFirewall") != NULL) {

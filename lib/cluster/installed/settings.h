@@ -12,6 +12,7 @@ struct settings_flags {
     const char *data_dir;
     const char *address;
     const char *behind_nat;
+    const char *runtime_endpoint;
     const char *virtual_address;
     const char *pod_cidr;
     const char *service_cidr;

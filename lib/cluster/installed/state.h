@@ -27,6 +27,7 @@
  *     proven         {components}: the cluster's flags with which this machine was last healthy
  *     rejected       a hash of newer flags that failed here; while it is set, `proven` is used
  *     httpProxy, httpsProxy, noProxy, proxyEnvironment     see http_proxy.h; may hold passwords
+ *     runtimeEndpoint, runtimeHandlers, defaultRuntime     see runtime.h
  *     openFirewall   Keelson may add rules, which it records in `firewallRules`
  *     contact        "HOST:PORT" that was given to `join`, until the first sync
  *     pending        "init", "join" or "restore" until that command has succeeded

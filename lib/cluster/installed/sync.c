@@ -7,6 +7,7 @@
 #include "cluster/installed/apply.h"
 #include "cluster/installed/backup.h"
 #include "cluster/installed/certificates.h"
+#include "cluster/installed/drop_ins.h"
 #include "cluster/installed/fallback.h"
 #include "cluster/installed/families.h"
 #include "cluster/installed/firewall.h"
@@ -18,6 +19,7 @@
 #include "cluster/installed/relocation.h"
 #include "cluster/installed/removal.h"
 #include "cluster/installed/roles.h"
+#include "cluster/installed/runtime_classes.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/shared.h"
 #include "cluster/installed/standing.h"
@@ -146,13 +148,15 @@ bool sync_machine(struct host *h, const struct sync_options *options)
 
 bool sync_content(struct host *h, bool is_current)
 {
-    struct api *api = h->is_server && is_current ? sync_open_api(h) : NULL;
+    struct api *api = is_current ? sync_open_api(h) : NULL;
     bool ok = images_sync(h);
 
-    if (api != NULL) {
+    ok = drop_ins_check() && ok;
+    if (api != NULL && h->is_server) {
         ok = apply_folder(h, api, HOST_MANIFESTS) && ok; /* add-ons may need its definitions */
         ok = addons_sync(h, api, false) && ok;
-        api_close(api);
     }
+    ok = (api == NULL || runtime_classes_sync(h, api)) && ok;
+    api_close(api);
     return (!h->is_server || backup_if_due(h)) && ok;
 }

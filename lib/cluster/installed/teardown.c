@@ -16,6 +16,7 @@
 #include "cluster/installed/labels.h"
 #include "cluster/installed/nat_device.h"
 #include "cluster/installed/programs.h"
+#include "cluster/installed/runtime.h"
 #include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
@@ -163,6 +164,10 @@ static void remove_runtime_traces(void)
     JSON_EACH(task, files_list(TASKS)) {
         struct kvs_view socket = files_read(textf(TASKS "/%s/address", json_str(task, "")));
 
+        if (socket.len == 0) { /* a shim of containerd 2 */
+            socket = files_read(textf(TASKS "/%s/bootstrap.json", json_str(task, "")));
+            socket = view_str(json_str(json_parse(socket), "address"));
+        }
         if (view_starts_with(socket, "unix:///run/containerd/s/")) {
             (void)unlink((const char *)socket.data + strlen("unix://"));
         }
@@ -221,6 +226,7 @@ bool teardown_run(const struct host *h, bool delete_volumes)
     firewall_close(h);
     labels_remove();
     remove_runtime_traces();
+    runtime_withdraw_socket();
     boot_unmount_run();
     ok = unmount_below(HOST_RUN) && unmount_below(HOST_CONTAINERD) &&
          remove_kubelet_files(found, delete_volumes) && remove_network() && files_clear(HOST_RUN) &&

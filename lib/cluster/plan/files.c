@@ -68,6 +68,20 @@ static const char *quoted_path(const struct plan_settings *s, const char *name)
     return text_quoted(plan_local_path(s, name));
 }
 
+/* "io.containerd.kata.v2" for containerd-shim-kata-v2. NULL if the program is no shim. */
+static const char *shim_type(const char *program)
+{
+    const char *version = strrchr(program, '-');
+    const char *name = strrchr(program, '/');
+    struct kvs_view kind;
+
+    if (name == NULL || version == NULL || version < name ||
+        !view_cut_prefix(view_between(name, version), "/containerd-shim-", &kind)) {
+        return NULL;
+    }
+    return textf("io.containerd.%s.%s", text_of(kind), version + 1);
+}
+
 /* clang-format off */
 static void add_static_pod(const struct plan_settings *s, yyjson_mut_val *files,
                            enum component_id id, const char *cpu, const char *probe)
@@ -110,23 +124,44 @@ static void add_local_node(const struct plan_settings *s, yyjson_mut_val *files)
         "manifests", quoted_path(s, "manifests"))));
 }
 
-static const char *containerd_config(const struct plan_settings *s)
+static const char *
+handler_config(const struct plan_settings *s, const char *name, const char *program)
 {
     const char *driver = user_flags_get(s->flags, COMPONENT_KUBELET, "cgroup-driver");
+    const char *type = shim_type(program);
 
+    return template_fill("handler.toml", ARGS(
+        "name", name,
+        "type", text_quoted(type != NULL ? type : "io.containerd.runc.v2"),
+        "is_shim", template_bool(type != NULL),
+        "program", text_quoted(program),
+        "has_slices", template_bool(driver != NULL && text_is(driver, "systemd")),
+        "has_root", template_bool(type == NULL && !s->is_local),
+        "root", textf(HOST_RUN "/%s%s", text_is(name, "runc") ? "" : "runtime-", name)));
+}
+
+static const char *containerd_config(const struct plan_settings *s)
+{
+    const char *preferred = s->installed.default_handler;
+    const char *handlers = handler_config(s, "runc", s->runc);
+
+    JSON_EACH_KEY(name, s->installed.handlers) {
+        const char *program = json_str(yyjson_mut_obj_iter_get_val(name), "");
+
+        handlers = textf("%s%s", handlers, handler_config(s, json_str(name, ""), program));
+    }
     return template_fill("containerd.toml", ARGS(
         "installed", template_bool(!s->is_local),
         "root", (HOST_CONTAINERD),
         "run", HOST_RUN,
         "socket", (HOST_SOCKET),
         "pause", PLAN_PAUSE_IMAGE,
-        "lacks_cgroups", template_bool(s->local.lacks_cgroups),
         "restricts_score", template_bool(!s->may_lower_score),
         "is_guest", template_bool(s->is_guest),
         "cni_bin", plan_cni_bin(s->installed.has_private_cni),
         "cni_conf", plan_cni_conf(s->installed.has_private_cni),
-        "runc", s->runc,
-        "has_slices", template_bool(driver != NULL && text_is(driver, "systemd")),
+        "default", preferred != NULL ? preferred : "runc",
+        "handlers", handlers,
         "registries", s->is_local ? "/etc/containerd/certs.d" : HOST_REGISTRIES));
 }
 /* clang-format on */
@@ -162,9 +197,11 @@ static void add_node(const struct plan_settings *s, yyjson_mut_val *files)
         json_set_str(files, NODE_CONTAINERD, containerd_config(s));
         add_local_node(s, files);
     } else {
-        json_set_str(files, GENERATED("containerd.toml"),
-                     textf("%s%s", containerd_config(s), s->installed.registry_tables));
         add_kubeconfig(s, files, "node", COMPONENT_AGENT);
+    }
+    if (!s->is_local && plan_count(s, COMPONENT_CONTAINERD) > 0) {
+        json_set_str(files, HOST_RUNTIME_CONF,
+                     textf("%s%s", containerd_config(s), s->installed.registry_tables));
     }
     if (s->installed.proxy_variables != NULL) {
         json_set_str(files, HOST_PROXY_ENV, s->installed.proxy_variables);

@@ -266,7 +266,7 @@ static void controller_flags(const struct line *l)
 static void containerd_flags(const struct line *l)
 {
     set(l, ARGS(
-        "config", l->s->is_local ? NODE_CONTAINERD : GENERATED("containerd.toml"),
+        "config", l->s->is_local ? NODE_CONTAINERD : HOST_RUNTIME_CONF,
         "log-level", "warn"));
 }
 
@@ -297,6 +297,7 @@ static void proxy_flags(const struct line *l)
 static void kubelet_flags(const struct line *l)
 {
     const struct plan_settings *s = l->s;
+    const char *socket = s->installed.runtime_socket;
 
     set(l, ARGS(
         "kubeconfig", plan_path(s, textf("pki/kubelet-%s.conf", s->name), HOST_NODE_CONF),
@@ -310,7 +311,7 @@ static void kubelet_flags(const struct line *l)
         return;
     }
     set(l, ARGS(
-        "container-runtime-endpoint", ("unix://" HOST_SOCKET),
+        "container-runtime-endpoint", textf("unix://%s", socket != NULL ? socket : HOST_SOCKET),
         "pinned-images-file", (HOST_PINNED),
         "cluster-dns", plan_service_address(s->service_cidr, 10),
         "cluster-domain", s->domain,

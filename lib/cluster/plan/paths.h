@@ -3,8 +3,9 @@
 #define KEELSON_HOST_PATHS_H
 
 #define HOST_ETC       "/etc/keelson"
-#define HOST_CONFIG    HOST_ETC "/config.yaml" /* the user's; never written */
-#define HOST_MANIFESTS HOST_ETC "/manifests"   /* the user's */
+#define HOST_CONFIG    HOST_ETC "/config.yaml"  /* the user's; never written */
+#define HOST_MANIFESTS HOST_ETC "/manifests"    /* the user's */
+#define HOST_DROP_INS  HOST_ETC "/containerd.d" /* the user's */
 #define HOST_ADMIN     HOST_ETC "/admin.conf"
 
 #define HOST_DATA        "/var/lib/keelson"
@@ -28,6 +29,8 @@
 #define HOST_MASTER_CONF HOST_GENERATED "/master.conf" /* for our own commands on servers */
 #define HOST_STORE_CRL   HOST_GENERATED "/store.crl"
 #define HOST_STORE_CONF  HOST_GENERATED "/store.conf"
+
+#define HOST_RUNTIME_CONF HOST_GENERATED "/containerd.toml"
 
 #define USUAL_CNI_BIN  "/opt/cni/bin"
 #define USUAL_CNI_CONF "/etc/cni/net.d"

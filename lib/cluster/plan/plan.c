@@ -18,6 +18,9 @@ unsigned plan_count(const struct plan_settings *s, enum component_id id)
     if (!(components[id].is_for_servers ? s->is_server : s->is_node)) {
         return 0;
     }
+    if (id == COMPONENT_CONTAINERD) {
+        return s->installed.runtime_socket == NULL;
+    }
     if (id == COMPONENT_TUNNEL) {
         return s->installed.has_tunnel;
     }

@@ -47,6 +47,9 @@ struct plan_installed {
     const char *registry_tables; /* the end of containerd's configuration */
     long long restores;          /* how often the cluster was restored from a backup */
     const char *proxy_variables; /* for containerd, as lines of NAME=VALUE; NULL: none */
+    const char *runtime_socket;  /* of the machine's own runtime; NULL: we run containerd */
+    const char *default_handler; /* NULL: runc */
+    yyjson_mut_val *handlers;    /* {NAME: PROGRAM}, besides runc */
     bool has_kubelet_certificate;
     bool has_private_cni;   /* the usual folders cannot be used */
     bool has_tunnel;        /* some worker is behind NAT */
