@@ -6,6 +6,7 @@
 #include "agent/agent.h"
 #include "agent/tunnel.h"
 #include "agent/vip.h"
+#include "cluster/charts/charts.h"
 #include "cluster/installed/disks.h"
 #include "cluster/installed/standing.h"
 #include "cluster/installed/succession.h"
@@ -52,6 +53,9 @@ int main(int argc, char **argv)
     }
     if (strcmp(first, "run-gate") == 0) {
         return argc == 3 && disks_allow(argv[2]) && standing_allows(argv[2]) ? 0 : 1;
+    }
+    if (strcmp(first, "run-charts") == 0) {
+        return charts_sync() ? 0 : 1;
     }
     if (strcmp(first, "run-patrol") == 0) {
         return succession_patrol() ? 0 : 1;

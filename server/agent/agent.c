@@ -20,13 +20,14 @@
 #include "cluster/installed/runtime.h"
 #include "cluster/installed/standing.h"
 #include "cluster/plan/paths.h"
+#include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
 #include "failover.h"
 #include "job.h"
 #include "loop/heap.h"
 
 enum { TICK_MS = 1000, PERIOD_S = 3600, SYNC_RETRY_MS = 30000, BACKUP_RETRY_MS = 600000 };
-enum { PATROL_MS = 10000, BARRED_CHECK_S = 2, BARRED_STOP_S = 30 };
+enum { PATROL_MS = 10000, CHARTS_MS = 60000, BARRED_CHECK_S = 2, BARRED_STOP_S = 30 };
 
 struct agent {
     struct loop *loop;
@@ -39,7 +40,8 @@ struct agent {
     bool inputs_changed;
     struct job sync;
     struct job backup; /* apart, so that a slow place delays no sync */
-    pid_t patrol;      /* 0: none */
+    struct job charts;
+    pid_t patrol; /* 0: none */
     uint64_t patrol_at_ms;
 };
 
@@ -155,6 +157,23 @@ static void patrol_if_due(struct agent *a, const struct host *h)
     }
 }
 
+/* The Secrets that charts name are not watched, so they are read every minute. */
+static void follow_charts(struct agent *a, const struct host *h, bool has_synced)
+{
+    struct failover *f = &a->failover;
+    uint64_t now_ms = loop_now_ms(a->loop);
+
+    (void)job_collect(&a->charts, now_ms);
+    f->has_charts = h->is_server && *json_str(h->machine, "pending") == '\0' &&
+                    plan_has_addon(json_find(h->cluster, "addons"), "helm");
+    if (f->has_charts) {
+        a->charts.is_due = a->charts.is_due || has_synced || f->has_chart_news ||
+                           (a->charts.child == 0 && now_ms >= a->charts.ended_ms + CHARTS_MS);
+        f->has_chart_news = false;
+        job_start_if_due(&a->charts, now_ms);
+    }
+}
+
 /* Contacts nobody. Components that fail at their gate would be restarted forever, so it stops them.
  * A network card that was merely late ends the wait; the agent then exits and is restarted. */
 static bool wait_while_barred(struct host *h)
@@ -185,6 +204,7 @@ static void agent_tick(struct loop_timer *t)
     if (host_load(&h) && follow_servers(a, &h)) {
         follow_inputs(a, &h);
         patrol_if_due(a, &h);
+        follow_charts(a, &h, has_synced);
         runtime_offer_socket();
     }
     if (a->sync.child == 0 && *json_str(h.machine, "barred") != '\0') {
@@ -207,6 +227,8 @@ bool agent_run(void)
 {
     static struct agent a = {.sync = {"sync", NULL, HOST_RUN "/sync-output", HOST_PROBLEMS,
                                       .retry_max_ms = SYNC_RETRY_MS},
+                             .charts = {"run-charts", NULL, HOST_RUN "/charts-output",
+                                        HOST_RUN "/charts-problems", .retry_max_ms = CHARTS_MS},
                              .backup = {"backup", "--scheduled", BACKUP_OUTPUT, BACKUP_PROBLEMS,
                                         .retry_max_ms = BACKUP_RETRY_MS}};
     struct host h;

@@ -8,8 +8,8 @@
 
 int no_cgroups_install(const char *bin, const char *runc, struct kvs_error *error)
 {
-    const char *script = textf("#!/bin/sh\nexec %s/keelson run-without-cgroups %s \"$@\"\n",
-                               shell_word(bin), runc);
+    const char *script =
+        textf("#!/bin/sh\nexec %s/keelson run-without-cgroups %s \"$@\"\n", shell_word(bin), runc);
 
     return files_put(NO_CGROUPS_RUNTIME, view_str(script), 0755, error);
 }

@@ -4,12 +4,18 @@
 
 #include "cluster/installed/apply_set.h"
 #include "cluster/installed/host_plan.h"
+#include "cluster/installed/shared.h"
 #include "cluster/plan/paths.h"
+#include "cluster/script/deadline.h"
+#include "kube/object/json/lists.h"
 
 #define GATEWAY_API     "/apis/gateway.networking.k8s.io"
 #define STORAGE_CLASSES "/apis/storage.k8s.io/v1/storageclasses"
 #define INGRESS_CLASSES "/apis/networking.k8s.io/v1/ingressclasses"
+#define CHARTS          "/apis/helm.cattle.io/v1/helmcharts"
 #define COREFILE        "/api/v1/namespaces/kube-system/configmaps/coredns"
+
+enum { DEFINITION_MS = 10000 };
 
 enum addon {
     ADDON_DNS,
@@ -20,6 +26,7 @@ enum addon {
     ADDON_PROXY,
     ADDON_POLICY,
     ADDON_METRICS,
+    ADDON_HELM,
     ADDON_COUNT
 };
 
@@ -40,6 +47,7 @@ static const struct {
     [ADDON_PROXY] = {.name = "kube-proxy"},
     [ADDON_POLICY] = {.name = "network-policy"},
     [ADDON_METRICS] = {.name = "metrics"},
+    [ADDON_HELM] = {"helm", CHARTS, NULL, NULL},
 };
 
 static bool is_enabled(const struct host *h, enum addon addon)
@@ -196,6 +204,25 @@ bool addons_sync(const struct host *h, struct api *api, bool may_wait)
     return ok && (*obstacle == '\0' || may_wait);
 }
 
+bool addons_offer_helm(struct host *h, struct api *api)
+{
+    struct deadline deadline;
+
+    if (yyjson_mut_is_false(json_find(h->cluster, "addons.helm")) ||
+        api_get(api, CHARTS "?limit=1").code != 404) {
+        return true;
+    }
+    if (!shared_merge(h, api, jsonf("{\"addons\":{\"helm\":true}}")) ||
+        !addons_sync(h, api, true)) {
+        return false;
+    }
+    deadline = deadline_in(DEFINITION_MS);
+    while (api_get(api, "/apis/helm.cattle.io/v1/helmchartconfigs").code == 404 &&
+           deadline_pause(&deadline)) {
+    }
+    return true;
+}
+
 /* --- listing ---------------------------------------------------------------------------------- */
 
 /* ": " and the reason why a pod of the DaemonSet does not run, or "". */
@@ -248,6 +275,21 @@ static bool is_programmed(yyjson_mut_val *gateway)
     return false;
 }
 
+static const char *charts_status(yyjson_mut_val *list)
+{
+    JSON_EACH(chart, json_find(list, "items")) {
+        yyjson_mut_val *ready =
+            kube_json_list_find(json_find(chart, "status.conditions"), "type", view_str("Ready"));
+
+        if (kube_json_is(ready, "status", "False")) {
+            return textf("not ready: %s/%s: %s: %s", json_str(chart, "metadata.namespace"),
+                         json_str(chart, "metadata.name"), json_str(ready, "reason"),
+                         json_str(ready, "message"));
+        }
+    }
+    return "ready";
+}
+
 /* NULL after an error. */
 static const char *addon_status(struct api *api, enum addon addon)
 {
@@ -267,6 +309,9 @@ static const char *addon_status(struct api *api, enum addon addon)
     if (!r.ok) {
         (void)fail("cannot check the add-on %s: %s", addons[addon].name, r.message);
         return NULL;
+    }
+    if (addon == ADDON_HELM) {
+        return charts_status(r.body);
     }
     if (addon == ADDON_GATEWAY && !is_programmed(r.body)) {
         return textf("not ready: the Gateway is not programmed%s", pod_problem(api, addon));

@@ -1,4 +1,4 @@
-/* The add-ons that ship with an installed cluster: dns, storage, ingress and gateway. */
+/* The add-ons that ship with an installed cluster. */
 #ifndef KEELSON_HOST_ADDONS_H
 #define KEELSON_HOST_ADDONS_H
 
@@ -11,6 +11,8 @@ bool addons_check(yyjson_mut_val *addons);
  * its CRDs, so call it after apply_folder, and again after a failure. With `may_wait`, that
  * is only reported. */
 bool addons_sync(const struct host *h, struct api *api, bool may_wait);
+/* Enables helm, unless the user has disabled it or has installed another controller. */
+bool addons_offer_helm(struct host *h, struct api *api);
 /* Prints the table of `keelson addons list`. An add-on that is not ready is no error. */
 bool addons_print(const struct host *h, struct api *api);
 /* Prints a line of `keelson status` for each enabled add-on that is not ready. */

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/text_file.h"
+#include "cluster/installed/addons.h"
 #include "cluster/installed/apply_set.h"
 #include "cluster/script/files.h"
 
@@ -82,7 +83,17 @@ static void read_dir(struct apply_set *set, const char *path, const struct ances
     }
 }
 
-bool apply_folder(const struct host *h, struct api *api, const char *folder)
+static bool has_charts(const struct apply_set *set)
+{
+    for (const struct apply_item *item = set->first; item != NULL; item = item->next) {
+        if (kube_json_is(item->object, "apiVersion", "helm.cattle.io/v1")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool apply_folder(struct host *h, struct api *api, const char *folder)
 {
     struct apply_set set = {.name = "manifests",
                             .holder = h->name,
@@ -90,6 +101,7 @@ bool apply_folder(const struct host *h, struct api *api, const char *folder)
                             .members = json_find(h->cluster, "servers"),
                             .has_user_data = true};
     struct ancestor top = {0};
+    bool ok;
 
     if (!files_exists(folder)) {
         return true; /* unlike an empty folder, this prunes nothing */
@@ -98,5 +110,6 @@ bool apply_folder(const struct host *h, struct api *api, const char *folder)
         return fail("%s: %s", folder, strerror(errno));
     }
     read_dir(&set, folder, &top);
-    return apply_run(&set, api);
+    ok = !has_charts(&set) || addons_offer_helm(h, api);
+    return apply_run(&set, api) && ok;
 }

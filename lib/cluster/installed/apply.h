@@ -7,6 +7,6 @@
 
 /* Applies the *.yaml, *.yml and *.json files below `folder`. Deletes the objects that were created
  * from them and are no longer in any server's folder. Continues after an error. */
-bool apply_folder(const struct host *h, struct api *api, const char *folder);
+bool apply_folder(struct host *h, struct api *api, const char *folder);
 
 #endif

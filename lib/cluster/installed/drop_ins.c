@@ -69,8 +69,8 @@ static const char *merge_all(const char *planned, yyjson_mut_val *files)
         char version = version_of(json_str(yyjson_mut_obj_iter_get_val(path), ""));
 
         if (version != '2' && version != '3') {
-            return refuse(textf("%s must begin with \"version = 2\" or \"version = 3\"",
-                                json_str(path, "")));
+            return refuse(
+                textf("%s must begin with \"version = 2\" or \"version = 3\"", json_str(path, "")));
         }
         json_push(by_version[version - '2'], json_str(path, ""));
     }

@@ -22,8 +22,9 @@ enum { ANSWER_MS = 5000 };
 /* Not the PATH, which differs between the user's commands and the agent. */
 static const char *find_program(const char *name)
 {
-    static const char *const folders[] = {"/usr/local/sbin", "/usr/local/bin", "/usr/sbin",
-                                          "/usr/bin", "/usr/local/nvidia/toolkit", "/opt/kata/bin"};
+    static const char *const folders[] = {
+        "/usr/local/sbin",           "/usr/local/bin", "/usr/sbin", "/usr/bin",
+        "/usr/local/nvidia/toolkit", "/opt/kata/bin"};
 
     for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
         const char *path = textf("%s/%s", folders[i], name);
@@ -149,8 +150,8 @@ void runtime_warn_of_unused(const struct host *h)
                    runtime_socket(h));
     }
     if (h->is_server && !runtime_is_containerd(h)) {
-        (void)fail("warning: Keelson imports images only into containerd. For the add-on dns, load "
-                   HOST_CURRENT "/share/keelson/images.tar into your runtime");
+        (void)fail("warning: Keelson imports images only into containerd. For the add-on dns, "
+                   "load " HOST_CURRENT "/share/keelson/images.tar into your runtime");
     }
 }
 

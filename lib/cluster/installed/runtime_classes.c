@@ -31,8 +31,8 @@ static bool ask_for_missing(const struct host *h, struct api *api)
 /* A node's invalid request (422) must not make the servers fail. */
 static bool create_classes(struct api *api, struct corev1_node node)
 {
-    const char *list = text_of(
-        kube_json_get_str(FIELD(node, metadata, annotations).json, RUNTIME_CLASSES_LABEL));
+    const char *list =
+        text_of(kube_json_get_str(FIELD(node, metadata, annotations).json, RUNTIME_CLASSES_LABEL));
     struct kvs_view handler;
 
     for (size_t n = 0; n < HANDLERS_MAX && view_next_item(&list, &handler); n++) {

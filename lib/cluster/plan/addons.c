@@ -7,7 +7,8 @@ bool plan_has_addon(yyjson_mut_val *addons, const char *name)
 {
     yyjson_mut_val *setting = kube_json_get(addons, name);
 
-    return setting == NULL ? !text_is(name, "gateway") : yyjson_mut_is_true(setting);
+    return setting == NULL ? !text_is(name, "gateway") && !text_is(name, "helm")
+                           : yyjson_mut_is_true(setting);
 }
 
 static void add(yyjson_mut_val *addons, const char *file, bool is_on, const char *const values[])
@@ -48,6 +49,16 @@ static void add_traefik(const struct plan_settings *s, yyjson_mut_val *addons)
         "gateway", template_bool(gateway)));
 }
 
+static const char *helm_definitions(void)
+{
+    return textf("%s---\n%s",
+        template_fill("helm.yaml", ARGS(
+            "kind", "HelmChart", "plural", "helmcharts", "short", "hc", "is_chart", "true")),
+        template_fill("helm.yaml", ARGS(
+            "kind", "HelmChartConfig", "plural", "helmchartconfigs", "short", "hcc",
+            "is_chart", "false")));
+}
+
 yyjson_mut_val *plan_addons(const struct plan_settings *s)
 {
     bool has_dns = plan_has_addon(s->installed.addons, "dns");
@@ -66,6 +77,9 @@ yyjson_mut_val *plan_addons(const struct plan_settings *s)
         add_local(s, addons);
     } else {
         add_traefik(s, addons);
+    }
+    if (plan_has_addon(s->installed.addons, "helm")) {
+        json_set_str(addons, "helm.yaml", helm_definitions());
     }
     return addons;
 }

@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 
-static const char *text_named(const char *name)
+const char *template_text(const char *name)
 {
     const struct template_file *file = template_files;
 
@@ -36,7 +36,7 @@ static void fill_line(struct buf *to, const char *line, const char *const values
 
 const char *template_fill(const char *name, const char *const values[])
 {
-    const char *text = text_named(name);
+    const char *text = template_text(name);
     struct kvs_view condition;
     bool is_wanted = true;
     BUF(filled);

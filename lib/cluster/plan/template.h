@@ -19,6 +19,9 @@ extern const struct template_file template_files[]; /* ended by a NULL name */
  * inserted as they are, so pass users' text through text_quoted. */
 const char *template_fill(const char *name, const char *const values[]);
 
+/* The file as it is. */
+const char *template_text(const char *name);
+
 static inline const char *template_bool(bool value)
 {
     return value ? "true" : "false";

@@ -1,0 +1,226 @@
+#include "cluster/charts/charts.h"
+
+#include "cluster/charts/job.h"
+#include "cluster/installed/http_proxy.h"
+#include "cluster/installed/sync.h"
+#include "kube/object/json/fields.h"
+
+#define FINALIZER "keelson.io/helm"
+#define UNMANAGED "helmcharts.helm.cattle.io/unmanaged"
+
+static struct metav1_object_meta meta_of(yyjson_mut_val *object)
+{
+    return FIELD(JSON_AS(batchv1_job, object), metadata);
+}
+
+static const char *input_of(yyjson_mut_val *object)
+{
+    return text_of(kube_json_get_str(FIELD(meta_of(object), annotations).json, CHARTS_INPUT));
+}
+
+static bool job_is(yyjson_mut_val *job, const char *state)
+{
+    FIELD_EACH(condition, JSON_AS(batchv1_job, job), status, conditions) {
+        if (field_is(FIELD(condition, type), state)) {
+            return field_is(FIELD(condition, status), "True");
+        }
+    }
+    return false;
+}
+
+/* --- writing the chart ------------------------------------------------------------------------ */
+
+/* After a conflict, the change that caused it starts another pass. */
+static bool patch(struct chart *c, const char *part, yyjson_mut_val *changes)
+{
+    struct api_response r;
+
+    json_set(json_object(changes, "metadata"), "resourceVersion",
+             FIELD(meta_of(c->object), resourceVersion).json);
+    r = api_call(c->api, "PATCH",
+                 textf(CHARTS_API "/namespaces/%s/helmcharts/%s%s", c->space, c->name, part),
+                 API_MERGE_PATCH, json_text(changes));
+    if (!r.ok && r.code != 409 && r.code != 404) {
+        (void)fail("cannot update the chart %s/%s: %s", c->space, c->name, r.message);
+    }
+    c->object = r.ok ? r.body : c->object;
+    return r.ok;
+}
+
+static bool set_finalizer(struct chart *c, bool is_wanted)
+{
+    yyjson_mut_val *old = FIELD(meta_of(c->object), finalizers).json;
+    yyjson_mut_val *list = jsonf("[%s]", is_wanted ? "\"" FINALIZER "\"" : "");
+
+    JSON_EACH(name, old) {
+        if (!yyjson_mut_equals_str(name, FINALIZER)) {
+            json_push(list, json_str(name, ""));
+        }
+    }
+    return json_has(old, FINALIZER) == is_wanted ||
+           patch(c, "", jsonf("{\"metadata\":{\"finalizers\":%s}}", json_text(list)));
+}
+
+static bool set_installed(struct chart *c, const char *hash)
+{
+    return text_is(input_of(c->object), hash) ||
+           patch(c, "",
+                 jsonf("{\"metadata\":{\"annotations\":{\"" CHARTS_INPUT "\":\"%s\"}}}", hash));
+}
+
+static const char *condition(const char *type, bool holds, const char *details)
+{
+    return textf("{\"type\":\"%s\",\"status\":\"%s\",%s}", type, holds ? "True" : "False", details);
+}
+
+/* `message` NULL: it refers to the Job's log. */
+static bool set_state(struct chart *c, const char *state, const char *message)
+{
+    const char *job = chart_job_name(c, c->is_deleted ? "delete" : "install");
+    const char *details =
+        textf("\"reason\":\"%s\",\"message\":%s,\"observedGeneration\":%s", state,
+              text_quoted(message != NULL ? message
+                                          : textf("see kubectl logs -n %s job/%s", c->space, job)),
+              json_text(FIELD(meta_of(c->object), generation).json));
+    bool is_refused = text_is(state, "Refused");
+    yyjson_mut_val *status =
+        jsonf("{\"jobName\":\"%s\",\"conditions\":[%s,%s,%s]}", job,
+              condition("Ready", text_is(state, "Installed"), details),
+              condition("JobCreated", !is_refused, details),
+              condition("Failed", is_refused || text_is(state, "Failed"), details));
+    yyjson_mut_val *old = json_find(c->object, "status");
+
+    return (old != NULL && kube_json_equal(old, status)) ||
+           patch(c, "/status", jsonf("{\"status\":%s}", json_text(status)));
+}
+
+static bool succeeds(struct chart *c, struct api_response r)
+{
+    if (!r.ok && r.code != 409) {
+        (void)set_state(c, "Refused", r.message);
+    }
+    return r.ok;
+}
+
+/* --- deciding --------------------------------------------------------------------------------- */
+
+static bool get_job(struct chart *c, const char *action, yyjson_mut_val **ret_job)
+{
+    struct api_response r = chart_job_get(c, action);
+
+    *ret_job = r.ok ? r.body : NULL;
+    return r.code == 404 || succeeds(c, r);
+}
+
+static bool is_done(yyjson_mut_val *job, const struct chart_input *input)
+{
+    return text_is(input_of(job), input->hash) && job_is(job, "Complete");
+}
+
+static bool advance(struct chart *c, yyjson_mut_val *job, const struct chart_input *input)
+{
+    const char *state = c->is_deleted ? "Uninstalling" : "Installing";
+
+    if (job != NULL &&
+        (!text_is(input_of(job), input->hash) || FIELD_IS_SET(meta_of(job), deletionTimestamp))) {
+        return set_state(c, state, NULL) && succeeds(c, chart_job_delete(c, job));
+    }
+    if (job_is(job, "Failed")) {
+        return succeeds(c, chart_job_revoke(c)) &&
+               set_state(c, "Failed", "its Job has reached backOffLimit; delete it to try again");
+    }
+    return succeeds(c, chart_job_start(c, input, job)) && set_state(c, state, NULL);
+}
+
+static bool install(struct chart *c, const struct chart_input *input)
+{
+    const char *installed = input_of(c->object);
+    yyjson_mut_val *job;
+
+    if (input->problem != NULL) {
+        return set_state(c, "Refused", input->problem);
+    }
+    if (!set_finalizer(c, true) || !get_job(c, "install", &job)) {
+        return false;
+    }
+    if (text_is(installed, CHARTS_INHERITED) || text_is(installed, input->hash) ||
+        is_done(job, input)) {
+        return set_installed(c, input->hash) && succeeds(c, chart_job_revoke(c)) &&
+               set_state(c, "Installed", "");
+    }
+    return set_installed(c, "") && advance(c, job, input);
+}
+
+/* No Job can be created in a namespace that is being deleted. */
+static bool is_space_ending(const struct chart *c)
+{
+    struct api_response r = api_get(c->api, textf("/api/v1/namespaces/%s", c->space));
+
+    return FIELD_IS_SET(meta_of(r.body), deletionTimestamp);
+}
+
+static bool uninstall(struct chart *c, const struct chart_input *input)
+{
+    yyjson_mut_val *earlier;
+    yyjson_mut_val *job;
+
+    if (!json_has(FIELD(meta_of(c->object), finalizers).json, FINALIZER)) {
+        return true;
+    }
+    if (!get_job(c, "install", &earlier) || !get_job(c, "delete", &job)) {
+        return false;
+    }
+    if (earlier != NULL) {
+        return advance(c, earlier, input);
+    }
+    if (!is_done(job, input) && !is_space_ending(c)) {
+        return advance(c, job, input);
+    }
+    return succeeds(c, chart_job_revoke(c)) && set_finalizer(c, false) &&
+           (job == NULL || chart_job_delete(c, job).ok);
+}
+
+static bool sync_chart(const struct host *h, struct api *api, yyjson_mut_val *object)
+{
+    yyjson_mut_val *notes = FIELD(meta_of(object), annotations).json;
+    struct chart c = {.api = api,
+                      .space = text_of(FIELD_TEXT(meta_of(object), namespace)),
+                      .name = text_of(FIELD_TEXT(meta_of(object), name)),
+                      .object = object,
+                      .spec = json_find(object, "spec"),
+                      .is_deleted = FIELD_IS_SET(meta_of(object), deletionTimestamp),
+                      .proxy = http_proxy_variables(h)};
+    struct chart_input input;
+    struct api_response r;
+
+    if (kube_json_get(notes, UNMANAGED) != NULL ||
+        kube_json_get(notes, CHARTS_MANAGED_BY) != NULL) {
+        return chart_job_revoke(&c).ok && set_finalizer(&c, false);
+    }
+    r = api_get(api, textf(CHARTS_API "/namespaces/%s/helmchartconfigs/%s", c.space, c.name));
+    if (r.code != 404 && !succeeds(&c, r)) {
+        return false;
+    }
+    c.config = json_find(r.body, "spec");
+    input = chart_input_read(&c);
+    return c.is_deleted ? uninstall(&c, &input) : install(&c, &input);
+}
+
+bool charts_sync(void)
+{
+    struct host h;
+    struct api *api = host_load(&h) ? sync_open_api(&h) : NULL;
+    struct api_response r;
+    bool ok;
+
+    if (api == NULL) {
+        return false;
+    }
+    r = api_get(api, CHARTS_API "/helmcharts");
+    ok = r.ok || fail("cannot list the charts: %s", r.message);
+    JSON_EACH(object, json_find(r.body, "items")) {
+        ok = sync_chart(&h, api, object) && ok;
+    }
+    api_close(api);
+    return ok;
+}

@@ -1,0 +1,121 @@
+"""HelmChart objects, with the helm in $PEERS/helm/bin or in the PATH."""
+import base64
+import http.server
+import io
+import json
+import os
+import shutil
+import tarfile
+import threading
+
+from cluster.cluster import Cluster, condition, eventually, keelson, until
+from cluster.machines import CLIENT
+from harness.runner import Skip
+from images import Layer
+from oci_archive import Archive, libraries
+
+IMAGE = "lab.test/helm:1"
+FILE = "/etc/keelson/manifests/chart.yaml"
+CHARTS = "/apis/helm.cattle.io/v1/namespaces/kube-system/helmcharts"
+FILES = {"Chart.yaml": "{apiVersion: v2, name: demo, version: 1.0.0}", "values.yaml": "{a: chart, b: chart}",
+         "templates/map.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {{ .Release.Name }}\ndata:\n"
+                               "  values: {{ toJson .Values | quote }}\n  revision: {{ quote .Release.Revision }}\n"}
+INDEX = b"{apiVersion: v1, entries: {demo: [{apiVersion: v2, name: demo, version: 1.0.0, urls: [demo.tgz]}]}}"
+HOSTILE = "x,y '$(id)' `id`"
+
+
+def packed() -> bytes:
+    out = io.BytesIO()
+    with tarfile.open(fileobj=out, mode="w:gz") as tar:
+        for name, text in FILES.items():
+            file = tarfile.TarInfo(f"demo/{name}")
+            file.size = len(text)
+            tar.addfile(file, io.BytesIO(text.encode()))
+    return out.getvalue()
+
+
+class Repository(http.server.BaseHTTPRequestHandler):
+    def do_GET(self) -> None:
+        is_known = self.headers["Authorization"] == "Basic " + base64.b64encode(b"me:p w").decode()
+        self.send_response(200 if is_known or self.path.startswith("/open/") else 401)
+        self.end_headers()
+        self.wfile.write(INDEX if self.path.endswith("index.yaml") else packed())
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+
+def start(c: Cluster) -> None:
+    if not (helm := shutil.which("helm", path=f"{os.environ.get('PEERS', '')}/helm/bin:{os.environ['PATH']}")):
+        raise Skip("this machine lacks helm in $PEERS/helm/bin or in the PATH")
+    layer, archive = Layer(), Archive()
+    layer.add_busybox(("cat", "sed", "sh"))
+    for path, source in ("/bin/helm", helm), *((each, each) for each in libraries(helm)):
+        layer.add_copy(path[1:], source)
+    archive.add_image(IMAGE, [layer.finish()], {"Env": ["PATH=/bin"]}, compress=False)
+    c.images = [f"{c.lab.folder}/helm.tar"]
+    archive.write(c.images[0])
+    with c.lab.as_client():
+        server = http.server.ThreadingHTTPServer((CLIENT, 8080), Repository)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    c.found(c.new_machine("s1"), "init", "--disable=ingress", "--disable=dns")
+
+
+def chart(name: str, kind: str = "HelmChart", **spec: object) -> str:
+    return json.dumps({"apiVersion": "helm.cattle.io/v1", "kind": kind, "metadata": {"name": name, "namespace": "kube-system"},
+                       "spec": {**({"jobImage": IMAGE} if kind == "HelmChart" else {}), **spec}})
+
+
+def await_state(c: Cluster, name: str, state: str) -> None:
+    def check() -> None:
+        ready = condition({"status": {}} | c.get(f"{CHARTS}/{name}"), "Ready")
+        assert ready.get("reason") == state, ready
+    eventually(check)
+
+
+def await_release(c: Cluster, space: str, name: str, revision: int, **values: object) -> None:
+    def check() -> None:
+        data = c.get(f"/api/v1/namespaces/{space}/configmaps/{name}")["data"]
+        assert (json.loads(data["values"]), data["revision"]) == (values, str(revision)), data
+    eventually(check)
+    await_state(c, name, "Installed")
+
+
+def case_short_charts(c: Cluster) -> None:
+    start(c)
+    single = {"n": 1, "text": HOSTILE, "digits": "1"}
+    c.server.write(FILE, chart("one", repo=f"http://{CLIENT}:8080", chart="demo", version="1.0.0", authSecret={"name": "login"},
+                               targetNamespace="new", createNamespace=True, valuesContent="{b: content, c: content}",
+                               values={"c": "values", "n": 0}, set={**single, "on": "true"}))
+    await_state(c, "one", "Refused")
+    assert 'cannot read the secret "login"' in keelson(c.server, "addons", "list")
+    c.kubectl("create", "secret", "generic", "login", "--namespace=kube-system", "--from-literal=username=me",
+              "--from-literal=password=p w", "--from-literal=more=a: secret")
+    c.apply(chart("two", chartContent=base64.encodebytes(packed()).decode(), bootstrap=True))
+    await_release(c, "new", "one", 1, a="chart", b="content", c="values", on=True, **single)
+    await_release(c, "kube-system", "two", 1, a="chart", b="chart")
+    assert "keelson:helm" not in c.kubectl("get", "clusterrolebindings", "--output=name")
+    c.apply(chart("two", "HelmChartConfig", valuesContent="{a: x, b: config}", valuesSecrets=[{"name": "login", "keys": ["more"]}]))
+    c.server.run("rm", FILE)
+    await_release(c, "kube-system", "two", 2, a="secret", b="config")
+    until(lambda: c.request(f"{CHARTS}/one")[0] == 404, "the end of the chart")
+    assert c.request("/api/v1/namespaces/new/configmaps/one")[0] == 404
+
+
+def case_charts_that_fail(c: Cluster) -> None:
+    """A chart is corrected, and then survives a reboot and the loss of its Job without another run."""
+    start(c)
+    keelson(c.server, "addons", "enable", "helm")
+    source = {"repo": f"http://{CLIENT}:8080/open", "chart": "demo"}
+    c.apply(chart("one", **source, version="2.0.0", backOffLimit=1))
+    await_state(c, "one", "Failed")
+    c.apply(chart("one", **source, driver="secret", serverSide="true", forceConflicts=True, takeOwnership=True, timeout="1m"))
+    await_release(c, "kube-system", "one", 1, a="chart", b="chart")
+    c.kubectl("delete", "job/helm-install-one", "--namespace=kube-system")
+    c.server.reboot()
+    c.apply(chart("two", **source))
+    await_release(c, "kube-system", "two", 1, a="chart", b="chart")
+    await_release(c, "kube-system", "one", 1, a="chart", b="chart")
+    c.kubectl("annotate", "helmchart/one", "--namespace=kube-system", "helmcharts.helm.cattle.io/unmanaged=true")
+    c.kubectl("delete", "helmchart/one", "--namespace=kube-system")
+    c.get("/api/v1/namespaces/kube-system/configmaps/one")
