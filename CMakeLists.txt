@@ -39,6 +39,8 @@ foreach(module base flags regex cel yaml gzip loop backend mvcc lease jws auth w
     message(STATUS "Kubernetes' programs are left out: protoc-c is not installed")
   elseif(module STREQUAL "kube" AND NOT SODIUM_FOUND)
     message(NOTICE "Kubernetes' programs are left out: libsodium is not installed")
+  elseif(module STREQUAL "kube" AND NOT SQLITE_FOUND)
+    message(NOTICE "Kubernetes' programs are left out: SQLite is not installed")
   elseif(EXISTS ${PROJECT_SOURCE_DIR}/lib/${module}/CMakeLists.txt)
     add_subdirectory(lib/${module})
   endif()

@@ -73,10 +73,10 @@ coverage: need-deps console ## run the tests of test-all; print the coverage of 
 	@$(call configure,cov)
 	@cmake --build --preset cov -j $(JOBS)
 	@rm -rf $(BUILD)/cov/profiles && mkdir -m 777 $(BUILD)/cov/profiles
-	@tools/run-tests $(BUILD)/cov $(JOBS) -LE 'sabotage|tidy'; status=$$?; tools/coverage $(BUILD)/cov && exit $$status
+	@PEERS="$(abspath $(PEERS))" tools/run-tests $(BUILD)/cov $(JOBS) -LE 'sabotage|tidy'; status=$$?; tools/coverage $(BUILD)/cov && exit $$status
 
 suite:
-	@tools/run-tests $(BUILD)/dev $(JOBS)
+	@PEERS="$(abspath $(PEERS))" tools/run-tests $(BUILD)/dev $(JOBS)
 
 NICE = nice -n 19
 
@@ -204,8 +204,9 @@ mixed: build ## test clusters that mix Kubernetes' programs with ours; needs mak
 PEERS ?= $(BUILD)/peers
 KUBERNETES ?= $(PEERS)/k132/bin
 
-peers: ## install Kubernetes 1.32.3 and 1.34.3 in PEERS (build/peers); needs micromamba, mamba or conda
+peers: ## install Kubernetes 1.32.3 and 1.34.3, Helm and etcd 3.5 in PEERS (build/peers); needs micromamba, mamba or conda
 	@tools/peers "$(PEERS)"
+	@tools/etcd-3.5 "$(PEERS)/etcd35"
 
 compare: build ## compare our programs with Kubernetes', from make peers or in KUBERNETES and UPSTREAM (root; slow)
 	@test/peers/run $(BUILD)/bin "$(KUBERNETES)"

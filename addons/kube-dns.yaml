@@ -47,7 +47,7 @@ spec:
     metadata: {labels: {k8s-app: kube-dns}}
     spec:
 #if installed
-      nodeSelector: {node-role.kubernetes.io/control-plane: ""}
+      nodeSelector: {node-role.kubernetes.io/control-plane: $label}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532

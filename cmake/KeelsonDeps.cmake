@@ -65,6 +65,8 @@ pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 # The secretbox cipher of encryption at rest. Without it only the store is built.
 pkg_check_modules(SODIUM IMPORTED_TARGET libsodium)
+# The database of k3s, for keelson migrate. Without it only the store is built.
+pkg_check_modules(SQLITE IMPORTED_TARGET sqlite3)
 # Rules of services. Without it there is no kube-proxy.
 pkg_check_modules(NFTABLES IMPORTED_TARGET libnftables)
 pkg_check_modules(MNL IMPORTED_TARGET libmnl)

@@ -1,7 +1,7 @@
 if(NOT TARGET kvs_kube_pki)
   return()
 endif()
-foreach(module script backup plan local installed doctor charts)
+foreach(module script backup plan local installed doctor charts migrate)
   file(GLOB ${module} CONFIGURE_DEPENDS ${module}/*.c)
 endforeach()
 
@@ -18,3 +18,4 @@ kvs_module(cluster_local SRCS ${local} DEPS cluster_plan kube_pki)
 kvs_module(cluster_installed SRCS ${installed} DEPS cluster_backup gzip cluster_plan kube_pki LIBS PkgConfig::OPENSSL)
 kvs_module(cluster_doctor SRCS ${doctor} DEPS cluster_installed kube_dns)
 kvs_module(cluster_charts SRCS ${charts} DEPS cluster_installed)
+kvs_module(cluster_migrate SRCS ${migrate} DEPS cluster_installed etcd LIBS PkgConfig::SQLITE)

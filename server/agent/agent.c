@@ -10,6 +10,7 @@
 
 #include "base/checksum.h"
 #include "base/notify.h"
+#include "chart_watch.h"
 #include "cluster/installed/address.h"
 #include "cluster/installed/backup.h"
 #include "cluster/installed/backup_settings.h"
@@ -41,6 +42,7 @@ struct agent {
     struct job sync;
     struct job backup; /* apart, so that a slow place delays no sync */
     struct job charts;
+    struct chart_watch chart_watch;
     pid_t patrol; /* 0: none */
     uint64_t patrol_at_ms;
 };
@@ -158,18 +160,18 @@ static void patrol_if_due(struct agent *a, const struct host *h)
 }
 
 /* The Secrets that charts name are not watched, so they are read every minute. */
-static void follow_charts(struct agent *a, const struct host *h, bool has_synced)
+static void follow_charts(struct agent *a, const struct host *h)
 {
-    struct failover *f = &a->failover;
+    bool is_on = h->is_server && *json_str(h->machine, "pending") == '\0' &&
+                 plan_has_addon(json_find(h->cluster, "addons"), "helm");
     uint64_t now_ms = loop_now_ms(a->loop);
 
     (void)job_collect(&a->charts, now_ms);
-    f->has_charts = h->is_server && *json_str(h->machine, "pending") == '\0' &&
-                    plan_has_addon(json_find(h->cluster, "addons"), "helm");
-    if (f->has_charts) {
-        a->charts.is_due = a->charts.is_due || has_synced || f->has_chart_news ||
+    chart_watch_keep(&a->chart_watch, a->loop, is_on);
+    if (is_on) {
+        a->charts.is_due = a->charts.is_due || a->chart_watch.has_news ||
                            (a->charts.child == 0 && now_ms >= a->charts.ended_ms + CHARTS_MS);
-        f->has_chart_news = false;
+        a->chart_watch.has_news = false;
         job_start_if_due(&a->charts, now_ms);
     }
 }
@@ -204,7 +206,7 @@ static void agent_tick(struct loop_timer *t)
     if (host_load(&h) && follow_servers(a, &h)) {
         follow_inputs(a, &h);
         patrol_if_due(a, &h);
-        follow_charts(a, &h, has_synced);
+        follow_charts(a, &h);
         runtime_offer_socket();
     }
     if (a->sync.child == 0 && *json_str(h.machine, "barred") != '\0') {

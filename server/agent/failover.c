@@ -1,6 +1,5 @@
 #include "failover.h"
 
-#include "cluster/charts/charts.h"
 #include "cluster/installed/nat.h"
 #include "cluster/installed/removal.h"
 #include "cluster/installed/runtime_classes.h"
@@ -28,10 +27,6 @@ static void on_events(struct rpc_client_call *call, struct kvs_view bytes)
     struct failover *f = w->owner;
     const char *text = bytes.data;
 
-    if (w->is_of_charts) {
-        f->has_chart_news = f->has_chart_news || w->http.code == 200;
-        return;
-    }
     for (size_t i = 0; i < bytes.len && w->http.code == 200; i++) {
         f->has_news = f->has_news || w == &f->settings ||
                       (w->column == strlen("{\"type\":\"") && text[i] != 'M');
@@ -65,18 +60,6 @@ static void keep_watching(struct failover *f, struct failover_watch *w, const ch
             (struct rpc_client_http){.call = {.on_done = on_watch_end, .on_message = on_events}};
         w->column = 0;
         w->owner = kube_https_start(f->https, &w->http, &question) == 0 ? f : NULL;
-    }
-}
-
-static void keep_watching_charts(struct failover *f)
-{
-    static const char *const paths[] = {CHARTS_API "/helmcharts?watch=1",
-                                        CHARTS_API "/helmchartconfigs?watch=1",
-                                        CHARTS_JOBS "&watch=1"};
-
-    for (size_t i = 0; f->has_charts && i < ARRAY_LEN(paths); i++) {
-        f->charts[i].is_of_charts = true;
-        keep_watching(f, &f->charts[i], paths[i]);
     }
 }
 
@@ -130,7 +113,6 @@ static void on_checked(struct rpc_client_call *call,
             keep_watching(f, &f->leavers, "/api/v1/nodes?watch=1&labelSelector=" REMOVAL_LABEL);
             keep_watching(f, &f->new_runtimes, RUNTIME_CLASSES_NODES "&watch=1");
         }
-        keep_watching_charts(f);
         keep_watching(f, &f->nat_nodes, NAT_NODES "&watch=1");
         loop_timer_start(&f->timer, f->n_servers > 1 ? CHECK_EVERY_MS : CHECK_ALONE_MS);
     }

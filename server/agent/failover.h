@@ -13,17 +13,14 @@ enum { FAILOVER_SERVERS_MAX = 16 };
 struct failover_watch {
     struct rpc_client_http http;
     struct failover *owner; /* NULL while it is not open */
-    bool is_of_charts;
-    size_t column; /* in the line that is being received */
+    size_t column;          /* in the line that is being received */
 };
 
 /* Caller's storage, for the rest of the process. */
 struct failover {
-    bool has_news;       /* the settings may have changed; the caller clears it */
-    bool is_server;      /* the caller sets it: workers that want to leave are news too */
-    bool has_charts;     /* the caller sets it: the add-on helm is on */
-    bool has_chart_news; /* the caller clears it */
-    bool is_behind_nat;  /* the caller sets it */
+    bool has_news;      /* the settings may have changed; the caller clears it */
+    bool is_server;     /* the caller sets it: workers that want to leave are news too */
+    bool is_behind_nat; /* the caller sets it */
 
     struct loop *loop;
     struct log *log;
@@ -39,7 +36,6 @@ struct failover {
     struct failover_watch leavers;
     struct failover_watch new_runtimes;
     struct failover_watch nat_nodes;
-    struct failover_watch charts[3];
     bool is_checking;
     bool is_refused; /* since the last successful check */
     bool must_reconnect;

@@ -3,6 +3,7 @@
 #include <dlfcn.h>
 #include <glib.h>
 #include <nftables/libnftables.h>
+#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -79,6 +80,59 @@ gint g_time_zone_find_interval(GTimeZone *tz, GTimeType type, gint64 time_)
 gint32 g_time_zone_get_offset(GTimeZone *tz, gint interval)
 {
     return REAL(glib(), g_time_zone_get_offset)(tz, interval);
+}
+
+/* --- SQLite, for keelson migrate -------------------------------------------------------------- */
+
+static void *sqlite(void)
+{
+    return require(dlopen("libsqlite3.so.0", RTLD_NOW | RTLD_NODELETE));
+}
+
+int sqlite3_open(const char *filename, sqlite3 **ppDb)
+{
+    return REAL(sqlite(), sqlite3_open)(filename, ppDb);
+}
+
+int sqlite3_close(sqlite3 *db)
+{
+    return REAL(sqlite(), sqlite3_close)(db);
+}
+
+const char *sqlite3_errmsg(sqlite3 *db)
+{
+    return REAL(sqlite(), sqlite3_errmsg)(db);
+}
+
+int sqlite3_prepare_v2(
+    sqlite3 *db, const char *zSql, int nByte, sqlite3_stmt **ppStmt, const char **pzTail)
+{
+    return REAL(sqlite(), sqlite3_prepare_v2)(db, zSql, nByte, ppStmt, pzTail);
+}
+
+int sqlite3_step(sqlite3_stmt *pStmt)
+{
+    return REAL(sqlite(), sqlite3_step)(pStmt);
+}
+
+int sqlite3_finalize(sqlite3_stmt *pStmt)
+{
+    return REAL(sqlite(), sqlite3_finalize)(pStmt);
+}
+
+const void *sqlite3_column_blob(sqlite3_stmt *pStmt, int iCol)
+{
+    return REAL(sqlite(), sqlite3_column_blob)(pStmt, iCol);
+}
+
+int sqlite3_column_bytes(sqlite3_stmt *pStmt, int iCol)
+{
+    return REAL(sqlite(), sqlite3_column_bytes)(pStmt, iCol);
+}
+
+sqlite3_int64 sqlite3_column_int64(sqlite3_stmt *pStmt, int iCol)
+{
+    return REAL(sqlite(), sqlite3_column_int64)(pStmt, iCol);
 }
 
 /* --- libnftables, for as long as a context exists. A context stays on its thread. ------------- */

@@ -152,8 +152,8 @@ class Cluster:
     def server(self) -> Machine:
         return next(machine for machine in self.servers if machine.init)
 
-    def fetch_credentials(self) -> None:
-        text = self.server.run("cat", ADMIN)
+    def fetch_credentials(self, path: str = ADMIN) -> None:
+        text = self.server.run("cat", path)
         pathlib.Path(self.kubeconfig).write_text(text, encoding="utf-8")
         config = yaml.safe_load(text)
         user, identity = config["users"][0]["user"], pathlib.Path(self.lab.folder, "admin.pem")

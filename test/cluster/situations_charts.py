@@ -73,7 +73,7 @@ def await_state(c: Cluster, name: str, state: str) -> None:
     eventually(check)
 
 
-def await_release(c: Cluster, space: str, name: str, revision: int, **values: object) -> None:
+def await_release(c: Cluster, space: str, name: str, revision: int, /, **values: object) -> None:
     def check() -> None:
         data = c.get(f"/api/v1/namespaces/{space}/configmaps/{name}")["data"]
         assert (json.loads(data["values"]), data["revision"]) == (values, str(revision)), data

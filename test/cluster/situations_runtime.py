@@ -78,6 +78,8 @@ def case_short_runtime(c: Cluster) -> None:
         refused(server, cause, "init", "--config=/root/bad.yaml")
     server.write("/etc/keelson/config.yaml", "runtimeHandlers: {mine: /opt/mine}\ndefaultRuntime: mine\n")
     c.found(server, "init", "--disable=ingress", "--disable=dns")
+    # A user namespace gets these only if the machine has them without the lab's masks.
+    server.sh("for kind in proc sysfs; do mkdir $kind; mount -t $kind $kind $kind; done")
     mapping = output_of(c, "users", "cat /proc/self/uid_map", hostUsers=False).split()
     assert int(mapping[1]) >= 65536 and mapping[2] == "65536", mapping
     server.run("grep", "create", "/opt/mine.calls")
@@ -91,7 +93,7 @@ def case_short_runtime(c: Cluster) -> None:
 def case_runtime_of_the_machine(c: Cluster) -> None:
     """The worker has ours, with a runtime that the server lacks."""
     server, worker = c.new_machine("s1"), c.new_machine("w1")
-    install_containerd(server, IMAGE)
+    install_containerd(server, "docker.io/keelson/pause:1")
     c.found(server, "init", "--disable=ingress", f"--runtime-endpoint={USUAL}")
     run_pod(c, "web")
     assert IMAGE in server.run("ctr", "--namespace=k8s.io", "containers", "list")

@@ -1,5 +1,5 @@
 /* What `keelson join` and `keelson restore` read: a token, settings, a backup, an S3 store's texts,
- * and the listings of firewalls. */
+ * the listings of firewalls, and the unit of k3s. */
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -11,6 +11,7 @@
 #include "cluster/backup/volumes.h"
 #include "cluster/installed/packet_filter.h"
 #include "cluster/installed/spelling.h"
+#include "cluster/migrate/options.h"
 #include "token_text.h"
 
 /* The example of age's specification; the corpus has a backup for it. */
@@ -26,6 +27,9 @@ static void read_texts(const char *text)
     if (settings != NULL) {
         spelling_normalize(settings, view_str(text));
     }
+    options_add_mapping(jsonf("{}"), settings);
+    options_add_words(jsonf("{}"), options_split(text));
+    (void)options_of_unit(text, "A");
     (void)spelling_hint(view_str(text));
     (void)http_is_direct(server != NULL ? server : http_server_parse("http://192.0.2.1"), text);
     (void)age_key_parse(AGE_PUBLIC, text);

@@ -6,12 +6,19 @@
 #include "cluster/installed/succession.h"
 #include "cmd_backup.h"
 
+/* For a machine that is already a node of the cluster, under k3s or kubeadm. */
+struct join_takeover {
+    /* In place of enroll_begin, once the cluster has accepted the token. */
+    bool (*begin)(struct join_takeover *takeover, struct host *h);
+};
+
 bool cmd_init(const struct settings_flags *flags);
-/* `token` may be NULL. */
+/* `token` and `takeover` may be NULL. */
 bool cmd_join(const char *server,
               const char *token,
               bool as_server,
-              const struct settings_flags *flags);
+              const struct settings_flags *flags,
+              struct join_takeover *takeover);
 bool cmd_restore(const char *file,
                  const struct settings_flags *flags,
                  const struct backup_flags *backup,

@@ -13,6 +13,7 @@ struct backup_flags {
     const char *ca;
     const char *key;
     const char *only;
+    const char *from;
     struct flag_list encrypt_to;
     bool volumes;
 };
@@ -20,6 +21,7 @@ struct backup_flags {
 struct backup_source {
     struct s3 *s3;
     struct archive archive;
+    yyjson_mut_val *origin; /* with --from: migrate/origin.h */
 };
 
 /* `given` is the result of settings_gather, or NULL. */

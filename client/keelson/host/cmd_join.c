@@ -30,6 +30,7 @@ enum { SERVERS_MAX = 7 };
 struct join {
     struct host host;
     const char *contact;
+    struct join_takeover *takeover;
     bool has_token;
     struct token token;
     struct api *api; /* to `contact`, as the token or as the node */
@@ -102,8 +103,12 @@ static bool check_name(const struct join *j)
     if (files_exists(HOST_MACHINE)) {
         return true;
     }
+    if (j->takeover != NULL && !r.ok) {
+        return fail("the cluster has no node %s; give its name with --name", name);
+    }
     if (kube_json_get(servers, name) != NULL ||
-        (health_node_is_ready(r.body) && !yyjson_mut_equals_str(owner, ""))) {
+        (j->takeover == NULL && health_node_is_ready(r.body) &&
+         !yyjson_mut_equals_str(owner, ""))) {
         return fail("the cluster already has a node named %s; choose another name with --name, or "
                     "run keelson remove %s on a server if that machine is gone",
                     name, name);
@@ -129,19 +134,23 @@ static bool register_server(struct host *h)
     return ok;
 }
 
+static bool begin(struct join *j)
+{
+    return j->takeover != NULL ? j->takeover->begin(j->takeover, &j->host) : enroll_begin(&j->host);
+}
+
 static bool join_server(struct join *j)
 {
     yyjson_mut_val *keys = token_get_keys(j->api, &j->token);
     struct host *h = &j->host;
 
-    return keys != NULL && enroll_begin(h) && keys_save(keys) && register_server(h) &&
-           members_add(h) && services_write(h, false) && services_restart(COMPONENT_STORE, h) &&
-           members_promote(h);
+    return keys != NULL && begin(j) && keys_save(keys) && register_server(h) && members_add(h) &&
+           services_write(h, false) && services_restart(COMPONENT_STORE, h) && members_promote(h);
 }
 
 static bool join_worker(struct join *j)
 {
-    return enroll_begin(&j->host) && certificates_request(&j->host, j->api, "node", false);
+    return begin(j) && certificates_request(&j->host, j->api, "node", false);
 }
 
 static bool reconnect(struct join *j)
@@ -216,17 +225,22 @@ static bool join(struct join *j, const struct settings_flags *flags)
 bool cmd_join(const char *server,
               const char *token,
               bool as_server,
-              const struct settings_flags *flags)
+              const struct settings_flags *flags,
+              struct join_takeover *takeover)
 {
-    struct join j = {.contact = contact_resolve(server), .has_token = token != NULL};
+    struct join j = {
+        .contact = contact_resolve(server), .takeover = takeover, .has_token = token != NULL};
     size_t n_servers;
     bool ok = j.contact != NULL && (token == NULL || token_parse(token, &j.token)) &&
-              enroll_open(&j.host, "join", as_server) && check_role(&j, as_server) &&
-              join(&j, flags);
+              enroll_open(&j.host, takeover != NULL ? "migrate" : "join", as_server) &&
+              check_role(&j, as_server) && join(&j, flags);
 
     api_close(j.api);
     if (!ok || !enroll_finish(&j.host)) {
         return false;
+    }
+    if (takeover != NULL) {
+        return true; /* the checks would find the machines that are still to come */
     }
     n_servers = yyjson_mut_obj_size(kube_json_get(j.host.cluster, "servers"));
     (void)printf("The %s %s is running at %s.\n", j.host.is_server ? "server" : "worker",

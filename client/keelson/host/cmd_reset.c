@@ -212,11 +212,14 @@ bool cmd_reset(bool delete_volumes, bool force)
     if (!host_load(&h) && !force) {
         return fail("keelson reset --force continues without that file");
     }
+    if (view_starts_with(view_str(json_str(h.machine, "pending")), "migrate") && !force) {
+        return fail("this would delete the data of the old pods; keelson migrate --undo goes back");
+    }
     if (h.cluster != NULL && !text_is(json_str(h.machine, "pending"), "reset") && !is_barred(&h) &&
         !leave_once(&h, force)) {
         return false;
     }
-    if (!teardown_run(&h, delete_volumes)) {
+    if (!teardown_run(&h, delete_volumes ? TEARDOWN_ALL : TEARDOWN_KEEP_VOLUMES)) {
         return false;
     }
     (void)printf("This machine is no longer part of a cluster.\n");

@@ -9,55 +9,26 @@
 #include "cluster/installed/enroll.h"
 #include "cluster/installed/families.h"
 #include "cluster/installed/keys.h"
-#include "cluster/installed/manager.h"
 #include "cluster/installed/preflight.h"
 #include "cluster/installed/shared.h"
 #include "cluster/installed/unread.h"
+#include "cluster/migrate/origin.h"
+#include "cluster/migrate/takeover.h"
 #include "cluster/plan/paths.h"
-#include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
-#include "cluster/script/run.h"
 #include "cmd.h"
 
 #define WORK     HOST_GENERATED "/backup"
 #define SNAPSHOT WORK "/store.db"
 #define LEASES   "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
 
-static bool restore_files(yyjson_mut_val *files)
-{
-    JSON_EACH_KEY(name, files) {
-        const char *path = textf(HOST_ETC "/%s", yyjson_mut_get_str(name));
-        struct kvs_view content = text_from_base64(json_str(yyjson_mut_obj_iter_get_val(name), ""));
-
-        /* It may have the name and address of the old machine, and settings that were changed. */
-        if (text_is(path, HOST_CONFIG)) {
-            path = HOST_CONFIG ".restored";
-        }
-        if (content.data == NULL || strstr(path, "/../") != NULL) {
-            return fail("the backup has an invalid entry: %s", json_text(name));
-        }
-        if (!files_exists(path)) {
-            if (!files_write(path, content, 0600)) {
-                return false;
-            }
-        } else if (!view_equal(files_read(path), content)) {
-            (void)printf("Kept %s, which differs from the file in the backup.\n", path);
-        }
-    }
-    return true;
-}
-
-/* The revision jumps ahead, so that clients that have seen later changes list everything again. */
 static bool restore_store(const struct host *h, struct backup_source *source, const char *state)
 {
-    const char *url = textf("https://%s:" HOST_PEER_PORT, address_host(h->address));
     yyjson_mut_val *again;
     FILE *snapshot;
     bool ok;
 
-    /* An earlier attempt may have started them. */
-    manager_stop(MANAGER_ALL);
-    if (!files_clear(HOST_STORE) || !files_make_dir(WORK, 0700)) {
+    if (!files_make_dir(WORK, 0700)) {
         return false;
     }
     snapshot = fopen(SNAPSHOT, "we");
@@ -69,13 +40,7 @@ static bool restore_store(const struct host *h, struct backup_source *source, co
     ok = again != NULL && (text_is(json_text(again), state) ||
                            fail("%s has changed while it was read", source->archive.name));
     (void)fclose(snapshot);
-    ok = ok &&
-         run_without_variables(ARGS(host_program("kvctl"), "snapshot", "restore", (SNAPSHOT),
-                                    ("--data-dir=" HOST_STORE), textf("--name=%s", h->name),
-                                    textf("--initial-cluster=%s=%s", h->name, url),
-                                    textf("--initial-advertise-peer-urls=%s", url),
-                                    textf("--initial-cluster-token=%s", json_str(h->machine, "id")),
-                                    "--bump-revision=1000000000", "--mark-compacted"));
+    ok = ok && enroll_restore_store(h, SNAPSHOT, ARGS(ENROLL_JUMP));
     return files_remove(WORK) && ok;
 }
 
@@ -178,6 +143,7 @@ static bool restore_cluster(struct backup_source *source,
                             enum succession_mode mode)
 {
     const char *as_read = json_text(state);
+    yyjson_mut_val *origin = source->origin;
     const char *others;
     struct api *api;
     struct host h;
@@ -190,33 +156,63 @@ static bool restore_cluster(struct backup_source *source,
                     "backups and volumes");
     }
     if (!prepare(&h, state, given, flags, mode) || !enroll_begin(&h) ||
-        !keys_save(kube_json_get(state, "keys")) || !restore_files(kube_json_get(state, "files")) ||
-        !restore_store(&h, source, as_read) || !enroll_first_server(&h)) {
+        !keys_save(kube_json_get(state, "keys")) ||
+        !enroll_restore_files(kube_json_get(state, "files")) ||
+        !(origin != NULL ? takeover_store(&h, source->archive.name)
+                         : restore_store(&h, source, as_read)) ||
+        !enroll_first_server(&h)) {
         return false;
     }
     api = api_open(HOST_MASTER_CONF, HOST_LOCAL_API);
-    others = api == NULL ? NULL : release_claims(&h, api, mode);
+    others = api == NULL || (origin != NULL && !takeover_objects(&h, origin, api))
+                 ? NULL
+                 : release_claims(&h, api, mode);
     api_close(api);
     if (others == NULL || !enroll_finish(&h)) {
         return false;
     }
-    (void)printf("Restored the backup of %s.\n", json_str(state, "created"));
+    (void)printf("Restored the backup of %s.\n",
+                 origin != NULL ? json_str(origin, "kind") : json_str(state, "created"));
     if (*others != '\0') {
         (void)printf("It has these other nodes:%s. Join machines under these names, or run keelson "
                      "remove NAME so that their pods move at once.\n",
                      others);
     }
-    return enroll_print_welcome(&h) && succession_finish(&h, mode);
+    return enroll_print_welcome(&h) && (origin != NULL || succession_finish(&h, mode));
 }
 
-bool cmd_restore(const char *file,
-                 const struct settings_flags *flags,
-                 const struct backup_flags *backup,
-                 enum succession_mode mode)
+/* Nothing stops the old cluster, so the new one must not contact its machines. */
+static bool restore_foreign(const char *file, const char *root, struct settings_flags flags)
+{
+    struct backup_source source = {.archive.name = file, .origin = origin_read(root)};
+    struct host planned = {.machine = jsonf("{}")};
+    yyjson_mut_val *state = jsonf("{}");
+    yyjson_mut_val *given;
+
+    if (source.origin == NULL) {
+        return false;
+    }
+    origin_warn(source.origin, "Volumes on the old machines, until you copy them to the same paths "
+                               "on nodes of the same names.");
+    origin_print(source.origin, true);
+    flags.inherited = json_find(source.origin, "settings");
+    given = settings_gather(&flags, NULL);
+    if (given == NULL || !takeover_settings(&planned, source.origin, given)) {
+        return false;
+    }
+    json_merge(state, source.origin);
+    json_set(state, "cluster", planned.cluster);
+    return restore_cluster(&source, state, given, &flags, SUCCESSION_SEPARATE);
+}
+
+static bool restore_backup(const char *file,
+                           const struct settings_flags *flags,
+                           const struct backup_flags *backup,
+                           enum succession_mode mode)
 {
     const char *only = backup->only != NULL ? backup->only : "";
     yyjson_mut_val *given = settings_gather(flags, NULL);
-    struct backup_source source;
+    struct backup_source source = {0};
     yyjson_mut_val *state;
     bool has_volumes;
 
@@ -237,4 +233,26 @@ bool cmd_restore(const char *file,
     }
     return (!has_volumes || claim_volumes(state, given)) &&
            restore_cluster(&source, state, given, flags, mode);
+}
+
+bool cmd_restore(const char *file,
+                 const struct settings_flags *flags,
+                 const struct backup_flags *backup,
+                 enum succession_mode mode)
+{
+    if (backup->from == NULL) {
+        return takeover_recognizes(file)
+                   ? fail("%s is not a backup of keelson, but a snapshot, which lacks the "
+                          "cluster's keys. For one of k3s or kubeadm, "
+                          "name a copy of the old server's files with --from",
+                          file)
+                   : restore_backup(file, flags, backup, mode);
+    }
+    if (mode == SUCCESSION_REPLACE || backup->only != NULL || backup->key != NULL) {
+        return fail("--from cannot be used with --replace, --only or --key");
+    }
+    return takeover_recognizes(file)
+               ? restore_foreign(file, backup->from, *flags)
+               : fail("%s is not a readable, uncompressed snapshot of etcd, or the state.db of k3s",
+                      file);
 }

@@ -7,6 +7,7 @@
 #include "cluster/installed/spelling.h"
 #include "cluster/installed/token.h"
 #include "cmd.h"
+#include "cmd_migrate.h"
 #include "manage.h"
 #include "subcommand.h"
 
@@ -15,6 +16,7 @@ static struct {
     const char *token;
     const char *ttl;
     struct backup_flags backup;
+    struct migrate_flags migrate;
     const char *output;
     const char *report;
     const char *verify;
@@ -148,7 +150,7 @@ static int run_join(const char *const *words, size_t n_words)
         return subcommand_usage(&join_command);
     }
     return status_of(cmd_join(words[0], given.token != NULL ? given.token : getenv("KEELSON_TOKEN"),
-                              given.control_plane, &given.settings));
+                              given.control_plane, &given.settings, NULL));
 }
 
 static const struct subcommand join_command = {
@@ -161,6 +163,45 @@ static const struct subcommand join_command = {
     .flags = join_flags,
     .n_flags = ARRAY_LEN(join_flags),
     .run = run_join};
+
+static const struct flag migrate_flags[] = {
+    {NULL, "dry-run", FLAG_BOOL, &given.migrate.dry_run, "", "only print what would be done"},
+    {NULL, "yes", FLAG_BOOL, &given.migrate.yes, "", "do not ask for confirmation"},
+    {NULL, "stop", FLAG_BOOL, &given.migrate.stop, "",
+     "only stop this old server, so that another can be the first"},
+    {NULL, "undo", FLAG_BOOL, &given.migrate.undo, "", "give this machine back to k3s or kubeadm"},
+    {NULL, "token", FLAG_STRING, &given.token, "TOKEN", "from the first server ($KEELSON_TOKEN)"},
+    FLAG_CONFIG,
+    FLAG_NAME,
+    FLAG_DATA_DIR,
+    FLAG_ADDRESS,
+    FLAGS_OF_SITE,
+};
+
+static const struct subcommand migrate_command;
+
+static int run_migrate(const char *const *words, size_t n_words)
+{
+    if (n_words + given.migrate.stop + given.migrate.undo > 1 ||
+        (n_words == 0 && given.token != NULL)) {
+        return subcommand_usage(&migrate_command);
+    }
+    given.migrate.token = given.token != NULL ? given.token : getenv("KEELSON_TOKEN");
+    return status_of(cmd_migrate(words[0], &given.migrate, &given.settings));
+}
+
+static const struct subcommand migrate_command = {
+    .name = "migrate",
+    .synopsis = "[SERVER]",
+    .summary = "take over this machine from k3s or kubeadm",
+    .description = "Run this first on one server, without SERVER. It prints what it will do and "
+                   "what will not work, and asks before it "
+                   "changes anything. At the end it prints the commands for the other machines. "
+                   "Repeat it after an interruption.",
+    .max_words = 1,
+    .flags = migrate_flags,
+    .n_flags = ARRAY_LEN(migrate_flags),
+    .run = run_migrate};
 
 static const struct flag token_flags[] = {
     {NULL, "control-plane", FLAG_BOOL, &given.control_plane, "", "create: a token for a server"},
@@ -465,6 +506,8 @@ static const struct flag restore_flags[] = {
     FLAG_VIRTUAL_ADDRESS,
     FLAGS_OF_SITE,
     FLAG_DATA_DIR,
+    {NULL, "from", FLAG_STRING, &given.backup.from, "FOLDER",
+     "FILE is a snapshot of k3s or kubeadm, and this is a copy of its server's files"},
     {NULL, "only", FLAG_STRING, &given.backup.only, "PART",
      "cluster, or volumes, which also works on a member (all that the backup has)"},
     FLAG_KEY,
@@ -557,8 +600,20 @@ static const struct subcommand sync_command = {
     .n_flags = ARRAY_LEN(sync_flags),
     .run = run_sync};
 
-const struct subcommand *const host_commands[] = {
-    &init_command,    &join_command,    &token_command,      &reset_command,
-    &remove_command,  &adopt_command,   &doctor_command,     &addons_command,
-    &certs_command,   &secrets_command, &backup_command,     &restore_command,
-    &upgrade_command, &sync_command,    &supervisor_command, NULL};
+const struct subcommand *const host_commands[] = {&init_command,
+                                                  &join_command,
+                                                  &token_command,
+                                                  &reset_command,
+                                                  &remove_command,
+                                                  &adopt_command,
+                                                  &doctor_command,
+                                                  &addons_command,
+                                                  &certs_command,
+                                                  &secrets_command,
+                                                  &backup_command,
+                                                  &restore_command,
+                                                  &upgrade_command,
+                                                  &sync_command,
+                                                  &migrate_command,
+                                                  &supervisor_command,
+                                                  NULL};

@@ -131,6 +131,14 @@ bool manage_list_encryption(void)
     yyjson_mut_val *keys = host_load(&h) && host_require(&h, true) ? keys_load() : NULL;
     const char *use = "encrypts Secrets (secretbox)";
 
+    if (json_find(keys, "inherited.encrypts") != NULL ||
+        json_find(keys, "inherited.whole") != NULL) {
+        return printf("The keys from before the migration encrypt Secrets.\n") > 0;
+    }
+    if (json_find(keys, "inherited.providers") != NULL) {
+        (void)printf("Secrets from before the migration stay as they are until keelson secrets "
+                     "rotate-key.\n");
+    }
     JSON_EACH(key, kube_json_get(keys, "encryption")) {
         (void)printf("%s %s\n", json_str(key, "name"), use);
         use = "only decrypts; run keelson secrets rotate-key to finish the rotation";

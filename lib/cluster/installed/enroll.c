@@ -83,6 +83,50 @@ bool enroll_begin(struct host *h)
     return id != NULL && programs_switch(id);
 }
 
+bool enroll_restore_files(yyjson_mut_val *files)
+{
+    JSON_EACH_KEY(name, files) {
+        const char *path = textf(HOST_ETC "/%s", yyjson_mut_get_str(name));
+        struct kvs_view content = text_from_base64(json_str(yyjson_mut_obj_iter_get_val(name), ""));
+
+        /* It may have the name and address of the old machine, and settings that were changed. */
+        if (text_is(path, HOST_CONFIG)) {
+            path = HOST_CONFIG ".restored";
+        }
+        if (content.data == NULL || strstr(path, "/../") != NULL) {
+            return fail("the backup has an invalid entry: %s", json_text(name));
+        }
+        if (!files_exists(path)) {
+            if (!files_write(path, content, 0600)) {
+                return false;
+            }
+        } else if (!view_equal(files_read(path), content)) {
+            (void)printf(
+                "Kept %s, which differs from the file in the backup or the old installation.\n",
+                path);
+        }
+    }
+    return true;
+}
+
+bool enroll_restore_store(const struct host *h, const char *source, const char *const flags[])
+{
+    const char *url = textf("https://%s:" HOST_PEER_PORT, address_host(h->address));
+    yyjson_mut_val *command = jsonf(
+        "[\"%s\",\"snapshot\",\"restore\",\"--data-dir=" HOST_STORE "\"]", host_program("kvctl"));
+
+    json_push(command, files_resolve(source));
+    json_push(command, textf("--name=%s", h->name));
+    json_push(command, textf("--initial-cluster=%s=%s", h->name, url));
+    json_push(command, textf("--initial-advertise-peer-urls=%s", url));
+    json_push(command, textf("--initial-cluster-token=%s", json_str(h->machine, "id")));
+    for (size_t i = 0; flags[i] != NULL; i++) {
+        json_push(command, flags[i]);
+    }
+    manager_stop(MANAGER_ALL); /* an earlier attempt may have started them */
+    return files_clear(HOST_STORE) && run_without_variables(run_args(command));
+}
+
 bool enroll_first_server(struct host *h)
 {
     yyjson_mut_val *keys = keys_load();

@@ -43,6 +43,7 @@ static bool write_planned(const struct host *h)
     ok = registries_write(h, &tables);
     settings.installed.registry_tables = text_take(&tables).data;
     settings.installed.handlers = runtime_handlers(h->machine);
+    settings.installed.inherited = json_find(keys, "inherited");
     settings.encryption_keys = kube_json_get(keys, "encryption");
     JSON_EACH_KEY(path, plan_make(&settings).files) {
         const char *text = json_str(yyjson_mut_obj_iter_get_val(path), "");

@@ -180,6 +180,18 @@ static bool sync_archive(struct runtime *runtime, const char *archive)
            write_pinned();
 }
 
+/* One that fails is reported, and pulled like any other. */
+static bool import_old(const struct runtime *runtime)
+{
+    JSON_EACH(name, files_list(HOST_OLD_IMAGES)) {
+        const char *archive = textf(HOST_OLD_IMAGES "/%s", json_str(name, ""));
+
+        (void)runtime_import(runtime, archive);
+        (void)unlink(archive);
+    }
+    return files_remove(HOST_OLD_IMAGES);
+}
+
 bool images_sync_own(const struct host *h)
 {
     struct runtime runtime;
@@ -187,7 +199,8 @@ bool images_sync_own(const struct host *h)
     if (!runtime_is_containerd(h)) {
         return write_pinned();
     }
-    return runtime_open(&runtime, h) && sync_archive(&runtime, OWN_ARCHIVE) && write_pinned();
+    return runtime_open(&runtime, h) && import_old(&runtime) &&
+           sync_archive(&runtime, OWN_ARCHIVE) && write_pinned();
 }
 
 bool images_sync(const struct host *h)

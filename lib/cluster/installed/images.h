@@ -8,7 +8,7 @@
 /* Our own archive, then the files in HOST_IMAGES. Skips those that are unchanged and whose images
  * the runtime has. Continues after an error. */
 bool images_sync(const struct host *h);
-/* Only our own archive. Both wait up to 15 s for the runtime's socket. */
+/* Only our own, and those of a migration. Both wait up to 15 s for the runtime's socket. */
 bool images_sync_own(const struct host *h);
 /* The program that decompresses this open file; NULL if it is not compressed. */
 const char *images_decompressor(int fd);

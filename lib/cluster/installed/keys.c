@@ -48,9 +48,18 @@ yyjson_mut_val *keys_new_authorities(void)
     return all;
 }
 
+yyjson_mut_val *keys_around(yyjson_mut_val *authorities)
+{
+    return jsonf("{\"authorities\":[%s],\"encryption\":[%s],\"sealKey\":\"%s\"}",
+                 json_text(authorities), json_text(keys_new_encryption()),
+                 text_base64(keys_random(KEYS_KEY_BYTES)));
+}
+
 yyjson_mut_val *keys_create(void)
 {
     yyjson_mut_val *authorities = keys_new_authorities();
+    yyjson_mut_val *keys = keys_around(authorities);
+    yyjson_mut_val *tokens = json_object(keys, "serviceAccount");
     struct kvs_error error;
 
     if (authorities == NULL || !files_make_dir(HOST_PKI, 0700)) {
@@ -60,12 +69,9 @@ yyjson_mut_val *keys_create(void)
         (void)fail("%s", error.msg);
         return NULL;
     }
-    return jsonf("{\"authorities\":[%s],\"encryption\":[%s],\"sealKey\":\"%s\","
-                 "\"serviceAccount\":{\"private\":%s,\"public\":%s}}",
-                 json_text(authorities), json_text(keys_new_encryption()),
-                 text_base64(keys_random(KEYS_KEY_BYTES)),
-                 text_quoted(text_of(files_read(HOST_PKI "/sa.key"))),
-                 text_quoted(text_of(files_read(HOST_PKI "/sa.pub"))));
+    json_set_str(tokens, "private", text_of(files_read(HOST_PKI "/sa.key")));
+    json_set_str(tokens, "public", text_of(files_read(HOST_PKI "/sa.pub")));
+    return keys;
 }
 
 yyjson_mut_val *keys_load(void)
@@ -100,7 +106,8 @@ const char *keys_bundle(yyjson_mut_val *keys, const char *name)
     const char *bundle = "";
 
     JSON_EACH(all, kube_json_get(keys, "authorities")) {
-        bundle = textf("%s%s", bundle, json_str(kube_json_get(all, name), "cert"));
+        bundle = textf("%s%s%s", bundle, json_str(kube_json_get(all, name), "cert"),
+                       json_str(kube_json_get(all, name), "also"));
     }
     return bundle;
 }

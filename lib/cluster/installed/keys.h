@@ -1,9 +1,11 @@
 /* The secret keys that all servers of a cluster share. As JSON in scratch memory:
  *
- *     authorities     list of {cluster, kubelet, store, front-proxy}, each {cert, key}
+ *     authorities     list of {cluster, kubelet, store, front-proxy}, each {cert, key};
+ *                     after a migration, `also` may have further accepted certificates
  *     crossSigned     list of PEM: cluster CAs signed by their predecessor, newest first
  *     serviceAccount  {private, public}
  *     encryption      list of {name, secret}
+ *     inherited       the encryption from before a migration; see plan/plan.h
  *     sealKey         encrypts this document in the API server
  *     predecessors    list of {endpoints, ca, pair}: how to reach the clusters before each restore
  *     rotating        {authorities: STEP, encryption: STEP} while a rotation is under way
@@ -18,6 +20,8 @@
 #define KEYS_AUTHORITIES "cluster", "kubelet", "store", "front-proxy"
 
 yyjson_mut_val *keys_create(void);
+/* A new document with these authorities, and without `serviceAccount`. */
+yyjson_mut_val *keys_around(yyjson_mut_val *authorities);
 yyjson_mut_val *keys_load(void);
 bool keys_save(yyjson_mut_val *keys);
 

@@ -211,10 +211,6 @@ static bool check_files(const struct host *h)
     if (h->is_server && !admin_is_ours()) {
         ok = fail(HOST_ADMIN " was not written by keelson; move it away");
     }
-    if (yyjson_mut_arr_size(files_list(HOST_KUBELET "/pods")) > 0) {
-        ok = fail(HOST_KUBELET "/pods has the pods of another kubelet; remove that installation "
-                               "first, for example with kubeadm reset");
-    }
     return ok;
 }
 
@@ -245,6 +241,20 @@ bool preflight_check_virtual_address(const struct host *h)
     return err == 0 || fail("cannot ask the network for the virtual address: %s", strerror(err));
 }
 
+static bool check_vacancy(const struct host *h)
+{
+    bool ok = check_ports(h);
+
+    ok = check_range(h, "podCIDR", "--pod-cidr") && ok;
+    ok = check_range(h, "serviceCIDR", "--service-cidr") && ok;
+    if (yyjson_mut_arr_size(files_list(HOST_KUBELET "/pods")) > 0) {
+        ok = fail(HOST_KUBELET
+                  "/pods has the pods of another kubelet; remove that installation "
+                  "first, for example with kubeadm reset, or take it over with keelson migrate");
+    }
+    return ok;
+}
+
 bool preflight_check(const struct host *h)
 {
     bool ok = programs_check(programs_own());
@@ -255,9 +265,7 @@ bool preflight_check(const struct host *h)
     ok = (!h->is_server || (disks_check_access(data_dir_of(h->machine)) &&
                             disks_check_access(HOST_STORE) && disks_check_path(HOST_LOGS))) &&
          ok;
-    ok = check_ports(h) && ok;
     ok = families_check_machine(h) && ok;
-    ok = check_range(h, "podCIDR", "--pod-cidr") && ok;
-    ok = check_range(h, "serviceCIDR", "--service-cidr") && ok;
+    ok = (kube_json_is(h->machine, "pending", "migrate") || check_vacancy(h)) && ok;
     return check_files(h) && ok;
 }

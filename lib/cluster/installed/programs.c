@@ -217,8 +217,6 @@ void programs_prune(const char *keep)
 
 void programs_delegate(void)
 {
-    struct kvs_view line = files_read("/proc/self/cmdline");
-    yyjson_mut_val *args = jsonf("[]");
     struct stat current;
     struct stat self;
 
@@ -226,8 +224,5 @@ void programs_delegate(void)
         (current.st_dev == self.st_dev && current.st_ino == self.st_ino)) {
         return;
     }
-    for (size_t at = 0; at < line.len; at += strlen((const char *)line.data + at) + 1) {
-        json_push(args, (const char *)line.data + at);
-    }
-    (void)execv(HOST_CURRENT "/bin/keelson", (char *const *)run_args(args));
+    (void)execv(HOST_CURRENT "/bin/keelson", (char *const *)run_args(run_command_of("self")));
 }

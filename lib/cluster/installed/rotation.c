@@ -48,6 +48,16 @@ static bool cross_sign(yyjson_mut_val *keys, yyjson_mut_val *next)
     return true;
 }
 
+/* The keys of a migrated cluster end as our own do. */
+static bool retire_inherited(yyjson_mut_val *inherited, enum step step)
+{
+    if (inherited != NULL && step != STEP_ACCEPTED) {
+        json_set(inherited, step == STEP_USED ? "encrypts" : "providers", NULL);
+    }
+    return json_find(inherited, "whole") == NULL ||
+           fail("this cluster uses a KMS plugin, which rotates the keys");
+}
+
 static bool take_step(yyjson_mut_val *keys, const void *argument)
 {
     const struct rotation *r = argument;
@@ -60,6 +70,9 @@ static bool take_step(yyjson_mut_val *keys, const void *argument)
     }
     if (step_of(keys, r->list) != r->step - 1) {
         return fail("another server is rotating the same keys");
+    }
+    if (!is_authorities && !retire_inherited(json_find(keys, "inherited"), r->step)) {
+        return false;
     }
     if (r->step == STEP_ACCEPTED) {
         next = is_authorities ? keys_new_authorities() : keys_new_encryption();
@@ -144,25 +157,21 @@ static bool run_step(struct host *h, const struct rotation *r)
 static bool rewrite_secrets(const struct host *h)
 {
     struct api *api = sync_open_api(h);
-    const char *next = "";
-    bool ok = api != NULL;
+    yyjson_mut_val *secrets = api != NULL ? api_list(api, "/api/v1/secrets") : NULL;
+    bool ok = secrets != NULL;
 
-    for (bool is_first = true; ok && (is_first || *next != '\0'); is_first = false) {
-        struct api_response page =
-            api_get(api, textf("/api/v1/secrets?limit=100&continue=%s", next));
+    JSON_EACH(secret, secrets) {
+        const char *path =
+            textf("/api/v1/namespaces/%s/secrets/%s", json_str(secret, "metadata.namespace"),
+                  json_str(secret, "metadata.name"));
+        struct api_response r = api_call(api, "PUT", path, NULL, json_text(secret));
 
-        ok = page.ok || fail("cannot list the Secrets: %s", page.message);
-        JSON_EACH(secret, kube_json_get(page.body, "items")) {
-            const char *path =
-                textf("/api/v1/namespaces/%s/secrets/%s", json_str(secret, "metadata.namespace"),
-                      json_str(secret, "metadata.name"));
-            struct api_response r = api_call(api, "PUT", path, NULL, json_text(secret));
-
-            if (!r.ok && r.code != 404 && r.code != 409) { /* or it has been written since */
-                ok = fail("cannot rewrite %s, so the old key is kept: %s", path, r.message);
-            }
+        if (!r.ok && r.code != 404 && r.code != 409) { /* or it has been written since */
+            ok = fail("cannot rewrite %s, so the old key is kept: %s", path, r.message);
         }
-        next = json_str(page.body, "metadata.continue");
+        if (r.code == 0) {
+            break;
+        }
     }
     api_close(api);
     return ok;

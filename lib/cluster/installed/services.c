@@ -122,7 +122,8 @@ static bool remove_service_rules(const struct host *h)
         return files_remove(done);
     }
     return files_exists(done) ||
-           (run_checked(ARGS(host_program("kube-proxy"), "--cleanup-services")) &&
+           ((!files_exists(HOST_PROXY_STAMP) ||
+             run_checked(ARGS(host_program("kube-proxy"), "--cleanup-services"))) &&
             files_write(done, view_str("yes\n"), 0600));
 }
 

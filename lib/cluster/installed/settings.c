@@ -79,7 +79,7 @@ static bool check_registries(const char *key, yyjson_mut_val *value)
 }
 
 /* Asks the program beside this one. Files that the flags name may be on other machines. */
-static bool program_knows(enum component_id id, yyjson_mut_val *flags)
+const char *settings_refusal(enum component_id id, yyjson_mut_val *flags)
 {
     const char *program = programs_find(programs_own(), components[id].program);
     yyjson_mut_val *command = jsonf("[]");
@@ -88,8 +88,9 @@ static bool program_knows(enum component_id id, yyjson_mut_val *flags)
     json_push(command, program != NULL ? program : components[id].program);
     user_flags_push(command, "--", flags);
     json_push(command, "--version");
-    return run_quietly(run_args(command), &output) ||
-           fail("%.*s", (int)strcspn(output, "\n"), output);
+    return run_quietly(run_args(command), &output)
+               ? NULL
+               : textf("%.*s", (int)strcspn(output, "\n"), output);
 }
 
 static bool check_components(const char *key, yyjson_mut_val *value)
@@ -99,8 +100,9 @@ static bool check_components(const char *key, yyjson_mut_val *value)
     (void)key;
     for (enum component_id id = 0; ok && id < COMPONENT_COUNT; id++) {
         yyjson_mut_val *flags = kube_json_get(value, components[id].name);
+        const char *refusal = flags != NULL ? settings_refusal(id, flags) : NULL;
 
-        ok = flags == NULL || program_knows(id, flags);
+        ok = refusal == NULL || fail("%s", refusal);
     }
     return ok;
 }
@@ -277,6 +279,19 @@ settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson
            user_flags_change(json_object(given, "components"), &f->extra_config);
 }
 
+static void inherit(yyjson_mut_val *given, yyjson_mut_val *inherited)
+{
+    JSON_EACH_KEY(key, inherited) {
+        yyjson_mut_val *own = kube_json_get(given, json_str(key, ""));
+
+        if (own == NULL) {
+            json_set(given, json_str(key, ""), yyjson_mut_obj_iter_get_val(key));
+        } else if (yyjson_mut_is_obj(own)) {
+            inherit(own, yyjson_mut_obj_iter_get_val(key));
+        }
+    }
+}
+
 yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far)
 {
     yyjson_mut_val *given = settings_read_file(flags->config);
@@ -288,6 +303,7 @@ yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_v
             json_set(given, settings[i].key, NULL);
         }
     }
+    inherit(given, ok ? flags->inherited : NULL);
     if (!ok || !settings_add_flags(given, flags, so_far)) {
         return NULL;
     }

@@ -3,6 +3,7 @@
 #define KEELSON_HOST_SETTINGS_H
 
 #include "cluster/installed/state.h"
+#include "cluster/plan/components.h"
 #include "flags/flags.h"
 
 /* NULL: not given. */
@@ -26,12 +27,16 @@ struct settings_flags {
     struct flag_list tls_sans;
     struct flag_list disable;
     struct flag_list extra_config;
+    yyjson_mut_val *inherited; /* from a migration; the file and the flags override these */
 };
 
 /* The given settings, checked one by one, under the keys of the configuration file. Flags override
  * the file. --extra-config and --tls-san change the file's lists, or else those in `so_far` (the
  * cluster's or the machine's document; may be NULL). */
 yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far);
+
+/* Why the program refuses these flags; NULL if it accepts them. Prints nothing. */
+const char *settings_refusal(enum component_id id, yyjson_mut_val *flags);
 
 /* The settings of a new cluster, without its ranges (families.h). */
 yyjson_mut_val *settings_defaults(void);

@@ -10,6 +10,7 @@
  *     backup      backup_settings.h
  *     components  {COMPONENT: {FLAG: VALUE}}
  *     servers     {NODE: ADDRESS}: the machines of the control plane
+ *     serverLabel the value of their label: "true" if the cluster comes from k3s, else absent
  *     serverIDs, removedServers      {NODE: `id` of its machine}, and a list of former ones
  *     restores, restoredAt, replacedBy   strings: a count, seconds, an address (succession.h)
  *     trust       {cluster: PEM, kubelet: PEM}: accepted CAs; the first one signs
@@ -30,7 +31,7 @@
  *     runtimeEndpoint, runtimeHandlers, defaultRuntime     see runtime.h
  *     openFirewall   Keelson may add rules, which it records in `firewallRules`
  *     contact        "HOST:PORT" that was given to `join`, until the first sync
- *     pending        "init", "join" or "restore" until that command has succeeded
+ *     pending        "init", "join", "restore" or "migrate" until that command has succeeded
  *     peerAddress    the address under which the store knows this member
  *     initialStore   {cluster, state}: the store's flags for its first start
  *     nat            see nat.h

@@ -115,18 +115,18 @@ static bool sync_worker_certificates(struct host *h, bool renew)
 /* Tells a rotation on any server that this machine has applied the generation. */
 static bool report(const struct host *h)
 {
+    const char *role = textf(",\"node-role.kubernetes.io/control-plane\":%s",
+                             text_quoted(json_str(h->cluster, "serverLabel")));
     struct api *api = sync_open_api(h);
-    bool ok =
-        api != NULL && wait_registered(h, api) &&
-        api_patch(api, textf("/api/v1/nodes/%s", h->name),
-                  textf("{\"metadata\":{\"annotations\":{\"" SHARED_MACHINE "\":\"%s\","
-                        "\"" STANDING_ADOPTIONS "\":\"%lld\","
-                        "\"" SHARED_GENERATION "\":\"%lld\"},\"labels\":{\"" FALLBACK_LABEL
-                        "\":%s%s}}}",
-                        json_str(h->machine, "id"), json_decimal(h->machine, "adoptions"),
-                        (long long)kube_json_get_int(h->cluster, "generation", 0),
-                        fallback_is_active(h) ? "\"\"" : "null",
-                        h->is_server ? ",\"node-role.kubernetes.io/control-plane\":\"\"" : ""));
+    bool ok = api != NULL && wait_registered(h, api) &&
+              api_patch(api, textf("/api/v1/nodes/%s", h->name),
+                        textf("{\"metadata\":{\"annotations\":{\"" SHARED_MACHINE "\":\"%s\","
+                              "\"" STANDING_ADOPTIONS "\":\"%lld\","
+                              "\"" SHARED_GENERATION "\":\"%lld\"},\"labels\":{\"" FALLBACK_LABEL
+                              "\":%s%s}}}",
+                              json_str(h->machine, "id"), json_decimal(h->machine, "adoptions"),
+                              (long long)kube_json_get_int(h->cluster, "generation", 0),
+                              fallback_is_active(h) ? "\"\"" : "null", h->is_server ? role : ""));
 
     api_close(api);
     return ok;

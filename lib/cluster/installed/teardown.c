@@ -30,7 +30,7 @@
 #define TASKS           HOST_RUN "/containerd/io.containerd.runtime.v2.task/k8s.io"
 #define CNI_RESULTS     "/var/lib/cni/results"
 
-enum { TERMINATE_MS = 2000, KILL_MS = 20000 };
+enum { TERMINATE_MS = 2000, GRACE_MS = 30000, KILL_MS = 20000 };
 
 const char *const teardown_own_paths[] = {HOST_STORE,    HOST_CONTAINERD, HOST_LOGS, HOST_GENERATED,
                                           HOST_PROGRAMS, HOST_PKI,        NULL};
@@ -100,11 +100,9 @@ static bool signal_cgroups(const char *pattern, int signal)
     return has_any;
 }
 
-static bool end_cgroups(const char *pattern, unsigned grace_ms)
+static bool end_processes(const char *pattern, unsigned grace_ms)
 {
     struct deadline deadline = deadline_in(grace_ms);
-    yyjson_mut_val *cgroups;
-    yyjson_mut_val *last;
 
     (void)signal_cgroups(pattern, SIGTERM);
     while (signal_cgroups(pattern, 0) && deadline_pause(&deadline)) {
@@ -116,6 +114,19 @@ static bool end_cgroups(const char *pattern, unsigned grace_ms)
                         pattern);
         }
     }
+    return true;
+}
+
+static bool end_cgroups(const char *pattern, unsigned grace_ms)
+{
+    struct deadline deadline;
+    yyjson_mut_val *cgroups;
+    yyjson_mut_val *last;
+
+    if (!end_processes(pattern, grace_ms)) {
+        return false;
+    }
+    deadline = deadline_in(KILL_MS);
     cgroups = find_cgroups(pattern);
     while ((last = yyjson_mut_arr_remove_last(cgroups)) != NULL) {
         while (rmdir(json_str(last, "")) != 0 && errno == EBUSY && deadline_pause(&deadline)) {
@@ -127,6 +138,11 @@ static bool end_cgroups(const char *pattern, unsigned grace_ms)
 bool teardown_stop_pods(void)
 {
     return end_cgroups(POD_CGROUPS, TERMINATE_MS);
+}
+
+bool teardown_end_pods(void)
+{
+    return end_processes(POD_CGROUPS, GRACE_MS);
 }
 
 /* --- mounts and files ------------------------------------------------------------------------- */
@@ -156,6 +172,12 @@ static bool unmount_below(const char *dir)
         }
     }
     return ok;
+}
+
+bool teardown_end_service(const char *unit, const char *folder)
+{
+    return end_processes(textf("/sys/fs/cgroup/{,*/}system.slice/%s", unit), 0) &&
+           unmount_below(folder) && files_clear(folder);
 }
 
 /* containerd keeps these outside its directories, beside those of other runtimes. */
@@ -201,9 +223,9 @@ static bool remove_kubelet_files(yyjson_mut_val *found, bool delete_volumes)
            (!delete_volumes || files_clear(HOST_VOLUMES));
 }
 
-static bool remove_network(void)
+static bool remove_network(bool has_proxy)
 {
-    const char *proxy = programs_find(HOST_CURRENT, "kube-proxy");
+    const char *proxy = has_proxy ? programs_find(HOST_CURRENT, "kube-proxy") : NULL;
 
     JSON_EACH(result, files_list(CNI_RESULTS)) { /* of pods that ended under another network */
         if (view_starts_with(kube_json_str(result), "pods-")) {
@@ -214,11 +236,12 @@ static bool remove_network(void)
            files_remove("/var/lib/cni/networks/pods") && cni_folders_remove();
 }
 
-bool teardown_run(const struct host *h, bool delete_volumes)
+bool teardown_run(const struct host *h, enum teardown_mode mode)
 {
+    bool hands_back = mode == TEARDOWN_HAND_BACK;
     yyjson_mut_val *found = kube_json_get(h->machine, "found");
-    bool ok = units_remove() && teardown_stop_pods() && end_cgroups(RUNTIME_CGROUPS, 0) &&
-              end_cgroups(OWN_CGROUPS, 0);
+    bool ok = units_remove() && (hands_back ? teardown_end_pods() : teardown_stop_pods()) &&
+              end_cgroups(RUNTIME_CGROUPS, 0) && end_cgroups(OWN_CGROUPS, 0);
 
     if (!ok) {
         return false;
@@ -229,8 +252,9 @@ bool teardown_run(const struct host *h, bool delete_volumes)
     runtime_withdraw_socket();
     boot_unmount_run();
     ok = unmount_below(HOST_RUN) && unmount_below(HOST_CONTAINERD) &&
-         remove_kubelet_files(found, delete_volumes) && remove_network() && files_clear(HOST_RUN) &&
-         admin_remove();
+         (hands_back || remove_kubelet_files(found, mode == TEARDOWN_ALL)) &&
+         remove_network(!hands_back || component_runs_on(COMPONENT_PROXY, h)) &&
+         files_clear(HOST_RUN) && admin_remove();
     for (size_t i = 0; ok && teardown_own_paths[i] != NULL; i++) {
         ok = files_clear(teardown_own_paths[i]);
     }

@@ -72,6 +72,7 @@ yyjson_mut_val *plan_addons(const struct plan_settings *s)
     add(addons, "kube-dns.yaml", s->is_local ? s->local.has_containers : has_dns, ARGS(
         "installed", template_bool(!s->is_local),
         "address", plan_service_address(s->service_cidr, 10),
+        "label", text_quoted(s->installed.server_label != NULL ? s->installed.server_label : ""),
         "image", PLAN_DNS_IMAGE));
     if (s->is_local) {
         add_local(s, addons);

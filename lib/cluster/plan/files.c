@@ -177,12 +177,33 @@ static void add_static_pods(const struct plan_settings *s, yyjson_mut_val *files
     add_static_pod(s, files, COMPONENT_SCHEDULER, "100m", NULL);
 }
 
+static const char *encryption_config(const struct plan_settings *s)
+{
+    const char *own = template_fill("encryption.yaml", ARGS("keys", json_text(s->encryption_keys),
+                                                            "local", template_bool(s->is_local)));
+    yyjson_mut_val *old = s->installed.inherited;
+    yyjson_mut_val *config = old != NULL ? json_from_yaml(view_str(own), NULL) : NULL;
+    yyjson_mut_val *entries = json_find(config, "resources");
+    yyjson_mut_val *providers = json_find(yyjson_mut_arr_get_first(entries), "providers");
+
+    if (config == NULL) {
+        return own;
+    }
+    json_extend(providers, json_find(old, "providers"));
+    if (kube_json_get_bool(old, "encrypts")) {
+        (void)yyjson_mut_arr_append(providers, yyjson_mut_arr_remove_first(providers));
+    }
+    json_extend(entries, json_find(old, "others"));
+    if (json_find(old, "whole") != NULL) {
+        json_set(config, "resources", json_find(old, "whole"));
+    }
+    return text_of(json_to_yaml(config));
+}
+
 static void add_server(const struct plan_settings *s, yyjson_mut_val *files)
 {
     if (!plan_user_sets(s, COMPONENT_APISERVER, "encryption-provider-config")) {
-        json_set_str(files, plan_encryption_path(s),
-                     template_fill("encryption.yaml", ARGS("keys", json_text(s->encryption_keys),
-                                                           "local", template_bool(s->is_local))));
+        json_set_str(files, plan_encryption_path(s), encryption_config(s));
     }
     if (s->is_local) {
         add_static_pods(s, files);

@@ -15,7 +15,8 @@
 #define HOST_KEYS        HOST_PKI "/keys.json"
 #define HOST_STORE       HOST_DATA "/store"
 #define HOST_BACKUPS     HOST_DATA "/backups"
-#define HOST_IMAGES      HOST_DATA "/images" /* the user's */
+#define HOST_IMAGES      HOST_DATA "/images"     /* the user's */
+#define HOST_OLD_IMAGES  HOST_DATA "/old-images" /* of k3s, until they are imported */
 #define HOST_CONTAINERD  HOST_DATA "/containerd"
 #define HOST_PROGRAMS    HOST_DATA "/programs"
 #define HOST_CURRENT     HOST_PROGRAMS "/current" /* bin, lib, libexec and share */
@@ -30,6 +31,7 @@
 #define HOST_STORE_CRL   HOST_GENERATED "/store.crl"
 #define HOST_STORE_CONF  HOST_GENERATED "/store.conf"
 
+#define HOST_PROXY_STAMP  HOST_GENERATED "/stamps/kube-proxy" /* exists once it has run */
 #define HOST_RUNTIME_CONF HOST_GENERATED "/containerd.toml"
 
 #define USUAL_CNI_BIN  "/opt/cni/bin"

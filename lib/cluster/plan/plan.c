@@ -13,6 +13,13 @@ static unsigned count_local_stores(const struct plan_settings *s)
     return s->local.store_nodes > 1 || has_flags ? s->local.store_nodes : 0;
 }
 
+/* Another proxy may need its ports. Once ours has run, it stays to remove what it has made. */
+static bool needs_proxy(const struct plan_installed *s)
+{
+    return s->has_run_proxy || !text_is(s->pod_network, "none") ||
+           plan_has_addon(s->addons, "kube-proxy") || plan_has_addon(s->addons, "network-policy");
+}
+
 unsigned plan_count(const struct plan_settings *s, enum component_id id)
 {
     if (!(components[id].is_for_servers ? s->is_server : s->is_node)) {
@@ -20,6 +27,9 @@ unsigned plan_count(const struct plan_settings *s, enum component_id id)
     }
     if (id == COMPONENT_CONTAINERD) {
         return s->installed.runtime_socket == NULL;
+    }
+    if (id == COMPONENT_PROXY) {
+        return s->is_local || needs_proxy(&s->installed);
     }
     if (id == COMPONENT_TUNNEL) {
         return s->installed.has_tunnel;

@@ -50,6 +50,11 @@ struct plan_installed {
     const char *runtime_socket;  /* of the machine's own runtime; NULL: we run containerd */
     const char *default_handler; /* NULL: runc */
     yyjson_mut_val *handlers;    /* {NAME: PROGRAM}, besides runc */
+    const char *server_label;    /* the value of the servers' label; NULL: "" */
+    /* The encryption from before a migration: {providers, encrypts} for Secrets, and the entries
+     * for `others`; or else `whole`, all entries. May be NULL. */
+    yyjson_mut_val *inherited;
+    bool has_run_proxy;
     bool has_kubelet_certificate;
     bool has_private_cni;   /* the usual folders cannot be used */
     bool has_tunnel;        /* some worker is behind NAT */

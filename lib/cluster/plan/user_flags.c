@@ -166,6 +166,13 @@ static const char *reserved_flags(enum component_id id, bool is_local)
     return more == NULL ? NULL : textf("%s%s", reserved[id].always, more);
 }
 
+bool user_flags_is_reserved(enum component_id id, const char *flag)
+{
+    const char *ours = reserved_flags(id, false);
+
+    return ours == NULL || strstr(ours, textf(" %s ", flag)) != NULL;
+}
+
 static bool flag_is_valid(const char *component, const char *ours, yyjson_mut_val *key)
 {
     yyjson_mut_val *value = yyjson_mut_obj_iter_get_val(key);

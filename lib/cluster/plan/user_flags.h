@@ -14,6 +14,8 @@ bool user_flags_change(yyjson_mut_val *all, const struct flag_list *changes);
 const char *user_flags_component(const char *change);
 /* Checks the form of names and values, and that the cluster depends on none of the flags. */
 bool user_flags_check(yyjson_mut_val *all, bool is_local);
+/* Whether an installed cluster depends on this flag. */
+bool user_flags_is_reserved(enum component_id id, const char *flag);
 /* Prints a warning for each change that a kubelet applies only when it creates its Node. */
 void user_flags_warn_of_registration(const struct flag_list *changes);
 

@@ -220,6 +220,27 @@ void api_get_all(struct api *api, struct api_request *requests, size_t n, unsign
     }
 }
 
+yyjson_mut_val *api_list(struct api *api, const char *path)
+{
+    yyjson_mut_val *items = jsonf("[]");
+    const char *next = "";
+
+    do {
+        struct api_response r = api_get(api, textf("%s%climit=100&continue=%s", path,
+                                                   strchr(path, '?') != NULL ? '&' : '?', next));
+        yyjson_mut_val *page = json_find(r.body, "items");
+
+        if (!r.ok || r.body == NULL) {
+            (void)fail("cannot list %s: %s", path, r.ok ? "the answer is not JSON" : r.message);
+            return NULL;
+        }
+        while (yyjson_mut_arr_append(items, yyjson_mut_arr_remove_first(page))) {
+        }
+        next = json_str(r.body, "metadata.continue");
+    } while (*next != '\0');
+    return items;
+}
+
 bool api_apply(struct api *api, const char *path, const char *object)
 {
     struct api_response r = api_call(

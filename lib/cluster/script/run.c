@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/program.h"
+#include "cluster/script/files.h"
 
 static bool run(struct program_options options, const char **ret_output)
 {
@@ -93,6 +94,17 @@ bool run_without_variables(const char *const args[])
 
     return run((struct program_options){.argv = args, .environment = ARGS(NULL)}, &output) ||
            fail("%s failed: %s", args[0], output);
+}
+
+yyjson_mut_val *run_command_of(const char *pid)
+{
+    struct kvs_view line = files_read(textf("/proc/%s/cmdline", pid));
+    yyjson_mut_val *args = jsonf("[]");
+
+    for (size_t at = 0; at < line.len; at += strlen((const char *)line.data + at) + 1) {
+        json_push(args, (const char *)line.data + at);
+    }
+    return args;
 }
 
 const char *const *run_args(yyjson_mut_val *list)

@@ -20,6 +20,8 @@ bool run_visibly(const char *const args[]);
 bool run_detached(const char *program, const char *argument);
 /* Whether this path, or this name in the PATH, is a program. */
 bool run_exists(const char *program);
+/* The command line of the process with this name in /proc, as a JSON list; empty if it is gone. */
+yyjson_mut_val *run_command_of(const char *pid);
 /* A JSON list of strings as an argument vector. */
 const char *const *run_args(yyjson_mut_val *list);
 

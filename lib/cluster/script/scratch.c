@@ -289,6 +289,13 @@ void json_push(yyjson_mut_val *list, const char *text)
     need(yyjson_mut_arr_add_strcpy(json_doc(), list, text));
 }
 
+void json_extend(yyjson_mut_val *list, yyjson_mut_val *more)
+{
+    JSON_EACH(item, more) {
+        need(yyjson_mut_arr_append(list, kube_json_copy(json_doc(), item)));
+    }
+}
+
 bool json_has(yyjson_mut_val *list, const char *text)
 {
     return kube_json_list_has(list, view_str(text));

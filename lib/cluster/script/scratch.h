@@ -63,6 +63,8 @@ void json_set_str(yyjson_mut_val *object, const char *name, const char *text);
 void json_merge(yyjson_mut_val *object, yyjson_mut_val *from);
 /* Appends a string to a list. */
 void json_push(yyjson_mut_val *list, const char *text);
+/* Appends copies of the items of `more`, which may be NULL. */
+void json_extend(yyjson_mut_val *list, yyjson_mut_val *more);
 /* Whether a list has this string. */
 bool json_has(yyjson_mut_val *list, const char *text);
 /* The member `name`, which is added as an empty object if it is absent. */

@@ -1,0 +1,13 @@
+/* Stops and starts the old installation on this machine. Each step can be repeated. */
+#ifndef CLUSTER_MIGRATE_HANDOVER_H
+#define CLUSTER_MIGRATE_HANDOVER_H
+
+#include "cluster/installed/state.h"
+
+/* Stops its kubelet and control plane, also for later boots. Pods keep running. */
+bool handover_stop(yyjson_mut_val *origin);
+/* Ends the pods of k3s, and removes their network. Must precede the start of our kubelet. */
+bool handover_clear(yyjson_mut_val *origin, const struct host *h);
+bool handover_resume(yyjson_mut_val *origin);
+
+#endif

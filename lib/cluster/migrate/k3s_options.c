@@ -1,0 +1,120 @@
+#include "cluster/migrate/k3s_options.h"
+
+#include "cluster/migrate/options.h"
+#include "cluster/migrate/origin.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/files.h"
+#include "cluster/script/run.h"
+
+static const char *read_unit(yyjson_mut_val *origin)
+{
+    static const char *const units[] = {"k3s.service", "k3s-agent.service", "k3s-node.service"};
+    const char *text;
+
+    if (!origin_is_live(origin)) {
+        text = text_of(files_read(origin_path(origin, HOST_UNITS "/k3s.service")));
+        if (*text == '\0') {
+            origin_warn(origin,
+                        "The flags of k3s, since the copy lacks " HOST_UNITS "/k3s.service.");
+        }
+        return text;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(units); i++) {
+        /* Without its servers, it may be restarting. */
+        (void)run_quietly(ARGS("systemctl", "is-active", units[i]), &text);
+        if (options_match("active, activating", text) &&
+            run_quietly(ARGS("systemctl", "cat", units[i]), &text)) {
+            json_set_str(origin, "unit", units[i]);
+            return text;
+        }
+    }
+    (void)fail("the service k3s or k3s-agent must be running");
+    return NULL;
+}
+
+/* K3S_NODE_NAME becomes the option node-name. */
+static void add_variables(yyjson_mut_val *origin, yyjson_mut_val *options, const char *line)
+{
+    JSON_EACH(each, options_split(*line == '#' ? "" : line)) {
+        const char *word = json_str(each, "");
+        const char *value = strchr(word, '=');
+        char *name = (char *)options_lower(text_of(view_make(word, strcspn(word, "="))));
+
+        for (char *at = name; (at = strchr(at, '_')) != NULL;) {
+            *at = '-';
+        }
+        if (value != NULL && options_match("k3s-*", name)) {
+            options_add(options, textf("%s%s", name + strlen("k3s-"), value));
+        } else if (value != NULL && options_match("*http-proxy, *https-proxy, *no-proxy", name)) {
+            name += options_match("containerd-*", name) ? strlen("containerd-") : 0;
+            origin_set(origin, "machine", textf("%.*sProxy", (int)strcspn(name, "-"), name),
+                       value + 1);
+        }
+    }
+}
+
+static yyjson_mut_val *read_variables(yyjson_mut_val *origin, const char *unit)
+{
+    const char *service = origin_is_live(origin) ? json_str(origin, "unit") : "k3s";
+    yyjson_mut_val *options = jsonf("{}");
+
+    JSON_EACH(line, options_of_unit(unit, "Environment")) {
+        add_variables(origin, options, json_str(line, ""));
+    }
+    JSON_EACH(file, options_of_unit(unit, "EnvironmentFile")) {
+        const char *path = text_of(view_trim(kube_json_str(file), "-"));
+        const char *text;
+
+        if (view_ends_with(view_str(path), "/%N")) {
+            path = textf("%s/%.*s", files_parent(path), (int)strcspn(service, "."), service);
+        }
+        text = text_of(files_read(origin_path(origin, path)));
+        for (const char *line; text_next_line(&text, &line);) {
+            add_variables(origin, options, line);
+        }
+    }
+    return options;
+}
+
+static bool add_file(yyjson_mut_val *origin, yyjson_mut_val *options, const char *path)
+{
+    yyjson_mut_val *mapping = origin_yaml(origin, path);
+
+    options_add_mapping(options, mapping);
+    return mapping != NULL;
+}
+
+yyjson_mut_val *k3s_options_read(yyjson_mut_val *origin)
+{
+    const char *unit = read_unit(origin);
+    yyjson_mut_val *flags = jsonf("{}");
+    yyjson_mut_val *options;
+    yyjson_mut_val *words;
+    const char *path;
+    bool ok;
+
+    if (unit == NULL) {
+        return NULL;
+    }
+    words =
+        options_split(json_str(yyjson_mut_arr_get_last(options_of_unit(unit, "ExecStart")), ""));
+    if (strchr(json_text(words), '$') != NULL) {
+        (void)fail("the command line of k3s has variables; move those options to its config.yaml");
+        return NULL;
+    }
+    json_set(
+        origin, "controlPlane",
+        yyjson_mut_bool(json_doc(), !yyjson_mut_equals_str(yyjson_mut_arr_get(words, 1), "agent")));
+    options = read_variables(origin, unit);
+    options_add_words(flags, words);
+    path = options_last(flags, "config", options_last(flags, "c", "/etc/rancher/k3s/config.yaml"));
+    path = options_last(options, "config-file", path);
+    ok = !files_exists(origin_path(origin, path)) || add_file(origin, options, path);
+    JSON_EACH(name, files_list(origin_path(origin, textf("%s.d", path)))) {
+        if (options_match("*.yaml, *.yml", options_lower(json_str(name, "")))) {
+            ok = ok && add_file(origin, options, textf("%s.d/%s", path, json_str(name, "")));
+        }
+    }
+    options_add_words(options, words);
+    return ok ? options : NULL;
+}

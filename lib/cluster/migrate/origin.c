@@ -1,0 +1,186 @@
+#include "cluster/migrate/origin.h"
+
+#include <stdio.h>
+
+#include "base/text_file.h"
+#include "cluster/installed/manager.h"
+#include "cluster/migrate/options.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/files.h"
+
+enum { FILE_BYTES_MAX = 64 << 20 };
+
+bool origin_is_k3s(yyjson_mut_val *origin)
+{
+    return kube_json_is(origin, "kind", "k3s");
+}
+
+bool origin_is_live(yyjson_mut_val *origin)
+{
+    return json_find(origin, "root") == NULL;
+}
+
+const char *origin_path(yyjson_mut_val *origin, const char *path)
+{
+    return textf("%s%s", json_str(origin, "root"), path);
+}
+
+const char *origin_text(yyjson_mut_val *origin, const char *path)
+{
+    struct kvs_error error = {0};
+    BUF(text);
+
+    if (text_file_read(origin_path(origin, path), FILE_BYTES_MAX, &text, &error) != 0) {
+        (void)fail("%s", error.msg);
+        return NULL;
+    }
+    return text_take(&text).data;
+}
+
+yyjson_mut_val *origin_yaml(yyjson_mut_val *origin, const char *path)
+{
+    const char *text = origin_text(origin, path);
+    struct kvs_error error = {0};
+    yyjson_mut_val *value = text == NULL ? NULL : json_from_yaml(view_str(text), &error);
+
+    if (text != NULL && value == NULL) {
+        (void)fail("%s: %s", origin_path(origin, path), error.msg);
+    }
+    return value;
+}
+
+static void add_once(yyjson_mut_val *list, const char *text)
+{
+    if (*text != '\0' && !json_has(list, text)) {
+        json_push(list, text);
+    }
+}
+
+void origin_note(yyjson_mut_val *origin, const char *text)
+{
+    add_once(json_list(origin, "notes"), text);
+}
+
+void origin_warn(yyjson_mut_val *origin, const char *text)
+{
+    add_once(json_list(origin, "warnings"), text);
+}
+
+void origin_set(yyjson_mut_val *origin, const char *part, const char *key, const char *value)
+{
+    if (*value != '\0') {
+        json_set_str(json_object(origin, part), key, value);
+    }
+}
+
+void origin_set_addon(yyjson_mut_val *origin, const char *name, bool is_on)
+{
+    json_set(json_object(json_object(origin, "settings"), "addons"), name,
+             yyjson_mut_bool(json_doc(), is_on));
+}
+
+void origin_add_name(yyjson_mut_val *origin, const char *name)
+{
+    add_once(json_list(json_object(origin, "settings"), "tlsSANs"), options_lower(name));
+}
+
+void origin_add_file(yyjson_mut_val *origin, const char *name, struct kvs_view content)
+{
+    json_set_str(json_object(origin, "files"), name, text_base64(content));
+    origin_note(origin, textf("It writes " HOST_ETC "/%s.", name));
+}
+
+bool origin_take_static_pods(yyjson_mut_val *origin, const char *folder)
+{
+    JSON_EACH(entry, files_list(folder)) {
+        const char *name = json_str(entry, "");
+        const char *path = textf("%s/%s", folder, name);
+        yyjson_mut_val *pod = json_from_yaml(files_read(path), NULL);
+
+        /* By its content, since a copy such as etcd.yaml.orig would run too. */
+        if (*name != '.' && !files_is_dir(path) &&
+            !options_match("etcd, kube-apiserver, kube-controller-manager, kube-scheduler",
+                           json_str(pod, "metadata.name"))) {
+            if (origin_text(origin, path) == NULL) {
+                return false;
+            }
+            origin_add_file(origin, textf("static-pods/%s", name), files_read(path));
+            json_set_str(origin_flags(origin, COMPONENT_KUBELET), "pod-manifest-path",
+                         HOST_ETC "/static-pods");
+        }
+    }
+    return true;
+}
+
+static bool has(yyjson_mut_val *origin, const char *path)
+{
+    return files_exists(origin_path(origin, path));
+}
+
+yyjson_mut_val *origin_read(const char *root)
+{
+    yyjson_mut_val *origin = jsonf("{\"format\":1,\"settings\":{},\"machine\":{}}");
+    bool is_kubeadm;
+    bool is_k3s;
+
+    if (root != NULL) {
+        json_set_str(origin, "root", files_resolve(root));
+    }
+    is_kubeadm = has(origin, root != NULL ? "/etc/kubernetes/manifests/kube-apiserver.yaml"
+                                          : "/etc/kubernetes/kubelet.conf");
+    is_k3s = has(origin, "/var/lib/rancher/k3s") || has(origin, "/etc/rancher/k3s") ||
+             has(origin, HOST_UNITS "/k3s-agent.service");
+    if (is_kubeadm == is_k3s) {
+        (void)fail("%s has the files of %s kubeadm (etc/kubernetes) %s k3s (etc/rancher/k3s, "
+                   "var/lib/rancher/k3s)",
+                   root != NULL ? root : "this machine", is_k3s ? "both" : "neither",
+                   is_k3s ? "and" : "nor");
+        return NULL;
+    }
+    if (root == NULL && !manager_is_systemd()) {
+        (void)fail("only machines with systemd can be migrated; use keelson restore --from");
+        return NULL;
+    }
+    json_set_str(origin, "kind", is_k3s ? "k3s" : "kubeadm");
+    return (is_k3s ? k3s_read(origin) : kubeadm_read(origin)) ? origin : NULL;
+}
+
+static void print_settings(const char *title, yyjson_mut_val *settings)
+{
+    yyjson_mut_val *shown = jsonf("{}");
+    const char *text;
+
+    JSON_EACH_KEY(key, settings) {
+        bool may_have_password = options_match("registries, http*Proxy", json_str(key, ""));
+
+        json_set(shown, json_str(key, ""),
+                 may_have_password ? jsonf("\"(not shown)\"") : yyjson_mut_obj_iter_get_val(key));
+    }
+    text = text_of(json_to_yaml(shown));
+    (void)printf("\n%s:\n", title);
+    for (const char *line; text_next_line(&text, &line);) {
+        (void)printf("  %s\n", line);
+    }
+}
+
+static void print_list(const char *title, yyjson_mut_val *list)
+{
+    (void)printf("\n%s:\n%s", title, list == NULL ? "  Nothing was found.\n" : "");
+    JSON_EACH(text, list) {
+        (void)printf("  - %s\n", json_str(text, ""));
+    }
+}
+
+void origin_print(yyjson_mut_val *origin, bool with_cluster)
+{
+    if (with_cluster) {
+        print_settings("The cluster's settings", json_find(origin, "settings"));
+    }
+    if (origin_is_live(origin)) {
+        print_settings("This machine's settings", json_find(origin, "machine"));
+    }
+    print_list("What Keelson does", json_find(origin, "notes"));
+    print_list("What will not work", json_find(origin, "warnings"));
+    (void)printf("\n");
+    (void)fflush(stdout);
+}
