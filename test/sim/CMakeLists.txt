@@ -21,6 +21,7 @@ function(kvs_sabotaged_program name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 endfunction()
 
+set(unless_passed ${PROJECT_SOURCE_DIR}/tools/unless-passed)
 include(core_sim.cmake)
 include(node_sim.cmake)
 add_subdirectory(cluster)

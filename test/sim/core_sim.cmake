@@ -28,9 +28,9 @@ endif()
 kvs_sabotaged_program(core_sim_sabotaged ${core_sim_sources} ${core_sources})
 
 # Other seeds than these: core_sim --seeds N --start S.
-add_test(NAME sim.core_random COMMAND core_sim --seeds 100)
+add_test(NAME sim.core_random COMMAND ${unless_passed} $<TARGET_FILE:core_sim> --seeds 100)
 if(NOT KVS_TSAN) # one thread: nothing to find in more of them
-  add_test(NAME sim.core_random_more COMMAND core_sim --start 101 --seeds 100)
+  add_test(NAME sim.core_random_more COMMAND ${unless_passed} $<TARGET_FILE:core_sim> --start 101 --seeds 100)
   kvs_label_tests(sim 300 sim.core_random_more)
 endif()
 add_test(NAME sim.core_repeatable COMMAND core_sim --repeat 42)
@@ -63,7 +63,7 @@ foreach(scenario ${core_scenarios})
 endforeach()
 
 if(TARGET core_sim_libraft)
-  add_test(NAME sim.core_libraft_random COMMAND core_sim_libraft --seeds 200)
+  add_test(NAME sim.core_libraft_random COMMAND ${unless_passed} $<TARGET_FILE:core_sim_libraft> --seeds 200)
   kvs_label_tests(sim 300 sim.core_libraft_random)
   foreach(scenario ${single_scenarios})
     add_test(NAME sim.core_libraft_${scenario} COMMAND core_sim_libraft --scenario ${scenario})

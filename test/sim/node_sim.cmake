@@ -12,9 +12,9 @@ target_link_libraries(node_sim PRIVATE kvs_options kvs_base kvs_backend kvs_mvcc
   kvs_apply kvs_replica kvs_sim_disk PkgConfig::OPENSSL)
 set_target_properties(node_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 
-add_test(NAME sim.node_random COMMAND node_sim --seeds 20)
+add_test(NAME sim.node_random COMMAND ${unless_passed} $<TARGET_FILE:node_sim> --seeds 20)
 if(NOT KVS_TSAN) # one thread: nothing to find in more of them
-  add_test(NAME sim.node_random_more COMMAND node_sim --start 21 --seeds 40)
+  add_test(NAME sim.node_random_more COMMAND ${unless_passed} $<TARGET_FILE:node_sim> --start 21 --seeds 40)
   kvs_label_tests(sim 400 sim.node_random_more)
   set_tests_properties(sim.node_random_more PROPERTIES COST 60)
 endif()
@@ -44,11 +44,12 @@ list(APPEND sabotage_sources ${sources})
 kvs_sabotaged_program(node_sim_sabotaged ${node_sim_sources} ${sabotage_sources} sim_disk.c)
 target_link_libraries(node_sim_sabotaged PRIVATE lmdb PkgConfig::OPENSSL PkgConfig::CRYPT PkgConfig::YYJSON)
 
-add_test(NAME sim.node_sabotage COMMAND node_sim_sabotaged --mutants --seeds 3000)
+add_test(NAME sim.node_sabotage COMMAND ${unless_passed} $<TARGET_FILE:node_sim_sabotaged> --mutants --seeds 3000)
 kvs_label_tests("sim;sabotage;slow" 3000 sim.node_sabotage)
 
 # The seeds up to 2,000 that do not run with sanitizers.
 add_custom_target(sim-2000
-  COMMAND node_sim --start 61 --seeds 1940 --jobs 2
-  COMMAND core_sim --start 201 --seeds 1800
+  COMMAND ${unless_passed} $<TARGET_FILE:node_sim> --start 61 --seeds 1940 --jobs 2
+  COMMAND ${unless_passed} $<TARGET_FILE:core_sim> --start 201 --seeds 1800
+  DEPENDS node_sim core_sim
   USES_TERMINAL)
