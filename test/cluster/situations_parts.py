@@ -1,8 +1,11 @@
 """Built-in parts give way to other programs."""
+import contextlib
+import http.client
 import json
 
 from cluster.cluster import Cluster, condition, eventually, keelson, try_keelson, until
 from cluster.scene import IMAGE
+from harness.kube import unverified
 from harness.network import plugins
 
 NETWORKS, PLUGINS = "/etc/cni/net.d", "/opt/cni/bin"
@@ -110,3 +113,32 @@ def case_parts_pod_network(c: Cluster) -> None:
     c.server.reboot()
     until(lambda: address_of(c, "new").startswith("10.244."), "the pod on our network")
     eventually(c.check_healthy)
+
+
+def scrape(c: Cluster, endpoints: dict, path: str, token: str) -> tuple[int, str]:
+    address, port = endpoints["addresses"][0]["ip"], endpoints["ports"][0]
+    connection = (http.client.HTTPSConnection(address, port["port"], timeout=10, context=unverified())
+                  if port["name"] == "https-metrics" else http.client.HTTPConnection(address, port["port"], timeout=10))
+    with contextlib.closing(connection), c.lab.as_client(), contextlib.suppress(ConnectionRefusedError):
+        connection.request("GET", path, headers={"Authorization": f"Bearer {token}"})
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+    return 0, ""
+
+
+def case_parts_monitoring(c: Cluster) -> None:
+    """Finds and scrapes them as the ServiceMonitors of kube-prometheus do."""
+    c.found(c.new_machine("s1"), "init", "--disable=ingress", "--disable=dns")
+    keelson(c.server, "addons", "enable", "monitoring")
+    c.kubectl("create", "clusterrolebinding", "a", "--clusterrole=system:monitoring", "--serviceaccount=default:default")
+    token, found = eventually(lambda: c.kubectl("create", "token", "default")).strip(), []
+    for name, series in ("kube-scheduler", "scheduler_pending"), ("kube-controller-manager", "workqueue_"), ("etcd", "has_leader"):
+        (service,) = c.get(f"/api/v1/namespaces/kube-system/services?labelSelector=app.kubernetes.io/name={name}")["items"]
+        found += c.get(f"/api/v1/namespaces/kube-system/endpoints/{service['metadata']['name']}")["subsets"]
+        until(lambda: series in scrape(c, found[-1], "/metrics", token)[1], f"the metrics of {name}")
+        if name != "etcd":
+            assert scrape(c, found[-1], "/metrics", "wrong")[0] == 401
+            assert "kubernetes_healthcheck{" in scrape(c, found[-1], "/metrics/slis", token)[1]
+    keelson(c.server, "addons", "disable", "monitoring")
+    assert [scrape(c, each, "/metrics", token)[0] for each in found] == [0, 0, 0]
+    assert not c.get("/api/v1/namespaces/kube-system/services")["items"]

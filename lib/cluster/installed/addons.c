@@ -27,6 +27,7 @@ enum addon {
     ADDON_POLICY,
     ADDON_METRICS,
     ADDON_HELM,
+    ADDON_MONITORING,
     ADDON_COUNT
 };
 
@@ -48,6 +49,8 @@ static const struct {
     [ADDON_POLICY] = {.name = "network-policy"},
     [ADDON_METRICS] = {.name = "metrics"},
     [ADDON_HELM] = {"helm", CHARTS, NULL, NULL},
+    [ADDON_MONITORING] = {"monitoring", "/api/v1/namespaces/kube-system/endpoints/etcd", NULL,
+                          NULL},
 };
 
 static bool is_enabled(const struct host *h, enum addon addon)

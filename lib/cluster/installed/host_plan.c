@@ -58,6 +58,7 @@ struct plan_settings host_plan_settings(const struct host *h)
                       .default_handler =
                           yyjson_mut_get_str(json_find(h->machine, "defaultRuntime")),
                       .server_label = json_str(h->cluster, "serverLabel"),
+                      .servers = json_find(h->cluster, "servers"),
                       .has_run_proxy = files_exists(HOST_PROXY_STAMP),
                       .has_kubelet_certificate = files_exists(HOST_PKI "/kubelet.pem"),
                       .has_private_cni = cni_folders_are_private(h),

@@ -157,7 +157,7 @@ static bool run_step(struct host *h, const struct rotation *r)
 static bool rewrite_secrets(const struct host *h)
 {
     struct api *api = sync_open_api(h);
-    yyjson_mut_val *secrets = api != NULL ? api_list(api, "/api/v1/secrets") : NULL;
+    yyjson_mut_val *secrets = api != NULL ? api_get_items(api, "/api/v1/secrets") : NULL;
     bool ok = secrets != NULL;
 
     JSON_EACH(secret, secrets) {

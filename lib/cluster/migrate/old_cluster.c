@@ -118,7 +118,7 @@ static bool examine_lists(yyjson_mut_val *origin, struct api *api)
                  {WEBHOOKS "validatingwebhookconfigurations", examine_webhooks}};
 
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        yyjson_mut_val *items = api_list(api, lists[i].path);
+        yyjson_mut_val *items = api_get_items(api, lists[i].path);
 
         if (items == NULL) {
             return false;

@@ -91,7 +91,7 @@ static const char *path_of(const char *list, yyjson_mut_val *object)
 
 static bool remove_finalizers(struct api *api, const char *list, const char *patterns)
 {
-    yyjson_mut_val *items = api_list(api, list);
+    yyjson_mut_val *items = api_get_items(api, list);
     bool ok = items != NULL;
 
     JSON_EACH(object, items) {
@@ -112,8 +112,8 @@ static bool remove_finalizers(struct api *api, const char *list, const char *pat
 
 static bool replace_balancer(struct api *api)
 {
-    yyjson_mut_val *sets =
-        api_list(api, "/apis/apps/v1/daemonsets?labelSelector=svccontroller.k3s.cattle.io/svcname");
+    yyjson_mut_val *sets = api_get_items(
+        api, "/apis/apps/v1/daemonsets?labelSelector=svccontroller.k3s.cattle.io/svcname");
     bool ok = sets != NULL;
 
     JSON_EACH(set, sets) {
@@ -169,7 +169,7 @@ static bool inherit_charts(yyjson_mut_val *origin, struct api *api)
             .code == 404) {
         return true;
     }
-    charts = api_list(api, CHARTS_API "/helmcharts");
+    charts = api_get_items(api, CHARTS_API "/helmcharts");
     JSON_EACH(chart, charts) {
         if (!inherit_chart(origin, api, chart)) {
             return false;
@@ -190,7 +190,7 @@ static bool check_fit(const struct host *h, struct api *api)
             "the service kubernetes has the address %s, so the old cluster's serviceCIDR is not %s",
             address, range);
     }
-    return api_list(api, "/api/v1/secrets") != NULL ||
+    return api_get_items(api, "/api/v1/secrets") != NULL ||
            fail("the old server's encryption keys may not belong to this data");
 }
 

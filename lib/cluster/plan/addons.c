@@ -6,9 +6,10 @@
 bool plan_has_addon(yyjson_mut_val *addons, const char *name)
 {
     yyjson_mut_val *setting = kube_json_get(addons, name);
+    bool is_optional =
+        text_is(name, "gateway") || text_is(name, "helm") || text_is(name, "monitoring");
 
-    return setting == NULL ? !text_is(name, "gateway") && !text_is(name, "helm")
-                           : yyjson_mut_is_true(setting);
+    return setting == NULL ? !is_optional : yyjson_mut_is_true(setting);
 }
 
 static void add(yyjson_mut_val *addons, const char *file, bool is_on, const char *const values[])
@@ -49,6 +50,23 @@ static void add_traefik(const struct plan_settings *s, yyjson_mut_val *addons)
         "gateway", template_bool(gateway)));
 }
 
+static void add_target(const struct plan_settings *s, yyjson_mut_val *addons, enum component_id id)
+{
+    bool is_store = id == COMPONENT_STORE;
+    const char *name = is_store ? "etcd" : components[id].program;
+    yyjson_mut_val *addresses = jsonf("[]");
+
+    JSON_EACH_KEY(server, s->installed.servers) {
+        json_extend(addresses, jsonf("[{\"nodeName\":%s,\"ip\":%s}]", json_text(server),
+                                     json_text(yyjson_mut_obj_iter_get_val(server))));
+    }
+    json_set_str(addons, textf("%s.yaml", name), template_fill("monitoring.yaml", ARGS(
+        "name", name,
+        "scheme", is_store ? "http" : "https",
+        "port", textf("%u", is_store ? PLAN_STORE_METRICS_PORT : components[id].port),
+        "addresses", json_text(addresses))));
+}
+
 static const char *helm_definitions(void)
 {
     return textf("%s---\n%s",
@@ -78,6 +96,11 @@ yyjson_mut_val *plan_addons(const struct plan_settings *s)
         add_local(s, addons);
     } else {
         add_traefik(s, addons);
+    }
+    if (plan_has_addon(s->installed.addons, "monitoring")) {
+        add_target(s, addons, COMPONENT_STORE);
+        add_target(s, addons, COMPONENT_CONTROLLERS);
+        add_target(s, addons, COMPONENT_SCHEDULER);
     }
     if (plan_has_addon(s->installed.addons, "helm")) {
         json_set_str(addons, "helm.yaml", helm_definitions());

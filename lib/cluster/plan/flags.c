@@ -328,6 +328,15 @@ static void kubelet_flags(const struct line *l)
 }
 /* clang-format on */
 
+static void open_metrics(const struct line *l)
+{
+    if (l->id == COMPONENT_STORE) {
+        set(l, ARGS("listen-metrics-urls", textf("http://0.0.0.0:%d", PLAN_STORE_METRICS_PORT)));
+    } else if (l->id == COMPONENT_CONTROLLERS || l->id == COMPONENT_SCHEDULER) {
+        set(l, ARGS("bind-address", "0.0.0.0"));
+    }
+}
+
 /* An add-on that is off stays off, whatever the user's flags say. */
 static void turn_off_addons(const struct line *l)
 {
@@ -362,6 +371,9 @@ yyjson_mut_val *plan_args(const struct plan_settings *s, enum component_id id, u
         return args;
     }
     writers[id](&line);
+    if (plan_has_addon(s->installed.addons, "monitoring")) {
+        open_metrics(&line);
+    }
     json_merge(line.flags, kube_json_get(s->flags, components[id].name));
     turn_off_addons(&line);
     user_flags_push(args, "--", line.flags);

@@ -22,7 +22,7 @@
 /* The first release of the Gateway API that has all kinds that this Traefik watches. */
 #define TRAEFIK_GATEWAY_API "1.5"
 
-enum { PLAN_PROCESSES_MAX = 16 };
+enum { PLAN_PROCESSES_MAX = 16, PLAN_STORE_METRICS_PORT = 2381 };
 
 struct plan_local {
     const char *dir;
@@ -54,6 +54,7 @@ struct plan_installed {
     /* The encryption from before a migration: {providers, encrypts} for Secrets, and the entries
      * for `others`; or else `whole`, all entries. May be NULL. */
     yyjson_mut_val *inherited;
+    yyjson_mut_val *servers; /* {NAME: ADDRESS} */
     bool has_run_proxy;
     bool has_kubelet_certificate;
     bool has_private_cni;   /* the usual folders cannot be used */

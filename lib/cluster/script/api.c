@@ -220,7 +220,7 @@ void api_get_all(struct api *api, struct api_request *requests, size_t n, unsign
     }
 }
 
-yyjson_mut_val *api_list(struct api *api, const char *path)
+yyjson_mut_val *api_get_items(struct api *api, const char *path)
 {
     yyjson_mut_val *items = jsonf("[]");
     const char *next = "";

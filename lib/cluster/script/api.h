@@ -50,7 +50,7 @@ api_once(struct api *api, const char *method, const char *path, const char *body
 void api_get_all(struct api *api, struct api_request *requests, size_t n, unsigned timeout_ms);
 
 /* All items of a list, which it reads in pages. NULL after an error. */
-yyjson_mut_val *api_list(struct api *api, const char *path);
+yyjson_mut_val *api_get_items(struct api *api, const char *path);
 /* Forced server-side apply, as the field manager "keelson". */
 bool api_apply(struct api *api, const char *path, const char *object);
 /* JSON merge patch. */

@@ -103,27 +103,12 @@ static const struct kube_health_check *health_checks(const struct kube_api *a)
     return kube_sealer_has_health(health_sealer(a)) ? checks : checks + 1;
 }
 
-/* The checks as metrics. They are cheap, so each scrape runs them. */
 static void health_indicators(struct api_call *c)
 {
-    static const struct {
-        unsigned page;
-        const char *name;
-    } types[] = {
-        {KUBE_HEALTH_OLD, "healthz"}, {KUBE_HEALTH_LIVE, "livez"}, {KUBE_HEALTH_READY, "readyz"}};
     struct buf text;
 
     buf_init(&text);
-    buf_append_str(&text, "# HELP kubernetes_healthcheck 1 if the health check passes, else 0.\n"
-                          "# TYPE kubernetes_healthcheck gauge\n");
-    for (const struct kube_health_check *k = health_checks(c->api); k->name != NULL; k++) {
-        for (size_t i = 0; i < ARRAY_LEN(types); i++) {
-            if ((k->pages & types[i].page) != 0) {
-                buf_printf(&text, "kubernetes_healthcheck{name=\"%s\",type=\"%s\"} %d\n", k->name,
-                           types[i].name, k->is_well(c->api));
-            }
-        }
-    }
+    kube_health_metrics(health_checks(c->api), c->api, &text);
     api_reply(c, 200, "text/plain; version=0.0.4; charset=utf-8", NULL, 0, &text);
 }
 

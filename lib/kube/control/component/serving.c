@@ -58,8 +58,12 @@ static void serving_answer(void *ctx, struct rpc_call *call, const struct kube_s
         return;
     }
     buf_init(&body);
-    if (view_equal_str(path, "/metrics")) {
-        o->metrics(o->ctx, &body);
+    if (view_equal_str(path, "/metrics") || view_equal_str(path, "/metrics/slis")) {
+        if (view_equal_str(path, "/metrics")) {
+            o->metrics(o->ctx, &body);
+        } else {
+            kube_health_metrics(o->checks, o->ctx, &body);
+        }
         metrics_filter(&body, o->where->disabled_metrics);
         kube_page_reply(call, KUBE_PAGE_UNCACHED, 200, "text/plain; version=0.0.4; charset=utf-8",
                         &body);

@@ -109,6 +109,20 @@ unsigned kube_health(const struct kube_health_check *checks,
     return 0;
 }
 
+void kube_health_metrics(const struct kube_health_check *checks, const void *ctx, struct buf *to)
+{
+    buf_append_str(to, "# HELP kubernetes_healthcheck 1 if the health check passes, else 0.\n"
+                       "# TYPE kubernetes_healthcheck gauge\n");
+    for (const struct kube_health_check *check = checks; check->name != NULL; check++) {
+        for (size_t i = 0; i < ARRAY_LEN(pages); i++) {
+            if ((check->pages & pages[i].page) != 0) {
+                buf_printf(to, "kubernetes_healthcheck{name=\"%s\",type=\"%s\"} %d\n", check->name,
+                           pages[i].name + 1, check->is_well(ctx));
+            }
+        }
+    }
+}
+
 bool kube_health_path(const struct kube_health_check *checks, size_t i, char *to, size_t size)
 {
     for (size_t page = 0; page < ARRAY_LEN(pages); page++) {

@@ -30,6 +30,9 @@ unsigned kube_health(const struct kube_health_check *checks,
                      struct kvs_view query,
                      struct buf *to);
 
+/* Appends the text of /metrics/slis. The checks are cheap, so each scrape runs them. */
+void kube_health_metrics(const struct kube_health_check *checks, const void *ctx, struct buf *to);
+
 /* Writes path number `i` of those that kube_health answers; false behind the last. */
 bool kube_health_path(const struct kube_health_check *checks, size_t i, char *to, size_t size);
 
