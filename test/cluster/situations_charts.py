@@ -10,6 +10,7 @@ import threading
 
 from cluster.cluster import Cluster, condition, eventually, keelson, until
 from cluster.machines import CLIENT
+from cluster.processes import process
 from harness.runner import Skip
 from images import Layer
 from oci_archive import Archive, libraries
@@ -18,6 +19,9 @@ IMAGE = "lab.test/helm:1"
 FILE = "/etc/keelson/manifests/chart.yaml"
 CHARTS = "/apis/helm.cattle.io/v1/namespaces/kube-system/helmcharts"
 FILES = {"Chart.yaml": "{apiVersion: v2, name: demo, version: 1.0.0}", "values.yaml": "{a: chart, b: chart}",
+         "templates/hook.yaml": "{{ if .Values.hangs }}\napiVersion: v1\nkind: Pod\n"
+                                "metadata: {name: hook, annotations: {helm.sh/hook: post-install}}\n"
+                                "spec: {nodeSelector: {a: b}, containers: [{name: c, image: lab.test/none}]}\n{{ end }}\n",
          "templates/map.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {{ .Release.Name }}\ndata:\n"
                                "  values: {{ toJson .Values | quote }}\n  revision: {{ quote .Release.Revision }}\n"}
 INDEX = b"{apiVersion: v1, entries: {demo: [{apiVersion: v2, name: demo, version: 1.0.0, urls: [demo.tgz]}]}}"
@@ -103,10 +107,19 @@ def case_short_charts(c: Cluster) -> None:
 
 
 def case_charts_that_fail(c: Cluster) -> None:
-    """A chart is corrected, and then survives a reboot and the loss of its Job without another run."""
+    """Helm is killed. Another chart is corrected, and then survives a reboot and the loss of its Job without another run."""
     start(c)
     keelson(c.server, "addons", "enable", "helm")
     source = {"repo": f"http://{CLIENT}:8080/open", "chart": "demo"}
+    c.apply(chart("cut", **source, values={"hangs": True}))
+    eventually(lambda: c.get("/api/v1/namespaces/kube-system/pods/hook"))
+    before = c.get("/api/v1/namespaces/kube-system/configmaps/cut")["metadata"]["uid"]
+    c.server.sh(f"kill -9 {process(c.server, 'helm').pid}")
+    await_release(c, "kube-system", "cut", 3, a="chart", b="chart", hangs=True)
+    assert c.get("/api/v1/namespaces/kube-system/configmaps/cut")["metadata"]["uid"] == before
+    c.apply(chart("one", **source, version="2.0.0"))
+    await_state(c, "one", "Retrying")
+    assert '"2.0.0" not found' in keelson(c.server, "addons", "list")
     c.apply(chart("one", **source, version="2.0.0", backOffLimit=1))
     await_state(c, "one", "Failed")
     c.apply(chart("one", **source, driver="secret", serverSide="true", forceConflicts=True, takeOwnership=True, timeout="1m"))

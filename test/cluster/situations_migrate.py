@@ -163,7 +163,8 @@ def case_migrate_kubeadm(c: Cluster, n_workers: int = 2) -> str:
     old_clusters.make_kubeadm(c, add_machines(c, 1, n_workers))
     application, files = Application(c, "/srv/db"), "/etc/kubernetes /var/lib/etcd /var/lib/kubelet/config.yaml"
     before = checksums(c.server, "/etc")
-    assert f"{1 + n_workers} nodes" in keelson(c.server, "migrate", "--dry-run")
+    plan = keelson(c.server, "migrate", "--dry-run")
+    assert f"{1 + n_workers} nodes" in plan and "loses its" not in plan, plan
     refused(c.server, "nothing was changed", "migrate")
     for worker in c.workers:
         refused(worker, "first server", "migrate", "--yes")
@@ -184,7 +185,12 @@ def case_migrate_three_servers(c: Cluster) -> str:
     old_clusters.make_kubeadm(c, add_machines(c, 3, 0))
     application = Application(c, "/srv/db")
     refused(c.server, "--stop on exactly 1 of them", "migrate", "--yes")
+    stopped = f"--stopped={c.servers[1].address}"
+    refused(c.server, "--stop on exactly 1 of them", "migrate", "--yes", stopped)
     keelson(c.servers[1], "migrate", "--stop", "--yes")
+    eventually(lambda: refused(c.server, "--stopped ADDRESS", "migrate", "--yes"))  # etcd may need a new leader
+    migrate(c.server, STEPS, stopped)
+    refused(c.servers[1], "still runs Keelson", "migrate", "--undo", "--yes")
     migrate_all(c, "/etc/kubernetes", is_killed=False)
     application.check(restarts=0)
     check_settings(c)

@@ -20,6 +20,7 @@
 #include "cluster/migrate/origin.h"
 #include "cluster/migrate/takeover.h"
 #include "cluster/plan/paths.h"
+#include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
 #include "cmd.h"
 
@@ -73,13 +74,21 @@ static bool begin(struct migration *m, struct host *h)
     return preflight_check(h) && confirm(m) && save(m, "confirmed") && enroll_begin(h);
 }
 
+/* Much time may have passed since the plan, so the first server checks the others again. */
+static bool stop_old(const struct migration *m)
+{
+    return (handover_has_begun(m->origin) ||
+            (handover_prepare(m->origin) &&
+             (is_past(m, "joining") || old_cluster_depends_on_us(m->origin)))) &&
+           printf("Stopping %s.\n", json_str(m->origin, "unit")) > 0 && handover_stop(m->origin);
+}
+
 static bool make_room(struct migration *m, const struct host *h)
 {
     if (is_past(m, "cleared")) {
         return true;
     }
-    (void)printf("Stopping %s.\n", json_str(m->origin, "unit"));
-    return handover_stop(m->origin) && handover_clear(m->origin, h) &&
+    return stop_old(m) && handover_clear(m->origin, h) &&
            enroll_restore_files(json_find(m->origin, "files")) && save(m, "cleared");
 }
 
@@ -109,7 +118,11 @@ static bool start_first(const struct migration *m, struct host *h)
     api = enroll_first_server(h) ? api_open(HOST_MASTER_CONF, HOST_LOCAL_API) : NULL;
     ok = api != NULL && takeover_objects(h, m->origin, api);
     api_close(api);
-    return ok && printf("Starting the node.\n") > 0 && enroll_finish(h);
+    if (!ok) {
+        return fail("if a webhook is the cause, set its failurePolicy to Ignore; your kubeconfig "
+                    "still works");
+    }
+    return printf("Starting the node.\n") > 0 && enroll_finish(h);
 }
 
 static bool print_invitations(const struct host *h)
@@ -158,6 +171,9 @@ static bool migrate_first(struct migration *m, const struct settings_flags *sett
                                  : fail("this machine needs the command that keelson migrate "
                                         "prints on the first server");
     }
+    for (size_t i = 0; i < m->flags->stopped.n; i++) {
+        json_extend(json_list(m->origin, "stopped"), address_split(m->flags->stopped.items[i]));
+    }
     return enroll_open(&h, "migrate", true) &&
            (h.cluster != NULL || plan_first(m, &h, *settings)) && begin(m, &h) &&
            make_room(m, &h) && copy_store(m, &h) && start_first(m, &h);
@@ -177,6 +193,8 @@ static bool begin_join(struct join_takeover *takeover, struct host *h)
                     json_str(m->origin, "ca"));
     }
     json_push(json_list(m->origin, "steps"), "joining");
+    json_set(m->origin, "peers",
+             address_split(address_without_port(json_str(h->machine, "contact"))));
     return begin(m, h) && make_room(m, h) && printf("Joining the cluster.\n") > 0;
 }
 
@@ -201,15 +219,16 @@ static bool stop(struct migration *m)
     (void)printf(
         "This stops its control plane and kubelet. Its pods keep running, but leave their services "
         "after a minute, and are replaced after five more.\n");
-    return programs_check(programs_own()) && confirm(m) && save(m, "joining") &&
-           handover_stop(m->origin) &&
-           printf("Now run keelson migrate on another server, and then here the command that it "
-                  "prints.\n") > 0;
+    return programs_check(programs_own()) &&
+           (is_past(m, "joining") || old_cluster_find_peers(m->origin)) && confirm(m) &&
+           save(m, "joining") && stop_old(m) &&
+           printf("Now run keelson migrate on the first server, with --stopped and this machine's "
+                  "address.\n") > 0;
 }
 
 /* --- going back ------------------------------------------------------------------------------- */
 
-static bool leave(struct migration *m)
+static bool leave(struct migration *m, bool was_stopped)
 {
     struct host h = {0};
 
@@ -231,27 +250,32 @@ static bool leave(struct migration *m)
             (void)unlink(path);
         }
     }
-    return teardown_run(&h, TEARDOWN_HAND_BACK);
+    return teardown_run(&h, was_stopped ? TEARDOWN_HAND_BACK : TEARDOWN_UNSTARTED);
 }
 
 static bool undo(struct migration *m)
 {
     const char *store = json_str(m->origin, "store");
+    bool was_stopped = handover_has_begun(m->origin);
 
+    if (is_past(m, "joining") && was_stopped && !old_cluster_may_return(m->origin)) {
+        return false;
+    }
     if (*store != '\0' && (files_is_dir(store) ? files_is_empty(store) : !files_exists(store))) {
         return fail("the old data in %s is gone, so this server cannot go back", store);
     }
     (void)printf("This gives the machine back to %s, and restarts its pods. Changes to the "
                  "cluster's objects since the "
-                 "migration are lost; the data in volumes stays. Do this on all servers, and then "
-                 "on the workers.\n",
+                 "migration are lost; the data in volumes stays. Begin with the first server, and "
+                 "end with the workers.\n",
                  json_str(m->origin, "kind"));
     if (!confirm(m)) {
         return false;
     }
     (void)save(m, "undoing");
     /* A pod that has seen our revisions would wait for the old store to reach them. */
-    return (files_exists(HOST_MACHINE) ? leave(m) : teardown_end_pods()) &&
+    return (files_exists(HOST_MACHINE) ? leave(m, was_stopped)
+                                       : !was_stopped || teardown_end_pods()) &&
            handover_resume(m->origin) && files_remove(RECORD) &&
            printf("%s is starting.\n", json_str(m->origin, "unit")) > 0;
 }
@@ -267,7 +291,8 @@ static bool load(struct migration *m)
     }
     if (m->flags->undo || files_exists(HOST_MACHINE)) {
         return fail("this machine %s",
-                    m->flags->undo ? "was not migrated" : "already runs Keelson");
+                    m->flags->undo ? "was not migrated; if it has joined later, use keelson reset"
+                                   : "already runs Keelson");
     }
     m->origin = origin_read(NULL);
     return m->origin != NULL &&

@@ -6,6 +6,7 @@
 
 struct migrate_flags {
     const char *token; /* may be NULL */
+    struct flag_list stopped;
     bool yes;
     bool dry_run;
     bool stop;

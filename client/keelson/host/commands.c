@@ -169,6 +169,8 @@ static const struct flag migrate_flags[] = {
     {NULL, "yes", FLAG_BOOL, &given.migrate.yes, "", "do not ask for confirmation"},
     {NULL, "stop", FLAG_BOOL, &given.migrate.stop, "",
      "only stop this old server, so that another can be the first"},
+    {NULL, "stopped", FLAG_LIST, &given.migrate.stopped, "ADDRESS",
+     "a server on which you ran --stop, or which is gone for good; may be repeated"},
     {NULL, "undo", FLAG_BOOL, &given.migrate.undo, "", "give this machine back to k3s or kubeadm"},
     {NULL, "token", FLAG_STRING, &given.token, "TOKEN", "from the first server ($KEELSON_TOKEN)"},
     FLAG_CONFIG,

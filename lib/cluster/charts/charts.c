@@ -120,6 +120,7 @@ static bool is_done(yyjson_mut_val *job, const struct chart_input *input)
 static bool advance(struct chart *c, yyjson_mut_val *job, const struct chart_input *input)
 {
     const char *state = c->is_deleted ? "Uninstalling" : "Installing";
+    const char *failure;
 
     if (job != NULL &&
         (!text_is(input_of(job), input->hash) || FIELD_IS_SET(meta_of(job), deletionTimestamp))) {
@@ -129,7 +130,9 @@ static bool advance(struct chart *c, yyjson_mut_val *job, const struct chart_inp
         return succeeds(c, chart_job_revoke(c)) &&
                set_state(c, "Failed", "its Job has reached backOffLimit; delete it to try again");
     }
-    return succeeds(c, chart_job_start(c, input, job)) && set_state(c, state, NULL);
+    failure = chart_job_failure(c, job);
+    return succeeds(c, chart_job_start(c, input, job)) &&
+           set_state(c, failure != NULL ? "Retrying" : state, failure);
 }
 
 static bool install(struct chart *c, const struct chart_input *input)

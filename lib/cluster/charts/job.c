@@ -118,6 +118,28 @@ chart_job_start(const struct chart *c, const struct chart_input *input, yyjson_m
                         json_text(input->files)));
 }
 
+const char *chart_job_failure(const struct chart *c, yyjson_mut_val *job)
+{
+    struct api_response r = {0};
+
+    if (job != NULL) {
+        r = api_get(
+            c->api,
+            textf(
+                "/api/v1/namespaces/%s/pods?labelSelector=batch.kubernetes.io/controller-uid%%3D%s",
+                c->space, text_of(FIELD_TEXT(JSON_AS(batchv1_job, job), metadata, uid))));
+    }
+    FIELD_EACH(pod, JSON_AS(corev1_pod_list, r.body), items) {
+        FIELD_EACH(container, pod, status, containerStatuses) {
+            if (FIELD_IS_SET(container, lastState, terminated, message)) {
+                return text_of(
+                    view_trim_space(FIELD_TEXT(container, lastState, terminated, message)));
+            }
+        }
+    }
+    return NULL;
+}
+
 static struct api_response unless_absent(struct api_response r)
 {
     r.ok = r.ok || r.code == 404;

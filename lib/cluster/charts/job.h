@@ -11,6 +11,8 @@ struct api_response chart_job_get(const struct chart *c, const char *action);
  */
 struct api_response
 chart_job_start(const struct chart *c, const struct chart_input *input, yyjson_mut_val *job);
+/* The last output of an attempt that has failed; NULL if none has. `job` may be NULL. */
+const char *chart_job_failure(const struct chart *c, yyjson_mut_val *job);
 /* The Job stays until its pods have ended, so that two never run Helm at once. */
 struct api_response chart_job_delete(const struct chart *c, yyjson_mut_val *job);
 /* Removes the Job's account and permissions, which any pod of the namespace could use. */

@@ -238,9 +238,11 @@ static bool remove_network(bool has_proxy)
 
 bool teardown_run(const struct host *h, enum teardown_mode mode)
 {
-    bool hands_back = mode == TEARDOWN_HAND_BACK;
+    bool has_run = mode != TEARDOWN_UNSTARTED;
+    bool hands_back = mode == TEARDOWN_HAND_BACK || !has_run;
     yyjson_mut_val *found = kube_json_get(h->machine, "found");
-    bool ok = units_remove() && (hands_back ? teardown_end_pods() : teardown_stop_pods()) &&
+    bool ok = units_remove() &&
+              (hands_back ? !has_run || teardown_end_pods() : teardown_stop_pods()) &&
               end_cgroups(RUNTIME_CGROUPS, 0) && end_cgroups(OWN_CGROUPS, 0);
 
     if (!ok) {
@@ -253,7 +255,7 @@ bool teardown_run(const struct host *h, enum teardown_mode mode)
     boot_unmount_run();
     ok = unmount_below(HOST_RUN) && unmount_below(HOST_CONTAINERD) &&
          (hands_back || remove_kubelet_files(found, mode == TEARDOWN_ALL)) &&
-         remove_network(!hands_back || component_runs_on(COMPONENT_PROXY, h)) &&
+         remove_network(!hands_back || (has_run && component_runs_on(COMPONENT_PROXY, h))) &&
          files_clear(HOST_RUN) && admin_remove();
     for (size_t i = 0; ok && teardown_own_paths[i] != NULL; i++) {
         ok = files_clear(teardown_own_paths[i]);

@@ -20,6 +20,7 @@ bool teardown_end_pods(void);
 bool teardown_end_service(const char *unit, const char *folder);
 
 enum teardown_mode {
+    TEARDOWN_UNSTARTED, /* the pods and the network are another installation's */
     TEARDOWN_HAND_BACK, /* the kubelet's folders stay, with the data and mounts of pods */
     TEARDOWN_KEEP_VOLUMES,
     TEARDOWN_ALL,

@@ -122,6 +122,17 @@ static const char *block_path(yyjson_mut_val *origin)
     return textf(HOST_UNITS "/%s.d/keelson-migrated.conf", json_str(origin, "unit"));
 }
 
+bool handover_has_begun(yyjson_mut_val *origin)
+{
+    return files_exists(block_path(origin));
+}
+
+bool handover_prepare(yyjson_mut_val *origin)
+{
+    return !origin_is_k3s(origin) || !runtime_answers(K3S_SOCKET, ANSWER_MS) ||
+           (files_make_dir(HOST_OLD_IMAGES, 0700) && export_images());
+}
+
 /* A condition, because an upgrade of the old package may enable and start its unit again. */
 bool handover_stop(yyjson_mut_val *origin)
 {
@@ -129,11 +140,6 @@ bool handover_stop(yyjson_mut_val *origin)
         textf("# keelson migrate --undo removes this file.\n[Unit]\nConditionPathExists=!%s\n",
               block_path(origin));
 
-    if (origin_is_k3s(origin) && !files_exists(block_path(origin)) &&
-        runtime_answers(K3S_SOCKET, ANSWER_MS) &&
-        !(files_make_dir(HOST_OLD_IMAGES, 0700) && export_images())) {
-        return false;
-    }
     return files_write(block_path(origin), view_str(block), 0644) &&
            run_checked(ARGS("systemctl", "daemon-reload")) &&
            run_checked(ARGS("systemctl", "stop", json_str(origin, "unit"))) &&

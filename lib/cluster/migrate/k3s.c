@@ -19,6 +19,8 @@
     "ccm.yaml, coredns.yaml, local-storage.yaml, metrics-server/*, rolebindings.yaml, "            \
     "runtimes.yaml, traefik.yaml"
 
+#define PROVIDERS "/var/lib/rancher/credentialprovider"
+
 struct k3s {
     yyjson_mut_val *origin;
     yyjson_mut_val *options;
@@ -211,6 +213,8 @@ static bool read_server(struct k3s *k)
     suggest(api, "service-node-port-range", one(k, "service-node-port-range", ""));
     suggest(api, "secure-port", one(k, "https-listen-port", ""));
     read_addons(k);
+    origin_warn(k->origin,
+                "The names of later nodes in CoreDNS, until you add them to its NodeHosts.");
     return read_network(k) && read_store(k) && read_keys(k, api) && read_manifests(k) &&
            origin_take_flags(k->origin, COMPONENT_APISERVER, api) &&
            origin_take_flags(k->origin, COMPONENT_CONTROLLERS,
@@ -231,6 +235,17 @@ static void warn_of_files(struct k3s *k)
             !options_match("*/00-k3s-defaults.conf, */?0-cli-config*", json_str(name, ""))) {
             origin_warn(k->origin, textf("The settings in %s/%s.", folder, json_str(name, "")));
         }
+    }
+}
+
+static void read_credential_providers(struct k3s *k, yyjson_mut_val *kubelet)
+{
+    const char *config = one(k, "image-credential-provider-config", PROVIDERS "/config.yaml");
+    const char *bin = one(k, "image-credential-provider-bin-dir", PROVIDERS "/bin");
+
+    if (has(k, config) && has(k, bin)) {
+        suggest(kubelet, "image-credential-provider-config", config);
+        suggest(kubelet, "image-credential-provider-bin-dir", bin);
     }
 }
 
@@ -255,6 +270,7 @@ static bool read_node(struct k3s *k)
     if (json_find(kubelet, "config") == NULL) { /* the usual limits would evict pods sooner */
         suggest(kubelet, "eviction-hard", "imagefs.available<5%,nodefs.available<5%");
     }
+    read_credential_providers(k, kubelet);
     warn_of_files(k);
     origin_note(k->origin, "It stops k3s on this machine, and copies its images. The pods restart "
                            "once. Volumes stay where they are.");

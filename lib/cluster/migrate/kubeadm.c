@@ -238,7 +238,8 @@ bool kubeadm_read(yyjson_mut_val *origin)
     if (!origin_is_live(origin)) {
         origin_warn(origin, "Add-ons that have the old server's address, until you change it: "
                             "kubectl edit configmap -n kube-system kube-proxy.");
-        return read_server(origin);
+        origin_warn(origin, "The settings of the old kubelets.");
+        return read_server(origin) && origin_take_static_pods(origin, MANIFESTS);
     }
     return (!files_exists(MANIFESTS "/kube-apiserver.yaml") || read_server(origin)) &&
            read_kubelet(origin);

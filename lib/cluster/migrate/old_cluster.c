@@ -1,14 +1,15 @@
 #include "cluster/migrate/old_cluster.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "cluster/installed/address.h"
+#include "cluster/installed/direct.h"
 #include "cluster/installed/programs.h"
+#include "cluster/installed/shared.h"
 #include "cluster/migrate/options.h"
 #include "cluster/migrate/origin.h"
+#include "cluster/plan/paths.h"
 #include "cluster/plan/user_flags.h"
 #include "cluster/script/api.h"
 #include "cluster/script/run.h"
@@ -21,7 +22,7 @@
     "glusterfs, "                                                                                  \
     "photonPersistentDisk, portworxVolume, quobyte, rbd, scaleIO, storageos, vsphereVolume"
 
-enum { CONNECT_S = 3, OLDEST_MINOR = 31 }; /* earlier kubelets hash containers differently */
+enum { OLDEST_MINOR = 31 }; /* earlier kubelets hash containers differently */
 
 typedef void examine_fn(yyjson_mut_val *origin, yyjson_mut_val *object);
 
@@ -53,8 +54,10 @@ static void examine_pod(yyjson_mut_val *origin, yyjson_mut_val *pod)
 {
     FIELD_EACH(volume, JSON_AS(corev1_pod, pod), spec, volumes) {
         examine_source(origin, textf("A volume of the pod %s", name_of(pod)), volume.json);
-        if (options_match("*/run/k3s*", text_of(FIELD_TEXT(volume, hostPath, path)))) {
-            origin_warn(origin, textf("The pod %s uses the runtime of k3s.", name_of(pod)));
+        if (options_match("*/run/k3s*, */k3s/data/*, */k3s/agent/*",
+                          text_of(FIELD_TEXT(volume, hostPath, path)))) {
+            origin_warn(origin, textf("The pod %s uses the runtime or the CNI folders of k3s.",
+                                      name_of(pod)));
         }
     }
     if (FIELD_IS_SET(JSON_AS(corev1_pod, pod), spec, resourceClaims)) {
@@ -149,6 +152,15 @@ static bool examine_version(yyjson_mut_val *origin, struct api *api)
            fail("Keelson takes over Kubernetes from v1.%d to " KUBE_VERSION, OLDEST_MINOR);
 }
 
+static bool try_writing(struct api *api)
+{
+    struct api_response r = api_call(api, "POST", SHARED_SECRETS "?dryRun=All", NULL,
+                                     "{\"metadata\":{\"name\":\"keelson-cluster\"}}");
+
+    return r.ok || r.code == 409 ||
+           fail("the cluster would refuse Keelson's Secrets in kube-system: %s", r.message);
+}
+
 static void take_names(yyjson_mut_val *origin, struct api *api)
 {
     struct api_response r =
@@ -166,7 +178,8 @@ bool old_cluster_examine(yyjson_mut_val *origin)
 {
     struct api *api = api_open(json_str(origin, "api.kubeconfig"),
                                yyjson_mut_get_str(json_find(origin, "api.server")));
-    bool ok = api != NULL && examine_version(origin, api) && examine_lists(origin, api);
+    bool ok = api != NULL && examine_version(origin, api) && examine_lists(origin, api) &&
+              try_writing(api);
 
     if (ok) {
         take_names(origin, api);
@@ -176,21 +189,6 @@ bool old_cluster_examine(yyjson_mut_val *origin)
 }
 
 /* --- the other members of etcd ---------------------------------------------------------------- */
-
-/* One that does not answer at all may come back, and so counts as running. */
-static bool is_stopped(const char *endpoint)
-{
-    const struct timeval limit = {.tv_sec = CONNECT_S};
-    const char *port = strrchr(endpoint, ':');
-    const union address_socket at = address_to_socket(
-        address_without_port(endpoint), port == NULL ? 0 : (unsigned)strtoul(port + 1, NULL, 10));
-    int fd = socket(at.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    bool is_refused = setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
-                      connect(fd, &at.any, sizeof at) != 0 && errno == ECONNREFUSED;
-
-    (void)close(fd);
-    return is_refused;
-}
 
 static yyjson_mut_val *ask_etcd(yyjson_mut_val *origin, const char *verb, const char *object)
 {
@@ -208,34 +206,74 @@ static yyjson_mut_val *ask_etcd(yyjson_mut_val *origin, const char *verb, const 
     return answer;
 }
 
+bool old_cluster_find_peers(yyjson_mut_val *origin)
+{
+    yyjson_mut_val *answer =
+        json_find(origin, "etcd") != NULL ? ask_etcd(origin, "member", "list") : jsonf("{}");
+    yyjson_mut_val *members = json_find(answer, "members");
+
+    json_set(origin, "peers", jsonf("[]"));
+    JSON_EACH(member, yyjson_mut_arr_size(members) > 1 ? members : NULL) {
+        const char *url = options_last(member, "peerURLs", "");
+        const char *address =
+            address_without_port(strstr(url, "//") != NULL ? strstr(url, "//") + 2 : url);
+
+        if (!kube_json_get_bool(member, "isLearner") && address_interface(address) == NULL) {
+            json_push(json_list(origin, "peers"), address);
+        }
+    }
+    return answer != NULL;
+}
+
+static bool listens(const char *address, const char *port)
+{
+    const char *endpoint = textf("%s:%s", address_host(address), port);
+
+    return !kube_json_is_empty(direct_reachable(jsonf("[%s]", text_quoted(endpoint)), NULL));
+}
+
 bool old_cluster_depends_on_us(yyjson_mut_val *origin)
 {
-    yyjson_mut_val *members;
     const char *running = "";
     size_t n_running = 0;
-    size_t n_voters = 0;
+    size_t n_allowed;
 
-    if (json_find(origin, "etcd") == NULL) {
-        return true;
+    if (!old_cluster_find_peers(origin)) {
+        return false;
     }
-    members = json_find(ask_etcd(origin, "member", "list"), "members");
-    JSON_EACH(member, members) {
-        const char *url = options_last(member, "peerURLs", "");
-        const char *endpoint = strstr(url, "//") != NULL ? strstr(url, "//") + 2 : url;
-        bool votes = !kube_json_get_bool(member, "isLearner");
+    n_allowed = (yyjson_mut_arr_size(json_find(origin, "peers")) + 1) / 2;
+    /* Silence alone is no proof: that server may be booting. */
+    JSON_EACH(peer, json_find(origin, "peers")) {
+        const char *address = json_str(peer, "");
 
-        n_voters += votes;
-        if (votes && address_interface(address_without_port(endpoint)) == NULL &&
-            !is_stopped(endpoint)) {
-            running = textf("%s %s", running, address_without_port(endpoint));
+        if (!json_has(json_find(origin, "stopped"), address) || listens(address, HOST_PEER_PORT)) {
+            running = textf("%s %s", running, address);
             n_running++;
         }
     }
-    if (n_voters > 1 && n_running > n_voters / 2) {
-        return fail("the other servers would go on without this one. First run keelson migrate "
-                    "--stop on exactly %zu of them:%s",
-                    n_running - n_voters / 2, running);
+    if (n_running > n_allowed) {
+        return fail("the other servers could go on without this one. Run keelson migrate --stop on "
+                    "exactly %zu of them, "
+                    "and name each here with --stopped ADDRESS:%s",
+                    n_running - n_allowed, running);
     }
     /* After a linearizable read this member has caught up, and each later write needs its vote. */
-    return members != NULL && ask_etcd(origin, "get", "health") != NULL;
+    return n_allowed == 0 || ask_etcd(origin, "get", "health") != NULL;
+}
+
+bool old_cluster_may_return(yyjson_mut_val *origin)
+{
+    JSON_EACH(peer, json_find(origin, "api") != NULL ? json_find(origin, "peers") : NULL) {
+        const char *address = json_str(peer, "");
+        struct api *api = api_open(json_str(origin, "api.kubeconfig"),
+                                   textf("https://%s:" HOST_API_PORT, address_host(address)));
+        bool is_migrated = api != NULL && api_once(api, "GET", SHARED_CLUSTER, NULL).ok;
+
+        api_close(api);
+        if (is_migrated) {
+            return fail("the server %s still runs Keelson; run keelson migrate --undo there first",
+                        address);
+        }
+    }
+    return true;
 }

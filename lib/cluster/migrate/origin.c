@@ -92,23 +92,32 @@ void origin_add_file(yyjson_mut_val *origin, const char *name, struct kvs_view c
 
 bool origin_take_static_pods(yyjson_mut_val *origin, const char *folder)
 {
-    JSON_EACH(entry, files_list(folder)) {
+    JSON_EACH(entry, files_list(origin_path(origin, folder))) {
         const char *name = json_str(entry, "");
         const char *path = textf("%s/%s", folder, name);
-        yyjson_mut_val *pod = json_from_yaml(files_read(path), NULL);
+        const char *text = *name == '.' || files_is_dir(origin_path(origin, path))
+                               ? ""
+                               : origin_text(origin, path);
 
+        if (text == NULL) {
+            return false;
+        }
         /* By its content, since a copy such as etcd.yaml.orig would run too. */
-        if (*name != '.' && !files_is_dir(path) &&
-            !options_match("etcd, kube-apiserver, kube-controller-manager, kube-scheduler",
-                           json_str(pod, "metadata.name"))) {
-            if (origin_text(origin, path) == NULL) {
-                return false;
-            }
-            origin_add_file(origin, textf("static-pods/%s", name), files_read(path));
-            json_set_str(origin_flags(origin, COMPONENT_KUBELET), "pod-manifest-path",
-                         HOST_ETC "/static-pods");
+        if (*text == '\0' ||
+            options_match("etcd, kube-apiserver, kube-controller-manager, kube-scheduler",
+                          json_str(json_from_yaml(view_str(text), NULL), "metadata.name"))) {
+            continue;
+        }
+        if (origin_is_live(origin)) {
+            origin_add_file(origin, textf("static-pods/%s", name), view_str(text));
+            origin_note(origin,
+                        "It recreates your static pods, which lose their emptyDir volumes.");
+        } else {
+            origin_warn(origin, textf("The static pod in %s.", path));
         }
     }
+    json_set_str(origin_flags(origin, COMPONENT_KUBELET), "pod-manifest-path",
+                 HOST_ETC "/static-pods");
     return true;
 }
 

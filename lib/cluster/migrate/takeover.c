@@ -147,7 +147,7 @@ static bool inherit_chart(yyjson_mut_val *origin, struct api *api, yyjson_mut_va
                            text_of(FIELD_TEXT(meta_of(chart), namespace)),
                            text_of(FIELD_TEXT(meta_of(chart), name))));
     bool is_installed =
-        !job.ok || FIELD_IS_SET(JSON_AS(batchv1_job, job.body), status, completionTime);
+        job.code == 404 || FIELD_IS_SET(JSON_AS(batchv1_job, job.body), status, completionTime);
     yyjson_mut_val *patch = jsonf("{\"metadata\":{\"annotations\":{\"" CHARTS_MANAGED_BY
                                   "\":null,\"" CHARTS_INPUT "\":\"%s\"}}}",
                                   is_installed ? CHARTS_INHERITED : "");
@@ -155,6 +155,9 @@ static bool inherit_chart(yyjson_mut_val *origin, struct api *api, yyjson_mut_va
     if (!options_match("helm-controller, k3s",
                        text_of(kube_json_get_str(notes, CHARTS_MANAGED_BY)))) {
         return true;
+    }
+    if (!job.ok && job.code != 404) {
+        return fail("cannot read the Job of a chart: %s", job.message);
     }
     embed_chart(origin, json_find(chart, "spec"), patch);
     return api_patch(api, path_of(CHARTS_API "/helmcharts", chart), json_text(patch));

@@ -6,6 +6,10 @@ export HOME=/tmp
 # shellcheck source=/dev/null
 . ./settings
 
+status() {
+    helm status "$RELEASE" 2>/dev/null | sed -n "/^$1: /{s///p;q;}"
+}
+
 uninstall() {
     helm uninstall "$RELEASE" --ignore-not-found --wait --timeout="$TIMEOUT"
 }
@@ -14,15 +18,17 @@ if [ "$ACTION" = delete ]; then
     uninstall
     exit
 fi
-state=$(helm status "$RELEASE" 2>/dev/null | sed -n '/^STATUS: /{s///p;q;}')
+state=$(status STATUS)
 case $POLICY:$state in
 *: | *:deployed) ;;
 abort:*)
-    echo "The release is in the state $state, and the failurePolicy is abort. Roll it back or uninstall it." >&2
+    echo "The failurePolicy is abort, so roll back or uninstall this $state release: $(status DESCRIPTION)" >&2
     exit 1
     ;;
 *:pending-upgrade | *:pending-rollback) helm rollback "$RELEASE" --timeout="$TIMEOUT" ;;
-*:pending-install | *:uninstalling | reinstall:failed) uninstall ;;
+*:uninstalling | reinstall:pending-install | reinstall:failed) uninstall ;;
+# A rollback to the same revision ends that state. Uninstalling would also delete objects that the chart has taken over.
+*:pending-install) helm rollback "$RELEASE" "$(status REVISION)" --no-hooks --timeout="$TIMEOUT" ;;
 esac
 # The password must not be an argument, which all users of the node can read.
 if [ -e password ]; then
