@@ -415,6 +415,7 @@ def case_two_servers_on_three_nodes(server):
         pair = [ApiServer(server.binary, urls).share_token_key(), ApiServer(server.binary, urls).share_token_key()]
         try:
             for one in pair:
+                one.keeps_connections = False  # the updates and their retries must outlast the kills
                 one.start()
             for i in range(30):
                 create(pair[i % 2], f"c{i}")
@@ -451,4 +452,5 @@ def _count_through_both(pair, cluster):
                 cluster.nodes[0].kill()
             if i == 40:
                 cluster.nodes[0].start()
+    cluster.nodes[0].wait_ready()  # until then, SIGTERM would kill it
     return counted
