@@ -186,6 +186,11 @@ class Node:
     def signal(self, number):
         self.process.send_signal(number)
 
+    def handles_sigterm(self):
+        """A member that is still opening its data does not, although it may already log and answer."""
+        with open(f"/proc/{self.process.pid}/status", "rb") as status:
+            return bool(int(status.read().split(b"SigCgt:")[1].split()[0], 16) >> (signal.SIGTERM - 1) & 1)
+
     def pause(self):
         """Returns when all threads have stopped: on a busy machine they run on for a while after the signal."""
         self.signal(signal.SIGSTOP)
@@ -289,6 +294,7 @@ class Cluster:
     def _end_in_order(self):
         """SIGTERM to all that still run, so that leaks are looked for. Returns what went wrong."""
         running = [n for n in self.nodes if n.is_running()]
+        starting = [n for n in running if not n.handles_sigterm()]
         for node in running:
             node.resume()
             node.signal(signal.SIGTERM)
@@ -299,7 +305,7 @@ class Cluster:
                 status = node.process.wait(max(0.1, end - time.monotonic()))
             except subprocess.TimeoutExpired:
                 status = f"none within {READY_S:g} s"
-            if status != 0:
+            if status != 0 and not (status == -signal.SIGTERM and node in starting):
                 wrong.append(f"{node.name}: exit status after SIGTERM: {status}")
         return wrong
 

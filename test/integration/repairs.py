@@ -3,7 +3,6 @@ import contextlib
 import os
 import random
 import shutil
-import signal
 import socket
 import struct
 import subprocess
@@ -50,11 +49,7 @@ def cluster_with_needle(server: str, n: int = 3, megabytes: int = 0, *flags: str
 
 def stop_in_order(node: Node) -> None:
     """The thread of a repair may write to the log before the main thread has its signal handlers."""
-    def handles_sigterm() -> bool:
-        caught = damage.read(f"/proc/{node.process.pid}/status").split(b"SigCgt:")[1].split()[0]
-        return bool(int(caught, 16) >> (signal.SIGTERM - 1) & 1)
-
-    wait_until(handles_sigterm, READY_S, "a handler for SIGTERM")
+    wait_until(node.handles_sigterm, READY_S, "a handler for SIGTERM")
     assert node.stop(READY_S) == 0
 
 

@@ -452,5 +452,4 @@ def _count_through_both(pair, cluster):
                 cluster.nodes[0].kill()
             if i == 40:
                 cluster.nodes[0].start()
-    cluster.nodes[0].wait_ready()  # until then, SIGTERM would kill it
     return counted
