@@ -5,6 +5,7 @@
 #include "kube/control/controllers/storage/pod_claims.h"
 #include "kube/control/controllers/settle.h"
 #include "kube/control/controllers/sync.h"
+#include "kube/object/json/fields.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/volume/attributes.h"
 
@@ -35,6 +36,20 @@ static void protect(struct control_sync *s,
 
 /* --- claims ----------------------------------------------------------------------------------- */
 
+/* A pod that has stopped no longer holds its ephemeral volumes. If it is deleted in the foreground,
+ * it waits for them. */
+static bool has_let_go(struct corev1_pod pod, struct kvs_view claim)
+{
+    yyjson_mut_val *grace = FIELD(pod, metadata, deletionGracePeriodSeconds).json;
+
+    FIELD_EACH(volume, pod, spec, volumes) {
+        if (view_equal(FIELD_TEXT(volume, persistentVolumeClaim, claimName), claim)) {
+            return false;
+        }
+    }
+    return kube_json_is_set(grace) && yyjson_mut_get_sint(grace) == 0;
+}
+
 static bool
 pod_uses_claim(struct control_sync *s, const struct kube_item *pod, struct kvs_view claim)
 {
@@ -42,7 +57,8 @@ pod_uses_claim(struct control_sync *s, const struct kube_item *pod, struct kvs_v
 
     /* Before that no kubelet will start it: the claim is being deleted. */
     return kube_item_field(pod, VIEW_LITERAL("spec.nodeName"), &node) && node.len > 0 &&
-           pod_names_claim(s, pod, claim);
+           pod_names_claim(s, pod, claim) &&
+           !(pod->is_deleting && has_let_go(JSON_AS(corev1_pod, control_read(s, pod)), claim));
 }
 
 static void claim_sync(struct control_sync *s, struct kvs_view key)
@@ -76,7 +92,7 @@ static void claim_sync(struct control_sync *s, struct kvs_view key)
     }
 }
 
-/* A pod that has gone may have been the last: the claims of its namespace that wait look again. */
+/* A pod that has ended may have been the last: the claims of its namespace that wait look again. */
 static void
 claim_map_pod(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
 {
@@ -84,7 +100,8 @@ claim_map_pod(struct control_map *m, const struct kube_item *old, const struct k
     struct kube_keymap_at at;
     const struct kube_item *claim;
 
-    if (now != NULL || claims->objects.count == 0 || !pod_may_have_claims(old)) {
+    if (old == NULL || (now != NULL && !now->is_deleting) || claims->objects.count == 0 ||
+        !pod_may_have_claims(old)) {
         return;
     }
     at = kube_keymap_seek(&claims->objects, view_make(old->key.data, old->namespace.len + 1));
