@@ -269,7 +269,9 @@ def case_custom_objects_go_first(server):
     code, ending = server.call("DELETE", f"{DEFINITIONS}/widgets.example.com")
     expect(code == 200 and ending["metadata"]["deletionTimestamp"], ending)
     wait_until(lambda: server.call("GET", f"{WIDGETS}/two")[0] == 404, STEP_S, "objects deleted")
-    refused(server.call("POST", WIDGETS, widget("three")), 405, "MethodNotAllowed")
+    refused(server.call("POST", WIDGETS, widget("three")), 403, "Forbidden")
+    refused(server.call("PATCH", f"{WIDGETS}/three?fieldManager=a", widget("three"), "application/apply-patch+yaml"), 403,
+            "Forbidden")
     expect(condition(server, "widgets.example.com", "Terminating") == "True", "it waits")
     server.call("PATCH", f"{WIDGETS}/one", {"metadata": {"finalizers": None}}, "application/merge-patch+json")
     wait_until(lambda: server.call("GET", f"{DEFINITIONS}/widgets.example.com")[0] == 404, STEP_S, "the definition gone")

@@ -138,7 +138,13 @@ static bool admit_goes_on(const struct kube_admission *a)
 
 int kube_admission_mutate(struct kube_admission *a)
 {
+    const struct kube_resource *r = a->route->resource;
+
     admit_begin(a);
+    if (a->operation == KUBE_OPERATION_CREATE && r->custom != NULL &&
+        (r->verbs & KUBE_VERB_CREATE) == 0) {
+        admit_forbid(a, "create not allowed while custom resource definition is terminating");
+    }
     for (unsigned i = 0; i < KUBE_PLUGIN_COUNT && admit_goes_on(a); i++) {
         if (plugins[i].mutate != NULL && (a->plugins & (1u << i)) != 0) {
             plugins[i].mutate(a);

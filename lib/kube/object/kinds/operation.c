@@ -122,7 +122,9 @@ const struct kube_operation_rule *kube_operation_rule(const struct kube_route *r
 {
     unsigned verb = kube_action_verb(route->action);
 
-    return route->sub == KUBE_SUB_NONE && (route->resource->verbs & verb) == 0
+    /* While a definition is being deleted, admission refuses new objects with that reason. */
+    return route->sub == KUBE_SUB_NONE && route->resource->custom == NULL &&
+                   (route->resource->verbs & verb) == 0
                ? NULL
                : rule_find(route, verb);
 }
