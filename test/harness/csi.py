@@ -71,6 +71,7 @@ class Driver:
         self.topology = {f"topology.{name}/node": node}
         self.capabilities = (STAGE, STATS, EXPAND)
         self.volumes_max = 7
+        self.mounts = True  # or it only makes the pod's folder
         self.failures = {}  # by method: what its next call fails with
         self.late_failures = set()  # methods whose next call does its work, and fails then
         self.refusals = {}  # by (method, volume): the status code of every such call
@@ -158,7 +159,8 @@ class Driver:
                 _bind(attach_loop(self.image(request.volume_id)), request.target_path)
         else:
             os.mkdir(request.target_path)  # the folder around it is the kubelet's task
-            _bind(request.staging_target_path or self.folder(request.volume_id), request.target_path, request.readonly)
+            if self.mounts:
+                _bind(request.staging_target_path or self.folder(request.volume_id), request.target_path, request.readonly)
         return _M["Nothing"]()
 
     @staticmethod

@@ -44,6 +44,9 @@ NEEDED: dict[str, dict[str, tuple[str, ...]]] = {
         "kubelet_pod_start_duration_seconds": (
             "", "0.5 1 2 3 4 5 6 8 10 20 30 45 60 120 180 240 300 360 480 600 900 1200 1800 2700 3600"),
         "kubelet_pod_worker_duration_seconds": ("operation_type", DEFAULT_BOUNDS),
+        "storage_operation_duration_seconds": ("migrated operation_name status volume_plugin",
+                                               "0.1 0.25 0.5 1 2.5 5 10 15 25 50 120 300 600"),
+        "volume_manager_total_volumes": ("plugin_name state",),
         "kubelet_running_pods": ("",),
         "kubelet_runtime_operations_total": ("operation_type",),
         **{f"kubelet_volume_stats_{name}": (CLAIM,)

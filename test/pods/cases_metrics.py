@@ -74,11 +74,15 @@ def case_node(s):
         equal(s.wait_phase("full", "Failed")["reason"], "Evicted")
         page = scrape(s)
         page.check("kubelet")
+        local = "kubernetes.io/local-volume"
+        for state in "desired", "actual":
+            assert page.sum("volume_manager_total_volumes", plugin_name=local, state=f"{state}_state_of_world") >= 2
         for name, labels, least in (("kubelet_evictions", {"eviction_signal": "emptydirfs.limit"}, 1),
                                     ("kubelet_pod_start_duration_seconds_count", {}, 3),
                                     ("kubelet_pod_worker_duration_seconds_count", {"operation_type": "create"}, 3),
                                     ("kubelet_cgroup_manager_duration_seconds_count", {"operation_type": "create"}, 3),
                                     ("rest_client_request_duration_seconds_count", {"verb": "POST"}, 1),
+                                    ("storage_operation_duration_seconds_count", {"volume_plugin": local, "status": "success"}, 2),
                                     ("kubelet_pleg_relist_duration_seconds_count", {}, 1),
                                     ("kubelet_runtime_operations_total", {"operation_type": "run_podsandbox"}, 3)):
             assert page.sum(name, **labels) - (before.sum(name, **labels) or 0) >= least, name

@@ -80,8 +80,10 @@ struct references_wait {
 
 /* measures.h */
 struct pod_timing {
-    const char *operation; /* the worker's current operation; NULL: idle */
-    uint64_t since_ns;     /* when that began */
+    const char *operation;  /* the worker's current operation; NULL: idle */
+    uint64_t since_ns;      /* when that began */
+    uint64_t mount_ns;      /* when the current step of tally.h began */
+    unsigned n_mount_steps; /* that have succeeded */
     bool has_worked;
     bool has_started;        /* it has left the phase Pending */
     bool is_starting_userns; /* counted as started, and not yet as failed */
@@ -589,6 +591,7 @@ struct measures_state {
     struct metrics_family evictions;
     struct metrics_family failures;
     struct metrics_family cgroups;
+    struct metrics_family mounts;
     uint64_t relist_ns; /* start of the last poll; 0: none yet */
     uint64_t userns_starts;
     uint64_t userns_errors;

@@ -171,8 +171,11 @@ int kubelet_claim_path(yyjson_mut_val *claim,
                            kube_meta_name(bound), "\" : no matching NodeSelectorTerms");
     }
     if (kube_json_is_set(kube_json_get(spec, "csi"))) {
-        *ret = (struct kubelet_claimed){
-            .volume = kube_meta_name(bound), .csi = bound, .is_block = is_block, .group = group};
+        *ret = (struct kubelet_claimed){.volume = kube_meta_name(bound),
+                                        .spec = spec,
+                                        .csi = bound,
+                                        .is_block = is_block,
+                                        .group = group};
         return 0;
     }
     if ((host != NULL || is_flex || kube_json_is_set(nfs)) && is_block) {
@@ -188,6 +191,7 @@ int kubelet_claim_path(yyjson_mut_val *claim,
     if (kube_json_is_set(nfs) || is_flex || volume_is_disk(spec)) {
         *ret = (struct kubelet_claimed){
             .volume = kube_meta_name(bound),
+            .spec = spec,
             .nfs = nfs,
             .external = kube_json_is_set(nfs) ? NULL : spec,
             .is_block = is_block,
@@ -202,6 +206,7 @@ int kubelet_claim_path(yyjson_mut_val *claim,
                            " has a type that this kubelet does not support");
     }
     *ret = (struct kubelet_claimed){.volume = kube_meta_name(bound),
+                                    .spec = spec,
                                     .mount_options = options,
                                     .fs_type = kube_json_get_str(local, "fsType"),
                                     .group = group,

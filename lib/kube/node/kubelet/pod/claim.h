@@ -11,6 +11,7 @@
 
 struct kubelet_claimed {
     struct kvs_view volume;        /* name of the PersistentVolume */
+    yyjson_mut_val *spec;          /* of the PersistentVolume */
     yyjson_mut_val *host_path;     /* NULL: it is a local volume */
     bool is_made;                  /* the kubelet creates it on first use; `host_path` is NULL */
     bool is_block;                 /* a device, not a file system */

@@ -187,4 +187,14 @@ bool csi_release(struct kubelet *k, const char *uid);
 void csi_release_resume(struct kubelet *k, const char *driver);
 void csi_release_close(struct kubelet *k);
 
+/* --- csi_mount.c and csi_grow.c --------------------------------------------------------------- */
+
+/* False if the driver may still be working on the call that failed. */
+static inline bool csi_is_final(enum rpc_status failure)
+{
+    return failure != RPC_CANCELED && failure != RPC_DEADLINE_EXCEEDED &&
+           failure != RPC_UNAVAILABLE && failure != RPC_RESOURCE_EXHAUSTED &&
+           failure != RPC_ABORTED;
+}
+
 #endif

@@ -1,7 +1,8 @@
 /* Expansion of volumes. The resizer marks the claim when the file system must be expanded:
  *
- *   claim: FileSystemResizePending --> size of the PersistentVolume --> secret
- *     --> wait for turn --> NodeExpandVolume --> claim: its new size */
+ *   claim: FileSystemResizePending --> size of the PersistentVolume
+ *     --> claim: NodeResizeInProgress --> secret --> wait for turn --> NodeExpandVolume
+ *     --> claim: its new size */
 #include <stdio.h>
 
 #include "base/alloc.h"
@@ -9,6 +10,8 @@
 #include "base/attr.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/pod/claim.h"
+#include "kube/object/json/fields.h"
+#include "kube/object/json/lists.h"
 #include "kube/object/text/quantity.h"
 
 struct growth {
@@ -20,6 +23,8 @@ struct growth {
     yyjson_mut_doc *doc; /* in the arena; owns the fetched objects */
     yyjson_mut_val *volume;
     struct kvs_view claim; /* its name */
+    struct corev1_persistent_volume_claim object;
+    const char *failure; /* that keeps a new pod waiting; may be NULL */
     struct csi_source source;
     struct csi_pairs secrets;
     struct csi_turn turn;
@@ -33,7 +38,7 @@ static void growth_end(struct growth *g, const char *why)
     kvs_free(g);
 }
 
-enum { TEXT_BYTES = 900 };
+enum { TEXT_BYTES = 900, CONFLICT = 409 };
 
 static void
 tell_failure(struct growth *g, const char *reason, const char *why, char text[TEXT_BYTES])
@@ -94,23 +99,43 @@ static yyjson_mut_val *take(struct growth *g, const struct kube_call *call, cons
 /* The pod does not depend on it. After a failure the claim still asks, so a refresh retries. */
 static void claim_told(void *ctx, const struct kube_call *call)
 {
+    struct growth *g = ctx;
+
     (void)call;
-    growth_end(ctx, NULL);
+    growth_end(g, g->failure);
 }
 
-static void tell_claim(struct growth *g, struct buf *body)
+static void tell_claim(struct growth *g, struct buf *body, api_answer_fn *answer)
 {
     struct buf path;
 
     buf_init(&path);
     buf_printf(&path, "/api/v1/namespaces/%s/persistentvolumeclaims/%.*s/status",
                g->pod->worker->namespace, PRINT_VIEW(g->claim));
-    api_send(g->pod->kubelet, "PATCH", API_MERGE, &path, body, claim_told, g);
+    api_send(g->pod->kubelet, "PATCH", API_MERGE, &path, body, answer, g);
 }
 
 static struct kvs_view size_of(struct growth *g)
 {
     return kube_json_get_str(kube_json_get(g->source.spec, "capacity"), "storage");
+}
+
+/* After a repeated failure, the user may ask for another size. The resizer takes that up only once
+ * the present one is marked as infeasible. */
+static bool is_infeasible(struct growth *g, enum rpc_status status)
+{
+    yyjson_mut_val *requests = FIELD(g->object, spec, resources, requests).json;
+    struct kube_quantity wanted;
+    struct kube_quantity size;
+
+    if (status == RPC_INVALID_ARGUMENT || status == RPC_OUT_OF_RANGE || status == RPC_NOT_FOUND) {
+        return true;
+    }
+    return kube_json_list_find(FIELD(g->object, status, conditions).json, "type",
+                               view_str("NodeResizeError")) != NULL &&
+           kube_quantity_parse(kube_json_get_str(requests, "storage"), &wanted, NULL) == 0 &&
+           kube_quantity_parse(size_of(g), &size, NULL) == 0 &&
+           kube_quantity_value(&wanted) != kube_quantity_value(&size);
 }
 
 /* As in Kubernetes, the pod gets the old size if the driver cannot expand a volume that is in use,
@@ -124,18 +149,23 @@ static void expansion_failed(struct growth *g, const struct csi_result *result)
     (void)snprintf(why, sizeof why, "rpc error: code = %s desc = %.400s",
                    rpc_status_name(result->status), result->text);
     tell_failure(g, "VolumeResizeFailed", why, text);
-    if (result->status != RPC_INVALID_ARGUMENT && result->status != RPC_OUT_OF_RANGE &&
-        result->status != RPC_NOT_FOUND) {
-        growth_end(g, result->status == RPC_FAILED_PRECONDITION ? NULL : text);
+    if (!csi_is_final(result->status)) {
+        growth_end(g, text);
         return;
     }
     buf_init(&body);
-    buf_append_str(&body, "{\"status\":{\"allocatedResourceStatuses\":"
-                          "{\"storage\":\"NodeResizeInfeasible\"},\"conditions\":["
-                          "{\"type\":\"NodeResizeError\",\"status\":\"True\",\"message\":");
+    buf_append_str(&body, "{\"status\":{");
+    if (is_infeasible(g, result->status)) {
+        buf_append_str(&body,
+                       "\"allocatedResourceStatuses\":{\"storage\":\"NodeResizeInfeasible\"},");
+    } else if (result->status != RPC_FAILED_PRECONDITION) {
+        g->failure = arena_printf(&g->arena, "%s", text).data;
+    }
+    buf_append_str(
+        &body, "\"conditions\":[{\"type\":\"NodeResizeError\",\"status\":\"True\",\"message\":");
     buf_append_json(&body, view_str(why));
     buf_append_str(&body, "}]}}");
-    tell_claim(g, &body);
+    tell_claim(g, &body, claim_told);
 }
 
 static void expanded(void *ctx, const struct csi_result *result)
@@ -159,8 +189,9 @@ static void expanded(void *ctx, const struct csi_result *result)
     buf_append_str(&body, "},\"allocatedResourceStatuses\":{\"storage\":null},\"conditions\":["
                           "{\"$patch\":\"delete\",\"type\":\"FileSystemResizePending\"},"
                           "{\"$patch\":\"delete\",\"type\":\"NodeResizeError\"},"
+                          "{\"$patch\":\"delete\",\"type\":\"ControllerResizeError\"},"
                           "{\"$patch\":\"delete\",\"type\":\"Resizing\"}]}}");
-    tell_claim(g, &body);
+    tell_claim(g, &body, claim_told);
 }
 
 /* --- the driver ------------------------------------------------------------------------------- */
@@ -222,12 +253,48 @@ static void secret_known(void *ctx, const struct kube_call *call)
     }
 }
 
+static void fetch_secret(struct growth *g)
+{
+    yyjson_mut_val *ref = kube_json_get(g->source.source, "nodeExpandSecretRef");
+
+    if (kube_json_is_set(ref)) {
+        get(g, kube_json_get_str(ref, "namespace"), "secrets", kube_json_get_str(ref, "name"),
+            secret_known);
+    } else {
+        expand_in_turn(g);
+    }
+}
+
+static void progress_marked(void *ctx, const struct kube_call *call)
+{
+    struct growth *g = ctx;
+
+    if (g->pod->kubelet->stopping || (call->status == 0 && call->code == CONFLICT)) {
+        growth_end(g, "MountVolume.NodeExpandVolume found the claim changed, and will try again");
+    } else {
+        fetch_secret(g);
+    }
+}
+
+/* The resizer leaves a claim with this mark alone. */
+static void mark_progress(struct growth *g)
+{
+    struct buf body;
+
+    buf_init(&body);
+    buf_append_str(&body, "{\"metadata\":{\"resourceVersion\":");
+    buf_append_json(&body, kube_json_str(FIELD(g->object, metadata, resourceVersion).json));
+    buf_append_str(
+        &body,
+        "},\"status\":{\"allocatedResourceStatuses\":{\"storage\":\"NodeResizeInProgress\"}}}");
+    tell_claim(g, &body, progress_marked);
+}
+
 /* The volume is fetched again because the cached one has the old size. */
 static void bound_known(void *ctx, const struct kube_call *call)
 {
     struct growth *g = ctx;
     yyjson_mut_val *bound = take(g, call, "cannot fetch the PersistentVolume");
-    yyjson_mut_val *ref;
     char text[TEXT_BYTES];
 
     if (bound == NULL) {
@@ -237,15 +304,14 @@ static void bound_known(void *ctx, const struct kube_call *call)
         growth_fail(g, "cannot read the volume");
         return;
     }
-    ref = kube_json_get(g->source.source, "nodeExpandSecretRef");
     if (g->source.readonly) {
         tell_failure(g, "FileSystemResizeFailed", "requested read-only file system", text);
         growth_end(g, NULL);
-    } else if (kube_json_is_set(ref)) {
-        get(g, kube_json_get_str(ref, "namespace"), "secrets", kube_json_get_str(ref, "name"),
-            secret_known);
+    } else if (kube_json_is(FIELD(g->object, status, allocatedResourceStatuses).json, "storage",
+                            "NodeResizePending")) {
+        mark_progress(g);
     } else {
-        expand_in_turn(g);
+        fetch_secret(g);
     }
 }
 
@@ -281,6 +347,7 @@ static void claim_known(void *ctx, const struct kube_call *call)
     }
     claim = take(g, call, "cannot read the claim");
     if (claim != NULL && is_pending(claim)) {
+        g->object.json = claim;
         get(g, view_make(NULL, 0), "persistentvolumes",
             kube_json_get_str(kube_json_get(claim, "spec"), "volumeName"), bound_known);
     } else if (claim != NULL) {

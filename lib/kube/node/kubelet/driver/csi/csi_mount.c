@@ -57,8 +57,9 @@ struct csi_mounts {
     struct csi_pairs publish_secrets;
     yyjson_mut_val *tokens; /* by audience */
     size_t n_tokens;
-    unsigned n_checks; /* of the attachment, for an exhausted limit */
-    bool awaits;       /* waiting for the attachment */
+    unsigned n_checks;   /* of the attachment, for an exhausted limit */
+    bool awaits;         /* waiting for the attachment */
+    bool is_first_stage; /* no earlier call can have staged the volume */
     char stage[PATH_BYTES];
     char target[PATH_BYTES];
 };
@@ -560,6 +561,9 @@ static void staged(void *ctx, const struct csi_result *result)
 
     csi_stage_folder(m->kubelet, m->source.driver, m->source.handle, folder);
     if (result->status != RPC_OK) {
+        if (m->is_first_stage && csi_is_final(result->status)) {
+            (void)csi_folder_remove(folder, "globalmount"); /* so that it is not unstaged */
+        }
         fail_call(m, "MountVolume.MountDevice", result);
     } else if (csi_note_write(m->kubelet, folder, &m->source, false, false, NULL, &error) != 0) {
         mounts_fail(m, "MountVolume.MountDevice", "%s", error.msg);
@@ -592,6 +596,7 @@ static bool step_stage(struct csi_mounts *m)
     if (csi_is_ready(folder, "globalmount")) {
         return true;
     }
+    m->is_first_stage = csi_note_read(folder, &m->arena) == NULL;
     if (csi_note_write(m->kubelet, folder, &m->source, false, true, NULL, &error) != 0 ||
         folder_make(m->stage, 0750, &error) != 0) {
         mounts_fail(m, "MountVolume.MountDevice", "%s", error.msg);
@@ -724,6 +729,18 @@ static yyjson_mut_val *bound_of(struct csi_mounts *m, yyjson_mut_val *volume)
     return bound != NULL ? kube_json_copy(m->edit.doc, bound) : NULL;
 }
 
+/* A driver may just write files. Then the sandbox shows that the machine has not been rebooted. */
+static bool is_published(struct csi_mounts *m, const char *folder)
+{
+    const struct csi_note *note;
+
+    if (!m->again || m->pod->worker->sandbox != KUBELET_SANDBOX_READY) {
+        return csi_is_ready(folder, "mount");
+    }
+    note = csi_note_read(folder, &m->arena);
+    return note != NULL && !note->is_pending;
+}
+
 /* False: there are no more. */
 static bool next_volume(struct csi_mounts *m)
 {
@@ -736,13 +753,13 @@ static bool next_volume(struct csi_mounts *m)
 
         m->next++;
         m->volume = volume;
-        if ((claims_is(volume) && bound == NULL) ||
+        if ((claims_is(volume) && bound == NULL) || !volumes_is_used(m->pod, volume) ||
             !csi_source_read(m->object, volume, bound, &m->arena, &m->source)) {
             continue;
         }
         csi_pod_folder(m->kubelet, m->pod->worker->uid, m->source.name, folder);
         (void)snprintf(m->target, sizeof m->target, "%.1000s/mount", folder);
-        if (csi_is_ready(folder, "mount") == m->again) {
+        if (is_published(m, folder) == m->again) {
             return true;
         }
     }

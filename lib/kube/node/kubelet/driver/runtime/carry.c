@@ -11,6 +11,8 @@
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
 #include "kube/node/kubelet/driver/pods/handlers.h"
+#include "kube/node/kubelet/driver/volumes/tally.h"
+#include "kube/object/json/fields.h"
 #include "kube/node/kubelet/images/credentials.h"
 #include "kube/node/kubelet/pod/nul.h"
 #include "kube/node/kubelet/driver/kubelet.h"
@@ -700,8 +702,11 @@ static void volumes_mounted(void *ctx, const char *why)
 {
     struct work *w = ctx;
 
+    tally_step_ended(w->pod, TALLY_CSI, why == NULL);
     if (why != NULL) {
         work_fail(w, NULL, why);
+    } else if (w->what == KUBELET_CREATE) {
+        devices_before_start(w->pod, w->container, devices_ready, w);
     } else {
         claims_own(w->pod, volumes_owned, w);
     }
@@ -711,6 +716,7 @@ static void externals_mounted(void *ctx, const char *why)
 {
     struct work *w = ctx;
 
+    tally_step_ended(w->pod, TALLY_EXTERNAL, why == NULL);
     if (why != NULL) {
         work_fail(w, NULL, why);
     } else {
@@ -722,6 +728,7 @@ static void disks_mounted(void *ctx, const char *why)
 {
     struct work *w = ctx;
 
+    tally_step_ended(w->pod, TALLY_LOCAL, why == NULL);
     if (why != NULL) {
         work_settle(w, error_set(&w->error, KVS_E_IO, "%s", why), NULL);
     } else {
@@ -733,28 +740,46 @@ static void shares_mounted(void *ctx, const char *why)
 {
     struct work *w = ctx;
 
+    tally_step_ended(w->pod, TALLY_NFS, why == NULL);
     if (why != NULL) {
-        disks_mounted(w, why);
+        work_settle(w, error_set(&w->error, KVS_E_IO, "%s", why), NULL);
     } else {
         local_devices_mount(w->pod, disks_mounted, w);
     }
 }
 
-static void cgroup_made(void *ctx, const char *why)
+static void work_mount(struct work *w)
 {
-    struct work *w = ctx;
-    int err;
+    int err = 0;
 
-    if (why != NULL) {
-        work_fail(w, "FailedCreatePodContainer", why);
-        return;
+    tally_begin(w->pod);
+    if (w->what == KUBELET_PREPARE) { /* otherwise volumes_ensure does it */
+        err = volumes_prepare(w->pod, &w->error);
+        tally_step_ended(w->pod, TALLY_FILES, err == 0);
     }
-    err = volumes_prepare(w->pod, &w->error);
     if (err == 0) {
         nfs_mount(w->pod, shares_mounted, w);
     } else {
         work_settle(w, err, NULL);
     }
+}
+
+static void cgroup_made(void *ctx, const char *why)
+{
+    if (why != NULL) {
+        work_fail(ctx, "FailedCreatePodContainer", why);
+    } else {
+        work_mount(ctx);
+    }
+}
+
+/* An ephemeral container may be the first to use a volume. */
+static bool may_add_volumes(const struct work *w)
+{
+    struct corev1_container spec = JSON_AS(corev1_container, pod_container(w->pod, w->container));
+
+    return w->pod->worker->containers[w->container].role == KUBELET_EPHEMERAL &&
+           (FIELD_IS_SET(spec, volumeMounts) || FIELD_IS_SET(spec, volumeDevices));
 }
 
 /* --- dispatch --------------------------------------------------------------------------------- */
@@ -768,6 +793,8 @@ static void claims_prepared(void *ctx, const char *why)
         work_fail(w, is_pod ? "FailedPrepareDynamicResources" : "CreateContainerConfigError", why);
     } else if (is_pod) {
         cgroups_prepare(w->pod, cgroup_made, w);
+    } else if (may_add_volumes(w)) {
+        work_mount(w);
     } else {
         devices_before_start(w->pod, w->container, devices_ready, w);
     }

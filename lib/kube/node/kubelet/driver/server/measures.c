@@ -7,6 +7,7 @@
 #include "base/metrics.h"
 #include "kube/node/kubelet/driver/node/identity.h"
 #include "kube/node/kubelet/driver/runtime/user_namespace.h"
+#include "kube/node/kubelet/driver/volumes/tally.h"
 #include "loop/requests.h"
 
 static const double seconds[] = {0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10};
@@ -96,6 +97,7 @@ void measures_close(struct kubelet *k)
     metrics_family_fini(&k->measures.evictions);
     metrics_family_fini(&k->measures.failures);
     metrics_family_fini(&k->measures.cgroups);
+    metrics_family_fini(&k->measures.mounts);
 }
 
 /* --- pods ------------------------------------------------------------------------------------- */
@@ -233,6 +235,7 @@ void measures_serve(const struct serve_request *r)
     metrics_head(&body, "kubelet_node_name", "gauge", "The node's name. The count is always 1.");
     buf_printf(&body, "kubelet_node_name{node=\"%s\"} 1\n", r->kubelet->options.hostname);
     write_work(r->kubelet, &body);
+    tally_write(r->kubelet, &body);
     identity_metrics(r->kubelet, &body);
     loop_requests_metrics(r->kubelet->loop, &body);
     kube_version_metrics(&body);
