@@ -3,7 +3,7 @@ import contextlib
 import http.client
 import json
 
-from cluster.cluster import Cluster, condition, eventually, keelson, try_keelson, until
+from cluster.cluster import Cluster, condition, eventually, keelson, refused, try_keelson, until
 from cluster.scene import IMAGE
 from harness.kube import unverified
 from harness.network import plugins
@@ -100,6 +100,10 @@ def case_short_parts(c: Cluster) -> None:
 def case_parts_pod_network(c: Cluster) -> None:
     """To another plugin and back."""
     start(c)
+    until(lambda: c.kubectl("annotate", "node/s1", "keelson.io/mtu-") and "keeps undoing" in c.server.journal(), "the back-off")
+    c.kubectl("annotate", "node/s1", "keelson.io/mtu-")
+    until(lambda: "keelson.io/mtu" in c.nodes()["s1"]["metadata"]["annotations"], "the annotation, after the pause")
+    refused(c.server, "--pod-network none", "addons", "disable", "pod-network")
     assert "reboot each machine" in keelson(c.server, "init", "--pod-network=none")
     assert c.server.run("ls", NETWORKS) == ""
     c.server.write(f"{NETWORKS}/20-other.conflist", OTHER)

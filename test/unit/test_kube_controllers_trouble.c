@@ -494,6 +494,21 @@ static void undone_updates_are_told(void **state)
     assert_int_equal(count("replicasets", "minReadySeconds"), 1);
 }
 
+static void undone_creations_are_told(void **state)
+{
+    (void)state;
+    put("deployments", "x", "", "'spec':{'replicas':0," WORKLOAD "}");
+    start(&controller_deployment, NULL);
+    for (unsigned i = 0; i < 10; i++) {
+        world_call(world, "DELETE", "/apis/apps/v1/namespaces/a/replicasets", "{}");
+        world_settle(world);
+    }
+    assert_int_equal(count("events", "UpdatesUndone"), 1);
+    assert_int_equal(world_count(world, "replicasets"), 0);
+    world_advance(world, 2000);
+    assert_int_equal(world_count(world, "replicasets"), 1);
+}
+
 static void unmirrored_addresses_are_told(void **state)
 {
     BUF(subsets);
@@ -542,6 +557,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(attachment_goes_when_no_longer_required, set_up, tear_down),
         cmocka_unit_test_setup_teardown(overlapping_budgets_are_told, set_up, tear_down),
         cmocka_unit_test_setup_teardown(undone_updates_are_told, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(undone_creations_are_told, set_up, tear_down),
         cmocka_unit_test_setup_teardown(unmirrored_addresses_are_told, set_up, tear_down),
     };
     int failed = 0;

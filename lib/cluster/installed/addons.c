@@ -74,7 +74,10 @@ bool addons_check(yyjson_mut_val *settings)
             is_known = is_known || text_is(name, addons[i].name);
             known = textf("%s%s%s", known, i == 0 ? "" : ", ", addons[i].name);
         }
-        if (!is_known) {
+        if (text_is(name, "pod-network")) {
+            ok = fail("the pod network has several kinds, and so a setting of its own; to turn it "
+                      "off, run keelson init --pod-network none");
+        } else if (!is_known) {
             ok = fail("unknown add-on %s; the add-ons are %s", text_quoted(name), known);
         } else if (!yyjson_mut_is_bool(yyjson_mut_obj_iter_get_val(key))) {
             ok = fail("addons.%s: must be true or false", name);

@@ -1,7 +1,8 @@
 /* Two writers that disagree about an object would overwrite each other as fast as they can. A
- * controller notices that when its updates keep changing an object to the same result, and then
- * waits longer and longer before the next one. */
+ * controller notices that when its updates keep changing an object to the same result, or when it
+ * keeps creating the same object. It then waits longer and longer before the next write. */
 #include <stdio.h>
+#include <string.h>
 
 #include "base/alloc.h"
 #include "base/view.h"
@@ -21,16 +22,35 @@ struct control_contest {
     unsigned repeats; /* updates in a row with the result of the one before */
 };
 
-static bool is_update(const struct control_effect *e)
+/* The same content for a new owner of the same name, such as a namespace, is another creation. */
+static uint64_t creation_id(const struct control_effect *e, uint64_t id)
 {
-    return e->method == CONTROL_UPDATE || e->method == CONTROL_PATCH;
+    const struct control_worker *w = e->run->worker;
+    const char *created = e->resource->plural;
+
+    if (strcmp(created, "pods") == 0 || strcmp(created, "volumeattachments") == 0) {
+        return 0; /* they are replaced in ordinary work */
+    }
+    for (const struct control_watch *at = w->controller->watches; at->resource != NULL; at++) {
+        const struct kube_cache *cache =
+            strcmp(at->resource, "*") == 0 ? NULL : control_cache(w->control, at->resource);
+        const struct kube_item *owner =
+            cache == NULL ? NULL : kube_cache_get(cache, e->run->key->text);
+
+        id = owner == NULL ? id : control_subject_id(owner->uid, id);
+    }
+    return control_subject_id(e->body, id);
 }
 
 static uint64_t contest_id(const struct control_effect *e)
 {
     const struct control_worker *w = e->run->worker;
+    uint64_t id = control_subject_id(e->path, (uint64_t)(w - w->control->workers));
 
-    return control_subject_id(e->path, (uint64_t)(w - w->control->workers));
+    if (e->method == CONTROL_CREATE) {
+        return creation_id(e, id);
+    }
+    return e->method == CONTROL_UPDATE || e->method == CONTROL_PATCH ? id : 0;
 }
 
 /* These differ between two updates that say the same. */
@@ -93,7 +113,7 @@ contest_follow(struct control_contest *t, const struct control_effect *e, uint64
     if (!view_ends_with(e->path, "/status")) {
         kube_json_remove(object, "status"); /* another controller follows the contest there */
     }
-    result = hash_value(object, 0);
+    result = e->method == CONTROL_CREATE ? t->id : hash_value(object, 0);
     t->repeats = result == t->result ? t->repeats + 1 : 0;
     t->result = result;
     t->revision = e->call.revision;
@@ -108,7 +128,7 @@ contest_follow(struct control_contest *t, const struct control_effect *e, uint64
 
 static struct control_contest *contest_find(const struct control_effect *e)
 {
-    return is_update(e) ? map_get(&e->run->worker->control->contests, contest_id(e)) : NULL;
+    return e->contest != 0 ? map_get(&e->run->worker->control->contests, e->contest) : NULL;
 }
 
 void control_contests_expire(struct control *c, uint64_t now_ns)
@@ -138,10 +158,10 @@ void control_contest_note(const struct control_effect *e)
     if (t != NULL && e->call.revision != t->revision) { /* otherwise it has changed nothing */
         t->result = now_ns <= t->free_ns + PEACE_NS ? t->result : 0;
         contest_follow(t, e, now_ns);
-    } else if (t == NULL && is_update(e) && (t = kvs_malloc(sizeof *t)) != NULL) {
+    } else if (t == NULL && e->contest != 0 && (t = kvs_malloc(sizeof *t)) != NULL) {
         control_contests_expire(c, now_ns);
         *t = (struct control_contest){
-            .id = contest_id(e), .revision = e->call.revision, .free_ns = now_ns};
+            .id = e->contest, .revision = e->call.revision, .free_ns = now_ns};
         if (map_put(&c->contests, t->id, t) != 0) {
             kvs_free(t);
         }
@@ -151,8 +171,10 @@ void control_contest_note(const struct control_effect *e)
 void control_contest_hold(struct control_run *r)
 {
     for (struct control_effect *e = r->effects; e != NULL; e = e->next) {
-        const struct control_contest *t = contest_find(e);
+        const struct control_contest *t;
 
+        e->contest = contest_id(e);
+        t = contest_find(e);
         if (t != NULL && t->free_ns > r->begin_ns) {
             control_send_drop(e);
             control_again(&r->sync, (t->free_ns - r->begin_ns) / MS_IN_NS + 1);

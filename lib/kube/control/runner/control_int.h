@@ -264,7 +264,8 @@ struct control_effect {
     enum control_lane_kind lane;
     struct list node; /* in its lane */
     uint64_t subject;
-    size_t n_needed; /* effects that have yet to succeed */
+    uint64_t contest; /* the key in control->contests; 0: it is not followed */
+    size_t n_needed;  /* effects that have yet to succeed */
     struct control_dependent *dependents;
     bool is_slow;                         /* not counted in control->n_calls */
     const struct kube_resource *resource; /* NULL: any request */

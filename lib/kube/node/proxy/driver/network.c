@@ -230,7 +230,7 @@ static void network_publish(struct proxy_network *n)
         n->published.mtu = n->mtu >= POD_MTU_MIN && n->mtu <= POD_MTU_MAX ? n->mtu : now->mtu;
     }
     if (!pod_published_equal(now, &n->published)) {
-        proxy_publisher_send(&n->publisher, &n->published);
+        proxy_publisher_send(&n->publisher, &n->published, loop_now_ms(n->options.loop));
     }
 }
 
