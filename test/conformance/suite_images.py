@@ -1,5 +1,6 @@
 """The images that Kubernetes' end-to-end tests run, from its test programs and this machine's."""
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -15,10 +16,14 @@ from oci_archive import Archive, libraries  # noqa: E402
 PUBLIC = "registry.k8s.io"
 PRIVATE = "gcr.io"
 PROGRAMS = ("e2e.test", "ginkgo", "kubectl", "agnhost", "nonewprivs", "pause", "regression-issue-74839", "sample-apiserver")
-OPTIONAL_PROGRAMS = ("hostpathplugin", "sample-device-plugin", "resource-consumer")
+DRIVER_PROGRAMS = ("hostpathplugin", "csi-attacher", "csi-external-health-monitor-controller", "csi-node-driver-registrar",
+                   "csi-provisioner", "csi-resizer", "csi-snapshotter", "livenessprobe", "snapshot-controller")
+SNAPSHOTS = "snapshot-controller.yaml"  # its CRDs, roles and deployment
+OPTIONAL_PROGRAMS = (*DRIVER_PROGRAMS, "sample-device-plugin", "resource-consumer")
 # Debian's busybox has no printenv, and its shell drops variables with a dash in the name.
 BASIC_TOOLS = ("bash", "printenv")
 NETWORK_TOOLS = ("curl", "dig", "getent", "ip", "nc", "ss")
+DRIVER_TOOLS = ("findmnt", "mount", "tar", "umount")
 OTHER_TOOLS = ("etcd", "ipcmk", "ipcs")
 FOLDERS = ("bin", "dev", "etc", "home", "lib", "lib64", "mnt", "proc", "root", "run", "sys", "usr", "usr/bin", "usr/local",
            "usr/local/bin", "uploads", "var", "var/run")
@@ -35,9 +40,10 @@ done
 Image = tuple[list[bytes], dict[str, Any]]  # the layers above the basic one, and its process
 
 
-def missing(suite: str) -> str:
+def missing(suite: str, needs_drivers: bool) -> str:
     """What is missing of the suite, or of the tools that tests call in containers; or ""."""
-    return ", ".join([*(f"{suite}/{name}" for name in PROGRAMS if not os.path.exists(f"{suite}/{name}")),
+    files = (*PROGRAMS, *((*DRIVER_PROGRAMS, SNAPSHOTS) if needs_drivers else ()))
+    return ", ".join([*(f"{suite}/{name}" for name in files if not os.path.exists(f"{suite}/{name}")),
                       *(tool for tool in ("busybox", *BASIC_TOOLS, *NETWORK_TOOLS, *OTHER_TOOLS) if shutil.which(tool) is None)])
 
 
@@ -129,6 +135,8 @@ def _images(suite: str) -> dict[str, Image]:
            for name in ("sample-apiserver", "regression-issue-74839", *optional)},
         **{pet: ([agnhost, _file("data.json", f'{{"image": "{pet}.jpg"}}\n'.encode())],
                  {"Entrypoint": ["/agnhost"], "Cmd": ["test-webserver"]}) for pet in ("nautilus", "kitten")}}
+    if "hostpathplugin" in images:
+        images["hostpathplugin"][0].append(_add_tools(Layer(), "usr/bin", DRIVER_TOOLS).finish())
     if "resource-consumer" in images:
         images["resource-consumer"][0].append(_program(suite, "consume-cpu", "consume-cpu/consume-cpu"))
     return images
@@ -138,6 +146,9 @@ def write(folder: str, suite: str) -> tuple[str, str]:
     """Archives with the public images and with the private ones, under the names that this version of the suite has."""
     names = subprocess.run([f"{suite}/e2e.test", "--list-images"], capture_output=True, text=True, check=True).stdout.split()
     names.append(f"{PUBLIC}/e2e-test-images/sample-device-plugin:1.7")  # named only in a manifest
+    if os.path.exists(f"{suite}/{SNAPSHOTS}"):
+        with open(f"{suite}/{SNAPSHOTS}", encoding="utf-8") as file:
+            names += re.findall(r"image: (\S+)", file.read())
     basic, images = _basic(), _images(suite)
     for host in (PUBLIC, PRIVATE):
         archive = Archive()
