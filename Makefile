@@ -342,6 +342,11 @@ cluster: cluster-packages ## take four installed machines through faults, upgrad
 situations: cluster-packages ## install clusters behind firewalls, NAT and VPNs, and break them on purpose; ONLY (all) (root; slow)
 	@PEERS="$(PEERS)" test/cluster/situations --jobs $(JOBS) $(DIST) $(ONLY)
 
+ecosystem: ## run other projects' add-ons on installed clusters: make ecosystem PROGRAMS=FOLDER; ONLY (all) (root; slow)
+	@test -d "$(PROGRAMS)" || { echo "PROGRAMS must name a folder; see test/ecosystem/README.md" >&2; exit 2; }
+	@$(MAKE) --no-print-directory cluster-packages
+	@test/ecosystem/run --jobs $(JOBS) --programs "$(PROGRAMS)" $(DIST) $(ONLY)
+
 FROM ?= 8432b834
 
 cluster-upgrade: cluster-packages build ## upgrade a local and an installed cluster of the commit FROM, and go back (root; slow)

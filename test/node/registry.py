@@ -69,7 +69,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             is_manifest = "/manifests/" in path
             if path in self.server.tags:
                 self.server.pulls.append(path)
-            self._answer(200, self.server.blobs[digest], Docker_Content_Digest=digest,
-                         Content_Type=ACCEPTED if is_manifest else "application/octet-stream")
+            blob = self.server.blobs[digest]
+            self._answer(200, blob, Docker_Content_Digest=digest,
+                         Content_Type=json.loads(blob).get("mediaType", ACCEPTED) if is_manifest else "application/octet-stream")
 
     do_HEAD = do_GET
