@@ -123,6 +123,16 @@ TEST(only_two_conditions_count)
     }
 }
 
+TEST(short_names_of_docker)
+{
+    const char *tags[] = {"one:1", "keelson/pause:1"};
+    const Cri__Image image = {.id = "id", .repo_tags = tags, .n_repo_tags = ARRAY_LEN(tags)};
+
+    assert_true(cri_image_is_named(&image, "docker.io/library/one:1"));
+    assert_true(cri_image_is_named(&image, "docker.io/keelson/pause:1"));
+    assert_false(cri_image_is_named(&image, "lab.test/library/one:1"));
+}
+
 TEST(absent_parts_of_answers)
 {
     const struct kvs_view nothing = VIEW_LITERAL("");

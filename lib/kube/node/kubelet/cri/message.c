@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/among.h"
+#include "base/view.h"
 #include "kube/node/kubelet/cri/method.h"
 
 const char *cri_pairs_get(const struct cri_pairs *pairs, const char *key)
@@ -16,11 +17,21 @@ const char *cri_pairs_get(const struct cri_pairs *pairs, const char *key)
     return "";
 }
 
+static bool image_has(const Cri__Image *image, struct kvs_view name)
+{
+    return view_is_among(name, image->repo_tags, image->n_repo_tags) ||
+           view_is_among(name, image->repo_digests, image->n_repo_digests);
+}
+
 bool cri_image_is_named(const Cri__Image *image, const char *name)
 {
-    return strcmp(image->id, name) == 0 ||
-           view_is_among(view_str(name), image->repo_tags, image->n_repo_tags) ||
-           view_is_among(view_str(name), image->repo_digests, image->n_repo_digests);
+    struct kvs_view brief = view_str(name); /* as Docker Engine lists it */
+
+    if (view_cut_prefix(brief, "docker.io/", &brief)) {
+        (void)view_cut_prefix(brief, "library/", &brief);
+    }
+    return strcmp(image->id, name) == 0 || image_has(image, view_str(name)) ||
+           image_has(image, brief);
 }
 
 void cri_why_not_ready(const Cri__StatusResponse *status, char *why, size_t size)
