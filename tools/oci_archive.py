@@ -20,6 +20,7 @@ class Archive:
         self.architecture = architecture or MACHINES.get(platform.machine(), platform.machine())
         self.blobs: dict[str, bytes] = {}
         self.images: list[dict[str, object]] = []
+        self.for_docker: list[dict[str, object]] = []
 
     def _add(self, data: bytes, kind: str) -> dict[str, object]:
         digest = hashlib.sha256(data).hexdigest()
@@ -33,14 +34,18 @@ class Archive:
                      "rootfs": {"type": "layers", "diff_ids": contents}}
         packed = [self._add(gzip.compress(layer, 1, mtime=0), "layer.v1.tar+gzip") if compress else
                   self._add(layer, "layer.v1.tar") for layer in layers]
+        settings = self._add(json.dumps(described).encode(), "config.v1+json")
         manifest = {"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
-                    "config": self._add(json.dumps(described).encode(), "config.v1+json"), "layers": packed}
+                    "config": settings, "layers": packed}
         self.images.append({**self._add(json.dumps(manifest).encode(), "manifest.v1+json"),
                             "annotations": {"io.containerd.image.name": name}})
+        paths = [f"blobs/{blob['digest']}".replace(":", "/") for blob in (settings, *packed)]
+        self.for_docker.append({"RepoTags": [name], "Config": paths[0], "Layers": paths[1:]})
 
     def write(self, path: str) -> None:
         files = {"oci-layout": b'{"imageLayoutVersion": "1.0.0"}',
                  "index.json": json.dumps({"schemaVersion": 2, "manifests": self.images}).encode(),
+                 "manifest.json": json.dumps(self.for_docker).encode(),
                  **{f"blobs/sha256/{digest}": data for digest, data in self.blobs.items()}}
         with tarfile.open(path, "w") as tar:
             for name, data in files.items():

@@ -7,7 +7,6 @@
 Nodes start `containerd` and load images with `ctr`. For the other runtimes this file stands in for both: it starts the runtime on
 containerd's socket, with the folders and the pause image of containerd's configuration.
 """
-import io
 import json
 import os
 import shutil
@@ -118,35 +117,19 @@ def _serve_docker(root: str, cri: dict[str, Any]) -> NoReturn:
         "--streaming-bind-addr=127.0.0.1", "--log-level=warn"])
 
 
-def _to_docker_archive(oci: bytes, path: str) -> list[str]:
-    """Returns the names of the images."""
-    with tarfile.open(fileobj=io.BytesIO(oci)) as tar:
-        files = {member.name: file.read() for member in tar if (file := tar.extractfile(member))}
-
-    def blob(part: dict[str, str]) -> str:
-        return "blobs/" + part["digest"].replace(":", "/")
-
-    images = {image["annotations"]["io.containerd.image.name"]: json.loads(files[blob(image)])
-              for image in json.loads(files["index.json"])["manifests"]}
-    files["manifest.json"] = json.dumps([
-        {"RepoTags": [name], "Config": blob(image["config"]), "Layers": [blob(layer) for layer in image["layers"]]}
-        for name, image in images.items()]).encode()
-    with tarfile.open(path, "w") as tar:
-        for name, data in files.items():
-            member = tarfile.TarInfo(name)
-            member.size = len(data)
-            tar.addfile(member, io.BytesIO(data))
-    return list(images)
-
-
 def _import(runtime: str, source: str) -> None:
     with open("/dev/stdin" if source == "-" else source, "rb") as file, tempfile.NamedTemporaryFile() as archive:
-        names = _to_docker_archive(file.read(), archive.name)
+        shutil.copyfileobj(file, archive)
+        archive.flush()
         if runtime == "docker":
             subprocess.run(["docker", f"--host={DOCKER}", "load", f"--input={archive.name}"], check=True)
             return
         with open(STORAGE, encoding="utf-8") as storage:
             store = f"containers-storage:[overlay@{storage.read()}+/run/containers/storage]"
+        with tarfile.open(archive.name) as tar:
+            manifest = tar.extractfile("manifest.json")
+            assert manifest is not None
+            names = [name for image in json.load(manifest) for name in image["RepoTags"]]
         for name in names:
             subprocess.run(["skopeo", "--insecure-policy", "copy", f"docker-archive:{archive.name}:{name}", store + name],
                            check=True)
