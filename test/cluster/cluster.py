@@ -1,5 +1,6 @@
 """A cluster on test machines, made and inspected as its administrator would."""
 import base64
+import contextlib
 import http.client
 import json
 import os
@@ -242,8 +243,11 @@ class Cluster:
         journal = machines.execute(["journalctl", "--no-pager", f"--directory={machine.disk}/var/log/journal"], check=False).stdout
         for path in sorted(pathlib.Path(machine.disk, "var/log/keelson/components").glob("*.log")):
             journal += f"\n-- {path.name}\n{path.read_text(errors='replace')}"
-        return journal + "".join(f"\n== {path.parent}\n{path.read_text(errors='replace')}"
-                                 for path in pathlib.Path(machine.disk, "var/log/pods").glob("*/*/*.log"))
+        for path in pathlib.Path(machine.disk, "var/log/pods").glob("*/*/*.log"):
+            file = pathlib.Path(machine.disk + os.readlink(path)) if path.is_symlink() else path  # Docker's are links
+            with contextlib.suppress(FileNotFoundError):
+                journal += f"\n== {path.parent}\n{file.read_text(errors='replace')}"
+        return journal
 
     def save_logs(self, folder: str) -> None:
         os.makedirs(folder, exist_ok=True)

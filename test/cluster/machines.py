@@ -192,13 +192,13 @@ class Lab:
         return [Machine(self, os.path.basename(path)) for path in sorted(glob.glob(f"{self.folder}/machines/*"))]
 
     def add(self, name: str, address: str, release: int = 12, disk_mib: int = 4096, movable_clock: bool = False,
-            surroundings: Collection[str] = (), init: str = "systemd") -> Machine:
+            surroundings: Collection[str] = (), init: str = "systemd", packages: str = "") -> Machine:
         """Makes and boots a machine. Its disk is in memory, or with `disk_mib` 0 a directory of the real disk. It has its own
         copy of every file, so hard links work and no page is shared with another machine. For `init`, see other_inits."""
         chosen = [around.ALL[each] for each in surroundings]
         if lacks := absent(*(each.program for each in chosen if each.program)):
             raise Skip(f"this machine lacks {lacks}")
-        packages = ",".join(each.packages for each in chosen if each.packages)
+        packages = ",".join(filter(None, [*(each.packages for each in chosen), packages]))
         machine = Machine(self, name)
         root = f"{machine.folder}/root"
         os.makedirs(root)

@@ -1,17 +1,25 @@
 """The included container runtime and its settings, and a runtime of the machine's own."""
+import contextlib
 import json
+import os
 import shutil
+from collections.abc import Iterator
 
-from bundle import RUNTIME
+from bundle import RUNTIME, RUNTIME_FOLDER
+from cluster.caller import PAGE
 from cluster.cluster import DATA, Cluster, eventually, keelson, refused, until
 from cluster.machines import Machine
 from cluster.processes import process
 from cluster.scene import IMAGE
-from cluster.situations_parts import address_of, run_pod
+from cluster.situations_parts import NETWORKS, address_of, run_pod
+from harness.runner import Skip
+from images import Layer
+from oci_archive import Archive
 
 INCLUDED = f"{DATA}/programs/current/libexec/keelson"
 DROP_INS = "/etc/keelson/containerd.d"
 USUAL = "/run/containerd/containerd.sock"
+PAUSE = "docker.io/keelson/pause:1"
 NOTING_RUNC = f'#!/bin/sh\necho "$@" >>"$0.calls"\nexec {INCLUDED}/runc "$@"\n'
 OWN_CONFIG = """version = 2
 [plugins."io.containerd.grpc.v1.cri"]
@@ -20,6 +28,20 @@ OWN_CONFIG = """version = 2
   disable_apparmor = true
 [plugins."io.containerd.grpc.v1.cri".cni]
   bin_dir = "/opt/cni/bin"
+"""
+# Only containerd has a setting for machines that may not lower an OOM score.
+MODEST_RUNC = """#!/bin/sh
+for word; do
+    if [ "$last" = --bundle ]; then sed -Ei 's/("oomScoreAdj": ?)-[0-9]+/\\10/' "$word/config.json"; fi
+    last=$word
+done
+exec /usr/libexec/runc "$@"
+"""
+CRIO_CONFIG = f"""[crio.image]
+pause_image = "{PAUSE}"
+[crio.runtime]
+default_runtime = "runc"
+[crio.runtime.runtimes.runc]
 """
 
 
@@ -93,7 +115,7 @@ def case_short_runtime(c: Cluster) -> None:
 def case_runtime_of_the_machine(c: Cluster) -> None:
     """The worker has ours, with a runtime that the server lacks."""
     server, worker = c.new_machine("s1"), c.new_machine("w1")
-    install_containerd(server, "docker.io/keelson/pause:1")
+    install_containerd(server, PAUSE)
     c.found(server, "init", "--disable=ingress", f"--runtime-endpoint={USUAL}")
     run_pod(c, "web")
     assert IMAGE in server.run("ctr", "--namespace=k8s.io", "containers", "list")
@@ -105,4 +127,110 @@ def case_runtime_of_the_machine(c: Cluster) -> None:
     server.reboot()
     eventually(c.check_healthy)
     keelson(server, "reset", "--force")
-    server.run("ctr", "version")
+    assert server.run("ctr", "--namespace=k8s.io", "containers", "list", "--quiet") == ""
+
+
+def machine_with(c: Cluster, peer: str, *programs: str) -> Machine:
+    folder = f"{os.environ.get('PEERS', '')}/{peer}"
+    if lacks := [name for name in programs if not os.path.exists(f"{folder}/{name}")]:
+        raise Skip(f"$PEERS/{peer} lacks {', '.join(lacks)}")
+    machine = c.new_machine("s1", packages="podman,netavark,iptables,iproute2")
+    machine.run("systemctl", "disable", "--now", "podman", "podman-restart", "podman-auto-update")
+    for name in programs:
+        machine.copy_in(f"{folder}/{name}", f"/usr/bin/{name}")
+    machine.copy_in(f"{RUNTIME_FOLDER}/programs/runc", "/usr/bin/runc")
+    if machine.ask("choom", "--adjust=-999", "true").returncode != 0:
+        machine.run("mv", "/usr/bin/runc", "/usr/libexec")
+        machine.write("/usr/bin/runc", MODEST_RUNC)
+        machine.run("chmod", "+x", "/usr/bin/runc")
+    return machine
+
+
+@contextlib.contextmanager
+def without(machine: Machine, program: str) -> Iterator[None]:
+    machine.run("chmod", "a-x", f"/usr/bin/{program}")
+    yield
+    machine.run("chmod", "a+x", f"/usr/bin/{program}")
+
+
+def pods_work(c: Cluster) -> None:
+    eventually(c.check_healthy)
+    assert eventually(lambda: c.kubectl("exec", "client", "--", "timeout", "10", "wget", "-qO-", "http://web")) == PAGE.decode()
+    assert c.kubectl("logs", "web") == "started\n"
+    eventually(lambda: keelson(c.server, "doctor"))
+
+
+def archives_are_imported(c: Cluster, loader: str) -> None:
+    layer, archive, path = Layer(), Archive(), f"{DATA}/images/two: $images.tar"
+    images = ("unshare", "--mount", loader, "image")
+    layer.add("file", b"text")
+    names, layers = ("docker.io/library/one:1", "lab.test/two:2"), [layer.finish()]
+    for name in names:
+        archive.add_image(name, layers, {"Cmd": [name]})
+    archive.write(f"{c.lab.folder}/two.tar")
+    c.server.copy_in(f"{c.lab.folder}/two.tar", path)
+    keelson(c.server, "sync")
+    c.server.run(*images, "rm", *names)
+    keelson(c.server, "sync")
+    c.server.run(*images, "rm", *names)
+    c.server.run("gzip", path)
+    keelson(c.server, "sync")
+    c.server.run(*images, "inspect", *names)
+    assert "/merged " in c.server.run("cat", "/proc/mounts"), "the import has unmounted the containers"
+    c.server.write(path, "no archive")
+    refused(c.server, "is it a complete image archive", "sync")
+    c.server.run("rm", path)
+    with without(c.server, loader):
+        keelson(c.server, "sync")  # imports nothing twice
+
+
+def serves_a_cluster(c: Cluster, server: Machine, socket: str, loader: str, listing: str) -> None:
+    """The script `listing` prints the runtime's containers."""
+    init = ("init", "--disable=ingress", f"--runtime-endpoint={socket}")
+    refused(server, "87-podman-bridge.conflist is another network", *init)
+    server.run("rm", f"{NETWORKS}/87-podman-bridge.conflist")
+    with without(server, loader):
+        refused(server, f"install the program {loader}", *init)
+    for is_first in True, False:
+        c.found(server, *init)
+        for name in "web", "client":
+            run_pod(c, name)
+        c.kubectl("expose", "pod", "web", "--port=80")
+        pods_work(c)
+        if is_first:
+            archives_are_imported(c, loader)
+            server.reboot()
+            pods_work(c)
+        assert "k8s_web" in server.sh(listing)
+        keelson(server, "reset", "--force")
+        left = server.sh(listing) + server.run("cat", "/proc/mounts")
+        assert "k8s_" not in left and "/run/netns/" not in left, left
+
+
+def case_runtime_crio(c: Cluster) -> None:
+    server = machine_with(c, "crio", "crio", "pinns", "conmon")
+    server.write("/etc/crio/crio.conf", CRIO_CONFIG)
+    add_service(server, "crio", "/usr/bin/crio", "Type=notify")
+    server.run("systemctl", "start", "crio")
+    serves_a_cluster(c, server, "/run/crio/crio.sock", "podman", "cat /var/lib/containers/storage/overlay-containers/*.json")
+
+
+def case_runtime_docker(c: Cluster) -> None:
+    """A container of the user's runs beside the pods."""
+    server = machine_with(c, "docker", "cri-dockerd", "dockerd", "docker", "docker-proxy", "containerd", "containerd-shim-runc-v2")
+    # Docker drops forwarded packets if it finds forwarding off. A lab's machine inherits the real one's setting.
+    server.write("/etc/sysctl.d/00-default.conf", "net.ipv4.ip_forward = 0\n")
+    server.run("systemctl", "restart", "systemd-sysctl")
+    add_service(server, "docker", "/usr/bin/dockerd", "Type=notify")
+    add_service(server, "cri-docker", f"/usr/bin/cri-dockerd --pod-infra-container-image={PAUSE}", "Type=notify",
+                "[Unit]", "After=docker.service", "[Service]")
+    server.run("systemctl", "start", "docker", "cri-docker")
+    server.run("docker", "load", f"--input={DATA}/images/app.tar")
+    server.run("docker", "tag", IMAGE, "mine")
+    server.run("docker", "rmi", IMAGE)
+    server.run("docker", "run", "--detach", "--restart=always", "--name=mine", "mine")
+    assert "-P FORWARD DROP" in server.run("iptables", "--list-rules")
+    with without(server, "ip"):
+        refused(server, "install iproute2", "init", "--runtime-endpoint=/run/cri-dockerd.sock")
+    serves_a_cluster(c, server, "/run/cri-dockerd.sock", "docker", "docker ps --all")
+    assert server.run("docker", "run", "--link=mine", "mine", "wget", "-qO-", "http://mine") == PAGE.decode()

@@ -224,8 +224,7 @@ bool cmd_reset(bool delete_volumes, bool force)
     }
     (void)printf("This machine is no longer part of a cluster.\n");
     if (!runtime_is_ours(&h)) {
-        (void)printf(
-            "Its own runtime keeps images and stopped pods; crictl rmp -af removes the pods.\n");
+        (void)printf("Its own runtime keeps the images.\n");
     }
     if (yyjson_mut_arr_size(files_list(HOST_VOLUMES)) > 0) {
         (void)printf("Volumes remain in " HOST_VOLUMES ".\n");

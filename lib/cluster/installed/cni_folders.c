@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster/installed/runtime.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
@@ -120,6 +121,9 @@ static bool share(void)
 
 bool cni_folders_write(const struct host *h)
 {
+    const char *pending = json_str(h->machine, "pending");
+    const char *obstacle;
+
     if (!files_make_dir(HOST_CNI "/net.d", 0700) ||
         !files_link(host_program("keelson-cni"), HOST_CNI "/bin/keelson-cni") ||
         !files_link(host_program("keelson-cni"), HOST_CNI "/bin/loopback") || !make_folders()) {
@@ -130,7 +134,19 @@ bool cni_folders_write(const struct host *h)
           offer_plugins("/usr/libexec/cni"))) {
         return false;
     }
-    return !cni_folders_are_private(h) || cni_folders_obstacle() != NULL || share();
+    if (!cni_folders_are_private(h)) {
+        return true;
+    }
+    obstacle = cni_folders_obstacle();
+    if (obstacle == NULL) {
+        return share();
+    }
+    /* Only our runtime reads the private folders. On a member, the doctor reports this. */
+    return runtime_is_ours(h) || *pending == '\0' ||
+           view_starts_with(view_str(pending), "migrate") ||
+           fail("the runtime at %s cannot use Keelson's pod network: %s; correct that, and repeat "
+                "this",
+                runtime_socket(h), obstacle);
 }
 
 static bool withdraw_network(void)

@@ -20,9 +20,21 @@
 
 enum { SOCKET_MS = 15000 };
 
+/* The CRI cannot import images, so runtimes other than containerd need a program of the machine. */
+static const struct loader {
+    const char *runtime;
+    const char *program;
+    const char *flag; /* overrides the user's choice of a remote engine */
+    const char *store;
+} loaders[] = {{"cri-o", "podman", "--remote=false", "the storage of /etc/containers/storage.conf"},
+               {"docker", "docker", "--host=unix:///var/run/docker.sock", "/var/run/docker.sock"}};
+
 struct runtime {
-    const char *address; /* the flag for ctr */
-    const char *images;  /* each between two line ends; NULL until it is needed */
+    const struct host *host;
+    const char *name;
+    const struct loader *loader; /* NULL: ctr */
+    const char *address;         /* the flag for ctr */
+    yyjson_mut_val *images;      /* NULL until it is needed */
 };
 
 static const char *record_name(const char *archive)
@@ -42,29 +54,52 @@ static bool runtime_open(struct runtime *runtime, const struct host *h)
 {
     struct deadline deadline = deadline_in(SOCKET_MS);
 
-    *runtime = (struct runtime){.address = textf("--address=%s", runtime_socket(h))};
+    *runtime = (struct runtime){.host = h, .address = textf("--address=%s", runtime_socket(h))};
     while (!files_exists(runtime_socket(h))) {
         if (!deadline_pause(&deadline)) {
             return fail("cannot import images: the container runtime is not running");
         }
     }
-    return true;
+    runtime->name = runtime_name(h);
+    for (size_t i = 0; runtime->name != NULL && i < ARRAY_LEN(loaders); i++) {
+        if (text_is(runtime->name, loaders[i].runtime)) {
+            runtime->loader = &loaders[i];
+        }
+    }
+    return runtime->name != NULL;
+}
+
+static bool runtime_can_import(const struct runtime *runtime)
+{
+    return runtime->loader != NULL || text_is(runtime->name, "containerd");
+}
+
+static yyjson_mut_val *list_with_ctr(const struct runtime *runtime)
+{
+    const char *const args[] = {
+        host_program("ctr"), runtime->address, CTR_SPACE, "images", "list", "--quiet", NULL};
+    yyjson_mut_val *images = jsonf("[]");
+    const char *output;
+    const char *image;
+
+    /* If this fails, so does the import, which reports it. */
+    (void)run_quietly(args, &output);
+    while (text_next_line(&output, &image)) {
+        json_push(images, image);
+    }
+    return images;
 }
 
 static bool runtime_has(struct runtime *runtime, const char *images)
 {
-    const char *const args[] = {
-        host_program("ctr"), runtime->address, CTR_SPACE, "images", "list", "--quiet", NULL};
-    const char *output;
     const char *image;
 
     if (runtime->images == NULL) {
-        /* If this fails, so does the import, which reports it. */
-        (void)run_quietly(args, &output);
-        runtime->images = textf("\n%s\n", output);
+        runtime->images =
+            runtime->loader != NULL ? runtime_images(runtime->host) : list_with_ctr(runtime);
     }
     while (text_next_line(&images, &image)) {
-        if (strstr(runtime->images, textf("\n%s\n", image)) == NULL) {
+        if (!json_has(runtime->images, image)) {
             return false;
         }
     }
@@ -102,33 +137,46 @@ static const char *decompressor_of(const char *archive)
 }
 
 /* Returns the images, each followed by a line end. NULL after an error. */
-static const char *runtime_import(const struct runtime *runtime, const char *archive)
+static const char *runtime_import(struct runtime *runtime, const char *archive)
 {
-    static const char pipeline[] = "from=$1; shift; \"$0\" -dc <\"$from\" | \"$@\"";
+    const struct loader *loader = runtime->loader;
     const char *decompressor = decompressor_of(archive);
-    /* Without --local, ctr 2 shortens the names that it prints. */
-    const char *const *piped = ARGS(
-        "/bin/sh", "-c", pipeline, decompressor, archive, host_program("ctr"), runtime->address,
-        CTR_SPACE, "images", "import", runtime_is_current() ? "--local" : "--no-unpack=false",
-        decompressor == NULL ? archive : "-");
-    const char *const *plain = piped + 5;
+    /* Always the standard input: podman takes a colon in a file's name for the start of a tag. */
+    const char *script = decompressor == NULL ? "from=$1; shift; exec \"$@\" <\"$from\""
+                                              : "from=$1; shift; \"$0\" -dc <\"$from\" | \"$@\"";
+    const char *first = decompressor == NULL ? "sh" : decompressor;
+    /* When it exits, podman 4.3 unmounts CRI-O's containers, so it gets a copy of the mounts.
+     * Without --local, ctr 2 shortens the names that it prints. */
+    const char *const *args =
+        loader != NULL ? ARGS("/bin/sh", "-c", script, first, archive, "unshare", "-m",
+                              loader->program, loader->flag, "load")
+                       : ARGS("/bin/sh", "-c", script, first, archive, host_program("ctr"),
+                              runtime->address, CTR_SPACE, "images", "import",
+                              runtime_is_current() ? "--local" : "--no-unpack=false", "-");
     const char *output;
     struct kvs_view images;
     struct kvs_view rest;
     const char *line;
     BUF(b);
 
+    if (loader != NULL && !run_exists(loader->program)) {
+        (void)fail("cannot import %s into %s: install the program %s", archive, runtime->name,
+                   loader->program);
+        return NULL;
+    }
     if (decompressor != NULL && !run_exists(decompressor)) {
         (void)fail("cannot import %s: install %s, or decompress the file", archive, decompressor);
         return NULL;
     }
-    if (!run_quietly(decompressor == NULL ? plain : piped, &output)) {
+    if (!run_quietly(args, &output)) {
         (void)fail("cannot import %s: %s; is it a complete image archive?", archive,
                    last_line(output));
         return NULL;
     }
     while (text_next_line(&output, &line)) {
-        if (view_cut_prefix(view_str(line), "unpacking ", &rest)) {
+        if (view_cut_prefix(view_str(line), loader != NULL ? "Loaded image: " : "unpacking ",
+                            &rest) &&
+            !view_starts_with(rest, "sha256:")) {
             buf_printf(&b, "%.*s\n", (int)strcspn(rest.data, " "), (const char *)rest.data);
         }
     }
@@ -136,6 +184,12 @@ static const char *runtime_import(const struct runtime *runtime, const char *arc
     if (images.len == 0) {
         (void)fail("cannot import %s: its images have no names; save them by name and tag",
                    archive);
+        return NULL;
+    }
+    runtime->images = NULL;
+    if (loader != NULL && !runtime_has(runtime, images.data)) {
+        (void)fail("%s has loaded %s, but the runtime does not list its images; it must use %s",
+                   loader->program, archive, loader->store);
         return NULL;
     }
     return images.data;
@@ -181,7 +235,7 @@ static bool sync_archive(struct runtime *runtime, const char *archive)
 }
 
 /* One that fails is reported, and pulled like any other. */
-static bool import_old(const struct runtime *runtime)
+static bool import_old(struct runtime *runtime)
 {
     JSON_EACH(name, files_list(HOST_OLD_IMAGES)) {
         const char *archive = textf(HOST_OLD_IMAGES "/%s", json_str(name, ""));
@@ -196,11 +250,15 @@ bool images_sync_own(const struct host *h)
 {
     struct runtime runtime;
 
-    if (!runtime_is_containerd(h)) {
+    if (!runtime_open(&runtime, h)) {
+        return false;
+    }
+    if (!runtime_can_import(&runtime)) {
+        (void)fail("warning: cannot import images into %s; the add-on dns needs " OWN_ARCHIVE,
+                   runtime.name);
         return write_pinned();
     }
-    return runtime_open(&runtime, h) && import_old(&runtime) &&
-           sync_archive(&runtime, OWN_ARCHIVE) && write_pinned();
+    return import_old(&runtime) && sync_archive(&runtime, OWN_ARCHIVE) && write_pinned();
 }
 
 bool images_sync(const struct host *h)
@@ -209,12 +267,12 @@ bool images_sync(const struct host *h)
     struct runtime runtime;
     bool ok;
 
-    if (!runtime_is_containerd(h)) {
-        return files_is_empty(HOST_IMAGES) ||
-               fail("the archives in " HOST_IMAGES " can only be imported into containerd");
-    }
     if (!runtime_open(&runtime, h)) {
         return false;
+    }
+    if (!runtime_can_import(&runtime)) {
+        return files_is_empty(HOST_IMAGES) ||
+               fail("cannot import the archives in " HOST_IMAGES " into %s", runtime.name);
     }
     ok = sync_archive(&runtime, OWN_ARCHIVE);
     JSON_EACH(entry, files_list(HOST_IMAGES)) {

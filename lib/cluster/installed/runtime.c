@@ -8,16 +8,18 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/must.h"
 #include "cluster/installed/http_proxy.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
+#include "kube/node/kubelet/cri/cri.h"
 #include "kube/object/text/names.h"
 
 /* A third name of the socket, by which we recognize the usual one after containerd has ended. */
 #define OFFERED HOST_RUN "/offered.sock"
 
-enum { ANSWER_MS = 5000 };
+enum { ANSWER_MS = 5000, CALL_MS = 30000 };
 
 /* Not the PATH, which differs between the user's commands and the agent. */
 static const char *find_program(const char *name)
@@ -108,6 +110,16 @@ bool runtime_check_handlers(const char *key, yyjson_mut_val *value)
     return yyjson_mut_is_obj(value) || fail("%s must map names to programs", key);
 }
 
+static bool is_usable(yyjson_mut_val *machine)
+{
+    const char *name = runtime_name(&(struct host){.machine = machine});
+
+    return name != NULL &&
+           (!text_is(name, "docker") || find_program("ip") != NULL || run_exists("ip") ||
+            fail("runtimeEndpoint: cri-dockerd reads the addresses of pods with the program ip; "
+                 "install iproute2"));
+}
+
 bool runtime_place(yyjson_mut_val *machine, yyjson_mut_val *given)
 {
     static const char *const keys[] = {"runtimeEndpoint", "runtimeHandlers", "defaultRuntime"};
@@ -120,6 +132,9 @@ bool runtime_place(yyjson_mut_val *machine, yyjson_mut_val *given)
     }
     if (*endpoint != '\0' && !runtime_answers(endpoint, ANSWER_MS)) {
         return fail("runtimeEndpoint: no container runtime answers on %s", endpoint);
+    }
+    if (*endpoint != '\0' && !is_usable(given)) {
+        return false;
     }
     for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
         if (kube_json_get(given, keys[i]) != NULL) {
@@ -149,10 +164,6 @@ void runtime_warn_of_unused(const struct host *h)
                    "drop-in files; put them into its own configuration",
                    runtime_socket(h));
     }
-    if (h->is_server && !runtime_is_containerd(h)) {
-        (void)fail("warning: Keelson imports images only into containerd. For the add-on dns, "
-                   "load " HOST_CURRENT "/share/keelson/images.tar into your runtime");
-    }
 }
 
 /* --- the socket ------------------------------------------------------------------------------- */
@@ -165,13 +176,6 @@ bool runtime_is_ours(const struct host *h)
 const char *runtime_socket(const struct host *h)
 {
     return runtime_is_ours(h) ? HOST_SOCKET : json_str(h->machine, "runtimeEndpoint");
-}
-
-/* Only containerd has this second socket, for its shims. */
-bool runtime_is_containerd(const struct host *h)
-{
-    return strstr(runtime_socket(h), "containerd") != NULL ||
-           files_exists(textf("%s.ttrpc", runtime_socket(h)));
 }
 
 /* A server of HTTP/2 answers the preface with its settings. Starting ctr takes much longer. */
@@ -236,4 +240,93 @@ void runtime_offer_socket(void)
     if (link(OFFERED, RUNTIME_USUAL_SOCKET) != 0 && errno == EXDEV) {
         (void)!symlink(HOST_SOCKET, RUNTIME_USUAL_SOCKET);
     }
+}
+
+/* --- calls ------------------------------------------------------------------------------------ */
+
+struct call {
+    enum cri_method method;
+    yyjson_mut_val *names;
+    const char *error;
+    bool is_done;
+};
+
+static void call_done(void *ctx, const struct cri_result *result)
+{
+    struct call *c = ctx;
+
+    c->is_done = true;
+    if (result->answer == NULL) {
+        c->error = textf("%s", result->text);
+    } else if (c->method == CRI_VERSION) {
+        json_push(c->names, cri_text(((const Cri__VersionResponse *)result->answer)->runtime_name));
+    } else if (c->method == CRI_LIST_SANDBOXES) {
+        const Cri__ListPodSandboxResponse *list = result->answer;
+
+        for (size_t i = 0; i < list->n_items; i++) {
+            json_push(c->names, cri_text(list->items[i]->id));
+        }
+    } else if (c->method == CRI_LIST_IMAGES) {
+        const Cri__ListImagesResponse *list = result->answer;
+
+        for (size_t i = 0; i < list->n_images; i++) {
+            for (size_t j = 0; j < list->images[i]->n_repo_tags; j++) {
+                json_push(c->names, list->images[i]->repo_tags[j]);
+            }
+        }
+    }
+}
+
+/* Returns the names or IDs in the response, as a JSON list. */
+static yyjson_mut_val *call(const struct host *h, enum cri_method method, void *request)
+{
+    struct call c = {.method = method, .names = jsonf("[]")};
+    struct cri *cri = NULL;
+    struct loop *loop;
+
+    must(loop_new(&loop));
+    if (cri_open(loop, textf("unix://%s", runtime_socket(h)), &cri) != 0) {
+        c.error = "not the path of a socket";
+    } else {
+        cri_call(cri, method, request, CALL_MS, call_done, &c);
+        while (!c.is_done) {
+            (void)loop_turn(loop, true);
+        }
+    }
+    cri_free(cri);
+    loop_free(loop);
+    if (c.error != NULL) {
+        (void)fail("the container runtime at %s: %s: %s", runtime_socket(h),
+                   cri_methods[method].name, c.error);
+        return NULL;
+    }
+    return c.names;
+}
+
+const char *runtime_name(const struct host *h)
+{
+    Cri__VersionRequest request = {.version = "0.1.0"};
+
+    return runtime_is_ours(h)
+               ? "containerd"
+               : yyjson_mut_get_str(yyjson_mut_arr_get_first(call(h, CRI_VERSION, &request)));
+}
+
+yyjson_mut_val *runtime_images(const struct host *h)
+{
+    return call(h, CRI_LIST_IMAGES, NULL);
+}
+
+bool runtime_remove_pods(const struct host *h)
+{
+    yyjson_mut_val *pods = call(h, CRI_LIST_SANDBOXES, NULL);
+    bool ok = pods != NULL;
+
+    JSON_EACH(pod, pods) {
+        Cri__SandboxRequest *request = CRI_SANDBOX(json_str(pod, ""));
+
+        ok = call(h, CRI_STOP_SANDBOX, request) != NULL &&
+             call(h, CRI_REMOVE_SANDBOX, request) != NULL && ok;
+    }
+    return ok;
 }

@@ -16,12 +16,18 @@ void runtime_warn_of_unused(const struct host *h);
 
 bool runtime_is_ours(const struct host *h);
 const char *runtime_socket(const struct host *h);
-bool runtime_is_containerd(const struct host *h);
 bool runtime_answers(const char *socket_path, unsigned timeout_ms);
 /* Whether our containerd and ctr are of version 2. A build from source may have the machine's. */
 bool runtime_is_current(void);
 /* {HANDLER: PROGRAM}: the known runtimes that are installed, and those in `runtimeHandlers`. */
 yyjson_mut_val *runtime_handlers(yyjson_mut_val *machine);
+
+/* What the runtime calls itself: "containerd", "cri-o", "docker". */
+const char *runtime_name(const struct host *h);
+/* The tags of its images, as a JSON list. */
+yyjson_mut_val *runtime_images(const struct host *h);
+/* Of the machine's own runtime, which outlives the cluster. Needs the network's plugins. */
+bool runtime_remove_pods(const struct host *h);
 
 /* Gives our socket its usual name too, unless the machine has another containerd. Repeat it after
  * containerd has restarted. Both print nothing. */

@@ -248,6 +248,10 @@ bool teardown_run(const struct host *h, enum teardown_mode mode)
     if (!ok) {
         return false;
     }
+    if (!hands_back && !runtime_is_ours(h) && !runtime_remove_pods(h)) {
+        (void)fail(
+            "warning: stopped pods may remain in that runtime; crictl rmp --all removes them");
+    }
     firewall_close(h);
     labels_remove();
     remove_runtime_traces();
