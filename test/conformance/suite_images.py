@@ -17,9 +17,10 @@ PUBLIC = "registry.k8s.io"
 PRIVATE = "gcr.io"
 PROGRAMS = ("e2e.test", "ginkgo", "kubectl", "agnhost", "nonewprivs", "pause", "regression-issue-74839", "sample-apiserver")
 DRIVER_PROGRAMS = ("hostpathplugin", "csi-attacher", "csi-external-health-monitor-controller", "csi-node-driver-registrar",
-                   "csi-provisioner", "csi-resizer", "csi-snapshotter", "livenessprobe", "snapshot-controller")
+                   "csi-provisioner", "csi-resizer", "csi-snapshotter", "livenessprobe", "sample-device-plugin",
+                   "snapshot-controller")
 SNAPSHOTS = "snapshot-controller.yaml"  # its CRDs, roles and deployment
-OPTIONAL_PROGRAMS = (*DRIVER_PROGRAMS, "sample-device-plugin", "resource-consumer")
+OPTIONAL_PROGRAMS = (*DRIVER_PROGRAMS, "resource-consumer")
 # Debian's busybox has no printenv, and its shell drops variables with a dash in the name.
 BASIC_TOOLS = ("bash", "printenv")
 NETWORK_TOOLS = ("curl", "dig", "getent", "ip", "nc", "ss")

@@ -333,6 +333,19 @@ def case_ephemeral_container_gets_unused_volume(s):
     equal(s.logs("p", "debug"), "password\n")
 
 
+def case_unused_volume_keeps_its_group(s):
+    """Until an ephemeral container uses it."""
+    folder = f"/var/lib/{s.name}"
+    s.cluster.on_node(f"mkdir {folder}")
+    s.pod("p", container(SLEEP), volumes=[claim(s, "data", local={"path": folder})], securityContext={"fsGroup": 77})
+    s.wait_ready("p")
+    equal(s.cluster.on_node(f"stat -c %g {folder}").strip(), "0")
+    s.patch("pods/p/ephemeralcontainers", {"spec": {"ephemeralContainers": [
+        {"name": "debug", "image": IMAGE, "command": ["true"], "volumeMounts": [at("data")]}]}})
+    s.wait(lambda: "terminated" in s.container_status("p", "debug").get("state", {}), "the ephemeral container")
+    equal(s.cluster.on_node(f"stat -c %g {folder}").strip(), "77")
+
+
 def case_node_asks_for_attachments(s):
     node = s.cluster.kubectl("get", "node", s.cluster.nodes[0], "-o", "jsonpath={.metadata.annotations}")
     assert '"volumes.kubernetes.io/controller-managed-attach-detach":"true"' in node, node

@@ -28,7 +28,8 @@ static uint64_t creation_id(const struct control_effect *e, uint64_t id)
     const struct control_worker *w = e->run->worker;
     const char *created = e->resource->plural;
 
-    if (strcmp(created, "pods") == 0 || strcmp(created, "volumeattachments") == 0) {
+    if (strcmp(created, "pods") == 0 || strcmp(created, "persistentvolumeclaims") == 0 ||
+        strcmp(created, "volumeattachments") == 0) {
         return 0; /* they are replaced in ordinary work */
     }
     for (const struct control_watch *at = w->controller->watches; at->resource != NULL; at++) {

@@ -284,6 +284,8 @@ bool volumes_is_readonly(const struct pod *p, struct kvs_view name);
 
 /* True if a container mounts the volume, or has it as a device. */
 bool volumes_is_used(const struct pod *p, yyjson_mut_val *volume);
+/* The index of the first container that uses it, or -1. */
+int volumes_first_user(const struct pod *p, yyjson_mut_val *volume);
 /* The supplemental groups of the claimed volumes that containers use, in `arena`. */
 const int64_t *volumes_groups(const struct pod *p, struct arena *arena, size_t *ret_n);
 /* The directory name that Kubernetes' kubelet uses for a volume: for a claim, the name of its

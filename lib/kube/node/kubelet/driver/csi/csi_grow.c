@@ -265,6 +265,7 @@ static void fetch_secret(struct growth *g)
     }
 }
 
+/* api_send reports other failures. They do not keep the pod waiting. */
 static void progress_marked(void *ctx, const struct kube_call *call)
 {
     struct growth *g = ctx;

@@ -695,7 +695,13 @@ void carry_inspect(struct pod *p, int container, const char *id)
 
 static void volumes_owned(void *ctx)
 {
-    work_end(ctx, &(struct kubelet_answer){.ok = true});
+    struct work *w = ctx;
+
+    if (w->what == KUBELET_CREATE && !kubelet_of(w)->stopping) {
+        devices_before_start(w->pod, w->container, devices_ready, w);
+    } else {
+        work_end(w, &(struct kubelet_answer){.ok = true});
+    }
 }
 
 static void volumes_mounted(void *ctx, const char *why)
@@ -705,10 +711,8 @@ static void volumes_mounted(void *ctx, const char *why)
     tally_step_ended(w->pod, TALLY_CSI, why == NULL);
     if (why != NULL) {
         work_fail(w, NULL, why);
-    } else if (w->what == KUBELET_CREATE) {
-        devices_before_start(w->pod, w->container, devices_ready, w);
     } else {
-        claims_own(w->pod, volumes_owned, w);
+        claims_own(w->pod, w->what == KUBELET_CREATE ? w->container : 0, volumes_owned, w);
     }
 }
 

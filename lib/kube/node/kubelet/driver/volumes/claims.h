@@ -51,9 +51,9 @@ bool claims_is_mounted_readonly(const char *path);
 
 /* --- ownership.c ------------------------------------------------------------------------------ */
 
-/* Applies the pod's fsGroup to the files of its local volumes, which may take long. `done` is
- * always called later. */
-void claims_own(struct pod *p, void (*done)(void *ctx), void *ctx);
+/* Applies the pod's fsGroup to the files of the local volumes that are first used by the container
+ * `from` or a later one, which may take long. `done` is always called later. */
+void claims_own(struct pod *p, int from, void (*done)(void *ctx), void *ctx);
 /* Does the same for the tree at `path`. */
 void claims_own_path(struct pod *p, const char *path, void (*done)(void *ctx), void *ctx);
 

@@ -169,7 +169,7 @@ static bool is_local(const struct kubelet_claimed *found)
            found->nfs == NULL && found->external == NULL && !found->is_block;
 }
 
-static void own_collect(struct pod *p, struct owning *o)
+static void own_collect(struct pod *p, int from, struct owning *o)
 {
     yyjson_mut_val *volumes = kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes");
 
@@ -180,7 +180,8 @@ static void own_collect(struct pod *p, struct owning *o)
         char path[PATH_BYTES];
 
         volumes_source(p, name, path);
-        if (!volumes_is_readonly(p, name) && claims_known(p, volume, &found) && is_local(&found) &&
+        if (volumes_first_user(p, volume) >= from && !volumes_is_readonly(p, name) &&
+            claims_known(p, volume, &found) && is_local(&found) &&
             may_own(p, name, found.path.data, path, (int64_t)o->group)) {
             o->paths[o->n++] = arena_strndup(&o->arena, path, strlen(path));
         }
@@ -212,13 +213,13 @@ static void own_begin(struct owning *o)
     o->pod->kubelet->n_working++;
 }
 
-void claims_own(struct pod *p, void (*done)(void *ctx), void *ctx)
+void claims_own(struct pod *p, int from, void (*done)(void *ctx), void *ctx)
 {
     int64_t group;
     struct owning *o = own_new(p, done, ctx, &group);
 
     if (group >= 0) {
-        own_collect(p, o);
+        own_collect(p, from, o);
     }
     own_begin(o);
 }

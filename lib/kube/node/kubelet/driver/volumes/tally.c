@@ -107,7 +107,7 @@ static struct total *total_of(struct total **at, struct arena *arena, const char
 static void count_pod(struct total **totals, struct arena *arena, struct pod *p)
 {
     /* An earlier kubelet may have mounted them. */
-    bool is_running = p->worker->sandbox == KUBELET_SANDBOX_READY;
+    bool is_inherited = p->timing.mount_ns == 0 && p->worker->sandbox == KUBELET_SANDBOX_READY;
     char name[PLUGIN_BYTES];
 
     FIELD_EACH(volume, JSON_AS(corev1_pod, pod_object(p)), spec, volumes) {
@@ -117,7 +117,7 @@ static void count_pod(struct total **totals, struct arena *arena, struct pod *p)
             struct total *t = total_of(totals, arena, name);
 
             t->desired++;
-            t->actual += is_running || plugin->step < p->timing.n_mount_steps;
+            t->actual += is_inherited || plugin->step < p->timing.n_mount_steps;
         }
     }
 }

@@ -238,7 +238,7 @@ static bool is_listed(yyjson_mut_val *list, struct kvs_view name)
     return kube_json_list_find(list, "name", name) != NULL;
 }
 
-bool volumes_is_used(const struct pod *p, yyjson_mut_val *volume)
+int volumes_first_user(const struct pod *p, yyjson_mut_val *volume)
 {
     struct kvs_view name = kube_json_get_str(volume, "name");
     yyjson_mut_val *container;
@@ -246,10 +246,15 @@ bool volumes_is_used(const struct pod *p, yyjson_mut_val *volume)
     for (int i = 0; (container = pod_container(p, i)) != NULL; i++) {
         if (is_listed(kube_json_get(container, "volumeMounts"), name) ||
             is_listed(kube_json_get(container, "volumeDevices"), name)) {
-            return true;
+            return i;
         }
     }
-    return false;
+    return -1;
+}
+
+bool volumes_is_used(const struct pod *p, yyjson_mut_val *volume)
+{
+    return volumes_first_user(p, volume) >= 0;
 }
 
 const int64_t *volumes_groups(const struct pod *p, struct arena *arena, size_t *ret_n)
