@@ -76,7 +76,6 @@ def case_cloudnative_pg(t: Trial) -> None:
 
 
 def case_patroni(t: Trial) -> None:
-    t.expected.append('^403 .*serviceaccount "patronidemo" not found')  # the manifest has it after the StatefulSet
     t.install()
     t.await_condition(f"{CORE}/pods/patronidemo-2")
     t.exercise(lambda name: fail_over(t, name, "patronidemo", [f"patronidemo-{i}" for i in range(3)]))

@@ -17,8 +17,10 @@ CORE = "/api/v1/namespaces/default"
 INVENTORY = "namespaces,customresourcedefinitions,apiservices,persistentvolumes,deployments,daemonsets,statefulsets,pods"
 # While an add-on's pods are down, requests that depend on them fail. An API server that is starting answers 429.
 WHILE_STARTING = (r"^500 .*(failed calling|conversion) webhook", r"^503 ", r"^429 ")
+# A manifest may have a workload before its account.
+WHILE_INSTALLING = (*WHILE_STARTING, r"^403 .*error looking up service account")
 # kubectl deletes an add-on's account and roles while its pods still run.
-WHILE_REMOVING = (*WHILE_STARTING, r"^401 ", r"^403 system:serviceaccount:.* cannot ")
+WHILE_REMOVING = (*WHILE_INSTALLING, r"^401 ", r"^403 system:serviceaccount:.* cannot ")
 
 
 class Trial(contextlib.ExitStack):
@@ -126,7 +128,7 @@ class Trial(contextlib.ExitStack):
     def exercise(self, job: Callable[[str], None]) -> None:
         """Calls `job("first")`, reboots all machines, and calls `job("second")`."""
         job("first")
-        self._judge("the first job", WHILE_STARTING)
+        self._judge("the first job", WHILE_INSTALLING)
         for machine in reversed(self.cluster.members):
             machine.shut_down()
         for machine in self.cluster.members:
