@@ -18,7 +18,7 @@
 #define RECORDS     HOST_GENERATED "/imported"
 #define CTR_SPACE   "--namespace=k8s.io"
 
-enum { SOCKET_MS = 15000 };
+enum { SOCKET_MS = 15000, SHELL_WORDS = 5 };
 
 /* The CRI cannot import images, so runtimes other than containerd need a program of the machine. */
 static const struct loader {
@@ -141,7 +141,9 @@ static const char *runtime_import(struct runtime *runtime, const char *archive)
 {
     const struct loader *loader = runtime->loader;
     const char *decompressor = decompressor_of(archive);
-    /* Always the standard input: podman takes a colon in a file's name for the start of a tag. */
+    /* A machine may have no shell. podman needs one for the standard input, because it takes a
+     * colon in a file's name for the start of a tag. */
+    bool needs_shell = loader != NULL || decompressor != NULL;
     const char *script = decompressor == NULL ? "from=$1; shift; exec \"$@\" <\"$from\""
                                               : "from=$1; shift; \"$0\" -dc <\"$from\" | \"$@\"";
     const char *first = decompressor == NULL ? "sh" : decompressor;
@@ -152,7 +154,8 @@ static const char *runtime_import(struct runtime *runtime, const char *archive)
                               loader->program, loader->flag, "load")
                        : ARGS("/bin/sh", "-c", script, first, archive, host_program("ctr"),
                               runtime->address, CTR_SPACE, "images", "import",
-                              runtime_is_current() ? "--local" : "--no-unpack=false", "-");
+                              runtime_is_current() ? "--local" : "--no-unpack=false",
+                              needs_shell ? "-" : archive);
     const char *output;
     struct kvs_view images;
     struct kvs_view rest;
@@ -168,7 +171,7 @@ static const char *runtime_import(struct runtime *runtime, const char *archive)
         (void)fail("cannot import %s: install %s, or decompress the file", archive, decompressor);
         return NULL;
     }
-    if (!run_quietly(args, &output)) {
+    if (!run_quietly(needs_shell ? args : args + SHELL_WORDS, &output)) {
         (void)fail("cannot import %s: %s; is it a complete image archive?", archive,
                    last_line(output));
         return NULL;
