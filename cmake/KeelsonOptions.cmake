@@ -24,9 +24,9 @@ target_include_directories(kvs_options INTERFACE ${PROJECT_SOURCE_DIR}/lib ${PRO
 if(KVS_WERROR)
   target_compile_options(kvs_options INTERFACE -Werror)
 endif()
-if(KVS_HARDEN)
-  target_compile_options(kvs_options INTERFACE -fstack-protector-strong)
-  target_compile_definitions(kvs_options INTERFACE $<$<NOT:$<CONFIG:Debug>>:_FORTIFY_SOURCE=2>)
+if(KVS_HARDEN) # also for generated code, and for other projects' parsers
+  add_compile_options(-fstack-protector-strong)
+  add_compile_definitions($<$<NOT:$<CONFIG:Debug>>:_FORTIFY_SOURCE=2>)
   add_link_options(-Wl,-z,relro,-z,now)
 endif()
 
