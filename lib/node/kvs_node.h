@@ -63,6 +63,7 @@ struct kvs_node_paths {
 /* The file `members` in the log's directory. */
 struct kvs_node_members {
     struct buf bytes; /* what it holds or is about to; empty: not known */
+    struct buf last;  /* what has changed since, at a clean stop */
     uint64_t index;   /* applied when the members were last looked at */
     struct loop_work work;
     bool saving; /* the worker reads `bytes` */
@@ -249,6 +250,10 @@ struct repair_members;
 
 /* kvs_node_members.c. Each tick: rewrites the file, on a worker, if the members have changed. */
 void kvs_node_members_tick(struct kvs_node *k);
+/* A change after the last tick is noted before the node closes, and written when workers have
+ * ended. */
+void kvs_node_members_stop(struct kvs_node *k);
+void kvs_node_members_fini(struct kvs_node *k);
 /* What was saved last; strings live in `arena`. KVS_E_NOT_FOUND, KVS_E_DAMAGED, KVS_E_NOMEM. */
 KVS_MUST_USE int
 kvs_node_members_load(const struct kvs_node *k, struct arena *arena, struct repair_members *ret);

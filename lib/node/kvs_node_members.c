@@ -125,3 +125,27 @@ void kvs_node_members_tick(struct kvs_node *k)
     m->work = (struct loop_work){members_save_run, members_save_done};
     m->saving = loop_work_submit(k->loop, &m->work) == 0;
 }
+
+void kvs_node_members_stop(struct kvs_node *k)
+{
+    if (k->exit_code == 0 && k->failed == 0 && k->damage.code == 0) {
+        buf_clear(&k->members.last);
+        members_encode(k, &k->members.last);
+    }
+}
+
+void kvs_node_members_fini(struct kvs_node *k)
+{
+    struct kvs_node_members *m = &k->members;
+    bool has_changed =
+        !m->last.failed && m->last.len > 0 && !view_equal(buf_view(&m->last), buf_view(&m->bytes));
+
+    buf_fini(&m->bytes);
+    m->bytes = m->last;
+    buf_init(&m->last);
+    if (has_changed) {
+        members_save_run(&m->work);
+        members_save_done(&m->work);
+    }
+    buf_fini(&m->bytes);
+}

@@ -78,6 +78,7 @@ static void stop_clients_gone(void *ctx)
     }
     kvs_node_end_local_streams(k);
     if (k->node != NULL) {
+        kvs_node_members_stop(k);
         node_close(k->node, stop_node_closed, k);
     } else {
         stop_log(k);
@@ -185,12 +186,12 @@ void kvs_node_tear_down(struct kvs_node *k)
         loop_free(k->loop);
         k->loop = NULL;
     }
+    kvs_node_members_fini(k);
     if (k->lock != NULL) {
         disk_posix()->unlock(disk_posix()->ctx, k->lock);
         k->lock = NULL;
     }
     memory_dir_remove(&k->memory);
-    buf_fini(&k->members.bytes);
     auth_jwt_free(k->jwt);
     tls_context_free(k->client_tls);
     tls_context_free(k->peer_server_tls);

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "node/kvs_node.h"
+#include "node/salvage.h"
 
 #define SECRET "sixteen bytes, or more"
 
@@ -142,6 +143,31 @@ TEST(test_a_repair_is_reported)
     (void)member_await(&a, KVS_NODE_EVENT_QUORUM_GAINED);
     local_store_stop(&b.store);
     member_close(&a);
+}
+
+/* A repair needs the file, and a running member writes it only at its next tick. */
+TEST(test_the_members_are_saved_when_a_member_stops)
+{
+    struct member a;
+    struct kvs_view url = view_str("https://127.0.20.250:1");
+    const struct kvs_member_add_req req = {.peer_urls = &url, .n_peer_urls = 1, .is_learner = true};
+    const struct kvs_member_add_resp *resp;
+    char wal[96];
+    BUF(file);
+
+    member_init(&a, &a);
+    a.options.in_memory = false;
+    a.options.heartbeat_ms = 100;
+    a.options.election_ms = 1000;
+    local_store_open(&a.store, &a.options);
+    local_store_attach(&a.store);
+    assert_int_equal(kvs_member_add_sync(a.store.client, &req, NULL, &resp, NULL), 0);
+    kvs_resp_free(resp);
+    member_close(&a);
+    (void)snprintf(wal, sizeof wal, "%s/wal", a.store.dir);
+    assert_int_equal(kvs_node_members_read(wal, &file), 0);
+    assert_non_null(memmem(file.data, file.len, url.data, url.len));
+    assert_int_equal(tree_remove(a.store.dir), 0);
 }
 
 TEST(test_a_waiting_joiner_can_be_stopped_or_refused)
