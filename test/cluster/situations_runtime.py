@@ -100,8 +100,6 @@ def case_short_runtime(c: Cluster) -> None:
         refused(server, cause, "init", "--config=/root/bad.yaml")
     server.write("/etc/keelson/config.yaml", "runtimeHandlers: {mine: /opt/mine}\ndefaultRuntime: mine\n")
     c.found(server, "init", "--disable=ingress", "--disable=dns")
-    # A user namespace gets these only if the machine has them without the lab's masks.
-    server.sh("for kind in proc sysfs; do mkdir $kind; mount -t $kind $kind $kind; done")
     mapping = output_of(c, "users", "cat /proc/self/uid_map", hostUsers=False).split()
     assert int(mapping[1]) >= 65536 and mapping[2] == "65536", mapping
     server.run("grep", "create", "/opt/mine.calls")

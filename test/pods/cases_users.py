@@ -36,6 +36,16 @@ def case_host_users(s):
     equal([" /proc/sys " in s.exec("p", "cat /proc/mounts", name) for name in ("c", "unmasked")], [True, False])
 
 
+def case_ranges_are_spread(s):
+    """As in Kubernetes. If each node began with its first range, pods on different nodes would have the same IDs."""
+    if not is_supported(s) or s.is_upstream:
+        raise Skip("needs our kubelet, and a runtime with user namespaces")
+    for name in "abc":
+        s.pod(name, container("exec sleep 1000"), hostUsers=False)
+    highest = max(ids(s, name).start for name in "abc")
+    assert 2**30 + 8 * 65536 < highest < 2**31, highest
+
+
 @alone
 def case_ranges(s):
     """A range lasts as long as its pod, whatever happens to the kubelet and its settings."""
@@ -44,10 +54,11 @@ def case_ranges(s):
 
     if not is_supported(s) or s.is_upstream:
         raise Skip("needs our kubelet, and a runtime with user namespaces")
-    s.cluster.on_node("for file in /etc/subuid /etc/subgid; do echo kubelet:655360:196608 >>$file; done")
+    s.cluster.on_node("for file in /etc/subuid /etc/subgid; do echo kubelet:655360:65536 >>$file; done")
     try:
         start("a")
         equal(ids(s, "a"), range(655360, 720896))
+        s.cluster.on_node("sed -i '/^kubelet:/s/65536$/196608/' /etc/subuid /etc/subgid")
         s.cluster.configure_kubelet(userNamespaces={"idsPerPod": 131072})
         start("b")
         equal(ids(s, "b"), range(720896, 851968))

@@ -7,13 +7,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/checksum.h"
 #include "base/error.h"
 #include "base/file.h"
 #include "base/text_file.h"
 #include "kube/node/kubelet/driver/listing.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 
-enum { NODE_IDS = 65536, SUBORDINATE_BYTES_MAX = 16 << 20 };
+enum { NODE_IDS = 65536, SPREAD_IDS = 1 << 29, SUBORDINATE_BYTES_MAX = 16 << 20 };
 
 struct id_range {
     uint64_t first;
@@ -145,8 +146,19 @@ skip_taken(const char *pods, struct arena *arena, struct id_range *range, struct
     return err;
 }
 
-static int
-assign(const struct kubelet *k, struct arena *arena, struct id_range *ret, struct kvs_error *error)
+static bool fits(struct id_range range, struct id_range pool)
+{
+    return range.first + range.count <= pool.first + pool.count;
+}
+
+/* The search begins at `chance`, so that pods rarely get the IDs of an earlier pod or of one on
+ * another node. That place is near the start of a large pool, since some programs mishandle IDs
+ * from 2^31 on. */
+static int assign(const struct kubelet *k,
+                  uint64_t chance,
+                  struct arena *arena,
+                  struct id_range *ret,
+                  struct kvs_error *error)
 {
     char pods[PATH_BYTES];
     struct id_range pool;
@@ -154,11 +166,16 @@ assign(const struct kubelet *k, struct arena *arena, struct id_range *ret, struc
 
     (void)snprintf(pods, sizeof pods, "%s/pods", k->options.root_dir);
     *ret = (struct id_range){pool.first, (uint64_t)k->settings.ids_per_pod};
-    err = err != 0 ? err : skip_taken(pods, arena, ret, error);
-    if (err == 0 && ret->first + ret->count > pool.first + pool.count) {
-        return fail(error, pods, "all ranges of IDs are in use");
+    if (err != 0) {
+        return err;
     }
-    return err;
+    ret->first += chance % SPREAD_IDS % pool.count / ret->count * ret->count;
+    err = skip_taken(pods, arena, ret, error);
+    if (err == 0 && !fits(*ret, pool)) {
+        ret->first = pool.first;
+        err = skip_taken(pods, arena, ret, error);
+    }
+    return err != 0 || fits(*ret, pool) ? err : fail(error, pods, "all ranges of IDs are in use");
 }
 
 bool user_namespace_is_wanted(const struct pod *p)
@@ -183,7 +200,7 @@ int user_namespace_of(const struct pod *p,
     folder_path(p, path, "/" USER_NAMESPACE_FILE);
     err = record_read(path, &range, error);
     if (err == 0 && range.count == 0) {
-        err = assign(p->kubelet, arena, &range, error);
+        err = assign(p->kubelet, checksum64(path, strlen(path), 0), arena, &range, error);
         err = err != 0 ? err : record_write(path, range, error);
     }
     if (err != 0) {
