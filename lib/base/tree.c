@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 enum { DEPTH_MAX = 32 };
@@ -98,6 +100,117 @@ static int remove_entry(struct removal *r, int at, const char *name, unsigned de
 int tree_remove(const char *path)
 {
     return remove_entry(&(struct removal){.top = -1}, AT_FDCWD, path, 0);
+}
+
+/* --- usage ------------------------------------------------------------------------------------ */
+
+struct level {
+    int fd; /* below DEPTH_MAX, -1 while a subdirectory is open */
+    ino_t inode;
+    size_t names_at; /* where its part of `names` begins */
+};
+
+struct survey {
+    struct tree_usage usage;
+    struct buf levels; /* from the top to the current directory */
+    struct buf names;  /* of subdirectories that are still to be entered, each with its NUL */
+};
+
+/* True for a directory that is not a mount point. */
+static bool survey_count(struct survey *s, int at, const char *name, dev_t device)
+{
+    struct statx st;
+
+    if (statx(at, name, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, STATX_TYPE | STATX_BLOCKS, &st) !=
+        0) {
+        return false;
+    }
+    s->usage.bytes += st.stx_blocks * S_BLKSIZE;
+    s->usage.inodes++;
+    return S_ISDIR(st.stx_mode) && (st.stx_attributes & STATX_ATTR_MOUNT_ROOT) == 0 &&
+           makedev(st.stx_dev_major, st.stx_dev_minor) == device;
+}
+
+static struct level *survey_current(const struct survey *s)
+{
+    return s->levels.len == 0 ? NULL : (struct level *)(void *)(s->levels.data + s->levels.len) - 1;
+}
+
+static void level_close(struct level *l)
+{
+    if (l->fd >= 0) {
+        (void)close(l->fd);
+        l->fd = -1;
+    }
+}
+
+/* Counts the entries of a directory, and makes it the current one. */
+static void survey_enter(struct survey *s, int at, const char *name)
+{
+    struct level next = {.fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC),
+                         .names_at = s->names.len};
+    const struct dirent *entry;
+    struct stat st;
+    DIR *dir;
+
+    if (next.fd < 0 || fstat(next.fd, &st) != 0 || buf_reserve(&s->levels, sizeof next) == NULL ||
+        (dir = fdopendir(next.fd)) == NULL) {
+        level_close(&next);
+        return;
+    }
+    while ((entry = readdir(dir)) != NULL) {
+        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
+            survey_count(s, next.fd, entry->d_name, st.st_dev)) {
+            buf_append(&s->names, entry->d_name, strlen(entry->d_name) + 1);
+        }
+    }
+    next.inode = st.st_ino;
+    next.fd = fcntl(next.fd, F_DUPFD_CLOEXEC, 0);
+    (void)closedir(dir);
+    if (s->levels.len > DEPTH_MAX * sizeof next) {
+        level_close(survey_current(s));
+    }
+    buf_append(&s->levels, &next, sizeof next);
+}
+
+/* If the directory has been moved, ".." is another one, and the rest of its parent is skipped. */
+static void survey_leave(struct survey *s)
+{
+    struct level *left = survey_current(s);
+    struct level *parent;
+    struct stat st;
+
+    s->levels.len -= sizeof *left;
+    parent = survey_current(s);
+    if (parent != NULL && parent->fd < 0) {
+        parent->fd = openat(left->fd, "..", O_PATH | O_CLOEXEC);
+        if (fstat(parent->fd, &st) != 0 || st.st_ino != parent->inode) {
+            level_close(parent);
+        }
+    }
+    level_close(left);
+}
+
+struct tree_usage tree_measure(const char *path)
+{
+    struct survey s = {0};
+    const struct level *current;
+
+    (void)survey_count(&s, AT_FDCWD, path, 0);
+    survey_enter(&s, AT_FDCWD, path);
+    while ((current = survey_current(&s)) != NULL) {
+        if (s.names.len == current->names_at) {
+            survey_leave(&s);
+        } else {
+            const uint8_t *before = memrchr(s.names.data, 0, s.names.len - 1);
+
+            s.names.len = before == NULL ? 0 : (size_t)(before + 1 - s.names.data);
+            survey_enter(&s, current->fd, (const char *)s.names.data + s.names.len);
+        }
+    }
+    buf_fini(&s.levels);
+    buf_fini(&s.names);
+    return s.usage;
 }
 
 /* --- mounts ----------------------------------------------------------------------------------- */

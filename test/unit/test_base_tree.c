@@ -1,4 +1,4 @@
-/* Removal of trees, which must spare what links and mounts lead to. */
+/* Removing and measuring trees, which must leave out what links and mounts lead to. */
 #include "test_base.h"
 
 #include <errno.h>
@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -45,6 +46,35 @@ TEST_WITH(removes_any_depth_and_follows_no_link, setup, teardown)
     assert_int_equal(tree_remove("tree"), 0);
 }
 
+TEST_WITH(measures_any_depth_and_follows_no_link, setup, teardown)
+{
+    enum { DEPTH = 600, FILE_BYTES = 1 << 20 };
+    struct rlimit files;
+    uint64_t before;
+    int fd;
+
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &files), 0);
+    files.rlim_cur = 100;
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &files), 0);
+    assert_int_equal(symlink("../data", "tree/link"), 0);
+    assert_int_equal(chdir("tree"), 0);
+    for (int i = 0; i < DEPTH; i++) {
+        assert_int_equal(mkdir("directory", 0700), 0);
+        assert_int_equal(mkdir("neighbour", 0700), 0);
+        assert_int_equal(mknod(i % 2 ? "directory/file" : "neighbour/file", S_IFREG | 0600, 0), 0);
+        assert_int_equal(chdir(i % 2 ? "neighbour" : "directory"), 0);
+    }
+    fd = open("large", O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    assert_int_equal(chdir(top), 0);
+    assert_int_equal(tree_measure("tree").inodes, 3 + 3 * DEPTH);
+    before = tree_measure("tree").bytes;
+    assert_int_equal(posix_fallocate(fd, 0, FILE_BYTES), 0);
+    assert_in_range(tree_measure("tree").bytes - before, FILE_BYTES, FILE_BYTES + FILE_BYTES / 2);
+    assert_int_equal(close(fd), 0);
+    assert_int_equal(tree_measure("tree/link").inodes, 1);
+    assert_int_equal(tree_measure("absent").inodes, 0);
+}
+
 TEST_WITH(stops_at_bind_mounts, setup, teardown)
 {
     char path[64];
@@ -55,6 +85,8 @@ TEST_WITH(stops_at_bind_mounts, setup, teardown)
     }
     assert_int_equal(mkdir("tree/a b", 0700), 0);
     assert_int_equal(mount("data", "tree/a b", NULL, MS_BIND, NULL), 0);
+    assert_int_equal(tree_measure("tree").inodes, 2);
+    assert_int_equal(tree_measure("tree/a b").inodes, 2);
     assert_int_equal(tree_remove("tree"), EBUSY);
     assert_int_equal(tree_remove("tree/a b"), EBUSY);
     assert_int_equal(access("data/rows", F_OK), 0);

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/tree.h"
 #include "base/view.h"
 #include "machine_int.h"
 
@@ -68,6 +69,7 @@ SIM_REPLACES(symlink);
 SIM_REPLACES(symlinkat);
 SIM_REPLACES(syscall);
 SIM_REPLACES(umount2);
+SIM_REPLACES(tree_measure);
 SIM_REPLACES(unlink);
 SIM_REPLACES(unlinkat);
 SIM_REPLACES(write);
@@ -671,6 +673,25 @@ FTSENT *__wrap_fts_read(FTS *tree)
 int __wrap_fts_close(FTS *tree)
 {
     return files() == NULL ? __real_fts_close(tree) : __wrap_closedir((void *)tree);
+}
+
+/* Simulated descriptors cannot be duplicated, as the real function does. */
+struct tree_usage __wrap_tree_measure(const char *path)
+{
+    char *const roots[] = {(char *)(uintptr_t)path, NULL};
+    struct tree_usage usage = {0};
+    const FTSENT *entry;
+    FTS *tree;
+
+    kvs_assert(files() != NULL);
+    tree = __wrap_fts_open(roots, FTS_PHYSICAL, NULL);
+    if (tree != NULL) {
+        for (; (entry = __wrap_fts_read(tree)) != NULL; usage.inodes++) {
+            usage.bytes += (uint64_t)entry->fts_statp->st_blocks * S_BLKSIZE;
+        }
+        (void)__wrap_fts_close(tree);
+    }
+    return usage;
 }
 
 /* --- mounts: these never reach the real machine ----------------------------------------------- */

@@ -1,11 +1,11 @@
 #include "kube/node/kubelet/driver/server/disks.h"
 
-#include <fts.h>
 #include <stdio.h>
-#include <sys/stat.h>
 #include <sys/statvfs.h>
 
-enum { LINKS_BYTES = 64 * 1024, BLOCK_BYTES = 512 };
+#include "base/tree.h"
+
+enum { LINKS_BYTES = 64 * 1024 };
 
 void disks_system(const char *path, struct kubelet_disk *ret_disk)
 {
@@ -26,21 +26,12 @@ void disks_system(const char *path, struct kubelet_disk *ret_disk)
 
 void disks_tree(const char *path, struct kubelet_disk *ret_disk)
 {
-    char *const paths[] = {(char *)(uintptr_t)path, NULL};
-    FTS *tree;
-    FTSENT *entry;
-
     disks_system(path, ret_disk);
-    ret_disk->used_bytes = ret_disk->inodes_used = 0;
-    tree = ret_disk->is_known ? fts_open(paths, FTS_PHYSICAL | FTS_XDEV | FTS_NOCHDIR, NULL) : NULL;
-    while (tree != NULL && (entry = fts_read(tree)) != NULL) {
-        if (entry->fts_info != FTS_DP && entry->fts_info != FTS_NS) {
-            ret_disk->used_bytes += (uint64_t)entry->fts_statp->st_blocks * BLOCK_BYTES;
-            ret_disk->inodes_used++;
-        }
-    }
-    if (tree != NULL) {
-        (void)fts_close(tree);
+    if (ret_disk->is_known) {
+        const struct tree_usage usage = tree_measure(path);
+
+        ret_disk->used_bytes = usage.bytes;
+        ret_disk->inodes_used = usage.inodes;
     }
 }
 
