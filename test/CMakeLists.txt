@@ -1,4 +1,14 @@
 include(suites.cmake)
+
+# Builds test/libNAME.so from NAME.c, for LD_PRELOAD.
+function(kvs_preload_library name)
+  add_library(${name} MODULE ${name}.c)
+  target_compile_options(${name} PRIVATE -fno-sanitize=all)
+  target_link_options(${name} PRIVATE -fno-sanitize=all)
+  target_link_libraries(${name} PRIVATE kvs_options ${CMAKE_DL_LIBS})
+  set_target_properties(${name} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
+endfunction()
+
 foreach(folder unit codec sim fault fuzz compat integration nemesis damage migrate kube sidebyside proxy cni conformance node pods console cli keelson plan install embed cluster ledger tidy)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})

@@ -141,3 +141,18 @@ const char *net_addr_text(const struct net_addr *addr, char *text)
 {
     return addr_format(addr, "", text);
 }
+
+bool net_ip_is_global(const void *bytes, bool is_six)
+{
+    static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
+    static const uint8_t zeros[15];
+    const uint8_t *b = bytes;
+
+    if (is_six && memcmp(b, mapped, sizeof mapped) != 0) {
+        return b[0] != 0xff && !(b[0] == 0xfe && (b[1] & 0xc0) == 0x80) &&
+               !(memcmp(b, zeros, sizeof zeros) == 0 && b[15] <= 1);
+    }
+    b += is_six ? sizeof mapped : 0;
+    return b[0] != 127 && (b[0] & 0xf0) != 224 && !(b[0] == 169 && b[1] == 254) &&
+           memcmp(b, zeros, 4) != 0 && memcmp(b, "\xff\xff\xff\xff", 4) != 0;
+}

@@ -16,6 +16,7 @@ struct net_addr {
     bool tls;                /* https */
     bool clear_too;          /* listening: with `tls`, who does not begin with it is served, too */
     bool shared;             /* listening: other sockets that allow it may have the same port */
+    bool global_only;        /* connecting: only to addresses that net_ip_is_global accepts */
 };
 
 /* "http://host:port", "https://[::1]:2379", or "host:port" (no TLS). A path is refused except "/";
@@ -31,6 +32,10 @@ static inline bool net_addr_is_unix(const struct net_addr *addr)
 {
     return addr->host[0] == '/' || (addr->host[0] == '.' && addr->host[1] == '/');
 }
+
+/* False for loopback, link-local, multicast, broadcast and unspecified addresses. `bytes` are 16
+ * if `is_six`, and otherwise 4. Any thread. */
+bool net_ip_is_global(const void *bytes, bool is_six);
 
 /* "https://host:port" into `text` (NET_TEXT_MAX bytes). Returns `text`. Any thread. */
 const char *net_addr_url(const struct net_addr *addr, char *text);

@@ -34,6 +34,7 @@ struct stream_connect {
     struct loop_task begin;    /* a known address still reports later */
     struct loop_timer stagger; /* of the last attempt, until the next one */
     bool looking_up;
+    bool global_only;
     int err; /* the first attempt's, in libuv's numbers; 0: none has failed */
     char text[NET_TEXT_MAX];
     uint16_t port;
@@ -143,12 +144,23 @@ static int attempt_start(struct stream_connect *c, struct attempt *a, const stru
 
 /* ---- all of them ---- */
 
+static bool connect_is_global(const struct sockaddr_storage *to)
+{
+    if (to->ss_family == AF_INET6) {
+        return net_ip_is_global(&((const struct sockaddr_in6 *)to)->sin6_addr, true);
+    }
+    return to->ss_family == AF_INET &&
+           net_ip_is_global(&((const struct sockaddr_in *)to)->sin_addr, false);
+}
+
 static void connect_next(struct stream_connect *c)
 {
     c->stream->state = STREAM_CONNECTING;
     while (c->next < c->n_addrs) {
         unsigned at = c->next++;
-        int err = attempt_start(c, &c->attempts[at], (const struct sockaddr *)&c->addrs[at]);
+        int err = c->global_only && !connect_is_global(&c->addrs[at])
+                      ? UV_EPERM
+                      : attempt_start(c, &c->attempts[at], (const struct sockaddr *)&c->addrs[at]);
 
         if (err == 0) {
             if (c->next < c->n_addrs) {
@@ -261,6 +273,7 @@ int stream_connect_start(struct stream *s, const struct net_addr *addr)
     }
     c->stream = s;
     c->port = addr->port;
+    c->global_only = addr->global_only;
     (void)net_addr_text(addr, c->text);
     loop_task_init(&c->begin, connect_begin_cb);
     loop_timer_init(s->loop, &c->stagger, connect_stagger_cb);

@@ -3,11 +3,7 @@
 add_executable(falsify falsify.c)
 target_link_libraries(falsify PRIVATE kvs_options kvs_mvcc kvs_backend kvs_base)
 set_target_properties(falsify PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
-add_library(stall MODULE stall.c)
-target_compile_options(stall PRIVATE -fno-sanitize=all)
-target_link_options(stall PRIVATE -fno-sanitize=all)
-target_link_libraries(stall PRIVATE kvs_options)
-set_target_properties(stall PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
+kvs_preload_library(stall)
 if(NOT KVS_TSAN) # see test/nemesis
   set(skew_library ${PROJECT_BINARY_DIR}/test/libskew.so)
 endif()

@@ -3,6 +3,7 @@ kvs_suite(kube.advisories COMMAND advisories QUICK)
 if(NOT TARGET kube-apiserver)
   return()
 endif()
+kvs_preload_library(rebind)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS slow-cases.txt)
 file(STRINGS slow-cases.txt slow REGEX "^[a-z]")
 # The serial cases need the processor to make the server busy.

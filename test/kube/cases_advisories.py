@@ -1,5 +1,6 @@
 """Guards from advisories.txt that no other test covers."""
 import base64
+import pathlib
 import re
 
 from access import Client, expect_none
@@ -10,6 +11,7 @@ from harness.extension import extension
 from harness.https_server import QuietHandler
 from harness.kube import STEP_S
 from harness.processes import wait_until
+from harness.runner import Skip
 from harness.upstream import UpstreamApiServer
 from harness.webhook import webhooks
 
@@ -25,6 +27,21 @@ def case_upstream_node_proxy_stays_off_loopback(server):
             expect_none(api.wrong_answers(None, [("GET", f"/api/v1/nodes/{name}/proxy/x", None, 400, "address not allowed")
                                                  for name in ("n", f"n:{kubelet.port}")]))
         expect(not kubelet.asked, kubelet.asked)
+
+
+@with_own_address
+def case_node_proxy_checks_the_address_that_it_connects_to(server, host):
+    server.environment = {"LD_PRELOAD": str(pathlib.Path(server.binary).resolve().parents[1] / "test/librebind.so"),
+                          "KEELSON_FIRST_ADDRESS": host}
+    if not pathlib.Path(server.environment["LD_PRELOAD"]).exists():
+        raise Skip("this build has no librebind.so")
+    server.restart()
+    with node(server) as kubelet:
+        server.must("PATCH", "/api/v1/nodes/n/status",
+                    {"status": {"addresses": [{"type": "Hostname", "address": "rebinding.invalid"}]}})
+        answer = server.call("GET", "/api/v1/nodes/n/proxy/x")
+        expect(not kubelet.asked, kubelet.asked)
+        expect(answer[0] == 503 and "operation not permitted" in str(answer[1]), answer)
 
 
 @with_own_address

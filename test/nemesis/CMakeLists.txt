@@ -1,9 +1,5 @@
 # A seeded minute of `make nemesis`, and the tests of its checker.
-add_library(skew MODULE skew.c)
-target_compile_options(skew PRIVATE -fno-sanitize=all)
-target_link_options(skew PRIVATE -fno-sanitize=all)
-target_link_libraries(skew PRIVATE kvs_options)
-set_target_properties(skew PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
+kvs_preload_library(skew)
 
 kvs_suite(nemesis.checker COMMAND check_the_check QUICK)
 # skew.c replaces a call that ThreadSanitizer has to see.

@@ -285,6 +285,8 @@ static void relay_go(struct api_relay *r)
     BUF(request);
     int err;
 
+    /* The resolver may give another address than the one that was checked (CVE-2020-8562). */
+    r->target.global_only = r->call->route.sub == KUBE_SUB_PROXY;
     r->client_protocol = relay_client_protocol(r);
     if (!relay_write_request(r, &request)) {
         kube_status_bad_request(&r->status, "invalid character in path");

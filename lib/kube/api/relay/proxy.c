@@ -43,21 +43,15 @@ bool relay_name_parse(struct kvs_view text, struct relay_name *ret_name)
 
 int relay_check_host(struct kvs_view host, struct kube_status *status)
 {
-    static const char *const ranges[] = {
-        "0.0.0.0/32",         "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4",
-        "255.255.255.255/32", "::/127",      "fe80::/10",      "ff00::/8"};
-    struct kube_ip_range range;
     struct kube_ip ip;
 
     if (!kube_ip_parse(host, &ip)) {
         kube_status_bad_request(status, "no valid address");
         return KVS_E_INVALID;
     }
-    for (size_t i = 0; i < ARRAY_LEN(ranges); i++) {
-        if (kube_ip_range_parse(view_str(ranges[i]), &range) && kube_ip_range_has(&range, &ip)) {
-            kube_status_bad_request(status, "address not allowed");
-            return KVS_E_INVALID;
-        }
+    if (!net_ip_is_global(ip.bytes, true)) {
+        kube_status_bad_request(status, "address not allowed");
+        return KVS_E_INVALID;
     }
     return 0;
 }
