@@ -120,6 +120,9 @@ static int on_headers_complete(llhttp_t *parser)
 {
     struct rpc_exchange *e = exchange_of(parser);
 
+    if (parser->status_code < 100) {
+        return -1;
+    }
     if (parser->status_code >= 200 || parser->status_code == 101) {
         e->answered = true;
         e->upgraded = parser->status_code == (e->is_connect ? 200 : 101);
@@ -131,7 +134,7 @@ static int on_headers_complete(llhttp_t *parser)
         parser->upgrade = 1;
         return 2;
     }
-    return e->is_head ? 1 : 0;
+    return e->is_head || !e->answered ? 1 : 0;
 }
 
 /* --- its body --------------------------------------------------------------------------------- */
