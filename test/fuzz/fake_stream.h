@@ -8,7 +8,7 @@
 
 #include "base/assert.h"
 #include "loop/loop_int.h"
-#include "loop/stream.h"
+#include "loop/stream_pair.h"
 
 struct stream {
     const struct stream_ops *ops;
@@ -25,6 +25,7 @@ struct listener {
 };
 
 static struct listener fake_listener;
+static struct stream *fake_next_connection; /* for stream_connect; NULL: it fails */
 
 void loop_flush_streams(struct loop *l)
 {
@@ -89,10 +90,40 @@ int stream_connect(struct loop *l,
     (void)addr;
     (void)tls;
     (void)alpn;
-    (void)ops;
-    (void)ctx;
-    (void)ret_stream;
-    return KVS_E_UNSUPPORTED;
+    if (fake_next_connection == NULL) {
+        return KVS_E_UNSUPPORTED;
+    }
+    *fake_next_connection =
+        (struct stream){.ops = ops, .ctx = ctx, .peer = {.address = "fuzz:1", .alpn = ""}};
+    *ret_stream = fake_next_connection;
+    fake_next_connection = NULL;
+    return 0;
+}
+
+int stream_await(struct loop *l,
+                 const char *host,
+                 struct tls_context *tls,
+                 const char *alpn,
+                 const struct stream_ops *ops,
+                 void *ctx,
+                 struct stream **ret_stream)
+{
+    (void)host;
+    return stream_connect(l, NULL, tls, alpn, ops, ctx, ret_stream);
+}
+
+int stream_pair(struct stream *waiting,
+                const struct stream_ops *ops,
+                void *ctx,
+                struct stream **ret_carrier)
+{
+    (void)waiting;
+    return stream_connect(NULL, NULL, NULL, NULL, ops, ctx, ret_carrier);
+}
+
+bool stream_has_untaken(const struct stream *s)
+{
+    return s->queued > 0;
 }
 
 void stream_set_ops(struct stream *s, const struct stream_ops *ops, void *ctx)
@@ -174,7 +205,7 @@ const struct stream_peer *stream_peer(const struct stream *s)
 
 /* ---- for the fuzzer ---- */
 
-static void fake_accept(struct stream *s)
+static inline void fake_accept(struct stream *s)
 {
     *s = (struct stream){.peer = {.address = "fuzz:1", .alpn = ""}};
     fake_listener.accept(fake_listener.ctx, s);

@@ -10,15 +10,13 @@
 #include "base/assert.h"
 #include "base/text_file.h"
 #include "base/tree.h"
+#include "input.h"
 #include "kube/access/admission/config.h"
 #include "kube/storage/registry/registry.h"
 #include "kvstore/node.h"
 #include "request_mutator.h"
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t size_max, unsigned seed);
-size_t LLVMFuzzerMutate(uint8_t *data, size_t size, size_t size_max);
 
 enum { OBJECTS_MAX = 100, READY_MS = 60000 };
 
@@ -41,18 +39,6 @@ static struct {
     size_t n_created;
     bool is_done;
 } world = {.dir = "/tmp/keelson-fuzz-XXXXXX"};
-
-/* Takes what comes before `end` off the text. */
-static struct kvs_view take(struct kvs_view *text, char end)
-{
-    const char *begin = text->data;
-    const char *found = text->len == 0 ? NULL : memchr(begin, end, text->len);
-    size_t len = found == NULL ? text->len : (size_t)(found - begin);
-    size_t taken = len + (found != NULL);
-
-    *text = view_make(taken == 0 ? begin : begin + taken, text->len - taken);
-    return view_make(begin, len);
-}
 
 static struct request request_read(struct kvs_view head, struct kvs_view body)
 {

@@ -1,25 +1,8 @@
 /* A probe's path and header, and a server's Location, of any bytes, divided by 0xff: the request
  * stays one GET with the expected lines, to the same host. */
-#include <stddef.h>
-#include <stdint.h>
-#include <string.h>
-
-#include "base/assert.h"
-#include "base/view.h"
+#include "input.h"
 #include "kube/object/json/edit.h"
 #include "kube/node/kubelet/worker/http_get.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-static struct kvs_view take(struct kvs_view *rest)
-{
-    const uint8_t *at = rest->data;
-    const uint8_t *end = rest->len > 0 ? memchr(at, 0xff, rest->len) : NULL;
-    size_t len = end != NULL ? (size_t)(end - at) : rest->len;
-
-    *rest = end != NULL ? view_make(end + 1, rest->len - len - 1) : view_str("");
-    return view_make(at, len);
-}
 
 static void check(const struct kubelet_http_get *g, yyjson_mut_val *action)
 {
@@ -46,14 +29,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct kubelet_http_get g;
     BUF(why);
 
-    edit_text(&e, action, "path", take(&rest));
-    edit_text(&e, header, "name", take(&rest));
-    edit_text(&e, header, "value", take(&rest));
+    edit_text(&e, action, "path", take(&rest, 0xff));
+    edit_text(&e, header, "name", take(&rest, 0xff));
+    edit_text(&e, header, "value", take(&rest, 0xff));
     edit_append(&e, action, "httpHeaders", header);
     kubelet_http_get_init(&g, action, "h", 80, false);
     do {
         check(&g, action);
-    } while (kubelet_http_get_redirect(&g, 302, take(&rest), &why) == KUBELET_REDIRECT_FOLLOWED);
+    } while (kubelet_http_get_redirect(&g, 302, take(&rest, 0xff), &why) ==
+             KUBELET_REDIRECT_FOLLOWED);
     kubelet_http_get_fini(&g);
     yyjson_mut_doc_free(e.doc);
     return 0;
