@@ -68,11 +68,20 @@ def archive_of(source: str) -> str:
     return only(f"{source}/keelson-*-linux-ARCH.tar.gz")
 
 
+def is_build(source: str) -> bool:
+    return os.path.exists(f"{source}/bin/keelson")
+
+
+def package(build: str, folder: str, kind: str) -> str:
+    run(str(pathlib.Path(__file__).resolve().parents[2] / "tools/package"), "--quick", build, folder, kind)
+    return folder
+
+
 def install(machine: Machine, source: str) -> None:
     """`source` is a build directory, a directory of packages or an archive."""
     if os.path.isfile(source):
         from_archive(machine, source)
-    elif os.path.exists(f"{source}/bin/keelson"):
+    elif is_build(source):
         from_build(machine, source)
     elif machine.init_system == "busybox":
         from_archive(machine, archive_of(source))

@@ -7,6 +7,7 @@ import ssl
 import postgres_image
 from cluster import old_clusters
 from cluster.cluster import DATA, Cluster, eventually, keelson, refused, until
+from cluster.install import is_build, package
 from cluster.machines import Machine
 from cluster.old_clusters import K3S
 from cluster.scene import IMAGE
@@ -14,6 +15,12 @@ from cluster.situations_parts import address_of, run_pod
 from harness.runner import Skip
 
 VOLUME = f"{K3S}/storage/db"
+WEBHOOK = """---
+{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: %s}, webhooks: [
+  {name: a.lab.test, failurePolicy: %s, rules: [{apiGroups: ["*"], apiVersions: [v1], resources: [%s], operations: [CREATE]}],
+   objectSelector: {matchLabels: {never: set}}, clientConfig: {service: {namespace: default, name: absent}},
+   sideEffects: None, admissionReviewVersions: [v1]}]}
+"""
 APPLICATION = """---
 {apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {PGUSER: postgres}}
 ---
@@ -217,12 +224,15 @@ def case_migrate_k3s(c: Cluster, n_workers: int = 2) -> str:
     old_clusters.make_k3s(c, add_machines(c, 1, n_workers), has_etcd=False)
     application, files = Application(c, VOLUME), f"{K3S}/server /etc/rancher"
     c.apply(OF_K3S)
+    for name, resource, policy in ("blocks", "secrets", "Fail"), ("ignores", "secrets", "Ignore"), ("other", "jobs", "Fail"):
+        c.apply(WEBHOOK % (name, policy, resource))
     c.server.write(f"{K3S}/server/static/charts/a.tgz", "a")
     for name in "mine.yaml", "coredns.yaml", "off.yaml", "off.yaml.skip":
         c.server.write(f"{K3S}/server/manifests/{name}", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: mine}\n")
     old_clusters.write_kine(c)
     sums, lost = checksums(c.server, files), keelson(c.server, "migrate", "--dry-run").split("What will not work")[1]
     assert "selinux" in lost and "topology-manager-policy" in lost and "token" not in lost, lost
+    assert "The webhooks blocks may" in lost and lost.count("The webhooks") == 1, lost
     migrate_all(c, files, is_killed=n_workers > 0)
     application.check(restarts=1)
     check_settings(c)
@@ -263,4 +273,7 @@ def case_short_migrate_kubeadm(c: Cluster) -> str:
 
 
 def case_short_migrate_k3s(c: Cluster) -> str:
+    old_clusters.require_peers()
+    if is_build(c.source):  # only the packaged keelson loads SQLite on demand
+        c.source = package(c.source, f"{c.lab.folder}/dist", "deb")
     return case_migrate_k3s(c, n_workers=0)
