@@ -1,5 +1,5 @@
 /* JSONPath of definitions: a path and a document, separated by a NUL. What is found is a part of
- * the document, and a path that finds something is a valid one. */
+ * the document. */
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -45,7 +45,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct kube_json_limits limits = kube_json_limits_default();
     struct kvs_view path = view_make(data, end == NULL ? size : (size_t)(end - data));
     yyjson_mut_doc *doc = NULL;
-    bool is_valid = kube_json_select_is_valid(path);
     yyjson_mut_val *found;
 
     if (end == NULL || kube_json_read(view_make(end + 1, size - path.len - 1), &limits,
@@ -53,7 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     found = kube_json_select(yyjson_mut_doc_get_root(doc), path);
-    kvs_assert(found == NULL || (is_valid && holds(yyjson_mut_doc_get_root(doc), found)));
+    kvs_assert(found == NULL || holds(yyjson_mut_doc_get_root(doc), found));
     yyjson_mut_doc_free(doc);
     return 0;
 }

@@ -517,15 +517,6 @@ static bool follow(struct walk *w, struct kvs_view path, struct values *values)
     return ok;
 }
 
-bool kube_json_select_is_valid(struct kvs_view path)
-{
-    struct walk w = {0};
-    struct values none;
-
-    values_init(&none, NULL);
-    return path.len > 0 && follow(&w, path, &none);
-}
-
 yyjson_mut_val *kube_json_select(yyjson_mut_val *value, struct kvs_view path)
 {
     struct walk w = {0};

@@ -10,9 +10,6 @@
 
 #include "kube/object/json/json.h"
 
-/* False if the text is not such a path. */
-bool kube_json_select_is_valid(struct kvs_view path);
-
 /* The first value at `path`; NULL if there is none, or the path is not valid. Borrowed. */
 yyjson_mut_val *kube_json_select(yyjson_mut_val *value, struct kvs_view path);
 
