@@ -29,7 +29,7 @@ function(kvs_cluster_sim_program name)
 endfunction()
 
 kvs_cluster_sim_program(cluster_sim)
-add_test(NAME sim.cluster COMMAND ${unless_passed} $<TARGET_FILE:cluster_sim> --seeds 500)
+add_test(NAME sim.cluster COMMAND $<TARGET_FILE:cluster_sim> --seeds 500)
 add_test(NAME sim.cluster_replay COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/replay $<TARGET_FILE:cluster_sim>)
 add_test(NAME sim.cluster_mutants_fit COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants check)
 kvs_label_tests("sim;quick" 1200 sim.cluster sim.cluster_replay sim.cluster_mutants_fit)
