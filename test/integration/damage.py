@@ -11,7 +11,7 @@ import urllib.request
 from harness.processes import READY_S, Node, wait_until
 
 HELLO, WELCOME, REFUSED, PING, INFO, CHUNK = 1, 2, 3, 4, 6, 10
-RAFT_STREAM, COPY_STREAM = 1, 5
+RAFT_STREAM, HASH_STREAM, COPY_STREAM = 1, 4, 5
 _XXH3 = ctypes.CDLL("libxxhash.so.0").XXH3_64bits_withSeed
 _XXH3.argtypes, _XXH3.restype = (ctypes.c_char_p, ctypes.c_size_t, ctypes.c_uint64), ctypes.c_uint64
 

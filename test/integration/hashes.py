@@ -1,13 +1,17 @@
 """Members whose data differ: found at the start, and by the leader's clock."""
+import contextlib
 import os
+import struct
 import subprocess
 
 from harness.api import Client, RpcError
 from harness.load import check_hashes, leader_of
 from harness.processes import Cluster, is_etcd, wait_until
 
+from .damage import HASH_STREAM, Caller
 from .losses import ends
-from .members import member_id
+from .members import member_id, try_call
+from .repairs import NO_ELECTION, stop_in_order
 from .scenario import SLOW, Skip, scenario
 
 CORRUPT = 2
@@ -102,3 +106,32 @@ def leader_that_differs_accuses_itself(server):
             client.call("MoveLeader", targetID=wrong_id)
         wait_until(lambda: alarms(c.nodes[1]), 20 * SLOW, "the alarm")
         assert alarms(c.nodes[1]) == [wrong_id]
+
+
+@scenario
+def member_behind_the_leader_catches_up_for_a_comparison(server):
+    """The test asks as the leader would, while the member is paused and lacks the revision."""
+    def answers_within_one_term():
+        leader = leader_of(c.nodes)
+        before = try_call(leader, "Status").header
+        behind.pause()
+        for i in range(4):
+            revision = try_call(leader, "Put", key=b"k%d" % i, value=bytes(1000000)).header.revision
+        with contextlib.ExitStack() as stack:
+            callers = [stack.enter_context(Caller(node, HASH_STREAM, before.cluster_id, ids[leader], ids[node],
+                                                  struct.pack("<q", revision))) for node in c.nodes if node is not leader]
+            behind.resume()
+            frames = [caller.frame() for caller in callers]
+        return try_call(leader, "Put", key=b"after").header.raft_term == before.raft_term and (revision, frames)
+
+    if is_etcd(server):
+        raise Skip("etcd's members speak another protocol")
+    with Cluster(server, 3, start=False) as c:
+        behind = c.nodes[0]
+        behind.flags += NO_ELECTION
+        c.start()
+        ids = {node: member_id(node) for node in c.nodes}
+        revision, frames = wait_until(answers_within_one_term, 30 * SLOW, "a comparison without an election")
+        late, prompt = (struct.unpack_from("<iQq", payload, 16) for _, payload in frames)  # status, hash, revision
+        assert late == prompt == (0, prompt[1], revision), (late, prompt)
+        stop_in_order(behind)  # first: if it inherited the leadership, it would try to pass it on for a whole election timeout

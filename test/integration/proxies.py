@@ -244,6 +244,10 @@ def a_grpc_proxy_with_a_namespace(server):
             if is_etcd(server):
                 return  # there locks are outside
             lease = client.call("LeaseGrant", TTL=600).ID
+            renewals = client.keepalive()
+            renewals.keep_alive(lease)
+            renewals.half_close()
+            assert renewals.receive(10 * SLOW).TTL == 600 and renewals.receive(10 * SLOW) is None, "an answer, then the end"
             # LockRequest: name, lease; LockResponse: header, key
             name, number = b"\x0a\x04lock", b""
             left = lease

@@ -4,6 +4,7 @@ import glob
 import json
 import os
 import shutil
+import socket
 import subprocess
 
 from harness.api import Client, RpcError
@@ -58,6 +59,10 @@ def single_member_survives_what_it_does_not_need(server: str) -> None:
         assert contents(node) == before and metric(node, "kvstore_repairs_total") == 1
         node.stop()
         shutil.rmtree(f"{node.data_dir}/store")
+        with socket.create_server(("127.0.0.1", node.client_port)):  # a repair does not need the port for health probes
+            node.start()
+            ends(node, "in use")
+        assert said(node, REPAIRED) == 2 and os.path.exists(store_file(node))
         node.start()
         assert contents(node) == before
         node.stop()
@@ -131,3 +136,23 @@ def salvage_keeps_authentication_on_and_removes_other_members(server: str) -> No
         start_from(node, opened)
         assert contents(node)[3] == {b"needle": NEEDLE}
         assert [list(member.peerURLs) for member in try_call(node, "MemberList").members] == [[node.peer_url]]
+
+
+@scenario
+def salvage_doubts_the_keys_of_a_lease_revoked_after_a_lost_entry(server: str) -> None:
+    """The lost entry took the key off the lease, so replaying the revocation deletes a key that the member had kept."""
+    with cluster_with_needle(server, 1) as c:
+        node, older = c.nodes[0], f"{c.folder}/older"
+        try_call(node, "LeaseGrant", ID=7, TTL=600)
+        try_call(node, "Put", key=b"leased", lease=7)
+        node.stop()
+        shutil.copy(store_file(node), older)
+        node.start()
+        node.wait_ready()
+        try_call(node, "Put", key=b"leased", value=b"without-a-lease")
+        try_call(node, "LeaseRevoke", ID=7)
+        node.stop()
+        shutil.copy(older, store_file(node))
+        flip(b"without-a-lease", *segments(node))
+        losses = json.loads(salvage(node, f"{c.folder}/new", "-w", "json").stdout)["losses"]
+        assert {"kind": "uncertain", "key": base64.b64encode(b"leased").decode()} in losses, losses

@@ -1,13 +1,31 @@
 /* LD_PRELOAD for a server: while somebody else holds a lock on the file $KEELSON_STALL, its disk
- * does not answer. While that file holds a byte, syncs fail with it as errno. */
+ * does not answer. While that file holds a byte, syncs fail with it as errno; from 128 on,
+ * the next sync raises the signal of that number minus 128. Text after the byte is a pattern for
+ * the paths that it applies to. */
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 __attribute__((visibility("default"))) int fdatasync(int fd);
+
+enum { SIGNAL_BASE = 128 };
+
+static bool path_matches(int fd, const char *pattern)
+{
+    char name[32];
+    char path[PATH_MAX] = "";
+
+    (void)snprintf(name, sizeof name, "/proc/self/fd/%d", fd);
+    return readlink(name, path, sizeof path - 1) > 0 && fnmatch(pattern, path, 0) == 0;
+}
 
 int fdatasync(int fd)
 {
@@ -16,9 +34,20 @@ int fdatasync(int fd)
     unsigned char error = 0;
 
     if (gate >= 0) {
+        char order[64] = "";
+
         (void)flock(gate, LOCK_SH);
-        error = read(gate, &error, 1) == 1 ? error : 0;
+        if (read(gate, order, sizeof order - 1) > 0 &&
+            (order[1] == '\0' || path_matches(fd, order + 1))) {
+            error = (unsigned char)order[0];
+        }
         (void)close(gate);
+        if (error >= SIGNAL_BASE && truncate(path, 0) == 0) {
+            if (error == SIGNAL_BASE + SIGABRT) {
+                abort(); /* also in a thread that blocks the signal */
+            }
+            (void)raise(error - SIGNAL_BASE);
+        }
     }
     if (error != 0) {
         errno = error;
