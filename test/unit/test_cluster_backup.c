@@ -99,6 +99,21 @@ TEST(an_archive_cannot_leave_its_folder)
     assert_true(files_remove(dir));
 }
 
+TEST(a_volume_that_cannot_be_read_fails_the_backup)
+{
+    struct tar t = tar_open(tmpfile());
+    char dir[256];
+
+    assert_true(temp_dir_create(dir, sizeof dir, "volumes"));
+    assert_true(files_write(textf("%s/b", dir), view_str("b"), 0600));
+    assert_true(volumes_pack(&t, dir));
+    assert_int_equal(symlink("unmounted/a", textf("%s/a", dir)), 0);
+    assert_false(volumes_pack(&t, dir));
+    (void)fclose(t.file);
+    tar_close(&t);
+    assert_true(files_remove(dir));
+}
+
 TEST(credentials_are_read_as_other_tools_write_them)
 {
     static const char *const texts[] = {

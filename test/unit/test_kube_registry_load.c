@@ -8,7 +8,8 @@
 #include "local_store.h"
 #include "test_base.h"
 
-enum { KEYS = 3000, TXN_KEYS = 100 };
+/* From 10,000 keys on, a feed loads in bulk. */
+enum { KEYS = 10200, TXN_KEYS = 100 };
 
 struct mvcc_iter;
 
@@ -54,7 +55,7 @@ static void fill(struct kvs_client *client, const char *plural)
         const struct kvs_txn_resp *resp;
 
         for (unsigned i = 0; i < TXN_KEYS; i++) {
-            (void)snprintf(keys[i], sizeof keys[i], "/registry/%s/a/%04u", plural, first + i);
+            (void)snprintf(keys[i], sizeof keys[i], "/registry/%s/a/%05u", plural, first + i);
             ops[i] =
                 (struct kvs_op){.type = KVS_OP_PUT,
                                 .u.put = {.key = view_str(keys[i]),
@@ -74,7 +75,7 @@ static void read_every_third_page(struct kvs_client *client)
         const struct kvs_range_resp *resp;
         char key[64];
 
-        (void)snprintf(key, sizeof key, "/registry/events/a/%04u", first);
+        (void)snprintf(key, sizeof key, "/registry/events/a/%05u", first);
         req.key = view_str(key);
         assert_int_equal(kvs_range_sync(client, &req, NULL, &resp, NULL), 0);
         assert_int_equal(resp->count, KEYS - first);
