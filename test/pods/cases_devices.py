@@ -8,10 +8,12 @@ import threading
 
 from cases_takeover import kubernetes_kubelet, use_kubelet
 from cases_volumes import CRASHES, EMPTY, SLEEP, at, crash
-from space import Skip, alone, container, equal
+from harness.processes import wait_until
+from space import STEP_S, Skip, alone, container, equal, slow
 
 PLUGIN = f"{os.path.dirname(os.path.abspath(__file__))}/device_plugin.py"
 NODE = -1
+EXPIRY_S = 300
 CPUS = "sed -n 's/Cpus_allowed_list:\\s*//p' /proc/1/status"
 
 
@@ -32,8 +34,8 @@ def node_status(s):
 class Plugin(contextlib.AbstractContextManager):
     """The plugin of a resource of this case, on the last node."""
 
-    def __init__(self, s, *ids, how="register"):
-        self.s, self.resource, self.calls = s, f"example.com/{s.name}", []
+    def __init__(self, s, *ids, how="register", suffix=""):
+        self.s, self.resource, self.calls = s, f"example.com/{s.name}{suffix}", []
         self.process = subprocess.Popen(
             [f"{s.cluster.bindir}/keelson", "ssh", "--dir", s.cluster.dir, s.cluster.nodes[NODE], "--", sys.executable, PLUGIN,
              "serve", self.resource, how], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
@@ -114,6 +116,27 @@ def case_health_of_devices(s):
     plugin.wait_amounts(1, 0)
     equal(rejection(s, "late", plugin.wants(1)),
           f"no healthy devices present; cannot allocate unhealthy devices {plugin.resource}")
+
+
+@slow
+def case_resources_of_gone_plugins(s):
+    """They lose their capacity after five minutes, and are forgotten after five more unless a pod holds a device."""
+    def checkpoint():
+        return s.cluster.on_node("cat /var/lib/kubelet/device-plugins/kubelet_internal_checkpoint", NODE)
+
+    with Plugin(s, "a", suffix="-idle") as idle:
+        with Plugin(s, "a", "b", suffix="-used") as used:
+            s.pod("p", container("exec sleep 1000000", resources=used.wants(1)))
+            s.wait_ready("p")
+        used.wait_amounts(2, 0)  # so it expires first
+    assert idle.resource in checkpoint()
+    wait_until(lambda: node_status(s)["capacity"][idle.resource] == "0", EXPIRY_S + STEP_S, "the loss of the capacity", 2)
+    used.wait_amounts(0, 0)
+    wait_until(lambda: idle.resource not in checkpoint(), EXPIRY_S + STEP_S, "the removal of the idle resource", 5)
+    assert s.is_upstream or used.resource in json.loads(checkpoint())["Data"]["RegisteredDevices"]
+    with Plugin(s, "a", "b", suffix="-used"):
+        equal(s.output("next", container("echo $DEVICES", resources=used.wants(1))), "a\n")
+        equal((s.exec("p", "echo $DEVICES"), s.container_status("p")["restartCount"]), ("b\n", 0))
 
 
 def case_refused_registrations(s):

@@ -10,7 +10,7 @@ import tempfile
 
 from cases_images import PORT, private_registry
 from cases_takeover import script, use_kubelet
-from space import alone, container, equal
+from space import alone, container, equal, slow
 
 HEAD = {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"}
 PROVIDER = """#!/bin/sh
@@ -18,6 +18,7 @@ request=$(cat)
 echo "$request" >>{folder}/$1.log
 case $1 in
 fails) echo "no credentials today" >&2; exit 1 ;;
+hangs) echo $$ >{folder}/pid; exec sleep 100000 ;;
 garbage) echo hunter2 ;;
 large) head -c 5000000 /dev/zero ;;
 noisy) head -c 5000000 /dev/zero >&2; exec sleep 600 ;;
@@ -58,28 +59,46 @@ def case_drop_in_files(s):
               "nameserver 10.96.0.13\n")
 
 
+def provider(name, pattern, password="", keep="0s"):
+    return {"name": name, "apiVersion": "credentialprovider.kubelet.k8s.io/v1", "matchImages": [pattern], "args": [name],
+            "defaultCacheDuration": keep, "env": [{"name": "PASSWORD", "value": password}]}
+
+
+def kubelet_with_providers(s, folder, providers):
+    for one in providers:
+        (folder / one["name"]).write_text(PROVIDER.format(folder=folder, port=PORT))
+        (folder / one["name"]).chmod(0o755)
+    (folder / "config.json").write_text(json.dumps({
+        "apiVersion": "kubelet.config.k8s.io/v1", "kind": "CredentialProviderConfig", "providers": providers}))
+    return kubelet_with(s, f"--image-credential-provider-config={folder}/config.json",
+                        f"--image-credential-provider-bin-dir={folder}")
+
+
+@slow
+@alone
+def case_hanging_credential_provider(s):
+    """It is killed after a minute, and the pull uses the other provider's password."""
+    folder, host = pathlib.Path(tempfile.mkdtemp()), f"localhost:{PORT}"
+    providers = [provider("hangs", host), provider("right", host, "secret")]
+    with kubelet_with_providers(s, folder, providers), private_registry(s) as (image, _):
+        s.output("p", {"name": "c", "image": image, "imagePullPolicy": "Always"}, nodeName=s.cluster.nodes[0])
+        equal(s.cluster.on_node(f"test -e /proc/{int((folder / 'pid').read_text())} || echo gone"), "gone\n")
+
+
 @alone
 def case_credential_providers(s):
     folder = pathlib.Path(tempfile.mkdtemp())
-
-    def provider(name, pattern, password="", keep="0s"):
-        (folder / name).write_text(PROVIDER.format(folder=folder, port=PORT))
-        (folder / name).chmod(0o755)
-        return {"name": name, "apiVersion": "credentialprovider.kubelet.k8s.io/v1", "matchImages": [pattern], "args": [name],
-                "defaultCacheDuration": keep, "env": [{"name": "PASSWORD", "value": password}]}
 
     def requests(name):
         log = folder / f"{name}.log"
         return [json.loads(line) for line in log.read_text().splitlines()] if log.exists() else []
 
     host = f"localhost:{PORT}"
-    (folder / "config.json").write_text(json.dumps({
-        "apiVersion": "kubelet.config.k8s.io/v1", "kind": "CredentialProviderConfig", "providers": [
-            provider("fails", host), provider("garbage", host), provider("wrong", f"local*:{PORT}", "wrong"),
-            *([] if s.is_upstream else [provider("large", host), provider("noisy", host)]),
-            provider("right", f"{host}/private", "secret", "1h"), provider("port", "local*"), provider("path", f"{host}/other")]}))
-    with kubelet_with(s, f"--image-credential-provider-config={folder}/config.json",
-                      f"--image-credential-provider-bin-dir={folder}"), private_registry(s) as (image, _):
+    providers = [
+        provider("fails", host), provider("garbage", host), provider("wrong", f"local*:{PORT}", "wrong"),
+        *([] if s.is_upstream else [provider("large", host), provider("noisy", host)]),
+        provider("right", f"{host}/private", "secret", "1h"), provider("port", "local*"), provider("path", f"{host}/other")]
+    with kubelet_with_providers(s, folder, providers), private_registry(s) as (image, _):
         for name in "first", "second":
             s.output(name, {"name": "c", "image": image, "imagePullPolicy": "Always"}, nodeName=s.cluster.nodes[0])
         equal(requests("right"), [{"apiVersion": "credentialprovider.kubelet.k8s.io/v1", "kind": "CredentialProviderRequest",

@@ -1,13 +1,17 @@
 """What the kubelet passes on from the container runtime; runtimes differ in all of it."""
 import base64
 import contextlib
+import http.client
 import json
 import re
+import struct
 import subprocess
 import urllib.request
+import zlib
 
+from harness import spdy
 from harness.websocket import WebSocket
-from space import IMAGE, container, equal
+from space import IMAGE, STEP_S, container, equal, slow
 
 WEB = "echo reached >/tmp/index.html; exec httpd -f -p 80 -h /tmp"
 
@@ -20,6 +24,31 @@ def case_exec_and_attach(s):
     s.kubectl("attach", "-i", "p", stdin="this\n")
     s.wait_phase("p", "Succeeded")
     equal(s.logs("p"), "got this\n")
+
+
+@slow  # the runtime waits only 30 s for the streams, which a busy machine may exceed
+def case_overtaken_exec(s):
+    """Another command starts first and leaves input unread. The kubelet takes it for this call's, and pauses this call's input."""
+    s.pod("p", container("exec sleep 1000"))
+    s.wait_ready("p")
+    with contextlib.closing(http.client.HTTPSConnection(s.api.address, context=s.api.context, timeout=STEP_S)) as link:
+        link.request("POST", f"{s.path}/pods/p/exec?command=cat&stdin=true&stdout=true", headers={
+            "Connection": "Upgrade", "Upgrade": "SPDY/3.1", "X-Stream-Protocol-Version": "v4.channel.k8s.io"})
+        equal(link.getresponse().status, 101)
+        s.kubectl("exec", "-i", "p", "--", "head", "-c", "1000000", stdin="x" * 8000000, check=False)
+        deflate = zlib.compressobj(zdict=spdy.DICTIONARY)
+        for number, kind in (1, b"error"), (3, b"stdin"), (5, b"stdout"):  # the command starts once it has its streams
+            block = deflate.compress(struct.pack(">II10sI", 1, 10, b"streamtype", len(kind)) + kind)
+            block = struct.pack(">I6x", number) + block + deflate.flush(zlib.Z_SYNC_FLUSH)
+            link.sock.sendall(struct.pack(">HHI", 0x8003, spdy.SYN_STREAM, len(block)) + block)
+        with link.sock.makefile("rb") as frames:
+            def receive():
+                first, second = struct.unpack(">II", frames.read(8))
+                return first, frames.read(second & 0xffffff)
+
+            equal([receive()[0] & 0xffff for _ in range(3)], [spdy.SYN_REPLY] * 3)
+            link.sock.sendall(struct.pack(">II", 3, 1) + b"!")
+            equal(next(data for number, data in iter(receive, None) if number == 5), b"!")
 
 
 def case_port_forward(s):

@@ -155,6 +155,31 @@ def case_at_once(w) -> None:  # type: ignore[no-untyped-def]
     wait_until(lambda: len(os.listdir(f"/proc/{w.proxy.process.pid}/fd")) < 400, STEP_S, "the proxy's closing them, too")
 
 
+def case_out_of_descriptors(w) -> None:  # type: ignore[no-untyped-def]
+    """A client that could not be accepted is served once there are descriptors, although no other client follows it."""
+    w.restart_with("--ignore-network-policies")  # libnftables, which exits without a descriptor, is now no longer called
+    address = make(w, "starved", 7006, _digest)
+    pid = w.proxy.process.pid
+    limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+
+    def is_served(client: socket.socket) -> bool:
+        client.shutdown(socket.SHUT_WR)
+        return client.recv(100).decode() == hashlib.sha256().hexdigest()
+
+    with connect(w.pods["c"], address, 80) as early:
+        with connect(w.pods["c"], address, 80) as second:
+            assert is_served(second)  # so the early one has been accepted
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, (0, limits[1]))
+        try:
+            late = connect(w.pods["c"], address, 80)
+            assert is_served(early)  # so the proxy has tried to accept the late one
+        finally:
+            resource.prlimit(pid, resource.RLIMIT_NOFILE, limits)
+    with late:
+        assert is_served(late)
+    w.restart_with()
+
+
 def case_ports_of_its_own(w) -> None:  # type: ignore[no-untyped-def]
     """They are in the range that was allowed, and lead nowhere without a service's address."""
     address = make(w, "ranged", 7005, _digest)
