@@ -87,6 +87,9 @@ static const struct {
      "node_cpu_usage_seconds_total NaN\nnode_cpu_usage_seconds_total -1\n" NODE("1", "100000"),
      "node_cpu_usage_seconds_total +Inf\nnode_cpu_usage_seconds_total_more 7\n" NODE("2", "110000"),
      NULL, "{'cpu':'100m','memory':'2Ki'}"},
+    {"a time after the year 2262", NODE("1", "100000"), NODE("2", "1100000"), NULL, NULL},
+    {"a rate that does not fit", NODE("1", "100000"), NODE("9e9", "100001"), NULL,
+     "{'cpu':'1G','memory':'2Ki'}"},
     {"CPU time that has become less", NODE("9", "100000"), NODE("2", "110000"), NULL, NULL},
 };
 

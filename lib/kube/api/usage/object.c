@@ -34,8 +34,8 @@ static void write_amount(const struct kube_quantity *q, const char *name, struct
 static void write_usage(const struct usage_container *c, struct buf *to)
 {
     double nano_cores = (double)(c->now.cpu_ns - c->before.cpu_ns) * 1000 / (double)window_ms(c);
-    const struct kube_quantity cpu =
-        kube_quantity_make((int64_t)nano_cores, NANO, KUBE_QUANTITY_DECIMAL_SI);
+    const struct kube_quantity cpu = kube_quantity_make(
+        (int64_t)(nano_cores < 1e18 ? nano_cores : 1e18), NANO, KUBE_QUANTITY_DECIMAL_SI);
     const struct kube_quantity memory =
         kube_quantity_make((int64_t)c->now.memory_bytes, 0, KUBE_QUANTITY_BINARY_SI);
 

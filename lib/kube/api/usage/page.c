@@ -100,7 +100,9 @@ static bool read_numbers(const char *at, const char *end, struct mark *m)
     text[end - at] = '\0';
     m->value = strtod(text, &value_end);
     m->at_ms = strtoll(value_end, &time_end, 10);
-    return value_end != text && m->value >= 0 && m->value < 1e18 && m->at_ms >= 0;
+    return value_end != text && m->value >= 0 && m->value < 1e18 && m->at_ms >= 0 &&
+           m->at_ms <=
+               INT64_MAX / 1000000; /* the time between two samples has to fit into nanoseconds */
 }
 
 static bool read_line(const char *at, const char *end, struct mark *ret)
