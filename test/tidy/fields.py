@@ -74,6 +74,16 @@ class Function:
             given, end = arguments(expression, call.end())
             access = end == len(expression) and self.access(call[1], given)
             return self.field_types(*access, seen) if access else set()
+        if call and call[1] == "JSON_AS":
+            return {arguments(expression, call.end())[0][0]}
+        if call and call[1] == "FIELD":
+            (parent, *path), end = arguments(expression, call.end())
+            kinds = self.types(f"{parent}.json", seen) if expression[end:] == ".json" else set()
+            for name in path:
+                kinds = {kind for message, kind in self.fields.get(name, {}).items() if message in kinds}
+            return kinds
+        if typed := re.fullmatch(r"(\w+)\.json", expression):
+            return set(re.findall(rf"struct ([a-z]+v\d\w+) {typed[1]}\b", self.body))
         if not expression.isidentifier() or expression in seen:
             return set()
         seen = (*seen, expression)
