@@ -1,0 +1,13 @@
+/* The steps of confine_self. Each returns 0, ENOSYS if the kernel lacks it, or another errno. */
+#ifndef BASE_CONFINE_INT_H
+#define BASE_CONFINE_INT_H
+
+#include "base/confine.h"
+
+int confine_files(enum confine_profile profile);
+int confine_calls(enum confine_profile profile);
+
+/* Forgets the paths of confine_allow. */
+void confine_forget(void);
+
+#endif
