@@ -313,6 +313,28 @@ static struct cel_value eval_record(struct cel_run *run, const struct node *node
 
 /* ---- loops ---- */
 
+/* A map with `at` decides what a loop gets as its keys. */
+static bool fold_next(struct cel_run *run,
+                      const struct cel_value *range,
+                      struct cel_cursor *cursor,
+                      struct cel_value *ret_key,
+                      struct cel_value *ret_item)
+{
+    const struct cel_class *class = range->u.ref.class;
+
+    if (range->kind == CEL_LIST || class->at == NULL) {
+        return class->next(run, range, cursor, ret_key, ret_item);
+    }
+    if (cursor->index == class->len(range)) {
+        return false;
+    }
+    *ret_key = class->at(run, range, cursor->index++);
+    if (!class->find(run, range, ret_key, ret_item)) {
+        *ret_item = cel_fail(run, "no such key");
+    }
+    return true;
+}
+
 static struct cel_value eval_fold(struct cel_run *run, const struct node *node)
 {
     const struct node_fold *f = node->u.fold;
@@ -328,7 +350,7 @@ static struct cel_value eval_fold(struct cel_run *run, const struct node *node)
         return cel_fail(run, "got '%s', expected iterable type", cel_type_name(&range));
     }
     run->locals[f->accu_slot] = eval_node(run, f->init);
-    while (!run->is_over && range.u.ref.class->next(run, &range, &cursor, &key, &item)) {
+    while (!run->is_over && fold_next(run, &range, &cursor, &key, &item)) {
         struct cel_value goes_on;
 
         run->locals[f->var_slot] = range.kind == CEL_LIST && f->second.len == 0 ? item : key;

@@ -149,6 +149,9 @@ static bool maps_equal(struct cel_run *run, const struct cel_value *a, const str
     struct cel_value value_a;
     struct cel_value value_b;
 
+    if (a->u.ref.class->at != NULL) { /* only a loop can walk through such a map */
+        return a->u.ref.class == b->u.ref.class && a->u.ref.data == b->u.ref.data;
+    }
     if (a->u.ref.class == b->u.ref.class && a->u.ref.class->equal != NULL) {
         return a->u.ref.class->equal(run, a, b);
     }

@@ -54,6 +54,22 @@ def case_policies_deny(server):
     expect(server.call("POST", CONFIGMAPS, make("a"))[0] == 201, "no rule names ConfigMaps")
 
 
+def case_upstream134_policies_loop_over_variables(server):
+    """A loop gets their values, and not their names."""
+    def answer(replicas):
+        return server.call("POST", f"{DEPLOYMENTS}?dryRun=All", deployment("a", replicas))
+
+    expressions = ("dyn(variables).all(v, v < 5)", "dyn(variables).map(v, v) == [1, 2]", "dyn(variables) != {'a': 0, 'b': 0}",
+                   "dyn(variables).exists(k, v, k == 2)")
+    code, made = policy(server, "loop", *({"expression": each} for each in expressions),
+                        variables=[{"name": "a", "expression": "1"}, {"name": "b", "expression": "object.spec.replicas"}])
+    expect(code == 201, made)
+    bind(server, "loop")
+    wait_until(lambda: answer(5)[0] == 422, STEP_S, "the policy to apply")
+    refused(answer(5), 422, "Invalid", f"failed expression: {expressions[0]}")
+    expect(answer(2)[0] == 201, answer(2))
+
+
 def case_policies_with_parameters(server):
     code, made = policy(server, "limit", {"expression": "object.spec.replicas <= int(params.data.most)"},
                         paramKind={"apiVersion": "v1", "kind": "ConfigMap"})

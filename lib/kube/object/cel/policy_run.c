@@ -39,28 +39,35 @@ static struct cel_value run_nested(struct cel_run *run, const struct cel_program
     return value;
 }
 
+/* As in Kubernetes, a loop over the variables gets their values and not their names. */
+static struct cel_value variables_at(struct cel_run *run, const struct cel_value *v, size_t index)
+{
+    struct policy_run *p = run_of(run);
+    const struct policy_expression *e = &p->policy->variables.items[index];
+
+    (void)v;
+    if (!p->is_known[index]) {
+        p->is_known[index] = true; /* A variable that refers to itself gets this error. */
+        p->own[index] = cel_fail(run, "variable '%s' depends on itself", e->name);
+        if (e->program != NULL) {
+            p->own[index] = run_nested(run, e->program);
+        }
+    }
+    return p->own[index];
+}
+
 static bool variables_find(struct cel_run *run,
                            const struct cel_value *v,
                            const struct cel_value *key,
                            struct cel_value *ret_value)
 {
-    struct policy_run *p = run_of(run);
-    const struct policy_list *list = &p->policy->variables;
+    const struct policy_list *list = &run_of(run)->policy->variables;
 
-    (void)v;
     for (size_t i = 0; key->kind == CEL_STRING && i < list->n; i++) {
-        if (!view_equal_str(key->u.text, list->items[i].name)) {
-            continue;
+        if (view_equal_str(key->u.text, list->items[i].name)) {
+            *ret_value = variables_at(run, v, i);
+            return true;
         }
-        if (!p->is_known[i]) {
-            p->is_known[i] = true; /* A variable that refers to itself gets this error. */
-            p->own[i] = cel_fail(run, "variable '%s' depends on itself", list->items[i].name);
-            if (list->items[i].program != NULL) {
-                p->own[i] = run_nested(run, list->items[i].program);
-            }
-        }
-        *ret_value = p->own[i];
-        return true;
     }
     return false;
 }
@@ -70,7 +77,7 @@ static size_t variables_len(const struct cel_value *v)
     return v->u.ref.more.len;
 }
 
-/* Variables can only be looked up by name. */
+/* Nothing else walks through them: a variable may hold `variables`, so that walk might not end. */
 static bool variables_next(struct cel_run *run,
                            const struct cel_value *v,
                            struct cel_cursor *cursor,
@@ -86,7 +93,7 @@ static bool variables_next(struct cel_run *run,
 }
 
 static const struct cel_class variables_class = {
-    .find = variables_find, .len = variables_len, .next = variables_next};
+    .at = variables_at, .find = variables_find, .len = variables_len, .next = variables_next};
 
 /* ---- evaluation ------------------------------------------------------------------------------ */
 
