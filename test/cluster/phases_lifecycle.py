@@ -2,8 +2,8 @@
 import concurrent.futures
 from collections.abc import Callable
 
-from cluster import residue
-from cluster.cluster import DATA, eventually, keelson, refused, until
+from cluster import residue, tokens
+from cluster.cluster import DATA, eventually, join_line, keelson, refused, until
 from cluster.install import from_packages
 from cluster.machines import Machine
 from cluster.phases_keys import backups, check_not_restarted, check_secret, steady_containers
@@ -85,7 +85,11 @@ def restore(scene: Scene) -> None:
             scene.destroy(machine)
         first, *others = *map(scene.new_machine, [*names, "new"]), scene.new_machine(worker, 1)
         first.copy_in(file, "/root/backup")
-        scene.build(first, others, "restore", "/root/backup")
+        printed = scene.found(first, "restore", "/root/backup")
+        refused(others[-1], f"keelson: the cluster already has .*--allow-node {worker} ", *scene.invitation(server=False))
+        for machine in others:
+            scene.join(machine, join_line(printed, server=machine.name != worker))
+        assert not any(tokens.may_become(scene, join_line(printed, server=False), name) for name in (renamed, worker))
         keelson(first, "remove", renamed)
         scene.settle()
     assert scene.get("/apis/apps/v1/namespaces/default/deployments/web")["metadata"]["uid"] == uid

@@ -104,7 +104,7 @@ bool cmd_init(const struct settings_flags *flags)
             return false;
         }
         network_print_capacity(&h);
-        return enroll_print_welcome(&h) && doctor_check_setup(&h);
+        return enroll_print_welcome(&h, NULL) && doctor_check_setup(&h);
     }
     user_flags_warn_of_registration(&flags->extra_config);
     before = json_parse(view_str(json_text(h.cluster)));
@@ -112,7 +112,7 @@ bool cmd_init(const struct settings_flags *flags)
         return false;
     }
     if (!settings_print_changes(before, h.cluster)) {
-        return enroll_print_welcome(&h) && doctor_check_setup(&h);
+        return enroll_print_welcome(&h, NULL) && doctor_check_setup(&h);
     }
     (void)printf("The other machines follow now; keelson status names any that cannot.\n");
     return true;

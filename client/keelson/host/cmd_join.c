@@ -113,7 +113,11 @@ static bool check_name(const struct join *j)
                     "run keelson remove %s on a server if that machine is gone",
                     name, name);
     }
-    return !h->is_server || yyjson_mut_obj_size(servers) < SERVERS_MAX ||
+    if (!h->is_server) { /* the cluster would refuse it too, but only after the machine has changed
+                          */
+        return !r.ok || token_may_become(j->api, r.body);
+    }
+    return yyjson_mut_obj_size(servers) < SERVERS_MAX ||
            fail("the cluster already has %d servers; join as a worker", SERVERS_MAX);
 }
 

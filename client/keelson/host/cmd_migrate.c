@@ -128,8 +128,11 @@ static bool start_first(const struct migration *m, struct host *h)
 static bool print_invitations(const struct host *h)
 {
     struct api *api = sync_open_api(h);
-    const char *server = api == NULL ? NULL : token_create(h, api, true, TOKEN_DEFAULT_S);
-    const char *worker = server == NULL ? NULL : token_create(h, api, false, TOKEN_DEFAULT_S);
+    yyjson_mut_val *nodes = api == NULL ? NULL : api_get_items(api, "/api/v1/nodes");
+    const char *server = nodes == NULL ? NULL : token_create(h, api, true, TOKEN_DEFAULT_S, NULL);
+    const char *worker =
+        server == NULL ? NULL
+                       : token_create(h, api, false, TOKEN_DEFAULT_S, token_claim_vacant(nodes));
 
     api_close(api);
     return worker != NULL &&

@@ -11,6 +11,7 @@
 #include "cluster/installed/keys.h"
 #include "cluster/installed/preflight.h"
 #include "cluster/installed/shared.h"
+#include "cluster/installed/token.h"
 #include "cluster/installed/unread.h"
 #include "cluster/migrate/origin.h"
 #include "cluster/migrate/takeover.h"
@@ -44,10 +45,15 @@ static bool restore_store(const struct host *h, struct backup_source *source, co
     return files_remove(WORK) && ok;
 }
 
-/* The machines of the backup hold no lease and no node name any more. Returns the other nodes. */
-static const char *release_claims(const struct host *h, struct api *api, enum succession_mode mode)
+/* The machines of the backup hold no lease and no node name any more. Returns the other nodes.
+ * `ret_vacant` is for token_create. */
+static const char *release_claims(const struct host *h,
+                                  struct api *api,
+                                  enum succession_mode mode,
+                                  yyjson_mut_val **ret_vacant)
 {
     struct api_response r = api_get(api, "/api/v1/nodes");
+    yyjson_mut_val *nodes = kube_json_get(r.body, "items");
     const char *others = "";
     bool ok =
         (r.ok || fail("cannot list the nodes: %s", r.message)) &&
@@ -55,7 +61,8 @@ static const char *release_claims(const struct host *h, struct api *api, enum su
         api_delete(api, LEASES "/kube-scheduler") && api_delete(api, LEASES "/keelson-vip") &&
         api_patch(api, "/api/v1/namespaces/kube-system/configmaps/keelson-lock", "{\"data\":null}");
 
-    JSON_EACH(node, kube_json_get(r.body, "items")) {
+    *ret_vacant = token_claim_vacant(nodes);
+    JSON_EACH(node, nodes) {
         const char *name = json_str(node, "metadata.name");
 
         if (!text_is(name, h->name)) {
@@ -144,6 +151,7 @@ static bool restore_cluster(struct backup_source *source,
 {
     const char *as_read = json_text(state);
     yyjson_mut_val *origin = source->origin;
+    yyjson_mut_val *vacant = NULL;
     const char *others;
     struct api *api;
     struct host h;
@@ -166,7 +174,7 @@ static bool restore_cluster(struct backup_source *source,
     api = api_open(HOST_MASTER_CONF, HOST_LOCAL_API);
     others = api == NULL || (origin != NULL && !takeover_objects(&h, origin, api))
                  ? NULL
-                 : release_claims(&h, api, mode);
+                 : release_claims(&h, api, mode, &vacant);
     api_close(api);
     if (others == NULL || !enroll_finish(&h)) {
         return false;
@@ -178,7 +186,7 @@ static bool restore_cluster(struct backup_source *source,
                      "remove NAME so that their pods move at once.\n",
                      others);
     }
-    return enroll_print_welcome(&h) && (origin != NULL || succession_finish(&h, mode));
+    return enroll_print_welcome(&h, vacant) && (origin != NULL || succession_finish(&h, mode));
 }
 
 /* Nothing stops the old cluster, so the new one must not contact its machines. */

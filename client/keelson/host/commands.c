@@ -15,6 +15,7 @@ static struct {
     struct settings_flags settings;
     const char *token;
     const char *ttl;
+    struct flag_list allowed_nodes;
     struct backup_flags backup;
     struct migrate_flags migrate;
     const char *output;
@@ -208,6 +209,8 @@ static const struct subcommand migrate_command = {
 static const struct flag token_flags[] = {
     {NULL, "control-plane", FLAG_BOOL, &given.control_plane, "", "create: a token for a server"},
     {NULL, "ttl", FLAG_STRING, &given.ttl, "DURATION", "create: how long it is valid (24h)"},
+    {NULL, "allow-node", FLAG_LIST, &given.allowed_nodes, "NAME",
+     "create: it may also become this existing worker; may be repeated"},
 };
 
 static const struct subcommand token_command;
@@ -224,9 +227,14 @@ static int run_token(const char *const *words, size_t n_words)
             (void)fail("--ttl: %s is not a duration from 1s to 8760h", text_quoted(given.ttl));
             return SUBCOMMAND_USAGE;
         }
-        return status_of(manage_create_token(given.control_plane, (int64_t)(ttl_ms / 1000)));
+        if (given.control_plane && given.allowed_nodes.n > 0) {
+            (void)fail("--allow-node is for a worker's token; a server's does not need it");
+            return SUBCOMMAND_USAGE;
+        }
+        return status_of(manage_create_token(given.control_plane, (int64_t)(ttl_ms / 1000),
+                                             &given.allowed_nodes));
     }
-    if (given.ttl != NULL || given.control_plane) {
+    if (given.ttl != NULL || given.control_plane || given.allowed_nodes.n > 0) {
         return subcommand_usage(&token_command);
     }
     if (n_words == 2 && text_is(words[0], "delete")) {

@@ -31,12 +31,18 @@ static bool close_with(struct api *api, bool ok)
     return ok;
 }
 
-bool manage_create_token(bool for_server, int64_t ttl_s)
+bool manage_create_token(bool for_server, int64_t ttl_s, const struct flag_list *nodes)
 {
     struct host h;
     struct api *api = open_as_server(&h);
-    const char *command = api == NULL ? NULL : token_create(&h, api, for_server, ttl_s);
+    yyjson_mut_val *claims = jsonf("[]");
+    bool ok = api != NULL;
+    const char *command;
 
+    for (size_t i = 0; ok && i < nodes->n; i++) {
+        ok = token_claim_worker(&h, api, nodes->items[i], claims);
+    }
+    command = ok ? token_create(&h, api, for_server, ttl_s, claims) : NULL;
     return close_with(api, command != NULL && printf("%s\n", command) > 0);
 }
 

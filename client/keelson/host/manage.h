@@ -5,7 +5,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-bool manage_create_token(bool for_server, int64_t ttl_s);
+#include "flags/flags.h"
+
+bool manage_create_token(bool for_server, int64_t ttl_s, const struct flag_list *nodes);
 bool manage_list_tokens(void);
 bool manage_delete_token(const char *id);
 bool manage_list_addons(void);

@@ -45,8 +45,9 @@ static void report_unusable(struct doctor *d, const char *name, int64_t until_s)
                     : textf("The certificate %s expired at %s, if this machine's clock is right; "
                             "it says %s.",
                             name, text_time(until_s), text_time(time(NULL))),
-                needs_token ? "Run keelson token create on a server, and the command that it "
-                              "prints on this machine."
+                needs_token ? textf("Run keelson token create --allow-node %s on a server, and the "
+                                    "command that it prints on this machine.",
+                                    d->host->name)
                             : NULL,
                 needs_token ? NULL : "keelson sync --start");
 }

@@ -196,8 +196,9 @@ static bool check_reach(struct doctor *d)
                               "The machine was removed, the CA was replaced, or a clock is wrong; "
                               "this one says %s.",
                               s->name, health_reason(s->api), text_time(time(NULL))),
-                        "If the clocks are right, run keelson token create on a server, and the "
-                        "command that it prints on this machine.");
+                        textf("If the clocks are right, run keelson token create%s on a server, "
+                              "and the command that it prints on this machine.",
+                              d->host->is_server ? "" : textf(" --allow-node %s", d->host->name)));
             return false;
         }
         if (s->api.ok) {

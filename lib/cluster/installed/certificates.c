@@ -15,6 +15,7 @@
 #include "kube/access/auth/removed.h"
 #include "kube/access/pki/authority.h"
 #include "kube/access/pki/request.h"
+#include "kube/object/json/lists.h"
 
 #define REQUESTS "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 
@@ -47,6 +48,7 @@ static const struct leaf {
     {"controller-manager", "cluster", "system:kube-controller-manager", NULL, NAMES_NONE, NULL},
     {"scheduler", "cluster", "system:kube-scheduler", NULL, NAMES_NONE, NULL},
     {"loopback", "cluster", "localhost", NULL, NAMES_LOOPBACK, NULL},
+    {"scheduler-loopback", "cluster", "localhost", NULL, NAMES_LOOPBACK, NULL},
     {"front-proxy-client", "front-proxy", "front-proxy-client", NULL, NAMES_NONE, NULL},
     {"store", "store", "store", NULL, NAMES_STORE, NULL},
     {"store-client", "store", "kube-apiserver-store-client", NULL, NAMES_NONE, NULL},
@@ -385,7 +387,15 @@ static const char *request_wait(struct api *api, const char *body)
     struct deadline deadline = deadline_in(SIGNING_MS);
 
     while (r.ok && *json_str(r.body, "status.certificate") == '\0' && deadline_pause(&deadline)) {
+        yyjson_mut_val *denial;
+
         r = api_get(api, textf(REQUESTS "/%s", name));
+        denial =
+            kube_json_list_find(json_find(r.body, "status.conditions"), "type", view_str("Denied"));
+        if (denial != NULL) {
+            (void)fail("the certificate request was denied: %s", json_str(denial, "message"));
+            return NULL;
+        }
     }
     if (!r.ok) {
         (void)fail("cannot request a certificate: %s", r.message);

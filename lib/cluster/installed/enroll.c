@@ -197,11 +197,12 @@ static void print_other_addresses(const struct host *h)
     }
 }
 
-bool enroll_print_welcome(const struct host *h)
+bool enroll_print_welcome(const struct host *h, yyjson_mut_val *claims)
 {
     struct api *api = sync_open_api(h);
-    const char *server = api == NULL ? NULL : token_create(h, api, true, TOKEN_DEFAULT_S);
-    const char *worker = server == NULL ? NULL : token_create(h, api, false, TOKEN_DEFAULT_S);
+    const char *server = api == NULL ? NULL : token_create(h, api, true, TOKEN_DEFAULT_S, NULL);
+    const char *worker =
+        server == NULL ? NULL : token_create(h, api, false, TOKEN_DEFAULT_S, claims);
 
     api_close(api);
     if (worker == NULL) {

@@ -25,7 +25,7 @@ bool enroll_restore_files(yyjson_mut_val *files);
 bool enroll_first_server(struct host *h);
 /* Starts the remaining components, and waits until the node is Ready. */
 bool enroll_finish(struct host *h);
-/* Prints how to use the cluster and how to add machines, with new tokens. */
-bool enroll_print_welcome(const struct host *h);
+/* Prints how to use the cluster and how to add machines, with new tokens; see token_create. */
+bool enroll_print_welcome(const struct host *h, yyjson_mut_val *claims);
 
 #endif

@@ -3,8 +3,9 @@
 #define KEELSON_HOST_ROLES_H
 
 #include "cluster/script/api.h"
+#include "kube/access/auth/joining.h"
 
-#define ROLES_JOINERS "system:bootstrappers:keelson"
+#define ROLES_JOINERS KUBE_JOINING_USERS
 
 /* Creates or repairs them, the ConfigMap of lock.h and the Secret of removal.h. */
 bool roles_apply(struct api *api);

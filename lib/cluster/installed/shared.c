@@ -19,7 +19,7 @@ static yyjson_mut_val *cluster_of(struct api_response r)
 
     if (r.code == 401) {
         (void)fail("the API server rejects this machine's credentials; if they have expired, run "
-                   "keelson join with a new token");
+                   "keelson join with a token from keelson token create --allow-node NAME");
     } else if (!r.ok) {
         (void)fail("cannot read the cluster's settings: %s", r.message);
     } else if (*json_str(cluster, "trust.cluster") == '\0') {

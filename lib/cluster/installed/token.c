@@ -7,6 +7,8 @@
 #include "cluster/installed/roles.h"
 #include "cluster/installed/shared.h"
 #include "kube/access/pki/pin.h"
+#include "kube/object/json/fields.h"
+#include "kube/object/text/names.h"
 
 #define SECRET SHARED_SECRETS "/bootstrap-token-%s"
 #define RBAC   "/apis/rbac.authorization.k8s.io/v1/namespaces/kube-system"
@@ -25,7 +27,7 @@ static const char *random_word(size_t len)
 }
 
 /* The role belongs to the token's Secret, so that it is deleted with it. */
-static bool allow_keys(struct api *api, const char *id, const char *uid)
+static bool allow(struct api *api, const char *id, const char *uid, const char *rule)
 {
     const char *metadata = textf("{name: \"keelson:join:%s\", ownerReferences: [{apiVersion: v1, "
                                  "kind: Secret, name: bootstrap-token-%s, uid: %s}]}",
@@ -33,9 +35,8 @@ static bool allow_keys(struct api *api, const char *id, const char *uid)
 
     return api_apply(api, textf(RBAC "/roles/keelson:join:%s", id),
                      textf("{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: %s, "
-                           "rules: [{apiGroups: [\"\"], resources: [secrets], verbs: [get], "
-                           "resourceNames: [keelson-keys, bootstrap-token-%s]}]}",
-                           metadata, id)) &&
+                           "rules: [%s]}",
+                           metadata, rule)) &&
            api_apply(api, textf(RBAC "/rolebindings/keelson:join:%s", id),
                      textf("{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, "
                            "metadata: %s, subjects: [{kind: User, name: \"system:bootstrap:%s\"}], "
@@ -44,7 +45,91 @@ static bool allow_keys(struct api *api, const char *id, const char *uid)
                            metadata, id, id));
 }
 
-const char *token_create(const struct host *h, struct api *api, bool for_server, int64_t ttl_s)
+static bool allow_keys(struct api *api, const char *id, const char *uid)
+{
+    return allow(api, id, uid,
+                 textf("{apiGroups: [\"\"], resources: [secrets], verbs: [get], "
+                       "resourceNames: [keelson-keys, bootstrap-token-%s]}",
+                       id));
+}
+
+/* A rule without names would be for all nodes. */
+static bool allow_claims(struct api *api, const char *id, const char *uid, yyjson_mut_val *claims)
+{
+    return yyjson_mut_arr_size(claims) == 0 ||
+           allow(api, id, uid,
+                 textf("{apiGroups: [" KUBE_JOINING_API_GROUP "], resources: [nodes], "
+                       "verbs: [" KUBE_JOINING_VERB "], resourceNames: %s}",
+                       json_text(claims)));
+}
+
+static const char *node_name(yyjson_mut_val *node)
+{
+    return text_of(FIELD_TEXT(JSON_AS(corev1_node, node), metadata, name));
+}
+
+static const char *claim_on(yyjson_mut_val *node)
+{
+    yyjson_mut_val *notes = FIELD(JSON_AS(corev1_node, node), metadata, annotations).json;
+
+    return textf("%s/%s", node_name(node), text_of(kube_json_get_str(notes, SHARED_MACHINE)));
+}
+
+bool token_claim_worker(const struct host *h,
+                        struct api *api,
+                        const char *name,
+                        yyjson_mut_val *claims)
+{
+    struct kube_name_messages messages;
+    struct api_response r;
+
+    if (!kube_name_dns1123_subdomain(view_str(name), &messages)) {
+        return fail("%s is not the name of a node", text_quoted(name));
+    }
+    if (kube_json_get(json_find(h->cluster, "servers"), name) != NULL) {
+        return fail("%s is a server; if that machine is gone, run keelson remove %s", name, name);
+    }
+    r = api_get(api, textf("/api/v1/nodes/%s", name));
+    if (!r.ok) {
+        return fail("%s%s", r.message, r.code == 404 ? "; a new node needs no --allow-node" : "");
+    }
+    json_push(claims, claim_on(r.body));
+    return true;
+}
+
+yyjson_mut_val *token_claim_vacant(yyjson_mut_val *nodes)
+{
+    yyjson_mut_val *claims = jsonf("[]");
+
+    JSON_EACH(node, nodes) {
+        yyjson_mut_val *labels = FIELD(JSON_AS(corev1_node, node), metadata, labels).json;
+
+        if (kube_json_get(labels, "node-role.kubernetes.io/control-plane") == NULL &&
+            kube_json_get(labels, "node-role.kubernetes.io/etcd") == NULL) {
+            json_push(claims, textf("%s/", node_name(node)));
+        }
+    }
+    return claims;
+}
+
+bool token_may_become(struct api *api, yyjson_mut_val *node)
+{
+    const char *name = node_name(node);
+    struct api_response r = api_call(
+        api, "POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", NULL,
+        textf("{\"spec\":{\"resourceAttributes\":{\"namespace\":\"kube-system\",\"group\":\"%s\","
+              "\"resource\":\"nodes\",\"verb\":\"%s\",\"name\":%s}}}",
+              KUBE_JOINING_API_GROUP, KUBE_JOINING_VERB, text_quoted(claim_on(node))));
+
+    if (!r.ok) {
+        return fail("cannot ask what the token allows: %s", r.message);
+    }
+    return yyjson_mut_is_true(json_find(r.body, "status.allowed")) ||
+           fail(KUBE_JOINING_REFUSAL, name, name, name);
+}
+
+const char *token_create(
+    const struct host *h, struct api *api, bool for_server, int64_t ttl_s, yyjson_mut_val *claims)
 {
     yyjson_mut_val *keys = keys_load();
     const char *id = random_word(TOKEN_ID_LEN);
@@ -53,6 +138,7 @@ const char *token_create(const struct host *h, struct api *api, bool for_server,
     const char *sealed = for_server ? keys_seal(text_base64(key), json_str(keys, "sealKey")) : "";
     uint8_t pin[KUBE_PKI_PIN_BYTES];
     struct api_response r;
+    const char *uid;
 
     if (keys == NULL || sealed == NULL ||
         !kube_pki_pin(view_str(json_str(keys_signer(keys, "cluster"), "cert")), pin)) {
@@ -71,7 +157,8 @@ const char *token_create(const struct host *h, struct api *api, bool for_server,
         (void)fail("cannot create a token: %s", r.message);
         return NULL;
     }
-    if (for_server && !allow_keys(api, id, json_str(r.body, "metadata.uid"))) {
+    uid = json_str(r.body, "metadata.uid");
+    if (!(for_server ? allow_keys(api, id, uid) : allow_claims(api, id, uid, claims))) {
         return NULL;
     }
     return textf("keelson join %s%s --token %s", h->address, for_server ? " --control-plane" : "",

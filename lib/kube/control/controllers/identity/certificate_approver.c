@@ -4,11 +4,13 @@
  * binds them. If configured, also approves a node's requests for its serving certificate. */
 #include <string.h>
 
+#include "kube/access/auth/joining.h"
 #include "kube/access/auth/rbac.h"
 #include "kube/control/controllers/identity/certificate.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/sync.h"
+#include "kube/object/json/fields.h"
 #include "kube/object/text/ip.h"
 
 #define NODE_USER "system:node:"
@@ -84,12 +86,50 @@ static void approve(struct control_sync *s, yyjson_mut_val *object, const char *
     (void)control_update(s, "certificatesigningrequests", "approval", object);
 }
 
+/* The rule of joining.h. */
+static bool may_become(struct control_sync *s, const struct kube_user *user, struct kvs_view name)
+{
+    struct corev1_node node = JSON_AS(corev1_node, control_get(s, "nodes", view_make("", 0), name));
+    struct kube_access access = {.verb = view_str(KUBE_JOINING_VERB),
+                                 .is_resource = true,
+                                 .group = view_str(KUBE_JOINING_API_GROUP),
+                                 .version = view_str("*"),
+                                 .resource = view_str("nodes"),
+                                 .namespace = view_str("kube-system")};
+    struct kube_rbac *rbac = approver_rbac(s);
+    struct kvs_view machine =
+        kube_json_get_str(FIELD(node, metadata, annotations).json, KUBE_JOINING_MACHINE);
+
+    if (node.json == NULL) {
+        return true;
+    }
+    access.name = sync_print(s, "%.*s/%.*s", PRINT_VIEW(name), PRINT_VIEW(machine));
+    return rbac != NULL && kube_rbac_allows(rbac, user, &access, NULL);
+}
+
+static void deny_existing(struct control_sync *s, yyjson_mut_val *object, struct kvs_view node)
+{
+    struct condition denied = {.type = "Denied",
+                               .status = "True",
+                               .reason = "NodeExists",
+                               .second_time = "lastUpdateTime"};
+    const char *name = sync_print(s, "%.*s", PRINT_VIEW(node)).data;
+
+    denied.message = sync_print(s, KUBE_JOINING_REFUSAL, name, name, name);
+    condition_put(s, edit_object(&s->edit, object, "status"), &denied);
+    (void)control_update(s, "certificatesigningrequests", "approval", object);
+}
+
 /* `node`: the user name in the requested certificate. */
 static void decide(struct control_sync *s, yyjson_mut_val *object, struct kvs_view node)
 {
     struct kube_user user = read_user(s, kube_json_get(object, "spec"));
+    struct kvs_view name;
 
-    if (view_equal(user.name, node) && may_create(s, &user, "selfnodeclient")) {
+    if (kube_user_in(&user, KUBE_JOINING_USERS) && view_cut_prefix(node, NODE_USER, &name) &&
+        !may_become(s, &user, name)) {
+        deny_existing(s, object, name);
+    } else if (view_equal(user.name, node) && may_create(s, &user, "selfnodeclient")) {
         approve(s, object,
                 "Auto approving self kubelet client certificate after SubjectAccessReview.");
     } else if (may_create(s, &user, "nodeclient")) {

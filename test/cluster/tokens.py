@@ -1,0 +1,46 @@
+"""Which nodes a worker's join token may become."""
+import base64
+import http.client
+import json
+import ssl
+from typing import Any
+
+from cluster.cluster import DATA, Cluster, eventually, keelson, refused
+from cluster.machines import STEP_S, Machine, execute
+
+REQUESTS = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
+
+
+def may_become(c: Cluster, invitation: list[str], node: str) -> bool:
+    """Asks the API server itself for the node's certificate, without the checks of `keelson join`."""
+    def decision() -> Any:
+        status = c.get(f"{REQUESTS}/{made['metadata']['name']}")["status"]
+        assert "certificate" in status or [each["reason"] for each in status.get("conditions", [])] == ["NodeExists"], status
+        return status
+
+    pem = execute(["openssl", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout",
+                   f"{c.lab.folder}/unused.key", "-subj", f"/O=system:nodes/CN=system:node:{node}"]).stdout
+    request = {"metadata": {"generateName": "by-hand-"}, "spec": {
+        "request": base64.b64encode(pem.encode()).decode(), "usages": ["digital signature", "client auth"],
+        "signerName": "kubernetes.io/kube-apiserver-client-kubelet"}}
+    connection = http.client.HTTPSConnection(c.server.address, 6443, timeout=STEP_S,
+                                             context=ssl.create_default_context(cadata=c.authority))
+    with c.lab.as_client():
+        connection.request("POST", REQUESTS, json.dumps(request), {
+            "Authorization": "Bearer " + ".".join(invitation[-1].split(".")[2:4]), "Content-Type": "application/json"})
+    made = json.load(connection.getresponse())
+    connection.close()
+    assert made["kind"] == "CertificateSigningRequest", made
+    return "certificate" in eventually(decision)
+
+
+def check_existing_nodes(c: Cluster, worker: Machine) -> None:
+    """The worker loses its certificate, and gets another only with a token that names it."""
+    plain, named = c.invitation(False), c.invitation(False, f"--allow-node={worker}")
+    assert [may_become(c, plain, name) for name in (c.server.name, worker.name, "new")] == [False, False, True]
+    assert not may_become(c, named, c.server.name)
+    refused(c.server, "is a server", "token", "create", f"--allow-node={c.server}")
+    refused(c.server, "needs no --allow-node", "token", "create", "--allow-node=new")
+    worker.run("rm", f"{DATA}/pki/node.pem")
+    refused(worker, f"was denied.*keelson token create --allow-node {worker} ", *plain)
+    keelson(worker, *named)
