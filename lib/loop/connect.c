@@ -1,6 +1,7 @@
 /* From a host and port to a connected socket, as RFC 8305 has it: the families take turns, an
  * address that stays silent has the next one tried beside it, and the first that answers wins. */
 #include <errno.h>
+#include <fcntl.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "loop/handover.h"
 #include "loop/stream_int.h"
 
 enum { CONNECT_STAGGER_MS = 250 };
@@ -113,6 +115,21 @@ static void attempt_cb(uv_poll_t *poll, int status, int events)
 }
 
 /* Returns 0 or -errno. */
+static int attempt_watch(struct stream_connect *c, struct attempt *a)
+{
+    int err = uv_poll_init(&c->stream->loop->uv, &a->poll, a->fd);
+
+    if (err == 0) {
+        (void)uv_poll_start(&a->poll, UV_WRITABLE, attempt_cb); /* cannot fail after init */
+        a->connect = c;
+        a->trying = true;
+        c->n_trying++;
+        c->n_handles++;
+    }
+    return err;
+}
+
+/* Likewise. */
 static int attempt_start(struct stream_connect *c, struct attempt *a, const struct sockaddr *addr)
 {
     socklen_t len = addr->sa_family == AF_UNIX    ? sizeof(struct sockaddr_un)
@@ -120,7 +137,6 @@ static int attempt_start(struct stream_connect *c, struct attempt *a, const stru
                                                   : sizeof(struct sockaddr_in);
     int err = 0;
 
-    a->connect = c;
     a->fd = socket(addr->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (a->fd < 0) {
         return -errno;
@@ -129,17 +145,12 @@ static int attempt_start(struct stream_connect *c, struct attempt *a, const stru
         err = -errno;
     }
     if (err == 0) {
-        err = uv_poll_init(&c->stream->loop->uv, &a->poll, a->fd);
+        err = attempt_watch(c, a);
     }
     if (err != 0) {
         (void)close(a->fd);
-        return err;
     }
-    (void)uv_poll_start(&a->poll, UV_WRITABLE, attempt_cb); /* cannot fail after init */
-    a->trying = true;
-    c->n_trying++;
-    c->n_handles++;
-    return 0;
+    return err;
 }
 
 /* ---- all of them ---- */
@@ -293,6 +304,38 @@ int stream_connect_start(struct stream *s, const struct net_addr *addr)
     c->looking_up = true;
     s->connect = c;
     return 0;
+}
+
+int stream_give_up(struct stream *s)
+{
+    uv_os_fd_t fd = -1;
+    int why;
+
+    kvs_assert(s->state == STREAM_READY && s->tls == NULL && !s->reading);
+    (void)uv_fileno((uv_handle_t *)&s->tcp, &fd);
+    fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    why = errno;
+    stream_close(s);
+    errno = why;
+    return fd;
+}
+
+void stream_connect_on(struct stream *waiting, int fd)
+{
+    struct stream_connect *c = kvs_calloc(1, sizeof *c);
+    int err = UV_ENOMEM;
+
+    if (c != NULL) {
+        c->stream = waiting;
+        c->attempts[0].fd = fd;
+        c->next = 1;
+        waiting->connect = c;
+        err = attempt_watch(c, &c->attempts[0]);
+    }
+    if (err != 0) {
+        (void)close(fd);
+        stream_fail(waiting, KVS_E_CONNECT, uv_strerror(err));
+    }
 }
 
 void stream_connect_cancel(struct stream *s)

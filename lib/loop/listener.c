@@ -16,11 +16,11 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/log.h"
+#include "loop/handover.h"
 #include "loop/stream_int.h"
 
 enum {
     LISTEN_BACKLOG = 1024,
-    LISTEN_SOCKETS_MAX = 8,
     LISTEN_ACCEPTS_MAX = 64, /* in one turn, of one socket */
     LISTEN_TLS_ACCEPTS_MAX = 32,
     LISTEN_TLS_ACCEPT_MS = 3,
@@ -254,23 +254,35 @@ static void listener_closed_cb(uv_handle_t *handle)
     listener_free_if_closed(socket->listener);
 }
 
-void listener_close(struct listener *l)
+unsigned listener_give_up(struct listener *l, int ret_fds[LISTEN_SOCKETS_MAX])
 {
-    if (l == NULL) {
-        return;
-    }
+    unsigned n = l->n_sockets;
+
     loop_assert_owner(l->loop);
     kvs_assert(!l->closing);
     l->closing = true;
     loop_timer_stop(&l->pause);
+    for (unsigned i = 0; i < n; i++) {
+        uv_close((uv_handle_t *)&l->sockets[i].poll, listener_closed_cb);
+        ret_fds[i] = l->sockets[i].fd;
+    }
+    listener_free_if_closed(l);
+    return n;
+}
+
+void listener_close(struct listener *l)
+{
+    int fds[LISTEN_SOCKETS_MAX];
+
+    if (l == NULL) {
+        return;
+    }
     if (l->path != NULL) {
         (void)unlink(l->path);
     }
-    for (unsigned i = 0; i < l->n_sockets; i++) {
-        uv_close((uv_handle_t *)&l->sockets[i].poll, listener_closed_cb);
-        (void)close(l->sockets[i].fd);
+    for (unsigned i = 0, n = listener_give_up(l, fds); i < n; i++) {
+        (void)close(fds[i]);
     }
-    listener_free_if_closed(l);
 }
 
 static uint16_t listener_socket_port(int fd)
@@ -278,7 +290,7 @@ static uint16_t listener_socket_port(int fd)
     struct sockaddr_storage addr;
     socklen_t len = sizeof addr;
 
-    if (getsockname(fd, (struct sockaddr *)&addr, &len) != 0) {
+    if (getsockname(fd, (struct sockaddr *)&addr, &len) != 0 || addr.ss_family == AF_UNIX) {
         return 0;
     }
     return ntohs(addr.ss_family == AF_INET6 ? ((struct sockaddr_in6 *)&addr)->sin6_port
@@ -313,18 +325,12 @@ static int listener_open_socket(const struct listener *l,
     return err;
 }
 
-/* Returns 0 or -errno, which is libuv's code, too. */
-static int
-listener_add(struct listener *l, const struct sockaddr *addr, socklen_t len, bool both_families)
+/* Takes `fd`. Returns 0 or -errno, which is libuv's code, too. */
+static int listener_adopt(struct listener *l, int fd)
 {
     struct listener_socket *socket = &l->sockets[l->n_sockets];
-    int fd = listener_open_socket(l, addr, len, both_families);
-    int err;
+    int err = uv_poll_init(&l->loop->uv, &socket->poll, fd);
 
-    if (fd < 0) {
-        return fd;
-    }
-    err = uv_poll_init(&l->loop->uv, &socket->poll, fd);
     if (err != 0) {
         (void)close(fd);
         return err;
@@ -333,10 +339,18 @@ listener_add(struct listener *l, const struct sockaddr *addr, socklen_t len, boo
     socket->fd = fd;
     l->n_sockets++;
     l->n_open++;
-    if (l->port == 0 && addr->sa_family != AF_UNIX) {
+    if (l->port == 0) {
         l->port = listener_socket_port(fd);
     }
     return 0;
+}
+
+static int
+listener_add(struct listener *l, const struct sockaddr *addr, socklen_t len, bool both_families)
+{
+    int fd = listener_open_socket(l, addr, len, both_families);
+
+    return fd < 0 ? fd : listener_adopt(l, fd);
 }
 
 static void listener_error(struct kvs_error *error, const struct net_addr *addr, const char *why)
@@ -425,6 +439,31 @@ static int listener_bind(struct listener *l, const struct net_addr *addr)
     return n_bound > 0 && err != UV_EADDRINUSE ? 0 : err;
 }
 
+static struct listener *listener_new(
+    struct loop *loop, struct tls_context *tls, const char *alpn, listener_cb accept, void *ctx)
+{
+    struct listener *l;
+
+    loop_assert_owner(loop);
+    l = kvs_calloc(1, sizeof *l);
+    if (l == NULL) {
+        return NULL;
+    }
+    l->loop = loop;
+    l->tls = tls;
+    l->accept = accept;
+    l->ctx = ctx;
+    loop_timer_init(loop, &l->pause, listener_pause_cb);
+    if (alpn != NULL) {
+        l->alpn = kvs_strdup(alpn);
+        if (l->alpn == NULL) {
+            kvs_free(l);
+            return NULL;
+        }
+    }
+    return l;
+}
+
 int stream_listen(struct loop *loop,
                   const struct net_addr *addr,
                   struct tls_context *tls,
@@ -434,31 +473,40 @@ int stream_listen(struct loop *loop,
                   struct listener **ret_listener,
                   struct kvs_error *error)
 {
-    struct listener *l;
+    struct listener *l = listener_new(loop, tls, alpn, accept, ctx);
     int err;
 
-    loop_assert_owner(loop);
-    l = kvs_calloc(1, sizeof *l);
     if (l == NULL) {
         return KVS_E_NOMEM;
     }
-    l->loop = loop;
-    l->tls = tls;
-    l->accept = accept;
-    l->ctx = ctx;
     l->clear_too = addr->clear_too;
     l->shared = addr->shared;
-    loop_timer_init(loop, &l->pause, listener_pause_cb);
-    if (alpn != NULL) {
-        l->alpn = kvs_strdup(alpn);
-        if (l->alpn == NULL) {
-            kvs_free(l);
-            return KVS_E_NOMEM;
-        }
-    }
     err = listener_bind(l, addr);
     if (err != 0) {
         listener_error(error, addr, uv_strerror(err));
+        listener_close(l);
+        return KVS_E_ADDRESS;
+    }
+    listener_poll(l);
+    *ret_listener = l;
+    return 0;
+}
+
+int stream_listen_on(struct loop *loop,
+                     int fd,
+                     struct tls_context *tls,
+                     const char *alpn,
+                     listener_cb accept,
+                     void *ctx,
+                     struct listener **ret_listener)
+{
+    struct listener *l = listener_new(loop, tls, alpn, accept, ctx);
+
+    if (l == NULL) {
+        (void)close(fd);
+        return KVS_E_NOMEM;
+    }
+    if (listener_adopt(l, fd) != 0) {
         listener_close(l);
         return KVS_E_ADDRESS;
     }

@@ -755,6 +755,9 @@ static void call_cut(struct rpc_call *c)
     }
     if (c->conn->kind == CONN_H1) {
         h1_call_abort(c);
+    } else if (c->conn->kind == CONN_FRONT) {
+        c->conn->close_after = true;
+        conn_mark_dirty(c->conn);
     } else {
         h2_call_reset(c, NGHTTP2_INTERNAL_ERROR);
     }

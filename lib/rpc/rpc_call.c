@@ -84,7 +84,10 @@ bool rpc_call_header_next(const struct rpc_call *c,
 
 const struct stream_peer *rpc_call_peer(const struct rpc_call *c)
 {
-    return c->conn != NULL ? stream_peer(c->conn->stream) : NULL;
+    if (c->conn == NULL) {
+        return NULL;
+    }
+    return c->conn->kind == CONN_FRONT ? &c->conn->front->peer : stream_peer(c->conn->stream);
 }
 
 unsigned rpc_call_listener_tag(const struct rpc_call *c)
@@ -426,7 +429,7 @@ size_t rpc_stream_queued(const struct rpc_call *c)
 void rpc_stream_pause(struct rpc_call *c)
 {
     c->paused = true;
-    if (c->upgraded && c->conn != NULL) {
+    if (c->upgraded && c->conn != NULL && c->conn->kind == CONN_H1) {
         stream_pause(c->conn->stream);
     }
 }
@@ -437,8 +440,10 @@ void rpc_stream_resume(struct rpc_call *c)
         return;
     }
     c->paused = false;
-    if (c->upgraded && c->conn != NULL) {
+    if (c->upgraded && c->conn != NULL && c->conn->kind == CONN_H1) {
         stream_resume(c->conn->stream);
+    } else if (c->upgraded) {
+        call_wake(c);
     }
     if (c->backlog.len > 0 && !c->in_feed) {
         list_remove(&c->resume);

@@ -122,6 +122,8 @@ void http_send_headers(struct rpc_call *c,
     body_drop(c, KVS_E_CLOSED);
     if (c->conn->kind == CONN_H2) {
         http_h2_headers(c, status, content_type, fields, n_fields, length);
+    } else if (c->conn->kind == CONN_FRONT) {
+        c->conn->front->headers(c, status, content_type, fields, n_fields);
     } else {
         h1_call_headers(c, status, content_type, fields, n_fields, length);
     }
@@ -311,8 +313,9 @@ bool rpc_http_may_upgrade(struct rpc_call *c)
     struct kvs_view connection;
     struct kvs_view protocol;
 
-    return c->conn != NULL && c->conn->kind == CONN_H1 && !c->server->draining &&
-           rpc_call_header(c, "upgrade", &protocol) &&
+    return c->conn != NULL &&
+           (c->conn->kind == CONN_FRONT ? c->conn->front->may_upgrade : c->conn->kind == CONN_H1) &&
+           !c->server->draining && rpc_call_header(c, "upgrade", &protocol) &&
            rpc_call_header(c, "connection", &connection) && http_says(connection, "upgrade");
 }
 
@@ -326,7 +329,11 @@ void rpc_http_upgrade(struct rpc_call *c,
     c->upgraded = !c->given_up;
     if (c->conn != NULL && !c->given_up) {
         c->headers_sent = true;
-        h1_call_upgrade(c, fields, n_fields);
+        if (c->conn->kind == CONN_FRONT) {
+            c->conn->front->headers(c, 101, NULL, fields, n_fields);
+        } else {
+            h1_call_upgrade(c, fields, n_fields);
+        }
         call_wake(c);
     }
 }

@@ -387,7 +387,7 @@ static const struct stream_ops conn_stream_ops = {.on_open = conn_on_open,
                                                   .on_writable = conn_on_writable,
                                                   .on_close = conn_on_close};
 
-static void listener_accept_cb(void *ctx, struct stream *stream)
+void server_accept_cb(void *ctx, struct stream *stream)
 {
     struct rpc_listener *l = ctx;
     struct rpc_server *s = l->server;
@@ -449,6 +449,8 @@ static void server_flush(struct loop_hook *h)
             h2_conn_flush(c);
         } else if (c->kind == CONN_H1) {
             h1_conn_flush(c);
+        } else if (c->kind == CONN_FRONT) {
+            c->front->flush(c);
         }
     }
 }
@@ -522,8 +524,7 @@ int rpc_listen(struct rpc_server *s,
     l->server = s;
     l->flags = flags;
     l->tag = tag;
-    err =
-        stream_listen(s->loop, addr, tls, alpn[flags], listener_accept_cb, l, &l->listener, error);
+    err = stream_listen(s->loop, addr, tls, alpn[flags], server_accept_cb, l, &l->listener, error);
     if (err != 0) {
         kvs_free(l);
         return err;

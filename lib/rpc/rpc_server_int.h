@@ -14,6 +14,7 @@
 #include "rpc/rpc_server.h"
 
 struct h1;
+struct rpc_conn;
 struct rpc_long_json;
 struct rpc_socket;
 
@@ -123,6 +124,19 @@ enum conn_kind {
     CONN_SNIFF,
     CONN_H2,
     CONN_H1,
+    CONN_FRONT,
+};
+
+/* What a CONN_FRONT has in place of a stream and a protocol (front_parent.c). */
+struct conn_front {
+    void (*headers)(struct rpc_call *c,
+                    unsigned status,
+                    const char *content_type,
+                    const struct rpc_http_field *fields,
+                    size_t n_fields);
+    void (*flush)(struct rpc_conn *c);
+    struct stream_peer peer;
+    bool may_upgrade;
 };
 
 struct rpc_conn {
@@ -139,6 +153,7 @@ struct rpc_conn {
     struct h2_long longs;
     size_t longs_held; /* their share of the server's held_bytes */
     struct h1 *h1;
+    const struct conn_front *front;
     struct list dirty;
     struct list calls;
     unsigned n_calls;
@@ -418,6 +433,9 @@ const char *http_date(struct rpc_server *s);
 bool http_field_is_safe(const struct rpc_http_field *field);
 
 /* ---- rpc_server.c ---- */
+
+/* `ctx` is a struct rpc_listener. */
+void server_accept_cb(void *ctx, struct stream *stream);
 
 void conn_mark_dirty(struct rpc_conn *c);
 void conn_close(struct rpc_conn *c);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "loop/handover.h"
 #include "loop/loop_int.h"
 #include "loop/stream_pair.h"
 
@@ -119,6 +120,12 @@ int stream_pair(struct stream *waiting,
 {
     (void)waiting;
     return stream_connect(NULL, NULL, NULL, NULL, ops, ctx, ret_carrier);
+}
+
+void stream_connect_on(struct stream *waiting, int fd)
+{
+    (void)waiting;
+    (void)fd;
 }
 
 bool stream_has_untaken(const struct stream *s)
