@@ -17,6 +17,7 @@
 #include "kube/object/schema/version.h"
 #include "shared/limits.h"
 #include "shared/named_files.h"
+#include "shared/unprivileged.h"
 #include "base/notify.h"
 #include "flags/process_flags.h"
 #include "flags/release.h"
@@ -448,6 +449,22 @@ static int main_check_files(struct arguments *a, struct kvs_error *error)
     return named_files_check(&a->files, files, ARRAY_LEN(files), error);
 }
 
+static int main_serve(struct arguments *a, struct kvs_error *error)
+{
+    struct unprivileged ports = {0};
+    int err;
+
+    (void)signal(SIGPIPE, SIG_IGN);
+    limits_raise_files();
+    limits_set_oom_score(a->config.oom_score);
+    err = unprivileged_start(&ports, "proxy-ports", unprivileged_serve_ports, &a->shared, error);
+    a->process.ports_socket = ports.socket;
+    err = err != 0 ? err : main_check_files(a, error);
+    err = err != 0 ? err : proxy_process_run(&a->process, error);
+    unprivileged_stop(&ports);
+    return err;
+}
+
 static int main_run(struct arguments *a, struct kvs_error *error)
 {
     const struct named_file config = {"--config", a->config_file, NAMED_TEXT, NAMED_REQUIRED};
@@ -466,14 +483,7 @@ static int main_run(struct arguments *a, struct kvs_error *error)
     }
     err = named_files_check(&a->files, &config, 1, error);
     err = err != 0 ? err : main_settle(a, error);
-    err = err != 0 || a->check ? err : main_check_files(a, error);
-    if (err != 0 || a->check) {
-        return err;
-    }
-    (void)signal(SIGPIPE, SIG_IGN);
-    limits_raise_files();
-    limits_set_oom_score(a->config.oom_score);
-    return proxy_process_run(&a->process, error);
+    return err != 0 || a->check ? err : main_serve(a, error);
 }
 
 int main(int argc, char **argv)

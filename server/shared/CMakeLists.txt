@@ -1,6 +1,6 @@
 # What every server shares: limits of the process.
-add_library(kvs_server_shared STATIC limits.c)
-target_link_libraries(kvs_server_shared PRIVATE kvs_options PUBLIC kvs_base)
+add_library(kvs_server_shared STATIC limits.c sockets.c)
+target_link_libraries(kvs_server_shared PRIVATE kvs_options PUBLIC kvs_base kvs_loop)
 target_include_directories(kvs_server_shared PUBLIC ${PROJECT_SOURCE_DIR}/server)
 
 # Log files that are full.
@@ -24,3 +24,8 @@ if(TARGET kvs_kube_component)
   add_library(kvs_server_component STATIC component_flags.c)
   target_link_libraries(kvs_server_component PRIVATE kvs_options PUBLIC kvs_process_flags kvs_server_files kvs_kube_component)
 endif()
+
+# The children of the kubelet and kube-proxy.
+add_library(kvs_server_unprivileged STATIC unprivileged.c)
+target_include_directories(kvs_server_unprivileged PUBLIC ${PROJECT_SOURCE_DIR}/server)
+target_link_libraries(kvs_server_unprivileged PUBLIC kvs_options kvs_process_flags kvs_rpc)

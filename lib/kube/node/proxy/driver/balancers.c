@@ -5,11 +5,15 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
-#include "rpc/rpc_server.h"
+#include "rpc/front.h"
+
+enum { FIRST_RETRY_MS = 200, RETRY_MS = 2000 };
 
 struct balancer {
     struct list node;
-    struct rpc_server *server;
+    const struct proxy_balancers *all;
+    struct loop_timer retry;
+    unsigned n_failures;
     uint16_t port;
     size_t n_here;
     bool is_wanted;
@@ -44,36 +48,38 @@ static void balancer_answer(void *ctx, struct rpc_call *call)
 static void balancer_free(struct balancer *b)
 {
     list_remove(&b->node);
-    rpc_server_free(b->server);
+    loop_timer_stop(&b->retry);
+    rpc_front_unlisten(b->all->front, b);
     kvs_free(b);
 }
 
-static int balancer_listen(struct proxy_balancers *all, struct balancer *b, struct kvs_error *error)
+/* At the first attempt, the child may still have the port for another service. */
+static void balancer_listen(struct loop_timer *retry)
 {
+    struct balancer *b = container_of(retry, struct balancer, retry);
     const struct net_addr addr = {.port = b->port};
-    uint16_t port;
-    int err = rpc_server_new(all->loop, &rpc_limits_for_pages, all->log, &b->server);
+    struct kvs_error error = {0};
 
-    if (err == 0) {
-        rpc_http(b->server, balancer_answer, b);
-        err = rpc_listen(b->server, &addr, NULL, RPC_LISTEN_HTTP, 0, &port, error);
+    if (rpc_front_listen(b->all->front, &addr, 0, balancer_answer, b, &error) == 0) {
+        return;
     }
-    return err;
+    loop_timer_start(retry, ++b->n_failures == 1 ? FIRST_RETRY_MS : RETRY_MS);
+    if (b->n_failures == 2) {
+        log_error(b->all->log, "failed to open a health-check port", LOG_STR("service", b->name),
+                  LOG_U64("port", b->port), LOG_STR("error", error.msg));
+    }
 }
 
 static void balancers_add(struct proxy_balancers *all, const struct proxy_health *h)
 {
     struct balancer *b = kvs_calloc(1, sizeof *b + h->service.len + 1);
-    struct kvs_error error = {.msg = "out of memory"};
 
-    *b = (struct balancer){.port = h->port, .n_here = h->n_here, .name_len = h->service.len};
+    *b = (struct balancer){
+        .all = all, .port = h->port, .n_here = h->n_here, .name_len = h->service.len};
     memcpy(b->name, h->service.data, h->service.len);
     list_push_back(&all->all, &b->node);
-    if (balancer_listen(all, b, &error) != 0) {
-        log_error(all->log, "failed to open a health-check port", LOG_STR("service", b->name),
-                  LOG_U64("port", b->port), LOG_STR("error", error.msg));
-        balancer_free(b);
-    }
+    loop_timer_init(all->loop, &b->retry, balancer_listen);
+    balancer_listen(&b->retry);
 }
 
 static struct balancer *balancers_find(struct proxy_balancers *all, const struct proxy_health *h)
@@ -119,8 +125,12 @@ void proxy_balancers_update(struct proxy_balancers *all, const struct proxy_worl
     }
 }
 
-void proxy_balancers_init(struct proxy_balancers *b, struct loop *l, struct log *log)
+void proxy_balancers_init(struct proxy_balancers *b,
+                          struct loop *l,
+                          struct log *log,
+                          struct rpc_front *front)
 {
+    b->front = front;
     b->loop = l;
     b->log = log;
     list_init(&b->all);

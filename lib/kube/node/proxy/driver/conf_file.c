@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/error.h"
 #include "base/file.h"
@@ -40,6 +41,8 @@ int conf_file_write(const char *folder,
     }
     if (text_file_read(path, FILE_BYTES_MAX, &there, NULL) == 0) {
         text = cni_chain_merge(text, buf_view(&there), &arena);
+    } else if (access(path, R_OK) != 0 && errno == EACCES) {
+        return file_fail(path, EACCES, error); /* it may have another program's plugins */
     }
     if (view_equal(buf_view(&there), text)) {
         *ret_changed = false;

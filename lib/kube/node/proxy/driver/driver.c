@@ -549,7 +549,7 @@ int proxy_driver_open(const struct proxy_driver_options *options,
         driver_free(d);
         return err;
     }
-    proxy_balancers_init(&d->balancers, options->loop, options->log);
+    proxy_balancers_init(&d->balancers, options->loop, options->log, options->front);
     proxy_worker_init(&d->worker, options->loop);
     loop_hook_init(options->loop, &d->hook, LOOP_PHASE_WORK, driver_work);
     loop_timer_init(options->loop, &d->pause, driver_pause_over);

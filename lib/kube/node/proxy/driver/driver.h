@@ -17,10 +17,12 @@
 #include "loop/loop.h"
 
 struct proxy_driver;
+struct rpc_front;
 
 struct proxy_driver_options {
     struct loop *loop;
-    struct log *log; /* may be NULL */
+    struct log *log;         /* may be NULL */
+    struct rpc_front *front; /* for health checks of services; outlives the driver */
     const char *kubeconfig;
     const char *server;   /* overrides the kubeconfig's URL; may be NULL */
     const char *node;     /* this node's name */

@@ -11,6 +11,7 @@
 #include "kube/node/proxy/driver/serving.h"
 #include "loop/addr.h"
 #include "loop/heap.h"
+#include "rpc/front.h"
 
 enum { NODE_NAME_MAX = 254, PORT_HEALTH = 10256, PORT_METRICS = 10249 };
 
@@ -20,6 +21,8 @@ struct process {
     struct log *log;
     struct proxy_driver *driver;
     struct proxy_serving *serving;
+    struct rpc_front *front;
+    const char *lost; /* what the child has done; NULL: it works */
     char node[NODE_NAME_MAX];
 };
 
@@ -28,16 +31,32 @@ static void process_closed(void *ctx)
     loop_stop(((struct process *)ctx)->loop);
 }
 
+static void process_stop(struct process *p)
+{
+    struct proxy_driver *driver = p->driver;
+
+    proxy_serving_close(p->serving);
+    p->driver = NULL;
+    proxy_driver_close(driver, process_closed, p);
+}
+
 static void process_on_signal(void *ctx, int signum)
 {
     struct process *p = ctx;
-    struct proxy_driver *driver = p->driver;
 
-    if (driver != NULL) {
+    if (p->driver != NULL) {
         log_info(p->log, "stopping; rules stay in place", LOG_I64("signal", signum));
-        proxy_serving_close(p->serving);
-        p->driver = NULL;
-        proxy_driver_close(driver, process_closed, p);
+        process_stop(p);
+    }
+}
+
+static void process_on_lost(void *ctx, const char *why)
+{
+    struct process *p = ctx;
+
+    if (p->driver != NULL) {
+        p->lost = why;
+        process_stop(p);
     }
 }
 
@@ -75,6 +94,7 @@ process_address(const char *text, unsigned port, struct net_addr *ret_addr, stru
                    text, port);
     if (*text == '\0' || net_addr_parse(text, ret_addr) == 0 ||
         net_addr_parse(with_port, ret_addr) == 0) {
+        ret_addr->tls = false;
         return 0;
     }
     return error_set(error, KVS_E_ADDRESS, "invalid address \"%s\": must be like 0.0.0.0:10256",
@@ -86,6 +106,7 @@ static int process_open(struct process *p, struct kvs_error *error)
     const struct proxy_process_options *o = p->options;
     const struct proxy_driver_options driver = {.loop = p->loop,
                                                 .log = p->log,
+                                                .front = p->front,
                                                 .kubeconfig = o->kubeconfig,
                                                 .server = o->server,
                                                 .node = p->node,
@@ -101,6 +122,7 @@ static int process_open(struct process *p, struct kvs_error *error)
     struct net_addr metrics;
     struct proxy_serving_options serving = {.loop = p->loop,
                                             .log = p->log,
+                                            .front = p->front,
                                             .process = o,
                                             .health = &health,
                                             .metrics = &metrics,
@@ -130,7 +152,7 @@ static int process_open(struct process *p, struct kvs_error *error)
 int proxy_process_run(const struct proxy_process_options *options, struct kvs_error *error)
 {
     struct process p = {.options = options};
-    struct heap_care heap;
+    struct heap_care heap = {0};
     int err = loop_new(&p.loop);
 
     heap_use_one_arena(); /* for the worker's scripts, which are large and seldom */
@@ -139,15 +161,20 @@ int proxy_process_run(const struct proxy_process_options *options, struct kvs_er
     }
     p.log = log_new(options->log_level, options->log_format, NULL, NULL);
     process_name(&p);
+    p.front = rpc_front_open(p.loop, options->ports_socket, process_on_lost, &p);
     err = process_open(&p, error);
     if (err == 0) {
         heap_care_start(&heap, p.loop);
         loop_run(p.loop);
         heap_care_stop(&heap);
     } else if (p.driver != NULL) {
-        proxy_driver_close(p.driver, process_closed, &p);
+        process_stop(&p);
         loop_run(p.loop);
     }
+    if (p.lost != NULL) {
+        err = error_set(error, KVS_E_CLOSED, "the child process that serves the ports %s", p.lost);
+    }
+    rpc_front_close(p.front);
     loop_free(p.loop);
     log_free(p.log);
     if (err != 0 && error->msg[0] == '\0') {

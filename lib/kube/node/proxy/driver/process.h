@@ -23,6 +23,7 @@ struct proxy_process_options {
     bool must_bind;               /* exit if one of them is in use */
     const char *const *flags;     /* as in struct kube_zpages */
     const char *disabled_metrics; /* comma-separated; NULL: none */
+    int ports_socket;             /* to the child of rpc/front.h; borrowed */
     enum log_level log_level;
     enum log_format log_format;
     void (*ready)(void); /* services are reachable; may be NULL */

@@ -11,13 +11,12 @@
 #include "kube/node/proxy/driver/configz.h"
 #include "kube/object/schema/version.h"
 #include "loop/requests.h"
-#include "rpc/rpc_server.h"
+#include "rpc/front.h"
 
 enum { TAG_HEALTH, TAG_METRICS, TIME_MAX = 64 };
 
 struct proxy_serving {
     struct proxy_serving_options options;
-    struct rpc_server *server;
 };
 
 /* As Go prints a time. */
@@ -112,9 +111,9 @@ static int serving_listen(struct proxy_serving *s,
                           unsigned tag,
                           struct kvs_error *error)
 {
-    uint16_t port;
-    int err =
-        addr->port == 0 ? 0 : rpc_listen(s->server, addr, NULL, RPC_LISTEN_HTTP, tag, &port, error);
+    int err = addr->port == 0
+                  ? 0
+                  : rpc_front_listen(s->options.front, addr, tag, serving_handle, s, error);
 
     if (err != 0 && !s->options.must) {
         log_error(s->options.log, "failed to listen", LOG_STR("error", error->msg));
@@ -135,11 +134,7 @@ int proxy_serving_open(const struct proxy_serving_options *options,
         return KVS_E_NOMEM;
     }
     s->options = *options;
-    err = rpc_server_new(options->loop, &rpc_limits_for_pages, options->log, &s->server);
-    if (err == 0) {
-        rpc_http(s->server, serving_handle, s);
-        err = serving_listen(s, options->health, TAG_HEALTH, error);
-    }
+    err = serving_listen(s, options->health, TAG_HEALTH, error);
     if (err == 0) {
         err = serving_listen(s, options->metrics, TAG_METRICS, error);
     }
@@ -154,7 +149,7 @@ int proxy_serving_open(const struct proxy_serving_options *options,
 void proxy_serving_close(struct proxy_serving *s)
 {
     if (s != NULL) {
-        rpc_server_free(s->server);
+        rpc_front_unlisten(s->options.front, s);
         kvs_free(s);
     }
 }

@@ -12,6 +12,7 @@ struct proxy_serving;
 struct proxy_serving_options {
     struct loop *loop;
     struct log *log;
+    struct rpc_front *front;
     const struct proxy_driver *driver;           /* borrowed */
     const struct proxy_process_options *process; /* likewise; for /configz */
     const struct net_addr *health;               /* port 0: not served; likewise the next */
