@@ -9,9 +9,11 @@
 #include "flags/flags.h"
 #include "host.h"
 #include "kube/node/kubelet/driver/kubelet.h"
+#include "loop/tls_fork.h"
 #include "provider_files.h"
 #include "settings.h"
 #include "shared/named_files.h"
+#include "shared/unprivileged.h"
 #include "unsupported.h"
 #include "kube/node/kubelet/node/taints.h"
 #include "flags/release.h"
@@ -263,7 +265,7 @@ static int configure(struct kubelet_options *o,
     if (err == 0) {
         err = settings_check(&o->settings, e);
     }
-    if (err == 0) {
+    if (err == 0 && o->check) { /* else after the children have started */
         err = provider_files_read(o, e);
     }
     if (err == 0) {
@@ -277,6 +279,34 @@ static int configure(struct kubelet_options *o,
         err = error_set(e, KVS_E_INVALID, "--kubeconfig is required");
     }
     return err;
+}
+
+/* Returns the exit status. Only from here on are files read that may hold secrets. */
+static int run_node(struct kubelet_options *o, struct named_files *files, struct kvs_error *e)
+{
+    if (provider_files_read(o, e) != 0) {
+        return 2;
+    }
+    return check_node_files(o, files, e) == 0 && kubelet_run(o, e) == 0 ? 0 : 1;
+}
+
+static int
+run_with_children(struct kubelet_options *o, struct named_files *files, struct kvs_error *e)
+{
+    const struct process_flags *flags = &o->settings.process;
+    struct unprivileged ports = {0};
+    int err = host_prepare(&o->settings, e);
+    int status;
+
+    tls_before_fork();
+    err = err != 0
+              ? err
+              : unprivileged_start(&ports, "kubelet-ports", unprivileged_serve_ports, flags, e);
+    err = err != 0 ? err : tls_after_fork(e);
+    o->ports_socket = ports.socket;
+    status = err != 0 ? 1 : run_node(o, files, e);
+    unprivileged_stop(&ports);
+    return status;
 }
 
 int main(int argc, char **argv)
@@ -296,16 +326,14 @@ int main(int argc, char **argv)
     kvs_alloc_exit_on_failure();
     settings_init(&options.settings);
     if (configure(&options, &files, &help, argc, argv, &error) != 0) {
-        named_files_print_error(&files, "kubelet", &error);
         status = 2;
     } else if (options.version) {
         (void)printf("Kubernetes %s%s\n", KUBE_VERSION, release_suffix());
-    } else if (!help && !options.check &&
-               (host_prepare(&options.settings, &error) != 0 ||
-                check_node_files(&options, &files, &error) != 0 ||
-                kubelet_run(&options, &error) != 0)) {
+    } else if (!help && !options.check) {
+        status = run_with_children(&options, &files, &error);
+    }
+    if (status != 0) {
         named_files_print_error(&files, "kubelet", &error);
-        status = 1;
     }
     settings_fini(&options.settings);
     return status;

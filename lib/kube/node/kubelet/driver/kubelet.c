@@ -108,19 +108,8 @@ static void kubelet_events_closed(void *ctx)
     kube_client_close(client, kubelet_closed, k);
 }
 
-static void kubelet_on_signal(void *ctx, int signum)
+static void kubelet_stop(struct kubelet *k)
 {
-    struct kubelet *k = ctx;
-
-    if (k->stopping) {
-        return; /* a second signal */
-    }
-    if (k->client == NULL) { /* still joining the cluster */
-        k->stopping = true;
-        loop_stop(k->loop);
-        return;
-    }
-    log_info(k->log, "stopping; pods keep running", LOG_I64("signal", signum));
     k->stopping = true;
     identity_close(k);
     serve_close(k);
@@ -139,6 +128,29 @@ static void kubelet_on_signal(void *ctx, int signum)
     plugins_close(k);
     csi_mount_close(k);
     control_events_close(k->events, kubelet_events_closed, k);
+}
+
+static void kubelet_on_signal(void *ctx, int signum)
+{
+    struct kubelet *k = ctx;
+
+    if (k->stopping) {
+        return; /* a second signal */
+    }
+    if (k->client == NULL) { /* still joining the cluster */
+        k->stopping = true;
+        loop_stop(k->loop);
+        return;
+    }
+    log_info(k->log, "stopping; pods keep running", LOG_I64("signal", signum));
+    kubelet_stop(k);
+}
+
+void kubelet_lose_child(struct kubelet *k, const char *task, const char *why)
+{
+    error_set(&k->lost, KVS_E_CLOSED, "the child process that %s %s", task, why);
+    log_error(k->log, "stopping; pods keep running", LOG_STR("reason", k->lost.msg));
+    kubelet_stop(k);
 }
 
 static int kubelet_open_clients(struct kubelet *k, struct kvs_error *error)
@@ -346,5 +358,6 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
     heap_care_stop(&heap);
     loop_timer_stop(&watchdog);
     kubelet_free(&k);
-    return 0;
+    *error = k.lost;
+    return error->code;
 }

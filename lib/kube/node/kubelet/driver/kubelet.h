@@ -44,7 +44,8 @@ struct logind;
 struct nfs_mounting;
 struct prober;
 struct resize;
-struct rpc_server;
+struct rpc_front;
+struct serve_credentials;
 struct static_pod;
 struct tls_context;
 
@@ -608,15 +609,15 @@ struct kubelet {
     struct kube_https *https; /* a separate connection for watches */
     struct control_events *events;
     struct cri *cri;
-    struct rpc_server *server;
+    struct rpc_front *front;
+    struct serve_credentials *credentials;
     struct access_state access;
     struct kube_answer_cache measured; /* recent measurements; stats.c */
     unsigned n_working;                /* worker-thread jobs; see kubelet_end_work */
     unsigned n_removing;               /* those that delete pod files */
     unsigned n_removed;                /* counter for unique names */
     struct relay_set relays;           /* exec, attach and port-forward streams */
-    struct tls_context *tls;
-    struct tls_context *probe_tls; /* accepts any certificate */
+    struct tls_context *probe_tls;     /* accepts any certificate */
     struct node_state node;
     struct identity_state identity;
     struct runtime_state runtime;
@@ -653,6 +654,7 @@ struct kubelet {
     struct kube_reflect *service_watch;
     bool services_loaded;
     struct kubelet_effects effects;
+    struct kvs_error lost; /* see kubelet_lose_child */
     bool stopping;
     bool closed; /* connections are closed; exit when idle */
     struct loop_timer end_timer;
@@ -664,6 +666,9 @@ int64_t kubelet_now_ms(const struct kubelet *k);
 /* Call when a job that is counted in `n_working` is done. Stops the loop if the kubelet is exiting
  * and this was the last pending operation. */
 void kubelet_end_work(struct kubelet *k);
+
+/* Stops the kubelet, and makes kubelet_run fail. `task` is what the child process did. */
+void kubelet_lose_child(struct kubelet *k, const char *task, const char *why);
 
 /* The interval of a poll that has no setting. */
 uint64_t kubelet_poll_ms(const struct kubelet *k, uint64_t usual_ms);

@@ -126,6 +126,7 @@ struct kubelet_options {
     bool check;                 /* check the configuration and exit */
     bool version;
     unsigned poll_factor; /* a simulator polls this many times less often; no flag sets it */
+    int ports_socket;     /* to the child of rpc/front.h; borrowed */
     struct kubelet_settings settings;
     /* Appends the body of /configz. KVS_E_NOMEM. */
     int (*write_settings)(const struct kubelet_settings *s, struct buf *to);

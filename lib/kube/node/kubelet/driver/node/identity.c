@@ -6,7 +6,7 @@
 #include "base/attr.h"
 #include "base/metrics.h"
 #include "kube/storage/client/client_https.h"
-#include "loop/tls.h"
+#include "kube/node/kubelet/driver/server/credentials.h"
 
 /* --- client certificate ----------------------------------------------------------------------- */
 
@@ -44,13 +44,7 @@ static void client_expired(struct certificate *c)
 
 static void server_renewed(struct certificate *c)
 {
-    struct kubelet *k = c->ctx;
-    struct kvs_error error = {0};
-
-    if (tls_context_use_pair(k->tls, c->file, &error) != 0) {
-        log_error(k->log, "cannot use the certificate for port 10250", LOG_STR("file", c->file),
-                  LOG_STR("reason", error.msg));
-    }
+    serve_credentials_use(c->ctx, c->file);
 }
 
 /* --- open and close --------------------------------------------------------------------------- */

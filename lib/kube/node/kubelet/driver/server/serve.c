@@ -1,5 +1,6 @@
 /* The HTTP servers. 127.0.0.1:10248 serves /healthz without authentication. Port 10250 serves logs,
- * streams, metrics and pods over TLS, to clients that access.c allows. */
+ * streams, metrics and pods over TLS, to clients that access.c allows. A child process has both
+ * ports (rpc/front.h). */
 #include "kube/api/pages/pages.h"
 #include "kube/node/kubelet/driver/server/serve.h"
 
@@ -13,7 +14,8 @@
 #include "kube/node/kubelet/driver/volumes/directories.h"
 #include "kube/object/json/edit.h"
 #include "kube/api/relay/params.h"
-#include "loop/tls.h"
+#include "kube/node/kubelet/driver/server/credentials.h"
+#include "rpc/front.h"
 
 enum { TAG_HEALTHZ = 1 };
 
@@ -216,16 +218,18 @@ static void serve_handle(void *ctx, struct rpc_call *call)
 
 /* --- open and close --------------------------------------------------------------------------- */
 
-static int serve_open_tls(struct kubelet *k, struct kvs_error *error)
+static int serve_listen(
+    struct kubelet *k, const char *host, unsigned port, unsigned tag, struct kvs_error *error)
 {
-    const char *names[] = {k->options.hostname, k->node.machine.address, "localhost", "127.0.0.1"};
-    struct tls_options tls = {.cert_file = k->settings.cert_file,
-                              .key_file = k->settings.key_file,
-                              .ca_file = k->settings.client_ca_file,
-                              .policy = &k->settings.process.tls,
-                              .admit_unverified = true};
+    struct net_addr addr = {.port = (uint16_t)port, .tls = tag != TAG_HEALTHZ};
 
-    return kube_pages_tls(&tls, k->options.hostname, names, ARRAY_LEN(names), &k->tls, error);
+    (void)snprintf(addr.host, sizeof addr.host, "%s", host);
+    return rpc_front_listen(k->front, &addr, tag, serve_handle, k, error);
+}
+
+static void serve_on_lost(void *ctx, const char *why)
+{
+    kubelet_lose_child(ctx, "serves the ports", why);
 }
 
 static int serve_open_probe_tls(struct kubelet *k, struct kvs_error *error)
@@ -242,33 +246,28 @@ static void serve_no_relays(struct relay_set *set)
 int serve_open(struct kubelet *k, struct kvs_error *error)
 {
     const struct kubelet_settings *s = &k->settings;
-    int err = rpc_server_new(k->loop, &rpc_limits_for_pages, k->log, &k->server);
+    int err = 0;
 
     relay_set_init(&k->relays, serve_no_relays);
-    if (err != 0) {
-        return err;
-    }
-    rpc_http(k->server, serve_handle, k);
+    k->front = rpc_front_open(k->loop, k->options.ports_socket, serve_on_lost, k);
     if (s->healthz_port != 0) {
-        err = kube_pages_listen(k->server, s->healthz_address, s->healthz_port, NULL, TAG_HEALTHZ,
-                                error);
+        err = serve_listen(k, s->healthz_address, s->healthz_port, TAG_HEALTHZ, error);
     }
     if (err == 0) {
-        err = serve_open_tls(k, error);
+        err = serve_credentials_open(k, error);
     }
     if (err == 0) {
         err = serve_open_probe_tls(k, error);
     }
-    return err != 0 ? err : kube_pages_listen(k->server, s->address, s->port, k->tls, 0, error);
+    return err != 0 ? err : serve_listen(k, s->address, s->port, 0, error);
 }
 
 void serve_close(struct kubelet *k)
 {
     relay_set_stop(&k->relays);
-    rpc_server_free(k->server);
-    k->server = NULL;
-    tls_context_free(k->tls);
-    k->tls = NULL;
+    serve_credentials_close(k);
+    rpc_front_close(k->front);
+    k->front = NULL;
     tls_context_free(k->probe_tls);
     k->probe_tls = NULL;
 }
