@@ -8,6 +8,7 @@
 #include "agent/vip.h"
 #include "cluster/charts/charts.h"
 #include "cluster/installed/disks.h"
+#include "cluster/installed/grants.h"
 #include "cluster/installed/standing.h"
 #include "cluster/installed/succession.h"
 #include "local-node/node.h"
@@ -52,7 +53,10 @@ int main(int argc, char **argv)
         return vip_run() ? 0 : 1;
     }
     if (strcmp(first, "run-gate") == 0) {
-        return argc == 3 && disks_allow(argv[2]) && standing_allows(argv[2]) ? 0 : 1;
+        return argc == 3 && disks_allow(argv[2]) && standing_allows(argv[2]) &&
+                       grants_before_start(argv[2])
+                   ? 0
+                   : 1;
     }
     if (strcmp(first, "run-charts") == 0) {
         return charts_sync() ? 0 : 1;

@@ -1,9 +1,11 @@
 /* keelson-cni: connects pods with their node, for container runtimes, in one process a call. */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "kube/node/proxy/driver/pod_mtu.h"
 #include "answer.h"
 #include "base/alloc.h"
 #include "flags/flags.h"
@@ -208,7 +210,7 @@ static int restore_host_ports(void)
     code = cni_network_read(buf_view(&input), &arena, &call, &fault);
     /* Without the folder there has been no pod. */
     if (code == 0 && snprintf(folder, sizeof folder, "%s/%s", call.folder, call.network) > 0 &&
-        access(folder, F_OK) == 0) {
+        (access(folder, F_OK) == 0 || errno != ENOENT)) {
         code = records_open(&records, &call, &arena, &fault);
         code = code != 0 ? code : ports_restore(&records, &call, &fault);
         records_close(&records);
@@ -219,14 +221,29 @@ static int restore_host_ports(void)
     return code == 0 ? 0 : 1;
 }
 
+static int set_mtu(unsigned mtu)
+{
+    struct kvs_error error = {0};
+
+    if (pod_mtu_apply(mtu, &error) != 0) {
+        (void)fprintf(stderr, "keelson-cni: cannot change the MTU of running pods: %s\n",
+                      error.msg);
+        return 1;
+    }
+    return 0;
+}
+
 int main(int argc, char **argv)
 {
+    unsigned mtu = 0;
     bool restore = false;
     bool version = false;
     bool help = false;
     const struct flag table[] = {
         {"Repair", "restore-host-ports", FLAG_BOOL, &restore, "",
          "write the rules of host ports again, for the configuration list on standard input"},
+        {NULL, "set-mtu", FLAG_UINT, &mtu, "",
+         "give this MTU to the running pods of the bridge cni0"},
         {"Other", "version", FLAG_BOOL, &version, "", "print the version and exit"},
         {NULL, "help", FLAG_BOOL, &help, "", "print this text and exit"},
     };
@@ -252,6 +269,9 @@ int main(int argc, char **argv)
     if (version) {
         (void)printf("keelson-cni %s%s\n", KUBE_VERSION, release_suffix());
         return 0;
+    }
+    if (mtu != 0) {
+        return set_mtu(mtu);
     }
     return restore ? restore_host_ports() : answer_runtime();
 }

@@ -134,10 +134,10 @@ int records_open(struct cni_records *r,
     *r = (struct cni_records){.arena = arena};
     (void)snprintf(r->folder, sizeof r->folder, "%.1024s/%.200s", call->folder, call->network);
     path_of(r, "lock", path);
-    r->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+    r->lock = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0644);
     if (r->lock < 0) {
         (void)file_make_dirs(r->folder, 0755); /* open reports a failure */
-        r->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+        r->lock = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0644);
     }
     while (r->lock >= 0 && flock(r->lock, LOCK_EX) != 0) {
         if (errno != EINTR) {

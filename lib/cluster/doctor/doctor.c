@@ -1,6 +1,7 @@
 #include "cluster/doctor/doctor.h"
 
 #include "base/among.h"
+#include "cluster/installed/rights.h"
 #include "cluster/doctor/doctor_int.h"
 #include "cluster/installed/backup.h"
 #include "cluster/installed/disks.h"
@@ -73,6 +74,7 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
         api_close(d.api);
         return d;
     }
+    rights_explain(h, d.notes);
     supervised_diagnose(h, d.findings);
     relocation_diagnose(h, d.findings);
     succession_diagnose(h, d.findings);

@@ -3,6 +3,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster/installed/host_plan.h"
+#include "cluster/plan/user_flags.h"
+#include "cluster/script/run.h"
 #include "cluster/installed/runtime.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
@@ -147,6 +150,25 @@ bool cni_folders_write(const struct host *h)
            fail("the runtime at %s cannot use Keelson's pod network: %s; correct that, and repeat "
                 "this",
                 runtime_socket(h), obstacle);
+}
+
+const char *cni_folders_own_file(const struct host *h)
+{
+    return cni_folders_are_private(h) ? PRIVATE_FILE : USUAL_FILE;
+}
+
+bool cni_folders_apply_mtu(const struct host *h)
+{
+    yyjson_mut_val *flags = host_plan_settings(h).flags;
+    const char *wish = user_flags_get(flags, COMPONENT_PROXY, "pod-network-mtu");
+    const char *folder = user_flags_get(flags, COMPONENT_PROXY, "cni-conf-dir");
+    yyjson_mut_val *config = json_parse(
+        files_read(folder != NULL ? textf("%s" HOST_CNI_FILE, folder) : cni_folders_own_file(h)));
+    long long mtu =
+        kube_json_get_int(yyjson_mut_arr_get_first(kube_json_get(config, "plugins")), "mtu", 0);
+
+    return !has_own_network(h) || mtu <= 0 || (wish != NULL && *wish == '\0') ||
+           run_checked(ARGS(host_program("keelson-cni"), textf("--set-mtu=%lld", mtu)));
 }
 
 static bool withdraw_network(void)

@@ -18,4 +18,9 @@ bool cni_folders_give_way(const struct host *h);
 /* Removes what Keelson has put into the usual ones. */
 bool cni_folders_remove(void);
 
+/* The configuration that kube-proxy writes for our network. */
+const char *cni_folders_own_file(const struct host *h);
+/* Gives running pods the MTU in that file. kube-proxy has no right to enter them. */
+bool cni_folders_apply_mtu(const struct host *h);
+
 #endif

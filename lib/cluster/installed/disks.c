@@ -202,24 +202,8 @@ bool disks_allow(const char *component)
     return disks_check(id);
 }
 
-/* The units of the control plane have these read-only. */
-static const char *allow_writing(const char *folder)
-{
-    static const char *const closed[] = {"/home", "/root", "/usr", "/etc", "/boot"};
-
-    for (size_t i = 0; i < ARRAY_LEN(closed); i++) {
-        if (files_is_within(files_resolve(folder), files_resolve(closed[i]))) {
-            return textf("ReadWritePaths=%s\n", folder);
-        }
-    }
-    return "";
-}
-
 const char *disks_unit_settings(enum component_id id)
 {
-    if (id == COMPONENT_STORE || id == COMPONENT_APISERVER) {
-        return allow_writing(id == COMPONENT_STORE ? HOST_STORE : HOST_LOGS);
-    }
     /* Only where it is needed, since a changed unit restarts containerd. */
     if (id == COMPONENT_CONTAINERD &&
         *separate_disk(HOST_CONTAINERD, recorded_points(DISKS_RECORD)) != '\0') {

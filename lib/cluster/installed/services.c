@@ -1,6 +1,7 @@
 #include "cluster/installed/services.h"
 
 #include "base/checksum.h"
+#include "cluster/installed/grants.h"
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/cni_folders.h"
 #include "cluster/installed/disks.h"
@@ -77,8 +78,8 @@ static bool is_outdated(enum component_id id, const struct host *h)
 
 bool services_write(const struct host *h, bool renew)
 {
-    return disks_record() && certificates_write(h, renew) && generated_write(h) && labels_write() &&
-           units_write(h);
+    return disks_record() && certificates_write(h, renew) && generated_write(h) &&
+           grants_write(h) && labels_write() && units_write(h);
 }
 
 bool services_restart(enum component_id id, const struct host *h)

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "cluster/installed/cni_folders.h"
 #include "cluster/installed/addons.h"
 #include "cluster/installed/address.h"
 #include "cluster/installed/apply.h"
@@ -151,6 +152,7 @@ bool sync_content(struct host *h, bool is_current)
     struct api *api = is_current ? sync_open_api(h) : NULL;
     bool ok = images_sync(h);
 
+    ok = cni_folders_apply_mtu(h) && ok;
     ok = drop_ins_check() && ok;
     if (api != NULL && h->is_server) {
         ok = apply_folder(h, api, HOST_MANIFESTS) && ok; /* add-ons may need its definitions */

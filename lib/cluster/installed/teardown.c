@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/tree.h"
+#include "cluster/installed/grants.h"
 #include "cluster/installed/admin.h"
 #include "cluster/installed/cni_folders.h"
 #include "cluster/installed/data_dir.h"
@@ -253,6 +254,7 @@ bool teardown_run(const struct host *h, enum teardown_mode mode)
             "warning: stopped pods may remain in that runtime; crictl rmp --all removes them");
     }
     firewall_close(h);
+    grants_withdraw();
     labels_remove();
     remove_runtime_traces();
     runtime_withdraw_socket();

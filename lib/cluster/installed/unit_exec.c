@@ -1,6 +1,9 @@
 #include "cluster/installed/unit_exec.h"
 
 #include <errno.h>
+#include <grp.h>
+#include <linux/capability.h>
+#include <linux/securebits.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,8 +11,11 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/statvfs.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include "cluster/installed/accounts.h"
 #include "cluster/installed/boot.h"
 #include "cluster/installed/units.h"
 #include "cluster/script/files.h"
@@ -21,7 +27,8 @@ static const char skipped[] =
     "RestartSec TimeoutStopSec Delegate KillMode TasksMax LockPersonality MemoryDenyWriteExecute "
     "PrivateDevices ProtectClock ProtectControlGroups ProtectHostname ProtectKernelLogs "
     "ProtectKernelModules ProtectKernelTunables RestrictAddressFamilies RestrictNamespaces "
-    "RestrictRealtime RestrictSUIDSGID SystemCallArchitectures ";
+    "RestrictRealtime RestrictSUIDSGID SystemCallArchitectures SystemCallFilter "
+    "SystemCallErrorNumber ProtectProc RemoveIPC ";
 
 /* Splits at `separators`, and removes quotes and escapes. Those in `doubled` escape themselves. */
 static yyjson_mut_val *split(const char *at, const char *separators, const char *doubled)
@@ -124,13 +131,58 @@ static bool limit_files(const char *value)
             setrlimit(RLIMIT_NOFILE, &(struct rlimit){old.rlim_max, old.rlim_max}) == 0);
 }
 
-/* Takes effect with the exec. */
-static bool drop_capabilities(const char *kept)
+static uint32_t capabilities_in(const char *names)
 {
-    errno = ENOTSUP;
-    for (long i = 0; *kept == '\0' && prctl(PR_CAPBSET_DROP, i, 0, 0, 0) == 0; i++) {
+    static const char *const known[] = {[CAP_DAC_OVERRIDE] = "CAP_DAC_OVERRIDE",
+                                        [CAP_DAC_READ_SEARCH] = "CAP_DAC_READ_SEARCH",
+                                        [CAP_SETGID] = "CAP_SETGID",
+                                        [CAP_SETUID] = "CAP_SETUID",
+                                        [CAP_NET_BIND_SERVICE] = "CAP_NET_BIND_SERVICE",
+                                        [CAP_NET_ADMIN] = "CAP_NET_ADMIN",
+                                        [CAP_NET_RAW] = "CAP_NET_RAW"};
+    uint32_t set = 0;
+
+    for (size_t i = 0; i < ARRAY_LEN(known); i++) {
+        set |= known[i] != NULL && strstr(names, known[i]) != NULL ? 1U << i : 0;
+    }
+    return set;
+}
+
+/* Takes effect with the exec. */
+static bool drop_capabilities(const char *names)
+{
+    uint64_t kept = capabilities_in(names);
+
+    for (long i = 0; (kept >> i & 1) != 0 || prctl(PR_CAPBSET_DROP, i, 0, 0, 0) == 0; i++) {
     }
     return errno == EINVAL; /* after the last one */
+}
+
+static bool change_user(struct account to, uint32_t kept)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {{kept, kept, kept}};
+    bool ok = chdir("/") == 0 && prctl(PR_SET_KEEPCAPS, 1L, 0L, 0L, 0L) == 0 &&
+              setgroups(0, NULL) == 0 && setresgid(to.gid, to.gid, to.gid) == 0 &&
+              setresuid(to.uid, to.uid, to.uid) == 0 && syscall(SYS_capset, &header, sets) == 0;
+
+    for (long i = 0; ok && kept >> i != 0; i++) {
+        ok = (kept >> i & 1) == 0 ||
+             prctl(PR_CAP_AMBIENT, (long)PR_CAP_AMBIENT_RAISE, i, 0L, 0L) == 0;
+    }
+    return ok || fail("cannot become the user %u: %s", to.uid, strerror(errno));
+}
+
+static bool set_secure_bits(const char *value)
+{
+    (void)value;
+    return prctl(PR_SET_SECUREBITS, (long)SECBIT_NO_SETUID_FIXUP, 0L, 0L, 0L) == 0;
+}
+
+static bool set_umask(const char *value)
+{
+    (void)umask((mode_t)strtoul(value, NULL, 8));
+    return true;
 }
 
 static bool forbid_privileges(const char *value)
@@ -168,14 +220,30 @@ static bool protect_home(const char *value)
 
 static bool protect_system(const char *value)
 {
-    (void)value;
-    return make_read_only(ARGS("/bin", "/boot", "/etc", "/lib", "/sbin", "/usr"));
+    return make_read_only(
+        ARGS("/bin", "/boot", "/lib", "/sbin", "/usr", text_is(value, "yes") ? NULL : "/etc"));
 }
 
-/* It follows the two above in a unit. */
-static bool allow_writing(const char *folder)
+static const char *optional_path(const char *value)
 {
-    return mount_again(folder, 0);
+    const char *path = json_str(yyjson_mut_arr_get_first(split(value, " ", "%")), "");
+
+    return path + (*path == '-');
+}
+
+/* This and the next follow the two above in a unit. */
+static bool allow_writing(const char *value)
+{
+    return mount_again(optional_path(value), 0);
+}
+
+static bool hide(const char *value)
+{
+    const char *path = optional_path(value);
+
+    return (files_is_dir(path) ? mount("hidden", path, "tmpfs", MS_RDONLY, "mode=0")
+                               : mount("/dev/null", path, NULL, MS_BIND, NULL)) == 0 ||
+           errno == ENOENT;
 }
 
 static bool set_type(const char *value)
@@ -183,10 +251,11 @@ static bool set_type(const char *value)
     return text_is(value, "notify") || unsetenv("NOTIFY_SOCKET") == 0;
 }
 
+/* It precedes all limits in a unit, as "+" demands. */
 static bool run_before(const char *command)
 {
     bool may_fail = *command == '-';
-    const char *const *args = run_args(split(command + may_fail, " ", "%$"));
+    const char *const *args = run_args(split(command + strspn(command, "-+"), " ", "%$"));
 
     errno = ECANCELED;
     return (may_fail ? run_quietly(args, NULL) : run_visibly(args)) || may_fail;
@@ -210,13 +279,16 @@ static bool apply(const char *name, const char *value)
         {"EnvironmentFile", read_variables},
         {"ExecStart", become},
         {"ExecStartPre", run_before},
+        {"InaccessiblePaths", hide},
         {"LimitNOFILE", limit_files},
         {"NoNewPrivileges", forbid_privileges},
         {"OOMScoreAdjust", set_score},
         {"ProtectHome", protect_home},
         {"ProtectSystem", protect_system},
         {"ReadWritePaths", allow_writing},
+        {"SecureBits", set_secure_bits},
         {"Type", set_type},
+        {"UMask", set_umask},
     };
 
     for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
@@ -241,6 +313,8 @@ void unit_exec(enum component_id id)
     const char *socket = getenv("NOTIFY_SOCKET");
     const char *text = text_of(files_read(unit_path(id)));
     const char *command = NULL;
+    bool has_user = false;
+    uint32_t ambient = 0;
     const char *name;
     const char *value;
     bool ok;
@@ -252,11 +326,15 @@ void unit_exec(enum component_id id)
     while (ok && next_setting(&text, &name, &value)) {
         if (text_is(name, "ExecStart")) {
             command = value;
+        } else if (text_is(name, "User")) {
+            has_user = true;
+        } else if (text_is(name, "AmbientCapabilities")) {
+            ambient = capabilities_in(value);
         } else {
             ok = apply(name, value);
         }
     }
-    if (ok && command != NULL) {
+    if (ok && command != NULL && (!has_user || change_user(account_of(id), ambient))) {
         (void)apply("ExecStart", command);
     }
 }

@@ -1,5 +1,9 @@
 #include "cluster/installed/units.h"
 
+#include <unistd.h>
+
+#include "cluster/installed/key_copies.h"
+#include "cluster/installed/rights.h"
 #include "cluster/installed/disks.h"
 #include "cluster/installed/generated.h"
 #include "cluster/plan/paths.h"
@@ -22,14 +26,26 @@ const char *unit_path(enum component_id id)
                  components[id].unit);
 }
 
-const char *unit_text(enum component_id id, const struct host *h)
+static struct plan_process process_of(enum component_id id, const struct host *h)
 {
     const struct plan_settings settings = host_plan_settings(h);
     const struct plan plan = plan_make(&settings);
 
+    return *plan_find(&plan, id);
+}
+
+static const char *text_with(const struct plan_process *process, struct plan_rights rights)
+{
     return textf(GENERATED_MARK "%s%s",
-                 plan_unit(plan_find(&plan, id), host_program(components[id].program)),
-                 disks_unit_settings(id));
+                 plan_unit(process, host_program(components[process->id].program), &rights),
+                 disks_unit_settings(process->id));
+}
+
+const char *unit_text(enum component_id id, const struct host *h)
+{
+    const struct plan_process process = process_of(id, h);
+
+    return text_with(&process, rights_of(&process).unit);
 }
 
 bool units_check(void)
@@ -72,6 +88,34 @@ static bool unit_remove(const char *path)
     return files_write(RELOAD, VIEW_LITERAL("\n"), 0600) && files_remove(path);
 }
 
+static const char *way_back_path(enum component_id id)
+{
+    return textf("%s.d/keelson-way-back.conf", unit_path(id));
+}
+
+static bool component_write(enum component_id id, const struct host *h)
+{
+    struct plan_process process = process_of(id, h);
+    const struct rights rights = rights_of(&process);
+    const char *text;
+
+    if (rights.unit.level < PLAN_ROOT) {
+        process.args = key_copies_args(&process);
+    }
+    text = text_with(&process, rights.unit);
+    if (rights.obstacle != NULL && !view_equal_str(files_read(unit_path(id)), text)) {
+        (void)fail("warning: %s", rights.obstacle);
+    }
+    if (!manager_is_systemd()) {
+        return files_write(unit_path(id), view_str(text), 0600);
+    }
+    return unit_write(unit_path(id), text) &&
+           (!components[id].is_for_servers || yyjson_mut_arr_size(rights.unit.writable) == 0 ||
+            unit_write(way_back_path(id),
+                       textf(GENERATED_MARK "%s",
+                             plan_unit_way_back(way_back_path(id), RELOAD, rights.unit.writable))));
+}
+
 static bool units_reload(void)
 {
     return !files_exists(RELOAD) ||
@@ -88,7 +132,7 @@ static bool write_supervised(const struct host *h)
 
     for (enum component_id id = 0; ok && id < COMPONENT_COUNT; id++) {
         if (component_runs_on(id, h)) {
-            ok = files_write(unit_path(id), view_str(unit_text(id, h)), 0600);
+            ok = component_write(id, h);
         } else if (files_exists(unit_path(id))) {
             supervised_stop(id);
             ok = files_remove(unit_path(id));
@@ -108,7 +152,7 @@ bool units_write(const struct host *h)
     for (enum component_id id = 0; ok && id < COMPONENT_COUNT; id++) {
         if (component_runs_on(id, h)) {
             wants = textf("%sWants=%s.service\n", wants, components[id].unit);
-            ok = unit_write(unit_path(id), unit_text(id, h));
+            ok = component_write(id, h);
         } else {
             ok = unit_remove(unit_path(id));
         }
@@ -138,6 +182,9 @@ bool units_remove(void)
     }
     for (enum component_id id = COMPONENT_COUNT; id > 0; id--) {
         ok = unit_remove(unit_path(id - 1)) && ok;
+        if (unlink(way_back_path(id - 1)) == 0) {
+            (void)rmdir(files_parent(way_back_path(id - 1)));
+        }
     }
     return unit_remove(UNITS_TARGET) && units_reload() && ok;
 }

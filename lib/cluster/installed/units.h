@@ -8,6 +8,7 @@
 #define UNITS_TARGET HOST_UNITS "/keelson.target"
 
 const char *unit_path(enum component_id id);
+/* With the paths of the original keys in place of their copies (key_copies.h). */
 const char *unit_text(enum component_id id, const struct host *h);
 /* Before a machine becomes a member: whether the service manager can run them. */
 bool units_check(void);

@@ -210,9 +210,10 @@ static void control_flags(const struct line *l)
         "bind-address", "127.0.0.1",
         "profiling", "false"));
     if (!s->is_local) {
-        set(l, ARGS(
-            "tls-cert-file", PKI("loopback.pem"),
-            "tls-private-key-file", PKI("loopback.pem")));
+        const char *pair =
+            l->id == COMPONENT_SCHEDULER ? PKI("scheduler-loopback.pem") : PKI("loopback.pem");
+
+        set(l, ARGS("tls-cert-file", pair, "tls-private-key-file", pair));
     } else if (s->local.store_nodes == 1) {
         /* There is one of each, and renewing its lease would write to disk every two seconds. */
         suggest(l, ARGS("leader-elect", "false"));

@@ -6,6 +6,10 @@
 #define CONTROL_PLANE "OOMScoreAdjust=-997\nLimitNOFILE=65536\n"
 #define NODE          "OOMScoreAdjust=-999\n"
 
+#define ON_NODE                                                                                    \
+    "LockPersonality=yes\nNoNewPrivileges=yes\nRestrictRealtime=yes\n"                             \
+    "SystemCallArchitectures=native\n"
+
 /* What both kinds of unit have, besides the template. */
 static const struct shared {
     const char *settings;
@@ -43,14 +47,11 @@ static const char *or_empty(const char *text)
 
 static const char *unit_fill(const struct unit *u, const char *type, bool is_packaged)
 {
-    /* The flags that users give to `init` may name files anywhere. */
-    const char *access = is_packaged ? "CapabilityBoundingSet=CAP_NET_BIND_SERVICE\n"
-                                       "PrivateTmp=yes\nProtectHome=yes\nProtectSystem=strict\n"
-                                     : "CapabilityBoundingSet=\n"
-                                       "ProtectHome=read-only\nProtectSystem=full\n";
+    const char *access = "CapabilityBoundingSet=CAP_NET_BIND_SERVICE\n"
+                         "PrivateTmp=yes\nProtectHome=yes\nProtectSystem=strict\n";
     const struct shared *both = &shared[u->id];
     const char *settings = textf("Type=%s\n%s%s%s", type, both->settings, or_empty(u->settings),
-                                 both->is_confined ? access : "");
+                                 both->is_confined && is_packaged ? access : "");
 
     /* clang-format off */
     return template_fill("unit.service", ARGS(
@@ -74,7 +75,7 @@ static const char *const particulars[COMPONENT_COUNT] = {
                              "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\n",
     [COMPONENT_STORE] = "EnvironmentFile=" HOST_GENERATED "/store.env\n",
     [COMPONENT_PROXY] =
-        "ExecStartPre=-/bin/sh -c \"modprobe -qa br_netfilter nf_conntrack || :\"\n",
+        "ExecStartPre=-+/bin/sh -c \"modprobe -qa br_netfilter nf_conntrack || :\"\n",
 };
 
 /* Also the reverse order of stopping: leases are released while the API still answers. */
@@ -87,13 +88,13 @@ static const char *const after[COMPONENT_COUNT] = {
     [COMPONENT_VIP] = " keelson-apiserver.service",
 };
 
-static void append_argument(struct buf *to, const char *argument)
+static void append_word(struct buf *to, const char *argument, const char *doubled)
 {
     bool needs_quotes = strpbrk(argument, " \"'\\;") != NULL;
 
     buf_append_str(to, needs_quotes ? "\"" : "");
     for (const char *c = argument; *c != '\0'; c++) {
-        if (*c == '%' || *c == '$') {
+        if (strchr(doubled, *c) != NULL) {
             buf_append_u8(to, (uint8_t)*c);
         } else if (*c == '"' || *c == '\\') {
             buf_append_u8(to, '\\');
@@ -103,19 +104,101 @@ static void append_argument(struct buf *to, const char *argument)
     buf_append_str(to, needs_quotes ? "\"" : "");
 }
 
-const char *plan_unit(const struct plan_process *process, const char *program)
+#ifdef __SANITIZE_ADDRESS__
+#define LEAK_CHECK " ptrace"
+#else
+#define LEAK_CHECK ""
+#endif
+
+/* The servers narrow this filter themselves, with the calls that are added here. */
+#define LIMITED                                                                                    \
+    "SystemCallFilter=@system-service mincore seccomp landlock_create_ruleset "                    \
+    "landlock_add_rule landlock_restrict_self" LEAK_CHECK "\n"                                     \
+    "SystemCallErrorNumber=ENOSYS\nUMask=0077\nProtectHome=read-only\n"
+
+/* What the template has for the control plane, as far as it lets kube-proxy set up the network. */
+#define LIMITED_PROXY                                                                              \
+    ON_NODE "MemoryDenyWriteExecute=yes\nPrivateDevices=yes\nProtectClock=yes\n"                   \
+            "ProtectControlGroups=yes\nProtectHostname=yes\nProtectKernelLogs=yes\n"               \
+            "ProtectKernelModules=yes\nRestrictNamespaces=yes\nRestrictSUIDSGID=yes\n"             \
+            "RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_PACKET AF_UNIX\n"
+
+static void append_paths(struct buf *to, const char *setting, yyjson_mut_val *paths)
+{
+    JSON_EACH(path, paths) {
+        buf_printf(to, "%s=", setting);
+        append_word(to, textf("-%s", json_str(path, "")), "%");
+        buf_append_str(to, "\n");
+    }
+}
+
+static const char *limits(enum component_id id, const struct plan_rights *rights)
+{
+    bool is_proxy = id == COMPONENT_PROXY;
+    const char *kept = is_proxy ? "CAP_NET_ADMIN CAP_NET_BIND_SERVICE CAP_NET_RAW"
+                       : rights->level == PLAN_READS_ALL ? "CAP_DAC_READ_SEARCH"
+                                                         : "";
+    BUF(text);
+
+    buf_append_str(&text, is_proxy ? LIMITED LIMITED_PROXY : LIMITED "ProtectProc=invisible\n");
+    if (rights->level == PLAN_ROOT) {
+        /* Its files may be its user's by now. Those of kube-proxy may be anywhere in /etc. */
+        buf_printf(&text, "CapabilityBoundingSet=CAP_DAC_OVERRIDE%s%s\nProtectSystem=%s\n",
+                   is_proxy ? " CAP_SETGID CAP_SETUID " : "", kept, is_proxy ? "yes" : "full");
+    } else {
+        buf_printf(&text,
+                   "User=%s\nCapabilityBoundingSet=%s\nAmbientCapabilities=%s\n"
+                   "ProtectSystem=strict\nRemoveIPC=yes\n",
+                   components[id].unit, kept, kept);
+    }
+    append_paths(&text, "ReadWritePaths", rights->writable);
+    if (rights->level == PLAN_READS_ALL) {
+        buf_append_str(&text, "SecureBits=no-setuid-fixup\n"); /* or access(2) would ignore it */
+        append_paths(&text, "InaccessiblePaths", rights->hidden);
+    }
+    return text_take(&text).data;
+}
+
+const char *plan_unit_way_back(const char *path, const char *reload, yyjson_mut_val *folders)
+{
+    BUF(text);
+
+    buf_append_str(&text, "[Service]\nExecStartPre=-+/bin/sh -c ");
+    append_word(&text,
+                textf("grep -q ^ExecStartPre=+ ${0%%.d/*} || "
+                      "{ chown -hR 0:0 \"$@\"; rm -f $0; rmdir ${0%%/*}; : >%s; }",
+                      reload),
+                "%$");
+    buf_printf(&text, " %s", path);
+    JSON_EACH(folder, folders) {
+        buf_append_str(&text, " ");
+        append_word(&text, textf("%s/", json_str(folder, "")), "%$");
+    }
+    buf_append_str(&text, "\n");
+    return text_take(&text).data;
+}
+
+const char *
+plan_unit(const struct plan_process *process, const char *program, const struct plan_rights *rights)
 {
     enum component_id id = process->id;
     struct unit unit = {id, program, components[id].description, after[id], particulars[id], NULL};
     BUF(arguments);
 
     if (component_is_gated(id)) {
-        unit.settings = textf("ExecStartPre=" HOST_CURRENT "/bin/keelson run-gate %s\n%s",
+        unit.settings = textf("ExecStartPre=+" HOST_CURRENT "/bin/keelson run-gate %s\n%s",
                               components[id].name, or_empty(unit.settings));
+    }
+    if (json_has(process->args, "--proxy-mode=ipvs")) {
+        unit.settings =
+            textf("%sExecStartPre=-+/bin/sh -c \"modprobe -q ip_vs || :\"\n", unit.settings);
+    }
+    if (rights->level != PLAN_UNLIMITED) {
+        unit.settings = textf("%s%s", unit.settings, limits(id, rights));
     }
     JSON_EACH(argument, process->args) {
         buf_append_str(&arguments, " \\\n  ");
-        append_argument(&arguments, json_str(argument, ""));
+        append_word(&arguments, json_str(argument, ""), "%$");
     }
     if (process->uses_proxy) {
         unit.settings = textf("%sEnvironmentFile=" HOST_PROXY_ENV "\n", unit.settings);
@@ -133,9 +216,6 @@ const char *plan_unit(const struct plan_process *process, const char *program)
 #define WITH_STORE(name)                                                                           \
     "StateDirectory=" name "\nStateDirectoryMode=0700\nTimeoutStartSec=infinity\n"                 \
     "Restart=on-failure\nRestartSec=2\n"
-#define ON_NODE                                                                                    \
-    "LockPersonality=yes\nNoNewPrivileges=yes\nRestrictRealtime=yes\n"                             \
-    "SystemCallArchitectures=native\n"
 
 /* clang-format off */
 static const struct unit packaged[] = {
@@ -177,9 +257,9 @@ static const struct unit packaged[] = {
      ALWAYS, NULL},
     {COMPONENT_PROXY, "kube-proxy", "Kubernetes service proxy", "",
      "Environment=KEELSON_PROXY_KUBECONFIG=/etc/kubernetes/kube-proxy.conf\n"
-     /* It configures the host's network and writes to /proc/sys. */
+     /* It configures the host's network and writes to /proc/sys. Its child gives up root. */
      "CapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_BIND_SERVICE CAP_NET_RAW CAP_SYS_ADMIN "
-         "CAP_SYS_MODULE\n"
+         "CAP_SYS_MODULE CAP_SETGID CAP_SETUID\n"
      "PrivateTmp=yes\nProtectHome=yes\nProtectSystem=yes\n" ON_NODE ALWAYS, NULL},
     {COMPONENT_KUBELET, "kubelet", "Kubernetes node agent", " containerd.service crio.service",
      "Environment=KUBELET_KUBECONFIG=/etc/kubernetes/kubelet.conf\n"
