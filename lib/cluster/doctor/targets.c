@@ -1,6 +1,7 @@
 #include "cluster/doctor/targets.h"
 
 #include "cluster/doctor/doctor_int.h"
+#include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/address_text.h"
 #include "kube/object/meta/condition.h"
@@ -189,6 +190,7 @@ static void add_api(struct search *s)
 static void read_lists(struct search *s)
 {
     const struct doctor *d = s->doctor;
+    struct api *as_proxy = d->host->is_server ? NULL : api_open(HOST_PROXY_CONF, NULL);
     size_t n = LIST_PEERS;
 
     s->lists = scratch_alloc((n + yyjson_mut_arr_size(d->peers.json)) * sizeof *s->lists);
@@ -199,7 +201,9 @@ static void read_lists(struct search *s)
     ITEMS_EACH(node, d->peers) {
         s->lists[n++].path = textf(PODS_ON, PODS_PER_PEER, doctor_node_name(node), "Running");
     }
-    api_get_all(d->api, s->lists, n, d->patience_ms);
+    /* A node may not list the pods of others. */
+    api_get_all(as_proxy != NULL ? as_proxy : d->api, s->lists, n, d->patience_ms);
+    api_close(as_proxy);
     FIELD_EACH(policy,
                JSON_AS(networkingv1_network_policy_list, s->lists[LIST_POLICIES].response.body),
                items) {

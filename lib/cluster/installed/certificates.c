@@ -15,6 +15,7 @@
 #include "kube/access/auth/removed.h"
 #include "kube/access/pki/authority.h"
 #include "kube/access/pki/request.h"
+#include "kube/object/rest/proxy_user.h"
 #include "kube/object/json/lists.h"
 
 #define REQUESTS "/apis/certificates.k8s.io/v1/certificatesigningrequests"
@@ -32,7 +33,7 @@ enum names { NAMES_NONE, NAMES_NODE, NAMES_LOOPBACK, NAMES_STORE, NAMES_API };
 static const struct leaf {
     const char *name;
     const char *authority;
-    const char *user; /* NULL: the node */
+    const char *user; /* NULL: named after the node */
     const char *group;
     enum names names;
     const char *signer; /* for workers; NULL: only servers have it */
@@ -40,6 +41,7 @@ static const struct leaf {
     {"node", "cluster", NULL, "system:nodes", NAMES_NONE,
      "kubernetes.io/kube-apiserver-client-kubelet"},
     {"kubelet", "kubelet", NULL, "system:nodes", NAMES_NODE, "kubernetes.io/kubelet-serving"},
+    {"proxy", "cluster", NULL, KUBE_PROXY_GROUP, NAMES_NONE, "kubernetes.io/kube-apiserver-client"},
     {"admin", "cluster", "kubernetes-admin", CERTIFICATES_ADMIN_GROUP, NAMES_NONE, NULL},
     {"master", "cluster", "keelson", "system:masters", NAMES_NONE, NULL},
     {"apiserver", "cluster", "kube-apiserver", NULL, NAMES_API, NULL},
@@ -57,6 +59,23 @@ static const struct leaf {
 static const char *leaf_path(const struct leaf *leaf)
 {
     return textf(HOST_PKI "/%s.pem", leaf->name);
+}
+
+static const struct leaf *leaf_named(const char *name)
+{
+    const struct leaf *leaf = leaves;
+
+    while (!text_is(leaf->name, name)) {
+        leaf++;
+    }
+    return leaf;
+}
+
+/* See proxy_identity.h. A new server expects to need it, which saves a restart. */
+static bool leaf_is_used(const struct host *h, const struct leaf *leaf)
+{
+    return !text_is(leaf->name, "proxy") || files_exists(HOST_PROXY_PAIR) ||
+           (h->is_server && !files_exists(HOST_NODE_CONF));
 }
 
 static void add_api_names(const struct host *h, yyjson_mut_val *names)
@@ -98,6 +117,7 @@ static bool has_tag(struct kvs_view cert, const struct kube_pki_subject *subject
 
 static struct kube_pki_subject leaf_subject(const struct host *h, const struct leaf *leaf)
 {
+    const char *kind = text_is(leaf->name, "proxy") ? KUBE_PROXY_USER : "system:node:";
     yyjson_mut_val *names = jsonf("[]");
 
     if (leaf->names >= NAMES_LOOPBACK) {
@@ -112,7 +132,7 @@ static struct kube_pki_subject leaf_subject(const struct host *h, const struct l
         add_api_names(h, names);
     }
     return (struct kube_pki_subject){
-        .common_name = leaf->user != NULL ? leaf->user : textf("system:node:%s", h->name),
+        .common_name = leaf->user != NULL ? leaf->user : textf("%s%s", kind, h->name),
         .organization = leaf->group,
         .names = run_args(names),
         .n_names = yyjson_mut_arr_size(names),
@@ -347,9 +367,16 @@ static bool write_server(const struct host *h, bool renew)
         ok = write_text(textf("%s-ca.crt", authorities[i]), keys_bundle(keys, authorities[i]));
     }
     for (size_t i = 0; ok && i < ARRAY_LEN(leaves); i++) {
-        ok = leaf_issue(h, keys, &leaves[i], renew);
+        ok = !leaf_is_used(h, &leaves[i]) || leaf_issue(h, keys, &leaves[i], renew);
     }
     return ok;
+}
+
+bool certificates_add_proxy(const struct host *h)
+{
+    yyjson_mut_val *keys = keys_load();
+
+    return keys != NULL && leaf_issue(h, keys, leaf_named("proxy"), false);
 }
 
 bool certificates_write(const struct host *h, bool renew)
@@ -411,7 +438,7 @@ static const char *request_wait(struct api *api, const char *body)
 
 bool certificates_request(const struct host *h, struct api *api, const char *name, bool renew)
 {
-    const struct leaf *leaf = text_is(name, leaves[0].name) ? &leaves[0] : &leaves[1];
+    const struct leaf *leaf = leaf_named(name);
     const char *ca = json_str(kube_json_get(h->cluster, "trust"), leaf->authority);
     const struct kube_pki_subject subject = leaf_subject(h, leaf);
     const char *key;
@@ -462,7 +489,7 @@ yyjson_mut_val *certificates_list(const struct host *h)
     yyjson_mut_val *list = jsonf("[]");
 
     for (size_t i = 0; i < ARRAY_LEN(leaves); i++) {
-        if (h->is_server || leaves[i].signer != NULL) {
+        if ((h->is_server || leaves[i].signer != NULL) && leaf_is_used(h, &leaves[i])) {
             list_add(list, leaves[i].name, leaf_path(&leaves[i]), false);
         }
     }

@@ -21,7 +21,10 @@ bool certificates_backdate(yyjson_mut_val *keys, const void *unused);
 /* An administrator's certificate and key that last as long as the CA. */
 const char *certificates_for_successor(yyjson_mut_val *keys);
 
-/* For workers: requests the certificate "node" or "kubelet" from the API server if it is due. */
+/* For servers: issues kube-proxy's certificate, which is then renewed with the others. */
+bool certificates_add_proxy(const struct host *h);
+
+/* For workers: requests the certificate "node", "kubelet" or "proxy" if it is due. */
 bool certificates_request(const struct host *h, struct api *api, const char *name, bool renew);
 
 /* The machine's certificates and CAs: a list of {name, starts, expires (seconds since 1970; 0 if it

@@ -61,6 +61,7 @@ struct plan_settings host_plan_settings(const struct host *h)
                       .servers = json_find(h->cluster, "servers"),
                       .has_run_proxy = files_exists(HOST_PROXY_STAMP),
                       .has_kubelet_certificate = files_exists(HOST_PKI "/kubelet.pem"),
+                      .has_proxy_certificate = files_exists(HOST_PROXY_PAIR),
                       .has_private_cni = cni_folders_are_private(h),
                       .has_tunnel = nat_has_tunnel(h),
                       .addons = json_find(h->cluster, "addons")}};

@@ -4,6 +4,7 @@
 #include "cluster/installed/lock.h"
 #include "cluster/installed/nat.h"
 #include "cluster/installed/removal.h"
+#include "kube/object/rest/proxy_user.h"
 
 #define RBAC   "/apis/rbac.authorization.k8s.io/v1"
 #define NODES  "{kind: Group, name: \"system:nodes\"}"
@@ -20,7 +21,18 @@ static const struct role {
      "cluster-admin", NULL, false},
     {"keelson:kubelet-api", "{kind: User, name: kube-apiserver-kubelet-client}",
      "system:kubelet-api-admin", NULL, false},
-    {"keelson:node-proxier", NODES, "system:node-proxier", NULL, false},
+    {"keelson:proxies", "{kind: Group, name: \"" KUBE_PROXY_GROUP "\"}", "system:node-proxier",
+     NULL, false},
+    {"keelson:approve-proxy", NODES, NULL,
+     "{apiGroups: [certificates.k8s.io], "
+     "resources: [certificatesigningrequests/selfproxyclient], verbs: [create]}",
+     false},
+    /* For our commands. With the endpoints, services also keep working while a node goes back to
+     * release 0.3.0. */
+    {"keelson:topology", NODES, NULL,
+     "{apiGroups: [\"\"], resources: [nodes], verbs: [get, list, watch]}, "
+     "{apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch]}",
+     false},
     {"keelson:node-bootstrapper", JOINER, "system:node-bootstrapper", NULL, false},
     {"keelson:approve-join", JOINER,
      "system:certificates.k8s.io:certificatesigningrequests:nodeclient", NULL, false},

@@ -11,13 +11,14 @@
 #include "cluster/installed/state.h"
 #include "cluster/script/api.h"
 #include "kube/access/auth/joining.h"
+#include "kube/access/auth/proxies.h"
 
 #define SHARED_SECRETS "/api/v1/namespaces/kube-system/secrets"
 #define SHARED_CLUSTER SHARED_SECRETS "/keelson-cluster"
 
 /* Annotations of a Node: the `id` of its machine, and the generation that is in effect there. */
 #define SHARED_MACHINE    KUBE_JOINING_MACHINE
-#define SHARED_GENERATION "keelson.io/generation"
+#define SHARED_GENERATION KUBE_PROXIES_GENERATION
 
 /* Changes a document. False refuses the change, with the error printed. */
 typedef bool shared_change_fn(yyjson_mut_val *document, const void *argument);

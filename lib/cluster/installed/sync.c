@@ -17,6 +17,7 @@
 #include "cluster/installed/keys.h"
 #include "cluster/installed/members.h"
 #include "cluster/installed/nat.h"
+#include "cluster/installed/proxy_identity.h"
 #include "cluster/installed/relocation.h"
 #include "cluster/installed/removal.h"
 #include "cluster/installed/roles.h"
@@ -73,7 +74,7 @@ static bool sync_settings(struct host *h)
     }
     if (ok && h->is_server) {
         ok = shared_set_server(h, api, h->name, h->address) && shared_fetch(h, api) &&
-             roles_apply(api) && removal_serve(h, api) &&
+             roles_apply(api) && removal_serve(h, api) && proxy_identity_sync(h, api, false) &&
              (!certificates_need_backdating(keys_load()) ||
               shared_change_keys(h, api, certificates_backdate, NULL));
     }
@@ -107,7 +108,8 @@ static bool sync_worker_certificates(struct host *h, bool renew)
 {
     struct api *api = sync_open_api(h);
     bool ok = api != NULL && certificates_request(h, api, "node", renew) &&
-              wait_registered(h, api) && certificates_request(h, api, "kubelet", renew);
+              proxy_identity_sync(h, api, renew) && wait_registered(h, api) &&
+              certificates_request(h, api, "kubelet", renew);
 
     api_close(api);
     return sync_local(h, &plain) && ok;
@@ -123,9 +125,11 @@ static bool report(const struct host *h)
               api_patch(api, textf("/api/v1/nodes/%s", h->name),
                         textf("{\"metadata\":{\"annotations\":{\"" SHARED_MACHINE "\":\"%s\","
                               "\"" STANDING_ADOPTIONS "\":\"%lld\","
-                              "\"" SHARED_GENERATION "\":\"%lld\"},\"labels\":{\"" FALLBACK_LABEL
+                              "\"" KUBE_PROXIES_SHARED "\":%s,"
+                              "\"" SHARED_GENERATION "\":\"%+lld\"},\"labels\":{\"" FALLBACK_LABEL
                               "\":%s%s}}}",
                               json_str(h->machine, "id"), json_decimal(h->machine, "adoptions"),
+                              files_exists(HOST_PROXY_PAIR) ? "null" : "\"\"",
                               (long long)kube_json_get_int(h->cluster, "generation", 0),
                               fallback_is_active(h) ? "\"\"" : "null", h->is_server ? role : ""));
 
@@ -133,9 +137,21 @@ static bool report(const struct host *h)
     return ok;
 }
 
+/* So that its kube-proxy never has the node's key. */
+static bool prepare_new_worker(const struct host *h)
+{
+    struct api *api = sync_open_api(h);
+    bool ok = api != NULL && proxy_identity_sync(h, api, false);
+
+    api_close(api);
+    return ok;
+}
+
 bool sync_machine(struct host *h, const struct sync_options *options)
 {
-    if (!standing_verify(h)) {
+    bool is_new_worker = !h->is_server && *json_str(h->machine, "pending") != '\0';
+
+    if (!standing_verify(h) || (is_new_worker && !prepare_new_worker(h))) {
         return false;
     }
     /* Newer settings may repair a component that fails with the present ones. */

@@ -22,11 +22,13 @@ static void add_kubeconfig(const struct plan_settings *s,
                            enum component_id server)
 {
     bool is_store = server == COMPONENT_STORE;
-    const char *pair = textf(PKI("%s.pem"), is_store ? "store-client" : name);
+    bool is_proxy = text_is(name, "proxy");
+    const char *user = is_proxy && !s->installed.has_proxy_certificate ? "node" : name;
+    const char *pair = textf(PKI("%s.pem"), is_store ? "store-client" : user);
     const char *cluster =
         textf("server: \"https://127.0.0.1:%u\", certificate-authority: %s%s",
               components[server].port, is_store ? PKI("store-ca.crt") : PKI("cluster-ca.crt"),
-              text_is(name, "node")
+              is_proxy || text_is(name, "node")
                   ? textf(", tls-server-name: %s", plan_server_name(s->installed.restores))
                   : "");
 
@@ -219,6 +221,7 @@ static void add_node(const struct plan_settings *s, yyjson_mut_val *files)
         add_local_node(s, files);
     } else {
         add_kubeconfig(s, files, "node", COMPONENT_AGENT);
+        add_kubeconfig(s, files, "proxy", COMPONENT_AGENT);
     }
     if (!s->is_local && plan_count(s, COMPONENT_CONTAINERD) > 0) {
         json_set_str(files, HOST_RUNTIME_CONF,

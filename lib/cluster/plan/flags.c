@@ -281,7 +281,7 @@ static void proxy_flags(const struct line *l)
         set(l, ARGS("config", (NODE_CONFIG_PROXY), "cni-conf-dir", USUAL_CNI_CONF));
         return;
     }
-    set(l, ARGS("kubeconfig", (HOST_NODE_CONF)));
+    set(l, ARGS("kubeconfig", (HOST_PROXY_CONF)));
     if (!text_is(network, "none")) {
         set(l, ARGS(
             "pod-network", network,

@@ -13,6 +13,7 @@
 #define HOST_CLUSTER     HOST_DATA "/cluster.json"
 #define HOST_PKI         HOST_DATA "/pki"
 #define HOST_KEYS        HOST_PKI "/keys.json"
+#define HOST_PROXY_PAIR  HOST_PKI "/proxy.pem"
 #define HOST_STORE       HOST_DATA "/store"
 #define HOST_BACKUPS     HOST_DATA "/backups"
 #define HOST_IMAGES      HOST_DATA "/images"     /* the user's */
@@ -27,6 +28,7 @@
 #define HOST_PINNED      HOST_GENERATED "/pinned-images"
 #define HOST_PROXY_ENV   HOST_GENERATED "/http-proxy.env"
 #define HOST_NODE_CONF   HOST_GENERATED "/node.conf"
+#define HOST_PROXY_CONF  HOST_GENERATED "/proxy.conf"
 #define HOST_MASTER_CONF HOST_GENERATED "/master.conf" /* for our own commands on servers */
 #define HOST_STORE_CRL   HOST_GENERATED "/store.crl"
 #define HOST_STORE_CONF  HOST_GENERATED "/store.conf"

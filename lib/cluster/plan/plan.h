@@ -57,6 +57,7 @@ struct plan_installed {
     yyjson_mut_val *servers; /* {NAME: ADDRESS} */
     bool has_run_proxy;
     bool has_kubelet_certificate;
+    bool has_proxy_certificate;
     bool has_private_cni;   /* the usual folders cannot be used */
     bool has_tunnel;        /* some worker is behind NAT */
     yyjson_mut_val *addons; /* {NAME: bool}; absent names have their default */

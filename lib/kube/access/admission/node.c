@@ -7,6 +7,7 @@
 #include "kube/object/json/fields.h"
 #include "kube/object/kinds/pods/pod_reference.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/rest/proxy_user.h"
 
 /* --- TaintNodesByCondition -------------------------------------------------------------------- */
 
@@ -325,6 +326,34 @@ static void node_itself(struct kube_admission *a, const char *node)
     }
 }
 
+/* Whether `to` has all annotations of `from`, apart from those of the pod network. */
+static bool keeps_annotations(yyjson_mut_val *from, yyjson_mut_val *to)
+{
+    yyjson_mut_val *kept = FIELD(JSON_AS(corev1_node, to), metadata, annotations).json;
+
+    JSON_EACH_KEY(key, FIELD(JSON_AS(corev1_node, from), metadata, annotations).json) {
+        if (!yyjson_mut_equals_str(key, "keelson.io/mtu") &&
+            !yyjson_mut_equals_str(key, "keelson.io/subnets") &&
+            !yyjson_mut_equals_str(key, "keelson.io/wireguard-public-key") &&
+            !yyjson_mut_equals(yyjson_mut_obj_iter_get_val(key),
+                               kube_json_get_view(kept, kube_json_str(key)))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void node_by_proxy(struct kube_admission *a)
+{
+    if (a->operation != KUBE_OPERATION_UPDATE || CHANGED(a, corev1_node, spec) ||
+        CHANGED(a, corev1_node, metadata, labels) ||
+        CHANGED(a, corev1_node, metadata, finalizers) ||
+        CHANGED(a, corev1_node, metadata, ownerReferences) ||
+        !keeps_annotations(a->old, a->object) || !keeps_annotations(a->object, a->old)) {
+        admit_forbid(a, "kube-proxy may only change the annotations of the pod network");
+    }
+}
+
 /* --- claims ----------------------------------------------------------------------------------- */
 
 static bool claim_field_is_free(struct kvs_view field)
@@ -428,6 +457,10 @@ void admit_node(struct kube_admission *a)
 {
     struct kvs_view node;
 
+    if (a->user != NULL && a->route->resource->id == KUBE_RES_NODE &&
+        kube_user_proxy(a->user, &node)) {
+        node_by_proxy(a);
+    }
     if (a->user == NULL || !kube_user_in(a->user, KUBE_GROUP_NODES)) {
         return;
     }

@@ -3,6 +3,7 @@
 #include "base/alloc.h"
 #include "kube/access/auth/authorizer_int.h"
 #include "kube/access/auth/policy.h"
+#include "kube/access/auth/proxies.h"
 
 int kube_authorizer_new(const struct kube_authorizer_caches *caches,
                         struct kube_authorizer **ret_authorizer)
@@ -64,10 +65,14 @@ bool kube_authorize_node(struct kube_authorizer *a,
     bool allowed;
 
     if (!kube_user_node(user, &node)) {
-        return false;
+        return kube_proxies_allow(a, user, access);
     }
     buf_init(&text);
     allowed = node_allows(a, node, access, reason == NULL ? NULL : &text);
+    if (!allowed && kube_proxies_allow(a, user, access)) {
+        allowed = true;
+        buf_clear(&text);
+    }
     reason_add(reason, &text, allowed);
     buf_fini(&text);
     return allowed;

@@ -4,6 +4,7 @@
 
 #include "kube/access/auth/rbac_int.h"
 #include "kube/object/json/fields.h"
+#include "kube/object/rest/proxy_user.h"
 
 void kube_removed_fini(struct kube_removed *r)
 {
@@ -45,7 +46,8 @@ int kube_removed_check(struct kube_removed *r, const char *user, const char *uid
 {
     struct kvs_view node = VIEW_LITERAL("");
     struct kvs_view tag = VIEW_LITERAL("");
-    bool is_node = user != NULL && view_cut_prefix(view_str(user), "system:node:", &node);
+    bool is_node = user != NULL && (view_cut_prefix(view_str(user), "system:node:", &node) ||
+                                    view_cut_prefix(view_str(user), KUBE_PROXY_USER, &node));
     bool has_tag = uid != NULL && view_cut_prefix(view_str(uid), KUBE_REMOVED_UID, &tag);
     yyjson_mut_val *data;
     char key[64];

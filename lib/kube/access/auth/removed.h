@@ -1,7 +1,7 @@
 /* The client certificates of machines that were removed from an installed cluster. A machine's
  * certificate has the UID "keelson:TAG". The Secret kube-system/keelson-removed has these keys:
  *
- *     NODE   a machine of this name was removed. The user system:node:NODE now needs the tag that
+ *     NODE   a machine of this name was removed. Its kubelet and kube-proxy now need the tag that
  *            is the value, as it is written in JSON. It is random, so no earlier certificate has it
  *     _TAG   a server was removed. Certificates of other users with this tag are refused
  *

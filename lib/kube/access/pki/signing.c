@@ -11,6 +11,8 @@
 #include "base/view.h"
 #include "kube/access/pki/pki_int.h"
 
+#define CLIENT_SIGNER "kubernetes.io/kube-apiserver-client"
+
 enum { BACKDATED_S = 300 };
 
 /* --- usages ----------------------------------------------------------------------------------- */
@@ -208,6 +210,17 @@ static int node_check(X509_NAME *subject, struct kvs_error *error)
     return 0;
 }
 
+/* The identity of kube/object/rest/proxy_user.h, and no other group or name. */
+static bool is_of_proxy(X509_NAME *subject, unsigned names)
+{
+    int group = -1;
+    int user = -1;
+
+    return names == 0 && X509_NAME_entry_count(subject) == 2 &&
+           view_equal_str(subject_next(subject, NID_organizationName, &group), "keelson:proxies") &&
+           view_starts_with(subject_next(subject, NID_commonName, &user), "keelson:proxy:");
+}
+
 static int masters_check(struct kvs_view signer, X509_NAME *subject, struct kvs_error *error)
 {
     return subject_in_group(subject, "system:masters")
@@ -264,7 +277,7 @@ static int request_check(const struct kube_pki_request *r,
     if (err != 0) {
         return err;
     }
-    if (view_equal_str(r->signer, "kubernetes.io/kube-apiserver-client")) {
+    if (view_equal_str(r->signer, CLIENT_SIGNER)) {
         return usages_check(r, "client auth", "client", error);
     }
     if (view_equal_str(r->signer, "kubernetes.io/kube-apiserver-client-kubelet")) {
@@ -509,6 +522,10 @@ static int node_request(const struct kube_pki_request *request, const char *sign
     if (err == 0) {
         err = request_check(request, subject, request_names(from), NULL);
     }
+    if (err == 0 && strcmp(signer, CLIENT_SIGNER) == 0 &&
+        !is_of_proxy(subject, request_names(from))) {
+        err = KVS_E_INVALID;
+    }
     if (err == 0) {
         int at = -1;
 
@@ -522,7 +539,10 @@ static int node_request(const struct kube_pki_request *request, const char *sign
 
 int kube_pki_node_request(const struct kube_pki_request *request, struct buf *to_user)
 {
-    return node_request(request, "kubernetes.io/kube-apiserver-client-kubelet", to_user);
+    return node_request(request,
+                        view_equal_str(request->signer, CLIENT_SIGNER) ? CLIENT_SIGNER
+                                                                       : CLIENT_SIGNER "-kubelet",
+                        to_user);
 }
 
 int kube_pki_serving_request(const struct kube_pki_request *request, struct buf *to_names)
@@ -545,7 +565,7 @@ int kube_pki_check_client(struct kvs_view pem, struct kvs_error *error)
     int err = from == NULL ? KVS_E_INVALID : subject_read(from, &subject, error);
 
     if (err == 0) {
-        err = masters_check(VIEW_LITERAL("kubernetes.io/kube-apiserver-client"), subject, error);
+        err = masters_check(VIEW_LITERAL(CLIENT_SIGNER), subject, error);
     }
     X509_NAME_free(subject);
     X509_REQ_free(from);

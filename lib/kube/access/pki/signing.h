@@ -28,8 +28,8 @@ KVS_MUST_USE int kube_pki_sign(const char *ca_cert_file,
                                struct kvs_error *error);
 
 /* Whether a kubelet asks for its client certificate, which may be granted without a person. Appends
- * the user that it would be: "system:node:NAME". KVS_E_INVALID: it is another request; KVS_E_NOMEM.
- */
+ * the user that it would be: "system:node:NAME", or "keelson:proxy:NAME" for its kube-proxy.
+ * KVS_E_INVALID: it is another request; KVS_E_NOMEM. */
 KVS_MUST_USE int kube_pki_node_request(const struct kube_pki_request *request, struct buf *to_user);
 /* The same for a kubelet's serving certificate. After the user, appends each DNS name and IP
  * address of the request, with a zero byte before each. */

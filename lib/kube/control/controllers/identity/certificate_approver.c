@@ -11,6 +11,7 @@
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/json/fields.h"
+#include "kube/object/rest/proxy_user.h"
 #include "kube/object/text/ip.h"
 
 #define NODE_USER "system:node:"
@@ -126,8 +127,15 @@ static void decide(struct control_sync *s, yyjson_mut_val *object, struct kvs_vi
     struct kube_user user = read_user(s, kube_json_get(object, "spec"));
     struct kvs_view name;
 
-    if (kube_user_in(&user, KUBE_JOINING_USERS) && view_cut_prefix(node, NODE_USER, &name) &&
-        !may_become(s, &user, name)) {
+    if (view_cut_prefix(node, KUBE_PROXY_USER, &name)) {
+        struct kvs_view own;
+
+        if (kube_user_node(&user, &own) && view_equal(own, name) &&
+            may_create(s, &user, "selfproxyclient")) {
+            approve(s, object, "Auto approving the client certificate of the node's kube-proxy.");
+        }
+    } else if (kube_user_in(&user, KUBE_JOINING_USERS) && view_cut_prefix(node, NODE_USER, &name) &&
+               !may_become(s, &user, name)) {
         deny_existing(s, object, name);
     } else if (view_equal(user.name, node) && may_create(s, &user, "selfnodeclient")) {
         approve(s, object,
