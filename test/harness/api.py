@@ -70,6 +70,10 @@ UNARY = {
     "UnknownService": ("/no.such.Service/Method", _M["Nothing"], _M["Nothing"]),
 }
 
+# While a channel is down its calls fail at once, and only this poller advances the next connection. At its default interval of
+# 5 s each attempt has timed out by then, so a client comes back only if another thread happens to be in a call.
+os.environ["GRPC_CLIENT_CHANNEL_BACKUP_POLL_INTERVAL_MS"] = "100"
+
 _OPTIONS = [
     ("grpc.max_receive_message_length", -1),
     ("grpc.max_send_message_length", -1),
@@ -77,7 +81,7 @@ _OPTIONS = [
     ("grpc.use_local_subchannel_pool", 1),
     ("grpc.initial_reconnect_backoff_ms", 50),
     # How long a connection may take until HTTP/2 stands; a refused one fails at once all the same.
-    ("grpc.min_reconnect_backoff_ms", int(250 * float(os.environ.get("KEELSON_SLOW", "4")))),
+    ("grpc.min_reconnect_backoff_ms", int(1000 * float(os.environ.get("KEELSON_SLOW", "4")))),
     ("grpc.max_reconnect_backoff_ms", 500),
 ]
 

@@ -4,7 +4,7 @@ import signal
 
 from harness.api import Client
 from harness.load import Follower, Load, Verified, check_cluster, leader_of
-from harness.processes import Cluster, is_etcd
+from harness.processes import Cluster, is_etcd, wait_until
 
 from .scenario import SLOW, rounds, scenario, seed
 
@@ -191,3 +191,14 @@ def snapshot_and_kill_of_the_receiver(server):
             away.wait_ready()
             load.stop()
             check_cluster(c, load)
+
+
+@scenario
+def only_client_returns_after_a_restart(server):
+    """Other scenarios rely on this property of the harness."""
+    with Cluster(server, 1) as c, Load([c.nodes[0].endpoint], n=1, pause_s=0.02) as load:
+        c.nodes[0].kill()
+        wait_until(lambda: any("failed to connect" in error for error in list(load.errors)), 30, "a refused connection")
+        c.nodes[0].start()
+        c.nodes[0].wait_ready()
+        load.wait_acks(2)
