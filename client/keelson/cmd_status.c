@@ -7,6 +7,7 @@
 #include "cluster/plan/node_paths.h"
 #include "cluster/script/files.h"
 #include "commands.h"
+#include "confinement.h"
 
 enum {
     TIMEOUT_MS = 5000,
@@ -29,6 +30,7 @@ struct checks {
     struct plan_settings settings;
     struct check items[CHECKS_MAX];
     size_t n;
+    yyjson_mut_val *confinement;
 };
 
 /* `folder`: where the part's supervisor keeps its state; NULL: that does not run. */
@@ -54,10 +56,12 @@ check_add(struct checks *all, const char *folder, const char *part, int bit, str
 static struct check *check_server(struct checks *all, enum component_id id, unsigned member)
 {
     const char *identity = id == COMPONENT_STORE ? "store/client" : "admin";
+    const char *name = plan_process_name(id, member);
     const struct cluster *c = all->c;
 
+    confinement_add(all->confinement, name, cluster_part_pid(c, c->run_dir, name, NULL));
     return check_add(
-        all, c->run_dir, plan_process_name(id, member), BAD_CONTROL_PLANE,
+        all, c->run_dir, name, BAD_CONTROL_PLANE,
         (struct probe){.url = textf("https://127.0.0.1:%u", plan_port(&all->settings, id, member)),
                        .path = components[id].health_path,
                        .identity = textf("%s/%s", c->pki_dir, identity),
@@ -189,7 +193,7 @@ static int checks_finish(struct checks *all, size_t n_shown)
 
 int cmd_status(struct cluster *c)
 {
-    struct checks all = {.c = c, .settings = cluster_plan_settings(c)};
+    struct checks all = {.c = c, .settings = cluster_plan_settings(c), .confinement = jsonf("{}")};
     bool running = cluster_pid(c) != 0;
     struct check *apiserver = check_server(&all, COMPONENT_APISERVER, 0);
     struct check *scheduler = check_server(&all, COMPONENT_SCHEDULER, 0);
@@ -212,11 +216,13 @@ int cmd_status(struct cluster *c)
     }
     status = checks_finish(&all, n_shown);
     (void)printf("%s\ntype: Control Plane\nhost: %s\nkubelet: %s\napiserver: %s\nkubeconfig: %s\n"
-                 "controller-manager: %s\nscheduler: %s\n\n",
+                 "controller-manager: %s\nscheduler: %s\n",
                  c->saved.name[0] != '\0' ? c->saved.name : "minikube",
                  running ? "Running" : "Stopped", kubelet->state, apiserver->state,
                  access(c->kubeconfig, R_OK) == 0 ? "Configured" : "Misconfigured", manager->state,
                  scheduler->state);
+    confinement_print(all.confinement);
+    (void)putchar('\n');
     if (c->saved.machines > 0) {
         print_machines(c, rows);
     }

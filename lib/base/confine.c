@@ -29,7 +29,7 @@
 /* A server that root starts may have a low port, other users' files and raised limits. */
 #define SERVER_CAPABILITIES                                                                        \
     (CAPABILITY(NET_BIND_SERVICE) | CAPABILITY(DAC_OVERRIDE) | CAPABILITY(DAC_READ_SEARCH) |       \
-     CAPABILITY(FOWNER) | CAPABILITY(IPC_LOCK) | CAPABILITY(SYS_RESOURCE))
+     CAPABILITY(FOWNER) | CAPABILITY(CHOWN) | CAPABILITY(IPC_LOCK) | CAPABILITY(SYS_RESOURCE))
 
 static int keep_capabilities(uint32_t kept)
 {
@@ -77,6 +77,10 @@ int confine_self(const char *program, enum confine_profile profile, struct kvs_e
             "%s: warning: KEELSON_UNCONFINED is set, so this process does not confine itself\n",
             program);
         confine_forget();
+        return 0;
+    }
+    if (profile == CONFINE_RESTARTS && confine_describe(getpid(), mark)) {
+        confine_forget(); /* it has restarted, and is still confined */
         return 0;
     }
     if (prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0) {

@@ -20,8 +20,11 @@ enum confine_access {
 };
 
 /* Keeps `path`, which is copied, usable after confine_self. NULL and "" are ignored. Libraries,
- * public CAs, time zones, the resolver's settings, /proc and /sys are always readable. */
+ * /usr, /proc and /sys are always readable, and so is /etc for a process that may connect. */
 void confine_allow(const char *path, enum confine_access access);
+
+/* Until confine_self, each file that text_file_read reads gets CONFINE_READ. */
+void confine_allow_reads(void);
 
 enum confine_profile {
     CONFINE_ANSWERS,  /* uses the descriptors that it has or is sent; opens no socket */

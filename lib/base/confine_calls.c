@@ -48,6 +48,7 @@ static const uint32_t for_all[] = {
     SYS_rt_sigaction, SYS_rt_sigprocmask, SYS_rt_sigreturn, SYS_rt_sigtimedwait, SYS_rt_sigpending,
     SYS_rt_sigsuspend, SYS_sigaltstack, SYS_tgkill, SYS_restart_syscall, SYS_wait4, SYS_exit,
     SYS_exit_group,
+    SYS_sched_setaffinity, SYS_sched_setscheduler, SYS_sched_getscheduler, SYS_sched_getparam,
     OPENAT2, FACCESSAT2, EPOLL_PWAIT2,
 #ifdef __x86_64__
     SYS_epoll_wait, SYS_poll, SYS_select, SYS_open, SYS_stat, SYS_lstat, SYS_access, SYS_readlink,
@@ -64,11 +65,11 @@ static const uint32_t for_servers[] = {
     SYS_pwrite64, SYS_pwritev, SYS_pwritev2, SYS_preadv2, SYS_fdatasync, SYS_fsync,
     SYS_sync_file_range, SYS_syncfs, SYS_msync, SYS_fallocate, SYS_ftruncate, SYS_fadvise64,
     SYS_readahead, SYS_copy_file_range, SYS_flock, SYS_mkdirat, SYS_unlinkat, SYS_renameat,
-    SYS_renameat2, SYS_linkat, SYS_symlinkat, SYS_fchmod, SYS_fchmodat, SYS_utimensat, SYS_umask,
+    SYS_renameat2, SYS_linkat, SYS_symlinkat, SYS_fchmod, SYS_fchown, SYS_utimensat, SYS_umask,
     SYS_mlock, SYS_mlock2, SYS_mlockall, SYS_munlock, SYS_setrlimit, SYS_setpriority, SYS_setitimer,
     SYS_kill,
 #ifdef __x86_64__
-    SYS_mkdir, SYS_rmdir, SYS_unlink, SYS_rename, SYS_link, SYS_symlink, SYS_chmod,
+    SYS_mkdir, SYS_rmdir, SYS_unlink, SYS_rename, SYS_link, SYS_symlink,
 #endif
 };
 

@@ -45,6 +45,7 @@ struct rules {
 
 /* For each path one byte of enum confine_access, and the path with its NUL. */
 static struct buf allowed;
+static bool allows_reads;
 
 void confine_allow(const char *path, enum confine_access access)
 {
@@ -54,8 +55,21 @@ void confine_allow(const char *path, enum confine_access access)
     }
 }
 
+void confine_allow_reads(void)
+{
+    allows_reads = true;
+}
+
+void confine_note_read(const char *path)
+{
+    if (allows_reads) {
+        confine_allow(path, CONFINE_READ);
+    }
+}
+
 void confine_forget(void)
 {
+    allows_reads = false;
     buf_fini(&allowed);
     buf_init(&allowed);
 }
@@ -206,6 +220,18 @@ static void grant_system(struct rules *r, enum confine_profile profile)
     }
 }
 
+/* Threads that run already would stay free. */
+static bool has_other_threads(void)
+{
+#ifdef __SANITIZE_THREAD__
+    return false; /* it has one of its own */
+#else
+    struct stat info;
+
+    return stat("/proc/self/task", &info) == 0 && info.st_nlink > 3; /* with "." and ".." */
+#endif
+}
+
 int confine_files(enum confine_profile profile)
 {
     long version = syscall(CALL_CREATE, NULL, 0, ASK_VERSION);
@@ -219,6 +245,9 @@ int confine_files(enum confine_profile profile)
     }
     if (allowed.failed) {
         return ENOMEM;
+    }
+    if (has_other_threads()) {
+        return EBUSY;
     }
     r.fd = (int)syscall(CALL_CREATE, attributes, sizeof attributes, 0);
     if (r.fd < 0) {

@@ -7,7 +7,10 @@
 int confine_files(enum confine_profile profile);
 int confine_calls(enum confine_profile profile);
 
-/* Forgets the paths of confine_allow. */
+/* For text_file_read. It does nothing except after confine_allow_reads. */
+void confine_note_read(const char *path);
+
+/* Forgets the paths of confine_allow, and ends confine_allow_reads. */
 void confine_forget(void);
 
 #endif

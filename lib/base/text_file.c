@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/confine_int.h"
 #include "base/error.h"
 #include "base/utf8.h"
 
@@ -75,6 +76,7 @@ int text_file_read(const char *path, size_t bytes_max, struct buf *to, struct kv
     if (file == NULL) {
         return text_fail(error, KVS_E_IO, path, strerror(errno));
     }
+    confine_note_read(path);
     while (n > 0 && to->len <= bytes_max && (room = buf_reserve(to, READ_BYTES)) != NULL) {
         n = fread(room, 1, READ_BYTES, file);
         to->len += n;

@@ -1,6 +1,11 @@
 #include "given_files.h"
 
 #include <string.h>
+#include <unistd.h>
+
+#include "base/confine.h"
+#include "base/view.h"
+#include "shared/sockets.h"
 
 void given_files_settle(struct arguments *a)
 {
@@ -90,9 +95,8 @@ static int check_credentials(struct arguments *a, const struct paths *own, struc
     return named_files_check(&a->files, files, ARRAY_LEN(files), error);
 }
 
-static int check_later(void *ctx, struct kvs_error *error)
+int given_files_check_later(struct arguments *a, struct kvs_error *error)
 {
-    struct arguments *a = ctx;
     int err = check_credentials(a, &a->own, error);
 
     for (size_t i = 0; err == 0 && i < a->key_files.n; i++) {
@@ -134,7 +138,28 @@ static int check_configuration(struct arguments *a, struct kvs_error *error)
 int given_files_check(struct arguments *a, struct kvs_error *error)
 {
     apiserver_paths(&a->options, &a->own);
-    a->options.check_files = check_later;
-    a->options.check_ctx = a;
     return check_configuration(a, error);
+}
+
+void given_files_allow(const struct arguments *a)
+{
+    const struct kube_apiserver_options *o = &a->options;
+    const char *const own[] = {a->own.token_key, a->own.token_public};
+
+    if (view_starts_with(view_str(o->store), "embedded:")) {
+        confine_allow(strchr(o->store, ':') + 1, CONFINE_STATE);
+    }
+    if (!a->own.all_given || (o->store_listen != NULL && o->store_listen[0] != '\0')) {
+        confine_allow(o->cert_dir, CONFINE_STATE);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(own); i++) { /* they may be links that lead elsewhere */
+        if (access(own[i], F_OK) == 0) {
+            confine_allow(own[i], CONFINE_READ);
+        }
+    }
+    if (a->audit_path != NULL && strcmp(a->audit_path, "-") != 0) {
+        confine_allow(a->audit_path, CONFINE_OUTPUT);
+    }
+    confine_allow(o->kubeconfig, CONFINE_OUTPUT);
+    sockets_allow(o->store_listen);
 }

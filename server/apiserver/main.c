@@ -6,6 +6,7 @@
 
 #include "arguments.h"
 #include "audit_log.h"
+#include "base/confine.h"
 #include "egress.h"
 #include "given_files.h"
 #include "tracing_file.h"
@@ -21,9 +22,25 @@ static void main_ready(void *ctx, uint16_t port)
     notify_service_manager("READY=1");
 }
 
+/* The server has made its certificates, and has started no thread yet. */
+static int main_confine(void *ctx, struct kvs_error *error)
+{
+    struct arguments *a = ctx;
+    struct audit_log *log = NULL;
+    int err = given_files_check_later(a, error);
+
+    given_files_allow(a);
+    err = err != 0 ? err : confine_self("kube-apiserver", CONFINE_SERVER, error);
+    if (err == 0 && a->audit_path != NULL) {
+        err = audit_log_open(a->audit_path, &a->audit_rotation, &log, error);
+        a->options.audit_write = audit_log_write;
+        a->options.audit_ctx = log;
+    }
+    return err;
+}
+
 static int main_run(struct arguments *a, struct kvs_error *error)
 {
-    struct audit_log *log = NULL;
     int err = given_files_check(a, error);
 
     (void)signal(SIGPIPE, SIG_IGN);
@@ -37,15 +54,13 @@ static int main_run(struct arguments *a, struct kvs_error *error)
     if (err == 0) {
         err = tracing_file_read(a->tracing_file, &a->options.tracing, error);
     }
-    if (err == 0 && a->audit_path != NULL) {
-        err = audit_log_open(a->audit_path, &a->audit_rotation, &log, error);
-        a->options.audit_write = audit_log_write;
-        a->options.audit_ctx = log;
-    }
+    a->options.check_files = main_confine;
+    a->options.check_ctx = a;
+    confine_allow_reads();
     if (err == 0) {
         err = kube_apiserver_run(&a->options, error);
     }
-    audit_log_close(log);
+    audit_log_close(a->options.audit_ctx);
     return err;
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "base/confine.h"
 #include "base/error.h"
 #include "flags/flags.h"
 #include "kube/node/dns/driver/server.h"
@@ -100,7 +101,9 @@ int main(int argc, char **argv)
     } else if (err == 0) {
         (void)signal(SIGPIPE, SIG_IGN);
         limits_raise_files();
-        err = dns_server_run(&a.server, &error);
+        confine_allow("/", CONFINE_READ); /* a later Corefile may name any file */
+        err = confine_self("kube-dns", CONFINE_SERVER, &error);
+        err = err != 0 ? err : dns_server_run(&a.server, &error);
     }
     if (err != 0) {
         named_files_print_error(&a.files, "kube-dns", &error);

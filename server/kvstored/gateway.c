@@ -2,7 +2,9 @@
 
 #include <stdio.h>
 
+#include "base/confine.h"
 #include "shared/limits.h"
+#include "shared/sockets.h"
 #include "subcommand.h"
 #include "loop/tcp_proxy.h"
 
@@ -92,6 +94,8 @@ int gateway_run(int argc, char **argv)
     if (err == 0 && !g.help) {
         limits_raise_files();
         err = log != NULL ? loop_new(&g.loop) : KVS_E_NOMEM;
+        sockets_allow(g.listen_addr);
+        err = err != 0 ? err : confine_self("kvstored gateway", CONFINE_SERVER, &error);
     }
     if (err == 0 && !g.help) {
         err = gateway_serve(&g, log, &error);

@@ -5,7 +5,9 @@
 
 #include "base/view.h"
 #include "grpcproxy/grpcproxy.h"
+#include "base/confine.h"
 #include "shared/limits.h"
+#include "shared/sockets.h"
 #include "subcommand.h"
 
 struct grpc_proxy {
@@ -312,6 +314,10 @@ static int proxy_start(struct grpc_proxy *g, struct kvs_error *ret_error)
     limits_raise_files();
     if (err == 0) {
         err = proxy_load_tls(g, ret_error);
+        sockets_allow(g->listen_addr);
+        sockets_allow(g->metrics_addr);
+        confine_allow(g->client_tls.crl_file, CONFINE_READ);
+        err = err != 0 ? err : confine_self("kvstored grpc-proxy", CONFINE_SERVER, ret_error);
     }
     if (err == 0) {
         err = proxy_serve(g, loop, log, ret_error);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/confine.h"
 #include "base/error.h"
 #include "base/view.h"
 #include "shared/log_rotation.h"
@@ -127,6 +128,8 @@ static int output_add(struct log_output *o, struct kvs_view name, struct kvs_err
         f->fd = STDOUT_FILENO;
     } else if (file_open(f) != 0) {
         return output_fail(ret_error, KVS_E_IO, f->path, strerror(errno));
+    } else {
+        confine_allow(f->path, CONFINE_OUTPUT);
     }
     return 0;
 }

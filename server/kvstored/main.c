@@ -6,7 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/confine.h"
 #include "config.h"
+#include "confinement.h"
 #include "crash.h"
 #include "gateway.h"
 #include "grpc_proxy.h"
@@ -82,6 +84,7 @@ int main(int argc, char **argv)
     struct log_output *output;
     int err;
 
+    confine_allow_reads();
     if (argc > 1 && strcmp(argv[1], "gateway") == 0) {
         return gateway_run(argc - 1, argv + 1);
     }
@@ -109,13 +112,14 @@ int main(int argc, char **argv)
     (void)signal(SIGPIPE, SIG_IGN);
     limits_raise_files();
     err = log_output_open(&config, &output, &error);
+    err = err != 0 ? err : confinement_of_member(&config.node, &error);
     if (err != 0) {
         warnings_print(&warnings);
     } else {
         warnings_log(&warnings, &config);
         err = main_serve(&config, &error);
-        log_output_close(output);
     }
+    log_output_close(output);
     config_fini(&config);
     return err != 0 ? main_fail(&error) : 0;
 }

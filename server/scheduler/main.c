@@ -2,6 +2,7 @@
  * What it thinks is in lib/kube/control/scheduler, what it does in
  * lib/kube/control/scheduler/driver. */
 #include "base/alloc.h"
+#include "base/confine.h"
 #include "config.h"
 #include "flags/flags.h"
 #include "kube/control/component/component.h"
@@ -153,6 +154,7 @@ int main(int argc, char **argv)
     int err;
 
     kvs_alloc_exit_on_failure();
+    confine_allow_reads(); /* the certificates for extenders */
     component_flags_init(&a.shared, &a.component);
     err = main_parse(&a, argc, argv, &error);
     if (err == 0 && !a.shared.done) {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/confine.h"
 #include "base/notify.h"
 #include "base/view.h"
 #include "kube/object/schema/gates.h"
@@ -360,6 +361,10 @@ int component_main_run(struct component_flags *c, struct kvs_error *error)
     c->options->ready = notify_ready;
     (void)signal(SIGPIPE, SIG_IGN);
     limits_raise_files();
+    if (c->options->serving.cert_file == NULL && c->options->serving.port != 0) {
+        confine_allow(c->options->serving.cert_dir, CONFINE_STATE);
+    }
+    err = err != 0 ? err : confine_self(c->options->name, CONFINE_SERVER, error);
     return err != 0 ? err : kube_component_run(c->options, error);
 }
 

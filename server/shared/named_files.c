@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/confine.h"
 #include "base/error.h"
 #include "kube/access/pki/pem_file.h"
 #include "kube/storage/client/kubeconfig.h"
@@ -54,6 +55,10 @@ static int check_kubeconfig(const char *path, struct kvs_error *error)
     if (err != 0) {
         return err;
     }
+    confine_allow(config.token_file, CONFINE_READ);
+    confine_allow(config.tls.ca_file, CONFINE_READ);
+    confine_allow(config.tls.cert_file, CONFINE_READ);
+    confine_allow(config.tls.key_file, CONFINE_READ);
     config.tls.insecure_skip_verify = true; /* nothing connects, so the system's CAs are not read */
     err = tls_context_new_client(&config.tls, &tls, error);
     tls_context_free(tls);
@@ -73,6 +78,10 @@ static int check_file(const struct named_file *f, const char *cert_file, struct 
         warnx("warning: %s: %s: %s", f->setting, f->path, strerror(reason));
     } else if (reason != 0 && (reason != ENOENT || f->need == NAMED_REQUIRED)) {
         return error_set(error, KVS_E_INVALID, "%s: %s", f->path, strerror(reason));
+    }
+    /* What a program may write or create, it has to say itself. */
+    if (f->kind != NAMED_OUTPUT && (reason == 0 || f->need != NAMED_OPTIONAL)) {
+        confine_allow(f->path, CONFINE_READ);
     }
     if (!is_regular(f->path)) {
         return 0;
@@ -110,6 +119,8 @@ int named_files_check(struct named_files *all,
         }
         if (is_given(f)) {
             all->items[all->n++] = *f;
+        } else if (f->kind == NAMED_KUBECONFIG && access(KUBECONFIG_POD_FOLDER, F_OK) == 0) {
+            confine_allow(KUBECONFIG_POD_FOLDER, CONFINE_READ);
         }
     }
     return 0;

@@ -43,7 +43,8 @@ struct named_files {
     const char *failed; /* the setting whose check failed; NULL: none */
 };
 
-/* Stops at the first bad file. Pipes and devices are not read. */
+/* Stops at the first bad file. Pipes and devices are not read. Inputs stay readable after
+ * confine_self. */
 KVS_MUST_USE int named_files_check(struct named_files *all,
                                    const struct named_file *files,
                                    size_t n,

@@ -16,7 +16,18 @@
 
 __attribute__((visibility("default"))) int fdatasync(int fd);
 
-enum { SIGNAL_BASE = 128 };
+enum { SIGNAL_BASE = 128, GATE = 900 };
+
+/* A server cannot open the file once it has confined itself, also not after it has restarted. */
+__attribute__((constructor)) static void open_gate(void)
+{
+    const char *path = getenv("KEELSON_STALL");
+
+    if (path != NULL && fcntl(GATE, F_GETFD) < 0 &&
+        dup2(open(path, O_RDWR | O_CLOEXEC), GATE) < 0) {
+        abort();
+    }
+}
 
 static bool path_matches(int fd, const char *pattern)
 {
@@ -29,20 +40,17 @@ static bool path_matches(int fd, const char *pattern)
 
 int fdatasync(int fd)
 {
-    const char *path = getenv("KEELSON_STALL");
-    int gate = path != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     unsigned char error = 0;
 
-    if (gate >= 0) {
+    if (flock(GATE, LOCK_SH) == 0) {
         char order[64] = "";
 
-        (void)flock(gate, LOCK_SH);
-        if (read(gate, order, sizeof order - 1) > 0 &&
+        if (pread(GATE, order, sizeof order - 1, 0) > 0 &&
             (order[1] == '\0' || path_matches(fd, order + 1))) {
             error = (unsigned char)order[0];
         }
-        (void)close(gate);
-        if (error >= SIGNAL_BASE && truncate(path, 0) == 0) {
+        (void)flock(GATE, LOCK_UN);
+        if (error >= SIGNAL_BASE && ftruncate(GATE, 0) == 0) {
             if (error == SIGNAL_BASE + SIGABRT) {
                 abort(); /* also in a thread that blocks the signal */
             }

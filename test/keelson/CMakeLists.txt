@@ -1,5 +1,6 @@
 # The program that starts clusters.
 if(TARGET keelson)
+  kvs_preload_library(attempts)
   kvs_suite(keelson.cases COMMAND run ${bin} LOAD 2 CASES QUICK_CASES nothing_is_left WAITING_CASES outage_.*)
   kvs_suite(keelson.full COMMAND ../../bench/full --nodes 2 --rate 1 --seconds 0 --signal TERM --untimed ${bin}
     TIMEOUT 600 LOAD 2 COST 40)

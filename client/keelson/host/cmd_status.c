@@ -14,6 +14,7 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cmd.h"
+#include "confinement.h"
 #include "cluster/installed/manager.h"
 #include "flags/release.h"
 
@@ -35,6 +36,18 @@ static void print_components(const struct doctor *d)
                     : textf("Unhealthy (%s); see %s", d->problems[id], manager_log_command(id)));
         }
     }
+}
+
+static void print_confinement(const struct host *h)
+{
+    yyjson_mut_val *groups = jsonf("{}");
+
+    for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
+        if (component_runs_on(id, h)) {
+            confinement_add(groups, components[id].name, manager_pid(id));
+        }
+    }
+    confinement_print(groups);
 }
 
 static bool print_node(const struct doctor *d)
@@ -110,6 +123,7 @@ bool cmd_host_status(void)
     print_components(&d);
     ok = print_node(&d);
     (void)print_line("certificates", d.certificates, NULL);
+    print_confinement(&h);
     if (fallback_is_active(&h)) {
         ok = print_line("flags", NULL,
                         textf("not applied; see %s", manager_log_command(COMPONENT_AGENT)));

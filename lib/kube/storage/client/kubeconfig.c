@@ -343,7 +343,7 @@ static int reader_parse(struct reader *r, struct kvs_view text)
 /* What every pod finds in its environment and its files, as the text of a kubeconfig. */
 static int reader_read_pod(struct reader *r, struct buf *to)
 {
-    static const char folder[] = "/var/run/secrets/kubernetes.io/serviceaccount";
+    static const char folder[] = KUBECONFIG_POD_FOLDER;
     const char *host = getenv("KUBERNETES_SERVICE_HOST");
     const char *port = getenv("KUBERNETES_SERVICE_PORT");
 

@@ -8,6 +8,8 @@
 #include "loop/addr.h"
 #include "loop/tls.h"
 
+#define KUBECONFIG_POD_FOLDER "/var/run/secrets/kubernetes.io/serviceaccount"
+
 /* Strings live in the arena. */
 struct kubeconfig {
     struct arena arena;
