@@ -4,12 +4,16 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/base64.h"
 #include "base/view.h"
+#include "loop/handover.h"
+#include "loop/stream_pair.h"
 #include "rpc/rpc_client_int.h"
+#include "rpc/rpc_handover.h"
 #include "rpc/rpc_text.h"
 
 static void client_connect(struct rpc_client *c);
@@ -382,8 +386,9 @@ static void client_connect(struct rpc_client *c)
     int err;
 
     kvs_assert(c->stream == NULL && !c->freed);
-    err = stream_connect(c->loop, &c->options.target, c->options.tls, "h2", &client_stream_ops, c,
-                         &c->stream);
+    err = c->never_dials ? KVS_E_CLOSED
+                         : stream_connect(c->loop, &c->options.target, c->options.tls, "h2",
+                                          &client_stream_ops, c, &c->stream);
     if (err != 0) {
         c->stream = NULL;
         (void)snprintf(c->last_error, sizeof c->last_error, "%s", kvs_strerror(err));
@@ -393,6 +398,22 @@ static void client_connect(struct rpc_client *c)
     c->refs++;
     loop_timer_start(&c->connect_timer, c->options.connect_timeout_ms);
     client_set_state(c, RPC_CLIENT_CONNECTING, "");
+}
+
+int rpc_client_use_socket(struct rpc_client *c, int socket)
+{
+    int err = stream_await(c->loop, c->options.target.host, c->options.tls, "h2",
+                           &client_stream_ops, c, &c->stream);
+
+    c->never_dials = true;
+    if (err != 0) {
+        (void)close(socket);
+        return err;
+    }
+    c->refs++;
+    stream_connect_on(c->stream, socket);
+    client_set_state(c, RPC_CLIENT_CONNECTING, "");
+    return 0;
 }
 
 static void client_begin_cb(struct loop_task *t)

@@ -32,6 +32,7 @@ struct rpc_client {
     char last_error[200];
 
     struct stream *stream; /* NULL: not connected, nor trying */
+    bool never_dials;      /* rpc_client_use_socket */
     struct h2_wire wire;
     nghttp2_session_callbacks *callbacks;
     nghttp2_option *option;

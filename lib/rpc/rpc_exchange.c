@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <llhttp.h>
 
@@ -10,7 +11,9 @@
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/view.h"
+#include "loop/handover.h"
 #include "loop/stream_pair.h"
+#include "rpc/rpc_handover.h"
 #include "rpc/rpc_tunnel.h"
 
 enum {
@@ -308,6 +311,60 @@ static int exchange_connect(struct rpc_exchange *e,
     return 0;
 }
 
+static struct rpc_exchange *exchange_new(struct loop *l,
+                                         const struct net_addr *target,
+                                         struct kvs_view request,
+                                         const struct rpc_exchange_ops *ops,
+                                         void *ctx)
+{
+    static const char connect[] = "CONNECT ";
+    struct rpc_exchange *e = kvs_calloc(1, sizeof *e);
+
+    if (e == NULL) {
+        return NULL;
+    }
+    e->ops = ops;
+    e->ctx = ctx;
+    e->target = *target;
+    e->is_connect =
+        request.len >= sizeof connect && memcmp(request.data, connect, sizeof connect - 1) == 0;
+    buf_init(&e->text);
+    arena_init(&e->arena, 0);
+    llhttp_init(&e->parser, HTTP_RESPONSE, &exchange_settings);
+    loop_timer_init(l, &e->dial, exchange_dial_cb);
+    return e;
+}
+
+static void exchange_send(struct rpc_exchange *e, struct kvs_view request)
+{
+    stream_hear_out(e->stream); /* an answer may come before the request has left */
+    loop_timer_start(&e->dial, EXCHANGE_DIAL_MS);
+    if (stream_write(e->stream, request.data, request.len) != 0) {
+        exchange_fail(e, KVS_E_NOMEM, "out of memory");
+    }
+}
+
+struct rpc_exchange *rpc_exchange_start_on(struct loop *l,
+                                           int socket,
+                                           const struct net_addr *target,
+                                           struct tls_context *tls,
+                                           struct kvs_view request,
+                                           const struct rpc_exchange_ops *ops,
+                                           void *ctx)
+{
+    struct rpc_exchange *e = exchange_new(l, target, request, ops, ctx);
+
+    if (e == NULL ||
+        stream_await(l, target->host, tls, "http/1.1", &exchange_stream_ops, e, &e->stream) != 0) {
+        (void)close(socket);
+        kvs_free(e);
+        return NULL;
+    }
+    stream_connect_on(e->stream, socket);
+    exchange_send(e, request);
+    return e;
+}
+
 int rpc_exchange_start_via(struct loop *l,
                            const struct rpc_proxy *proxy,
                            const struct net_addr *target,
@@ -318,33 +375,19 @@ int rpc_exchange_start_via(struct loop *l,
                            void *ctx,
                            struct rpc_exchange **ret_exchange)
 {
-    static const char connect[] = "CONNECT ";
-    struct rpc_exchange *e = kvs_calloc(1, sizeof *e);
+    struct rpc_exchange *e = exchange_new(l, target, request, ops, ctx);
     int err;
 
     if (e == NULL) {
         return KVS_E_NOMEM;
     }
-    e->ops = ops;
-    e->ctx = ctx;
-    e->target = *target;
     e->is_head = is_head;
-    e->is_connect =
-        request.len >= sizeof connect && memcmp(request.data, connect, sizeof connect - 1) == 0;
-    buf_init(&e->text);
-    arena_init(&e->arena, 0);
-    llhttp_init(&e->parser, HTTP_RESPONSE, &exchange_settings);
-    loop_timer_init(l, &e->dial, exchange_dial_cb);
     err = exchange_connect(e, l, proxy, tls);
     if (err != 0) {
         kvs_free(e);
         return err;
     }
-    stream_hear_out(e->stream); /* an answer may come before the request has left */
-    loop_timer_start(&e->dial, EXCHANGE_DIAL_MS);
-    if (stream_write(e->stream, request.data, request.len) != 0) {
-        exchange_fail(e, KVS_E_NOMEM, "out of memory");
-    }
+    exchange_send(e, request);
     *ret_exchange = e;
     return 0;
 }

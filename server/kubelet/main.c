@@ -9,6 +9,7 @@
 #include "flags/flags.h"
 #include "host.h"
 #include "kube/node/kubelet/driver/kubelet.h"
+#include "kube/node/kubelet/driver/parser/parser.h"
 #include "loop/tls_fork.h"
 #include "provider_files.h"
 #include "settings.h"
@@ -295,6 +296,7 @@ run_with_children(struct kubelet_options *o, struct named_files *files, struct k
 {
     const struct process_flags *flags = &o->settings.process;
     struct unprivileged ports = {0};
+    struct unprivileged parser = {0};
     int err = host_prepare(&o->settings, e);
     int status;
 
@@ -302,10 +304,14 @@ run_with_children(struct kubelet_options *o, struct named_files *files, struct k
     err = err != 0
               ? err
               : unprivileged_start(&ports, "kubelet-ports", unprivileged_serve_ports, flags, e);
+    err = err != 0 ? err
+                   : unprivileged_start(&parser, "kubelet-parser", kubelet_parser_serve, flags, e);
     err = err != 0 ? err : tls_after_fork(e);
     o->ports_socket = ports.socket;
+    o->parser_socket = parser.socket;
     status = err != 0 ? 1 : run_node(o, files, e);
     unprivileged_stop(&ports);
+    unprivileged_stop(&parser);
     return status;
 }
 

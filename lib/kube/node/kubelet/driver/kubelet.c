@@ -22,6 +22,7 @@
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/node/watchdog.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
+#include "kube/node/kubelet/driver/parser/parser.h"
 
 enum { END_MAX_MS = 2000 };
 
@@ -114,6 +115,7 @@ static void kubelet_stop(struct kubelet *k)
     identity_close(k);
     serve_close(k);
     handlers_close(k);
+    kubelet_parser_close(k);
     children_close(k);
     rotation_close(k);
     images_close(k);
@@ -317,6 +319,7 @@ static int kubelet_start_serving(struct kubelet *k, struct kvs_error *error)
 {
     int err = kubelet_connect(k, error);
 
+    kubelet_parser_open(k);
     err = err == 0 ? serve_open(k, error) : err;
     err = err == 0 ? kubelet_start(k, error) : err;
     err = err == 0 ? devices_listen(k) : err;

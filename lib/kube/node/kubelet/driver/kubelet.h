@@ -40,6 +40,7 @@ struct kubelet;
 struct cpus;
 struct devices;
 struct dra;
+struct kubelet_parser;
 struct logind;
 struct nfs_mounting;
 struct prober;
@@ -47,7 +48,6 @@ struct resize;
 struct rpc_front;
 struct serve_credentials;
 struct static_pod;
-struct tls_context;
 
 /* --- api.c: requests to the API server -------------------------------------------------------- */
 
@@ -309,11 +309,20 @@ KVS_MUST_USE int mounts_configure(struct pod *p,
 
 /* --- message.c -------------------------------------------------------------------------------- */
 
+/* `output` is the end of the container's log, if its termination message needs that. */
+typedef void message_status_fn(void *ctx, const struct cri_result *result, struct kvs_view output);
+
+/* Asks the runtime for a container's status. The caller holds the pod and keeps `id` until `done`.
+ */
+void message_fetch_status(
+    struct pod *p, int container, const char *id, message_status_fn *done, void *ctx);
+
 /* Appends the runtime's message about a container's exit, and the container's termination
  * message. */
 void message_read(const struct pod *p,
                   int container,
                   const Cri__ContainerStatus *c,
+                  struct kvs_view output,
                   struct buf *to);
 
 /* --- cgroups.c: resource limits --------------------------------------------------------------- */
@@ -617,7 +626,7 @@ struct kubelet {
     unsigned n_removing;               /* those that delete pod files */
     unsigned n_removed;                /* counter for unique names */
     struct relay_set relays;           /* exec, attach and port-forward streams */
-    struct tls_context *probe_tls;     /* accepts any certificate */
+    struct kubelet_parser *parser;
     struct node_state node;
     struct identity_state identity;
     struct runtime_state runtime;

@@ -127,6 +127,7 @@ struct kubelet_options {
     bool version;
     unsigned poll_factor; /* a simulator polls this many times less often; no flag sets it */
     int ports_socket;     /* to the child of rpc/front.h; borrowed */
+    int parser_socket;    /* to that of parser/parser.h; likewise */
     struct kubelet_settings settings;
     /* Appends the body of /configz. KVS_E_NOMEM. */
     int (*write_settings)(const struct kubelet_settings *s, struct buf *to);

@@ -5,7 +5,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/pods/handlers_int.h"
 
-static void http_send(struct handler *t);
+enum { REDIRECTS_MAX = 10 }; /* the child stops earlier by itself */
 
 static void http_fail(struct handler *t, struct kvs_view why)
 {
@@ -16,16 +16,6 @@ static void http_fail(struct handler *t, struct kvs_view why)
     handler_set_result(t, KUBELET_PROBE_FAILED, "%.*s", PRINT_VIEW(buf_view(&text)));
 }
 
-static struct kvs_view location_of(const struct rpc_http_field *fields, size_t n_fields)
-{
-    for (size_t i = 0; i < n_fields; i++) {
-        if (strcmp(fields[i].name, "location") == 0) {
-            return view_str(fields[i].value);
-        }
-    }
-    return view_make(NULL, 0);
-}
-
 /* A hook succeeds with any status code. */
 static void http_judge(struct handler *t, unsigned status)
 {
@@ -33,51 +23,10 @@ static void http_judge(struct handler *t, unsigned status)
         handler_set_result(t, KUBELET_PROBE_OK, "%s", "");
     } else if (status >= 300 && status < 400) {
         handler_set_result(t, KUBELET_PROBE_WARNING, "Probe terminated redirects, Response body: ");
-        t->warns = true;
     } else {
         handler_set_result(t, KUBELET_PROBE_FAILED, "HTTP probe failed with statuscode: %u",
                            status);
     }
-}
-
-static void
-http_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, size_t n_fields)
-{
-    struct handler *t = ctx;
-    BUF(why);
-
-    switch (kubelet_http_get_redirect(&t->get, status, location_of(fields, n_fields), &why)) {
-    case KUBELET_REDIRECT_FOLLOWED:
-        t->redirected = true;
-        break;
-    case KUBELET_REDIRECT_FAILED:
-        http_fail(t, buf_view(&why));
-        break;
-    case KUBELET_REDIRECT_NONE:
-        http_judge(t, status);
-        break;
-    }
-    if (!t->warns) {
-        rpc_exchange_close(t->exchange);
-    }
-}
-
-static void http_on_data(void *ctx, struct kvs_view data)
-{
-    struct handler *t = ctx;
-    size_t len = strlen(t->output);
-
-    (void)snprintf(t->output + len, sizeof t->output - len, "%.*s", PRINT_VIEW(data));
-    if (len + data.len >= sizeof t->output) {
-        rpc_exchange_close(t->exchange);
-    }
-}
-
-/* How different OpenSSL versions report a plain-text response to a handshake. */
-static bool is_plain_http(int err, const char *text)
-{
-    return err == KVS_E_TLS && (strstr(text, "wrong version number") != NULL ||
-                                strstr(text, "packet length too long") != NULL);
 }
 
 static void http_tell_fallback(struct handler *t)
@@ -92,63 +41,100 @@ static void http_tell_fallback(struct handler *t)
     pod_event(t->pod, KUBELET_WHOLE_POD, true, "LifecycleHTTPFallback", text);
 }
 
-static void http_on_end(void *ctx, int err, const char *text)
+static void http_send(struct handler *t)
 {
-    struct handler *t = ctx;
-    const char *why = text != NULL ? text : "";
-    bool stopping = t->pod->kubelet->stopping;
+    struct kubelet_http_get flat = t->get;
+    BUF(why);
 
-    t->exchange = NULL;
-    if (is_plain_http(err, why)) {
-        why = "http: server gave HTTP response to HTTPS client";
-        if (t->is_hook && !t->get.fell_back) { /* hooks once ignored their scheme */
-            t->get.tls = false;
-            t->get.fell_back = true;
-            t->redirected = true;
-        }
+    parse_job_stop(t->pod->kubelet, &t->job);
+    t->address.port = t->get.port;
+    buf_init(&flat.target);
+    buf_clear(&t->request);
+    buf_append(&t->request, &flat, sizeof flat);
+    buf_append_view(&t->request, buf_view(&t->get.target));
+    if (kubelet_http_get_write(&t->get, handler_action(t, "httpGet"), &t->request, &why)) {
+        handler_dial(t);
+    } else {
+        http_fail(t, buf_view(&why));
+        handler_finish(t);
     }
-    if (t->redirected && !t->over && !stopping) {
-        t->redirected = false;
+}
+
+/* True if the answer calls for another request. The child cannot change its host. */
+static bool http_prepare_next(struct kubelet_http_get *g, const struct channel_message *m)
+{
+    if (m->type == PARSED_NO_TLS && g->is_hook &&
+        !g->fell_back) { /* hooks once ignored their scheme */
+        g->tls = false;
+        g->fell_back = true;
+        return true;
+    }
+    if (m->type != PARSED_REDIRECT || ++g->redirects > REDIRECTS_MAX) {
+        return false;
+    }
+    g->port = (uint16_t)m->number;
+    g->tls = (m->number & PARSED_TLS_BIT) != 0;
+    g->left_host = (m->number & PARSED_LEFT_HOST_BIT) != 0;
+    buf_clear(&g->target);
+    buf_append_view(&g->target, m->bytes);
+    return true;
+}
+
+static void http_on_answer(struct parse_job *job, const struct channel_message *m)
+{
+    struct handler *t = container_of(job, struct handler, job);
+    size_t len = strlen(t->output);
+    bool wants_body = false;
+
+    if (http_prepare_next(&t->get, m)) {
         http_send(t);
         return;
     }
-    http_fail(t, view_str(why));
-    if (t->get.fell_back && t->answer == KUBELET_PROBE_OK && !stopping) {
+    if (m->type == PARSED_STATUS) {
+        http_judge(t, m->number);
+        wants_body = t->answer == KUBELET_PROBE_WARNING;
+    } else if (m->type == PARSED_DATA) {
+        (void)snprintf(t->output + len, sizeof t->output - len, "%.*s", PRINT_VIEW(m->bytes));
+        wants_body = m->number == PARSED_GOES_ON && len + m->bytes.len < sizeof t->output;
+    } else if (m->type == PARSED_NO_TLS) {
+        http_fail(t, view_str("http: server gave HTTP response to HTTPS client"));
+    } else {
+        http_fail(t, m->bytes);
+    }
+    if (wants_body) {
+        handler_ask(t, (struct channel_message){.type = PARSE_MORE}, -1);
+        return;
+    }
+    if (t->get.fell_back && t->answer == KUBELET_PROBE_OK) {
         http_tell_fallback(t);
     }
     handler_finish(t);
 }
 
-static const struct rpc_exchange_ops http_ops = {
-    .on_head = http_on_head, .on_data = http_on_data, .on_end = http_on_end};
-
-static void http_send(struct handler *t)
+static void http_ask(struct handler *t, int socket)
 {
-    struct kubelet *k = t->pod->kubelet;
-    BUF(request);
-    BUF(why);
+    handler_ask(
+        t,
+        (struct channel_message){PARSE_HTTP, (uint32_t)t->get.target.len, 0, buf_view(&t->request)},
+        socket);
+}
 
-    t->address.port = t->get.port;
-    if (!kubelet_http_get_write(&t->get, handler_action(t, "httpGet"), &request, &why)) {
-        http_fail(t, buf_view(&why));
-        handler_finish(t);
-    } else if (rpc_exchange_start(k->loop, &t->address, t->get.tls ? k->probe_tls : NULL,
-                                  buf_view(&request), false, &http_ops, t, &t->exchange) != 0) {
-        handler_set_result(t, KUBELET_PROBE_BROKEN, "the request could not be made");
-        handler_finish(t);
-    }
+static void http_give_up(struct handler *t, const char *why)
+{
+    http_fail(
+        t, view_str(
+               why != NULL
+                   ? why
+                   : "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"));
 }
 
 void try_http(struct handler *t)
 {
+    static const struct handler_protocol http = {http_ask, http_give_up};
+
+    t->protocol = &http;
+    t->job.on_answer = http_on_answer;
     kubelet_http_get_init(&t->get, handler_action(t, "httpGet"), t->address.host, t->address.port,
                           t->is_hook);
     http_send(t);
-}
-
-void try_http_time_out(struct handler *t)
-{
-    http_fail(t, VIEW_LITERAL(
-                     "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"));
-    rpc_exchange_cut(t->exchange, "timeout");
 }

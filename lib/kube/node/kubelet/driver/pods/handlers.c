@@ -1,19 +1,20 @@
 /* Runs the actions of probes and lifecycle hooks: a command in the container, or a network
  * request. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
-#include "base/pb_wire.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/pods/handlers_int.h"
-#include "loop/stream.h"
+#include "loop/handover.h"
 
-enum { SERVING = 1 };
+enum { SERVING = 1, DIAL_MS = 30000 };
 
 yyjson_mut_val *handler_action(const struct handler *t, const char *kind)
 {
@@ -30,7 +31,7 @@ static void handler_end(struct loop_task *task)
     struct handler *t = container_of(task, struct handler, end);
     struct pod *p = t->pod;
 
-    rpc_client_free(t->client);
+    buf_fini(&t->request);
     kubelet_http_get_fini(&t->get);
     t->done(t->ctx, t->answer, t->output);
     pod_release(p);
@@ -59,6 +60,7 @@ void handler_finish(struct handler *t)
     kvs_assert(!list_empty(&t->node));
     list_remove(&t->node);
     loop_timer_stop(&t->timeout);
+    parse_job_stop(t->pod->kubelet, &t->job);
     loop_task_init(&t->end, handler_end);
     loop_task_post(t->pod->kubelet->loop, &t->end);
 }
@@ -68,14 +70,19 @@ static void handler_timeout(struct loop_timer *timer)
     struct handler *t = container_of(timer, struct handler, timeout);
     char address[NET_TEXT_MAX];
 
-    if (t->exchange != NULL) {
-        try_http_time_out(t);
+    if (t->job.waits && kubelet_parser_is_stuck(t->pod->kubelet)) {
+        handler_set_result(t, KUBELET_PROBE_BROKEN, PARSER_UNAVAILABLE);
+    } else if (t->protocol != NULL) {
+        t->protocol->fail(t, NULL);
     } else if (t->stream != NULL) {
         handler_set_result(t, KUBELET_PROBE_FAILED, "dial tcp %s: i/o timeout",
                            net_addr_text(&t->address, address));
-        stream_close(t->stream);
     } else {
         handler_set_result(t, KUBELET_PROBE_OK, "%s", ""); /* a sleep action has ended */
+    }
+    if (t->stream != NULL) {
+        stream_close(t->stream);
+    } else {
         handler_finish(t);
     }
 }
@@ -268,47 +275,119 @@ static int try_tcp(struct handler *t)
     return stream_connect(t->pod->kubelet->loop, &t->address, NULL, NULL, &tcp_ops, t, &t->stream);
 }
 
+/* --- connections for the parser's process ----------------------------------------------------- */
+
+static void dial_on_open(void *ctx)
+{
+    struct handler *t = ctx;
+
+    t->socket = stream_give_up(t->stream);
+    if (t->socket < 0) {
+        handler_set_result(t, KUBELET_PROBE_BROKEN, "%s", strerror(errno));
+    }
+}
+
+static void dial_on_close(void *ctx, int err, const char *text)
+{
+    struct handler *t = ctx;
+
+    (void)err;
+    t->stream = NULL;
+    loop_timer_stop(&t->dial);
+    if (t->socket >= 0 && !t->over) {
+        t->protocol->ask(t, t->socket);
+        return;
+    }
+    if (t->socket >= 0) {
+        (void)close(t->socket);
+    }
+    t->protocol->fail(t, text);
+    handler_finish(t);
+}
+
+static void dial_time_out(struct loop_timer *timer)
+{
+    struct handler *t = container_of(timer, struct handler, dial);
+    char address[NET_TEXT_MAX];
+    char why[NET_TEXT_MAX + 32];
+
+    (void)snprintf(why, sizeof why, "dial tcp %s: i/o timeout",
+                   net_addr_text(&t->address, address));
+    t->protocol->fail(t, why);
+    stream_close(t->stream);
+}
+
+void handler_dial(struct handler *t)
+{
+    static const struct stream_ops ops = {
+        .on_open = dial_on_open, .on_data = tcp_on_data, .on_close = dial_on_close};
+    struct loop *loop = t->pod->kubelet->loop;
+
+    t->socket = -1;
+    if (stream_connect(loop, &t->address, NULL, NULL, &ops, t, &t->stream) != 0) {
+        handler_set_result(t, KUBELET_PROBE_BROKEN, "the request could not be made");
+        handler_finish(t);
+        return;
+    }
+    loop_timer_init(loop, &t->dial, dial_time_out);
+    loop_timer_start(&t->dial, DIAL_MS);
+}
+
+void handler_ask(struct handler *t, struct channel_message question, int socket)
+{
+    if (!parse_job_ask(t->pod->kubelet, &t->job, question, socket)) {
+        handler_set_result(t, KUBELET_PROBE_BROKEN, PARSER_UNAVAILABLE);
+        handler_finish(t);
+    }
+}
+
 /* --- gRPC: grpc.health.v1.Health -------------------------------------------------------------- */
 
-static void grpc_done(struct rpc_client_call *call,
-                      enum rpc_status status,
-                      const char *text,
-                      struct kvs_view response)
+static void grpc_set_error(struct handler *t, enum rpc_status status, struct kvs_view text)
 {
-    struct handler *t = container_of(call, struct handler, call);
-    static const char *const states[] = {"UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"};
-    const uint8_t *at = response.data;
-    bool has_state = response.len >= 2 && at[0] == 1 << 3 && at[1] < ARRAY_LEN(states);
-    uint8_t state = has_state ? at[1] : 0;
+    handler_set_result(t, KUBELET_PROBE_FAILED,
+                       "error: health rpc probe failed: rpc error: code = %s desc = %.*s",
+                       rpc_status_name(status), PRINT_VIEW(text));
+}
 
-    if (status != RPC_OK) {
-        handler_set_result(t, KUBELET_PROBE_FAILED,
-                           "error: health rpc probe failed: rpc error: code = %s desc = %s",
-                           rpc_status_name(status), text);
+static void grpc_fail(struct handler *t, const char *why)
+{
+    grpc_set_error(t, why != NULL ? RPC_UNAVAILABLE : RPC_DEADLINE_EXCEEDED,
+                   view_str(why != NULL ? why : "context deadline exceeded"));
+}
+
+static void grpc_on_answer(struct parse_job *job, const struct channel_message *m)
+{
+    static const char *const states[PARSED_GRPC_STATES] = {"UNKNOWN", "SERVING", "NOT_SERVING",
+                                                           "SERVICE_UNKNOWN"};
+    struct handler *t = container_of(job, struct handler, job);
+
+    if (m->type == PARSED_STATUS) {
+        handler_set_result(t, m->number == SERVING ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED,
+                           "service unhealthy (responded with \"%s\")", states[m->number]);
     } else {
-        handler_set_result(t, state == SERVING ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED,
-                           "service unhealthy (responded with \"%s\")", states[state]);
+        grpc_set_error(t,
+                       m->type == PARSED_RPC_ERROR ? (enum rpc_status)m->number : RPC_UNAVAILABLE,
+                       m->bytes);
     }
     handler_finish(t);
 }
 
-static int try_grpc(struct handler *t)
+static void grpc_ask(struct handler *t, int socket)
 {
-    enum { TAG_AND_LENGTH_MAX = 11 };
-    struct rpc_client_options options = {.target = t->address, .wait_for_ready = false};
-    struct kvs_view service = kube_json_get_str(handler_action(t, "grpc"), "service");
-    uint8_t *request = kvs_malloc(service.len + TAG_AND_LENGTH_MAX);
-    int err = rpc_client_new(t->pod->kubelet->loop, &options, &t->client);
+    buf_append(&t->request, &t->address, sizeof t->address);
+    buf_append_view(&t->request, kube_json_get_str(handler_action(t, "grpc"), "service"));
+    handler_ask(t, (struct channel_message){.type = PARSE_GRPC, .bytes = buf_view(&t->request)},
+                socket);
+}
 
-    if (err == 0) {
-        size_t len = service.len > 0 ? (size_t)(pb_put_bytes(request, 1, service) - request) : 0;
+static void try_grpc(struct handler *t)
+{
+    static const struct handler_protocol grpc = {grpc_ask, grpc_fail};
 
-        t->call = (struct rpc_client_call){.on_done = grpc_done};
-        err = rpc_client_unary(t->client, &t->call, "/grpc.health.v1.Health/Check",
-                               view_make(request, len), (unsigned)t->timeout_ms);
-    }
-    kvs_free(request);
-    return err;
+    t->protocol = &grpc;
+    t->job.on_answer = grpc_on_answer;
+    handler_dial(t);
 }
 
 /* --- starting --------------------------------------------------------------------------------- */
@@ -338,7 +417,9 @@ static int handler_begin(struct handler *t)
         return try_tcp(t);
     }
     if (grpc != NULL && find_address(t, grpc)) {
-        return try_grpc(t);
+        loop_timer_start(&t->timeout, (uint64_t)t->timeout_ms);
+        try_grpc(t);
+        return 0;
     }
     handler_set_result(t, KUBELET_PROBE_BROKEN, "Cannot run handler: invalid handler");
     return KVS_E_INVALID;
@@ -398,9 +479,7 @@ void handlers_close(struct kubelet *k)
     {
         struct handler *t = list_entry(it, struct handler, node);
 
-        if (t->client != NULL) {
-            rpc_client_cancel(&t->call);
-        } else if (t->timeout.active) {
+        if (t->timeout.active) {
             loop_timer_stop(&t->timeout);
             handler_timeout(&t->timeout);
         }

@@ -3,11 +3,19 @@
 #define KUBELET_HANDLERS_INT_H
 
 #include "kube/node/kubelet/driver/pods/handlers.h"
-#include "kube/node/kubelet/worker/http_get.h"
-#include "rpc/rpc_client.h"
-#include "rpc/rpc_exchange.h"
+#include "kube/node/kubelet/driver/parser/parser.h"
+#include "loop/stream.h"
 
 enum { HANDLER_OUTPUT_MAX = 1024 };
+
+struct handler;
+
+/* For the actions whose response the parser's process reads. */
+struct handler_protocol {
+    void (*ask)(struct handler *t, int socket); /* with handler_ask */
+    /* Sets the result. `why` NULL: the time is over. */
+    void (*fail)(struct handler *t, const char *why);
+};
 
 struct handler {
     struct list node; /* in kubelet->handlers, until handler_finish */
@@ -25,12 +33,12 @@ struct handler {
     struct loop_timer timeout;
     struct loop_task end;
     struct stream *stream;
-    struct rpc_client *client;
-    struct rpc_client_call call;
-    struct rpc_exchange *exchange;
+    const struct handler_protocol *protocol; /* NULL: it has no such action */
+    struct loop_timer dial;
+    int socket; /* taken from `stream`, until that has closed; else -1 */
+    struct parse_job job;
     struct kubelet_http_get get;
-    bool redirected; /* send `get` again when the exchange ends */
-    bool warns;      /* the result is a warning, and the body is being read */
+    struct buf request;
 };
 
 /* The action `kind` ("exec", "httpGet", ...) in the pod's current object; NULL if the handler has
@@ -46,8 +54,11 @@ void KVS_PRINTF(3, 4) handler_set_result(struct handler *t,
 /* Call once, when no connection is open any more. `done` is called later. */
 void handler_finish(struct handler *t);
 
+/* Connects to `address`, and goes on with `protocol`. Both end with handler_finish if they fail. */
+void handler_dial(struct handler *t);
+void handler_ask(struct handler *t, struct channel_message question, int socket);
+
 /* handler_http.c: sends the request to `address`, and ends with handler_finish. */
 void try_http(struct handler *t);
-void try_http_time_out(struct handler *t);
 
 #endif

@@ -1,33 +1,108 @@
 /* Termination messages. They come from the file at terminationMessagePath or, with
  * FallbackToLogsOnError, from the end of a failed container's log. */
-#include <limits.h>
+#include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#include "base/alloc.h"
+#include "kube/node/kubelet/driver/parser/parser.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
-#include "kube/node/kubelet/pod/log_lines.h"
 
-enum { MESSAGE_MAX = 4096, OUTPUT_MAX = 2048, OUTPUT_LINES = 80, LOG_END_BYTES = 64 * 1024 };
+enum { MESSAGE_MAX = 4096, PARSE_MS = 10000 };
+
+struct inspection {
+    struct pod *pod;
+    int container;
+    const char *id;
+    message_status_fn *done;
+    void *ctx;
+    struct parse_job job;
+    struct loop_timer timeout;
+    struct buf output;
+};
 
 static bool wants_output(const struct pod *p, int container, const Cri__ContainerStatus *c)
 {
     struct kvs_view policy =
         kube_json_get_str(pod_container(p, container), "terminationMessagePolicy");
 
-    return c->exit_code != 0 && view_equal_str(policy, "FallbackToLogsOnError");
+    return c->state == CRI_EXITED && c->exit_code != 0 &&
+           view_equal_str(policy, "FallbackToLogsOnError");
 }
 
-static void read_output(const struct pod *p, const char *name, unsigned attempt, struct buf *to)
+static void inspection_end(void *ctx, const struct cri_result *result)
+{
+    struct inspection *i = ctx;
+
+    i->done(i->ctx, result, buf_view(&i->output));
+    buf_fini(&i->output);
+    kvs_free(i);
+}
+
+/* The first status has died with its callback. */
+static void inspection_on_output(struct parse_job *job, const struct channel_message *m)
+{
+    struct inspection *i = container_of(job, struct inspection, job);
+    struct kubelet *k = i->pod->kubelet;
+
+    loop_timer_stop(&i->timeout);
+    parse_job_stop(k, job);
+    if (m->type == PARSED_DATA) {
+        buf_append_view(&i->output, m->bytes);
+    } else {
+        failure_note(k, "FailedTerminationMessage", i->id, PARSER_UNAVAILABLE);
+    }
+    runtime_call(k, CRI_CONTAINER_STATUS, CRI_CONTAINER(i->id), inspection_end, i);
+}
+
+static void inspection_time_out(struct loop_timer *t)
+{
+    inspection_on_output(&container_of(t, struct inspection, timeout)->job,
+                         &(struct channel_message){.type = PARSED_FAILED});
+}
+
+/* -1 if there is nothing to read. */
+static int open_log(const struct pod *p, int container, unsigned attempt)
 {
     char path[PATH_BYTES];
-    char real[PATH_MAX]; /* with Docker, the log is a symbolic link */
-    BUF(log);
+    struct stat info;
 
-    rotation_path(p, name, attempt, path);
-    if (realpath(path, real) != NULL && folder_read_end(real, LOG_END_BYTES, &log)) {
-        kubelet_log_lines_last(buf_view(&log), OUTPUT_LINES, OUTPUT_MAX, to);
+    rotation_path(p, p->worker->containers[container].name, attempt, path);
+    return stat(path, &info) == 0 && S_ISREG(info.st_mode) && info.st_size > 0
+               ? open(path, O_RDONLY | O_CLOEXEC)
+               : -1;
+}
+
+static void inspection_on_status(void *ctx, const struct cri_result *result)
+{
+    struct inspection *i = ctx;
+    const Cri__ContainerStatusResponse *answer = result->answer;
+    int fd = answer != NULL && wants_output(i->pod, i->container, answer->status)
+                 ? open_log(i->pod, i->container, answer->status->metadata->attempt)
+                 : -1;
+
+    if (fd >= 0 && parse_job_ask(i->pod->kubelet, &i->job,
+                                 (struct channel_message){.type = PARSE_LOG_END}, fd)) {
+        loop_timer_start(&i->timeout, PARSE_MS);
+    } else {
+        inspection_end(i, result);
     }
+}
+
+void message_fetch_status(
+    struct pod *p, int container, const char *id, message_status_fn *done, void *ctx)
+{
+    struct inspection *i = kvs_malloc(sizeof *i);
+
+    *i = (struct inspection){.pod = p,
+                             .container = container,
+                             .id = id,
+                             .done = done,
+                             .ctx = ctx,
+                             .job.on_answer = inspection_on_output};
+    loop_timer_init(p->kubelet->loop, &i->timeout, inspection_time_out);
+    runtime_call(p->kubelet, CRI_CONTAINER_STATUS, CRI_CONTAINER(id), inspection_on_status, i);
 }
 
 /* Kubernetes' kubelet gives the file a random name, which only the runtime's list of mounts
@@ -50,7 +125,11 @@ static void find_file(const struct pod *p,
     folder_path(p, path, "/containers/%s/%u", name, c->metadata->attempt);
 }
 
-void message_read(const struct pod *p, int container, const Cri__ContainerStatus *c, struct buf *to)
+void message_read(const struct pod *p,
+                  int container,
+                  const Cri__ContainerStatus *c,
+                  struct kvs_view output,
+                  struct buf *to)
 {
     const char *name = p->worker->containers[container].name;
     const char *reason = cri_text(c->message);
@@ -59,8 +138,8 @@ void message_read(const struct pod *p, int container, const Cri__ContainerStatus
 
     find_file(p, name, c, path);
     (void)folder_read_end(path, MESSAGE_MAX, &own);
-    if (own.len == 0 && wants_output(p, container, c)) {
-        read_output(p, name, c->metadata->attempt, &own);
+    if (own.len == 0) {
+        buf_append_view(&own, output);
     }
     for (size_t i = 0; i < own.len; i++) {
         if (own.data[i] == 0) {

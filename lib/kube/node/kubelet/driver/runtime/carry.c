@@ -452,8 +452,11 @@ static enum kubelet_state state_of(Cri__ContainerState state)
 }
 
 /* The result borrows from `c` and from `message`, which receives the termination message. */
-static struct kubelet_seen
-seen_of(const struct pod *p, int container, const Cri__ContainerStatus *c, struct buf *message)
+static struct kubelet_seen seen_of(const struct pod *p,
+                                   int container,
+                                   const Cri__ContainerStatus *c,
+                                   struct kvs_view output,
+                                   struct buf *message)
 {
     struct kubelet_seen seen = {
         .id = c->id,
@@ -469,7 +472,7 @@ seen_of(const struct pod *p, int container, const Cri__ContainerStatus *c, struc
         .outdated = cri_is_outdated(CRI_PAIRS(c, annotations), pod_container(p, container))};
 
     if (seen.state == KUBELET_EXITED) {
-        message_read(p, container, c, message);
+        message_read(p, container, c, output, message);
         buf_append_u8(message, 0);
         seen.message = (const char *)message->data;
     }
@@ -507,13 +510,13 @@ static const char *write_user(const Cri__LinuxContainerUser *user, struct buf *t
     return (const char *)to->data;
 }
 
-static void see(struct pod *p, int container, const Cri__ContainerStatus *c)
+static void see(struct pod *p, int container, const Cri__ContainerStatus *c, struct kvs_view output)
 {
     struct kubelet_seen seen;
     BUF(message);
     BUF(user);
 
-    seen = seen_of(p, container, c, &message);
+    seen = seen_of(p, container, c, output, &message);
     seen.user = write_user(c->user->linux, &user);
     log_info(p->kubelet->log, "state of a container", LOG_STR("pod", p->worker->name),
              LOG_STR("container", p->worker->containers[container].name), LOG_STR("id", c->id),
@@ -523,7 +526,7 @@ static void see(struct pod *p, int container, const Cri__ContainerStatus *c)
 }
 
 /* The container was started or stopped. The worker gets its new status along with the answer. */
-static void container_known(void *ctx, const struct cri_result *result)
+static void container_known(void *ctx, const struct cri_result *result, struct kvs_view output)
 {
     struct work *w = ctx;
     struct pod *p = w->pod;
@@ -532,20 +535,20 @@ static void container_known(void *ctx, const struct cri_result *result)
     const Cri__ContainerStatusResponse *status = result->answer;
 
     if (!starts && status != NULL) {
-        see(p, container, status->status);
+        see(p, container, status->status, output);
     }
     pod_hold(p); /* the pod must outlive the answer */
     work_end(w, &(struct kubelet_answer){.ok = true});
     pod_release(p);
     if (starts && status != NULL && !p->kubelet->stopping) {
-        see(p, container, status->status);
+        see(p, container, status->status, output);
     }
     pod_step(p);
 }
 
 static void work_inspect(struct work *w)
 {
-    runtime_call(kubelet_of(w), CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), container_known, w);
+    message_fetch_status(w->pod, w->container, w->id, container_known, w);
 }
 
 static void container_changed(void *ctx, const struct cri_result *result)
@@ -642,17 +645,17 @@ static void pre_stop_done(void *ctx, enum kubelet_probe_answer answer, const cha
     work_end(w, &(struct kubelet_answer){.ok = true});
 }
 
-static void container_inspected(void *ctx, const struct cri_result *result);
+static void container_inspected(void *ctx, const struct cri_result *result, struct kvs_view output);
 
 static void container_halted(void *ctx, const struct cri_result *result)
 {
     struct work *w = ctx;
 
     (void)result;
-    runtime_call(kubelet_of(w), CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), container_inspected, w);
+    message_fetch_status(w->pod, w->container, w->id, container_inspected, w);
 }
 
-static void container_inspected(void *ctx, const struct cri_result *result)
+static void container_inspected(void *ctx, const struct cri_result *result, struct kvs_view output)
 {
     struct work *w = ctx;
     struct pod *p = w->pod;
@@ -667,7 +670,7 @@ static void container_inspected(void *ctx, const struct cri_result *result)
     }
     pod_release(p);
     if (status != NULL && !p->kubelet->stopping) {
-        see(p, w->container, status->status);
+        see(p, w->container, status->status, output);
     }
     kvs_free(w->id);
     kvs_free(w);
@@ -688,7 +691,7 @@ void carry_inspect(struct pod *p, int container, const char *id)
     w->container = container;
     w->id = kvs_strdup(id);
     pod_hold(p);
-    runtime_call(p->kubelet, CRI_CONTAINER_STATUS, CRI_CONTAINER(id), container_inspected, w);
+    message_fetch_status(w->pod, w->container, w->id, container_inspected, w);
 }
 
 /* --- volumes ---------------------------------------------------------------------------------- */

@@ -1,5 +1,5 @@
-/* Serves a container's log from the runtime's files. With follow, the file is polled several times
- * a second until the container exits. */
+/* Serves a container's log from the runtime's files, which the parser's process reads. With follow,
+ * the file is polled several times a second until the container exits. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -11,18 +11,19 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/node/kubelet/pod/log_lines.h"
+#include "kube/node/kubelet/driver/parser/parser.h"
 #include "kube/node/kubelet/driver/server/serve.h"
 
-enum { PIECE_BYTES = 64 * 1024, FOLLOW_MS = 100, QUIET_MS = 1000 };
+enum { FOLLOW_MS = 100, QUIET_MS = 1000 };
 
 struct reader {
     struct kubelet *kubelet;
     struct rpc_call *call;
-    struct kubelet_log_lines lines;
+    struct parse_job job;
     struct loop_timer timer;
-    int fd;
+    ino_t inode; /* of the file that is being read */
     bool follows;
+    bool ran;         /* the container, before the last read */
     bool rotated;     /* the open file was renamed, and a new one exists */
     uint64_t read_ms; /* time of the last read that returned data */
     bool ended;
@@ -90,10 +91,7 @@ static unsigned attempt_of(const struct kubelet_container *c, int run)
 static void reader_free(struct reader *r)
 {
     loop_timer_stop(&r->timer);
-    kubelet_log_lines_fini(&r->lines);
-    if (r->fd >= 0) {
-        (void)close(r->fd);
-    }
+    parse_job_stop(r->kubelet, &r->job);
     kvs_free(r);
 }
 
@@ -111,60 +109,66 @@ static bool container_runs(const struct reader *r)
     return false;
 }
 
-/* Call at the end of a file. True if the next file was opened. After a rotation the runtime may
- * still write to the old file, so that must be idle for a while first. */
-static bool reader_moves_on(struct reader *r)
+/* Returns the descriptor, or -1 with errno. */
+static int reader_open_file(struct reader *r)
 {
-    struct stat open_file;
-    struct stat named;
-    int fd;
+    int fd = open(r->path, O_RDONLY | O_CLOEXEC);
+    struct stat info;
 
-    r->rotated = r->follows && fstat(r->fd, &open_file) == 0 && stat(r->path, &named) == 0 &&
-                 open_file.st_ino != named.st_ino;
-    if (!r->rotated || loop_now_ms(r->kubelet->loop) - r->read_ms < QUIET_MS) {
-        return false;
+    if (fd >= 0 && fstat(fd, &info) == 0) {
+        r->inode = info.st_ino;
     }
-    fd = open(r->path, O_RDONLY | O_CLOEXEC);
-    r->rotated = false;
-    if (fd < 0) {
-        return false;
-    }
-    (void)close(r->fd);
-    r->fd = fd;
-    return true;
+    return fd;
 }
 
-/* Sends lines until the queue is full; on_writable resumes. */
+/* Call at the end of a file. Returns the next file, or -1. After a rotation the runtime may
+ * still write to the old file, so that must be idle for a while first. */
+static int reader_open_next(struct reader *r)
+{
+    struct stat named;
+
+    r->rotated = r->follows && stat(r->path, &named) == 0 && r->inode != named.st_ino;
+    if (!r->rotated || loop_now_ms(r->kubelet->loop) - r->read_ms < QUIET_MS) {
+        return -1;
+    }
+    r->rotated = false;
+    return reader_open_file(r);
+}
+
+static bool
+reader_ask(struct reader *r, enum parse_question question, struct kvs_view bytes, int fd)
+{
+    r->ran = r->follows && container_runs(r); /* before reading, so no output is lost */
+    return parse_job_ask(r->kubelet, &r->job,
+                         (struct channel_message){.type = question, .bytes = bytes}, fd);
+}
+
+/* While the queue is full, on_writable resumes. */
 static void reader_go_on(struct reader *r)
 {
-    static uint8_t piece[PIECE_BYTES];
-    bool runs = r->follows && container_runs(r); /* before reading, so no output is lost */
-    bool more = true;
-    ssize_t n = 1;
-
-    if (r->ended) {
-        return;
+    if (!r->ended && !r->job.waits && !rpc_queue_is_full(r->call)) {
+        (void)reader_ask(r, PARSE_MORE, view_str(""), -1);
     }
-    while (more && n > 0 && !rpc_queue_is_full(r->call)) {
-        BUF(out);
+}
 
-        n = read(r->fd, piece, sizeof piece);
-        if (n > 0) {
-            r->read_ms = loop_now_ms(r->kubelet->loop);
-        } else if (reader_moves_on(r)) {
-            n = 1;
-            continue;
-        }
-        more = n <= 0 || kubelet_log_lines_feed(&r->lines, view_make(piece, (size_t)n), &out);
-        if (out.len > 0 && rpc_http_write(r->call, buf_view(&out)) != 0) {
-            more = false;
-        }
-    }
-    if (!more || (n <= 0 && !runs && !r->rotated)) {
+static void reader_on_answer(struct parse_job *job, const struct channel_message *m)
+{
+    struct reader *r = container_of(job, struct reader, job);
+    int next;
+
+    if (m->type != PARSED_DATA || (m->bytes.len > 0 && rpc_http_write(r->call, m->bytes) != 0)) {
+        r->ended = true;
+        rpc_fail(r->call, RPC_INTERNAL, "the log cannot be sent");
+    } else if (m->number == PARSED_GOES_ON) {
+        r->read_ms = loop_now_ms(r->kubelet->loop);
+        reader_go_on(r);
+    } else if (m->number == PARSED_FILE_ENDS && (next = reader_open_next(r)) >= 0) {
+        (void)reader_ask(r, PARSE_MORE, view_str(""), next);
+    } else if (m->number == PARSED_FILE_ENDS && (r->ran || r->rotated)) {
+        loop_timer_start(&r->timer, FOLLOW_MS);
+    } else {
         r->ended = true;
         rpc_http_end(r->call); /* on_closed frees */
-    } else if (n <= 0) {
-        loop_timer_start(&r->timer, FOLLOW_MS);
     }
 }
 
@@ -186,27 +190,6 @@ static void reader_on_closed(struct rpc_call *call, bool canceled)
 
 static const struct rpc_stream_ops reader_ops = {.on_writable = reader_on_writable,
                                                  .on_closed = reader_on_closed};
-
-/* Seeks to the start of the last `lines` lines. */
-static void reader_seek(struct reader *r, int64_t lines)
-{
-    static uint8_t piece[PIECE_BYTES];
-    off_t end = lseek(r->fd, 0, SEEK_END);
-    off_t at = end;
-    int64_t from = -1;
-
-    while (lines > 0 && from < 0 && at > 0) {
-        size_t len = at < PIECE_BYTES ? (size_t)at : PIECE_BYTES;
-        bool is_last = at == end;
-
-        at -= (off_t)len;
-        if (pread(r->fd, piece, len, at) != (ssize_t)len) {
-            break;
-        }
-        from = kubelet_log_lines_from_end(view_make(piece, len), is_last, &lines);
-    }
-    (void)lseek(r->fd, at + (from > 0 ? from : 0), SEEK_SET);
-}
 
 /* --- requests --------------------------------------------------------------------------------- */
 
@@ -231,35 +214,33 @@ static bool option_number(const struct serve_request *r, const char *name, int64
 
 /* Parses the query. False if it is invalid. */
 static bool
-reader_configure(struct reader *r, const struct serve_request *request, int64_t *ret_lines)
+reader_configure(struct reader *r, const struct serve_request *request, struct parse_log *wanted)
 {
     const char *time = serve_option(request, "sinceTime");
     int64_t since_s = -1;
     bool ok;
 
     r->follows = is_on(serve_option(request, "follow"));
-    r->lines.timestamps = is_on(serve_option(request, "timestamps"));
-    r->lines.left_bytes = -1;
-    ok = option_number(request, "tailLines", ret_lines) &&
-         option_number(request, "limitBytes", &r->lines.left_bytes) &&
+    wanted->lines.timestamps = is_on(serve_option(request, "timestamps"));
+    wanted->lines.left_bytes = -1;
+    ok = option_number(request, "tailLines", &wanted->last_lines) &&
+         option_number(request, "limitBytes", &wanted->lines.left_bytes) &&
          option_number(request, "sinceSeconds", &since_s) &&
-         (time == NULL || kube_time_parse(view_str(time), &r->lines.since, NULL) == 0);
+         (time == NULL || kube_time_parse(view_str(time), &wanted->lines.since, NULL) == 0);
     if (ok && since_s >= 0) {
-        r->lines.since.seconds = kubelet_now_ms(r->kubelet) / 1000 - since_s;
+        wanted->lines.since.seconds = kubelet_now_ms(r->kubelet) / 1000 - since_s;
     }
     return ok;
 }
 
-static bool
+static int
 reader_open(struct reader *r, const struct pod *p, const char *container, unsigned attempt)
 {
     rotation_path(p, container, attempt, r->path);
-    r->lines.plain = p->process != NULL;
     (void)snprintf(r->namespace, sizeof r->namespace, "%s", p->worker->namespace);
     (void)snprintf(r->pod, sizeof r->pod, "%s", p->worker->name);
     (void)snprintf(r->uid, sizeof r->uid, "%s", p->worker->uid);
-    r->fd = open(r->path, O_RDONLY | O_CLOEXEC);
-    return r->fd >= 0;
+    return reader_open_file(r);
 }
 
 static void serve_run(const struct serve_request *request,
@@ -268,27 +249,27 @@ static void serve_run(const struct serve_request *request,
                       int run)
 {
     struct reader *r = kvs_calloc(1, sizeof *r);
-    int64_t lines = -1;
+    struct parse_log wanted = {.lines.plain = p->process != NULL, .last_lines = -1};
+    int fd;
 
     r->kubelet = request->kubelet;
     r->call = request->call;
-    r->fd = -1;
+    r->job.on_answer = reader_on_answer;
     loop_timer_init(r->kubelet->loop, &r->timer, reader_due);
     (void)snprintf(r->id, sizeof r->id, "%s", cri_text(run == 0 ? c->run.id : c->last.id));
-    if (!reader_configure(r, request, &lines)) {
+    if (!reader_configure(r, request, &wanted)) {
         serve_text(request->call, 422, "{\"message\": \"Invalid request.\"}");
         reader_free(r);
-    } else if (!reader_open(r, p, c->name, attempt_of(c, run))) {
+    } else if ((fd = reader_open(r, p, c->name, attempt_of(c, run))) < 0) {
         serve_text(request->call, 400, "failed to open log file \"%s\": %s", r->path,
                    strerror(errno));
         reader_free(r);
+    } else if (!reader_ask(r, PARSE_LOG, view_make(&wanted, sizeof wanted), fd)) {
+        serve_text(request->call, 503, PARSER_UNAVAILABLE);
+        reader_free(r);
     } else {
-        if (lines >= 0) {
-            reader_seek(r, lines);
-        }
         rpc_call_set_user(r->call, r);
         rpc_http_begin(r->call, 200, "text/plain", NULL, 0, &reader_ops);
-        reader_go_on(r);
     }
 }
 

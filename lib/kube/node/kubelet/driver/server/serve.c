@@ -232,12 +232,6 @@ static void serve_on_lost(void *ctx, const char *why)
     kubelet_lose_child(ctx, "serves the ports", why);
 }
 
-static int serve_open_probe_tls(struct kubelet *k, struct kvs_error *error)
-{
-    return tls_context_new_client(&(struct tls_options){.insecure_skip_verify = true},
-                                  &k->probe_tls, error);
-}
-
 static void serve_no_relays(struct relay_set *set)
 {
     (void)set; /* nobody waits for them to end */
@@ -256,9 +250,6 @@ int serve_open(struct kubelet *k, struct kvs_error *error)
     if (err == 0) {
         err = serve_credentials_open(k, error);
     }
-    if (err == 0) {
-        err = serve_open_probe_tls(k, error);
-    }
     return err != 0 ? err : serve_listen(k, s->address, s->port, 0, error);
 }
 
@@ -268,6 +259,4 @@ void serve_close(struct kubelet *k)
     serve_credentials_close(k);
     rpc_front_close(k->front);
     k->front = NULL;
-    tls_context_free(k->probe_tls);
-    k->probe_tls = NULL;
 }
