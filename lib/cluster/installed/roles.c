@@ -27,6 +27,11 @@ static const struct role {
      "{apiGroups: [certificates.k8s.io], "
      "resources: [certificatesigningrequests/selfproxyclient], verbs: [create]}",
      false},
+    {"keelson:proxy-approver",
+     "{kind: ServiceAccount, namespace: kube-system, name: certificate-controller}", NULL,
+     "{apiGroups: [certificates.k8s.io], resources: [signers], "
+     "resourceNames: [kubernetes.io/kube-apiserver-client], verbs: [approve]}",
+     false},
     /* For our commands. With the endpoints, services also keep working while a node goes back to
      * release 0.3.0. */
     {"keelson:topology", NODES, NULL,

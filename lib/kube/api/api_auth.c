@@ -39,6 +39,7 @@ static int auth_open_authorizer(struct api_auth *a, struct kube_registry *r)
                  .role_bindings = auth_cache(r, rbac, "rolebindings"),
                  .cluster_role_bindings = auth_cache(r, rbac, "clusterrolebindings")},
         .pods = auth_cache(r, "", "pods"),
+        .nodes = auth_cache(r, "", "nodes"),
         .gates = kube_registry_gates(r),
         .slices = auth_cache(r, "resource.k8s.io", "resourceslices"),
         .volumes = auth_cache(r, "", "persistentvolumes"),
