@@ -1,17 +1,16 @@
 #include "tunnel.h"
 
 #include <errno.h>
-#include <grp.h>
-#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/confine.h"
 #include "cluster/installed/nat_device.h"
 #include "loop/heap.h"
 #include "loop/ready.h"
 #include "tunnel_int.h"
 
-enum { NOBODY = 65534, TURN_BYTES = 64 * 1024 };
+enum { TURN_BYTES = 64 * 1024 };
 
 void tunnel_deliver(const struct tunnel *t, struct kvs_view packet)
 {
@@ -45,14 +44,6 @@ static void device_readable(void *ctx)
     }
 }
 
-static bool drop_rights(void)
-{
-    return (setgroups(0, NULL) == 0 && setgid(NOBODY) == 0 && setuid(NOBODY) == 0 &&
-            prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L) == 0 &&
-            prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0) ||
-           fail("cannot change to the user %d: %s", NOBODY, strerror(errno));
-}
-
 bool tunnel_run(void)
 {
     static struct tunnel t;
@@ -64,11 +55,16 @@ bool tunnel_run(void)
         return false;
     }
     kvs_alloc_exit_on_failure();
+    if (!(h.is_server ? tunnel_server_open(&t, &h) : tunnel_worker_open(&t, &h))) {
+        return false;
+    }
+    /* The loop comes later: since libuv 1.45 it would depend on io_uring, which is now denied. */
+    confine_unprivileged("keelson-tunnel", CONFINE_CONNECTS);
     if (loop_new(&t.loop) != 0 || loop_ready_new(t.loop, fd, device_readable, &t, &t.device) != 0) {
         return fail("out of memory");
     }
     t.log = log_new(LOG_INFO, LOG_FORMAT_CONSOLE, NULL, NULL);
-    if ((h.is_server ? tunnel_server_open(&t, &h) : tunnel_worker_open(&t, &h)) && drop_rights()) {
+    if (t.start(&t)) {
         heap_care_start(&heap, t.loop);
         loop_run(t.loop);
     }

@@ -14,6 +14,7 @@ struct tunnel {
     struct loop_ready *device;
     struct tls_context *tls;
     void *end; /* the server's or the worker's state */
+    bool (*start)(struct tunnel *t);
     /* The connection for a packet from the device; NULL drops it. */
     struct tunnel_link *(*route)(void *end, const struct tunnel_range *to);
 };
@@ -46,7 +47,7 @@ void tunnel_link_close(struct tunnel_link *link, const char *reason);
 /* Hands a packet to this machine's kernel. */
 void tunnel_deliver(const struct tunnel *t, struct kvs_view packet);
 
-/* These set `tls`, `end` and `route`. */
+/* These open the files that need root, and set `tls`, `end`, `start` and `route`. */
 bool tunnel_server_open(struct tunnel *t, const struct host *h);
 bool tunnel_worker_open(struct tunnel *t, const struct host *h);
 

@@ -1,9 +1,15 @@
 /* A server's end of the tunnel. It admits the cluster's nodes, passes packets among them and this
  * machine, and tells each what it reaches. It holds only the keys that any node has. */
+#include <errno.h>
+#include <sys/mman.h>
+
 #include "base/alloc.h"
+#include "base/file.h"
 #include "base/must.h"
 #include "cluster/plan/components.h"
 #include "cluster/plan/paths.h"
+#include "cluster/plan/plan.h"
+#include "cluster/script/files.h"
 #include "kube/access/auth/removed.h"
 #include "kube/object/schema/version.h"
 #include "kube/storage/client/reflect.h"
@@ -15,6 +21,7 @@ enum { ANNOUNCE_MS = 100 };
 struct hub {
     struct tunnel *tunnel;
     const char *name;
+    const char *kubeconfig;
     struct tunnel_nodes nodes;
     struct list guests;
     struct loop_timer announce; /* collects a burst of changes */
@@ -270,30 +277,18 @@ static const struct kube_reflect_ops removed_ops = {.reset = ignore,
                                                     .progress = ignore_revision,
                                                     .wake = ignore};
 
-bool tunnel_server_open(struct tunnel *t, const struct host *h)
+/* --- starting --------------------------------------------------------------------------------- */
+
+static bool hub_start(struct tunnel *t)
 {
-    const struct tls_options options = {.cert_file = HOST_PKI "/kubelet.pem",
-                                        .key_file = HOST_PKI "/kubelet.pem",
-                                        .ca_file = HOST_PKI "/cluster-ca.crt",
-                                        .require_peer_cert = true,
-                                        .min_version = TLS_VERSION_1_3};
     const struct net_addr any = {.port = (uint16_t)components[COMPONENT_TUNNEL].port, .tls = true};
     struct kvs_error error = {KVS_E_NOMEM, "out of memory"};
-    struct hub *hub = scratch_alloc(sizeof *hub);
+    struct hub *hub = t->end;
 
-    *hub = (struct hub){
-        .tunnel = t, .name = h->name, .nodes.cluster_ranges = json_str(h->cluster, "podCIDR")};
-    kube_keymap_init(&hub->nodes.by_name);
-    list_init(&hub->guests);
     loop_timer_init(t->loop, &hub->announce, hub_announce);
-    t->end = hub;
-    t->route = hub_route;
-    /* With a pair of its own, the client stops looking at files that it can no longer read. */
-    if (tls_context_new_server(&options, &t->tls, &error) != 0 ||
-        stream_listen(t->loop, &any, t->tls, NULL, hub_accept, hub, &hub->listener, &error) != 0 ||
-        kube_https_open(t->loop, t->log, HOST_NODE_CONF, "keelson-tunnel/" KUBE_VERSION,
-                        &hub->https, &error) != 0 ||
-        kube_https_use_pair(hub->https, HOST_PKI "/node.pem", &error) != 0) {
+    if (stream_listen(t->loop, &any, t->tls, NULL, hub_accept, hub, &hub->listener, &error) != 0 ||
+        kube_https_open(t->loop, t->log, hub->kubeconfig, "keelson-tunnel/" KUBE_VERSION,
+                        &hub->https, &error) != 0) {
         return fail("%s", error.msg);
     }
     listener_set_log(hub->listener, t->log);
@@ -307,4 +302,55 @@ bool tunnel_server_open(struct tunnel *t, const struct host *h)
                            "fieldSelector=metadata.name%3D" KUBE_REMOVED_SECRET, &removed_ops, hub,
                            &hub->removed_watch));
     return true;
+}
+
+/* Returns the path of a kubeconfig for the node that stays readable without any rights. */
+static const char *kubeconfig_in_memory(const struct host *h)
+{
+    struct kvs_view pair = files_read(HOST_PKI "/node.pem");
+    const char *text;
+    int fd;
+
+    if (pair.data == NULL) {
+        (void)fail("cannot read " HOST_PKI "/node.pem: %s", strerror(errno));
+        return NULL;
+    }
+    text = plan_kubeconfig(textf("server: \"https://127.0.0.1:" HOST_BALANCER_PORT
+                                 "\", tls-server-name: %s, "
+                                 "certificate-authority-data: %s",
+                                 plan_server_name(json_decimal(h->cluster, "restores")),
+                                 text_base64(files_read(HOST_PKI "/cluster-ca.crt"))),
+                           textf("client-certificate-data: %s, client-key-data: %s",
+                                 text_base64(pair), text_base64(pair)));
+    fd = memfd_create("kubeconfig", MFD_CLOEXEC);
+    if (fd < 0 || file_write_all(fd, view_str(text)) != 0) {
+        (void)fail("cannot create a kubeconfig in memory: %s", strerror(errno));
+        return NULL;
+    }
+    return textf("/proc/self/fd/%d", fd);
+}
+
+bool tunnel_server_open(struct tunnel *t, const struct host *h)
+{
+    const struct tls_options options = {.cert_file = HOST_PKI "/kubelet.pem",
+                                        .key_file = HOST_PKI "/kubelet.pem",
+                                        .ca_file = HOST_PKI "/cluster-ca.crt",
+                                        .require_peer_cert = true,
+                                        .min_version = TLS_VERSION_1_3};
+    struct kvs_error error = {KVS_E_NOMEM, "out of memory"};
+    struct hub *hub = scratch_alloc(sizeof *hub);
+
+    if (tls_context_new_server(&options, &t->tls, &error) != 0) {
+        return fail("%s", error.msg);
+    }
+    *hub = (struct hub){.tunnel = t,
+                        .name = h->name,
+                        .kubeconfig = kubeconfig_in_memory(h),
+                        .nodes.cluster_ranges = json_str(h->cluster, "podCIDR")};
+    kube_keymap_init(&hub->nodes.by_name);
+    list_init(&hub->guests);
+    t->end = hub;
+    t->start = hub_start;
+    t->route = hub_route;
+    return hub->kubeconfig != NULL;
 }

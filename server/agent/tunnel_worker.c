@@ -43,7 +43,7 @@ static void uplink_report(struct uplink *u, const char *state)
              LOG_STR("state", state));
     memset(u->state, 0, sizeof u->state);
     (void)snprintf(u->state, sizeof u->state, "%s", state);
-    if (pwrite(u->state_fd, u->state, sizeof u->state, 0) < 0) {
+    if (lseek(u->state_fd, 0, SEEK_SET) != 0 || write(u->state_fd, u->state, sizeof u->state) < 0) {
         log_warn(u->tunnel->log, "cannot write to " NAT_STATES, LOG_STR("error", strerror(errno)));
     }
 }
@@ -98,7 +98,7 @@ static struct tunnel_link *uplinks_route(void *end, const struct tunnel_range *t
     return NULL;
 }
 
-static bool uplink_start(struct uplink *u, struct tunnel *t, const char *name, const char *address)
+static bool uplink_init(struct uplink *u, struct tunnel *t, const char *name, const char *address)
 {
     const char *path = textf(NAT_STATES "/%s", name);
 
@@ -108,10 +108,19 @@ static bool uplink_start(struct uplink *u, struct tunnel *t, const char *name, c
         .name = name,
         .address = {.port = (uint16_t)components[COMPONENT_TUNNEL].port, .tls = true}};
     (void)snprintf(u->address.host, sizeof u->address.host, "%s", address);
-    loop_timer_init(t->loop, &u->retry, uplink_connect);
-    loop_timer_start(&u->retry, 1);
     u->state_fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     return u->state_fd >= 0 || fail("cannot write %s: %s", path, strerror(errno));
+}
+
+static bool uplinks_start(struct tunnel *t)
+{
+    struct uplinks *uplinks = t->end;
+
+    for (size_t i = 0; i < uplinks->n; i++) {
+        loop_timer_init(t->loop, &uplinks->all[i].retry, uplink_connect);
+        loop_timer_start(&uplinks->all[i].retry, 1);
+    }
+    return true;
 }
 
 bool tunnel_worker_open(struct tunnel *t, const struct host *h)
@@ -129,10 +138,11 @@ bool tunnel_worker_open(struct tunnel *t, const struct host *h)
 
     uplinks->n = n;
     t->end = uplinks;
+    t->start = uplinks_start;
     t->route = uplinks_route;
     JSON_EACH_KEY(name, servers) {
-        ok = ok && uplink_start(&uplinks->all[at++ % n], t, json_str(name, ""),
-                                json_str(yyjson_mut_obj_iter_get_val(name), ""));
+        ok = ok && uplink_init(&uplinks->all[at++ % n], t, json_str(name, ""),
+                               json_str(yyjson_mut_obj_iter_get_val(name), ""));
     }
     return ok && (tls_context_new_client(&options, &t->tls, &error) == 0 || fail("%s", error.msg));
 }

@@ -79,7 +79,7 @@ def case_short_nat(c: Cluster) -> None:
     eventually(lambda: check_reached(c, worker, server))
     for machine in c.members:
         status = machine.run("cat", f"/proc/{tunnels(machine)[0]}/status")
-        assert re.search(r"^Uid:(\t65534){4}$.*^CapPrm:\t0+$", status, re.M | re.S), status
+        assert re.search(r"^Uid:(\t65534){4}$.*^CapPrm:\t0+$.*^Seccomp:\t2$", status, re.M | re.S), status
     balancer = c.get("/api/v1/namespaces/default/services/web")["status"]["loadBalancer"]
     assert [each["ip"] for each in balancer["ingress"]] == [server.address], balancer
     assert not is_admitted(c, server.run("cat", f"{DATA}/pki/admin.pem"))
