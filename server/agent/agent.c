@@ -14,6 +14,7 @@
 #include "cluster/installed/address.h"
 #include "cluster/installed/backup.h"
 #include "cluster/installed/backup_settings.h"
+#include "cluster/installed/cni_folders.h"
 #include "cluster/installed/families.h"
 #include "cluster/installed/manager.h"
 #include "cluster/installed/nat.h"
@@ -34,6 +35,7 @@ struct agent {
     struct loop *loop;
     struct loop_timer tick;
     struct heap_care heap;
+    struct forwarder forwarder;
     struct failover failover;
     uint64_t servers_hash;
     uint64_t address_hash;
@@ -133,7 +135,7 @@ static void follow_inputs(struct agent *a, const struct host *h)
     hash = hash_text(families_current_second(h), hash);
     hash = hash_folder(HOST_IMAGES, hash_status("/etc/resolv.conf", hash));
     hash = hash_folder(HOST_DROP_INS, hash_text(json_text(runtime_handlers(h->machine)), hash));
-    hash = hash_status(BACKUP_CREDENTIALS, hash);
+    hash = hash_status(BACKUP_CREDENTIALS, hash_status(cni_folders_own_file(h), hash));
     if (h->is_server) {
         hash = hash_folder(HOST_MANIFESTS, hash);
     }
@@ -235,7 +237,7 @@ bool agent_run(void)
                                         .retry_max_ms = BACKUP_RETRY_MS}};
     struct host h;
 
-    if (!host_load(&h)) {
+    if (!forwarder_fork(&a.forwarder) || !host_load(&h)) {
         return false;
     }
     if (!standing_require(&h)) {
@@ -244,7 +246,8 @@ bool agent_run(void)
     if (loop_new(&a.loop) != 0) {
         return fail("out of memory");
     }
-    failover_init(&a.failover, a.loop, log_new(LOG_INFO, LOG_FORMAT_CONSOLE, NULL, NULL));
+    failover_init(&a.failover, a.loop, log_new(LOG_INFO, LOG_FORMAT_CONSOLE, NULL, NULL),
+                  &a.forwarder);
     a.failover.is_server = h.is_server;
     if (!follow_servers(&a, &h)) {
         return false;

@@ -79,7 +79,7 @@ static void use_server(struct failover *f, const struct net_addr *server)
     if (!addr_equal(&f->active, server)) {
         log_info(f->log, "switching to another API server", LOG_STR("server", server->host));
         f->active = *server;
-        tcp_proxy_switch(f->proxy, server);
+        forwarder_switch(f->forwarder, server);
     }
 }
 
@@ -102,7 +102,7 @@ static void on_checked(struct rpc_client_call *call,
         check_failed(f, status != RPC_OK ? text : "not ready");
     } else {
         if (f->n_failures > 0 && f->is_behind_nat) {
-            tcp_proxy_switch(f->proxy, &f->active); /* the NAT may have forgotten them all */
+            forwarder_switch(f->forwarder, &f->active); /* the NAT may have forgotten them all */
         }
         f->n_failures = 0;
         f->is_refused = false;
@@ -147,21 +147,13 @@ static void check(struct loop_timer *t)
     }
 }
 
-void failover_init(struct failover *f, struct loop *loop, struct log *log)
+void failover_init(struct failover *f,
+                   struct loop *loop,
+                   struct log *log,
+                   struct forwarder *forwarder)
 {
-    *f = (struct failover){.loop = loop, .log = log};
+    *f = (struct failover){.loop = loop, .log = log, .forwarder = forwarder};
     loop_timer_init(loop, &f->timer, check);
-}
-
-static bool failover_listen(struct failover *f)
-{
-    struct kvs_error error = {KVS_E_NOMEM, "out of memory"};
-    struct net_addr own;
-
-    f->active = f->servers[0];
-    return (net_addr_parse("127.0.0.1:" HOST_BALANCER_PORT, &own) == 0 &&
-            tcp_proxy_new(f->loop, NULL, &own, &f->active, 1, 0, &f->proxy, &error) == 0) ||
-           fail("cannot listen on port " HOST_BALANCER_PORT ": %s", error.msg);
 }
 
 bool failover_set_servers(struct failover *f, yyjson_mut_val *servers)
@@ -186,12 +178,16 @@ bool failover_set_servers(struct failover *f, yyjson_mut_val *servers)
         }
     }
     loop_timer_start(&f->timer, 1);
-    return f->proxy != NULL || failover_listen(f);
+    if (f->forwarder->watch != NULL) {
+        return true;
+    }
+    f->active = f->servers[0];
+    return forwarder_listen(f->forwarder, f->loop, &f->active);
 }
 
 void failover_reconnect(struct failover *f)
 {
-    tcp_proxy_switch(f->proxy, &f->active);
+    forwarder_switch(f->forwarder, &f->active);
     f->must_reconnect = true;
     loop_timer_start(&f->timer, 1);
 }

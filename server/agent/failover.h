@@ -1,12 +1,12 @@
-/* Forwards 127.0.0.1:HOST_BALANCER_PORT to one API server. It checks /readyz of that server, and
+/* Chooses the API server of forwarder.h. It checks /readyz of that server, and
  * moves all connections to the next one that is ready when the check fails. It also watches the
  * cluster's settings and the nodes behind NAT there. Loop thread. */
 #ifndef KEELSON_HOST_FAILOVER_H
 #define KEELSON_HOST_FAILOVER_H
 
 #include "cluster/script/scratch.h"
+#include "forwarder.h"
 #include "kube/storage/client/https.h"
-#include "loop/tcp_proxy.h"
 
 enum { FAILOVER_SERVERS_MAX = 16 };
 
@@ -24,7 +24,7 @@ struct failover {
 
     struct loop *loop;
     struct log *log;
-    struct tcp_proxy *proxy;
+    struct forwarder *forwarder;
     struct net_addr active; /* where connections go */
     struct net_addr servers[FAILOVER_SERVERS_MAX];
     size_t n_servers;
@@ -42,7 +42,10 @@ struct failover {
     struct loop_timer timer;
 };
 
-void failover_init(struct failover *f, struct loop *loop, struct log *log);
+void failover_init(struct failover *f,
+                   struct loop *loop,
+                   struct log *log,
+                   struct forwarder *forwarder);
 
 /* Sets the servers, a JSON list of "HOST:PORT" in order of preference, and reads the node's
  * credentials again. The first call starts to listen. */

@@ -8,6 +8,7 @@ from typing import NamedTuple
 from cluster.machines import Machine
 
 SERVERS_LIBRARY = "libkeelson-servers.so"
+PF_FORKNOEXEC = 0x40
 
 
 class Process(NamedTuple):
@@ -17,6 +18,7 @@ class Process(NamedTuple):
     arguments: tuple[str, ...]
     in_pod: bool
     is_container: bool  # the first process of one
+    is_fork: bool  # it has its parent's name and arguments
 
     def flag(self, name: str) -> str | None:
         """The last value of --NAME=VALUE; "true" for --NAME alone."""
@@ -35,16 +37,17 @@ def processes(machine: Machine) -> list[Process]:
             arguments = tuple((folder / "cmdline").read_text(errors="replace").split("\0")[:-1])
             if arguments:
                 in_pod = "kubepods" in (folder / "cgroup").read_text()
-                found.append(Process(int(folder.name), int((folder / "stat").read_text().rsplit(")", 1)[1].split()[19]),
-                                     os.path.basename(arguments[0]), arguments, in_pod,
-                                     in_pod and bool(re.search(r"^NSpid:.*\t1$", (folder / "status").read_text(), re.M))))
+                stat = (folder / "stat").read_text().rsplit(")", 1)[1].split()
+                found.append(Process(int(folder.name), int(stat[19]), os.path.basename(arguments[0]), arguments, in_pod,
+                                     in_pod and bool(re.search(r"^NSpid:.*\t1$", (folder / "status").read_text(), re.M)),
+                                     bool(int(stat[6]) & PF_FORKNOEXEC)))
     return found
 
 
 def process(machine: Machine, name: str) -> Process:
     found = [each for each in processes(machine) if each.name == name]
     assert found, f"{name} does not run on {machine}"
-    return found[0]
+    return min(found, key=lambda each: each.is_fork)
 
 
 def pss_bytes(machine: Machine, of: Process, field: str = "Pss") -> int:

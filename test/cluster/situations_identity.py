@@ -5,7 +5,9 @@ import pathlib
 import ssl
 import uuid
 
+from cluster import tokens
 from cluster.cluster import DATA, Cluster, eventually, join_line, keelson, refused, try_keelson, until
+from cluster.listeners import FORWARDER, confined_holder
 from cluster.machines import STEP_S, SUBNETS, Machine
 from cluster.phases_faults import VISITOR
 from cluster.processes import processes
@@ -96,9 +98,22 @@ def borrow_address(c: Cluster, machine: Machine) -> None:
     wait_for_address(c, machine.name, own)
 
 
+def lose_forwarder(machine: Machine) -> None:
+    """It is killed, and later it hangs while the agent is killed."""
+    for script in "kill -KILL {}", "kill -STOP {}; systemctl kill --signal=KILL --kill-who=main keelson-agent":
+        old = confined_holder(machine, FORWARDER)
+        machine.sh(script.format(old.pid))
+        until(lambda: confined_holder(machine, FORWARDER).pid != old.pid, "a new forwarder")
+    journal = machine.journal("--unit=keelson-agent")
+    assert "the forwarder has ended by signal 9" in journal and "timed out. Killing" not in journal, journal
+
+
 def case_short_identity(c: Cluster) -> None:
-    """A worker borrows an address, gets another card, leaves, and then replaces the cluster from a backup."""
+    """A worker loses its certificate and its forwarder, borrows an address, gets another card, leaves, and then replaces the
+    cluster from a backup."""
     server, worker = build(c, "s1", "w1")
+    tokens.check_existing_nodes(c, worker)
+    lose_forwarder(worker)
     borrow_address(c, worker)
 
     keelson(worker, "sync")
@@ -111,12 +126,12 @@ def case_short_identity(c: Cluster) -> None:
     keelson(worker, "adopt")
     wait_for_address(c, "w1", worker.address)
 
-    node = credentials(c, worker, "node")
-    watch = get(c, 6443, "/api/v1/namespaces?watch=1", node)
+    node, proxy = credentials(c, worker, "node"), credentials(c, worker, "proxy")
+    watch = get(c, 6443, "/api/v1/namespaces?watch=1", proxy)
     assert watch.status == c.request(SETTINGS, tls=node)[0] == 200
     keelson(server, "sync")
     keelson(worker, "reset")
-    assert c.request(SETTINGS, tls=node)[0] == 401
+    assert c.request(SETTINGS, tls=node)[0] == c.request("/version", tls=proxy)[0] == 401
     c.kubectl("create", "namespace", "afterwards")
     assert b"afterwards" not in watch.read()
 

@@ -8,7 +8,9 @@ from cluster import residue
 from cluster.caller import PAGE
 from cluster.cluster import DATA, Cluster, eventually, join_line, keelson, refused, try_keelson, until
 from cluster.install import archive_of, from_packages
+from cluster.listeners import FORWARDER, confined_holder
 from cluster.machines import Machine
+from cluster.privileges import SCHEDULER_CONFIG, check_users
 from cluster.processes import Process, process, processes, runs_file_ending
 from cluster.scene import IMAGE
 from cluster.versions import Versions, mark
@@ -48,9 +50,9 @@ def _supervisor(machine: Machine) -> Process:
 
 def _components(machine: Machine) -> set[Process]:
     def find() -> set[Process]:
-        found = {each for each in processes(machine) if not each.in_pod and (
+        found = {each for each in processes(machine) if not each.in_pod and not each.is_fork and (
             each.name.startswith("kube") or each.name in ("kvstored", "containerd") or "run-agent" in each.arguments)}
-        assert len({each.name for each in found}) == len(found), f"duplicates: {found}"  # briefly, when one forks
+        assert len({each.name for each in found}) == len(found), f"duplicates: {found}"
         return found
     return eventually(find)
 
@@ -66,7 +68,7 @@ def _kill(machine: Machine, victim: Process) -> None:
 
 def _crash(machine: Machine, name: str) -> None:
     _kill(machine, process(machine, name))
-    eventually(lambda: process(machine, name))
+    until(lambda: not process(machine, name).is_fork, f"a new {name}")
 
 
 def _start_at_boot(machine: Machine, printed: str) -> None:
@@ -85,14 +87,17 @@ def case_short_without_systemd(c: Cluster) -> None:
     s1 = c.new_machine("s1", init="busybox")
     fresh, audit = residue.state(s1), "/var/log/keelson/a \"b\" 'c' 5%% $$d\\e"
     s1.run("tee", "-a", "/etc/default/keelson", stdin="ONE=it's\n# it's=so\nexport TWO=\"a b\"\n")
+    s1.sh(f"umask 077; echo '{SCHEDULER_CONFIG}' >/root/scheduler.yaml")
     os.rename(f"{s1.disk}/bin", f"{s1.disk}/hidden")  # no program of the machine is needed
-    printed = keelson(s1, *INIT, f"--extra-config=apiserver.audit-log-path={audit}")
+    printed = keelson(s1, *INIT, f"--extra-config=apiserver.audit-log-path={audit}",
+                      "--extra-config=scheduler.config=/root/scheduler.yaml")
     keelson(s1, "backup")
     os.rename(f"{s1.disk}/hidden", f"{s1.disk}/bin")
     c.servers = [s1]
     c.fetch_credentials()
     c.apply(APPLICATION)
     _check_pods(c)
+    check_users(c, s1, reads_all="kube-scheduler")
     containers, api = _containers(s1), process(s1, "kube-apiserver")
     assert api.flag("audit-log-path") == audit, api
     assert re.search(r"CapEff:\s0+\n.*NoNewPrivs:\s1", s1.run("cat", f"/proc/{api.pid}/status"), re.S)
@@ -103,6 +108,9 @@ def case_short_without_systemd(c: Cluster) -> None:
 
     _crash(s1, "kube-proxy")
     assert "has ended by signal 9" in keelson(s1, "logs", "kube-proxy")
+    forwarder = confined_holder(s1, FORWARDER)
+    s1.sh(f"kill -KILL {forwarder.pid}")
+    until(lambda: confined_holder(s1, FORWARDER).pid != forwarder.pid, "a new forwarder")
     components = _components(s1)
     _kill(s1, _supervisor(s1))
     status = try_keelson(s1, "status")
