@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "node/contender.h"
 #include "node/service_caller.h"
+#include "node/service_reader.h"
 
 /* A client that takes nothing of a long answer for so long. Meanwhile the store cannot reuse the
  * pages that the answer's view sees. */
@@ -120,7 +121,9 @@ static void method_enter(void *ctx, struct rpc_call *call)
 {
     const struct service_method *m = ctx;
 
-    if (!service_hold(m->service, call, m->handler, m->service)) {
+    if (!m->is_for_readers && service_reader_of(call) != NULL) {
+        rpc_fail_err(call, KVS_E_PERMISSION_DENIED);
+    } else if (m->kind == RPC_BIDI || !service_hold(m->service, call, m->handler, m->service)) {
         m->handler(m->service, call);
     }
 }
@@ -129,12 +132,9 @@ int service_method(struct service *s, const char *path, enum rpc_kind kind, rpc_
 {
     struct service_method *m = &s->methods[s->n_methods];
 
-    if (kind == RPC_BIDI) {
-        return rpc_method(s->rpc, path, kind, handler, s);
-    }
     kvs_assert(s->n_methods < SERVICE_METHODS_MAX);
     s->n_methods++;
-    *m = (struct service_method){s, handler};
+    *m = (struct service_method){s, handler, kind, service_reader_may_call(path)};
     return rpc_method(s->rpc, path, kind, method_enter, m);
 }
 

@@ -20,6 +20,8 @@ struct service_login {
 struct service_method {
     struct service *service;
     rpc_handler handler;
+    enum rpc_kind kind;
+    bool is_for_readers; /* service_reader.h */
 };
 
 enum { SERVICE_METHODS_MAX = 80 };

@@ -1,6 +1,7 @@
 #include "node/service_unary.h"
 
 #include "base/assert.h"
+#include "node/service_reader.h"
 
 struct service_call *service_call_new(struct service *s, struct rpc_call *rpc)
 {
@@ -63,8 +64,12 @@ bool service_permit_root(struct service_call *c)
 
 bool service_permit_read(struct service_call *c, struct kvs_view key, struct kvs_view range_end)
 {
+    const char *prefixes = service_reader_of(c->rpc);
     struct auth_caller caller;
 
+    if (prefixes != NULL && !service_reader_may_read(prefixes, key, range_end)) {
+        return permitted(c, KVS_E_PERMISSION_DENIED);
+    }
     return service_caller(c, &caller) &&
            permitted(c, auth_check_read(auth_of(c), &caller, key, range_end));
 }

@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "node/service_caller.h"
+#include "node/service_reader.h"
 #include "rpc/etcd_pb.h"
 
 /* Above RPC_QUEUE_HIGH: whenever the credit is used up, on_writable is sure to come. */
@@ -60,14 +61,24 @@ static void watch_response_init(struct watch_call *c,
     }
 }
 
-static struct rcbuf *watch_encode_events(const struct watch_payload *p, size_t first, size_t n)
+/* A reader may watch any range, so that it gets the events of all its prefixes in order. */
+static bool watch_shows(const char *prefixes, const struct watch_payload *p, size_t i)
+{
+    return prefixes == NULL ||
+           service_reader_may_read(prefixes, p->events[i]->event.kv.key, (struct kvs_view){0});
+}
+
+static struct rcbuf *
+watch_encode_events(const struct watch_payload *p, size_t first, size_t n, const char *prefixes)
 {
     size_t bytes = 0;
     struct rcbuf *encoded;
     uint8_t *at;
 
     for (size_t i = first; i < first + n; i++) {
-        bytes += etcd_pb_event_size(&p->events[i]->event, p->prev_kv);
+        if (watch_shows(prefixes, p, i)) {
+            bytes += etcd_pb_event_size(&p->events[i]->event, p->prev_kv);
+        }
     }
     encoded = rcbuf_new(bytes);
     if (encoded == NULL) {
@@ -75,23 +86,25 @@ static struct rcbuf *watch_encode_events(const struct watch_payload *p, size_t f
     }
     at = encoded->data;
     for (size_t i = first; i < first + n; i++) {
-        at = etcd_pb_event_put(at, &p->events[i]->event, p->prev_kv);
+        if (watch_shows(prefixes, p, i)) {
+            at = etcd_pb_event_put(at, &p->events[i]->event, p->prev_kv);
+        }
     }
     kvs_assert(at == encoded->data + bytes);
     return encoded;
 }
 
 /* The events of an effect with one reference for the caller; encoded once per payload unless it
- * is sent in fragments. */
-static struct rcbuf *watch_effect_events(const struct watch_effect *effect)
+ * is sent in fragments or limited to `prefixes`. */
+static struct rcbuf *watch_effect_events(const struct watch_effect *effect, const char *prefixes)
 {
     struct watch_payload *p = effect->payload;
 
-    if (effect->first != 0 || effect->n_events != p->n_events) {
-        return watch_encode_events(p, effect->first, effect->n_events);
+    if (prefixes != NULL || effect->first != 0 || effect->n_events != p->n_events) {
+        return watch_encode_events(p, effect->first, effect->n_events, prefixes);
     }
     if (p->encoded == NULL) {
-        p->encoded = watch_encode_events(p, 0, p->n_events);
+        p->encoded = watch_encode_events(p, 0, p->n_events, NULL);
     }
     return p->encoded != NULL ? rcbuf_ref(p->encoded) : NULL;
 }
@@ -100,10 +113,20 @@ static int watch_send_events(struct watch_call *c, const struct watch_effect *ef
 {
     uint8_t prefix[ETCD_PB_WATCH_PREFIX_MAX];
     struct kvs_watch_resp resp;
-    struct rcbuf *events = watch_effect_events(effect);
+    const char *prefixes = service_reader_of(c->stream.call);
+    size_t n_hidden = 0;
+    struct rcbuf *events;
     uint8_t *end;
     int err;
 
+    for (size_t i = 0; prefixes != NULL && i < effect->n_events; i++) {
+        n_hidden += !watch_shows(prefixes, effect->payload, effect->first + i);
+    }
+    /* The last of several fragments is sent even if it is empty, to complete the others. */
+    if (n_hidden > 0 && n_hidden == effect->n_events && (effect->first == 0 || effect->fragment)) {
+        return 0;
+    }
+    events = watch_effect_events(effect, n_hidden > 0 ? prefixes : NULL);
     if (events == NULL) {
         return KVS_E_NOMEM;
     }

@@ -28,6 +28,18 @@ enum {
     SIGNING_MS = 30000
 };
 
+/* The store lets these only read (node/service_reader.h). The garbage collector watches every
+ * resource. A scheduler that lacks one of its own does not become ready. */
+#define CONTROLLERS_READ "kvstore:read:/registry/"
+#define SCHEDULER_READS                                                                            \
+    "kvstore:read:"                                                                                \
+    "/registry/pods/,/registry/controllers/,/registry/csidrivers/,/registry/csinodes/,"            \
+    "/registry/csistoragecapacities/,/registry/deviceclasses/,/registry/minions/,"                 \
+    "/registry/namespaces/,/registry/persistentvolumeclaims/,/registry/persistentvolumes/,"        \
+    "/registry/poddisruptionbudgets/,/registry/replicasets/,/registry/resourceclaims/,"            \
+    "/registry/resourceslices/,/registry/services/specs/,/registry/statefulsets/,"                 \
+    "/registry/storageclasses/,/registry/volumeattachments/"
+
 enum names { NAMES_NONE, NAMES_NODE, NAMES_LOOPBACK, NAMES_STORE, NAMES_API };
 
 static const struct leaf {
@@ -54,6 +66,9 @@ static const struct leaf {
     {"front-proxy-client", "front-proxy", "front-proxy-client", NULL, NAMES_NONE, NULL},
     {"store", "store", "store", NULL, NAMES_STORE, NULL},
     {"store-client", "store", "kube-apiserver-store-client", NULL, NAMES_NONE, NULL},
+    {"controller-manager-store", "store", "kube-controller-manager", CONTROLLERS_READ, NAMES_NONE,
+     NULL},
+    {"scheduler-store", "store", "kube-scheduler", SCHEDULER_READS, NAMES_NONE, NULL},
 };
 
 static const char *leaf_path(const struct leaf *leaf)
@@ -150,6 +165,9 @@ static const char *leaf_heading(const struct kube_pki_subject *subject)
 
     for (size_t i = 0; i < subject->n_names; i++) {
         line = textf("%s %s", line, subject->names[i]);
+    }
+    if (subject->is_revocable && subject->organization != NULL) { /* a release may add a prefix */
+        line = textf("%s %s", line, subject->organization);
     }
     return textf("%s\n", line);
 }
@@ -281,7 +299,8 @@ const char *certificates_for_successor(yyjson_mut_val *keys)
 static bool write_revocations(const struct host *h, yyjson_mut_val *keys)
 {
     yyjson_mut_val *removed = json_find(h->cluster, "removedServers");
-    const char *inputs = textf("%s%s", json_text(removed), keys_bundle(keys, "store"));
+    const char *inputs =
+        textf("%zu%s%s", ARRAY_LEN(leaves), json_text(removed), keys_bundle(keys, "store"));
     const char *heading =
         textf("# %llx\n", (unsigned long long)checksum64(inputs, strlen(inputs), 0));
     struct kube_pki_subject *subjects =

@@ -106,17 +106,22 @@ static void store_flags(const struct line *l)
     } else {
         /* Only servers have certificates of this CA, and they may connect from another address. */
         set(l, ARGS("peer-skip-client-san-verification", "true"));
+        set(l, ARGS("peer-cert-allowed-cn", "store")); /* its clients have the same CA */
         set(l, ARGS("client-crl-file", (HOST_STORE_CRL)));
     }
 }
 
 static void store_client_flags(const struct line *l, const char *urls_flag)
 {
+    const char *pair = l->id == COMPONENT_APISERVER
+                           ? PKI("store-client.pem")
+                           : textf(PKI("%s-store.pem"), components[l->id].name);
+
     set(l, ARGS(
         urls_flag, plan_store_urls(l->s),
         "etcd-cafile", store_ca(l->s),
-        "etcd-certfile", plan_path(l->s, "pki/store/client.crt", PKI("store-client.pem")),
-        "etcd-keyfile", plan_path(l->s, "pki/store/client.key", PKI("store-client.pem"))));
+        "etcd-certfile", plan_path(l->s, "pki/store/client.crt", pair),
+        "etcd-keyfile", plan_path(l->s, "pki/store/client.key", pair)));
 }
 
 static void local_apiserver_flags(const struct line *l)

@@ -30,6 +30,8 @@ struct kube_feed {
     struct kube_store_message page;
     bool page_under_way;
     unsigned n_pages;
+    bool by_target;          /* the store permits no range across several targets */
+    size_t listed;           /* then, the target that is being read */
     bool is_store_behind;    /* a member did not have the list's revision yet */
     struct kube_feed *first; /* kube_feed_open_after; both may be NULL */
     struct kube_feed *second;

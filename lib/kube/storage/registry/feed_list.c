@@ -274,7 +274,18 @@ void feed_read_page(struct kube_feed *f)
                                 .limit = feed_page_keys(f),
                                 .revision = f->revision,
                                 .serializable = f->revision != 0 && !f->is_store_behind};
+    BUF(end);
 
+    if (f->by_target) {
+        struct kvs_view prefix = f->targets[f->listed].prefix;
+
+        if (buf_reserve(&end, prefix.len) == NULL) {
+            feed_pause(f);
+            return;
+        }
+        req.key = f->from.len == 0 ? prefix : req.key;
+        req.range_end = view_make(end.data, kvs_prefix_end(prefix, end.data));
+    }
     if (++f->n_pages == BULK_PAGES) {
         heap_set_bulk(true);
     }
@@ -327,10 +338,13 @@ static bool feed_ask_after(struct kube_feed *f, const struct kvs_range_resp *res
     struct kvs_view last = more ? resp->kvs[resp->n_kvs - 1].key : f->events;
     size_t next = 0;
 
-    if (!more && !feed_is_before_gap(f)) {
+    if (!more && (f->by_target ? f->listed + 1 == f->n_targets : !feed_is_before_gap(f))) {
         return false;
     }
-    if (!more || (feed_target(f, resp->kvs[0].key) == NULL && feed_target(f, last) == NULL)) {
+    if (f->by_target) {
+        last = more ? last : f->targets[++f->listed].prefix;
+    } else if (!more ||
+               (feed_target(f, resp->kvs[0].key) == NULL && feed_target(f, last) == NULL)) {
         while (next < f->n_targets && view_compare(f->targets[next].prefix, last) < 0) {
             next++;
         }
@@ -412,6 +426,10 @@ static void feed_page(struct kube_store_message *m)
     } else if (err == KVS_E_FUTURE_REV && !f->is_store_behind) {
         f->is_store_behind = true;
         feed_read_page(f);
+    } else if (err == KVS_E_PERMISSION_DENIED && !f->by_target && f->needs_all &&
+               f->n_targets > 0) {
+        f->by_target = true;
+        feed_list(f);
     } else if (err != 0) {
         log_warn(f->log, "cannot list the store", LOG_STR("reason", kvs_strerror(err)));
         feed_pause(f);
@@ -435,6 +453,7 @@ void feed_list(struct kube_feed *f)
     f->page.deliver = feed_page;
     f->revision = 0;
     f->from.len = 0;
+    f->listed = 0;
     f->list_error = 0;
     f->is_store_behind = false;
     if (f->first == NULL || f->first->ready) {
