@@ -11,6 +11,7 @@
 #include "cluster/installed/members.h"
 #include "cluster/installed/programs.h"
 #include "cluster/installed/relocation.h"
+#include "cluster/installed/rights.h"
 #include "cluster/installed/services.h"
 #include "cluster/installed/sync.h"
 #include "cluster/plan/paths.h"
@@ -188,6 +189,16 @@ static bool replace(struct host *h, const char *id, const char *previous)
     return fail("the new version is not healthy; %s runs the previous version again", h->name);
 }
 
+static void warn_of_rights(const struct host *h)
+{
+    yyjson_mut_val *notes = jsonf("[]");
+
+    rights_explain(h, notes);
+    JSON_EACH(note, notes) {
+        (void)fail("warning: %s", json_str(note, ""));
+    }
+}
+
 bool cmd_upgrade(const char *source, bool force)
 {
     const char *previous;
@@ -211,6 +222,9 @@ bool cmd_upgrade(const char *source, bool force)
     api = sync_open_api(&h);
     ok = api != NULL && prepare(&h, api, force || *previous != '\0') &&
          replace(&h, id, *previous != '\0' ? previous : programs_current());
+    if (ok) {
+        warn_of_rights(&h);
+    }
     if (api != NULL) {
         lock_release(api, h.name, "upgrade");
     }

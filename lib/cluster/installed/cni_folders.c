@@ -1,5 +1,6 @@
 #include "cluster/installed/cni_folders.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -17,7 +18,7 @@
 #define CREATED      HOST_CNI "/created" /* lists those that were not there before */
 #define WRAPPER      "\n# Written by Keelson. You may replace this file.\n"
 
-enum { WRAPPER_BYTES_MAX = 4096 };
+enum { WRAPPER_BYTES_MAX = 4096, NETWORK_BYTES_MAX = 1 << 20 };
 
 static const char *const folders[] = {"/opt", "/opt/cni", USUAL_CNI_BIN, "/etc/cni",
                                       USUAL_CNI_CONF};
@@ -30,6 +31,23 @@ static bool has_own_network(const struct host *h)
 bool cni_folders_are_private(const struct host *h)
 {
     return has_own_network(h) && !files_exists(IS_SHARED);
+}
+
+/* kube-proxy could leave a link to a key there, or a pipe. */
+static struct kvs_view read_network(const char *path)
+{
+    int fd = open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    struct kvs_view text = {0};
+    struct stat info;
+
+    if (fd < 0) {
+        return text;
+    }
+    if (fstat(fd, &info) == 0 && S_ISREG(info.st_mode) && info.st_size <= NETWORK_BYTES_MAX) {
+        text = files_read(textf("/proc/self/fd/%d", fd));
+    }
+    (void)close(fd);
+    return text;
 }
 
 /* A folder that cannot be made is no error. */
@@ -116,7 +134,7 @@ const char *cni_folders_missing_plugin(const struct host *h)
 /* The runtime restarts before kube-proxy does, and must find the network at once. */
 static bool share(void)
 {
-    struct kvs_view config = files_read(PRIVATE_FILE);
+    struct kvs_view config = read_network(PRIVATE_FILE);
 
     return (config.len > 0 ? files_write(USUAL_FILE, config, 0600) : files_remove(USUAL_FILE)) &&
            files_write(IS_SHARED, view_str("yes\n"), 0600);
@@ -163,7 +181,7 @@ bool cni_folders_apply_mtu(const struct host *h)
     const char *wish = user_flags_get(flags, COMPONENT_PROXY, "pod-network-mtu");
     const char *folder = user_flags_get(flags, COMPONENT_PROXY, "cni-conf-dir");
     yyjson_mut_val *config = json_parse(
-        files_read(folder != NULL ? textf("%s" HOST_CNI_FILE, folder) : cni_folders_own_file(h)));
+        read_network(folder != NULL ? textf("%s" HOST_CNI_FILE, folder) : cni_folders_own_file(h)));
     long long mtu =
         kube_json_get_int(yyjson_mut_arr_get_first(kube_json_get(config, "plugins")), "mtu", 0);
 

@@ -15,6 +15,7 @@
 #include "cluster/script/run.h"
 
 #define CNI_STATE     "/var/lib/cni"
+#define CNI_RECORDS   CNI_STATE "/networks" /* kube-proxy restores host ports from them */
 #define IPTABLES_LOCK "/run/xtables.lock"
 
 static bool changed(int result, const char *path)
@@ -101,7 +102,8 @@ static bool give_network(const char *folder, struct account to)
     return files_make_dir(folder, 0755) && share_with_group(folder, to, S_IRWXG) &&
            (lstat(file, &info) != 0 || info.st_uid == to.uid || info.st_nlink > 1 ||
             changed(lchown(file, to.uid, to.gid), file)) &&
-           files_make_dir(CNI_STATE, 0711) && change_mode(CNI_STATE, S_IXOTH, 0);
+           files_make_dir(CNI_STATE, 0711) && change_mode(CNI_STATE, S_IXOTH, 0) &&
+           files_make_dir(CNI_RECORDS, 0755) && change_mode(CNI_RECORDS, S_IXOTH, 0);
 }
 
 /* The sticky bit keeps the supervisor's logs from the API server. */

@@ -248,7 +248,9 @@ static void add_linked_part(yyjson_mut_val *folders, const char *path)
         return;
     }
     if (fstat(fd, &info) == 0 && info.st_uid == 0 &&
-        readlinkat(fd, "", target, sizeof target - 1) > 0) {
+        readlinkat(fd, "", target, sizeof target - 1) > 0 &&
+        (view_starts_with(view_str(target), "../") ||
+         !files_is_within(path_from(HOST_STORE, target), HOST_STORE))) {
         json_push(folders, files_resolve(path_from(HOST_STORE, target)));
     }
     (void)close(fd);
