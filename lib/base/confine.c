@@ -53,6 +53,16 @@ static bool is_switched_off(void)
     return value != NULL && strcmp(value, "true") == 0;
 }
 
+void confine_prepare(void)
+{
+    char applied[CONFINE_TEXT_MAX];
+
+    confine_allow_reads();
+    if (!is_switched_off() && !confine_describe(getpid(), applied)) {
+        confine_deny_io_uring();
+    }
+}
+
 static int step_result(const char *program, const char *step, int err, struct kvs_error *error)
 {
     if (err == ENOSYS) {

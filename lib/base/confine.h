@@ -23,8 +23,10 @@ enum confine_access {
  * /usr, /proc and /sys are always readable, and so is /etc for a process that may connect. */
 void confine_allow(const char *path, enum confine_access access);
 
-/* Until confine_self, each file that text_file_read reads gets CONFINE_READ. */
-void confine_allow_reads(void);
+/* From now until confine_self, each file that text_file_read reads gets CONFINE_READ. A loop that
+ * is created before confine_self needs this first, or libuv 1.45 and later would rely on io_uring.
+ */
+void confine_prepare(void);
 
 enum confine_profile {
     CONFINE_ANSWERS,  /* uses the descriptors that it has or is sent; opens no socket */

@@ -6,6 +6,7 @@
 #include <sched.h>
 #include <stdint.h>
 #include <sys/ioctl.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -201,6 +202,13 @@ static int install(void (*write_rules)(struct filter *, enum confine_profile),
     return 0;
 }
 
+void confine_deny_io_uring(void)
+{
+    if (prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0) {
+        (void)install(write_quietly_denied, CONFINE_SERVER, 0);
+    }
+}
+
 int confine_calls(enum confine_profile profile)
 {
     int err;
@@ -219,6 +227,10 @@ int confine_calls(enum confine_profile profile)
 }
 
 #else
+
+void confine_deny_io_uring(void)
+{
+}
 
 int confine_calls(enum confine_profile profile)
 {

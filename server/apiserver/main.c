@@ -56,7 +56,7 @@ static int main_run(struct arguments *a, struct kvs_error *error)
     }
     a->options.check_files = main_confine;
     a->options.check_ctx = a;
-    confine_allow_reads();
+    confine_prepare();
     if (err == 0) {
         err = kube_apiserver_run(&a->options, error);
     }

@@ -154,7 +154,7 @@ int main(int argc, char **argv)
     int err;
 
     kvs_alloc_exit_on_failure();
-    confine_allow_reads(); /* the certificates for extenders */
+    confine_prepare(); /* the certificates for extenders */
     component_flags_init(&a.shared, &a.component);
     err = main_parse(&a, argc, argv, &error);
     if (err == 0 && !a.shared.done) {

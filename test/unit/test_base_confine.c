@@ -23,7 +23,7 @@
 #include "base/tree.h"
 #include "base/view.h"
 
-enum { LANDLOCK_CREATE = 444, LANDLOCK_RESTRICT = 446 };
+enum { IO_URING_SETUP = 425, LANDLOCK_CREATE = 444, LANDLOCK_RESTRICT = 446 };
 
 static char top[32];
 static int other_side;
@@ -108,7 +108,7 @@ CASE(replaced_files_stay_readable)
 {
     BUF(text);
 
-    confine_allow_reads();
+    confine_prepare();
     kvs_assert(text_file_read("own/key", 10, &text, NULL) == 0);
     confine_allow("live/key", CONFINE_READ);
     confine_allow("sets/now/key", CONFINE_READ);
@@ -121,6 +121,12 @@ CASE(replaced_files_stay_readable)
     kvs_assert(opens("sets/now/key", O_RDONLY) && opens("logs/later/key", O_RDONLY));
     kvs_assert(!opens("own/key", O_WRONLY) && !opens("other/key", O_RDONLY));
     kvs_assert(has_applied("no-new-privileges,landlock,seccomp"));
+}
+
+CASE(an_early_loop_gets_no_io_uring)
+{
+    confine_prepare();
+    kvs_assert(syscall(IO_URING_SETUP, 0, NULL) < 0 && errno == ENOSYS);
 }
 
 CASE(only_outputs_are_writable)
