@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/confine.h"
 #include "base/error.h"
 #include "base/view.h"
 #include "field_flags.h"
@@ -288,7 +289,10 @@ static int run_node(struct kubelet_options *o, struct named_files *files, struct
     if (provider_files_read(o, e) != 0) {
         return 2;
     }
-    return check_node_files(o, files, e) == 0 && kubelet_run(o, e) == 0 ? 0 : 1;
+    if (check_node_files(o, files, e) != 0 || confine_self("kubelet", CONFINE_MOUNTS, e) != 0) {
+        return 1;
+    }
+    return kubelet_run(o, e) == 0 ? 0 : 1;
 }
 
 static int

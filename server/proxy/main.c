@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/view.h"
 #include "config.h"
+#include "confinement.h"
 #include "flags/flags.h"
 #include "kube/node/proxy/driver/driver.h"
 #include "kube/node/proxy/driver/process.h"
@@ -460,6 +461,7 @@ static int main_serve(struct arguments *a, struct kvs_error *error)
     err = unprivileged_start(&ports, "proxy-ports", unprivileged_serve_ports, &a->shared, error);
     a->process.ports_socket = ports.socket;
     err = err != 0 ? err : main_check_files(a, error);
+    err = err != 0 ? err : proxy_confine(&a->process, error);
     err = err != 0 ? err : proxy_process_run(&a->process, error);
     unprivileged_stop(&ports);
     return err;

@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <linux/net_namespace.h>
 #include <linux/rtnetlink.h>
+#include <mntent.h>
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
@@ -141,6 +142,32 @@ static int change_pod(struct change *c, int netns)
     return why;
 }
 
+/* Landlock hides the namespaces of other processes, but not those that a runtime has mounted. */
+static int change_mounted(struct change *c)
+{
+    FILE *mounts = setmntent("/proc/self/mounts", "re");
+    char line[PATH_MAX];
+    struct mntent entry;
+    int first = 0;
+
+    if (mounts == NULL) {
+        return errno;
+    }
+    while (getmntent_r(mounts, &entry, line, sizeof line) != NULL) {
+        int netns =
+            strcmp(entry.mnt_type, "nsfs") == 0 ? open(entry.mnt_dir, O_RDONLY | O_CLOEXEC) : -1;
+
+        if (netns >= 0) {
+            int why = change_pod(c, netns);
+
+            first = first != 0 ? first : why;
+            (void)close(netns);
+        }
+    }
+    (void)endmntent(mounts);
+    return first;
+}
+
 /* Each runtime keeps the namespaces elsewhere, but every pod has a process. */
 static int change_pods(struct change *c)
 {
@@ -167,6 +194,9 @@ static int change_pods(struct change *c)
         }
     }
     (void)closedir(processes);
+    if (was_denied && first == 0) {
+        first = change_mounted(c);
+    }
     return was_denied && c->n_found == 0 ? EACCES : first;
 }
 
