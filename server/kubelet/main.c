@@ -11,7 +11,6 @@
 #include "host.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/parser/parser.h"
-#include "loop/tls_fork.h"
 #include "provider_files.h"
 #include "settings.h"
 #include "shared/named_files.h"
@@ -299,18 +298,16 @@ static int
 run_with_children(struct kubelet_options *o, struct named_files *files, struct kvs_error *e)
 {
     const struct process_flags *flags = &o->settings.process;
-    struct unprivileged ports = {0};
-    struct unprivileged parser = {0};
+    struct unprivileged ports = {.uses_tls = true};
+    struct unprivileged parser = {.uses_tls = true};
     int err = host_prepare(&o->settings, e);
     int status;
 
-    tls_before_fork();
     err = err != 0
               ? err
               : unprivileged_start(&ports, "kubelet-ports", unprivileged_serve_ports, flags, e);
     err = err != 0 ? err
                    : unprivileged_start(&parser, "kubelet-parser", kubelet_parser_serve, flags, e);
-    err = err != 0 ? err : tls_after_fork(e);
     o->ports_socket = ports.socket;
     o->parser_socket = parser.socket;
     status = err != 0 ? 1 : run_node(o, files, e);

@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/must.h"
 #include "loop/heap.h"
+#include "loop/tls_fork.h"
 #include "rpc/front.h"
 
 enum { END_MAX_MS = 2000 };
@@ -27,13 +28,16 @@ int unprivileged_start(struct unprivileged *child,
     pid_t pid;
 
     tzset(); /* gmtime_r would try to read the zone's file later */
+    if (child->uses_tls) {
+        tls_before_fork();
+    }
     pid = confine_fork(name, SOCK_STREAM, &child->socket);
     if (pid < 0) {
         return error_errno(error, "cannot start a child process");
     }
     if (pid > 0) {
         child->pid = pid;
-        return 0;
+        return child->uses_tls ? tls_after_fork(error) : 0;
     }
     confine_unprivileged(name, CONFINE_ANSWERS);
     /* For a child that hangs. A change of the user would clear this. */

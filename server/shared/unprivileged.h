@@ -8,7 +8,8 @@
 #include "loop/loop.h"
 
 struct unprivileged {
-    pid_t pid; /* 0: it was not started */
+    bool uses_tls; /* set by the caller */
+    pid_t pid;     /* 0: it was not started */
     int socket;
 };
 
@@ -16,7 +17,8 @@ struct unprivileged {
 typedef void unprivileged_fn(struct loop *l, int socket, const struct process_flags *flags);
 
 /* Forks a child that calls `run` with CONFINE_ANSWERS, and then ends. It inherits limits and
- * memory, so call this after setting the former and before reading a secret. KVS_E_IO. */
+ * memory, so call this after setting the former and before reading a secret. KVS_E_IO, KVS_E_TLS.
+ */
 KVS_MUST_USE int unprivileged_start(struct unprivileged *child,
                                     const char *name,
                                     unprivileged_fn *run,

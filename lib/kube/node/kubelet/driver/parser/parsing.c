@@ -127,7 +127,7 @@ static void parsing_on_lost(void *ctx, const char *why)
 
 void kubelet_parser_serve(struct loop *l, int socket, const struct process_flags *flags)
 {
-    struct parsing_child child = {.loop = l};
+    struct parsing_child child = {.loop = l, .piece = kvs_malloc(PIECE_BYTES)};
 
     (void)flags;
     map_init(&child.jobs);

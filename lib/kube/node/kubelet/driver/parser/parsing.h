@@ -7,10 +7,13 @@
 #include "rpc/rpc_client.h"
 #include "rpc/rpc_exchange.h"
 
+enum { PIECE_BYTES = 64 * 1024 };
+
 struct parsing_child {
     struct loop *loop;
     struct channel *channel;
     struct map jobs;
+    uint8_t *piece;          /* of the log that is being read */
     struct tls_context *tls; /* accepts any certificate; NULL until it is needed */
 };
 

@@ -4,12 +4,10 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/parser/parsing.h"
 
-enum { PIECE_BYTES = 64 * 1024, END_LINES = 80 };
-
-static uint8_t piece[PIECE_BYTES];
+enum { END_LINES = 80 };
 
 /* Seeks to the start of the last `lines` lines. */
-static void seek_lines(int fd, int64_t lines)
+static void seek_lines(int fd, int64_t lines, uint8_t *piece)
 {
     off_t end = lseek(fd, 0, SEEK_END);
     off_t at = end;
@@ -35,14 +33,15 @@ void parsing_log(struct parsing *p, const struct channel_message *m)
     memcpy(&wanted, m->bytes.data, sizeof wanted);
     p->lines = wanted.lines;
     if (wanted.last_lines >= 0) {
-        seek_lines(p->file, wanted.last_lines);
+        seek_lines(p->file, wanted.last_lines, p->child->piece);
     }
     parsing_log_more(p);
 }
 
 void parsing_log_more(struct parsing *p)
 {
-    ssize_t n = read(p->file, piece, sizeof piece);
+    uint8_t *piece = p->child->piece;
+    ssize_t n = read(p->file, piece, PIECE_BYTES);
 
     if (n <= 0) {
         p->rest = PARSED_FILE_ENDS;
@@ -55,10 +54,11 @@ void parsing_log_more(struct parsing *p)
 
 void parsing_log_end(struct parsing *p)
 {
+    uint8_t *piece = p->child->piece;
     ssize_t n;
 
     (void)lseek(p->file, -PIECE_BYTES, SEEK_END); /* refused where the file is shorter */
-    n = read(p->file, piece, sizeof piece);
+    n = read(p->file, piece, PIECE_BYTES);
     if (n > 0) {
         kubelet_log_lines_last(view_make(piece, (size_t)n), END_LINES, PARSED_LOG_END_MAX,
                                &p->output);
