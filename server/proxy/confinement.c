@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/confine.h"
+#include "base/error.h"
 #include "base/file.h"
 
 /* A rule needs its path to exist. If that cannot be made, whoever uses it reports the failure. */
@@ -65,6 +66,10 @@ int proxy_confine(const struct proxy_process_options *o, struct kvs_error *error
 {
     const struct proxy_network_settings *network = &o->settings->network;
 
+    /* It stays open: once procfs has dropped a directory from its cache, it makes a new inode. */
+    if (open("/proc/sys/net", O_PATH | O_CLOEXEC) < 0) {
+        return error_errno(error, "/proc/sys/net");
+    }
     confine_allow("/proc/sys/net", CONFINE_WRITE);
     allow_programs();
     if (o->cni_folder != NULL) {
