@@ -37,6 +37,7 @@ if(KVS_FUZZ)
   target_link_libraries(fuzz_kube_seal PRIVATE kvs_kube_encryption)
   target_link_libraries(fuzz_kube_dns PRIVATE kvs_kube_dns)
   target_link_libraries(fuzz_kube_corefile PRIVATE kvs_kube_dns)
+  target_sources(fuzz_child_messages PRIVATE ${PROJECT_SOURCE_DIR}/lib/kube/node/kubelet/driver/parser/messages.c)
   target_sources(fuzz_kubelet_http_get PRIVATE ${PROJECT_SOURCE_DIR}/lib/kube/node/kubelet/worker/http_get.c)
   # One file of kube_client, which would have the registry and all below it built.
   target_sources(fuzz_kube_cut PRIVATE ${PROJECT_SOURCE_DIR}/lib/kube/storage/client/cut.c)

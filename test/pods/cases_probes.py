@@ -91,6 +91,12 @@ def case_http_hooks(s):
     equal([event["message"] for event in s.events("p") if "Hook" in event["reason"]], [])
 
 
+def case_https_probe(s):
+    """The node's kubelet is the server."""
+    s.pod("p", probed("c", httpGet={"port": 10250, "path": "/pods", "scheme": "HTTPS"}), hostNetwork=True)
+    s.wait_event("p", "Unhealthy", "HTTP probe failed with statuscode: 401")
+
+
 def case_https_hook_falls_back(s):
     """The server answers at once, so also a TLS handshake."""
     answer = r'printf "HTTP/1.1 200 OK\r\n"; sleep 1; printf "Content-Length: 0\r\n\r\n"; sleep 1'
@@ -154,3 +160,21 @@ def case_kubelet_stops_while_probes_wait(s):
     s.cluster.restart("kubelet")
     s.wait(lambda: s.exec("p", "cat /tmp/asked", check=False) == "asked\n" * 2, "the next kubelet's probe")
     equal(s.container_status("p")["restartCount"], 0)
+
+
+@alone
+def case_stuck_parser_is_not_the_pods_fault(s):
+    """Only the first probe that the kubelet's child leaves unanswered counts as a failure."""
+    if s.is_upstream:
+        return
+    s.pod("p", server(startupProbe={"httpGet": get("/"), "periodSeconds": 1, "failureThreshold": 100},
+                      livenessProbe={"httpGet": get("/"), "periodSeconds": 1}), nodeName=s.cluster.nodes[0])
+    s.wait_ready("p")
+    parser = int(s.cluster.on_node("pgrep -x -P $(cut -d' ' -f1 /run/keelson/state/kubelet.pid) kubelet-parser"))
+    s.cluster.on_node(f"kill -STOP {parser}")
+    try:
+        s.wait_event("p", "Unhealthy", "kubelet-parser does not answer")
+    finally:
+        s.cluster.on_node(f"kill -CONT {parser}")
+    assert "GET /" in s.logs("p", "server")
+    equal(s.container_status("p", "server")["restartCount"], 0)
