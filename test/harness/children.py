@@ -22,7 +22,8 @@ def status(pid: int) -> dict[str, str]:
 def is_unprivileged(pid: int) -> bool:
     has = status(pid)
     only_root = pathlib.Path("/proc/self/uid_map").read_text(encoding="ascii").split()[2:] == ["1"]
-    return (int(has["CapPrm"], 16), has["NoNewPrivs"], has["Seccomp"]) == (0, "1", "2") and (only_root or "0" not in has["Uid"].split())
+    is_confined = (int(has["CapPrm"], 16), has["NoNewPrivs"], has["Seccomp"]) == (0, "1", "2")
+    return is_confined and (only_root or "0" not in has["Uid"].split())
 
 
 def listening_ports(pid: int) -> set[int]:
