@@ -98,6 +98,18 @@ def borrow_address(c: Cluster, machine: Machine) -> None:
     wait_for_address(c, machine.name, own)
 
 
+def lose_certificate(c: Cluster, worker: Machine) -> None:
+    """The worker loses its certificate, and gets another only with a token that names it."""
+    plain, named = c.invitation(False), c.invitation(False, f"--allow-node={worker}")
+    assert [tokens.may_become(c, plain, name) for name in (c.server.name, worker.name, "new")] == [False, False, True]
+    assert not tokens.may_become(c, named, c.server.name)
+    refused(c.server, "is a server", "token", "create", f"--allow-node={c.server}")
+    refused(c.server, "needs no --allow-node", "token", "create", "--allow-node=new")
+    worker.run("rm", f"{DATA}/pki/node.pem")
+    refused(worker, f"was denied.*keelson token create --allow-node {worker} ", *plain)
+    keelson(worker, *named)
+
+
 def lose_forwarder(machine: Machine) -> None:
     """It is killed, and later it hangs while the agent is killed."""
     for script in "kill -KILL {}", "kill -STOP {}; systemctl kill --signal=KILL --kill-who=main keelson-agent":
@@ -112,7 +124,7 @@ def case_short_identity(c: Cluster) -> None:
     """A worker loses its certificate and its forwarder, borrows an address, gets another card, leaves, and then replaces the
     cluster from a backup."""
     server, worker = build(c, "s1", "w1")
-    tokens.check_existing_nodes(c, worker)
+    lose_certificate(c, worker)
     lose_forwarder(worker)
     borrow_address(c, worker)
 

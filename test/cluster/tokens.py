@@ -5,8 +5,8 @@ import json
 import ssl
 from typing import Any
 
-from cluster.cluster import DATA, Cluster, eventually, keelson, refused
-from cluster.machines import STEP_S, Machine, execute
+from cluster.cluster import Cluster, eventually
+from cluster.machines import STEP_S, execute
 
 REQUESTS = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 
@@ -32,15 +32,3 @@ def may_become(c: Cluster, invitation: list[str], node: str) -> bool:
     connection.close()
     assert made["kind"] == "CertificateSigningRequest", made
     return "certificate" in eventually(decision)
-
-
-def check_existing_nodes(c: Cluster, worker: Machine) -> None:
-    """The worker loses its certificate, and gets another only with a token that names it."""
-    plain, named = c.invitation(False), c.invitation(False, f"--allow-node={worker}")
-    assert [may_become(c, plain, name) for name in (c.server.name, worker.name, "new")] == [False, False, True]
-    assert not may_become(c, named, c.server.name)
-    refused(c.server, "is a server", "token", "create", f"--allow-node={c.server}")
-    refused(c.server, "needs no --allow-node", "token", "create", "--allow-node=new")
-    worker.run("rm", f"{DATA}/pki/node.pem")
-    refused(worker, f"was denied.*keelson token create --allow-node {worker} ", *plain)
-    keelson(worker, *named)
