@@ -44,7 +44,7 @@ def check_users(c: Cluster, machine: Machine, reads_all: str = "") -> None:
     secrets = machine.ask("grep", "-rlE", "PRIVATE KEY|secretbox|key-data", f"{DATA}/pki", "/run/keelson/keys", ADMIN,
                           f"{DATA}/generated/encryption.yaml").stdout.split()
     changes = [*(f"write:{DATA}{path}" for path in ("", "/programs", "/programs/current/bin", "/programs/current/bin/kvctl")),
-               "write:/opt/cni/bin", "connect:/run/keelson/containerd.sock"]
+               f"write:{DATA}/generated/cni/bin", "connect:/run/keelson/containerd.sock"]
 
     def possible(program: str) -> set[str]:
         return set(machines.execute([sys.executable, "-IS", f"{machines.HERE}/attempt.py", str(_proc(machine, program)), *changes,
