@@ -168,6 +168,7 @@ static void grant_allowed(struct rules *r, const char *path, enum confine_access
     case CONFINE_STATE:
         if (file_make_dirs(path, 0700) == 0) {
             (void)grant(r, path, WRITE);
+            grant_above(r, path, FS_READ_DIR); /* an fsync there makes the name durable */
         }
         break;
     case CONFINE_RUN:
