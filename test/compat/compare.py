@@ -26,11 +26,21 @@ def all_cases():
     return CASES
 
 
+def revoke_leases(client):
+    """A lease with a key, such as that of a lock, could expire during a later case and add a revision there."""
+    for lease in client.call("LeaseLeases").leases:
+        with contextlib.suppress(RpcError):  # it has just expired
+            client.call("LeaseRevoke", ID=lease.ID)
+
+
 def answers(client, case, number, options):
     user = login.user_of(case) if options.login else None
     session = Session(client, case, number, user, options.etcdctl)
     try:
-        return [session.perform(step) for step in case.steps]
+        said = [session.perform(step) for step in case.steps]
+        if not case.group:
+            revoke_leases(client)
+        return said
     finally:
         session.close()
 

@@ -130,10 +130,12 @@ class Answers:
                 name, kind = key.data
                 if kind == socket.SOCK_DGRAM:
                     data, peer = key.fileobj.recvfrom(1024)
-                    key.fileobj.sendto(self._text(name, peer, data), peer)
+                    with contextlib.suppress(OSError):  # the client then hears nothing
+                        key.fileobj.sendto(self._text(name, peer, data), peer)
                 elif kind == socket.SOCK_STREAM:
                     connection, peer = key.fileobj.accept()
-                    connection.sendall(self._text(name, peer, b""))
+                    with contextlib.suppress(OSError):  # the client has left already
+                        connection.sendall(self._text(name, peer, b""))
                     self._selector.register(connection, selectors.EVENT_READ, (name, None))
                 else:
                     self._echo(key.fileobj)

@@ -168,7 +168,7 @@ def case_stuck_parser_is_not_the_pods_fault(s):
     if s.is_upstream:
         return
     s.pod("p", server(startupProbe={"httpGet": get("/"), "periodSeconds": 1, "failureThreshold": 100},
-                      livenessProbe={"httpGet": get("/"), "periodSeconds": 1}), nodeName=s.cluster.nodes[0])
+                      livenessProbe={"httpGet": get("/"), "periodSeconds": 1, "timeoutSeconds": 3}), nodeName=s.cluster.nodes[0])
     s.wait_ready("p")
     parser = int(s.cluster.on_node("pgrep -x -P $(cut -d' ' -f1 /run/keelson/state/kubelet.pid) kubelet-parser"))
     s.cluster.on_node(f"kill -STOP {parser}")
