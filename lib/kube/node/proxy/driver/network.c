@@ -61,8 +61,8 @@ static const char *const part_troubles[PART_COUNT] = {
     [PART_PLUGINS] = "CNI plugins are missing; new pods will not start",
     [PART_FILE] = "failed to write the CNI configuration; new pods will not start",
     [PART_SERVICES] = "failed to add a route to the services; this node cannot reach them",
-    [PART_MTU] = "failed to change the MTU of running pods; restart them, unless Keelson's agent "
-                 "runs here, which changes it",
+    [PART_MTU] = ("failed to change the MTU of running pods; restart them, unless Keelson's agent "
+                  "runs here, which changes it"),
 };
 
 /* A job for the worker. */
