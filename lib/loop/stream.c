@@ -10,6 +10,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/unzeroed.h"
 #include "base/view.h"
 #include "loop/stream_int.h"
 
@@ -298,7 +299,7 @@ static void stream_write_rest(struct stream *s, const uv_buf_t *bufs, unsigned n
 /* Returns true if it wrote something and there may be more. */
 static bool stream_write_some(struct stream *s)
 {
-    uv_buf_t bufs[FLUSH_BUFS_MAX];
+    KVS_UNZEROED uv_buf_t bufs[FLUSH_BUFS_MAX];
     unsigned n;
     int written;
 

@@ -11,6 +11,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/unzeroed.h"
 #include "base/view.h"
 #include "loop/stream_int.h"
 #include "loop/tls_int.h"
@@ -648,7 +649,7 @@ static void tls_receive_run(struct loop_job *j)
 {
     struct tls_session *t = container_of(j, struct tls_session, job);
     struct stream *s = t->stream;
-    uint8_t data[READ_BUFFER_BYTES];
+    KVS_UNZEROED uint8_t data[READ_BUFFER_BYTES];
     uv_os_fd_t fd;
     int n;
 
@@ -747,7 +748,7 @@ static bool tls_write(struct tls_session *t, const uint8_t *data, size_t len)
 
 bool stream_tls_encrypt(struct stream *s, size_t *offset)
 {
-    uint8_t record[TLS_RECORD_BYTES];
+    KVS_UNZEROED uint8_t record[TLS_RECORD_BYTES];
     bool ok = true;
 
     /* Doubling would reach the size at which malloc maps fresh pages each time. */

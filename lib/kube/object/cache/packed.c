@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/unzeroed.h"
 #include "base/short_view.h"
 
 enum {
@@ -195,7 +196,7 @@ static bool can_pack(const struct kube_packed *p)
 
 bool kube_packed_pack(struct kube_packed *p, struct kube_base *base)
 {
-    uint8_t found[KUBE_PACKED_MAX / SHARE_MAX];
+    KVS_UNZEROED uint8_t found[KUBE_PACKED_MAX / SHARE_MAX];
     size_t len =
         base != NULL && can_pack(p) ? differences(p->bytes, base, found, p->len / SHARE_MAX) : 0;
     struct rcbuf *bytes = len == 0 ? NULL : rcbuf_copy(view_make(found, len));

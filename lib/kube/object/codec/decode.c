@@ -1,6 +1,7 @@
 #include "kube/object/codec/decode.h"
 
 #include "base/assert.h"
+#include "base/unzeroed.h"
 #include "base/view.h"
 #include "kube/object/codec/decode_int.h"
 #include "kube/object/json/ring.h"
@@ -101,7 +102,7 @@ static int decode_members(struct kube_decoder *d,
 {
     struct kube_json_path at = {path, KUBE_JSON_FIELD, {NULL, 0}, 0};
     yyjson_mut_val *key = ring_first(object);
-    struct kube_slots slots;
+    KVS_UNZEROED struct kube_slots slots;
     bool is_normal = true;
     int hint = 0;
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "base/unzeroed.h"
 #include "kube/object/codec/decode_int.h"
 #include "kube/object/json/ring.h"
 #include "kube/schema_sizes.h"
@@ -90,7 +91,7 @@ static int default_message(yyjson_mut_doc *doc,
                            yyjson_mut_val *object,
                            unsigned depth)
 {
-    struct kube_slots slots;
+    KVS_UNZEROED struct kube_slots slots;
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(object);
     yyjson_mut_val *key;
     size_t hint = 0;

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/base64.h"
 #include "base/pb_wire.h"
+#include "base/unzeroed.h"
 #include "base/view.h"
 #include "kube/object/codec/proto.h"
 #include "kube/object/codec/proto_int.h"
@@ -351,7 +352,7 @@ static int encode_members(struct buf *to,
                           yyjson_mut_val *const *values,
                           unsigned depth)
 {
-    uint8_t starts[KUBE_N_FLAT_MAX];
+    KVS_UNZEROED uint8_t starts[KUBE_N_FLAT_MAX];
     int err = 0;
 
     kube_proto_starts(m, starts);

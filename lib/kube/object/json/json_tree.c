@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/unzeroed.h"
 #include "base/view.h"
 #include "kube/object/json/json.h"
 #include "kube/object/json/json_member.h"
@@ -285,7 +286,7 @@ int kube_json_sort_members(yyjson_mut_val *object,
                            void *ctx)
 {
     size_t n = yyjson_mut_obj_size(object);
-    struct kube_member few[FEW_MEMBERS];
+    KVS_UNZEROED struct kube_member few[FEW_MEMBERS];
     struct kube_member *members;
     size_t kept;
 
