@@ -1,9 +1,12 @@
 #include "shared/unprivileged.h"
 
 #include <err.h>
+#include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -56,21 +59,24 @@ void unprivileged_serve_ports(struct loop *l, int socket, const struct process_f
 /* A confined parent may be unable to kill its child, so the wait has a limit. */
 void unprivileged_stop(const struct unprivileged *child)
 {
+    struct pollfd end = {.events = POLLIN};
     int status = 0;
 
     if (child->pid == 0) {
         return;
     }
     (void)close(child->socket);
-    for (unsigned ms = 0; waitpid(child->pid, &status, WNOHANG) == 0; ms++) {
-        if (ms == END_MAX_MS) {
-            warnx("warning: child process %ld does not end", (long)child->pid);
-            (void)kill(child->pid, SIGKILL);
-            return;
-        }
-        (void)usleep(1000);
+    /* Before Linux 5.3 there is no such descriptor, and poll waits for the whole time. */
+    end.fd = (int)syscall(SYS_pidfd_open, child->pid, 0);
+    while (poll(&end, 1, END_MAX_MS) < 0 && errno == EINTR) {
     }
-    if (WIFSIGNALED(status)) {
+    if (end.fd >= 0) {
+        (void)close(end.fd);
+    }
+    if (waitpid(child->pid, &status, WNOHANG) == 0) {
+        warnx("warning: child process %ld does not end", (long)child->pid);
+        (void)kill(child->pid, SIGKILL);
+    } else if (WIFSIGNALED(status)) {
         warnx("child process %ld was ended by signal %d", (long)child->pid, WTERMSIG(status));
     }
 }
