@@ -44,6 +44,8 @@ class Extension:
         self.seen: list[tuple[str, str, dict[str, str], str]] = []
         self.pages: dict[str, dict] = {}  # path without query -> answer
         self.events = threading.Event()
+        self.answers_checks = threading.Event()
+        self.answers_checks.set()
         key, certificate = f"{folder}/extension.key", f"{folder}/extension.crt"
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days",
                         "2", "-subj", "/CN=extension", "-addext", "subjectAltName=DNS:wardle.default.svc",
@@ -62,7 +64,9 @@ class Extension:
                 if path in outer.pages:
                     self.say(outer.pages[path])
                 elif path == f"/apis/{GROUP}/v1alpha1":
-                    self.say(RESOURCES)
+                    outer.answers_checks.wait(30)
+                    with contextlib.suppress(OSError):  # the API server may have given up meanwhile
+                        self.say(RESOURCES)
                 elif path.endswith("/moved"):
                     self.send_response(302)
                     self.send_header("Location", f"https://{address}:{outer.port}/")
@@ -101,6 +105,7 @@ class Extension:
 
     def close(self) -> None:
         self.events.set()
+        self.answers_checks.set()
         self.server.shutdown()
         self.server.server_close()
 

@@ -100,6 +100,34 @@ def case_extension_sees_the_given_certificate(server):
         wait_until(lambda: server.call("GET", FLUNDERS)[0] == 200, STEP_S, "a forwarded request")
 
 
+def case_extension_stays_available_until_checked(server):
+    """After a change of its spec, and after a restart. Only unusable certificates end that at once."""
+    host = address()
+    if host is None:
+        raise Skip("this machine has only loopback addresses")
+
+    def change(**spec):
+        expect(server.call("PATCH", f"{SERVICES}/{name}", {"spec": spec}, "application/merge-patch+json")[0] == 200, spec)
+
+    with extension(server.folder, host, f"{server.pki}/front-proxy-ca.crt") as other:
+        other.pages["/openapi/v2"] = openapi()
+        name = register(server, caBundle=base64.b64encode(other.certificate).decode())[1]["metadata"]["name"]
+        expose(server, host, other.port)
+        wait_until(lambda: GROUP.encode() in get(server, "/openapi/v3")[2] and available(server, name)[0] == "True", STEP_S,
+                   "its document")
+        other.answers_checks.clear()
+        other.seen.clear()
+        change(versionPriority=400)
+        wait_until(lambda: other.seen, STEP_S, "the next check")
+        expect(server.call("GET", FLUNDERS)[0] == 200, "a request after the change")
+        expect(GROUP.encode() in get(server, "/openapi/v3")[2], "its document stays")
+        discovered(server)
+        server.restart()
+        expect(server.call("GET", FLUNDERS)[0] == 200, "a request after the restart")
+        change(caBundle=base64.b64encode(b"no certificate").decode())
+        wait_until(lambda: server.call("GET", FLUNDERS)[0] == 503, STEP_S, "the refusal")
+
+
 def forwarded(server, other):
     other.seen.clear()
     code, answer = server.call("POST", FLUNDERS + "?dryRun=All", {"kind": "Flunder"})

@@ -24,12 +24,33 @@ static int extension_tls(struct api_extension *e)
     return err == KVS_E_NOMEM ? err : 0;
 }
 
-static int extension_new(struct api_extensions *x, yyjson_mut_doc *doc)
+/* As in Kubernetes, the last result holds until the next check has ended: that of the former spec,
+ * or after a restart the stored one. */
+static void extension_inherit(struct api_extension *e, struct api_extension *old)
+{
+    yyjson_mut_val *stored = kube_condition_find(yyjson_mut_doc_get_root(e->doc), "Available");
+
+    if (old == NULL) {
+        e->is_available =
+            kube_json_is(stored, "status", "True") && kube_json_is(stored, "reason", "Passed");
+    } else {
+        e->is_available = old->is_available;
+        e->resources = old->resources;
+        e->document = old->document;
+        buf_init(&old->resources);
+        buf_init(&old->document);
+    }
+    e->is_available &= e->tls != NULL;
+}
+
+/* `old` has the former spec, or is NULL. */
+static int extension_new(struct api_extensions *x, yyjson_mut_doc *doc, struct api_extension *old)
 {
     struct api_extension *e = kvs_calloc(1, sizeof *e);
     yyjson_mut_val *object = yyjson_mut_doc_get_root(doc);
     yyjson_mut_val *spec = kube_json_get(object, "spec");
     yyjson_mut_val *service = kube_json_get(spec, "service");
+    int err;
 
     if (e == NULL) {
         yyjson_mut_doc_free(doc);
@@ -48,7 +69,9 @@ static int extension_new(struct api_extensions *x, yyjson_mut_doc *doc)
     buf_init(&e->document);
     list_push_back(&x->all, &e->node);
     extension_check(e);
-    return extension_tls(e);
+    err = extension_tls(e);
+    extension_inherit(e, old);
+    return err;
 }
 
 /* --- all servers ------------------------------------------------------------------------------ */
@@ -81,7 +104,7 @@ static int extensions_read(struct api_extensions *x, const struct kube_item *ite
         kube_json_equal(spec, kube_json_get(yyjson_mut_doc_get_root(old->doc), "spec"))) {
         old->is_seen = true;
     } else if (yyjson_mut_is_obj(kube_json_get(spec, "service"))) {
-        return extension_new(x, doc);
+        return extension_new(x, doc, old);
     }
     yyjson_mut_doc_free(doc);
     return 0;
@@ -152,7 +175,7 @@ int api_extensions_tell(struct api_extensions *x, struct buf *json)
                 .group_priority = kube_json_get_int(spec, "groupPriorityMinimum", 0),
                 .version_priority = kube_json_get_int(spec, "versionPriority", 0),
                 .resources = buf_view(&e->resources),
-                .is_current = e->is_available};
+                .is_current = e->is_available && e->resources.len > 0};
         }
     }
     err = kube_extend_discovery(json, list, n);

@@ -39,8 +39,11 @@ static void document_answered(struct http_fetch *a, const char *failure)
     e->is_asked = false;
     x->n_checks--;
     if (failure == NULL && a->code == 200 && !e->gone) {
-        failure = document_take(e) != 0 ? "not an OpenAPI v2 document" : NULL;
-        e->document_ms = loop_now_ms(x->api->loop);
+        if (document_take(e) == 0) {
+            e->document_ms = loop_now_ms(x->api->loop);
+        } else {
+            failure = "not an OpenAPI v2 document";
+        }
     }
     if (failure != NULL && !e->gone) {
         log_warn(x->api->log, "cannot read the OpenAPI document of an extension API server",
@@ -70,7 +73,7 @@ void extension_ask_document(struct api_extension *e)
                                                .timeout_ms = DOCUMENT_MS};
 
     if (e->is_asked || e->gone || extension_replaces_ours(e) ||
-        (e->document.len > 0 && loop_now_ms(x->api->loop) - e->document_ms < AGAIN_MS) ||
+        (e->document_ms > 0 && loop_now_ms(x->api->loop) - e->document_ms < AGAIN_MS) ||
         api_backend_find(x->api, &e->backend, rng_next(&x->chance), &target, &reason, NULL) != 0) {
         return;
     }

@@ -40,8 +40,8 @@ struct api_extension {
     struct http_fetch check;
     unsigned delay_ms; /* until the next check */
     /* Its OpenAPI document (kube_foreign_take), and when it was fetched: */
-    struct buf document; /* empty: nothing yet */
-    uint64_t document_ms;
+    struct buf document;  /* empty: nothing yet */
+    uint64_t document_ms; /* 0: not with this spec */
     struct http_fetch asking;
     bool is_asked;
 };
