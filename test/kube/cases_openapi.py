@@ -243,7 +243,7 @@ def operation_of(message):
 
 
 def path_of(message):
-    found = {name: operation_of(getattr(message, name)) for name in ("get", "put", "post", "delete", "patch")
+    found = {name: operation_of(getattr(message, name)) for name in ("get", "put", "post", "delete", "patch", "head", "options")
              if message.HasField(name)}
     if message.parameters:
         found["parameters"] = [parameter_of(parameter) for parameter in message.parameters]

@@ -162,6 +162,8 @@ static const struct field item_fields[] = {
     {"put", 3, MESSAGE, OPERATION, 0, 0},
     {"post", 4, MESSAGE, OPERATION, 0, 0},
     {"delete", 5, MESSAGE, OPERATION, 0, 0},
+    {"options", 6, MESSAGE, OPERATION, 0, 0},
+    {"head", 7, MESSAGE, OPERATION, 0, 0},
     {"patch", 8, MESSAGE, OPERATION, 0, 0},
     {"parameters", 9, PARAMETERS, 0, 0, 0},
     {NULL, 0, 0, 0, 0, 0},

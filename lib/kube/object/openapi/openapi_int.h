@@ -12,6 +12,7 @@
 
 #include "base/map.h"
 #include "kube/object/json/json.h"
+#include "kube/object/openapi/discovery.h"
 #include "kube/object/openapi/foreign.h"
 #include "kube/object/schema/catalog.h"
 #include "kube/object/schema/schema.h"
@@ -192,6 +193,7 @@ struct openapi_walk {
     bool began;
     size_t resource;
     unsigned step;
+    bool is_below_proxy;         /* the step's second path is next */
     char path[OPENAPI_PATH_MAX]; /* of the piece */
 };
 
@@ -231,6 +233,16 @@ yyjson_mut_val *openapi_operation(struct openapi *o, const struct openapi_operat
 /* The GET of a discovery document. */
 yyjson_mut_val *openapi_discovery_operation(struct openapi *o, const struct openapi_doc *doc);
 
+struct openapi_parameter {
+    const char *name;
+    const char *type;
+    const char *description;
+};
+
+/* `where` is "query" or "path". */
+yyjson_mut_val *
+openapi_parameter(struct openapi *o, const struct openapi_parameter *p, const char *where);
+
 /* Parameters of the query, one bit each. */
 unsigned openapi_action_parameters(enum openapi_action action);
 void openapi_add_parameters(struct openapi *o, yyjson_mut_val *array, unsigned parameters);
@@ -240,6 +252,16 @@ void openapi_add_path_parameters(struct openapi *o,
                                  bool named,
                                  bool namespaced);
 void openapi_add_pretty(struct openapi *o, yyjson_mut_val *array);
+
+/* --- streams: stream.c ------------------------------------------------------------------------ */
+
+bool openapi_is_stream(enum kube_subresource sub);
+
+/* The path item of such a subresource. A proxy has a second one, which ends with {path}. */
+yyjson_mut_val *openapi_stream(struct openapi *o,
+                               const struct kube_resource *r,
+                               const struct kube_sub_facts *facts,
+                               bool has_path);
 
 /* --- v2 as protobuf --------------------------------------------------------------------------- */
 

@@ -26,14 +26,8 @@ enum {
     SELECT = FIELD_SELECTOR | LABEL_SELECTOR | CONTINUE | LIMIT | VERSION | VERSION_MATCH | TIMEOUT,
 };
 
-struct parameter {
-    const char *name;
-    const char *type;
-    const char *description;
-};
-
 /* In the order of the bits. */
-static const struct parameter parameters_table[] = {
+static const struct openapi_parameter parameters_table[] = {
     {"dryRun", "string", "All: the request is processed, but nothing is stored."},
     {"fieldManager", "string",
      "Name of the actor that makes the change, at most 128 printable characters. Required with "
@@ -67,12 +61,12 @@ static const struct parameter parameters_table[] = {
     {"orphanDependents", "boolean", "Deprecated: use propagationPolicy. True means Orphan."},
 };
 
-static const struct parameter pretty = {"pretty", "string",
-                                        "If 'true', then the output is pretty printed."};
+static const struct openapi_parameter pretty = {"pretty", "string",
+                                                "If 'true', then the output is pretty printed."};
 
-static const struct parameter path_name = {"name", "string", "name of the object"};
+static const struct openapi_parameter path_name = {"name", "string", "name of the object"};
 
-static const struct parameter path_namespace = {
+static const struct openapi_parameter path_namespace = {
     "namespace", "string", "object name and auth scope, such as for teams and projects"};
 
 static const unsigned action_parameters[OPENAPI_ACTION_COUNT] = {
@@ -92,8 +86,8 @@ unsigned openapi_action_parameters(enum openapi_action action)
 }
 
 /* v3 has the type in a schema, v2 beside the name. */
-static yyjson_mut_val *
-openapi_parameter(struct openapi *o, const struct parameter *p, const char *where)
+yyjson_mut_val *
+openapi_parameter(struct openapi *o, const struct openapi_parameter *p, const char *where)
 {
     yyjson_mut_val *parameter = openapi_object(o);
     yyjson_mut_val *type = o->v3 ? openapi_object(o) : parameter;

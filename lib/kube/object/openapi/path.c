@@ -260,13 +260,21 @@ openapi_all_namespaces(struct openapi *o, struct openapi_walk *w, const struct k
     return openapi_item_finish(o, item, false, false);
 }
 
-/* Those that carry a stream instead of an object have no schema to tell of. */
-static bool openapi_sub_has_schema(const struct kube_sub_facts *facts)
+static yyjson_mut_val *openapi_stream_path(struct openapi *o,
+                                           struct openapi_walk *w,
+                                           const struct kube_resource *r,
+                                           const struct kube_sub_facts *facts)
 {
-    const unsigned streams =
-        KUBE_SUB_LOG | KUBE_SUB_EXEC | KUBE_SUB_ATTACH | KUBE_SUB_PORTFORWARD | KUBE_SUB_PROXY;
+    bool has_path = w->is_below_proxy;
+    char suffix[64];
 
-    return (facts->sub & streams) == 0;
+    w->is_below_proxy = facts->sub == KUBE_SUB_PROXY && !has_path;
+    w->step -= w->is_below_proxy;
+    (void)snprintf(suffix, sizeof suffix, "/{name}/%s%s", kube_subresource_name(facts->sub),
+                   has_path ? "/{path}" : "");
+    openapi_piece(o);
+    openapi_write_path(w, r, suffix, r->namespaced);
+    return openapi_stream(o, r, facts, has_path);
 }
 
 static yyjson_mut_val *openapi_sub(struct openapi *o,
@@ -278,9 +286,11 @@ static yyjson_mut_val *openapi_sub(struct openapi *o,
     yyjson_mut_val *item;
     char suffix[64];
 
-    if ((kube_catalog_subresources(o->catalog, r) & facts->sub) == 0 ||
-        !openapi_sub_has_schema(facts)) {
+    if ((kube_catalog_subresources(o->catalog, r) & facts->sub) == 0) {
         return NULL;
+    }
+    if (openapi_is_stream(facts->sub)) {
+        return openapi_stream_path(o, w, r, facts);
     }
     op.sub = kube_subresource_name(facts->sub);
     if (facts->kind != NULL) {
