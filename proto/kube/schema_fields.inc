@@ -4713,6 +4713,7 @@ struct apiextensionsv1_custom_resource_definition_condition_schema {
     struct field_time lastTransitionTime;
     struct field_text reason;
     struct field_text message;
+    struct field_int observedGeneration;
 };
 
 struct apiextensionsv1_custom_resource_definition_list_schema {
@@ -4744,6 +4745,7 @@ struct apiextensionsv1_custom_resource_definition_status_schema {
     struct apiextensionsv1_custom_resource_definition_condition_items conditions;
     struct apiextensionsv1_custom_resource_definition_names acceptedNames;
     struct field_text_items storedVersions;
+    struct field_int observedGeneration;
 };
 
 struct apiextensionsv1_custom_resource_definition_version_schema {

@@ -3814,7 +3814,7 @@ const char kube_table_strings[102406] =
     "StorageVersionMigration\0"
     "StorageVersionMigrationList";
 
-const struct kube_field kube_table_fields[4661] = {
+const struct kube_field kube_table_fields[4663] = {
     /* io.k8s.api.admission.v1.AdmissionRequest */
     {117, 121, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* uid */
     {131, 136, 1119, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* kind */
@@ -9238,6 +9238,7 @@ const struct kube_field kube_table_fields[4661] = {
     {11597, 11616, 0, 3, KUBE_TYPE_TIME, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* lastTransitionTime */
     {4436, 201, 0, 4, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* reason */
     {4428, 201, 0, 5, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* message */
+    {4045, 4064, 0, 6, KUBE_TYPE_INT64, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_CRDObservedGenerationTracking}, /* observedGeneration */
     /* io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionList */
     {131, 201, 0, 0, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* kind */
     {569, 201, 0, 0, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* apiVersion */
@@ -9261,6 +9262,7 @@ const struct kube_field kube_table_fields[4661] = {
     {4099, 90129, 1090, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_LIST, KUBE_FIELD_OPTIONAL, 4, 0, 0, KUBE_GATE_NONE}, /* conditions */
     {90168, 89910, 1092, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* acceptedNames */
     {90182, 520, 0, 3, KUBE_TYPE_STRING, KUBE_SHAPE_LIST, KUBE_FIELD_OPTIONAL, 1, 0, 0, KUBE_GATE_NONE}, /* storedVersions */
+    {4045, 4064, 0, 4, KUBE_TYPE_INT64, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_CRDObservedGenerationTracking}, /* observedGeneration */
     /* io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionVersion */
     {255, 201, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* name */
     {90286, 359, 0, 2, KUBE_TYPE_BOOL, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* served */
@@ -10723,78 +10725,78 @@ const struct kube_message kube_table_messages[1158] = {
     {89076, 4314, 4406, 2, 2, 0}, /* 1086 io.k8s.api.storagemigration.v1beta1.StorageVersionMigrationStatus */
     {89142, 4316, 4408, 6, 6, 0}, /* 1087 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceColumnDefinition */
     {89246, 4322, 4414, 2, 2, 0}, /* 1088 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceConversion */
-    {89357, 4324, 4416, 5, 5, 0}, /* 1089 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinition */
-    {89505, 4329, 4421, 5, 5, 0}, /* 1090 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionCondition */
-    {89596, 4334, 4426, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1091 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionList */
-    {89712, 4338, 4430, 6, 6, 0}, /* 1092 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionNames */
-    {89824, 4344, 4436, 6, 6, 0}, /* 1093 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionSpec */
-    {90041, 4350, 4442, 3, 3, 0}, /* 1094 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionStatus */
-    {90197, 4353, 4445, 9, 9, 0}, /* 1095 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionVersion */
-    {90495, 4362, 4454, 3, 3, 0}, /* 1096 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceSubresourceScale */
-    {90637, 4365, 4457, 0, 0, 0}, /* 1097 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceSubresourceStatus */
-    {90726, 4365, 4457, 2, 2, 0}, /* 1098 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceSubresources */
-    {90885, 4367, 4459, 1, 1, 0}, /* 1099 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceValidation */
-    {91002, 4368, 4460, 2, 2, 0}, /* 1100 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.ExternalDocumentation */
-    {91081, 4370, 4462, 44, 44, 0}, /* 1101 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps */
-    {91809, 4414, 4506, 1, 1, 0}, /* 1102 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.SelectableField */
-    {91882, 4415, 4507, 4, 4, 0}, /* 1103 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.ServiceReference */
-    {91956, 4419, 4511, 6, 6, 0}, /* 1104 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.ValidationRule */
-    {92044, 4425, 4517, 3, 3, 0}, /* 1105 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.WebhookClientConfig */
-    {92121, 4428, 4520, 2, 2, 0}, /* 1106 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.WebhookConversion */
-    {92221, 4430, 4522, 6, 6, 0}, /* 1107 io.k8s.apimachinery.pkg.apis.meta.v1.APIGroup */
-    {92400, 4436, 4528, 3, 3, 0}, /* 1108 io.k8s.apimachinery.pkg.apis.meta.v1.APIGroupList */
-    {92464, 4439, 4531, 10, 10, 0}, /* 1109 io.k8s.apimachinery.pkg.apis.meta.v1.APIResource */
-    {92565, 4449, 4541, 4, 4, 0}, /* 1110 io.k8s.apimachinery.pkg.apis.meta.v1.APIResourceList */
-    {92648, 4453, 4545, 4, 4, 0}, /* 1111 io.k8s.apimachinery.pkg.apis.meta.v1.APIVersions */
-    {92697, 4457, 4549, 6, 6, 0}, /* 1112 io.k8s.apimachinery.pkg.apis.meta.v1.Condition */
-    {92744, 4463, 4555, 5, 5, 0}, /* 1113 io.k8s.apimachinery.pkg.apis.meta.v1.CreateOptions */
-    {92824, 4468, 4560, 8, 8, 0}, /* 1114 io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions */
-    {93032, 4476, 4568, 3, 3, 0}, /* 1115 io.k8s.apimachinery.pkg.apis.meta.v1.FieldSelectorRequirement */
-    {93119, 4479, 4571, 3, 3, 0}, /* 1116 io.k8s.apimachinery.pkg.apis.meta.v1.GetOptions */
-    {93167, 4482, 4574, 2, 2, 0}, /* 1117 io.k8s.apimachinery.pkg.apis.meta.v1.GroupResource */
-    {93218, 4484, 4576, 2, 2, 0}, /* 1118 io.k8s.apimachinery.pkg.apis.meta.v1.GroupVersionForDiscovery */
-    {93280, 4486, 4578, 3, 3, 0}, /* 1119 io.k8s.apimachinery.pkg.apis.meta.v1.GroupVersionKind */
-    {93334, 4489, 4581, 3, 3, 0}, /* 1120 io.k8s.apimachinery.pkg.apis.meta.v1.GroupVersionResource */
-    {93392, 4492, 4584, 2, 2, KUBE_MESSAGE_ATOMIC}, /* 1121 io.k8s.apimachinery.pkg.apis.meta.v1.LabelSelector */
-    {93455, 4494, 4586, 3, 3, 0}, /* 1122 io.k8s.apimachinery.pkg.apis.meta.v1.LabelSelectorRequirement */
-    {93542, 4497, 4589, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1123 io.k8s.apimachinery.pkg.apis.meta.v1.List */
-    {93584, 4501, 4593, 5, 5, KUBE_MESSAGE_HAS_GATES}, /* 1124 io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta */
-    {93690, 4506, 4598, 13, 13, KUBE_MESSAGE_HAS_GATES}, /* 1125 io.k8s.apimachinery.pkg.apis.meta.v1.ListOptions */
-    {93842, 4519, 4611, 7, 7, 0}, /* 1126 io.k8s.apimachinery.pkg.apis.meta.v1.ManagedFieldsEntry */
-    {93968, 4526, 4618, 15, 15, 0}, /* 1127 io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta */
-    {94173, 4541, 4633, 6, 6, KUBE_MESSAGE_ATOMIC}, /* 1128 io.k8s.apimachinery.pkg.apis.meta.v1.OwnerReference */
-    {94244, 4547, 4639, 3, 3, 0}, /* 1129 io.k8s.apimachinery.pkg.apis.meta.v1.PartialObjectMetadata */
-    {94303, 4550, 4642, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1130 io.k8s.apimachinery.pkg.apis.meta.v1.PartialObjectMetadataList */
-    {94393, 4554, 4646, 6, 6, 0}, /* 1131 io.k8s.apimachinery.pkg.apis.meta.v1.PatchOptions */
-    {94449, 4560, 4652, 2, 2, 0}, /* 1132 io.k8s.apimachinery.pkg.apis.meta.v1.Preconditions */
-    {94500, 4562, 4654, 2, 2, 0}, /* 1133 io.k8s.apimachinery.pkg.apis.meta.v1.ServerAddressByClientCIDR */
-    {94588, 4564, 4656, 1, 1, 0}, /* 1134 io.k8s.apimachinery.pkg.apis.meta.v1.ShardInfo */
-    {94635, 4565, 4657, 8, 8, KUBE_MESSAGE_HAS_GATES}, /* 1135 io.k8s.apimachinery.pkg.apis.meta.v1.Status */
-    {94709, 4573, 4665, 3, 3, 0}, /* 1136 io.k8s.apimachinery.pkg.apis.meta.v1.StatusCause */
-    {94777, 4576, 4668, 6, 6, 0}, /* 1137 io.k8s.apimachinery.pkg.apis.meta.v1.StatusDetails */
-    {94870, 4582, 4674, 5, 5, KUBE_MESSAGE_HAS_GATES}, /* 1138 io.k8s.apimachinery.pkg.apis.meta.v1.Table */
-    {94977, 4587, 4679, 5, 5, 0}, /* 1139 io.k8s.apimachinery.pkg.apis.meta.v1.TableColumnDefinition */
-    {95036, 4592, 4684, 3, 3, 0}, /* 1140 io.k8s.apimachinery.pkg.apis.meta.v1.TableOptions */
-    {95123, 4595, 4687, 3, 3, 0}, /* 1141 io.k8s.apimachinery.pkg.apis.meta.v1.TableRow */
-    {95213, 4598, 4690, 4, 4, 0}, /* 1142 io.k8s.apimachinery.pkg.apis.meta.v1.TableRowCondition */
-    {95288, 4602, 4694, 5, 5, 0}, /* 1143 io.k8s.apimachinery.pkg.apis.meta.v1.UpdateOptions */
-    {95339, 4607, 4699, 1, 1, KUBE_MESSAGE_IS_LIST}, /* 1144 io.k8s.apimachinery.pkg.apis.meta.v1.Verbs */
-    {95382, 4608, 4700, 2, 2, 0}, /* 1145 io.k8s.apimachinery.pkg.apis.meta.v1.WatchEvent */
-    {95430, 4610, 4702, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1146 io.k8s.apimachinery.pkg.apis.meta.v1beta1.PartialObjectMetadataList */
-    {95498, 4614, 4706, 5, 5, 0}, /* 1147 io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIService */
-    {95598, 4619, 4711, 5, 5, 0}, /* 1148 io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceCondition */
-    {95696, 4624, 4716, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1149 io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceList */
-    {95778, 4628, 4720, 7, 7, 0}, /* 1150 io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceSpec */
-    {95903, 4635, 4727, 1, 1, 0}, /* 1151 io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceStatus */
-    {95996, 4636, 4728, 3, 3, 0}, /* 1152 io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.ServiceReference */
-    {96064, 4639, 4731, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS}, /* 1153 io.k8s.metrics.pkg.apis.metrics.v1beta1.ContainerMetrics */
-    {96127, 4641, 4733, 6, 6, KUBE_MESSAGE_HAS_AMOUNTS}, /* 1154 io.k8s.metrics.pkg.apis.metrics.v1beta1.NodeMetrics */
-    {96208, 4647, 4739, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 1155 io.k8s.metrics.pkg.apis.metrics.v1beta1.NodeMetricsList */
-    {96286, 4651, 4743, 6, 6, KUBE_MESSAGE_HAS_AMOUNTS}, /* 1156 io.k8s.metrics.pkg.apis.metrics.v1beta1.PodMetrics */
-    {96364, 4657, 4749, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 1157 io.k8s.metrics.pkg.apis.metrics.v1beta1.PodMetricsList */
+    {89357, 4324, 4416, 5, 5, KUBE_MESSAGE_HAS_GATES}, /* 1089 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinition */
+    {89505, 4329, 4421, 6, 6, KUBE_MESSAGE_HAS_GATES}, /* 1090 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionCondition */
+    {89596, 4335, 4427, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1091 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionList */
+    {89712, 4339, 4431, 6, 6, 0}, /* 1092 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionNames */
+    {89824, 4345, 4437, 6, 6, 0}, /* 1093 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionSpec */
+    {90041, 4351, 4443, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1094 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionStatus */
+    {90197, 4355, 4447, 9, 9, 0}, /* 1095 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionVersion */
+    {90495, 4364, 4456, 3, 3, 0}, /* 1096 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceSubresourceScale */
+    {90637, 4367, 4459, 0, 0, 0}, /* 1097 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceSubresourceStatus */
+    {90726, 4367, 4459, 2, 2, 0}, /* 1098 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceSubresources */
+    {90885, 4369, 4461, 1, 1, 0}, /* 1099 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceValidation */
+    {91002, 4370, 4462, 2, 2, 0}, /* 1100 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.ExternalDocumentation */
+    {91081, 4372, 4464, 44, 44, 0}, /* 1101 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps */
+    {91809, 4416, 4508, 1, 1, 0}, /* 1102 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.SelectableField */
+    {91882, 4417, 4509, 4, 4, 0}, /* 1103 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.ServiceReference */
+    {91956, 4421, 4513, 6, 6, 0}, /* 1104 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.ValidationRule */
+    {92044, 4427, 4519, 3, 3, 0}, /* 1105 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.WebhookClientConfig */
+    {92121, 4430, 4522, 2, 2, 0}, /* 1106 io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.WebhookConversion */
+    {92221, 4432, 4524, 6, 6, 0}, /* 1107 io.k8s.apimachinery.pkg.apis.meta.v1.APIGroup */
+    {92400, 4438, 4530, 3, 3, 0}, /* 1108 io.k8s.apimachinery.pkg.apis.meta.v1.APIGroupList */
+    {92464, 4441, 4533, 10, 10, 0}, /* 1109 io.k8s.apimachinery.pkg.apis.meta.v1.APIResource */
+    {92565, 4451, 4543, 4, 4, 0}, /* 1110 io.k8s.apimachinery.pkg.apis.meta.v1.APIResourceList */
+    {92648, 4455, 4547, 4, 4, 0}, /* 1111 io.k8s.apimachinery.pkg.apis.meta.v1.APIVersions */
+    {92697, 4459, 4551, 6, 6, 0}, /* 1112 io.k8s.apimachinery.pkg.apis.meta.v1.Condition */
+    {92744, 4465, 4557, 5, 5, 0}, /* 1113 io.k8s.apimachinery.pkg.apis.meta.v1.CreateOptions */
+    {92824, 4470, 4562, 8, 8, 0}, /* 1114 io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions */
+    {93032, 4478, 4570, 3, 3, 0}, /* 1115 io.k8s.apimachinery.pkg.apis.meta.v1.FieldSelectorRequirement */
+    {93119, 4481, 4573, 3, 3, 0}, /* 1116 io.k8s.apimachinery.pkg.apis.meta.v1.GetOptions */
+    {93167, 4484, 4576, 2, 2, 0}, /* 1117 io.k8s.apimachinery.pkg.apis.meta.v1.GroupResource */
+    {93218, 4486, 4578, 2, 2, 0}, /* 1118 io.k8s.apimachinery.pkg.apis.meta.v1.GroupVersionForDiscovery */
+    {93280, 4488, 4580, 3, 3, 0}, /* 1119 io.k8s.apimachinery.pkg.apis.meta.v1.GroupVersionKind */
+    {93334, 4491, 4583, 3, 3, 0}, /* 1120 io.k8s.apimachinery.pkg.apis.meta.v1.GroupVersionResource */
+    {93392, 4494, 4586, 2, 2, KUBE_MESSAGE_ATOMIC}, /* 1121 io.k8s.apimachinery.pkg.apis.meta.v1.LabelSelector */
+    {93455, 4496, 4588, 3, 3, 0}, /* 1122 io.k8s.apimachinery.pkg.apis.meta.v1.LabelSelectorRequirement */
+    {93542, 4499, 4591, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1123 io.k8s.apimachinery.pkg.apis.meta.v1.List */
+    {93584, 4503, 4595, 5, 5, KUBE_MESSAGE_HAS_GATES}, /* 1124 io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta */
+    {93690, 4508, 4600, 13, 13, KUBE_MESSAGE_HAS_GATES}, /* 1125 io.k8s.apimachinery.pkg.apis.meta.v1.ListOptions */
+    {93842, 4521, 4613, 7, 7, 0}, /* 1126 io.k8s.apimachinery.pkg.apis.meta.v1.ManagedFieldsEntry */
+    {93968, 4528, 4620, 15, 15, 0}, /* 1127 io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta */
+    {94173, 4543, 4635, 6, 6, KUBE_MESSAGE_ATOMIC}, /* 1128 io.k8s.apimachinery.pkg.apis.meta.v1.OwnerReference */
+    {94244, 4549, 4641, 3, 3, 0}, /* 1129 io.k8s.apimachinery.pkg.apis.meta.v1.PartialObjectMetadata */
+    {94303, 4552, 4644, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1130 io.k8s.apimachinery.pkg.apis.meta.v1.PartialObjectMetadataList */
+    {94393, 4556, 4648, 6, 6, 0}, /* 1131 io.k8s.apimachinery.pkg.apis.meta.v1.PatchOptions */
+    {94449, 4562, 4654, 2, 2, 0}, /* 1132 io.k8s.apimachinery.pkg.apis.meta.v1.Preconditions */
+    {94500, 4564, 4656, 2, 2, 0}, /* 1133 io.k8s.apimachinery.pkg.apis.meta.v1.ServerAddressByClientCIDR */
+    {94588, 4566, 4658, 1, 1, 0}, /* 1134 io.k8s.apimachinery.pkg.apis.meta.v1.ShardInfo */
+    {94635, 4567, 4659, 8, 8, KUBE_MESSAGE_HAS_GATES}, /* 1135 io.k8s.apimachinery.pkg.apis.meta.v1.Status */
+    {94709, 4575, 4667, 3, 3, 0}, /* 1136 io.k8s.apimachinery.pkg.apis.meta.v1.StatusCause */
+    {94777, 4578, 4670, 6, 6, 0}, /* 1137 io.k8s.apimachinery.pkg.apis.meta.v1.StatusDetails */
+    {94870, 4584, 4676, 5, 5, KUBE_MESSAGE_HAS_GATES}, /* 1138 io.k8s.apimachinery.pkg.apis.meta.v1.Table */
+    {94977, 4589, 4681, 5, 5, 0}, /* 1139 io.k8s.apimachinery.pkg.apis.meta.v1.TableColumnDefinition */
+    {95036, 4594, 4686, 3, 3, 0}, /* 1140 io.k8s.apimachinery.pkg.apis.meta.v1.TableOptions */
+    {95123, 4597, 4689, 3, 3, 0}, /* 1141 io.k8s.apimachinery.pkg.apis.meta.v1.TableRow */
+    {95213, 4600, 4692, 4, 4, 0}, /* 1142 io.k8s.apimachinery.pkg.apis.meta.v1.TableRowCondition */
+    {95288, 4604, 4696, 5, 5, 0}, /* 1143 io.k8s.apimachinery.pkg.apis.meta.v1.UpdateOptions */
+    {95339, 4609, 4701, 1, 1, KUBE_MESSAGE_IS_LIST}, /* 1144 io.k8s.apimachinery.pkg.apis.meta.v1.Verbs */
+    {95382, 4610, 4702, 2, 2, 0}, /* 1145 io.k8s.apimachinery.pkg.apis.meta.v1.WatchEvent */
+    {95430, 4612, 4704, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1146 io.k8s.apimachinery.pkg.apis.meta.v1beta1.PartialObjectMetadataList */
+    {95498, 4616, 4708, 5, 5, 0}, /* 1147 io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIService */
+    {95598, 4621, 4713, 5, 5, 0}, /* 1148 io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceCondition */
+    {95696, 4626, 4718, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1149 io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceList */
+    {95778, 4630, 4722, 7, 7, 0}, /* 1150 io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceSpec */
+    {95903, 4637, 4729, 1, 1, 0}, /* 1151 io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceStatus */
+    {95996, 4638, 4730, 3, 3, 0}, /* 1152 io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.ServiceReference */
+    {96064, 4641, 4733, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS}, /* 1153 io.k8s.metrics.pkg.apis.metrics.v1beta1.ContainerMetrics */
+    {96127, 4643, 4735, 6, 6, KUBE_MESSAGE_HAS_AMOUNTS}, /* 1154 io.k8s.metrics.pkg.apis.metrics.v1beta1.NodeMetrics */
+    {96208, 4649, 4741, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 1155 io.k8s.metrics.pkg.apis.metrics.v1beta1.NodeMetricsList */
+    {96286, 4653, 4745, 6, 6, KUBE_MESSAGE_HAS_AMOUNTS}, /* 1156 io.k8s.metrics.pkg.apis.metrics.v1beta1.PodMetrics */
+    {96364, 4659, 4751, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 1157 io.k8s.metrics.pkg.apis.metrics.v1beta1.PodMetricsList */
 };
 
-const uint16_t kube_table_flat[4753] = {
+const uint16_t kube_table_flat[4755] = {
     0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24,
     25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47,
     48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70,
@@ -11099,10 +11101,10 @@ const uint16_t kube_table_flat[4753] = {
     4611, 4612, 4613, 4614, 4615, 4616, 4617, 4618, 4619, 4620, 4621, 4622, 4623, 4624, 4625,
     4626, 4627, 4628, 4629, 4630, 4631, 4632, 4633, 4634, 4635, 4636, 4637, 4638, 4639, 4640,
     4641, 4642, 4643, 4644, 4645, 4646, 4647, 4648, 4649, 4650, 4651, 4652, 4653, 4654, 4655,
-    4656, 4657, 4658, 4659, 4660,
+    4656, 4657, 4658, 4659, 4660, 4661, 4662,
 };
 
-const uint16_t kube_table_marks[4753] = {
+const uint16_t kube_table_marks[4755] = {
     876, 1137, 2196, 2959, 2951, 3883, 4699, 1144, 2442, 2452, 2137, 1738, 2497, 1628, 1999,
     876, 1898, 1780, 1444, 2411, 4307, 2263, 1137, 2745, 2045, 2178, 876, 1137, 2196, 2959,
     2951, 3883, 4699, 1144, 2442, 2452, 2137, 1738, 2497, 1628, 1999, 876, 1898, 1780, 1444,
@@ -11397,32 +11399,32 @@ const uint16_t kube_table_marks[4753] = {
     1780, 1137, 2745, 2112, 1469, 5173, 4194, 2216, 1676, 2075, 2118, 4708, 2999, 3002, 1137,
     2745, 2112, 2685, 2756, 1137, 2745, 2112, 1469, 1150, 1929, 2430, 1518, 1137, 2745, 2112,
     1111, 1780, 1137, 2745, 2112, 1469, 2196, 2788, 4003, 1144, 1159, 1753, 2977, 2069, 2098,
-    2078, 1948, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929, 1137, 2745, 2112,
-    1469, 1722, 2288, 2690, 1137, 2057, 2773, 1476, 1498, 1411, 2262, 2747, 5590, 2788, 3509,
-    3783, 1144, 1681, 1932, 2633, 4738, 1609, 3301, 6337, 4316, 4230, 4751, 4467, 1780, 1369,
-    3864, 2977, 959, 593, 1795, 1053, 2977, 1159, 1753, 1427, 1971, 1955, 4239, 1955, 4239,
-    2420, 2420, 1998, 2286, 2286, 3017, 2695, 1215, 3554, 3554, 2153, 1469, 1391, 1384, 1430,
-    999, 2795, 5238, 4587, 3256, 4048, 3012, 3245, 1903, 2132, 9459, 7777, 6788, 6881, 5780,
-    5482, 6180, 2098, 2442, 1144, 1188, 1266, 1145, 1929, 4567, 1741, 2410, 3965, 959, 1944,
-    2160, 3325, 6378, 1137, 2745, 1144, 2262, 4254, 6750, 1137, 2745, 1771, 1144, 3161, 2682,
-    1476, 2001, 1137, 1521, 2690, 2773, 4769, 1137, 2745, 3224, 2550, 1137, 2745, 2262, 6750,
-    1159, 1780, 4768, 4714, 1741, 1929, 1137, 2745, 1628, 3239, 4012, 1137, 2745, 4825, 3521,
-    4324, 4602, 1628, 12326, 1001, 2224, 1786, 1137, 2745, 4003, 1476, 2196, 3224, 2001, 1476,
-    2001, 1137, 1476, 2001, 2196, 2934, 4328, 1001, 2224, 1786, 1137, 2745, 2112, 1469, 2116,
-    4003, 2145, 4729, 2472, 1137, 2745, 3513, 3507, 1451, 5054, 4003, 5280, 3730, 1503, 2145,
-    4563, 3520, 1966, 2452, 2745, 1150, 2690, 2281, 2959, 1144, 3206, 2442, 2116, 876, 4003,
-    2700, 4463, 4464, 6777, 1728, 2985, 4038, 2758, 3518, 2745, 1137, 1144, 876, 2766, 4794,
-    1137, 2745, 2112, 1137, 2745, 2112, 1469, 1137, 2745, 1628, 1407, 3239, 4012, 876, 4003,
-    2813, 3419, 2234, 1137, 2745, 2112, 1780, 1929, 1741, 1964, 1106, 1741, 1929, 1361, 1144,
-    1476, 1137, 876, 1761, 4550, 1137, 2745, 2112, 4538, 1276, 1144, 1159, 1753, 2977, 2069,
-    1137, 2745, 3524, 1484, 2788, 1738, 1159, 1780, 1741, 1929, 1137, 2745, 1628, 3239, 4012,
-    1469, 1159, 1738, 1137, 2745, 2112, 1469, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714,
-    1741, 1929, 1137, 2745, 2112, 1469, 1944, 1476, 2001, 5619, 2160, 5277, 4021, 2788, 2442,
-    1144, 1266, 1144, 1371, 1137, 2745, 2112, 2525, 1764, 1371, 1137, 2745, 2112, 1469, 1137,
-    2745, 2112, 2525, 1764, 2755, 1137, 2745, 2112, 1469,
+    2078, 1948, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929, 4768, 1137, 2745,
+    2112, 1469, 1722, 2288, 2690, 1137, 2057, 2773, 1476, 1498, 1411, 2262, 2747, 5590, 2788,
+    3509, 3783, 4768, 1144, 1681, 1932, 2633, 4738, 1609, 3301, 6337, 4316, 4230, 4751, 4467,
+    1780, 1369, 3864, 2977, 959, 593, 1795, 1053, 2977, 1159, 1753, 1427, 1971, 1955, 4239,
+    1955, 4239, 2420, 2420, 1998, 2286, 2286, 3017, 2695, 1215, 3554, 3554, 2153, 1469, 1391,
+    1384, 1430, 999, 2795, 5238, 4587, 3256, 4048, 3012, 3245, 1903, 2132, 9459, 7777, 6788,
+    6881, 5780, 5482, 6180, 2098, 2442, 1144, 1188, 1266, 1145, 1929, 4567, 1741, 2410, 3965,
+    959, 1944, 2160, 3325, 6378, 1137, 2745, 1144, 2262, 4254, 6750, 1137, 2745, 1771, 1144,
+    3161, 2682, 1476, 2001, 1137, 1521, 2690, 2773, 4769, 1137, 2745, 3224, 2550, 1137, 2745,
+    2262, 6750, 1159, 1780, 4768, 4714, 1741, 1929, 1137, 2745, 1628, 3239, 4012, 1137, 2745,
+    4825, 3521, 4324, 4602, 1628, 12326, 1001, 2224, 1786, 1137, 2745, 4003, 1476, 2196, 3224,
+    2001, 1476, 2001, 1137, 1476, 2001, 2196, 2934, 4328, 1001, 2224, 1786, 1137, 2745, 2112,
+    1469, 2116, 4003, 2145, 4729, 2472, 1137, 2745, 3513, 3507, 1451, 5054, 4003, 5280, 3730,
+    1503, 2145, 4563, 3520, 1966, 2452, 2745, 1150, 2690, 2281, 2959, 1144, 3206, 2442, 2116,
+    876, 4003, 2700, 4463, 4464, 6777, 1728, 2985, 4038, 2758, 3518, 2745, 1137, 1144, 876,
+    2766, 4794, 1137, 2745, 2112, 1137, 2745, 2112, 1469, 1137, 2745, 1628, 1407, 3239, 4012,
+    876, 4003, 2813, 3419, 2234, 1137, 2745, 2112, 1780, 1929, 1741, 1964, 1106, 1741, 1929,
+    1361, 1144, 1476, 1137, 876, 1761, 4550, 1137, 2745, 2112, 4538, 1276, 1144, 1159, 1753,
+    2977, 2069, 1137, 2745, 3524, 1484, 2788, 1738, 1159, 1780, 1741, 1929, 1137, 2745, 1628,
+    3239, 4012, 1469, 1159, 1738, 1137, 2745, 2112, 1469, 1137, 2745, 2112, 1111, 1780, 1159,
+    1780, 4714, 1741, 1929, 1137, 2745, 2112, 1469, 1944, 1476, 2001, 5619, 2160, 5277, 4021,
+    2788, 2442, 1144, 1266, 1144, 1371, 1137, 2745, 2112, 2525, 1764, 1371, 1137, 2745, 2112,
+    1469, 1137, 2745, 2112, 2525, 1764, 2755, 1137, 2745, 2112, 1469,
 };
 
-const uint8_t kube_table_by_number[4661] = {
+const uint8_t kube_table_by_number[4663] = {
     0, 1, 2, 3, 7, 8, 9, 10, 11, 12, 13, 14, 4, 5, 6, 0, 1, 2, 3, 4, 5, 6, 0, 1, 2, 3, 0, 1, 2,
     3, 7, 8, 9, 10, 11, 12, 13, 14, 4, 5, 6, 0, 1, 2, 3, 4, 5, 6, 0, 1, 2, 3, 0, 0, 1, 0, 1, 0,
     0, 1, 0, 1, 2, 3, 4, 0, 1, 2, 3, 0, 1, 2, 3, 0, 1, 2, 3, 0, 1, 2, 0, 1, 2, 3, 0, 1, 2, 3, 4,
@@ -11565,18 +11567,18 @@ const uint8_t kube_table_by_number[4661] = {
     8, 9, 10, 0, 1, 2, 3, 0, 1, 2, 3, 0, 1, 2, 3, 0, 0, 1, 2, 3, 4, 5, 6, 0, 1, 2, 3, 0, 1, 2,
     3, 4, 5, 6, 7, 8, 9, 0, 1, 2, 3, 0, 1, 0, 1, 2, 3, 4, 0, 1, 2, 3, 0, 1, 0, 1, 2, 0, 1, 2, 3,
     0, 1, 2, 3, 4, 0, 1, 2, 3, 0, 1, 2, 0, 0, 1, 2, 3, 4, 0, 1, 2, 3, 0, 0, 1, 0, 1, 2, 3, 4, 5,
-    0, 1, 0, 1, 2, 3, 4, 0, 1, 2, 3, 4, 0, 1, 2, 3, 0, 1, 2, 3, 4, 5, 0, 1, 2, 3, 4, 5, 0, 1, 2,
-    0, 1, 2, 5, 6, 7, 3, 4, 8, 0, 1, 2, 0, 1, 0, 0, 1, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12,
-    13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35,
-    36, 37, 38, 39, 40, 41, 42, 43, 0, 0, 1, 2, 3, 0, 1, 2, 3, 4, 5, 1, 2, 0, 0, 1, 0, 1, 2, 3,
-    4, 5, 0, 1, 2, 0, 2, 5, 6, 7, 1, 8, 3, 4, 9, 0, 1, 2, 3, 0, 1, 2, 3, 0, 1, 2, 3, 4, 5, 0, 1,
-    2, 3, 4, 0, 1, 2, 3, 4, 5, 6, 7, 0, 1, 2, 0, 1, 2, 0, 1, 0, 1, 0, 1, 2, 0, 1, 2, 0, 1, 0, 1,
-    2, 0, 1, 2, 3, 0, 1, 2, 3, 4, 0, 1, 2, 3, 4, 6, 8, 9, 10, 5, 7, 11, 12, 0, 1, 2, 3, 4, 5, 6,
-    0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 1, 2, 3, 0, 4, 5, 0, 1, 2, 0, 1, 2, 3, 0,
-    1, 2, 3, 4, 5, 0, 1, 0, 1, 0, 0, 1, 2, 3, 4, 5, 6, 7, 0, 1, 2, 0, 1, 2, 4, 5, 3, 0, 1, 2, 3,
-    4, 0, 1, 2, 3, 4, 0, 1, 2, 0, 1, 2, 0, 1, 2, 3, 0, 1, 2, 3, 4, 0, 0, 1, 0, 1, 3, 2, 0, 1, 2,
-    3, 4, 0, 1, 2, 3, 4, 0, 1, 2, 3, 0, 1, 2, 3, 4, 5, 6, 0, 0, 1, 2, 0, 1, 0, 1, 2, 3, 4, 5, 0,
-    1, 2, 3, 0, 1, 2, 3, 4, 5, 0, 1, 2, 3,
+    0, 1, 0, 1, 2, 3, 4, 0, 1, 2, 3, 4, 5, 0, 1, 2, 3, 0, 1, 2, 3, 4, 5, 0, 1, 2, 3, 4, 5, 0, 1,
+    2, 3, 0, 1, 2, 5, 6, 7, 3, 4, 8, 0, 1, 2, 0, 1, 0, 0, 1, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10,
+    11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33,
+    34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 0, 0, 1, 2, 3, 0, 1, 2, 3, 4, 5, 1, 2, 0, 0, 1, 0,
+    1, 2, 3, 4, 5, 0, 1, 2, 0, 2, 5, 6, 7, 1, 8, 3, 4, 9, 0, 1, 2, 3, 0, 1, 2, 3, 0, 1, 2, 3, 4,
+    5, 0, 1, 2, 3, 4, 0, 1, 2, 3, 4, 5, 6, 7, 0, 1, 2, 0, 1, 2, 0, 1, 0, 1, 0, 1, 2, 0, 1, 2, 0,
+    1, 0, 1, 2, 0, 1, 2, 3, 0, 1, 2, 3, 4, 0, 1, 2, 3, 4, 6, 8, 9, 10, 5, 7, 11, 12, 0, 1, 2, 3,
+    4, 5, 6, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 1, 2, 3, 0, 4, 5, 0, 1, 2, 0, 1,
+    2, 3, 0, 1, 2, 3, 4, 5, 0, 1, 0, 1, 0, 0, 1, 2, 3, 4, 5, 6, 7, 0, 1, 2, 0, 1, 2, 4, 5, 3, 0,
+    1, 2, 3, 4, 0, 1, 2, 3, 4, 0, 1, 2, 0, 1, 2, 0, 1, 2, 3, 0, 1, 2, 3, 4, 0, 0, 1, 0, 1, 3, 2,
+    0, 1, 2, 3, 4, 0, 1, 2, 3, 4, 0, 1, 2, 3, 0, 1, 2, 3, 4, 5, 6, 0, 0, 1, 2, 0, 1, 0, 1, 2, 3,
+    4, 5, 0, 1, 2, 3, 0, 1, 2, 3, 4, 5, 0, 1, 2, 3,
 };
 
 const uint32_t kube_table_defaults[19] = {

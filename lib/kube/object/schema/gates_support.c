@@ -5,7 +5,6 @@
 #define MISSING(name)    [KUBE_GATE_##name] = KUBE_GATE_IS_MISSING
 
 static const uint8_t support[KUBE_N_GATES] = {
-    MISSING(CRDObservedGenerationTracking),
     MISSING(ExtendWebSocketsToKubelet),
     MISSING(StructuredAuthenticationConfigurationEgressSelector),
     MISSING(StructuredAuthenticationConfigurationJWKSMetrics),
@@ -13,6 +12,7 @@ static const uint8_t support[KUBE_N_GATES] = {
 
     SWITCHABLE(AllowParsingUserUIDFromCertAuth),
     SWITCHABLE(AuthorizePodWebsocketUpgradeCreatePermission),
+    SWITCHABLE(CRDObservedGenerationTracking),
     SWITCHABLE(CSIServiceAccountTokenSecrets),
     SWITCHABLE(ClearingNominatedNodeNameAfterBinding),
     SWITCHABLE(ComponentFlagz),
