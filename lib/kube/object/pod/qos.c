@@ -27,7 +27,9 @@ static void qos_add(struct qos_sum *sum, yyjson_mut_val *container)
         bool has_limit = quantity_of(limits, counted[i], &limit);
 
         sum->any = sum->any || has_request || has_limit;
-        if (!has_limit || (has_request && kube_quantity_compare(&request, &limit) != 0)) {
+        /* An absent request defaults to the limit, but one of zero does not. */
+        if (!has_limit || (has_request ? kube_quantity_compare(&request, &limit) != 0
+                                       : kube_json_get(requests, counted[i]) != NULL)) {
             sum->guaranteed = false;
         }
     }
