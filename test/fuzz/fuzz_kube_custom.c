@@ -48,11 +48,11 @@ static void fuzz_object(const struct kube_structural *s, yyjson_mut_doc *doc)
     if (fuzz_normal(s, doc, &once)) {
         kvs_assert(fuzz_normal(s, doc, &twice));
         kvs_assert(view_equal(buf_view(&once), buf_view(&twice)));
-        kube_structural_validate(s, object, NULL, &errors);
+        kube_structural_validate(s, object, NULL, 36, &errors);
         kvs_assert(!errors.failed);
         kube_errors_fini(&errors);
         kube_errors_init(&errors);
-        kube_structural_validate(s, object, object, &errors);
+        kube_structural_validate(s, object, object, 36, &errors);
         kvs_assert(!errors.failed);
     }
     kube_errors_fini(&errors);

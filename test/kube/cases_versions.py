@@ -1,4 +1,6 @@
-"""Emulated versions. versions.json has the answers of kube-apiserver 1.32.3 and 1.34.3; with --real, RECORD=1 writes them again."""
+"""Emulated versions. versions.json has the answers of kube-apiserver 1.32.3, 1.34.3 and 1.36.3.
+
+With --real, RECORD=1 writes them again."""
 import json
 import os
 import pathlib
@@ -7,6 +9,9 @@ import subprocess
 import threading
 
 from access import Client, expect_none
+from cases_custom import DEFINITIONS, VERSION, WIDGETS, define, definition
+from harness.kube import STEP_S
+from harness.processes import wait_until
 from harness.upstream import UpstreamApiServer
 
 RECORDED = pathlib.Path(__file__).with_name("versions.json")
@@ -80,6 +85,42 @@ NEWER_REQUESTS = {
 }
 
 
+def runtime_class(**fields):
+    return "/apis/node.k8s.io/v1/runtimeclasses", fields
+
+
+def quota(hard):
+    return f"{CORE}/resourcequotas", {"spec": {"hard": hard}}
+
+
+def with_formats(**formats):
+    properties = {kind: {"type": kind, "format": name} for kind, name in formats.items()}
+    schema = {"openAPIV3Schema": {"type": "object", "properties": properties}}
+    return DEFINITIONS, definition(versions=[{"name": "v1", "served": True, "storage": True, "schema": schema}])
+
+
+LEVELS = "/apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations"
+REQUESTS.update({
+    "level without a type": (LEVELS, {"spec": {}}),
+    "level without a response": (LEVELS, {"spec": {"type": "Limited", "limited": {}}}),
+    **{f"at most {most} replicas": ("/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers", {"spec": {
+        "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "a"}, "maxReplicas": most}}) for most in (0, -1)},
+    "driver without a name": pod(volumes=[{"name": "v", "csi": {}}]),
+    "request of zero": (pod()[0], {**pod({"resources": {"requests": {"cpu": "0"}, "limits": {"cpu": "1", "memory": "1Gi"}}})[1],
+                                   "status": {"qosClass": ""}}),
+    "class without a handler": runtime_class(),
+    "class with a wrong toleration": runtime_class(handler="a", scheduling={"tolerations": [{"key": "a", "tolerationSeconds": 1}]}),
+    "requests above limits": quota({"cpu": "3", "limits.cpu": "2", "requests.memory": "2Gi", "memory": "1",
+                                    "limits.memory": "1Gi"}),
+    "requests at limits": quota({"requests.cpu": "2", "cpu": "3", "limits.cpu": "2"}),
+    "known formats": with_formats(integer="int32", number="float", string="date"),
+    "unknown format of an integer": with_formats(integer="date"),
+    "unknown format of a number": with_formats(number="int32"),
+})
+FEATURES = {f"declared features {' '.join(names)}": ("/api/v1/nodes", {"status": {"declaredFeatures": names}})
+            for names in (["A", "A/b1/C"], ["a"], ["A/"], ["A//b"], ["A/1"], ["A-b"], ["A", "A"], ["B", "A"], ["A" * 254])}
+
+
 def as_sent(stored, sent):
     """Without the defaults, but with what was put into an empty object."""
     if isinstance(sent, dict) and sent:
@@ -100,7 +141,10 @@ def answer(server, path, body):
 
 
 def compare(server, version, requests):
-    found = {name: answer(server, *request) for name, request in requests.items()}
+    compare_found(server, version, {name: answer(server, *request) for name, request in requests.items()})
+
+
+def compare_found(server, version, found):
     with RECORDING:
         recorded = json.loads(RECORDED.read_text("ascii"))
         if isinstance(server, UpstreamApiServer) and os.environ.get("RECORD"):
@@ -134,8 +178,8 @@ def case_upstream134_versions(server):
     compare(server, "1.34 with later gates", {**REQUESTS, **NEWER_REQUESTS})
 
 
-def case_versions_default(server):
-    compare(server, "1.34 with later gates", {**REQUESTS, **NEWER_REQUESTS})
+def case_upstream136_versions(server):
+    compare(server, "1.36", {**REQUESTS, **NEWER_REQUESTS, **FEATURES})
 
 
 def case_upstream_merge_patch_drops_nulls_in_lists(server):
@@ -194,3 +238,92 @@ def case_versions_leave_stored_values_valid(server):
     api.must("PATCH", ranges, policy("192.168.0.0/16", "10.0.0.1/8")[1])
     code, status = server.call("PATCH", ranges, policy("10.0.0.2/8")[1], "application/merge-patch+json")
     assert code == 422 and "bits set beyond the prefix" in status["message"], status
+
+
+def observed_generations(server):
+    """Of a definition's status and of a condition, after a client has set both."""
+    api, path = Client(server), f"{DEFINITIONS}/widgets.example.com/status"
+    define(server, definition())
+    conditions = [*api.must("GET", path)["status"]["conditions"], {"type": "Mine", "status": "True", "observedGeneration": 1}]
+    status = api.must("PATCH", path, {"status": {"observedGeneration": 1, "conditions": conditions}})["status"]
+    return status.get("observedGeneration"), status["conditions"][-1].get("observedGeneration")
+
+
+def case_upstream134_definitions_have_no_observed_generation(server):
+    assert observed_generations(server) == (None, None)
+
+
+def case_upstream136_definitions_keep_an_observed_generation(server):
+    assert observed_generations(server) == (1, 1)
+
+
+def causes_of(api, method, path, body):
+    code, answer = api.call(method, path, body)
+    return code if code != 422 else sorted(f"{cause.get('field')}: {cause['reason']}" for cause in answer["details"]["causes"])
+
+
+def updates_of_built_in_objects(api):
+    classes, jobs = "/apis/storage.k8s.io/v1/storageclasses", "/apis/batch/v1/namespaces/default/jobs"
+    api.must("POST", classes, {"metadata": {"name": "a"}, "provisioner": "a"})
+    api.must("POST", jobs, {"metadata": {"name": "a"}, "spec": {"template": pod(restartPolicy="Never")[1]}})
+    api.must("PATCH", f"{jobs}/a/status", {"status": {"startTime": "2026-01-01T00:00:00Z"}})
+    changes = {"provisioner": "b", "parameters": {"a": "b"}, "reclaimPolicy": "Retain"}
+    return {"class": causes_of(api, "PATCH", f"{classes}/a", changes),
+            "start time": causes_of(api, "PATCH", f"{jobs}/a/status", {"status": {"startTime": None}})}
+
+
+def updates_of_custom_objects(server, api):
+    def versions(rules, **limits):
+        numbers = {"small": {"type": "integer", "format": "int32"}, "rough": {"type": "number", "format": "float"}}
+        return [{**VERSION, "subresources": {"status": {}}, "schema": {"openAPIV3Schema": {"type": "object", "properties": {
+            "spec": {"type": "object", "properties": numbers, "x-kubernetes-validations": rules},
+            "status": {"type": "object", "properties": {"size": {"type": "integer", **limits}, "other": {"type": "integer"}}}}}}}]
+
+    def create(**spec):
+        return causes_of(api, "POST", f"{WIDGETS}?dryRun=All", {**widget, "metadata": {"name": "b"}, "spec": spec})
+
+    widget = {"apiVersion": "example.com/v1", "kind": "Widget"}
+    define(server, definition(versions=versions([])))
+    api.must("POST", WIDGETS, {**widget, "metadata": {"name": "a"}, "spec": {"small": 5}})
+    api.must("PATCH", f"{WIDGETS}/a/status", {"status": {"size": 5}})
+    found = {f"{name} {value}": create(**{name: value}) for name, values in (
+        ("small", (2 ** 31 - 1, 2 ** 31, -2 ** 31, -2 ** 31 - 1)), ("rough", (3.4e38, 3.5e38, -3.5e38))) for value in values}
+    api.must("PATCH", f"{DEFINITIONS}/widgets.example.com",
+             {"spec": {"versions": versions([{"rule": "self.small < 5"}], maximum=1)}})
+    wait_until(lambda: create(small=5) != 201, STEP_S, "the stricter definition")
+    return {**found, **{f"status with {name}": causes_of(api, "PATCH", f"{WIDGETS}/a/status?dryRun=All", {"status": {name: 6}})
+                        for name in ("other", "size")}}
+
+
+def case_upstream136_attributes_of_volumes_are_fixed(server):
+    api, path = Client(server), "/apis/storage.k8s.io/v1/volumeattributesclasses"
+    api.must("POST", path, {"metadata": {"name": "a"}, "driverName": "a", "parameters": {"a": "b"}})
+    assert causes_of(api, "PATCH", f"{path}/a", {"parameters": {"a": "c"}}) == ["parameters: FieldValueForbidden"]
+
+
+def case_upstream136_patches_that_repeat_opaque_parameters_change_nothing(server):
+    """Kubernetes compares their bytes, so it sees a change if they were created with white space. We do not."""
+    config = {"config": [{"opaque": {"driver": "example.com", "parameters": {"a": "b"}}}]}
+    api, group = Client(server), "/apis/resource.k8s.io/v1"
+    for path, spec in (f"{group}/deviceclasses", config), (f"{group}/namespaces/default/resourceclaims", {"devices": config}):
+        made = api.must("POST", path, json.dumps({"metadata": {"name": "a"}, "spec": spec}, separators=(",", ":")))
+        code, patched = api.call("PATCH", f"{path}/a", {"spec": spec}, None, "application/strategic-merge-patch+json")
+        assert (code, patched["metadata"].get("generation")) == (200, made["metadata"].get("generation")), patched
+
+
+def compare_updates(server):
+    api = Client(server)
+    compare_found(server, f"{server.version} updates",
+                  {**updates_of_built_in_objects(api), **updates_of_custom_objects(server, api)})
+
+
+def case_upstream_versions_of_updates(server):
+    compare_updates(server)
+
+
+def case_upstream134_versions_of_updates(server):
+    compare_updates(server)
+
+
+def case_upstream136_versions_of_updates(server):
+    compare_updates(server)

@@ -208,7 +208,7 @@ static void errors_of(const char *schema, const char *json, const char *old, str
 
     kube_errors_init(&errors);
     kube_structural_validate(s, yyjson_mut_doc_get_root(doc),
-                             before == NULL ? NULL : yyjson_mut_doc_get_root(before), &errors);
+                             before == NULL ? NULL : yyjson_mut_doc_get_root(before), 0, &errors);
     assert_false(errors.failed);
     kube_errors_print(&errors, to);
     kube_errors_fini(&errors);
@@ -473,7 +473,7 @@ static int with_little_memory(void)
         err = kube_structural_prune(s, doc, object, &report);
         err = err != 0 ? err : kube_structural_default(s, doc, object);
         if (err == 0) {
-            kube_structural_validate(s, object, NULL, &errors);
+            kube_structural_validate(s, object, NULL, 0, &errors);
             err = errors.failed ? KVS_E_NOMEM : 0;
             assert_true(errors.failed || errors.count == 5);
         }

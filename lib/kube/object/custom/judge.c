@@ -65,7 +65,7 @@ static struct kube_verdict judge_silently(const struct kube_judge *j,
                                           const struct kube_node *node,
                                           const struct kube_subject *s)
 {
-    const struct kube_judge silent = {.base = j->base, .steps = j->steps};
+    const struct kube_judge silent = {.base = j->base, .steps = j->steps, .minor = j->minor};
     struct kube_verdict verdict = {0};
 
     judge(&silent, node, s, &verdict);
@@ -417,10 +417,11 @@ void kube_judge(struct kube_errors *errors,
                 const struct kube_node *node,
                 yyjson_mut_val *value,
                 yyjson_mut_val *old,
-                const struct kube_path *base)
+                const struct kube_path *base,
+                unsigned minor)
 {
     uint64_t steps = REGEX_STEPS_MAX;
-    const struct kube_judge j = {.errors = errors, .base = base, .steps = &steps};
+    const struct kube_judge j = {.errors = errors, .base = base, .steps = &steps, .minor = minor};
     const struct kube_subject all = {value, old, base};
     struct kube_verdict verdict = {0};
 
@@ -435,9 +436,10 @@ void kube_judge(struct kube_errors *errors,
 void kube_structural_validate(const struct kube_structural *s,
                               yyjson_mut_val *object,
                               yyjson_mut_val *old,
+                              unsigned minor,
                               struct kube_errors *errors)
 {
-    kube_judge(errors, &s->root, object, old, NULL);
+    kube_judge(errors, &s->root, object, old, NULL, minor);
     kube_judge_embedded(errors, &s->root, object, NULL);
     judge_lists(&s->root, object, old, errors);
 }
@@ -445,6 +447,7 @@ void kube_structural_validate(const struct kube_structural *s,
 void kube_structural_validate_status(const struct kube_structural *s,
                                      yyjson_mut_val *object,
                                      yyjson_mut_val *old,
+                                     unsigned minor,
                                      struct kube_errors *errors)
 {
     const struct kube_path path = kube_path_root("status");
@@ -452,7 +455,8 @@ void kube_structural_validate_status(const struct kube_structural *s,
     yyjson_mut_val *status = kube_json_get(object, "status");
 
     if (node != NULL && status != NULL) {
-        kube_judge(errors, node, status, NULL, &path);
+        kube_judge(errors, node, status, minor >= 33 ? kube_json_get(old, "status") : NULL, &path,
+                   minor);
         kube_judge_embedded(errors, node, status, &path);
     }
     judge_lists(&s->root, object, old, errors);

@@ -14,6 +14,7 @@ struct kube_judge {
     struct kube_errors *errors;   /* NULL: nothing is reported */
     const struct kube_path *base; /* the root's path; paths in messages are relative to it */
     uint64_t *steps;              /* the remaining budget; 0 stops validation */
+    unsigned minor;               /* as in structural.h */
 };
 
 struct kube_verdict {
@@ -52,7 +53,8 @@ void kube_judge(struct kube_errors *errors,
                 const struct kube_node *node,
                 yyjson_mut_val *value,
                 yyjson_mut_val *old,
-                const struct kube_path *base);
+                const struct kube_path *base,
+                unsigned minor);
 
 /* Appends `path` relative to the root. */
 void kube_judge_print_place(const struct kube_judge *j,

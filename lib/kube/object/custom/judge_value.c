@@ -73,6 +73,8 @@ void kube_judge_refuse(const struct kube_judge *j,
 
 /* Beyond these JSON's numbers are not exact. */
 #define WHOLE_MAX 0x1p53
+/* The least number that a float rounds to infinity. */
+#define FLOAT_OVERFLOWS 0x1.ffffffp127
 
 static bool is_whole_number(double number)
 {
@@ -343,6 +345,34 @@ static void refuse_number(const struct kube_judge *j,
     }
 }
 
+/* Whether the number fits its format, which Kubernetes checks from 1.36 on. */
+static bool
+width_fits(const struct kube_judge *j, const struct kube_node *node, const struct kube_subject *s)
+{
+    double number = yyjson_mut_get_num(s->value);
+    struct kvs_view format = node->rules->format_text;
+    bool is_integer = node->type == KUBE_NODE_INTEGER;
+    BUF(text);
+
+    if (j->minor < 36 ||
+        (is_integer
+             ? !view_equal_str(format, "int32") || (number >= INT32_MIN && number <= INT32_MAX)
+             : node->type != KUBE_NODE_NUMBER || !view_equal_str(format, "float") ||
+                   fabs(number) < FLOAT_OVERFLOWS)) {
+        return true;
+    }
+    if (j->errors != NULL) {
+        buf_printf(&text, "Checked value must be of type %s in ",
+                   is_integer ? "integer with format int32" : "number with format float");
+        kube_judge_print_place(j, s->path, &text);
+        buf_append_u8(&text, 0);
+        j->errors->failed |= text.failed;
+        kube_errors_invalid(j->errors, j->base, kube_bad_string(VIEW_LITERAL("")),
+                            text.failed ? "" : (const char *)text.data);
+    }
+    return false;
+}
+
 static void judge_number(const struct kube_judge *j,
                          const struct kube_node_rules *rules,
                          const struct kube_subject *s,
@@ -396,6 +426,7 @@ void kube_judge_scalar(const struct kube_judge *j,
     } else if (yyjson_mut_is_num(s->value)) {
         verdict->matches += 2;
         if (rules != NULL) {
+            verdict->is_invalid |= !width_fits(j, node, s);
             judge_number(j, rules, s, verdict);
         }
     }

@@ -79,17 +79,19 @@ KVS_MUST_USE int kube_structural_default(const struct kube_structural *s,
                                          yyjson_mut_val *object);
 
 /* Validates an object, except for its metadata. Values that are unchanged from `old` (NULL: a new
- * object) may stay invalid. */
+ * object) may stay invalid. `minor` is the emulated version of Kubernetes, or 0 for the oldest. */
 void kube_structural_validate(const struct kube_structural *s,
                               yyjson_mut_val *object,
                               yyjson_mut_val *old,
+                              unsigned minor,
                               struct kube_errors *errors);
 
-/* Likewise for a write to the status subresource. All of the status has to be valid, changed or
- * not, as in Kubernetes 1.32.3. */
+/* Likewise for a write to the status subresource. Before 1.33, all of the status has to be valid,
+ * changed or not. */
 void kube_structural_validate_status(const struct kube_structural *s,
                                      yyjson_mut_val *object,
                                      yyjson_mut_val *old,
+                                     unsigned minor,
                                      struct kube_errors *errors);
 
 #endif

@@ -387,11 +387,64 @@ static void check_node_address(const struct check *address, void *ctx)
     buf_fini(&text);
 }
 
+/* Words of letters and digits between slashes. Each begins with a letter, the first with a capital.
+ */
+static bool is_feature_name(struct kvs_view name)
+{
+    const char *p = name.data;
+
+    for (size_t i = 0; i < name.len; i++) {
+        bool begins_word = i == 0 || p[i - 1] == '/';
+        bool is_letter = (p[i] >= 'A' && p[i] <= 'Z') || (i > 0 && p[i] >= 'a' && p[i] <= 'z');
+
+        if (!is_letter && (begins_word || (p[i] != '/' && (p[i] < '0' || p[i] > '9')))) {
+            return false;
+        }
+    }
+    return name.len > 0 && p[name.len - 1] != '/';
+}
+
+/* `ctx` is the name before this one. */
+static void check_declared_feature(const struct check *item, void *ctx)
+{
+    enum { FEATURE_MAX = 253 };
+    struct kvs_view *before = ctx;
+    struct kvs_view name = kube_json_str(item->object);
+    int order = before->data == NULL ? -1 : view_compare(*before, name);
+    BUF(why);
+
+    *before = name;
+    if (order == 0) {
+        kube_errors_duplicate(item->errors, item->path, kube_bad_string(name));
+    } else if (order > 0) {
+        kube_errors_invalid(item->errors, item->path, kube_bad_string(name),
+                            "list must be sorted alphabetically");
+    }
+    if (name.len <= FEATURE_MAX && is_feature_name(name)) {
+        return;
+    }
+    buf_append_str(&why, "invalid feature name ");
+    kube_quote(&why, name);
+    buf_append_str(&why,
+                   name.len > FEATURE_MAX
+                       ? ": must be no more than 253 characters"
+                       : ": must start with an UpperCamelCase segment, with subsequent segments "
+                         "separated by '/' (e.g., MyFeature or MyFeature/mySubFeature), and "
+                         "contain only alphanumeric characters and slashes");
+    buf_append_u8(&why, 0);
+    item->errors->failed |= why.failed;
+    kube_errors_invalid(item->errors, item->path, kube_bad_string(name),
+                        why.failed ? "" : (const char *)why.data);
+}
+
 void node_check_status(const struct check *status, yyjson_mut_val *node)
 {
+    struct kvs_view feature = {0};
+
     (void)node;
     check_node_amounts(status, "capacity");
     check_node_amounts(status, "allocatable");
+    check_each(status, "declaredFeatures", check_declared_feature, &feature);
     if (status->change->old != NULL) {
         check_each(status, "addresses", check_node_address, NULL);
     }

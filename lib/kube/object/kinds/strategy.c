@@ -55,7 +55,8 @@ static const struct kube_strategy strategies[KUBE_RES_COUNT] = {
                        node_validate_update, node_warn},
     [KUBE_RES_LIMIT_RANGE] = {limit_range_default, limit_range_prepare_create, NULL,
                               limit_range_validate, NULL, NULL},
-    [KUBE_RES_RESOURCE_QUOTA] = {NULL, NULL, NULL, quota_validate, quota_validate_update, NULL},
+    [KUBE_RES_RESOURCE_QUOTA] = {NULL, NULL, NULL, quota_validate, quota_validate_update,
+                                 quota_warn},
     [KUBE_RES_PERSISTENT_VOLUME] = {volume_default, volume_prepare_create, volume_prepare_update,
                                     volume_validate, volume_validate_update, volume_warn},
     [KUBE_RES_PERSISTENT_VOLUME_CLAIM] = {claim_default, claim_prepare_create, claim_prepare_update,
@@ -150,9 +151,10 @@ static void strategy_validate_custom(const struct kube_change *change,
         return;
     }
     if (change->sub == KUBE_SUB_STATUS) {
-        kube_structural_validate_status(schema, object, old, errors);
+        kube_structural_validate_status(schema, object, old, kube_gates_minor(change->gates),
+                                        errors);
     } else {
-        kube_structural_validate(schema, object, old, errors);
+        kube_structural_validate(schema, object, old, kube_gates_minor(change->gates), errors);
     }
     custom_object_check_scale(change, object, old, errors);
 }

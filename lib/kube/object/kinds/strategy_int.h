@@ -105,7 +105,7 @@ strategy_check_update_fn certificate_validate_update;
 strategy_warn_fn definition_warn;
 strategy_warn_fn service_warn, ingress_warn, endpointslice_warn, volume_warn, claim_warn,
     storage_class_warn, node_warn, runtime_class_warn, service_account_warn, secret_warn,
-    storage_capacity_warn;
+    storage_capacity_warn, quota_warn;
 
 /* ---- parts that several kinds have ---- */
 

@@ -6,6 +6,7 @@
 #include "kube/object/codec/decode.h"
 #include "kube/object/json/lists.h"
 #include "kube/object/text/quote.h"
+#include "kube/object/kinds/versions.h"
 
 struct kvs_view check_text_of(yyjson_mut_val *value)
 {
@@ -186,7 +187,9 @@ void check_driver_name(const struct check *c, const char *name)
     struct kube_path path = kube_path_child(c->path, name);
     struct kube_name_messages messages;
 
-    (void)check_required(c, name);
+    if (!check_required(c, name) && check_since(c, 35)) {
+        return;
+    }
     if (text.len > DRIVER_MAX_BYTES) {
         kube_errors_too_long(c->errors, &path, DRIVER_MAX_BYTES);
     }

@@ -285,3 +285,38 @@ void storage_capacity_warn(const struct kube_change *change,
         }
     }
 }
+
+/* --- quotas ----------------------------------------------------------------------------------- */
+
+static bool amount_in(yyjson_mut_val *map, const char *name, struct kube_quantity *ret_amount)
+{
+    return kube_quantity_parse(kube_json_get_str(map, name), ret_amount, NULL) == 0;
+}
+
+void quota_warn(const struct kube_change *change, yyjson_mut_val *object, struct buf *out)
+{
+    /* The limit, the request, and the request's other name. */
+    static const char *const names[][3] = {
+        {"limits.cpu", "requests.cpu", "cpu"},
+        {"limits.memory", "requests.memory", "memory"},
+        {"limits.storage", "requests.storage", NULL},
+        {"limits.ephemeral-storage", "requests.ephemeral-storage", NULL}};
+    yyjson_mut_val *hard = kube_json_get(kube_json_get(object, "spec"), "hard");
+
+    if (change->old != NULL || !change_since(change, 35)) {
+        return;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        const char *name = names[i][kube_json_get(hard, names[i][1]) != NULL ? 1 : 2];
+        struct kube_quantity request;
+        struct kube_quantity limit;
+
+        if (name != NULL && amount_in(hard, name, &request) &&
+            amount_in(hard, names[i][0], &limit) && kube_quantity_compare(&request, &limit) > 0) {
+            buf_printf(out, "ResourceQuota %s (%.*s) should be less than %s (%.*s)", name,
+                       PRINT_VIEW(kube_json_get_str(hard, name)), names[i][0],
+                       PRINT_VIEW(kube_json_get_str(hard, names[i][0])));
+            buf_append_u8(out, 0);
+        }
+    }
+}

@@ -203,14 +203,15 @@ static int compile_changes(struct kube_request *q, compile_fn *compile, struct f
     return err;
 }
 
-/* A rule that an unchanged value breaks is only a warning, except in a write to the status: there
- * Kubernetes 1.32.3 checks the whole object as it is. False if the rules cost too much for the
- * loop: `errors` mean nothing then. */
+/* A rule that an unchanged value breaks is only a warning, except in a write to the status
+ * before 1.33: there Kubernetes checks the whole object as it is. False if the rules cost too much
+ * for the loop: `errors` mean nothing then. */
 static bool
 check_object(struct kube_request *q, const struct kube_cel_rules *rules, struct kube_errors *errors)
 {
     struct kube_errors tolerated;
-    struct kube_errors *unchanged = q->route->sub == KUBE_SUB_STATUS ? errors : &tolerated;
+    bool is_strict = q->route->sub == KUBE_SUB_STATUS && kube_gates_minor(&q->registry->gates) < 33;
+    struct kube_errors *unchanged = is_strict ? errors : &tolerated;
     bool is_complete = true;
 
     kube_errors_init(&tolerated);

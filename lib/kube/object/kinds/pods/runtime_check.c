@@ -5,6 +5,7 @@
 #include "kube/object/kinds/texts.h"
 #include "kube/object/meta/meta_validate.h"
 #include "kube/object/text/quote.h"
+#include "kube/object/kinds/versions.h"
 
 /* The overhead is validated like a container's limits, and errors name it so. */
 static void check_overhead(const struct check *root)
@@ -64,15 +65,19 @@ void runtime_class_validate(const struct kube_change *change,
     struct check scheduling;
     struct check tolerations;
 
-    check_always(&root, "handler", kube_name_dns1123_label);
+    if (!change_since(change, 36) || check_required(&root, "handler")) {
+        check_always(&root, "handler", kube_name_dns1123_label);
+    }
     check_overhead(&root);
     check_enter(&root, "scheduling", &path, &scheduling);
     selector = kube_path_child(&path, "nodeSelector");
     kube_meta_validate_labels(kube_json_get(scheduling.object, "nodeSelector"), &selector, errors);
     tolerations_path = kube_path_child(&path, "tolerations");
     tolerations = scheduling;
-    tolerations.path = &tolerations_path;
-    check_tolerations(&tolerations); /* Errors say "tolerations.tolerations". */
+    if (!change_since(change, 35)) {
+        tolerations.path = &tolerations_path; /* errors say "tolerations.tolerations" */
+    }
+    check_tolerations(&tolerations);
     check_each(&scheduling, "tolerations", check_toleration_once, NULL);
 }
 

@@ -5,6 +5,7 @@
 #include "base/among.h"
 #include "kube/object/kinds/policy/flow_standard.h"
 #include "kube/object/kinds/texts.h"
+#include "kube/object/kinds/versions.h"
 
 /* --- lists with a wildcard -------------------------------------------------------------------- */
 
@@ -343,6 +344,13 @@ static void check_queuing(const struct check *queuing)
     check_hand(queuing, kube_json_get_int(queuing->object, "handSize", 0), queues);
 }
 
+static void check_type(const struct check *c, const char *const *types, size_t n)
+{
+    if (!check_since(c, 36) || check_required(c, "type")) {
+        check_plain_choice(c, "type", types, n);
+    }
+}
+
 static void check_response(const struct check *response)
 {
     static const char *const types[] = {"Queue", "Reject"};
@@ -350,7 +358,7 @@ static void check_response(const struct check *response)
     struct check queuing;
 
     check_enter(response, "queuing", &path, &queuing);
-    check_plain_choice(response, "type", types, ARRAY_LEN(types));
+    check_type(response, types, ARRAY_LEN(types));
     if (kube_json_is(response->object, "type", "Reject") && kube_json_is_set(queuing.object)) {
         check_forbid(response, "queuing",
                      "must be nil if limited.limitResponse.type is not Limited");
@@ -418,7 +426,7 @@ static void check_level_type(const struct check *spec)
         check_shares(&exempt);
         check_lending(&exempt);
     } else if (!kube_json_is(spec->object, "type", "Limited")) {
-        check_plain_choice(spec, "type", types, ARRAY_LEN(types));
+        check_type(spec, types, ARRAY_LEN(types));
     } else {
         if (kube_json_is_set(exempt.object)) {
             check_forbid(spec, "exempt", "must be nil if the type is Limited");

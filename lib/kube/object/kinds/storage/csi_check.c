@@ -135,10 +135,12 @@ void storage_class_validate_update(const struct kube_change *change,
                                    struct kube_errors *errors)
 {
     struct check root = {.change = change, .errors = errors, .object = object};
+    void (*keeps)(const struct check *, yyjson_mut_val *, const char *) =
+        change_since(change, 36) ? check_immutable : check_class_keeps;
 
-    check_class_keeps(&root, old, "parameters");
-    check_class_keeps(&root, old, "provisioner");
-    check_class_keeps(&root, old, "reclaimPolicy");
+    keeps(&root, old, "parameters");
+    keeps(&root, old, "provisioner");
+    keeps(&root, old, "reclaimPolicy");
     check_immutable(&root, old, "volumeBindingMode");
 }
 

@@ -296,8 +296,12 @@ static void check_counts(const struct check *spec)
         (void)snprintf(why, sizeof why, "must be greater than or equal to %lld", (long long)bound);
         check_say(spec, "minReplicas", kube_bad_int(least), why);
     }
-    if (most < 1) {
-        check_say(spec, "maxReplicas", kube_bad_int(most), "must be greater than 0");
+    if (most == 0 && check_since(spec, 36)) {
+        check_need(spec, "maxReplicas", "must be set and greater than 0");
+    } else if (most < 1) {
+        check_say(spec, "maxReplicas", kube_bad_int(most),
+                  check_since(spec, 36) ? "must be greater than or equal to 1"
+                                        : "must be greater than 0");
     }
     if (yyjson_mut_is_int(min) && most < least) {
         check_say(spec, "maxReplicas", kube_bad_int(most),

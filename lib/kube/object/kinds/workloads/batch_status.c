@@ -5,6 +5,7 @@
 #include "kube/object/kinds/workloads/batch_int.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/texts.h"
+#include "kube/object/kinds/versions.h"
 
 /* Conditions that are True, as bits in the order of `types`. */
 enum {
@@ -138,7 +139,11 @@ static void check_times(const struct update *u)
     /* A resumed job starts anew. Kubernetes 1.32 refuses that, even from its own controller. */
     if (kube_json_is_set(kube_json_get(status->old, start)) && changes(u, start) &&
         !kube_json_get_bool(u->spec, "suspend") && (u->before & SUSPENDED) == 0) {
-        check_need(status, start, "startTime cannot be removed for unsuspended job");
+        if (check_since(status, 36)) {
+            say(u, start, "field is immutable for unsuspended job once set");
+        } else {
+            check_need(status, start, "startTime cannot be removed for unsuspended job");
+        }
     }
 }
 
