@@ -196,7 +196,7 @@ static const struct kube_resource *resource_of(yyjson_mut_val *root)
 static void check_row(struct tally *t, yyjson_mut_val *root)
 {
     const struct kube_resource *r = resource_of(root);
-    const struct kube_printer *p = r == NULL ? NULL : kube_printer_find(r);
+    const struct kube_printer *p = r == NULL ? NULL : kube_printer_find(r, KUBE_MINOR_LATEST);
     struct kube_json_limits limits = kube_json_limits_default();
     yyjson_mut_doc *doc;
     struct buf row;
@@ -207,7 +207,7 @@ static void check_row(struct tally *t, yyjson_mut_val *root)
     t->rows++;
     buf_init(&row);
     buf_append_str(&row, "[");
-    kube_printer_write(p, root, 0, &row);
+    kube_printer_write(p, root, 0, KUBE_MINOR_LATEST, &row);
     buf_append_str(&row, "]");
     if (row.failed || kube_json_read(buf_view(&row), &limits, kube_json_heap(), &doc, NULL) != 0) {
         complain(t, "no row: %.*s", (int)row.len, (const char *)row.data);

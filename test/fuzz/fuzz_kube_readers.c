@@ -6,13 +6,13 @@
 #include "kube/object/printer/printer.h"
 #include "request_mutator.h"
 
-static void check_row(const struct kube_printer *printer, yyjson_mut_val *object)
+static void check_row(const struct kube_printer *printer, yyjson_mut_val *object, unsigned minor)
 {
     yyjson_doc *cells;
     BUF(row);
 
     buf_append_u8(&row, '[');
-    kube_printer_write(printer, object, UINT64_C(1800000000000000000), &row);
+    kube_printer_write(printer, object, UINT64_C(1800000000000000000), minor, &row);
     buf_append_u8(&row, ']');
     cells = yyjson_read((const char *)row.data, row.len, 0);
     kvs_assert(yyjson_arr_size(yyjson_doc_get_root(cells)) == printer->n_columns);
@@ -47,7 +47,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     for (size_t i = 0; i < kube_resource_count(); i++) {
         if (view_equal_str(kube_json_get_str(doc->root, "kind"), kube_resource_at(i)->kind)) {
-            check_row(kube_printer_find(kube_resource_at(i)), doc->root);
+            for (unsigned minor = KUBE_MINOR_OLDEST; minor <= KUBE_MINOR_LATEST;
+                 minor += KUBE_MINOR_LATEST - KUBE_MINOR_OLDEST) {
+                check_row(kube_printer_find(kube_resource_at(i), minor), doc->root, minor);
+            }
         }
     }
     fixed = yyjson_read((const char *)data, size, 0);

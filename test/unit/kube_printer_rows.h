@@ -265,8 +265,8 @@ static const struct row core_rows[] = {
     {"resourcequotas",
      MADE ",'status':{'hard':{'requests.cpu':'1','limits.memory':'2Gi','pods':'10','limits.cpu':'2'"
           "},'used':{'pods':'3','limits.cpu':'500m','other':'1'}}",
-     "'x','pods: 3/10, requests.cpu: 0/1','limits.cpu: 500m/2, limits.memory: 0/2Gi','10m'"},
-    {"resourcequotas", MADE ",'spec':{'hard':{'pods':'1'}}", "'x','','','10m'"},
+     "'x','10m','pods: 3/10, requests.cpu: 0/1','limits.cpu: 500m/2, limits.memory: 0/2Gi'"},
+    {"resourcequotas", MADE ",'spec':{'hard':{'pods':'1'}}", "'x','10m','',''"},
     {"nodes",
      "'metadata':{'name':'x','creationTimestamp':'2026-01-01T00:00:00Z','labels':{"
      "'node-role.kubernetes.io/worker':'','node-role.kubernetes.io/control-plane':'',"

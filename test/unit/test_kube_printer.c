@@ -11,7 +11,7 @@ static const struct kube_printer *printer_of(const char *plural)
 {
     for (size_t i = 0; i < kube_resource_count(); i++) {
         if (strcmp(kube_resource_at(i)->plural, plural) == 0) {
-            return kube_printer_find(kube_resource_at(i));
+            return kube_printer_find(kube_resource_at(i), KUBE_MINOR_OLDEST);
         }
     }
     fail_msg("no resource %s", plural);
@@ -28,7 +28,7 @@ static void assert_row(const struct kube_printer *p, const char *object, const c
     assert_true(snprintf(quoted, sizeof quoted, "{%s}", object) < (int)sizeof quoted);
     doc = doc_of(quoted);
     buf_init(&got);
-    kube_printer_write(p, yyjson_mut_doc_get_root(doc), NOW_NS, &got);
+    kube_printer_write(p, yyjson_mut_doc_get_root(doc), NOW_NS, KUBE_MINOR_OLDEST, &got);
     buf_append_u8(&got, 0);
     assert_false(got.failed);
     if (strcmp((char *)got.data, (char *)want.data) != 0) {
@@ -196,7 +196,7 @@ static size_t cells_of(const struct kube_printer *p, yyjson_mut_val *object)
 
     buf_init(&cells);
     buf_append_str(&cells, "[");
-    kube_printer_write(p, object, NOW_NS, &cells);
+    kube_printer_write(p, object, NOW_NS, KUBE_MINOR_OLDEST, &cells);
     buf_append_str(&cells, "]");
     assert_false(cells.failed);
     assert_int_equal(kube_json_read(buf_view(&cells), &limits, kube_json_heap(), &row, NULL), 0);
@@ -227,7 +227,7 @@ static void a_cell_for_each_column(void **state)
 {
     (void)state;
     for (size_t i = 0; i < kube_resource_count(); i++) {
-        const struct kube_printer *p = kube_printer_find(kube_resource_at(i));
+        const struct kube_printer *p = kube_printer_find(kube_resource_at(i), KUBE_MINOR_OLDEST);
 
         for (size_t j = 0; j < sizeof odd_objects / sizeof odd_objects[0]; j++) {
             yyjson_mut_doc *doc = doc_of(odd_objects[j]);
@@ -366,13 +366,14 @@ static bool shows_creation(const char *plural)
 static void stored_kinds_have_their_own(void **state)
 {
     const struct kube_resource none = {.kind = "Nothing"};
-    const struct kube_printer *any = kube_printer_find(&none);
+    const struct kube_printer *any = kube_printer_find(&none, KUBE_MINOR_OLDEST);
 
     (void)state;
     for (size_t i = 0; i < kube_resource_count(); i++) {
         const struct kube_resource *r = kube_resource_at(i);
 
-        if (r->storage != NULL && (kube_printer_find(r) == any) != shows_creation(r->plural)) {
+        if (r->storage != NULL &&
+            (kube_printer_find(r, KUBE_MINOR_OLDEST) == any) != shows_creation(r->plural)) {
             fail_msg("%s", r->plural);
         }
     }
@@ -384,7 +385,7 @@ static void columns_are_described(void **state)
 {
     (void)state;
     for (size_t i = 0; i < kube_resource_count(); i++) {
-        const struct kube_printer *p = kube_printer_find(kube_resource_at(i));
+        const struct kube_printer *p = kube_printer_find(kube_resource_at(i), KUBE_MINOR_OLDEST);
 
         for (size_t j = 0; j < p->n_columns; j++) {
             const char *text = kube_column_description(&p->columns[j]);
@@ -465,7 +466,7 @@ static int print_with_failures(void)
     }
     buf_init(&cells);
     kube_printer_write(printer_of(failing_row->plural), yyjson_mut_doc_get_root(doc), NOW_NS,
-                       &cells);
+                       KUBE_MINOR_OLDEST, &cells);
     err = cells.failed ? KVS_E_NOMEM : 0;
     if (err == 0) {
         assert_int_equal(cells.len, strlen(want));
@@ -481,7 +482,7 @@ static void without_memory(void **state)
 {
     static const struct row rows[] = {
         {"resourcequotas", MADE ",'status':{'hard':{'pods':'1','limits.cpu':'1'},'used':{}}",
-         "'x','pods: 0/1','limits.cpu: 0/1','10m'"},
+         "'x','10m','pods: 0/1','limits.cpu: 0/1'"},
         {"nodes", "'metadata':{'name':'x','labels':{'node-role.kubernetes.io/a':''}}",
          "'x','Unknown','a','<unknown>','','<none>','<none>','<unknown>','<unknown>','<unknown>'"},
         {"networkpolicies", MADE ",'spec':{'podSelector':{'matchLabels':{'a':'b'}}}",

@@ -9,6 +9,11 @@
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/printer/printer.h"
 
+static unsigned table_minor(const struct api_call *c)
+{
+    return kube_gates_minor(kube_registry_gates(c->api->registry));
+}
+
 /* One for the whole answer, though a definition may change meanwhile. */
 static const struct kube_printer *table_printer(struct api_call *c)
 {
@@ -17,7 +22,7 @@ static const struct kube_printer *table_printer(struct api_call *c)
     if (c->printer == NULL) {
         c->printer = c->route.sub == KUBE_SUB_SCALE ? kube_printer_scale()
                      : r->custom != NULL            ? kube_printer_custom(c->arena, r)
-                                                    : kube_printer_find(r);
+                                                    : kube_printer_find(r, table_minor(c));
     }
     return c->printer != NULL ? c->printer : kube_printer_scale(); /* no memory for any answer */
 }
@@ -150,7 +155,11 @@ static void table_row(struct api_call *c,
                       struct buf *to)
 {
     const struct kube_printer *p = table_printer(c);
-    struct kube_row row = {.object = object, .now_ns = table_now_ns(c), .to = to, .printer = p};
+    struct kube_row row = {.object = object,
+                           .now_ns = table_now_ns(c),
+                           .minor = table_minor(c),
+                           .to = to,
+                           .printer = p};
     size_t begin = to->len;
     size_t cells_end;
     size_t metadata;

@@ -16,7 +16,7 @@ static const struct kube_column job_columns[] = {
     {"Selector", "string", "", 1, PRINTER_DOC("batch.v1.JobSpec", "selector")},
 };
 
-static const char *job_status(yyjson_mut_val *job)
+static const char *job_status(yyjson_mut_val *job, unsigned minor)
 {
     yyjson_mut_val *conditions = printer_at(job, "status.conditions");
 
@@ -32,7 +32,11 @@ static const char *job_status(yyjson_mut_val *job)
     if (printer_condition(conditions, "Suspended")) {
         return "Suspended";
     }
-    return printer_condition(conditions, "FailureTarget") ? "FailureTarget" : "Running";
+    if (printer_condition(conditions, "FailureTarget")) {
+        return "FailureTarget";
+    }
+    return minor >= 34 && printer_condition(conditions, "SuccessCriteriaMet") ? "SuccessCriteriaMet"
+                                                                              : "Running";
 }
 
 static void cell_completions(struct kube_row *row)
@@ -75,7 +79,7 @@ static void cell_duration(struct kube_row *row)
 static void job_cells(struct kube_row *row)
 {
     kube_cell_name(row);
-    kube_cell_text(row, view_str(job_status(row->object)));
+    kube_cell_text(row, view_str(job_status(row->object, row->minor)));
     cell_completions(row);
     cell_duration(row);
     kube_cell_age(row);

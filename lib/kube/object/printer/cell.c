@@ -124,6 +124,16 @@ void printer_cell_count(struct kube_row *row, const char *path)
     kube_cell_int(row, (int64_t)(yyjson_mut_arr_size(value) + yyjson_mut_obj_size(value)));
 }
 
+void printer_cell_class(struct kube_row *row, bool is_default)
+{
+    struct buf name;
+
+    buf_init(&name);
+    buf_append_view(&name, printer_str(row->object, "metadata.name"));
+    buf_append_str(&name, is_default ? " (default)" : "");
+    kube_cell_buf(row, &name);
+}
+
 void printer_cell_ratio(struct kube_row *row, int64_t part, int64_t whole)
 {
     struct buf text;

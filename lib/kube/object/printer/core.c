@@ -47,7 +47,9 @@ static void secret_cells(struct kube_row *row)
     kube_cell_age(row);
 }
 
-static const struct kube_column service_account_columns[] = {
+static const struct kube_column service_account_columns[] = {PRINTER_NAME, PRINTER_AGE};
+
+static const struct kube_column service_account_columns_34[] = {
     PRINTER_NAME,
     {"Secrets", "string", "", 0, PRINTER_DOC("core.v1.ServiceAccount", "secrets")},
     PRINTER_AGE,
@@ -56,7 +58,9 @@ static const struct kube_column service_account_columns[] = {
 static void service_account_cells(struct kube_row *row)
 {
     kube_cell_name(row);
-    printer_cell_count(row, "secrets");
+    if (row->printer->columns == service_account_columns_34) {
+        printer_cell_count(row, "secrets");
+    }
     kube_cell_age(row);
 }
 
@@ -87,16 +91,24 @@ static void component_status_cells(struct kube_row *row)
 
 /* ---- resource quotas ---- */
 
-static const struct kube_column resource_quota_columns[] = {
-    PRINTER_NAME,
-    {"Request", "string", "", 0,
-     PRINTER_SAYS("Request represents a minimum amount of cpu/memory that a container may "
-                  "consume.")},
-    {"Limit", "string", "", 0,
-     PRINTER_SAYS("Limits control the maximum amount of cpu/memory that a container may use "
-                  "independent of contention on the node.")},
-    PRINTER_AGE,
-};
+#define QUOTA_REQUEST                                                                              \
+    {                                                                                              \
+        "Request", "string", "", 0,                                                                \
+            PRINTER_SAYS("Request represents a minimum amount of cpu/memory that a container may " \
+                         "consume.")                                                               \
+    }
+#define QUOTA_LIMIT                                                                                \
+    {                                                                                              \
+        "Limit", "string", "", 0,                                                                  \
+            PRINTER_SAYS(                                                                          \
+                "Limits control the maximum amount of cpu/memory that a container may use "        \
+                "independent of contention on the node.")                                          \
+    }
+
+static const struct kube_column resource_quota_columns[] = {PRINTER_NAME, QUOTA_REQUEST,
+                                                            QUOTA_LIMIT, PRINTER_AGE};
+static const struct kube_column resource_quota_columns_32[] = {PRINTER_NAME, PRINTER_AGE,
+                                                               QUOTA_REQUEST, QUOTA_LIMIT};
 
 /* "cpu: 100m/1": what is used of what may be. Both sorted, so that one walk finds all. */
 static void quota_append(struct buf *to,
@@ -133,6 +145,7 @@ static void resource_quota_cells(struct kube_row *row)
     struct printer_words used = {0};
     struct buf requests;
     struct buf limits;
+    bool is_age_first = row->printer->columns == resource_quota_columns_32;
     size_t at = 0;
 
     buf_init(&requests);
@@ -147,9 +160,14 @@ static void resource_quota_cells(struct kube_row *row)
     }
     requests.failed = requests.failed || hard.failed || used.failed;
     kube_cell_name(row);
+    if (is_age_first) {
+        kube_cell_age(row);
+    }
     kube_cell_buf(row, &requests);
     kube_cell_buf(row, &limits);
-    kube_cell_age(row);
+    if (!is_age_first) {
+        kube_cell_age(row);
+    }
     printer_words_fini(&hard);
     printer_words_fini(&used);
 }
@@ -158,8 +176,10 @@ const struct kube_printer printers_core[] = {
     PRINTER_OF(KUBE_RES_NAMESPACE, namespace_columns, namespace_cells),
     PRINTER_OF(KUBE_RES_CONFIG_MAP, config_map_columns, config_map_cells),
     PRINTER_OF(KUBE_RES_SECRET, secret_columns, secret_cells),
+    PRINTER_UNTIL(34, KUBE_RES_SERVICE_ACCOUNT, service_account_columns_34, service_account_cells),
     PRINTER_OF(KUBE_RES_SERVICE_ACCOUNT, service_account_columns, service_account_cells),
     PRINTER_OF(KUBE_RES_COMPONENT_STATUS, component_status_columns, component_status_cells),
+    PRINTER_UNTIL(32, KUBE_RES_RESOURCE_QUOTA, resource_quota_columns_32, resource_quota_cells),
     PRINTER_OF(KUBE_RES_RESOURCE_QUOTA, resource_quota_columns, resource_quota_cells),
     {0},
 };

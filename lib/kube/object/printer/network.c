@@ -190,7 +190,10 @@ static void ingress_class_cells(struct kube_row *row)
         buf_append_str(&text, "/");
         buf_append_view(&text, kube_json_get_str(parameters, "name"));
     }
-    kube_cell_name(row);
+    printer_cell_class(row,
+                       row->minor >= 36 &&
+                           kube_json_is(printer_at(row->object, "metadata.annotations"),
+                                        "ingressclass.kubernetes.io/is-default-class", "true"));
     printer_cell_str(row, "spec.controller");
     kube_cell_buf(row, &text);
     kube_cell_age(row);

@@ -98,6 +98,22 @@ static void node_cell_address(struct kube_row *row, const char *type)
     }
 }
 
+static void node_cell_kernel(struct kube_row *row)
+{
+    struct kvs_view kernel = printer_str(row->object, "status.nodeInfo.kernelVersion");
+    struct kvs_view architecture = printer_str(row->object, "status.nodeInfo.architecture");
+    struct buf text;
+
+    buf_init(&text);
+    buf_append_view(&text, kernel.len > 0 ? kernel : VIEW_LITERAL("<unknown>"));
+    if (row->minor >= 36 && architecture.len > 0) {
+        buf_append_str(&text, " (");
+        buf_append_view(&text, architecture);
+        buf_append_str(&text, ")");
+    }
+    kube_cell_buf(row, &text);
+}
+
 static void node_cells(struct kube_row *row)
 {
     kube_cell_name(row);
@@ -108,7 +124,7 @@ static void node_cells(struct kube_row *row)
     node_cell_address(row, "InternalIP");
     node_cell_address(row, "ExternalIP");
     printer_cell_str_or(row, "status.nodeInfo.osImage", "<unknown>");
-    printer_cell_str_or(row, "status.nodeInfo.kernelVersion", "<unknown>");
+    node_cell_kernel(row);
     printer_cell_str_or(row, "status.nodeInfo.containerRuntimeVersion", "<unknown>");
 }
 

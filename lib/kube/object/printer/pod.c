@@ -31,6 +31,8 @@ struct pod_state {
     size_t n_ready;
     bool is_initializing;
     bool has_running;
+    bool shows_failures;
+    yyjson_mut_val *failure; /* the state of the first container that has failed */
     struct buf reason;
 };
 
@@ -162,6 +164,9 @@ static void pod_look_at(struct pod_state *s, yyjson_mut_val *status)
         pod_set(s, "", waiting);
     } else if (terminated != NULL) {
         pod_set_terminated(s, "", terminated);
+        if (s->shows_failures && printer_int(terminated, "exitCode") != 0) {
+            s->failure = terminated;
+        }
     } else if (printer_true(status, "ready") && pod_object(status, "state.running") != NULL) {
         s->has_running = true;
         s->n_ready++;
@@ -244,6 +249,18 @@ static void pod_last_reason(struct pod_state *s)
     }
 }
 
+/* The first container has completed, which need not hold for the others. */
+static void pod_correct_completed(struct pod_state *s)
+{
+    if (s->has_running && pod_has_ready_condition(s->pod)) {
+        pod_set(s, "", VIEW_LITERAL("Running"));
+    } else if (s->failure != NULL) {
+        pod_set_terminated(s, "", s->failure);
+    } else if (s->has_running) {
+        pod_set(s, "", VIEW_LITERAL("NotReady"));
+    }
+}
+
 static void pod_judge(struct pod_state *s)
 {
     s->n_containers = yyjson_mut_arr_size(printer_at(s->pod, "spec.containers"));
@@ -253,8 +270,8 @@ static void pod_judge(struct pod_state *s)
     if (!s->is_initializing ||
         printer_condition(printer_at(s->pod, "status.conditions"), "Initialized")) {
         pod_look_at_all(s);
-        if (s->has_running && view_equal_str(buf_view(&s->reason), "Completed")) {
-            pod_set(s, "", view_str(pod_has_ready_condition(s->pod) ? "Running" : "NotReady"));
+        if (view_equal_str(buf_view(&s->reason), "Completed")) {
+            pod_correct_completed(s);
         }
     }
     pod_last_reason(s);
@@ -336,6 +353,7 @@ static void pod_cells(struct kube_row *row)
 {
     struct pod_state s = {
         .pod = row->object,
+        .shows_failures = row->minor >= 35,
         .last_restart_ns = INT64_MIN,
         .sidecar_last_restart_ns = INT64_MIN,
     };
@@ -371,6 +389,6 @@ static const char *pod_conditions(yyjson_mut_val *pod)
 
 const struct kube_printer printers_pod[] = {
     {KUBE_RES_POD, pod_columns, sizeof pod_columns / sizeof pod_columns[0], pod_cells,
-     pod_conditions},
+     pod_conditions, 0},
     {0},
 };

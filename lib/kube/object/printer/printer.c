@@ -65,11 +65,11 @@ static const struct kube_printer *const printers[] = {
     printers_registration, printers_device,
 };
 
-const struct kube_printer *kube_printer_find(const struct kube_resource *r)
+const struct kube_printer *kube_printer_find(const struct kube_resource *r, unsigned minor)
 {
     for (size_t i = 0; i < sizeof printers / sizeof printers[0]; i++) {
         for (const struct kube_printer *p = printers[i]; p->id != KUBE_RES_OTHER; p++) {
-            if (p->id == r->id) {
+            if (p->id == r->id && (p->last_minor == 0 || minor <= p->last_minor)) {
                 return p;
             }
         }
@@ -80,9 +80,11 @@ const struct kube_printer *kube_printer_find(const struct kube_resource *r)
 void kube_printer_write(const struct kube_printer *p,
                         yyjson_mut_val *object,
                         uint64_t now_ns,
+                        unsigned minor,
                         struct buf *to)
 {
-    struct kube_row row = {.object = object, .now_ns = now_ns, .to = to, .printer = p};
+    struct kube_row row = {
+        .object = object, .now_ns = now_ns, .minor = minor, .to = to, .printer = p};
 
     p->cells(&row);
 }

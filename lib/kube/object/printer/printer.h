@@ -1,7 +1,7 @@
 /* The columns that `kubectl get` shows of each kind: a Table is made on the server. Facts:
- * Kubernetes' printers (pkg/printers/internalversion) in 1.32, and its default columns for the
- * kinds that have none. A server always gives the wide cells, too; the client leaves out columns of
- * priority above 0.
+ * Kubernetes' printers (pkg/printers/internalversion) in each release, and its default columns for
+ * the kinds that have none. A server always gives the wide cells, too; the client leaves out
+ * columns of priority above 0.
  *
  * Objects are untrusted: a value of the wrong type counts as absent. Pure; any thread. */
 #ifndef KUBE_PRINTER_H
@@ -12,6 +12,7 @@
 
 #include "base/arena.h"
 #include "kube/object/json/json.h"
+#include "kube/object/schema/gates.h"
 #include "kube/object/schema/resource.h"
 
 struct kube_column {
@@ -36,6 +37,7 @@ enum { KUBE_ROW_AGES_MAX = 4 };
 struct kube_row {
     yyjson_mut_val *object;
     uint64_t now_ns; /* since 1970 */
+    unsigned minor;  /* the emulated version */
     struct buf *to;
     size_t n_cells;
     const struct kube_printer *printer;
@@ -50,10 +52,12 @@ struct kube_printer {
     void (*cells)(struct kube_row *row); /* one for each column */
     /* JSON text of the row's conditions, NULL for none. NULL: no row has any. */
     const char *(*conditions)(yyjson_mut_val *object);
+    unsigned last_minor; /* the last version with these columns; 0: the latest */
 };
 
-/* Never NULL: kinds without a printer of their own show name and time of creation. */
-const struct kube_printer *kube_printer_find(const struct kube_resource *r);
+/* Never NULL: kinds without a printer of their own show name and time of creation. `minor` is the
+ * emulated version. */
+const struct kube_printer *kube_printer_find(const struct kube_resource *r, unsigned minor);
 
 /* The same for a custom resource, as its definition is now: in `arena`. NULL if there is no memory.
  */
@@ -66,6 +70,7 @@ const struct kube_printer *kube_printer_scale(void);
 void kube_printer_write(const struct kube_printer *p,
                         yyjson_mut_val *object,
                         uint64_t now_ns,
+                        unsigned minor,
                         struct buf *to);
 
 /* Appends the text of an age: "5m3s". */

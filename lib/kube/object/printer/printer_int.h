@@ -31,9 +31,11 @@
         "Images", "string", "", priority,                                                          \
             PRINTER_SAYS("Images referenced by each container in the template.")                   \
     }
-#define PRINTER_OF(id, columns, cells)                                                             \
+#define PRINTER_OF(id, columns, cells) PRINTER_UNTIL(0, id, columns, cells)
+/* Goes before the printer of later versions. */
+#define PRINTER_UNTIL(minor, id, columns, cells)                                                   \
     {                                                                                              \
-        id, columns, sizeof(columns) / sizeof((columns)[0]), cells, NULL                           \
+        id, columns, sizeof(columns) / sizeof((columns)[0]), cells, NULL, minor                    \
     }
 
 /* The printers of each file, ended by one with the id KUBE_RES_OTHER. */
@@ -92,6 +94,8 @@ void printer_cell_str_or(struct kube_row *row, const char *path, const char *abs
 void printer_cell_int(struct kube_row *row, const char *path);
 /* How many elements or members it has. */
 void printer_cell_count(struct kube_row *row, const char *path);
+/* The name, and whether this class is the default. */
+void printer_cell_class(struct kube_row *row, bool is_default);
 /* "2/3". */
 void printer_cell_ratio(struct kube_row *row, int64_t part, int64_t whole);
 /* The names, and the images, of a list of containers: two cells. */

@@ -184,12 +184,7 @@ static bool class_is_default(yyjson_mut_val *class)
 
 static void class_cells(struct kube_row *row)
 {
-    struct buf name;
-
-    buf_init(&name);
-    buf_append_view(&name, printer_str(row->object, "metadata.name"));
-    buf_append_str(&name, class_is_default(row->object) ? " (default)" : "");
-    kube_cell_buf(row, &name);
+    printer_cell_class(row, class_is_default(row->object));
     printer_cell_str(row, "provisioner");
     printer_cell_str_or(row, "reclaimPolicy", "Delete");
     printer_cell_str_or(row, "volumeBindingMode", "Immediate");
