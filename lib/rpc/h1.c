@@ -301,11 +301,20 @@ static void h1_put_framing(struct h1 *h, struct buf *b, size_t length)
     }
 }
 
+/* Without printf, which would be a tenth of the work for a small response. */
+static void h1_put_field(struct buf *b, const char *name, const char *value)
+{
+    buf_append_str(b, name);
+    buf_append(b, ": ", 2);
+    buf_append_str(b, value);
+    buf_append(b, "\r\n", 2);
+}
+
 static void h1_put_fields(struct buf *b, const struct rpc_http_field *fields, size_t n_fields)
 {
     for (size_t i = 0; i < n_fields; i++) {
         if (http_field_is_safe(&fields[i])) {
-            buf_printf(b, "%s: %s\r\n", fields[i].name, fields[i].value);
+            h1_put_field(b, fields[i].name, fields[i].value);
         }
     }
 }
@@ -334,10 +343,10 @@ void h1_call_headers(struct rpc_call *c,
         h->answering = true;
     }
     buf_init(&b);
-    buf_printf(&b, "HTTP/1.1 %u %s\r\nDate: %s\r\n", status, h1_reason(status),
-               http_date(c->server));
+    buf_printf(&b, "HTTP/1.1 %u %s\r\n", status, h1_reason(status));
+    h1_put_field(&b, "Date", http_date(c->server));
     if (content_type != NULL) {
-        buf_printf(&b, "Content-Type: %s\r\n", content_type);
+        h1_put_field(&b, "Content-Type", content_type);
     }
     h1_put_fields(&b, fields, n_fields);
     if (status != 204 && status != 304) { /* those have no body to speak of */

@@ -8,6 +8,7 @@
 #include "base/checksum.h"
 #include "base/metrics.h"
 #include "base/view.h"
+#include "base/unzeroed.h"
 #include "kube/api/api_int.h"
 
 static const double seconds[] = {0.005, 0.025, 0.05, 0.1,  0.2,  0.4,  0.6, 0.8,
@@ -146,7 +147,7 @@ static struct api_series *series_of(const struct api_call *c, enum verb verb, bo
     uint64_t id = series_id(r, (uint64_t)dry_run | (uint64_t)verb << 1 | (uint64_t)scope[0] << 8 |
                                    (uint64_t)sub << 16);
     struct api_series *s = map_get(all, id);
-    char labels[LABELS_BYTES];
+    KVS_UNZEROED char labels[LABELS_BYTES];
 
     if (s != NULL) {
         return s;

@@ -54,9 +54,6 @@ static void reply_log(const struct api_call *c, unsigned code)
     char user[256];
     char from[256];
 
-    if (!log_enabled(c->api->log, LOG_DEBUG)) {
-        return;
-    }
     (void)rpc_call_header(c->call, "user-agent", &agent);
     (void)snprintf(user, sizeof user, "%.*s", (int)c->user.name.len,
                    (const char *)c->user.name.data);
@@ -80,7 +77,9 @@ void api_close_if_unused(struct kube_api *api)
 /* What the client has heard. */
 static void reply_told(struct api_call *c, unsigned code)
 {
-    reply_log(c, code);
+    if (log_enabled(c->api->log, LOG_DEBUG)) {
+        reply_log(c, code);
+    }
     if (c->api->tracer != NULL) {
         api_trace(c, code);
     }

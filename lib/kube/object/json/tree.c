@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/unzeroed.h"
 
 /* ---- index ---- */
 
@@ -144,7 +145,7 @@ static int tree_objects_equal(yyjson_mut_val *a, yyjson_mut_val *b, unsigned dep
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(a);
     yyjson_mut_val *key = yyjson_mut_obj_iter_next(&it);
     yyjson_mut_val *other = ring_first(b);
-    struct kube_tree_index index;
+    KVS_UNZEROED struct kube_tree_index index;
     int err = 0;
 
     *ret_equal = yyjson_mut_obj_size(a) == yyjson_mut_obj_size(b);

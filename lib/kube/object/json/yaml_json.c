@@ -5,6 +5,7 @@
 #include "kube/object/json/tree.h"
 #include "kube/object/json/yaml.h"
 #include "kube/object/json/yaml_int.h"
+#include "base/unzeroed.h"
 
 enum { DEPTH_MAX = 32 }; /* so that a text has fewer values than bytes, as YAML counts them */
 
@@ -27,7 +28,7 @@ static bool has_only_common_characters(struct kvs_view text)
 
 static bool has_unique_keys(yyjson_mut_val *object)
 {
-    struct kube_tree_index index;
+    KVS_UNZEROED struct kube_tree_index index;
     bool unique = kube_tree_index_init(&index, object) == 0;
 
     for (size_t i = 0; unique && i + 1 < index.count; i++) {

@@ -25,20 +25,27 @@ int request_key_of(struct kube_request *q,
                    struct kvs_view name,
                    struct kvs_view *ret_key)
 {
-    const char *prefix = q->registry->prefix;
-    size_t size = strlen(prefix) + strlen(resource->storage) + namespace.len + name.len + 3;
-    char *text = arena_alloc(q->arena, size);
-    int len;
+    const struct kvs_view parts[] = {view_str(q->registry->prefix),
+                                     view_str(resource->storage),
+                                     VIEW_LITERAL("/"),
+                                     namespace,
+                                     view_make("/", namespace.len > 0),
+                                     name};
+    size_t len = 0;
+    char *text;
 
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        len += parts[i].len;
+    }
+    text = arena_alloc(q->arena, len + 1);
     if (text == NULL) {
         return KVS_E_NOMEM;
     }
-    len = snprintf(text, size, "%s%s/%.*s%s%.*s", prefix, resource->storage, (int)namespace.len,
-                   namespace.len == 0 ? "" : (const char *)namespace.data,
-                   namespace.len == 0 ? "" : "/", (int)name.len,
-                   name.len == 0 ? "" : (const char *)name.data);
-    kvs_assert(len > 0 && (size_t)len < size);
-    *ret_key = view_make(text, (size_t)len);
+    *ret_key = view_make(text, len);
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        text = parts[i].len > 0 ? mempcpy(text, parts[i].data, parts[i].len) : text;
+    }
+    *text = '\0';
     return 0;
 }
 

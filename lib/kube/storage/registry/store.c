@@ -5,6 +5,7 @@
 #include "base/attr.h"
 #include "base/buf.h"
 #include "base/view.h"
+#include "base/unzeroed.h"
 #include "kube/storage/registry/store_metrics.h"
 
 struct kube_store {
@@ -498,7 +499,7 @@ int kube_store_write(struct kube_store *s, struct kube_store_write *w)
 {
     const struct kube_store_part first = {
         .op = w->op, .key = w->key, .value = w->value, .expected = w->expected};
-    struct store_txn t;
+    KVS_UNZEROED struct store_txn t;
     int err;
 
     if (w->n_parts > KUBE_STORE_PARTS_MAX) {
