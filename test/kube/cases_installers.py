@@ -270,7 +270,7 @@ def case_installer_refusals(server):
             ("--runtime-config=resource.k8s.io/v1beta1", "this API is not supported"),
             ("--runtime-config=api/all=false", "namespaces"),
             ("--service-account-max-token-expiration=1m", "between 1 hour"), (f"--service-account-key-file={server.log}", "no key"),
-            ("--disable-admission-plugins=ValidatingAdmissionWebhook", "cannot be disabled"),
+            ("--disable-admission-plugins=ValidatingWebhook", "is unknown"),
             ("--enable-admission-plugins=EventRateLimit", "needs a configuration"),
             (config("ResourceQuota", {}), "ResourceQuota: a configuration for this plugin is not supported"),
             (config("PodNodeSelector", {"podNodeSelectorConfig": {}}), 'unknown field "podNodeSelectorConfig"')):

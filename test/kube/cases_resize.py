@@ -143,7 +143,7 @@ def case_upstream_resize_is_not_served(server):
 
 def case_resize_needs_declared_features(server):
     api = Client(server)
-    api.must("POST", "/api/v1/nodes", {"metadata": {"name": "n"}})
+    api.must("POST", "/api/v1/nodes", {"metadata": {"name": "n"}, "status": {"allocatable": {"cpu": "8", "memory": "8Gi"}}})
     create(server, "p", {**init(ONE), "nodeName": "n"})
     for feature, change in (("InPlacePodVerticalScalingInitContainers", init(TWO)),
                             ("InPlacePodLevelResourcesVerticalScaling", {"resources": {"requests": TWO}})):
@@ -151,6 +151,26 @@ def case_resize_needs_declared_features(server):
         api.must("PATCH", "/api/v1/nodes/n/status", {"status": {"declaredFeatures": [feature]}})
         wait_until(lambda c=change: resize(server, "p", c)[0] == 200, STEP_S, feature)
     assert "pod-level resources cannot be removed" in resize(server, "p", {"resources": None})[1]["message"]
+
+
+def case_upstream136_resize_must_fit_the_node(server):
+    def refusal(name, requests):
+        code, status = resize(server, name, main(requests), "?dryRun=All")
+        return code if code != 403 else (status["message"].split("forbidden: ")[1], status["details"].get("causes"))
+
+    api, small = Client(server), {"cpu": "100m", "memory": "100"}
+    for name in "linux", "windows", "absent":
+        create(server, name, {**main(small), "nodeName": name})
+        if name != "absent":
+            api.must("POST", "/api/v1/nodes", {"metadata": {"name": name, "labels": {"kubernetes.io/os": name}},
+                                               "status": {"allocatable": {"cpu": "1", "memory": "1k"}}})
+    full, lack = {"cpu": "1", "memory": "1k"}, "node didn't have enough allocatable resources: "
+    wait_until(lambda: refusal("windows", full) == ('pod resize is only supported on linux nodes, node "windows" is "windows"',
+                                                    [{"reason": "UnsupportedPlatform"}]), STEP_S, "the nodes")
+    assert (refusal("linux", full), refusal("absent", small)) == (200, 200)
+    assert refusal("absent", full) == ('node "absent" not found', None)
+    assert refusal("linux", {"cpu": "1001m", "memory": "1001"}) == (
+        f"{lack}cpu, requested: 1001, allocatable: 1000; memory, requested: 1001, allocatable: 1000", [{"reason": "NodeCapacity"}])
 
 
 def case_device_health_names_a_claim(server):

@@ -635,7 +635,7 @@ static void test_pod_security_configuration(void **state)
         assert_int_equal(
             security_read(rows[i].configuration, &c.arena, &config.pod_security, &error), 0);
         c.a.config = &config;
-        c.a.plugins = 1u << KUBE_PLUGIN_POD_SECURITY;
+        c.a.plugins = KUBE_PLUGIN_BIT(KUBE_PLUGIN_POD_SECURITY);
         assert_int_equal(kube_admission_validate(&c.a), rows[i].err);
         assert_non_null(
             memmem(c.a.audit.data, c.a.audit.len, rows[i].annotation, strlen(rows[i].annotation)));
@@ -684,13 +684,11 @@ static void test_plugins_can_be_off(void **state)
     request_begin(&c, &request);
     assert_int_equal(kube_plugins_disable("", &c.a.plugins, &error), 0);
     assert_int_equal(kube_plugins_disable("ServiceAccount,Priority", &c.a.plugins, &error), 0);
-    assert_int_equal(c.a.plugins, KUBE_PLUGINS_DEFAULT & ~(1u << KUBE_PLUGIN_SERVICE_ACCOUNT) &
-                                      ~(1u << KUBE_PLUGIN_PRIORITY));
+    assert_int_equal(c.a.plugins, KUBE_PLUGINS_DEFAULT &
+                                      ~KUBE_PLUGIN_BIT(KUBE_PLUGIN_SERVICE_ACCOUNT) &
+                                      ~KUBE_PLUGIN_BIT(KUBE_PLUGIN_PRIORITY));
     expect_outcome(&c, &request, request_admit(&c));
-    assert_int_equal(kube_plugins_disable("PodResizeValidator,JobValidation", &c.a.plugins, &error),
-                     0);
-    assert_int_equal(kube_plugins_enable("PodResizeValidator", &c.a.plugins, &error),
-                     KVS_E_INVALID);
+    assert_int_equal(kube_plugins_disable("JobValidation", &c.a.plugins, &error), 0);
     assert_int_equal(kube_plugins_disable("Nope", &c.a.plugins, &error), KVS_E_INVALID);
     assert_string_equal(error.msg, "admission plugin \"Nope\" is unknown");
     for (unsigned i = 0; i < KUBE_PLUGIN_COUNT; i++) {

@@ -241,7 +241,7 @@ static void test_charges(void **state)
                 "{'pods':'1','requests.memory':'512Mi'}");
     assert_int_equal(charges.items[0].item->revision, 3);
     assert_json(member_at(charges.items[1].quota, "status.used"), "{'count/pods':'5'}");
-    c.a.plugins &= ~(1u << KUBE_PLUGIN_RESOURCE_QUOTA);
+    c.a.plugins &= ~KUBE_PLUGIN_BIT(KUBE_PLUGIN_RESOURCE_QUOTA);
     assert_int_equal(kube_quota_charge(&c.a, &charges), 0);
     assert_int_equal(charges.n, 0);
     cluster_fini(&c);

@@ -300,8 +300,10 @@ static bool status_differs(yyjson_mut_val *a, yyjson_mut_val *b, const char *mem
 static const char *signer_verb(const struct api_call *c)
 {
     const struct kube_operation_rule *rule = kube_operation_rule(&c->route);
+    enum kube_plugin plugin = c->route.sub == KUBE_SUB_APPROVAL ? KUBE_PLUGIN_CERTIFICATE_APPROVAL
+                                                                : KUBE_PLUGIN_CERTIFICATE_SIGNING;
 
-    return rule == NULL ? NULL : rule->signer_verb;
+    return rule != NULL && api_has_plugin(c->api, plugin) ? rule->signer_verb : NULL;
 }
 
 static int certificate_check_issued(struct kube_request *q)
@@ -401,7 +403,7 @@ certificate_check_node(const struct certificate *c, struct kube_request *q, stru
 {
     struct kvs_view node;
 
-    if ((q->admission.plugins & (1u << KUBE_PLUGIN_NODE_RESTRICTION)) == 0 ||
+    if ((q->admission.plugins & KUBE_PLUGIN_BIT(KUBE_PLUGIN_NODE_RESTRICTION)) == 0 ||
         !kube_user_node(q->user, &node) ||
         (!kube_json_is(c->spec, "signerName", "kubernetes.io/kubelet-serving") &&
          !kube_json_is(c->spec, "signerName", "kubernetes.io/kube-apiserver-client-kubelet")) ||
@@ -444,5 +446,8 @@ int api_certificate_check(struct api_call *c, struct kube_request *q, yyjson_mut
     if (err == 0) {
         err = certificate_check_node(&request, q, name);
     }
-    return err != 0 ? err : certificate_check_subject(&request, q, name);
+    if (err == 0 && api_has_plugin(c->api, KUBE_PLUGIN_CERTIFICATE_SUBJECT)) {
+        err = certificate_check_subject(&request, q, name);
+    }
+    return err;
 }

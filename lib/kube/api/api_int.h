@@ -363,4 +363,9 @@ void api_watch_stop(struct kube_api *api);
 KVS_MUST_USE int api_openapi_new(struct loop *loop, struct api_openapi **ret_openapi);
 void api_openapi_free(struct api_openapi *a); /* NULL is allowed */
 
+static inline bool api_has_plugin(const struct kube_api *api, enum kube_plugin plugin)
+{
+    return (kube_registry_plugins(api->registry) & KUBE_PLUGIN_BIT(plugin)) != 0;
+}
+
 #endif

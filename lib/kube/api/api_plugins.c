@@ -8,7 +8,7 @@ enum { IMAGES_TIMEOUT_MS = 30000 };
 
 static bool plugin_is_on(const struct api_plugins *p, enum kube_plugin plugin)
 {
-    return p != NULL && (p->config->plugins & 1u << plugin) != 0;
+    return p != NULL && (p->config->plugins & KUBE_PLUGIN_BIT(plugin)) != 0;
 }
 
 int api_plugins_new(struct kube_api *api,

@@ -22,7 +22,7 @@ struct kube_presence_options {
     bool no_endpoints;  /* somebody else keeps them */
     /* For kube_direct_announce, whose text is the value of this server's key. */
     const char *strict_setting;
-    unsigned plugins;
+    uint64_t plugins;
     struct log *log;
     /* Runs once, later, when the first round has ended, however: may be NULL. */
     void (*first)(void *ctx);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/search.h"
 #include "kube/access/admission/admission_int.h"
 
 static const struct {
@@ -28,6 +29,16 @@ static const struct {
     [KUBE_PLUGIN_DEFAULT_INGRESS_CLASS] = {"DefaultIngressClass", admit_ingress_class, NULL},
     [KUBE_PLUGIN_TOPOLOGY_LABELS] = {"PodTopologyLabels", admit_topology, NULL},
     [KUBE_PLUGIN_RESOURCE_QUOTA] = {"ResourceQuota", NULL, NULL}, /* quota.h */
+    [KUBE_PLUGIN_NODE_FEATURES] = {"NodeDeclaredFeatureValidator", NULL, admit_node_features},
+    [KUBE_PLUGIN_POD_RESIZE] = {"PodResizeValidator", NULL, admit_resize},
+    /* The API server runs these: kube/api/api_certificate.c and kube/api/hooks. */
+    [KUBE_PLUGIN_CERTIFICATE_APPROVAL] = {"CertificateApproval", NULL, NULL},
+    [KUBE_PLUGIN_CERTIFICATE_SIGNING] = {"CertificateSigning", NULL, NULL},
+    [KUBE_PLUGIN_CERTIFICATE_SUBJECT] = {"CertificateSubjectRestriction", NULL, NULL},
+    [KUBE_PLUGIN_MUTATING_POLICY] = {"MutatingAdmissionPolicy", NULL, NULL},
+    [KUBE_PLUGIN_MUTATING_WEBHOOK] = {"MutatingAdmissionWebhook", NULL, NULL},
+    [KUBE_PLUGIN_VALIDATING_POLICY] = {"ValidatingAdmissionPolicy", NULL, NULL},
+    [KUBE_PLUGIN_VALIDATING_WEBHOOK] = {"ValidatingAdmissionWebhook", NULL, NULL},
     /* Off by default. */
     [KUBE_PLUGIN_ALWAYS_ADMIT] = {"AlwaysAdmit", NULL, NULL},
     [KUBE_PLUGIN_NAMESPACE_EXISTS] = {"NamespaceExists", NULL, admit_namespace_exists},
@@ -55,18 +66,9 @@ const char *kube_plugin_name(enum kube_plugin plugin)
     return plugins[plugin].name;
 }
 
-/* Upstream's plugins that are no switches here. */
-static const struct {
-    const char *name;
-    bool is_on; /* always; else it belongs to an API that is not served, and does nothing */
-} fixed[] = {
-    {"CertificateApproval", true},           {"CertificateSigning", true},
-    {"CertificateSubjectRestriction", true}, {"MutatingAdmissionWebhook", true},
-    {"ValidatingAdmissionWebhook", true},    {"ValidatingAdmissionPolicy", true},
-    {"ClusterTrustBundleAttest", false},     {"MutatingAdmissionPolicy", true},
-    {"NodeDeclaredFeatureValidator", true},  {"PodGroupProtection", false},
-    {"PodGroupWorkloadExists", false},       {"JobValidation", false},
-};
+/* Upstream's plugins for APIs that are not served, which would have nothing to do. */
+#define IDLE_PLUGINS                                                                               \
+    "ClusterTrustBundleAttest,JobValidation,PodGroupProtection,PodGroupWorkloadExists"
 
 static int plugin_refuse(struct kvs_view name, const char *why, struct kvs_error *error)
 {
@@ -76,26 +78,21 @@ static int plugin_refuse(struct kvs_view name, const char *why, struct kvs_error
     return KVS_E_INVALID;
 }
 
-static int plugin_set(struct kvs_view name, bool on, unsigned *enabled, struct kvs_error *error)
+static int plugin_set(struct kvs_view name, bool on, uint64_t *enabled, struct kvs_error *error)
 {
     for (unsigned i = 0; i < KUBE_PLUGIN_COUNT; i++) {
         if (view_equal_str(name, plugins[i].name)) {
-            *enabled = on ? *enabled | 1u << i : *enabled & ~(1u << i);
+            *enabled = on ? *enabled | KUBE_PLUGIN_BIT(i) : *enabled & ~KUBE_PLUGIN_BIT(i);
             return 0;
         }
     }
-    for (size_t i = 0; i < ARRAY_LEN(fixed); i++) {
-        if (view_equal_str(name, fixed[i].name)) {
-            return on || !fixed[i].is_on ? 0 : plugin_refuse(name, "cannot be disabled", error);
-        }
-    }
-    if (view_equal_str(name, "PodResizeValidator")) {
-        return on ? plugin_refuse(name, "is not supported", error) : 0;
+    if (view_is_listed(name, IDLE_PLUGINS)) {
+        return 0;
     }
     return plugin_refuse(name, "is unknown", error);
 }
 
-static int plugins_set(const char *names, bool on, unsigned *enabled, struct kvs_error *error)
+static int plugins_set(const char *names, bool on, uint64_t *enabled, struct kvs_error *error)
 {
     struct kvs_view name;
     int err = 0;
@@ -106,12 +103,12 @@ static int plugins_set(const char *names, bool on, unsigned *enabled, struct kvs
     return err;
 }
 
-int kube_plugins_disable(const char *names, unsigned *enabled, struct kvs_error *error)
+int kube_plugins_disable(const char *names, uint64_t *enabled, struct kvs_error *error)
 {
     return plugins_set(names, false, enabled, error);
 }
 
-int kube_plugins_enable(const char *names, unsigned *enabled, struct kvs_error *error)
+int kube_plugins_enable(const char *names, uint64_t *enabled, struct kvs_error *error)
 {
     return plugins_set(names, true, enabled, error);
 }
@@ -146,7 +143,7 @@ int kube_admission_mutate(struct kube_admission *a)
         admit_forbid(a, "create not allowed while custom resource definition is terminating");
     }
     for (unsigned i = 0; i < KUBE_PLUGIN_COUNT && admit_goes_on(a); i++) {
-        if (plugins[i].mutate != NULL && (a->plugins & (1u << i)) != 0) {
+        if (plugins[i].mutate != NULL && (a->plugins & KUBE_PLUGIN_BIT(i)) != 0) {
             plugins[i].mutate(a);
         }
     }
@@ -161,9 +158,8 @@ int kube_admission_validate(struct kube_admission *a)
     admit_begin(a);
     admit_privileged(a);
     admit_device_admin(a);
-    admit_node_features(a);
     for (unsigned i = 0; i < KUBE_PLUGIN_COUNT && admit_goes_on(a); i++) {
-        if (plugins[i].validate != NULL && (a->plugins & (1u << i)) != 0) {
+        if (plugins[i].validate != NULL && (a->plugins & KUBE_PLUGIN_BIT(i)) != 0) {
             plugins[i].validate(a);
         }
     }

@@ -46,24 +46,37 @@ enum kube_plugin {
     KUBE_PLUGIN_OWNER_PERMISSION,
     KUBE_PLUGIN_CLAIM_RESIZE,
     KUBE_PLUGIN_RUNTIME_CLASS,
+    KUBE_PLUGIN_CERTIFICATE_APPROVAL,
+    KUBE_PLUGIN_CERTIFICATE_SIGNING,
+    KUBE_PLUGIN_CERTIFICATE_SUBJECT,
     KUBE_PLUGIN_DEFAULT_INGRESS_CLASS,
     KUBE_PLUGIN_DENY_EXTERNAL_IPS,
     KUBE_PLUGIN_TOPOLOGY_LABELS,
+    KUBE_PLUGIN_NODE_FEATURES,
+    KUBE_PLUGIN_POD_RESIZE,
+    KUBE_PLUGIN_MUTATING_POLICY,
+    KUBE_PLUGIN_MUTATING_WEBHOOK,
+    KUBE_PLUGIN_VALIDATING_POLICY,
+    KUBE_PLUGIN_VALIDATING_WEBHOOK,
     KUBE_PLUGIN_RESOURCE_QUOTA,
     KUBE_PLUGIN_ALWAYS_DENY,
     KUBE_PLUGIN_COUNT,
 };
 
-#define KUBE_PLUGINS_OPTIONAL                                                                      \
-    (1u << KUBE_PLUGIN_ALWAYS_ADMIT | 1u << KUBE_PLUGIN_NAMESPACE_PROVISION |                      \
-     1u << KUBE_PLUGIN_NAMESPACE_EXISTS | 1u << KUBE_PLUGIN_ANTI_AFFINITY |                        \
-     1u << KUBE_PLUGIN_ALWAYS_PULL | 1u << KUBE_PLUGIN_IMAGE_POLICY |                              \
-     1u << KUBE_PLUGIN_NODE_SELECTOR | 1u << KUBE_PLUGIN_TOLERATION_RESTRICTION |                  \
-     1u << KUBE_PLUGIN_EVENT_RATE | 1u << KUBE_PLUGIN_EXTENDED_TOLERATION |                        \
-     1u << KUBE_PLUGIN_OWNER_PERMISSION | 1u << KUBE_PLUGIN_DENY_EXTERNAL_IPS |                    \
-     1u << KUBE_PLUGIN_ALWAYS_DENY)
+#define KUBE_PLUGIN_BIT(plugin) (UINT64_C(1) << (plugin))
 
-#define KUBE_PLUGINS_DEFAULT (((1u << KUBE_PLUGIN_COUNT) - 1) & ~KUBE_PLUGINS_OPTIONAL)
+#define KUBE_PLUGINS_OPTIONAL                                                                      \
+    (KUBE_PLUGIN_BIT(KUBE_PLUGIN_ALWAYS_ADMIT) |                                                   \
+     KUBE_PLUGIN_BIT(KUBE_PLUGIN_NAMESPACE_PROVISION) |                                            \
+     KUBE_PLUGIN_BIT(KUBE_PLUGIN_NAMESPACE_EXISTS) | KUBE_PLUGIN_BIT(KUBE_PLUGIN_ANTI_AFFINITY) |  \
+     KUBE_PLUGIN_BIT(KUBE_PLUGIN_ALWAYS_PULL) | KUBE_PLUGIN_BIT(KUBE_PLUGIN_IMAGE_POLICY) |        \
+     KUBE_PLUGIN_BIT(KUBE_PLUGIN_NODE_SELECTOR) |                                                  \
+     KUBE_PLUGIN_BIT(KUBE_PLUGIN_TOLERATION_RESTRICTION) |                                         \
+     KUBE_PLUGIN_BIT(KUBE_PLUGIN_EVENT_RATE) | KUBE_PLUGIN_BIT(KUBE_PLUGIN_EXTENDED_TOLERATION) |  \
+     KUBE_PLUGIN_BIT(KUBE_PLUGIN_OWNER_PERMISSION) |                                               \
+     KUBE_PLUGIN_BIT(KUBE_PLUGIN_DENY_EXTERNAL_IPS) | KUBE_PLUGIN_BIT(KUBE_PLUGIN_ALWAYS_DENY))
+
+#define KUBE_PLUGINS_DEFAULT ((KUBE_PLUGIN_BIT(KUBE_PLUGIN_COUNT) - 1) & ~KUBE_PLUGINS_OPTIONAL)
 
 struct kube_admission_config; /* config.h */
 
@@ -71,12 +84,12 @@ struct kube_admission_config; /* config.h */
 const char *kube_plugin_name(enum kube_plugin plugin);
 
 /* Removes the plugins of a list (names with commas between them, "" for none) from `plugins`.
- * KVS_E_INVALID with a text in `error`: there is no such plugin, or it cannot be disabled. */
+ * KVS_E_INVALID with a text in `error`: there is no such plugin. */
 KVS_MUST_USE int
-kube_plugins_disable(const char *names, unsigned *plugins, struct kvs_error *error);
+kube_plugins_disable(const char *names, uint64_t *plugins, struct kvs_error *error);
 
 /* Likewise adds them. */
-KVS_MUST_USE int kube_plugins_enable(const char *names, unsigned *plugins, struct kvs_error *error);
+KVS_MUST_USE int kube_plugins_enable(const char *names, uint64_t *plugins, struct kvs_error *error);
 
 enum kube_operation {
     KUBE_OPERATION_CREATE,
@@ -90,7 +103,7 @@ struct kube_admission {
     enum kube_operation operation;
     const struct kube_route *route;
     const struct kube_gates *gates;
-    unsigned plugins;                           /* bits of those that are on */
+    uint64_t plugins;                           /* bits of those that are on */
     const struct kube_admission_config *config; /* NULL: the defaults */
     struct kube_cache *const *caches;           /* by kube_resource_index */
     const struct kube_user *user;               /* who asks; NULL: the server itself */

@@ -268,7 +268,7 @@ static int reader_load_beside(const struct reader *r, const char *path, yyjson_m
 }
 
 /* `seen` has the bits of the plugins that have been read. */
-static int reader_entry(struct reader *r, yyjson_mut_val *entry, unsigned *seen)
+static int reader_entry(struct reader *r, yyjson_mut_val *entry, uint64_t *seen)
 {
     yyjson_mut_val *config = kube_json_get(entry, "configuration");
     const char *path = text_of(entry, "path");
@@ -286,10 +286,10 @@ static int reader_entry(struct reader *r, yyjson_mut_val *entry, unsigned *seen)
     if (i == KUBE_PLUGIN_COUNT || readers[i] == NULL) {
         return reader_fail(r, "a configuration for this plugin is not supported");
     }
-    if ((*seen & 1u << i) != 0) {
+    if ((*seen & KUBE_PLUGIN_BIT(i)) != 0) {
         return reader_fail(r, "the plugin is configured twice");
     }
-    *seen |= 1u << i;
+    *seen |= KUBE_PLUGIN_BIT(i);
     err = kube_json_is_set(config) ? 0 : reader_load_beside(r, path, &config);
     return err != 0 ? err : readers[i](r, config);
 }
@@ -299,7 +299,7 @@ static int reader_root(struct reader *r, yyjson_mut_val *root)
     yyjson_mut_val *plugins = kube_json_get(root, "plugins");
     yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(plugins);
     yyjson_mut_val *entry;
-    unsigned seen = 0;
+    uint64_t seen = 0;
     int err;
 
     /* Two plugins predate AdmissionConfiguration: their own file may be given instead. */
@@ -327,7 +327,7 @@ static int reader_require(struct reader *r, enum kube_plugin plugin, bool is_con
 {
     r->path = "--admission-control-config-file";
     r->plugin = kube_plugin_name(plugin);
-    return is_configured || (r->config->plugins & 1u << plugin) == 0
+    return is_configured || (r->config->plugins & KUBE_PLUGIN_BIT(plugin)) == 0
                ? 0
                : reader_fail(r, "the plugin is enabled and needs a configuration");
 }

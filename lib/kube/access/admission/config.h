@@ -31,7 +31,7 @@ struct kube_image_policy {
 };
 
 struct kube_admission_config {
-    unsigned plugins;    /* bits of the enabled plugins */
+    uint64_t plugins;    /* bits of the enabled plugins */
     int64_t not_ready_s; /* of the default tolerations */
     int64_t unreachable_s;
     bool allows_privileged;

@@ -210,7 +210,7 @@ static bool pod_scope_changed(const struct kube_admission *a)
 /* Changes cost something where an object can grow. */
 static bool quota_handles(const struct kube_admission *a)
 {
-    if ((a->plugins & (1u << KUBE_PLUGIN_RESOURCE_QUOTA)) == 0 ||
+    if ((a->plugins & KUBE_PLUGIN_BIT(KUBE_PLUGIN_RESOURCE_QUOTA)) == 0 ||
         (a->route->sub != KUBE_SUB_NONE && a->route->sub != KUBE_SUB_RESIZE) ||
         a->route->namespace.len == 0 || a->operation == KUBE_OPERATION_DELETE ||
         kube_resource_is_event(a->route->resource)) {

@@ -34,6 +34,8 @@ int api_hooks_new(struct kube_api *api, struct api_hooks **ret_hooks)
             api->registry, kube_resource_find(view_str("admissionregistration.k8s.io"),
                                               view_str("v1"), view_str(plurals[i])));
     }
+    h->sources[KUBE_HOOK_MUTATE].is_on = api_has_plugin(api, KUBE_PLUGIN_MUTATING_WEBHOOK);
+    h->sources[KUBE_HOOK_VALIDATE].is_on = api_has_plugin(api, KUBE_PLUGIN_VALIDATING_WEBHOOK);
     *ret_hooks = h;
     return 0;
 }

@@ -20,6 +20,7 @@ struct hook_table {
 
 struct hook_source {
     struct kube_cache *cache;
+    bool is_on; /* its admission plugin; otherwise the table is empty */
     struct hook_table *table;
     uint64_t end; /* the cache's event position when the table was built */
     uint64_t generation;

@@ -37,14 +37,14 @@ static int table_compile(struct hook_table *t)
     return t->conditions == NULL ? KVS_E_NOMEM : err;
 }
 
-static struct hook_table *table_new(const struct kube_cache *cache)
+static struct hook_table *table_new(const struct kube_cache *cache, bool is_on)
 {
     struct kube_keymap_at at = kube_cache_seek(cache, view_make(NULL, 0));
     struct hook_table *t = kvs_calloc(1, sizeof *t);
     const struct kube_item *item;
     int err = t == NULL ? KVS_E_NOMEM : 0;
 
-    while (err == 0 && (item = kube_cache_next(cache, &at, view_make(NULL, 0))) != NULL) {
+    while (is_on && err == 0 && (item = kube_cache_next(cache, &at, view_make(NULL, 0))) != NULL) {
         err = kube_hooks_add(&t->hooks, kube_item_json(item));
     }
     if (t == NULL) {
@@ -64,7 +64,7 @@ struct hook_table *hook_source_table(struct hook_source *s)
 {
     if (s->table == NULL || s->end != s->cache->end || s->generation != s->cache->generation) {
         hook_table_unref(s->table);
-        s->table = table_new(s->cache);
+        s->table = table_new(s->cache, s->is_on);
         s->end = s->cache->end;
         s->generation = s->cache->generation;
     }

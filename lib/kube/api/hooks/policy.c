@@ -280,7 +280,7 @@ bool api_policies_exist(const struct api_policies *p)
 {
     const struct kube_cache *bindings = p->caches[SOURCE_BINDINGS];
 
-    return bindings->objects.count > 0 &&
+    return p->is_on && bindings->objects.count > 0 &&
            kube_catalog_serves(kube_registry_catalog(p->api->registry), bindings->resource);
 }
 
@@ -298,6 +298,8 @@ int api_policies_new(struct kube_api *api,
         return KVS_E_NOMEM;
     }
     p->api = api;
+    p->is_on = api_has_plugin(api, stage == KUBE_HOOK_MUTATE ? KUBE_PLUGIN_MUTATING_POLICY
+                                                             : KUBE_PLUGIN_VALIDATING_POLICY);
     for (size_t i = 0; i < SOURCE_COUNT; i++) {
         p->caches[i] = kube_registry_cache(
             api->registry, kube_resource_find(view_str("admissionregistration.k8s.io"),

@@ -32,6 +32,7 @@ struct api_policies {
     struct kube_cache *caches[SOURCE_COUNT];
     uint64_t ends[SOURCE_COUNT]; /* the caches' event positions at the last load */
     uint64_t generations[SOURCE_COUNT];
+    bool is_on; /* their admission plugin */
     bool is_read;
     struct api_policy *policies;
     size_t n_policies;

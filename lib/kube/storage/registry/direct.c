@@ -11,7 +11,7 @@
 
 enum { TEXT_MAX = 1024 };
 
-void kube_direct_announce(const char *setting, unsigned plugins, struct buf *to)
+void kube_direct_announce(const char *setting, uint64_t plugins, struct buf *to)
 {
     if (setting != NULL) {
         buf_printf(to, REFUSED "%s", setting);
@@ -19,7 +19,7 @@ void kube_direct_announce(const char *setting, unsigned plugins, struct buf *to)
     }
     buf_append_str(to, ALLOWED);
     for (unsigned i = 0; i < KUBE_PLUGIN_COUNT; i++) {
-        if ((KUBE_PLUGINS_DEFAULT & ~plugins & 1u << i) != 0) {
+        if ((KUBE_PLUGINS_DEFAULT & ~plugins & KUBE_PLUGIN_BIT(i)) != 0) {
             buf_printf(to, "%s,", kube_plugin_name(i));
         }
     }
@@ -41,7 +41,7 @@ static bool text_after(struct kvs_view value, const char *head, char ret_text[TE
 }
 
 /* Sets the enabled plugins, or appends why the server does not allow direct writes. */
-static void server_read(struct kvs_view value, unsigned *ret_plugins, struct buf *to_reason)
+static void server_read(struct kvs_view value, uint64_t *ret_plugins, struct buf *to_reason)
 {
     struct kvs_error ignored = {0};
     char text[TEXT_MAX];
@@ -57,13 +57,13 @@ static void server_read(struct kvs_view value, unsigned *ret_plugins, struct buf
 }
 
 static void
-servers_read(const struct kube_store_list *servers, unsigned *ret_plugins, struct buf *to_reason)
+servers_read(const struct kube_store_list *servers, uint64_t *ret_plugins, struct buf *to_reason)
 {
     if (servers->n == 0) {
         buf_append_str(to_reason, "no API server is running, so the cluster's rules are unknown");
     }
     for (size_t i = 0; i < servers->n && to_reason->len == 0; i++) {
-        unsigned plugins;
+        uint64_t plugins;
 
         server_read(servers->kvs[i].value, &plugins, to_reason);
         if (to_reason->len == 0 && i > 0 && plugins != *ret_plugins) {
@@ -153,7 +153,7 @@ bool kube_direct_allows(struct kube_registry *r,
                         const struct kube_resource *resource,
                         struct kube_status *ret_status)
 {
-    unsigned plugins = KUBE_PLUGINS_DEFAULT;
+    uint64_t plugins = KUBE_PLUGINS_DEFAULT;
     BUF(reason);
     bool allows;
 

@@ -11,7 +11,7 @@
 
 /* Appends the value for an API server's key. `setting` is a flag of that server which direct writes
  * cannot honour, or NULL. `plugins` are the bits of its enabled admission plugins. */
-void kube_direct_announce(const char *setting, unsigned plugins, struct buf *to);
+void kube_direct_announce(const char *setting, uint64_t plugins, struct buf *to);
 
 /* Whether `resource` may be written now; `servers` is a current list of the API servers' keys. If
  * so, the registry takes over their disabled plugins. Otherwise `ret_status` says why not. */

@@ -143,6 +143,11 @@ const struct kube_gates *kube_registry_gates(const struct kube_registry *r)
     return &r->gates;
 }
 
+uint64_t kube_registry_plugins(const struct kube_registry *r)
+{
+    return r->admission == NULL ? KUBE_PLUGINS_DEFAULT : r->admission->plugins;
+}
+
 /* Events can be most of the objects, and serving needs none of them. An API server is ready without
  * them; lists and watches of events wait until they are loaded. */
 static void registry_move_events_last(struct kube_registry *r)

@@ -77,6 +77,8 @@ const struct kube_catalog *kube_registry_catalog(struct kube_registry *r);
 /* Without first applying pending changes of definitions, so that a batch may call it. */
 const struct kube_catalog *kube_registry_peek_catalog(const struct kube_registry *r);
 const struct kube_gates *kube_registry_gates(const struct kube_registry *r);
+/* The bits of the admission plugins that are on. */
+uint64_t kube_registry_plugins(const struct kube_registry *r);
 
 /* The revision that the caches of built-in resources have reached. That of a custom resource moves
  * only with its own objects, or when somebody waits for it. */
