@@ -12,6 +12,7 @@ from typing import Any
 
 from cluster import machines
 from cluster.cluster import ADMIN, DATA, Cluster, eventually, keelson, try_keelson, until
+from cluster.listeners import FORWARDER, confined_holder
 from cluster.machines import STEP_S, Machine
 from cluster.processes import process
 
@@ -25,6 +26,7 @@ SERVERS = {
                                 "cluster-signer.pem kubelet-signer.pem"),
     "kube-scheduler": ("scheduler", "scheduler.pem scheduler-store.pem scheduler-loopback.pem"),
     "kube-proxy": ("proxy", "proxy.pem")}
+CHILDREN = {"kubelet-ports": 10250, "proxy-ports": 10256, "keelson-forward": FORWARDER}  # and a port of each
 SCHEDULER_CONFIG = "{apiVersion: kubescheduler.config.k8s.io/v1, kind: KubeSchedulerConfiguration}"
 
 
@@ -61,9 +63,26 @@ def check_users(c: Cluster, machine: Machine, reads_all: str = "") -> None:
 def _check_units(server: Machine) -> None:
     for program, (unit, _) in SERVERS.items():
         server.run("systemd-analyze", "security", f"--threshold={40 if unit == 'proxy' else 20}", f"keelson-{unit}")
-        # This filter forbids starting programs, which kube-proxy has to do.
         descriptors = server.ask("ls", "-l", f"/proc/{process(server, program).pid}/fd").stdout
         assert unit == "proxy" or re.search("memfd:confined:.*seccomp", descriptors), f"{program} has not confined itself"
+
+
+def _check_no_program_starts(server: Machine) -> None:
+    """kube-proxy has to run the system's programs. The store may execute itself, so only Landlock keeps it from others."""
+    def execute(pid: int) -> str:
+        return machines.execute([sys.executable, "-IS", f"{machines.HERE}/make_execute.py",
+                                 f"/proc/{server.init}/root/proc/{pid}", "/usr/bin/true"]).stdout.strip()
+
+    if os.uname().machine != "x86_64":
+        return
+    server.run("systemd-run", "--unit=unconfined", "--service-type=exec", "sleep", "1d")
+    assert execute(int(server.ask("systemctl", "show", "--value", "--property=MainPID", "unconfined").stdout)) == "started"
+    refusals = dict.fromkeys(("kube-apiserver", "kube-controller-manager", "kube-scheduler", *CHILDREN), "EPERM")
+    if "landlock" in server.ask("ls", "-l", f"/proc/{process(server, 'kvstored').pid}/fd").stdout:
+        refusals["kvstored"] = "EACCES"
+    holders = {name: confined_holder(server, port).pid for name, port in CHILDREN.items()}
+    found = {name: execute(holders.get(name) or process(server, name).pid) for name in refusals}
+    assert found == refusals, found
 
 
 def _tls(c: Cluster, pair: str, port: int) -> ssl.SSLContext:
@@ -169,6 +188,7 @@ def privileges(c: Cluster) -> None:
     check_users(c, c.server)
     check_users(c, c.workers[0])
     _check_units(c.server)
+    _check_no_program_starts(c.server)
     _check_store(c)
     _check_proxy_identity(c, c.workers[0])
     _check_proxy_requests(c, c.workers[0])
