@@ -128,7 +128,7 @@ def _images(suite: str) -> dict[str, Image]:
         "pause": ([_program(suite, "pause")], {"Entrypoint": ["/pause"], "User": "65535:65535"}),
         "etcd": ([_add_tools(Layer(), "usr/local/bin", ("etcd",)).finish()], {"Cmd": ["etcd"]}),
         "ipc-utils": ([_add_tools(Layer(), "usr/bin", ("ipcmk", "ipcs")).finish()], {"Cmd": ["sh"]}),
-        "jessie-dnsutils": ([tools], {"Cmd": ["bash"]}),
+        **{name: ([tools], {"Cmd": ["bash"]}) for name in ("jessie-dnsutils", "glibc-dns-testing")},
         "nonewprivs": ([_program(suite, "nonewprivs", "usr/local/bin/nnp", 0o6755)], {"Cmd": ["nnp"]}),
         "httpd": _web_server("usr/local/apache2/htdocs"),
         "nginx": _web_server("usr/share/nginx/html"),
