@@ -295,6 +295,14 @@ def updates_of_custom_objects(server, api):
                         for name in ("other", "size")}}
 
 
+def case_upstream136_ephemeral_containers_have_no_restart_rules(server):
+    api = Client(server)
+    api.must("POST", pod()[0], {**pod()[1], "metadata": {"name": "a"}})
+    visitor = {"spec": {"ephemeralContainers": [{"name": "e", "image": "i", "restartPolicyRules": []}]}}
+    assert causes_of(api, "PATCH", f"{CORE}/pods/a/ephemeralcontainers", visitor) == [
+        "spec.ephemeralContainers[0].restartPolicyRules: FieldValueForbidden"]
+
+
 def case_upstream136_attributes_of_volumes_are_fixed(server):
     api, path = Client(server), "/apis/storage.k8s.io/v1/volumeattributesclasses"
     api.must("POST", path, {"metadata": {"name": "a"}, "driverName": "a", "parameters": {"a": "b"}})

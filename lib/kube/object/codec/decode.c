@@ -4,6 +4,7 @@
 #include "base/unzeroed.h"
 #include "base/view.h"
 #include "kube/object/codec/decode_int.h"
+#include "kube/object/codec/proto_int.h"
 #include "kube/object/json/ring.h"
 #include "kube/schema_sizes.h"
 
@@ -15,6 +16,24 @@ static int decode_field(struct kube_decoder *d,
                         const struct kube_field *f,
                         yyjson_mut_val *value,
                         const struct kube_json_path *path);
+
+/* A value of a schema's `dependencies`: another schema, or a list of names. Go ignores the rest. */
+static int decode_dependency(struct kube_decoder *d,
+                             const struct kube_field *f,
+                             yyjson_mut_val *value,
+                             const struct kube_json_path *path)
+{
+    const struct kube_message *schema = kube_proto_choice_message(f);
+
+    if (yyjson_mut_is_obj(value)) {
+        return decode_message(d, schema, value, path);
+    }
+    if (yyjson_mut_is_arr(value)) { /* `required` is such a list too */
+        return decode_field(d, kube_field_named(schema, VIEW_LITERAL("required")), value, path);
+    }
+    (void)yyjson_mut_set_null(value);
+    return 0;
+}
 
 /* An error that Go remembers while it goes on; what else may be wrong is not looked for here. */
 static int decode_one(struct kube_decoder *d,
@@ -29,7 +48,9 @@ static int decode_one(struct kube_decoder *d,
         return kube_decode_may_be_null(f, element) ? 0 : kube_decode_set_zero(d->doc, f, value);
     }
     if (inner == NULL) {
-        return kube_decode_leaf(d, f, value, path);
+        return f->type == KUBE_TYPE_RAW && kube_proto_choice_of(f).names != 0
+                   ? decode_dependency(d, f, value, path)
+                   : kube_decode_leaf(d, f, value, path);
     }
     if ((f->flags & KUBE_FIELD_OR_BOOL) != 0 && yyjson_mut_is_bool(value)) {
         return 0;

@@ -69,6 +69,7 @@ stays_empty(const struct kube_message *m, const struct kube_field *f, yyjson_mut
         {"io.k8s.api.autoscaling.v2.HPAScalingRules", "policies"},
         {"io.k8s.api.core.v1.EphemeralContainer", "ports"},
         {"io.k8s.api.core.v1.EphemeralContainer", "resizePolicy"},
+        {"io.k8s.api.core.v1.EphemeralContainer", "restartPolicyRules"},
         {"io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps",
          "dependencies"},
     };

@@ -248,7 +248,11 @@ static int add_entry(yyjson_mut_doc *doc,
                      yyjson_mut_val *map)
 {
     yyjson_mut_val *key = yyjson_mut_str(doc, "");
-    yyjson_mut_val *value = yyjson_mut_null(doc);
+    const struct kube_message *inner = kube_field_message(f);
+    /* Without a value, Go makes an empty list of a message that wraps one. */
+    yyjson_mut_val *value = inner != NULL && (inner->flags & KUBE_MESSAGE_IS_LIST) != 0
+                                ? yyjson_mut_arr(doc)
+                                : yyjson_mut_null(doc);
     struct pb_reader r = pb_reader_make(w->bytes);
     int err;
 
