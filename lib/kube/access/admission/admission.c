@@ -30,7 +30,7 @@ static const struct {
     [KUBE_PLUGIN_TOPOLOGY_LABELS] = {"PodTopologyLabels", admit_topology, NULL},
     [KUBE_PLUGIN_RESOURCE_QUOTA] = {"ResourceQuota", NULL, NULL}, /* quota.h */
     [KUBE_PLUGIN_NODE_FEATURES] = {"NodeDeclaredFeatureValidator", NULL, admit_node_features},
-    [KUBE_PLUGIN_POD_RESIZE] = {"PodResizeValidator", NULL, admit_resize},
+    [KUBE_PLUGIN_POD_RESIZE] = {"PodResizeValidator", NULL, admit_resize_fits},
     /* The API server runs these: kube/api/api_certificate.c and kube/api/hooks. */
     [KUBE_PLUGIN_CERTIFICATE_APPROVAL] = {"CertificateApproval", NULL, NULL},
     [KUBE_PLUGIN_CERTIFICATE_SIGNING] = {"CertificateSigning", NULL, NULL},

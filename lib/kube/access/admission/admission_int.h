@@ -35,7 +35,7 @@ admit_fn admit_deny;
 admit_fn admit_privileged;
 admit_fn admit_device_admin;
 admit_fn admit_node_features;
-admit_fn admit_resize;
+admit_fn admit_resize_fits;
 
 /* The request's namespace, parsed. NULL: it is missing, and the request is refused. */
 yyjson_mut_val *admit_own_namespace(struct kube_admission *a);

@@ -50,7 +50,7 @@ static void check_capacity(struct kube_admission *a, yyjson_mut_val *node)
     }
 }
 
-void admit_resize(struct kube_admission *a)
+void admit_resize_fits(struct kube_admission *a)
 {
     yyjson_mut_val *spec = kube_json_get(a->object, "spec");
     struct kvs_view name = kube_json_get_str(spec, "nodeName");
