@@ -37,7 +37,7 @@ def case_autoscalers_have_a_target(server):
     expect(code == 201 and made["spec"]["targetCPUUtilizationPercentage"] == 80, made)
     expect(server.call("GET", f"{SCALERS}/a")[1]["spec"] == made["spec"], "as it was created")
     refused(server.call("POST", SCALERS, {"metadata": {"name": "b"}, "spec": {"scaleTargetRef": target, "maxReplicas": 0}}),
-            422, "Invalid", "spec.maxReplicas: Invalid value: 0: must be greater than 0")
+            422, "Invalid", "spec.maxReplicas: Required value: must be set and greater than 0")
 
 
 def case_updates_that_name_no_version(server):

@@ -90,9 +90,8 @@ bool openapi_is_stream(enum kube_subresource sub)
 
 static void stream_put_responses(struct openapi *o, yyjson_mut_val *operation, const char *type)
 {
-    yyjson_mut_val *responses = openapi_json(
-        o, "{\"200\":{\"description\":\"OK\"},\"401\":{\"description\":\"Unauthorized\"}}");
-    yyjson_mut_val *ok = kube_json_get(responses, "200");
+    yyjson_mut_val *responses = openapi_object(o);
+    yyjson_mut_val *ok = openapi_json(o, "{\"description\":\"OK\"}");
     yyjson_mut_val *types = o->v3 ? openapi_object(o) : openapi_array(o);
 
     if (o->v3) {
@@ -104,6 +103,8 @@ static void stream_put_responses(struct openapi *o, yyjson_mut_val *operation, c
         openapi_put(o, operation, "consumes", openapi_json(o, "[\"*/*\"]"));
         openapi_put(o, operation, "produces", types);
     }
+    openapi_put(o, responses, "200", ok);
+    openapi_put(o, responses, "401", openapi_json(o, "{\"description\":\"Unauthorized\"}"));
     openapi_put(o, operation, "responses", responses);
 }
 
