@@ -146,6 +146,7 @@ static void listener_take(struct listener *l, int fd)
     }
     if (l->tls != NULL) {
         listener_count_burst(l->loop);
+        tls_context_log_reload(l->tls, l->log);
     }
     if (stream_accepted(s, l->tls, l->alpn, l->clear_too) == 0) {
         l->accept(l->ctx, s);

@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "base/alloc.h"
+#include "base/log.h"
 #include "base/assert.h"
 #include "base/ca_bundle.h"
 #include "base/tls_policy.h"
@@ -20,8 +21,8 @@
 enum { TLS_FILES = 5 };
 
 struct tls_file {
-    char *name; /* NULL: not used */
-    struct timespec mtime;
+    char *name;              /* NULL: not used */
+    struct timespec changed; /* also by chmod, after which the file may be readable */
     off_t size;
     ino_t inode;
 };
@@ -37,6 +38,7 @@ struct tls_context {
     struct timespec checked_at; /* files are looked at once a second at most */
     unsigned reloads;
     unsigned reload_failures;
+    struct kvs_error unlogged; /* of a reload */
 };
 
 void tls_error_text(char *text, size_t size, const char *what)
@@ -72,9 +74,9 @@ static bool tls_file_changed(struct tls_file *f)
     if (f->name == NULL || stat(f->name, &st) != 0) {
         return false;
     }
-    changed = st.st_mtim.tv_sec != f->mtime.tv_sec || st.st_mtim.tv_nsec != f->mtime.tv_nsec ||
+    changed = st.st_ctim.tv_sec != f->changed.tv_sec || st.st_ctim.tv_nsec != f->changed.tv_nsec ||
               st.st_size != f->size || st.st_ino != f->inode;
-    f->mtime = st.st_mtim;
+    f->changed = st.st_ctim;
     f->size = st.st_size;
     f->inode = st.st_ino;
     return changed;
@@ -488,11 +490,23 @@ static void tls_context_refresh(struct tls_context *t)
     if (!changed) {
         return;
     }
-    if (tls_build(t, NULL) != 0) {
+    t->unlogged = (struct kvs_error){0};
+    if (tls_build(t, &t->unlogged) != 0) {
         t->reload_failures++;
     } else {
         t->reloads++;
     }
+}
+
+void tls_context_log_reload(struct tls_context *t, struct log *log)
+{
+    tls_context_refresh(t);
+    if (t->unlogged.msg[0] != '\0') {
+        log_warn(log, "cannot load a changed certificate or key; the earlier ones stay in use",
+                 LOG_STR("reason", t->unlogged.msg));
+        t->unlogged = (struct kvs_error){0};
+    }
+    tls_named_log_reloads(t->named, log);
 }
 
 struct tls_context *tls_context_ref(struct tls_context *t)

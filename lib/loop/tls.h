@@ -79,6 +79,10 @@ KVS_MUST_USE int tls_self_signed(const char *dir,
                                  struct tls_self_signed *ret_files,
                                  struct kvs_error *error);
 
+/* Takes changed files over, and warns once of each change that could not be. */
+struct log;
+void tls_context_log_reload(struct tls_context *t, struct log *log);
+
 /* How often changed files were taken over, and how often that failed (the old ones stay in use). */
 unsigned tls_context_reloads(const struct tls_context *t);
 unsigned tls_context_reload_failures(const struct tls_context *t);

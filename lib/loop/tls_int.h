@@ -74,7 +74,8 @@ struct tls_named;
 KVS_MUST_USE int tls_named_new(const struct tls_policy *policy,
                                struct tls_named **ret_named,
                                struct kvs_error *error);
-void tls_named_free(struct tls_named *named); /* NULL is allowed */
+void tls_named_free(struct tls_named *named);                         /* NULL is allowed */
+void tls_named_log_reloads(struct tls_named *named, struct log *log); /* likewise */
 /* SSL_CTX_set_cert_cb's callback; `named` is a struct tls_named. */
 int tls_named_choose(SSL *ssl, void *named);
 

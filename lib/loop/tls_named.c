@@ -102,6 +102,13 @@ void tls_named_free(struct tls_named *named)
     kvs_free(named);
 }
 
+void tls_named_log_reloads(struct tls_named *named, struct log *log)
+{
+    for (size_t i = 0; named != NULL && i < named->n; i++) {
+        tls_context_log_reload(named->pairs[i].context, log);
+    }
+}
+
 static bool name_is(const char *pattern, size_t len, const char *host)
 {
     return host != NULL && strlen(host) == len && strncasecmp(pattern, host, len) == 0;

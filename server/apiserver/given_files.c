@@ -1,9 +1,13 @@
 #include "given_files.h"
 
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/confine.h"
+#include "base/file.h"
 #include "base/view.h"
 #include "shared/sockets.h"
 
@@ -158,6 +162,10 @@ void given_files_allow(const struct arguments *a)
         }
     }
     if (a->audit_path != NULL && strcmp(a->audit_path, "-") != 0) {
+        char folder[PATH_MAX];
+
+        (void)snprintf(folder, sizeof folder, "%s", a->audit_path);
+        (void)file_make_dirs(dirname(folder), 0700); /* opening the log reports a failure */
         confine_allow(a->audit_path, CONFINE_OUTPUT);
     }
     confine_allow(o->kubeconfig, CONFINE_OUTPUT);

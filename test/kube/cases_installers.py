@@ -10,6 +10,7 @@ import struct
 import subprocess
 from unittest import mock
 
+from access import Client
 from cases_api import expect
 from cases_auth import alice
 from cases_decide import tokens
@@ -161,6 +162,27 @@ def case_installer_system_cipher_suites(server):
             server.restart()
         with context.wrap_socket(socket.create_connection(("127.0.0.1", server.port)), server_hostname="127.0.0.1") as tls:
             expect(tls.cipher()[0] == suite, tls.cipher())
+
+
+def case_installer_changed_certificate_that_cannot_be_loaded(server):
+    """It is logged, and the earlier one stays in use."""
+    def warnings():
+        expect(Client(server).call("GET", "/version")[0] == 200, "a new connection")
+        return server.log_text().count("cannot load a changed certificate")
+
+    named = make_pair(f"{server.folder}/named", "a.example.com")
+    server.restart(f"--tls-sni-cert-key={named}.crt,{named}.key")
+    for count, key in enumerate((f"{named}.key", f"{server.pki}/apiserver.key"), 1):
+        os.replace(write(f"{key}.new", "no key"), key)
+        wait_until(lambda c=count: warnings() == c, STEP_S, f"the warning about {key}")
+        expect(key in server.log_text(), "its name")
+
+
+def case_installer_audit_log_in_a_new_folder(server):
+    policy = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{"level": "Metadata"}]}
+    log = f"{server.folder}/kubernetes/audit/audit.log"
+    server.restart("--audit-policy-file=" + write(f"{server.folder}/policy.json", policy), f"--audit-log-path={log}")
+    wait_until(lambda: server.call("GET", f"{CORE}/secrets/a") and "secrets/a" in read_file(log), STEP_S, "an event")
 
 
 def case_installer_store_and_logs(server):
