@@ -27,6 +27,7 @@ SERVERS = {
     "kube-scheduler": ("scheduler", "scheduler.pem scheduler-store.pem scheduler-loopback.pem"),
     "kube-proxy": ("proxy", "proxy.pem")}
 CHILDREN = {"kubelet-ports": 10250, "proxy-ports": 10256, "keelson-forward": FORWARDER}  # and a port of each
+LOCK = "/run/keelson.lock"
 SCHEDULER_CONFIG = "{apiVersion: kubescheduler.config.k8s.io/v1, kind: KubeSchedulerConfiguration}"
 
 
@@ -194,16 +195,48 @@ def privileges(c: Cluster) -> None:
     _check_proxy_requests(c, c.workers[0])
 
 
+def _check_secrets_stay_hidden(c: Cluster) -> None:
+    """From the scheduler, which may read any file, when they are rewritten, replaced or created after its start."""
+    def readable(*paths: str) -> list[str]:
+        return machines.execute([sys.executable, "-IS", f"{machines.HERE}/attempt.py", str(_proc(c.server, "kube-scheduler")),
+                                 *(f"read:{path}" for path in paths)]).stdout.split()
+
+    pid = process(c.server, "kube-scheduler").pid
+    c.server.sh(f"sed 's/:6443/:1/' {ADMIN} >/run/edited; cat /run/edited >{ADMIN}; keelson sync; grep -q :6443 {ADMIN}")
+    c.server.sh(f"echo key >{DATA}/backups/stand-in")
+    assert not readable(ADMIN, f"{DATA}/backups/stand-in") and process(c.server, "kube-scheduler").pid == pid
+    c.server.sh(f"rm {DATA}/backups/stand-in; cp -p {ADMIN} {ADMIN}.new; mv {ADMIN}.new {ADMIN}; keelson sync --start")
+    assert not readable(ADMIN)
+
+
+def _doctor_between(c: Cluster, change: str, undo: str) -> str:
+    """No sync runs meanwhile."""
+    return c.server.ask("flock", LOCK, "sh", "-c", f"{change}; keelson doctor; {undo}").stdout
+
+
+def _give_folder_during_a_sync(c: Cluster, user: str) -> None:
+    """After the sync has written the API server's unit, and before it restarts it. The next one must restart it again."""
+    drop_in = "/etc/systemd/system/keelson-store.service.d/give.conf"
+    c.server.write(drop_in, f"[Service]\nExecStartPre=+/bin/chown -R {user} /srv/audit\n")
+    c.server.sh(f"test -s /srv/audit/log; systemctl daemon-reload; cd {DATA}/generated/stamps; flock {LOCK} rm store apiserver; "
+                f"keelson sync --start; rm {drop_in}; systemctl daemon-reload; keelson sync --start")
+
+
 def check_files_of_root(c: Cluster) -> None:
     """They keep working, and the printed remedies end the extra rights."""
-    c.server.sh(f"umask 077; mkdir /srv/closed /srv/audit; echo '{SCHEDULER_CONFIG}' >/srv/closed/scheduler.yaml")
+    c.server.sh(f"umask 077; mkdir /srv/closed; echo '{SCHEDULER_CONFIG}' >/srv/closed/scheduler.yaml")
     done = try_keelson(c.server, "init", "--extra-config=scheduler.config=/srv/closed/scheduler.yaml",
                        "--extra-config=apiserver.audit-log-path=/srv/audit/log")
     assert done.returncode == 0 and "scheduler may read other users' files" in done.stderr, done
     assert _rights(c.server, "kube-apiserver")[0] == 0 and _rights(c.server, "kube-scheduler")[1] == READS_ALL
     user = re.findall(r"API server runs as root, because it writes to /srv/audit/log.* the user (\d+)", done.stderr)[0]
-    c.server.sh(f"test -s /srv/audit/log; chown -R {user} /srv/audit; keelson sync --start")
+    assert "API server still runs as root" in _doctor_between(c, f"chown {user} /srv/audit", "chown 0 /srv/audit")
+    _give_folder_during_a_sync(c, user)
     check_users(c, c.server, reads_all="kube-scheduler")
+    _check_secrets_stay_hidden(c)
+    c.server.sh("mv /srv/audit /srv/away; keelson sync --start; mv /srv/away /srv/audit")  # as one in /run after a boot
+    assert _rights(c.server, "kube-apiserver")[0] == int(user)
     for _ in "the folder", "the file":
         c.server.sh(re.findall("note: The scheduler .* To end that: (.*)", try_keelson(c.server, "doctor").stdout)[0] + " --start")
     assert _rights(c.server, "kube-scheduler")[1] == 0
+    assert "The scheduler lacks rights" in _doctor_between(c, *(f"chmod g{sign}r /srv/closed/scheduler.yaml" for sign in "-+"))

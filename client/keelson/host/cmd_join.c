@@ -110,8 +110,12 @@ static bool check_name(const struct join *j)
         (j->takeover == NULL && health_node_is_ready(r.body) &&
          !yyjson_mut_equals_str(owner, ""))) {
         return fail("the cluster already has a node named %s; choose another name with --name, or "
-                    "run keelson remove %s on a server if that machine is gone",
-                    name, name);
+                    "run keelson remove %s on a server if that machine is gone%s",
+                    name, name,
+                    kube_json_get(servers, name) != NULL
+                        ? ""
+                        : ". To replace a worker with a token of --allow-node, turn it off and "
+                          "wait until it is NotReady");
     }
     if (!h->is_server) { /* the cluster would refuse it too, but only after the machine has changed
                           */

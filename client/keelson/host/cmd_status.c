@@ -122,7 +122,7 @@ bool cmd_host_status(void)
     d = doctor_examine(&h, DOCTOR_QUICK);
     print_components(&d);
     ok = print_node(&d);
-    (void)print_line("certificates", d.certificates, NULL);
+    (void)print_line("certificates", d.certificates != NULL ? d.certificates : "not checked", NULL);
     print_confinement(&h);
     if (fallback_is_active(&h)) {
         ok = print_line("flags", NULL,

@@ -1,8 +1,10 @@
 #include "cluster/installed/admin.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
-#include "base/file.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
@@ -34,21 +36,32 @@ bool admin_is_ours(void)
     return admin_entry(config, "cluster") != NULL && admin_entry(config, "user") != NULL;
 }
 
-/* Keeps the mode and owner, by which the user may have given others access. */
+/* In place, since a unit that hides the file from a server does not hide a new one of that name.
+ * The file is valid at each step: the text is padded with empty lines, and has its space first. */
 static bool admin_replace(struct kvs_view text)
 {
-    struct file_options options = {.exact_mode = true, .sync = true, .set_owner = true};
     struct stat old;
-    int err;
+    bool ok;
+    int fd;
+    BUF(padded);
 
     if (stat(HOST_ADMIN, &old) != 0) {
         return files_make_dir(HOST_ETC, 0755) && files_write(HOST_ADMIN, text, 0600);
     }
-    options.mode = old.st_mode & 0777;
-    options.uid = old.st_uid;
-    options.gid = old.st_gid;
-    err = file_replace(files_resolve(HOST_ADMIN), text, &options);
-    return err == 0 || fail("cannot write " HOST_ADMIN ": %s", strerror(err));
+    buf_append_view(&padded, text);
+    while (padded.len < (size_t)old.st_size) {
+        buf_append_u8(&padded, '\n');
+    }
+    fd = open(HOST_ADMIN, O_WRONLY | O_CLOEXEC);
+    ok = fd >= 0 &&
+         (fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, (off_t)padded.len) == 0 || errno == EOPNOTSUPP) &&
+         write(fd, padded.data, padded.len) == (ssize_t)padded.len &&
+         ftruncate(fd, (off_t)text.len) == 0 && fsync(fd) == 0;
+    ok = ok || fail("cannot write " HOST_ADMIN ": %s", strerror(errno));
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return ok;
 }
 
 bool admin_write(const struct host *h)

@@ -138,6 +138,9 @@ static bool grant(const struct plan_process *process, bool is_starting)
         return true;
     }
     to = account_of(process->id);
+    if (rights.unit.level == PLAN_READS_ALL) { /* its unit can hide only what exists */
+        ok = files_make_dir(HOST_BACKUPS, 0700) && files_make_dir(HOST_KUBELET, 0750);
+    }
     JSON_EACH(item, rights.folders) {
         const char *folder = json_str(item, "");
 

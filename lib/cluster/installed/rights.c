@@ -2,11 +2,16 @@
 
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/capability.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster/installed/accounts.h"
+#include "cluster/installed/backup_settings.h"
 #include "cluster/installed/key_copies.h"
+#include "cluster/installed/manager.h"
+#include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cluster/script/shell.h"
@@ -45,9 +50,8 @@ static void need(struct study *s, enum plan_level level, const char *cause, cons
     level = s->id == COMPONENT_PROXY ? PLAN_ROOT : level;
     if (level > s->rights.unit.level) {
         s->rights.unit.level = level;
-        s->rights.obstacle = textf(
-            "The %s %s, because %s. To end that: %s", components[s->id].description,
-            level == PLAN_ROOT ? "runs as root" : "may read other users' files", cause, remedy);
+        s->rights.cause = cause;
+        s->rights.remedy = remedy;
     }
 }
 
@@ -125,6 +129,21 @@ static void study_input(struct study *s, const char *path)
     add_config(s, path);
 }
 
+/* A folder in /run is missing after a boot, until its service has started. If the unit says that it
+ * was the server's, that is no reason to make the server root. */
+static const char *formerly_owned_part(const struct study *s, const char *folder)
+{
+    const char *unit = files_exists(folder) ? "" : text_of(files_read(unit_path(s->id)));
+
+    for (; strlen(folder) > 1; folder = files_parent(folder)) {
+        if (!files_exists(folder) &&
+            strstr(unit, textf("\nReadWritePaths=-%s\n", folder)) != NULL) {
+            return folder;
+        }
+    }
+    return NULL;
+}
+
 /* Files and sockets come and go, so their folder decides. */
 static void study_output(struct study *s, const char *path, const char *folder)
 {
@@ -134,6 +153,7 @@ static void study_output(struct study *s, const char *path, const char *folder)
         text_is(folder, "/dev")) {
         return;
     }
+    owned = owned != NULL ? owned : formerly_owned_part(s, folder);
     if (owned == NULL) {
         need(s, PLAN_ROOT, textf("it writes to %s", path),
              textf("keep that in a folder of its own, give both to the user %u, and run keelson "
@@ -281,8 +301,9 @@ static yyjson_mut_val *own_folders(const struct plan_process *process)
 
 static yyjson_mut_val *secrets_of_others(enum component_id own)
 {
-    yyjson_mut_val *paths = jsonf("[\"" HOST_PKI "\",\"" HOST_GENERATED "\",\"" HOST_BACKUPS
-                                  "\",\"" HOST_KUBELET "\",\"" HOST_ADMIN "\"]");
+    yyjson_mut_val *paths =
+        jsonf("[\"" HOST_PKI "\",\"" HOST_GENERATED "\",\"" HOST_BACKUPS "\",\"" HOST_KUBELET
+              "\",\"" HOST_ADMIN "\",\"" BACKUP_CREDENTIALS "\"]");
 
     if (own != COMPONENT_STORE) {
         json_push(paths, HOST_STORE);
@@ -329,16 +350,89 @@ struct rights rights_of(const struct plan_process *process)
     return s.rights;
 }
 
+static const char *level_text(enum plan_level level)
+{
+    return level == PLAN_ROOT ? "runs as root" : "may read other users' files";
+}
+
+const char *rights_obstacle(enum component_id id, const struct rights *rights)
+{
+    return rights->cause == NULL
+               ? NULL
+               : textf("The %s %s, because %s. To end that: %s", components[id].description,
+                       level_text(rights->unit.level), rights->cause, rights->remedy);
+}
+
+const char *rights_exposed(enum component_id id)
+{
+    bool hides = strstr(text_of(files_read(unit_path(id))), "\nInaccessiblePaths=") != NULL;
+    pid_t pid = hides ? manager_pid(id) : 0;
+
+    JSON_EACH(item, pid != 0 ? secrets_of_others(id) : NULL) {
+        const char *path = json_str(item, "");
+        struct stat ours;
+        struct stat seen;
+
+        if (stat(path, &ours) == 0 &&
+            stat(textf("/proc/%ld/root%s", (long)pid, files_resolve(path)), &seen) == 0 &&
+            ours.st_dev == seen.st_dev && ours.st_ino == seen.st_ino) {
+            return path;
+        }
+    }
+    return NULL;
+}
+
+/* `otherwise` if it is not running. */
+static enum plan_level running_level(enum component_id id, enum plan_level otherwise)
+{
+    const char *status = text_of(files_read(textf("/proc/%ld/status", (long)manager_pid(id))));
+    const char *capabilities = strstr(status, "\nCapPrm:");
+
+    if (capabilities == NULL) {
+        return otherwise;
+    }
+    if (strstr(status, "\nUid:\t0\t") != NULL) {
+        return PLAN_ROOT;
+    }
+    return (strtoull(capabilities + strlen("\nCapPrm:"), NULL, 16) >> CAP_DAC_READ_SEARCH & 1) != 0
+               ? PLAN_READS_ALL
+               : PLAN_OWN_FILES;
+}
+
+static const char *explain(const struct plan_process *process)
+{
+    const struct rights rights = rights_of(process);
+    const char *name = components[process->id].description;
+    enum plan_level level = running_level(process->id, rights.unit.level);
+    const char *exposed = level == PLAN_READS_ALL ? rights_exposed(process->id) : NULL;
+
+    if (level < rights.unit.level) {
+        return textf("The %s lacks rights that it needs by now, because %s. To end that: %s", name,
+                     rights.cause, rights.remedy);
+    }
+    if (level > rights.unit.level) {
+        return textf("The %s still %s, which it no longer needs. To end that: keelson sync", name,
+                     level_text(level));
+    }
+    if (exposed != NULL) {
+        return textf(
+            "The %s can read %s, which is newer than its process. To end that: keelson sync", name,
+            exposed);
+    }
+    return rights_obstacle(process->id, &rights);
+}
+
 void rights_explain(const struct host *h, yyjson_mut_val *notes)
 {
     const struct plan_settings settings = host_plan_settings(h);
     const struct plan plan = plan_make(&settings);
 
     for (size_t i = 0; i < plan.n_processes; i++) {
-        const char *obstacle = rights_of(&plan.processes[i]).obstacle;
+        const char *note =
+            component_has_account(plan.processes[i].id) ? explain(&plan.processes[i]) : NULL;
 
-        if (obstacle != NULL) {
-            json_push(notes, obstacle);
+        if (note != NULL) {
+            json_push(notes, note);
         }
     }
 }

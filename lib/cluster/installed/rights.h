@@ -9,11 +9,18 @@
 struct rights {
     struct plan_rights unit;
     yyjson_mut_val *folders; /* ours that it writes; grants.h makes them its own */
-    const char *obstacle;    /* why it has more than PLAN_OWN_FILES, and the remedy; else NULL */
+    const char *cause;       /* why it has more than PLAN_OWN_FILES; else NULL */
+    const char *remedy;
 };
 
 struct rights rights_of(const struct plan_process *process);
-/* Appends the obstacles of all servers to a list. */
+/* Cause and remedy as a message; NULL if there is none. */
+const char *rights_obstacle(enum component_id id, const struct rights *rights);
+/* A path that the running server's unit hides, but that has been created or replaced since it
+ * started; NULL if there is none. */
+const char *rights_exposed(enum component_id id);
+/* Appends the obstacles of all servers to a list, or that a server has other rights by now than it
+ * needs. */
 void rights_explain(const struct host *h, yyjson_mut_val *notes);
 
 #endif

@@ -1,6 +1,7 @@
 #include "cluster/installed/services.h"
 
 #include "base/checksum.h"
+#include "cluster/installed/accounts.h"
 #include "cluster/installed/grants.h"
 #include "cluster/installed/certificates.h"
 #include "cluster/installed/cni_folders.h"
@@ -12,6 +13,7 @@
 #include "cluster/installed/nat.h"
 #include "cluster/installed/nat_device.h"
 #include "cluster/installed/programs.h"
+#include "cluster/installed/rights.h"
 #include "cluster/installed/units.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
@@ -52,6 +54,10 @@ static const char *stamp_of(enum component_id id, const struct host *h)
             hash = hash_pki_files(text, hash_text(view_str(text), hash));
         }
     }
+    /* Its rights follow the owners of files, which may have changed since its unit was written. */
+    if (component_has_account(id)) {
+        hash = hash_text(files_read(unit_path(id)), hash);
+    }
     if (id == COMPONENT_VIP) {
         hash = hash_pki_files(text_of(files_read(HOST_MASTER_CONF)), hash);
     }
@@ -73,7 +79,8 @@ static const char *stamp_path(enum component_id id)
 
 static bool is_outdated(enum component_id id, const struct host *h)
 {
-    return !view_equal_str(files_read(stamp_path(id)), stamp_of(id, h));
+    return !view_equal_str(files_read(stamp_path(id)), stamp_of(id, h)) ||
+           rights_exposed(id) != NULL;
 }
 
 bool services_write(const struct host *h, bool renew)

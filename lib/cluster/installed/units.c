@@ -103,8 +103,8 @@ static bool component_write(enum component_id id, const struct host *h)
         process.args = key_copies_args(&process);
     }
     text = text_with(&process, rights.unit);
-    if (rights.obstacle != NULL && !view_equal_str(files_read(unit_path(id)), text)) {
-        (void)fail("warning: %s", rights.obstacle);
+    if (rights.cause != NULL && !view_equal_str(files_read(unit_path(id)), text)) {
+        (void)fail("warning: %s", rights_obstacle(id, &rights));
     }
     if (!manager_is_systemd()) {
         return files_write(unit_path(id), view_str(text), 0600);
