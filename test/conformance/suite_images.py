@@ -134,7 +134,9 @@ def _images(suite: str) -> dict[str, Image]:
         "nginx": _web_server("usr/share/nginx/html"),
         **{name: ([_program(suite, name)], {"Entrypoint": [f"/{name}"]})
            for name in ("sample-apiserver", "regression-issue-74839", *optional)},
-        **{pet: ([agnhost, _file("data.json", f'{{"image": "{pet}.jpg"}}\n'.encode())],
+        # The test of image volumes reads the name of the original image's distribution.
+        **{pet: ([agnhost, _file("data.json", f'{{"image": "{pet}.jpg"}}\n'.encode()),
+                  _file("etc/os-release", b'NAME="Alpine Linux"\n')],
                  {"Entrypoint": ["/agnhost"], "Cmd": ["test-webserver"]}) for pet in ("nautilus", "kitten")}}
     if "hostpathplugin" in images:
         images["hostpathplugin"][0].append(_add_tools(Layer(), "usr/bin", DRIVER_TOOLS).finish())
