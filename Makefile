@@ -203,14 +203,16 @@ mixed: build ## test clusters that mix Kubernetes' programs with ours; needs mak
 
 PEERS ?= $(BUILD)/peers
 KUBERNETES ?= $(PEERS)/k132/bin
+LATEST ?= $(PEERS)/k136/bin
 
 peers: ## install Kubernetes 1.32.3 and 1.34.3, Helm and etcd 3.5 in PEERS (build/peers); needs micromamba, mamba or conda
 	@tools/peers "$(PEERS)"
 	@tools/etcd-3.5 "$(PEERS)/etcd35"
 
-compare: build ## compare our programs with Kubernetes', from make peers or in KUBERNETES and UPSTREAM (root; slow)
+compare: build ## compare our programs with Kubernetes', from make peers or in KUBERNETES, UPSTREAM and LATEST (root; slow)
 	@test/peers/run $(BUILD)/bin "$(KUBERNETES)"
 	@test/peers/run $(BUILD)/bin "$(UPSTREAM)"
+	@test/peers/run $(BUILD)/bin "$(LATEST)"
 
 kubeadm: build ## test kubeadm init and join of 1.34 with our programs; needs make peers or UPSTREAM (root)
 	@test/mixed/init --bin $(BUILD)/bin --upstream "$(UPSTREAM)"
@@ -256,6 +258,11 @@ fuzzers: need-deps
 
 fuzz: fuzzers ## run all fuzz targets, or those in TARGETS="import auth", for FUZZ_SECONDS (30) each
 	@tools/run-fuzz $(BUILD)/fuzz $${FUZZ_SECONDS:-30} $(JOBS) $(TARGETS)
+
+fuzz-coverage: need-deps ## print how much of its parser each fuzz target reaches with its stored inputs
+	@$(call configure,fuzz-cov)
+	@cmake --build --preset fuzz-cov -j $(JOBS) --target fuzzers
+	@tools/fuzz-coverage $(BUILD)/fuzz-cov
 
 format: ## run clang-format on all C files
 	@clang-format -i $(SOURCES)

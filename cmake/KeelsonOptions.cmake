@@ -66,7 +66,7 @@ if(KVS_TSAN)
   add_compile_options(-fsanitize=thread)
   add_link_options(-fsanitize=thread)
 endif()
-if(KVS_FUZZ)
+if(KVS_FUZZ AND NOT KVS_COVERAGE)
   # An empty view may have no address, and clang reports even adding 0 to that, which C2y allows. Real overflows of pointers
   # are the address sanitizer's.
   add_compile_options(-fsanitize=fuzzer-no-link,address,undefined -fno-sanitize=pointer-overflow -fno-sanitize-recover=undefined)
