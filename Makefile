@@ -84,6 +84,7 @@ NICE = nice -n 19
 # not, so the programs are compiled; with LTO, linking them would take longer than that, and no test runs them.
 released:
 	@$(call configure,release)
+	@test/install/hardening $(BUILD)/release
 	@$(NICE) ninja -C $(BUILD)/release -j $(JOBS) $$(ninja -C $(BUILD)/release -t inputs programs | grep '\.c\.o$$')
 	@$(NICE) cmake --build --preset release -j $(JOBS) --target sim-2000
 

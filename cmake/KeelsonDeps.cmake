@@ -21,7 +21,7 @@ if(YYJSON_SOURCE)
   add_library(PkgConfig::YYJSON ALIAS yyjson)
   # Built like a system library in every preset: optimised, without sanitizers or LTO.
   set_target_properties(yyjson PROPERTIES INTERPROCEDURAL_OPTIMIZATION OFF COMPILE_DEFINITIONS "yyjson_api="
-    COMPILE_OPTIONS "-O2;-g1;-w;-fvisibility=hidden;-fstack-protector-strong;-ffunction-sections")
+    COMPILE_OPTIONS "-O2;-g1;-w;-fvisibility=hidden;-fstack-protector-strong;-ffunction-sections;${KVS_HARDENING}")
   if(KVS_QUICK) # its forced inlining takes half a minute to compile
     target_compile_definitions(yyjson PUBLIC yyjson_inline=inline)
     target_compile_options(yyjson PRIVATE -O1)

@@ -26,13 +26,13 @@ if(KVS_WERROR)
 endif()
 if(KVS_HARDEN) # also for generated code, and for other projects' parsers
   include(CheckCCompilerFlag)
-  add_compile_options(-fstack-protector-strong)
+  set(KVS_HARDENING -fstack-protector-strong)
   # Two of these are for one architecture each, and the last needs GCC 12. docs/cluster/confinement.md has their cost.
   foreach(flag -fstack-clash-protection -fcf-protection=full -mbranch-protection=standard -ftrivial-auto-var-init=zero)
     string(MAKE_C_IDENTIFIER KVS_HAS${flag} has_flag)
     check_c_compiler_flag("-Werror ${flag}" ${has_flag})
     if(${has_flag})
-      add_compile_options(${flag})
+      list(APPEND KVS_HARDENING ${flag})
     endif()
   endforeach()
   # The C library warns about a level that it or the compiler lacks.
@@ -40,7 +40,9 @@ if(KVS_HARDEN) # also for generated code, and for other projects' parsers
   check_c_source_compiles("#include <string.h>\nint main(void) { return 0; }" KVS_HAS_FORTIFY_3)
   unset(CMAKE_REQUIRED_FLAGS)
   set(fortify_level $<IF:$<BOOL:${KVS_HAS_FORTIFY_3}>,3,2>)
-  add_compile_options("$<$<NOT:$<CONFIG:Debug>>:-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=${fortify_level}>")
+  set(optimised $<NOT:$<CONFIG:Debug>>)
+  list(APPEND KVS_HARDENING $<${optimised}:-U_FORTIFY_SOURCE> $<${optimised}:-D_FORTIFY_SOURCE=${fortify_level}>)
+  add_compile_options(${KVS_HARDENING})
   add_link_options(-Wl,-z,relro,-z,now)
 endif()
 
