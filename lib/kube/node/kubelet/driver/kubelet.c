@@ -100,12 +100,21 @@ void pod_release(struct pod *p)
     kubelet_end_if_idle(p->kubelet);
 }
 
+void kubelet_post_event(struct kubelet *k, const struct control_event *event)
+{
+    if (k->events != NULL) {
+        control_events_post(k->events, event);
+    }
+}
+
 static void kubelet_events_closed(void *ctx)
 {
     struct kubelet *k = ctx;
     struct kube_client *client = k->client;
 
-    k->client = NULL; /* watches and timers may still cause requests */
+    /* Watches, timers and cancelled calls may still cause requests and events. */
+    k->events = NULL;
+    k->client = NULL;
     kube_client_close(client, kubelet_closed, k);
 }
 

@@ -676,6 +676,9 @@ int64_t kubelet_now_ms(const struct kubelet *k);
  * and this was the last pending operation. */
 void kubelet_end_work(struct kubelet *k);
 
+/* Drops the event once the kubelet is stopping. */
+void kubelet_post_event(struct kubelet *k, const struct control_event *event);
+
 /* Stops the kubelet, and makes kubelet_run fail. `task` is what the child process did. */
 void kubelet_lose_child(struct kubelet *k, const char *task, const char *why);
 

@@ -42,12 +42,11 @@ void node_event(struct kubelet *k, bool warning, const char *reason, const char 
     if (warning) {
         measures_failed(k, reason);
     }
-    control_events_post(
-        k->events,
-        &(struct control_event){.about = {.kind = view_str("Node"), .name = name, .uid = name},
-                                .type = view_str(warning ? "Warning" : "Normal"),
-                                .reason = view_str(reason),
-                                .message = view_str(message)});
+    kubelet_post_event(
+        k, &(struct control_event){.about = {.kind = view_str("Node"), .name = name, .uid = name},
+                                   .type = view_str(warning ? "Warning" : "Normal"),
+                                   .reason = view_str(reason),
+                                   .message = view_str(message)});
 }
 
 /* --- the object ------------------------------------------------------------------------------- */

@@ -65,7 +65,7 @@ void pod_event(struct pod *p, int container, bool warning, const char *reason, c
     if (warning) {
         measures_failed(p->kubelet, reason);
     }
-    control_events_post(p->kubelet->events, &event);
+    kubelet_post_event(p->kubelet, &event);
 }
 
 /* All pods share the list of effects. Each caller clears it first. */

@@ -812,7 +812,9 @@ static void work_references_fetched(struct references_wait *wait)
 {
     struct work *w = container_of(wait, struct work, wait);
 
-    if (w->what == KUBELET_RUN_SANDBOX) {
+    if (kubelet_of(w)->stopping) {
+        work_fail(w, NULL, "the kubelet is stopping");
+    } else if (w->what == KUBELET_RUN_SANDBOX) {
         work_run_sandbox(w);
     } else if (w->what == KUBELET_PULL_IMAGE) {
         providers_ask(w->pod, w->image, &w->providers, providers_asked);
