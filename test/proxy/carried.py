@@ -136,7 +136,8 @@ def case_next_endpoint(w) -> None:  # type: ignore[no-untyped-def]
                           "endpoints": [{"addresses": [nobody], "conditions": {"ready": True}}]})
     w.endpoints("patient", "b", {"web": ("TCP", 4)})  # where nobody listens
     w.endpoints("patient", "a", name="patient-2")
-    wait_until(lambda: network.ask(w.pods["c"], address, 80, timeout_s=STEP_S)[0] == "a", STEP_S, "the one that is there")
+    # A connection that begins before the service has its rule is never redirected, so it must not use up the time.
+    wait_until(lambda: network.ask(w.pods["c"], address, 80, timeout_s=3)[0] == "a", STEP_S, "the one that is there")
     for client in "cba":  # each new client begins with the next endpoint
         assert {network.ask(w.pods[client], address, 80, timeout_s=STEP_S)[0] for _ in range(3)} == {"a"}
 
