@@ -5,7 +5,7 @@
 
 #include "shared/config_file.h"
 
-enum { NETWORKS = 3, CLUSTER = 0 };
+enum { CLUSTER, CONTROL_PLANE, STORE, NETWORKS };
 
 struct selection {
     char name[CONFIG_TEXT_MAX];
@@ -58,7 +58,8 @@ static const char *transport_problem(const struct selection *s)
 
 static const char *selection_take(void *ctx)
 {
-    static const char *const names[NETWORKS] = {[CLUSTER] = "cluster", "controlplane", "etcd"};
+    static const char *const names[NETWORKS] = {
+        [CLUSTER] = "cluster", [CONTROL_PLANE] = "controlplane", [STORE] = "etcd"};
     struct reader *r = ctx;
     const char *problem = transport_problem(&r->current);
     size_t i = 0;
@@ -116,6 +117,7 @@ static bool keep(struct arena *arena, const char *text, const char **ret_copy)
 int egress_read(const char *path,
                 struct arena *arena,
                 struct kube_cluster_proxy *ret_proxy,
+                bool ret_has_egress[LOGIN_EGRESS_COUNT],
                 struct kvs_error *error)
 {
     struct reader r = {.seen = {false}};
@@ -125,6 +127,8 @@ int egress_read(const char *path,
     if (err != 0) {
         return err;
     }
+    ret_has_egress[LOGIN_EGRESS_CLUSTER] = r.seen[CLUSTER];
+    ret_has_egress[LOGIN_EGRESS_CONTROL_PLANE] = r.seen[CONTROL_PLANE];
     return keep(arena, s->socket[0] != '\0' ? s->socket : s->url, &ret_proxy->url) &&
                    keep(arena, s->ca_file, &ret_proxy->ca_file) &&
                    keep(arena, s->cert_file, &ret_proxy->cert_file) &&

@@ -49,7 +49,8 @@ static int main_run(struct arguments *a, struct kvs_error *error)
         err = kube_admission_config_read(&a->admission, a->admission_file, error);
     }
     if (err == 0) {
-        err = egress_read(a->egress_file, &a->arena, &a->options.cluster_proxy, error);
+        err = egress_read(a->egress_file, &a->arena, &a->options.cluster_proxy,
+                          a->options.login.has_egress, error);
     }
     if (err == 0) {
         err = tracing_file_read(a->tracing_file, &a->options.tracing, error);

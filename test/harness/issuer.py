@@ -25,6 +25,7 @@ class Issuer(HttpsServer):
         self.folder, self.name = folder, name
         self.keys: dict[str, str] = {}  # files by their names, as tokens and the key set have them
         self.seen: list[str] = []
+        self.keys_status = 200
         self.before: Callable[[], object] = lambda: None  # runs before each answer
         super().__init__(folder, name, self._answer)
         self.add_key("1")
@@ -38,7 +39,10 @@ class Issuer(HttpsServer):
         self.before()
         if path == "/.well-known/openid-configuration":
             return 200, {"issuer": self.url, "jwks_uri": f"{self.url}/keys"}
-        return (200, {"keys": [self._public(name) for name in self.keys]}) if path == "/keys" else (404, {})
+        return (self.keys_status, self.key_set()) if path == "/keys" else (404, {})
+
+    def key_set(self) -> dict:
+        return {"keys": [self._public(name) for name in self.keys]}
 
     def _public(self, name: str) -> dict:
         modulus = openssl("rsa", "-in", self.keys[name], "-noout", "-modulus").decode().strip().split("=")[1]

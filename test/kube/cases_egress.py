@@ -12,8 +12,10 @@ from cases_api import expect
 from cases_extension import FLUNDERS, register
 from cases_flags import CORE, start_with
 from cases_installers import make_pair, write
+from cases_login import CONFIG, entry, who
 from cases_way import KUBECTLS, POD, node, with_own_address
 from harness.extension import extension
+from harness.issuer import Issuer
 from harness.kube import STEP_S
 from harness.processes import free_ports, wait_until
 from harness.webhook import webhooks
@@ -156,6 +158,37 @@ def case_upstream_egress_to_services(server, host):
         wait_until(lambda: "by URL" in denial("secrets"), STEP_S, "the webhook with a URL, reached directly")
         register(server, caBundle=base64.b64encode(other.certificate).decode())
         wait_until(lambda: server.call("GET", FLUNDERS)[0] == 200, STEP_S, "the extension server")
+
+
+def issuers_in(server, *pairs):
+    entries = [entry(issuer) for issuer, _ in pairs]
+    for one, (_, network) in zip(entries, pairs):
+        one["issuer"]["egressSelectorType"] = network
+    return "--authentication-config=" + write(f"{server.folder}/authentication.json", {**CONFIG, "jwt": entries})
+
+
+def case_upstream136_egress_to_issuers(server):
+    with (contextlib.closing(Issuer(server.folder, "a")) as behind, contextlib.closing(Issuer(server.folder, "b")) as cut_off,
+          contextlib.closing(Issuer(server.folder, "c")) as direct, proxy(server, False) as (routes, transport)):
+        routes[f"127.0.0.1:{behind.port}"] = behind.port
+        server.restart(selector(server, ("cluster", {"proxyProtocol": "HTTPConnect", "transport": transport}),
+                                ("controlplane", {"proxyProtocol": "Direct"})),
+                       issuers_in(server, (behind, "cluster"), (cut_off, "cluster"), (direct, "controlplane")))
+        for issuer in behind, direct:
+            wait_until(lambda issuer=issuer: who(server, issuer.sign(sub="jane")), STEP_S, f"a user of {issuer.name}")
+        expect(who(server, cut_off.sign(sub="jane")) is None and not cut_off.seen, "it does not go around the proxy")
+
+
+def case_egress_of_issuers_is_checked(server):
+    with contextlib.closing(Issuer(server.folder)) as issuer:
+        for network, flags, says in (("etcd", [], "egress selector must be either controlplane or cluster"),
+                                     ("controlplane", [], "does not name this network"),
+                                     ("cluster", ["--emulated-version=1.33"], "ConfigurationEgressSelector is off")):
+            done = subprocess.run([server.binary, f"--store=embedded:{server.folder}/other", f"--cert-dir={server.pki}",
+                                   f"--secure-port={free_ports(1)[0]}", selector(server, ("cluster", {"proxyProtocol": "Direct"})),
+                                   issuers_in(server, (issuer, network)), *flags],
+                                  capture_output=True, text=True, timeout=STEP_S, check=False)
+            expect(done.returncode != 0 and says in done.stderr, done)
 
 
 def case_egress_refusals(server):

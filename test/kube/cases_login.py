@@ -1,6 +1,9 @@
 """Users whom others know: issuers of OpenID Connect and a webhook for tokens; the same with kubectl."""
 import contextlib
+import hashlib
 import itertools
+import json
+import re
 import socket
 import threading
 import time
@@ -151,6 +154,31 @@ def case_login_with_configuration(server):
         write(path, {"jwt": [entry(b, claimMappings={})]})
         wait_until(lambda: "cannot reload the authentication configuration" in server.log_text(), STEP_S, "the mistake in the log")
         expect(who(server, b.sign(sub="jane")) is not None, "the last configuration that was good")
+
+
+def case_upstream136_metrics_of_issuers_keys(server):
+    def samples(name, issuer):
+        page = server.call("GET", "/metrics")[1]
+        found = re.findall(rf"^apiserver_authentication_jwt_authenticator_jwks_fetch_last_{name}{{(.*)}} (.*)", page, re.MULTILINE)
+        return [(dict(re.findall(r'(\w+)="(.*?)"', labels)), float(value)) for labels, value in found
+                if f'jwt_issuer_hash="{hashed(issuer.url)}"' in labels]
+
+    def hashed(text):
+        return "sha256:" + hashlib.sha256(text.encode()).hexdigest()
+
+    with contextlib.closing(Issuer(server.folder, "a")) as good, contextlib.closing(Issuer(server.folder, "b")) as broken:
+        broken.keys_status = 503
+        began = time.time()
+        server.restart("--authentication-config=" + write(f"{server.folder}/login.json", {"jwt": [entry(good), entry(broken)]}))
+        for issuer, result in (good, "success"), (broken, "failure"):
+            wait_until(lambda issuer=issuer: (who(server, issuer.sign(sub="jane")), samples("timestamp_seconds", issuer))[1],
+                       STEP_S, f"a {result}")
+            (labels, at), = samples("timestamp_seconds", issuer)
+            expect(sorted(labels) == ["apiserver_id_hash", "jwt_issuer_hash", "result"] and labels["result"] == result, labels)
+            expect(began - 1 <= at <= time.time() + 1, at)
+        (labels, value), = samples("key_set_info", good)
+        expect((labels["hash"], value) == (hashed(json.dumps(good.key_set())), 1), labels)
+        expect(samples("key_set_info", broken) == [], "no key set")
 
 
 def case_login_without_anonymous(server):

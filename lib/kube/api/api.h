@@ -42,7 +42,8 @@ struct kube_login_options {
     const char *webhook_file;    /* kubeconfig of a webhook that knows tokens; NULL: none */
     const char *webhook_version; /* "v1", "v1beta1" */
     uint32_t webhook_ttl_ms;     /* how long its answers are remembered */
-    bool no_anonymous;           /* who does not say who he is is refused */
+    bool has_egress[LOGIN_EGRESS_COUNT]; /* the networks that the egress configuration names */
+    bool no_anonymous;                   /* who does not say who he is is refused */
 };
 
 /* Who decides what users may do; likewise. */

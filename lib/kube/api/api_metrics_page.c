@@ -5,7 +5,9 @@
 #include "base/metrics.h"
 #include "base/metrics_filter.h"
 #include "base/view.h"
+#include "kube/api/api_auth.h"
 #include "kube/api/users/decide.h"
+#include "kube/api/users/login.h"
 #include "kube/api/forward/extension.h"
 #include "kube/api/api_flow.h"
 #include "kube/api/api_int.h"
@@ -120,6 +122,7 @@ static void metrics_reply(struct api_call *c, int64_t size_bytes)
     kube_sealer_metrics(kube_store_sealer(store), &page);
     api_flow_metrics(api->flow, &page);
     api_decisions_metrics(api, &page);
+    api_login_metrics(api->auth->login, &page);
     metrics_filter(&page, api->disabled_metrics);
     api_reply(c, 200, "text/plain; version=0.0.4; charset=utf-8", NULL, 0, &page);
 }

@@ -736,7 +736,7 @@ static int apiserver_read_options(struct apiserver *s)
         err = apiserver_read_audit(s);
     }
     if (err == 0) {
-        err = api_login_check(&o->login, o->issuer, s->error);
+        err = api_login_check(&o->login, &o->gates, o->issuer, s->error);
     }
     if (err == 0) {
         err = api_decisions_check(&o->decisions, s->error);

@@ -1,11 +1,17 @@
 #include "kube/access/pki/pin.h"
 
 #include <openssl/pem.h>
+#include <openssl/sha.h>
 #include <openssl/ssl.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "kube/access/pki/pki_int.h"
+
+void kube_pki_hash(struct kvs_view data, uint8_t ret_hash[KUBE_PKI_PIN_BYTES])
+{
+    (void)SHA256(data.data, data.len, ret_hash);
+}
 
 bool kube_pki_pin(struct kvs_view cert, uint8_t ret_pin[KUBE_PKI_PIN_BYTES])
 {

@@ -6,6 +6,9 @@
 
 enum { KUBE_PKI_PIN_BYTES = 32 };
 
+/* The same hash, of any bytes. */
+void kube_pki_hash(struct kvs_view data, uint8_t ret_hash[KUBE_PKI_PIN_BYTES]);
+
 /* The pin of the first certificate in a PEM text. False if there is none. */
 KVS_MUST_USE bool kube_pki_pin(struct kvs_view cert, uint8_t ret_pin[KUBE_PKI_PIN_BYTES]);
 

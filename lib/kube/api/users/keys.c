@@ -28,6 +28,7 @@ struct api_keys {
     bool is_released;
     uint64_t ended_ms; /* of the last fetch; 0: there was none */
     struct jws_key_set *set;
+    struct api_keys_fetches fetches;
     struct list waiting; /* struct api_wait.node */
 };
 
@@ -55,6 +56,10 @@ static void keys_settled(struct api_keys *k, const char *failure)
     if (k->is_released) {
         keys_end(k);
     } else {
+        if (k->asks_for_keys) {
+            api_keys_fetches_note(&k->fetches, failure == NULL ? buf_view(&k->exchange.body)
+                                                               : view_make(NULL, 0));
+        }
         if (failure != NULL) {
             log_warn(api->log, "cannot fetch the keys of an OpenID issuer",
                      LOG_STR("issuer", k->issuer->url), LOG_STR("reason", failure));
@@ -77,6 +82,7 @@ static int keys_ask(struct api_keys *k, struct kvs_view url)
                                    .among = &k->api->asks};
     int err = api_exchange_target(url, &target, &o.path);
 
+    o.via = k->issuer->egress == LOGIN_EGRESS_CLUSTER ? k->api->cluster_proxy : NULL;
     return err == 0 ? http_fetch_start(&k->exchange, &o) : err;
 }
 
@@ -198,6 +204,11 @@ void api_keys_free(struct api_keys *k)
     k->is_released = true;
     loop_timer_stop(&k->timer);
     http_fetch_cut(&k->exchange, "the issuer's configuration has changed");
+}
+
+const struct api_keys_fetches *api_keys_fetches(const struct api_keys *k)
+{
+    return &k->fetches;
 }
 
 static bool keys_may_fetch(const struct api_keys *k)

@@ -11,6 +11,7 @@
 #define KUBE_API_KEYS_H
 
 #include "kube/api/api_int.h"
+#include "kube/api/users/keys_metrics.h"
 #include "kube/access/external/login.h"
 
 struct api_keys;
@@ -22,6 +23,8 @@ KVS_MUST_USE int api_keys_new(struct kube_api *api,
                               struct kvs_error *error);
 /* Waiting calls resume later. NULL is allowed. */
 void api_keys_free(struct api_keys *k);
+
+const struct api_keys_fetches *api_keys_fetches(const struct api_keys *k);
 
 /* Verifies a token and appends its payload. `why` gets the reason for a failure. */
 KVS_MUST_USE int api_keys_verify(struct api_keys *k,

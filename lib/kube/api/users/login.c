@@ -87,8 +87,35 @@ static int login_parse_flags(const struct kube_login_options *o,
     return err;
 }
 
+/* An issuer must not be contacted directly because its network was left out by mistake. */
+static int login_check_egress(const struct kube_login_options *o,
+                              const struct kube_gates *gates,
+                              const struct login_config *config,
+                              struct buf *why)
+{
+    const enum kube_gate gate = KUBE_GATE_StructuredAuthenticationConfigurationEgressSelector;
+
+    for (size_t i = 0; i < config->n_issuers; i++) {
+        enum login_egress egress = config->issuers[i].egress;
+
+        if (egress == LOGIN_EGRESS_NONE ||
+            (kube_gates_is_on(gates, gate) && o->has_egress[egress])) {
+            continue;
+        }
+        buf_printf(why, "jwt[%zu].issuer.egressSelectorType: ", i);
+        if (kube_gates_is_on(gates, gate)) {
+            buf_append_str(why, "--egress-selector-config-file does not name this network");
+        } else {
+            buf_printf(why, "the gate %s is off", kube_gate_name(gate));
+        }
+        return KVS_E_INVALID;
+    }
+    return 0;
+}
+
 /* `text` is the file's content, if there is a file. `ret_config` NULL: there are no issuers. */
 static int login_parse(const struct kube_login_options *o,
+                       const struct kube_gates *gates,
                        const char *issuer,
                        struct kvs_view text,
                        struct login_config **ret_config,
@@ -102,11 +129,17 @@ static int login_parse(const struct kube_login_options *o,
         return o->oidc.issuer_url == NULL ? 0 : login_parse_flags(o, issuer, ret_config, error);
     }
     err = login_config_read(text, issuer, ret_config, &why);
-    err = err != 0 ? login_fail(err, o->config_file, &why, error) : 0;
-    return err;
+    if (err == 0 && (err = login_check_egress(o, gates, *ret_config, &why)) != 0) {
+        login_config_free(*ret_config);
+        *ret_config = NULL;
+    }
+    return err != 0 ? login_fail(err, o->config_file, &why, error) : 0;
 }
 
-int api_login_check(const struct kube_login_options *o, const char *issuer, struct kvs_error *error)
+int api_login_check(const struct kube_login_options *o,
+                    const struct kube_gates *gates,
+                    const char *issuer,
+                    struct kvs_error *error)
 {
     struct login_config *config = NULL;
     struct kubeconfig webhook;
@@ -117,7 +150,7 @@ int api_login_check(const struct kube_login_options *o, const char *issuer, stru
         err = text_file_read(o->config_file, KUBE_JSON_BYTES_MAX, &text, error);
     }
     if (err == 0) {
-        err = login_parse(o, issuer, buf_view(&text), &config, error);
+        err = login_parse(o, gates, issuer, buf_view(&text), &config, error);
     }
     login_config_free(config);
     if (err == 0 && o->webhook_file != NULL) {
@@ -132,7 +165,8 @@ int api_login_check(const struct kube_login_options *o, const char *issuer, stru
 static int login_read(struct api_login *l, struct kvs_error *error)
 {
     struct login_config *config;
-    int err = login_parse(&l->options, l->issuer, buf_view(&l->file.text), &config, error);
+    int err = login_parse(&l->options, kube_registry_gates(l->api->registry), l->issuer,
+                          buf_view(&l->file.text), &config, error);
 
     return err != 0 || config == NULL ? err : login_use(l, config, error);
 }
@@ -213,6 +247,22 @@ void api_login_free(struct api_login *l)
         login_config_free(l->config);
         api_reviewer_free(l->webhook);
         kvs_free(l);
+    }
+}
+
+void api_login_metrics(const struct api_login *l, struct buf *to)
+{
+    if (l->config == NULL || l->config->n_issuers == 0 ||
+        !kube_gates_is_on(kube_registry_gates(l->api->registry),
+                          KUBE_GATE_StructuredAuthenticationConfigurationJWKSMetrics)) {
+        return;
+    }
+    for (enum api_keys_metric metric = 0; metric < API_KEYS_METRIC_COUNT; metric++) {
+        api_keys_metric_head(metric, to);
+        for (size_t i = 0; i < l->config->n_issuers; i++) {
+            api_keys_metric_write(metric, l->config->issuers[i].url, api_keys_fetches(l->keys[i]),
+                                  to);
+        }
     }
 }
 

@@ -14,8 +14,10 @@
 struct api_login;
 
 /* Validates the configuration without starting anything. */
-KVS_MUST_USE int
-api_login_check(const struct kube_login_options *o, const char *issuer, struct kvs_error *error);
+KVS_MUST_USE int api_login_check(const struct kube_login_options *o,
+                                 const struct kube_gates *gates,
+                                 const char *issuer,
+                                 struct kvs_error *error);
 
 /* File errors are described in `error`. */
 KVS_MUST_USE int api_login_new(struct kube_api *api,
@@ -23,6 +25,9 @@ KVS_MUST_USE int api_login_new(struct kube_api *api,
                                struct api_login **ret_login,
                                struct kvs_error *error);
 void api_login_free(struct api_login *l); /* NULL is allowed */
+
+/* Appends the metrics of fetching the issuers' keys. */
+void api_login_metrics(const struct api_login *l, struct buf *to);
 
 /* Authenticates a token that the cluster itself does not know. `ret_user` is in the call's arena.
  * API_WAITS; KVS_E_INVALID: not authenticated, and `why` may have a reason; KVS_E_NOMEM.

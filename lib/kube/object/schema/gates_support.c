@@ -6,8 +6,6 @@
 
 static const uint8_t support[KUBE_N_GATES] = {
     MISSING(ExtendWebSocketsToKubelet),
-    MISSING(StructuredAuthenticationConfigurationEgressSelector),
-    MISSING(StructuredAuthenticationConfigurationJWKSMetrics),
     MISSING(UnknownVersionInteroperabilityProxy),
 
     SWITCHABLE(AllowParsingUserUIDFromCertAuth),
@@ -72,6 +70,8 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(SELinuxChangePolicy),
     SWITCHABLE(ServiceAccountNodeAudienceRestriction),
     SWITCHABLE(StrictIPCIDRValidation),
+    SWITCHABLE(StructuredAuthenticationConfigurationEgressSelector),
+    SWITCHABLE(StructuredAuthenticationConfigurationJWKSMetrics),
     SWITCHABLE(SupplementalGroupsPolicy),
     SWITCHABLE(TokenRequestServiceAccountUIDValidation),
     SWITCHABLE(UserNamespacesSupport),
