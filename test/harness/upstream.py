@@ -47,6 +47,7 @@ class UpstreamApiServer(ApiServer):
         self.upstream = folder
         self.url = store
         self.others = []
+        self.ready_path = "/readyz"
         self.upstream_flags = []  # that ours does not accept
 
     def start(self):
@@ -75,7 +76,7 @@ class UpstreamApiServer(ApiServer):
 
     def _answers(self):
         try:
-            return self.call("GET", "/readyz")[0] == self.call("GET", "/api/v1/namespaces/default")[0] == 200
+            return self.call("GET", self.ready_path)[0] == self.call("GET", "/api/v1/namespaces/default")[0] == 200
         except OSError:
             return False
 

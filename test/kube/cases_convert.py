@@ -214,6 +214,52 @@ def case_convert_slowly(server):
         plain.close()
 
 
+def converts_parts(found, wanted):
+    """The field manager also sends objects from which it has removed fields."""
+    names = {"target": "host", "replicas": "count"}
+    names = names if wanted.endswith("/v2") else {new: old for old, new in names.items()}
+    if "spec" in found:
+        found["spec"] = {names.get(name, name): value for name, value in (found["spec"] or {}).items()}
+
+
+def case_upstream136_apply_across_versions(server):
+    def apply(path, manager, options="", **spec):
+        body = {"apiVersion": f"example.com/{path.split('/')[3]}", "kind": "Route", "metadata": {"name": "a"}, "spec": spec}
+        return server.call("PATCH", f"{path}/a?fieldManager={manager}{options}", body, APPLY)
+
+    def check(answer, spec, owners):
+        found = {entry["manager"]: (entry["apiVersion"][-2:], sorted(name[2:] for name in entry["fieldsV1"]["f:spec"]))
+                 for entry in answer[1].get("metadata", {}).get("managedFields", [])}
+        expect(answer[0] in (200, 201) and (answer[1]["spec"], found) == (spec, owners), answer)
+
+    with webhooks(server.folder, {"/convert": converting(converts_parts)}) as hooks:
+        defined = routes(hooks)
+        for one, count in zip(defined["spec"]["versions"], ("replicas", "count")):
+            one["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"][count] = {**NUMBER, "default": 1}
+        define(server, defined)
+        wait_until(lambda: apply(V1, "old", target="a", replicas=2)[0] == 201, STEP_S, "the first apply")
+        code, answer = apply(V2, "new", count=3)
+        expect(code == 409 and answer["message"].endswith('conflict with "old": .spec.replicas'), answer)
+        check(apply(V2, "new", "&force=true", count=3), {"host": "a", "count": 3},
+              {"old": ("v1", ["target"]), "new": ("v2", ["count"])})
+        check(apply(V1, "old", target="a", replicas=3), {"target": "a", "replicas": 3},
+              {"old": ("v1", ["replicas", "target"]), "new": ("v2", ["count"])})
+        # What the other manager owns under its other name stays.
+        check(apply(V1, "old", target="a"), {"target": "a", "replicas": 3}, {"old": ("v1", ["target"]), "new": ("v2", ["count"])})
+        check(server.call("PATCH", f"{V1}/a?fieldManager=edit", {"spec": {"replicas": 5}}, MERGE), {"target": "a", "replicas": 5},
+              {"old": ("v1", ["target"]), "edit": ("v1", ["replicas"])})
+        check(apply(V1, "old", "&force=true", target="a", replicas=6), {"target": "a", "replicas": 6},
+              {"old": ("v1", ["replicas", "target"])})
+        # A manager that moves to the other version gives up what it leaves out.
+        check(apply(V2, "old", host="a"), {"host": "a", "count": 1}, {"old": ("v2", ["host"])})
+        check(apply(V1, "old", replicas=7), {"replicas": 7}, {"old": ("v1", ["replicas"])})
+        # The stored version needs the webhook only for the entry of the other one.
+        hooks.status = 503
+        expect(apply(V2, "new", "&force=true", count=8)[0] == 500, "an apply without the webhook")
+        code, answer = server.call("PATCH", f"{V2}/a", {"spec": {"count": 9}}, MERGE)
+        expect(code == 200 and answer["spec"] == {"count": 9}, answer)
+
+
 def case_convert_during_a_stop(server):
     """The server ends in order while a question has no answer."""
     with socket.create_server(("127.0.0.1", 0)) as silent:

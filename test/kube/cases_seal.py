@@ -13,6 +13,7 @@ from harness.kms import KmsPlugin, field
 from harness.processes import free_ports, wait_until
 
 SECRETS = "/api/v1/namespaces/default/secrets"
+OTHERS = "/api/v1/namespaces/kube-public/secrets"
 MAPS = "/api/v1/namespaces/default/configmaps"
 KEYS = [base64.b64encode(bytes((n,)) * 32).decode() for n in range(1, 4)]
 
@@ -72,6 +73,11 @@ def word_of(server, name):
     status, secret = server.call("GET", f"{SECRETS}/{name}")
     expect(status == 200, secret)
     return base64.b64decode(secret["data"]["word"]).decode()
+
+
+def names_in(server, path):
+    status, answer = server.call("GET", path)
+    return [item["metadata"]["name"] for item in answer["items"]] if status == 200 else status
 
 
 def written_again(server, name):
@@ -163,19 +169,66 @@ def case_seal_resource_in_two_entries(server):
 
 
 def case_seal_lost_key(server):
-    """Without the key of one secret its like are not listed, since one would be missing; everything else goes on."""
+    """Without the key of one secret its namespace is not listed, since one would be missing; everything else goes on."""
     restart(server, keys("aesgcm", 0))
     put(server, "a", "one")
     restart(server, keys("aesgcm", 1))
     status, answer = server.call("GET", f"{SECRETS}/a")
     expect(status == 500 and 'unable to transform key "/registry/secrets/default/a"' in answer["message"], answer)
-    status, answer = server.call("GET", SECRETS)
-    expect(status == 500 and "encrypted with a key that this server does not have" in answer["message"], answer)
+    for path in SECRETS, f"{SECRETS}?resourceVersion=0", "/api/v1/secrets":
+        status, answer = server.call("GET", path)
+        expect(status == 500 and 'unable to transform key "/registry/secrets/default/a"' in answer["message"], answer)
     put(server, "b", "two")
+    expect(server.call("DELETE", SECRETS)[0] == 500, "a collection that cannot be emptied")
+    server.create(OTHERS, {"metadata": {"name": "c", "labels": {"owner": "helm"}}})
+    for query in "", "?resourceVersion=0", "?limit=500", "?labelSelector=owner=helm":
+        expect(names_in(server, OTHERS + query) == ["c"], query)
+    expect(server.call("DELETE", OTHERS)[0] == 200 and server.call("GET", f"{OTHERS}/c")[0] == 404, "another collection")
     put(server, "m", "three", MAPS)
     expect(server.call("GET", MAPS)[0] == 200, "other resources")
     restart(server, keys("aesgcm", 1, 0))
     expect([i["metadata"]["name"] for i in server.call("GET", SECRETS)[1]["items"]] == ["a", "b"], "with both keys")
+
+
+def case_upstream136_deletes_what_it_cannot_decrypt(server):
+    server.ready_path = "/version"  # Kubernetes' server is not ready while it has such an object
+    path, template = "/api/v1/namespaces/default/podtemplates", {"spec": {"containers": [{"name": "c", "image": "i"}]}}
+    option, verb = "ignoreStoreReadErrorWithClusterBreakingPotential", "unsafe-delete-ignore-read-errors"
+    unsafe, jane = {option: True}, {"Impersonate-User": "jane"}
+    restart(server, keys("aesgcm", 0), resources=["podtemplates"])
+    for name in "ab":
+        server.create(path, {"metadata": {"name": name, "finalizers": ["example.com/keep"]}, "template": template})
+    restart(server, keys("aesgcm", 1), resources=["podtemplates"])
+    expect(server.call("DELETE", f"{path}/a", unsafe)[0] == 500, "the gate is off")
+    policy = write_json(f"{server.folder}/audit.json", {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [
+        {"level": "Metadata", "verbs": ["delete"]}]})
+    server.restart("--feature-gates=AllowUnsafeMalformedObjectDeletion=true", f"--audit-policy-file={policy}",
+                   f"--audit-log-path={server.folder}/audit.log")
+    server.create(path, {"metadata": {"name": "readable"}, "template": template})
+    expect(server.call("DELETE", f"{path}/a")[0] == 500, "without the option")
+    for target, more, says in ((f"{path}/readable", {}, "is exclusively used to delete corrupt object(s)"),
+                             (path, {}, "is not allowed with DELETECOLLECTION"),
+                             (f"{path}/a", {"dryRun": ["All"]}, "cannot be set together with .dryRun"),
+                             (f"{path}/a", {"gracePeriodSeconds": 0}, "cannot be set together with .gracePeriodSeconds"),
+                             (f"{path}/a", {"preconditions": {"uid": "a"}}, "cannot be set together with .preconditions")):
+        status, answer = server.call("DELETE", target, {**unsafe, **more})
+        expect(status == 422 and says in answer["message"], answer)
+
+    def grant(name):
+        roles = "/apis/rbac.authorization.k8s.io/v1/namespaces/default"
+        server.create(f"{roles}/roles", {"metadata": {"name": name}, "rules": [
+            {"apiGroups": [""], "resources": ["podtemplates"], "verbs": [name]}]})
+        server.create(f"{roles}/rolebindings", {"metadata": {"name": name}, "roleRef": {"kind": "Role", "name": name},
+                                                "subjects": [{"kind": "User", "name": "jane"}]})
+    grant("delete")
+    wait_until(lambda: f'not permitted to do "{verb}"' in server.call("DELETE", f"{path}/a", unsafe, headers=jane)[1]["message"],
+               30, "a refusal for lack of the second verb")
+    grant(verb)
+    wait_until(lambda: server.call("DELETE", f"{path}/a", unsafe, headers=jane)[0] == 200, 30, "the deletion")
+    expect(server.call("DELETE", f"{path}/b?{option}=true")[0] == 200, "the option in the query")
+    wait_until(lambda: names_in(server, f"{path}?resourceVersion=0") == ["readable"], 60, "the list")
+    wait_until(lambda: b'"apiserver.k8s.io/unsafe-delete-ignore-read-error":""' in read_bytes(f"{server.folder}/audit.log"), 30,
+               "the annotation in the audit log")
 
 
 def case_seal_reload(server):

@@ -336,6 +336,8 @@ void api_list_refuse(struct api_list_call *l, int err)
         api_list_expire(l, &status);
     } else if (err == KVS_E_FUTURE_REV) {
         kube_status_future(&status, l->revision, l->page.cache->revision);
+    } else if (err == KVS_E_PERMISSION && l->page.sealed.len > 0) {
+        kube_status_sealed(&status, l->page.sealed);
     } else {
         kube_status_store(&status, err);
     }
@@ -545,7 +547,8 @@ static void api_list_fresh(struct api_fresh *f)
 {
     struct api_list_call *l = container_of(f, struct api_list_call, fresh);
 
-    if (f->status != 0) {
+    /* While an object cannot be decrypted, the store serves the lists that do not reach it. */
+    if (f->status != 0 && !(f->status == KVS_E_PERMISSION && f->cache->sealed)) {
         api_list_refuse(l, f->status);
     } else {
         rpc_call_in_turn(l->call->call, api_list_begin);

@@ -10,6 +10,7 @@
 #include "kube/api/hooks/hook.h"
 #include "kube/api/api_plugins.h"
 #include "kube/api/api_share.h"
+#include "kube/api/api_unsafe.h"
 #include "kube/access/auth/escalation.h"
 
 struct api_object_call {
@@ -113,6 +114,11 @@ static void api_object_done(struct kube_request *q)
 static void api_object_heard(struct kube_request *q, yyjson_mut_val *object)
 {
     api_audit_heard(container_of(q, struct api_object_call, request)->call, object);
+}
+
+static int api_object_permit_unsafe(struct kube_request *q)
+{
+    return api_unsafe_permit(container_of(q, struct api_object_call, request)->call, q);
 }
 
 static struct kube_access create_access(const struct api_call *c)
@@ -277,6 +283,7 @@ void api_object(struct api_call *c)
     o->request.cb = api_object_done;
     o->request.check = api_object_check;
     o->request.prepare_check = api_object_prepare_check;
+    o->request.permit_unsafe = api_object_permit_unsafe;
     o->request.heard = c->audit == NULL ? NULL : api_object_heard;
     api_share_pace(c, &o->request);
     api_audit_patch(c);

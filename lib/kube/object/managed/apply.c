@@ -7,7 +7,7 @@
 #include "kube/object/json/json_member.h"
 #include "kube/object/json/json.h"
 #include "kube/object/json/tree.h"
-#include "kube/object/managed/managed_fields_int.h"
+#include "kube/object/managed/apply_prune.h"
 #include "kube/object/text/quote.h"
 
 #define LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
@@ -22,8 +22,8 @@ struct applying {
     yyjson_mut_val *live;
     yyjson_mut_val *patch;
     yyjson_mut_val *merged;
-    const struct kube_field_set *last; /* what the manager applied before */
-    size_t self;                       /* the manager's entry */
+    struct managed_entry last; /* what the manager applied before */
+    size_t self;               /* the manager's entry */
 };
 
 /* ---- what may be applied ---- */
@@ -101,96 +101,16 @@ apply_fields(struct applying *a, yyjson_mut_val *object, const struct kube_field
     return kube_typed_fields(&a->m.typed, a->in->manager->type, object, ret_set);
 }
 
-static int apply_ensure(struct applying *a,
-                        const struct kube_field_set *set,
-                        const struct kube_field_set **ret_set)
+static int apply_prune_given_up(struct applying *a)
 {
-    return kube_typed_ensure_named(&a->m.typed, a->in->manager->type, set, ret_set);
-}
+    const struct managed_entry *own = &a->m.entries[a->self];
+    const struct kube_field_set *lost = a->last.set;
+    int err = 0;
 
-/* A copy of the merged object without the members of `set`. */
-static int
-apply_without(struct applying *a, const struct kube_field_set *set, yyjson_mut_val **ret_object)
-{
-    *ret_object = kube_json_copy(a->in->manager->doc, a->merged);
-    return *ret_object == NULL
-               ? KVS_E_NOMEM
-               : kube_typed_remove(&a->m.typed, a->in->manager->type, *ret_object, set);
-}
-
-/* All that anybody owns. */
-static int apply_owned(struct applying *a, const struct kube_field_set **ret_set)
-{
-    int err = managed_unite(&a->m, a->m.entries, a->m.n, ret_set);
-
-    return err == 0 ? apply_ensure(a, *ret_set, ret_set) : err;
-}
-
-/* Fields of the merged object, named fields included, without those of `object`. */
-static int apply_lost(struct applying *a,
-                      const struct kube_field_set *all,
-                      yyjson_mut_val *object,
-                      const struct kube_field_set **ret_set)
-{
-    const struct kube_field_set *left = NULL;
-    int err = apply_fields(a, object, &left);
-
-    if (err == 0) {
-        err = apply_ensure(a, left, &left);
+    if (!a->in->manager->converts_back || view_equal(a->last.api_version, own->api_version)) {
+        err = kube_field_set_difference(&a->m.arena, lost, own->set, false, &lost);
     }
-    return err != 0 ? err : kube_field_set_difference(&a->m.arena, all, left, false, ret_set);
-}
-
-/* Takes out what the manager applied last, then gives back what anybody owns, then what would
- * have gone along with its parent although the manager never owned it. */
-static int apply_prune(struct applying *a)
-{
-    const struct kube_field_set *all = NULL;
-    const struct kube_field_set *last = NULL;
-    const struct kube_field_set *owned = NULL;
-    const struct kube_field_set *lost = NULL;
-    yyjson_mut_val *pruned = NULL;
-    int err =
-        kube_field_set_difference(&a->m.arena, a->last, a->m.entries[a->self].set, false, &lost);
-
-    if (err != 0 || lost == NULL) {
-        return err; /* the manager has given up no field */
-    }
-    err = apply_ensure(a, a->last, &last);
-    if (err == 0) {
-        err = apply_without(a, last, &pruned);
-    }
-    if (err == 0) {
-        err = apply_fields(a, a->merged, &all);
-    }
-    if (err == 0) {
-        err = apply_ensure(a, all, &all);
-    }
-    if (err == 0) {
-        err = apply_owned(a, &owned);
-    }
-    if (err == 0) {
-        err = apply_lost(a, all, pruned, &lost);
-    }
-    if (err == 0) {
-        err = kube_field_set_difference(&a->m.arena, lost, owned, false, &lost);
-    }
-    if (err == 0) {
-        err = apply_without(a, lost, &pruned);
-    }
-    if (err == 0) {
-        err = apply_lost(a, all, pruned, &lost);
-    }
-    if (err == 0) {
-        err = kube_field_set_intersection(&a->m.arena, lost, last, &lost);
-    }
-    if (err == 0) {
-        err = apply_without(a, lost, &pruned);
-    }
-    if (err == 0) {
-        a->merged = pruned;
-    }
-    return err;
+    return err != 0 || lost == NULL ? err : apply_prune(&a->m, &a->last, &a->merged);
 }
 
 /* ---- conflicts ---- */
@@ -354,36 +274,39 @@ static int apply_last_applied(struct applying *a, const struct kube_field_set **
                     : kube_field_set_difference(&a->m.arena, *ret_set, c.added, false, ret_set);
 }
 
+/* What the apply sets, without what is `allowed`. */
+static int apply_claimed(struct applying *a,
+                         const struct kube_comparison *comparison,
+                         const struct kube_field_set *allowed,
+                         const struct kube_field_set **ret_set)
+{
+    int err = kube_field_set_union(&a->m.arena, comparison->modified, comparison->added, ret_set);
+
+    return err != 0 ? err
+                    : kube_field_set_difference(&a->m.arena, *ret_set, allowed, false, ret_set);
+}
+
 static int apply_check_conflicts(struct applying *a, const struct kube_comparison *comparison)
 {
     struct conflicts c = {.arena = &a->m.arena};
-    const struct kube_field_set *changed;
-    const struct kube_field_set *other = NULL;
+    const struct kube_field_set *changed = NULL;
     const struct kube_field_set *allowed = NULL;
-    int err = kube_field_set_union(&a->m.arena, comparison->modified, comparison->added, &changed);
+    int err = 0;
 
-    if (err == 0 && a->live != NULL && view_equal_str(a->in->manager->name, "kubectl")) {
+    if (a->live != NULL && view_equal_str(a->in->manager->name, "kubectl")) {
         err = apply_last_applied(a, &allowed);
     }
-    if (err == 0) {
-        err = kube_field_set_difference(&a->m.arena, changed, allowed, false, &changed);
-    }
-    if (err == 0) {
-        err = kube_field_set_union(&a->m.arena, a->m.other.modified, a->m.other.added, &other);
-    }
-    if (err == 0) {
-        err = kube_field_set_difference(&a->m.arena, other, allowed, false, &other);
-    }
+    err = err != 0 ? err : apply_claimed(a, comparison, allowed, &changed);
     for (size_t i = 0; err == 0 && i < a->m.n; i++) {
-        const struct kube_field_set *both;
+        const struct kube_comparison *other = managed_other(&a->m, &a->m.entries[i]);
+        const struct kube_field_set *both = changed;
 
         c.with = &a->m.entries[i];
         if (i != a->self) {
-            err = kube_field_set_intersection(
-                &a->m.arena, c.with->set, managed_is_other(&a->m, c.with) ? other : changed, &both);
-            if (err == 0) {
-                err = kube_field_set_each(both, conflict_found, &c);
-            }
+            err = other == NULL ? 0 : apply_claimed(a, other, allowed, &both);
+            err =
+                err != 0 ? err : kube_field_set_intersection(&a->m.arena, c.with->set, both, &both);
+            err = err != 0 ? err : kube_field_set_each(both, conflict_found, &c);
         }
     }
     if (err != 0 || c.failed) {
@@ -485,7 +408,7 @@ static int apply_set_own(struct applying *a)
         return err;
     }
     a->self = (size_t)(own - a->m.entries);
-    a->last = own->set;
+    a->last = *own;
     own->api_version = manager->api_version;
     err = apply_fields(a, a->patch, &own->set);
     return err != 0 ? err
@@ -523,7 +446,7 @@ static int apply_merge(struct applying *a)
     if (err == 0) {
         err = apply_set_own(a);
     }
-    return err != 0 ? err : apply_prune(a);
+    return err != 0 ? err : apply_prune_given_up(a);
 }
 
 static int apply_settle(struct applying *a, yyjson_mut_val *live)

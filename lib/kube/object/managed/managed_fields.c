@@ -380,63 +380,6 @@ int managed_empty_object(struct managed *m, yyjson_mut_val **ret_object)
     return err;
 }
 
-static int compare_as(struct managed *m,
-                      const struct kube_message *type,
-                      yyjson_mut_val *from,
-                      yyjson_mut_val *to,
-                      struct kube_comparison *c)
-{
-    const struct kube_field_set **sets[3] = {&c->removed, &c->modified, &c->added};
-    int err = kube_typed_compare(&m->typed, type, from, to, c);
-
-    for (int i = 0; err == 0 && i < 3; i++) {
-        err = kube_field_set_difference(&m->arena, *sets[i], m->reset, true, sets[i]);
-    }
-    return err;
-}
-
-/* No built-in kind has more than two versions. */
-static int compare_other(struct managed *m, yyjson_mut_val *from, yyjson_mut_val *to)
-{
-    const struct kube_manager *by = m->manager;
-
-    m->other_version.len = 0;
-    for (size_t i = 0; by->convert != NULL && i < m->n; i++) {
-        struct kvs_view version = m->entries[i].api_version;
-        const struct kube_message *type;
-        int err;
-
-        if (view_equal(version, by->api_version)) {
-            continue;
-        }
-        err = by->convert(by->ctx, version, &from, &type);
-        if (err == 0) {
-            err = by->convert(by->ctx, version, &to, &type);
-        }
-        if (err != 0) {
-            return err == KVS_E_INVALID ? 0 : err;
-        }
-        m->other_version = version;
-        return compare_as(m, type, from, to, &m->other);
-    }
-    return 0;
-}
-
-int managed_compare(struct managed *m,
-                    yyjson_mut_val *from,
-                    yyjson_mut_val *to,
-                    struct kube_comparison *ret_comparison)
-{
-    int err = compare_as(m, m->manager->type, from, to, ret_comparison);
-
-    return err != 0 ? err : compare_other(m, from, to);
-}
-
-bool managed_is_other(const struct managed *m, const struct managed_entry *entry)
-{
-    return m->other_version.len > 0 && view_equal(entry->api_version, m->other_version);
-}
-
 static int
 all_changes(struct managed *m, const struct kube_comparison *c, const struct kube_field_set **ret)
 {
@@ -450,18 +393,17 @@ int managed_reduce(struct managed *m,
                    const struct kube_comparison *comparison)
 {
     const struct kube_field_set *changed;
-    const struct kube_field_set *other = NULL;
     int err = all_changes(m, comparison, &changed);
 
-    if (err == 0) {
-        err = all_changes(m, &m->other, &other);
-    }
     for (size_t i = 0; err == 0 && i < m->n; i++) {
         struct managed_entry *e = &m->entries[i];
+        const struct kube_comparison *other = managed_other(m, e);
+        const struct kube_field_set *lost = changed;
 
         if (e != self) {
-            err = kube_field_set_difference(
-                &m->arena, e->set, managed_is_other(m, e) ? other : changed, false, &e->set);
+            err = other == NULL ? 0 : all_changes(m, other, &lost);
+            err =
+                err != 0 ? err : kube_field_set_difference(&m->arena, e->set, lost, false, &e->set);
         }
     }
     return err;
@@ -514,8 +456,8 @@ static int managed_read_affected(struct managed *m,
 {
     for (struct managed_entry *e = m->entries; m->n > 0 && e < m->entries + m->n; e++) {
         if (e->unread != NULL &&
-            (m->n >= KUBE_MANAGED_UPDATES_MAX || managed_is(e, self) || managed_is_other(m, e) ||
-             kube_field_set_may_overlap(e->unread, c->added) ||
+            (m->n >= KUBE_MANAGED_UPDATES_MAX || managed_is(e, self) ||
+             managed_other(m, e) != NULL || kube_field_set_may_overlap(e->unread, c->added) ||
              kube_field_set_may_overlap(e->unread, c->modified) ||
              kube_field_set_may_overlap(e->unread, c->removed))) {
             if (kube_field_set_read(&m->arena, m->manager->doc, e->unread, &e->set) ==

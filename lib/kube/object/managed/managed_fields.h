@@ -30,12 +30,15 @@ struct kube_manager {
     /* Before 1.34, nested metadata had `creationTimestamp: null`, which its writer owned. */
     bool has_null_timestamps;
     /* For kinds whose versions have different fields; otherwise NULL. Makes a copy of `object` in
-     * another version. KVS_E_INVALID if that cannot be done; KVS_E_NOMEM. */
+     * another version, and gives that version's type or schema. KVS_E_INVALID if there is no such
+     * version. Any other error ends the call. */
     int (*convert)(void *ctx,
                    struct kvs_view api_version,
                    yyjson_mut_val **object,
-                   const struct kube_message **ret_type);
+                   const struct kube_message **ret_type,
+                   const struct kube_structural **ret_schema);
     void *ctx;
+    bool converts_back; /* `convert` takes objects of any version, not only the request's */
 };
 
 /* The first word of a User-Agent, up to "/", without what is not printable. Borrows if it can,

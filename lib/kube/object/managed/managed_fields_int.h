@@ -16,6 +16,20 @@ struct managed_entry {
     yyjson_mut_val *unread; /* its FieldsV1, while `set` has not been read from it */
 };
 
+/* The last comparison again, for the entries of another version. */
+struct managed_other {
+    const struct managed_other *next;
+    struct kvs_view version;
+    struct kube_comparison comparison;
+};
+
+/* How objects of one version are read. */
+struct managed_version {
+    struct kvs_view name;
+    struct kube_typed typed;
+    const struct kube_message *type;
+};
+
 /* The entries of an object, while they are changed. Entries with an empty set are left out when
  * they are written. */
 struct managed {
@@ -28,9 +42,7 @@ struct managed {
     bool is_lazy;                       /* sets are read only if the write may change them */
     const struct kube_field_set *strip; /* what is never owned */
     const struct kube_field_set *reset; /* what this kind of request cannot set */
-    /* The last comparison again, for entries of the kind's other version. */
-    struct kvs_view other_version; /* empty: there are none */
-    struct kube_comparison other;
+    const struct managed_other *others;
 };
 
 /* Scratch of one request. */
@@ -64,8 +76,19 @@ KVS_MUST_USE int managed_compare(struct managed *m,
                                  yyjson_mut_val *to,
                                  struct kube_comparison *ret_comparison);
 
-/* True if m->other counts for the entry. */
-bool managed_is_other(const struct managed *m, const struct managed_entry *entry);
+/* The last comparison in the entry's version; NULL: that of the request counts. */
+const struct kube_comparison *managed_other(const struct managed *m,
+                                            const struct managed_entry *entry);
+
+/* The request's. */
+struct managed_version managed_own_version(const struct managed *m);
+/* As kube_manager.convert; KVS_E_INVALID if there is none. */
+KVS_MUST_USE int managed_convert(struct managed *m,
+                                 struct kvs_view api_version,
+                                 yyjson_mut_val **object,
+                                 struct managed_version *ret_version);
+/* True if no earlier entry has the version of this one. */
+bool managed_is_first_of_version(const struct managed *m, size_t at);
 
 /* All but `self` (may be NULL) lose what has changed. */
 KVS_MUST_USE int managed_reduce(struct managed *m,

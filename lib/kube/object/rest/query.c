@@ -141,6 +141,7 @@ static bool *query_flag(struct kube_query *q, struct kvs_view name)
         {"allowWatchBookmarks", &q->bookmarks},
         {"sendInitialEvents", &q->send_initial_events},
         {"force", &q->force},
+        {KUBE_OPTION_UNSAFE_DELETE, &q->is_unsafe},
     };
 
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {

@@ -80,6 +80,8 @@ enum kube_query_number {
     KUBE_QUERY_NUMBER_COUNT,
 };
 
+#define KUBE_OPTION_UNSAFE_DELETE "ignoreStoreReadErrorWithClusterBreakingPotential"
+
 /* The query, decoded. Views borrow from the arena. */
 struct kube_query {
     struct kvs_view label_selector;
@@ -101,6 +103,7 @@ struct kube_query {
     bool send_initial_events;
     bool dry_run;
     bool force;
+    bool is_unsafe;   /* KUBE_OPTION_UNSAFE_DELETE */
     bool says_orphan; /* orphanDependents, which propagationPolicy has replaced */
     /* Values that the options do not have; empty without data: none. kube_query_check judges. */
     struct kvs_view bad_dry_run;

@@ -351,6 +351,12 @@ void kube_status_plain(struct kube_status *s, unsigned code, struct kvs_view tex
     buf_append_view(&s->message, text);
 }
 
+void kube_status_sealed(struct kube_status *s, struct kvs_view key)
+{
+    kube_status_internal(s, "unable to transform key \"%.*s\": no key of this server decrypts it",
+                         PRINT_VIEW(key));
+}
+
 void kube_status_store(struct kube_status *s, int err)
 {
     switch (err) {

@@ -80,6 +80,8 @@ void kube_status_invalid(struct kube_status *s,
                          const struct kube_resource *r,
                          struct kvs_view name,
                          const struct kube_errors *errors);
+/* No encryption key decrypts the value of the store's `key`. */
+void kube_status_sealed(struct kube_status *s, struct kvs_view key);
 /* A patch that cannot be applied. */
 void kube_status_unprocessable(struct kube_status *s);
 void kube_status_internal(struct kube_status *s, const char *format, ...) KVS_PRINTF(2, 3);

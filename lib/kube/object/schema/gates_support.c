@@ -9,6 +9,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     MISSING(UnknownVersionInteroperabilityProxy),
 
     SWITCHABLE(AllowParsingUserUIDFromCertAuth),
+    SWITCHABLE(AllowUnsafeMalformedObjectDeletion),
     SWITCHABLE(AuthorizePodWebsocketUpgradeCreatePermission),
     SWITCHABLE(CRDObservedGenerationTracking),
     SWITCHABLE(CSIServiceAccountTokenSecrets),

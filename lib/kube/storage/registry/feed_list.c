@@ -103,7 +103,7 @@ static int feed_seal(struct kube_feed *f, const struct kube_feed_target *t, cons
     log_error(
         f->log,
         kube_store_sealer(f->store) != NULL || !f->needs_all
-            ? "cannot decrypt a stored object; its resource cannot be listed until the key is "
+            ? "cannot decrypt a stored object; its resource cannot be watched until the key is "
               "in --encryption-provider-config"
             : "cannot decrypt a stored object; only kube-apiserver has keys: add --kubeconfig",
         LOG_STR("resource", t->cache->resource->plural), LOG_STR("key", key));

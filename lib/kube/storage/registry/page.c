@@ -179,6 +179,9 @@ static int page_take_kv(struct kube_page *p, const struct kvs_kv *kv)
         err = kube_item_new(r, key, value, (uint64_t)kv->mod_revision, &item);
     }
     buf_fini(&plain);
+    if (err == KVS_E_PERMISSION && arena_copy(p->arena, kv->key, &p->sealed) != 0) {
+        return KVS_E_NOMEM;
+    }
     if (err != 0) {
         return err == KVS_E_MALFORMED ? 0 : err; /* nobody can read it */
     }

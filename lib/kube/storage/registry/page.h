@@ -28,9 +28,10 @@ struct kube_page {
     uint64_t limit;                       /* in; 0: everything */
     bool dropped;                         /* in, at any time: nobody waits for it any more */
     int status;                           /* out: 0, KVS_E_COMPACTED, KVS_E_FUTURE_REV, ... */
-    struct kube_list_facts facts;         /* out: of the cache's, when the first pass has ended */
-    struct kube_item **items; /* out, of the store: a reference each, the caller's or close's */
-    size_t n;                 /* out: objects; SIZE_MAX: not counted yet */
+    struct kvs_view sealed;       /* out, with KVS_E_PERMISSION: the key that cannot be decrypted */
+    struct kube_list_facts facts; /* out: of the cache's, when the first pass has ended */
+    struct kube_item **items;     /* out, of the store: a reference each, the caller's or close's */
+    size_t n;                     /* out: objects; SIZE_MAX: not counted yet */
 
     size_t at; /* given by this pass */
     bool ended;

@@ -152,6 +152,17 @@ struct kube_request_batch {
     int outcome;
 };
 
+/* The registry's: see request_across.c. */
+struct kube_request_across {
+    struct kube_across_object *objects; /* that have been converted ... */
+    uint64_t revision;                  /* ... for this stored object */
+    bool is_wanted;                     /* the try has ended for a conversion ... */
+    struct kube_item *source;
+    const struct kube_resource *to; /* ... NULL: or because it did not run on the loop */
+    bool is_on;                     /* tries run on the loop */
+    bool has_failed;
+};
+
 /* One request for one object or its subresource, as kube_route_parse made it of method, path and
  * query. Caller-allocated; the callback runs once, later, and is the last use. What it points to
  * lives until then. */
@@ -166,6 +177,8 @@ struct kube_request {
      * same. 0: go on; KVS_E_INVALID with q->status set; KUBE_HOOK_WAITS: kube_request_go_on
      * follows, not from within. NULL: nobody is asked. */
     int (*hook)(struct kube_request *q, enum kube_hook_stage stage);
+    /* in: may the client delete an object that cannot be read? Results as for `hook`. NULL: no. */
+    int (*permit_unsafe)(struct kube_request *q);
     /* in: told what the client has sent, with its defaults, before anybody changes it; again with
      * each try. Patches are the body as it is. NULL: nobody is. */
     void (*heard)(struct kube_request *q, yyjson_mut_val *object);
@@ -216,7 +229,9 @@ struct kube_request {
     yyjson_mut_val *owner; /* request_find_owner */
     bool has_spaces;       /* request_revision.c */
     bool gone;
-    bool stale; /* what is stored has to be encrypted anew: written even if nothing changes */
+    int unreadable; /* why a deletion cannot read the object: KVS_E_MALFORMED, KVS_E_PERMISSION; or
+                       0 */
+    bool stale;     /* what is stored has to be encrypted anew: written even if nothing changes */
     uint64_t base_revision;          /* of what the object was made from; 0: it is new */
     struct kube_admission admission; /* of the try */
     struct kube_address_plan plan;
@@ -233,6 +248,7 @@ struct kube_request {
     bool has_waited;
     struct kube_request_pace pace;
     struct kube_request_batch batch;
+    struct kube_request_across across;
     struct kube_store_read read;
     struct kube_store_write write;
     struct buf value;

@@ -302,6 +302,36 @@ KVS_MUST_USE int request_read_options(struct kube_request *q,
                                       struct kube_delete_options *o,
                                       yyjson_mut_val *options);
 
+/* --- managed fields across versions: request_across.c --- */
+
+/* True if the field manager has the webhook convert objects. */
+bool request_converts_across(const struct kube_request *q);
+/* A kube_manager.convert. KVS_E_BUSY with q->across.is_wanted set: request_across_ask follows. */
+KVS_MUST_USE int request_across_convert(void *ctx,
+                                        struct kvs_view api_version,
+                                        yyjson_mut_val **object,
+                                        const struct kube_message **ret_type,
+                                        const struct kube_structural **ret_schema);
+/* An outcome; after REQUEST_WAITING the request starts again. */
+KVS_MUST_USE int request_across_ask(struct kube_request *q);
+void request_across_forget(struct kube_request *q);
+
+/* --- objects that cannot be read: request_unsafe.c --- */
+
+/* True for a deletion, if the gate lets it have the option. */
+bool request_may_be_unsafe(const struct kube_request *q);
+/* True if it has the option. After request_delete_options. */
+bool request_is_unsafe(const struct kube_request *q);
+/* The steps of such a deletion. */
+KVS_MUST_USE int request_check_unsafe(struct kube_request *q);
+KVS_MUST_USE int request_permit_unsafe(struct kube_request *q);
+KVS_MUST_USE int request_delete_unsafely(struct kube_request *q);
+
+/* request.c: the object is there, and no key decrypts it. KVS_E_INVALID. */
+KVS_MUST_USE int request_sealed(struct kube_request *q);
+/* request_build.c: deletes an object that cannot be read, for the reason in q->unreadable. */
+KVS_MUST_USE int request_discard(struct kube_request *q);
+
 /* --- admission: request_admit.c ---
  *
  * All return an outcome. Whoever would refuse a request because of what a cache holds, or does not,

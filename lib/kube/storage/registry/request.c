@@ -60,6 +60,7 @@ void kube_request_fini(struct kube_request *q)
     yyjson_mut_doc_free(q->doc);
     kube_custom_copy_free(q->pace.defined);
     kube_item_unref(q->source);
+    request_across_forget(q);
     kube_status_fini(&q->status);
     buf_fini(&q->json);
     buf_fini(&q->warnings);
@@ -167,7 +168,11 @@ void request_proceed(struct kube_request *q, int outcome)
         break;
     default:
         kvs_assert(outcome < 0);
-        request_end(q, outcome);
+        if (q->across.is_wanted) {
+            request_proceed(q, request_across_ask(q));
+        } else {
+            request_end(q, outcome);
+        }
         break;
     }
 }
@@ -287,12 +292,9 @@ static int request_beaten(struct kube_request *q, const struct kube_store_write 
     return object_is_same ? request_parts_lost(q) : request_lost(q, w);
 }
 
-/* It is there, and no key opens it. */
-static int request_sealed(struct kube_request *q)
+int request_sealed(struct kube_request *q)
 {
-    kube_status_internal(&q->status,
-                         "unable to transform key \"%.*s\": no key of this server decrypts it",
-                         (int)q->key.len, (const char *)q->key.data);
+    kube_status_sealed(&q->status, q->key);
     return KVS_E_INVALID;
 }
 
@@ -326,6 +328,15 @@ void request_write_cb(struct kube_store_write *w)
 
 /* --- the start -------------------------------------------------------------------------------- */
 
+static int request_discard_sealed(struct kube_request *q, uint64_t revision)
+{
+    int err = request_fresh(q);
+
+    q->base_revision = revision;
+    q->unreadable = KVS_E_PERMISSION;
+    return err != 0 ? err : request_discard(q);
+}
+
 static int request_found(struct kube_request *q, const struct kube_store_read *r)
 {
     bool is_confirmed = q->is_unconfirmed && r->status == 0 && r->found && !r->stale &&
@@ -338,7 +349,8 @@ static int request_found(struct kube_request *q, const struct kube_store_read *r
     q->base_revision = 0;
     buf_clear(&q->json);
     if (r->status == KVS_E_PERMISSION && r->found) {
-        return request_sealed(q);
+        return request_may_be_unsafe(q) ? request_discard_sealed(q, r->mod_revision)
+                                        : request_sealed(q);
     }
     if (r->status != 0) {
         return r->status;
@@ -416,7 +428,8 @@ static void request_confirm_told(struct kube_store_barrier *b)
 
 int request_confirm(struct kube_request *q, int outcome)
 {
-    if (!q->is_cached || outcome == KVS_E_NOMEM || (outcome > 0 && outcome != REQUEST_ANSWERED)) {
+    if (!q->is_cached || q->across.is_wanted || outcome == KVS_E_NOMEM ||
+        (outcome > 0 && outcome != REQUEST_ANSWERED)) {
         return outcome;
     }
     q->is_cached = false;

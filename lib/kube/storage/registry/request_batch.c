@@ -89,9 +89,10 @@ int request_batch(struct kube_request *q, int (*step)(struct kube_request *q))
 void request_weigh(struct kube_request *q, size_t stored_bytes)
 {
     const struct kube_custom *custom = q->route->resource->custom;
+    bool may_leave_loop = q->pacer != NULL && !q->across.is_on;
 
     q->batch.bytes = q->body.len + stored_bytes;
     q->batch.had_versions = custom != NULL && custom->has_versions;
-    q->pace.is_large = q->pacer != NULL && q->batch.bytes >= KUBE_LARGE_BYTES;
-    q->batch.is_on = q->pacer != NULL && !q->pace.is_large;
+    q->pace.is_large = may_leave_loop && q->batch.bytes >= KUBE_LARGE_BYTES;
+    q->batch.is_on = may_leave_loop && !q->pace.is_large;
 }

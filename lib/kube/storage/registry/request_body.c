@@ -431,8 +431,7 @@ int request_check_size(struct kube_request *q)
                       ? UNSTORED_YAML_BYTES_MAX
                       : UNSTORED_BYTES_MAX;
 
-    if (q->body.len > most && (r->storage == NULL || kube_request_type(q) != r ||
-                               q->route->action == KUBE_ACTION_DELETECOLLECTION)) {
+    if (q->body.len > most && (r->storage == NULL || kube_request_type(q) != r)) {
         kube_status_too_large(&q->status, most);
         return KVS_E_INVALID;
     }

@@ -391,13 +391,26 @@ static int build_changed_charge(struct kube_request *q)
 
 /* ... of a deletion */
 
+static build_step *const steps_of_unsafe[] = {request_check_unsafe, request_permit_unsafe,
+                                              request_delete_unsafely, request_make_normal,
+                                              request_write};
+
 static int build_ending(struct kube_request *q)
 {
     struct kube_delete_options options;
     int err = request_delete_options(q, &options); /* Bad ones are nobody else's business. */
 
     q->object = q->old;
-    return err != 0 ? err : request_admit_delete(q, q->object);
+    if (err != 0) {
+        return err;
+    }
+    if (request_is_unsafe(q)) {
+        q->steps = steps_of_unsafe;
+        q->step = 0;
+        return 0;
+    }
+    return q->unreadable == KVS_E_PERMISSION ? request_sealed(q)
+                                             : request_admit_delete(q, q->object);
 }
 
 static int build_ended(struct kube_request *q)
@@ -578,7 +591,7 @@ static bool request_is_unreadable(struct kube_request *q, struct kvs_view stored
 }
 
 /* Admission and the client see what is known of the object without reading it. */
-static int request_discard(struct kube_request *q)
+int request_discard(struct kube_request *q)
 {
     const struct kube_resource *r = q->route->resource;
     const struct kube_cache *cache = kube_registry_cache(q->registry, r);
@@ -613,11 +626,13 @@ int request_change(struct kube_request *q, struct kvs_view stored)
         return REQUEST_WAITING;
     }
     request_weigh(q, stored.len);
+    q->unreadable = 0;
     q->is_outdated = kube_convert_is_outdated(q->route->resource, stored);
     q->keeps_null_times = q->route->sub != KUBE_SUB_NONE && kube_null_times_occur(stored);
     outcome = request_in_version(q, stored, q->base_revision, request_build_change);
     if (outcome == KVS_E_MALFORMED && q->route->action == KUBE_ACTION_DELETE &&
         request_is_unreadable(q, stored)) {
+        q->unreadable = KVS_E_MALFORMED;
         return request_discard(q);
     }
     return outcome;

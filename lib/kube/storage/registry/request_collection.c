@@ -279,6 +279,9 @@ static void collection_read(struct kube_page *p)
 {
     struct collection *c = container_of(p, struct collection, page);
 
+    if (p->sealed.len > 0) {
+        kube_status_sealed(&c->request->status, p->sealed);
+    }
     c->items = p->items;
     c->n = p->n;
     c->revision = p->facts.revision;
@@ -292,7 +295,7 @@ static int collection_find(struct collection *c, struct kube_cache *cache)
     int err;
 
     /* Events and custom resources have their own feeds, which a refresh does not wait for. */
-    if (cache == NULL || cache->resource->custom != NULL ||
+    if (cache == NULL || cache->sealed || cache->resource->custom != NULL ||
         kube_resource_is_event(cache->resource)) {
         c->page = (struct kube_page){.cb = collection_read,
                                      .registry = q->registry,
@@ -307,6 +310,15 @@ static int collection_find(struct collection *c, struct kube_cache *cache)
     return err == 0 ? collection_select(c) : err;
 }
 
+static int collection_check_options(struct kube_request *q)
+{
+    struct kube_delete_options options;
+    int err = request_fresh(q);
+
+    err = err != 0 ? err : request_delete_options(q, &options);
+    return err == 0 && request_is_unsafe(q) ? request_check_unsafe(q) : err;
+}
+
 int request_delete_collection(struct kube_request *q)
 {
     struct kube_cache *cache = kube_registry_cache(q->registry, q->route->resource);
@@ -315,6 +327,10 @@ int request_delete_collection(struct kube_request *q)
 
     if (cache != NULL && !q->is_fresh) {
         return REQUEST_REFRESH;
+    }
+    err = request_may_be_unsafe(q) ? collection_check_options(q) : 0;
+    if (err != 0) {
+        return err;
     }
     c = kvs_calloc(1, sizeof *c);
     if (c == NULL) {

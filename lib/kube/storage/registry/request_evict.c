@@ -262,7 +262,7 @@ static int evict_delete(struct kube_request *q,
 /* Options that a deletion may have, but an eviction may not. */
 static int evict_check_options(struct kube_request *q, yyjson_mut_val *options)
 {
-    static const char unsafe[] = "ignoreStoreReadErrorWithClusterBreakingPotential";
+    static const char unsafe[] = KUBE_OPTION_UNSAFE_DELETE;
     const struct kube_path root = kube_path_root("deleteOptions");
     const struct kube_path path = kube_path_child(&root, unsafe);
     yyjson_mut_val *dry_run = kube_json_get(options, "dryRun");

@@ -68,7 +68,8 @@ struct request_manager {
 static int manager_convert(void *ctx,
                            struct kvs_view api_version,
                            yyjson_mut_val **object,
-                           const struct kube_message **ret_type)
+                           const struct kube_message **ret_type,
+                           const struct kube_structural **ret_schema)
 {
     struct kube_request *q = ctx;
     const struct kube_resource *from = q->route->resource;
@@ -85,6 +86,7 @@ static int manager_convert(void *ctx,
     if (e.failed || to == from) {
         return e.failed ? KVS_E_NOMEM : KVS_E_INVALID;
     }
+    *ret_schema = NULL;
     *ret_type = kube_kind_message(request_kind_of(to));
     err = kube_convert(q->doc, *object, from, to, q->kept);
     return err != 0 ? err : request_normalise(q, to, *object);
@@ -109,8 +111,11 @@ static int request_manager(struct kube_request *q, struct request_manager *m)
         .has_null_timestamps = kube_gates_minor(&q->registry->gates) < 34};
     if (r->custom == NULL && !request_is_action(q) && kube_resource_has_versions(r)) {
         m->manager.convert = manager_convert;
-        m->manager.ctx = q;
+    } else if (request_converts_across(q)) {
+        m->manager.convert = request_across_convert;
+        m->manager.converts_back = true;
     }
+    m->manager.ctx = q;
     if (m->manager.name.len == 0) {
         m->manager.name = kube_manager_of_agent(q->user_agent, m->agent);
     }

@@ -26,7 +26,8 @@ static const struct kube_resource delete_type = {
 
 const struct kube_resource *kube_request_type(const struct kube_request *q)
 {
-    if (q->route->action == KUBE_ACTION_DELETE) {
+    if (q->route->action == KUBE_ACTION_DELETE ||
+        q->route->action == KUBE_ACTION_DELETECOLLECTION) {
         return &delete_type;
     }
     switch ((unsigned)q->route->sub) {

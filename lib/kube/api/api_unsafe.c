@@ -1,0 +1,42 @@
+/* The deletion of an object that cannot be read needs a verb of its own, and is marked in the audit
+ * log. */
+#include "kube/api/api_unsafe.h"
+
+#include "base/view.h"
+#include "kube/api/users/decide.h"
+
+#define VERB "unsafe-delete-ignore-read-errors"
+
+static void unsafe_resume(struct api_call *c)
+{
+    int err = api_unsafe_permit(c, c->plugins.request);
+
+    if (err != KUBE_HOOK_WAITS) {
+        kube_request_go_on(c->plugins.request, err);
+    }
+}
+
+int api_unsafe_permit(struct api_call *c, struct kube_request *q)
+{
+    struct kube_access access = c->access;
+    struct api_decision decision;
+    BUF(reason);
+    int err;
+
+    q->admission.audit = VIEW_LITERAL(",\"apiserver.k8s.io/unsafe-delete-ignore-read-error\":\"\"");
+    access.verb = VIEW_LITERAL(VERB);
+    c->plugins.request = q;
+    c->go_on = unsafe_resume;
+    err = api_decide(c, &c->user, &access, &reason, &decision);
+    if (err == API_WAITS) {
+        return KUBE_HOOK_WAITS;
+    }
+    c->go_on = NULL;
+    if (err != 0 || decision.allowed) {
+        return err;
+    }
+    kube_status_forbidden(&q->status, q->route->resource, q->route->name,
+                          "not permitted to do \"" VERB "\", reason: %.*s",
+                          PRINT_VIEW(buf_view(&reason)));
+    return KVS_E_INVALID;
+}
