@@ -253,6 +253,9 @@ def case_upstream136_apply_across_versions(server):
         # A manager that moves to the other version gives up what it leaves out.
         check(apply(V2, "old", host="a"), {"host": "a", "count": 1}, {"old": ("v2", ["host"])})
         check(apply(V1, "old", replicas=7), {"replicas": 7}, {"old": ("v1", ["replicas"])})
+        # A large object is handled on another thread.
+        code, answer = apply(V2, "new", host="h" * 500000, count=8)
+        expect(code == 409 and answer["message"].endswith('conflict with "old": .spec.replicas'), answer["kind"])
         # The stored version needs the webhook only for the entry of the other one.
         hooks.status = 503
         expect(apply(V2, "new", "&force=true", count=8)[0] == 500, "an apply without the webhook")

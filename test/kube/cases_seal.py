@@ -207,10 +207,10 @@ def case_upstream136_deletes_what_it_cannot_decrypt(server):
     server.create(path, {"metadata": {"name": "readable"}, "template": template})
     expect(server.call("DELETE", f"{path}/a")[0] == 500, "without the option")
     for target, more, says in ((f"{path}/readable", {}, "is exclusively used to delete corrupt object(s)"),
-                             (path, {}, "is not allowed with DELETECOLLECTION"),
-                             (f"{path}/a", {"dryRun": ["All"]}, "cannot be set together with .dryRun"),
-                             (f"{path}/a", {"gracePeriodSeconds": 0}, "cannot be set together with .gracePeriodSeconds"),
-                             (f"{path}/a", {"preconditions": {"uid": "a"}}, "cannot be set together with .preconditions")):
+                               (path, {}, "is not allowed with DELETECOLLECTION"),
+                               (f"{path}/a", {"dryRun": ["All"]}, "cannot be set together with .dryRun"),
+                               (f"{path}/a", {"gracePeriodSeconds": 0}, "cannot be set together with .gracePeriodSeconds"),
+                               (f"{path}/a", {"preconditions": {"uid": "a"}}, "cannot be set together with .preconditions")):
         status, answer = server.call("DELETE", target, {**unsafe, **more})
         expect(status == 422 and says in answer["message"], answer)
 

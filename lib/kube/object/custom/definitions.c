@@ -607,8 +607,11 @@ struct kube_defined *kube_custom_copy(const struct kube_defined *c)
         return NULL;
     }
     v->json = json == NULL ? NULL : rcbuf_ref(json);
-    v->defined = (struct kube_defined){
-        .resource = c->resource, .custom = c->custom, .checksum = c->checksum, .scale = c->scale};
+    v->defined = (struct kube_defined){.resource = c->resource,
+                                       .custom = c->custom,
+                                       .checksum = c->checksum,
+                                       .has_webhook = c->has_webhook,
+                                       .scale = c->scale};
     v->defined.resource.custom = &v->defined.custom;
     v->defined.custom.storage = &v->defined.resource;
     return &v->defined;
