@@ -103,6 +103,10 @@ const struct field kubelet_fields[] = {
     {"mergeDefaultEvictionSettings", GUARD, BOOL, SHOWN(BOOL, merge_eviction)},
     {"enableSystemLogQuery", GUARD, BOOL, SHOWN(BOOL, log_query)},
     {"runtimeRequestTimeout", USED, TEXT, SHOWN(DURATION, runtime_request_ms)},
+    {"cpuManagerPolicyOptions", GUARD, MAP, SHOWN(PAIRS, cpu_options)},
+    {"topologyManagerPolicy", GUARD, TEXT, SHOWN(STRING, numa_policy)},
+    {"topologyManagerPolicyOptions", GUARD, MAP, SHOWN(PAIRS, numa_options)},
+    {"topologyManagerScope", GUARD, TEXT, SHOWN(STRING, numa_scope)},
     /* Supported, but not in /configz. */
     {"containerLogMonitorInterval", USED, TEXT, AT(DURATION, log_check_ms)},
     {"eventBurst", USED, INT, AT(COUNT, event_burst)},
@@ -122,8 +126,6 @@ const struct field kubelet_fields[] = {
      .choices = "Get Cache Watch"},
     {"containerLogMaxWorkers", IGNORED, INT, .values = "1"},
     {"contentType", IGNORED, TEXT, .values = "\"application/json\""},
-
-    {"cpuManagerPolicyOptions", REFUSED, MAP, .values = ""},
 
     {"enableContentionProfiling", IGNORED, BOOL, .values = "false"},
     {"enableControllerAttachDetach", IGNORED, BOOL, .values = "true"},
@@ -170,9 +172,6 @@ const struct field kubelet_fields[] = {
     {"systemCgroups", IGNORED, TEXT, .values = ""},
     {"systemReservedCgroup", REFUSED, TEXT, .values = ""},
     {"tlsCurvePreferences", REFUSED, LIST, .values = ""},
-    {"topologyManagerPolicy", REFUSED, TEXT, .values = "\"none\""},
-    {"topologyManagerPolicyOptions", REFUSED, MAP, .values = ""},
-    {"topologyManagerScope", IGNORED, TEXT, .values = "\"container\"", .choices = "container pod"},
     {"tracing", IGNORED, MAP, .values = ""},
     {"volumeStatsAggPeriod", IGNORED, TEXT, .values = ""},
     {0},

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/view.h"
 #include "config.h"
+#include "placement.h"
 #include "config_files.h"
 #include "field_flags.h"
 #include "kube/node/kubelet/node/taints.h"
@@ -91,6 +92,10 @@ void settings_init(struct kubelet_settings *s)
         .swap_behavior = "",
         .cpu_policy = "none",
         .reserved_cpus = "",
+        .cpu_options = "",
+        .numa_policy = "none",
+        .numa_scope = "container",
+        .numa_options = "",
         .cpu_reconcile_ms = CPU_RECONCILE_MS,
         .cpu_quota = true,
         .pull_policy = KUBELET_PULL_POLICY,
@@ -615,6 +620,7 @@ int settings_check(struct kubelet_settings *s, struct kvs_error *error)
 
     apply_gates(s);
     err = apply_reserved_cpus(s, &why);
+    err = err != 0 ? err : placement_read(s, &why);
     if (err == 0 && s->cgroup_driver[0] != '\0' && strcmp(s->cgroup_driver, "cgroupfs") != 0 &&
         strcmp(s->cgroup_driver, "systemd") != 0) {
         buf_printf(&why, "cgroupDriver: \"%.80s\" is neither cgroupfs nor systemd",

@@ -54,8 +54,6 @@ static const struct flag ignored[] = {
     {NULL, "streaming-connection-idle-timeout", FLAG_NO_EFFECT, NULL, "",
      "as in Kubernetes 1.32; set the container runtime's idle timeout"},
     {NULL, "system-cgroups", FLAG_NO_EFFECT, NULL, "", "other processes are not moved"},
-    {NULL, "topology-manager-scope", FLAG_NO_EFFECT, NULL, "container",
-     "there is no topology manager"},
     {NULL, "volume-stats-agg-period", FLAG_NO_EFFECT, NULL, "",
      "the kubelet decides when to measure volumes"},
 };
@@ -63,14 +61,8 @@ static const struct flag ignored[] = {
 static const struct flag refused[] = {
     {NULL, "cloud-config", FLAG_REFUSED, NULL, "", "run a cloud controller manager"},
 
-    {NULL, "cpu-manager-policy-options", FLAG_REFUSED, NULL, "",
-     "the static policy has no options"},
-
     {NULL, "memory-manager-policy", FLAG_REFUSED, NULL, "None", "there is no memory manager"},
     {NULL, "reserved-memory", FLAG_REFUSED, NULL, "", "there is no memory manager"},
-    {NULL, "topology-manager-policy", FLAG_REFUSED, NULL, "none", "there is no topology manager"},
-    {NULL, "topology-manager-policy-options", FLAG_REFUSED, NULL, "",
-     "there is no topology manager"},
     {NULL, "enable-debugging-handlers", FLAG_REFUSED_BOOL, NULL, "true",
      "logs and exec are always served; restrict nodes/proxy with RBAC"},
     {NULL, "enable-server", FLAG_REFUSED_BOOL, NULL, "true",

@@ -82,6 +82,20 @@ def case_reserved_cpus(b):
         assert b.ended(start(b, flags=[*flags, f"--reserved-cpus={cpus}"])) == 1 and says in b.logs()
 
 
+def case_placement_flags(b):
+    """The options reach the state file, and a machine with too many NUMA nodes is refused."""
+    online = "/sys/devices/system/node/online"
+    if os.cpu_count() < 2 or not os.path.exists(online):
+        raise Skip("needs two CPUs, and a kernel with NUMA")
+    flags = ["--cpu-manager-policy=static", "--reserved-cpus=0", "--cpu-manager-policy-options=strict-cpu-reservation=true",
+             "--topology-manager-policy=restricted", "--topology-manager-scope=pod"]
+    nine = seeing(b, {online: "0-8\n"})
+    assert b.ended(start(b, flags=flags, wrapper=nine)) == 1 and "at most 8 NUMA nodes" in b.logs()
+    start(b, flags=[*flags, "--topology-manager-policy-options=max-allowable-numa-nodes=9"], wrapper=nine)
+    node_of(b)
+    assert '"defaultCpuSet":"1' in pathlib.Path(f"{b.folder}/root/cpu_manager_state").read_text()
+
+
 def case_damaged_device_checkpoint(b):
     b.write("root/device-plugins/kubelet_internal_checkpoint", '{"Data":{"PodDeviceEntries":[{"PodUID":1}]}}')
     start(b)

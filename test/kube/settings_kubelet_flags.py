@@ -145,12 +145,18 @@ def case_bad_files(b):
         assert done.returncode == 2 and text in done.stderr, (text, done)
 
     head = {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"}
+    static = {"cpuManagerPolicy": "static", "reservedSystemCPUs": "0"}
     for fields, text in (({"maxPod": 1}, 'a.conf: unknown field "maxPod"'), ({"apiVersion": None}, "a.conf: apiVersion must be"),
                          ({"kind": "Pod"}, "a.conf: not a KubeletConfiguration"), ({"port": 70000}, "port: is out of range"),
                          ({"registerWithTaints": [{"key": "a,b", "effect": "NoSchedule"}]}, "a taint needs a valid key"),
                          ({"registerWithTaints": [{"key": "a", "effect": "Never"}]}, "a taint needs a valid key"),
                          ({"cpuManagerPolicy": "static"}, "static needs reservedSystemCPUs"),
                          ({"cpuManagerPolicy": "dynamic"}, "neither none nor static"),
+                         ({"cpuManagerPolicyOptions": {"full-pcpus-only": "true"}}, "needs the policy static"),
+                         ({**static, "cpuManagerPolicyOptions": {"align-by-socket": "true"}}, "unknown, or an alpha option"),
+                         ({**static, "cpuManagerPolicyOptions": {"full-pcpus-only": "yes"}}, "must be true or false"),
+                         ({"topologyManagerPolicy": "single"}, "is not one of"),
+                         ({"topologyManagerPolicyOptions": {"max-allowable-numa-nodes": "7"}}, "from 8 to 12"),
                          ({"reservedSystemCPUs": "3-1"}, "must be a list of CPUs"),
                          ({"memorySwap": {"swapBehavior": "UnlimitedSwap"}}, "neither NoSwap nor LimitedSwap")):
         b.write("drop/a.conf", {**head, **fields})

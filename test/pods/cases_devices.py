@@ -237,7 +237,7 @@ def case_devices_pass_between_kubelets(s):
 
 
 @contextlib.contextmanager
-def static_policy(s):
+def static_policy(s, **more):
     """All CPUs but one are reserved, in part, so that the DNS pod still fits. Yields the reserved ones and the other."""
     def configure(**settings):
         for node in range(s.cluster.machines):
@@ -251,12 +251,12 @@ def static_policy(s):
     s.wait(lambda: '"cpu"' not in json.dumps([pod["spec"] for pod in json.loads(s.api.must("GET", others))["items"]]),
            "the end of earlier cases' pods")
     try:
-        configure(cpuManagerPolicy="static", kubeReserved={"cpu": f"{len(online) - 2}.1"}, cpuManagerReconcilePeriod="1s")
+        configure(cpuManagerPolicy="static", kubeReserved={"cpu": f"{len(online) - 2}.1"}, cpuManagerReconcilePeriod="1s", **more)
         free, = s.wait(lambda: ask(s, "GetAllocatableResources").get("cpus"), "the CPU manager")
         yield online - {int(free)}, int(free)
     finally:
         s.kubectl("delete", "pods", "--all")
-        configure(cpuManagerPolicy=None, kubeReserved=None, cpuManagerReconcilePeriod=None)
+        configure(cpuManagerPolicy=None, kubeReserved=None, cpuManagerReconcilePeriod=None, **dict.fromkeys(more))
 
 
 def cpus(text):

@@ -54,8 +54,8 @@ kvs_tests_need(kube_proxy_conf_file DEPS kube_proxy_driver)
 
 # Parts of programs.
 kvs_tests_need(kubelet_config DEPS server_shared process_flags
-  SRCS ${server}/kubelet/config.c ${server}/kubelet/config_files.c ${server}/kubelet/field_flags.c ${server}/kubelet/settings.c
-    ${PROJECT_SOURCE_DIR}/lib/kube/node/kubelet/driver/listing.c)
+  SRCS ${server}/kubelet/config.c ${server}/kubelet/config_files.c ${server}/kubelet/field_flags.c ${server}/kubelet/placement.c
+    ${server}/kubelet/settings.c ${PROJECT_SOURCE_DIR}/lib/kube/node/kubelet/driver/listing.c)
 kvs_tests_need(server_scheduler_config SRCS ${server}/scheduler/config.c DEPS server_config kube_scheduler)
 kvs_tests_need(server_proxy_config SRCS ${server}/proxy/config.c DEPS server_config)
 kvs_tests_need(server_selection SRCS ${server}/controller-manager/selection.c DEPS server_shared kube_controllers)

@@ -73,8 +73,8 @@ TEST(files)
         /* What would not be done. */
         {HEAD "shutdownGracePeriod: 30s\nshutdownGracePeriodCriticalPods: 10s\n", ""},
         {HEAD "runOnce: true\n", "runOnce: true is not supported by this kubelet, only false"},
-        {HEAD "topologyManagerPolicy: restricted\n",
-         "topologyManagerPolicy: \"restricted\" is not supported by this kubelet, only \"none\""},
+        {HEAD "memoryManagerPolicy: Static\n",
+         "memoryManagerPolicy: \"Static\" is not supported by this kubelet, only \"None\""},
         {HEAD "readOnlyPort: 10255\n", "readOnlyPort: 10255 is not supported by this kubelet"},
         {HEAD "enableServer: false\n",
          "enableServer: false is not supported by this kubelet, only true"},
@@ -158,7 +158,9 @@ static void read_settings(const char *json, struct kubelet_settings *s)
     "c'],'userNamespaces':{'idsPerPod':131072},"                                                   \
     "'crashLoopBackOff':{'maxContainerRestartPeriod':'15s'},'imageMaximumGCAge':'2160h',"          \
     "'mergeDefaultEvictionSettings':true,'enableSystemLogQuery':false,"                            \
-    "'runtimeRequestTimeout':'16s'"
+    "'runtimeRequestTimeout':'16s','cpuManagerPolicyOptions':{'full-pcpus-only':'true'},"          \
+    "'topologyManagerPolicy':'restricted',"                                                        \
+    "'topologyManagerPolicyOptions':{'max-allowable-numa-nodes':'9'},'topologyManagerScope':'pod'"
 
 TEST(configz_shows_the_file)
 {

@@ -2,7 +2,7 @@
 #include "kube_json_text.h"
 
 #include "base/view.h"
-#include "kube/node/kubelet/resources/cpu_choice.h"
+#include "kube/node/kubelet/resources/cpu_spread.h"
 
 static void expect_cpus(const struct kubelet_cpus *set, const char *expected)
 {
@@ -67,26 +67,88 @@ static const struct {
     {1, 1, 8, 2, "0-15", 5, "0-2,8-9"},
 };
 
+/* Caches are divided like sockets. */
+static struct kubelet_cpu_machine machine_of(struct kubelet_cpu *cpus,
+                                             unsigned sockets,
+                                             unsigned nodes,
+                                             unsigned caches,
+                                             unsigned cores,
+                                             unsigned threads)
+{
+    for (unsigned cpu = 0; cpu < cores * threads; cpu++) {
+        unsigned core = cpu % cores;
+
+        cpus[cpu] = (struct kubelet_cpu){cpu, core, core * sockets / cores, core * nodes / cores,
+                                         core * caches / cores};
+    }
+    return (struct kubelet_cpu_machine){cpus, (size_t)cores * threads};
+}
+
 TEST(chooses_as_kubernetes)
 {
     for (size_t i = 0; i < ARRAY_LEN(choices); i++) {
-        struct kubelet_cpu machine[24];
+        struct kubelet_cpu cpus[24];
+        const struct kubelet_cpu_machine machine =
+            machine_of(cpus, choices[i].sockets, choices[i].numa_nodes, 1, choices[i].cores,
+                       choices[i].threads);
         struct kubelet_cpus unused;
         struct kubelet_cpus chosen;
-        unsigned cores = choices[i].cores;
-        unsigned n = cores * choices[i].threads;
 
-        for (unsigned cpu = 0; cpu < n; cpu++) {
-            unsigned core = cpu % cores;
-
-            machine[cpu] = (struct kubelet_cpu){cpu, core, core * choices[i].sockets / cores,
-                                                core * choices[i].numa_nodes / cores};
-        }
         assert_true(kubelet_cpus_parse(view_str(choices[i].unused), &unused));
-        assert_int_equal(kubelet_choose_cpus(machine, n, &unused, choices[i].count, &chosen), 0);
+        assert_int_equal(kubelet_choose_cpus(&machine, &unused, choices[i].count, false, &chosen),
+                         0);
         expect_cpus(&chosen, choices[i].chosen);
         assert_int_equal(
-            kubelet_choose_cpus(machine, n, &unused, kubelet_cpus_count(&unused) + 1, &chosen),
+            kubelet_choose_cpus(&machine, &unused, kubelet_cpus_count(&unused) + 1, false, &chosen),
             KVS_E_UNAVAILABLE);
+    }
+}
+
+/* As above. `unit` 0 stands for the option by_cache. `chosen` is what Kubernetes 1.36 chooses. */
+static const struct {
+    unsigned sockets;
+    unsigned numa_nodes;
+    unsigned cores;
+    unsigned threads;
+    unsigned caches;
+    int unit;
+    const char *unused;
+    int count;
+    const char *chosen;
+} with_options[] = {
+    {1, 1, 24, 1, 4, 0, "0-2,4,7-8,12-14,16-20,22-23", 5, "12-14,16-17"},
+    {2, 1, 24, 1, 8, 0, "0,2-5,7,9,13-16,18,21-23", 3, "3-5"},
+    {1, 2, 16, 1, 8, 0, "1,3-4,6-7,9-15", 10, "1,6-7,9-15"},
+    {2, 1, 24, 1, 8, 0, "1-16,18-23", 17, "1-14,18-20"},
+    {1, 1, 24, 1, 4, 0, "1,4-13,15,17,19-21", 4, "12-13,15,17"},
+    {1, 4, 8, 2, 4, 0, "0,2-4,7-8,10-12,15", 3, "2-3,10"},
+    {1, 4, 24, 1, 4, 1, "0-23", 9, "0-4,6-9"},
+    {1, 4, 8, 1, 4, 1, "1,3,6-7", 1, "6"},
+    {1, 4, 24, 1, 4, 1, "0-23", 8, "0-3,6-9"},
+    {2, 2, 16, 1, 4, 1, "0-2,4-13,15", 12, "0-2,4-6,8-13"},
+    {1, 4, 16, 1, 8, 1, "0-15", 13, "0-6,8-10,12-14"},
+    {1, 4, 24, 1, 8, 1, "0-23", 7, "0-3,6-8"},
+    {2, 4, 16, 1, 8, 1, "0-1,3-4,6-15", 3, "8-10"},
+    {2, 4, 16, 1, 4, 1, "0-15", 9, "0-2,4-6,8-10"},
+    {2, 4, 8, 1, 4, 1, "0-6", 3, "0,4-5"},
+};
+
+TEST(options_choose_as_kubernetes)
+{
+    for (size_t i = 0; i < ARRAY_LEN(with_options); i++) {
+        struct kubelet_cpu cpus[48];
+        const struct kubelet_cpu_machine machine =
+            machine_of(cpus, with_options[i].sockets, with_options[i].numa_nodes,
+                       with_options[i].caches, with_options[i].cores, with_options[i].threads);
+        int count = with_options[i].count;
+        int unit = with_options[i].unit;
+        struct kubelet_cpus unused;
+        struct kubelet_cpus chosen;
+
+        assert_true(kubelet_cpus_parse(view_str(with_options[i].unused), &unused));
+        assert_int_equal(unit == 0 ? kubelet_choose_cpus(&machine, &unused, count, true, &chosen)
+                                   : kubelet_spread_cpus(&machine, &unused, count, unit, &chosen),
+                         0);
+        expect_cpus(&chosen, with_options[i].chosen);
     }
 }

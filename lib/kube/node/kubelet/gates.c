@@ -11,7 +11,6 @@ static const struct {
 } fixed[] = {
     {"AllAlpha", false},
     {"ContainerCheckpoint", false},
-    {"CPUManagerPolicyOptions", false},
     {"CustomCPUCFSQuotaPeriod", true},
     {"EventedPLEG", false},
     {"GracefulNodeShutdownBasedOnPodPriority", false},

@@ -169,6 +169,68 @@ void inventory_candidates(const struct device_inventory *all,
     add_candidates(r, uses, USE_FREE, ret);
 }
 
+static unsigned nodes_of(const struct device *d)
+{
+    unsigned nodes = 0;
+
+    for (size_t i = 0; i < d->n_numa_nodes; i++) {
+        nodes |= d->numa_nodes[i] >= 0 && d->numa_nodes[i] < KUBELET_NUMA_MAX
+                     ? 1u << d->numa_nodes[i]
+                     : 0;
+    }
+    return nodes;
+}
+
+void inventory_align(const struct device_resource *r,
+                     struct device_candidates *c,
+                     unsigned nodes,
+                     int64_t count)
+{
+    size_t front = c->n_reusable;
+
+    for (size_t i = front; (int64_t)c->n >= count && i < c->n; i++) {
+        const char *id = c->ids[i];
+
+        if ((nodes_of(inventory_device(r, id)) & nodes) != 0) {
+            c->ids[i] = c->ids[front];
+            c->ids[front++] = id;
+        }
+    }
+    if (front > c->n_reusable && (int64_t)front > count) {
+        c->n = front;
+    } else {
+        c->n_reusable = front;
+    }
+}
+
+void inventory_stock(const struct device_inventory *all,
+                     const struct device_resource *r,
+                     const char *uid,
+                     const char *container,
+                     struct kubelet_numa_stock *to)
+{
+    uint8_t *uses = kvs_calloc(r->n_devices + 1, 1);
+
+    LIST_FOREACH(it, &all->grants)
+    {
+        const struct device_grant *g = list_entry(it, struct device_grant, node);
+        bool is_own = strcmp(g->uid, uid) == 0 &&
+                      (container == NULL || g->is_init || strcmp(g->container, container) == 0);
+
+        if (strcmp(g->resource, r->name) == 0) {
+            mark_used(r, g, is_own ? USE_REUSABLE : USE_TAKEN, uses);
+        }
+    }
+    for (size_t i = 0; i < r->n_devices; i++) {
+        kubelet_numa_stock_add(to, nodes_of(&r->devices[i]),
+                               uses[i] == USE_TAKEN || !r->devices[i].is_healthy
+                                   ? KUBELET_NUMA_TAKEN
+                               : uses[i] == USE_REUSABLE ? KUBELET_NUMA_OWN
+                                                         : KUBELET_NUMA_FREE);
+    }
+    kvs_free(uses);
+}
+
 void inventory_prefer(const struct device_resource *r,
                       struct device_candidates *c,
                       const char *const *ids,

@@ -4,6 +4,7 @@
 
 #include "base/list.h"
 #include "kube/node/kubelet/devices/message.h"
+#include "kube/node/kubelet/resources/numa_hints.h"
 
 struct device {
     const char *id;
@@ -75,6 +76,21 @@ void inventory_prefer(const struct device_resource *r,
                       struct device_candidates *c,
                       const char *const *ids,
                       size_t n);
+
+/* Restricts the free candidates to those on the NUMA `nodes`. If those do not suffice for `count`,
+ * they become obligatory like the reusable ones. Does nothing without nodes, or enough candidates.
+ */
+void inventory_align(const struct device_resource *r,
+                     struct device_candidates *c,
+                     unsigned nodes,
+                     int64_t count);
+
+/* Adds the resource's devices as they are for a container; for NULL, for the whole pod. */
+void inventory_stock(const struct device_inventory *all,
+                     const struct device_resource *r,
+                     const char *uid,
+                     const char *container,
+                     struct kubelet_numa_stock *to);
 
 /* A grant with room for `n_devices`, which is in no inventory yet. */
 struct device_grant *

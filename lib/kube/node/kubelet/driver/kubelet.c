@@ -19,6 +19,7 @@
 #include "kube/node/kubelet/driver/child.h"
 #include "kube/node/kubelet/driver/runtime/providers.h"
 #include "kube/node/kubelet/driver/cpus/cpus.h"
+#include "kube/node/kubelet/driver/cpus/numa.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/node/watchdog.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
@@ -203,6 +204,9 @@ int kubelet_start(struct kubelet *k, struct kvs_error *error)
 {
     int err = capacity_open(k, error);
 
+    if (err == 0) {
+        err = numa_open(k, error);
+    }
     if (err == 0) {
         err = cpus_open(k, error);
     }

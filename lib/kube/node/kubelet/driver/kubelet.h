@@ -103,6 +103,7 @@ struct pod {
     struct pod_timing timing;
     enum pod_stage stage; /* changed only by pod_stage_move */
     bool listed;          /* seen in the current list of pods */
+    const char *refusal;  /* the reason for a failed assignment of CPUs or devices; NULL: none */
     bool reporting;
     bool gone;               /* its object or manifest was deleted */
     struct static_pod *file; /* its manifest; NULL: it is from the API server */
@@ -635,7 +636,8 @@ struct kubelet {
     struct cgroups_state cgroups;
     struct shutdown_state shutdown;
     struct csi_state csi;
-    struct cpus *cpus; /* NULL: the policy is none */
+    struct cpus *cpus;                /* NULL: the policy is none */
+    struct kubelet_numa_machine numa; /* with a policy of the topology manager */
     struct devices *devices;
     struct dra *dra;
     struct measures_state measures;

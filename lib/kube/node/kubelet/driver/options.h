@@ -8,12 +8,25 @@
 #include "base/arena.h"
 #include "base/buf.h"
 #include "kube/node/kubelet/node/shutdown.h"
+#include "kube/node/kubelet/resources/numa_hints.h"
 #include "kube/node/kubelet/resources/thresholds.h"
 #include "flags/process_flags.h"
 #include "kube/object/json/json.h"
 #include "kube/object/schema/gates.h"
 
 #define KUBELET_VOLUME_PLUGIN_DIR "/usr/libexec/kubernetes/kubelet-plugins/volume/exec/"
+
+/* The options of the CPU manager, and the settings of the topology manager. */
+struct kubelet_placement {
+    bool whole_cores;
+    bool across_numa;
+    bool strict_reservation;
+    bool by_cache;
+    enum kubelet_numa_policy numa_policy;
+    bool aligns_pods; /* not each container by itself */
+    bool prefers_closest;
+    unsigned numa_nodes_max;
+};
 
 /* Settings from the KubeletConfiguration and from flags. Strings are borrowed from the arena or
  * from argv. Lists are separated by commas. */
@@ -80,6 +93,11 @@ struct kubelet_settings {
     bool limited_swap;                    /* settings_check */
     const char *cpu_policy;               /* none or static */
     const char *reserved_cpus;            /* "0,2-3"; they replace the cpu of both reservations */
+    const char *cpu_options;              /* "a=true,b=false" */
+    const char *numa_policy;
+    const char *numa_scope;
+    const char *numa_options;
+    struct kubelet_placement placement; /* these four, parsed by settings_check */
     uint32_t cpu_reconcile_ms;
     int64_t ids_per_pod;        /* in a user namespace */
     const char *pull_policy;    /* for kubelet_pull_must_verify */

@@ -11,18 +11,29 @@ struct kubelet_cpu {
     unsigned core; /* the lowest id among its threads */
     unsigned socket;
     unsigned numa;
+    unsigned cache; /* the lowest id among the CPUs that share its last-level cache */
 };
+
+struct kubelet_cpu_machine {
+    struct kubelet_cpu *cpus; /* by id */
+    size_t n;
+};
+
+unsigned kubelet_threads_per_core(const struct kubelet_cpu_machine *machine);
 
 /* The container's CPU request if that is a whole number and the pod is Guaranteed, else 0. */
 int64_t kubelet_exclusive_cpus(yyjson_mut_val *pod, yyjson_mut_val *container);
 
-/* Chooses `count` of the `unused` CPUs of the `n` in `machine`: whole sockets and NUMA nodes first,
- * then whole cores, then single threads, each from where the fewest are free. KVS_E_UNAVAILABLE:
- * too few are free. */
-KVS_MUST_USE int kubelet_choose_cpus(const struct kubelet_cpu *machine,
-                                     size_t n,
+/* The most exclusive CPUs that the pod's containers have at one time. */
+int64_t kubelet_exclusive_cpus_of_pod(yyjson_mut_val *pod);
+
+/* Chooses `count` of the `unused` CPUs: whole sockets and NUMA nodes first, then whole cores, then
+ * single threads, each from where the fewest are free. `by_cache`: before cores come whole caches,
+ * and one cache that has room for the rest. KVS_E_UNAVAILABLE: too few are free. */
+KVS_MUST_USE int kubelet_choose_cpus(const struct kubelet_cpu_machine *machine,
                                      const struct kubelet_cpus *unused,
                                      int64_t count,
+                                     bool by_cache,
                                      struct kubelet_cpus *ret);
 
 #endif

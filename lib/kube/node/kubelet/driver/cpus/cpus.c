@@ -1,5 +1,4 @@
 /* Assigns CPUs, and keeps the cpusets of running containers up to date. */
-#include <inttypes.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -44,10 +43,10 @@ void cpus_configure(const struct pod *p,
     to->cpuset_cpus = arena_strndup(arena, (const char *)text.data, text.len);
 }
 
-/* Frees the CPUs of pods that have ended. Adds those of pods that are stopping to `leaving`. */
-static void release_ended(struct cpus *m, struct kubelet_cpus *leaving)
+bool cpus_release_ended(struct cpus *m)
 {
     struct kvs_error error = {0};
+    bool is_leaving = false;
     bool changed = false;
 
     LIST_FOREACH_SAFE(it, after, &m->assignments)
@@ -56,7 +55,7 @@ static void release_ended(struct cpus *m, struct kubelet_cpus *leaving)
         enum tenure tenure = admit_tenure(m->kubelet, a->uid);
 
         if (tenure == TENURE_ENDING) {
-            kubelet_cpus_add(leaving, &a->cpus);
+            is_leaving = true;
         } else if (tenure == TENURE_ENDED) {
             cpus_forget(a);
             changed = true;
@@ -65,6 +64,7 @@ static void release_ended(struct cpus *m, struct kubelet_cpus *leaving)
     if (changed && cpus_store(m, &error) != 0) {
         failure_note(m->kubelet, "FailedSaveState", "CPU assignments", error.msg);
     }
+    return is_leaving;
 }
 
 /* --- running containers ----------------------------------------------------------------------- */
@@ -134,7 +134,7 @@ static void reconcile(struct loop_timer *t)
 
     loop_timer_start(t, m->kubelet->settings.cpu_reconcile_ms);
     m->again = false;
-    release_ended(m, &(struct kubelet_cpus){0});
+    (void)cpus_release_ended(m);
     m->previous = m->updated;
     m->updated = spare;
     buf_clear(&m->updated);
@@ -155,30 +155,15 @@ static void reconcile(struct loop_timer *t)
 
 /* --- assigning -------------------------------------------------------------------------------- */
 
-static int assign_container(struct cpus *m,
-                            const struct pod *p,
-                            const char *name,
-                            int64_t count,
-                            const struct kubelet_cpus *reusable,
-                            const struct kubelet_cpus *leaving,
-                            struct kvs_error *error)
+static int assign_container(struct pod *p, const char *name, struct kvs_error *error)
 {
-    struct kubelet_cpus unused = m->assignable;
+    struct cpus *m = p->kubelet->cpus;
     struct kubelet_cpus chosen;
     struct cpu_assignment *a;
-    int err;
+    int err = cpus_choose(p, name, &chosen, error);
 
-    LIST_FOREACH(it, &m->assignments)
-    {
-        kubelet_cpus_remove(&unused, &list_entry(it, struct cpu_assignment, node)->cpus);
-    }
-    kubelet_cpus_add(&unused, reusable);
-    err = kubelet_choose_cpus(m->machine, m->n_machine, &unused, count, &chosen);
     if (err != 0) {
-        return error_set(error, kubelet_cpus_count(leaving) > 0 ? KVS_E_BUSY : err,
-                         "not enough cpus available to satisfy request: requested=%" PRId64
-                         ", available=%u",
-                         count, kubelet_cpus_count(&unused));
+        return err;
     }
     a = cpus_remember(m, p->worker->uid, name, &chosen);
     err = cpus_store(m, error);
@@ -189,34 +174,25 @@ static int assign_container(struct cpus *m,
     return err;
 }
 
-int cpus_assign(struct pod *p, struct kvs_error *error)
+int cpus_assign(struct pod *p, size_t n_containers, struct kvs_error *error)
 {
-    struct cpus *m = p->kubelet->cpus;
     struct kubelet_containers all = kubelet_containers(pod_object(p));
-    struct kubelet_cpus reusable = {0}; /* of init containers, which will have ended */
-    struct kubelet_cpus leaving = {0};
     yyjson_mut_val *container;
+    int err = 0;
 
-    if (m == NULL || p->process != NULL) {
+    if (p->kubelet->cpus == NULL || p->process != NULL) {
         return 0;
     }
-    release_ended(m, &leaving);
-    while ((container = kubelet_containers_next(&all)) != NULL) {
+    (void)cpus_release_ended(p->kubelet->cpus);
+    while (err == 0 && n_containers-- > 0 && (container = kubelet_containers_next(&all)) != NULL) {
         const char *name = cri_text(kube_json_get_str(container, "name").data);
-        int64_t count = kubelet_exclusive_cpus(pod_object(p), container);
-        int err = count > 0 && cpus_exclusive(p, name) == NULL
-                      ? assign_container(m, p, name, count, &reusable, &leaving, error)
-                      : 0;
 
-        if (err != 0) {
-            return err;
-        }
-        if (count > 0) {
-            (kubelet_containers_at_init(&all, container) ? kubelet_cpus_add : kubelet_cpus_remove)(
-                &reusable, cpus_exclusive(p, name));
+        if (kubelet_exclusive_cpus(pod_object(p), container) > 0 &&
+            cpus_exclusive(p, name) == NULL) {
+            err = assign_container(p, name, error);
         }
     }
-    return 0;
+    return err;
 }
 
 /* --- open and close --------------------------------------------------------------------------- */
@@ -231,17 +207,20 @@ static int reserve(struct cpus *m, struct kvs_error *error)
                   : KVS_E_UNAVAILABLE;
 
     if (err == 0 && kubelet_cpus_count(&reserved) == 0) {
-        err = kubelet_choose_cpus(m->machine, m->n_machine, &m->online,
+        err = kubelet_choose_cpus(&m->machine, &m->online,
                                   kubelet_reserved_cpus(s->kube_reserved, s->system_reserved),
-                                  &reserved);
+                                  false, &reserved);
     }
     if (err == KVS_E_UNAVAILABLE) {
         return error_set(error, KVS_E_INVALID,
                          "the reserved CPUs are not among the machine's %zu online CPUs",
-                         m->n_machine);
+                         m->machine.n);
     }
     m->assignable = m->online;
     kubelet_cpus_remove(&m->assignable, &reserved);
+    if (s->placement.strict_reservation && kubelet_cpus_count(&m->assignable) == 0) {
+        return error_set(error, KVS_E_INVALID, "strict-cpu-reservation leaves no CPU for pods");
+    }
     return err;
 }
 
@@ -286,6 +265,6 @@ void cpus_close(struct kubelet *k)
     }
     buf_fini(&m->updated);
     buf_fini(&m->previous);
-    kvs_free(m->machine);
+    kvs_free(m->machine.cpus);
     kvs_free(m);
 }

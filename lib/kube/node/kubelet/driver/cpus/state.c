@@ -50,7 +50,8 @@ const struct kubelet_cpus *cpus_find(const struct cpus *m, const char *uid, cons
 
 struct kubelet_cpus cpus_shared(const struct cpus *m)
 {
-    struct kubelet_cpus shared = m->online;
+    struct kubelet_cpus shared =
+        m->kubelet->settings.placement.strict_reservation ? m->assignable : m->online;
 
     LIST_FOREACH(it, &m->assignments)
     {

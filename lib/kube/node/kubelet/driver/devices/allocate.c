@@ -11,6 +11,8 @@
 #include "base/must.h"
 #include "base/view.h"
 #include "kube/node/kubelet/containers.h"
+#include "kube/node/kubelet/driver/cpus/cpus.h"
+#include "kube/node/kubelet/driver/cpus/numa.h"
 #include "kube/node/kubelet/driver/devices/devices_int.h"
 #include "kube/object/pod/resource_claims.h"
 
@@ -204,17 +206,41 @@ static void ask_preference(struct allocation *a, const struct device_candidates 
                     preference_known, a);
 }
 
+bool device_plugin_is_awaited(const struct device_plugin *plugin)
+{
+    return !plugin->has_listed &&
+           loop_now_ms(plugin->kubelet->loop) < plugin->known_ms + REGISTRATION_MS;
+}
+
+/* Under a policy of the topology manager, containers get their CPUs and devices in turn. */
+static int align(struct allocation *a, unsigned *ret_nodes, struct kvs_error *error)
+{
+    struct pod *p = a->pod;
+    int err = p->kubelet->settings.placement.numa_policy == KUBELET_NUMA_NONE
+                  ? 0
+                  : cpus_assign(p, a->need.container + 1, error);
+
+    return err != 0
+               ? err
+               : numa_align(p, p->worker->containers[a->need.container].name, ret_nodes, error);
+}
+
 /* `preferred` NULL: the plugin has not been asked yet. The messages are Kubernetes'. */
 static void choose(struct allocation *a, const Dp__ContainerIds *preferred)
 {
     const struct device_resource *r = a->need.plugin->resource;
     bool is_leaving = devices_release_ended(a->pod->kubelet, r->name);
+    struct kvs_error error = {0};
     struct device_candidates c;
+    unsigned nodes = 0;
     ARENA(arena);
+    int err = align(a, &nodes, &error);
 
     inventory_candidates(inventory_of(a->pod), r, a->pod->worker->uid, &arena, &c);
-    if (!a->need.plugin->has_listed &&
-        loop_now_ms(a->pod->kubelet->loop) < a->need.plugin->known_ms + REGISTRATION_MS) {
+    inventory_align(r, &c, nodes, a->need.count);
+    if (err != 0) {
+        allocation_end(a, err, error.msg);
+    } else if (device_plugin_is_awaited(a->need.plugin)) {
         allocation_fail(a, KVS_E_BUSY, "waiting for the device plugin of %s", r->name);
     } else if (inventory_count_healthy(r) == 0) {
         allocation_fail(a, KVS_E_UNAVAILABLE,

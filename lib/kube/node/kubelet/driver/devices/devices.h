@@ -45,6 +45,16 @@ void devices_allocate(struct pod *p, devices_done_fn *done, void *ctx);
 /* The same, and then tells the plugins that ask for it that the container is about to start. */
 void devices_before_start(struct pod *p, int container, devices_done_fn *done, void *ctx);
 
+/* --- hints.c ---------------------------------------------------------------------------------- */
+
+/* Adds the needs of a container; for NULL, those of the pod. Sets `may_change` if a pod that is
+ * stopping has such devices. KVS_E_BUSY, with `error` set, while a plugin is awaited. */
+KVS_MUST_USE int devices_add_hints(struct pod *p,
+                                   const char *container,
+                                   struct kubelet_numa_merge *to,
+                                   bool *may_change,
+                                   struct kvs_error *error);
+
 /* --- container.c: what plugins add to a container --------------------------------------------- */
 
 /* Adds the variables that the container does not define; they are copied to the arena of `to`. */

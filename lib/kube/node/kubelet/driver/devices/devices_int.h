@@ -41,6 +41,9 @@ bool devices_release_ended(struct kubelet *k, const char *resource);
 /* False if the call came to another socket; it has then been answered. */
 bool devices_is_on(struct rpc_call *call, enum devices_socket socket);
 
+/* True while a plugin that is known from the checkpoint has time to list its devices again. */
+bool device_plugin_is_awaited(const struct device_plugin *plugin);
+
 /* --- plugin.c --------------------------------------------------------------------------------- */
 
 /* Finds or adds the resource, with its struct device_plugin. */

@@ -263,10 +263,16 @@ enum tenure admit_tenure(const struct kubelet *k, const char *uid)
 
 static void assign_failed(struct pod *p, int err, const char *why)
 {
+    const char *reason = p->refusal;
     char message[700];
 
+    p->refusal = NULL;
     if (err == KVS_E_BUSY) {
         loop_timer_start(&p->timer, ROOM_MS);
+        return;
+    }
+    if (reason != NULL) {
+        (void)admit_act(p, NULL, &(struct kubelet_verdict){.reason = reason, .message = why});
         return;
     }
     (void)snprintf(message, sizeof message, "Allocate failed due to %s, which is unexpected",
@@ -301,7 +307,7 @@ static bool assign(struct pod *p)
         devices_allocate(p, devices_allocated, p);
         return false;
     }
-    err = cpus_assign(p, &error);
+    err = cpus_assign(p, SIZE_MAX, &error);
     if (err != 0) {
         assign_failed(p, err, error.msg);
     }
@@ -313,7 +319,7 @@ static void adopt(struct pod *p)
 {
     struct kvs_error error = {0};
 
-    if (is_active(p) && cpus_assign(p, &error) != 0) {
+    if (is_active(p) && cpus_assign(p, SIZE_MAX, &error) != 0) {
         pod_event(p, KUBELET_WHOLE_POD, true, "NoExclusiveCPUs", error.msg);
     }
     pod_stage_move(&p->stage, POD_ACTIVE);
