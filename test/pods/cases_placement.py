@@ -7,6 +7,7 @@ from cases_volumes import SLEEP
 from space import Skip, alone, container, equal
 
 ONLINE = "/sys/devices/system/node/online"
+SIBLINGS = "/sys/devices/system/cpu/cpu[0-9]*/topology/thread_siblings_list"
 SHOWS = "echo $DEVICES"
 
 
@@ -24,15 +25,29 @@ def case_strictly_reserved_cpus(s):
 
 
 @contextlib.contextmanager
+def seeing(s, files, text):
+    """The last node sees `text` in the files that the pattern names."""
+    s.cluster.on_node(f"echo {text} >/run/seen && for file in {files}; do mount --bind /run/seen $file; done", NODE)
+    try:
+        yield
+    finally:
+        s.cluster.on_node(f"umount {files}", NODE)
+
+
+@alone
+def case_whole_cores(s):
+    """All CPUs appear as the threads of one core."""
+    with (seeing(s, SIBLINGS, f"0-{os.cpu_count() - 1}"),
+          static_policy(s, cpuManagerPolicyOptions={"full-pcpus-only": "true"})):
+        equal(refusal(s, "thread", container(SLEEP, resources=guaranteed(1))),
+              ("SMTAlignmentError", f"SMT Alignment Error: requested 1 cpus not multiple cpus per core = {os.cpu_count()}"))
+
+
 def two_numa_nodes(s):
     """The second one has no CPUs."""
     if not os.path.exists(ONLINE) or s.cluster.on_node(f"cat {ONLINE}", NODE).strip() != "0":
         raise Skip("needs a machine with one NUMA node")
-    s.cluster.on_node(f"echo 0-1 >/run/numa && mount --bind /run/numa {ONLINE}", NODE)
-    try:
-        yield
-    finally:
-        s.cluster.on_node(f"umount {ONLINE}", NODE)
+    return seeing(s, ONLINE, "0-1")
 
 
 @alone
