@@ -14,7 +14,7 @@
  * the License. */
 #include "kube/object/schema/schema_table.h"
 
-const char kube_table_doc_strings[620895] =
+const char kube_table_doc_strings[620961] =
     "\0"
     "AdmissionRequest describes the admission.Attributes for the admission request.\0"
     "uid is an identifier for the individual request/response. It allows us to distinguish inst"
@@ -1645,6 +1645,7 @@ const char kube_table_doc_strings[620895] =
     "lastTransitionTime is the last time the condition transitioned from one status to another\0"
     "reason is the reason for the condition's last transition.\0"
     "message is a human-readable explanation containing details about the transition\0"
+    "The generation of the autoscaler for which the condition was set.\0"
     "HorizontalPodAutoscalerList is a list of horizontal pod autoscaler objects.\0"
     "metadata is the standard list metadata.\0"
     "HorizontalPodAutoscalerSpec describes the desired functionality of the HorizontalPodAutosc"
@@ -2153,35 +2154,6 @@ const char kube_table_doc_strings[620895] =
     "n duplicate certificates, or that use PEM block headers.\n\nUsers of ClusterTrustBundles, in"
     "cluding Kubelet, are free to reorder and deduplicate certificate blocks in this file accor"
     "ding to their own logic, as well as to drop PEM block headers and inter-block data.\0"
-    "Describes a certificate signing request\0"
-    "Derived information about the request.\0"
-    "type of the condition. Known conditions include \"Approved\", \"Denied\", and \"Failed\".\0"
-    "Status of the condition, one of True, False, Unknown. Approved, Denied, and Failed conditi"
-    "ons may not be \"False\" or \"Unknown\". Defaults to \"True\". If unset, should be treated as \"T"
-    "rue\".\0"
-    "brief reason for the request state\0"
-    "human readable message with details about the request state\0"
-    "timestamp for the last update to this condition\0"
-    "Base64-encoded PKCS#10 CSR data\0"
-    "Requested signer for the request. It is a qualified name in the form: `scope-hostname.io/n"
-    "ame`. If empty, it will be defaulted:\n 1. If it's a kubelet client certificate, it is assi"
-    "gned\n    \"kubernetes.io/kube-apiserver-client-kubelet\".\n 2. If it's a kubelet serving cert"
-    "ificate, it is assigned\n    \"kubernetes.io/kubelet-serving\".\n 3. Otherwise, it is assigned"
-    " \"kubernetes.io/legacy-unknown\".\nDistribution of trust for signers happens out of band. Yo"
-    "u can select on this field using `spec.signerName`.\0"
-    "allowedUsages specifies a set of usage contexts the key will be valid for. See:\n\thttps://t"
-    "ools.ietf.org/html/rfc5280#section-4.2.1.3\n\thttps://tools.ietf.org/html/rfc5280#section-4."
-    "2.1.12\n\nValid values are:\n \"signing\",\n \"digital signature\",\n \"content commitment\",\n \"key e"
-    "ncipherment\",\n \"key agreement\",\n \"data encipherment\",\n \"cert sign\",\n \"crl sign\",\n \"enciphe"
-    "r only\",\n \"decipher only\",\n \"any\",\n \"server auth\",\n \"client auth\",\n \"code signing\",\n \"emai"
-    "l protection\",\n \"s/mime\",\n \"ipsec end system\",\n \"ipsec tunnel\",\n \"ipsec user\",\n \"timestamp"
-    "ing\",\n \"ocsp signing\",\n \"microsoft sgc\",\n \"netscape sgc\"\0"
-    "Information about the requesting user. See user.Info interface for details.\0"
-    "UID information about the requesting user. See user.Info interface for details.\0"
-    "Group information about the requesting user. See user.Info interface for details.\0"
-    "Extra information about the requesting user. See user.Info interface for details.\0"
-    "Conditions applied to the request, such as approval or denial.\0"
-    "If request was approved, the controller will place the issued certificate here.\0"
     "PodCertificateRequest encodes a pod requesting a certificate from a given signer.\n\nKubelet"
     "s use this API to implement podCertificate projected volumes\0"
     "spec contains the details about the certificate being requested.\0"
@@ -2208,26 +2180,6 @@ const char kube_table_doc_strings[620895] =
     "conds, but no shorter than 3600 seconds (1 hour).  This constraint is enforced by kube-api"
     "server. `kubernetes.io` signers will never issue certificates with a lifetime longer than "
     "24 hours.\0"
-    "The PKIX-serialized public key the signer will issue the certificate to.\n\nThe key must be "
-    "one of RSA3072, RSA4096, ECDSAP256, ECDSAP384, ECDSAP521, or ED25519. Note that this list "
-    "may be expanded in the future.\n\nSigner implementations do not need to support all key type"
-    "s supported by kube-apiserver and kubelet.  If a signer does not support the key type used"
-    " for a given PodCertificateRequest, it must deny the request by setting a status.condition"
-    "s entry with a type of \"Denied\" and a reason of \"UnsupportedKeyType\". It may also suggest "
-    "a key type that it does support in the message field.\n\nDeprecated: This field is replaced "
-    "by StubPKCS10Request. If StubPKCS10Request is set, this field must be empty.  Signer imple"
-    "mentations should extract the public key from the StubPKCS10Request field.\0"
-    "A proof that the requesting kubelet holds the private key corresponding to pkixPublicKey.\n"
-    "\nIt is contructed by signing the ASCII bytes of the pod's UID using `pkixPublicKey`.\n\nkube"
-    "-apiserver validates the proof of possession during creation of the PodCertificateRequest."
-    "\n\nIf the key is an RSA key, then the signature is over the ASCII bytes of the pod UID, usi"
-    "ng RSASSA-PSS from RFC 8017 (as implemented by the golang function crypto/rsa.SignPSS with"
-    " nil options).\n\nIf the key is an ECDSA key, then the signature is as described by [SEC 1, "
-    "Version 2.0](https://www.secg.org/sec1-v2.pdf) (as implemented by the golang library funct"
-    "ion crypto/ecdsa.SignASN1)\n\nIf the key is an ED25519 key, the the signature is as describe"
-    "d by the [ED25519 Specification](https://ed25519.cr.yp.to/) (as implemented by the golang "
-    "library crypto/ed25519.Sign).\n\nDeprecated: This field is replaced by StubPKCS10Request. If"
-    " StubPKCS10Request is set, this field must be empty.\0"
     "A PKCS#10 certificate signing request (DER-serialized) generated by Kubelet using the subj"
     "ect private key.\n\nMost signer implementations will ignore the contents of the CSR except t"
     "o extract the subject public key. The API server automatically verifies the CSR signature "
@@ -2275,6 +2227,55 @@ const char kube_table_doc_strings[620895] =
     "notAfter value in the leaf certificate in certificateChain.  This field is set via the /st"
     "atus subresource.  Once populated, it is immutable.  The signer must set this field at the"
     " same time it sets certificateChain.\0"
+    "Describes a certificate signing request\0"
+    "Derived information about the request.\0"
+    "type of the condition. Known conditions include \"Approved\", \"Denied\", and \"Failed\".\0"
+    "Status of the condition, one of True, False, Unknown. Approved, Denied, and Failed conditi"
+    "ons may not be \"False\" or \"Unknown\". Defaults to \"True\". If unset, should be treated as \"T"
+    "rue\".\0"
+    "brief reason for the request state\0"
+    "human readable message with details about the request state\0"
+    "timestamp for the last update to this condition\0"
+    "Base64-encoded PKCS#10 CSR data\0"
+    "Requested signer for the request. It is a qualified name in the form: `scope-hostname.io/n"
+    "ame`. If empty, it will be defaulted:\n 1. If it's a kubelet client certificate, it is assi"
+    "gned\n    \"kubernetes.io/kube-apiserver-client-kubelet\".\n 2. If it's a kubelet serving cert"
+    "ificate, it is assigned\n    \"kubernetes.io/kubelet-serving\".\n 3. Otherwise, it is assigned"
+    " \"kubernetes.io/legacy-unknown\".\nDistribution of trust for signers happens out of band. Yo"
+    "u can select on this field using `spec.signerName`.\0"
+    "allowedUsages specifies a set of usage contexts the key will be valid for. See:\n\thttps://t"
+    "ools.ietf.org/html/rfc5280#section-4.2.1.3\n\thttps://tools.ietf.org/html/rfc5280#section-4."
+    "2.1.12\n\nValid values are:\n \"signing\",\n \"digital signature\",\n \"content commitment\",\n \"key e"
+    "ncipherment\",\n \"key agreement\",\n \"data encipherment\",\n \"cert sign\",\n \"crl sign\",\n \"enciphe"
+    "r only\",\n \"decipher only\",\n \"any\",\n \"server auth\",\n \"client auth\",\n \"code signing\",\n \"emai"
+    "l protection\",\n \"s/mime\",\n \"ipsec end system\",\n \"ipsec tunnel\",\n \"ipsec user\",\n \"timestamp"
+    "ing\",\n \"ocsp signing\",\n \"microsoft sgc\",\n \"netscape sgc\"\0"
+    "Information about the requesting user. See user.Info interface for details.\0"
+    "UID information about the requesting user. See user.Info interface for details.\0"
+    "Group information about the requesting user. See user.Info interface for details.\0"
+    "Extra information about the requesting user. See user.Info interface for details.\0"
+    "Conditions applied to the request, such as approval or denial.\0"
+    "If request was approved, the controller will place the issued certificate here.\0"
+    "The PKIX-serialized public key the signer will issue the certificate to.\n\nThe key must be "
+    "one of RSA3072, RSA4096, ECDSAP256, ECDSAP384, ECDSAP521, or ED25519. Note that this list "
+    "may be expanded in the future.\n\nSigner implementations do not need to support all key type"
+    "s supported by kube-apiserver and kubelet.  If a signer does not support the key type used"
+    " for a given PodCertificateRequest, it must deny the request by setting a status.condition"
+    "s entry with a type of \"Denied\" and a reason of \"UnsupportedKeyType\". It may also suggest "
+    "a key type that it does support in the message field.\n\nDeprecated: This field is replaced "
+    "by StubPKCS10Request. If StubPKCS10Request is set, this field must be empty.  Signer imple"
+    "mentations should extract the public key from the StubPKCS10Request field.\0"
+    "A proof that the requesting kubelet holds the private key corresponding to pkixPublicKey.\n"
+    "\nIt is contructed by signing the ASCII bytes of the pod's UID using `pkixPublicKey`.\n\nkube"
+    "-apiserver validates the proof of possession during creation of the PodCertificateRequest."
+    "\n\nIf the key is an RSA key, then the signature is over the ASCII bytes of the pod UID, usi"
+    "ng RSASSA-PSS from RFC 8017 (as implemented by the golang function crypto/rsa.SignPSS with"
+    " nil options).\n\nIf the key is an ECDSA key, then the signature is as described by [SEC 1, "
+    "Version 2.0](https://www.secg.org/sec1-v2.pdf) (as implemented by the golang library funct"
+    "ion crypto/ecdsa.SignASN1)\n\nIf the key is an ED25519 key, the the signature is as describe"
+    "d by the [ED25519 Specification](https://ed25519.cr.yp.to/) (as implemented by the golang "
+    "library crypto/ed25519.Sign).\n\nDeprecated: This field is replaced by StubPKCS10Request. If"
+    " StubPKCS10Request is set, this field must be empty.\0"
     "Lease defines a lease concept.\0"
     "spec contains the specification of the Lease. More info: https://git.k8s.io/community/cont"
     "ributors/devel/sig-architecture/api-conventions.md#spec-and-status\0"
@@ -6715,6 +6716,41 @@ const char kube_table_doc_strings[620895] =
     "anging the key and/or value while keeping the effect unchanged is possible and does not up"
     "date the time stamp because the eviction which uses it is either already started (NoExecut"
     "e) or not started yet (NoEffect, NoSchedule).\0"
+    "DeviceTaintRule adds one taint to all devices which match the selector. This has the same "
+    "effect as if the taint was specified directly in the ResourceSlice by the DRA driver.\0"
+    "Spec specifies the selector and one taint.\n\nChanging the spec automatically increments the"
+    " metadata.generation number.\0"
+    "Status provides information about what was requested in the spec.\0"
+    "DeviceTaintRuleList is a collection of DeviceTaintRules.\0"
+    "Items is the list of DeviceTaintRules.\0"
+    "DeviceTaintRuleSpec specifies the selector and one taint.\0"
+    "DeviceSelector defines which device(s) the taint is applied to. All selector criteria must"
+    " be satisfied for a device to match. The empty selector matches all devices. Without a sel"
+    "ector, no devices are matches.\0"
+    "The taint that gets applied to matching devices.\0"
+    "DeviceTaintRuleStatus provides information about an on-going pod eviction.\0"
+    "Conditions provide information about the state of the DeviceTaintRule and the cluster at s"
+    "ome point in time, in a machine-readable and human-readable format.\n\nThe following conditi"
+    "on is currently defined as part of this API, more may get added: - Type: EvictionInProgres"
+    "s - Status: True if there are currently pods which need to be evicted, False otherwise\n  ("
+    "includes the effects which don't cause eviction).\n- Reason: not specified, may change - Me"
+    "ssage: includes information about number of pending pods and already evicted pods\n  in a h"
+    "uman-readable format, updated periodically, may change\n\nFor `effect: None`, the condition "
+    "above gets set once for each change to the spec, with the message containing information a"
+    "bout what would happen if the effect was `NoExecute`. This feedback can be used to decide "
+    "whether changing the effect to `NoExecute` will work as intended. It only gets set once to"
+    " avoid having to constantly update the status.\n\nMust have 8 or fewer entries.\0"
+    "DeviceTaintSelector defines which device(s) a DeviceTaintRule applies to. The empty select"
+    "or matches all devices. Without a selector, no devices are matched.\0"
+    "If driver is set, only devices from that driver are selected. This fields corresponds to s"
+    "lice.spec.driver.\0"
+    "If pool is set, only devices in that pool are selected.\n\nAlso setting the driver name may "
+    "be useful to avoid ambiguity when different drivers use the same pool name, but this is no"
+    "t required because selecting pools from different drivers may also be useful, for example "
+    "when drivers with node-local devices use the node name as their pool name.\0"
+    "If device is set, only devices with that name are selected. This field corresponds to slic"
+    "e.spec.devices[].name.\n\nSetting also driver and pool may be required to avoid ambiguity, b"
+    "ut is not required.\0"
     "The ResourceClaim this DeviceToleration is attached to tolerates any taint that matches th"
     "e triple <key,value,effect> using the matching operator <operator>.\0"
     "Key is the taint key that the toleration applies to. Empty means match all taint keys. If "
@@ -6915,41 +6951,6 @@ const char kube_table_doc_strings[620895] =
     "ters available.\n\nThe names of the counter sets must be unique in the ResourcePool.\n\nOnly o"
     "ne of Devices and SharedCounters can be set in a ResourceSlice.\n\nThe maximum number of cou"
     "nter sets is 8.\0"
-    "DeviceTaintRule adds one taint to all devices which match the selector. This has the same "
-    "effect as if the taint was specified directly in the ResourceSlice by the DRA driver.\0"
-    "Spec specifies the selector and one taint.\n\nChanging the spec automatically increments the"
-    " metadata.generation number.\0"
-    "Status provides information about what was requested in the spec.\0"
-    "DeviceTaintRuleList is a collection of DeviceTaintRules.\0"
-    "Items is the list of DeviceTaintRules.\0"
-    "DeviceTaintRuleSpec specifies the selector and one taint.\0"
-    "DeviceSelector defines which device(s) the taint is applied to. All selector criteria must"
-    " be satisfied for a device to match. The empty selector matches all devices. Without a sel"
-    "ector, no devices are matches.\0"
-    "The taint that gets applied to matching devices.\0"
-    "DeviceTaintRuleStatus provides information about an on-going pod eviction.\0"
-    "Conditions provide information about the state of the DeviceTaintRule and the cluster at s"
-    "ome point in time, in a machine-readable and human-readable format.\n\nThe following conditi"
-    "on is currently defined as part of this API, more may get added: - Type: EvictionInProgres"
-    "s - Status: True if there are currently pods which need to be evicted, False otherwise\n  ("
-    "includes the effects which don't cause eviction).\n- Reason: not specified, may change - Me"
-    "ssage: includes information about number of pending pods and already evicted pods\n  in a h"
-    "uman-readable format, updated periodically, may change\n\nFor `effect: None`, the condition "
-    "above gets set once for each change to the spec, with the message containing information a"
-    "bout what would happen if the effect was `NoExecute`. This feedback can be used to decide "
-    "whether changing the effect to `NoExecute` will work as intended. It only gets set once to"
-    " avoid having to constantly update the status.\n\nMust have 8 or fewer entries.\0"
-    "DeviceTaintSelector defines which device(s) a DeviceTaintRule applies to. The empty select"
-    "or matches all devices. Without a selector, no devices are matched.\0"
-    "If driver is set, only devices from that driver are selected. This fields corresponds to s"
-    "lice.spec.driver.\0"
-    "If pool is set, only devices in that pool are selected.\n\nAlso setting the driver name may "
-    "be useful to avoid ambiguity when different drivers use the same pool name, but this is no"
-    "t required because selecting pools from different drivers may also be useful, for example "
-    "when drivers with node-local devices use the node name as their pool name.\0"
-    "If device is set, only devices with that name are selected. This field corresponds to slic"
-    "e.spec.devices[].name.\n\nSetting also driver and pool may be required to avoid ambiguity, b"
-    "ut is not required.\0"
     "PoolStatus contains status information for a single resource pool.\0"
     "Driver is the DRA driver name for this pool. Must be a DNS subdomain (e.g., \"gpu.example.c"
     "om\").\0"
@@ -8287,7 +8288,7 @@ const char kube_table_doc_strings[620895] =
     "PodMetricsList is a list of PodMetrics.\0"
     "List of pod metrics.";
 
-const uint32_t kube_table_message_docs[1158] = {
+const uint32_t kube_table_message_docs[1179] = {
     1, 3938, 5213, 1, 3938, 5213, 6106, 8416, 9954, 10431, 13710, 15251, 18654, 19001, 19803,
     20053, 21635, 21736, 25561, 32208, 32413, 32527, 33141, 33406, 33611, 35610, 36908, 37388,
     37780, 37952, 38358, 39181, 39265, 42803, 42873, 46175, 46555, 47806, 47944, 48064, 53035,
@@ -8309,90 +8310,92 @@ const uint32_t kube_table_message_docs[1158] = {
     112221, 112557, 112847, 113641, 113765, 113846, 114360, 115082, 102042, 109068, 109693,
     109884, 110238, 111385, 112221, 112557, 112847, 113641, 113765, 113846, 114360, 115082,
     116412, 116822, 117208, 117307, 118180, 95171, 119009, 95797, 119552, 120194, 116412,
-    120631, 120897, 121008, 121402, 123504, 124032, 124621, 125049, 125165, 126324, 127033,
-    127409, 128998, 129591, 130165, 130574, 130796, 131023, 131253, 131408, 131867, 132217,
-    132605, 132678, 134519, 134761, 135106, 135410, 135470, 142756, 146769, 147183, 147588,
-    149382, 149780, 150901, 151461, 152941, 132217, 132605, 132678, 134519, 146769, 153404,
-    154495, 155784, 155926, 160289, 102042, 161869, 162839, 162997, 164453, 0, 0, 155926, 0,
-    161869, 162839, 162997, 102042, 166539, 166829, 166959, 171592, 173991, 174179, 174252,
-    175282, 175453, 175500, 173991, 175282, 175453, 175500, 174179, 174252, 177682, 178879,
-    179226, 179743, 179899, 180654, 180654, 181206, 181360, 183514, 184483, 184584, 184584,
-    185773, 185773, 187154, 187425, 188419, 188795, 188955, 189118, 190033, 190304, 190412,
-    190513, 191346, 192260, 193054, 201083, 201425, 201628, 202269, 202548, 202812, 203338,
-    203609, 203716, 204155, 204317, 207225, 207481, 207584, 207780, 208744, 209455, 210260,
-    210698, 211931, 212821, 213930, 214033, 214283, 215026, 215688, 216903, 219701, 220803,
-    222165, 222211, 222429, 222564, 223010, 223725, 224586, 225427, 225999, 226406, 227717,
-    228061, 228772, 228772, 229651, 230107, 230317, 230500, 230603, 231009, 232462, 232843,
-    233935, 234195, 234849, 236408, 236924, 237149, 237825, 238000, 238143, 238483, 238567,
-    239507, 239708, 240107, 240534, 241364, 241892, 242288, 242527, 242707, 242938, 243217,
-    243650, 243787, 244786, 245203, 245333, 245532, 248292, 248403, 248714, 248808, 248937,
-    249078, 249359, 249609, 250230, 250506, 251404, 253262, 253351, 254341, 254541, 255897,
-    256480, 256923, 257934, 258144, 262181, 266336, 266812, 267370, 267541, 272362, 274757,
-    275366, 275488, 275991, 277159, 279773, 280978, 281657, 284492, 284973, 285613, 285765,
-    286318, 286774, 286874, 287010, 289285, 289691, 290064, 290190, 290333, 292587, 293430,
-    293577, 293930, 299912, 313270, 320049, 320139, 320384, 320449, 320531, 321115, 321403,
-    321730, 323434, 323646, 324215, 324976, 324976, 326337, 326520, 327345, 327486, 327680,
-    328724, 329452, 329833, 330083, 331032, 331399, 331564, 332172, 332454, 333237, 334069,
-    334370, 335352, 335639, 335815, 336344, 337011, 338058, 338314, 338542, 338677, 339499,
-    339747, 341144, 344642, 344741, 345306, 346758, 346933, 347900, 347955, 349558, 349927,
-    361980, 362142, 362289, 362372, 362372, 363103, 363200, 363447, 363837, 365111, 365342,
-    365668, 371112, 371523, 372001, 372455, 372675, 374466, 374968, 375122, 377801, 377886,
-    383439, 383654, 384119, 384398, 385361, 386998, 387838, 388190, 389002, 390491, 390583,
-    390698, 385361, 386998, 387838, 388190, 393454, 390491, 390583, 390698, 394317, 396678,
-    396716, 394317, 396678, 222211, 397609, 70251, 70587, 70656, 71782, 398627, 92553, 73670,
-    73818, 92776, 73917, 75234, 76602, 399976, 401367, 401712, 402320, 403024, 403358, 403428,
-    239507, 403782, 403987, 405927, 406544, 407943, 408063, 408713, 408948, 410013, 411005,
-    411203, 412188, 412923, 415158, 77633, 77810, 78089, 78849, 94444, 79822, 81944, 418308,
-    418353, 418401, 418455, 419807, 419987, 420707, 421152, 421380, 422448, 422571, 422836,
-    423298, 425686, 426515, 427535, 427967, 428044, 428165, 428354, 429354, 429498, 430748,
-    432559, 432818, 433187, 418455, 419807, 419987, 420707, 421152, 421380, 422448, 422571,
-    422836, 423298, 425686, 426515, 427535, 427967, 428044, 428165, 428354, 429354, 429498,
-    430748, 432559, 432818, 433187, 418455, 419807, 419987, 420707, 421152, 421380, 422448,
-    422571, 422836, 423298, 425686, 426515, 427535, 427967, 428044, 428165, 428354, 429354,
-    429498, 430748, 432559, 432818, 433187, 418455, 419807, 419987, 420707, 421152, 421380,
-    422448, 422571, 422836, 423298, 425686, 426515, 427535, 427967, 428044, 428165, 428354,
-    429354, 429498, 430748, 432559, 432818, 433187, 434742, 434941, 435095, 435554, 399976,
-    401367, 437404, 438157, 438235, 438404, 438923, 403024, 439815, 440345, 440434, 441143,
-    403358, 403428, 442008, 403782, 403987, 405927, 443959, 406544, 407943, 445747, 446403,
-    446559, 447524, 448495, 448549, 449561, 450276, 452575, 452849, 453115, 453603, 453694,
-    453996, 399976, 401367, 437404, 438157, 438235, 438923, 403024, 439815, 440345, 440434,
-    441143, 403358, 403428, 239507, 403782, 403987, 405927, 406544, 457654, 408063, 452575,
-    453115, 453603, 453694, 453996, 458045, 458207, 459641, 459693, 458045, 460277, 459641,
-    460912, 459693, 458045, 460277, 459641, 459693, 462551, 462844, 463073, 463178, 465161,
-    462551, 462844, 463073, 463178, 465161, 467697, 467973, 468388, 468773, 468874, 468954,
-    470100, 470251, 470756, 470836, 470895, 471015, 467697, 471790, 472040, 472458, 472642,
-    468954, 472805, 473016, 473609, 473774, 470895, 471015, 467697, 471790, 472040, 474113,
-    472642, 468954, 472805, 473016, 473609, 474500, 470895, 471015, 474644, 476033, 476517,
-    479400, 480685, 481886, 483290, 483410, 483959, 488111, 488667, 489134, 490011, 490764,
-    491199, 491614, 492195, 492244, 492350, 493406, 493633, 495847, 496134, 497661, 499804,
-    499906, 503340, 504518, 505868, 507755, 508603, 510917, 511717, 512212, 512738, 512821,
-    512955, 514246, 514499, 514608, 515050, 516228, 517731, 517830, 503340, 520047, 520408,
-    520504, 520822, 521875, 522686, 524470, 525011, 525137, 525841, 474644, 476033, 526663,
-    476517, 479400, 480685, 481886, 483290, 483410, 483959, 488111, 488667, 489134, 490011,
-    490764, 491199, 527139, 492195, 492244, 492350, 493406, 493633, 495847, 528260, 497661,
-    499804, 533220, 503340, 504518, 507755, 508603, 510917, 534046, 512212, 512738, 512821,
-    512955, 534463, 514499, 514608, 515050, 534616, 517731, 517830, 474644, 476033, 476517,
-    479400, 480685, 481886, 483290, 483410, 483959, 488111, 488667, 489134, 490011, 490764,
-    491199, 527139, 492195, 492244, 492350, 493406, 493633, 495847, 496134, 497661, 499804,
-    499906, 503340, 520047, 520408, 520504, 520822, 521875, 504518, 505868, 507755, 508603,
-    510917, 534046, 512212, 512738, 512821, 512955, 534463, 514499, 514608, 515050, 534616,
-    517731, 517830, 536550, 537489, 537708, 537801, 538036, 538389, 538473, 539948, 540592,
-    540839, 541155, 543650, 544565, 546092, 546330, 546700, 547164, 547494, 547578, 547809,
-    548226, 537489, 548452, 549299, 549382, 558035, 558739, 560303, 560380, 560612, 563744,
-    563863, 565177, 565266, 565607, 566024, 566129, 566803, 567124, 568003, 569102, 569230,
-    569700, 560612, 563744, 565607, 566024, 566129, 566803, 567124, 568003, 569102, 569230,
-    571377, 549299, 549382, 575193, 558739, 560303, 560380, 560612, 563744, 563863, 565177,
-    565266, 565607, 566024, 566129, 566803, 567124, 568003, 569102, 569230, 569700, 576882,
-    577032, 577152, 577305, 577646, 577868, 578015, 578186, 578448, 578520, 578904, 579396,
-    579639, 579993, 580192, 580241, 580413, 580473, 580506, 580890, 580974, 581080, 581461,
-    581660, 581802, 582692, 582805, 584371, 584678, 584870, 585959, 587444, 589408, 589928,
-    590205, 590382, 590706, 590889, 591080, 591627, 238483, 592151, 594477, 601165, 602728,
-    609501, 610464, 610655, 610782, 611454, 611608, 611981, 612296, 613014, 613770, 615120,
-    615470, 616484, 616893, 618009, 618464, 618591, 618638, 618939, 619024, 619183, 619347,
-    619434, 620128, 580974, 620304, 620475, 620651, 620715, 620834,
+    120631, 120897, 121008, 121402, 123504, 124032, 124621, 125115, 125231, 126390, 127099,
+    127475, 129064, 129657, 130231, 130640, 130862, 131089, 131319, 131474, 131933, 132283,
+    132671, 132744, 134585, 134827, 135172, 135476, 135536, 142822, 146835, 147249, 147654,
+    149448, 149846, 150967, 151527, 153007, 132283, 132671, 132744, 134585, 146835, 153470,
+    154561, 155850, 155992, 160355, 161935, 162905, 163063, 102042, 164519, 164809, 164939,
+    167824, 161935, 162905, 163063, 170223, 0, 0, 155992, 0, 161935, 162905, 163063, 102042,
+    164519, 164809, 164939, 167824, 174057, 174245, 174318, 175348, 175519, 175566, 174057,
+    175348, 175519, 175566, 174245, 174318, 177748, 178945, 179292, 179809, 179965, 180720,
+    180720, 181272, 181426, 183580, 184549, 184650, 184650, 185839, 185839, 187220, 187491,
+    188485, 188861, 189021, 189184, 190099, 190370, 190478, 190579, 191412, 192326, 193120,
+    201149, 201491, 201694, 202335, 202614, 202878, 203404, 203675, 203782, 204221, 204383,
+    207291, 207547, 207650, 207846, 208810, 209521, 210326, 210764, 211997, 212887, 213996,
+    214099, 214349, 215092, 215754, 216969, 219767, 220869, 222231, 222277, 222495, 222630,
+    223076, 223791, 224652, 225493, 226065, 226472, 227783, 228127, 228838, 228838, 229717,
+    230173, 230383, 230566, 230669, 231075, 232528, 232909, 234001, 234261, 234915, 236474,
+    236990, 237215, 237891, 238066, 238209, 238549, 238633, 239573, 239774, 240173, 240600,
+    241430, 241958, 242354, 242593, 242773, 243004, 243283, 243716, 243853, 244852, 245269,
+    245399, 245598, 248358, 248469, 248780, 248874, 249003, 249144, 249425, 249675, 250296,
+    250572, 251470, 253328, 253417, 254407, 254607, 255963, 256546, 256989, 258000, 258210,
+    262247, 266402, 266878, 267436, 267607, 272428, 274823, 275432, 275554, 276057, 277225,
+    279839, 281044, 281723, 284558, 285039, 285679, 285831, 286384, 286840, 286940, 287076,
+    289351, 289757, 290130, 290256, 290399, 292653, 293496, 293643, 293996, 299978, 313336,
+    320115, 320205, 320450, 320515, 320597, 321181, 321469, 321796, 323500, 323712, 324281,
+    325042, 325042, 326403, 326586, 327411, 327552, 327746, 328790, 329518, 329899, 330149,
+    331098, 331465, 331630, 332238, 332520, 333303, 334135, 334436, 335418, 335705, 335881,
+    336410, 337077, 338124, 338380, 338608, 338743, 339565, 339813, 341210, 344708, 344807,
+    345372, 346824, 346999, 347966, 348021, 349624, 349993, 362046, 362208, 362355, 362438,
+    362438, 363169, 363266, 363513, 363903, 365177, 365408, 365734, 371178, 371589, 372067,
+    372521, 372741, 374532, 375034, 375188, 377867, 377952, 383505, 383720, 384185, 384464,
+    385427, 387064, 387904, 388256, 389068, 390557, 390649, 390764, 385427, 387064, 387904,
+    388256, 393520, 390557, 390649, 390764, 394383, 396744, 396782, 394383, 396744, 222277,
+    397675, 70251, 70587, 70656, 71782, 398693, 92553, 73670, 73818, 92776, 73917, 75234, 76602,
+    400042, 401433, 401778, 402386, 403090, 403424, 403494, 239573, 403848, 404053, 405993,
+    406610, 408009, 408129, 408779, 409014, 410079, 411071, 411269, 412254, 412989, 415224,
+    77633, 77810, 78089, 78849, 94444, 79822, 81944, 418374, 418419, 418467, 418521, 419873,
+    420053, 420773, 421218, 421446, 422514, 422637, 422902, 423364, 425752, 426581, 427601,
+    428033, 428110, 428231, 428420, 429420, 429564, 430814, 432625, 432884, 433253, 418521,
+    419873, 420053, 420773, 421218, 421446, 422514, 422637, 422902, 423364, 425752, 426581,
+    427601, 428033, 428110, 428231, 428420, 429420, 429564, 430814, 432625, 432884, 433253,
+    418521, 419873, 420053, 420773, 421218, 421446, 422514, 422637, 422902, 423364, 425752,
+    426581, 427601, 428033, 428110, 428231, 428420, 429420, 429564, 430814, 432625, 432884,
+    433253, 418521, 419873, 420053, 420773, 421218, 421446, 422514, 422637, 422902, 423364,
+    425752, 426581, 427601, 428033, 428110, 428231, 428420, 429420, 429564, 430814, 432625,
+    432884, 433253, 434808, 435007, 435161, 435620, 400042, 401433, 437470, 438223, 438301,
+    438470, 438989, 403090, 439881, 440411, 440500, 441209, 403424, 403494, 442074, 403848,
+    404053, 405993, 444025, 406610, 408009, 445813, 446469, 446625, 447590, 448561, 448615,
+    449627, 450342, 452641, 452915, 453181, 453669, 453760, 454062, 400042, 401433, 437470,
+    438223, 438301, 438989, 403090, 439881, 440411, 440500, 441209, 403424, 403494, 239573,
+    403848, 404053, 405993, 406610, 457720, 408129, 452641, 453181, 453669, 453760, 454062,
+    458111, 458273, 459707, 459759, 458111, 460343, 459707, 460978, 459759, 458111, 460343,
+    459707, 459759, 462617, 462910, 463139, 463244, 465227, 462617, 462910, 463139, 463244,
+    465227, 467763, 468039, 468454, 468839, 468940, 469020, 470166, 470317, 470822, 470902,
+    470961, 471081, 467763, 471856, 472106, 472524, 472708, 469020, 472871, 473082, 473675,
+    473840, 470961, 471081, 467763, 471856, 472106, 474179, 472708, 469020, 472871, 473082,
+    473675, 474566, 470961, 471081, 474710, 476099, 476583, 479466, 480751, 481952, 483356,
+    483476, 484025, 488177, 488733, 489200, 490077, 490830, 491265, 491680, 492261, 492310,
+    492416, 493472, 493699, 495913, 496200, 497727, 499870, 499972, 503406, 504584, 504945,
+    505041, 505359, 506412, 507223, 508573, 510460, 511308, 513622, 514422, 514917, 515443,
+    515526, 515660, 516951, 517204, 517313, 517755, 518933, 520436, 520535, 503406, 504584,
+    504945, 505041, 505359, 506412, 522752, 524536, 525077, 525203, 525907, 474710, 476099,
+    526729, 476583, 479466, 480751, 481952, 483356, 483476, 484025, 488177, 488733, 489200,
+    490077, 490830, 491265, 527205, 492261, 492310, 492416, 493472, 493699, 495913, 528326,
+    497727, 499870, 533286, 503406, 507223, 510460, 511308, 513622, 534112, 514917, 515443,
+    515526, 515660, 534529, 517204, 517313, 517755, 534682, 520436, 520535, 474710, 476099,
+    476583, 479466, 480751, 481952, 483356, 483476, 484025, 488177, 488733, 489200, 490077,
+    490830, 491265, 527205, 492261, 492310, 492416, 493472, 493699, 495913, 496200, 497727,
+    499870, 499972, 503406, 504584, 504945, 505041, 505359, 506412, 507223, 508573, 510460,
+    511308, 513622, 534112, 514917, 515443, 515526, 515660, 534529, 517204, 517313, 517755,
+    534682, 520436, 520535, 536616, 537555, 537774, 537867, 538102, 538455, 538539, 540014,
+    540658, 540905, 541221, 543716, 544631, 546158, 546396, 546766, 547230, 547560, 547644,
+    547875, 548292, 537555, 548518, 549365, 549448, 558101, 558805, 560369, 560446, 560678,
+    563810, 563929, 565243, 565332, 565673, 566090, 566195, 566869, 567190, 568069, 569168,
+    569296, 569766, 560678, 563810, 565673, 566090, 566195, 566869, 567190, 568069, 569168,
+    569296, 571443, 549365, 549448, 575259, 558805, 560369, 560446, 560678, 563810, 563929,
+    565243, 565332, 565673, 566090, 566195, 566869, 567190, 568069, 569168, 569296, 569766,
+    576948, 577098, 577218, 577371, 576948, 577098, 577218, 577371, 577712, 577934, 578081,
+    578252, 578514, 578586, 578970, 579462, 579705, 580059, 580258, 580307, 580479, 580539,
+    580572, 580956, 581040, 581146, 581527, 581726, 581868, 582758, 582871, 584437, 584744,
+    584936, 586025, 587510, 589474, 589994, 590271, 590448, 590772, 590955, 591146, 591693,
+    238549, 592217, 594543, 601231, 602794, 609567, 610530, 610721, 610848, 611520, 611674,
+    612047, 612362, 613080, 613836, 615186, 615536, 616550, 616959, 618075, 618530, 618657,
+    618704, 619005, 619090, 619249, 619413, 619500, 620194, 581040, 620370, 620541, 620717,
+    620781, 620900, 620370, 620541, 620717, 620781, 620900,
 };
 
-const uint32_t kube_table_field_docs[4663] = {
+const uint32_t kube_table_field_docs[4747] = {
     80, 516, 621, 701, 791, 1642, 2491, 2809, 3026, 3091, 3251, 3301, 3349, 3430, 3536, 3989,
     4113, 4183, 4332, 4422, 4491, 4910, 5277, 5568, 5858, 5918, 80, 516, 621, 701, 791, 1642,
     2491, 2809, 3026, 3091, 3251, 3301, 3349, 3430, 3536, 5980, 4113, 4183, 4332, 4422, 4491,
@@ -8479,305 +8482,312 @@ const uint32_t kube_table_field_docs[4663] = {
     118638, 5277, 5568, 95222, 95353, 118843, 119068, 119135, 119209, 120020, 120066, 120121,
     120020, 120575, 120121, 116511, 116652, 116776, 120840, 120066, 120840, 120575, 121096,
     121140, 121239, 122090, 122498, 122602, 122884, 5277, 5568, 123711, 123857, 117152, 124186,
-    124395, 124723, 124760, 124821, 124911, 124969, 5277, 5568, 125125, 117251, 125261, 117525,
-    125428, 125560, 126115, 118226, 126415, 126576, 126690, 126814, 126892, 127104, 127141,
-    127534, 127703, 127820, 128023, 128350, 128708, 129061, 127703, 127820, 128023, 129232,
-    128708, 129689, 129768, 129825, 129928, 130220, 130278, 130382, 130712, 120066, 120840,
-    120840, 120575, 130939, 120840, 120066, 120840, 120575, 120020, 120066, 120020, 120575,
-    5277, 5568, 69323, 132276, 132464, 5277, 5568, 67812, 132647, 132768, 132837, 133674,
-    133824, 134122, 134256, 134321, 134422, 134577, 134623, 134694, 5277, 5568, 69323, 134811,
-    134970, 135153, 70354, 135196, 135233, 135293, 135345, 5277, 5568, 67812, 135443, 135526,
-    135911, 136339, 136650, 137072, 137450, 137667, 138006, 138549, 138753, 139417, 139651,
-    140130, 141152, 141662, 142169, 142805, 143611, 144034, 144404, 144537, 144715, 144797,
-    145043, 145485, 146061, 146659, 146851, 147022, 147254, 148029, 148247, 149018, 149484,
-    149618, 149951, 150608, 150664, 151003, 151618, 152331, 153056, 153096, 5277, 5568, 69323,
-    132276, 132464, 5277, 5568, 67812, 132647, 132768, 132837, 133674, 133824, 134122, 134256,
-    153130, 153269, 134577, 134623, 134694, 146851, 147022, 5277, 5568, 0, 154089, 154324,
-    154590, 155232, 155359, 155413, 155492, 155556, 5277, 5568, 0, 155867, 155990, 156163,
-    158071, 159037, 159732, 159870, 160002, 160146, 160432, 160524, 0, 5277, 5568, 162747,
-    162786, 5277, 5568, 162908, 162945, 163059, 163829, 5277, 5568, 0, 154089, 164493, 164532,
-    164616, 164802, 164837, 164897, 155556, 5277, 5568, 0, 0, 164945, 164977, 158071, 165479,
-    166076, 166152, 166232, 166314, 166396, 166459, 5277, 5568, 162747, 162786, 5277, 5568,
-    162908, 162945, 163059, 163829, 0, 5277, 5568, 162747, 166690, 166755, 5277, 5568, 162908,
-    166904, 167062, 167424, 167499, 167572, 167649, 167724, 167781, 167836, 168386, 169181,
-    170134, 171063, 171714, 172030, 173032, 173346, 173684, 5277, 5568, 69659, 174022, 5277,
-    5568, 67812, 174217, 174293, 174489, 174648, 174707, 174790, 174864, 175123, 5277, 5568,
-    69659, 174022, 5277, 5568, 67812, 174217, 175550, 175650, 175911, 176323, 176435, 176656,
-    5277, 5568, 69659, 174022, 5277, 5568, 69659, 174022, 5277, 5568, 67812, 174217, 177025,
-    175650, 175911, 176323, 176435, 176656, 5277, 5568, 67812, 174217, 174293, 177242, 174648,
-    174707, 174790, 177396, 177575, 177972, 178138, 178452, 178726, 178929, 178983, 179100,
-    179290, 179520, 179796, 179824, 179984, 180042, 180094, 180161, 180339, 180443, 180742,
-    180824, 180858, 180962, 181089, 181172, 180858, 5277, 5568, 69323, 181296, 181428, 181495,
-    181643, 181733, 181843, 181886, 182232, 182574, 182902, 183215, 183599, 183737, 183830,
-    184000, 184144, 184544, 184563, 184726, 184864, 184953, 185091, 185267, 185444, 184726,
-    184864, 185635, 185091, 185267, 185444, 186009, 186118, 186360, 186538, 186009, 186639,
-    186888, 187053, 187236, 187566, 187672, 187846, 188076, 188363, 188467, 188525, 188625,
-    188717, 5277, 5568, 69323, 188917, 5277, 5568, 77857, 189085, 5277, 5568, 69323, 189174,
-    189378, 189675, 190228, 190258, 190228, 190336, 190355, 5277, 5568, 69659, 190480, 190737,
-    190839, 190931, 191051, 191195, 0, 191704, 192193, 0, 191704, 192586, 192193, 193120,
-    193248, 193497, 194175, 194828, 194992, 195397, 195746, 195820, 195975, 196068, 197044,
-    197659, 197732, 197804, 198002, 198230, 198767, 198876, 199289, 199733, 199963, 200220,
-    200403, 200974, 201202, 201250, 201328, 201452, 201596, 201691, 201867, 202062, 202161,
-    202226, 202344, 202442, 202612, 202757, 202926, 203241, 203504, 203538, 203572, 203666,
-    203779, 203834, 203884, 203942, 203998, 204056, 204100, 204212, 204261, 204392, 204554,
-    204615, 204817, 205168, 205431, 205675, 205844, 206036, 206529, 206762, 206945, 206970,
-    207069, 207161, 207276, 207549, 207738, 207869, 208069, 208172, 208331, 208892, 208936,
-    209573, 209828, 210367, 210529, 210559, 210654, 210798, 210948, 210981, 211055, 212407,
-    212561, 212769, 5277, 5568, 69323, 213450, 5277, 5568, 77857, 214014, 214103, 214228,
-    214257, 214349, 214441, 214943, 215087, 215304, 215517, 215547, 215596, 216219, 216472,
-    217223, 217370, 217457, 218125, 194828, 218768, 195397, 195746, 218816, 218939, 218982,
-    219129, 219280, 197732, 219410, 219410, 219410, 219459, 198876, 199289, 199733, 219510,
-    200220, 200403, 200974, 219776, 5277, 5568, 69323, 221197, 221234, 221363, 221425, 221510,
-    221599, 221672, 221717, 221794, 221835, 221919, 221983, 222035, 222113, 5277, 5568, 77857,
-    222196, 222325, 222392, 222476, 222521, 222614, 223182, 223239, 223277, 223459, 223576,
-    223772, 223826, 223955, 224218, 224718, 224775, 224961, 225242, 225359, 224718, 225532,
-    225718, 225242, 225359, 226195, 226319, 226728, 226892, 227199, 227554, 227774, 227847,
-    228437, 228459, 228515, 228912, 229052, 229163, 229346, 229587, 229052, 229163, 229713,
-    229748, 229874, 229979, 230039, 230170, 230294, 230429, 230464, 230561, 230722, 230897,
-    231184, 231334, 231370, 231402, 231498, 231797, 231879, 232033, 232111, 232185, 232260,
-    231184, 232609, 232649, 231402, 231498, 231797, 232689, 232033, 232111, 232185, 232260,
-    232897, 233393, 233995, 234240, 234267, 234428, 235148, 235475, 236181, 236561, 236615,
-    236665, 236863, 5277, 5568, 69323, 237004, 237233, 237278, 237331, 237384, 237472, 237586,
-    5277, 5568, 77857, 237871, 238079, 238219, 238299, 238379, 5277, 5568, 77857, 238551,
-    238712, 238817, 238916, 239393, 239568, 239824, 240169, 240287, 240618, 240726, 241493,
-    241616, 241724, 5277, 5568, 69323, 241970, 242125, 242350, 70354, 70408, 242390, 242462,
-    5277, 5568, 77857, 242566, 242762, 243010, 243140, 5277, 5568, 69323, 243323, 243460,
-    243707, 243769, 243847, 244179, 244891, 245013, 245096, 245260, 70354, 245284, 135233,
-    135293, 135345, 245485, 245620, 246187, 246444, 247259, 248363, 248606, 5277, 5568, 77857,
-    248794, 5277, 5568, 248870, 248997, 249058, 249162, 249258, 249548, 249729, 249773, 249890,
-    250396, 250451, 250569, 250627, 250844, 250947, 251122, 251155, 251296, 251466, 251592,
-    251696, 251878, 252014, 252670, 252712, 252831, 252869, 252926, 252973, 253055, 253087,
-    253165, 253313, 253419, 253615, 253841, 253871, 253952, 254039, 254139, 254177, 254229,
-    254271, 254309, 254405, 254483, 254635, 254764, 254880, 254992, 255102, 255131, 255328,
-    5277, 5568, 69323, 256075, 256275, 5277, 5568, 69323, 256559, 256736, 256990, 257245,
-    257501, 257552, 257638, 257854, 5277, 5568, 77857, 258002, 258274, 258433, 258497, 258816,
-    258896, 259050, 259179, 259804, 261333, 262261, 262322, 262488, 262555, 262714, 263988,
-    265996, 266179, 266452, 266606, 267099, 267297, 5277, 5568, 77857, 267428, 267680, 268064,
-    268430, 268733, 269003, 269136, 269356, 269495, 269773, 269934, 270047, 270304, 270483,
-    270707, 270944, 271108, 271329, 271556, 271791, 271967, 272029, 272296, 272428, 272590,
-    272665, 272809, 273086, 273521, 273679, 273890, 274063, 274291, 274826, 274990, 275084,
-    275208, 275423, 223277, 5277, 5568, 69323, 275608, 275769, 276055, 276538, 277511, 277626,
-    277909, 278254, 278565, 279163, 279847, 280340, 5277, 5568, 281047, 281143, 281239, 281335,
-    281540, 281750, 281809, 281958, 282610, 283245, 283532, 283833, 284561, 284687, 284779,
-    284938, 70408, 242390, 242462, 285069, 285221, 285386, 285671, 285722, 5277, 5568, 285830,
-    285910, 285972, 286033, 286122, 286235, 286525, 286663, 286833, 5277, 5568, 77857, 286901,
-    5277, 5568, 287073, 287178, 287231, 287293, 287582, 287841, 287955, 288198, 288412, 289004,
-    289327, 5277, 5568, 290008, 5277, 5568, 290124, 290249, 291083, 291170, 291338, 292771,
-    292948, 293496, 293787, 294175, 294559, 294870, 295220, 295540, 295951, 296528, 296904,
-    297392, 297596, 298056, 298179, 298322, 299947, 300082, 300948, 301104, 301463, 301723,
-    302305, 302510, 302857, 303095, 303267, 303382, 303486, 303915, 304280, 304338, 304396,
-    304728, 304896, 305238, 305348, 305527, 305574, 305706, 305743, 305854, 306223, 306524,
-    306659, 306943, 307360, 307542, 307693, 308365, 308574, 309050, 310317, 310825, 311141,
-    311460, 311913, 312505, 313453, 313624, 314823, 314944, 315028, 315124, 315678, 315943,
-    316286, 316388, 316629, 316775, 317417, 317905, 318145, 318672, 319203, 319230, 319279,
-    319464, 319627, 5277, 5568, 69323, 275769, 5277, 5568, 69323, 320213, 5277, 5568, 77857,
-    320427, 69323, 275608, 320591, 320668, 320793, 321175, 321222, 180858, 321578, 321666,
-    321859, 321915, 322096, 322282, 322370, 322534, 322660, 236561, 236615, 323556, 323604,
-    323683, 323770, 324351, 324550, 324628, 324733, 324794, 324844, 325113, 325227, 325329,
-    325626, 325742, 325860, 326006, 326184, 325113, 325227, 325329, 325626, 325742, 325860,
-    326006, 326184, 5277, 5568, 69323, 326375, 326440, 5277, 5568, 326600, 326873, 327070,
-    327444, 70354, 77741, 70473, 70521, 5277, 5568, 77857, 327556, 327756, 74459, 328010,
-    328408, 328811, 328993, 329100, 329162, 329265, 329362, 329514, 329669, 329924, 329984,
-    330013, 330227, 330326, 330793, 5277, 5568, 69323, 331103, 331235, 5277, 5568, 77857,
-    331451, 331636, 331771, 331892, 332243, 332379, 332520, 332676, 333007, 333315, 333642,
-    334130, 334190, 334250, 334310, 334439, 334495, 334562, 334699, 334786, 334876, 334955,
-    335085, 335202, 180858, 334439, 334495, 334562, 335411, 334786, 334876, 334955, 335085,
-    335488, 180339, 335750, 335960, 336012, 336119, 336447, 336711, 5277, 5568, 69323, 337142,
-    337343, 337633, 337919, 338244, 338271, 338359, 338421, 338488, 5277, 5568, 77857, 338574,
-    0, 338947, 339430, 339608, 339674, 339985, 340123, 340606, 341074, 341365, 341562, 341763,
-    342130, 342432, 342766, 343070, 343484, 343623, 343986, 344227, 344453, 5277, 5568, 344699,
-    5277, 5568, 69323, 344973, 345113, 5277, 5568, 69323, 345493, 346198, 346590, 5277, 5568,
-    77857, 346813, 347170, 347418, 347816, 5277, 5568, 77857, 347938, 348007, 348291, 211055,
-    348373, 348420, 348950, 5277, 5568, 349626, 349998, 350158, 350543, 351637, 353158, 354171,
-    354497, 354757, 355244, 355586, 355868, 356812, 357467, 358108, 358179, 359181, 359745,
-    360220, 361168, 361592, 362038, 362120, 362215, 362329, 362423, 362536, 223277, 180858,
-    362967, 362423, 362536, 223277, 180858, 362967, 363147, 363173, 363262, 363388, 363544,
-    363593, 363641, 363777, 363979, 364169, 364496, 364635, 364795, 249729, 365238, 365616,
-    365757, 366754, 367387, 368328, 368493, 369662, 370050, 370409, 371239, 371431, 371477,
-    371239, 371431, 371477, 371618, 372093, 372250, 372530, 372593, 372740, 372778, 372869,
-    373671, 373759, 373867, 374176, 374515, 374573, 374624, 374674, 374890, 375063, 375237,
-    375289, 375351, 375409, 375490, 376116, 332520, 332676, 377972, 378306, 378450, 268064,
-    378809, 379070, 379201, 379337, 379521, 379693, 379897, 270304, 269495, 269773, 380060,
-    380280, 269934, 270483, 380363, 270707, 270944, 271108, 271329, 380429, 271556, 271791,
-    380508, 380681, 380793, 381832, 383541, 383692, 383751, 383929, 384007, 384238, 384325,
-    384478, 384549, 384746, 385034, 385432, 385889, 385963, 386271, 386350, 386744, 386865,
-    386919, 387066, 387439, 387735, 387914, 388052, 388246, 388693, 388787, 211055, 5277, 5568,
-    389467, 389495, 390010, 390117, 5277, 5568, 73859, 390546, 390660, 390775, 390813, 385889,
-    385963, 386271, 391231, 386744, 386919, 392072, 392387, 392623, 392812, 388052, 388246,
-    388693, 392949, 393114, 5277, 5568, 389467, 393675, 390010, 394014, 5277, 5568, 73859,
-    390546, 390660, 390775, 5277, 5568, 69323, 394764, 394838, 394932, 395080, 395239, 395419,
-    395559, 395803, 395948, 396115, 396272, 396370, 396476, 396581, 5277, 5568, 67812, 174217,
-    397077, 397158, 5277, 5568, 69323, 394764, 394838, 394932, 395080, 397251, 397393, 395559,
-    395803, 395948, 397495, 396272, 396370, 396476, 396581, 5277, 5568, 67812, 174217, 397077,
-    397158, 5277, 5568, 69323, 69860, 70012, 70325, 70354, 70408, 70473, 70521, 5277, 5568,
-    67812, 70633, 397795, 398041, 71335, 71404, 398364, 71637, 71845, 72024, 72201, 398511,
-    72541, 72607, 72669, 72830, 72984, 73172, 398831, 73429, 5277, 5568, 92750, 73564, 73621,
-    73746, 70354, 73776, 70408, 70473, 70521, 5277, 5568, 73859, 73883, 5277, 5568, 92865,
-    92917, 92963, 73996, 398917, 399041, 74388, 74459, 399091, 399337, 399433, 399532, 75307,
-    75361, 75461, 75563, 75652, 75765, 76041, 76342, 76420, 76675, 76759, 400088, 400352,
-    401276, 401659, 402027, 402125, 5277, 5568, 69323, 402716, 402869, 403093, 403139, 403185,
-    5277, 5568, 69323, 403398, 403511, 403573, 403642, 403715, 403849, 403894, 320793, 404224,
-    405580, 406194, 406604, 407262, 407502, 407811, 408000, 408141, 408385, 5277, 5568, 69323,
-    408886, 409276, 409622, 410236, 410616, 5277, 5568, 67812, 411168, 411310, 411694, 412078,
-    412295, 412411, 412647, 413030, 413423, 413890, 414389, 5277, 5568, 76935, 77185, 77370,
-    77710, 70354, 77741, 70473, 70521, 5277, 5568, 77857, 77988, 78142, 74459, 415380, 78649,
-    78913, 79064, 79175, 79262, 79366, 79658, 79743, 94456, 79889, 415724, 417012, 417644, 5277,
-    5568, 95222, 100413, 100560, 100712, 100763, 95936, 100821, 418702, 419391, 419877, 5277,
-    5568, 420218, 420368, 420548, 420766, 420813, 420893, 420986, 421072, 5277, 5568, 421200,
-    421346, 421452, 421658, 422013, 422211, 422511, 422635, 422917, 423183, 423533, 424386,
-    424472, 424886, 425998, 426134, 426921, 427184, 427391, 5277, 5568, 420218, 427612, 427800,
-    420766, 420813, 420893, 420986, 421072, 5277, 5568, 420218, 428124, 428272, 428434, 428930,
-    429072, 429441, 429566, 429875, 430515, 431325, 431456, 431601, 431857, 432134, 432642,
-    432717, 432999, 433069, 433103, 433145, 433249, 418702, 419391, 419877, 5277, 5568, 420218,
-    420368, 420548, 420766, 420813, 420893, 420986, 421072, 5277, 5568, 421200, 421346, 421452,
-    421658, 422013, 422211, 422511, 422635, 422917, 423183, 433327, 424386, 424472, 424886,
-    425998, 426134, 426921, 427184, 427391, 5277, 5568, 420218, 427612, 427800, 420766, 420813,
-    420893, 420986, 421072, 5277, 5568, 420218, 428124, 428272, 428434, 428930, 429072, 429441,
-    429566, 429875, 430515, 431325, 431456, 431601, 431857, 432134, 432642, 432717, 432999,
-    433069, 433103, 433145, 433249, 418702, 419391, 419877, 5277, 5568, 420218, 420368, 420548,
-    420766, 420813, 420893, 420986, 421072, 5277, 5568, 421200, 421346, 421452, 421658, 422013,
-    422211, 422511, 422635, 422917, 423183, 433327, 424386, 424472, 424886, 425998, 426134,
-    426921, 427184, 427391, 5277, 5568, 420218, 427612, 427800, 420766, 420813, 420893, 420986,
-    421072, 5277, 5568, 420218, 428124, 428272, 428434, 428930, 429072, 429441, 429566, 429875,
-    430515, 431325, 431456, 431601, 431857, 432134, 432642, 432717, 432999, 433069, 433103,
-    433145, 433249, 418702, 419391, 419877, 5277, 5568, 420218, 420368, 420548, 420766, 420813,
-    420893, 420986, 421072, 5277, 5568, 421200, 421346, 421452, 421658, 422013, 422211, 422511,
-    422635, 422917, 423183, 434035, 424386, 424472, 424886, 425998, 426134, 426921, 427184,
-    427391, 5277, 5568, 420218, 427612, 427800, 420766, 420813, 420893, 420986, 421072, 5277,
-    5568, 420218, 428124, 428272, 428434, 428930, 429072, 429441, 429566, 429875, 430515,
-    431325, 431456, 431601, 431857, 432134, 432642, 432717, 432999, 433069, 433103, 433145,
-    433249, 5277, 5568, 69323, 434804, 434857, 435031, 435157, 435253, 435498, 435630, 435688,
-    435880, 436092, 436363, 437251, 437342, 5277, 5568, 69323, 438002, 5277, 5568, 69323,
-    438201, 438291, 438632, 438729, 5277, 5568, 69323, 439180, 439333, 439488, 439585, 5277,
-    5568, 69323, 440187, 5277, 5568, 73859, 440397, 440560, 440752, 440799, 440846, 440976,
-    441212, 441606, 5277, 5568, 69323, 441774, 441804, 441866, 441935, 442076, 442143, 442188,
-    442281, 442603, 405580, 0, 444027, 444127, 444227, 444940, 445215, 445543, 445684, 445825,
-    446068, 5277, 5568, 69323, 446477, 446768, 447125, 447705, 448096, 5277, 5568, 67812,
-    174217, 448658, 449049, 449451, 449616, 449741, 449993, 450340, 450748, 451278, 451789,
-    452633, 452684, 452741, 452800, 452906, 453003, 5277, 5568, 69323, 453279, 453436, 5277,
-    5568, 69323, 453659, 453789, 454062, 436092, 454174, 437251, 437342, 5277, 5568, 69323,
-    438002, 5277, 5568, 69323, 438201, 438291, 5277, 5568, 69323, 439180, 439333, 455098,
-    455156, 455214, 5277, 5568, 69323, 440187, 5277, 5568, 73859, 440397, 440560, 440752,
-    440799, 440846, 440976, 441212, 441606, 5277, 5568, 69323, 441774, 441804, 441866, 441935,
-    442076, 442143, 442188, 442281, 455387, 405580, 0, 456743, 457401, 445215, 445543, 445684,
-    445825, 457712, 452633, 452684, 452741, 452800, 5277, 5568, 69323, 453279, 453436, 5277,
-    5568, 69323, 453659, 453789, 454062, 458128, 5277, 5568, 69659, 458667, 459234, 459425,
-    5277, 5568, 67812, 174217, 459778, 460091, 458128, 5277, 5568, 69659, 460751, 5277, 5568,
-    67812, 174217, 461210, 461791, 459425, 459778, 460091, 458128, 5277, 5568, 69659, 461984,
-    461791, 459425, 5277, 5568, 67812, 174217, 459778, 460091, 5277, 5568, 462762, 462814, 5277,
-    5568, 69323, 462949, 463015, 5277, 5568, 69323, 463138, 463245, 463490, 463674, 463958,
-    465300, 465482, 466298, 466352, 466383, 466422, 466477, 5277, 5568, 462762, 462814, 5277,
-    5568, 69323, 462949, 463015, 5277, 5568, 69323, 467362, 463245, 467412, 463674, 463958,
-    465300, 465482, 466298, 466352, 466383, 466422, 466477, 467784, 5277, 5568, 389467, 468110,
-    468163, 5277, 5568, 389467, 468548, 468610, 5277, 5568, 389467, 468835, 5277, 5568, 389467,
-    468922, 469116, 469227, 469496, 469581, 469704, 5277, 5568, 389467, 470205, 5277, 5568,
-    389467, 468548, 470563, 5277, 5568, 389467, 470804, 5277, 5568, 389467, 470870, 470959,
-    371431, 371477, 471214, 471416, 471585, 471622, 467784, 5277, 5568, 389467, 468110, 468163,
-    5277, 5568, 389467, 468548, 472320, 5277, 5568, 389467, 468835, 5277, 5568, 389467, 468922,
-    469116, 469227, 469496, 469581, 469704, 5277, 5568, 389467, 470205, 5277, 5568, 389467,
-    468548, 473441, 5277, 5568, 389467, 470804, 5277, 5568, 389467, 470870, 470959, 371431,
-    371477, 471214, 473919, 471585, 471622, 467784, 5277, 5568, 389467, 468110, 468163, 5277,
-    5568, 389467, 468548, 472320, 5277, 5568, 389467, 468835, 5277, 5568, 389467, 468922,
-    469116, 469227, 474300, 469581, 469704, 5277, 5568, 389467, 470205, 5277, 5568, 389467,
-    468548, 473441, 5277, 5568, 389467, 470804, 5277, 5568, 389467, 470870, 470959, 371431,
-    371477, 471214, 471416, 471585, 471622, 474909, 475189, 475442, 475548, 475622, 475851,
-    475960, 476096, 476141, 476248, 476585, 479516, 479652, 480302, 481264, 481489, 481681,
-    481972, 483345, 483720, 483786, 484105, 484208, 484386, 484561, 484821, 485009, 485227,
-    485416, 485718, 486133, 486592, 487001, 487293, 488179, 488329, 0, 488727, 488764, 489183,
-    489205, 489238, 489302, 489412, 489540, 489593, 489775, 490073, 490289, 490829, 490959,
-    491051, 491277, 0, 5277, 5568, 491811, 491836, 0, 5277, 5568, 492288, 492311, 492450,
-    492527, 492846, 493575, 493700, 494207, 495048, 495944, 496028, 496391, 496794, 496950,
-    497739, 474909, 475189, 475442, 498084, 498317, 498531, 498777, 499037, 499266, 499852,
-    500293, 500493, 500984, 501181, 501904, 502072, 502708, 503490, 503553, 503624, 503932,
-    504676, 504888, 505118, 505278, 505420, 505935, 506381, 506575, 501904, 507365, 502072,
-    502708, 507956, 508183, 508465, 508770, 509524, 511032, 511381, 5277, 5568, 491811, 512045,
-    512132, 512394, 512564, 512635, 512682, 5277, 5568, 492288, 512783, 512915, 513055, 513121,
-    514057, 5277, 5568, 491811, 514310, 5277, 5568, 492288, 514561, 514688, 514863, 515113,
-    515365, 516002, 5277, 5568, 491811, 517605, 5277, 5568, 492288, 517784, 517919, 518240,
-    518300, 518804, 519045, 519211, 519439, 519761, 503490, 503553, 503624, 503932, 5277, 5568,
-    491811, 520223, 520342, 5277, 5568, 492288, 520465, 520562, 520773, 520897, 522033, 522141,
-    522486, 522753, 522849, 522953, 523238, 523355, 523516, 523676, 523907, 524132, 524292,
-    5277, 5568, 491811, 524737, 524840, 5277, 5568, 492288, 525088, 525216, 525387, 525604,
-    525922, 526164, 526356, 474909, 475189, 475442, 475548, 475622, 475851, 475960, 476096,
-    476141, 476248, 484208, 484386, 484561, 484821, 485009, 485227, 485416, 485718, 486133,
-    526704, 487001, 487293, 476585, 479516, 479652, 480302, 481264, 481489, 481681, 481972,
-    483345, 483720, 483786, 484105, 527104, 488179, 488329, 0, 488727, 488764, 489183, 489205,
-    489238, 489302, 489412, 489540, 489593, 489775, 490073, 490289, 490829, 490959, 491051,
-    491277, 0, 5277, 5568, 491811, 491836, 0, 5277, 5568, 492288, 492311, 492450, 492527,
-    492846, 493575, 493700, 527425, 495048, 495944, 496028, 528434, 528638, 529265, 529576,
-    530483, 530768, 531353, 532156, 502708, 497739, 474909, 475189, 475442, 532909, 498317,
-    498531, 498777, 499037, 499266, 499852, 500293, 500493, 500984, 501181, 501904, 502072,
-    502708, 503490, 503553, 503624, 503932, 504676, 504888, 505118, 505278, 505420, 507956,
-    533724, 508465, 508770, 509524, 511032, 511381, 5277, 5568, 491811, 512045, 512132, 512394,
-    512564, 512635, 512682, 5277, 5568, 492288, 512783, 512915, 513055, 513121, 514057, 5277,
-    5568, 491811, 514310, 5277, 5568, 492288, 514561, 514688, 514863, 515113, 515365, 516002,
-    5277, 5568, 491811, 517605, 5277, 5568, 492288, 517784, 517919, 518240, 518300, 518804,
-    519045, 519211, 519439, 519761, 474909, 475189, 475442, 475548, 475622, 475851, 475960,
-    476096, 476141, 476248, 476585, 479516, 479652, 480302, 481264, 481489, 481681, 481972,
-    483345, 483720, 483786, 484105, 484208, 484386, 484561, 484821, 485009, 485227, 485416,
-    485718, 486133, 486592, 487001, 487293, 488179, 488329, 0, 488727, 488764, 489183, 489205,
-    489238, 489302, 489412, 489540, 489593, 489775, 490073, 490289, 490829, 490959, 491051,
-    491277, 0, 5277, 5568, 491811, 491836, 0, 5277, 5568, 492288, 492311, 492450, 492527,
-    492846, 493575, 493700, 527425, 495048, 495944, 496028, 496391, 496794, 496950, 497739,
-    474909, 475189, 475442, 532909, 498317, 498531, 498777, 499037, 499266, 499852, 500293,
-    500493, 500984, 501181, 501904, 502072, 502708, 503490, 503553, 503624, 503932, 5277, 5568,
-    491811, 520223, 520342, 5277, 5568, 492288, 520465, 520562, 520773, 520897, 522033, 522141,
-    522486, 504676, 504888, 505118, 505278, 505420, 505935, 506381, 506575, 501904, 536082,
-    502072, 502708, 507956, 508183, 508465, 508770, 509524, 511032, 511381, 5277, 5568, 491811,
-    512045, 512132, 512394, 512564, 512635, 512682, 5277, 5568, 492288, 512783, 512915, 513055,
-    513121, 514057, 5277, 5568, 491811, 514310, 5277, 5568, 492288, 514561, 514688, 514863,
-    515113, 515365, 516002, 5277, 5568, 491811, 517605, 5277, 5568, 492288, 517784, 517919,
-    518240, 518300, 518804, 519045, 519211, 519439, 519761, 5277, 5568, 69323, 536674, 536836,
-    537226, 537338, 5277, 5568, 537544, 537671, 537866, 5277, 5568, 69323, 538279, 538327, 5277,
-    5568, 73859, 538441, 538906, 538998, 539255, 540147, 540334, 540685, 540949, 541060, 541209,
-    541369, 541559, 541859, 542318, 542637, 543198, 543721, 319203, 544648, 544771, 544845,
-    541859, 545045, 545230, 545642, 546224, 546395, 546786, 547006, 547085, 5277, 5568, 69323,
-    547445, 5277, 5568, 73859, 547546, 547672, 547726, 547863, 548093, 5277, 5568, 69323,
-    536674, 536836, 537226, 537338, 5277, 5568, 537544, 537671, 5277, 5568, 548787, 549246,
-    5277, 5568, 537544, 549351, 549433, 550063, 551523, 552311, 552976, 553528, 554179, 554559,
-    555440, 555974, 557089, 5277, 5568, 558626, 558702, 558833, 558989, 559533, 560194, 5277,
-    5568, 537544, 560351, 560473, 5277, 5568, 561868, 562328, 562570, 562904, 563263, 5277,
-    5568, 537544, 563814, 5277, 5568, 69323, 564091, 564142, 564244, 564374, 564572, 564646,
-    564859, 5277, 5568, 537544, 565230, 565327, 565449, 5277, 5568, 116868, 565759, 565871,
-    5277, 5568, 537544, 566090, 566356, 566433, 566876, 567002, 567056, 567192, 567351, 567631,
-    567817, 5277, 5568, 69323, 568256, 568304, 5277, 5568, 537544, 569178, 569299, 569351,
-    569502, 569775, 5277, 5568, 570168, 562328, 562570, 562904, 563263, 5277, 5568, 537544,
-    563814, 5277, 5568, 116868, 565759, 565871, 5277, 5568, 537544, 566090, 566356, 570631,
-    566876, 567002, 567056, 567192, 567351, 567631, 567817, 5277, 5568, 69323, 568256, 568304,
-    5277, 5568, 537544, 569178, 569299, 571002, 571152, 5277, 5568, 548787, 549246, 5277, 5568,
-    537544, 549351, 549433, 571947, 573366, 552311, 574134, 553528, 554179, 554559, 574645,
-    555974, 557089, 5277, 5568, 575908, 558702, 558833, 558989, 559533, 575956, 5277, 5568,
-    537544, 560351, 560473, 5277, 5568, 570168, 562328, 562570, 562904, 563263, 5277, 5568,
-    537544, 563814, 5277, 5568, 69323, 564091, 564142, 564244, 564374, 576045, 564646, 564859,
-    5277, 5568, 537544, 565230, 565327, 576118, 5277, 5568, 116868, 565759, 565871, 5277, 5568,
-    537544, 566090, 566356, 566433, 566876, 567002, 567056, 567192, 567351, 567631, 567817,
-    5277, 5568, 69323, 568256, 568304, 5277, 5568, 537544, 569178, 569299, 569351, 576275,
-    576499, 5277, 5568, 116868, 576975, 577007, 5277, 5568, 537544, 577107, 577191, 577346,
-    577414, 577705, 577718, 577760, 577793, 577808, 577836, 577943, 577996, 5277, 5568, 578090,
-    578109, 578163, 578275, 578320, 578344, 578356, 578374, 578391, 5277, 5568, 578090, 578503,
-    578598, 578662, 578724, 578757, 578780, 578841, 578992, 579049, 579092, 579115, 579232,
-    579277, 579465, 579484, 579546, 579587, 579703, 579716, 579736, 579784, 579816, 579842,
-    579860, 579914, 579955, 580063, 580098, 580142, 580304, 580346, 580461, 0, 0, 0, 0, 0, 0, 0,
-    0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
-    0, 580590, 580650, 580715, 580771, 580836, 580856, 580876, 580948, 581008, 581023, 581033,
-    581054, 581140, 581199, 581242, 581269, 581352, 581390, 581527, 581564, 581592, 581713,
-    581726, 5277, 5568, 581892, 581923, 581974, 582074, 5277, 5568, 582775, 582880, 582921,
-    583177, 583234, 583410, 583650, 583730, 64217, 583863, 583947, 5277, 5568, 584538, 584605,
-    5277, 5568, 584820, 582074, 584955, 67409, 585019, 585303, 585533, 585853, 5277, 5568,
-    586018, 586267, 586502, 5277, 5568, 587503, 587809, 587918, 588207, 586018, 588679, 589525,
-    589588, 589748, 5277, 5568, 590000, 0, 0, 590502, 590579, 0, 0, 0, 0, 0, 0, 591284, 591540,
-    591748, 591799, 591916, 5277, 5568, 77857, 238551, 592315, 592407, 592795, 593381, 594072,
-    5277, 5568, 594540, 594633, 594726, 594866, 590000, 595242, 595537, 595650, 597015, 598239,
-    599620, 601281, 601345, 601496, 601746, 602044, 602176, 602258, 602837, 603211, 603891,
-    592315, 604311, 604620, 605244, 605355, 605768, 607131, 607319, 607566, 607870, 608187,
-    609092, 255102, 254635, 609701, 609812, 609921, 609980, 5277, 5568, 69323, 5277, 5568,
-    77857, 610739, 5277, 5568, 586018, 610897, 611066, 586502, 611545, 611571, 611750, 611852,
-    612138, 5277, 5568, 77857, 612364, 221363, 612532, 612736, 612956, 613135, 613251, 613355,
-    614132, 614261, 614338, 614585, 614752, 614884, 5277, 5568, 77857, 615281, 615430, 615551,
-    615597, 615790, 616197, 616257, 5277, 5568, 616547, 616935, 617158, 617483, 618082, 70354,
-    618395, 135345, 5277, 5568, 586018, 586267, 586502, 0, 0, 618693, 5277, 5568, 77857, 610739,
-    5277, 5568, 578090, 619105, 619155, 619236, 578320, 619259, 619289, 619326, 5277, 5568,
-    619388, 619417, 619523, 619634, 619645, 619676, 619750, 619869, 620011, 620178, 620206,
-    620232, 620253, 620365, 620431, 5277, 5568, 69323, 620526, 0, 620431, 5277, 5568, 77857,
-    620693, 5277, 5568, 69323, 620526, 0, 620764, 5277, 5568, 77857, 620874,
+    124395, 124723, 124760, 124821, 124911, 124969, 125049, 5277, 5568, 125191, 117251, 125327,
+    117525, 125494, 125626, 126181, 118226, 126481, 126642, 126756, 126880, 126958, 127170,
+    127207, 127600, 127769, 127886, 128089, 128416, 128774, 129127, 127769, 127886, 128089,
+    129298, 128774, 129755, 129834, 129891, 129994, 130286, 130344, 130448, 130778, 120066,
+    120840, 120840, 120575, 131005, 120840, 120066, 120840, 120575, 120020, 120066, 120020,
+    120575, 5277, 5568, 69323, 132342, 132530, 5277, 5568, 67812, 132713, 132834, 132903,
+    133740, 133890, 134188, 134322, 134387, 134488, 134643, 134689, 134760, 5277, 5568, 69323,
+    134877, 135036, 135219, 70354, 135262, 135299, 135359, 135411, 5277, 5568, 67812, 135509,
+    135592, 135977, 136405, 136716, 137138, 137516, 137733, 138072, 138615, 138819, 139483,
+    139717, 140196, 141218, 141728, 142235, 142871, 143677, 144100, 144470, 144603, 144781,
+    144863, 145109, 145551, 146127, 146725, 146917, 147088, 147320, 148095, 148313, 149084,
+    149550, 149684, 150017, 150674, 150730, 151069, 151684, 152397, 153122, 153162, 5277, 5568,
+    69323, 132342, 132530, 5277, 5568, 67812, 132713, 132834, 132903, 133740, 133890, 134188,
+    134322, 153196, 153335, 134643, 134689, 134760, 146917, 147088, 5277, 5568, 0, 154155,
+    154390, 154656, 155298, 155425, 155479, 155558, 155622, 5277, 5568, 0, 155933, 156056,
+    156229, 158137, 159103, 159798, 159936, 160068, 160212, 160498, 160590, 5277, 5568, 162813,
+    162852, 5277, 5568, 162974, 163011, 163125, 163895, 0, 5277, 5568, 162813, 164670, 164735,
+    5277, 5568, 162974, 164884, 165042, 165404, 165479, 165552, 165629, 165704, 165761, 165816,
+    166366, 167295, 167946, 168262, 169264, 169578, 169916, 5277, 5568, 162813, 162852, 5277,
+    5568, 162974, 163011, 163125, 163895, 5277, 5568, 0, 154155, 170263, 170302, 170386, 170572,
+    170607, 170667, 155622, 5277, 5568, 0, 0, 170715, 170747, 158137, 171249, 171846, 171922,
+    172002, 172084, 172166, 172229, 5277, 5568, 162813, 162852, 5277, 5568, 162974, 163011,
+    163125, 163895, 0, 5277, 5568, 162813, 164670, 164735, 5277, 5568, 162974, 164884, 165042,
+    165404, 165479, 165552, 165629, 165704, 165761, 165816, 172309, 173104, 166366, 167295,
+    167946, 168262, 169264, 169578, 169916, 5277, 5568, 69659, 174088, 5277, 5568, 67812,
+    174283, 174359, 174555, 174714, 174773, 174856, 174930, 175189, 5277, 5568, 69659, 174088,
+    5277, 5568, 67812, 174283, 175616, 175716, 175977, 176389, 176501, 176722, 5277, 5568,
+    69659, 174088, 5277, 5568, 69659, 174088, 5277, 5568, 67812, 174283, 177091, 175716, 175977,
+    176389, 176501, 176722, 5277, 5568, 67812, 174283, 174359, 177308, 174714, 174773, 174856,
+    177462, 177641, 178038, 178204, 178518, 178792, 178995, 179049, 179166, 179356, 179586,
+    179862, 179890, 180050, 180108, 180160, 180227, 180405, 180509, 180808, 180890, 180924,
+    181028, 181155, 181238, 180924, 5277, 5568, 69323, 181362, 181494, 181561, 181709, 181799,
+    181909, 181952, 182298, 182640, 182968, 183281, 183665, 183803, 183896, 184066, 184210,
+    184610, 184629, 184792, 184930, 185019, 185157, 185333, 185510, 184792, 184930, 185701,
+    185157, 185333, 185510, 186075, 186184, 186426, 186604, 186075, 186705, 186954, 187119,
+    187302, 187632, 187738, 187912, 188142, 188429, 188533, 188591, 188691, 188783, 5277, 5568,
+    69323, 188983, 5277, 5568, 77857, 189151, 5277, 5568, 69323, 189240, 189444, 189741, 190294,
+    190324, 190294, 190402, 190421, 5277, 5568, 69659, 190546, 190803, 190905, 190997, 191117,
+    191261, 0, 191770, 192259, 0, 191770, 192652, 192259, 193186, 193314, 193563, 194241,
+    194894, 195058, 195463, 195812, 195886, 196041, 196134, 197110, 197725, 197798, 197870,
+    198068, 198296, 198833, 198942, 199355, 199799, 200029, 200286, 200469, 201040, 201268,
+    201316, 201394, 201518, 201662, 201757, 201933, 202128, 202227, 202292, 202410, 202508,
+    202678, 202823, 202992, 203307, 203570, 203604, 203638, 203732, 203845, 203900, 203950,
+    204008, 204064, 204122, 204166, 204278, 204327, 204458, 204620, 204681, 204883, 205234,
+    205497, 205741, 205910, 206102, 206595, 206828, 207011, 207036, 207135, 207227, 207342,
+    207615, 207804, 207935, 208135, 208238, 208397, 208958, 209002, 209639, 209894, 210433,
+    210595, 210625, 210720, 210864, 211014, 211047, 211121, 212473, 212627, 212835, 5277, 5568,
+    69323, 213516, 5277, 5568, 77857, 214080, 214169, 214294, 214323, 214415, 214507, 215009,
+    215153, 215370, 215583, 215613, 215662, 216285, 216538, 217289, 217436, 217523, 218191,
+    194894, 218834, 195463, 195812, 218882, 219005, 219048, 219195, 219346, 197798, 219476,
+    219476, 219476, 219525, 198942, 199355, 199799, 219576, 200286, 200469, 201040, 219842,
+    5277, 5568, 69323, 221263, 221300, 221429, 221491, 221576, 221665, 221738, 221783, 221860,
+    221901, 221985, 222049, 222101, 222179, 5277, 5568, 77857, 222262, 222391, 222458, 222542,
+    222587, 222680, 223248, 223305, 223343, 223525, 223642, 223838, 223892, 224021, 224284,
+    224784, 224841, 225027, 225308, 225425, 224784, 225598, 225784, 225308, 225425, 226261,
+    226385, 226794, 226958, 227265, 227620, 227840, 227913, 228503, 228525, 228581, 228978,
+    229118, 229229, 229412, 229653, 229118, 229229, 229779, 229814, 229940, 230045, 230105,
+    230236, 230360, 230495, 230530, 230627, 230788, 230963, 231250, 231400, 231436, 231468,
+    231564, 231863, 231945, 232099, 232177, 232251, 232326, 231250, 232675, 232715, 231468,
+    231564, 231863, 232755, 232099, 232177, 232251, 232326, 232963, 233459, 234061, 234306,
+    234333, 234494, 235214, 235541, 236247, 236627, 236681, 236731, 236929, 5277, 5568, 69323,
+    237070, 237299, 237344, 237397, 237450, 237538, 237652, 5277, 5568, 77857, 237937, 238145,
+    238285, 238365, 238445, 5277, 5568, 77857, 238617, 238778, 238883, 238982, 239459, 239634,
+    239890, 240235, 240353, 240684, 240792, 241559, 241682, 241790, 5277, 5568, 69323, 242036,
+    242191, 242416, 70354, 70408, 242456, 242528, 5277, 5568, 77857, 242632, 242828, 243076,
+    243206, 5277, 5568, 69323, 243389, 243526, 243773, 243835, 243913, 244245, 244957, 245079,
+    245162, 245326, 70354, 245350, 135299, 135359, 135411, 245551, 245686, 246253, 246510,
+    247325, 248429, 248672, 5277, 5568, 77857, 248860, 5277, 5568, 248936, 249063, 249124,
+    249228, 249324, 249614, 249795, 249839, 249956, 250462, 250517, 250635, 250693, 250910,
+    251013, 251188, 251221, 251362, 251532, 251658, 251762, 251944, 252080, 252736, 252778,
+    252897, 252935, 252992, 253039, 253121, 253153, 253231, 253379, 253485, 253681, 253907,
+    253937, 254018, 254105, 254205, 254243, 254295, 254337, 254375, 254471, 254549, 254701,
+    254830, 254946, 255058, 255168, 255197, 255394, 5277, 5568, 69323, 256141, 256341, 5277,
+    5568, 69323, 256625, 256802, 257056, 257311, 257567, 257618, 257704, 257920, 5277, 5568,
+    77857, 258068, 258340, 258499, 258563, 258882, 258962, 259116, 259245, 259870, 261399,
+    262327, 262388, 262554, 262621, 262780, 264054, 266062, 266245, 266518, 266672, 267165,
+    267363, 5277, 5568, 77857, 267494, 267746, 268130, 268496, 268799, 269069, 269202, 269422,
+    269561, 269839, 270000, 270113, 270370, 270549, 270773, 271010, 271174, 271395, 271622,
+    271857, 272033, 272095, 272362, 272494, 272656, 272731, 272875, 273152, 273587, 273745,
+    273956, 274129, 274357, 274892, 275056, 275150, 275274, 275489, 223343, 5277, 5568, 69323,
+    275674, 275835, 276121, 276604, 277577, 277692, 277975, 278320, 278631, 279229, 279913,
+    280406, 5277, 5568, 281113, 281209, 281305, 281401, 281606, 281816, 281875, 282024, 282676,
+    283311, 283598, 283899, 284627, 284753, 284845, 285004, 70408, 242456, 242528, 285135,
+    285287, 285452, 285737, 285788, 5277, 5568, 285896, 285976, 286038, 286099, 286188, 286301,
+    286591, 286729, 286899, 5277, 5568, 77857, 286967, 5277, 5568, 287139, 287244, 287297,
+    287359, 287648, 287907, 288021, 288264, 288478, 289070, 289393, 5277, 5568, 290074, 5277,
+    5568, 290190, 290315, 291149, 291236, 291404, 292837, 293014, 293562, 293853, 294241,
+    294625, 294936, 295286, 295606, 296017, 296594, 296970, 297458, 297662, 298122, 298245,
+    298388, 300013, 300148, 301014, 301170, 301529, 301789, 302371, 302576, 302923, 303161,
+    303333, 303448, 303552, 303981, 304346, 304404, 304462, 304794, 304962, 305304, 305414,
+    305593, 305640, 305772, 305809, 305920, 306289, 306590, 306725, 307009, 307426, 307608,
+    307759, 308431, 308640, 309116, 310383, 310891, 311207, 311526, 311979, 312571, 313519,
+    313690, 314889, 315010, 315094, 315190, 315744, 316009, 316352, 316454, 316695, 316841,
+    317483, 317971, 318211, 318738, 319269, 319296, 319345, 319530, 319693, 5277, 5568, 69323,
+    275835, 5277, 5568, 69323, 320279, 5277, 5568, 77857, 320493, 69323, 275674, 320657, 320734,
+    320859, 321241, 321288, 180924, 321644, 321732, 321925, 321981, 322162, 322348, 322436,
+    322600, 322726, 236627, 236681, 323622, 323670, 323749, 323836, 324417, 324616, 324694,
+    324799, 324860, 324910, 325179, 325293, 325395, 325692, 325808, 325926, 326072, 326250,
+    325179, 325293, 325395, 325692, 325808, 325926, 326072, 326250, 5277, 5568, 69323, 326441,
+    326506, 5277, 5568, 326666, 326939, 327136, 327510, 70354, 77741, 70473, 70521, 5277, 5568,
+    77857, 327622, 327822, 74459, 328076, 328474, 328877, 329059, 329166, 329228, 329331,
+    329428, 329580, 329735, 329990, 330050, 330079, 330293, 330392, 330859, 5277, 5568, 69323,
+    331169, 331301, 5277, 5568, 77857, 331517, 331702, 331837, 331958, 332309, 332445, 332586,
+    332742, 333073, 333381, 333708, 334196, 334256, 334316, 334376, 334505, 334561, 334628,
+    334765, 334852, 334942, 335021, 335151, 335268, 180924, 334505, 334561, 334628, 335477,
+    334852, 334942, 335021, 335151, 335554, 180405, 335816, 336026, 336078, 336185, 336513,
+    336777, 5277, 5568, 69323, 337208, 337409, 337699, 337985, 338310, 338337, 338425, 338487,
+    338554, 5277, 5568, 77857, 338640, 0, 339013, 339496, 339674, 339740, 340051, 340189,
+    340672, 341140, 341431, 341628, 341829, 342196, 342498, 342832, 343136, 343550, 343689,
+    344052, 344293, 344519, 5277, 5568, 344765, 5277, 5568, 69323, 345039, 345179, 5277, 5568,
+    69323, 345559, 346264, 346656, 5277, 5568, 77857, 346879, 347236, 347484, 347882, 5277,
+    5568, 77857, 348004, 348073, 348357, 211121, 348439, 348486, 349016, 5277, 5568, 349692,
+    350064, 350224, 350609, 351703, 353224, 354237, 354563, 354823, 355310, 355652, 355934,
+    356878, 357533, 358174, 358245, 359247, 359811, 360286, 361234, 361658, 362104, 362186,
+    362281, 362395, 362489, 362602, 223343, 180924, 363033, 362489, 362602, 223343, 180924,
+    363033, 363213, 363239, 363328, 363454, 363610, 363659, 363707, 363843, 364045, 364235,
+    364562, 364701, 364861, 249795, 365304, 365682, 365823, 366820, 367453, 368394, 368559,
+    369728, 370116, 370475, 371305, 371497, 371543, 371305, 371497, 371543, 371684, 372159,
+    372316, 372596, 372659, 372806, 372844, 372935, 373737, 373825, 373933, 374242, 374581,
+    374639, 374690, 374740, 374956, 375129, 375303, 375355, 375417, 375475, 375556, 376182,
+    332586, 332742, 378038, 378372, 378516, 268130, 378875, 379136, 379267, 379403, 379587,
+    379759, 379963, 270370, 269561, 269839, 380126, 380346, 270000, 270549, 380429, 270773,
+    271010, 271174, 271395, 380495, 271622, 271857, 380574, 380747, 380859, 381898, 383607,
+    383758, 383817, 383995, 384073, 384304, 384391, 384544, 384615, 384812, 385100, 385498,
+    385955, 386029, 386337, 386416, 386810, 386931, 386985, 387132, 387505, 387801, 387980,
+    388118, 388312, 388759, 388853, 211121, 5277, 5568, 389533, 389561, 390076, 390183, 5277,
+    5568, 73859, 390612, 390726, 390841, 390879, 385955, 386029, 386337, 391297, 386810, 386985,
+    392138, 392453, 392689, 392878, 388118, 388312, 388759, 393015, 393180, 5277, 5568, 389533,
+    393741, 390076, 394080, 5277, 5568, 73859, 390612, 390726, 390841, 5277, 5568, 69323,
+    394830, 394904, 394998, 395146, 395305, 395485, 395625, 395869, 396014, 396181, 396338,
+    396436, 396542, 396647, 5277, 5568, 67812, 174283, 397143, 397224, 5277, 5568, 69323,
+    394830, 394904, 394998, 395146, 397317, 397459, 395625, 395869, 396014, 397561, 396338,
+    396436, 396542, 396647, 5277, 5568, 67812, 174283, 397143, 397224, 5277, 5568, 69323, 69860,
+    70012, 70325, 70354, 70408, 70473, 70521, 5277, 5568, 67812, 70633, 397861, 398107, 71335,
+    71404, 398430, 71637, 71845, 72024, 72201, 398577, 72541, 72607, 72669, 72830, 72984, 73172,
+    398897, 73429, 5277, 5568, 92750, 73564, 73621, 73746, 70354, 73776, 70408, 70473, 70521,
+    5277, 5568, 73859, 73883, 5277, 5568, 92865, 92917, 92963, 73996, 398983, 399107, 74388,
+    74459, 399157, 399403, 399499, 399598, 75307, 75361, 75461, 75563, 75652, 75765, 76041,
+    76342, 76420, 76675, 76759, 400154, 400418, 401342, 401725, 402093, 402191, 5277, 5568,
+    69323, 402782, 402935, 403159, 403205, 403251, 5277, 5568, 69323, 403464, 403577, 403639,
+    403708, 403781, 403915, 403960, 320859, 404290, 405646, 406260, 406670, 407328, 407568,
+    407877, 408066, 408207, 408451, 5277, 5568, 69323, 408952, 409342, 409688, 410302, 410682,
+    5277, 5568, 67812, 411234, 411376, 411760, 412144, 412361, 412477, 412713, 413096, 413489,
+    413956, 414455, 5277, 5568, 76935, 77185, 77370, 77710, 70354, 77741, 70473, 70521, 5277,
+    5568, 77857, 77988, 78142, 74459, 415446, 78649, 78913, 79064, 79175, 79262, 79366, 79658,
+    79743, 94456, 79889, 415790, 417078, 417710, 5277, 5568, 95222, 100413, 100560, 100712,
+    100763, 95936, 100821, 418768, 419457, 419943, 5277, 5568, 420284, 420434, 420614, 420832,
+    420879, 420959, 421052, 421138, 5277, 5568, 421266, 421412, 421518, 421724, 422079, 422277,
+    422577, 422701, 422983, 423249, 423599, 424452, 424538, 424952, 426064, 426200, 426987,
+    427250, 427457, 5277, 5568, 420284, 427678, 427866, 420832, 420879, 420959, 421052, 421138,
+    5277, 5568, 420284, 428190, 428338, 428500, 428996, 429138, 429507, 429632, 429941, 430581,
+    431391, 431522, 431667, 431923, 432200, 432708, 432783, 433065, 433135, 433169, 433211,
+    433315, 418768, 419457, 419943, 5277, 5568, 420284, 420434, 420614, 420832, 420879, 420959,
+    421052, 421138, 5277, 5568, 421266, 421412, 421518, 421724, 422079, 422277, 422577, 422701,
+    422983, 423249, 433393, 424452, 424538, 424952, 426064, 426200, 426987, 427250, 427457,
+    5277, 5568, 420284, 427678, 427866, 420832, 420879, 420959, 421052, 421138, 5277, 5568,
+    420284, 428190, 428338, 428500, 428996, 429138, 429507, 429632, 429941, 430581, 431391,
+    431522, 431667, 431923, 432200, 432708, 432783, 433065, 433135, 433169, 433211, 433315,
+    418768, 419457, 419943, 5277, 5568, 420284, 420434, 420614, 420832, 420879, 420959, 421052,
+    421138, 5277, 5568, 421266, 421412, 421518, 421724, 422079, 422277, 422577, 422701, 422983,
+    423249, 433393, 424452, 424538, 424952, 426064, 426200, 426987, 427250, 427457, 5277, 5568,
+    420284, 427678, 427866, 420832, 420879, 420959, 421052, 421138, 5277, 5568, 420284, 428190,
+    428338, 428500, 428996, 429138, 429507, 429632, 429941, 430581, 431391, 431522, 431667,
+    431923, 432200, 432708, 432783, 433065, 433135, 433169, 433211, 433315, 418768, 419457,
+    419943, 5277, 5568, 420284, 420434, 420614, 420832, 420879, 420959, 421052, 421138, 5277,
+    5568, 421266, 421412, 421518, 421724, 422079, 422277, 422577, 422701, 422983, 423249,
+    434101, 424452, 424538, 424952, 426064, 426200, 426987, 427250, 427457, 5277, 5568, 420284,
+    427678, 427866, 420832, 420879, 420959, 421052, 421138, 5277, 5568, 420284, 428190, 428338,
+    428500, 428996, 429138, 429507, 429632, 429941, 430581, 431391, 431522, 431667, 431923,
+    432200, 432708, 432783, 433065, 433135, 433169, 433211, 433315, 5277, 5568, 69323, 434870,
+    434923, 435097, 435223, 435319, 435564, 435696, 435754, 435946, 436158, 436429, 437317,
+    437408, 5277, 5568, 69323, 438068, 5277, 5568, 69323, 438267, 438357, 438698, 438795, 5277,
+    5568, 69323, 439246, 439399, 439554, 439651, 5277, 5568, 69323, 440253, 5277, 5568, 73859,
+    440463, 440626, 440818, 440865, 440912, 441042, 441278, 441672, 5277, 5568, 69323, 441840,
+    441870, 441932, 442001, 442142, 442209, 442254, 442347, 442669, 405646, 0, 444093, 444193,
+    444293, 445006, 445281, 445609, 445750, 445891, 446134, 5277, 5568, 69323, 446543, 446834,
+    447191, 447771, 448162, 5277, 5568, 67812, 174283, 448724, 449115, 449517, 449682, 449807,
+    450059, 450406, 450814, 451344, 451855, 452699, 452750, 452807, 452866, 452972, 453069,
+    5277, 5568, 69323, 453345, 453502, 5277, 5568, 69323, 453725, 453855, 454128, 436158,
+    454240, 437317, 437408, 5277, 5568, 69323, 438068, 5277, 5568, 69323, 438267, 438357, 5277,
+    5568, 69323, 439246, 439399, 455164, 455222, 455280, 5277, 5568, 69323, 440253, 5277, 5568,
+    73859, 440463, 440626, 440818, 440865, 440912, 441042, 441278, 441672, 5277, 5568, 69323,
+    441840, 441870, 441932, 442001, 442142, 442209, 442254, 442347, 455453, 405646, 0, 456809,
+    457467, 445281, 445609, 445750, 445891, 457778, 452699, 452750, 452807, 452866, 5277, 5568,
+    69323, 453345, 453502, 5277, 5568, 69323, 453725, 453855, 454128, 458194, 5277, 5568, 69659,
+    458733, 459300, 459491, 5277, 5568, 67812, 174283, 459844, 460157, 458194, 5277, 5568,
+    69659, 460817, 5277, 5568, 67812, 174283, 461276, 461857, 459491, 459844, 460157, 458194,
+    5277, 5568, 69659, 462050, 461857, 459491, 5277, 5568, 67812, 174283, 459844, 460157, 5277,
+    5568, 462828, 462880, 5277, 5568, 69323, 463015, 463081, 5277, 5568, 69323, 463204, 463311,
+    463556, 463740, 464024, 465366, 465548, 466364, 466418, 466449, 466488, 466543, 5277, 5568,
+    462828, 462880, 5277, 5568, 69323, 463015, 463081, 5277, 5568, 69323, 467428, 463311,
+    467478, 463740, 464024, 465366, 465548, 466364, 466418, 466449, 466488, 466543, 467850,
+    5277, 5568, 389533, 468176, 468229, 5277, 5568, 389533, 468614, 468676, 5277, 5568, 389533,
+    468901, 5277, 5568, 389533, 468988, 469182, 469293, 469562, 469647, 469770, 5277, 5568,
+    389533, 470271, 5277, 5568, 389533, 468614, 470629, 5277, 5568, 389533, 470870, 5277, 5568,
+    389533, 470936, 471025, 371497, 371543, 471280, 471482, 471651, 471688, 467850, 5277, 5568,
+    389533, 468176, 468229, 5277, 5568, 389533, 468614, 472386, 5277, 5568, 389533, 468901,
+    5277, 5568, 389533, 468988, 469182, 469293, 469562, 469647, 469770, 5277, 5568, 389533,
+    470271, 5277, 5568, 389533, 468614, 473507, 5277, 5568, 389533, 470870, 5277, 5568, 389533,
+    470936, 471025, 371497, 371543, 471280, 473985, 471651, 471688, 467850, 5277, 5568, 389533,
+    468176, 468229, 5277, 5568, 389533, 468614, 472386, 5277, 5568, 389533, 468901, 5277, 5568,
+    389533, 468988, 469182, 469293, 474366, 469647, 469770, 5277, 5568, 389533, 470271, 5277,
+    5568, 389533, 468614, 473507, 5277, 5568, 389533, 470870, 5277, 5568, 389533, 470936,
+    471025, 371497, 371543, 471280, 471482, 471651, 471688, 474975, 475255, 475508, 475614,
+    475688, 475917, 476026, 476162, 476207, 476314, 476651, 479582, 479718, 480368, 481330,
+    481555, 481747, 482038, 483411, 483786, 483852, 484171, 484274, 484452, 484627, 484887,
+    485075, 485293, 485482, 485784, 486199, 486658, 487067, 487359, 488245, 488395, 0, 488793,
+    488830, 489249, 489271, 489304, 489368, 489478, 489606, 489659, 489841, 490139, 490355,
+    490895, 491025, 491117, 491343, 0, 5277, 5568, 491877, 491902, 0, 5277, 5568, 492354,
+    492377, 492516, 492593, 492912, 493641, 493766, 494273, 495114, 496010, 496094, 496457,
+    496860, 497016, 497805, 474975, 475255, 475508, 498150, 498383, 498597, 498843, 499103,
+    499332, 499918, 500359, 500559, 501050, 501247, 501970, 502138, 502774, 503556, 503619,
+    503690, 503998, 5277, 5568, 491877, 504760, 504879, 5277, 5568, 492354, 505002, 505099,
+    505310, 505434, 506570, 506678, 507023, 507381, 507593, 507823, 507983, 508125, 508640,
+    509086, 509280, 501970, 510070, 502138, 502774, 510661, 510888, 511170, 511475, 512229,
+    513737, 514086, 5277, 5568, 491877, 514750, 514837, 515099, 515269, 515340, 515387, 5277,
+    5568, 492354, 515488, 515620, 515760, 515826, 516762, 5277, 5568, 491877, 517015, 5277,
+    5568, 492354, 517266, 517393, 517568, 517818, 518070, 518707, 5277, 5568, 491877, 520310,
+    5277, 5568, 492354, 520489, 520624, 520945, 521005, 521509, 521750, 521916, 522144, 522466,
+    503556, 503619, 503690, 503998, 5277, 5568, 491877, 504760, 504879, 5277, 5568, 492354,
+    505002, 505099, 505310, 505434, 506570, 506678, 507023, 522819, 522915, 523019, 523304,
+    523421, 523582, 523742, 523973, 524198, 524358, 5277, 5568, 491877, 524803, 524906, 5277,
+    5568, 492354, 525154, 525282, 525453, 525670, 525988, 526230, 526422, 474975, 475255,
+    475508, 475614, 475688, 475917, 476026, 476162, 476207, 476314, 484274, 484452, 484627,
+    484887, 485075, 485293, 485482, 485784, 486199, 526770, 487067, 487359, 476651, 479582,
+    479718, 480368, 481330, 481555, 481747, 482038, 483411, 483786, 483852, 484171, 527170,
+    488245, 488395, 0, 488793, 488830, 489249, 489271, 489304, 489368, 489478, 489606, 489659,
+    489841, 490139, 490355, 490895, 491025, 491117, 491343, 0, 5277, 5568, 491877, 491902, 0,
+    5277, 5568, 492354, 492377, 492516, 492593, 492912, 493641, 493766, 527491, 495114, 496010,
+    496094, 528500, 528704, 529331, 529642, 530549, 530834, 531419, 532222, 502774, 497805,
+    474975, 475255, 475508, 532975, 498383, 498597, 498843, 499103, 499332, 499918, 500359,
+    500559, 501050, 501247, 501970, 502138, 502774, 503556, 503619, 503690, 503998, 507381,
+    507593, 507823, 507983, 508125, 510661, 533790, 511170, 511475, 512229, 513737, 514086,
+    5277, 5568, 491877, 514750, 514837, 515099, 515269, 515340, 515387, 5277, 5568, 492354,
+    515488, 515620, 515760, 515826, 516762, 5277, 5568, 491877, 517015, 5277, 5568, 492354,
+    517266, 517393, 517568, 517818, 518070, 518707, 5277, 5568, 491877, 520310, 5277, 5568,
+    492354, 520489, 520624, 520945, 521005, 521509, 521750, 521916, 522144, 522466, 474975,
+    475255, 475508, 475614, 475688, 475917, 476026, 476162, 476207, 476314, 476651, 479582,
+    479718, 480368, 481330, 481555, 481747, 482038, 483411, 483786, 483852, 484171, 484274,
+    484452, 484627, 484887, 485075, 485293, 485482, 485784, 486199, 486658, 487067, 487359,
+    488245, 488395, 0, 488793, 488830, 489249, 489271, 489304, 489368, 489478, 489606, 489659,
+    489841, 490139, 490355, 490895, 491025, 491117, 491343, 0, 5277, 5568, 491877, 491902, 0,
+    5277, 5568, 492354, 492377, 492516, 492593, 492912, 493641, 493766, 527491, 495114, 496010,
+    496094, 496457, 496860, 497016, 497805, 474975, 475255, 475508, 532975, 498383, 498597,
+    498843, 499103, 499332, 499918, 500359, 500559, 501050, 501247, 501970, 502138, 502774,
+    503556, 503619, 503690, 503998, 5277, 5568, 491877, 504760, 504879, 5277, 5568, 492354,
+    505002, 505099, 505310, 505434, 506570, 506678, 507023, 507381, 507593, 507823, 507983,
+    508125, 508640, 509086, 509280, 501970, 536148, 502138, 502774, 510661, 510888, 511170,
+    511475, 512229, 513737, 514086, 5277, 5568, 491877, 514750, 514837, 515099, 515269, 515340,
+    515387, 5277, 5568, 492354, 515488, 515620, 515760, 515826, 516762, 5277, 5568, 491877,
+    517015, 5277, 5568, 492354, 517266, 517393, 517568, 517818, 518070, 518707, 5277, 5568,
+    491877, 520310, 5277, 5568, 492354, 520489, 520624, 520945, 521005, 521509, 521750, 521916,
+    522144, 522466, 5277, 5568, 69323, 536740, 536902, 537292, 537404, 5277, 5568, 537610,
+    537737, 537932, 5277, 5568, 69323, 538345, 538393, 5277, 5568, 73859, 538507, 538972,
+    539064, 539321, 540213, 540400, 540751, 541015, 541126, 541275, 541435, 541625, 541925,
+    542384, 542703, 543264, 543787, 319269, 544714, 544837, 544911, 541925, 545111, 545296,
+    545708, 546290, 546461, 546852, 547072, 547151, 5277, 5568, 69323, 547511, 5277, 5568,
+    73859, 547612, 547738, 547792, 547929, 548159, 5277, 5568, 69323, 536740, 536902, 537292,
+    537404, 5277, 5568, 537610, 537737, 5277, 5568, 548853, 549312, 5277, 5568, 537610, 549417,
+    549499, 550129, 551589, 552377, 553042, 553594, 554245, 554625, 555506, 556040, 557155,
+    5277, 5568, 558692, 558768, 558899, 559055, 559599, 560260, 5277, 5568, 537610, 560417,
+    560539, 5277, 5568, 561934, 562394, 562636, 562970, 563329, 5277, 5568, 537610, 563880,
+    5277, 5568, 69323, 564157, 564208, 564310, 564440, 564638, 564712, 564925, 5277, 5568,
+    537610, 565296, 565393, 565515, 5277, 5568, 116868, 565825, 565937, 5277, 5568, 537610,
+    566156, 566422, 566499, 566942, 567068, 567122, 567258, 567417, 567697, 567883, 5277, 5568,
+    69323, 568322, 568370, 5277, 5568, 537610, 569244, 569365, 569417, 569568, 569841, 5277,
+    5568, 570234, 562394, 562636, 562970, 563329, 5277, 5568, 537610, 563880, 5277, 5568,
+    116868, 565825, 565937, 5277, 5568, 537610, 566156, 566422, 570697, 566942, 567068, 567122,
+    567258, 567417, 567697, 567883, 5277, 5568, 69323, 568322, 568370, 5277, 5568, 537610,
+    569244, 569365, 571068, 571218, 5277, 5568, 548853, 549312, 5277, 5568, 537610, 549417,
+    549499, 572013, 573432, 552377, 574200, 553594, 554245, 554625, 574711, 556040, 557155,
+    5277, 5568, 575974, 558768, 558899, 559055, 559599, 576022, 5277, 5568, 537610, 560417,
+    560539, 5277, 5568, 570234, 562394, 562636, 562970, 563329, 5277, 5568, 537610, 563880,
+    5277, 5568, 69323, 564157, 564208, 564310, 564440, 576111, 564712, 564925, 5277, 5568,
+    537610, 565296, 565393, 576184, 5277, 5568, 116868, 565825, 565937, 5277, 5568, 537610,
+    566156, 566422, 566499, 566942, 567068, 567122, 567258, 567417, 567697, 567883, 5277, 5568,
+    69323, 568322, 568370, 5277, 5568, 537610, 569244, 569365, 569417, 576341, 576565, 5277,
+    5568, 116868, 577041, 577073, 5277, 5568, 537610, 577173, 577257, 577412, 577480, 5277,
+    5568, 116868, 577041, 577073, 5277, 5568, 537610, 577173, 577257, 577412, 577480, 577771,
+    577784, 577826, 577859, 577874, 577902, 578009, 578062, 5277, 5568, 578156, 578175, 578229,
+    578341, 578386, 578410, 578422, 578440, 578457, 5277, 5568, 578156, 578569, 578664, 578728,
+    578790, 578823, 578846, 578907, 579058, 579115, 579158, 579181, 579298, 579343, 579531,
+    579550, 579612, 579653, 579769, 579782, 579802, 579850, 579882, 579908, 579926, 579980,
+    580021, 580129, 580164, 580208, 580370, 580412, 580527, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
+    0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 580656,
+    580716, 580781, 580837, 580902, 580922, 580942, 581014, 581074, 581089, 581099, 581120,
+    581206, 581265, 581308, 581335, 581418, 581456, 581593, 581630, 581658, 581779, 581792,
+    5277, 5568, 581958, 581989, 582040, 582140, 5277, 5568, 582841, 582946, 582987, 583243,
+    583300, 583476, 583716, 583796, 64217, 583929, 584013, 5277, 5568, 584604, 584671, 5277,
+    5568, 584886, 582140, 585021, 67409, 585085, 585369, 585599, 585919, 5277, 5568, 586084,
+    586333, 586568, 5277, 5568, 587569, 587875, 587984, 588273, 586084, 588745, 589591, 589654,
+    589814, 5277, 5568, 590066, 0, 0, 590568, 590645, 0, 0, 0, 0, 0, 0, 591350, 591606, 591814,
+    591865, 591982, 5277, 5568, 77857, 238617, 592381, 592473, 592861, 593447, 594138, 5277,
+    5568, 594606, 594699, 594792, 594932, 590066, 595308, 595603, 595716, 597081, 598305,
+    599686, 601347, 601411, 601562, 601812, 602110, 602242, 602324, 602903, 603277, 603957,
+    592381, 604377, 604686, 605310, 605421, 605834, 607197, 607385, 607632, 607936, 608253,
+    609158, 255168, 254701, 609767, 609878, 609987, 610046, 5277, 5568, 69323, 5277, 5568,
+    77857, 610805, 5277, 5568, 586084, 610963, 611132, 586568, 611611, 611637, 611816, 611918,
+    612204, 5277, 5568, 77857, 612430, 221429, 612598, 612802, 613022, 613201, 613317, 613421,
+    614198, 614327, 614404, 614651, 614818, 614950, 5277, 5568, 77857, 615347, 615496, 615617,
+    615663, 615856, 616263, 616323, 5277, 5568, 616613, 617001, 617224, 617549, 618148, 70354,
+    618461, 135411, 5277, 5568, 586084, 586333, 586568, 0, 0, 618759, 5277, 5568, 77857, 610805,
+    5277, 5568, 578156, 619171, 619221, 619302, 578386, 619325, 619355, 619392, 5277, 5568,
+    619454, 619483, 619589, 619700, 619711, 619742, 619816, 619935, 620077, 620244, 620272,
+    620298, 620319, 620431, 620497, 5277, 5568, 69323, 620592, 0, 620497, 5277, 5568, 77857,
+    620759, 5277, 5568, 69323, 620592, 0, 620830, 5277, 5568, 77857, 620940, 620431, 620497,
+    5277, 5568, 69323, 620592, 0, 620497, 5277, 5568, 77857, 620759, 5277, 5568, 69323, 620592,
+    0, 620830, 5277, 5568, 77857, 620940,
 };

@@ -167,7 +167,14 @@ FIELD_MESSAGE(certificatesv1_certificate_signing_request_condition);
 FIELD_MESSAGE(certificatesv1_certificate_signing_request_list);
 FIELD_MESSAGE(certificatesv1_certificate_signing_request_spec);
 FIELD_MESSAGE(certificatesv1_certificate_signing_request_status);
+FIELD_MESSAGE(certificatesv1_cluster_trust_bundle);
+FIELD_MESSAGE(certificatesv1_cluster_trust_bundle_list);
+FIELD_MESSAGE(certificatesv1_cluster_trust_bundle_spec);
 FIELD_MESSAGE(certificatesv1_extra_value);
+FIELD_MESSAGE(certificatesv1_pod_certificate_request);
+FIELD_MESSAGE(certificatesv1_pod_certificate_request_list);
+FIELD_MESSAGE(certificatesv1_pod_certificate_request_spec);
+FIELD_MESSAGE(certificatesv1_pod_certificate_request_status);
 FIELD_MESSAGE(coordinationv1_lease);
 FIELD_MESSAGE(coordinationv1_lease_list);
 FIELD_MESSAGE(coordinationv1_lease_spec);
@@ -525,6 +532,11 @@ FIELD_MESSAGE(resourcev1_device_request_allocation_result);
 FIELD_MESSAGE(resourcev1_device_selector);
 FIELD_MESSAGE(resourcev1_device_sub_request);
 FIELD_MESSAGE(resourcev1_device_taint);
+FIELD_MESSAGE(resourcev1_device_taint_rule);
+FIELD_MESSAGE(resourcev1_device_taint_rule_list);
+FIELD_MESSAGE(resourcev1_device_taint_rule_spec);
+FIELD_MESSAGE(resourcev1_device_taint_rule_status);
+FIELD_MESSAGE(resourcev1_device_taint_selector);
 FIELD_MESSAGE(resourcev1_device_toleration);
 FIELD_MESSAGE(resourcev1_exact_device_request);
 FIELD_MESSAGE(resourcev1_network_device_data);
@@ -565,6 +577,10 @@ FIELD_MESSAGE(storagev1_volume_attributes_class);
 FIELD_MESSAGE(storagev1_volume_attributes_class_list);
 FIELD_MESSAGE(storagev1_volume_error);
 FIELD_MESSAGE(storagev1_volume_node_resources);
+FIELD_MESSAGE(storagemigrationv1_storage_version_migration);
+FIELD_MESSAGE(storagemigrationv1_storage_version_migration_list);
+FIELD_MESSAGE(storagemigrationv1_storage_version_migration_spec);
+FIELD_MESSAGE(storagemigrationv1_storage_version_migration_status);
 FIELD_MESSAGE(apiextensionsv1_custom_resource_column_definition);
 FIELD_MESSAGE(apiextensionsv1_custom_resource_conversion);
 FIELD_MESSAGE(apiextensionsv1_custom_resource_definition);
@@ -630,6 +646,11 @@ FIELD_MESSAGE(apiregistrationv1_api_service_list);
 FIELD_MESSAGE(apiregistrationv1_api_service_spec);
 FIELD_MESSAGE(apiregistrationv1_api_service_status);
 FIELD_MESSAGE(apiregistrationv1_service_reference);
+FIELD_MESSAGE(metricsv1_container_metrics);
+FIELD_MESSAGE(metricsv1_node_metrics);
+FIELD_MESSAGE(metricsv1_node_metrics_list);
+FIELD_MESSAGE(metricsv1_pod_metrics);
+FIELD_MESSAGE(metricsv1_pod_metrics_list);
 FIELD_MESSAGE(metricsv1beta1_container_metrics);
 FIELD_MESSAGE(metricsv1beta1_node_metrics);
 FIELD_MESSAGE(metricsv1beta1_node_metrics_list);
@@ -1487,6 +1508,7 @@ struct autoscalingv2_horizontal_pod_autoscaler_condition_schema {
     struct field_time lastTransitionTime;
     struct field_text reason;
     struct field_text message;
+    struct field_int observedGeneration;
 };
 
 struct autoscalingv2_horizontal_pod_autoscaler_list_schema {
@@ -1750,8 +1772,63 @@ struct certificatesv1_certificate_signing_request_status_schema {
     struct field_text certificate;
 };
 
+struct certificatesv1_cluster_trust_bundle_schema {
+    struct field_text kind;
+    struct field_text apiVersion;
+    struct metav1_object_meta metadata;
+    struct certificatesv1_cluster_trust_bundle_spec spec;
+};
+
+struct certificatesv1_cluster_trust_bundle_list_schema {
+    struct field_text kind;
+    struct field_text apiVersion;
+    struct metav1_list_meta metadata;
+    struct certificatesv1_cluster_trust_bundle_items items;
+};
+
+struct certificatesv1_cluster_trust_bundle_spec_schema {
+    struct field_text signerName;
+    struct field_text trustBundle;
+};
+
 struct certificatesv1_extra_value_schema {
     struct field_text_items items;
+};
+
+struct certificatesv1_pod_certificate_request_schema {
+    struct field_text kind;
+    struct field_text apiVersion;
+    struct metav1_object_meta metadata;
+    struct certificatesv1_pod_certificate_request_spec spec;
+    struct certificatesv1_pod_certificate_request_status status;
+};
+
+struct certificatesv1_pod_certificate_request_list_schema {
+    struct field_text kind;
+    struct field_text apiVersion;
+    struct metav1_list_meta metadata;
+    struct certificatesv1_pod_certificate_request_items items;
+};
+
+struct certificatesv1_pod_certificate_request_spec_schema {
+    struct field_text signerName;
+    struct field_text podName;
+    struct field_text podUID;
+    struct field_text serviceAccountName;
+    struct field_text serviceAccountUID;
+    struct field_text nodeName;
+    struct field_text nodeUID;
+    struct field_int maxExpirationSeconds;
+    struct field_text stubPKCS10Request;
+    struct field_map unverifiedUserAnnotations;
+};
+
+struct certificatesv1_pod_certificate_request_status_schema {
+    struct metav1_condition_items conditions;
+    struct field_text certificateChain;
+    struct field_time notBefore;
+    struct field_time beginRefreshAt;
+    struct field_time notAfter;
 };
 
 struct coordinationv1_lease_schema {
@@ -4399,6 +4476,36 @@ struct resourcev1_device_taint_schema {
     struct field_time timeAdded;
 };
 
+struct resourcev1_device_taint_rule_schema {
+    struct field_text kind;
+    struct field_text apiVersion;
+    struct metav1_object_meta metadata;
+    struct resourcev1_device_taint_rule_spec spec;
+    struct resourcev1_device_taint_rule_status status;
+};
+
+struct resourcev1_device_taint_rule_list_schema {
+    struct field_text kind;
+    struct field_text apiVersion;
+    struct metav1_list_meta metadata;
+    struct resourcev1_device_taint_rule_items items;
+};
+
+struct resourcev1_device_taint_rule_spec_schema {
+    struct resourcev1_device_taint_selector deviceSelector;
+    struct resourcev1_device_taint taint;
+};
+
+struct resourcev1_device_taint_rule_status_schema {
+    struct metav1_condition_items conditions;
+};
+
+struct resourcev1_device_taint_selector_schema {
+    struct field_text driver;
+    struct field_text pool;
+    struct field_text device;
+};
+
 struct resourcev1_device_toleration_schema {
     struct field_text key;
     struct field_text operator;
@@ -4683,6 +4790,30 @@ struct storagev1_volume_error_schema {
 
 struct storagev1_volume_node_resources_schema {
     struct field_int count;
+};
+
+struct storagemigrationv1_storage_version_migration_schema {
+    struct field_text kind;
+    struct field_text apiVersion;
+    struct metav1_object_meta metadata;
+    struct storagemigrationv1_storage_version_migration_spec spec;
+    struct storagemigrationv1_storage_version_migration_status status;
+};
+
+struct storagemigrationv1_storage_version_migration_list_schema {
+    struct field_text kind;
+    struct field_text apiVersion;
+    struct metav1_list_meta metadata;
+    struct storagemigrationv1_storage_version_migration_items items;
+};
+
+struct storagemigrationv1_storage_version_migration_spec_schema {
+    struct metav1_group_resource resource;
+};
+
+struct storagemigrationv1_storage_version_migration_status_schema {
+    struct metav1_condition_items conditions;
+    struct field_text resourceVersion;
 };
 
 struct apiextensionsv1_custom_resource_column_definition_schema {
@@ -5199,6 +5330,43 @@ struct apiregistrationv1_service_reference_schema {
     struct field_text namespace;
     struct field_text name;
     struct field_int port;
+};
+
+struct metricsv1_container_metrics_schema {
+    struct field_text name;
+    struct field_map usage;
+};
+
+struct metricsv1_node_metrics_schema {
+    struct field_text kind;
+    struct field_text apiVersion;
+    struct metav1_object_meta metadata;
+    struct field_time timestamp;
+    struct field_text window;
+    struct field_map usage;
+};
+
+struct metricsv1_node_metrics_list_schema {
+    struct field_text kind;
+    struct field_text apiVersion;
+    struct metav1_list_meta metadata;
+    struct metricsv1_node_metrics_items items;
+};
+
+struct metricsv1_pod_metrics_schema {
+    struct field_text kind;
+    struct field_text apiVersion;
+    struct metav1_object_meta metadata;
+    struct field_time timestamp;
+    struct field_text window;
+    struct metricsv1_container_metrics_items containers;
+};
+
+struct metricsv1_pod_metrics_list_schema {
+    struct field_text kind;
+    struct field_text apiVersion;
+    struct metav1_list_meta metadata;
+    struct metricsv1_pod_metrics_items items;
 };
 
 struct metricsv1beta1_container_metrics_schema {

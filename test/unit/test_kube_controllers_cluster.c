@@ -62,7 +62,7 @@ static int node_request(const struct controllers_signing *request, struct buf *t
 static const struct controllers_config with_approver = {.node_request = node_request, CONFIG};
 
 /* The scripts of Endpoints leave out the label managed-by, which test/sidebyside covers. */
-static const struct kube_gates oldest = {.releases_back = KUBE_MINOR_LATEST - KUBE_MINOR_OLDEST};
+static const struct kube_gates oldest = {.minor = KUBE_MINOR_OLDEST};
 static const struct controllers_config as_oldest = {.gates = &oldest};
 
 /* A controller with a configuration of its own. */

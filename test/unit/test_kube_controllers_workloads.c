@@ -10,7 +10,7 @@
 #include "kube/control/controllers/controllers.h"
 
 /* These scripts leave out terminatingReplicas, which test/sidebyside covers. */
-static const struct kube_gates oldest = {.releases_back = KUBE_MINOR_LATEST - KUBE_MINOR_OLDEST};
+static const struct kube_gates oldest = {.minor = KUBE_MINOR_OLDEST};
 static const struct controllers_config as_oldest = {.gates = &oldest};
 
 static const struct controller *emulating(struct controller *copy, const struct controller *c)

@@ -80,7 +80,7 @@ static const struct sample warnings[] = {
 
 static bool check_warnings(const struct sample *s)
 {
-    const struct kube_gates gates = {.releases_back = KUBE_MINOR_LATEST - 32};
+    const struct kube_gates gates = {.minor = 32};
     struct kube_change change = {.resource = resource_of(s->resource),
                                  .gates = &gates,
                                  .doc = kube_json_new(kube_json_heap())};

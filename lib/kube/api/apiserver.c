@@ -444,7 +444,7 @@ static const char *apiserver_strict_setting(const struct kube_apiserver_options 
         {o->audit_policy != NULL, "--audit-policy-file"},
         {memchr(o->gates.is_switched, true, sizeof o->gates.is_switched) != NULL,
          "--feature-gates"},
-        {o->gates.releases_back != 0, "--emulated-version"},
+        {kube_gates_minor(&o->gates) != KUBE_MINOR_DEFAULT, "--emulated-version"},
         {o->not_served != NULL, "--runtime-config"},
         {a != NULL && (a->plugins & KUBE_PLUGINS_OPTIONAL) != 0, "--enable-admission-plugins"},
         {a != NULL && a->doc != NULL, "--admission-control-config-file"},

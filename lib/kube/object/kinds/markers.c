@@ -93,8 +93,8 @@ void markers_validate(const struct kube_change *change,
     const struct kube_kind *kind;
     const struct kube_message *m;
 
-    /* The markers are those of the latest release. */
-    if (errors->count > 0 || r->custom != NULL || !change_since(change, KUBE_MINOR_LATEST)) {
+    /* The markers are those of the default release. */
+    if (errors->count > 0 || r->custom != NULL || !change_since(change, KUBE_MINOR_DEFAULT)) {
         return;
     }
     kind = kube_kind_find(view_str(r->group), view_str(r->version), view_str(r->kind));

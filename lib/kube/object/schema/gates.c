@@ -134,7 +134,7 @@ static int read_version(const char *text, struct kube_gates *gates, struct kvs_e
 
         (void)snprintf(name, sizeof name, "v1.%u", minor);
         if (view_equal_str(version, name) || view_equal_str(version, name + 1)) {
-            gates->releases_back = (uint8_t)(KUBE_MINOR_LATEST - minor);
+            gates->minor = (uint8_t)minor;
             return 0;
         }
     }

@@ -12,8 +12,9 @@
 #include "kvstore/err.h"
 #include "kvstore/types.h"
 
-/* The releases of Kubernetes 1.x that can be emulated. */
-enum { KUBE_MINOR_OLDEST = 32, KUBE_MINOR_LATEST = 36 };
+/* The releases of Kubernetes 1.x that can be emulated. The default is the one whose published
+ * types the schema reproduces. */
+enum { KUBE_MINOR_OLDEST = 32, KUBE_MINOR_DEFAULT = 36, KUBE_MINOR_LATEST = 37 };
 
 enum kube_gate {
     KUBE_GATE_NONE, /* always on */
@@ -34,16 +35,16 @@ const char *kube_gate_name(enum kube_gate gate);
 /* KUBE_GATE_NONE if there is no such gate. */
 enum kube_gate kube_gate_find(struct kvs_view name);
 
-/* What a program runs with. All zero, or a NULL pointer: the latest release with its defaults. */
+/* What a program runs with. All zero, or a NULL pointer: the default release and gates. */
 struct kube_gates {
-    uint8_t releases_back;
+    uint8_t minor;                  /* 0: KUBE_MINOR_DEFAULT */
     bool is_switched[KUBE_N_GATES]; /* away from its default */
 };
 
 /* The emulated version: 32 for 1.32. */
 static inline unsigned kube_gates_minor(const struct kube_gates *gates)
 {
-    return KUBE_MINOR_LATEST - (gates == NULL ? 0u : gates->releases_back);
+    return gates == NULL || gates->minor == 0 ? (unsigned)KUBE_MINOR_DEFAULT : gates->minor;
 }
 
 bool kube_gates_is_on(const struct kube_gates *gates, enum kube_gate gate);

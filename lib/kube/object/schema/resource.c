@@ -23,6 +23,7 @@
 #define EXTENSIONS     "apiextensions.k8s.io", "v1"
 #define FLOWCONTROL    "flowcontrol.apiserver.k8s.io", "v1"
 #define METRICS        "metrics.k8s.io", "v1beta1"
+#define MIGRATION      "storagemigration.k8s.io", "v1"
 #define NETWORKING     "networking.k8s.io", "v1"
 #define NODE           "node.k8s.io", "v1"
 #define POLICY         "policy", "v1"
@@ -176,6 +177,13 @@ static const struct kube_resource resources[] = {
      "certificatesigningrequests", "certificatesigningrequest", "csr", "",
      "certificatesigningrequests", .verbs = ALL,
      .subresources = KUBE_SUB_STATUS | KUBE_SUB_APPROVAL, .name_rule = KUBE_NAME_PATH_SEGMENT},
+    {KUBE_RES_CLUSTER_TRUST_BUNDLE, CERTIFICATES, "ClusterTrustBundle", "clustertrustbundles",
+     "clustertrustbundle", "", "", "clustertrustbundles", .verbs = ALL,
+     .gate = KUBE_GATE_ClusterTrustBundle},
+    {KUBE_RES_POD_CERTIFICATE_REQUEST, CERTIFICATES, "PodCertificateRequest",
+     "podcertificaterequests", "podcertificaterequest", "", "", "podcertificaterequests",
+     .verbs = ALL, .subresources = KUBE_SUB_STATUS, .namespaced = true,
+     .gate = KUBE_GATE_PodCertificateRequest},
     {KUBE_RES_LEASE, COORDINATION, "Lease", "leases", "lease", "", "", "leases", .verbs = ALL,
      .namespaced = true,
      .traits = KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_CREATED_BY_UPDATE | KUBE_TRAIT_ANY_FINALIZER},
@@ -229,6 +237,9 @@ static const struct kube_resource resources[] = {
     {KUBE_RES_DEVICE_CLASS, RESOURCE, "DeviceClass", "deviceclasses", "deviceclass", "", "",
      "deviceclasses", .verbs = ALL, .traits = GENERATIONS | KUBE_TRAIT_SHOWS_DELETED,
      .gate = KUBE_GATE_DynamicResourceAllocation},
+    {KUBE_RES_DEVICE_TAINT_RULE, RESOURCE, "DeviceTaintRule", "devicetaintrules", "devicetaintrule",
+     "", "", "devicetaintrules", .verbs = ALL, .subresources = KUBE_SUB_STATUS,
+     .gate = KUBE_GATE_DRADeviceTaintRules},
     {KUBE_RES_RESOURCE_CLAIM, RESOURCE, "ResourceClaim", "resourceclaims", "resourceclaim", "", "",
      "resourceclaims", .verbs = ALL, .subresources = KUBE_SUB_STATUS, .namespaced = true,
      .traits = KUBE_TRAIT_STATUS_KEEPS_METADATA | KUBE_TRAIT_SHOWS_DELETED,
@@ -259,6 +270,9 @@ static const struct kube_resource resources[] = {
     {KUBE_RES_VOLUME_ATTRIBUTES_CLASS, STORAGE, "VolumeAttributesClass", "volumeattributesclasses",
      "volumeattributesclass", "vac", "", "volumeattributesclasses", .verbs = ALL,
      .traits = KUBE_TRAIT_SHOWS_DELETED, .gate = KUBE_GATE_VolumeAttributesClass},
+    {KUBE_RES_STORAGE_VERSION_MIGRATION, MIGRATION, "StorageVersionMigration",
+     "storageversionmigrations", "storageversionmigration", "", "", "storageversionmigrations",
+     .verbs = ALL, .subresources = KUBE_SUB_STATUS, .gate = KUBE_GATE_StorageVersionMigrator},
 };
 
 enum { N_RESOURCES = sizeof resources / sizeof resources[0] };
@@ -289,6 +303,7 @@ static const struct kube_group groups[] = {
     {"discovery.k8s.io", only_v1},
     {"resource.k8s.io", only_v1},
     {"flowcontrol.apiserver.k8s.io", only_v1},
+    {"storagemigration.k8s.io", only_v1},
     {"metrics.k8s.io", only_v1beta1},
 };
 
