@@ -198,13 +198,15 @@ wireguard: build ## test the pod network over WireGuard in a virtual machine wit
 	@test/proxy/wireguard --apiserver $(CURDIR)/$(BUILD)/bin/kube-apiserver --proxy $(CURDIR)/$(BUILD)/bin/kube-proxy \
 		--plugin $(CURDIR)/$(BUILD)/bin/keelson-cni
 
-mixed: build ## test clusters that mix Kubernetes' programs with ours; needs make peers or UPSTREAM (root; slow)
-	@test/mixed/join --bin $(BUILD)/bin --upstream "$(UPSTREAM)"
-	@test/mixed/run --bin $(BUILD)/bin --upstream "$(UPSTREAM)"
+mixed: build ## test clusters that mix Kubernetes' programs with ours; needs LATEST, UPSTREAM or make peers (root; slow)
+	@test/mixed/join --bin $(BUILD)/bin --upstream "$(REFERENCE)"
+	@test/mixed/run --bin $(BUILD)/bin --upstream "$(REFERENCE)"
 
 PEERS ?= $(BUILD)/peers
 KUBERNETES ?= $(PEERS)/k132/bin
 LATEST ?= $(PEERS)/k136/bin
+# 1.36 if its programs are there and UPSTREAM is not set, otherwise UPSTREAM.
+REFERENCE = $(if $(and $(filter file,$(origin UPSTREAM)),$(wildcard $(LATEST)/kubelet)),$(LATEST),$(UPSTREAM))
 
 peers: ## install Kubernetes 1.32.3 and 1.34.3, Helm and etcd 3.5 in PEERS (build/peers); needs micromamba, mamba or conda
 	@tools/peers "$(PEERS)"
@@ -215,11 +217,11 @@ compare: build ## compare our programs with Kubernetes', from make peers or in K
 	@test/peers/run $(BUILD)/bin "$(UPSTREAM)"
 	@test/peers/run $(BUILD)/bin "$(LATEST)"
 
-kubeadm: build ## test kubeadm init and join of 1.34 with our programs; needs make peers or UPSTREAM (root)
-	@test/mixed/init --bin $(BUILD)/bin --upstream "$(UPSTREAM)"
+kubeadm: build ## test kubeadm init and join with our programs; needs LATEST, UPSTREAM or make peers (root)
+	@test/mixed/init --bin $(BUILD)/bin --upstream "$(REFERENCE)"
 
 sidebyside: build ## compare our controllers and scheduler with Kubernetes'; part of make compare (root; slow)
-	@test/sidebyside/run --bin $(BUILD)/bin --real "$(KUBERNETES)"
+	@test/sidebyside/run --bin $(BUILD)/bin --real "$(if $(filter file,$(origin KUBERNETES)),$(REFERENCE),$(KUBERNETES))"
 
 deps: ## install the packages for building, packaging and testing (Debian 12 or 13; root or sudo)
 	@tools/deps

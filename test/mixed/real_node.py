@@ -243,7 +243,7 @@ class RealNodePlane(ControlPlane):
         authority = f"{self.server.pki}/ca.crt"
         config = self._write("kubelet.json", {
             "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
-            "authentication": {"x509": {"clientCAFile": authority}}, "cgroupDriver": "cgroupfs",
+            "authentication": {"x509": {"clientCAFile": authority}}, "cgroupDriver": "cgroupfs", "failCgroupV1": False,
             "cgroupRoot": f"/{os.path.basename(self.root)}", "enforceNodeAllocatable": [], "failSwapOn": False,
             "makeIPTablesUtilChains": False, "resolvConf": self._write("resolv.conf", "nameserver 127.0.0.1\n"),
             "evictionHard": {"memory.available": "50Mi", "nodefs.available": "1%", "imagefs.available": "1%"}})
