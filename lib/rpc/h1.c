@@ -553,9 +553,12 @@ bool h1_conn_is_in_head(const struct rpc_conn *c)
     return c->h1->call != NULL && !c->h1->headers_done;
 }
 
+/* A client that keeps an idle connection may not read it, and so would not end its side. */
 void h1_conn_drain(struct rpc_conn *c)
 {
-    if (c->h1->call == NULL) {
+    if (c->h1->call == NULL && stream_queued(c->stream) == 0) {
+        conn_close(c);
+    } else if (c->h1->call == NULL) {
         conn_close_after_flush(c);
     }
 }

@@ -493,7 +493,13 @@ static void drain_ends_keep_alive(void **state)
     fixture_wait(&fx, raw_has(&idle, "<GET /1"));
     raw_say(&busy, "GET /park HTTP/1.1\r\n\r\n");
     fixture_wait(&fx, parked != NULL);
+    stream_pause(idle.stream); /* it does not notice the end, as in a client's pool */
     rpc_drain(fx.server, 5000, on_drained, NULL);
+    for (int turn = 0; turn < 10; turn++) {
+        assert_true(loop_turn(fx.loop, false));
+    }
+    assert_int_equal(rpc_server_figures(fx.server)->connections, 1);
+    stream_resume(idle.stream);
     fixture_wait(&fx, idle.closed);
     assert_false(busy.closed || drained);
     describe(parked);
