@@ -16,6 +16,7 @@ static char kubeconfig[80];
 static char token_file[80];
 static char seen[160]; /* the path and Authorization of the last request */
 static bool is_done;
+static int status; /* of the last call */
 
 /* NOLINTBEGIN: the linker's names */
 void __real_loop_timer_start_repeat(struct loop_timer *t, uint64_t after_ms, uint64_t every_ms);
@@ -88,7 +89,7 @@ static int tear_down(void **state)
 
 static void answered(struct kube_call *call)
 {
-    (void)call;
+    status = call->status;
     is_done = true;
 }
 
@@ -122,6 +123,7 @@ TEST_WITH(test_the_token_file_is_read_again, set_up, tear_down)
 TEST_WITH(test_an_account_that_gets_no_token, set_up, tear_down)
 {
     assert_false(ask(kube_client_as(client, "a")));
+    assert_int_equal(status, KVS_E_MALFORMED);
     assert_string_equal(seen,
                         "/api/v1/namespaces/kube-system/serviceaccounts/a/token Bearer first");
 }

@@ -137,22 +137,23 @@ static int account_make(struct account *a, void (*cb)(struct kube_call *c))
     return account_post(a, cb, ACCOUNTS, body);
 }
 
-/* False if the response has no token, or if out of memory. */
-static bool account_take_token(struct account *a, struct kvs_view json)
+/* KVS_E_MALFORMED if the response has no token; KVS_E_NOMEM. */
+static int account_take_token(struct account *a, struct kvs_view json)
 {
     yyjson_doc *doc = yyjson_read_opts((char *)(uintptr_t)json.data, json.len, YYJSON_READ_NOFLAG,
                                        kube_json_heap(), NULL);
     const char *text = yyjson_get_str(yyjson_ptr_get(yyjson_doc_get_root(doc), "/status/token"));
     char *token = text != NULL ? kvs_strdup(text) : NULL;
+    int err = text == NULL ? KVS_E_MALFORMED : KVS_E_NOMEM;
 
     yyjson_doc_free(doc);
     if (token == NULL) {
-        return false;
+        return err;
     }
     kvs_free(a->token);
     a->token = token;
     a->renew_at_ms = loop_now_ms(a->all->loop) + RENEW_MS;
-    return true;
+    return 0;
 }
 
 /* Sends the waiting calls, or ends them with `refusal`. */
@@ -193,11 +194,12 @@ static void account_asked_again(struct kube_call *ask)
 {
     struct account *a = container_of(ask, struct account, ask);
     const struct kube_call answer = *ask;
+    int err;
 
     if (!kube_call_is_ok(&answer)) {
         account_end_ask(a, &answer);
-    } else if (!account_take_token(a, answer.json)) {
-        account_fail(a, KVS_E_NOMEM);
+    } else if ((err = account_take_token(a, answer.json)) != 0) {
+        account_fail(a, err);
     } else {
         account_end_ask(a, NULL);
     }
