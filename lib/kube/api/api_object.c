@@ -12,6 +12,7 @@
 #include "kube/api/api_share.h"
 #include "kube/api/api_unsafe.h"
 #include "kube/access/auth/escalation.h"
+#include "kube/object/rest/query.h"
 
 struct api_object_call {
     bool may_create; /* known before the check */
@@ -34,6 +35,10 @@ void api_request_init(struct api_call *c, struct kube_request *q)
     q->route = &c->route;
     q->query = &c->query;
     q->media = kube_media_parse(content_type);
+    if (q->media != KUBE_MEDIA_APPLY_PATCH) { /* other patches refuse any value */
+        c->query.force = c->route.action == KUBE_ACTION_PATCH &&
+                         kube_query_has(c->arena, rpc_http_query(c->call), "force");
+    }
     (void)rpc_call_header(c->call, "user-agent", &q->user_agent);
     q->user = &c->user;
     q->body = rpc_call_request(c->call);

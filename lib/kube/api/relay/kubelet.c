@@ -184,21 +184,26 @@ static const struct {
     {"sinceSeconds", 1, "must be greater than 0"},
 };
 
-static void log_check(struct kvs_view query, struct kube_errors *errors)
+struct log_number {
+    bool is_given;
+    int64_t value;
+};
+
+static void
+log_check(struct kvs_view query, const struct log_number *numbers, struct kube_errors *errors)
 {
     struct kube_path none = kube_path_root("");
     struct kvs_view raw;
-    int64_t number;
     bool both = relay_params_find(query, "sinceSeconds", &raw) &&
                 relay_params_find(query, "sinceTime", &raw);
 
     for (size_t i = 0; i < ARRAY_LEN(log_numbers); i++) {
         struct kube_path path = kube_path_root(log_numbers[i].name);
 
-        if (relay_params_find(query, log_numbers[i].name, &raw) &&
-            relay_params_number(raw, &number) && number < log_numbers[i].least &&
+        if (numbers[i].is_given && numbers[i].value < log_numbers[i].least &&
             !(both && strcmp(log_numbers[i].name, "sinceSeconds") == 0)) {
-            kube_errors_invalid(errors, &path, kube_bad_int(number), log_numbers[i].refusal);
+            kube_errors_invalid(errors, &path, kube_bad_int(numbers[i].value),
+                                log_numbers[i].refusal);
         }
     }
     if (both) {
@@ -212,18 +217,24 @@ static void log_check(struct kvs_view query, struct kube_errors *errors)
     }
 }
 
-/* Rejects values that cannot be parsed. */
-static int log_check_form(struct kvs_view query, struct arena *arena, struct kube_status *status)
+/* Rejects values that cannot be parsed. `numbers` gets those of `log_numbers`. */
+static int log_check_form(struct kvs_view query,
+                          struct arena *arena,
+                          struct log_number *numbers,
+                          struct kube_status *status)
 {
     struct kvs_view raw;
     struct kube_time time;
     BUF(why);
-    int64_t number;
     int err;
 
     for (size_t i = 0; i < ARRAY_LEN(log_numbers); i++) {
-        if (relay_params_find(query, log_numbers[i].name, &raw) &&
-            !relay_params_number(raw, &number)) {
+        err = relay_params_text(query, log_numbers[i].name, arena, &raw);
+        if (err != 0) {
+            return err;
+        }
+        numbers[i].is_given = raw.len > 0;
+        if (raw.len > 0 && !relay_params_number(raw, &numbers[i].value)) {
             kube_status_bad_request(status, "strconv.ParseInt: parsing \"%.*s\": invalid syntax",
                                     (int)raw.len, (const char *)raw.data);
             return KVS_E_INVALID;
@@ -247,13 +258,14 @@ static int log_validate(yyjson_mut_val *pod,
 {
     static const struct kube_resource options = {.group = "", .kind = "PodLogOptions"};
     struct kube_errors errors;
-    int err = log_check_form(query, arena, status);
+    struct log_number numbers[ARRAY_LEN(log_numbers)] = {{0}};
+    int err = log_check_form(query, arena, numbers, status);
 
     if (err != 0) {
         return err;
     }
     kube_errors_init(&errors);
-    log_check(query, &errors);
+    log_check(query, numbers, &errors);
     err = kube_errors_result(&errors);
     if (err == KVS_E_INVALID) {
         kube_status_invalid(status, &options,
