@@ -161,7 +161,9 @@ static struct estimate estimate_call(struct checker *c, struct node *node)
     if ((c->env->features & CEL_SCHEMA_ESTIMATES) != 0 &&
         view_equal_str(node->u.call.name, "_==_") && is_opaque(args[0].type) &&
         is_opaque(args[1].type)) {
-        e.cost = fixed(1);
+        struct cel_range size = estimate_node(c, node->u.call.args[1])->size; /* a URL has one */
+
+        e.cost = cel_range_part((struct cel_range){1, size.min <= size.max ? size.max : 1}, 0.1);
     }
     for (size_t i = 0; i < n; i++) {
         e.cost = cel_range_add(e.cost, estimate_node(c, node->u.call.args[i])->cost);

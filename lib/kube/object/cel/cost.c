@@ -90,9 +90,8 @@ static CEL_COST_AHEAD(split_ahead)
 {
     uint64_t max = args[0].size.max;
 
-    if (n > 2 && args[2].constant != NULL && args[2].constant->kind == CEL_INT &&
-        args[2].constant->u.integer >= 0) {
-        max = args[2].constant->u.natural;
+    if (n > 2 && args[2].constant != NULL && args[2].constant->kind == CEL_INT) {
+        max = args[2].constant->u.natural; /* a negative limit counts as a huge one */
     }
     *ret_size = (struct cel_range){0, max};
     return cel_range_part(args[0].size, 0.2);
@@ -237,7 +236,7 @@ const struct cel_cost_rule kube_cel_costs[] = {
     {"min", &cost_each_item},
     {"indexOf", &cost_each_item},
     {"lastIndexOf", &cost_each_item},
-    {"url", &cost_once},
+    {"url", &cost_same},
     {"lowerAscii", &cost_same},
     {"upperAscii", &cost_same},
     {"substring", &cost_same},
