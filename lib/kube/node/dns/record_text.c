@@ -19,7 +19,7 @@ static bool next_word(struct kvs_view *text, struct kvs_view *ret_word)
     if (at < end && *at == '"') {
         from = ++at;
         while (at < end && *at != '"') {
-            at++;
+            at += *at == '\\' && at + 1 < end ? 2 : 1;
         }
         *ret_word = view_make(from, (size_t)(at - from));
         at += at < end;
@@ -27,7 +27,7 @@ static bool next_word(struct kvs_view *text, struct kvs_view *ret_word)
         return true;
     }
     while (at < end && strchr(" \t\r\n()", *at) == NULL) {
-        at++;
+        at += *at == '\\' && at + 1 < end ? 2 : 1;
     }
     *ret_word = view_make(from, (size_t)(at - from));
     *text = view_make(at, (size_t)(end - at));
@@ -106,16 +106,37 @@ static bool add_address(struct dns_record_text *r, struct kvs_view *text)
     return r->type == DNS_TYPE_A ? data_add(r, ip.bytes + 12, 4) : data_add(r, ip.bytes, 16);
 }
 
+/* A backslash precedes three decimal digits, or a character that stands for itself. */
+static bool add_unescaped(struct dns_record_text *r, struct kvs_view word)
+{
+    const uint8_t *from = word.data;
+
+    for (size_t i = 0; i < word.len; i++) {
+        uint32_t byte = from[i];
+
+        if (byte == '\\' && i + 3 < word.len && word_number(view_make(from + i + 1, 3), &byte)) {
+            i += 3;
+        } else if (from[i] == '\\' && i + 1 < word.len) {
+            byte = from[++i];
+        }
+        if (byte > UINT8_MAX || !data_add(r, &(uint8_t){(uint8_t)byte}, 1)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool add_texts(struct dns_record_text *r, struct kvs_view *text)
 {
     struct kvs_view word;
 
     while (next_word(text, &word)) {
-        uint8_t len = (uint8_t)word.len;
+        size_t start = r->data_len + 1; /* after the byte with the length */
 
-        if (word.len >= WORD_MAX || !data_add(r, &len, 1) || !data_add(r, word.data, word.len)) {
+        if (!data_add(r, "", 1) || !add_unescaped(r, word) || r->data_len - start >= WORD_MAX) {
             return false;
         }
+        r->data[start - 1] = (uint8_t)(r->data_len - start);
     }
     return r->data_len > 0;
 }
