@@ -36,10 +36,10 @@ static void end(struct place *p)
     assert_int_equal(rmdir(p->top), 0); /* nothing was left over */
 }
 
-static void write_file(const struct place *p, const char *text, bool changes)
+static void write_file(const struct place *p, const char *text, enum conf_file_change changes)
 {
     struct kvs_error error = {0};
-    bool changed = !changes;
+    enum conf_file_change changed = changes == CONF_FILE_SAME ? CONF_FILE_WRITTEN : CONF_FILE_SAME;
 
     assert_int_equal(conf_file_write(p->folder, "a.conf", view_str(text), &changed, &error), 0);
     assert_int_equal(changed, changes);
@@ -68,11 +68,11 @@ TEST(containerd_notices_a_change)
     BUF(there);
 
     begin(&p);
-    write_file(&p, "one", true);
+    write_file(&p, "one", CONF_FILE_WRITTEN);
     assert_true(inotify_add_watch(p.watch, p.folder, IN_ALL_EVENTS) >= 0);
-    write_file(&p, "one", false);
+    write_file(&p, "one", CONF_FILE_SAME);
     assert_int_equal(count_signs(&p), 0);
-    write_file(&p, "two", true);
+    write_file(&p, "two", CONF_FILE_REPAIRED); /* "one" is not JSON */
     assert_int_equal(count_signs(&p), 1);
     assert_int_equal(text_file_read(p.file, 100, &there, NULL), 0);
     assert_true(view_equal_str(buf_view(&there), "two"));
@@ -87,9 +87,9 @@ TEST(chained_plugins_are_kept)
     begin(&p);
     write_file(
         &p, "{\"plugins\": [{\"mtu\": 1, \"type\": \"bridge\"}, {\"type\": \"mesh\", \"a\": [1]}]}",
-        true);
-    write_file(&p, "{\"plugins\":[{\"type\":\"bridge\",\"mtu\":1}]}", false);
-    write_file(&p, "{\"plugins\":[{\"type\":\"keelson-cni\"}]}", true);
+        CONF_FILE_WRITTEN);
+    write_file(&p, "{\"plugins\":[{\"type\":\"bridge\",\"mtu\":1}]}", CONF_FILE_SAME);
+    write_file(&p, "{\"plugins\":[{\"type\":\"keelson-cni\"}]}", CONF_FILE_WRITTEN);
     assert_int_equal(text_file_read(p.file, 100, &there, NULL), 0);
     assert_true(
         view_equal_str(buf_view(&there),
@@ -101,10 +101,10 @@ TEST(a_failure_names_the_file)
 {
     struct kvs_error error = {0};
     struct place p;
-    bool changed;
+    enum conf_file_change changed;
 
     begin(&p);
-    write_file(&p, "one", true);
+    write_file(&p, "one", CONF_FILE_WRITTEN);
     assert_int_equal(conf_file_write(p.file, "b", view_str("two"), &changed, &error), KVS_E_IO);
     assert_non_null(strstr(error.msg, "/net.d/a.conf/b: Not a directory"));
     end(&p);

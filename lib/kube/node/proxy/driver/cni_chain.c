@@ -10,16 +10,21 @@ static bool is_foreign(yyjson_mut_val *plugin)
            !kube_json_is(plugin, "type", "bridge") && !kube_json_is(plugin, "type", "portmap");
 }
 
-struct kvs_view cni_chain_merge(struct kvs_view ours, struct kvs_view present, struct arena *arena)
+struct kvs_view cni_chain_merge(struct kvs_view ours,
+                                struct kvs_view present,
+                                struct arena *arena,
+                                bool *ret_is_invalid)
 {
     const struct kube_json_limits limits = kube_json_limits_default();
     const yyjson_alc alc = kube_json_arena(arena);
     yyjson_mut_doc *doc = kube_json_new(&alc);
     yyjson_mut_val *merged;
-    yyjson_mut_val *old;
+    yyjson_mut_val *old = NULL;
     bool is_extended = false;
 
-    if (present.len == 0 || kube_json_read_into(doc, present, &limits, &old, NULL) != 0 ||
+    *ret_is_invalid =
+        present.len > 0 && kube_json_read_into(doc, present, &limits, &old, NULL) != 0;
+    if (present.len == 0 || *ret_is_invalid ||
         kube_json_read_into(doc, ours, &limits, &merged, NULL) != 0) {
         return ours;
     }

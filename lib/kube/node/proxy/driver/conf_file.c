@@ -22,7 +22,7 @@ static int file_fail(const char *path, int why, struct kvs_error *error)
 int conf_file_write(const char *folder,
                     const char *name,
                     struct kvs_view text,
-                    bool *ret_changed,
+                    enum conf_file_change *ret_change,
                     struct kvs_error *error)
 {
     char path[PATH_MAX];
@@ -33,6 +33,7 @@ int conf_file_write(const char *folder,
         .mode = 0600, .exact_mode = true, .sync = true, .temporary = part};
     ARENA(arena);
     BUF(there);
+    bool is_invalid = false;
     int why;
 
     if (snprintf(path, sizeof path, "%s/%s", folder, name) >= PATH_MAX ||
@@ -40,12 +41,12 @@ int conf_file_write(const char *folder,
         return file_fail(folder, ENAMETOOLONG, error);
     }
     if (text_file_read(path, FILE_BYTES_MAX, &there, NULL) == 0) {
-        text = cni_chain_merge(text, buf_view(&there), &arena);
+        text = cni_chain_merge(text, buf_view(&there), &arena, &is_invalid);
     } else if (access(path, R_OK) != 0 && errno == EACCES) {
         return file_fail(path, EACCES, error); /* it may have another program's plugins */
     }
     if (view_equal(buf_view(&there), text)) {
-        *ret_changed = false;
+        *ret_change = CONF_FILE_SAME;
         return 0;
     }
     (void)file_make_dirs(folder, 0755); /* file_replace reports a failure */
@@ -53,6 +54,6 @@ int conf_file_write(const char *folder,
     if (why != 0) {
         return file_fail(path, why, error);
     }
-    *ret_changed = true;
+    *ret_change = is_invalid ? CONF_FILE_REPAIRED : CONF_FILE_WRITTEN;
     return 0;
 }

@@ -78,7 +78,7 @@ struct network_job {
     const char *plugin_folder; /* of keelson-cni; NULL: it is not used */
     bool has_rules;            /* they were written before */
     bool was_flushed;          /* until the host ports are restored */
-    bool changed_file;
+    enum conf_file_change file_change;
     struct kvs_error errors[PART_COUNT];
 };
 
@@ -190,7 +190,7 @@ static void job_run(struct proxy_errand *errand)
     job_restore_ports(job);
     (void)nat_link_apply(&job->plan.pods, &job->errors[PART_NAT]);
     (void)routes_apply(job->plan.routes, job->plan.n_routes, tunnel, &job->errors[PART_ROUTES]);
-    (void)conf_file_write(job->folder, FILE_NAME, job->plan.config, &job->changed_file,
+    (void)conf_file_write(job->folder, FILE_NAME, job->plan.config, &job->file_change,
                           &job->errors[PART_FILE]);
     if (s->shares_mtu && job->plan.tunnel.mtu != 0) {
         (void)pod_mtu_apply(job->plan.tunnel.mtu, &job->errors[PART_MTU]);
@@ -246,7 +246,11 @@ static void network_done(struct proxy_errand *errand)
     if (n->job.errors[PART_RULES].code == 0) {
         buf_append_view(&n->rules, n->job.plan.rules);
     }
-    if (n->job.changed_file) {
+    if (n->job.file_change == CONF_FILE_REPAIRED) {
+        log_warn(n->options.log,
+                 "replaced a CNI configuration that was not valid JSON; added plugins are lost",
+                 LOG_STR("folder", n->options.folder), LOG_STR("file", FILE_NAME));
+    } else if (n->job.file_change == CONF_FILE_WRITTEN) {
         log_info(n->options.log, "wrote the CNI configuration of the pod network",
                  LOG_STR("folder", n->options.folder), LOG_STR("file", FILE_NAME),
                  LOG_U64("routes", n->job.plan.n_routes));
@@ -336,7 +340,7 @@ static void network_work(struct loop_hook *hook)
                  "waiting for the controller manager to assign a pod CIDR to this node",
                  LOG_STR("node", n->options.node));
     } else {
-        job->changed_file = false;
+        job->file_change = CONF_FILE_SAME;
         job->has_rules = view_equal(buf_view(&n->rules), job->plan.rules);
         n->working = true;
         proxy_worker_do(n->options.worker, &job->errand);
