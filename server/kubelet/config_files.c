@@ -52,6 +52,7 @@ int config_files_check_entry(const char *path, struct kvs_error *error)
 
 static int read_config(yyjson_mut_doc *doc,
                        const char *path,
+                       yyjson_mut_val *sources,
                        yyjson_mut_val **ret_config,
                        struct kvs_error *error)
 {
@@ -60,6 +61,10 @@ static int read_config(yyjson_mut_doc *doc,
     if (err == 0 && !kube_json_is(*ret_config, "kind", "KubeletConfiguration")) {
         config_files_blame(path, view_str("not a KubeletConfiguration"), error);
         err = KVS_E_INVALID;
+    }
+    if (err == 0) {
+        (void)yyjson_mut_obj_add(sources, yyjson_mut_strcpy(doc, path),
+                                 yyjson_mut_val_mut_copy(doc, *ret_config));
     }
     return err;
 }
@@ -87,13 +92,16 @@ static size_t count_documents(yyjson_mut_doc *doc, const char *path)
 }
 
 /* The file is checked alone, so that an error names it. Warnings come from the merged result. */
-static int
-merge_file(yyjson_mut_doc *doc, yyjson_mut_val *config, const char *path, struct kvs_error *error)
+static int merge_file(yyjson_mut_doc *doc,
+                      yyjson_mut_val *config,
+                      const char *path,
+                      yyjson_mut_val *sources,
+                      struct kvs_error *error)
 {
     yyjson_mut_val *patch;
     BUF(warnings);
     BUF(why);
-    int err = read_config(doc, path, &patch, error);
+    int err = read_config(doc, path, sources, &patch, error);
 
     if (err != 0) {
         return err;
@@ -118,6 +126,7 @@ static int /* NOLINTNEXTLINE(misc-no-recursion) */
 merge_directory(yyjson_mut_doc *doc,
                 yyjson_mut_val *config,
                 const char *directory,
+                yyjson_mut_val *sources,
                 struct kvs_error *error)
 {
     struct listing files;
@@ -134,10 +143,10 @@ merge_directory(yyjson_mut_doc *doc,
             config_files_blame(directory, view_str("a path is too long"), error);
             err = KVS_E_INVALID;
         } else if (files.entries[i].is_directory) {
-            err = merge_directory(doc, config, path, error);
+            err = merge_directory(doc, config, path, sources, error);
         } else if (view_ends_with(view_str(path), ".conf")) {
             err = config_files_check_entry(path, error);
-            err = err != 0 ? err : merge_file(doc, config, path, error);
+            err = err != 0 ? err : merge_file(doc, config, path, sources, error);
         }
     }
     listing_fini(&files);
@@ -167,13 +176,14 @@ static int fill_defaults(yyjson_mut_doc *doc, yyjson_mut_val *config, bool has_f
 int config_files_read(yyjson_mut_doc *doc,
                       const char *file,
                       const char *directory,
+                      yyjson_mut_val *sources,
                       yyjson_mut_val **ret_config,
                       struct kvs_error *error)
 {
     int err = 0;
 
     if (file != NULL) {
-        err = read_config(doc, file, ret_config, error);
+        err = read_config(doc, file, sources, ret_config, error);
     } else {
         *ret_config = yyjson_mut_obj(doc);
     }
@@ -181,5 +191,5 @@ int config_files_read(yyjson_mut_doc *doc,
         return err;
     }
     err = fill_defaults(doc, *ret_config, file != NULL);
-    return err != 0 ? err : merge_directory(doc, *ret_config, directory, error);
+    return err != 0 ? err : merge_directory(doc, *ret_config, directory, sources, error);
 }

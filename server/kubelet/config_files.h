@@ -6,10 +6,12 @@
 #include "kube/object/json/json.h"
 #include "kvstore/err.h"
 
-/* `file` and `directory` may be NULL. The result is in `doc`. */
+/* `file` and `directory` may be NULL. The result is in `doc`. The object `sources` gets the
+ * content of each file under its path, in the order of reading. */
 KVS_MUST_USE int config_files_read(yyjson_mut_doc *doc,
                                    const char *file,
                                    const char *directory,
+                                   yyjson_mut_val *sources,
                                    yyjson_mut_val **ret_config,
                                    struct kvs_error *error);
 

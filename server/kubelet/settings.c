@@ -142,6 +142,7 @@ struct reader {
     yyjson_mut_val *config;
     struct kvs_error *error;
     int err;
+    const char *bad_place;  /* of the field that `error` is about; NULL: none */
     const char *place;      /* of the current field */
     const char *name;       /* the last part of `place` */
     yyjson_mut_val *parent; /* NULL: absent */
@@ -157,6 +158,7 @@ static void read_select(struct reader *r, const char *place)
 
 static void read_bad(struct reader *r, const char *place, const char *what)
 {
+    r->bad_place = place;
     r->err = error_set(r->error, KVS_E_INVALID, "%s: %s", place, what);
 }
 
@@ -484,6 +486,25 @@ static int read_known(struct reader *r)
     return err;
 }
 
+/* The last of the files that has the refused value, or else the flags that name them all. */
+static const char *find_source(struct reader *r, yyjson_mut_val *sources)
+{
+    const char *source = "--config and --config-dir";
+
+    if (r->bad_place == NULL) {
+        return source;
+    }
+    read_select(r, r->bad_place);
+    JSON_EACH_KEY(path, sources) {
+        yyjson_mut_val *parent = find_parent(yyjson_mut_obj_iter_get_val(path), r->place, &r->name);
+
+        if (yyjson_mut_equals(kube_json_get(parent, r->name), r->value)) {
+            source = yyjson_mut_get_str(path);
+        }
+    }
+    return source;
+}
+
 int settings_read(struct kubelet_settings *s,
                   const char *file,
                   const char *directory,
@@ -493,7 +514,8 @@ int settings_read(struct kubelet_settings *s,
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
     struct kvs_error why = {0};
     struct reader r = {.settings = s, .error = &why};
-    int err = config_files_read(doc, file, directory, &r.config, error);
+    yyjson_mut_val *sources = yyjson_mut_obj(doc);
+    int err = config_files_read(doc, file, directory, sources, &r.config, error);
 
     if (err == 0) {
         err = field_flags_merge(flags, doc, r.config, error);
@@ -506,7 +528,7 @@ int settings_read(struct kubelet_settings *s,
         err = r.err;
     }
     if (why.msg[0] != '\0') {
-        config_files_blame(directory != NULL ? "--config and --config-dir"
+        config_files_blame(directory != NULL ? find_source(&r, sources)
                            : file != NULL    ? file
                                              : "flags",
                            view_str(why.msg), error);

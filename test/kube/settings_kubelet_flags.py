@@ -169,7 +169,10 @@ def case_bad_files(b):
     b.write("drop/a.conf", f"---\n{head}\n---\nmaxPods: 1\n")
     says("a.conf: more than one YAML document", f"--config-dir={b.folder}/drop")
     b.write("drop/a.conf", f"# comment\n---\n{dict(head, port=70000)}\n---\n# comment\n")
-    says("port: is out of range", f"--config-dir={b.folder}/drop")
+    b.write("drop/0.conf", dict(head, port=80000))
+    b.write("drop/b.conf", dict(head, maxPods=1))
+    says("a.conf: port: is out of range", f"--config-dir={b.folder}/drop")
+    os.remove(f"{b.folder}/drop/0.conf")
     says("none: No such file or directory", f"--config-dir={b.folder}/none")
     good = {"name": "true", "apiVersion": "credentialprovider.kubelet.k8s.io/v1", "matchImages": ["*.example.com"],
             "defaultCacheDuration": "1m"}
