@@ -13,6 +13,7 @@
 #include "kube/api/users/exchange.h"
 #include "kube/object/schema/resource.h"
 #include "kube/object/schema/version.h"
+#include "shared/version_flag.h"
 #include "kube/object/text/ip.h"
 #include "kube/object/text/names.h"
 #include "runtime_config.h"
@@ -245,17 +246,16 @@ static void settle_addresses(struct kube_apiserver_options *o)
     }
 }
 
-/* A boolean, or this release's version with a suffix. */
+/* A boolean, "raw", or this release's version with a suffix. */
 static int settle_version(struct arguments *a, struct kvs_error *error)
 {
-    const struct flag prints = {.type = FLAG_BOOL, .target = &a->version};
     const char *version = a->options.version;
     size_t len = strlen(KUBE_VERSION);
     bool ok;
 
-    if (version == NULL || flag_assign(&prints, version) == 0) {
+    if (version == NULL || version[0] != 'v') {
         a->options.version = NULL;
-        return 0;
+        return a->help ? 0 : version_flag_print(version, &a->version, error);
     }
     ok = strcspn(version, "-+") == len && strncmp(version, KUBE_VERSION, len) == 0;
     for (const char *at = version; ok && *at != '\0'; at++) {

@@ -10,10 +10,8 @@
 #include "egress.h"
 #include "given_files.h"
 #include "tracing_file.h"
-#include "kube/object/schema/version.h"
 #include "shared/limits.h"
 #include "base/notify.h"
-#include "flags/release.h"
 
 static void main_ready(void *ctx, uint16_t port)
 {
@@ -72,9 +70,7 @@ int main(int argc, char **argv)
     int status = arguments_parse(&a, argc, argv, &error) == 0 ? 0 : 2;
 
     a.options.ready = main_ready;
-    if (status == 0 && !a.help && a.version) {
-        (void)printf("Kubernetes %s%s\n", KUBE_VERSION, release_suffix());
-    } else if (status == 0 && !a.help) {
+    if (status == 0 && !a.help && !a.version) {
         status = main_run(&a, &error) == 0 ? 0 : 1;
     }
     if (status != 0) {

@@ -17,7 +17,7 @@
 #include "shared/unprivileged.h"
 #include "unsupported.h"
 #include "kube/node/kubelet/node/taints.h"
-#include "flags/release.h"
+#include "shared/version_flag.h"
 
 static int parse(struct kubelet_options *o,
                  struct field_flags *fields,
@@ -28,6 +28,7 @@ static int parse(struct kubelet_options *o,
                  struct kvs_error *e)
 {
     struct kubelet_settings *s = &o->settings;
+    const char *version = NULL;
     const struct flag own[] = {
         {"Cluster", "kubeconfig", FLAG_STRING, &o->kubeconfig, "",
          "kubeconfig with the node's identity: user system:node:NAME in group system:nodes"},
@@ -157,7 +158,7 @@ static int parse(struct kubelet_options *o,
         {NULL, "kubelet-cgroups", FLAG_NO_EFFECT, NULL, "", "no effect"},
         {NULL, "volume-plugin-dir", FLAG_STRING, &s->volume_plugin_dir, KUBELET_VOLUME_PLUGIN_DIR,
          "directory of FlexVolume drivers"},
-        {NULL, "version", FLAG_BOOL, &o->version, "", "print the version and exit"},
+        {NULL, "version", FLAG_OPTIONAL, &version, "", "print the version and exit"},
         {NULL, "help", FLAG_BOOL, help, "", "print this text and exit"},
     };
     const char **paths[] = {
@@ -176,6 +177,8 @@ static int parse(struct kubelet_options *o,
     named_files_drop_empty(paths, ARRAY_LEN(paths));
     if (err == 0 && *help) {
         flags_print(&flags);
+    } else if (err == 0) {
+        err = version_flag_print(version, &o->version, e);
     }
     return err;
 }
@@ -342,9 +345,7 @@ int main(int argc, char **argv)
     settings_init(&options.settings);
     if (configure(&options, &files, &help, argc, argv, &error) != 0) {
         status = 2;
-    } else if (options.version) {
-        (void)printf("Kubernetes %s%s\n", KUBE_VERSION, release_suffix());
-    } else if (!help && !options.check) {
+    } else if (!help && !options.version && !options.check) {
         status = run_with_children(&options, &files, &error);
     }
     if (status != 0) {

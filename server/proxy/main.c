@@ -15,13 +15,12 @@
 #include "kube/node/proxy/driver/driver.h"
 #include "kube/node/proxy/driver/process.h"
 #include "kube/node/proxy/pod_network.h"
-#include "kube/object/schema/version.h"
 #include "shared/limits.h"
 #include "shared/named_files.h"
 #include "shared/unprivileged.h"
 #include "base/notify.h"
 #include "flags/process_flags.h"
-#include "flags/release.h"
+#include "shared/version_flag.h"
 
 #define KEY_FOLDER "/var/lib/keelson/wireguard"
 
@@ -54,7 +53,7 @@ struct arguments {
     bool cleanup;
     bool cleanup_services;
     bool check;
-    bool version;
+    const char *version;
     bool help;
 };
 
@@ -160,7 +159,7 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
          "exit if one of these addresses is in use"},
         {"Other", "oom-score-adj", FLAG_I64, &c->oom_score, "",
          "oom_score_adj of this process, -1000 to 1000; default: inherited"},
-        {NULL, "version", FLAG_BOOL, &a->version, "", "print the version and exit"},
+        {NULL, "version", FLAG_OPTIONAL, &a->version, "", "print the version and exit"},
         {NULL, "help", FLAG_BOOL, &a->help, "", "print this help and exit"},
         {"Accepted without effect", "bind-address", FLAG_NO_EFFECT, NULL, "0.0.0.0", "no effect"},
         {NULL, "config-sync-period", FLAG_NO_EFFECT, NULL, "", "no effect"},
@@ -470,11 +469,11 @@ static int main_serve(struct arguments *a, struct kvs_error *error)
 static int main_run(struct arguments *a, struct kvs_error *error)
 {
     const struct named_file config = {"--config", a->config_file, NAMED_TEXT, NAMED_REQUIRED};
-    int err;
+    bool printed;
+    int err = version_flag_print(a->version, &printed, error);
 
-    if (a->version) {
-        (void)printf("Kubernetes %s%s\n", KUBE_VERSION, release_suffix());
-        return 0;
+    if (err != 0 || printed) {
+        return err;
     }
     if (a->cleanup) {
         return proxy_driver_clean(error);

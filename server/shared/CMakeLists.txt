@@ -22,10 +22,19 @@ endif()
 # The flags and the frame of main() for the scheduler and both controller managers.
 if(TARGET kvs_kube_component)
   add_library(kvs_server_component STATIC component_flags.c)
-  target_link_libraries(kvs_server_component PRIVATE kvs_options PUBLIC kvs_process_flags kvs_server_files kvs_kube_component)
+  target_link_libraries(kvs_server_component PRIVATE kvs_options PUBLIC kvs_process_flags kvs_server_files kvs_kube_component
+    kvs_server_version)
 endif()
 
 # The children of the kubelet and kube-proxy.
 add_library(kvs_server_unprivileged STATIC unprivileged.c)
 target_include_directories(kvs_server_unprivileged PUBLIC ${PROJECT_SOURCE_DIR}/server)
 target_link_libraries(kvs_server_unprivileged PUBLIC kvs_options kvs_process_flags kvs_rpc)
+
+# The output of --version.
+if(TARGET kvs_kube_schema)
+  get_directory_property(commit DIRECTORY ${PROJECT_SOURCE_DIR}/lib/kube/object/schema DEFINITION commit)
+  add_library(kvs_server_version STATIC version_flag.c)
+  target_compile_definitions(kvs_server_version PRIVATE KUBE_GIT_COMMIT="${commit}")
+  target_link_libraries(kvs_server_version PRIVATE kvs_options PUBLIC kvs_flags kvs_server_shared)
+endif()

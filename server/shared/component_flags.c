@@ -8,10 +8,9 @@
 #include "base/notify.h"
 #include "base/view.h"
 #include "kube/object/schema/gates.h"
-#include "kube/object/schema/version.h"
 #include "kube/object/text/names.h"
 #include "shared/limits.h"
-#include "flags/release.h"
+#include "shared/version_flag.h"
 
 enum { LEASE_MS = 15000, RENEW_MS = 10000, RETRY_MS = 2000, CACHE_MS = 10000 };
 
@@ -173,7 +172,7 @@ void component_flags_add(struct component_flags *c)
 void component_flags_add_help(struct component_flags *c)
 {
     const struct flag flags[] = {
-        {"Other", "version", FLAG_BOOL, &c->version, "", "print the version and exit"},
+        {"Other", "version", FLAG_OPTIONAL, &c->version, "", "print the version and exit"},
         {NULL, "help", FLAG_BOOL, &c->help, "", "print this text and exit"},
     };
 
@@ -198,11 +197,10 @@ int component_flags_parse(struct component_flags *c,
     }
     if (c->help) {
         flags_print(&flags);
-    } else if (c->version) {
-        (void)printf("Kubernetes %s%s\n", KUBE_VERSION, release_suffix());
+        c->done = true;
+        return 0;
     }
-    c->done = c->help || c->version;
-    return 0;
+    return version_flag_print(c->version, &c->done, error);
 }
 
 bool component_flags_is_given(const struct component_flags *c, const char *name)

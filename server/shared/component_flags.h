@@ -28,7 +28,7 @@ struct component_flags {
     const char *emulated_version;
     const char *gates;
     char default_port[8];
-    bool version;
+    const char *version;
     bool help;
     bool done; /* the help or the version has been printed */
 };

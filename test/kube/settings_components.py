@@ -26,6 +26,18 @@ def components(b):
             ("cloud-controller-manager", ["--cloud-provider=socket", f"--cloud-config={cloud}", "--controllers=service"]))
 
 
+def case_raw_version(b):
+    """The fields are those that Kubernetes 1.34 prints."""
+    served = b.get("/version")
+    for program in "kube-apiserver", "kube-scheduler", "kubelet", "kube-proxy":
+        values = {**served, "gitVersion": run(b, program, "--version").stdout.split()[1]}
+        fields = [f'{name[0].upper()}{name[1:]}:"{"" if name.endswith(("Major", "Minor")) else value}"'
+                  for name, value in values.items()]
+        done = run(b, program, "--version=raw")
+        assert (done.returncode, done.stdout) == (0, f"version.Info{{{', '.join(fields)}}}\n"), done
+        assert "invalid --version" in run(b, program, "--version=cooked").stderr
+
+
 def case_version_and_help(b):
     source = pathlib.Path(__file__).resolve().parents[2]
     release = re.search(r"project\(keelson VERSION (\S+)", (source / "CMakeLists.txt").read_text())[1]
