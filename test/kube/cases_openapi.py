@@ -28,6 +28,18 @@ def get(server, path, identity="admin", **headers):
     return response.status, response.headers, body
 
 
+def case_upstream134_openapi_streams(server):
+    """Generated clients name their methods after these ids."""
+    for document in "/openapi/v2", "/openapi/v3/api/v1":
+        paths = json.loads(get(server, document)[2])["paths"]
+        for name, verb, option in (("log", "readCoreV1", "tailLines"), ("exec", "connectCoreV1Get", "command"),
+                                   ("attach", "connectCoreV1Get", "stdin"), ("portforward", "connectCoreV1Get", "ports"),
+                                   ("proxy", "connectCoreV1Get", "path")):
+            path = paths["/api/v1/namespaces/{namespace}/pods/{name}/" + name]
+            expect(path["get"]["operationId"] == f"{verb}NamespacedPod{name.title()}", path)
+            expect(any(option in given.get("name", given.get("$ref")) for given in path["parameters"]), path)
+
+
 def case_openapi_v3(server):
     status, headers, body = get(server, "/openapi/v3")
     paths = json.loads(body)["paths"]
