@@ -294,6 +294,12 @@ static int component_serve(struct component *c)
 
 /* --- starting --------------------------------------------------------------------------------- */
 
+/* Resources that the default release lacks cost nothing until their gates are on. */
+static bool component_may_follow(const struct component *c, const struct kube_resource *r)
+{
+    return kube_gates_is_on(NULL, r->gate) || kube_gates_is_on(&c->options->gates, r->gate);
+}
+
 /* What to follow; `all` has room for every resource. */
 static size_t component_resources(const struct component *c, const struct kube_resource **all)
 {
@@ -307,7 +313,8 @@ static size_t component_resources(const struct component *c, const struct kube_r
         return n;
     }
     for (size_t i = 0; i < kube_resource_count(); i++) {
-        if (kube_resource_at(i)->storage != NULL && !kube_resource_is_event(kube_resource_at(i))) {
+        if (kube_resource_at(i)->storage != NULL && !kube_resource_is_event(kube_resource_at(i)) &&
+            component_may_follow(c, kube_resource_at(i))) {
             all[n++] = kube_resource_at(i);
         }
     }
@@ -378,7 +385,9 @@ static int component_open_store(struct component *c, const char *kubeconfig)
         /* One watch of the store covers all resources. */
         for (const char *const *name = c->options->later_resources; name != NULL && *name != NULL;
              name++) {
-            all[r.n_follow++] = control_resource(*name);
+            if (component_may_follow(c, control_resource(*name))) {
+                all[r.n_follow++] = control_resource(*name);
+            }
         }
         err = kube_registry_open(&r, &c->registry);
     }

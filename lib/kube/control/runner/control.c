@@ -299,7 +299,14 @@ static int worker_open_follows(struct control_worker *w)
     for (const struct control_watch *watch = w->controller->watches; watch->resource != NULL;
          watch++) {
         if (strcmp(watch->resource, "*") != 0) {
-            worker_follow(w, control_cache(c, watch->resource), watch->map, true);
+            struct kube_cache *cache = control_cache(c, watch->resource);
+
+            if (cache != NULL) {
+                worker_follow(w, cache, watch->map, true);
+            } else if (watch == w->controller->watches) {
+                w->stale = false; /* Its main resource is gated off, so it never gets a key. */
+                break;
+            }
             continue;
         }
         for (size_t i = 0; i < kube_resource_count(); i++) {

@@ -44,7 +44,8 @@ static bool builtin_is_served(struct control *c, const struct kube_resource *r)
 {
     const struct kube_cache *cache = kube_client_cache(c->options.client, r);
 
-    return kube_catalog_serves(control_catalog(c), r) && (cache == NULL || !cache->unserved);
+    return kube_catalog_serves(control_catalog(c), r) &&
+           (cache == NULL ? kube_gates_is_on(NULL, r->gate) : !cache->unserved);
 }
 
 const struct kube_resource *control_next_resource(struct control *c, size_t *at)
@@ -74,7 +75,8 @@ struct kube_cache *control_cache(struct control *c, const char *resource)
     const struct kube_resource *r = control_named(c, resource);
     struct kube_cache *cache = r == NULL ? NULL : kube_client_cache(c->options.client, r);
 
-    kvs_assert(cache != NULL || r == NULL || r->custom != NULL); /* the client has to follow it */
+    /* The client has to follow every resource that is on by default. */
+    kvs_assert(cache != NULL || r == NULL || r->custom != NULL || !kube_gates_is_on(NULL, r->gate));
     return cache;
 }
 
