@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/control/controllers/config.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/meta/object_meta.h"
 
@@ -35,11 +36,19 @@ static struct kvs_view pod_name(struct statefulset *set, int64_t ordinal)
                       (long long)ordinal);
 }
 
+/* The verb with which an event begins. */
+static const char *event_verb(struct control_sync *s, const char *verb)
+{
+    bool is_capital = kube_gates_minor(controllers_config(s)->gates) >= 35;
+
+    return is_capital ? sync_print(s, "%c%s", verb[0] - 'a' + 'A', verb + 1).data : verb;
+}
+
 static struct kvs_view
 pod_event(struct statefulset *set, const char *verb, struct kvs_view name, const char *how)
 {
-    return sync_print(set->s, "%s Pod %.*s in StatefulSet %.*s %s", verb, PRINT_VIEW(name),
-                      PRINT_VIEW(kube_meta_name(set->object)), how);
+    return sync_print(set->s, "%s Pod %.*s in StatefulSet %.*s %s", event_verb(set->s, verb),
+                      PRINT_VIEW(name), PRINT_VIEW(kube_meta_name(set->object)), how);
 }
 
 /* --- claims ----------------------------------------------------------------------------------- */
@@ -98,14 +107,15 @@ static struct control_effect *claim_create(struct statefulset *set,
     }
     e = control_create(s, "persistentvolumeclaims", kube_meta_namespace(set->object), claim);
     control_event_done(s, e, set->object, "SuccessfulCreate",
-                       sync_print(s, "create Claim %.*s Pod %.*s in StatefulSet %.*s success",
-                                  PRINT_VIEW(name), PRINT_VIEW(pod),
+                       sync_print(s, "%s Claim %.*s Pod %.*s in StatefulSet %.*s success",
+                                  event_verb(s, "create"), PRINT_VIEW(name), PRINT_VIEW(pod),
                                   PRINT_VIEW(kube_meta_name(set->object)))
                            .data);
     control_event_failed(
         s, e, set->object, "FailedCreate",
-        sync_print(s, "create Claim %.*s for Pod %.*s in StatefulSet %.*s failed error: %%M",
-                   PRINT_VIEW(name), PRINT_VIEW(pod), PRINT_VIEW(kube_meta_name(set->object)))
+        sync_print(s, "%s Claim %.*s for Pod %.*s in StatefulSet %.*s failed error: %%M",
+                   event_verb(s, "create"), PRINT_VIEW(name), PRINT_VIEW(pod),
+                   PRINT_VIEW(kube_meta_name(set->object)))
             .data);
     control_subject(e, pod);
     return e;
