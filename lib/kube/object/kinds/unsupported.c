@@ -21,7 +21,6 @@ struct unsupported {
 
 /* test/ledger reads this table, and prints docs/cluster/unsupported.md from it. */
 static const struct unsupported table[] = {
-    {KUBE_MESSAGE_APPS_V1_ROLLINGUPDATESTATEFULSETSTRATEGY, "maxUnavailable", CONTROLLERS, "1"},
     {KUBE_MESSAGE_CORE_V1_NODESPEC, "configSource", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "awsElasticBlockStore", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "azureDisk", KUBELET, NULL},

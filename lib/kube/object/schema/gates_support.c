@@ -53,7 +53,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(KubeletServiceAccountTokenForCredentialProviders),
     MISSING(ManifestBasedAdmissionControlConfig),
     SWITCHABLE(MatchLabelKeysInPodTopologySpreadSelectorMerge),
-    MISSING(MaxUnavailableStatefulSet),
+    SWITCHABLE(MaxUnavailableStatefulSet),
     MISSING(MemoryQoS),
     SWITCHABLE(MultiCIDRServiceAllocator),
     SWITCHABLE(MutableCSINodeAllocatableCount),

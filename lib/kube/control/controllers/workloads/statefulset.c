@@ -12,8 +12,11 @@
 
 #include "base/view.h"
 #include "kube/control/controllers/claim.h"
+#include "kube/control/controllers/config.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/control/controllers/workloads/statefulset_int.h"
+#include "kube/object/json/fields.h"
+#include "kube/object/json/intstr.h"
 #include "kube/object/meta/object_meta.h"
 
 enum { STATEFUL_BURST = 500 };
@@ -210,8 +213,57 @@ static bool statefulset_shrink(struct statefulset *set)
     return true;
 }
 
+static void statefulset_replace(struct statefulset *set, const struct pod *pod)
+{
+    (void)control_after(set->s, statefulset_delete_pod(set, pod), set->history.current->created);
+}
+
+/* How many more pods may become unavailable. */
+static int64_t statefulset_budget(const struct statefulset *set)
+{
+    struct appsv1_stateful_set_spec spec = JSON_AS(appsv1_stateful_set_spec, set->spec);
+    yyjson_mut_val *limit = FIELD(spec, updateStrategy, rollingUpdate, maxUnavailable).json;
+    struct kube_intstr value;
+    int budget;
+
+    if (kube_intstr_read(limit, &value) != 0 ||
+        kube_intstr_scaled(&value, (int)(set->end - set->first), false, &budget, NULL) != 0 ||
+        budget < 1) {
+        budget = 1;
+    }
+    for (size_t i = 0; i < set->n_pods; i++) {
+        budget -= set->ordinals[i] >= set->first && set->ordinals[i] < set->end &&
+                  (set->pods[i].item->is_deleting || !pod_serves(set, &set->pods[i]));
+    }
+    return budget;
+}
+
+/* An old pod that is unavailable already is replaced whatever the budget. Otherwise a broken
+ * template could never be corrected. */
+static void statefulset_roll_several(struct statefulset *set)
+{
+    int64_t budget = statefulset_budget(set);
+
+    for (size_t i = set->n_pods; i-- > 0 && set->ordinals[i] >= set->first + set->partition;) {
+        const struct pod *pod = &set->pods[i];
+
+        if (set->ordinals[i] >= set->end || pod->item->is_deleting || pod_is_finished(pod) ||
+            pod_has_revision(pod, set->history.current)) {
+            continue;
+        }
+        if (budget > 0 || !pod_serves(set, pod)) {
+            budget -= pod_serves(set, pod);
+            statefulset_replace(set, pod);
+        }
+    }
+}
+
 static void statefulset_roll(struct statefulset *set)
 {
+    if (kube_gates_is_on(controllers_config(set->s)->gates, KUBE_GATE_MaxUnavailableStatefulSet)) {
+        statefulset_roll_several(set);
+        return;
+    }
     for (size_t i = set->n_pods; i-- > 0;) {
         const struct pod *pod = &set->pods[i];
 
@@ -222,8 +274,7 @@ static void statefulset_roll(struct statefulset *set)
             return;
         }
         if (!pod_has_revision(pod, set->history.current) && !pod->item->is_deleting) {
-            (void)control_after(set->s, statefulset_delete_pod(set, pod),
-                                set->history.current->created);
+            statefulset_replace(set, pod);
             return;
         }
         if (pod->item->is_deleting || !pod_serves(set, pod)) {
@@ -265,8 +316,8 @@ static void statefulset_write_status(struct statefulset *set)
     yyjson_mut_val *status = edit_new(&s->edit);
     struct revision *stable = set->stable;
 
-    if (set->is_rolling && c.updated == wanted && c.ready == wanted &&
-        (int64_t)set->n_pods == wanted) {
+    if ((set->is_rolling || kube_gates_minor(controllers_config(s)->gates) >= 37) &&
+        c.updated == wanted && c.ready == wanted && (int64_t)set->n_pods == wanted) {
         stable = set->history.current; /* The rollout is complete. */
         c.stable = c.updated;
     }

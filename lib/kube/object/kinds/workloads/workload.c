@@ -143,6 +143,9 @@ void statefulset_default(struct kube_edit *e, yyjson_mut_val *object)
     edit_default_text(e, spec, "podManagementPolicy", "OrderedReady");
     if (rolling != NULL) {
         edit_default_int(e, rolling, "partition", 0);
+        if (kube_gates_is_on(e->change->gates, KUBE_GATE_MaxUnavailableStatefulSet)) {
+            edit_default_int(e, rolling, "maxUnavailable", 1);
+        }
     }
     edit_default_text(e, retention, "whenDeleted", "Retain");
     edit_default_text(e, retention, "whenScaled", "Retain");
