@@ -237,6 +237,9 @@ static bool rules_has_generation(const struct kube_rules *rules, unsigned trait)
 {
     const struct kube_resource *r = rules->route->resource;
 
+    if (r->id == KUBE_RES_HORIZONTAL_POD_AUTOSCALER) {
+        return kube_gates_is_on(rules->gates, KUBE_GATE_HPAGeneration);
+    }
     return r->id == KUBE_RES_POD ? kube_gates_minor(rules->gates) >= 33
                                  : kube_resource_has(r, trait);
 }

@@ -287,6 +287,18 @@ static void check_attachment(const struct check *status, yyjson_mut_val *object)
 
 /* --- others ----------------------------------------------------------------------------------- */
 
+static void check_autoscaler_condition(const struct check *condition, void *ctx)
+{
+    (void)ctx;
+    check_not_negative(condition, "observedGeneration");
+}
+
+static void check_autoscaler(const struct check *status, yyjson_mut_val *object)
+{
+    (void)object;
+    check_each(status, "conditions", check_autoscaler_condition, NULL);
+}
+
 static void check_namespace(const struct check *status, yyjson_mut_val *object)
 {
     bool is_deleting = kube_meta_is_deleting(object);
@@ -340,7 +352,9 @@ static const struct status_rules {
     [KUBE_RES_JOB] = {job_check_status,
                       {"active", "succeeded", "failed", "ready", "terminating"},
                       {NULL}},
-    [KUBE_RES_HORIZONTAL_POD_AUTOSCALER] = {NULL, {"currentReplicas", "desiredReplicas"}, {NULL}},
+    [KUBE_RES_HORIZONTAL_POD_AUTOSCALER] = {check_autoscaler,
+                                            {"currentReplicas", "desiredReplicas"},
+                                            {NULL}},
     [KUBE_RES_POD_DISRUPTION_BUDGET] = {check_budget,
                                         {"disruptionsAllowed", "currentHealthy", "desiredHealthy",
                                          "expectedPods"},

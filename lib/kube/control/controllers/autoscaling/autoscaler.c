@@ -20,6 +20,9 @@
 
 enum { NS_PER_MS = 1000000 };
 
+#define ZEROED    "ScaledToZero"
+#define BELOW_MIN "Current number of replicas below Spec.MinReplicas"
+
 /* The in-memory state of one autoscaler. */
 struct autoscaler_known {
     struct autoscale_memory memory;
@@ -51,6 +54,7 @@ struct autoscaler {
     int64_t min;
     int64_t max;
     int64_t wanted;
+    bool is_zeroed;          /* the autoscaler, not a user, has scaled the target to zero */
     const char *reason;      /* for a new size */
     yyjson_mut_val *metrics; /* currentMetrics; NULL: unchanged */
 };
@@ -114,6 +118,29 @@ say(struct autoscaler *a, int which, bool is_true, const char *reason, struct kv
                                               .message = message};
 }
 
+static bool tracks_zero(const struct control_sync *s)
+{
+    const struct kube_gates *gates = controllers_config(s)->gates;
+
+    return kube_gates_is_on(gates, KUBE_GATE_HPAScaleToZero) && kube_gates_minor(gates) >= 36;
+}
+
+static void put_zeroed(struct autoscaler *a, yyjson_mut_val *status, bool is_rescaled)
+{
+    const struct condition zeroed = {
+        .type = ZEROED,
+        .status = a->is_zeroed ? "True" : "False",
+        .reason = a->is_zeroed ? ZEROED : "NotScaledToZero",
+        .message = sync_print(a->s, "the HPA controller %s the workload to zero",
+                              a->is_zeroed ? "scaled" : "did not scale")};
+
+    if (!tracks_zero(a->s)) {
+        condition_remove(status, ZEROED);
+    } else if (is_rescaled || condition_find(status, ZEROED) != NULL) {
+        condition_put(a->s, status, &zeroed);
+    }
+}
+
 /* --- status ----------------------------------------------------------------------------------- */
 
 static struct control_effect *write_status(struct autoscaler *a, int64_t desired, bool is_rescaled)
@@ -123,6 +150,9 @@ static struct control_effect *write_status(struct autoscaler *a, int64_t desired
     yyjson_mut_val *status = edit_new(e);
     struct control_effect *written;
 
+    if (kube_gates_is_on(controllers_config(a->s)->gates, KUBE_GATE_HPAGeneration)) {
+        edit_int(e, status, "observedGeneration", kube_meta_generation(a->object));
+    }
     edit_copy(e, status, "lastScaleTime", kube_json_get(old, "lastScaleTime"));
     if (is_rescaled) {
         edit_time(e, status, "lastScaleTime", sync_now_s(a->s));
@@ -140,6 +170,7 @@ static struct control_effect *write_status(struct autoscaler *a, int64_t desired
             condition_put(a->s, status, &a->conditions[i]);
         }
     }
+    put_zeroed(a, status, is_rescaled);
     written = status_update(a->s, "horizontalpodautoscalers", a->object, status);
     control_event_failed(a->s, written, a->object, "FailedUpdateStatus", "%M");
     return written;
@@ -306,14 +337,18 @@ static void limit(struct autoscaler *a)
     }
     autoscale_limit(&a->known->memory, &limits, a->target.scale.replicas, a->wanted, a->now_ms,
                     &verdict);
-    a->wanted = verdict.replicas;
+    /* minReplicas may have been raised while the target was at zero. */
+    if (a->target.scale.replicas == 0 && a->wanted == 0) {
+        a->reason = BELOW_MIN;
+    }
+    a->wanted = verdict.replicas > a->min ? verdict.replicas : a->min;
     say(a, ABLE, true, verdict.able_reason, view_str(verdict.able_message));
     say(a, LIMITED, verdict.is_limited, verdict.limit_reason, view_str(verdict.limit_message));
 }
 
 /* --- the new size ----------------------------------------------------------------------------- */
 
-static void rescale(struct autoscaler *a)
+static struct control_effect *write_scale(struct autoscaler *a)
 {
     struct control_effect *e = scale_write(a->s, &a->target.scale, a->wanted);
     struct kvs_view size =
@@ -323,13 +358,28 @@ static void rescale(struct autoscaler *a)
 
     control_event_done(a->s, e, a->object, "SuccessfulRescale", size.data);
     control_event_failed(a->s, e, a->object, "FailedRescale", failed.data);
+    return e;
+}
+
+static void rescale(struct autoscaler *a)
+{
+    struct control_effect *first;
+
     say(a, ABLE, true, "SucceededRescale",
         sync_print(a->s, "the HPA controller was able to update the target scale to %lld",
                    (long long)a->wanted));
     a->known->from = a->target.scale.replicas;
     a->known->to = a->wanted;
     a->known->has_rescaled = true;
-    (void)control_after(a->s, write_status(a, a->wanted, true), e);
+    a->is_zeroed = a->wanted == 0;
+    if (a->is_zeroed) {
+        /* Without the condition, a target at zero would count as paused for good. */
+        first = write_status(a, 0, true);
+        (void)control_after(a->s, write_scale(a), first);
+    } else {
+        first = write_scale(a);
+        (void)control_after(a->s, write_status(a, a->wanted, true), first);
+    }
 }
 
 /* Records the last requested change if it took effect. */
@@ -348,15 +398,18 @@ static void settle_change(struct autoscaler *a)
 /* Handles the cases that need no metrics. */
 static bool is_plain(struct autoscaler *a)
 {
-    if (a->target.scale.replicas == 0 && a->min != 0) {
+    bool wakes =
+        kube_gates_minor(controllers_config(a->s)->gates) >= 36 ? a->is_zeroed : a->min == 0;
+
+    if (a->target.scale.replicas == 0 && !wakes) {
         say(a, ACTIVE, false, "ScalingDisabled",
             VIEW_LITERAL("scaling is disabled since the replica count of the target is zero"));
         a->wanted = 0;
     } else if (a->target.scale.replicas > a->max) {
         a->reason = "Current number of replicas above Spec.MaxReplicas";
         a->wanted = a->max;
-    } else if (a->target.scale.replicas < a->min) {
-        a->reason = "Current number of replicas below Spec.MinReplicas";
+    } else if (a->target.scale.replicas > 0 && a->target.scale.replicas < a->min) {
+        a->reason = BELOW_MIN;
         a->wanted = a->min;
     } else {
         return false;
@@ -489,6 +542,7 @@ static void autoscaler_sync(struct control_sync *s, struct kvs_view key)
     spec = kube_json_get(a.object, "spec");
     a.min = kube_json_get_int(spec, "minReplicas", 1);
     a.max = kube_json_get_int(spec, "maxReplicas", 1);
+    a.is_zeroed = tracks_zero(s) && condition_is(kube_json_get(a.object, "status"), ZEROED, "True");
     if (look(&a)) {
         a.known->looked_ms = a.now_ms;
         a.known->generation = generation;

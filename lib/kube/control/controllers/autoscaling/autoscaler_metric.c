@@ -287,7 +287,8 @@ static struct autoscaler_metric measure_resource(struct control_sync *s,
             why);
     }
     result.replicas = count.replicas;
-    result.name = sync_print(s, "%.*s resource%s", PRINT_VIEW(m.resource),
+    result.name = sync_print(s, "%.*s %sresource%s", PRINT_VIEW(m.resource),
+                             is_container && !has_average ? "container " : "",
                              has_average ? "" : " utilization (percentage of request)");
     result.status = resource_status(s, is_container, &m, !has_average, &count);
     return result;

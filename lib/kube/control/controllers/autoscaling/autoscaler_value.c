@@ -151,12 +151,16 @@ static struct kvs_view judge_object(struct control_sync *s,
                             "value target was set");
     }
     if (figures.refusal.len > 0) {
-        return sync_print(s, "unable to get metric %.*s: %.*s on %.*s %.*s/%.*s",
-                          PRINT_VIEW(kube_json_get_str(kube_json_get(source, "metric"), "name")),
-                          PRINT_VIEW(figures.refusal),
-                          PRINT_VIEW(kube_json_get_str(described, "kind")),
-                          PRINT_VIEW(kube_meta_namespace(object)),
-                          PRINT_VIEW(kube_json_get_str(described, "name")));
+        struct kvs_view name = kube_json_get_str(kube_json_get(source, "metric"), "name");
+        struct kvs_view where =
+            sync_print(s, " on %.*s %.*s/%.*s", PRINT_VIEW(kube_json_get_str(described, "kind")),
+                       PRINT_VIEW(kube_meta_namespace(object)),
+                       PRINT_VIEW(kube_json_get_str(described, "name")));
+        bool is_new = kube_gates_minor(controllers_config(s)->gates) >= 37;
+
+        return sync_print(s, "unable to get metric %.*s%s: %.*s%s", PRINT_VIEW(name),
+                          is_new ? (const char *)where.data : "", PRINT_VIEW(figures.refusal),
+                          is_new ? "" : (const char *)where.data);
     }
     return judge(figures.items, t, pods, j);
 }

@@ -289,7 +289,8 @@ static void check_counts(const struct check *spec)
     yyjson_mut_val *min = kube_json_get(spec->object, "minReplicas");
     int64_t least = yyjson_mut_get_sint(min);
     int64_t most = kube_json_get_int(spec->object, "maxReplicas", 0);
-    int64_t bound = yyjson_mut_is_int(old) && yyjson_mut_get_sint(old) == 0 ? 0 : 1;
+    bool was_zero = yyjson_mut_is_int(old) && yyjson_mut_get_sint(old) == 0;
+    int64_t bound = was_zero || check_gate(spec, KUBE_GATE_HPAScaleToZero) ? 0 : 1;
     char why[64];
 
     if (yyjson_mut_is_int(min) && least < bound) {
