@@ -32,7 +32,7 @@ static void check_selection(const struct selection *s, const char *object)
     int err;
 
     kube_status_init(&status);
-    err = kube_filter_parse(&route, &query, &filter, &status);
+    err = kube_filter_parse(&route, &query, NULL, &filter, &status);
     assert_int_equal(err, s->refusal == NULL ? 0 : KVS_E_INVALID);
     if (err != 0) {
         buf_append_u8(&status.message, 0);

@@ -621,7 +621,8 @@ void api_list(struct api_call *c)
                                      .cache = cache,
                                      .filter = &l->filter,
                                      .arena = c->arena};
-        err = kube_filter_parse(&c->route, &c->query, &l->filter, &status);
+        err = kube_filter_parse(&c->route, &c->query, kube_registry_gates(c->api->registry),
+                                &l->filter, &status);
     }
     if (err == 0) {
         err = api_list_plan(l, &status);

@@ -678,7 +678,8 @@ void api_watch(struct api_call *c)
         loop_timer_init(c->api->loop, &w->pause, api_watch_pause_over);
         loop_timer_init(c->api->loop, &w->bookmark, api_watch_due_bookmark);
         loop_timer_init(c->api->loop, &w->timeout, api_watch_due_timeout);
-        err = kube_filter_parse(&c->route, &c->query, &w->filter, &status);
+        err = kube_filter_parse(&c->route, &c->query, kube_registry_gates(c->api->registry),
+                                &w->filter, &status);
     }
     if (err == 0 && (!c->is_partial || kube_filter_needs_webhook(&w->filter)) &&
         kube_convert_by_webhook(c->route.resource)) {

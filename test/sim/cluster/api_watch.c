@@ -131,7 +131,7 @@ void api_watch_serve(struct kube_registry *registry,
     struct kube_status status;
 
     kube_status_init(&status);
-    kvs_assert(kube_filter_parse(route, query, &r->filter, &status) == 0);
+    kvs_assert(kube_filter_parse(route, query, NULL, &r->filter, &status) == 0);
     kube_status_fini(&status);
     if (route->namespace.len > 0) {
         r->filter.namespace.data =

@@ -232,7 +232,8 @@ static int usage_find(struct usage_call *u, struct kube_status *status)
     int err;
 
     if (c->route.action == KUBE_ACTION_LIST) {
-        err = kube_filter_parse(&c->route, &c->query, &filter, status);
+        err = kube_filter_parse(&c->route, &c->query, kube_registry_gates(c->api->registry),
+                                &filter, status);
         if (err == 0) {
             err = kube_filter_collect(&filter, usage_cache(u), c->arena, &u->items, &u->n);
             kube_filter_fini(&filter);

@@ -90,7 +90,12 @@ static const struct kube_selectable signing_fields[] = {
     NAME, {"spec.signerName", NULL, "", NULL}, END};
 
 static const struct kube_selectable slice_fields[] = {
-    NAME, {"spec.nodeName", NULL, "", NULL}, {"spec.driver", NULL, "", NULL}, END};
+    NAME,
+    {"spec.nodeName", NULL, "", NULL},
+    {"spec.driver", NULL, "", NULL},
+    {"spec.pool.name", NULL, "", NULL},
+    END,
+};
 
 /* NULL: only the fields of the metadata. */
 static const struct kube_selectable *const tables[KUBE_RES_COUNT] = {

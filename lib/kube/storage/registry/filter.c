@@ -44,6 +44,7 @@ static bool filter_is_defined(const struct kube_resource *r, struct kvs_view fie
 }
 
 static int filter_fields(const struct kube_resource *r,
+                         const struct kube_gates *gates,
                          struct kvs_view text,
                          struct kube_filter *f,
                          struct buf *why)
@@ -54,7 +55,8 @@ static int filter_fields(const struct kube_resource *r,
     for (size_t i = 0; err == 0 && i < fields->count; i++) {
         const char *name = kube_selectable_name(r, fields->items[i].field);
 
-        if (name != NULL) {
+        if (name != NULL &&
+            (kube_gates_minor(gates) >= 37 || strcmp(name, "spec.pool.name") != 0)) {
             fields->items[i].field = view_str(name);
         } else if (filter_is_defined(r, fields->items[i].field)) {
             f->version = r;
@@ -69,6 +71,7 @@ static int filter_fields(const struct kube_resource *r,
 
 int kube_filter_parse(const struct kube_route *route,
                       const struct kube_query *query,
+                      const struct kube_gates *gates,
                       struct kube_filter *ret_filter,
                       struct kube_status *status)
 {
@@ -82,7 +85,7 @@ int kube_filter_parse(const struct kube_route *route,
         f.has_labels = err == 0;
     }
     if (err == 0 && query->field_selector.len > 0) {
-        err = filter_fields(route->resource, query->field_selector, &f, &why);
+        err = filter_fields(route->resource, gates, query->field_selector, &f, &why);
         f.has_fields = err == 0;
     }
     if (err == KVS_E_INVALID) {

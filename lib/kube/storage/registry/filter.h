@@ -22,6 +22,7 @@ struct kube_filter {
  * KVS_E_NOMEM. */
 KVS_MUST_USE int kube_filter_parse(const struct kube_route *route,
                                    const struct kube_query *query,
+                                   const struct kube_gates *gates,
                                    struct kube_filter *ret_filter,
                                    struct kube_status *status);
 void kube_filter_fini(struct kube_filter *f);

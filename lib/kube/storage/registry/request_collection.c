@@ -337,7 +337,7 @@ int request_delete_collection(struct kube_request *q)
         return KVS_E_NOMEM;
     }
     c->request = q;
-    err = kube_filter_parse(q->route, q->query, &c->filter, &q->status);
+    err = kube_filter_parse(q->route, q->query, &q->registry->gates, &c->filter, &q->status);
     if (err == 0) {
         err = collection_find(c, cache);
     }
