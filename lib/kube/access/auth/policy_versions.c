@@ -54,9 +54,12 @@ const struct policy_optional_rule policy_optional_rules[] = {
      WITH_DRA},
     {{SCHEDULER, "update", "core", "pods/finalizers", NULL}, WITH_DRA},
     {{SCHEDULER, "create delete", DEVICES, "resourceclaims", NULL}, WITH(DRAExtendedResource)},
+    {{SCHEDULER, READ, DEVICES, "devicetaintrules", NULL}, WITH(DRADeviceTaintRules)},
     {{SCHEDULER, CHANGE, DEVICES, "resourceclaims/binding", NULL},
      WITH(DRAResourceClaimGranularStatusAuthorization)},
 
+    {{TAINTS, CHANGE, DEVICES, "devicetaintrules/status", NULL}, WITH(DRADeviceTaintRules)},
+    {{TAINTS, READ, DEVICES, "devicetaintrules", NULL}, WITH(DRADeviceTaintRules)},
     {{CLAIMS, CHANGE, DEVICES, "resourceclaims/binding", NULL},
      WITH(DRAResourceClaimGranularStatusAuthorization)},
     {{"pvc-protection-controller", "update", "core", "persistentvolumeclaims/status", NULL},

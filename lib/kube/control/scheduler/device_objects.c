@@ -1,4 +1,4 @@
-/* DeviceClasses, ResourceSlices and ResourceClaims, and the indexes over them. */
+/* DeviceClasses, ResourceSlices, ResourceClaims and DeviceTaintRules, and the indexes over them. */
 #include "base/must.h"
 #include "kube/control/scheduler/devices_int.h"
 #include "kube/control/scheduler/hint.h"
@@ -179,7 +179,7 @@ static int object_set(struct sched_devices *d,
     o->doc = doc_of(object);
     if (kind == SCHED_DEVICE_SLICE) {
         slice_index(d, o);
-    } else if (kind != SCHED_DEVICE_CLASS) {
+    } else if (kind == SCHED_DEVICE_CLAIM) {
         err = claim_renew(d, o);
     }
     d->has_freed = d->has_freed || kind != SCHED_DEVICE_CLAIM || (was_held && o->entries == NULL);
@@ -190,6 +190,9 @@ struct kube_keymap *sched_devices_map(struct sched *s, enum sched_kind kind)
 {
     if (kind == SCHED_DEVICE_CLASS) {
         return &s->devices->classes;
+    }
+    if (kind == SCHED_DEVICE_RULE) {
+        return &s->devices->rules;
     }
     return kind == SCHED_DEVICE_SLICE ? &s->devices->slices : &s->devices->claims;
 }
@@ -233,6 +236,20 @@ device_pod_named(struct sched *s, const struct device_object *claim, yyjson_mut_
     return pod != NULL && view_equal(pod->uid, kube_json_get_str(reference, "uid")) ? pod : NULL;
 }
 
+/* Pools borrow the taints of rules, and any rule may select any pool. */
+static void pools_drop(struct sched_devices *d)
+{
+    struct kube_keymap_at at = {0};
+    struct device_pool *pool;
+
+    while ((pool = kube_keymap_next(&d->pools, &at, NULL)) != NULL) {
+        device_pool_free(pool);
+    }
+    kube_keymap_fini(&d->pools);
+    kube_keymap_init(&d->pools);
+    d->has_freed = true;
+}
+
 int sched_devices_apply(struct sched *s,
                         enum sched_kind kind,
                         struct kvs_view key,
@@ -250,6 +267,9 @@ int sched_devices_apply(struct sched *s,
     map = sched_devices_map(s, kind);
     o = kube_keymap_get(map, key);
     s->changes++;
+    if (kind == SCHED_DEVICE_RULE) {
+        pools_drop(s->devices);
+    }
     if (o != NULL) {
         owner = device_pod_named(s, o, kube_meta_controller(o->doc->root));
     }
@@ -264,7 +284,7 @@ int sched_devices_apply(struct sched *s,
     if (err == 0 && owner != NULL) {
         must(sched_queue_wake(s, owner, now_ms));
     }
-    if (err != 0 || kind == SCHED_DEVICE_SLICE) {
+    if (err != 0 || kind == SCHED_DEVICE_SLICE || kind == SCHED_DEVICE_RULE) {
         return err;
     }
     if (kind == SCHED_DEVICE_CLASS) {
@@ -306,6 +326,7 @@ void sched_devices_free(struct sched *s)
     objects_free(d, &d->classes);
     objects_free(d, &d->slices);
     objects_free(d, &d->claims);
+    objects_free(d, &d->rules);
     kube_keymap_fini(&d->by_node);
     kube_keymap_fini(&d->by_pool);
     kube_keymap_fini(&d->holds);

@@ -3,6 +3,7 @@
 
 #include "base/must.h"
 #include "kube/control/scheduler/devices_int.h"
+#include "kube/object/pod/taint_rule.h"
 
 struct builder {
     struct sched *sched;
@@ -160,6 +161,25 @@ static struct kube_needs *reach_read(struct builder *b, yyjson_mut_val *place)
     return needs;
 }
 
+static void rules_read(struct builder *b, struct device *d)
+{
+    struct resourcev1_resource_slice_spec slice = {.json = d->slice};
+    struct kube_keymap_at at = {0};
+    const struct device_object *o;
+
+    while ((o = kube_keymap_next(&b->sched->devices->rules, &at, NULL)) != NULL) {
+        struct resourcev1_device_taint_rule rule = {.json = o->doc->root};
+
+        if (kube_taint_rule_selects(rule, FIELD_TEXT(slice, driver), FIELD_TEXT(slice, pool, name),
+                                    kube_json_get_str(d->json, "name"))) {
+            struct device_taint *taint = arena_alloc(&b->pool->arena, sizeof *taint);
+
+            *taint = (struct device_taint){d->rule_taints, FIELD(rule, spec, taint).json};
+            d->rule_taints = taint;
+        }
+    }
+}
+
 /* Devices that need a feature that is off are left out. */
 static void devices_read(struct builder *b, yyjson_mut_val *spec)
 {
@@ -178,6 +198,7 @@ static void devices_read(struct builder *b, yyjson_mut_val *spec)
                           kube_gates_is_on(gates, KUBE_GATE_DRAConsumableCapacity);
         draws_read(b, d);
         capacities_read(b, d);
+        rules_read(b, d);
         name_once(b, &b->names, kube_json_get_str(json, "name"), d);
         if ((has_conditions && !device_has_binding_conditions(b->sched)) ||
             ((per_device || d->n_draws > 0) &&

@@ -107,16 +107,27 @@ static bool suits(struct device_search *x, const struct device_option *o, size_t
 }
 
 static bool
+taint_repels(struct device_search *x, const struct device_option *o, yyjson_mut_val *json)
+{
+    yyjson_mut_val *tolerations = kube_json_get(o->json, "tolerations");
+    struct kube_taint taint = kube_taint_read(json);
+
+    return (taint.effect == KUBE_EFFECT_NO_SCHEDULE || taint.effect == KUBE_EFFECT_NO_EXECUTE) &&
+           kube_gates_is_on(x->sched->gates, KUBE_GATE_DRADeviceTaints) &&
+           (!step(x, yyjson_mut_arr_size(tolerations)) ||
+            kube_tolerations_find(tolerations, &taint) == NULL);
+}
+
+static bool
 is_tolerated(struct device_search *x, const struct device_option *o, const struct device *d)
 {
     JSON_EACH(json, kube_json_get(d->json, "taints")) {
-        yyjson_mut_val *tolerations = kube_json_get(o->json, "tolerations");
-        struct kube_taint taint = kube_taint_read(json);
-
-        if ((taint.effect == KUBE_EFFECT_NO_SCHEDULE || taint.effect == KUBE_EFFECT_NO_EXECUTE) &&
-            kube_gates_is_on(x->sched->gates, KUBE_GATE_DRADeviceTaints) &&
-            (!step(x, yyjson_mut_arr_size(tolerations)) ||
-             kube_tolerations_find(tolerations, &taint) == NULL)) {
+        if (taint_repels(x, o, json)) {
+            return false;
+        }
+    }
+    for (const struct device_taint *taint = d->rule_taints; taint != NULL; taint = taint->next) {
+        if (taint_repels(x, o, taint->json)) {
             return false;
         }
     }

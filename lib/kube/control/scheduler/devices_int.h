@@ -13,7 +13,7 @@
 
 /* --- objects: device_objects.c --- */
 
-/* A copy of a DeviceClass, ResourceSlice or ResourceClaim. */
+/* A copy of a DeviceClass, ResourceSlice, ResourceClaim or DeviceTaintRule. */
 struct device_object {
     struct kvs_view key;
     yyjson_mut_doc *doc;
@@ -34,9 +34,10 @@ struct device_object {
 };
 
 struct sched_devices {
-    struct kube_keymap classes; /* struct device_object by key, as the next two */
+    struct kube_keymap classes; /* struct device_object by key, as the next three */
     struct kube_keymap slices;
     struct kube_keymap claims;
+    struct kube_keymap rules;
     struct kube_keymap by_node; /* "node slice" -> slice; the node is empty if it has none */
     struct kube_keymap by_pool; /* "driver pool slice" -> slice */
     struct kube_keymap holds;   /* "driver pool claim n" -> allocation result */
@@ -142,12 +143,19 @@ struct device_capacity {
     device_amount left;
 };
 
+/* The taint of a DeviceTaintRule. */
+struct device_taint {
+    const struct device_taint *next;
+    yyjson_mut_val *json;
+};
+
 struct device {
     yyjson_mut_val *json;
     yyjson_mut_val *slice; /* its spec */
     yyjson_mut_val *place; /* whichever of the two selects the nodes */
     struct kvs_view node;
     struct kube_needs *reach;
+    const struct device_taint *rule_taints;
     bool is_shareable;
     bool is_taken;  /* by an allocation that is not a share */
     unsigned users; /* allocations, also of the current search; without admin access */

@@ -58,6 +58,7 @@ static bool key_of(enum sched_kind kind, struct kvs_view entry, const void *valu
     case SCHED_DEVICE_CLASS:
     case SCHED_DEVICE_SLICE:
     case SCHED_DEVICE_CLAIM:
+    case SCHED_DEVICE_RULE:
     case SCHED_KIND_COUNT:
         break;
     }

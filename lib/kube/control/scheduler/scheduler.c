@@ -189,6 +189,7 @@ const char *sched_kind_resource(enum sched_kind kind)
         [SCHED_DEVICE_CLASS] = "deviceclasses",
         [SCHED_DEVICE_SLICE] = "resourceslices",
         [SCHED_DEVICE_CLAIM] = "resourceclaims",
+        [SCHED_DEVICE_RULE] = "devicetaintrules",
     };
 
     return names[kind];
@@ -252,6 +253,7 @@ int sched_apply(struct sched *s,
     case SCHED_DEVICE_CLASS:
     case SCHED_DEVICE_SLICE:
     case SCHED_DEVICE_CLAIM:
+    case SCHED_DEVICE_RULE:
         return sched_devices_apply(s, kind, key, object, now_ms);
     case SCHED_KIND_COUNT:
         break;

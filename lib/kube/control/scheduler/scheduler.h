@@ -71,6 +71,7 @@ enum sched_kind {
     SCHED_DEVICE_CLASS,
     SCHED_DEVICE_SLICE,
     SCHED_DEVICE_CLAIM,
+    SCHED_DEVICE_RULE, /* last, because it also needs its gate */
     SCHED_KIND_COUNT,
 };
 

@@ -368,6 +368,7 @@ static const struct status_rules {
     [KUBE_RES_CERTIFICATE_SIGNING_REQUEST] = {.check = check_certificate},
     [KUBE_RES_VALIDATING_ADMISSION_POLICY] = {.check = check_policy},
     [KUBE_RES_RESOURCE_CLAIM] = {.check = device_claim_check_status},
+    [KUBE_RES_DEVICE_TAINT_RULE] = {.check = device_rule_check_status},
     [KUBE_RES_FLOW_SCHEMA] = {.check = check_flow},
     [KUBE_RES_PRIORITY_LEVEL_CONFIGURATION] = {.check = check_flow},
     [KUBE_RES_API_SERVICE] = {.check = check_api_service},

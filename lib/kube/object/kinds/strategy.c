@@ -93,6 +93,8 @@ static const struct kube_strategy strategies[KUBE_RES_COUNT] = {
                                           device_template_validate, NULL, NULL},
     [KUBE_RES_RESOURCE_SLICE] = {NULL, device_slice_prepare, device_slice_prepare_update,
                                  device_slice_validate, NULL, device_slice_warn},
+    [KUBE_RES_DEVICE_TAINT_RULE] = {NULL, device_rule_prepare, device_rule_prepare_update,
+                                    device_rule_validate, NULL, NULL},
     [KUBE_RES_LEASE] = {NULL, NULL, NULL, lease_validate, NULL, NULL},
     [KUBE_RES_EVENT] = {NULL, NULL, NULL, event_validate, event_validate_update, NULL},
     [KUBE_RES_RUNTIME_CLASS] = {NULL, NULL, NULL, runtime_class_validate,

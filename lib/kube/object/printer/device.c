@@ -51,7 +51,27 @@ static void slice_cells(struct kube_row *row)
     kube_cell_age(row);
 }
 
+static const struct kube_column rule_columns[] = {
+    PRINTER_NAME,
+    {"Key", "string", "", 0, PRINTER_DOC("resource.v1.DeviceTaint", "key")},
+    {"Value", "string", "", 0, PRINTER_DOC("resource.v1.DeviceTaint", "value")},
+    {"Effect", "string", "", 0, PRINTER_DOC("resource.v1.DeviceTaint", "effect")},
+    {"TimeAdded", "string", "", 0, PRINTER_DOC("resource.v1.DeviceTaint", "timeAdded")},
+    PRINTER_AGE,
+};
+
+static void rule_cells(struct kube_row *row)
+{
+    kube_cell_name(row);
+    printer_cell_str(row, "spec.taint.key");
+    printer_cell_str(row, "spec.taint.value");
+    printer_cell_str(row, "spec.taint.effect");
+    kube_cell_since(row, printer_str(row->object, "spec.taint.timeAdded"));
+    kube_cell_age(row);
+}
+
 const struct kube_printer printers_device[] = {
+    PRINTER_OF(KUBE_RES_DEVICE_TAINT_RULE, rule_columns, rule_cells),
     PRINTER_OF(KUBE_RES_DEVICE_CLASS, plain_columns, plain_cells),
     PRINTER_OF(KUBE_RES_RESOURCE_CLAIM, claim_columns, claim_cells),
     PRINTER_OF(KUBE_RES_RESOURCE_CLAIM_TEMPLATE, plain_columns, plain_cells),

@@ -20,7 +20,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(DRAAdminAccess),
     SWITCHABLE(DRAConsumableCapacity),
     SWITCHABLE(DRADeviceBindingConditions),
-    MISSING(DRADeviceTaintRules),
+    SWITCHABLE(DRADeviceTaintRules),
     SWITCHABLE(DRADeviceTaints),
     SWITCHABLE(DRAExtendedResource),
     SWITCHABLE(DRAPartitionableDevices),

@@ -239,6 +239,7 @@ static const struct kube_resource resources[] = {
      .gate = KUBE_GATE_DynamicResourceAllocation},
     {KUBE_RES_DEVICE_TAINT_RULE, RESOURCE, "DeviceTaintRule", "devicetaintrules", "devicetaintrule",
      "", "", "devicetaintrules", .verbs = ALL, .subresources = KUBE_SUB_STATUS,
+     .traits = GENERATIONS | KUBE_TRAIT_STATUS_KEEPS_METADATA | KUBE_TRAIT_SHOWS_DELETED,
      .gate = KUBE_GATE_DRADeviceTaintRules},
     {KUBE_RES_RESOURCE_CLAIM, RESOURCE, "ResourceClaim", "resourceclaims", "resourceclaim", "", "",
      "resourceclaims", .verbs = ALL, .subresources = KUBE_SUB_STATUS, .namespaced = true,

@@ -1,7 +1,8 @@
 /* Evicts the pods that use a device with a NoExecute taint, once their claim no longer tolerates
- * it. Keys are ResourceSlices. The empty key stands for all slices with such a taint. */
+ * it. Keys are ResourceSlices, and DeviceTaintRules behind a prefix. The empty key stands for all
+ * of them that have such a taint. */
 #include "kube/control/controllers/config.h"
-#include "kube/control/controllers/nodes/resource_claim.h"
+#include "kube/control/controllers/nodes/device_eviction_int.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/meta/condition.h"
 #include "kube/object/meta/object_meta.h"
@@ -9,19 +10,15 @@
 #include "kube/object/pod/tolerations.h"
 
 #define EVICTING VIEW_LITERAL("\"NoExecute\"")
-#define NEVER    INT64_MAX
+#define RULE_PREFIX "rule/"
 
 struct eviction_state {
     bool has_taints; /* while false, changes of claims and pods are ignored */
+    struct map rules;
 };
 
-static int64_t earlier(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* As in Kubernetes, only a toleration that names the effect delays an eviction. */
-static int64_t taint_due_s(yyjson_mut_val *object, yyjson_mut_val *tolerations)
+int64_t eviction_due_s(yyjson_mut_val *object, yyjson_mut_val *tolerations)
 {
     struct kube_taint taint = kube_taint_read(object);
     int64_t stay_s = NEVER;
@@ -60,55 +57,70 @@ static int64_t claim_due_s(yyjson_mut_val *claim, yyjson_mut_val *spec)
         if (view_equal(kube_json_get_str(result, "driver"), kube_json_get_str(spec, "driver")) &&
             view_equal(kube_json_get_str(result, "pool"), pool_of(spec))) {
             JSON_EACH(taint, kube_json_get(device, "taints")) {
-                due_s = earlier(due_s, taint_due_s(taint, kube_json_get(result, "tolerations")));
+                due_s = earlier(due_s, eviction_due_s(taint, kube_json_get(result, "tolerations")));
             }
         }
     }
     return due_s;
 }
 
-/* Marks the pod in one sync and deletes it in the next. */
-static void user_evict(struct control_sync *s, const struct kube_item *claim, yyjson_mut_val *user)
+bool eviction_is_due(struct control_sync *s, int64_t due_s)
+{
+    if (due_s > sync_now_s(s) && due_s != NEVER) {
+        sync_again_at(s, earlier(due_s, sync_now_s(s) + 3600));
+    }
+    return due_s <= sync_now_s(s);
+}
+
+yyjson_mut_val *
+eviction_pod_of(struct control_sync *s, const struct kube_item *claim, yyjson_mut_val *user)
+{
+    yyjson_mut_val *pod = control_get(s, "pods", claim->namespace, kube_json_get_str(user, "name"));
+
+    if (!view_equal(kube_meta_uid(pod), kube_json_get_str(user, "uid")) ||
+        kube_meta_is_deleting(pod) || kube_json_is(kube_json_get(pod, "spec"), "nodeName", "") ||
+        !kube_claim_is_used_by(claim->name, pod)) {
+        return NULL;
+    }
+    return pod;
+}
+
+bool eviction_evict(struct control_sync *s, yyjson_mut_val *pod)
 {
     const struct kube_condition mark = {
         .type = "DisruptionTarget",
         .status = "True",
         .reason = "DeletionByDeviceTaintManager",
         .message = VIEW_LITERAL("Device Taint manager: deleting due to NoExecute taint")};
-    yyjson_mut_val *pod = control_get(s, "pods", claim->namespace, kube_json_get_str(user, "name"));
     char now[KUBE_TIME_TEXT_MAX];
 
-    if (!view_equal(kube_meta_uid(pod), kube_json_get_str(user, "uid")) ||
-        kube_meta_is_deleting(pod) || kube_json_is(kube_json_get(pod, "spec"), "nodeName", "") ||
-        !kube_claim_is_used_by(claim->name, pod)) {
-        return;
+    if (pod == NULL) {
+        return false;
     }
     if (kube_condition_is_true(pod, mark.type)) {
         control_event(s, pod, "Normal", "DeviceTaintManagerEviction", "Marking for deletion");
-        (void)control_delete(s, "pods", claim->namespace, kube_meta_name(pod), kube_meta_uid(pod),
-                             -1, NULL);
-        return;
+        (void)control_delete(s, "pods", kube_meta_namespace(pod), kube_meta_name(pod),
+                             kube_meta_uid(pod), -1, NULL);
+        return true;
     }
     (void)kube_time_print((struct kube_time){.seconds = sync_now_s(s)}, now);
     s->edit.failed =
         kube_condition_set(s->edit.doc, pod, &mark, view_str(now)) != 0 || s->edit.failed;
     (void)control_update(s, "pods", "status", pod);
+    return false;
 }
 
-static bool is_outdated(struct control_sync *s, yyjson_mut_val *spec)
+bool eviction_is_outdated(struct control_sync *s, yyjson_mut_val *spec)
 {
-    const struct control_filter filter = {.field = "spec.driver",
-                                          .value = kube_json_get_str(spec, "driver")};
+    const struct control_filter filter = {.field = "spec.pool.name", .value = pool_of(spec)};
     int64_t generation = kube_json_get_int(kube_json_get(spec, "pool"), "generation", 0);
     struct kube_item **slices;
     size_t n = control_find(s, "resourceslices", &filter, &slices);
 
     for (size_t i = 0; i < n; i++) {
-        yyjson_mut_val *other = item_mentions(slices[i], pool_of(spec))
-                                    ? kube_json_get(control_read(s, slices[i]), "spec")
-                                    : NULL;
+        yyjson_mut_val *other = kube_json_get(control_read(s, slices[i]), "spec");
 
-        if (view_equal(pool_of(other), pool_of(spec)) &&
+        if (view_equal(kube_json_get_str(other, "driver"), kube_json_get_str(spec, "driver")) &&
             kube_json_get_int(kube_json_get(other, "pool"), "generation", 0) > generation) {
             return true;
         }
@@ -120,46 +132,68 @@ static void slice_sync(struct control_sync *s, yyjson_mut_val *spec)
 {
     const struct control_filter all = {.field = NULL};
     struct kube_item **claims;
-    size_t n =
-        spec == NULL || is_outdated(s, spec) ? 0 : control_find(s, "resourceclaims", &all, &claims);
+    size_t n = spec == NULL || eviction_is_outdated(s, spec)
+                   ? 0
+                   : control_find(s, "resourceclaims", &all, &claims);
 
     for (size_t i = 0; i < n; i++) {
         yyjson_mut_val *claim =
             item_mentions(claims[i], pool_of(spec)) ? control_read(s, claims[i]) : NULL;
-        int64_t due_s = claim_due_s(claim, spec);
 
-        if (due_s <= sync_now_s(s)) {
+        if (eviction_is_due(s, claim_due_s(claim, spec))) {
             JSON_EACH(user, kube_claim_users(claim)) {
-                user_evict(s, claims[i], user);
+                (void)eviction_evict(s, eviction_pod_of(s, claims[i], user));
             }
-        } else if (due_s != NEVER) {
-            sync_again_at(s, earlier(due_s, sync_now_s(s) + 3600));
+        }
+    }
+}
+
+static void queue_evicting(struct control_sync *s, const char *resource, const char *prefix)
+{
+    const struct control_filter all = {.field = NULL};
+    struct kube_item **items;
+    size_t n = control_find(s, resource, &all, &items);
+
+    for (size_t i = 0; i < n; i++) {
+        if (item_mentions(items[i], EVICTING)) {
+            control_queue(s, sync_print(s, "%s%.*s", prefix, PRINT_VIEW(items[i]->key)));
         }
     }
 }
 
 static void eviction_sync(struct control_sync *s, struct kvs_view key)
 {
-    const struct control_filter all = {.field = NULL};
+    const struct kube_gates *gates = controllers_config(s)->gates;
     struct eviction_state *state = s->state;
-    struct kube_item **slices;
-    size_t n;
 
-    if (!kube_gates_is_on(controllers_config(s)->gates, KUBE_GATE_DRADeviceTaints)) {
+    if (!kube_gates_is_on(gates, KUBE_GATE_DRADeviceTaints)) {
         return;
     }
     state->has_taints = key.len > 0;
-    if (key.len > 0) {
+    if (key.len == 0) {
+        queue_evicting(s, "resourceslices", "");
+        queue_evicting(s, EVICTION_RULES, RULE_PREFIX);
+    } else if (!view_starts_with(key, RULE_PREFIX)) {
         slice_sync(s,
                    kube_json_get(control_get(s, "resourceslices", VIEW_LITERAL(""), key), "spec"));
-        return;
+    } else if (kube_gates_is_on(gates, KUBE_GATE_DRADeviceTaintRules)) {
+        eviction_sync_rule(s, &state->rules, view_skip(key, strlen(RULE_PREFIX)));
     }
-    n = control_find(s, "resourceslices", &all, &slices);
-    for (size_t i = 0; i < n; i++) {
-        if (item_mentions(slices[i], EVICTING)) {
-            control_queue(s, slices[i]->key);
-        }
-    }
+}
+
+static void state_fini(void *state)
+{
+    eviction_forget_rules(&((struct eviction_state *)state)->rules);
+}
+
+static void
+map_rule(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
+{
+    BUF(key);
+
+    buf_append_str(&key, RULE_PREFIX);
+    buf_append_view(&key, now != NULL ? now->key : old->key);
+    control_map_key(m, buf_view(&key));
 }
 
 static void
@@ -175,16 +209,17 @@ static void
 map_user(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
 {
     const struct eviction_state *state = control_map_state(m);
+    const struct kube_item *item = now != NULL ? now : old;
 
-    (void)old;
-    if (state->has_taints && (item_mentions(now, VIEW_LITERAL("\"reservedFor\"")) ||
-                              item_mentions(now, VIEW_LITERAL("\"resourceClaimName\"")))) {
+    if (state->has_taints && (item_mentions(item, VIEW_LITERAL("\"reservedFor\"")) ||
+                              item_mentions(item, VIEW_LITERAL("\"resourceClaimName\"")))) {
         control_map_key(m, VIEW_LITERAL(""));
     }
 }
 
 static const struct control_watch watches[] = {
     {"resourceslices", map_slice},
+    {EVICTION_RULES, map_rule},
     {"resourceclaims", map_user},
     {"pods", map_user},
     {NULL, NULL},
@@ -196,4 +231,5 @@ const struct controller controller_device_eviction = {
     .sync = eviction_sync,
     .may_overlap = true,
     .state_size = sizeof(struct eviction_state),
+    .state_fini = state_fini,
 };

@@ -5,7 +5,7 @@
 #include "kube/storage/client/client_demand.h"
 
 const char *const sched_driver_later_resources[] = {"deviceclasses", "resourceslices",
-                                                    "resourceclaims", NULL};
+                                                    "resourceclaims", "devicetaintrules", NULL};
 
 static void cache_loaded(struct kube_cache_wait *w)
 {
@@ -17,7 +17,7 @@ static void cache_loaded(struct kube_cache_wait *w)
 
 int driver_demand_devices(struct sched_driver *d)
 {
-    for (size_t i = SCHED_DEVICE_CLASS; i < SCHED_KIND_COUNT; i++) {
+    for (size_t i = SCHED_DEVICE_CLASS; i < d->n_kinds; i++) {
         struct driver_feed *f = &d->feeds[i];
         /* After a restart, the claims must show what was allocated before it. */
         uint64_t revision =

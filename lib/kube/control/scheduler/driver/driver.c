@@ -246,9 +246,9 @@ static int driver_follow(struct sched_driver *d)
     for (size_t i = 0; err == 0 && i < d->n_feeds; i++) {
         err = feed_follow(&d->feeds[i], &budget);
     }
-    if (err == 0 && d->n_feeds < SCHED_KIND_COUNT && sched_devices_are_wanted(d->sched)) {
+    if (err == 0 && d->n_feeds < d->n_kinds && sched_devices_are_wanted(d->sched)) {
         err = driver_demand_devices(d);
-        while (err == 0 && !d->waits_for_devices && d->n_feeds < SCHED_KIND_COUNT) {
+        while (err == 0 && !d->waits_for_devices && d->n_feeds < d->n_kinds) {
             err = feed_catch_up(&d->feeds[d->n_feeds++]);
         }
     }
@@ -415,6 +415,9 @@ int sched_driver_open(const struct sched_driver_options *options, struct sched_d
         return KVS_E_NOMEM;
     }
     d->options = *options;
+    d->n_kinds = kube_gates_is_on(options->sched.gates, KUBE_GATE_DRADeviceTaintRules)
+                     ? SCHED_KIND_COUNT
+                     : SCHED_DEVICE_RULE;
     arena_init(&d->arena, 0);
     buf_init(&d->postponed);
     list_init(&d->exchanges);

@@ -27,6 +27,7 @@ struct sched_driver {
     struct sched_driver_options options;
     struct sched *sched; /* NULL: it has to be told everything again */
     struct driver_feed feeds[SCHED_KIND_COUNT];
+    size_t n_kinds; /* those whose gates are on */
     size_t n_feeds; /* that are followed */
     struct kube_cache_wait devices_loaded;
     bool waits_for_devices;

@@ -14,6 +14,12 @@ strategy_check_fn device_class_validate, device_claim_validate, device_template_
 strategy_warn_fn device_slice_warn;
 status_check_fn device_claim_check_status, device_check_extended_status;
 
+strategy_edit_fn device_rule_prepare;
+strategy_carry_fn device_rule_prepare_update;
+strategy_check_fn device_rule_validate;
+status_check_fn device_rule_check_status;
+check_item_fn device_check_taint;
+
 /* 1.35 changed the paths and types of several errors. */
 static inline bool device_is_before_135(const struct check *c)
 {

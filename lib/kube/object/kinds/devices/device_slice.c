@@ -95,7 +95,7 @@ static void check_capacity(const struct check *c, void *device)
     }
 }
 
-static void check_device_taint(const struct check *c, void *ctx)
+void device_check_taint(const struct check *c, void *ctx)
 {
     (void)ctx;
     check_key(c, "key");
@@ -203,7 +203,7 @@ static void check_device(const struct check *c, void *spec)
     }
     check_map(c, "attributes", device_check_attribute_name, check_attribute);
     check_map(c, "capacity", device_check_attribute_name, check_capacity);
-    device_check_list(c, "taints", TAINTS_MAX, NULL, check_device_taint, NULL);
+    device_check_list(c, "taints", TAINTS_MAX, NULL, device_check_taint, NULL);
     check_counter_sets(c, "consumesCounters", CONSUMED_SETS_MAX, "counterSet");
     if (kube_json_get_bool(spec, "perDeviceNodeSelection")) {
         check_reach(c, false);
