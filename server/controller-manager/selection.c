@@ -7,6 +7,7 @@
 #include "base/view.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/policy/policy_status.h"
+#include "kube/control/controllers/migration/migrator.h"
 #include "kube/control/controllers/nodes/resource_claim.h"
 
 /* By the names that --controllers of Kubernetes 1.36 knows, without "-controller", and those of
@@ -54,6 +55,8 @@ static const struct {
      false},
     {"device-taint-eviction", NULL, &controller_device_eviction, "device-taint-eviction-controller",
      false},
+    {"storage-version-migrator", NULL, &controller_migrator, "storage-version-migrator-controller",
+     false},
     {"resourcequota", NULL, &controller_quota, "resourcequota-controller", false},
     {"disruption", NULL, &controller_disruption, "disruption-controller", false},
     {"clusterrole-aggregation", NULL, &controller_cluster_role,
@@ -99,7 +102,6 @@ static const struct {
     {"route", IN_CLOUD},
     {"selinux-warning", "it is off by default in Kubernetes"},
     {"storage-version-gc", GATED_OFF},
-    {"storage-version-migrator", GATED_OFF},
     {"storageversion-garbage-collector", GATED_OFF},
 };
 

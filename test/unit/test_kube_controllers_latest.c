@@ -5,6 +5,7 @@
 #include "controller_script.h"
 #include "kube/control/controllers/config.h"
 #include "kube/control/controllers/controllers.h"
+#include "kube/control/controllers/migration/migrator.h"
 #include "kube_world.h"
 
 static void run(const char *file, const char *name, struct controller controller)
@@ -43,4 +44,9 @@ TEST(a_conflict_on_the_scale_is_retried_without_a_warning)
     world_advance(w, 5000);
     assert_int_equal(world_count(w, "events"), 1);
     world_free(w);
+}
+
+TEST(migrations)
+{
+    run(CONTROLLER_SCRIPTS "/migrations.txt", "migrator", controller_migrator);
 }

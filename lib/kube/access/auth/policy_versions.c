@@ -23,6 +23,7 @@ const struct policy_optional_role policy_optional_roles[] = {
     {CLAIMS, KUBE_GATE_DynamicResourceAllocation},
     {CLASSES, KUBE_GATE_VolumeAttributesClass},
     {RANGES, KUBE_GATE_MultiCIDRServiceAllocator},
+    {"storage-version-migrator-controller", KUBE_GATE_StorageVersionMigrator},
     {TAINTS, KUBE_GATE_DRADeviceTaints},
     {"selinux-warning-controller", KUBE_GATE_SELinuxChangePolicy},
     {NULL, KUBE_GATE_NONE},

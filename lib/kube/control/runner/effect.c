@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/view.h"
+#include "kube/control/runner/attempt.h"
 #include "kube/control/runner/control_int.h"
 #include "kube/object/meta/object_meta.h"
 
@@ -264,6 +265,18 @@ const struct control_answer *control_answer(struct control_sync *s, const char *
     }
     if (answer == NULL && e == NULL) {
         control_ask(s, path);
+    }
+    return answer;
+}
+
+const struct control_answer *
+control_attempt_patch(struct control_sync *s, struct kvs_view path, yyjson_mut_val *patch)
+{
+    const char *text = arena_strndup(s->arena, path.data, path.len);
+    const struct control_answer *answer = control_find_answer(s, text);
+
+    if (answer == NULL) {
+        (void)effect_add(s, CONTROL_ASK, "PATCH", NULL, view_str(text), patch);
     }
     return answer;
 }

@@ -80,7 +80,7 @@ static void send_call(struct control_run *r, struct control_effect *e)
         .cb = send_answered,
         .method = e->verb,
         .path = e->path,
-        .content_type = e->method == CONTROL_PATCH ? "application/merge-patch+json" : NULL,
+        .content_type = strcmp(e->verb, "PATCH") == 0 ? "application/merge-patch+json" : NULL,
         .body = e->body};
     err = e->method == CONTROL_CONSULT ? c->options.consult(c->options.consult_ctx, &e->call)
                                        : kube_client_call(r->worker->client, &e->call);

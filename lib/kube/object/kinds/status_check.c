@@ -5,6 +5,7 @@
 #include "kube/object/kinds/devices/device.h"
 #include "kube/object/kinds/pods/pod_int.h"
 #include "kube/object/kinds/status.h"
+#include "kube/object/kinds/storage/migration.h"
 #include "kube/object/kinds/texts.h"
 #include "kube/object/kinds/versions.h"
 #include "kube/object/meta/object_meta.h"
@@ -364,6 +365,7 @@ static const struct status_rules {
     [KUBE_RES_NAMESPACE] = {.check = check_namespace},
     [KUBE_RES_RESOURCE_QUOTA] = {.check = quota_check_status},
     [KUBE_RES_PERSISTENT_VOLUME_CLAIM] = {.check = check_claim},
+    [KUBE_RES_STORAGE_VERSION_MIGRATION] = {.check = migration_check_status},
     [KUBE_RES_VOLUME_ATTACHMENT] = {.check = check_attachment},
     [KUBE_RES_CERTIFICATE_SIGNING_REQUEST] = {.check = check_certificate},
     [KUBE_RES_VALIDATING_ADMISSION_POLICY] = {.check = check_policy},

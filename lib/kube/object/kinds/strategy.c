@@ -10,6 +10,7 @@
 #include "kube/object/kinds/network/service_cidr.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/strategy_int.h"
+#include "kube/object/kinds/storage/migration.h"
 #include "kube/object/kinds/storage/volume.h"
 
 static const struct kube_strategy strategies[KUBE_RES_COUNT] = {
@@ -64,6 +65,7 @@ static const struct kube_strategy strategies[KUBE_RES_COUNT] = {
     [KUBE_RES_STORAGE_CLASS] = {storage_class_default, NULL, NULL, storage_class_validate,
                                 storage_class_validate_update, storage_class_warn},
     [KUBE_RES_VOLUME_ATTRIBUTES_CLASS] = {.validate = attributes_class_validate},
+    [KUBE_RES_STORAGE_VERSION_MIGRATION] = {.validate = migration_validate},
     [KUBE_RES_CSI_DRIVER] = {csi_driver_default, NULL, NULL, csi_driver_validate,
                              csi_driver_validate_update, csi_driver_warn},
     [KUBE_RES_CSI_NODE] = {NULL, NULL, NULL, csi_node_validate, csi_node_validate_update, NULL},

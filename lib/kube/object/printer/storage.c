@@ -205,7 +205,35 @@ static void attributes_cells(struct kube_row *row)
     kube_cell_age(row);
 }
 
+static const struct kube_column migration_columns[] = {
+    {"Name", "string", "", 0, PRINTER_META("ObjectMeta"), "name"},
+    {"Resource", "string", "", 0, PRINTER_SAYS("GroupResource to migrate")},
+    {"Status", "string", "", 0, PRINTER_SAYS("Status of the migration")},
+};
+
+static void migration_cells(struct kube_row *row)
+{
+    static const char *const states[] = {"Running", "Failed", "Succeeded"};
+    struct kvs_view group = printer_str(row->object, "spec.resource.group");
+    struct printer_words name = {0};
+    const char *state = "Unknown";
+
+    for (size_t i = 0; i < ARRAY_LEN(states); i++) {
+        if (printer_condition(printer_at(row->object, "status.conditions"), states[i])) {
+            state = states[i];
+        }
+    }
+    printer_words_add(&name, printer_str(row->object, "spec.resource.resource"), NULL);
+    if (group.len > 0) {
+        printer_words_add(&name, group, NULL);
+    }
+    kube_cell_name(row);
+    printer_cell_words(row, &name, ".", "");
+    kube_cell_text(row, view_str(state));
+}
+
 const struct kube_printer printers_storage[] = {
+    PRINTER_OF(KUBE_RES_STORAGE_VERSION_MIGRATION, migration_columns, migration_cells),
     PRINTER_OF(KUBE_RES_VOLUME_ATTRIBUTES_CLASS, attributes_columns, attributes_cells),
     PRINTER_OF(KUBE_RES_PERSISTENT_VOLUME, volume_columns, volume_cells),
     PRINTER_OF(KUBE_RES_PERSISTENT_VOLUME_CLAIM, claim_columns, claim_cells),

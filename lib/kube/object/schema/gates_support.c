@@ -89,7 +89,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     MISSING(SELinuxMount),
     SWITCHABLE(ServiceAccountNodeAudienceRestriction),
     MISSING(StorageCapacityScoring),
-    MISSING(StorageVersionMigrator),
+    SWITCHABLE(StorageVersionMigrator),
     SWITCHABLE(StrictIPCIDRValidation),
     SWITCHABLE(StructuredAuthenticationConfigurationEgressSelector),
     SWITCHABLE(StructuredAuthenticationConfigurationJWKSMetrics),

@@ -273,7 +273,9 @@ static const struct kube_resource resources[] = {
      .traits = KUBE_TRAIT_SHOWS_DELETED, .gate = KUBE_GATE_VolumeAttributesClass},
     {KUBE_RES_STORAGE_VERSION_MIGRATION, MIGRATION, "StorageVersionMigration",
      "storageversionmigrations", "storageversionmigration", "", "", "storageversionmigrations",
-     .verbs = ALL, .subresources = KUBE_SUB_STATUS, .gate = KUBE_GATE_StorageVersionMigrator},
+     .verbs = ALL, .subresources = KUBE_SUB_STATUS,
+     .traits = KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_STATUS_KEEPS_METADATA,
+     .gate = KUBE_GATE_StorageVersionMigrator},
 };
 
 enum { N_RESOURCES = sizeof resources / sizeof resources[0] };
