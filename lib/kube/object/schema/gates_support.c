@@ -66,7 +66,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(NodeSwap),
     SWITCHABLE(NominatedNodeNameForExpectation),
     SWITCHABLE(OrderedNamespaceDeletion),
-    MISSING(PersistentVolumeClaimUnusedSinceTime),
+    SWITCHABLE(PersistentVolumeClaimUnusedSinceTime),
     MISSING(PodCertificateRequest),
     SWITCHABLE(PodLevelResources),
     MISSING(PodLevelResourcesFixDefaulting),

@@ -119,14 +119,6 @@ static void want_claim(struct control_sync *s, struct kvs_view name, void *ctx)
     }
 }
 
-static bool has_ended(const struct kube_item *pod)
-{
-    struct kvs_view phase = {NULL, 0};
-
-    (void)kube_item_field(pod, VIEW_LITERAL("status.phase"), &phase);
-    return view_equal_str(phase, "Succeeded") || view_equal_str(phase, "Failed");
-}
-
 static struct attach_wanted *wanted_on(struct control_sync *s, struct kvs_view node)
 {
     const struct control_filter here = {.field = "spec.nodeName", .value = node};
@@ -135,7 +127,7 @@ static struct attach_wanted *wanted_on(struct control_sync *s, struct kvs_view n
     size_t n = control_find(s, "pods", &here, &pods);
 
     for (size_t i = 0; i < n && !s->edit.failed; i++) {
-        if (may_want(pods[i]) && !has_ended(pods[i])) {
+        if (may_want(pods[i]) && !pod_has_ended(pods[i])) {
             w.pod = control_read(s, pods[i]);
             pod_each_claim(s, w.pod, want_claim, &w);
             want_inline(s, &w);
@@ -439,7 +431,7 @@ attacher_map_pod(struct control_map *m, const struct kube_item *old, const struc
     if (old != NULL && now != NULL) {
         (void)kube_item_field(old, name, &before);
         (void)kube_item_field(now, name, &after);
-        if (view_equal(before, after) && has_ended(old) == has_ended(now)) {
+        if (view_equal(before, after) && pod_has_ended(old) == pod_has_ended(now)) {
             return;
         }
     }

@@ -15,6 +15,14 @@ bool pod_may_have_claims(const struct kube_item *pod)
            memmem(json.data, json.len, "\"ephemeral\"", 11) != NULL;
 }
 
+bool pod_has_ended(const struct kube_item *pod)
+{
+    struct kvs_view phase = {NULL, 0};
+
+    (void)kube_item_field(pod, VIEW_LITERAL("status.phase"), &phase);
+    return view_equal_str(phase, "Succeeded") || view_equal_str(phase, "Failed");
+}
+
 /* The claim of an ephemeral volume is named after the pod and the volume. */
 static bool volume_claim(yyjson_mut_val *volume, struct kvs_view pod, char *ret_name, size_t size)
 {

@@ -9,6 +9,9 @@
 /* A quick check without parsing. False: the pod has no claims. */
 bool pod_may_have_claims(const struct kube_item *pod);
 
+/* True in the phases Succeeded and Failed. */
+bool pod_has_ended(const struct kube_item *pod);
+
 /* True if the pod uses this claim of its namespace, by name or as an ephemeral volume. */
 bool pod_names_claim(struct control_sync *s, const struct kube_item *pod, struct kvs_view claim);
 

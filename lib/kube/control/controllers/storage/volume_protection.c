@@ -1,7 +1,9 @@
 /* Volumes and claims that are in use are not deleted under who uses them: a finalizer holds them
  * until no pod uses the claim, no claim the volume, and neither the VolumeAttributesClass. */
 #include "base/view.h"
+#include "kube/control/controllers/config.h"
 #include "kube/control/controllers/controllers.h"
+#include "kube/control/controllers/storage/claim_unused.h"
 #include "kube/control/controllers/storage/pod_claims.h"
 #include "kube/control/controllers/settle.h"
 #include "kube/control/controllers/sync.h"
@@ -90,6 +92,10 @@ static void claim_sync(struct control_sync *s, struct kvs_view key)
         protect(s, "persistentvolumeclaims", item, control_read(s, item),
                 VIEW_LITERAL("kubernetes.io/pvc-protection"), i < n);
     }
+    if (kube_gates_is_on(controllers_config(s)->gates,
+                         KUBE_GATE_PersistentVolumeClaimUnusedSinceTime)) {
+        claim_report_unused(s, item);
+    }
 }
 
 /* A pod that has ended may have been the last: the claims of its namespace that wait look again. */
@@ -100,6 +106,7 @@ claim_map_pod(struct control_map *m, const struct kube_item *old, const struct k
     struct kube_keymap_at at;
     const struct kube_item *claim;
 
+    claim_users_map_pod(m, old, now);
     if (old == NULL || (now != NULL && !now->is_deleting) || claims->objects.count == 0 ||
         !pod_may_have_claims(old)) {
         return;
@@ -123,6 +130,8 @@ const struct controller controller_claim_protection = {
     .name = "persistentvolumeclaim-protection-controller",
     .watches = claim_watches,
     .sync = claim_sync,
+    .state_size = sizeof(struct claim_users),
+    .state_fini = claim_users_fini,
 };
 
 /* --- volumes ---------------------------------------------------------------------------------- */
