@@ -3,6 +3,7 @@
  * lib/kube/control/scheduler/driver. */
 #include "base/alloc.h"
 #include "base/confine.h"
+#include "base/error.h"
 #include "config.h"
 #include "flags/flags.h"
 #include "kube/control/component/component.h"
@@ -116,6 +117,20 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
     return component_flags_parse(c, "KEELSON_SCHEDULER_", argc, argv, error);
 }
 
+static int main_check_gates(const struct arguments *a, struct kvs_error *error)
+{
+    for (size_t i = 0; i < a->config.sched->n_profiles; i++) {
+        if (a->config.sched->profiles[i].volume_shape.n > 0 &&
+            !kube_gates_is_on(&a->component.gates, KUBE_GATE_StorageCapacityScoring)) {
+            return error_set(error, KVS_E_INVALID,
+                             "--config: profiles[%zu]: args.shape of VolumeBinding needs the "
+                             "feature gate StorageCapacityScoring",
+                             i);
+        }
+    }
+    return 0;
+}
+
 static int main_settle(struct arguments *a, struct kvs_error *error)
 {
     const struct named_file files[] = {
@@ -126,7 +141,8 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
 
     err = err != 0 ? err : main_read_config(a, error);
     err = err != 0 ? err : named_files_check(&a->shared.files, &files[1], 1, error);
-    return err != 0 ? err : component_flags_settle(&a->shared, error);
+    err = err != 0 ? err : component_flags_settle(&a->shared, error);
+    return err != 0 ? err : main_check_gates(a, error);
 }
 
 static int main_run(struct arguments *a, struct kvs_error *error)

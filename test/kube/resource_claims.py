@@ -58,14 +58,14 @@ class Cluster(Client):
         self.flags = ["--secure-port=0", "--leader-elect=false", *flags, f"--emulated-version={server.version or '1.36'}"]
         self.scheduler = None
 
-    def schedule(self, **args):
+    def schedule(self, plugin="DynamicResources", **args):
         """Kills the scheduler, if there is one. The new one knows all objects that exist now."""
         if self.scheduler:
             self.bench.kill(self.scheduler)
         self.scheduler = self.bench.start("kube-scheduler", *self.flags, "--config=" + self.bench.write("scheduler.json", {
             "apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration", "podMaxBackoffSeconds": 1,
             "clientConnection": {"kubeconfig": self.server.write_kubeconfig("system:kube-scheduler")},
-            "profiles": [{"pluginConfig": [{"name": "DynamicResources", "args": args}]}]}))
+            "profiles": [{"pluginConfig": [{"name": plugin, "args": args}]}]}))
 
     def manage(self, *more):
         controllers = ",".join(f"{name}-controller" for name in ("resourceclaim", "garbage-collector", *more))

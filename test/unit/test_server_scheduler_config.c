@@ -106,7 +106,7 @@ TEST(refusals)
               "{nodeSelectorTerms: [{matchExpressions: [{key: a, operator: Is}]}]}}"),
          "an unknown operator"},
         {ARGS("InterPodAffinity", "hardPodAffinityWeight: 101"), "between 0 and 100"},
-        {ARGS("VolumeBinding", "shape: []"), "args.shape is not supported"},
+        {ARGS("VolumeBinding", "shape: [{score: 11}]"), "args.shape[0].score"},
         {ARGS("DefaultPreemption", "minCandidateNodesPercentage: 0, minCandidateNodesAbsolute: 0"),
          "above 0"},
         {ARGS("NodeResourcesBalancedAllocation", "resources: [{name: cpu, weight: 2}]"),

@@ -113,6 +113,22 @@ const struct sched_profile *sched_config_profile(const struct sched_config *conf
     return NULL;
 }
 
+int64_t sched_shape_at(struct sched_shape shape, int64_t utilization)
+{
+    const struct sched_shape_point *to = shape.at;
+    const struct sched_shape_point *from;
+
+    while (utilization > to->utilization && to + 1 < shape.at + shape.n) {
+        to++;
+    }
+    if (to == shape.at || utilization > to->utilization) {
+        return to->score;
+    }
+    from = to - 1;
+    return from->score + (to->score - from->score) * (utilization - from->utilization) /
+                             (to->utilization - from->utilization);
+}
+
 bool sched_texts_have(const struct sched_texts *texts, struct kvs_view text)
 {
     return view_is_among(text, texts->at, texts->n);

@@ -30,6 +30,11 @@ struct sched_shape_point {
     int64_t score;       /* 0 to 100 */
 };
 
+struct sched_shape {
+    const struct sched_shape_point *at;
+    size_t n;
+};
+
 struct sched_texts {
     const char **at;
     size_t n;
@@ -63,8 +68,8 @@ struct sched_profile {
     struct sched_scored balanced;
     struct sched_scored fitted;
     enum sched_strategy strategy;
-    struct sched_shape_point *shape;
-    size_t n_shape;
+    struct sched_shape shape;
+    struct sched_shape volume_shape; /* no points: the default */
     struct sched_texts ignored_resources;
     struct sched_texts ignored_groups;
     bool system_spreads;          /* if false, `spreads` are the default */
@@ -126,6 +131,9 @@ void sched_config_free(struct sched_config *config); /* NULL is allowed */
 /* The profile for a pod's spec.schedulerName; NULL: there is none. */
 const struct sched_profile *sched_config_profile(const struct sched_config *config,
                                                  struct kvs_view name);
+
+/* The score on the straight lines between the points. */
+int64_t sched_shape_at(struct sched_shape shape, int64_t utilization);
 
 bool sched_texts_have(const struct sched_texts *texts, struct kvs_view text);
 

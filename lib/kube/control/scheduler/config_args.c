@@ -66,25 +66,33 @@ static void balanced_read(const struct setting *args, struct sched_profile *p)
     scored_read(args, 1, &p->balanced);
 }
 
+static struct sched_shape points_read(const struct setting *list)
+{
+    size_t n;
+    struct sched_shape_point *at = setting_array(list, 101, sizeof *at, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        struct setting point = setting_at(list, i);
+
+        at[i].utilization = setting_int(&point, "utilization", 0, 0, 100);
+        at[i].score = 10 * setting_int(&point, "score", 0, 0, 10);
+        setting_end(&point);
+        if (i > 0 && at[i].utilization <= at[i - 1].utilization) {
+            setting_fail(&point, "must have a higher utilization than the point before");
+        }
+    }
+    return (struct sched_shape){at, n};
+}
+
 static void shape_read(const struct setting *ratio, struct sched_profile *p)
 {
     struct setting list = setting_take(ratio, "shape");
 
     setting_end(ratio);
-    p->shape = setting_array(&list, 101, sizeof *p->shape, &p->n_shape);
-    for (size_t i = 0; i < p->n_shape; i++) {
-        struct setting point = setting_at(&list, i);
-
-        p->shape[i].utilization = setting_int(&point, "utilization", 0, 0, 100);
-        p->shape[i].score = 10 * setting_int(&point, "score", 0, 0, 10);
-        setting_end(&point);
-        if (i > 0 && p->shape[i].utilization <= p->shape[i - 1].utilization) {
-            setting_fail(&point, "must have a higher utilization than the point before");
-        }
-    }
-    if (p->strategy == SCHED_BY_SHAPE && p->n_shape == 0) {
+    p->shape = points_read(&list);
+    if (p->strategy == SCHED_BY_SHAPE && p->shape.n == 0) {
         setting_fail(&list, "must have at least one point");
-    } else if (p->strategy != SCHED_BY_SHAPE && p->n_shape > 0) {
+    } else if (p->strategy != SCHED_BY_SHAPE && p->shape.n > 0) {
         setting_warn(&list, "has no effect with this type of strategy");
     }
 }
@@ -249,9 +257,7 @@ static void binding_read(const struct setting *args, struct sched_profile *p)
 
     p->bind_timeout_ms =
         1000 * (uint64_t)setting_int(args, "bindTimeoutSeconds", 600, 0, INT32_MAX);
-    if (shape.value != NULL) {
-        setting_fail(&shape, "is not supported: the feature VolumeCapacityPriority is off");
-    }
+    p->volume_shape = points_read(&shape);
 }
 
 static uint64_t

@@ -258,8 +258,7 @@ void sched_config_plugins(const struct setting *plugins, struct sched_profile *p
         profile->n_shared++;
     }
     for (size_t i = 0; i < KNOWN; i++) {
-        /* VolumeBinding only scores with a feature that is off. */
-        if (set_has(&sets[SCORE], i) && known[i].weight > 0) {
+        if (set_has(&sets[SCORE], i)) {
             profile->weights[known[i].id] = sets[SCORE].weights[i] > 0 ? sets[SCORE].weights[i] : 1;
         }
     }

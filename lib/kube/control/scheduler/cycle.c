@@ -310,7 +310,8 @@ static void totals_add(struct sched_cycle *c, size_t plugin)
         return;
     }
     for (size_t i = 0; i < c->n_nodes; i++) {
-        int64_t score = p->normalize == SCHED_BY_ITSELF ? scores[i] : 100 * scores[i] / most;
+        bool is_final = p->normalize == SCHED_AS_IS || p->normalize == SCHED_BY_ITSELF;
+        int64_t score = is_final ? scores[i] : 100 * scores[i] / most;
 
         c->sched->totals[i] += weight * (p->normalize == SCHED_LEAST ? 100 - score : score);
     }

@@ -15,13 +15,19 @@
 struct driven {
     struct kvs_view key;
     struct arena arena;
+    /* CSIDriver: */
+    bool reports_capacity;
+    bool is_required;
     /* CSINode: */
     struct sched_limit *limits;
     size_t n_limits;
+    struct kvs_view *drivers;
+    size_t n_drivers;
     /* CSIStorageCapacity: */
     struct kvs_view storage_class;
     struct kube_needs *places; /* NULL: everywhere */
     struct kube_quantity room;
+    struct kube_quantity capacity;
     bool has_room;
     /* VolumeAttachment: */
     struct kvs_view place; /* the node's name, a 0 byte, and the key */
@@ -53,6 +59,14 @@ static void limits_read(struct driven *d, yyjson_mut_val *object)
         }
         l->driver = arena_dup(&d->arena, kube_json_get_str(driver, "name"));
         d->n_limits++;
+    }
+}
+
+static void drivers_read(struct driven *d, yyjson_mut_val *drivers)
+{
+    d->drivers = arena_calloc(&d->arena, yyjson_mut_arr_size(drivers) + 1, sizeof *d->drivers);
+    JSON_EACH(driver, drivers) {
+        d->drivers[d->n_drivers++] = arena_dup(&d->arena, kube_json_get_str(driver, "name"));
     }
 }
 
@@ -90,6 +104,9 @@ static int capacity_read(struct driven *d, yyjson_mut_val *object)
 
     d->has_room = kube_json_is_set(topology) && room.len > 0 &&
                   kube_quantity_parse(room, &d->room, NULL) == 0;
+    if (kube_quantity_parse(kube_json_get_str(object, "capacity"), &d->capacity, NULL) != 0) {
+        d->capacity = d->room;
+    }
     d->storage_class = arena_dup(&d->arena, kube_json_get_str(object, "storageClassName"));
     return kube_json_is_empty(topology) ? 0 : places_read(topology, &d->places);
 }
@@ -126,14 +143,17 @@ int sched_driven_apply(struct sched *s,
                        yyjson_mut_val *object)
 {
     struct driven *d = kube_keymap_remove(map_of(s, kind), key);
+    yyjson_mut_val *spec = kube_json_get(object, "spec");
+    bool may_require = kube_gates_is_on(s->gates, KUBE_GATE_VolumeLimitScaling);
+    bool is_required = may_require && kube_json_get_bool(spec, "preventPodSchedulingIfMissing");
+    bool reports_capacity = kube_json_get_bool(spec, "storageCapacity");
     int err = 0;
 
     if (d != NULL && kind == SCHED_ATTACHMENT) {
         (void)kube_keymap_remove(&s->attached, d->place);
     }
     driven_free(d);
-    if (object == NULL || (kind == SCHED_CSI_DRIVER &&
-                           !kube_json_get_bool(kube_json_get(object, "spec"), "storageCapacity"))) {
+    if (object == NULL || (kind == SCHED_CSI_DRIVER && !reports_capacity && !is_required)) {
         return 0;
     }
     d = kvs_calloc(1, sizeof *d);
@@ -143,7 +163,11 @@ int sched_driven_apply(struct sched *s,
         attachment_read(s, d, object);
     } else if (kind == SCHED_CSI_NODE) {
         limits_read(d, object);
-    } else if (kind != SCHED_CSI_DRIVER) {
+        drivers_read(d, may_require ? kube_json_get(spec, "drivers") : NULL);
+    } else if (kind == SCHED_CSI_DRIVER) {
+        d->reports_capacity = reports_capacity;
+        d->is_required = is_required;
+    } else {
         err = capacity_read(d, object);
     }
     if (err != 0) {
@@ -176,18 +200,21 @@ void sched_driven_fini(struct sched *s)
 bool sched_has_room(const struct sched *s,
                     const struct sched_storage_class *storage,
                     const struct kube_quantity *size,
-                    const struct sched_node *n)
+                    const struct sched_node *n,
+                    int64_t *ret_capacity)
 {
     struct kube_keymap_at at = {0};
-    const struct driven *d;
+    const struct driven *d = kube_keymap_get(&s->csi_drivers, storage->provisioner);
 
-    if (kube_keymap_get(&s->csi_drivers, storage->provisioner) == NULL) {
-        return true; /* the driver does not report capacity */
+    *ret_capacity = -1;
+    if (d == NULL || !d->reports_capacity) {
+        return true;
     }
     while ((d = kube_keymap_next(&s->capacities, &at, NULL)) != NULL) {
         if (d->has_room && view_equal(d->storage_class, storage->key) &&
             kube_quantity_compare(&d->room, size) >= 0 &&
             (d->places == NULL || kube_needs_match(d->places, &n->face))) {
+            *ret_capacity = kube_quantity_value(&d->capacity);
             return true;
         }
     }
@@ -215,6 +242,22 @@ sched_limits_of(const struct sched *s, const struct sched_node *n, size_t *ret_c
 
     *ret_count = d == NULL ? 0 : d->n_limits;
     return d == NULL ? NULL : d->limits;
+}
+
+bool sched_lacks_driver(const struct sched *s, const struct sched_node *n, struct kvs_view driver)
+{
+    const struct driven *d = kube_keymap_get(&s->csi_drivers, driver);
+
+    if (d == NULL || !d->is_required) {
+        return false;
+    }
+    d = kube_keymap_get(&s->csi_nodes, n->name);
+    for (size_t i = 0; d != NULL && i < d->n_drivers; i++) {
+        if (view_equal(d->drivers[i], driver)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 struct kube_keymap_at sched_attached_seek(const struct sched *s, const struct sched_node *n)

@@ -84,23 +84,6 @@ static int fit_filter(struct sched_cycle *c, const struct sched_node *n, sched_v
     return err;
 }
 
-/* The straight lines between the points. */
-static int64_t shape_at(const struct sched_profile *p, int64_t utilization)
-{
-    const struct sched_shape_point *to = p->shape;
-    const struct sched_shape_point *from;
-
-    while (utilization > to->utilization && to + 1 < p->shape + p->n_shape) {
-        to++;
-    }
-    if (to == p->shape || utilization > to->utilization) {
-        return to->score;
-    }
-    from = to - 1;
-    return from->score + (to->score - from->score) * (utilization - from->utilization) /
-                             (to->utilization - from->utilization);
-}
-
 /* A weighted mean over the resources; pods that request nothing count for something. */
 static int64_t fit_score(const struct sched_cycle *c, const struct sched_node *n)
 {
@@ -119,7 +102,7 @@ static int64_t fit_score(const struct sched_cycle *c, const struct sched_node *n
             score = (u.all - u.used) * 100 / u.all;
         } else if (p->strategy == SCHED_MOST_ALLOCATED) {
             score = u.used * 100 / u.all;
-        } else if ((score = shape_at(p, u.used * 100 / u.all)) == 0) {
+        } else if ((score = sched_shape_at(p->shape, u.used * 100 / u.all)) == 0) {
             continue;
         }
         sum += score * p->fitted.at[i].weight;

@@ -1,4 +1,5 @@
-/* NodeVolumeLimits: enforces each CSI driver's limit of attached volumes per node. */
+/* NodeVolumeLimits: enforces each CSI driver's limit of attached volumes per node, and keeps pods
+ * from nodes that lack a driver which they need. */
 #include "base/must.h"
 #include "base/view.h"
 #include "kube/control/scheduler/cycle.h"
@@ -19,27 +20,39 @@ static void count_once(struct sched *s, void *volume)
     }
 }
 
-/* The claim's volume, if it belongs to the driver. The claim itself stands for a volume that is not
- * provisioned yet. */
-static void *volume_of(const struct sched *s, struct sched_claim *claim, struct kvs_view driver)
+/* The volume of claim `i`, and its driver; NULL if they are unknown. The claim itself stands for a
+ * volume that is not provisioned yet. */
+static void *
+volume_of(struct sched *s, const struct sched_class *class, size_t i, struct kvs_view *ret_driver)
 {
-    struct sched_volume *v = kube_keymap_get(&s->volumes, claim->face->volume);
+    struct sched_claim *claim = sched_claim_of(s, class, class->claims[i]);
     const struct sched_storage_class *storage;
+    struct sched_volume *v;
 
+    if (claim == NULL) {
+        return NULL;
+    }
+    v = kube_keymap_get(&s->volumes, claim->face->volume);
     if (v != NULL) {
-        return view_equal(v->driver, driver) ? v : NULL;
+        *ret_driver = v->driver;
+        return v;
     }
     storage = kube_keymap_get(&s->storage_classes, claim->face->storage_class);
-    return storage != NULL && view_equal(storage->provisioner, driver) ? claim : NULL;
+    if (storage == NULL) {
+        return NULL;
+    }
+    *ret_driver = storage->provisioner;
+    return claim;
 }
 
 static void count_class(struct sched *s, const struct sched_class *class, struct kvs_view driver)
 {
     for (size_t i = 0; i < class->n_claims; i++) {
-        struct sched_claim *claim = sched_claim_of(s, class, class->claims[i]);
+        struct kvs_view own;
+        void *volume = volume_of(s, class, i, &own);
 
-        if (claim != NULL) {
-            count_once(s, volume_of(s, claim, driver));
+        if (volume != NULL && view_equal(own, driver)) {
+            count_once(s, volume);
         }
     }
 }
@@ -83,10 +96,16 @@ static void limit_check(struct sched_cycle *c,
     }
 }
 
+static bool may_need_drivers(const struct sched *s)
+{
+    return s->csi_drivers.count > 0 && kube_gates_is_on(s->gates, KUBE_GATE_VolumeLimitScaling);
+}
+
 static int limits_begin(struct sched_cycle *c, sched_verdict *ret_verdict, bool *ret_idle)
 {
     (void)ret_verdict;
-    *ret_idle = c->class->n_claims == 0 || c->sched->csi_nodes.count == 0;
+    *ret_idle =
+        c->class->n_claims == 0 || (c->sched->csi_nodes.count == 0 && !may_need_drivers(c->sched));
     return 0;
 }
 
@@ -99,6 +118,17 @@ limits_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *
     struct kube_keymap_at at;
     struct kvs_view name;
 
+    for (size_t i = 0; i < c->class->n_claims && may_need_drivers(c->sched); i++) {
+        if (volume_of(c->sched, c->class, i, &name) != NULL &&
+            sched_lacks_driver(c->sched, n, name)) {
+            BUF(text);
+
+            buf_printf(&text, "%.*s CSI driver is not installed on the node%c", PRINT_VIEW(name),
+                       0);
+            return sched_verdict_get(c->sched, SCHED_PLUGIN_LIMITS, true, buf_view(&text),
+                                     ret_verdict);
+        }
+    }
     if (count == 0) {
         return 0;
     }

@@ -106,7 +106,72 @@ volumes_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict 
     return 0;
 }
 
+static int volumes_rank(struct sched_cycle *c, bool *ret_idle)
+{
+    *ret_idle = c->sched->n_wants == 0 ||
+                !kube_gates_is_on(c->sched->gates, KUBE_GATE_StorageCapacityScoring);
+    return 0;
+}
+
+/* The percentage that the claims of one storage class would use: of their existing volumes, or else
+ * of the driver's capacity. -1 if that is unknown, or if want `first` is not the class's first. */
+static int64_t class_utilization(const struct sched *s, size_t first, bool of_volumes)
+{
+    double requested = 0;
+    double capacity = 0;
+    bool is_known = false;
+
+    for (size_t i = 0; i < s->n_wants; i++) {
+        const struct sched_want *w = &s->wants[i];
+
+        if (w->storage != s->wants[first].storage) {
+            continue;
+        }
+        if (i < first) {
+            return -1;
+        }
+        if (of_volumes ? w->chosen != NULL : w->capacity >= 0) {
+            requested += (double)kube_quantity_value(&w->claim->face->size);
+            capacity = of_volumes ? capacity + (double)kube_quantity_value(&w->chosen->face->size)
+                                  : (double)w->capacity;
+            is_known = true;
+        }
+    }
+    if (!is_known) {
+        return -1;
+    }
+    return requested >= 0 && requested < capacity ? (int64_t)(requested * 100 / capacity) : 100;
+}
+
+/* The mean over the storage classes. */
+static int64_t volumes_score(const struct sched_cycle *c, const struct sched_node *n)
+{
+    static const struct sched_shape_point most_room[] = {{0, 100}, {100, 0}};
+    struct sched_shape shape = c->class->profile->volume_shape;
+    struct sched *s = c->sched;
+    bool has_volumes = false;
+    int64_t n_classes = 0;
+    int64_t sum = 0;
+
+    shape = shape.n > 0 ? shape : (struct sched_shape){most_room, ARRAY_LEN(most_room)};
+    (void)sched_wants_fit(s, n);
+    for (size_t i = 0; i < s->n_wants; i++) {
+        has_volumes = has_volumes || s->wants[i].chosen != NULL;
+    }
+    for (size_t i = 0; i < s->n_wants; i++) {
+        int64_t utilization = class_utilization(s, i, has_volumes);
+
+        if (utilization >= 0) {
+            sum += sched_shape_at(shape, utilization);
+            n_classes++;
+        }
+    }
+    return n_classes == 0 ? 0 : (sum + n_classes / 2) / n_classes;
+}
+
 const struct sched_plugin sched_plugin_volumes = {
     .begin = volumes_begin,
     .filter = volumes_filter,
+    .rank = volumes_rank,
+    .score = volumes_score,
 };

@@ -127,6 +127,7 @@ enum sched_said sched_wants_fit(struct sched *s, const struct sched_node *n)
         struct sched_want *w = &s->wants[i];
 
         w->chosen = NULL;
+        w->capacity = -1;
         for (uint32_t j = 0; j < w->n_offers && w->chosen == NULL; j++) {
             struct sched_volume *v = s->offers.at[w->first + j];
 
@@ -143,7 +144,7 @@ enum sched_said sched_wants_fit(struct sched *s, const struct sched_node *n)
         if (w->is_meant || !class_provisions(w->storage, n)) {
             return SCHED_SAID_NO_VOLUMES;
         }
-        if (!sched_has_room(s, w->storage, &w->claim->face->size, n)) {
+        if (!sched_has_room(s, w->storage, &w->claim->face->size, n, &w->capacity)) {
             return SCHED_SAID_NO_ROOM;
         }
     }

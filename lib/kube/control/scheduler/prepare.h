@@ -24,6 +24,7 @@ struct sched_want {
     uint32_t n_offers;
     bool is_meant;               /* the only offer is pre-bound to the claim */
     struct sched_volume *chosen; /* for the last node tried; NULL: to be provisioned */
+    int64_t capacity;            /* for provisioning on that node, in bytes; -1: unknown */
 };
 
 /* The choice for a claim, kept until the claim is bound. */

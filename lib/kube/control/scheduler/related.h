@@ -87,11 +87,13 @@ KVS_MUST_USE int sched_driven_apply(struct sched *s,
                                     enum sched_kind kind,
                                     struct kvs_view key,
                                     yyjson_mut_val *object);
-/* Volumes of the class can be made there, as far as its driver says how much room it has. */
+/* Volumes of the class can be made there, as far as its driver says how much room it has.
+ * `ret_capacity` is what it reports there, in bytes, or -1. */
 bool sched_has_room(const struct sched *s,
                     const struct sched_storage_class *storage,
                     const struct kube_quantity *size,
-                    const struct sched_node *n);
+                    const struct sched_node *n,
+                    int64_t *ret_capacity);
 
 struct sched_limit {
     struct kvs_view driver;
@@ -101,6 +103,8 @@ struct sched_limit {
 /* Those of a node's drivers that have one. Borrowed until something is applied. */
 const struct sched_limit *
 sched_limits_of(const struct sched *s, const struct sched_node *n, size_t *ret_count);
+/* True if the driver has preventPodSchedulingIfMissing, and the node does not have the driver. */
+bool sched_lacks_driver(const struct sched *s, const struct sched_node *n, struct kvs_view driver);
 /* Iterates over the names of the volumes that are attached to a node. */
 struct kube_keymap_at sched_attached_seek(const struct sched *s, const struct sched_node *n);
 bool sched_attached_next(const struct sched *s,

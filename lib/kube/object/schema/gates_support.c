@@ -88,7 +88,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(SELinuxChangePolicy),
     MISSING(SELinuxMount),
     SWITCHABLE(ServiceAccountNodeAudienceRestriction),
-    MISSING(StorageCapacityScoring),
+    SWITCHABLE(StorageCapacityScoring),
     SWITCHABLE(StorageVersionMigrator),
     SWITCHABLE(StrictIPCIDRValidation),
     SWITCHABLE(StructuredAuthenticationConfigurationEgressSelector),
@@ -98,7 +98,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     MISSING(UnknownVersionInteroperabilityProxy),
     SWITCHABLE(UserNamespacesSupport),
     SWITCHABLE(VolumeAttributesClass),
-    MISSING(VolumeLimitScaling),
+    SWITCHABLE(VolumeLimitScaling),
     MISSING(WatchListCompression),
     MISSING(WebhookRoundTripLoadBalancing),
 };

@@ -129,6 +129,9 @@ void csi_driver_default(struct kube_edit *e, yyjson_mut_val *driver)
     edit_default_bool(e, spec, "storageCapacity", false);
     edit_default_bool(e, spec, "requiresRepublish", false);
     edit_default_bool(e, spec, "seLinuxMount", false);
+    if (kube_gates_is_on(e->change->gates, KUBE_GATE_VolumeLimitScaling)) {
+        edit_default_bool(e, spec, "preventPodSchedulingIfMissing", false);
+    }
     edit_default_pointer(e, spec, "fsGroupPolicy", "ReadWriteOnceWithFSType");
     edit_default_list(e, spec, "volumeLifecycleModes", "Persistent");
 }
