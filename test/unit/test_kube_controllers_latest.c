@@ -50,3 +50,8 @@ TEST(migrations)
 {
     run(CONTROLLER_SCRIPTS "/migrations.txt", "migrator", controller_migrator);
 }
+
+TEST(node_leases)
+{
+    run(CONTROLLER_SCRIPTS "/node_leases.txt", "node-lifecycle", controller_node_lifecycle);
+}

@@ -63,6 +63,7 @@ const struct policy_optional_rule policy_optional_rules[] = {
     {{TAINTS, READ, DEVICES, "devicetaintrules", NULL}, WITH(DRADeviceTaintRules)},
     {{CLAIMS, CHANGE, DEVICES, "resourceclaims/binding", NULL},
      WITH(DRAResourceClaimGranularStatusAuthorization)},
+    {{"node-controller", READ, "coordination.k8s.io", "leases", NULL}, .since = 37},
     {{"pvc-protection-controller", "update", "core", "persistentvolumeclaims/status", NULL},
      .since = 36},
 

@@ -61,7 +61,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(MutableSchedulingDirectivesForSuspendedJobs),
     SWITCHABLE(MutatingAdmissionPolicy),
     MISSING(NativeHistograms),
-    MISSING(NodeControllerLeaseCircuitBreaker),
+    SWITCHABLE(NodeControllerLeaseCircuitBreaker),
     SWITCHABLE(NodeDeclaredFeatures),
     SWITCHABLE(NodeSwap),
     SWITCHABLE(NominatedNodeNameForExpectation),

@@ -98,13 +98,10 @@ health_read_node(struct control_sync *s, struct node_health *health, const struc
     return true;
 }
 
-static bool
-health_read_lease(struct control_sync *s, struct node_health *health, const struct kube_item *lease)
+static bool health_read_lease(struct node_health *health, yyjson_mut_val *lease)
 {
-    uint64_t renewal =
-        text_id(kube_json_get_str(kube_json_get(control_read(s, lease), "spec"), "renewTime"));
+    uint64_t renewal = text_id(kube_json_get_str(kube_json_get(lease, "spec"), "renewTime"));
 
-    health->lease_revision = lease->revision;
     if (renewal == health->renewal) {
         return false;
     }
@@ -155,7 +152,8 @@ struct node_health *node_health_look(struct control_sync *s,
         is_alive = health_read_node(s, health, node);
     }
     if (lease != NULL && health->lease_revision != lease->revision) {
-        is_alive = health_read_lease(s, health, lease) || is_alive;
+        health->lease_revision = lease->revision;
+        is_alive = health_read_lease(health, control_read(s, lease)) || is_alive;
     }
     if (is_alive) {
         health->heard_ns = s->now_ns;
@@ -178,6 +176,25 @@ bool node_health_is_over(const struct control_sync *s, const struct node_health 
 {
     return s->now_ns > health->heard_ns &&
            s->now_ns - health->heard_ns > health_grace_ns(s, health);
+}
+
+bool node_health_confirm(struct control_sync *s, struct node_health *health)
+{
+    yyjson_mut_val *lease;
+
+    if (!control_get_live(s, control_resource("leases"), lease_namespace, node_health_name(health),
+                          &lease)) {
+        return false;
+    }
+    if (lease == NULL) {
+        return s->answer->status == 0 && s->answer->code == 404;
+    }
+    if (!health_read_lease(health, lease)) {
+        return true;
+    }
+    health->heard_ns = s->now_ns;
+    health->is_extended = false;
+    return false;
 }
 
 bool node_health_is_late(const struct control_sync *s, const struct node_health *health)

@@ -60,6 +60,10 @@ struct kvs_view node_health_uid(const struct node_health *health);
 /* Nothing has been heard for longer than a node may be silent. */
 bool node_health_is_over(const struct control_sync *s, const struct node_health *health);
 
+/* Checks the node's lease at the API server, because the cache may be behind. True if that shows no
+ * sign of life either; false also while there is no answer. */
+bool node_health_confirm(struct control_sync *s, struct node_health *health);
+
 /* More than half of that time has passed, but not all. */
 bool node_health_is_late(const struct control_sync *s, const struct node_health *health);
 

@@ -7,6 +7,7 @@
  * A node that is heard from again says so itself, and loses the taints. */
 #include "base/view.h"
 #include "kube/control/controllers/condition.h"
+#include "kube/control/controllers/config.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/control/controllers/nodes/node_conditions.h"
@@ -138,6 +139,22 @@ static void lifecycle_pass(struct control_sync *s, struct lifecycle *l)
 }
 
 /* --- one node that is silent ------------------------------------------------------------------ */
+
+static bool
+node_is_silent(struct control_sync *s, struct node_health *health, yyjson_mut_val *object)
+{
+    if (!node_health_is_over(s, health)) {
+        return false;
+    }
+    if (!kube_gates_is_on(controllers_config(s)->gates,
+                          KUBE_GATE_NodeControllerLeaseCircuitBreaker) ||
+        condition_is(kube_json_get(object, "status"), "Ready", "Unknown") ||
+        node_health_confirm(s, health)) {
+        return true;
+    }
+    health->is_over = false; /* so the next pass that finds it silent queues it again */
+    return false;
+}
 
 /* Nobody knows how they are, so nobody should be sent there. */
 static void pods_set_not_ready(struct control_sync *s, struct kvs_view node)
@@ -290,7 +307,7 @@ lifecycle_node(struct control_sync *s, struct lifecycle *l, const struct kube_it
     if (is_new) {
         node_say(s, health, true);
     }
-    if (node_health_is_over(s, health)) {
+    if (node_is_silent(s, health, object)) {
         pods_set_not_ready(s, node->name);
         if (node_report_silence(s, object)) {
             return; /* the change comes back, and then the taints follow from it */
