@@ -31,6 +31,7 @@ static const struct flag ignored[] = {
     {NULL, "concurrent-resource-quota-syncs", FLAG_NO_EFFECT, NULL, "", NO_WORKERS},
     {NULL, "concurrent-serviceaccount-token-syncs", FLAG_NO_EFFECT, NULL, "", NO_WORKERS},
     {NULL, "concurrent-device-taint-eviction-syncs", FLAG_NO_EFFECT, NULL, "", NO_WORKERS},
+    {NULL, "concurrent-disruption-syncs", FLAG_NO_EFFECT, NULL, "", NO_WORKERS},
     {NULL, "concurrent-resourceclaim-syncs", FLAG_NO_EFFECT, NULL, "", NO_WORKERS},
     {NULL, "concurrent-ttl-after-finished-syncs", FLAG_NO_EFFECT, NULL, "", NO_WORKERS},
     {NULL, "concurrent-validating-admission-policy-status-syncs", FLAG_NO_EFFECT, NULL, "",

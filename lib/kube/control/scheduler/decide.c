@@ -137,6 +137,12 @@ nominate(struct sched_cycle *c, struct sched_node *n, bool keep, struct sched_de
         sched_pod_nominate(s, c->pod, n);
     }
     d->node = c->pod->nominated != NULL ? c->pod->nominated->name : view_make("", 0);
+    if (n != NULL && kube_gates_minor(s->gates) >= 37) {
+        buf_printf(
+            &s->message,
+            " preemption: found a potential placement for pod on node %.*s, preempting %u victims",
+            PRINT_VIEW(n->name), s->victims.count);
+    }
     if (n != NULL) {
         return list_victims(s, c->pod, d);
     }

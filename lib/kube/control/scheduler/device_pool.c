@@ -144,7 +144,7 @@ static void capacities_read(struct builder *b, struct device *d)
         yyjson_mut_val *json = yyjson_mut_obj_iter_get_val(key);
 
         d->capacities[d->n_capacities++] =
-            (struct device_capacity){kube_json_str(key), json, amount_in(json)};
+            (struct device_capacity){kube_json_str(key), json, amount_in(json), amount_in(json)};
     }
 }
 

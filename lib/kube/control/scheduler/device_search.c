@@ -43,6 +43,24 @@ bool device_applies(yyjson_mut_val *object, const struct device_option *o)
 
 /* --- one device for one option ---------------------------------------------------------------- */
 
+static void selector_explain(struct device_search *x, const struct device *d, struct kvs_view why)
+{
+    bool says_more =
+        kube_gates_minor(x->sched->gates) >= 37 && view_starts_with(why, "CEL runtime");
+
+    if (says_more) {
+        buf_printf(&x->why, " on device %.*s/%.*s/%.*s",
+                   PRINT_VIEW(kube_json_get_str(d->slice, "driver")),
+                   PRINT_VIEW(kube_json_get_str(kube_json_get(d->slice, "pool"), "name")),
+                   PRINT_VIEW(kube_json_get_str(d->json, "name")));
+    }
+    buf_printf(&x->why, ": %.*s", PRINT_VIEW(why));
+    if (says_more && view_starts_with(why, "CEL runtime error: no such key:")) {
+        buf_append_str(&x->why, ". consider using CEL optional chaining (.? followed by orValue()) "
+                                "or guarding the check with has() for optional fields");
+    }
+}
+
 static bool selectors_match(struct device_search *x,
                             yyjson_mut_val *owner,
                             const char *kind,
@@ -62,16 +80,18 @@ static bool selectors_match(struct device_search *x,
             x->sched->devices->cel, kube_json_get_str(kube_json_get(selector, "cel"), "expression"),
             kube_json_get_str(d->slice, "driver"), d->json, &x->steps, &matches, &why);
         if (x->err != 0) {
-            buf_printf(&x->why, "%s %.*s: selector #%zu: %.*s", kind, PRINT_VIEW(name), i,
-                       PRINT_VIEW(buf_view(&why)));
+            buf_printf(&x->why, "%s %.*s: selector #%zu", kind, PRINT_VIEW(name), i);
+            selector_explain(x, d, buf_view(&why));
         }
         i++;
     }
     return matches && x->err == 0;
 }
 
-static bool
-has_capacity(struct device_search *x, const struct device_option *o, const struct device *d)
+static bool has_capacity(struct device_search *x,
+                         const struct device_option *o,
+                         const struct device *d,
+                         bool if_unused)
 {
     yyjson_mut_val *asked = kube_json_get(kube_json_get(o->json, "capacity"), "requests");
     size_t unknown = yyjson_mut_obj_size(asked);
@@ -86,14 +106,14 @@ has_capacity(struct device_search *x, const struct device_option *o, const struc
     for (size_t i = 0; i < d->n_capacities; i++) {
         unknown -= kube_json_get_view(asked, d->capacities[i].name) != NULL;
         if (!device_share_of(&d->capacities[i], o->json, &share) ||
-            share.nano > d->capacities[i].left) {
+            share.nano > (if_unused ? d->capacities[i].total : d->capacities[i].left)) {
             return false;
         }
     }
     return unknown == 0;
 }
 
-static bool suits(struct device_search *x, const struct device_option *o, size_t i)
+static bool suits(struct device_search *x, const struct device_option *o, size_t i, bool if_unused)
 {
     const struct device *d = x->candidates.at[i];
 
@@ -103,7 +123,7 @@ static bool suits(struct device_search *x, const struct device_option *o, size_t
                           ? SUITS
                           : SUITS_NOT;
     }
-    return o->suits[i] == SUITS && has_capacity(x, o, d);
+    return o->suits[i] == SUITS && has_capacity(x, o, d, if_unused);
 }
 
 static bool
@@ -191,7 +211,7 @@ static bool meets_constraint(struct device_search *x,
 static bool fits(struct device_search *x, const struct device_option *o, size_t i)
 {
     const struct device *d = x->candidates.at[i];
-    bool ok = is_free(x, o, d) && suits(x, o, i) && is_tolerated(x, o, d);
+    bool ok = is_free(x, o, d) && suits(x, o, i, false) && is_tolerated(x, o, d);
 
     for (uint32_t bits = o->constraints; ok && bits != 0; bits &= bits - 1) {
         ok = meets_constraint(x, o, d, (unsigned)__builtin_ctz(bits));
@@ -326,7 +346,8 @@ static void pool_add(struct device_search *x, const struct device_pool *pool)
     }
 }
 
-/* "All" is a request for as many devices as there are suitable ones. */
+/* "All" is a request for as many devices as there are suitable ones. Before 1.37, a device whose
+ * capacity is used up does not count. */
 static void option_count_all(struct device_search *x, struct device_option *o)
 {
     if (x->unusable != NULL) {
@@ -338,7 +359,7 @@ static void option_count_all(struct device_search *x, struct device_option *o)
                    x->unusable->is_invalid ? "invalid" : "being updated");
     }
     for (size_t i = 0; i < x->candidates.count && step(x, 1); i++) {
-        o->count += suits(x, o, i);
+        o->count += suits(x, o, i, kube_gates_minor(x->sched->gates) >= 37);
     }
 }
 

@@ -140,6 +140,7 @@ struct device_draw {
 struct device_capacity {
     struct kvs_view name;
     yyjson_mut_val *json;
+    device_amount total;
     device_amount left;
 };
 

@@ -34,7 +34,8 @@ static bool images_has(const struct sched_node *n, const struct sched_image *ima
 static int64_t images_score(const struct sched_cycle *c, const struct sched_node *n)
 {
     const struct sched_class *class = c->class;
-    int64_t most = IMAGES_MOST * (int64_t) class->n_containers;
+    size_t count = kube_gates_minor(c->sched->gates) >= 37 ? class->n_images : class->n_containers;
+    int64_t most = IMAGES_MOST * (int64_t)count;
     int64_t sum = 0;
 
     for (size_t i = 0; n->n_images > 0 && i < class->n_images && sum < most; i++) {
