@@ -117,7 +117,7 @@ enum control_knowledge control_knows_all(struct control_sync *s,
         return CONTROL_KNOWN;
     }
     hurry_begin(s->control, cache, revision);
-    if (cache->loaded && (answer->status != 0 || answer->code == OK)) {
+    if (cache->loaded && !cache->unserved && (answer->status != 0 || answer->code == OK)) {
         control_again(s, BEHIND_RETRY_MS);
         return CONTROL_PENDING;
     }

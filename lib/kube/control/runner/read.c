@@ -40,12 +40,13 @@ const struct kube_catalog *control_catalog(struct control *c)
     return kube_client_catalog(c->options.client);
 }
 
+/* The core group cannot be turned off: its objects exist even if they cannot be listed. */
 static bool builtin_is_served(struct control *c, const struct kube_resource *r)
 {
     const struct kube_cache *cache = kube_client_cache(c->options.client, r);
 
     return kube_catalog_serves(control_catalog(c), r) &&
-           (cache == NULL ? kube_gates_is_on(NULL, r->gate) : !cache->unserved);
+           (cache == NULL ? kube_gates_is_on(NULL, r->gate) : !cache->unserved || *r->group == '\0');
 }
 
 const struct kube_resource *control_next_resource(struct control *c, size_t *at)

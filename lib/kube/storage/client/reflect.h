@@ -35,7 +35,8 @@ struct kube_reflect_ops {
     int (*changed)(void *ctx, const struct kube_reflect_object *o);
     int (*deleted)(void *ctx, const struct kube_reflect_object *o); /* its last state */
     void (*progress)(void *ctx, uint64_t revision); /* nothing else happened up to there */
-    /* The server does not have this built-in resource; it is asked again now and then. Optional. */
+    /* The server does not have this built-in resource, or cannot list Secrets. It is asked again
+     * now and then. Optional. */
     void (*unserved)(void *ctx);
     /* True while the resource is known not to exist, so that no request is repeated. Optional. */
     bool (*is_undefined)(void *ctx);

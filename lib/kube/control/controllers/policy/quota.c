@@ -79,17 +79,19 @@ static void count_all(struct control_sync *s, struct count *c, struct kvs_view n
 
     while (!s->edit.failed && (r = control_next_resource(s->control, &at)) != NULL) {
         struct kube_item **items;
+        bool may_be_unlisted;
         size_t n;
 
         if (!r->namespaced || kube_resource_is_event(r) || !is_counted(c, r)) {
             continue;
         }
+        may_be_unlisted = r->custom != NULL || control_cache(s->control, r->plural)->unserved;
         /* Objects from before the limit were not charged, and nothing else would count them. */
-        if (r->custom == NULL && c->is_new &&
+        if (!may_be_unlisted && c->is_new &&
             control_knows_all(s, r, namespace, c->revision) != CONTROL_KNOWN) {
             c->is_early = true;
         }
-        if (r->custom != NULL && control_knows_all(s, r, namespace, c->revision) != CONTROL_KNOWN) {
+        if (may_be_unlisted && control_knows_all(s, r, namespace, c->revision) != CONTROL_KNOWN) {
             for (size_t i = 0; i < c->used.n; i++) {
                 c->is_unknown[i] = c->is_unknown[i] || kube_quota_counts(r, c->used.items[i].name);
             }
