@@ -107,6 +107,8 @@ const struct field kubelet_fields[] = {
     {"topologyManagerPolicy", GUARD, TEXT, SHOWN(STRING, numa_policy)},
     {"topologyManagerPolicyOptions", GUARD, MAP, SHOWN(PAIRS, numa_options)},
     {"topologyManagerScope", GUARD, TEXT, SHOWN(STRING, numa_scope)},
+    {"memoryManagerPolicy", GUARD, TEXT, .choices = "None Static", SHOWN(STRING, memory_policy)},
+    {"reservedMemory", GUARD, LIST, SHOWN(NUMA_SIZES, reserved_memory)},
     /* Supported, but not in /configz. */
     {"containerLogMonitorInterval", USED, TEXT, AT(DURATION, log_check_ms)},
     {"eventBurst", USED, INT, AT(COUNT, event_burst)},
@@ -148,7 +150,6 @@ const struct field kubelet_fields[] = {
     {"logging.options", IGNORED, MAP, .values = ""},
     {"logging.vmodule", IGNORED, LIST, .values = ""},
     {"maxParallelImagePulls", IGNORED, INT, .values = ""},
-    {"memoryManagerPolicy", REFUSED, TEXT, .values = "\"None\""},
 
     {"memoryReservationPolicy", REFUSED, TEXT, .values = "\"None\""},
     {"memoryThrottlingFactor", IGNORED, INT, .values = ""},
@@ -159,7 +160,6 @@ const struct field kubelet_fields[] = {
 
     {"registryBurst", IGNORED, INT, .values = ""},
     {"registryPullQPS", IGNORED, INT, .values = ""},
-    {"reservedMemory", REFUSED, LIST, .values = ""},
 
     {"runOnce", REFUSED, BOOL, .values = "false"},
     {"serializeImagePulls", IGNORED, BOOL, .values = "false"},

@@ -37,6 +37,7 @@ enum field_form {
     FORM_INTEGER,     /* int64_t */
     FORM_LIMIT,       /* int64_t; 0 for no limit, which is -1 in the file */
     FORM_SIZE,        /* int64_t, in bytes; a quantity in the file */
+    FORM_NUMA_SIZES,  /* int64_t[KUBELET_NUMA_MAX], in bytes */
 };
 
 struct field {

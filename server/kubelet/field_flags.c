@@ -1,5 +1,6 @@
 #include "field_flags.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/view.h"
@@ -7,7 +8,7 @@
 
 enum { FIELD_NAME_MAX = 64 };
 
-/* The type is that of the field, and the help text is its path. */
+/* The type is that of the field, and the help text is its path. FLAG_LIST is reservedMemory. */
 static const struct flag fields[N_FIELD_FLAGS] = {
     {"Fields of the KubeletConfiguration", "authentication-token-webhook-cache-ttl", FLAG_STRING,
      NULL, "2m", "authentication.webhook.cacheTTL"},
@@ -27,12 +28,14 @@ static const struct flag fields[N_FIELD_FLAGS] = {
     {NULL, "image-gc-low-threshold", FLAG_I64, NULL, "80", "imageGCLowThresholdPercent"},
     {NULL, "logging-format", FLAG_STRING, NULL, "json", "logging.format"},
     {NULL, "max-open-files", FLAG_I64, NULL, "", "maxOpenFiles"},
+    {NULL, "memory-manager-policy", FLAG_STRING, NULL, "None", "memoryManagerPolicy"},
     {NULL, "minimum-image-ttl-duration", FLAG_STRING, NULL, "2m", "imageMinimumGCAge"},
     {NULL, "node-status-max-images", FLAG_I64, NULL, "50", "nodeStatusMaxImages"},
     {NULL, "node-status-update-frequency", FLAG_STRING, NULL, "10s", "nodeStatusUpdateFrequency"},
     {NULL, "oom-score-adj", FLAG_I64, NULL, "", "oomScoreAdj"},
     {NULL, "pod-max-pids", FLAG_I64, NULL, "-1", "podPidsLimit"},
     {NULL, "reserved-cpus", FLAG_STRING, NULL, "", "reservedSystemCPUs"},
+    {NULL, "reserved-memory", FLAG_LIST, NULL, "", "reservedMemory"},
     {NULL, "runtime-request-timeout", FLAG_STRING, NULL, "2m", "runtimeRequestTimeout"},
     {NULL, "sync-frequency", FLAG_STRING, NULL, "1m", "syncFrequency"},
     {NULL, "tls-cipher-suites", FLAG_CSV, NULL, "", "tlsCipherSuites"},
@@ -46,13 +49,35 @@ void field_flags_add(struct flag_table *table, struct field_flags *f)
         struct flag flag = fields[i];
 
         f->values[i] = NULL;
-        flag.type = flag.type == FLAG_CSV ? FLAG_CSV : FLAG_STRING;
+        flag.type = flag.type == FLAG_CSV || flag.type == FLAG_LIST ? FLAG_CSV : FLAG_STRING;
         flag.target = (void *)&f->values[i];
         flag_table_add(table, &flag, 1);
     }
 }
 
-/* NULL: it is not an integer. */
+/* "0:memory=1Gi;1:memory=2Gi". A repeated flag has a comma in place of the semicolon. */
+static yyjson_mut_val *reservations_make(struct kube_edit *e, const char *text)
+{
+    yyjson_mut_val *list = yyjson_mut_arr(e->doc);
+
+    while (*text != '\0') {
+        const char *end = text + strcspn(text, ";,");
+        yyjson_mut_val *item = edit_new(e);
+        struct kvs_view size;
+        char *rest;
+
+        edit_int(e, item, "numaNode", strtoll(text, &rest, 10));
+        if (rest == text || !view_cut_prefix(view_between(rest, end), ":memory=", &size)) {
+            return NULL;
+        }
+        edit_text(e, edit_object(e, item, "limits"), "memory", size);
+        edit_push(e, list, item);
+        text = end + (*end != '\0');
+    }
+    return list;
+}
+
+/* NULL: it is malformed. */
 static yyjson_mut_val *value_make(struct kube_edit *e, enum flag_type type, const char *text)
 {
     int64_t number = 0;
@@ -63,7 +88,9 @@ static yyjson_mut_val *value_make(struct kube_edit *e, enum flag_type type, cons
     if (type == FLAG_I64 && flag_assign(&as_number, text) != 0) {
         return NULL;
     }
-    if (type == FLAG_CSV) {
+    if (type == FLAG_LIST) {
+        value = reservations_make(e, text);
+    } else if (type == FLAG_CSV) {
         value = yyjson_mut_arr(e->doc);
         while (view_next_item(&text, &item)) {
             edit_push(e, value, yyjson_mut_strncpy(e->doc, item.data, item.len));
@@ -103,7 +130,9 @@ int field_flags_merge(const struct field_flags *f,
         }
         value = value_make(&e, fields[i].type, f->values[i]);
         if (value == NULL) {
-            return flag_invalid(error, fields[i].name, f->values[i], "must be an integer");
+            return flag_invalid(error, fields[i].name, f->values[i],
+                                fields[i].type == FLAG_LIST ? "must be NODE:memory=SIZE;..."
+                                                            : "must be an integer");
         }
         field_set(&e, config, fields[i].help, value);
     }

@@ -6,7 +6,7 @@
 #include "flags/flags.h"
 #include "kube/object/json/json.h"
 
-enum { N_FIELD_FLAGS = 26 };
+enum { N_FIELD_FLAGS = 28 };
 
 struct field_flags {
     const char *values[N_FIELD_FLAGS]; /* as given; NULL: not given */

@@ -1,5 +1,6 @@
 #include "placement.h"
 
+#include <err.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -100,6 +101,23 @@ read_numa_policy(const struct kubelet_settings *s, struct kubelet_placement *p, 
                   "is not one of: none best-effort restricted single-numa-node");
 }
 
+static int
+read_memory_policy(const struct kubelet_settings *s, struct kubelet_placement *p, struct buf *why)
+{
+    bool reserves = false;
+
+    for (size_t node = 0; node < KUBELET_NUMA_MAX; node++) {
+        reserves = reserves || s->reserved_memory[node] > 0;
+    }
+    p->pins_memory = strcmp(s->memory_policy, "Static") == 0;
+    if (reserves && !p->pins_memory) {
+        warnx("warning: reservedMemory has no effect: memoryManagerPolicy is None");
+    }
+    return p->pins_memory && !reserves
+               ? refuse(why, "memoryManagerPolicy", view_str("Static"), "needs reservedMemory")
+               : 0;
+}
+
 int placement_read(struct kubelet_settings *s, struct buf *why)
 {
     bool is_static = strcmp(s->cpu_policy, "static") == 0;
@@ -112,6 +130,7 @@ int placement_read(struct kubelet_settings *s, struct buf *why)
 
     *p = (struct kubelet_placement){.numa_nodes_max = NUMA_NODES_DEFAULT};
     err = read_numa_policy(s, p, why);
+    err = err != 0 ? err : read_memory_policy(s, p, why);
     while (err == 0 && kubelet_next_pair(&cpu_options, '=', &name, &value)) {
         err = is_static ? read_cpu_option(name, value, p, why)
                         : refuse(why, "cpuManagerPolicyOptions", name, "needs the policy static");

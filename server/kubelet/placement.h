@@ -1,4 +1,4 @@
-/* Checks the settings of the CPU manager and the topology manager. At start-up. */
+/* Checks the settings of the CPU, memory and topology managers. At start-up. */
 #ifndef KUBELET_PLACEMENT_H
 #define KUBELET_PLACEMENT_H
 

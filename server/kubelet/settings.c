@@ -96,6 +96,7 @@ void settings_init(struct kubelet_settings *s)
         .numa_policy = "none",
         .numa_scope = "container",
         .numa_options = "",
+        .memory_policy = "None",
         .cpu_reconcile_ms = CPU_RECONCILE_MS,
         .cpu_quota = true,
         .pull_policy = KUBELET_PULL_POLICY,
@@ -220,6 +221,30 @@ static void read_size(struct reader *r, int64_t *to_bytes)
         read_bad(r, r->place, "must be a size, such as 10Mi");
     } else {
         *to_bytes = kube_quantity_value(&size);
+    }
+}
+
+/* Huge pages would have to match kubeReserved and systemReserved, which cannot name them. */
+static void read_numa_sizes(struct reader *r, int64_t *to_bytes)
+{
+    JSON_EACH(item, r->value) {
+        yyjson_mut_val *number = kube_json_get(item, "numaNode");
+        yyjson_mut_val *limits = kube_json_get(item, "limits");
+        int64_t node = number != NULL ? kube_json_get_int(item, "numaNode", -1) : 0;
+        int64_t bytes = kube_json_get_int(limits, "memory", 0);
+        struct kube_quantity size;
+
+        if (kube_quantity_parse(kube_json_get_str(limits, "memory"), &size, NULL) == 0) {
+            bytes = kube_quantity_value(&size);
+        }
+        if (node < 0 || node >= KUBELET_NUMA_MAX || to_bytes[node] != 0) {
+            read_bad(r, r->place, "each numaNode must be from 0 to 11, and occur once");
+        } else if (bytes <= 0 || yyjson_mut_obj_size(limits) != 1 ||
+                   yyjson_mut_obj_size(item) != 1U + (number != NULL)) {
+            read_bad(r, r->place, "an item has only numaNode and limits.memory, such as 1Gi");
+        } else {
+            to_bytes[node] = bytes;
+        }
     }
 }
 
@@ -375,6 +400,9 @@ static void read_field(struct reader *r, const struct field *f)
         break;
     case FORM_SIZE:
         read_size(r, to);
+        break;
+    case FORM_NUMA_SIZES:
+        read_numa_sizes(r, to);
         break;
     }
 }
@@ -713,6 +741,20 @@ static void write_size(struct kube_edit *e, yyjson_mut_val *to, const char *name
 }
 
 static void
+write_numa_sizes(struct kube_edit *e, yyjson_mut_val *to, const char *name, const int64_t *bytes)
+{
+    for (int node = 0; node < KUBELET_NUMA_MAX; node++) {
+        if (bytes[node] > 0) {
+            yyjson_mut_val *item = edit_new(e);
+
+            edit_int(e, item, "numaNode", node);
+            write_size(e, edit_object(e, item, "limits"), "memory", bytes[node]);
+            edit_append(e, to, name, item);
+        }
+    }
+}
+
+static void
 write_field(struct kube_edit *e, yyjson_mut_val *config, const struct field *f, const void *from)
 {
     const char *name;
@@ -761,6 +803,9 @@ write_field(struct kube_edit *e, yyjson_mut_val *config, const struct field *f, 
         break;
     case FORM_SIZE:
         write_size(e, to, name, *(const int64_t *)from);
+        break;
+    case FORM_NUMA_SIZES:
+        write_numa_sizes(e, to, name, from);
         break;
     }
 }

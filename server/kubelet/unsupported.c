@@ -61,8 +61,6 @@ static const struct flag ignored[] = {
 static const struct flag refused[] = {
     {NULL, "cloud-config", FLAG_REFUSED, NULL, "", "run a cloud controller manager"},
 
-    {NULL, "memory-manager-policy", FLAG_REFUSED, NULL, "None", "there is no memory manager"},
-    {NULL, "reserved-memory", FLAG_REFUSED, NULL, "", "there is no memory manager"},
     {NULL, "enable-debugging-handlers", FLAG_REFUSED_BOOL, NULL, "true",
      "logs and exec are always served; restrict nodes/proxy with RBAC"},
     {NULL, "enable-server", FLAG_REFUSED_BOOL, NULL, "true",

@@ -80,7 +80,7 @@ kube-proxy $config --proxy-mode=nftables --conntrack-max-per-core=0 &
 wait
 """
 K3S_FILES = {"config.yaml": "tls-san: api.lab.test\nwrite-kubeconfig-mode: 644\nkubelet-arg: [max-pods=77]\nselinux: true\n",
-             "config.yaml.d/a.yaml": "kubelet-arg+: [memory-manager-policy=Static]\nservice-node-port-range: 80-32767\n",
+             "config.yaml.d/a.yaml": "kubelet-arg+: [qos-reserved=memory=50%]\nservice-node-port-range: 80-32767\n",
              "registries.yaml": "mirrors: {docker.io: {endpoint: ['https://mirror.lab.test']}, quay.io: }\n"}
 KINE = ("CREATE TABLE kine (id INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT, created INTEGER, deleted INTEGER, "
         "create_revision INTEGER, prev_revision INTEGER, lease INTEGER, value BLOB, old_value BLOB)")

@@ -231,7 +231,7 @@ def case_migrate_k3s(c: Cluster, n_workers: int = 2) -> str:
         c.server.write(f"{K3S}/server/manifests/{name}", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: mine}\n")
     old_clusters.write_kine(c)
     sums, lost = checksums(c.server, files), keelson(c.server, "migrate", "--dry-run").split("What will not work")[1]
-    assert "selinux" in lost and "memory-manager-policy" in lost and "token" not in lost, lost
+    assert "selinux" in lost and "qos-reserved" in lost and "token" not in lost, lost
     assert "The webhooks blocks may" in lost and lost.count("The webhooks") == 1, lost
     migrate_all(c, files, is_killed=n_workers > 0)
     application.check(restarts=1)

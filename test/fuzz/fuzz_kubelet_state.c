@@ -1,6 +1,7 @@
 /* The kubelet's state files: a device checkpoint or a list of CPUs that can be read is written so
- * that it reads back the same. The same input is also read as the state of the CPU manager and of
- * resource claims, a pull record, an env file, SELinux settings, a pressure file and a disk. */
+ * that it reads back the same. The same input is also read as the state of the CPU and memory
+ * managers and of resource claims, a pull record, an env file, SELinux settings, a pressure file
+ * and a disk. */
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -15,6 +16,7 @@
 #include "kube/node/kubelet/driver/cpus/cpus_int.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
 #include "kube/node/kubelet/driver/external/external_int.h"
+#include "kube/node/kubelet/driver/memory/memory_int.h"
 #include "kube/node/kubelet/pod/env_file.h"
 #include "kube/node/kubelet/images/pull_record.h"
 #include "kube/node/kubelet/pod/selinux_label.h"
@@ -54,7 +56,7 @@ static void fuzz(bool (*rewrite)(struct kvs_view text, struct buf *to), struct k
 }
 
 static char root[] = "/tmp/fuzz-kubelet-XXXXXX";
-static char links[2][PATH_BYTES];
+static char links[3][PATH_BYTES];
 static struct kubelet kubelet;
 static int input;
 
@@ -62,6 +64,7 @@ static void root_remove(void)
 {
     (void)unlink(links[0]);
     (void)unlink(links[1]);
+    (void)unlink(links[2]);
     (void)rmdir(root);
 }
 
@@ -76,8 +79,28 @@ static void root_make(void)
     (void)snprintf(target, sizeof target, "/proc/self/fd/%d", input);
     (void)snprintf(links[0], PATH_BYTES, "%s/cpu_manager_state", root);
     (void)snprintf(links[1], PATH_BYTES, "%s/dra_state.json", root);
-    kvs_assert(symlink(target, links[0]) == 0 && symlink(target, links[1]) == 0);
+    (void)snprintf(links[2], PATH_BYTES, "%s/memory_manager_state", root);
+    for (size_t i = 0; i < ARRAY_LEN(links); i++) {
+        kvs_assert(symlink(target, links[i]) == 0);
+    }
     kvs_assert(loop_new(&kubelet.loop) == 0);
+}
+
+static void load_memory(void)
+{
+    struct memory memory = {.kubelet = &kubelet, .types = {"memory"}, .n_types = 1};
+    struct kvs_error error = {0};
+
+    kubelet.numa.nodes = 3;
+    list_init(&memory.assignments);
+    kvs_assert(memory_load(&memory, &error) == 0 || strstr(error.msg, links[2]) != NULL);
+    LIST_FOREACH_SAFE(it, after, &memory.assignments)
+    {
+        struct memory_assignment *a = list_entry(it, struct memory_assignment, node);
+
+        kvs_assert(a->share.nodes >= 1 && a->share.nodes <= 3 && a->share.bytes[0] >= 0);
+        memory_forget(a);
+    }
 }
 
 static void load_files(struct kvs_view text)
@@ -92,6 +115,7 @@ static void load_files(struct kvs_view text)
                pwrite(input, text.data, text.len, 0) == (ssize_t)text.len);
     kvs_assert(dra_open(&kubelet, &error) == 0 || strstr(error.msg, links[1]) != NULL);
     dra_free(&kubelet);
+    load_memory();
 
     list_init(&cpus.assignments);
     kvs_assert(kubelet_cpus_parse(view_str("1-7"), &cpus.assignable));

@@ -35,7 +35,7 @@ M = build_messages("cripods", {
     "Create": "sandbox 1 string; config 2 .cripods.ContainerConfig",
     "Container": "id 1 string; sandbox 2 string; metadata 3 bytes; state 6 int32; labels 8 bytes *; annotations 9 bytes *",
     "Containers": "items 1 .cripods.Container *",
-    "ContainerStatus": "id 1 string; metadata 2 bytes; state 3 int32; started_at 5 int64; annotations 13 bytes *",
+    "ContainerStatus": "id 1 string; metadata 2 bytes; state 3 int32; started_at 5 int64; image 9 string; annotations 13 bytes *",
     "Auth": "password 2 string",
     "Pull": "auth 2 .cripods.Auth",
 })
@@ -88,21 +88,29 @@ class Runtime:
 
     def status(self, request: bytes) -> Any:
         fields = {key: self.container(request)[key] for key in ("id", "metadata", "state", "annotations")}
-        return holding("ContainerStatus", started_at=self.began, **fields)
+        return holding("ContainerStatus", started_at=self.began, image="image", **fields)
 
 
 @contextlib.contextmanager
-def node(b: Bench, runtime: Runtime, flags: Sequence[str] = ()) -> Iterator[list]:
+def node(b: Bench, runtime: Runtime, flags: Sequence[str] = (), wrapper: Sequence[str] = (), **config: Any) -> Iterator[list]:
     b.server.call("POST", "/api/v1/namespaces/default/serviceaccounts", {"metadata": {"name": "default"}})
-    with running(b, runtime.answers, {**OPEN, "resolvConf": "", "containerLogMaxSize": "1Gi"}, flags) as calls:
+    with running(b, runtime.answers, {**OPEN, "resolvConf": "", "containerLogMaxSize": "1Gi", **config}, flags, wrapper) as calls:
         node_of(b)
         yield calls
 
 
-def create_pod(b: Bench, name: str) -> str:
+def restart(b: Bench, *flags: str) -> None:
+    """Starts the kubelet again for the same node, with more flags."""
+    words = b.running[0].args
+    at = words.index(f"{b.binaries}/kubelet")
+    b.stop_all()
+    b.start("kubelet", *words[at + 1:], *flags, wrapper=words[:at])
+
+
+def create_pod(b: Bench, name: str, **spec: Any) -> str:
     """Returns the uid."""
     return b.server.create(PODS, {"metadata": {"name": name}, "spec": {
-        "nodeName": b.node, "automountServiceAccountToken": False, "containers": [{"name": "c", "image": "own.test/i"}],
+        "nodeName": b.node, "automountServiceAccountToken": False, "containers": [{"name": "c", "image": "own.test/i"}], **spec,
     }})["metadata"]["uid"]
 
 

@@ -46,14 +46,14 @@ class Runtime(grpc.GenericRpcHandler):
 
 
 @contextlib.contextmanager
-def running(b, answers, config=None, flags=()):
+def running(b, answers, config=None, flags=(), wrapper=()):
     """A kubelet and its runtime. Gives the runtime's calls."""
     runtime, endpoint = Runtime(answers), f"unix://{b.folder}/runtime.sock"
     server = grpc.server(futures.ThreadPoolExecutor(2), handlers=[runtime])
     server.add_insecure_port(endpoint)
     server.start()
     try:
-        start(b, {"containerRuntimeEndpoint": endpoint, **(config or {})}, flags)
+        start(b, {"containerRuntimeEndpoint": endpoint, **(config or {})}, flags, wrapper)
         yield runtime.calls
         b.stop_all()
     finally:

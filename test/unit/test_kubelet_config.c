@@ -73,8 +73,8 @@ TEST(files)
         /* What would not be done. */
         {HEAD "shutdownGracePeriod: 30s\nshutdownGracePeriodCriticalPods: 10s\n", ""},
         {HEAD "runOnce: true\n", "runOnce: true is not supported by this kubelet, only false"},
-        {HEAD "memoryManagerPolicy: Static\n",
-         "memoryManagerPolicy: \"Static\" is not supported by this kubelet, only \"None\""},
+        {HEAD "memoryManagerPolicy: static\n",
+         "memoryManagerPolicy: \"static\" is not one of: None Static"},
         {HEAD "readOnlyPort: 10255\n", "readOnlyPort: 10255 is not supported by this kubelet"},
         {HEAD "enableServer: false\n",
          "enableServer: false is not supported by this kubelet, only true"},
@@ -160,7 +160,8 @@ static void read_settings(const char *json, struct kubelet_settings *s)
     "'mergeDefaultEvictionSettings':true,'enableSystemLogQuery':false,"                            \
     "'runtimeRequestTimeout':'16s','cpuManagerPolicyOptions':{'full-pcpus-only':'true'},"          \
     "'topologyManagerPolicy':'restricted',"                                                        \
-    "'topologyManagerPolicyOptions':{'max-allowable-numa-nodes':'9'},'topologyManagerScope':'pod'"
+    "'topologyManagerPolicyOptions':{'max-allowable-numa-nodes':'9'},'topologyManagerScope':'pod'" \
+    ",'memoryManagerPolicy':'Static','reservedMemory':[{'numaNode':1,'limits':{'memory':'17'}}]"
 
 TEST(configz_shows_the_file)
 {

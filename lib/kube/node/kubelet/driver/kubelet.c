@@ -20,6 +20,7 @@
 #include "kube/node/kubelet/driver/runtime/providers.h"
 #include "kube/node/kubelet/driver/cpus/cpus.h"
 #include "kube/node/kubelet/driver/cpus/numa.h"
+#include "kube/node/kubelet/driver/memory/memory.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/node/watchdog.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
@@ -211,6 +212,9 @@ int kubelet_start(struct kubelet *k, struct kvs_error *error)
         err = cpus_open(k, error);
     }
     if (err == 0) {
+        err = memory_open(k, error);
+    }
+    if (err == 0) {
         err = dra_open(k, error);
     }
     if (err == 0) {
@@ -247,6 +251,7 @@ static void kubelet_free(struct kubelet *k)
     pods_close(k);
     services_close(k);
     providers_close(k);
+    memory_close(k);
     devices_free(k);
     dra_free(k);
     capacity_close(k);

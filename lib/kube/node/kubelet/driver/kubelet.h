@@ -42,6 +42,7 @@ struct devices;
 struct dra;
 struct kubelet_parser;
 struct logind;
+struct memory;
 struct nfs_mounting;
 struct prober;
 struct resize;
@@ -637,7 +638,8 @@ struct kubelet {
     struct shutdown_state shutdown;
     struct csi_state csi;
     struct cpus *cpus;                /* NULL: the policy is none */
-    struct kubelet_numa_machine numa; /* with a policy of the topology manager */
+    struct memory *memory;            /* likewise */
+    struct kubelet_numa_machine numa; /* with a policy of the topology or memory manager */
     struct devices *devices;
     struct dra *dra;
     struct measures_state measures;

@@ -16,12 +16,13 @@
 
 #define KUBELET_VOLUME_PLUGIN_DIR "/usr/libexec/kubernetes/kubelet-plugins/volume/exec/"
 
-/* The options of the CPU manager, and the settings of the topology manager. */
+/* The options of the CPU manager, and the settings of the memory and topology managers. */
 struct kubelet_placement {
     bool whole_cores;
     bool across_numa;
     bool strict_reservation;
     bool by_cache;
+    bool pins_memory;
     enum kubelet_numa_policy numa_policy;
     bool aligns_pods; /* not each container by itself */
     bool prefers_closest;
@@ -97,7 +98,9 @@ struct kubelet_settings {
     const char *numa_policy;
     const char *numa_scope;
     const char *numa_options;
-    struct kubelet_placement placement; /* these four, parsed by settings_check */
+    const char *memory_policy;
+    struct kubelet_placement placement; /* these five, parsed by settings_check */
+    int64_t reserved_memory[KUBELET_NUMA_MAX];
     uint32_t cpu_reconcile_ms;
     int64_t ids_per_pod;        /* in a user namespace */
     const char *pull_policy;    /* for kubelet_pull_must_verify */

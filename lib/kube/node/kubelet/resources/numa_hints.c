@@ -53,19 +53,25 @@ void kubelet_numa_merge_add(struct kubelet_numa_merge *m,
 {
     const unsigned all = m->machine->nodes;
     bool suffices[KUBELET_NUMA_SETS] = {false};
-    bool is_common[KUBELET_NUMA_SETS] = {false};
-    unsigned narrowest = KUBELET_NUMA_MAX;
     unsigned among = 0;
-    unsigned fewest;
 
     for (unsigned nodes = 1; nodes <= all; nodes++) {
         among |= stock->total[nodes] > 0 ? nodes & all : 0;
     }
-    if (among == 0 || count == 0) {
-        return;
+    if (among != 0 && count != 0) {
+        kubelet_numa_merge_sets(m, suffices, find_sets(stock, count, among, suffices));
     }
-    fewest = find_sets(stock, count, among, suffices);
-    if (!suffices[among]) {
+}
+
+void kubelet_numa_merge_sets(struct kubelet_numa_merge *m,
+                             const bool suffices[KUBELET_NUMA_SETS],
+                             unsigned fewest)
+{
+    const unsigned all = m->machine->nodes;
+    bool is_common[KUBELET_NUMA_SETS] = {false};
+    unsigned narrowest = KUBELET_NUMA_MAX;
+
+    if (memchr(suffices, true, KUBELET_NUMA_SETS) == NULL) {
         m->lacks = true;
         return;
     }

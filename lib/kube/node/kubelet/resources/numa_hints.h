@@ -55,6 +55,11 @@ void kubelet_numa_merge_add(struct kubelet_numa_merge *m,
                             const struct kubelet_numa_stock *stock,
                             int64_t count);
 
+/* Adds a resource by the sets that have enough of it. Those of `fewest` nodes are preferred. */
+void kubelet_numa_merge_sets(struct kubelet_numa_merge *m,
+                             const bool suffices[KUBELET_NUMA_SETS],
+                             unsigned fewest);
+
 /* False if the policy refuses the pod. `ret_nodes` is 0 if any nodes will do. */
 bool kubelet_numa_choose(const struct kubelet_numa_merge *m,
                          enum kubelet_numa_policy policy,

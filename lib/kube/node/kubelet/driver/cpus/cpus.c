@@ -5,7 +5,6 @@
 #include "base/checksum.h"
 #include "base/error.h"
 #include "base/view.h"
-#include "kube/node/kubelet/containers.h"
 #include "kube/node/kubelet/driver/cpus/cpus_int.h"
 #include "kube/node/kubelet/resources/reserve.h"
 
@@ -174,25 +173,17 @@ static int assign_container(struct pod *p, const char *name, struct kvs_error *e
     return err;
 }
 
-int cpus_assign(struct pod *p, size_t n_containers, struct kvs_error *error)
+int cpus_assign(struct pod *p, yyjson_mut_val *container, struct kvs_error *error)
 {
-    struct kubelet_containers all = kubelet_containers(pod_object(p));
-    yyjson_mut_val *container;
-    int err = 0;
+    const char *name = cri_text(kube_json_get_str(container, "name").data);
 
-    if (p->kubelet->cpus == NULL || p->process != NULL) {
+    if (p->kubelet->cpus == NULL) {
         return 0;
     }
     (void)cpus_release_ended(p->kubelet->cpus);
-    while (err == 0 && n_containers-- > 0 && (container = kubelet_containers_next(&all)) != NULL) {
-        const char *name = cri_text(kube_json_get_str(container, "name").data);
-
-        if (kubelet_exclusive_cpus(pod_object(p), container) > 0 &&
-            cpus_exclusive(p, name) == NULL) {
-            err = assign_container(p, name, error);
-        }
-    }
-    return err;
+    return kubelet_exclusive_cpus(pod_object(p), container) > 0 && cpus_exclusive(p, name) == NULL
+               ? assign_container(p, name, error)
+               : 0;
 }
 
 /* --- open and close --------------------------------------------------------------------------- */

@@ -12,9 +12,8 @@
 KVS_MUST_USE int cpus_open(struct kubelet *k, struct kvs_error *error);
 void cpus_close(struct kubelet *k);
 
-/* Assigns CPUs to those of the first `n_containers` that need some and have none. KVS_E_BUSY: a pod
- * that is stopping holds them; call again. Errors set `error`, and may set p->refusal. */
-KVS_MUST_USE int cpus_assign(struct pod *p, size_t n_containers, struct kvs_error *error);
+/* Assigns CPUs to a container that needs some and has none. Errors as numa_assign. */
+KVS_MUST_USE int cpus_assign(struct pod *p, yyjson_mut_val *container, struct kvs_error *error);
 
 /* Sets the cpuset of a new container. */
 void cpus_configure(const struct pod *p,

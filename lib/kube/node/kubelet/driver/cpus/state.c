@@ -1,17 +1,12 @@
 /* The assignments of CPUs, and their file. */
-#include <errno.h>
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/alloc.h"
-#include "base/error.h"
-#include "base/file.h"
-#include "base/text_file.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/cpus/cpus_int.h"
-#include "kube/node/kubelet/driver/volumes/folder.h"
-#include "kube/object/json/edit.h"
+#include "kube/node/kubelet/driver/cpus/state_file.h"
+
+#define STATE_FILE "cpu_manager_state"
 
 struct cpu_assignment *cpus_remember(struct cpus *m,
                                      const char *uid,
@@ -62,53 +57,24 @@ struct kubelet_cpus cpus_shared(const struct cpus *m)
 
 /* --- the file --------------------------------------------------------------------------------- */
 
-static void state_path(const struct cpus *m, char path[PATH_BYTES])
+static const char *take_entry(void *ctx, const char *uid, const char *name, yyjson_mut_val *entry)
 {
-    (void)snprintf(path, PATH_BYTES, "%s/cpu_manager_state", m->kubelet->options.root_dir);
-}
+    struct cpus *m = ctx;
+    struct kubelet_cpus cpus;
 
-/* Returns NULL, or what is wrong. */
-static const char *take_entries(struct cpus *m, yyjson_mut_val *entries)
-{
-    JSON_EACH_KEY(uid, entries) {
-        JSON_EACH_KEY(name, yyjson_mut_obj_iter_get_val(uid)) {
-            struct kubelet_cpus cpus;
-
-            if (!kubelet_cpus_parse(kube_json_str(yyjson_mut_obj_iter_get_val(name)), &cpus) ||
-                kubelet_cpus_count(&cpus) == 0) {
-                return "a list of CPUs is malformed";
-            }
-            if (!kubelet_cpus_contain(&m->assignable, &cpus)) {
-                return "a container has CPUs that are now reserved or offline";
-            }
-            (void)cpus_remember(m, yyjson_mut_get_str(uid), yyjson_mut_get_str(name), &cpus);
-        }
+    if (!kubelet_cpus_parse(kube_json_str(entry), &cpus) || kubelet_cpus_count(&cpus) == 0) {
+        return "a list of CPUs is malformed";
     }
+    if (!kubelet_cpus_contain(&m->assignable, &cpus)) {
+        return "a container has CPUs that are now reserved or offline";
+    }
+    (void)cpus_remember(m, uid, name, &cpus);
     return NULL;
 }
 
 int cpus_load(struct cpus *m, struct kvs_error *error)
 {
-    const struct kube_json_limits limits = kube_json_limits_default();
-    yyjson_mut_doc *doc = NULL;
-    const char *fault = "it cannot be read as JSON";
-    char path[PATH_BYTES];
-    BUF(text);
-
-    state_path(m, path);
-    if (access(path, F_OK) != 0) {
-        return 0;
-    }
-    if (text_file_read(path, KUBE_JSON_BYTES_MAX, &text, NULL) == 0 &&
-        kube_json_read(buf_view(&text), &limits, kube_json_heap(), &doc, NULL) == 0) {
-        fault = take_entries(m, kube_json_get(yyjson_mut_doc_get_root(doc), "entries"));
-    }
-    yyjson_mut_doc_free(doc);
-    if (fault != NULL) {
-        return error_set(error, KVS_E_INVALID, "%s: %s; drain the node and delete this file", path,
-                         fault);
-    }
-    return 0;
+    return state_file_load(m->kubelet, STATE_FILE, take_entry, m, error);
 }
 
 static void edit_cpus(struct kube_edit *e,
@@ -122,13 +88,11 @@ static void edit_cpus(struct kube_edit *e,
     edit_text(e, object, name, buf_view(&text));
 }
 
-/* Kubernetes' kubelet takes a checksum of 0 to mean that there is none. */
-static int write_state(const struct cpus *m, struct buf *to)
+int cpus_store(const struct cpus *m, struct kvs_error *error)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
     yyjson_mut_val *state = edit_new(&e);
     const struct kubelet_cpus shared = cpus_shared(m);
-    int err;
 
     edit_text(&e, state, "policyName", view_str("static"));
     edit_cpus(&e, state, "defaultCpuSet", &shared);
@@ -139,24 +103,5 @@ static int write_state(const struct cpus *m, struct buf *to)
         edit_cpus(&e, edit_object(&e, edit_object(&e, state, "entries"), a->uid), a->container,
                   &a->cpus);
     }
-    edit_int(&e, state, "checksum", 0);
-    err = e.failed ? KVS_E_NOMEM : kube_json_write(to, state);
-    yyjson_mut_doc_free(e.doc);
-    return err;
-}
-
-int cpus_store(const struct cpus *m, struct kvs_error *error)
-{
-    char path[PATH_BYTES];
-    BUF(text);
-    int err;
-
-    state_path(m, path);
-    err = write_state(m, &text);
-    if (err == 0) {
-        errno =
-            file_replace(path, buf_view(&text), &(struct file_options){.mode = 0600, .sync = true});
-        err = errno != 0 ? folder_fail(error, path) : 0;
-    }
-    return err;
+    return state_file_store(m->kubelet, STATE_FILE, &e, state, error);
 }

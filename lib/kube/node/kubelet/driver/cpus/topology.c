@@ -109,8 +109,8 @@ int cpus_read_numa_nodes(unsigned most,
     ret->nodes = (unsigned)(online.words[0] & ((1u << most) - 1));
     if (kubelet_cpus_count(&online) != (unsigned)__builtin_popcount(ret->nodes)) {
         return error_set(error, KVS_E_INVALID,
-                         "topologyManagerPolicy needs a machine with at most %u NUMA nodes; see "
-                         "the option max-allowable-numa-nodes",
+                         "the topology and memory managers need a machine with at most %u NUMA "
+                         "nodes; see the option max-allowable-numa-nodes",
                          most);
     }
     for (unsigned node = 0; with_distances && node < most; node++) {

@@ -11,7 +11,6 @@
 #include "base/must.h"
 #include "base/view.h"
 #include "kube/node/kubelet/containers.h"
-#include "kube/node/kubelet/driver/cpus/cpus.h"
 #include "kube/node/kubelet/driver/cpus/numa.h"
 #include "kube/node/kubelet/driver/devices/devices_int.h"
 #include "kube/object/pod/resource_claims.h"
@@ -218,7 +217,7 @@ static int align(struct allocation *a, unsigned *ret_nodes, struct kvs_error *er
     struct pod *p = a->pod;
     int err = p->kubelet->settings.placement.numa_policy == KUBELET_NUMA_NONE
                   ? 0
-                  : cpus_assign(p, a->need.container + 1, error);
+                  : numa_assign(p, a->need.container + 1, error);
 
     return err != 0
                ? err

@@ -1,9 +1,10 @@
-/* The pod resources API: the devices and exclusive CPUs of the node and of its containers. */
+/* The pod resources API: the devices, exclusive CPUs and memory of the node and its containers. */
 #include <stdio.h>
 
 #include "kube/node/kubelet/driver/cpus/cpus.h"
 #include "kube/node/kubelet/driver/devices/devices_int.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
+#include "kube/node/kubelet/driver/memory/memory.h"
 
 struct reply {
     struct rpc_call *call;
@@ -79,6 +80,40 @@ static int64_t *describe_cpus(struct reply *r, const struct kubelet_cpus *cpus, 
     return ids;
 }
 
+static Pr__Topology *describe_nodes(struct reply *r, unsigned set)
+{
+    Pr__Topology *to = checked(r, arena_calloc(rpc_call_arena(r->call), 1, sizeof *to));
+    Pr__NumaNode **nodes = new_list(r, (size_t)__builtin_popcount(set), sizeof **nodes);
+
+    for (; to != NULL && nodes != NULL && set != 0; set &= set - 1) {
+        to->nodes = nodes;
+        nodes[to->n_nodes++]->id = __builtin_ctz(set);
+    }
+    return to;
+}
+
+/* `shares` may be NULL. */
+static Pr__Memory **describe_memory(struct reply *r,
+                                    const struct kubelet *k,
+                                    const struct memory_share *shares,
+                                    size_t n_shares,
+                                    size_t *n)
+{
+    Pr__Memory **list =
+        shares != NULL ? new_list(r, n_shares * MEMORY_TYPES_MAX, sizeof **list) : NULL;
+
+    for (size_t i = 0; list != NULL && i < n_shares; i++) {
+        for (size_t type = 0; type < MEMORY_TYPES_MAX; type++) {
+            if (shares[i].bytes[type] > 0) {
+                *list[(*n)++] = (Pr__Memory){.memory_type = memory_type_name(k, type),
+                                             .size = (uint64_t)shares[i].bytes[type],
+                                             .topology = describe_nodes(r, shares[i].nodes)};
+            }
+        }
+    }
+    return list;
+}
+
 static void
 describe_container(struct reply *r, const struct pod *p, const char *name, Pr__Container *to)
 {
@@ -91,6 +126,7 @@ describe_container(struct reply *r, const struct pod *p, const char *name, Pr__C
     }
     to->name = name;
     to->cpu_ids = describe_cpus(r, cpus_exclusive(p, name), &to->n_cpu_ids);
+    to->memory = describe_memory(r, p->kubelet, memory_assigned(p, name), 1, &to->n_memory);
     to->devices = new_list(r, n, sizeof **to->devices);
     while ((g = inventory_next_grant(all, p->worker->uid, name, g)) != NULL) {
         for (size_t i = 0; i < g->n_devices; i++) {
@@ -189,6 +225,7 @@ static void serve_allocatable(void *ctx, struct rpc_call *call)
         n += items_of(resource->devices, resource->n_devices);
     }
     all.cpu_ids = describe_cpus(&r, cpus_assignable(k), &all.n_cpu_ids);
+    all.memory = describe_memory(&r, k, memory_allocatable(k), KUBELET_NUMA_MAX, &all.n_memory);
     all.devices = new_list(&r, n, sizeof **all.devices);
     LIST_FOREACH(it, &k->devices->inventory.resources)
     {

@@ -234,6 +234,33 @@ static void read_pools(struct machine *m)
     listing_fini(&sizes);
 }
 
+bool machine_numa_memory(const struct machine *m,
+                         unsigned node,
+                         int64_t *ret_bytes,
+                         int64_t *ret_pool_bytes)
+{
+    static const char folder[] = "/sys/devices/system/node";
+    bool has_numa = access(folder, F_OK) == 0;
+    char path[MACHINE_TEXT_MAX];
+    char value[MACHINE_TEXT_MAX];
+    char key[32];
+
+    (void)snprintf(path, sizeof path, "%s/node%u/meminfo", folder, node);
+    (void)snprintf(key, sizeof key, "Node %u MemTotal:", node);
+    if (has_numa && !find_line(path, key, value)) {
+        return false;
+    }
+    *ret_bytes = has_numa ? strtoll(value, NULL, 10) * 1024 : m->memory_bytes;
+    for (size_t i = 0; i < m->n_pools; i++) {
+        (void)snprintf(path, sizeof path, "%s/node%u/hugepages/hugepages-%lldkB/nr_hugepages",
+                       folder, node, (long long)m->pools[i].page_bytes / 1024);
+        read_line(path, value);
+        ret_pool_bytes[i] =
+            has_numa ? strtoll(value, NULL, 10) * m->pools[i].page_bytes : m->pools[i].total_bytes;
+    }
+    return true;
+}
+
 void machine_read(struct machine *m, const char *root_dir)
 {
     struct statvfs disk;

@@ -38,6 +38,12 @@ void machine_read(struct machine *m, const char *root_dir);
  * nor one of each family. */
 bool machine_set_addresses(struct machine *m, const char *node_ip);
 
+/* A NUMA node's memory, and the part of it that is in each of m->pools. False if unreadable. */
+bool machine_numa_memory(const struct machine *m,
+                         unsigned node,
+                         int64_t *ret_bytes,
+                         int64_t *ret_pool_bytes);
+
 /* The number of free process IDs, and their total. */
 void machine_processes(int64_t *ret_available, int64_t *ret_most);
 

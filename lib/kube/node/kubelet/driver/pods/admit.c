@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "kube/node/kubelet/driver/kubelet.h"
-#include "kube/node/kubelet/driver/cpus/cpus.h"
+#include "kube/node/kubelet/driver/cpus/numa.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/admission/pod_features.h"
 
@@ -307,7 +307,7 @@ static bool assign(struct pod *p)
         devices_allocate(p, devices_allocated, p);
         return false;
     }
-    err = cpus_assign(p, SIZE_MAX, &error);
+    err = numa_assign(p, SIZE_MAX, &error);
     if (err != 0) {
         assign_failed(p, err, error.msg);
     }
@@ -319,7 +319,7 @@ static void adopt(struct pod *p)
 {
     struct kvs_error error = {0};
 
-    if (is_active(p) && cpus_assign(p, SIZE_MAX, &error) != 0) {
+    if (is_active(p) && numa_assign(p, SIZE_MAX, &error) != 0) {
         pod_event(p, KUBELET_WHOLE_POD, true, "NoExclusiveCPUs", error.msg);
     }
     pod_stage_move(&p->stage, POD_ACTIVE);

@@ -23,6 +23,11 @@ static const char *find_obstacle(const struct resize *r, yyjson_mut_val *wanted)
             return "Resize is infeasible for Guaranteed Pods alongside CPU Manager policy "
                    "\"static\"";
         }
+        if (k->memory != NULL && kubelet_qos(wanted) == KUBELET_GUARANTEED &&
+            kubelet_size_changes(from, to, "memory")) {
+            return "Resize is infeasible for Guaranteed Pods alongside Memory Manager policy "
+                   "\"Static\"";
+        }
         if (!kubelet_resize_restarts(container, "memory") &&
             kubelet_container_swap(&machine, wanted, container) !=
                 kubelet_container_swap(&machine, wanted, pod_container(r->pod, (int)i))) {

@@ -16,6 +16,7 @@
 #include "kube/node/kubelet/pod/resolver.h"
 #include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
 #include "kube/node/kubelet/driver/cpus/cpus.h"
+#include "kube/node/kubelet/driver/memory/memory.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/runtime/user_namespace.h"
 #include "kube/node/kubelet/driver/volumes/env_source.h"
@@ -365,6 +366,7 @@ int config_resources(const struct pod *p,
     }
     config_swap(parent, kubelet_container_swap(&machine, pod_object(p), container), arena, to);
     cpus_configure(p, p->worker->containers[at].name, arena, to);
+    to->cpuset_mems = memory_cpuset(p, p->worker->containers[at].name, arena);
     return 0;
 }
 
