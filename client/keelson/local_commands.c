@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/plan/user_flags.h"
 #include "cluster/script/shell.h"
 #include "commands.h"
 #include "host/cmd.h"
@@ -21,6 +22,7 @@ static struct {
     const char *store_nodes;
     const char *machines;
     const char *hollow;
+    const char *emulated_version;
     const char *tag;
     const char *lines;
     unsigned last;           /* `lines` as a number */
@@ -69,17 +71,20 @@ static const struct flag flags[] = {
     {NULL, "extra-config", FLAG_LIST, &given.options.extra_config, "COMPONENT.FLAG=VALUE",
      "pass a flag to apiserver, controller-manager, scheduler, kubelet, kube-proxy or store (or "
      "etcd). Repeatable. Later starts keep it; COMPONENT.FLAG- removes it"},
-    /* Keep this last: --po and --por are short for --port. */
+    /* Keep these two last: --po and --por are short for --port, and --e for --extra-config. */
     {NULL, "ports", FLAG_LIST, &given.options.ports, "[ADDRESS:]HOSTPORT:NODEPORT",
      "forward a TCP port of this machine, by default on all its addresses, to the control plane "
      "node. Repeatable. Later starts keep the list; \"none\" clears it"},
+    {NULL, "emulated-version", FLAG_STRING, &given.emulated_version, "VERSION",
+     "release of Kubernetes to behave like, from 1.32 to 1.37 (default 1.36). Later starts keep "
+     "it; an empty value removes it"},
 };
 
 static const struct flag_letter letters[] = {
     {'f', "follow"}, {'n', "lines"}, {'t', "tag"}, {0, NULL}};
 
 #define SHOWING(names)                                                                             \
-    .flags = flags, .n_flags = ARRAY_LEN(flags), .n_first = ARRAY_LEN(flags) - 1,                  \
+    .flags = flags, .n_flags = ARRAY_LEN(flags), .n_first = ARRAY_LEN(flags) - 2,                  \
     .letters = letters, .shown = (names)
 
 /* `text` NULL: not given. */
@@ -114,7 +119,8 @@ static bool check_flags(void)
         !number("--hollow", given.hollow, 10000, &o->hollow) ||
         !number("--port", given.port, 65535, &o->port) ||
         !number("--store-port", given.store_port, 65535, &o->store_port) ||
-        !number("--lines", given.lines, INT_MAX, &given.last)) {
+        !number("--lines", given.lines, INT_MAX, &given.last) ||
+        !user_flags_emulate(&o->extra_config, given.emulated_version)) {
         return false;
     }
     if (o->store_nodes != 0 && o->store_nodes % 2 == 0) {
@@ -208,7 +214,8 @@ static const struct subcommand start = {
         "Starts the cluster, and creates it first if needed. Returns when all components "
         "are ready. Nodes run containers if this machine can; otherwise they simulate "
         "pods.",
-    SHOWING("dir nodes machines hollow name port store-port foreground merge extra-config ports"),
+    SHOWING("dir nodes machines hollow name port store-port foreground merge extra-config ports "
+            "emulated-version"),
     .run = run_start};
 
 static bool means_installed(void)

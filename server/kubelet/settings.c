@@ -668,6 +668,12 @@ int settings_check(struct kubelet_settings *s, struct kvs_error *error)
     BUF(why);
     int err;
 
+    if (kube_gates_parse(s->emulated_version, NULL, &s->gates, error) != 0 ||
+        kube_gates_minor(&s->gates) < KUBE_MINOR_DEFAULT) {
+        return error_set(error, KVS_E_INVALID,
+                         "invalid --emulated-version \"%s\": use 1.%d to 1.%d", s->emulated_version,
+                         KUBE_MINOR_DEFAULT, KUBE_MINOR_LATEST);
+    }
     apply_gates(s);
     err = apply_reserved_cpus(s, &why);
     err = err != 0 ? err : placement_read(s, &why);

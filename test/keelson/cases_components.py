@@ -63,6 +63,23 @@ def case_extra_config(keelson: Keelson) -> None:
     expect(not os.path.exists(folder), "something is left")
 
 
+def case_emulated_version(keelson: Keelson) -> None:
+    folder = f"{keelson.folder}/cluster"
+
+    def versions(*flags: str) -> list[str]:
+        keelson.run("stop", "--dir", folder)
+        said = keelson.start(folder, *flags)
+        words = [word for part in ("apiserver", "controller-manager", "scheduler") for word in arguments(folder, f"kube-{part}")]
+        return [word.split("=")[1] for word in words + said.split() if word.startswith(("--emulated", "kubelet.emulated"))]
+
+    expect("use 1.32 to 1.37" in keelson.start(folder, "--emulated-version=1.99", status=2), "the error")
+    for flags, expected in ((["--emulated-version=1.37"], ["1.37"] * 4), ([], ["1.37"] * 4),
+                            (["--emulated-version=1.35", "--e=kube-scheduler.emulated-version=1.34"],
+                             ["1.35", "1.35", "1.34", "1.36"]), (["--emulated-version="], [])):
+        seen = versions(*flags)
+        expect(seen == expected, (flags, seen))
+
+
 def case_bad_extra_config_and_ports(keelson: Keelson) -> None:
     folder = f"{keelson.folder}/cluster"
     for option, words in (

@@ -6,6 +6,7 @@
 #include "cluster/installed/programs.h"
 #include "cluster/installed/spelling.h"
 #include "cluster/installed/token.h"
+#include "cluster/plan/user_flags.h"
 #include "cmd.h"
 #include "cmd_migrate.h"
 #include "manage.h"
@@ -13,6 +14,7 @@
 
 static struct {
     struct settings_flags settings;
+    const char *emulated_version;
     const char *token;
     const char *ttl;
     struct flag_list allowed_nodes;
@@ -109,12 +111,18 @@ static const struct flag init_flags[] = {
      "do not install this add-on; may be repeated"},
     {NULL, "extra-config", FLAG_LIST, &given.settings.extra_config, "COMPONENT.FLAG=VALUE",
      "a flag for a component on all machines; COMPONENT.FLAG- removes it; may be repeated"},
+    /* Keep this last: --e is short for --extra-config. */
+    {NULL, "emulated-version", FLAG_STRING, &given.emulated_version, "VERSION",
+     "release of Kubernetes that all machines behave like, from 1.32 to 1.37 (1.36)"},
 };
 
 static int run_init(const char *const *words, size_t n_words)
 {
     (void)words;
     (void)n_words;
+    if (!user_flags_emulate(&given.settings.extra_config, given.emulated_version)) {
+        return 2;
+    }
     return status_of(cmd_init(&given.settings));
 }
 
@@ -126,6 +134,7 @@ static const struct subcommand init_command = {
                    "cluster's settings, or after a failure.",
     .flags = init_flags,
     .n_flags = ARRAY_LEN(init_flags),
+    .n_first = ARRAY_LEN(init_flags) - 1,
     .run = run_init};
 
 static const struct flag join_flags[] = {

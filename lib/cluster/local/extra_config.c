@@ -16,12 +16,14 @@ yyjson_mut_val *extra_config_flags(const struct flag_list *list)
     return all;
 }
 
+/* --emulated-version names the kubelet in any cluster. */
 static bool have_nodes(const struct cluster *c, const struct flag_list *changes)
 {
     for (size_t i = 0; c->options.machines == 0 && i < changes->n; i++) {
         const char *name = user_flags_component(changes->items[i]);
 
         if (strchr(changes->items[i], '=') != NULL &&
+            !view_starts_with(view_str(changes->items[i]), "kubelet.emulated-version=") &&
             (text_is(name, "kubelet") || text_is(name, "kube-proxy"))) {
             return fail("invalid --extra-config %.100s: this cluster only simulates nodes",
                         changes->items[i]);

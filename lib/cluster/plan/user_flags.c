@@ -1,5 +1,7 @@
 #include "cluster/plan/user_flags.h"
 
+#include "kube/object/schema/gates.h"
+
 #define STORE_CLIENT " store etcd-servers etcd-prefix etcd-cafile etcd-certfile etcd-keyfile "
 
 /* Flags that other components, health checks or `reset` depend on, between spaces. */
@@ -126,6 +128,48 @@ bool user_flags_change(yyjson_mut_val *all, const struct flag_list *changes)
         if (!change_one(all, given, changes->items[i])) {
             return false;
         }
+    }
+    return true;
+}
+
+/* `flag` is COMPONENT.FLAG. */
+static bool is_changed(const struct flag_list *changes, const char *flag)
+{
+    for (size_t i = 0; i < changes->n; i++) {
+        const char *item = changes->items[i];
+
+        item = textf("%s%s", user_flags_component(item), item + strcspn(item, "."));
+        if (view_starts_with(view_str(item), flag)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool user_flags_emulate(struct flag_list *changes, const char *version)
+{
+    static const enum component_id ids[] = {COMPONENT_APISERVER, COMPONENT_CONTROLLERS,
+                                            COMPONENT_SCHEDULER, COMPONENT_KUBELET};
+    struct kvs_error error = {0};
+    struct kube_gates gates;
+
+    if (kube_gates_parse(version, NULL, &gates, &error) != 0) {
+        return fail("%s", error.msg);
+    }
+    for (size_t i = 0; version != NULL && i < ARRAY_LEN(ids); i++) {
+        const char *flag = textf("%s.emulated-version", components[ids[i]].name);
+        bool is_too_old = ids[i] == COMPONENT_KUBELET && gates.minor < KUBE_MINOR_DEFAULT;
+        int minor = is_too_old ? KUBE_MINOR_DEFAULT : gates.minor;
+
+        if (is_changed(changes, flag)) {
+            continue;
+        }
+        if (changes->n == FLAG_LIST_MAX) {
+            return fail("--emulated-version counts as %zu of at most %d items of --extra-config",
+                        ARRAY_LEN(ids), FLAG_LIST_MAX);
+        }
+        changes->items[changes->n++] =
+            *version == '\0' ? textf("%s-", flag) : textf("%s=1.%d", flag, minor);
     }
     return true;
 }

@@ -10,6 +10,9 @@
 /* Applies items of the form COMPONENT.FLAG=VALUE; COMPONENT.FLAG- removes a flag. A flag that is
  * given several times gets a list. */
 bool user_flags_change(yyjson_mut_val *all, const struct flag_list *changes);
+/* Adds the items for which --emulated-version stands. `version` NULL adds none, and "" those that
+ * remove the flags. */
+bool user_flags_emulate(struct flag_list *changes, const char *version);
 /* The name of the component in such an item, which may use an alias such as "etcd". */
 const char *user_flags_component(const char *change);
 /* Checks the form of names and values, and that the cluster depends on none of the flags. */

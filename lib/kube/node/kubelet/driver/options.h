@@ -105,6 +105,7 @@ struct kubelet_settings {
     int64_t ids_per_pod;        /* in a user namespace */
     const char *pull_policy;    /* for kubelet_pull_must_verify */
     const char *pull_allowlist; /* likewise */
+    const char *emulated_version;
     struct kube_gates gates;
     bool register_node;
     bool merge_eviction; /* evictionHard adds to the defaults */
