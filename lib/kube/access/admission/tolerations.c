@@ -180,6 +180,7 @@ void admit_restriction_mutate(struct kube_admission *a)
     yyjson_mut_arr_iter at;
     yyjson_mut_val *item;
     bool has_requests;
+    bool skips_empty = kube_gates_is_on(a->gates, KUBE_GATE_PodLevelResourcesFixKubeletQOSClass);
 
     if (!admit_is(a, KUBE_RES_POD) || spec == NULL) {
         return;
@@ -195,7 +196,7 @@ void admit_restriction_mutate(struct kube_admission *a)
     while ((item = yyjson_mut_arr_iter_next(&at)) != NULL) {
         restriction_add(a, spec, item);
     }
-    has_requests = strcmp(kube_pod_qos(spec), "BestEffort") != 0;
+    has_requests = strcmp(kube_pod_qos(spec, skips_empty), "BestEffort") != 0;
     if (has_requests) {
         restriction_add(
             a, spec, toleration_of_taint(&a->edit, view_str("node.kubernetes.io/memory-pressure")));

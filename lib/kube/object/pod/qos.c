@@ -1,6 +1,7 @@
 /* Quality of service from requests and limits. */
 #include "kube/object/pod/qos.h"
 
+#include "kube/object/pod/amounts.h"
 #include "kube/object/text/quantity.h"
 
 struct qos_sum {
@@ -35,11 +36,12 @@ static void qos_add(struct qos_sum *sum, yyjson_mut_val *container)
     }
 }
 
-const char *kube_pod_qos(yyjson_mut_val *spec)
+const char *kube_pod_qos(yyjson_mut_val *spec, bool skips_empty)
 {
     static const char *const lists[] = {"containers", "initContainers"};
     struct qos_sum sum = {.guaranteed = true};
-    bool is_pod_level = kube_json_is_set(kube_json_get(spec, "resources"));
+    bool is_pod_level = skips_empty ? kube_pod_has_own_amounts(spec)
+                                    : kube_json_is_set(kube_json_get(spec, "resources"));
 
     if (is_pod_level) {
         qos_add(&sum, spec);

@@ -5,7 +5,8 @@
 
 #include "kube/object/json/json.h"
 
-/* "Guaranteed", "Burstable" or "BestEffort", static. Any thread. */
-const char *kube_pod_qos(yyjson_mut_val *spec);
+/* "Guaranteed", "Burstable" or "BestEffort", static. `skips_empty`: an empty spec.resources does
+ * not count, as with the gate PodLevelResourcesFixKubeletQOSClass. Any thread. */
+const char *kube_pod_qos(yyjson_mut_val *spec, bool skips_empty);
 
 #endif

@@ -33,7 +33,7 @@ enum kubelet_qos kubelet_qos(yyjson_mut_val *pod)
     size_t i = 0;
 
     if (class.len == 0) {
-        class = view_str(kube_pod_qos(kube_json_get(pod, "spec")));
+        class = view_str(kube_pod_qos(kube_json_get(pod, "spec"), false));
     }
     while (i < KUBELET_BEST_EFFORT && !view_equal_str(class, names[i])) {
         i++;

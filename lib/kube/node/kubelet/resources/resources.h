@@ -22,7 +22,7 @@ enum kubelet_qos {
     KUBELET_QOS_COUNT,
 };
 
-/* status.qosClass, or the class computed from the spec if that is unset, as for a static pod. */
+/* status.qosClass, or the class computed from the spec if that is unset. */
 enum kubelet_qos kubelet_qos(yyjson_mut_val *pod);
 
 enum { KUBELET_PAGE_SIZES_MAX = 8 };

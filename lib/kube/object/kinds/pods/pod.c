@@ -277,13 +277,16 @@ void pod_prepare_create(struct kube_edit *e, yyjson_mut_val *pod)
 {
     yyjson_mut_val *status = yyjson_mut_obj(e->doc);
     yyjson_mut_val *gates = kube_json_get(kube_json_get(pod, "spec"), "schedulingGates");
+    bool skips_empty =
+        kube_gates_is_on(e->change->gates, KUBE_GATE_PodLevelResourcesFixKubeletQOSClass);
 
     edit_put(e, pod, "status", status);
     if (yyjson_mut_arr_size(gates) > 0) {
         pod_say_gated(e, status);
     }
+    pod_level_prepare(e, kube_json_get(pod, "spec"), NULL);
     edit_default_text(e, status, "phase", "Pending");
-    edit_default_text(e, status, "qosClass", kube_pod_qos(kube_json_get(pod, "spec")));
+    edit_default_text(e, status, "qosClass", kube_pod_qos(kube_json_get(pod, "spec"), skips_empty));
     pod_prepare_affinity(e, pod);
     pod_prepare_app_armor(e, pod);
 }
@@ -347,4 +350,5 @@ void pod_prepare_update(struct kube_edit *e, yyjson_mut_val *pod, yyjson_mut_val
                kube_json_get_str(kube_json_get(pod, "status"), "qosClass").len == 0) {
         edit_copy(e, edit_object(e, pod, "status"), "qosClass", class);
     }
+    pod_level_prepare(e, kube_json_get(pod, "spec"), kube_json_get(old, "spec"));
 }

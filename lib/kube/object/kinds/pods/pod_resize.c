@@ -266,14 +266,16 @@ void pod_resize_check(const struct check *spec, yyjson_mut_val *old_pod)
     yyjson_mut_val *old = kube_json_get(old_pod, "spec");
     yyjson_mut_val *status = kube_json_get(old_pod, "status");
     struct kvs_view class = pod_text(status, "qosClass");
+    bool skips_empty =
+        kube_gates_is_on(spec->change->gates, KUBE_GATE_PodLevelResourcesFixKubeletQOSClass);
     bool in_order;
 
     if (why != NULL) {
         kube_errors_forbidden(spec->errors, &root, why);
         return;
     }
-    if (!view_equal_str(class.len > 0 ? class : view_str(kube_pod_qos(old)),
-                        kube_pod_qos(spec->object))) {
+    if (!view_equal_str(class.len > 0 ? class : view_str(kube_pod_qos(old, skips_empty)),
+                        kube_pod_qos(spec->object, skips_empty))) {
         pod_say_here(spec, kube_bad_string(class),
                      "Pod QOS Class may not change as a result of resizing");
     }

@@ -37,7 +37,51 @@ static void fill(struct kube_edit *e,
     }
 }
 
-void pod_level_default(struct kube_edit *e, yyjson_mut_val *spec)
+static bool all_have_limit(yyjson_mut_val *spec, struct kvs_view name)
+{
+    static const char *const lists[] = {"containers", "initContainers", "ephemeralContainers"};
+
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        JSON_EACH(container, kube_json_get(spec, lists[i])) {
+            yyjson_mut_val *limits = kube_json_get(kube_json_get(container, "resources"), "limits");
+
+            if (kube_json_get_view(limits, name) == NULL) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* A request without a limit gets the containers' total, or itself if that is more. */
+static void fill_limits(struct kube_edit *e, yyjson_mut_val *spec, struct arena *arena)
+{
+    enum { NAMES_MAX = 64 }; /* each costs a search in every container, and no machine has more */
+    yyjson_mut_val *resources = kube_json_get(spec, "resources");
+    struct kube_amounts requests = kube_amounts_read(arena, kube_json_get(resources, "requests"));
+    struct kube_amounts sums = kube_amounts_of_containers(arena, spec, "limits");
+
+    e->failed = e->failed || requests.failed || sums.failed;
+    for (size_t i = 0; i < requests.n && i < NAMES_MAX && !e->failed; i++) {
+        const struct kube_amount *own = &requests.items[i];
+        const struct kube_amount *sum = kube_amounts_find(&sums, own->name);
+        char text[KUBE_QUANTITY_TEXT_MAX];
+
+        if (sum != NULL && kube_amount_is_pod_level(own->name) && all_have_limit(spec, own->name) &&
+            kube_json_get_view(kube_json_get(resources, "limits"), own->name) == NULL) {
+            (void)kube_quantity_print(&(own->value.nano > sum->value.nano ? own : sum)->value,
+                                      text);
+            edit_map(e, edit_object(e, resources, "limits"), own->name, view_str(text));
+        }
+    }
+}
+
+static bool defaults_late(const struct kube_edit *e)
+{
+    return kube_gates_is_on(e->change->gates, KUBE_GATE_PodLevelResourcesFixDefaulting);
+}
+
+static void fill_all(struct kube_edit *e, yyjson_mut_val *spec)
 {
     yyjson_mut_val *resources = kube_json_get(spec, "resources");
     struct kube_amounts limits;
@@ -49,11 +93,35 @@ void pod_level_default(struct kube_edit *e, yyjson_mut_val *spec)
     }
     fill(e, resources, "limits", kube_amounts_of_containers(&arena, spec, "limits"), true);
     limits = kube_amounts_read(&arena, kube_json_get(resources, "limits"));
-    if (limits.n > 0) {
+    if (limits.n > 0 || defaults_late(e)) {
         fill(e, resources, "requests", kube_amounts_of_containers(&arena, spec, "requests"), false);
     }
     fill(e, resources, "requests", limits, false);
     fill(e, resources, "requests", limits, true);
+    if (defaults_late(e)) {
+        fill_limits(e, spec, &arena);
+    }
+}
+
+void pod_level_default(struct kube_edit *e, yyjson_mut_val *spec)
+{
+    if (!defaults_late(e)) {
+        fill_all(e, spec);
+    }
+}
+
+void pod_level_prepare(struct kube_edit *e, yyjson_mut_val *spec, yyjson_mut_val *old)
+{
+    if (!defaults_late(e)) {
+        return;
+    }
+    if (!kube_json_is_set(kube_json_get(spec, "resources")) &&
+        kube_json_is_set(kube_json_get(old, "resources"))) {
+        edit_copy(e, spec, "resources", kube_json_get(old, "resources")); /* old clients drop it */
+    }
+    if (old == NULL || e->change->sub == KUBE_SUB_RESIZE) {
+        fill_all(e, spec);
+    }
 }
 
 /* --- validation ------------------------------------------------------------------------------- */

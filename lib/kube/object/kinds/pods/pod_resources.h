@@ -6,6 +6,9 @@
 
 /* Call after the containers' requests have their defaults. */
 void pod_level_default(struct kube_edit *e, yyjson_mut_val *spec);
+/* With PodLevelResourcesFixDefaulting, this sets the defaults instead, after admission. `old` is
+ * NULL for a new pod. */
+void pod_level_prepare(struct kube_edit *e, yyjson_mut_val *spec, yyjson_mut_val *old);
 void pod_level_check(const struct pod_rules *rules);
 
 /* --- pod_resize.c; `spec` and `old` are specs --- */

@@ -14,6 +14,7 @@
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/pod/qos.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 #include "kube/node/kubelet/driver/pods/probes.h"
 #include "kube/node/kubelet/driver/external/external.h"
@@ -377,6 +378,21 @@ static yyjson_mut_doc *pod_read_bound(struct kubelet *k, struct kvs_view json)
     return e.doc;
 }
 
+/* No API server has given it a QoS class. */
+static yyjson_mut_doc *pod_read_static(struct kubelet *k, struct kvs_view json)
+{
+    struct kube_edit e = {.doc = pod_read(k, json)};
+    yyjson_mut_val *pod = yyjson_mut_doc_get_root(e.doc);
+    bool skips_empty =
+        kube_gates_is_on(&k->settings.gates, KUBE_GATE_PodLevelResourcesFixKubeletQOSClass);
+
+    if (pod != NULL) {
+        edit_default_text(&e, edit_object(&e, pod, "status"), "qosClass",
+                          kube_pod_qos(kube_json_get(pod, "spec"), skips_empty));
+    }
+    return e.doc;
+}
+
 static void pod_reconcile(struct pod *p, yyjson_mut_val *stored)
 {
     struct kubelet *k = p->kubelet;
@@ -388,7 +404,7 @@ static void pod_reconcile(struct pod *p, yyjson_mut_val *stored)
 struct pod *
 pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct static_pod *file)
 {
-    yyjson_mut_doc *doc = file != NULL ? pod_read(k, json) : pod_read_bound(k, json);
+    yyjson_mut_doc *doc = file != NULL ? pod_read_static(k, json) : pod_read_bound(k, json);
     struct pod *p;
     bool has_begun;
 
