@@ -11,7 +11,7 @@
 
 enum { PLACE_MAX = 128 };
 
-static const char *const type_names[] = {"true or false", "an integer", "a string",
+static const char *const type_names[] = {"true or false", "an integer", "a number", "a string",
                                          "a list",        "a map",      "an object"};
 
 #define AT(as, member)    .form = FORM_##as, .offset = offsetof(struct kubelet_settings, member)
@@ -109,6 +109,9 @@ const struct field kubelet_fields[] = {
     {"topologyManagerScope", GUARD, TEXT, SHOWN(STRING, numa_scope)},
     {"memoryManagerPolicy", GUARD, TEXT, .choices = "None Static", SHOWN(STRING, memory_policy)},
     {"reservedMemory", GUARD, LIST, SHOWN(NUMA_SIZES, reserved_memory)},
+    {"memoryReservationPolicy", GUARD, TEXT, .choices = "None TieredReservation",
+     SHOWN(STRING, memory_reservation)},
+    {"memoryThrottlingFactor", USED, REAL, SHOWN(FRACTION, memory_throttling)},
     /* Supported, but not in /configz. */
     {"containerLogMonitorInterval", USED, TEXT, AT(DURATION, log_check_ms)},
     {"eventBurst", USED, INT, AT(COUNT, event_burst)},
@@ -150,9 +153,6 @@ const struct field kubelet_fields[] = {
     {"logging.options", IGNORED, MAP, .values = ""},
     {"logging.vmodule", IGNORED, LIST, .values = ""},
     {"maxParallelImagePulls", IGNORED, INT, .values = ""},
-
-    {"memoryReservationPolicy", REFUSED, TEXT, .values = "\"None\""},
-    {"memoryThrottlingFactor", IGNORED, INT, .values = ""},
     {"podCIDR", IGNORED, TEXT, .values = ""},
     {"podLogsDir", REFUSED, TEXT, .values = "\"/var/log/pods\" \"/var/log/pods/\""},
     {"qosReserved", REFUSED, MAP, .values = ""},
@@ -213,6 +213,8 @@ static bool has_type(yyjson_mut_val *value, enum field_type type)
         return yyjson_mut_is_bool(value);
     case INT:
         return yyjson_mut_is_int(value);
+    case REAL:
+        return yyjson_mut_is_num(value);
     case TEXT:
         return yyjson_mut_is_str(value);
     case LIST:

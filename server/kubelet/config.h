@@ -16,7 +16,7 @@ enum field_use {
     REFUSED, /* is an error */
 };
 
-enum field_type { BOOL, INT, TEXT, LIST, MAP, OBJECT };
+enum field_type { BOOL, INT, REAL, TEXT, LIST, MAP, OBJECT };
 
 /* How a value is stored in struct kubelet_settings. */
 enum field_form {
@@ -33,6 +33,7 @@ enum field_form {
     FORM_COUNT,       /* unsigned: up to INT32_MAX */
     FORM_PORT,        /* unsigned: up to 65535 */
     FORM_PERCENT,     /* unsigned: up to 100 */
+    FORM_FRACTION,    /* double: up to 1; 0 for none */
     FORM_DURATION,    /* uint32_t, in milliseconds; 0s keeps the default */
     FORM_INTEGER,     /* int64_t */
     FORM_LIMIT,       /* int64_t; 0 for no limit, which is -1 in the file */

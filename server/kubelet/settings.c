@@ -97,6 +97,7 @@ void settings_init(struct kubelet_settings *s)
         .numa_scope = "container",
         .numa_options = "",
         .memory_policy = "None",
+        .memory_reservation = "None",
         .cpu_reconcile_ms = CPU_RECONCILE_MS,
         .cpu_quota = true,
         .pull_policy = KUBELET_PULL_POLICY,
@@ -191,6 +192,14 @@ static void read_number(struct reader *r, int64_t most, unsigned *to)
         read_bad(r, r->place, "is out of range");
     } else {
         *to = (unsigned)number;
+    }
+}
+
+static void read_fraction(struct reader *r, double *to)
+{
+    *to = yyjson_mut_get_num(r->value);
+    if (*to < 0 || *to > 1) {
+        read_bad(r, r->place, "must be between 0 and 1");
     }
 }
 
@@ -388,6 +397,9 @@ static void read_field(struct reader *r, const struct field *f)
         break;
     case FORM_PERCENT:
         read_number(r, 100, to);
+        break;
+    case FORM_FRACTION:
+        read_fraction(r, to);
         break;
     case FORM_DURATION:
         read_duration(r, to);
@@ -602,6 +614,24 @@ static void apply_gates(struct kubelet_settings *s)
     print_warnings(&warnings);
 }
 
+static int apply_memory_qos(struct kubelet_settings *s, struct buf *why)
+{
+    bool is_on = kube_gates_is_on(&s->gates, KUBE_GATE_MemoryQoS);
+
+    s->protects_memory = strcmp(s->memory_reservation, "TieredReservation") == 0;
+    if (!is_on && s->protects_memory) {
+        buf_append_str(why, "memoryReservationPolicy TieredReservation needs the gate MemoryQoS");
+        return KVS_E_INVALID;
+    }
+    if (!is_on && s->memory_throttling > 0) {
+        s->memory_throttling = 0;
+        warnx("warning: memoryThrottlingFactor has no effect: MemoryQoS is off");
+    } else if (is_on && s->memory_throttling <= 0 && kube_gates_minor(&s->gates) < 37) {
+        s->memory_throttling = 0.9;
+    }
+    return 0;
+}
+
 /* Sets the cpu of a reservation; 0 removes it. */
 static void reserve_cpus(struct kubelet_settings *s, const char **list, unsigned count)
 {
@@ -677,6 +707,7 @@ int settings_check(struct kubelet_settings *s, struct kvs_error *error)
     apply_gates(s);
     err = apply_reserved_cpus(s, &why);
     err = err != 0 ? err : placement_read(s, &why);
+    err = err != 0 ? err : apply_memory_qos(s, &why);
     if (err == 0 && s->cgroup_driver[0] != '\0' && strcmp(s->cgroup_driver, "cgroupfs") != 0 &&
         strcmp(s->cgroup_driver, "systemd") != 0) {
         buf_printf(&why, "cgroupDriver: \"%.80s\" is neither cgroupfs nor systemd",
@@ -704,6 +735,13 @@ static void write_text(struct kube_edit *e, yyjson_mut_val *to, const char *name
 {
     if (text != NULL && text[0] != '\0') {
         edit_text(e, to, name, view_str(text));
+    }
+}
+
+static void write_fraction(struct kube_edit *e, yyjson_mut_val *to, const char *name, double value)
+{
+    if (value > 0) {
+        edit_put(e, to, name, yyjson_mut_real(e->doc, value));
     }
 }
 
@@ -797,6 +835,9 @@ write_field(struct kube_edit *e, yyjson_mut_val *config, const struct field *f, 
     case FORM_PORT:
     case FORM_PERCENT:
         edit_int(e, to, name, *(const unsigned *)from);
+        break;
+    case FORM_FRACTION:
+        write_fraction(e, to, name, *(const double *)from);
         break;
     case FORM_DURATION:
         write_duration(e, to, name, *(const uint32_t *)from);

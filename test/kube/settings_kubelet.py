@@ -271,10 +271,10 @@ def case_feature_gates(b):
         start(b, **how)
         node_of(b)
         assert not requests()
-    start(b, {"serverTLSBootstrap": True, "featureGates": {"RotateKubeletServerCertificate": False, "MemoryQoS": True}},
+    start(b, {"serverTLSBootstrap": True, "featureGates": {"RotateKubeletServerCertificate": False, "QOSReserved": True}},
           ["--feature-gates=RotateKubeletServerCertificate=true,SidecarContainers=true"])
     b.until(lambda: [r["spec"]["signerName"] for r in requests()] == ["kubernetes.io/kubelet-serving"], "the request")
-    assert 'feature gate "MemoryQoS" is accepted, but has no effect' in b.logs() and "SidecarContainers" not in b.logs()
+    assert 'feature gate "QOSReserved" is accepted, but has no effect' in b.logs() and "SidecarContainers" not in b.logs()
     b.stop_all()
     b.server.call("DELETE", "/apis/certificates.k8s.io/v1/certificatesigningrequests")
     start(b, flags=["--rotate-server-certificates"])

@@ -161,7 +161,8 @@ static void read_settings(const char *json, struct kubelet_settings *s)
     "'runtimeRequestTimeout':'16s','cpuManagerPolicyOptions':{'full-pcpus-only':'true'},"          \
     "'topologyManagerPolicy':'restricted',"                                                        \
     "'topologyManagerPolicyOptions':{'max-allowable-numa-nodes':'9'},'topologyManagerScope':'pod'" \
-    ",'memoryManagerPolicy':'Static','reservedMemory':[{'numaNode':1,'limits':{'memory':'17'}}]"
+    ",'memoryManagerPolicy':'Static','reservedMemory':[{'numaNode':1,'limits':{'memory':'17'}}]"   \
+    ",'memoryReservationPolicy':'TieredReservation','memoryThrottlingFactor':0.5"
 
 TEST(configz_shows_the_file)
 {

@@ -16,7 +16,6 @@ static const struct {
     {"GracefulNodeShutdownBasedOnPodPriority", false},
     {"KubeletInUserNamespace", true},
     {"KubeletTracing", false},
-    {"MemoryQoS", false},
     {"PodLifecycleSleepAction", true},
     {"QOSReserved", false},
     {"ReloadKubeletClientCAFile", true},

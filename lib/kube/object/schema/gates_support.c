@@ -54,7 +54,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     MISSING(ManifestBasedAdmissionControlConfig),
     SWITCHABLE(MatchLabelKeysInPodTopologySpreadSelectorMerge),
     SWITCHABLE(MaxUnavailableStatefulSet),
-    MISSING(MemoryQoS),
+    SWITCHABLE(MemoryQoS),
     SWITCHABLE(MultiCIDRServiceAllocator),
     SWITCHABLE(MutableCSINodeAllocatableCount),
     SWITCHABLE(MutablePodResourcesForSuspendedJobs),

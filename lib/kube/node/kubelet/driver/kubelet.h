@@ -586,6 +586,7 @@ struct cgroups_state {
     struct kubelet_resources all; /* the limits of all pods together; capacity.c */
     bool limits_pages;            /* the machine has huge pages, and their controller */
     int64_t burstable_shares;     /* the last queued value */
+    struct kubelet_memory_policy memory_policy;
     struct list changes;          /* the first is running */
     struct loop_timer timer;
 };

@@ -92,6 +92,9 @@ struct kubelet_settings {
     bool seccomp_default;                 /* RuntimeDefault if a pod sets no profile */
     const char *swap_behavior;            /* "", NoSwap or LimitedSwap */
     bool limited_swap;                    /* settings_check */
+    const char *memory_reservation;       /* None or TieredReservation */
+    bool protects_memory;                 /* settings_check */
+    double memory_throttling;             /* 0: none */
     const char *cpu_policy;               /* none or static */
     const char *reserved_cpus;            /* "0,2-3"; they replace the cpu of both reservations */
     const char *cpu_options;              /* "a=true,b=false" */

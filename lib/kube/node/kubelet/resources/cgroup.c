@@ -171,6 +171,17 @@ static void add_cpu_2(struct files *f, const struct kubelet_resources *r)
     }
 }
 
+static void add_memory_qos(struct files *f, const struct kubelet_memory_qos *qos)
+{
+    add(f, "memory", "memory.min", "%" PRId64, qos->min_bytes);
+    add(f, "memory", "memory.low", "%" PRId64, qos->low_bytes);
+    if (qos->high_bytes > 0) {
+        add(f, "memory", "memory.high", "%" PRId64, qos->high_bytes);
+    } else if (qos->high_bytes == 0) {
+        add(f, "memory", "memory.high", "max");
+    }
+}
+
 size_t kubelet_cgroup_files(const struct kubelet_machine *machine,
                             const struct kubelet_resources *r,
                             int version,
@@ -182,6 +193,9 @@ size_t kubelet_cgroup_files(const struct kubelet_machine *machine,
     if (r->memory_bytes > 0) {
         add(&f, "memory", version == 1 ? "memory.limit_in_bytes" : "memory.max", "%" PRId64,
             r->memory_bytes);
+    }
+    if (version == 2 && r->memory_qos.is_set) {
+        add_memory_qos(&f, &r->memory_qos);
     }
     if (r->pids_max > 0) {
         add(&f, "pids", "pids.max", "%" PRId64, r->pids_max);

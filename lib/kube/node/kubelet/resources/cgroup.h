@@ -27,7 +27,7 @@ struct kubelet_cgroup_file {
     char value[48];
 };
 
-enum { KUBELET_CGROUP_FILES_MAX = 5 + KUBELET_PAGE_SIZES_MAX };
+enum { KUBELET_CGROUP_FILES_MAX = 7 + KUBELET_PAGE_SIZES_MAX };
 
 /* Lists the files that enforce `r`, in the order in which to write them. `version` is 1 or 2.
  * Returns their number. */

@@ -130,6 +130,26 @@ static void add_all_pages(const struct kubelet_machine *machine,
     }
 }
 
+/* Throttling begins between `request` and `ceiling`, and nowhere if that is 0. */
+static struct kubelet_memory_qos memory_qos_of(const struct kubelet_memory_policy *policy,
+                                               yyjson_mut_val *pod,
+                                               int64_t request,
+                                               int64_t ceiling)
+{
+    struct kubelet_memory_qos qos = {.is_set = policy->is_applied};
+    double high = (double)request + ((double)ceiling - (double)request) * policy->throttling;
+
+    if (policy->protects) {
+        *(kubelet_qos(pod) == KUBELET_GUARANTEED ? &qos.min_bytes : &qos.low_bytes) = request;
+    }
+    if (policy->throttling > 0 && high < (double)INT64_MAX) {
+        int64_t rounded = (int64_t)high / policy->page_bytes * policy->page_bytes;
+
+        qos.high_bytes = rounded > request ? rounded : 0;
+    }
+    return qos;
+}
+
 /* --- containers ------------------------------------------------------------------------------- */
 
 static yyjson_mut_val *pod_level(yyjson_mut_val *pod, const char *which)
@@ -211,6 +231,18 @@ oom_score_adj(const struct kubelet_machine *machine, yyjson_mut_val *pod, yyjson
     return score >= OOM_BEST_EFFORT ? OOM_BEST_EFFORT - 1 : (int)score;
 }
 
+static struct kubelet_memory_qos container_memory_qos(const struct kubelet_memory_policy *policy,
+                                                      yyjson_mut_val *pod,
+                                                      int64_t request,
+                                                      int64_t limit)
+{
+    bool is_bound_by_node =
+        policy->throttles_all ? value_in(pod_level(pod, "limits"), "memory") == 0 : request > 0;
+
+    return memory_qos_of(policy, pod, request,
+                         limit == 0 && is_bound_by_node ? policy->all_bytes : limit);
+}
+
 struct kubelet_resources kubelet_container_resources(const struct kubelet_machine *machine,
                                                      yyjson_mut_val *pod,
                                                      yyjson_mut_val *container)
@@ -223,6 +255,8 @@ struct kubelet_resources kubelet_container_resources(const struct kubelet_machin
         .cpu_shares = shares_of(request == 0 ? limit : request),
         .memory_bytes = value_in(limits_for(pod, limits, "memory"), "memory"),
         .oom_score_adj = oom_score_adj(machine, pod, container),
+        .memory_qos = container_memory_qos(
+            &machine->memory_policy, pod, value_in(requests, "memory"), value_in(limits, "memory")),
     };
     struct kubelet_resources of_pod = {0};
 
@@ -288,6 +322,8 @@ struct kubelet_resources kubelet_pod_resources(const struct kubelet_machine *mac
     struct kube_quantity cpu_limit = total_of(&limits, "cpu");
     struct kube_quantity memory_limit = total_of(&limits, "memory");
     struct kubelet_resources r = {.pids_max = machine->pids_max, .cpu_shares = SHARES_MIN};
+    bool is_throttled = machine->memory_policy.throttles_all &&
+                        kube_pod_has_own_amounts(kube_json_get(pod, "spec"));
 
     for (size_t i = 0; i < requests.n; i++) {
         add_pages(machine, requests.items[i].name, &requests.items[i].value, &r);
@@ -302,10 +338,35 @@ struct kubelet_resources kubelet_pod_resources(const struct kubelet_machine *mac
             r.memory_bytes = kube_quantity_value(&memory_limit);
         }
     }
+    r.memory_qos = memory_qos_of(&machine->memory_policy, pod,
+                                 kubelet_request_of(&requests, view_str("memory")),
+                                 is_throttled ? r.memory_bytes : 0);
     return r;
 }
 
 /* --- classes and the node --------------------------------------------------------------------- */
+
+/* A cgroup is protected only as far as its parents are. */
+static struct kubelet_memory_qos class_memory_qos(const struct kubelet_machine *machine,
+                                                  enum kubelet_qos class,
+                                                  yyjson_mut_val *const *pods,
+                                                  size_t n,
+                                                  struct arena *arena)
+{
+    struct kubelet_memory_qos sum = {.is_set = machine->memory_policy.is_applied &&
+                                               class != KUBELET_BEST_EFFORT,
+                                     .high_bytes = -1};
+
+    for (size_t i = 0; sum.is_set && machine->memory_policy.protects && i < n; i++) {
+        struct kubelet_memory_qos one = kubelet_pod_resources(machine, pods[i], arena).memory_qos;
+
+        if (one.min_bytes + one.low_bytes <= machine->memory_bytes) { /* else it is rejected */
+            sum.min_bytes += class == KUBELET_GUARANTEED ? one.min_bytes + one.low_bytes : 0;
+            sum.low_bytes += one.low_bytes;
+        }
+    }
+    return sum;
+}
 
 struct kubelet_resources kubelet_class_resources(const struct kubelet_machine *machine,
                                                  enum kubelet_qos class,
@@ -313,7 +374,7 @@ struct kubelet_resources kubelet_class_resources(const struct kubelet_machine *m
                                                  size_t n,
                                                  struct arena *arena)
 {
-    struct kubelet_resources r = {0};
+    struct kubelet_resources r = {.memory_qos = class_memory_qos(machine, class, pods, n, arena)};
     struct kube_quantity cpu = kube_quantity_make(0, 0, KUBE_QUANTITY_DECIMAL_SI);
 
     for (size_t i = 0; class == KUBELET_BURSTABLE && i < n; i++) {

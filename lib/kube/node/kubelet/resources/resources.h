@@ -27,6 +27,24 @@ enum kubelet_qos kubelet_qos(yyjson_mut_val *pod);
 
 enum { KUBELET_PAGE_SIZES_MAX = 8 };
 
+/* All zero: the files of struct kubelet_memory_qos are left alone. */
+struct kubelet_memory_policy {
+    bool is_applied;
+    bool protects;
+    bool throttles_all; /* also pods, and containers with neither request nor limit */
+    double throttling;  /* 0: none */
+    int64_t all_bytes;  /* the limit of all pods together */
+    int64_t page_bytes;
+};
+
+/* memory.min, memory.low and memory.high of cgroup v2; 0: none. */
+struct kubelet_memory_qos {
+    bool is_set;
+    int64_t min_bytes;
+    int64_t low_bytes;
+    int64_t high_bytes; /* -1: left alone */
+};
+
 /* The machine and how the kubelet is set up. */
 struct kubelet_machine {
     int64_t memory_bytes;
@@ -36,6 +54,7 @@ struct kubelet_machine {
     int64_t pids_max;                           /* of a pod; 0: no limit */
     int64_t page_sizes[KUBELET_PAGE_SIZES_MAX]; /* the supported huge page sizes, in bytes */
     size_t n_page_sizes;
+    struct kubelet_memory_policy memory_policy;
 };
 
 /* 0 means not set. */
@@ -47,6 +66,7 @@ struct kubelet_resources {
     int64_t pids_max;
     int64_t page_bytes[KUBELET_PAGE_SIZES_MAX]; /* per machine page size; 0 is a limit */
     int oom_score_adj;                          /* of containers */
+    struct kubelet_memory_qos memory_qos;
 };
 
 /* A container's resources, as sent to the runtime. */
@@ -68,7 +88,8 @@ struct kubelet_resources kubelet_pod_resources(const struct kubelet_machine *mac
                                                yyjson_mut_val *pod,
                                                struct arena *arena);
 
-/* The limits of the Burstable or BestEffort class; `pods` are all running pods. */
+/* The limits of the Burstable or BestEffort class; `pods` are all running pods. For
+ * KUBELET_GUARANTEED, `memory_qos` is that of all pods together. */
 struct kubelet_resources kubelet_class_resources(const struct kubelet_machine *machine,
                                                  enum kubelet_qos class,
                                                  yyjson_mut_val *const *pods,

@@ -60,6 +60,11 @@ bool cgroup_tree_has_controller(const char *name)
            memmem(names.data, names.len, name, strlen(name)) != NULL;
 }
 
+bool cgroup_tree_has_memory_qos(void)
+{
+    return version() == 2 && cgroup_tree_has_controller("memory") && cgroup_tree_is_writable();
+}
+
 int cgroup_tree_swap_version(const char *path)
 {
     char file[FILE_PATH_BYTES];
@@ -227,6 +232,11 @@ read_number(const char *controller, const char *path, const char *name, const ch
     return at != NULL ? strtoull(at + strlen(key), NULL, 10) : 0;
 }
 
+bool cgroup_tree_is_protected(const char *path)
+{
+    return read_number("memory", path, "memory.min", "") > 0;
+}
+
 uint64_t cgroup_tree_processes(const char *path)
 {
     return read_number("pids", path, "pids.current", "");
@@ -276,6 +286,7 @@ void cgroup_tree_drop_lower(const char *path, struct kubelet_resources *limits)
     }
     if (memory == 0 || memory > (uint64_t)limits->memory_bytes) {
         limits->memory_bytes = 0;
+        limits->memory_qos.is_set = false;
     }
 }
 

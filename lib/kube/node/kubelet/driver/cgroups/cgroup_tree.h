@@ -12,6 +12,11 @@ bool cgroup_tree_exists(const char *path);
 
 bool cgroup_tree_has_controller(const char *name);
 
+/* True if struct kubelet_memory_qos can be applied. */
+bool cgroup_tree_has_memory_qos(void);
+/* True if the cgroup has a memory.min. */
+bool cgroup_tree_is_protected(const char *path);
+
 /* The cgroup version if swap can be limited in the existing cgroup `path`, else 0. */
 int cgroup_tree_swap_version(const char *path);
 

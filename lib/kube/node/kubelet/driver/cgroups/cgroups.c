@@ -4,6 +4,7 @@
  * name. */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
@@ -157,12 +158,32 @@ static void class_limits(struct kubelet *k, enum kubelet_qos class, struct kubel
                                    pods.len / sizeof(yyjson_mut_val *), &arena);
 }
 
+/* True if the memory that all pods have protected has changed. */
+static bool update_protection(struct kubelet *k)
+{
+    struct kubelet_memory_qos *last = &k->cgroups.all.memory_qos;
+    struct kubelet_resources now;
+
+    if (!k->cgroups.memory_policy.is_applied) {
+        return false;
+    }
+    class_limits(k, KUBELET_GUARANTEED, &now);
+    if (last->is_set && last->min_bytes == now.memory_qos.min_bytes &&
+        last->low_bytes == now.memory_qos.low_bytes) {
+        return false;
+    }
+    *last = now.memory_qos;
+    queue(k, KUBELET_GUARANTEED, "",
+          (struct change){.ended = shared_ended, .limits = k->cgroups.all});
+    return true;
+}
+
 static void update_burstable(struct kubelet *k)
 {
     struct change c = {.ended = shared_ended};
 
     class_limits(k, KUBELET_BURSTABLE, &c.limits);
-    if (c.limits.cpu_shares != k->cgroups.burstable_shares) {
+    if (update_protection(k) || c.limits.cpu_shares != k->cgroups.burstable_shares) {
         k->cgroups.burstable_shares = c.limits.cpu_shares;
         queue(k, KUBELET_BURSTABLE, "", c);
     }
@@ -184,10 +205,35 @@ static void update_all(struct loop_timer *t)
     loop_timer_start(t, AGAIN_MS);
 }
 
+/* Without the gate, the policy only clears what an earlier kubelet may have set. */
+static void choose_memory_policy(struct kubelet *k)
+{
+    const struct kubelet_settings *s = &k->settings;
+    bool is_beta = kube_gates_minor(&s->gates) >= 37;
+    char path[PATH_BYTES];
+
+    path_of(k, KUBELET_GUARANTEED, "", path);
+    if ((is_beta || kube_gates_is_on(&s->gates, KUBE_GATE_MemoryQoS) ||
+         (s->cgroups_per_qos && cgroup_tree_is_protected(path))) &&
+        cgroup_tree_has_memory_qos()) {
+        k->cgroups.memory_policy =
+            (struct kubelet_memory_policy){.is_applied = true,
+                                           .protects = s->protects_memory,
+                                           .throttles_all = is_beta,
+                                           .throttling = s->memory_throttling,
+                                           .all_bytes = k->cgroups.all.memory_bytes,
+                                           .page_bytes = sysconf(_SC_PAGESIZE)};
+    } else if (s->protects_memory || s->memory_throttling > 0) {
+        log_warn(k->log, "memoryReservationPolicy and memoryThrottlingFactor have no effect",
+                 LOG_STR("why", "they need the memory controller of cgroup v2"));
+    }
+}
+
 void cgroups_open(struct kubelet *k)
 {
     list_init(&k->cgroups.changes);
     loop_timer_init(k->loop, &k->cgroups.timer, update_all);
+    choose_memory_policy(k);
     if (k->settings.cgroups_per_qos) {
         update_all(&k->cgroups.timer);
     }
@@ -201,6 +247,7 @@ void cgroups_use_driver(struct kubelet *k, const char *driver)
     log_warn(k->log, "cgroupDriver has no effect: the container runtime uses another",
              LOG_STR("driver", driver));
     k->settings.cgroup_driver = driver;
+    choose_memory_policy(k);
     if (k->settings.cgroups_per_qos) {
         update_all(&k->cgroups.timer);
     }

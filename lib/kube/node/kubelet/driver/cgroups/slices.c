@@ -15,7 +15,7 @@
 #define SOCKET  "/run/systemd/private"
 #define SYSTEMD "org.freedesktop.systemd1"
 
-enum { PATIENCE_S = 30, PART_BYTES = 4096, PROPERTIES_MAX = 9, DEFAULT_PERIOD_US = 100000 };
+enum { PATIENCE_S = 30, PART_BYTES = 4096, PROPERTIES_MAX = 12, DEFAULT_PERIOD_US = 100000 };
 
 struct connection {
     int fd;
@@ -171,6 +171,15 @@ static size_t properties_of(const struct kubelet_resources *r, int version, stru
     if (r->memory_bytes > 0) {
         to[n++] =
             (struct bus_property){version == 1 ? "MemoryLimit" : "MemoryMax", 't', r->memory_bytes};
+    }
+    if (r->memory_qos.is_set) {
+        int64_t high = r->memory_qos.high_bytes;
+
+        to[n++] = (struct bus_property){"MemoryMin", 't', r->memory_qos.min_bytes};
+        to[n++] = (struct bus_property){"MemoryLow", 't', r->memory_qos.low_bytes};
+        if (high >= 0) {
+            to[n++] = (struct bus_property){"MemoryHigh", 't', high > 0 ? high : -1};
+        }
     }
     if (r->pids_max > 0) {
         to[n++] = (struct bus_property){"TasksMax", 't', r->pids_max};

@@ -301,7 +301,8 @@ struct kubelet_machine config_machine(const struct kubelet *k)
                                           s->limited_swap ? k->node.machine.swap_bytes : 0,
                                       .no_cpu_quota = !s->cpu_quota,
                                       .cpu_period_us = (int64_t)s->cpu_period_ms * 1000,
-                                      .pids_max = s->pids_max};
+                                      .pids_max = s->pids_max,
+                                      .memory_policy = k->cgroups.memory_policy};
 
     for (size_t i = 0; k->cgroups.limits_pages && i < k->node.machine.n_pools; i++) {
         machine.page_sizes[machine.n_page_sizes++] = k->node.machine.pools[i].page_bytes;
@@ -326,6 +327,22 @@ static void config_pages(const struct kubelet_machine *machine,
     }
 }
 
+/* Leaves room in `unified` for config_swap. */
+static void config_memory_qos(const struct kubelet_resources *r,
+                              struct arena *arena,
+                              Cri__LinuxContainerResources *to)
+{
+    const struct kubelet_resources only = {.memory_qos = r->memory_qos};
+    struct kubelet_cgroup_file files[KUBELET_CGROUP_FILES_MAX];
+
+    to->n_unified = kubelet_cgroup_files(&(struct kubelet_machine){0}, &only, 2, files);
+    to->unified = pbc_list(arena, to->n_unified + 1, sizeof **to->unified);
+    for (size_t i = 0; i < to->n_unified; i++) {
+        *to->unified[i] = (Cri__KeyValue){.key = copy(arena, view_str(files[i].name)),
+                                          .value = copy(arena, view_str(files[i].value))};
+    }
+}
+
 /* Cgroup v1 limits only the sum of memory and swap. */
 static void config_swap(const char *pod_cgroup,
                         int64_t bytes,
@@ -338,7 +355,6 @@ static void config_swap(const char *pod_cgroup,
         to->memory_swap_limit_in_bytes = version == 1 ? to->memory_limit_in_bytes : 0;
         return;
     }
-    to->unified = pbc_list(arena, 1, sizeof **to->unified);
     *to->unified[to->n_unified++] = (Cri__KeyValue){
         .key = "memory.swap.max", .value = arena_printf(arena, "%" PRId64, bytes).data};
 }
@@ -360,6 +376,7 @@ int config_resources(const struct pod *p,
                                          .memory_limit_in_bytes = r.memory_bytes,
                                          .oom_score_adj = r.oom_score_adj};
     config_pages(&machine, &r, arena, to);
+    config_memory_qos(&r, arena, to);
     err = config_cgroup_path(p, arena, &parent);
     if (err != 0) {
         return err;
