@@ -39,7 +39,6 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(HPAGeneration),
     SWITCHABLE(HPAScaleToZero),
     SWITCHABLE(HostnameOverride),
-    MISSING(HugepageAwareEviction),
     SWITCHABLE(ImageVolume),
     SWITCHABLE(InPlacePodLevelResourcesVerticalScaling),
     SWITCHABLE(InPlacePodVerticalScaling),
