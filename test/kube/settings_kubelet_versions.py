@@ -1,11 +1,14 @@
 """What the emulated version changes in the kubelet, on a simulated runtime."""
 import json
+import os
 
 from settings_kubelet import condition, seeing, start
 from settings_kubelet_logs import fetch
 from settings_kubelet_pods import PODS, Runtime, create_pod, node, restart, wait_running
 
 from harness.bench import Bench
+from harness.csi import Driver
+from harness.runner import Skip
 
 NEXT = "--emulated-version=1.37"
 
@@ -40,3 +43,59 @@ def case_huge_pages_are_not_available(b: Bench) -> None:
     with node(b, Runtime(), [NEXT], wrapper, evictionHard={"memory.available": "101Mi"}):
         assert json.loads(fetch(b, "/stats/summary")[2])["node"]["memory"]["availableBytes"] == 100 << 20
         b.until(lambda: condition(b, "MemoryPressure")["status"] == "True", "the pressure")
+
+
+def events(b: Bench, name: str) -> str:
+    return str([(e["reason"], e["message"]) for e in b.get("/api/v1/events")["items"] if e["involvedObject"]["name"] == name])
+
+
+def with_selinux(b: Bench) -> list[str]:
+    if not os.path.isdir("/etc/selinux") or not os.path.exists("/proc/self/attr/current"):
+        raise Skip("needs /etc/selinux, and a kernel with security modules")
+    for path, text in (("sys/fs/selinux/enforce", "1"), ("etc/selinux/config", "SELINUXTYPE=own\n"),
+                       ("etc/selinux/own/contexts/lxc_contexts", 'file = "u:r:t:s0"\n')):
+        b.write(f"seen/{path}", text)
+    return [*seeing(b, {"/sys/fs": None, "/etc/selinux": None}),
+            "sh", "-c", 'mount --bind "$0" /proc/$$/attr/current && exec "$@"', b.write("label", "u:r:t:s0")]
+
+
+def bind_claim(b: Bench, name: str) -> None:
+    spec, claims = {"accessModes": ["ReadWriteMany"]}, "/api/v1/namespaces/default/persistentvolumeclaims"
+    claim = b.server.create(claims, {"metadata": {"name": name}, "spec": {
+        **spec, "volumeName": name, "resources": {"requests": {"storage": "1"}}}})
+    b.server.create("/api/v1/persistentvolumes", {"metadata": {"name": name}, "spec": {
+        **spec, "capacity": {"storage": "1"}, "csi": {"driver": "own.test", "volumeHandle": name},
+        "claimRef": {key: claim["metadata"][key] for key in ("name", "namespace", "uid")}}})
+    b.server.call("PUT", f"{claims}/{name}/status", {**claim, "status": {"phase": "Bound"}})
+
+
+def case_selinux_mount(b: Bench) -> None:
+    """The node only seems to have SELinux, so this ends at what the driver is asked to do."""
+    def use(name: str, claim: str, level: str = "s1", **context: str) -> None:
+        create_pod(b, name, securityContext={"seLinuxOptions": {"level": level}, **context},
+                   containers=[{"name": "c", "image": "own.test/i", "volumeMounts": [{"name": "v", "mountPath": "/v"}]}],
+                   volumes=[{"name": "v", "persistentVolumeClaim": {"claimName": claim}}])
+
+    def options(name: str, **context: str) -> list[str]:
+        bind_claim(b, name)
+        use(name, name, **context)
+        return list(b.until(lambda: [request for method, request in driver.calls if request.volume_id == name and
+                                     method == "NodePublishVolume"], "the mount")[0].volume_capability.mount.mount_flags)
+
+    b.server.restart(NEXT)
+    b.server.create("/apis/storage.k8s.io/v1/csidrivers", {"metadata": {"name": "own.test"}, "spec": {
+        "attachRequired": False, "seLinuxMount": True}})
+    driver = Driver("own.test", f"{b.folder}/root", f"{b.folder}/data")
+    driver.capabilities, driver.mounts = (), False
+    driver.start()
+    try:
+        with node(b, Runtime(), [], with_selinux(b)):
+            assert options("old") == []
+            restart(b, NEXT)
+            assert options("new") == options("asked", seLinuxChangePolicy="MountOption") == ['context="u:r:t:s1"']
+            assert options("declined", seLinuxChangePolicy="Recursive") == []
+            use("rival", "new", "s2")
+            b.until(lambda: "conflicting SELinux labels" in events(b, "rival"), "the conflict")
+            assert b.get(f"{PODS}/rival")["status"]["phase"] == "Pending" and "conflicting" not in events(b, "old")
+    finally:
+        driver.stop()

@@ -41,8 +41,8 @@ TEST(labels)
         ARENA(arena);
         int err;
 
-        err = kubelet_selinux_label(spec->root, view_str("v"), volume->root, view_str("u:r:t:s0"),
-                                    &arena, &label, &error);
+        err = kubelet_selinux_label(NULL, spec->root, view_str("v"), volume->root,
+                                    view_str("u:r:t:s0"), &arena, &label, &error);
         assert_string_equal(err != 0 ? error.msg
                                      : arena_printf(&arena, "%.*s", PRINT_VIEW(label)).data,
                             cases[i].expected);

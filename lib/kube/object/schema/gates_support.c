@@ -85,7 +85,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(RestartAllContainersOnContainerExits),
     SWITCHABLE(RotateKubeletServerCertificate),
     SWITCHABLE(SELinuxChangePolicy),
-    MISSING(SELinuxMount),
+    SWITCHABLE(SELinuxMount),
     SWITCHABLE(ServiceAccountNodeAudienceRestriction),
     SWITCHABLE(StorageCapacityScoring),
     SWITCHABLE(StorageVersionMigrator),

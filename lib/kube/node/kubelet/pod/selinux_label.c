@@ -83,16 +83,17 @@ static int file_label(yyjson_mut_val *options,
     return 0;
 }
 
-/* Other access modes need the gate SELinuxMount, which is off in 1.36. */
-static bool is_eligible(yyjson_mut_val *volume_spec)
+static bool is_eligible(const struct kube_gates *gates, yyjson_mut_val *volume_spec)
 {
     yyjson_mut_val *modes = kube_json_get(volume_spec, "accessModes");
 
-    return yyjson_mut_arr_size(modes) == 1 &&
-           yyjson_mut_equals_str(yyjson_mut_arr_get_first(modes), "ReadWriteOncePod");
+    return kube_gates_is_on(gates, KUBE_GATE_SELinuxMount) ||
+           (yyjson_mut_arr_size(modes) == 1 &&
+            yyjson_mut_equals_str(yyjson_mut_arr_get_first(modes), "ReadWriteOncePod"));
 }
 
-int kubelet_selinux_label(yyjson_mut_val *spec,
+int kubelet_selinux_label(const struct kube_gates *gates,
+                          yyjson_mut_val *spec,
                           struct kvs_view volume,
                           yyjson_mut_val *volume_spec,
                           struct kvs_view base,
@@ -103,7 +104,7 @@ int kubelet_selinux_label(yyjson_mut_val *spec,
     static const char *const lists[] = {"initContainers", "containers"};
     struct kvs_view label = {0};
 
-    for (size_t i = 0; i < ARRAY_LEN(lists) && is_eligible(volume_spec); i++) {
+    for (size_t i = 0; i < ARRAY_LEN(lists) && is_eligible(gates, volume_spec); i++) {
         JSON_EACH(container, kube_json_get(spec, lists[i])) {
             yyjson_mut_val *options = options_for(spec, container, volume);
             struct kvs_view before = label;

@@ -4,6 +4,7 @@
 
 #include "base/arena.h"
 #include "kube/object/json/json.h"
+#include "kube/object/schema/gates.h"
 
 /* The value of `key` in a file of lines `key = "value"`; empty if it is missing. */
 struct kvs_view kubelet_selinux_setting(struct kvs_view text, const char *key);
@@ -12,7 +13,8 @@ struct kvs_view kubelet_selinux_setting(struct kvs_view text, const char *key);
  * PersistentVolume. `base` is the policy's label for the files of containers. The result is empty
  * if the volume is to be mounted without a label. KVS_E_INVALID if the containers' labels differ or
  * are malformed, with a message in `error`. */
-KVS_MUST_USE int kubelet_selinux_label(yyjson_mut_val *spec,
+KVS_MUST_USE int kubelet_selinux_label(const struct kube_gates *gates,
+                                       yyjson_mut_val *spec,
                                        struct kvs_view volume,
                                        yyjson_mut_val *volume_spec,
                                        struct kvs_view base,

@@ -170,7 +170,8 @@ void pod_check_security(const struct check *spec)
 {
     static const char *const changes[] = {"Always", "OnRootMismatch"};
     static const char *const groups[] = {"Merge", "Strict"};
-    static const char *const labels[] = {"Recursive"}; /* MountOption needs SELinuxMount */
+    static const char *const labels[] = {"MountOption", "Recursive"};
+    size_t n_gated = kube_gates_is_on(spec->change->gates, KUBE_GATE_SELinuxMount) ? 0 : 1;
     struct kube_path path;
     struct check context;
     struct check whole = *spec;
@@ -189,7 +190,7 @@ void pod_check_security(const struct check *spec)
     pod_check_windows_options(&context);
     check_app_armor(&context);
     pod_one_of(&context, "supplementalGroupsPolicy", groups, ARRAY_LEN(groups));
-    pod_one_of(&context, "seLinuxChangePolicy", labels, ARRAY_LEN(labels));
+    pod_one_of(&context, "seLinuxChangePolicy", labels + n_gated, ARRAY_LEN(labels) - n_gated);
 }
 
 /* --- containers ------------------------------------------------------------------------------- */

@@ -45,9 +45,10 @@ int selinux_mount_label(const struct pod *p,
         return 0;
     }
     read_contexts(&contexts);
-    return kubelet_selinux_label(
-        kube_json_get(pod_object(p), "spec"), kube_json_get_str(volume, "name"), volume_spec,
-        kubelet_selinux_setting(buf_view(&contexts), "file"), arena, ret_label, error);
+    return kubelet_selinux_label(&p->kubelet->settings.gates, kube_json_get(pod_object(p), "spec"),
+                                 kube_json_get_str(volume, "name"), volume_spec,
+                                 kubelet_selinux_setting(buf_view(&contexts), "file"), arena,
+                                 ret_label, error);
 }
 
 /* Also true if the claim cannot be resolved: relabelling the node's own files could break it. */
