@@ -73,7 +73,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(PodLifecycleSleepActionAllowZero),
     SWITCHABLE(PodObservedGenerationTracking),
     SWITCHABLE(PodTopologyLabelsAdmission),
-    MISSING(PodsAPI),
+    SWITCHABLE(PodsAPI),
     SWITCHABLE(PreferSameTrafficDistribution),
     SWITCHABLE(PreventStaticPodAPIReferences),
     SWITCHABLE(ProcMountType),

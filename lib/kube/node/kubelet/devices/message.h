@@ -1,10 +1,11 @@
-/* Messages of device plugins and of the pod resources API. kube/object/pbc/pbc.h says what may be
- * NULL. */
+/* Messages of device plugins, the pod resources API and the pods API. kube/object/pbc/pbc.h says
+ * what may be NULL. */
 #ifndef KUBE_DEVICES_MESSAGE_H
 #define KUBE_DEVICES_MESSAGE_H
 
 #include <deviceplugin.pb-c.h>
 #include <podresources.pb-c.h>
+#include <pods.pb-c.h>
 
 #include "kube/object/pbc/pbc.h"
 

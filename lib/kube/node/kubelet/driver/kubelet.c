@@ -308,6 +308,7 @@ int kubelet_init(struct kubelet *k,
     k->loop = loop;
     k->log = log;
     list_init(&k->pods);
+    list_init(&k->pod_watchers);
     list_init(&k->handlers);
     list_init(&k->children);
     list_init(&k->volume_tasks);

@@ -127,6 +127,8 @@ struct pod {
     bool checking_sandbox;
     bool doubts_sandbox; /* a failed call may have created one; the next poll tells */
     bool keeps_sandbox;  /* the sandbox runs, but the runtime cannot use it */
+    bool is_shown;       /* the watchers of pods_api.h have its latest object */
+    uint64_t shown_hash; /* of what they got last; 0: nothing */
 };
 
 /* Copies `key` and `json`. `file` as in struct pod. NULL if the pod is invalid. */
@@ -643,6 +645,7 @@ struct kubelet {
     struct kubelet_numa_machine numa; /* with a policy of the topology or memory manager */
     struct devices *devices;
     struct dra *dra;
+    struct list pod_watchers; /* pods_api.c */
     struct measures_state measures;
     struct retries logged_failures;
     struct kube_keymap by_key;

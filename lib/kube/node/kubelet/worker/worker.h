@@ -320,6 +320,13 @@ void kubelet_worker_see_sandbox(struct kubelet_worker *w,
 /* "Pending", ... */
 const char *kubelet_worker_phase(const struct kubelet_worker *w);
 
+/* As kubelet_worker_write_status, but changes nothing. */
+void kubelet_worker_print_status(const struct kubelet_worker *w,
+                                 const char *uid,
+                                 const char *runtime,
+                                 const char *host_ip,
+                                 struct buf *to);
+
 /* Appends the strategic merge patch of the status, for the object with this `uid`: a pod's own, or
  * its mirror's. Containers are "`runtime`://id". `host_ip` may be two addresses with a comma. */
 void kubelet_worker_write_status(struct kubelet_worker *w,

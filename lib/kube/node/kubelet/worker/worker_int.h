@@ -140,13 +140,6 @@ void worker_end_waiting(struct kubelet_worker *w, int64_t now_ms);
 
 /* --- worker_status.c -------------------------------------------------------------------------- */
 
-/* As kubelet_worker_write_status, but changes nothing. */
-void worker_write_status(const struct kubelet_worker *w,
-                         const char *uid,
-                         const char *runtime,
-                         const char *host_ip,
-                         struct buf *to);
-
 /* --- worker.c --------------------------------------------------------------------------------- */
 
 /* Updates the pod's conditions from its containers. */

@@ -86,7 +86,7 @@ void kubelet_worker_reconcile(struct kubelet_worker *w,
     if (w->changed) {
         return;
     }
-    worker_write_status(w, w->uid, runtime, host_ip, &patch);
+    kubelet_worker_print_status(w, w->uid, runtime, host_ip, &patch);
     if (kube_json_read(buf_view(&patch), &limits, kube_json_heap(), &doc, NULL) == 0 &&
         is_applied(kube_json_get(yyjson_mut_doc_get_root(doc), "status"), status)) {
         w->report_ms = KUBELET_NEVER;

@@ -473,11 +473,11 @@ static void write_addresses(const struct kubelet_worker *w, const char *host_ip,
     }
 }
 
-void worker_write_status(const struct kubelet_worker *w,
-                         const char *uid,
-                         const char *runtime,
-                         const char *host_ip,
-                         struct buf *to)
+void kubelet_worker_print_status(const struct kubelet_worker *w,
+                                 const char *uid,
+                                 const char *runtime,
+                                 const char *host_ip,
+                                 struct buf *to)
 {
     const char *phase = kubelet_worker_phase(w);
 
@@ -519,7 +519,7 @@ void kubelet_worker_write_status(struct kubelet_worker *w,
                                  const char *host_ip,
                                  struct buf *to)
 {
-    worker_write_status(w, uid, runtime, host_ip, to);
+    kubelet_worker_print_status(w, uid, runtime, host_ip, to);
     w->changed = false;
     w->report_ms = KUBELET_NEVER;
 }

@@ -11,6 +11,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/devices/checkpoint.h"
 #include "kube/node/kubelet/driver/devices/devices_int.h"
+#include "kube/node/kubelet/driver/devices/pods_api.h"
 #include "kube/node/kubelet/driver/listing.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/driver/volumes/selinux.h"
@@ -136,7 +137,8 @@ static void listen_in(struct kubelet *k, const char *name, enum devices_socket s
     uint16_t port;
 
     (void)snprintf(folder, sizeof folder, "%s/%s", k->options.root_dir, name);
-    (void)snprintf(path, sizeof path, "%s/kubelet.sock", folder);
+    (void)snprintf(path, sizeof path, "%s/%s.sock", folder,
+                   socket == DEVICES_PODS ? "pods-api" : "kubelet");
     if (socket == DEVICES_REGISTRATION) {
         remove_sockets(folder);
     }
@@ -167,6 +169,10 @@ int devices_listen(struct kubelet *k)
     if (err == 0) {
         listen_in(k, "device-plugins", DEVICES_REGISTRATION);
         listen_in(k, "pod-resources", DEVICES_POD_RESOURCES);
+    }
+    if (err == 0 && kube_gates_is_on(&k->settings.gates, KUBE_GATE_PodsAPI)) {
+        err = pods_api_serve(k);
+        listen_in(k, "pods-api", DEVICES_PODS);
     }
     return err;
 }

@@ -10,7 +10,7 @@
 enum { DEVICES_CALL_MS = 2 * 60 * 1000 };
 
 /* Each socket serves only its own methods: an agent that may read must not register a plugin. */
-enum devices_socket { DEVICES_REGISTRATION = 1, DEVICES_POD_RESOURCES };
+enum devices_socket { DEVICES_REGISTRATION = 1, DEVICES_POD_RESOURCES, DEVICES_PODS };
 
 struct devices {
     struct device_inventory inventory;

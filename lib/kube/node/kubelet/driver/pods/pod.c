@@ -22,6 +22,7 @@
 #include "kube/node/kubelet/driver/resize/resize.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
 #include "kube/node/kubelet/driver/devices/health.h"
+#include "kube/node/kubelet/driver/devices/pods_api.h"
 
 enum { ADOPT_MS = 1000 };
 
@@ -217,7 +218,10 @@ static void pod_conclude(struct pod *p)
         if (stopped && p->n_holds == 0) {
             pod_remove(p);
         }
-    } else if (w->changed && !p->reporting) {
+        return;
+    }
+    pods_api_follow(p);
+    if (w->changed && !p->reporting) {
         pod_report(p);
     } else if (stopped && kubelet_worker_is_reported(w) && !p->reporting &&
                p->stage == POD_RELEASED) {
@@ -435,6 +439,7 @@ pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct sta
     has_begun = kube_json_get(kube_json_get(pod_object(p), "status"), "startTime") != NULL;
     loop_timer_start(&p->refresh, has_begun ? ADOPT_MS : k->settings.sync_ms);
     list_push_back(&k->pods, &p->node);
+    pods_api_follow(p);
     return p;
 }
 
@@ -452,6 +457,8 @@ void pod_update(struct pod *p, struct kvs_view json)
         yyjson_mut_doc_free(old);
         kubelet_worker_update(p->worker, pod_object(p));
         pod_reconcile(p, pod_object(p));
+        p->is_shown = false;
+        pods_api_follow(p);
         csi_mount_resume(p->kubelet);
         pod_step(p);
     }
@@ -472,6 +479,8 @@ void pod_forget(struct pod *p)
 {
     kvs_assert(!p->gone);
     p->gone = true;
+    p->is_shown = false;
+    pods_api_follow(p);
     kubelet_worker_delete(p->worker, p->worker->grace_s);
     csi_mount_resume(p->kubelet);
     pod_step(p);
