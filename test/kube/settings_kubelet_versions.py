@@ -99,3 +99,15 @@ def case_selinux_mount(b: Bench) -> None:
             assert b.get(f"{PODS}/rival")["status"]["phase"] == "Pending" and "conflicting" not in events(b, "old")
     finally:
         driver.stop()
+
+
+def case_last_user_id_is_not_given(b: Bench) -> None:
+    if not os.path.exists("/etc/subuid") or not os.path.exists("/etc/subgid"):
+        raise Skip("needs /etc/subuid and /etc/subgid")
+    runtime = Runtime()
+    runtime.answers["Status"].handlers.add(name="", features={"user_namespaces": True})
+    with node(b, runtime, [], seeing(b, dict.fromkeys(("/etc/subuid", "/etc/subgid"), "kubelet:4294836224:131072\n"))):
+        uid = create_pod(b, "first", hostUsers=False)
+        b.until(lambda: os.path.exists(f"{b.folder}/root/pods/{uid}/userns"), "a range")
+        create_pod(b, "second", hostUsers=False)
+        b.until(lambda: "all ranges of IDs are in use" in events(b, "second"), "the refusal")

@@ -146,9 +146,11 @@ skip_taken(const char *pods, struct arena *arena, struct id_range *range, struct
     return err;
 }
 
+/* The kernel cannot map the ID UINT32_MAX. */
 static bool fits(struct id_range range, struct id_range pool)
 {
-    return range.first + range.count <= pool.first + pool.count;
+    return range.first + range.count <= pool.first + pool.count &&
+           range.first + range.count <= UINT32_MAX;
 }
 
 /* The search begins at `chance`, so that pods rarely get the IDs of an earlier pod or of one on
