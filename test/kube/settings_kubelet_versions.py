@@ -1,16 +1,20 @@
 """What the emulated version changes in the kubelet, on a simulated runtime."""
 import json
 import os
+from concurrent import futures
 
-from settings_kubelet import condition, seeing, start
+import grpc
+from settings_kubelet import condition, node_of, seeing, start
 from settings_kubelet_logs import fetch
-from settings_kubelet_pods import PODS, Runtime, create_pod, node, restart, wait_running
+from settings_kubelet_pods import PODS, M, Runtime, create_pod, node, restart, wait_running
 
 from harness.bench import Bench
 from harness.csi import Driver
+from harness.messages import build_messages
 from harness.runner import Skip
 
 NEXT = "--emulated-version=1.37"
+INFO = build_messages("drainfo", {"Info": "type 1 string; name 2 string; versions 4 string *"})["Info"]
 
 
 def case_kubelet_version_restarts_nothing(b: Bench) -> None:
@@ -111,3 +115,62 @@ def case_last_user_id_is_not_given(b: Bench) -> None:
         b.until(lambda: os.path.exists(f"{b.folder}/root/pods/{uid}/userns"), "a range")
         create_pod(b, "second", hostUsers=False)
         b.until(lambda: "all ranges of IDs are in use" in events(b, "second"), "the refusal")
+
+
+def case_changes_without_a_gate(b: Bench) -> None:
+    sysctls = [{"name": f"net.ipv4.tcp_{name}", "value": "1"} for name in ("notsent_lowat", "slow_start_after_idle")]
+    for is_next in False, True:
+        runtime, tuned, pulled, failed, waits = Runtime(), *(f"{name}{is_next:d}" for name in "abcd")
+        runtime.answers["PullImage"] = lambda request: None if b"own.test/absent" in request else M["Text"]()
+        with node(b, runtime, [NEXT] * is_next):
+            create_pod(b, tuned, securityContext={"sysctls": sysctls})
+            b.until(lambda: ("Started" if is_next else "SysctlForbidden") in events(b, tuned), "the verdict")
+            create_pod(b, pulled, imagePullSecrets=[{"name": "absent"}])
+            wait_running(b, pulled)
+            create_pod(b, failed, imagePullSecrets=[{"name": "absent"}], containers=[{"name": "c", "image": "own.test/absent"}])
+            b.until(lambda: "FailedToRetrieveImagePullSecret" in events(b, failed), "the warning")
+            assert ("FailedToRetrieveImagePullSecret" in events(b, pulled)) != is_next
+            runtime.answers["RunPodSandbox"] = None
+            create_pod(b, waits)
+            sandbox = b.until(lambda: b.get(f"{PODS}/{waits}")["status"].get("conditions"), "the status")[0]
+            assert sandbox.get("message") == ("no pod sandbox exists" if is_next else None), sandbox
+            assert fetch(b, "/pods", method="POST")[0] == (405 if is_next else 200) and fetch(b, "/pods")[0] == 200
+            assert node_of(b)["status"]["capacity"]["ephemeral-storage"].endswith("i") != is_next
+
+
+def case_node_events_have_its_uid(b: Bench) -> None:
+    runtime = Runtime()
+    with node(b, runtime, [NEXT], nodeStatusUpdateFrequency="100ms"):
+        b.until(lambda: b.get(f"/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/{b.node}"), "the lease")
+        b.until(lambda: condition(b, "Ready")["status"] == "True", "a ready node")
+        runtime.answers["Status"].status.conditions[1].status = False
+        b.until(lambda: b.get(f"/api/v1/events?fieldSelector=involvedObject.uid={node_of(b)['metadata']['uid']}")["items"], "one")
+
+
+def case_version_of_the_health_service(b: Bench) -> None:
+    """Each driver announces the versions in its name."""
+    class Plugin(grpc.GenericRpcHandler):
+        def __init__(self, name: str) -> None:
+            versions = ["v1.DRAPlugin", *(f"{version}.DRAResourceHealth" for version in name.split("."))]
+            self.info = INFO(type="DRAPlugin", name=name, versions=versions)
+
+        def service(self, handler_call_details: grpc.HandlerCallDetails) -> grpc.RpcMethodHandler:
+            if handler_call_details.method.endswith(".DRAResourceHealth/NodeWatchResources"):
+                watched[self.info.name] = handler_call_details.method.split(".")[0]
+                return None
+            return grpc.unary_unary_rpc_method_handler(lambda *_: self.info.SerializeToString())
+
+    watched: dict[str, str] = {}
+    names = "none", "v1alpha1", "v1alpha1.v1"
+    servers = [grpc.server(futures.ThreadPoolExecutor(1), handlers=[Plugin(name)]) for name in names]
+    os.makedirs(f"{b.folder}/root/plugins_registry")
+    for name, server in zip(names, servers):
+        server.add_insecure_port(f"unix://{b.folder}/root/plugins_registry/{name}")
+        server.start()
+    try:
+        with node(b, Runtime(), [NEXT]):
+            b.until(lambda: len(watched) >= 2, "the watches")
+    finally:
+        for server in servers:
+            server.stop(None).wait()
+    assert watched == {"v1alpha1": "/v1alpha1", "v1alpha1.v1": "/v1"}, watched

@@ -6,6 +6,8 @@
 #include "base/buf.h"
 #include "kube/object/json/json.h"
 
+#define KUBELET_SYSCTLS_SAFE_FROM_37 "net.ipv4.tcp_notsent_lowat,net.ipv4.tcp_slow_start_after_idle"
+
 /* Validates `unsafe`, the sysctls allowed besides the safe ones: "kernel.msg*,net.core.somaxconn".
  * KVS_E_INVALID: one is not namespaced; `why` has Kubernetes' message. */
 KVS_MUST_USE int kubelet_sysctls_check(const char *unsafe, struct buf *why);

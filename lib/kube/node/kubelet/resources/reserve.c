@@ -45,7 +45,8 @@ struct kube_amounts kubelet_capacity_amounts(const struct kubelet_capacity *capa
     struct kube_amounts a = kube_amounts_make(arena);
 
     kube_amounts_add(&a, VIEW_LITERAL("cpu"), count(capacity->cpus));
-    kube_amounts_add(&a, VIEW_LITERAL("ephemeral-storage"), bytes(capacity->disk_bytes));
+    kube_amounts_add(&a, VIEW_LITERAL("ephemeral-storage"),
+                     (capacity->is_disk_decimal ? count : bytes)(capacity->disk_bytes));
     add_pages(capacity, &a);
     kube_amounts_add(&a, VIEW_LITERAL("memory"), bytes(capacity->memory_bytes));
     kube_amounts_add(&a, VIEW_LITERAL("pods"), count(capacity->pods_max));

@@ -16,6 +16,7 @@ struct kubelet_capacity {
     unsigned cpus;
     int64_t memory_bytes;
     int64_t disk_bytes;
+    bool is_disk_decimal;
     unsigned pods_max;
     const struct kubelet_page_pool *pools;
     size_t n_pools;

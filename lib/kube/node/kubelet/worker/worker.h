@@ -166,6 +166,7 @@ struct kubelet_worker {
     uint8_t doing;                   /* for the whole pod; KUBELET_DO_COUNT: nothing */
     bool host_network;
     bool recursive_mounts; /* its runtime handler supports recursiveReadOnly; the caller sets it */
+    bool explains_sandbox; /* PodReadyToStartContainers has a reason; the caller sets it */
     bool scheduled_known;  /* the stored status has the condition PodScheduled */
     bool initialized;
     bool containers_ready;

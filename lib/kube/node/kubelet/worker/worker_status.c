@@ -349,6 +349,19 @@ static void write_readiness(const struct kubelet_worker *w, const char *over, st
     write_condition(w->generation, &containers, to);
 }
 
+static void write_sandbox(const struct kubelet_worker *w, const char *over, struct buf *to)
+{
+    struct condition c = {"PodReadyToStartContainers",
+                          w->sandbox == KUBELET_SANDBOX_READY && over == NULL, w->since.sandbox_ms,
+                          NULL, NULL};
+
+    if (!c.is && w->explains_sandbox) {
+        c.reason = "PodSandboxNotReady";
+        c.message = w->sandbox_id == NULL ? "no pod sandbox exists" : "pod sandbox is not ready";
+    }
+    write_condition(w->generation, &c, to);
+}
+
 static void write_initialized(const struct kubelet_worker *w, bool succeeded, struct buf *to)
 {
     struct condition c = {"Initialized", w->initialized, w->since.initialized_ms,
@@ -423,11 +436,7 @@ static void write_conditions(const struct kubelet_worker *w, const char *phase, 
     if (w->may_restart_all) {
         write_restarting(w, over, to);
     }
-    write_condition(w->generation,
-                    &(struct condition){"PodReadyToStartContainers",
-                                        w->sandbox == KUBELET_SANDBOX_READY && over == NULL,
-                                        w->since.sandbox_ms, NULL, NULL},
-                    to);
+    write_sandbox(w, over, to);
     write_initialized(w, succeeded, to);
     write_readiness(w, over, to);
     if (!w->scheduled_known) {

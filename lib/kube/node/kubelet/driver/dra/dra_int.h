@@ -3,6 +3,7 @@
 #define KUBELET_DRA_INT_H
 
 #include <dra.pb-c.h>
+#include <drahealth.pb-c.h>
 
 #include "kube/node/kubelet/csi/csi.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
@@ -23,6 +24,7 @@ struct dra_driver {
     struct kube_keymap health; /* by "pool/device"; health.c */
     bool is_watched;           /* or it has no health service */
     bool is_beta;
+    bool has_health_v1;
     bool is_wiping;
     bool is_wiped;
     uint64_t lost_ms; /* since when it cannot be reached; 0: it can */
@@ -56,6 +58,7 @@ struct dra {
     struct list uses;
     struct loop_timer timer; /* runs only while there are drivers or uses */
     ProtobufCServiceDescriptor beta;
+    ProtobufCServiceDescriptor health_v1;
 };
 
 /* --- state.c --- */

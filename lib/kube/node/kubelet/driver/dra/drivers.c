@@ -66,6 +66,11 @@ bool dra_register(struct kubelet *k, const char *socket, const Plugin__Info *inf
     }
     driver->client = client;
     driver->is_beta = !supports(info, "v1.DRAPlugin");
+    if (kube_gates_minor(&k->settings.gates) >= 37) {
+        driver->has_health_v1 = supports(info, k->dra->health_v1.name);
+        driver->is_watched =
+            !driver->has_health_v1 && !supports(info, dh__draresource_health__descriptor.name);
+    }
     endpoint += view_starts_with(view_str(endpoint), "unix://") ? strlen("unix://") : 0;
     (void)snprintf(driver->socket, sizeof driver->socket, "%s", socket);
     (void)snprintf(driver->endpoint, sizeof driver->endpoint, "%s", endpoint);

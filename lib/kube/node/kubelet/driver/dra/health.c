@@ -1,5 +1,4 @@
 /* The health that drivers report for their devices. */
-#include <drahealth.pb-c.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -90,12 +89,14 @@ static void ended(void *ctx, const struct csi_result *result)
 
 void dra_watch_health(struct dra_driver *driver)
 {
+    const ProtobufCServiceDescriptor *service =
+        driver->has_health_v1 ? &driver->dra->health_v1 : &dh__draresource_health__descriptor;
+
     if (!driver->is_watched &&
         kube_gates_is_on(&driver->dra->kubelet->settings.gates, KUBE_GATE_ResourceHealthStatus)) {
         driver->is_watched = true;
-        csi_watch(driver->client,
-                  (struct pbc_method){&dh__draresource_health__descriptor, "NodeWatchResources"},
-                  reported, ended, driver);
+        csi_watch(driver->client, (struct pbc_method){service, "NodeWatchResources"}, reported,
+                  ended, driver);
     }
 }
 

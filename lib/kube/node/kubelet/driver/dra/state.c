@@ -199,6 +199,8 @@ int dra_open(struct kubelet *k, struct kvs_error *error)
     d->kubelet = k;
     d->beta = dra__draplugin__descriptor;
     d->beta.name = "k8s.io.kubelet.pkg.apis.dra.v1beta1.DRAPlugin";
+    d->health_v1 = dh__draresource_health__descriptor;
+    d->health_v1.name = "v1.DRAResourceHealth";
     list_init(&d->drivers);
     list_init(&d->uses);
     loop_timer_init(k->loop, &d->timer, check);

@@ -55,6 +55,7 @@ int capacity_open(struct kubelet *k, struct kvs_error *error)
         .cpus = m->cpus,
         .memory_bytes = m->memory_bytes,
         .disk_bytes = m->disk_bytes,
+        .is_disk_decimal = kube_gates_minor(&s->gates) >= 37,
         .pools = m->pools,
         .n_pools = m->n_pools,
         .pods_max = by_core > 0 && by_core < s->max_pods ? by_core : s->max_pods};

@@ -31,8 +31,10 @@ enum { PATIENCE_MS = 1000, RUNTIME_DOWN_MS = 30 * 1000 };
 
 void node_event(struct kubelet *k, bool warning, const char *reason, const char *message)
 {
-    /* In events, a node's uid is its name: kubectl searches for that. */
+    /* In events, a node's name can stand for its uid: kubectl searches for that too. */
     struct kvs_view name = view_str(k->options.hostname);
+    bool has_uid = k->node.uid[0] != '\0' && kube_gates_minor(&k->settings.gates) >= 37;
+    struct kvs_view uid = has_uid ? view_str(k->node.uid) : name;
     char text[512];
 
     if (message == NULL) {
@@ -43,7 +45,7 @@ void node_event(struct kubelet *k, bool warning, const char *reason, const char 
         measures_failed(k, reason);
     }
     kubelet_post_event(
-        k, &(struct control_event){.about = {.kind = view_str("Node"), .name = name, .uid = name},
+        k, &(struct control_event){.about = {.kind = view_str("Node"), .name = name, .uid = uid},
                                    .type = view_str(warning ? "Warning" : "Normal"),
                                    .reason = view_str(reason),
                                    .message = view_str(message)});

@@ -9,6 +9,7 @@
 #include "kube/node/kubelet/driver/cpus/numa.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/admission/pod_features.h"
+#include "kube/node/kubelet/admission/sysctl.h"
 
 enum { ROOM_MS = 100 }; /* interval of checks while other pods stop */
 
@@ -197,6 +198,10 @@ static void check_pod(struct pod *p)
 
     pods = admitted_pods(p, &arena, &objects, &place.n_pods);
     place.pods = objects;
+    if (kube_gates_minor(&k->settings.gates) >= 37) {
+        place.sysctls =
+            arena_printf(&arena, KUBELET_SYSCTLS_SAFE_FROM_37 ",%s", place.sysctls).data;
+    }
     if (k->shutdown.now.stage != KUBELET_UP) {
         verdict = (struct kubelet_verdict){
             .reason = "NodeShutdown", .message = "Pod was rejected as the node is shutting down."};

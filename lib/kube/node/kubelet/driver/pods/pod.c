@@ -430,6 +430,7 @@ pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct sta
         pod_free(p);
         return NULL;
     }
+    p->worker->explains_sandbox = kube_gates_minor(&k->settings.gates) >= 37;
     resize_see(p, NULL);
     pod_reconcile(p, pod_object(p));
     p->worker->restart_max_ms = k->settings.restart_max_ms;

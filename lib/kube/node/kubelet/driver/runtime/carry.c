@@ -259,11 +259,14 @@ static void find_credentials(struct work *w,
                              struct kubelet_credentials *ret)
 {
     const struct kubelet_lookup objects = references_lookup(w->pod);
+    bool warns_after_failure = kube_gates_minor(&kubelet_of(w)->settings.gates) >= 37;
     BUF(missing);
 
     kubelet_credentials(pod_object(w->pod), &objects, registries_read(kubelet_of(w), arena), image,
                         arena, ret, &missing);
-    if (missing.len > 0 && w->tried == 0) {
+    providers_append(&w->providers, arena, ret);
+    if (missing.len > 0 &&
+        (warns_after_failure ? w->tried > 0 && w->tried >= ret->n : w->tried == 0)) {
         char text[512];
 
         (void)snprintf(text, sizeof text,
@@ -272,7 +275,6 @@ static void find_credentials(struct work *w,
                        (int)(missing.len < 400 ? missing.len : 400), (const char *)missing.data);
         pod_event(w->pod, KUBELET_WHOLE_POD, true, "FailedToRetrieveImagePullSecret", text);
     }
-    providers_append(&w->providers, arena, ret);
 }
 
 /* False if all credentials have been tried. */

@@ -161,18 +161,19 @@ static const struct {
     size_t n_least;
     size_t n_most;
     void (*serve)(const struct serve_request *r);
+    bool needs_get; /* from 1.37 */
 } places[] = {
-    {"configz", 1, 1, serve_configz},
-    {"healthz", 1, 1, serve_healthz},
-    {"pods", 1, 1, serve_pods},
-    {"runningpods", 1, 2, serve_running},
-    {"stats", 2, 2, serve_stats},
-    {"metrics", 1, 2, serve_metrics},
-    {"containerLogs", 4, 4, serve_logs},
-    {"exec", 4, 5, serve_exec},
-    {"volumes", 2, 2, serve_volumes},
-    {"attach", 4, 5, serve_attach},
-    {"portForward", 3, 4, serve_port_forward},
+    {"configz", 1, 1, serve_configz, false},
+    {"healthz", 1, 1, serve_healthz, false},
+    {"pods", 1, 1, serve_pods, true},
+    {"runningpods", 1, 2, serve_running, true},
+    {"stats", 2, 2, serve_stats, true},
+    {"metrics", 1, 2, serve_metrics, false},
+    {"containerLogs", 4, 4, serve_logs, true},
+    {"exec", 4, 5, serve_exec, false},
+    {"volumes", 2, 2, serve_volumes, false},
+    {"attach", 4, 5, serve_attach, false},
+    {"portForward", 3, 4, serve_port_forward, false},
 };
 
 static bool serve_zpage(const struct kubelet *k, struct rpc_call *call)
@@ -187,6 +188,8 @@ static void serve_allowed(struct kubelet *k, struct rpc_call *call)
 {
     struct serve_request r = {.kubelet = k, .call = call, .query = rpc_http_query(call)};
     bool is_split = request_split(&r, rpc_call_path(call));
+    bool may_read =
+        view_equal_str(rpc_http_method(call), "GET") || kube_gates_minor(&k->settings.gates) < 37;
 
     if (r.n_parts > 0 && strcmp(r.parts[0], "logs") == 0) {
         serve_node_logs(&r);
@@ -198,7 +201,11 @@ static void serve_allowed(struct kubelet *k, struct rpc_call *call)
     for (size_t i = 0; i < ARRAY_LEN(places) && is_split; i++) {
         if (r.n_parts >= places[i].n_least && r.n_parts <= places[i].n_most &&
             strcmp(r.parts[0], places[i].name) == 0) {
-            places[i].serve(&r);
+            if (places[i].needs_get && !may_read) {
+                serve_text(call, 405, "405: Method Not Allowed");
+            } else {
+                places[i].serve(&r);
+            }
             return;
         }
     }
