@@ -224,7 +224,8 @@ static int settle_serving(struct arguments *a, struct kvs_error *error)
     }
     hidden = arena_calloc(&a->arena, kube_resource_count(), sizeof *hidden);
     o->not_served = hidden;
-    return hidden == NULL ? KVS_E_NOMEM : runtime_config_read(a->runtime_config, hidden, error);
+    return hidden == NULL ? KVS_E_NOMEM
+                          : runtime_config_read(a->runtime_config, &o->gates, hidden, error);
 }
 
 static bool is_wildcard(const char *address)

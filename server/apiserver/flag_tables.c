@@ -223,7 +223,7 @@ static void add_cluster(struct flag_table *table, struct arguments *a)
         {NULL, "create-manifests", FLAG_STRING, &o->manifests, "",
          "directory of manifests; objects that do not exist yet are created at startup"},
         {NULL, "emulated-version", FLAG_STRING, &a->emulated_version, "1.36",
-         "behave as this version of Kubernetes, 1.32 to 1.36"},
+         "behave as this version of Kubernetes, 1.32 to 1.37"},
         {NULL, "feature-gates", FLAG_CSV, &a->gates, "", "feature gates: Name=true,Other=false"},
         {NULL, "event-ttl", FLAG_DURATION_MS, &a->event_ttl_ms, "1h", "how long to keep events"},
         {NULL, "endpoint-reconciler-type", FLAG_STRING, &a->reconciler, "lease",

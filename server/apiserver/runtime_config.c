@@ -68,14 +68,19 @@ static bool setting_covers(const struct setting *s, const struct kube_resource *
     return is(s, key);
 }
 
-static int setting_apply(const struct setting *s, bool *hidden, struct kvs_error *error)
+static int setting_apply(const struct setting *s,
+                         const struct kube_gates *gates,
+                         bool *hidden,
+                         struct kvs_error *error)
 {
     bool found = false;
 
     for (size_t i = 0; i < kube_resource_count(); i++) {
-        if (setting_covers(s, kube_resource_at(i))) {
+        const struct kube_resource *r = kube_resource_at(i);
+
+        if (setting_covers(s, r)) {
             hidden[i] = !s->on;
-            found = true;
+            found |= kube_resource_is_enabled(r, gates) || kube_resource_is_enabled(r, NULL);
         }
     }
     if (s->on && s->rank < RANK_VERSION && !is(s, "api/ga")) {
@@ -87,7 +92,10 @@ static int setting_apply(const struct setting *s, bool *hidden, struct kvs_error
     return 0;
 }
 
-int runtime_config_read(const char *text, bool *hidden, struct kvs_error *error)
+int runtime_config_read(const char *text,
+                        const struct kube_gates *gates,
+                        bool *hidden,
+                        struct kvs_error *error)
 {
     const struct kube_resource *namespaces =
         kube_resource_find(view_str(""), view_str("v1"), view_str("namespaces"));
@@ -99,8 +107,9 @@ int runtime_config_read(const char *text, bool *hidden, struct kvs_error *error)
         while (view_next_item(&list, &item)) {
             struct setting s = {.rank = RANK_COUNT};
 
-            if (item.len > 0 && (setting_read(item, &s, error) != 0 ||
-                                 (s.rank == rank && setting_apply(&s, hidden, error) != 0))) {
+            if (item.len > 0 &&
+                (setting_read(item, &s, error) != 0 ||
+                 (s.rank == rank && setting_apply(&s, gates, hidden, error) != 0))) {
                 return KVS_E_INVALID;
             }
         }

@@ -50,7 +50,7 @@ static void add_cluster(struct component_flags *c)
         {NULL, "etcd-prefix", FLAG_STRING, &c->prefix, "/registry",
          "with --store, the API server's --etcd-prefix"},
         {NULL, "emulated-version", FLAG_STRING, &c->emulated_version, "1.36",
-         "behave as this version of Kubernetes, 1.32 to 1.36"},
+         "behave as this version of Kubernetes, 1.32 to 1.37"},
         {NULL, "feature-gates", FLAG_CSV, &c->gates, "", "feature gates: Name=true,Other=false"},
         {NULL, "min-compatibility-version", FLAG_NO_EFFECT, NULL, "",
          "no effect: only --emulated-version selects features"},

@@ -48,7 +48,7 @@ static void check_usage(const struct usage_page *page, bool is_pod)
     BUF(text);
 
     kvs_assert(kube_item_new(r, view_str(is_pod ? "n/p" : "n"), view_str(json), 1, &item) == 0);
-    if ((is_pod ? usage_write_pod : usage_write_node)(page, item, NOW_S, &text)) {
+    if ((is_pod ? usage_write_pod : usage_write_node)(page, item, "v1beta1", NOW_S, &text)) {
         yyjson_doc *doc = yyjson_read((const char *)text.data, text.len, 0);
 
         kvs_assert(doc != NULL);

@@ -212,13 +212,13 @@ def case_versions_decide_what_is_served(server):
     since = {"/apis/networking.k8s.io/v1/servicecidrs": 33, "/apis/resource.k8s.io/v1/deviceclasses": 34,
              "/apis/storage.k8s.io/v1/volumeattributesclasses": 34, "/openapi/v3/apis/resource.k8s.io/v1": 34,
              "/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicies": 36}
-    for minor in range(32, 37):
+    for minor in range(32, 38):
         version = restart(server, None, f"--emulated-version=kube=1.{minor}").must("GET", "/version")
         assert (version["minor"], version["emulationMinor"]) == ("36", str(minor)), version
         expect_none([(minor, path) for path in since if server.call("GET", path)[0] != (200 if minor >= since[path] else 404)])
         enabled = re.findall(r'kubernetes_feature_enabled\{name="(\w+)".* 1\n', server.call("GET", "/metrics")[1])
         assert ("ImageVolume" in enabled) == (minor >= 35), (minor, enabled)
-    for flags, why in ((["--emulated-version=1.31"], "use 1.32 to 1.36"), (["--emulated-version=1.37"], "use 1.32 to 1.36"),
+    for flags, why in ((["--emulated-version=1.31"], "use 1.32 to 1.37"), (["--emulated-version=1.38"], "use 1.32 to 1.37"),
                        (["--feature-gates=ImageVolume=false"], "locked to true"),
                        (["--emulated-version=1.34", "--feature-gates=MutatingAdmissionPolicy=true"], "needs a later"),
                        (["--emulated-version=1.33", "--feature-gates=EnvFiles=true"], "does not exist")):

@@ -351,8 +351,9 @@ static void test_ids(void **state)
         assert_int_not_equal(r->id, KUBE_RES_OTHER);
         for (size_t k = 0; k < kube_resource_count(); k++) {
             const struct kube_resource *other = kube_resource_at(k);
-            bool is_same = other == r || (r->storage != NULL && other->storage != NULL &&
-                                          strcmp(r->storage, other->storage) == 0);
+            bool is_same = r->storage != NULL && other->storage != NULL
+                               ? strcmp(r->storage, other->storage) == 0
+                               : strcmp(r->kind, other->kind) == 0;
 
             assert_int_equal(other->id == r->id, is_same);
             if (is_same) {
@@ -360,7 +361,7 @@ static void test_ids(void **state)
                 versions++;
             }
         }
-        assert_int_equal(kube_resource_has_versions(r), versions > 1);
+        assert_int_equal(kube_resource_has_versions(r), versions > 1 && r->storage != NULL);
     }
 }
 

@@ -130,8 +130,10 @@ TEST(figures)
         BUF(of_node);
 
         usage_page_free(before);
-        assert_int_equal(usage_write_pod(now, pod, NOW_S, &of_pod), cases[i].pod != NULL);
-        assert_int_equal(usage_write_node(now, node, NOW_S, &of_node), cases[i].node != NULL);
+        assert_int_equal(usage_write_pod(now, pod, "v1beta1", NOW_S, &of_pod),
+                         cases[i].pod != NULL);
+        assert_int_equal(usage_write_node(now, node, "v1beta1", NOW_S, &of_node),
+                         cases[i].node != NULL);
         assert_int_equal(usage_page_is_complete(now), cases[i].node != NULL);
         check_member(cases[i].what, &of_pod, "containers", cases[i].pod);
         check_member(cases[i].what, &of_node, "usage", cases[i].node);
@@ -154,7 +156,7 @@ TEST(objects)
         "'usage':{'cpu':'65573770n','memory':'1'}}]}");
     BUF(got);
 
-    assert_true(usage_write_pod(now, pod, NOW_S, &got));
+    assert_true(usage_write_pod(now, pod, "v1beta1", NOW_S, &got));
     assert_text(&got, (const char *)want.data);
     buf_fini(&want);
     usage_page_free(before);

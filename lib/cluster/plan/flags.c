@@ -384,7 +384,8 @@ yyjson_mut_val *plan_args(const struct plan_settings *s, enum component_id id, u
     turn_off_addons(&line);
     user_flags_push(args, "--", line.flags);
     if (id == COMPONENT_APISERVER && !plan_has_addon(s->installed.addons, "metrics")) {
-        json_push(args, "--runtime-config=metrics.k8s.io/v1beta1=false"); /* adds to the user's */
+        /* This adds to the user's setting. */
+        json_push(args, "--runtime-config=metrics.k8s.io/v1beta1=false,metrics.k8s.io/v1=false");
     }
     return args;
 }

@@ -175,6 +175,7 @@ int api_extensions_tell(struct api_extensions *x, struct buf *json)
                 .group_priority = kube_json_get_int(spec, "groupPriorityMinimum", 0),
                 .version_priority = kube_json_get_int(spec, "versionPriority", 0),
                 .resources = buf_view(&e->resources),
+                .hides_our_group = extension_hides_our_metrics(e),
                 .is_current = e->is_available && e->resources.len > 0};
         }
     }

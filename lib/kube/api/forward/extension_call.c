@@ -266,11 +266,32 @@ bool extension_replaces_ours(const struct api_extension *e)
     for (size_t i = 0; i < kube_catalog_count(catalog); i++) {
         const struct kube_resource *r = kube_catalog_at(catalog, i);
 
-        if (view_equal_str(e->group, r->group) && view_equal_str(e->version, r->version)) {
+        if (view_equal_str(e->group, r->group) && view_equal_str(e->version, r->version) &&
+            kube_catalog_serves(catalog, r)) {
             return true;
         }
     }
     return false;
+}
+
+bool extension_hides_our_metrics(const struct api_extension *e)
+{
+    return e != NULL && e->is_available && view_equal_str(e->name, "v1beta1.metrics.k8s.io");
+}
+
+static bool call_refuse_hidden(struct api_extensions *x, struct api_call *c)
+{
+    struct kube_status status;
+
+    if (!view_starts_with(rpc_call_path(c->call), "/apis/metrics.k8s.io/v1") ||
+        !extension_hides_our_metrics(extensions_of(x, view_str("/apis/metrics.k8s.io/v1beta1")))) {
+        return false;
+    }
+    kube_status_init(&status);
+    kube_status_no_path(&status);
+    api_reply_status(c, &status);
+    kube_status_fini(&status);
+    return true;
 }
 
 bool api_extension(struct api_call *c)
@@ -287,7 +308,7 @@ bool api_extension(struct api_call *c)
         if (e != NULL) {
             call_tell_group(e, c);
         }
-        return e != NULL;
+        return e != NULL || call_refuse_hidden(x, c);
     }
     api_routed(c);
     c->timing.is_aggregated = true;

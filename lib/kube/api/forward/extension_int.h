@@ -71,6 +71,8 @@ void extension_free_if_gone(struct api_extension *e);
 
 /* True if this server serves the same group version. */
 bool extension_replaces_ours(const struct api_extension *e);
+/* True for a working metrics-server of v1beta1. Clients would prefer our v1 to it. */
+bool extension_hides_our_metrics(const struct api_extension *e);
 
 /* Fetches its OpenAPI document, if that is due. */
 void extension_ask_document(struct api_extension *e);

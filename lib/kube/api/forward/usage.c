@@ -1,4 +1,4 @@
-/* Serves metrics.k8s.io/v1beta1 for `kubectl top` and autoscalers, as metrics-server does. Only
+/* Serves metrics.k8s.io for `kubectl top` and autoscalers, as metrics-server does. Only
  * api_dispatch calls this file, so an extension server for the group can replace it there.
  *
  *   select nodes or pods -> query their kubelets (forward/usage_ask.h) -> objects with metrics
@@ -78,13 +78,14 @@ static bool usage_write(const struct usage_call *u, const struct kube_item *item
 {
     const struct clock *clock = loop_clock(u->call->api->loop);
     int64_t now_s = (int64_t)(clock->wall_ns(clock->ctx) / 1000000000);
+    const char *version = u->call->route.resource->version;
     const struct usage_page *page = api_usage_page(u->call->api->usage, usage_node_of(u, item));
 
     if (page == NULL) {
         return false;
     }
-    return u->is_node ? usage_write_node(page, item, now_s, to)
-                      : usage_write_pod(page, item, now_s, to);
+    return u->is_node ? usage_write_node(page, item, version, now_s, to)
+                      : usage_write_pod(page, item, version, now_s, to);
 }
 
 static void usage_reply(struct usage_call *u, size_t n, struct buf *body)

@@ -83,13 +83,14 @@ static void write_window(const struct usage_container *c, struct buf *to)
 
 bool usage_write_node(const struct usage_page *p,
                       const struct kube_item *item,
+                      const char *version,
                       int64_t now_s,
                       struct buf *to)
 {
     if (!has_rate(&p->node)) {
         return false;
     }
-    buf_append_str(to, "{\"kind\":\"NodeMetrics\",\"apiVersion\":\"metrics.k8s.io/v1beta1\",");
+    buf_printf(to, "{\"kind\":\"NodeMetrics\",\"apiVersion\":\"metrics.k8s.io/%s\",", version);
     write_metadata(item, now_s, to);
     write_window(&p->node, to);
     write_usage(&p->node, to);
@@ -117,6 +118,7 @@ static size_t find_pod(const struct usage_page *p, const struct usage_container 
 
 bool usage_write_pod(const struct usage_page *p,
                      const struct kube_item *item,
+                     const char *version,
                      int64_t now_s,
                      struct buf *to)
 {
@@ -138,7 +140,7 @@ bool usage_write_pod(const struct usage_page *p,
     if (earliest == NULL) {
         return false;
     }
-    buf_append_str(to, "{\"kind\":\"PodMetrics\",\"apiVersion\":\"metrics.k8s.io/v1beta1\",");
+    buf_printf(to, "{\"kind\":\"PodMetrics\",\"apiVersion\":\"metrics.k8s.io/%s\",", version);
     write_metadata(item, now_s, to);
     write_window(earliest, to);
     buf_append_str(to, "\"containers\":[");

@@ -1,5 +1,5 @@
 /* Resource usage of nodes and pods: converts kubelets' /metrics/resource pages into objects of
- * metrics.k8s.io/v1beta1. CPU use is the difference between two pages, so each page keeps what it
+ * metrics.k8s.io. CPU use is the difference between two pages, so each page keeps what it
  * needs of the previous one. Pure; any thread. */
 #ifndef KUBE_USAGE_USAGE_H
 #define KUBE_USAGE_USAGE_H
@@ -32,6 +32,7 @@ size_t usage_page_bytes(const struct usage_page *p);
  * which takes two pages with different sample times. `now_s` since 1970. */
 bool usage_write_node(const struct usage_page *p,
                       const struct kube_item *item,
+                      const char *version,
                       int64_t now_s,
                       struct buf *to);
 
@@ -39,6 +40,7 @@ bool usage_write_node(const struct usage_page *p,
  * its containers. */
 bool usage_write_pod(const struct usage_page *p,
                      const struct kube_item *item,
+                     const char *version,
                      int64_t now_s,
                      struct buf *to);
 

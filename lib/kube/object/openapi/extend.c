@@ -189,6 +189,21 @@ extend_aggregated(struct kube_edit *e, yyjson_mut_val *root, const struct kube_e
 
 /* --- both ------------------------------------------------------------------------------------- */
 
+static void group_remove(yyjson_mut_val *root, struct kvs_view name)
+{
+    bool is_plain = kube_json_is(root, "kind", "APIGroupList");
+    yyjson_mut_val *groups = kube_json_get(root, is_plain ? "groups" : "items");
+
+    JSON_EACH(group, groups) {
+        yyjson_mut_val *named = is_plain ? group : kube_json_get(group, "metadata");
+
+        if (view_equal(kube_json_get_str(named, "name"), name)) {
+            (void)yyjson_mut_arr_remove(groups, JSON_INDEX(group));
+            return;
+        }
+    }
+}
+
 int kube_extend_discovery(struct buf *json, struct kube_extension *list, size_t n)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -203,6 +218,11 @@ int kube_extend_discovery(struct buf *json, struct kube_extension *list, size_t 
     qsort(list, n, sizeof *list, compare_extensions);
     root = yyjson_mut_doc_get_root(doc);
     e = (struct kube_edit){.doc = doc};
+    for (size_t i = 0; i < n; i++) {
+        if (list[i].hides_our_group) {
+            group_remove(root, list[i].group);
+        }
+    }
     for (size_t i = 0; i < n; i++) {
         if (kube_json_is(root, "kind", "APIGroupList")) {
             extend_groups(&e, root, &list[i]);

@@ -12,6 +12,7 @@ struct kube_extension {
     int64_t group_priority;    /* greater ones first */
     int64_t version_priority;  /* likewise, in the group */
     struct kvs_view resources; /* its APIResourceList; empty: it has not answered yet */
+    bool hides_our_group;      /* our own versions of the group are left out */
     bool is_current;           /* the server responds */
 };
 

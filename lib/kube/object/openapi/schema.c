@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/object/openapi/openapi_int.h"
+#include "kube/object/schema/catalog_gates.h"
 
 const char *openapi_definition_name(unsigned definition)
 {
@@ -282,6 +283,29 @@ yyjson_mut_val *openapi_field_named(struct openapi *o, const char *message, cons
 
 /* --- a message -------------------------------------------------------------------------------- */
 
+/* The types of the default release are described whatever the gates say, as in Kubernetes. What the
+ * next release adds to them is described only while that one is emulated. */
+static bool openapi_has_next_release(const struct openapi *o)
+{
+    return kube_catalog_minor(o->catalog) > KUBE_MINOR_DEFAULT;
+}
+
+static bool openapi_has_version(const struct openapi *o, const struct kube_group_version *gv)
+{
+    const struct kube_kind *k;
+    bool is_next = false;
+
+    for (size_t i = 0; (k = kube_kind_at(i)) != NULL; i++) {
+        if (k->group == gv->group && k->version == gv->version) {
+            if (k->introduced <= KUBE_MINOR_DEFAULT) {
+                return true;
+            }
+            is_next = true;
+        }
+    }
+    return !is_next || openapi_has_next_release(o);
+}
+
 /* The kinds that have this message as their type: mostly one, or none. */
 static void
 openapi_put_kinds(struct openapi *o, yyjson_mut_val *schema, const struct kube_message *m)
@@ -301,6 +325,9 @@ openapi_put_kinds(struct openapi *o, yyjson_mut_val *schema, const struct kube_m
             continue;
         }
         for (size_t j = 0; (gv = kube_group_version_at(j)) != NULL; j++) {
+            if (!openapi_has_version(o, gv)) {
+                continue;
+            }
             openapi_add(o, kinds,
                         openapi_gvk(o, kube_string(gv->group), kube_string(gv->version),
                                     kube_string(k->kind)));
@@ -324,6 +351,9 @@ static yyjson_mut_val *openapi_message_schema(struct openapi *o, const struct ku
     for (size_t i = 0; i < m->n_flat; i++) {
         const struct kube_field *f = kube_field_flat(m, i);
 
+        if (f->gate == KUBE_GATE_HPAGeneration && !openapi_has_next_release(o)) {
+            continue;
+        }
         openapi_put(o, properties, kube_field_name(f), openapi_field(o, f));
         if (kube_field_is_required(f)) {
             openapi_add(o, required, openapi_text(o, kube_field_name(f)));

@@ -259,6 +259,11 @@ void kube_catalog_set_gates(struct kube_catalog *c, const struct kube_gates *gat
     c->gates = gates;
 }
 
+unsigned kube_catalog_minor(const struct kube_catalog *c)
+{
+    return kube_gates_minor(c == NULL ? NULL : c->gates);
+}
+
 unsigned kube_catalog_subresources(const struct kube_catalog *c, const struct kube_resource *r)
 {
     bool resizes = c == NULL || kube_gates_is_on(c->gates, KUBE_GATE_InPlacePodVerticalScaling);

@@ -22,7 +22,8 @@
 #define EVENTS         "events.k8s.io", "v1"
 #define EXTENSIONS     "apiextensions.k8s.io", "v1"
 #define FLOWCONTROL    "flowcontrol.apiserver.k8s.io", "v1"
-#define METRICS        "metrics.k8s.io", "v1beta1"
+#define METRICS        "metrics.k8s.io", "v1"
+#define METRICS_BETA   "metrics.k8s.io", "v1beta1"
 #define MIGRATION      "storagemigration.k8s.io", "v1"
 #define NETWORKING     "networking.k8s.io", "v1"
 #define NODE           "node.k8s.io", "v1"
@@ -198,6 +199,10 @@ static const struct kube_resource resources[] = {
      "prioritylevelconfigurations", "prioritylevelconfiguration", "", "",
      "prioritylevelconfigurations", .verbs = ALL, .subresources = KUBE_SUB_STATUS,
      .traits = GENERATIONS | KUBE_TRAIT_STATUS_KEEPS_METADATA},
+    {KUBE_RES_NODE_METRICS, METRICS_BETA, "NodeMetrics", "nodes", "", "", "", NULL,
+     .verbs = READ_ONLY},
+    {KUBE_RES_POD_METRICS, METRICS_BETA, "PodMetrics", "pods", "", "", "", NULL, .verbs = READ_ONLY,
+     .namespaced = true},
     {KUBE_RES_NODE_METRICS, METRICS, "NodeMetrics", "nodes", "", "", "", NULL, .verbs = READ_ONLY},
     {KUBE_RES_POD_METRICS, METRICS, "PodMetrics", "pods", "", "", "", NULL, .verbs = READ_ONLY,
      .namespaced = true},
@@ -281,7 +286,7 @@ static const struct kube_resource resources[] = {
 enum { N_RESOURCES = sizeof resources / sizeof resources[0] };
 
 static const char *const only_v1[] = {"v1", NULL};
-static const char *const only_v1beta1[] = {"v1beta1", NULL};
+static const char *const v1_v1beta1[] = {"v1", "v1beta1", NULL};
 static const char *const v2_v1[] = {"v2", "v1", NULL};
 
 /* In the order of kube-apiserver's priorities. */
@@ -307,7 +312,7 @@ static const struct kube_group groups[] = {
     {"resource.k8s.io", only_v1},
     {"flowcontrol.apiserver.k8s.io", only_v1},
     {"storagemigration.k8s.io", only_v1},
-    {"metrics.k8s.io", only_v1beta1},
+    {"metrics.k8s.io", v1_v1beta1},
 };
 
 static const char *const subresource_names[KUBE_SUB_COUNT] = {

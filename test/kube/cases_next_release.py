@@ -1,0 +1,75 @@
+"""What the API server does at --emulated-version=1.37, and not by default. The expectations come from Kubernetes' sources."""
+import json
+
+from cases_extension import SERVICES, address, available
+from cases_top import page
+from cases_way import node
+from harness.checks import equal, expect
+from harness.extension import extension
+from harness.runner import Skip
+
+NEXT = "--emulated-version=1.37"
+METRICS = "/apis/metrics.k8s.io"
+AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
+
+
+def discovered(server, accept=AGGREGATED):
+    """{group: {version: resources}}"""
+    return {group["metadata"]["name"]: {v["version"]: [r["resource"] for r in v["resources"]] for v in group["versions"]}
+            for group in server.call("GET", "/apis", headers={"Accept": accept})[1]["items"]}
+
+
+def own_address():
+    if address() is None:
+        raise Skip("this machine has only loopback addresses")
+    return address()
+
+
+def make_service(server, name, *ports):
+    server.create("/api/v1/namespaces/default/services", {"metadata": {"name": name}, "spec": {"ports": [{"port": 443}]}})
+    server.create("/api/v1/namespaces/default/endpoints", {"metadata": {"name": name}, "subsets": [
+        {"addresses": [{"ip": own_address()}], "ports": [{"port": port}]} for port in ports]})
+    return {"namespace": "default", "name": name}
+
+
+def case_next_release_is_hidden_by_default(server):
+    def shown():
+        pages = [server.must("GET", path) for path in ("/openapi/v2", "/openapi/v3", "/", "/apis", SERVICES)]
+        text = json.dumps([pages, discovered(server)])
+        condition = pages[0]["definitions"]["io.k8s.api.autoscaling.v2.HorizontalPodAutoscalerCondition"]["properties"]
+        return {word for word in (*ungated, *gated) if word in text} | {"observedGeneration"} & set(condition)
+
+    ungated = {'metrics.k8s.io/v1"', "metrics.v1.NodeMetrics", '"metrics.k8s.io", "version": "v1",'}
+    gated = {"/storagemigration", "v1.storagemigration", '"storagemigration.k8s.io", "version": "v1",', "clustertrustbundles",
+             "podcertificaterequests", "devicetaintrules"}
+    equal(shown(), set())
+    equal([server.call("GET", path)[0] for path in (f"{METRICS}/v1", f"{METRICS}/v1/nodes", f"/openapi/v3{METRICS}/v1")], [404] * 3)
+    server.restart(NEXT)
+    equal(shown() - gated, {*ungated, "observedGeneration"})
+
+
+def case_next_metrics(server):
+    def versions():
+        listed = [v["version"] for v in server.must("GET", METRICS)["versions"]]
+        equal(list(discovered(server)["metrics.k8s.io"]), listed)
+        return listed
+
+    server.restart(NEXT)
+    equal(versions(), ["v1", "v1beta1"])
+    with node(server, ("main", "side")) as kubelet:
+        kubelet.pages["/metrics/resource"] = page
+        for version in versions():
+            answers = [server.must("GET", f"{METRICS}/{version}/{path}") for path in ("nodes", "namespaces/default/pods/p")]
+            equal({answer["apiVersion"] for answer in answers}, {f"metrics.k8s.io/{version}"})
+            equal([(item.get("apiVersion"), item["usage"]["memory"]) for item in answers[0]["items"]], [(None, "900Mi")])
+    with extension(server.folder, own_address(), f"{server.pki}/front-proxy-ca.crt") as other:
+        other.pages = {f"{METRICS}/v1beta1": {"resources": []}, f"{METRICS}/v1beta1/nodes": {"from": "metrics-server"}}
+        name = "v1beta1.metrics.k8s.io"
+        server.create(SERVICES, {"metadata": {"name": name}, "spec": {
+            "group": "metrics.k8s.io", "version": "v1beta1", "groupPriorityMinimum": 100, "versionPriority": 100,
+            "insecureSkipTLSVerify": True, "service": make_service(server, "metrics", other.port)}})
+        server.until(lambda: "Passed" in (available(server, name) or ()), "the metrics-server")
+        equal(server.must("GET", f"{METRICS}/v1beta1/nodes"), {"from": "metrics-server"})
+        expect(versions() == ["v1beta1"] and server.call("GET", f"{METRICS}/v1/nodes")[0] == 404, "nothing competes with it")
+        server.must("DELETE", f"{SERVICES}/{name}")
+        server.until(lambda: server.call("GET", f"{METRICS}/v1")[0] == 200, "the built-in version")
