@@ -7,6 +7,13 @@ from entry import WARNING, Entry, read
 WARNINGS = "lib/kube/object/kinds/unsupported.c"
 
 
+def next_release_fields(root):
+    """(type, field) for each field whose gate only the next release turns on."""
+    gates = re.findall(r'KUBE_GATE\((\w+), ".*- .\+"\)', read(root, "proto/kube/gate_list.inc"))
+    for name, rows in re.findall(r"^    /\* (io\.\S+) \*/\n((?:    \{.*\n)+)", read(root, "proto/kube/schema_table.c"), re.M):
+        yield from ((name, field) for gate, field in re.findall(r"KUBE_GATE_(\w+)\}, /\* (\w+)", rows) if gate in gates)
+
+
 class Api:
     """Types go by their short names, or as "autoscaling.v1.Name" where that is ambiguous."""
 

@@ -4,6 +4,7 @@ import os
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 WARNING, REFUSED, DROPPED = UNSUPPORTED = "warning", "refused", "dropped"
+NEXT_RELEASE = "1.37"
 STORED, TESTED = "stored", "tested"
 
 

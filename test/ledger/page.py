@@ -1,7 +1,7 @@
 """docs/cluster/unsupported.md, and the pages of flags beside it."""
 import itertools
 
-from entry import STORED, UNSUPPORTED, WARNING
+from entry import DROPPED, NEXT_RELEASE, STORED, UNSUPPORTED, WARNING
 
 PATH = "docs/cluster/unsupported{}.md"
 # The end of a page's name, and its subject. One page would be longer than the manual allows.
@@ -74,14 +74,15 @@ def part_text(part, settings):
     return text
 
 
-def texts(entries, api_types):
-    """{path: text}"""
+def texts(entries, api_types, later):
+    """{path: text}. `later`: the fields that only the next release keeps."""
     unsupported = [entry for entry in entries if entry.group in UNSUPPORTED]
     settings = [entry for entry in unsupported if entry.owner not in api_types]
     main = "".join((
         HEAD, API,
-        table(("type", "what happens", "fields"), [entry for entry in unsupported if entry.owner in api_types],
-              lambda entry: f"warning: {entry.note}" if entry.group == WARNING else entry.group),
+        table(("type", "what happens", "fields"), [entry for entry in unsupported if entry.owner in api_types] + later,
+              lambda entry: f"{DROPPED} without `--emulated-version={NEXT_RELEASE}`" if entry in later
+              else f"warning: {entry.note}" if entry.group == WARNING else entry.group),
         SETTINGS,
         *(f"- [Settings of {subject}](unsupported{part}.md)\n" for part, subject in PARTS.items()),
         STORED_HEAD,
