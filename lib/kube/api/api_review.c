@@ -6,6 +6,7 @@
 #include "base/view.h"
 #include "kube/api/api_audit.h"
 #include "kube/api/api_auth.h"
+#include "kube/api/hooks/hook.h"
 #include "kube/api/users/decide.h"
 #include "kube/object/kinds/policy/review.h"
 #include "kube/object/meta/object_meta.h"
@@ -361,56 +362,101 @@ static int review_place(struct review *r)
     return kube_meta_set_text(q->doc, q->object, "namespace", namespace);
 }
 
-static int review_run(struct review *r, int (*fill)(struct review *r))
+static void review_end(struct review *r, int err)
 {
-    struct kube_request *q = &r->request;
-    int err = kube_request_read(q);
-
-    if (err != 0) {
-        return err;
+    if (err == KVS_E_NOMEM) {
+        kube_status_internal(&r->request.status, "out of memory");
     }
-    api_audit_heard(r->call, q->object);
-    r->doc = q->doc;
-    r->spec = kube_json_get(q->object, "spec");
-    r->status = yyjson_mut_obj(q->doc);
-    err = review_place(r);
-    if (err == 0) {
-        err = kube_request_manage(r->call->api->registry, q);
-    }
-    if (err == 0) {
-        err = fill(r);
-    }
-    if (err == 0 && !yyjson_mut_obj_put(q->object, yyjson_mut_str(q->doc, "status"), r->status)) {
-        err = KVS_E_NOMEM;
-    }
-    q->code = 201;
-    return err == 0 ? kube_json_write(&q->json, q->object) : err;
+    api_reply_request(r->call, &r->request);
+    kube_request_fini(&r->request);
+    kvs_free(r);
 }
 
 /* Again after each wait for somebody's word: nothing has been changed meanwhile. */
 static void review_answer(struct api_call *c)
 {
-    struct review r = {.call = c};
+    struct review *r = c->go_on_ctx;
+    struct kube_request *q = &r->request;
     int err;
 
-    api_request_init(c, &r.request);
+    r->doc = q->doc;
+    r->spec = kube_json_get(q->object, "spec");
+    r->status = yyjson_mut_obj(q->doc);
     c->go_on = review_answer;
-    err = review_run(&r, reviews[c->route.resource->id]);
-    if (err == KVS_E_NOMEM) {
-        kube_status_internal(&r.request.status, "out of memory");
+    err = q->status.code != 0 ? KVS_E_INVALID : reviews[c->route.resource->id](r);
+    if (err == API_WAITS) {
+        return;
     }
-    if (err != API_WAITS) {
-        c->go_on = NULL;
-        api_reply_request(c, &r.request);
+    c->go_on = NULL;
+    if (err == 0 && !yyjson_mut_obj_put(q->object, yyjson_mut_str(q->doc, "status"), r->status)) {
+        err = KVS_E_NOMEM;
     }
-    kube_request_fini(&r.request);
+    q->code = 201;
+    review_end(r, err == 0 ? kube_json_write(&q->json, q->object) : err);
+}
+
+static void review_judged(struct kube_request *q)
+{
+    struct review *r = container_of(q, struct review, request);
+
+    r->call->go_on_ctx = r;
+    review_answer(r->call);
+}
+
+static void review_mutated(struct kube_request *q)
+{
+    struct review *r = container_of(q, struct review, request);
+
+    if (q->status.code != 0) {
+        review_end(r, KVS_E_INVALID);
+        return;
+    }
+    q->cb = review_judged;
+    kube_registry_ask(r->call->api->registry, q, KUBE_HOOK_VALIDATE);
+}
+
+static void review_start(struct review *r)
+{
+    struct kube_registry *registry = r->call->api->registry;
+    struct kube_request *q = &r->request;
+    int err;
+
+    api_request_init(r->call, q);
+    if (!kube_gates_is_on(kube_registry_gates(registry),
+                          KUBE_GATE_ExcludeAdmissionWebhookVirtualResources)) {
+        api_hooks_ask(r->call, q);
+    }
+    err = kube_request_read(q);
+    if (err == 0) {
+        api_audit_heard(r->call, q->object);
+        err = review_place(r);
+    }
+    if (err == 0 && q->hook == NULL) { /* with hooks, their first stage does it */
+        err = kube_request_manage(registry, q);
+    }
+    if (err != 0) {
+        review_end(r, err);
+    } else if (q->hook == NULL) {
+        review_judged(q);
+    } else {
+        q->cb = review_mutated;
+        kube_registry_ask(registry, q, KUBE_HOOK_MUTATE);
+    }
 }
 
 bool api_review(struct api_call *c)
 {
+    struct review *r;
+
     if (reviews[c->route.resource->id] == NULL) {
         return false;
     }
-    review_answer(c);
+    r = kvs_calloc(1, sizeof *r);
+    if (r == NULL) {
+        api_fail(c);
+    } else {
+        r->call = c;
+        review_start(r);
+    }
     return true;
 }

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
+#include "kube/object/kinds/policy/admission_scope.h"
 #include "kube/object/meta/object_meta.h"
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -217,6 +218,9 @@ yyjson_mut_val *policy_param_kind(const struct api_binding *binding)
 const struct kube_resource *policy_version(const struct api_binding *binding,
                                            const struct kube_hook_request *request)
 {
+    if (admission_is_review(request->resource)) {
+        return NULL;
+    }
     return binding->policy != NULL && scope_version(&binding->scope, request) != NULL
                ? scope_version(&binding->policy->scope, request)
                : NULL;

@@ -8,6 +8,7 @@
 #include "kube/object/kinds/extensions/custom_object.h"
 #include "kube/object/kinds/devices/device.h"
 #include "kube/object/kinds/network/service_cidr.h"
+#include "kube/object/kinds/policy/admission_scope.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/strategy_int.h"
 #include "kube/object/kinds/storage/migration.h"
@@ -110,9 +111,9 @@ static const struct kube_strategy strategies[KUBE_RES_COUNT] = {
     [KUBE_RES_MUTATING_ADMISSION_POLICY_BINDING] = {admission_binding_default, NULL, NULL,
                                                     admission_binding_validate, NULL, NULL},
     [KUBE_RES_MUTATING_WEBHOOK_CONFIGURATION] = {webhooks_default, NULL, NULL, webhooks_validate,
-                                                 NULL, NULL},
+                                                 NULL, admission_warn},
     [KUBE_RES_VALIDATING_WEBHOOK_CONFIGURATION] = {webhooks_default, NULL, NULL, webhooks_validate,
-                                                   NULL, NULL},
+                                                   NULL, admission_warn},
     [KUBE_RES_FLOW_SCHEMA] = {flow_schema_default, NULL, NULL, flow_schema_validate, NULL, NULL},
     [KUBE_RES_PRIORITY_LEVEL_CONFIGURATION] = {priority_level_default, NULL, NULL,
                                                priority_level_validate, NULL, NULL},

@@ -31,7 +31,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(DynamicResourceAllocation),
     SWITCHABLE(EnvFiles),
     MISSING(EtcdRangeStream),
-    MISSING(ExcludeAdmissionWebhookVirtualResources),
+    SWITCHABLE(ExcludeAdmissionWebhookVirtualResources),
     MISSING(ExtendWebSocketsToKubelet),
     SWITCHABLE(ExternalServiceAccountTokenSigner),
     SWITCHABLE(GracefulNodeShutdown),
@@ -99,7 +99,6 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(VolumeAttributesClass),
     SWITCHABLE(VolumeLimitScaling),
     MISSING(WatchListCompression),
-    MISSING(WebhookRoundTripLoadBalancing),
 };
 
 enum kube_gate_support kube_gate_support(enum kube_gate gate)
