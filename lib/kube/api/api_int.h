@@ -179,6 +179,7 @@ struct api_call {
     struct buf indented;
     struct gzip *gzip; /* NULL: as it is */
     struct buf coded;
+    bool has_members; /* a watch that writes members of gzip itself */
 };
 
 /* `revision` 0: now; else: at least that. */
@@ -204,6 +205,8 @@ void api_reply(struct api_call *c,
                const struct rpc_http_field *fields,
                size_t n_fields,
                struct buf *body);
+
+bool api_takes_gzip(struct api_call *c);
 
 /* There is no memory for any other answer. */
 void api_fail(struct api_call *c);

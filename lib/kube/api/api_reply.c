@@ -22,12 +22,12 @@ enum { GZIP_LEAST_BYTES = 128 * 1024 };
 static const struct rpc_http_field gzip_fields[] = {{"content-encoding", "gzip"},
                                                     {"vary", "Accept-Encoding"}};
 
-static bool reply_takes_gzip(struct api_call *c, uint64_t bytes)
+bool api_takes_gzip(struct api_call *c)
 {
     struct kvs_view codings;
 
-    return bytes >= GZIP_LEAST_BYTES && rpc_call_header(c->call, "accept-encoding", &codings) &&
-           codings.len > 0 && memmem(codings.data, codings.len, "gzip", 4) != NULL;
+    return rpc_call_header(c->call, "accept-encoding", &codings) && codings.len > 0 &&
+           memmem(codings.data, codings.len, "gzip", 4) != NULL;
 }
 
 /* --- counting --------------------------------------------------------------------------------- */
@@ -108,15 +108,10 @@ void api_count(struct api_call *c, unsigned code)
 /* The body in gzip; false, and the body as it was, if there is no memory for that. */
 static bool reply_compress(struct buf *body)
 {
-    struct gzip *g = gzip_new();
     struct buf coded;
 
-    if (g == NULL) {
-        return false;
-    }
     buf_init(&coded);
-    gzip_write(g, buf_view(body), true, &coded);
-    gzip_free(g);
+    gzip_member(buf_view(body), &coded);
     if (coded.failed) {
         buf_fini(&coded);
         return false;
@@ -185,7 +180,7 @@ void api_reply(struct api_call *c,
     }
     api_count(c, code);
     if (n + n_fields + ARRAY_LEN(gzip_fields) <= RPC_HTTP_FIELDS_MAX &&
-        reply_takes_gzip(c, body->len) && reply_compress(body)) {
+        body->len >= GZIP_LEAST_BYTES && api_takes_gzip(c) && reply_compress(body)) {
         memcpy(all + n, gzip_fields, sizeof gzip_fields);
         n += ARRAY_LEN(gzip_fields);
     }
@@ -390,10 +385,10 @@ void api_begin(struct api_call *c,
         return;
     }
     api_audit_start(c, 200);
-    if (reply_takes_gzip(c, bytes)) {
+    if (bytes >= GZIP_LEAST_BYTES && api_takes_gzip(c)) {
         c->gzip = gzip_new(); /* without memory for it: as it is */
     }
-    if (c->gzip != NULL) {
+    if (c->gzip != NULL || c->has_members) {
         memcpy(fields + n, gzip_fields, sizeof gzip_fields);
         n += ARRAY_LEN(gzip_fields);
     }

@@ -21,6 +21,7 @@
 #include "kube/api/api_int.h"
 #include "kube/api/api_share.h"
 #include "kube/api/api_watch_list.h"
+#include "kube/api/gzip.h"
 #include "kube/api/relay/subprotocols.h"
 #include "kube/object/kinds/convert.h"
 
@@ -28,6 +29,7 @@ enum {
     BOOKMARK_MS = 60 * 1000,
     PIECE = 500,            /* objects or events looked at in one go */
     BUDGET_WAIT_MS = 20,    /* until a client that holds too much memory is looked at again */
+    MEMBER_BYTES = 1 << 17, /* of events that are compressed together */
     TIMEOUT_LEAST_S = 1800, /* without timeoutSeconds: this to twice this, as kube-apiserver */
 };
 
@@ -47,6 +49,7 @@ struct api_watch {
     struct kube_item *after;       /* of a change: the next to go into the batch; a reference */
     struct kube_item *before;      /* of a change: converted, if it matched; a reference */
     struct kube_cache_wait behind; /* for old events, or for the cache to catch up */
+    struct buf unpacked;           /* events for the next member of gzip */
     struct loop_timer pause;
     struct loop_timer bookmark;
     struct loop_timer timeout;
@@ -66,7 +69,8 @@ static void api_watch_fresh(struct rpc_call *call);
 /* Announces an event of `len` bytes. Each is one message of a WebSocket, or one chunk. */
 static bool api_watch_announce(struct api_watch *w, size_t len)
 {
-    return rpc_http_begin_message(w->call->call, w->call->format != API_PROTO, len) == 0;
+    return w->call->has_members ||
+           rpc_http_begin_message(w->call->call, w->call->format != API_PROTO, len) == 0;
 }
 
 /* Nothing may follow an event that is missing or incomplete. */
@@ -76,6 +80,36 @@ static bool api_watch_sent(struct api_watch *w, bool ok)
         rpc_fail(w->call->call, RPC_INTERNAL, "cannot send an event");
     }
     return ok;
+}
+
+/* Each burst of events is a member of its own, so that an idle watch holds no encoder. */
+static bool api_watch_flush(struct api_watch *w)
+{
+    BUF(member);
+
+    if (w->unpacked.len == 0 || w->unpacked.failed) {
+        return true; /* a failed write has ended the call */
+    }
+    gzip_member(buf_view(&w->unpacked), &member);
+    buf_fini(&w->unpacked);
+    buf_init(&w->unpacked);
+    return api_watch_sent(w,
+                          !member.failed && rpc_http_write(w->call->call, buf_view(&member)) == 0);
+}
+
+static bool api_watch_write(struct api_watch *w, struct kvs_view data)
+{
+    if (!w->call->has_members) {
+        return rpc_http_write(w->call->call, data) == 0;
+    }
+    buf_append_view(&w->unpacked, data);
+    return !w->unpacked.failed;
+}
+
+static void api_watch_end(struct api_watch *w)
+{
+    (void)api_watch_flush(w);
+    rpc_http_end(w->call->call);
 }
 
 /* Of `item`, or of the text `object` if that is NULL. */
@@ -92,7 +126,7 @@ static bool api_watch_proto(struct api_watch *w,
     ok = (item == NULL ? api_proto_event(type, object, &event)
                        : api_proto_item_event(type, api_shape_resource(w->call), item, &event)) &&
          api_watch_announce(w, event.len - skip) &&
-         rpc_http_write(w->call->call, view_skip(buf_view(&event), skip)) == 0;
+         api_watch_write(w, view_skip(buf_view(&event), skip));
     buf_fini(&event);
     return api_watch_sent(w, ok);
 }
@@ -100,7 +134,6 @@ static bool api_watch_proto(struct api_watch *w,
 /* {"type":"ADDED","object":...}; false when nothing more is to be sent. */
 static bool api_watch_frame(struct api_watch *w, const char *type, struct kvs_view object)
 {
-    struct rpc_call *call = w->call->call;
     char head[48];
     int len;
     bool ok;
@@ -111,8 +144,8 @@ static bool api_watch_frame(struct api_watch *w, const char *type, struct kvs_vi
     }
     len = snprintf(head, sizeof head, "{\"type\":\"%s\",\"object\":", type);
     ok = api_watch_announce(w, (size_t)len + object.len + strlen("}\n")) &&
-         rpc_http_write(call, view_make(head, (size_t)len)) == 0 &&
-         rpc_http_write(call, object) == 0 && rpc_http_write(call, view_str("}\n")) == 0;
+         api_watch_write(w, view_make(head, (size_t)len)) && api_watch_write(w, object) &&
+         api_watch_write(w, view_str("}\n"));
     return api_watch_sent(w, ok);
 }
 
@@ -139,7 +172,8 @@ static bool api_watch_shaped(struct api_watch *w, const char *type, struct kube_
     bool ok;
 
     if (w->call->format == API_JSON) {
-        return api_watch_shared(w, type, item);
+        return w->call->has_members ? api_watch_frame(w, type, kube_item_json(item))
+                                    : api_watch_shared(w, type, item);
     }
     if (w->call->format == API_PROTO) {
         w->call->api->metrics.watch_events++;
@@ -158,7 +192,7 @@ static bool api_watch_converted(struct api_watch *w, const char *type, struct ku
     bool ok;
 
     if (api_shape_item(w->call, item, &shaped) != 0) {
-        rpc_http_end(w->call->call); /* better none than one with a gap */
+        api_watch_end(w); /* better none than one with a gap */
         return false;
     }
     ok = api_watch_shaped(w, type, shaped);
@@ -208,7 +242,7 @@ static bool api_watch_bookmark(struct api_watch *w, uint64_t revision, bool init
     }
     buf_append_str(&json, "}}");
     if (json.failed) {
-        rpc_http_end(w->call->call);
+        api_watch_end(w);
     }
     ok = !json.failed && api_watch_frame(w, "BOOKMARK", buf_view(&json));
     buf_fini(&json);
@@ -253,7 +287,7 @@ static bool api_watch_next_converted(struct api_watch *w)
 
     if (w->batch->status.code != 0) { /* the client lists again, and is told the same */
         if (api_watch_error(w, &w->batch->status)) {
-            rpc_http_end(w->call->call);
+            api_watch_end(w);
         }
         return false;
     }
@@ -286,7 +320,7 @@ static bool api_watch_last_seen(struct api_watch *w, const char *type, struct ku
     struct kube_item *last;
 
     if (kube_cache_last_seen(w->cache, e, &last) != 0) {
-        rpc_http_end(w->call->call); /* better none than one with a gap */
+        api_watch_end(w); /* better none than one with a gap */
         return false;
     }
     return api_watch_object(w, type, last);
@@ -308,7 +342,7 @@ static void api_watch_at_end(struct api_watch *w)
 {
     if (kube_cache_watch_expired(w->cache, &w->watch)) {
         if (api_watch_status(w, "The resourceVersion for the provided watch is too old.")) {
-            rpc_http_end(w->call->call);
+            api_watch_end(w);
         }
     } else if (w->bookmark_due) {
         w->bookmark_due = false;
@@ -414,8 +448,9 @@ static void api_watch_pump(struct api_watch *w)
     bool more = !is_refused;
 
     while (more && budget > 0 && !rpc_queue_is_full(call) && !api_watch_pauses(w)) {
-        more = api_watch_step(w, &budget);
+        more = api_watch_step(w, &budget) && (w->unpacked.len < MEMBER_BYTES || api_watch_flush(w));
     }
+    (void)api_watch_flush(w);
     api_share_stop(shares);
     if (w->scan.ended) {
         api_flow_leave(w->call); /* the rest comes as others write */
@@ -460,6 +495,7 @@ static void api_watch_free(struct api_watch *w)
     loop_timer_stop(&w->timeout);
     list_remove(&w->node);
     kube_filter_fini(&w->filter);
+    buf_fini(&w->unpacked);
     kvs_free(w);
 }
 
@@ -485,7 +521,7 @@ static void api_watch_due_timeout(struct loop_timer *t)
 {
     struct api_watch *w = container_of(t, struct api_watch, timeout);
 
-    rpc_http_end(w->call->call);
+    api_watch_end(w);
 }
 
 static void api_watch_start_timers(struct api_watch *w)
@@ -515,6 +551,10 @@ static void api_watch_open(struct api_watch *w)
     const char *type =
         w->call->format == API_PROTO ? API_PROTO_TYPE ";stream=watch" : "application/json";
 
+    w->call->has_members = !w->initial_told && w->call->subprotocol == NULL &&
+                           kube_gates_is_on(kube_registry_gates(w->call->api->registry),
+                                            KUBE_GATE_WatchListCompression) &&
+                           api_takes_gzip(w->call);
     api_begin(w->call, type, 0, &ops);
 }
 
@@ -557,7 +597,7 @@ static void api_watch_expire(struct api_watch *w)
                    w->revision, w->cache->since);
     api_watch_open(w);
     if (api_watch_status(w, message)) {
-        rpc_http_end(w->call->call);
+        api_watch_end(w);
     }
 }
 
@@ -723,7 +763,7 @@ void api_watch_stop(struct kube_api *api)
             api_watch_due_bookmark(&w->bookmark);
         }
         if (w->watching) {
-            rpc_http_end(w->call->call); /* on_closed comes later */
+            api_watch_end(w); /* on_closed comes later */
         }
     }
 }

@@ -5,8 +5,9 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/view.h"
 
-enum { ROOM = 16 * 1024, GZIP_HEADER = 16, MEM_LEVEL = 8 };
+enum { ROOM = 16 * 1024, GZIP_HEADER = 16, MEM_LEVEL = 8, WINDOW_BITS_MIN = 10 };
 
 struct gzip {
     z_stream z;
@@ -24,7 +25,7 @@ static void gzip_release(voidpf ctx, voidpf memory)
     kvs_free(memory);
 }
 
-struct gzip *gzip_new(void)
+static struct gzip *gzip_open(int window_bits)
 {
     struct gzip *g = kvs_calloc(1, sizeof *g);
 
@@ -33,12 +34,17 @@ struct gzip *gzip_new(void)
     }
     g->z.zalloc = gzip_alloc;
     g->z.zfree = gzip_release;
-    if (deflateInit2(&g->z, Z_BEST_SPEED, Z_DEFLATED, MAX_WBITS + GZIP_HEADER, MEM_LEVEL,
-                     Z_DEFAULT_STRATEGY) != Z_OK) {
+    if (deflateInit2(&g->z, Z_BEST_SPEED, Z_DEFLATED, window_bits + GZIP_HEADER,
+                     MEM_LEVEL - (MAX_WBITS - window_bits), Z_DEFAULT_STRATEGY) != Z_OK) {
         kvs_free(g);
         return NULL;
     }
     return g;
+}
+
+struct gzip *gzip_new(void)
+{
+    return gzip_open(MAX_WBITS);
 }
 
 void gzip_free(struct gzip *g)
@@ -49,7 +55,7 @@ void gzip_free(struct gzip *g)
     }
 }
 
-void gzip_write(struct gzip *g, struct kvs_view data, bool end, struct buf *to)
+static void gzip_deflate(struct gzip *g, struct kvs_view data, int flush, struct buf *to)
 {
     int state;
 
@@ -64,8 +70,32 @@ void gzip_write(struct gzip *g, struct kvs_view data, bool end, struct buf *to)
         }
         g->z.next_out = room;
         g->z.avail_out = ROOM;
-        state = deflate(&g->z, end ? Z_FINISH : Z_NO_FLUSH);
+        state = deflate(&g->z, flush);
         kvs_assert(state != Z_STREAM_ERROR);
         to->len += ROOM - g->z.avail_out;
-    } while (g->z.avail_out == 0 || (end && state != Z_STREAM_END));
+    } while (g->z.avail_out == 0 || (flush == Z_FINISH && state != Z_STREAM_END));
+}
+
+void gzip_write(struct gzip *g, struct kvs_view data, bool end, struct buf *to)
+{
+    gzip_deflate(g, data, end ? Z_FINISH : Z_NO_FLUSH, to);
+}
+
+void gzip_member(struct kvs_view data, struct buf *to)
+{
+    unsigned bits = WINDOW_BITS_MIN;
+    struct gzip *g;
+
+    while (bits < MAX_WBITS && data.len >> bits != 0) { /* a large window takes long to clear */
+        bits++;
+    }
+    g = gzip_open((int)bits);
+    if (g == NULL) {
+        to->failed = true;
+        return;
+    }
+    /* Go's reader holds a member's last block back until the next member begins. */
+    gzip_deflate(g, data, Z_SYNC_FLUSH, to);
+    gzip_deflate(g, view_make(NULL, 0), Z_FINISH, to);
+    gzip_free(g);
 }

@@ -18,4 +18,7 @@ void gzip_free(struct gzip *g); /* NULL is allowed */
  * trailer. Out of memory marks the buffer. */
 void gzip_write(struct gzip *g, struct kvs_view data, bool end, struct buf *to);
 
+/* Appends `data` as a complete member, of which a stream may have many. Likewise. */
+void gzip_member(struct kvs_view data, struct buf *to);
+
 #endif

@@ -98,7 +98,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(UserNamespacesSupport),
     SWITCHABLE(VolumeAttributesClass),
     SWITCHABLE(VolumeLimitScaling),
-    MISSING(WatchListCompression),
+    SWITCHABLE(WatchListCompression),
 };
 
 enum kube_gate_support kube_gate_support(enum kube_gate gate)
