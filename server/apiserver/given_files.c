@@ -110,6 +110,13 @@ int given_files_check_later(struct arguments *a, struct kvs_error *error)
 
         err = named_files_check(&a->files, &file, 1, error);
     }
+    for (size_t i = 0; err == 0 && i < KUBE_PLUGIN_COUNT; i++) {
+        const struct named_file file = {"--admission-control-config-file: staticManifestsDir",
+                                        a->admission.manifest_folders[i], NAMED_DIRECTORY,
+                                        NAMED_REQUIRED};
+
+        err = named_files_check(&a->files, &file, 1, error);
+    }
     return err != 0 ? err : named_files_check_sni(&a->files, &a->process.tls, error);
 }
 

@@ -19,6 +19,7 @@
 #include "kube/api/users/login.h"
 #include "kube/api/api_plugins.h"
 #include "kube/api/hooks/policy.h"
+#include "kube/api/hooks/static_folders.h"
 #include "kube/api/api_share.h"
 #include "kube/api/forward/usage_ask.h"
 #include "kube/object/rest/query.h"
@@ -283,6 +284,7 @@ static void api_free(struct kube_api *api)
     api_hooks_free(api->hooks);
     api_converter_free(api->converter);
     api_policies_free(api->policies);
+    static_folders_free(api->static_folders);
     api_extensions_free(api->extensions);
     api_plugins_free(api->plugins);
     api_flow_free(api->flow);
@@ -391,6 +393,17 @@ static int api_open_cluster_proxy(struct kube_api *api,
     return address.tls ? tls_context_new_client(&tls, &api->cluster_proxy->tls, error) : 0;
 }
 
+static int api_open_hooks(struct kube_api *api,
+                          const struct kube_api_options *options,
+                          struct kvs_error *error)
+{
+    int err = static_folders_open(api, options->admission, error);
+
+    err = err != 0 ? err : api_hooks_new(api, &api->hooks);
+    err = err != 0 ? err : api_converter_new(api, &api->converter);
+    return err != 0 ? err : api_policies_new(api, KUBE_HOOK_VALIDATE, &api->policies);
+}
+
 static int api_serve(struct kube_api *api, unsigned streams_max)
 {
     const struct rpc_limits limits = {.http_body_max = BODY_MAX,
@@ -465,13 +478,7 @@ int kube_api_open(const struct kube_api_options *options,
         err = api_usage_new(api, &api->usage);
     }
     if (err == 0) {
-        err = api_hooks_new(api, &api->hooks);
-    }
-    if (err == 0) {
-        err = api_converter_new(api, &api->converter);
-    }
-    if (err == 0) {
-        err = api_policies_new(api, KUBE_HOOK_VALIDATE, &api->policies);
+        err = api_open_hooks(api, options, error);
     }
     if (err == 0) {
         err = api_extensions_new(api, options, &api->extensions);

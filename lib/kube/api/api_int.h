@@ -50,6 +50,7 @@ struct kube_api {
     struct kube_health_ports health_ports;
     const char *version; /* as in the options */
     struct api_openapi *openapi;
+    struct static_folders *static_folders; /* hooks/static_folders.h; NULL: none */
     struct api_metrics metrics;
     struct api_kubelets kubelets;
     struct rpc_proxy *cluster_proxy; /* NULL: connections are direct */

@@ -9,6 +9,7 @@
 #include "kube/api/users/decide.h"
 #include "kube/api/users/login.h"
 #include "kube/api/forward/extension.h"
+#include "kube/api/hooks/static_folders.h"
 #include "kube/api/api_flow.h"
 #include "kube/api/api_int.h"
 #include "kube/api/api_share.h"
@@ -116,6 +117,7 @@ static void metrics_reply(struct api_call *c, int64_t size_bytes)
     }
     kube_store_meter_write(kube_store_meter(store), &page);
     api_extensions_metrics(api->extensions, &page);
+    static_folders_metrics(api->static_folders, &page);
     kube_version_metrics(&page);
     kube_gates_metrics(kube_registry_gates(c->api->registry), &page);
     metrics_process(&page);

@@ -1,22 +1,19 @@
 #include "kube/api/manifests.h"
 
-#include <dirent.h>
-#include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/text_file.h"
+#include "kube/api/manifest_folder.h"
 #include "kube/object/json/yaml.h"
 
-enum { NOT_FOUND = 404, CONFLICT = 409, PATH_LEN_MAX = 1024, FILES_MAX = 256 };
+enum { NOT_FOUND = 404, CONFLICT = 409, PATH_LEN_MAX = 1024 };
 
 struct manifests {
     struct kube_manifests_options options;
-    char *files[FILES_MAX]; /* by name */
-    int n_files;
+    struct manifest_folder files;
     int at;         /* in them; -1: the server's own object, -2: nothing yet */
     bool replacing; /* that is there, perhaps from an earlier version */
     char path[PATH_LEN_MAX];
@@ -42,9 +39,7 @@ static int manifests_error(struct manifests *m, int code, const char *why)
 
 static void manifests_free(struct manifests *m)
 {
-    for (int i = 0; i < m->n_files; i++) {
-        kvs_free(m->files[i]);
-    }
+    manifest_folder_fini(&m->files);
     buf_fini(&m->text);
     buf_fini(&m->body);
     arena_fini(&m->arena);
@@ -111,8 +106,8 @@ static int manifests_read_next(struct manifests *m, yyjson_mut_doc *doc)
     char path[PATH_LEN_MAX];
     int err = manifests_read_object(m, doc);
 
-    while (err == 0 && yyjson_mut_doc_get_root(doc) == NULL && ++m->at < m->n_files) {
-        (void)snprintf(path, sizeof path, "%s/%s", m->options.folder, m->files[m->at]);
+    while (err == 0 && yyjson_mut_doc_get_root(doc) == NULL && ++m->at < m->files.n) {
+        (void)snprintf(path, sizeof path, "%s/%s", m->options.folder, m->files.names[m->at]);
         err = manifests_read(m, path);
         m->documents = buf_view(&m->text);
         err = err == 0 ? manifests_read_object(m, doc) : err;
@@ -163,7 +158,7 @@ static void manifests_answered(struct kube_request *q)
         }
     }
     err = err != 0 ? err : manifests_next(m);
-    if (err != 0 || m->at == m->n_files) {
+    if (err != 0 || m->at == m->files.n) {
         struct kube_manifests_options o = m->options;
 
         manifests_free(m);
@@ -238,7 +233,7 @@ static int manifests_next(struct manifests *m)
     } else {
         err = manifests_read_next(m, doc);
     }
-    return err != 0 || m->at == m->n_files ? err
+    return err != 0 || m->at == m->files.n ? err
                                            : manifests_create(m, yyjson_mut_doc_get_root(doc));
 }
 
@@ -251,38 +246,6 @@ static bool manifests_is_one(const char *name)
 
     return name[0] != '.' && dot != NULL &&
            (strcmp(dot, ".yaml") == 0 || strcmp(dot, ".yml") == 0 || strcmp(dot, ".json") == 0);
-}
-
-static int manifests_order(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
-static int manifests_list(struct manifests *m)
-{
-    DIR *dir = opendir(m->options.folder);
-    const struct dirent *entry;
-    int err = 0;
-
-    (void)snprintf(m->path, sizeof m->path, "%s", m->options.folder);
-    if (dir == NULL) {
-        return manifests_error(m, KVS_E_IO, strerror(errno));
-    }
-    while (err == 0 && (entry = readdir(dir)) != NULL) {
-        if (!manifests_is_one(entry->d_name)) {
-            continue;
-        }
-        if (m->n_files == FILES_MAX) {
-            err = manifests_error(m, KVS_E_TOO_LONG, "more than 256 files");
-            break;
-        }
-        m->files[m->n_files] = kvs_strdup(entry->d_name);
-        err = m->files[m->n_files] == NULL ? KVS_E_NOMEM : 0;
-        m->n_files += err == 0;
-    }
-    (void)closedir(dir);
-    qsort(m->files, (size_t)m->n_files, sizeof m->files[0], manifests_order);
-    return err;
 }
 
 int kube_manifests_start(const struct kube_manifests_options *options)
@@ -300,7 +263,7 @@ int kube_manifests_start(const struct kube_manifests_options *options)
     buf_init(&m->text);
     buf_init(&m->body);
     if (options->folder != NULL) {
-        err = manifests_list(m);
+        err = manifest_folder_list(&m->files, options->folder, manifests_is_one, options->error);
     }
     err = err == 0 ? manifests_next(m) : err;
     if (err != 0) {

@@ -13,6 +13,7 @@ struct reader {
     struct kube_admission_config *config;
     const char *path;   /* of the AdmissionConfiguration */
     const char *plugin; /* being read; "": none */
+    enum kube_plugin id;
     struct kvs_error *error;
 };
 
@@ -232,12 +233,47 @@ static int read_pod_security(const struct reader *r, yyjson_mut_val *from)
     return err == 0 ? 0 : reader_fail(r, "%s", why.msg);
 }
 
+static int read_manifest_folder(const struct reader *r, yyjson_mut_val *from)
+{
+    static const char *const kinds[] = {
+        [KUBE_PLUGIN_MUTATING_POLICY] = "MutatingAdmissionPolicyConfiguration",
+        [KUBE_PLUGIN_MUTATING_WEBHOOK] = "WebhookAdmissionConfiguration",
+        [KUBE_PLUGIN_VALIDATING_POLICY] = "ValidatingAdmissionPolicyConfiguration",
+        [KUBE_PLUGIN_VALIDATING_WEBHOOK] = "WebhookAdmissionConfiguration"};
+    yyjson_mut_val *folder = kube_json_get(from, "staticManifestsDir");
+
+    if (!kube_json_is(from, "apiVersion", "apiserver.config.k8s.io/v1") ||
+        !kube_json_is(from, "kind", kinds[r->id])) {
+        return reader_fail(r, "expected a %s of apiserver.config.k8s.io/v1", kinds[r->id]);
+    }
+    if (reader_members(r, from, "apiVersion,kind,kubeConfigFile,staticManifestsDir") != 0) {
+        return KVS_E_INVALID;
+    }
+    if (text_of(from, "kubeConfigFile")[0] != '\0') {
+        return reader_fail(r, "kubeConfigFile is not supported");
+    }
+    if (!kube_json_is_set(folder) || yyjson_mut_equals_str(folder, "")) {
+        return 0;
+    }
+    if (!view_starts_with(kube_json_str(folder), "/")) {
+        return reader_fail(r, "staticManifestsDir must be an absolute path");
+    }
+    r->config->manifest_folders[r->id] = yyjson_mut_get_str(folder);
+    return (r->config->plugins & KUBE_PLUGIN_BIT(r->id)) != 0
+               ? 0
+               : reader_fail(r, "staticManifestsDir is set, but the plugin is disabled");
+}
+
 static int (*const readers[KUBE_PLUGIN_COUNT])(const struct reader *r, yyjson_mut_val *from) = {
     [KUBE_PLUGIN_IMAGE_POLICY] = read_image_policy,
     [KUBE_PLUGIN_POD_SECURITY] = read_pod_security,
     [KUBE_PLUGIN_NODE_SELECTOR] = read_node_selectors,
     [KUBE_PLUGIN_TOLERATION_RESTRICTION] = read_tolerations,
     [KUBE_PLUGIN_EVENT_RATE] = read_event_limits,
+    [KUBE_PLUGIN_MUTATING_POLICY] = read_manifest_folder,
+    [KUBE_PLUGIN_MUTATING_WEBHOOK] = read_manifest_folder,
+    [KUBE_PLUGIN_VALIDATING_POLICY] = read_manifest_folder,
+    [KUBE_PLUGIN_VALIDATING_WEBHOOK] = read_manifest_folder,
 };
 
 /* --- files ------------------------------------------------------------------------------------ */
@@ -290,6 +326,7 @@ static int reader_entry(struct reader *r, yyjson_mut_val *entry, uint64_t *seen)
         return reader_fail(r, "the plugin is configured twice");
     }
     *seen |= KUBE_PLUGIN_BIT(i);
+    r->id = (enum kube_plugin)i;
     err = kube_json_is_set(config) ? 0 : reader_load_beside(r, path, &config);
     return err != 0 ? err : readers[i](r, config);
 }

@@ -44,6 +44,7 @@ struct kube_admission_config {
     struct kube_event_limit event_limits[KUBE_EVENT_LIMITS_MAX];
     size_t n_event_limits;
     struct kube_image_policy image_policy;
+    const char *manifest_folders[KUBE_PLUGIN_COUNT]; /* staticManifestsDir */
     struct kube_pod_security pod_security;
     struct arena arena; /* for the names in `pod_security` */
 };

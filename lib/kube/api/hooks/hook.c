@@ -13,6 +13,7 @@
 #include "base/view.h"
 #include "kube/api/hooks/hook_int.h"
 #include "kube/api/hooks/policy.h"
+#include "kube/object/kinds/policy/admission_scope.h"
 #include "kube/storage/registry/mutation.h"
 
 /* --- lifecycle -------------------------------------------------------------------------------- */
@@ -21,6 +22,8 @@ int api_hooks_new(struct kube_api *api, struct api_hooks **ret_hooks)
 {
     static const char *const plurals[] = {"mutatingwebhookconfigurations",
                                           "validatingwebhookconfigurations"};
+    static const enum kube_plugin plugins[] = {KUBE_PLUGIN_MUTATING_WEBHOOK,
+                                               KUBE_PLUGIN_VALIDATING_WEBHOOK};
     struct api_hooks *h = kvs_calloc(1, sizeof *h);
 
     if (h == NULL || api_policies_new(api, KUBE_HOOK_MUTATE, &h->mutating) != 0) {
@@ -33,9 +36,9 @@ int api_hooks_new(struct kube_api *api, struct api_hooks **ret_hooks)
         h->sources[i].cache = kube_registry_cache(
             api->registry, kube_resource_find(view_str("admissionregistration.k8s.io"),
                                               view_str("v1"), view_str(plurals[i])));
+        h->sources[i].is_on = api_has_plugin(api, plugins[i]);
+        h->sources[i].files = static_folders_of(api->static_folders, plugins[i]);
     }
-    h->sources[KUBE_HOOK_MUTATE].is_on = api_has_plugin(api, KUBE_PLUGIN_MUTATING_WEBHOOK);
-    h->sources[KUBE_HOOK_VALIDATE].is_on = api_has_plugin(api, KUBE_PLUGIN_VALIDATING_WEBHOOK);
     *ret_hooks = h;
     return 0;
 }
@@ -140,24 +143,11 @@ run_meets_conditions(struct hook_run *run, size_t at, const struct kube_resource
     return matches;
 }
 
-/* Webhooks are not called for admission configuration, and policies do not apply to policies:
- * otherwise a broken one could not be repaired. */
-static bool is_admission_configuration(const struct kube_resource *r)
-{
-    return r->custom == NULL && strcmp(r->group, "admissionregistration.k8s.io") == 0;
-}
-
-static bool is_policy_configuration(const struct kube_resource *r)
-{
-    return r->id == KUBE_RES_MUTATING_ADMISSION_POLICY ||
-           r->id == KUBE_RES_MUTATING_ADMISSION_POLICY_BINDING ||
-           r->id == KUBE_RES_VALIDATING_ADMISSION_POLICY ||
-           r->id == KUBE_RES_VALIDATING_ADMISSION_POLICY_BINDING;
-}
-
+/* Stored webhooks are not called for admission configuration: otherwise a broken one could not be
+ * repaired. */
 static bool run_asks(struct hook_run *run, size_t at, const struct kube_resource **ret_resource)
 {
-    return !is_admission_configuration(run->request.resource) &&
+    return (at < run->table->n_static || !admission_is_configuration(run->request.resource)) &&
            kube_hook_matches(&run->table->hooks.items[at], &run->request, ret_resource) &&
            run_meets_conditions(run, at, *ret_resource) && run_may_ask(run, at);
 }
@@ -398,7 +388,7 @@ static void run_rehearsed(struct api_call *c)
     hook_run_resume(c->go_on_ctx);
 }
 
-static int hook_ask(struct kube_request *q, enum kube_hook_stage stage)
+int hook_ask(struct kube_request *q, enum kube_hook_stage stage)
 {
     struct api_call *c = q->hook_ctx;
     struct hook_run *run;
@@ -417,15 +407,15 @@ void api_hooks_ask(struct api_call *c, struct kube_request *q)
 {
     struct api_hooks *hooks = c->api->hooks;
 
-    if (is_policy_configuration(c->route.resource) &&
+    if (admission_is_policy(c->route.resource) &&
         (c->route.action == KUBE_ACTION_CREATE || c->route.action == KUBE_ACTION_UPDATE ||
          c->route.action == KUBE_ACTION_PATCH)) {
         q->hook = api_policy_access;
         q->hook_ctx = c;
+        return;
     }
     if ((c->route.action == KUBE_ACTION_GET && !is_connect(&c->route)) ||
-        is_policy_configuration(c->route.resource) ||
-        (hooks->sources[0].cache->objects.count == 0 &&
+        (c->api->static_folders == NULL && hooks->sources[0].cache->objects.count == 0 &&
          hooks->sources[1].cache->objects.count == 0 && !api_policies_exist(c->api->policies) &&
          !api_policies_exist(hooks->mutating))) {
         return;

@@ -5,6 +5,7 @@
 #include "base/rand.h"
 #include "kube/api/hooks/ask.h"
 #include "kube/api/hooks/hook.h"
+#include "kube/api/hooks/static_folders.h"
 #include "kube/object/cel/policy.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/storage/registry/conversion.h"
@@ -14,6 +15,7 @@
 struct hook_table {
     unsigned refs;
     struct kube_hooks hooks;
+    size_t n_static;                     /* the first hooks, which come from files */
     struct tls_context **tls;            /* one per hook; NULL: not created yet */
     struct kube_cel_policy **conditions; /* one per hook; NULL: no conditions */
 };
@@ -24,6 +26,8 @@ struct hook_source {
     struct hook_table *table;
     uint64_t end; /* the cache's event position when the table was built */
     uint64_t generation;
+    const struct static_folder *files;
+    uint64_t n_loads; /* of the files, when the table was built */
 };
 
 struct api_hooks {
@@ -111,6 +115,9 @@ struct hook_question {
 /* The current configurations; NULL if out of memory. */
 struct hook_table *hook_source_table(struct hook_source *s);
 void hook_table_unref(struct hook_table *t); /* NULL is allowed */
+
+/* The kube_request.hook that runs policies and webhooks. */
+KVS_MUST_USE int hook_ask(struct kube_request *q, enum kube_hook_stage stage);
 
 /* Converts the objects to `to`. KUBE_CONVERT_ASKS: the callback follows. KVS_E_INVALID with
  * c->status set, KVS_E_NOMEM. */

@@ -37,18 +37,30 @@ static int table_compile(struct hook_table *t)
     return t->conditions == NULL ? KVS_E_NOMEM : err;
 }
 
-static struct hook_table *table_new(const struct kube_cache *cache, bool is_on)
+static int table_add(struct hook_table *t, const struct kube_keymap *objects)
 {
-    struct kube_keymap_at at = kube_cache_seek(cache, view_make(NULL, 0));
-    struct hook_table *t = kvs_calloc(1, sizeof *t);
+    struct kube_keymap_at at = kube_keymap_seek(objects, view_make(NULL, 0));
     const struct kube_item *item;
-    int err = t == NULL ? KVS_E_NOMEM : 0;
+    int err = 0;
 
-    while (is_on && err == 0 && (item = kube_cache_next(cache, &at, view_make(NULL, 0))) != NULL) {
+    while (err == 0 && (item = kube_keymap_next(objects, &at, NULL)) != NULL) {
         err = kube_hooks_add(&t->hooks, kube_item_json(item));
     }
+    return err;
+}
+
+static struct hook_table *table_new(const struct hook_source *s)
+{
+    struct hook_table *t = kvs_calloc(1, sizeof *t);
+    int err;
+
     if (t == NULL) {
         return NULL;
+    }
+    err = table_add(t, &s->files->set.objects[0]);
+    t->n_static = t->hooks.n;
+    if (err == 0 && s->is_on) {
+        err = table_add(t, &s->cache->objects);
     }
     t->refs = 1;
     t->tls = kvs_calloc(t->hooks.n + 1, sizeof(struct tls_context *));
@@ -62,9 +74,11 @@ static struct hook_table *table_new(const struct kube_cache *cache, bool is_on)
 /* The current configurations; NULL if out of memory. */
 struct hook_table *hook_source_table(struct hook_source *s)
 {
-    if (s->table == NULL || s->end != s->cache->end || s->generation != s->cache->generation) {
+    if (s->table == NULL || s->end != s->cache->end || s->generation != s->cache->generation ||
+        s->n_loads != s->files->n_loads) {
         hook_table_unref(s->table);
-        s->table = table_new(s->cache, s->is_on);
+        s->table = table_new(s);
+        s->n_loads = s->files->n_loads;
         s->end = s->cache->end;
         s->generation = s->cache->generation;
     }

@@ -105,7 +105,8 @@ object_read(const struct kube_item *item, yyjson_mut_doc **ret_doc, yyjson_mut_v
     return 0;
 }
 
-static int policies_read_policy(struct api_policies *p, const struct kube_item *item)
+static int
+policies_read_policy(struct api_policies *p, const struct kube_item *item, bool is_static)
 {
     struct api_policy *policy = &p->policies[p->n_policies];
     const struct kube_path path = kube_path_root("spec");
@@ -116,22 +117,26 @@ static int policies_read_policy(struct api_policies *p, const struct kube_item *
         return err;
     }
     p->n_policies++;
+    policy->is_static = is_static;
     spec = kube_json_get(policy->object, "spec");
     err = scope_init(&policy->scope, kube_json_get(spec, "matchConstraints"));
     return err != 0 ? err : kube_cel_policy_new(spec, &path, false, 0, NULL, &policy->compiled);
 }
 
-const struct api_policy *policies_find(const struct api_policies *p, struct kvs_view name)
+const struct api_policy *
+policies_find(const struct api_policies *p, struct kvs_view name, bool is_static)
 {
     for (size_t i = 0; i < p->n_policies; i++) {
-        if (view_equal(kube_meta_name(p->policies[i].object), name)) {
+        if (p->policies[i].is_static == is_static &&
+            view_equal(kube_meta_name(p->policies[i].object), name)) {
             return &p->policies[i];
         }
     }
     return NULL;
 }
 
-static int policies_read_binding(struct api_policies *p, const struct kube_item *item)
+static int
+policies_read_binding(struct api_policies *p, const struct kube_item *item, bool is_static)
 {
     struct api_binding *binding = &p->bindings[p->n_bindings];
     yyjson_mut_val *spec;
@@ -142,7 +147,7 @@ static int policies_read_binding(struct api_policies *p, const struct kube_item 
     }
     p->n_bindings++;
     spec = kube_json_get(binding->object, "spec");
-    binding->policy = policies_find(p, kube_json_get_str(spec, "policyName"));
+    binding->policy = policies_find(p, kube_json_get_str(spec, "policyName"), is_static);
     return scope_init(&binding->scope, kube_json_get(spec, "matchResources"));
 }
 
@@ -153,31 +158,54 @@ bool policies_are_current(const struct api_policies *p)
             return false;
         }
     }
-    return p->is_read;
+    return p->is_read && p->n_loads == p->files->n_loads;
+}
+
+static bool policies_are_served(const struct api_policies *p)
+{
+    return kube_catalog_serves(kube_registry_peek_catalog(p->api->registry),
+                               p->caches[SOURCE_BINDINGS]->resource);
+}
+
+static int policies_read(struct api_policies *p, size_t source, bool is_static)
+{
+    const struct kube_keymap *objects =
+        is_static ? &p->files->set.objects[source] : &p->caches[source]->objects;
+    struct kube_keymap_at at = kube_keymap_seek(objects, view_make(NULL, 0));
+    const struct kube_item *item;
+    int err = 0;
+
+    while (err == 0 && (item = kube_keymap_next(objects, &at, NULL)) != NULL) {
+        err = source == SOURCE_POLICIES ? policies_read_policy(p, item, is_static)
+                                        : policies_read_binding(p, item, is_static);
+    }
+    return err;
+}
+
+static size_t policies_count(const struct api_policies *p, size_t source)
+{
+    return p->files->set.objects[source].count +
+           (policies_are_served(p) ? p->caches[source]->objects.count : 0);
 }
 
 int policies_refresh(struct api_policies *p)
 {
-    static int (*const read[])(struct api_policies *, const struct kube_item *) = {
-        policies_read_policy, policies_read_binding};
     int err = 0;
 
     if (policies_are_current(p)) {
         return 0;
     }
     policies_clear(p);
-    p->policies = kvs_calloc(p->caches[SOURCE_POLICIES]->objects.count + 1, sizeof *p->policies);
-    p->bindings = kvs_calloc(p->caches[SOURCE_BINDINGS]->objects.count + 1, sizeof *p->bindings);
+    p->policies = kvs_calloc(policies_count(p, SOURCE_POLICIES) + 1, sizeof *p->policies);
+    p->bindings = kvs_calloc(policies_count(p, SOURCE_BINDINGS) + 1, sizeof *p->bindings);
     if (p->policies == NULL || p->bindings == NULL) {
         return KVS_E_NOMEM;
     }
-    for (size_t i = 0; i < SOURCE_COUNT; i++) {
-        struct kube_keymap_at at = kube_cache_seek(p->caches[i], view_make(NULL, 0));
-        const struct kube_item *item;
-
-        while (err == 0 &&
-               (item = kube_cache_next(p->caches[i], &at, view_make(NULL, 0))) != NULL) {
-            err = read[i](p, item);
+    p->n_loads = p->files->n_loads;
+    for (size_t i = 0; err == 0 && i < SOURCE_COUNT; i++) {
+        err = policies_read(p, i, true);
+        if (err == 0 && policies_are_served(p)) {
+            err = policies_read(p, i, false);
         }
         p->ends[i] = p->caches[i]->end;
         p->generations[i] = p->caches[i]->generation;
@@ -218,10 +246,12 @@ yyjson_mut_val *policy_param_kind(const struct api_binding *binding)
 const struct kube_resource *policy_version(const struct api_binding *binding,
                                            const struct kube_hook_request *request)
 {
-    if (admission_is_review(request->resource)) {
+    /* Stored policies do not apply to policies: otherwise a broken one could not be repaired. */
+    if (binding->policy == NULL || admission_is_review(request->resource) ||
+        (!binding->policy->is_static && admission_is_policy(request->resource))) {
         return NULL;
     }
-    return binding->policy != NULL && scope_version(&binding->scope, request) != NULL
+    return scope_version(&binding->scope, request) != NULL
                ? scope_version(&binding->policy->scope, request)
                : NULL;
 }
@@ -282,10 +312,7 @@ bool api_policies_ask(struct api_policies *p, const struct kube_hook_request *re
 
 bool api_policies_exist(const struct api_policies *p)
 {
-    const struct kube_cache *bindings = p->caches[SOURCE_BINDINGS];
-
-    return p->is_on && bindings->objects.count > 0 &&
-           kube_catalog_serves(kube_registry_catalog(p->api->registry), bindings->resource);
+    return p->is_on && policies_count(p, SOURCE_BINDINGS) > 0;
 }
 
 int api_policies_new(struct kube_api *api,
@@ -296,14 +323,16 @@ int api_policies_new(struct kube_api *api,
         [KUBE_HOOK_MUTATE] = {"mutatingadmissionpolicies", "mutatingadmissionpolicybindings"},
         [KUBE_HOOK_VALIDATE] = {"validatingadmissionpolicies",
                                 "validatingadmissionpolicybindings"}};
+    enum kube_plugin plugin =
+        stage == KUBE_HOOK_MUTATE ? KUBE_PLUGIN_MUTATING_POLICY : KUBE_PLUGIN_VALIDATING_POLICY;
     struct api_policies *p = kvs_calloc(1, sizeof *p);
 
     if (p == NULL) {
         return KVS_E_NOMEM;
     }
     p->api = api;
-    p->is_on = api_has_plugin(api, stage == KUBE_HOOK_MUTATE ? KUBE_PLUGIN_MUTATING_POLICY
-                                                             : KUBE_PLUGIN_VALIDATING_POLICY);
+    p->is_on = api_has_plugin(api, plugin);
+    p->files = static_folders_of(api->static_folders, plugin);
     for (size_t i = 0; i < SOURCE_COUNT; i++) {
         p->caches[i] = kube_registry_cache(
             api->registry, kube_resource_find(view_str("admissionregistration.k8s.io"),

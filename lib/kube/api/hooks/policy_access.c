@@ -77,7 +77,7 @@ static int check_binding(struct kube_api *api, struct kube_request *q, yyjson_mu
     if (policies_refresh(p) != 0) {
         return KVS_E_NOMEM;
     }
-    policy = policies_find(p, kube_json_str(spec_field(q->object, "policyName")));
+    policy = policies_find(p, kube_json_str(spec_field(q->object, "policyName")), false);
     access = kind_access(p, policy == NULL ? NULL : spec_field(policy->object, "paramKind"));
     access.namespace = kube_json_get_str(reference, "namespace");
     access.name = kube_json_get_str(reference, "name");
@@ -86,6 +86,14 @@ static int check_binding(struct kube_api *api, struct kube_request *q, yyjson_mu
                    view_equal_str(access.resource, "*")
                        ? "all resources, because the policy or its paramKind is unknown"
                        : "the object referenced by paramRef");
+}
+
+/* Only policies and webhooks from files apply to policies. */
+static int access_go_on(struct kube_request *q, enum kube_hook_stage stage)
+{
+    const struct api_call *c = q->hook_ctx;
+
+    return c->api->static_folders == NULL ? 0 : hook_ask(q, stage);
 }
 
 static void access_resume(struct api_call *c)
@@ -106,7 +114,7 @@ int api_policy_access(struct kube_request *q, enum kube_hook_stage stage)
     int err = 0;
 
     if (stage != KUBE_HOOK_VALIDATE) {
-        return 0;
+        return access_go_on(q, stage);
     }
     c->go_on = access_resume;
     c->go_on_ctx = q;
@@ -122,5 +130,5 @@ int api_policy_access(struct kube_request *q, enum kube_hook_stage stage)
         return KUBE_HOOK_WAITS;
     }
     c->go_on = NULL;
-    return err;
+    return err != 0 ? err : access_go_on(q, stage);
 }

@@ -4,6 +4,7 @@
 #define KUBE_API_POLICY_INT_H
 
 #include "kube/api/hooks/policy.h"
+#include "kube/api/hooks/static_folders.h"
 
 enum { SOURCE_POLICIES, SOURCE_BINDINGS, SOURCE_COUNT };
 
@@ -18,6 +19,7 @@ struct api_policy {
     yyjson_mut_val *object;
     struct policy_scope scope;
     struct kube_cel_policy *compiled;
+    bool is_static; /* it comes from a file, and so do its bindings */
 };
 
 struct api_binding {
@@ -32,6 +34,8 @@ struct api_policies {
     struct kube_cache *caches[SOURCE_COUNT];
     uint64_t ends[SOURCE_COUNT]; /* the caches' event positions at the last load */
     uint64_t generations[SOURCE_COUNT];
+    const struct static_folder *files;
+    uint64_t n_loads; /* of the files, at the last load */
     bool is_on; /* their admission plugin */
     bool is_read;
     struct api_policy *policies;
@@ -58,7 +62,8 @@ const struct kube_resource *policy_params_resource(const struct api_policies *p,
                                                    yyjson_mut_val *kind);
 
 /* NULL if there is none. */
-const struct api_policy *policies_find(const struct api_policies *p, struct kvs_view name);
+const struct api_policy *
+policies_find(const struct api_policies *p, struct kvs_view name, bool is_static);
 
 struct policy_params {
     struct kube_request *q; /* parameters are read into its document */

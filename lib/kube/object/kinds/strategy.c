@@ -103,13 +103,15 @@ static const struct kube_strategy strategies[KUBE_RES_COUNT] = {
     [KUBE_RES_RUNTIME_CLASS] = {NULL, NULL, NULL, runtime_class_validate,
                                 runtime_class_validate_update, runtime_class_warn},
     [KUBE_RES_VALIDATING_ADMISSION_POLICY] = {admission_policy_default, NULL, NULL,
-                                              admission_policy_validate, NULL, NULL},
+                                              admission_policy_validate, NULL, admission_warn},
     [KUBE_RES_VALIDATING_ADMISSION_POLICY_BINDING] = {admission_binding_default, NULL, NULL,
-                                                      admission_binding_validate, NULL, NULL},
+                                                      admission_binding_validate, NULL,
+                                                      admission_warn},
     [KUBE_RES_MUTATING_ADMISSION_POLICY] = {admission_policy_default, NULL, NULL,
-                                            admission_policy_validate, NULL, NULL},
+                                            admission_policy_validate, NULL, admission_warn},
     [KUBE_RES_MUTATING_ADMISSION_POLICY_BINDING] = {admission_binding_default, NULL, NULL,
-                                                    admission_binding_validate, NULL, NULL},
+                                                    admission_binding_validate, NULL,
+                                                    admission_warn},
     [KUBE_RES_MUTATING_WEBHOOK_CONFIGURATION] = {webhooks_default, NULL, NULL, webhooks_validate,
                                                  NULL, admission_warn},
     [KUBE_RES_VALIDATING_WEBHOOK_CONFIGURATION] = {webhooks_default, NULL, NULL, webhooks_validate,
@@ -224,6 +226,9 @@ void kube_strategy_validate(const struct kube_change *change,
     }
     if (strategy->validate != NULL) {
         strategy->validate(change, object, errors);
+    }
+    if (admission_is_configuration(change->resource)) {
+        admission_check_name(change, object, errors);
     }
 }
 

@@ -50,7 +50,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(KubeletPSI),
     SWITCHABLE(KubeletPodResourcesDynamicResources),
     SWITCHABLE(KubeletServiceAccountTokenForCredentialProviders),
-    MISSING(ManifestBasedAdmissionControlConfig),
+    SWITCHABLE(ManifestBasedAdmissionControlConfig),
     SWITCHABLE(MatchLabelKeysInPodTopologySpreadSelectorMerge),
     SWITCHABLE(MaxUnavailableStatefulSet),
     SWITCHABLE(MemoryQoS),

@@ -2,10 +2,43 @@
 
 #include "base/view.h"
 #include "kube/object/json/lists.h"
+#include "kube/object/kinds/versions.h"
+#include "kube/object/kinds/warn.h"
+#include "kube/object/meta/object_meta.h"
+
+#define RESERVED                                                                                   \
+    "names ending with \"" ADMISSION_STATIC_SUFFIX "\" are reserved for static manifest-based "    \
+    "configurations and cannot be managed via the API"
 
 bool admission_is_review(const struct kube_resource *r)
 {
     return r->storage == NULL && view_ends_with(view_str(r->plural), "reviews");
+}
+
+bool admission_is_configuration(const struct kube_resource *r)
+{
+    return r->custom == NULL && strcmp(r->group, "admissionregistration.k8s.io") == 0;
+}
+
+bool admission_is_policy(const struct kube_resource *r)
+{
+    return r->id == KUBE_RES_MUTATING_ADMISSION_POLICY ||
+           r->id == KUBE_RES_MUTATING_ADMISSION_POLICY_BINDING ||
+           r->id == KUBE_RES_VALIDATING_ADMISSION_POLICY ||
+           r->id == KUBE_RES_VALIDATING_ADMISSION_POLICY_BINDING;
+}
+
+void admission_check_name(const struct kube_change *change,
+                          yyjson_mut_val *object,
+                          struct kube_errors *errors)
+{
+    const struct kube_path metadata = kube_path_root("metadata");
+    const struct kube_path path = kube_path_child(&metadata, "name");
+
+    if (kube_gates_is_on(change->gates, KUBE_GATE_ManifestBasedAdmissionControlConfig) &&
+        view_ends_with(kube_meta_name(object), ADMISSION_STATIC_SUFFIX)) {
+        kube_errors_invalid(errors, &path, kube_bad_string(kube_meta_name(object)), RESERVED);
+    }
 }
 
 /* With a wildcard, a rule is not aimed at the resource. */
@@ -36,6 +69,10 @@ static void warn_of_reviews(yyjson_mut_val *hook, size_t index, struct buf *out)
 
 void admission_warn(const struct kube_change *change, yyjson_mut_val *object, struct buf *out)
 {
+    if (change_since(change, 36) &&
+        view_ends_with(kube_meta_name(object), ADMISSION_STATIC_SUFFIX)) {
+        warn_say(out, "metadata.name: " RESERVED);
+    }
     if (kube_gates_is_on(change->gates, KUBE_GATE_ExcludeAdmissionWebhookVirtualResources)) {
         JSON_EACH(hook, kube_json_get(object, "webhooks")) {
             warn_of_reviews(hook, JSON_INDEX(hook), out);
