@@ -1,7 +1,9 @@
 """What the API server does at --emulated-version=1.37, and not by default. The expectations come from Kubernetes' sources."""
 import json
 
+from cases_custom import DEFINITIONS, VERSION, define, definition
 from cases_extension import SERVICES, address, available
+from cases_sub import BUDGETS, MERGE, PODS, binding, evict, make_budget, make_pod, pod
 from cases_top import page
 from cases_way import node
 from harness.checks import equal, expect
@@ -73,3 +75,49 @@ def case_next_metrics(server):
         expect(versions() == ["v1beta1"] and server.call("GET", f"{METRICS}/v1/nodes")[0] == 404, "nothing competes with it")
         server.must("DELETE", f"{SERVICES}/{name}")
         server.until(lambda: server.call("GET", f"{METRICS}/v1")[0] == 200, "the built-in version")
+
+
+def case_next_columns_of_definitions(server):
+    def row():
+        table = server.call("GET", DEFINITIONS, headers={"Accept": "application/json;as=Table;v=v1;g=meta.k8s.io"})[1]
+        return [(column["name"], column["priority"], cell) for column, cell
+                in zip(table["columnDefinitions"], table["rows"][0]["cells"], strict=True)]
+
+    body = definition(versions=[{**VERSION, "name": "v2", "storage": False}, VERSION,
+                                {**VERSION, "name": "v3", "storage": False, "served": False}])
+    body["spec"]["names"]["shortNames"] = ["w", "a"]
+    define(server, body)
+    name, created = row()
+    server.restart(NEXT)
+    equal(row(), [name, ("Scope", 0, "Namespaced"), ("Versions", 0, "v1(storage),v2"), created, ("Group", 1, "example.com"),
+                  ("Kind", 1, "Widget"), ("ShortNames", 1, "w,a"), ("Established", 1, True)])
+
+
+def case_next_rules_for_pods(server):
+    def user(uid):
+        status = {"containerStatuses": [{"name": "c", "user": {"linux": {"uid": uid, "gid": 0}}}]}
+        return server.call("PATCH", f"{PODS}/p/status?dryRun=All", {"status": status}, MERGE)[0]
+
+    def post(path, body):
+        return server.call("POST", f"{path}?dryRun=All", body)[0]
+
+    def answers():
+        code, refusal = evict(server, "p")
+        tuned = pod("q", securityContext={"sysctls": [{"name": f"net.ipv4.tcp_{name}", "value": "1"}
+                                                      for name in ("slow_start_after_idle", "notsent_lowat")]})
+        template = {"metadata": {"name": "t"}, "template": pod("t", volumes=[{"name": "v", "image": {}}])}
+        return {"eviction": [code, *(cause["reason"] for cause in refusal["details"].get("causes", []))],
+                "uid": [user(2 ** 32 - 1), user(2 ** 32)], "node": post(f"{PODS}/p/binding", binding("p", "Not a name")),
+                "sysctls": [post(f"/api/v1/namespaces/{name}/pods", tuned) for name in ("latest", "pinned")],
+                "image": post("/api/v1/namespaces/default/podtemplates", template)}
+
+    for name, version in ("latest", "latest"), ("pinned", "v1.36"):
+        server.create("/api/v1/namespaces", {"metadata": {"name": name, "labels": {
+            "pod-security.kubernetes.io/enforce": "baseline", "pod-security.kubernetes.io/enforce-version": version}}})
+    make_pod(server, "p", "Running")
+    make_budget(server, "b", 1)
+    server.must("PATCH", f"{BUDGETS}/b/status", {"status": {"disruptedPods": dict.fromkeys(range(2001), "2020-01-01T00:00:00Z")}})
+    server.restart()  # so that the caches have all of it
+    equal(answers(), {"eviction": [403], "uid": [422, 422], "node": 201, "sysctls": [403, 403], "image": 201})
+    server.restart(NEXT)
+    equal(answers(), {"eviction": [403, "DisruptionBudget"], "uid": [200, 422], "node": 500, "sysctls": [201, 403], "image": 422})

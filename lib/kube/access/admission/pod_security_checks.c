@@ -1,4 +1,4 @@
-/* The Pod Security Standards up to version 1.36. Messages and their order are those of Kubernetes,
+/* The Pod Security Standards up to version 1.37. Messages and their order are those of Kubernetes,
  * since tools read them. */
 #include <string.h>
 
@@ -441,6 +441,8 @@ static void check_sysctls(struct finding *f)
         {"net.ipv4.tcp_keepalive_probes", 29},
         {"net.ipv4.tcp_rmem", 32},
         {"net.ipv4.tcp_wmem", 32},
+        {"net.ipv4.tcp_slow_start_after_idle", 37},
+        {"net.ipv4.tcp_notsent_lowat", 37},
         {NULL, 0},
     };
 

@@ -108,9 +108,30 @@ static int evict_exhausted(struct kube_request *q, yyjson_mut_val *budget)
     return evict_later(q, &why);
 }
 
-static int evict_ask(struct kube_request *q, yyjson_mut_val *budget)
+static int
+evict_forbid(struct kube_request *q, struct kvs_view budget, const char *text, const char *why)
 {
     static const struct kube_resource about = {.group = "policy", .plural = "poddisruptionbudget"};
+    struct kube_status *s = &q->status;
+    BUF(message);
+
+    kube_status_forbidden(s, &about, budget, "%s", text);
+    if (kube_gates_minor(&q->registry->gates) < 37) {
+        return KVS_E_INVALID;
+    }
+    buf_printf(&message, "The disruption budget %.*s does not allow evicting pods currently: %s",
+               PRINT_VIEW(budget), why);
+    s->causes = arena_calloc(&s->arena, 1, sizeof *s->causes);
+    if (s->causes != NULL && arena_copy(&s->arena, buf_view(&message), &s->causes->message) == 0) {
+        s->causes->reason = budget_cause;
+        s->n_causes = 1;
+    }
+    return KVS_E_INVALID;
+}
+
+static int evict_ask(struct kube_request *q, yyjson_mut_val *budget)
+{
+    static const char negative[] = "pdb disruptions allowed is negative";
     yyjson_mut_val *status = kube_json_get(budget, "status");
     struct kvs_view name = kube_meta_name(budget);
     int64_t allowed = evict_number(status, "disruptionsAllowed");
@@ -126,14 +147,13 @@ static int evict_ask(struct kube_request *q, yyjson_mut_val *budget)
         return err;
     }
     if (allowed < 0) {
-        kube_status_forbidden(&q->status, &about, name, "pdb disruptions allowed is negative");
-        return KVS_E_INVALID;
+        return evict_forbid(q, name, negative, negative);
     }
     if (yyjson_mut_obj_size(kube_json_get(status, "disruptedPods")) > DISRUPTED_PODS_MAX) {
-        kube_status_forbidden(&q->status, &about, name,
-                              "DisruptedPods map too big - too many evictions not confirmed by PDB "
-                              "controller");
-        return KVS_E_INVALID;
+        return evict_forbid(
+            q, name,
+            "DisruptedPods map too big - too many evictions not confirmed by PDB controller",
+            "too many pending evictions not confirmed by PDB controller");
     }
     return allowed == 0 ? evict_exhausted(q, budget) : 0;
 }

@@ -368,6 +368,8 @@ static int bind_check(struct kube_request *q, yyjson_mut_val *binding)
     struct kube_path kind = kube_path_child(&root, "kind");
     struct kube_path name = kube_path_child(&root, "name");
     struct kvs_view is = kube_json_get_str(target, "kind");
+    struct kvs_view node = kube_json_get_str(target, "name");
+    struct kube_name_messages messages;
     struct kube_errors errors;
     struct buf text;
     int err;
@@ -376,8 +378,11 @@ static int bind_check(struct kube_request *q, yyjson_mut_val *binding)
     if (is.len > 0 && !view_equal_str(is, "Node")) {
         kube_errors_not_supported(&errors, &kind, kube_bad_string(is), kinds, ARRAY_LEN(kinds));
     }
-    if (kube_json_get_str(target, "name").len == 0) {
+    if (node.len == 0) {
         kube_errors_required(&errors, &name, "");
+    } else if (kube_gates_minor(&q->registry->gates) >= 37 &&
+               !kube_name_dns1123_subdomain(node, &messages)) {
+        kube_errors_names(&errors, &name, node, &messages);
     }
     err = kube_errors_result(&errors);
     if (err == KVS_E_INVALID) {

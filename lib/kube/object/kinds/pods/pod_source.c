@@ -4,6 +4,7 @@
 
 #include "kube/object/kinds/pods/pod_int.h"
 #include "kube/object/kinds/storage/source.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/meta/meta_validate.h"
 
 /* ---- files ----------------------------------------------------------------------------------- */
@@ -57,7 +58,7 @@ void source_image(const struct check *source, const struct source_owner *owner)
 {
     static const char *const pulls[] = {"Always", "IfNotPresent", "Never"};
 
-    if (owner->pod->is_pod) {
+    if (owner->pod->is_pod || check_since(source, 37)) {
         (void)check_required(source, "reference");
     }
     check_required_one_of(source, "pullPolicy", pulls, ARRAY_LEN(pulls));

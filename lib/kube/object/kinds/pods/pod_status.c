@@ -138,7 +138,7 @@ static void check_user(const struct check *container, const struct containers *a
         check_forbid(container, name, "cannot be set for a windows pod");
         return;
     }
-    check_range(&user, "uid", 0, INT32_MAX);
+    check_range(&user, "uid", 0, check_since(container, 37) ? UINT32_MAX : INT32_MAX);
     check_range(&user, "gid", 0, INT32_MAX);
     check_each(&user, "supplementalGroups", check_group, NULL);
 }
