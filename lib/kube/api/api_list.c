@@ -20,6 +20,7 @@
 #include "kube/api/api_audit.h"
 #include "kube/api/api_flow.h"
 #include "kube/api/api_list_int.h"
+#include "kube/api/api_unsafe.h"
 #include "kube/api/api_share.h"
 #include "kube/api/api_watch_list.h"
 #include "kube/object/codec/proto.h"
@@ -337,7 +338,7 @@ void api_list_refuse(struct api_list_call *l, int err)
     } else if (err == KVS_E_FUTURE_REV) {
         kube_status_future(&status, l->revision, l->page.cache->revision);
     } else if (err == KVS_E_PERMISSION && l->page.sealed.len > 0) {
-        kube_status_sealed(&status, l->page.sealed);
+        api_unsafe_list_status(l->call, l->page.sealed, &status);
     } else {
         kube_status_store(&status, err);
     }

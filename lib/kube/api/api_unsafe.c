@@ -40,3 +40,24 @@ int api_unsafe_permit(struct api_call *c, struct kube_request *q)
                           PRINT_VIEW(buf_view(&reason)));
     return KVS_E_INVALID;
 }
+
+void api_unsafe_list_status(struct api_call *c, struct kvs_view key, struct kube_status *s)
+{
+    const struct kube_resource *r = c->route.resource;
+
+    kube_status_sealed(s, key);
+    if (!kube_gates_is_on(kube_registry_gates(c->api->registry),
+                          KUBE_GATE_AllowUnsafeMalformedObjectDeletion)) {
+        return;
+    }
+    s->reason = "StorageReadError";
+    s->has_details = true;
+    s->group = r->group;
+    s->kind = r->plural;
+    s->name = view_str("list");
+    s->causes = arena_calloc(&s->arena, 1, sizeof *s->causes);
+    s->n_causes = s->causes != NULL;
+    if (s->causes != NULL) {
+        *s->causes = (struct kube_cause){"UnexpectedServerResponse", buf_view(&s->message), key};
+    }
+}

@@ -59,7 +59,7 @@ int request_check_unsafe(struct kube_request *q)
         q->route->action == KUBE_ACTION_DELETECOLLECTION
             ? "is not allowed with DELETECOLLECTION, try again after removing the option"
             : NULL,
-        CONFLICT("dryRun", q->dry_run),
+        kube_gates_minor(&q->registry->gates) >= 37 ? NULL : CONFLICT("dryRun", q->dry_run),
         CONFLICT("propagationPolicy", q->query->propagation_policy.data != NULL),
         CONFLICT("orphanDependents", q->query->says_orphan),
         CONFLICT("gracePeriodSeconds", q->query->grace_period_s >= 0),
@@ -88,6 +88,12 @@ int request_delete_unsafely(struct kube_request *q)
     const struct kube_resource type = {.group = q->route->resource->group,
                                        .kind = q->route->resource->plural};
 
+    if (q->unreadable == 0 && kube_gates_minor(&q->registry->gates) >= 37) {
+        kube_status_conflict(
+            &q->status, q->route->resource, q->route->name,
+            "unsafe deletion is not allowed because the object is decodable from storage");
+        return KVS_E_INVALID;
+    }
     if (q->unreadable == 0) {
         return unsafe_refuse(q, &type, q->route->name, &reason, 1);
     }
