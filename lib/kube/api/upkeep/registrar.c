@@ -42,6 +42,7 @@ static const struct {
     {"discovery.k8s.io", 16200},
     {"resource.k8s.io", 16200},
     {"flowcontrol.apiserver.k8s.io", 16100},
+    {"storagemigration.k8s.io", 15800},
 };
 
 struct kube_registrar {
@@ -55,6 +56,7 @@ struct kube_registrar {
     struct kube_writer writer;
     void (*complete)(void *ctx); /* NULL: it was called */
     void *complete_ctx;
+    uint64_t start_revision;
     bool closing;
     void (*close_cb)(void *ctx);
     void *close_ctx;
@@ -174,11 +176,14 @@ static bool registrar_knows(struct kube_registrar *r, struct kvs_view name)
     return false;
 }
 
-static bool item_is_managed(const struct kube_item *item)
+/* A built-in version that was registered after the start belongs to another server, which would
+ * register it again. */
+static bool registrar_manages(const struct kube_registrar *r, const struct kube_item *item)
 {
     for (size_t i = 0; i < item->n_labels; i++) {
         if (view_equal_str(item->labels[i].key, managed)) {
-            return true;
+            return item->revision <= r->start_revision ||
+                   !view_equal_str(item->labels[i].value, "onstart");
         }
     }
     return false;
@@ -190,7 +195,7 @@ static bool registrar_remove(struct kube_registrar *r)
     const struct kube_item *item;
 
     while ((item = kube_cache_next(r->cache, &at, view_make(NULL, 0))) != NULL) {
-        if (!item->is_deleting && item_is_managed(item) && !registrar_knows(r, item->name)) {
+        if (!item->is_deleting && registrar_manages(r, item) && !registrar_knows(r, item->name)) {
             kube_writer_start(&r->writer, r->resource, KUBE_ACTION_DELETE, KUBE_SUB_NONE,
                               item->name, NULL);
             return true;
@@ -265,6 +270,7 @@ int kube_registrar_open(struct kube_registry *registry,
     r->resource = kube_resource_find(view_str("apiregistration.k8s.io"), view_str("v1"),
                                      view_str("apiservices"));
     r->cache = kube_registry_cache(registry, r->resource);
+    r->start_revision = r->cache->revision;
     r->writer = (struct kube_writer){
         .registry = registry, .log = log, .what = "an APIService", .cb = registrar_written};
     loop_timer_init(kube_registry_loop(registry), &r->timer, registrar_look);
