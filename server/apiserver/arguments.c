@@ -364,6 +364,28 @@ static int settle_gates(struct arguments *a, struct kvs_error *error)
     return err;
 }
 
+static int settle_peers(struct arguments *a, struct kvs_error *error)
+{
+    struct kube_apiserver_options *o = &a->options;
+    const struct flag port = {.type = FLAG_UINT, .target = &o->peer_port};
+    struct kube_ip ip;
+
+    o->peer_ip = is_given(o->peer_ip) ? o->peer_ip : NULL;
+    if (o->peer_ip != NULL && !kube_ip_parse(view_str(o->peer_ip), &ip)) {
+        return flag_invalid(error, "peer-advertise-ip", o->peer_ip, "use an IP address");
+    }
+    if (is_given(a->peer_port) &&
+        (flag_assign(&port, a->peer_port) != 0 || o->peer_port == 0 || o->peer_port > UINT16_MAX)) {
+        return flag_invalid(error, "peer-advertise-port", a->peer_port, "use 1 to 65535");
+    }
+    o->is_peer = is_given(o->peer_ca_file) || o->peer_ip != NULL || o->peer_port != 0;
+    return o->is_peer && !kube_gates_is_on(&o->gates, KUBE_GATE_UnknownVersionInteroperabilityProxy)
+               ? conflict(
+                     error,
+                     "the --peer-* flags need the feature gate UnknownVersionInteroperabilityProxy")
+               : 0;
+}
+
 static int settle_process(struct arguments *a, struct kvs_error *error)
 {
     int err = process_flags_settle(&a->process, error);
@@ -381,7 +403,7 @@ int arguments_parse(struct arguments *a, int argc, char **argv, struct kvs_error
     static int (*const steps[])(struct arguments * a, struct kvs_error * error) = {
         settle_process,   settle_gates, settle_store,  settle_serving,
         settle_names,     settle_users, settle_tokens, settle_signer,
-        settle_admission, settle_audit, settle_version};
+        settle_admission, settle_audit, settle_peers,  settle_version};
     struct flag_table table = {.n = 0};
     struct flags flags = {
         .table = table.items, .env_prefix = "KEELSON_APISERVER_", .arena = &a->arena};

@@ -33,6 +33,7 @@ struct arguments {
     const char *tls_sans;
     unsigned port;
     unsigned node_port;
+    const char *peer_port;
     const char *reconciler;
     const char *runtime_config;
     uint32_t event_ttl_ms;

@@ -116,6 +116,12 @@ static void add_users(struct flag_table *table, struct arguments *a)
          "client certificate for extension API servers; default: created in --cert-dir"},
         {NULL, "proxy-client-key-file", FLAG_STRING, &o->proxy_key_file, "",
          "key of --proxy-client-cert-file"},
+        {NULL, "peer-ca-file", FLAG_STRING, &o->peer_ca_file, "",
+         "CA of the other API servers; requests for resources that only they serve are passed on"},
+        {NULL, "peer-advertise-ip", FLAG_STRING, &o->peer_ip, "",
+         "address at which they reach this server; default: that in the kubernetes Service"},
+        {NULL, "peer-advertise-port", FLAG_STRING, &a->peer_port, "",
+         "port at which they reach this server; default: --secure-port"},
     };
 
     flag_table_add(table, flags, ARRAY_LEN(flags));

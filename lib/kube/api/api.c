@@ -14,6 +14,7 @@
 #include "kube/api/hooks/convert.h"
 #include "kube/api/users/decide.h"
 #include "kube/api/forward/extension.h"
+#include "kube/api/forward/peers.h"
 #include "kube/api/api_flow.h"
 #include "kube/api/hooks/hook.h"
 #include "kube/api/users/login.h"
@@ -202,7 +203,7 @@ static void api_proceed(struct api_call *c)
     int err;
 
     if (!api_passes(c, api_may, api_proceed) || api_late_refuse(c) || api_open_path(c) ||
-        api_issuer(c) || api_body_is_missing(c) || api_extension(c)) {
+        api_issuer(c) || api_body_is_missing(c) || api_extension(c) || api_peer(c)) {
         return;
     }
     kube_status_init(&status);
@@ -286,6 +287,7 @@ static void api_free(struct kube_api *api)
     api_policies_free(api->policies);
     static_folders_free(api->static_folders);
     api_extensions_free(api->extensions);
+    api_peers_free(api->peers);
     api_plugins_free(api->plugins);
     api_flow_free(api->flow);
     api_shares_free(api->shares);
@@ -482,6 +484,9 @@ int kube_api_open(const struct kube_api_options *options,
     }
     if (err == 0) {
         err = api_extensions_new(api, options, &api->extensions);
+    }
+    if (err == 0) {
+        err = api_peers_open(api, options, error);
     }
     if (err == 0 && options->fairness && options->reads_max + options->writes_max > 0) {
         err = api_flow_new(api, options->reads_max + options->writes_max, &api->flow);

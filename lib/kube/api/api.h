@@ -114,6 +114,7 @@ struct kube_api_options {
     const char *proxy_cert_file; /* the server's, as a front proxy of extension API servers; NULL:
                                     none. Both outlive the server */
     const char *proxy_key_file;
+    const char *peer_ca_file; /* who signs other API servers' certificates; NULL: none is asked */
     struct kube_cluster_proxy cluster_proxy;
     struct kube_tracing_options tracing;
     const char *kubelet_cert_file; /* the server's, as a client of kubelets; NULL: none */

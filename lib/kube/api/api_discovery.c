@@ -8,6 +8,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/forward/extension.h"
+#include "kube/api/forward/peers.h"
 #include "kube/api/api_int.h"
 #include "kube/object/meta/behind_nat.h"
 #include "kube/object/openapi/discovery.h"
@@ -52,6 +53,7 @@ void api_discovery(struct api_call *c)
         if (aggregated != NULL) {
             kube_discovery_aggregated(catalog, c->route.kind == KUBE_ROUTE_VERSIONS, aggregated,
                                       &json);
+            api_peers_tell(c, &json);
             api_tell_extensions(c, &json);
             api_reply_aggregated(c, aggregated, &json);
             break;

@@ -62,6 +62,7 @@ struct kube_api {
     struct api_browsers *browsers;     /* browsers.h; NULL: no headers for them */
     struct api_tracer *tracer;         /* tracing.h; NULL: none */
     struct api_extensions *extensions; /* forward/extension.h */
+    struct api_peers *peers;           /* forward/peers.h; NULL: none is asked */
     struct api_plugins *plugins;       /* api_plugins.h; NULL: none */
     const char *const *flags;          /* as in struct kube_zpages */
     const char *disabled_metrics;      /* with commas; NULL: none */

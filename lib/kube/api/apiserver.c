@@ -25,6 +25,7 @@
 #include "kube/api/bootstrap.h"
 #include "kube/api/compactor.h"
 #include "kube/api/upkeep/flow_keeper.h"
+#include "kube/api/forward/peers.h"
 #include "kube/api/manifests.h"
 #include "kube/api/presence.h"
 #include "kube/api/upkeep/definer.h"
@@ -398,6 +399,7 @@ static int apiserver_serve(struct apiserver *s)
         .bootstrap_tokens = s->options->bootstrap_tokens,
         .proxy_cert_file = own_proxy ? p->proxy_cert : given->proxy_cert_file,
         .proxy_key_file = own_proxy ? p->proxy_key : given->proxy_key_file,
+        .peer_ca_file = given->peer_ca_file,
         .kubelet_cert_file = own ? p->kubelet_cert : given->kubelet_cert_file,
         .kubelet_key_file = own ? p->kubelet_key : given->kubelet_key_file,
         .kubelet_ca_file = given->kubelet_ca_file,
@@ -463,6 +465,36 @@ static const char *apiserver_strict_setting(const struct kube_apiserver_options 
     return NULL;
 }
 
+static void apiserver_peers_listed(void *ctx, const struct kube_store_list *list)
+{
+    struct apiserver *s = ctx;
+
+    if (s->api != NULL) {
+        api_peers_set(s->api, list);
+    }
+}
+
+static int apiserver_show_as_peer(struct apiserver *s, struct kube_presence_options o)
+{
+    const struct kube_apiserver_options *given = s->options;
+    struct net_addr address = {.host = "127.0.0.1",
+                               .port = given->peer_port != 0 ? (uint16_t)given->peer_port : o.port,
+                               .tls = true};
+    char text[NET_TEXT_MAX];
+    BUF(value);
+
+    if (given->peer_ip != NULL) {
+        (void)snprintf(address.host, sizeof address.host, "%s", given->peer_ip);
+    } else {
+        (void)kube_presence_address(given->advertise_address, s->ranges.is_six_first, address.host);
+    }
+    api_peers_announce(s->api, &address, &value);
+    o.peer_address = net_addr_text(&address, text);
+    o.peer_value = buf_view(&value);
+    o.peers = apiserver_peers_listed;
+    return value.failed ? KVS_E_NOMEM : kube_presence_open(&o, &s->presence);
+}
+
 static int apiserver_show(struct apiserver *s)
 {
     const struct kube_admission_config *admission = s->options->admission;
@@ -482,9 +514,10 @@ static int apiserver_show(struct apiserver *s)
         .plugins = admission != NULL ? admission->plugins : KUBE_PLUGINS_DEFAULT,
         .log = s->log,
         .first = apiserver_shown,
-        .first_ctx = s};
+        .ctx = s};
 
-    return kube_presence_open(&o, &s->presence);
+    return s->options->is_peer ? apiserver_show_as_peer(s, o)
+                               : kube_presence_open(&o, &s->presence);
 }
 
 static void apiserver_cidr_kept(void *ctx)

@@ -63,6 +63,11 @@ struct kube_apiserver_options {
     /* Shown to extension API servers, as --proxy-client-* say; NULL: a certificate made here. */
     const char *proxy_cert_file;
     const char *proxy_key_file;
+    /* Towards other API servers, as --peer-* say; NULL or 0: not given. */
+    bool is_peer; /* one of them is given */
+    const char *peer_ca_file;
+    const char *peer_ip;
+    unsigned peer_port;
     /* Towards kubelets, as --kubelet-* say; NULL: a certificate made here, any kubelet's, and
      * KUBE_KUBELET_ADDRESS_TYPES. */
     const char *kubelet_cert_file;

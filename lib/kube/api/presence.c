@@ -3,6 +3,8 @@
  *   GRANT a lease -> WRITE the own key -> LIST all keys -> service, endpoints, slice: WRITE those
  *   that are missing or differ -> timer
  *
+ * A peer WRITEs its second key and LISTs those of all peers after its first key.
+ *
  * A lease lives for one round and a half, so a server that was killed is gone after 15 s. */
 #include "kube/api/presence.h"
 
@@ -23,6 +25,7 @@
 enum { PERIOD_MS = 10000, LEASE_S = 15, SERVERS_MAX = 64 };
 
 static const char leases[] = KUBE_SERVERS_PREFIX;
+static const char peers[] = "masterpeers/";
 
 /* A server: what its key says. */
 struct presence_server {
@@ -36,6 +39,7 @@ struct kube_presence {
     struct kube_store_grant grant;
     struct kube_store_write write;
     struct kube_store_list list;
+    struct kube_store_list peer_list;
     struct presence_server servers[SERVERS_MAX]; /* in order */
     size_t n_servers;
     size_t at; /* of the objects that are looked at in turn */
@@ -45,6 +49,8 @@ struct kube_presence {
     struct kube_request request;
     struct buf key;
     struct buf value;
+    struct buf peer_key;
+    struct buf peer_value;
     struct buf body;
     bool busy;
     bool closing;
@@ -108,6 +114,8 @@ static void presence_free(struct kube_presence *p)
     arena_fini(&p->arena);
     buf_fini(&p->key);
     buf_fini(&p->value);
+    buf_fini(&p->peer_key);
+    buf_fini(&p->peer_value);
     buf_fini(&p->body);
     kvs_free(p);
     if (cb != NULL) {
@@ -133,7 +141,7 @@ static void presence_end(struct kube_presence *p, int err)
     loop_timer_start(&p->timer, PERIOD_MS);
     p->options.first = NULL;
     if (first != NULL) {
-        first(p->options.first_ctx);
+        first(p->options.ctx);
     }
 }
 
@@ -382,13 +390,62 @@ static int presence_look(struct kube_presence *p)
                            view_make(p->key.data, presence_prefix(p)), &p->list);
 }
 
-/* --- the own key ------------------------------------------------------------------------------ */
+/* --- the own keys ----------------------------------------------------------------------------- */
+
+static int presence_put(struct kube_presence *p,
+                        const struct buf *key,
+                        const struct buf *value,
+                        void (*cb)(struct kube_store_write *w))
+{
+    p->write = (struct kube_store_write){.cb = cb,
+                                         .op = KUBE_STORE_PUT,
+                                         .key = buf_view(key),
+                                         .value = buf_view(value),
+                                         .expected = KUBE_STORE_ANY,
+                                         .lease = p->grant.lease};
+    return kube_store_write(kube_registry_store(p->options.registry), &p->write);
+}
+
+static void presence_peers_listed(struct kube_store_list *l)
+{
+    struct kube_presence *p = container_of(l, struct kube_presence, peer_list);
+    int err = l->status;
+
+    if (err == 0) {
+        p->options.peers(p->options.ctx, l);
+        err = presence_look(p);
+    }
+    if (err != 0) {
+        presence_end(p, err);
+    }
+}
+
+static void presence_peer_shown(struct kube_store_write *w)
+{
+    struct kube_presence *p = container_of(w, struct kube_presence, write);
+    size_t prefix = strlen(kube_registry_prefix(p->options.registry)) + sizeof peers - 1;
+    int err = w->status;
+
+    if (err == 0) {
+        p->peer_list.cb = presence_peers_listed;
+        err = kube_store_list(kube_registry_store(p->options.registry),
+                              view_make(p->peer_key.data, prefix), &p->peer_list);
+    }
+    if (err != 0) {
+        presence_end(p, err);
+    }
+}
 
 static void presence_shown(struct kube_store_write *w)
 {
     struct kube_presence *p = container_of(w, struct kube_presence, write);
-    int err = w->status == 0 ? presence_look(p) : w->status;
+    int err = w->status;
 
+    if (err == 0) {
+        err = p->options.peers == NULL
+                  ? presence_look(p)
+                  : presence_put(p, &p->peer_key, &p->peer_value, presence_peer_shown);
+    }
     if (err != 0) {
         presence_end(p, err);
     }
@@ -397,17 +454,8 @@ static void presence_shown(struct kube_store_write *w)
 static void presence_granted(struct kube_store_grant *g)
 {
     struct kube_presence *p = container_of(g, struct kube_presence, grant);
-    int err = g->status;
+    int err = g->status == 0 ? presence_put(p, &p->key, &p->value, presence_shown) : g->status;
 
-    if (err == 0) {
-        p->write = (struct kube_store_write){.cb = presence_shown,
-                                             .op = KUBE_STORE_PUT,
-                                             .key = buf_view(&p->key),
-                                             .value = buf_view(&p->value),
-                                             .expected = KUBE_STORE_ANY,
-                                             .lease = g->lease};
-        err = kube_store_write(kube_registry_store(p->options.registry), &p->write);
-    }
     if (err != 0) {
         presence_end(p, err);
     }
@@ -453,8 +501,15 @@ int kube_presence_open(const struct kube_presence_options *options,
     buf_init(&p->body);
     buf_printf(&p->key, "%s%s%s:%u", kube_registry_prefix(options->registry), leases,
                options->address == NULL ? "" : options->address, options->port);
+    if (options->peers != NULL) {
+        buf_printf(&p->peer_key, "%s%s%s", kube_registry_prefix(options->registry), peers,
+                   options->peer_address);
+        buf_append_view(&p->peer_value, options->peer_value);
+    }
     loop_timer_init(options->loop, &p->timer, presence_again);
-    err = p->key.failed || p->value.failed ? KVS_E_NOMEM : presence_begin(p);
+    err = p->key.failed || p->value.failed || p->peer_key.failed || p->peer_value.failed
+              ? KVS_E_NOMEM
+              : presence_begin(p);
     if (err != 0) {
         presence_free(p);
         return err;
@@ -465,16 +520,24 @@ int kube_presence_open(const struct kube_presence_options *options,
 
 static void presence_left(struct kube_store_write *w)
 {
-    presence_free(container_of(w, struct kube_presence, write));
+    struct kube_presence *p = container_of(w, struct kube_presence, write);
+
+    if (p->peer_key.len > 0 && w->status == 0) {
+        buf_clear(&p->peer_key);
+        presence_leave(p);
+    } else {
+        presence_free(p);
+    }
 }
 
 /* The others learn from the missing key; if it cannot be deleted, from the lease. */
 static void presence_leave(struct kube_presence *p)
 {
-    p->write = (struct kube_store_write){.cb = presence_left,
-                                         .op = KUBE_STORE_DELETE,
-                                         .key = buf_view(&p->key),
-                                         .expected = KUBE_STORE_ANY};
+    p->write =
+        (struct kube_store_write){.cb = presence_left,
+                                  .op = KUBE_STORE_DELETE,
+                                  .key = buf_view(p->peer_key.len > 0 ? &p->peer_key : &p->key),
+                                  .expected = KUBE_STORE_ANY};
     if (kube_store_write(kube_registry_store(p->options.registry), &p->write) != 0) {
         presence_free(p);
     }

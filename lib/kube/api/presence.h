@@ -3,7 +3,8 @@
  *
  * Each server keeps a key with its address under a short lease of the store
  * (/registry/masterleases/ADDRESS), and writes the endpoints as soon as they are not what the keys
- * say. Loop thread. */
+ * say. A server with --peer-* flags has a second key under that lease, below
+ * /registry/masterpeers/. Loop thread. */
 #ifndef KUBE_PRESENCE_H
 #define KUBE_PRESENCE_H
 
@@ -26,7 +27,11 @@ struct kube_presence_options {
     struct log *log;
     /* Runs once, later, when the first round has ended, however: may be NULL. */
     void (*first)(void *ctx);
-    void *first_ctx;
+    /* Both are copied. `peers` gets the keys of all peers in each round; NULL: this is no peer. */
+    const char *peer_address;
+    struct kvs_view peer_value;
+    void (*peers)(void *ctx, const struct kube_store_list *list);
+    void *ctx;
 };
 
 /* An address in the primary family of services: `advertised` (may be NULL) if others can use it,

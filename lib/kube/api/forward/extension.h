@@ -22,6 +22,17 @@ void api_extensions_free(struct api_extensions *x); /* NULL is allowed */
 /* Takes an authorized call if an extension server serves its path, and returns true then. */
 bool api_extension(struct api_call *c);
 
+/* Marks a request that one API server has passed to another. */
+#define API_PEER_HEADER "x-kubernetes-peer-proxied"
+
+/* Forwards a call to an extension server or to a peer. On KVS_E_INVALID or KVS_E_NOMEM, the caller
+ * completes it with api_forward_failed. */
+KVS_MUST_USE int api_forward(struct api_call *c,
+                             const struct net_addr *target,
+                             struct tls_context *tls,
+                             bool to_peer);
+void api_forward_failed(struct api_call *c, int err);
+
 /* Adds the extension servers' APIs to an APIGroupList or an APIGroupDiscoveryList. KVS_E_NOMEM. */
 KVS_MUST_USE int api_extensions_tell(struct api_extensions *x, struct buf *json);
 

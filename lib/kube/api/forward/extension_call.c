@@ -1,4 +1,4 @@
-/* Forwards one request to an extension server, with the path as the client sent it. */
+/* Forwards one request to an extension server or a peer, with the path as the client sent it. */
 #include <string.h>
 
 #include "base/view.h"
@@ -153,8 +153,8 @@ static void call_on_ended(void *ctx, unsigned code)
 }
 
 /* KVS_E_INVALID: the request cannot be forwarded. */
-static int
-call_write(struct api_call *c, const struct net_addr *target, bool upgrade, struct buf *to)
+static int call_write(
+    struct api_call *c, const struct net_addr *target, bool upgrade, bool to_peer, struct buf *to)
 {
     struct kvs_view query = rpc_http_query(c->call);
     struct kvs_view given;
@@ -175,6 +175,7 @@ call_write(struct api_call *c, const struct net_addr *target, bool upgrade, stru
         buf_printf(to, "Audit-Id: %s\r\n", c->audit_id);
     }
     if (ok) {
+        buf_append_str(to, to_peer ? API_PEER_HEADER ": true\r\n" : "");
         relay_request_fields_except(to, c->call, upgrade, kube_front_proxy_names_user,
                                     c->api->auth->proxies);
         relay_request_end(to, c->call);
@@ -182,33 +183,29 @@ call_write(struct api_call *c, const struct net_addr *target, bool upgrade, stru
     return to->failed ? KVS_E_NOMEM : ok ? 0 : KVS_E_INVALID;
 }
 
-static int call_go(struct api_extension *e, struct api_call *c)
+int api_forward(struct api_call *c,
+                const struct net_addr *target,
+                struct tls_context *tls,
+                bool to_peer)
 {
     struct extension_call *f = arena_calloc(c->arena, 1, sizeof *f);
     const struct relay_owner owner = {.refuse = call_on_refuse, .ended = call_on_ended, .ctx = f};
     bool upgrade = rpc_http_may_upgrade(c->call);
-    struct net_addr target;
-    const char *reason;
     BUF(request);
     int err;
 
     if (f == NULL) {
         return KVS_E_NOMEM;
     }
-    *f = (struct extension_call){.call = c, .set = e->set};
-    err = api_backend_find(e->set->api, &e->backend, rng_next(&e->set->chance), &target, &reason,
-                           NULL);
-    if (err != 0) {
-        return err;
-    }
-    err = call_write(c, &target, upgrade, &request);
+    *f = (struct extension_call){.call = c, .set = c->api->extensions};
+    err = call_write(c, target, upgrade, to_peer, &request);
     if (err == 0) {
         const struct relay_options o = {
             .loop = c->api->loop,
             .set = &c->api->relays,
-            .via = c->api->cluster_proxy,
-            .target = &target,
-            .tls = e->tls,
+            .via = to_peer ? NULL : c->api->cluster_proxy,
+            .target = target,
+            .tls = tls,
             .request = buf_view(&request),
             .upgrade = upgrade,
             .refuses_redirects = true,
@@ -220,6 +217,26 @@ static int call_go(struct api_extension *e, struct api_call *c)
         }
     }
     return err;
+}
+
+void api_forward_failed(struct api_call *c, int err)
+{
+    if (err == KVS_E_NOMEM) {
+        api_fail(c);
+    } else {
+        api_metrics_terminated(c, 503);
+        call_refuse(c, view_str("service unavailable"));
+    }
+}
+
+static int call_go(struct api_extension *e, struct api_call *c)
+{
+    struct net_addr target;
+    const char *reason;
+    int err =
+        api_backend_find(c->api, &e->backend, rng_next(&e->set->chance), &target, &reason, NULL);
+
+    return err != 0 ? err : api_forward(c, &target, e->tls, false);
 }
 
 /* "/apis/GROUP", which our own discovery may not know. */
@@ -313,11 +330,8 @@ bool api_extension(struct api_call *c)
     api_routed(c);
     c->timing.is_aggregated = true;
     err = e->is_available ? call_go(e, c) : KVS_E_INVALID;
-    if (err == KVS_E_NOMEM) {
-        api_fail(c);
-    } else if (err != 0) {
-        api_metrics_terminated(c, 503);
-        call_refuse(c, view_str("service unavailable"));
+    if (err != 0) {
+        api_forward_failed(c, err);
     }
     return true;
 }

@@ -94,7 +94,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(StructuredAuthenticationConfigurationJWKSMetrics),
     SWITCHABLE(SupplementalGroupsPolicy),
     SWITCHABLE(TokenRequestServiceAccountUIDValidation),
-    MISSING(UnknownVersionInteroperabilityProxy),
+    SWITCHABLE(UnknownVersionInteroperabilityProxy),
     SWITCHABLE(UserNamespacesSupport),
     SWITCHABLE(VolumeAttributesClass),
     SWITCHABLE(VolumeLimitScaling),
