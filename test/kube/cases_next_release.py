@@ -1,7 +1,8 @@
 """What the API server does at --emulated-version=1.37, and not by default. The expectations come from Kubernetes' sources."""
 import json
 
-from cases_custom import DEFINITIONS, VERSION, define, definition
+from cases_api import CONFIGMAPS, make, refused
+from cases_custom import DEFINITIONS, VERSION, WIDGETS, define, definition
 from cases_extension import SERVICES, address, available
 from cases_sub import BUDGETS, MERGE, PODS, binding, evict, make_budget, make_pod, pod
 from cases_top import page
@@ -121,3 +122,21 @@ def case_next_rules_for_pods(server):
     equal(answers(), {"eviction": [403], "uid": [422, 422], "node": 201, "sysctls": [403, 403], "image": 201})
     server.restart(NEXT)
     equal(answers(), {"eviction": [403, "DisruptionBudget"], "uid": [200, 422], "node": 500, "sysctls": [201, 403], "image": 422})
+
+
+def case_next_rules_for_metadata(server):
+    def is_born_deleted():
+        body = make("a") | {"metadata": {"name": "a", "deletionTimestamp": "2020-01-01T00:00:00Z"}}
+        made = server.must("PATCH", f"{CONFIGMAPS}/a?fieldManager=me&dryRun=All", body, "application/apply-patch+yaml")
+        return "deletionTimestamp" in made["metadata"]
+
+    rule = {"rule": "self.metadata.name.contains(self.metadata.name) && self.metadata.name != 'bad'"}
+    body = definition(versions=[{"name": "v1", "served": True, "storage": True, "schema": {
+        "openAPIV3Schema": {"type": "object", "x-kubernetes-validations": [rule]}}}])
+    refused(server.call("POST", DEFINITIONS, body), 422, "Invalid", "exceeds budget")
+    equal(is_born_deleted(), True)
+    server.restart(NEXT)
+    equal(is_born_deleted(), False)
+    define(server, body)
+    equal([server.call("POST", WIDGETS, {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": name}})[0]
+           for name in ("good", "bad")], [201, 422])

@@ -76,7 +76,7 @@ static int set_up(void **state)
         kube_json_read(view_str(object_text), &limits, kube_json_heap(), &f.docs[0], NULL), 0);
     assert_int_equal(
         kube_json_read(view_str(other_text), &limits, kube_json_heap(), &f.docs[1], NULL), 0);
-    type = kube_cel_type(kube_structural_root(f.schema), true, &f.types, &no_memory);
+    type = kube_cel_type(kube_structural_root(f.schema), true, 32, &f.types, &no_memory);
     assert_non_null(type);
     f.base = kube_cel_env_new();
     assert_non_null(f.base);

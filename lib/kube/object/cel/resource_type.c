@@ -120,7 +120,8 @@ custom_type(const struct kube_resource *r, struct arena *arena, const struct cel
     if (err != 0) {
         return err == KVS_E_NOMEM ? err : 0;
     }
-    t->schema = kube_cel_type(kube_structural_root(structural), true, arena, &no_memory);
+    t->schema =
+        kube_cel_type(kube_structural_root(structural), true, KUBE_MINOR_LATEST, arena, &no_memory);
     t->type = (struct cel_type){.kind = CEL_TYPE_OBJECT, .name = r->kind, .member = custom_member};
     if (t->schema != NULL && t->schema->member != NULL) {
         *ret_type = &t->type;

@@ -33,6 +33,7 @@ struct compiler {
     uint64_t total;                       /* estimated cost of all */
     struct dear dearest[DEAREST_MAX + 1]; /* costliest first; one spare slot */
     size_t n_dearest;
+    unsigned minor;
     bool no_memory;
 };
 
@@ -306,7 +307,7 @@ compile_own(struct compiler *c, struct rule_node *r, yyjson_val *sources, const 
     bool no_memory = false;
     const struct cel_type *self =
         kube_cel_type(r->node, place->is_root || (r->node->flags & KUBE_NODE_EMBEDDED) != 0,
-                      &c->rules->arena, &no_memory);
+                      c->minor, &c->rules->arena, &no_memory);
     const struct cel_type *old;
     yyjson_val *source;
     size_t i;
@@ -433,7 +434,8 @@ int kube_cel_rules_new(const struct kube_structural *schema,
 {
     struct kube_cel_rules *rules = kvs_calloc(1, sizeof *rules);
     struct kube_errors ignored;
-    struct compiler c = {.rules = rules, .errors = errors == NULL ? &ignored : errors};
+    struct compiler c = {
+        .rules = rules, .errors = errors == NULL ? &ignored : errors, .minor = minor};
     struct place place = {.path = path, .most = 1, .is_root = true};
 
     *ret_rules = NULL;

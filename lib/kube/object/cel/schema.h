@@ -11,9 +11,10 @@
 
 /* The type that a node describes. NULL if expressions cannot use it, or if `ret_no_memory` is set.
  * The root of a resource (`is_resource`) always has apiVersion, kind and metadata.name. Borrows the
- * node, and lives in the arena. */
+ * node, and lives in the arena. Sizes are those that Kubernetes 1.`minor` estimates. */
 const struct cel_type *kube_cel_type(const struct kube_node *node,
                                      bool is_resource,
+                                     unsigned minor,
                                      struct arena *arena,
                                      bool *ret_no_memory);
 

@@ -12,10 +12,13 @@ enum {
     TIME_SIZE_MIN = 21,
     TIME_SIZE_MAX = 32,
     DURATION_SIZE_MIN = 3,
+    NAME_SIZE_MAX = 253 * 4,
 };
 
 struct builder {
     struct arena *arena;
+    unsigned minor;
+    bool is_metadata; /* the node is that of a resource's metadata */
     bool no_memory;
 };
 
@@ -24,6 +27,8 @@ struct object_type {
     struct cel_type type; /* first: the checker passes it back */
     const struct kube_node *node;
     bool is_resource;
+    bool is_metadata;
+    unsigned minor;
 };
 
 enum schema_format schema_format(const struct kube_node *node)
@@ -139,12 +144,17 @@ member(const struct cel_type *object, struct kvs_view name, struct arena *arena)
 {
     const struct object_type *o = (const struct object_type *)object;
     const struct kube_node *node = schema_field(o->node, o->is_resource, name);
-    struct builder b = {.arena = arena};
+    struct builder b = {.arena = arena,
+                        .minor = o->minor,
+                        .is_metadata = o->is_resource && view_equal_str(name, "metadata")};
     size_t len = strlen(object->name);
     char *path;
 
     if (node == NULL) {
         return NULL;
+    }
+    if (o->is_metadata && o->minor >= 37) {
+        return make(&b, (struct cel_type){.kind = CEL_TYPE_STRING, .size_max = NAME_SIZE_MAX});
     }
     path = arena_alloc(arena, len + name.len + 2);
     if (path == NULL) {
@@ -170,6 +180,8 @@ build_object(struct builder *b, const struct kube_node *node, bool is_resource, 
         .type = {.kind = CEL_TYPE_OBJECT, .name = name, .member = member, .has_size = true},
         .node = node,
         .is_resource = is_resource,
+        .is_metadata = b->is_metadata,
+        .minor = b->minor,
     };
     return &o->type;
 }
@@ -243,10 +255,11 @@ build(struct builder *b, const struct kube_node *node, bool is_resource, const c
 
 const struct cel_type *kube_cel_type(const struct kube_node *node,
                                      bool is_resource,
+                                     unsigned minor,
                                      struct arena *arena,
                                      bool *ret_no_memory)
 {
-    struct builder b = {.arena = arena};
+    struct builder b = {.arena = arena, .minor = minor};
     const struct cel_type *type = build(&b, node, is_resource, "object");
 
     *ret_no_memory = b.no_memory;

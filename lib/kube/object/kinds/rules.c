@@ -264,9 +264,9 @@ int kube_rules_create(struct kube_rules *rules, yyjson_mut_val *object)
     err =
         kube_meta_prepare_create(rules->doc, object, rules_time(rules->now_ns), random, rules->rng);
     /* The applier owns it, and could not apply the same again without it. A pod must not get one:
-     * quotas would not count it. */
+     * quotas would not count it. Since 1.37, no object gets one. */
     if (err == 0 && deleted != NULL && rules->route->action == KUBE_ACTION_PATCH &&
-        !kube_resource_has(r, KUBE_TRAIT_GRACEFUL) &&
+        kube_gates_minor(rules->gates) < 37 && !kube_resource_has(r, KUBE_TRAIT_GRACEFUL) &&
         !rules_put(rules, kube_meta_get(object), "deletionTimestamp", deleted)) {
         err = KVS_E_NOMEM;
     }
