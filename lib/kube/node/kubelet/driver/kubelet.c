@@ -243,13 +243,12 @@ static int kubelet_await_signals(struct kubelet *k)
 static void kubelet_free(struct kubelet *k)
 {
     kube_reflect_close(k->pod_watch);
-    kube_reflect_close(k->service_watch);
+    services_close(k);
     kube_reflect_close(k->node.watch);
     kube_https_close(k->https);
     static_close(k);
     csi_release_close(k);
     pods_close(k);
-    services_close(k);
     providers_close(k);
     memory_close(k);
     devices_free(k);

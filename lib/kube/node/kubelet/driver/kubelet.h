@@ -49,6 +49,7 @@ struct resize;
 struct rpc_front;
 struct serve_credentials;
 struct static_pod;
+struct watched;
 
 /* --- api.c: requests to the API server -------------------------------------------------------- */
 
@@ -667,8 +668,7 @@ struct kubelet {
     bool static_waiting;     /* for a pod of the same name to end */
     uint64_t static_seen;    /* how the folder looked when it was read last */
     uint64_t static_read_ms; /* on the loop's clock */
-    struct kube_keymap services;
-    struct kube_reflect *service_watch;
+    struct watched *services;
     bool services_loaded;
     struct kubelet_effects effects;
     struct kvs_error lost; /* see kubelet_lose_child */
