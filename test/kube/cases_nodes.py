@@ -172,3 +172,8 @@ def case_upstream_what_a_node_may_do(server):
         wait_until(lambda last=last: api.call("GET", last, user=NODE)[0] != 403, STEP_S, f"the node's access to {last}")
     is_old = isinstance(server, UpstreamApiServer) and minor_version(api) < 34
     expect_none(api.wrong_answers(NODE, [*reads(), *writes(uid), *([] if is_old else since_1_34(uid))]))
+
+
+def case_upstream136_nodes_have_the_rules_of_their_version(server):
+    path = "/apis/events.k8s.io/v1/namespaces/default/events/absent"
+    expect_none(Client(server).wrong_answers("system:node:n", [("PATCH", path, {}, 404, "not found")]))

@@ -15,7 +15,7 @@ int kube_authorizer_new(const struct kube_authorizer_caches *caches,
         return KVS_E_NOMEM;
     }
     a->caches = *caches;
-    a->node_rules = kube_policy_rules("system:node");
+    a->node_rules = kube_policy_rules("system:node", caches->gates);
     if (a->node_rules != NULL) {
         err = kube_rbac_new(&caches->rbac, &a->rbac);
     }

@@ -230,14 +230,12 @@ yyjson_mut_val *policy_rules_json(yyjson_mut_doc *doc,
     return ok ? list : NULL;
 }
 
-struct rbac_rules *kube_policy_rules(const char *cluster_role)
+struct rbac_rules *kube_policy_rules(const char *cluster_role, const struct kube_gates *gates)
 {
     struct policy_item item = policy_cluster_role(cluster_role);
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
-    yyjson_mut_val *list = yyjson_mut_arr(doc);
-    struct rbac_rules *rules = list != NULL && policy_add_rules(doc, list, item.rules, item.n_rules)
-                                   ? rbac_rules_read(list)
-                                   : NULL;
+    yyjson_mut_val *list = doc == NULL ? NULL : policy_rules_json(doc, gates, &item);
+    struct rbac_rules *rules = list == NULL ? NULL : rbac_rules_read(list);
 
     yyjson_mut_doc_free(doc);
     return rules;

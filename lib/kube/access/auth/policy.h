@@ -36,7 +36,8 @@ KVS_MUST_USE int kube_policy_reconcile(size_t n,
                                        bool *ret_changed,
                                        bool *ret_replace);
 
-/* The rules of a cluster role that all versions have. NULL if out of memory; it exists. */
-KVS_MUST_USE struct rbac_rules *kube_policy_rules(const char *cluster_role);
+/* The rules of a default cluster role. NULL if out of memory; it exists. */
+KVS_MUST_USE struct rbac_rules *kube_policy_rules(const char *cluster_role,
+                                                  const struct kube_gates *gates);
 
 #endif
