@@ -13,6 +13,7 @@
 #include "kube/object/text/cron.h"
 #include "kube/object/text/duration.h"
 #include "kube/object/text/names.h"
+#include "kube/object/text/pem.h"
 #include "kube/object/text/quantity.h"
 #include "kube/object/text/quote.h"
 #include "kube/object/text/semver.h"
@@ -155,6 +156,21 @@ static void fuzz_names(struct kvs_view text)
     }
 }
 
+static void fuzz_pem(struct kvs_view text)
+{
+    ARENA(arena);
+    struct kube_pem pem = {.rest = text, .arena = &arena};
+
+    while (kube_pem_next(&pem)) {
+        struct kube_pem again = {.arena = &arena};
+        BUF(printed);
+
+        kube_pem_write_certificate(&printed, pem.der);
+        again.rest = buf_view(&printed);
+        kvs_assert(kube_pem_next(&again) && view_equal(again.der, pem.der) && again.rest.len == 0);
+    }
+}
+
 static void fuzz_version(struct kvs_view text)
 {
     struct kube_semver strict;
@@ -181,6 +197,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     fuzz_schedule(text, &out);
     fuzz_names(text);
     fuzz_version(text);
+    fuzz_pem(text);
     (void)kube_intstr_scaled(&value, 10, true, &scaled, &out); /* Only that it ends well. */
     kube_quote(&out, text);
     kube_go_value_to_json(text, &out);

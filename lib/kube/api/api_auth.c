@@ -42,6 +42,7 @@ static int auth_open_authorizer(struct api_auth *a, struct kube_registry *r)
         .nodes = auth_cache(r, "", "nodes"),
         .gates = kube_registry_gates(r),
         .slices = auth_cache(r, "resource.k8s.io", "resourceslices"),
+        .pod_certificates = auth_cache(r, "certificates.k8s.io", "podcertificaterequests"),
         .volumes = auth_cache(r, "", "persistentvolumes"),
         .attachments = auth_cache(r, "storage.k8s.io", "volumeattachments")};
 

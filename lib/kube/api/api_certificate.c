@@ -8,13 +8,12 @@
 #include "base/view.h"
 #include "kube/api/users/decide.h"
 #include "kube/object/kinds/operation.h"
+#include "kube/object/kinds/signers/signers.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/access/pki/signing.h"
 
 enum {
     SECONDS_MIN = 600,
-    DOMAIN_MAX = 253,
-    SIGNER_MAX = DOMAIN_MAX + 1 + 253 + 63 + 1,
     USAGES_MAX = 1000,
 };
 
@@ -144,62 +143,11 @@ static void certificate_check_usages(struct certificate *c)
 
 /* --- the signer's name ------------------------------------------------------------------------ */
 
-static void signer_say_label(struct certificate *c,
-                             const struct kube_path *path,
-                             struct kvs_view segment,
-                             struct kvs_view label,
-                             const char *why)
-{
-    BUF(text);
-
-    buf_printf(&text, "validating label \"%.*s\": %s", (int)label.len, (const char *)label.data,
-               why);
-    buf_append_u8(&text, 0);
-    if (text.failed) {
-        c->errors.failed = true;
-    } else {
-        kube_errors_invalid(&c->errors, path, kube_bad_string(segment), (const char *)text.data);
-    }
-}
-
-/* Checks each dot-separated label with `grammar`, up to the first invalid one. Returns the number
- * of labels. */
-static size_t signer_check_labels(struct certificate *c,
-                                  const struct kube_path *path,
-                                  struct kvs_view segment,
-                                  kube_name_fn grammar)
-{
-    const char *at = segment.data;
-    const char *end = at + segment.len;
-    bool wrong = false;
-    size_t n = 0;
-
-    for (;; at++) {
-        const char *dot = at == end ? NULL : memchr(at, '.', (size_t)(end - at));
-        struct kvs_view label = view_make(at, (size_t)((dot == NULL ? end : dot) - at));
-        struct kube_name_messages messages;
-
-        n++;
-        if (!wrong && !grammar(label, &messages)) {
-            wrong = true;
-            for (size_t i = 0; i < messages.count; i++) {
-                signer_say_label(c, path, segment, label, messages.text[i]);
-            }
-        }
-        if (dot == NULL) {
-            return n;
-        }
-        at = dot;
-    }
-}
-
 static void certificate_check_signer(struct certificate *c)
 {
     struct kube_path path = kube_path_child(&c->path, "signerName");
     struct kvs_view name = kube_json_get_str(c->spec, "signerName");
-    const char *slash = name.len == 0 ? NULL : memchr(name.data, '/', name.len);
-    struct kvs_view domain;
-    struct kvs_view rest;
+    const struct check spec = {.errors = &c->errors, .path = &c->path, .object = c->spec};
 
     if (name.len == 0) {
         kube_errors_required(&c->errors, &path, "signerName must be provided");
@@ -210,25 +158,7 @@ static void certificate_check_signer(struct certificate *c)
                             "the legacy signerName is not allowed via this API version");
         return;
     }
-    if (slash == NULL || slash != memrchr(name.data, '/', name.len)) {
-        kube_errors_invalid(&c->errors, &path, kube_bad_string(name),
-                            "must be a fully qualified domain and path of the form "
-                            "'example.com/signer-name'");
-        return;
-    }
-    domain = view_make(name.data, (size_t)(slash - (const char *)name.data));
-    rest = view_make(slash + 1, name.len - domain.len - 1);
-    if (domain.len > DOMAIN_MAX) {
-        kube_errors_too_long(&c->errors, &path, DOMAIN_MAX);
-    }
-    if (signer_check_labels(c, &path, domain, kube_name_dns1123_label) < 2) {
-        kube_errors_invalid(&c->errors, &path, kube_bad_string(domain),
-                            "should be a domain with at least two segments separated by dots");
-    }
-    (void)signer_check_labels(c, &path, rest, kube_name_dns1123_subdomain);
-    if (name.len > SIGNER_MAX) {
-        kube_errors_too_long(&c->errors, &path, SIGNER_MAX);
-    }
+    signer_check_name(&spec);
 }
 
 /* --- authorization ---------------------------------------------------------------------------- */
@@ -249,9 +179,10 @@ static int signer_ask(struct api_call *c, const char *verb, struct kvs_view name
     return err;
 }
 
-/* Checks the permission for the signer itself, then for its whole domain. */
-static int
-signer_allows(struct api_call *c, const char *verb, struct kvs_view signer, bool *ret_allowed)
+int api_signer_allows(struct api_call *c,
+                      const char *verb,
+                      struct kvs_view signer,
+                      bool *ret_allowed)
 {
     const char *slash = signer.len == 0 ? NULL : memchr(signer.data, '/', signer.len);
     size_t domain = slash == NULL ? signer.len : (size_t)(slash - (const char *)signer.data);
@@ -277,7 +208,7 @@ static int certificate_check_decision(struct api_call *c,
 {
     struct kvs_view signer = kube_json_get_str(kube_json_get(old, "spec"), "signerName");
     bool allowed;
-    int err = signer_allows(c, verb, signer, &allowed);
+    int err = api_signer_allows(c, verb, signer, &allowed);
 
     if (err != 0 || allowed) {
         return err;
@@ -288,7 +219,7 @@ static int certificate_check_decision(struct api_call *c,
     return KVS_E_INVALID;
 }
 
-static bool status_differs(yyjson_mut_val *a, yyjson_mut_val *b, const char *member)
+bool api_status_differs(yyjson_mut_val *a, yyjson_mut_val *b, const char *member)
 {
     yyjson_mut_val *x = kube_json_get(kube_json_get(a, "status"), member);
     yyjson_mut_val *y = kube_json_get(kube_json_get(b, "status"), member);
@@ -333,9 +264,9 @@ static int certificate_check_update(struct api_call *c, struct kube_request *q, 
 {
     const char *verb = signer_verb(c);
     bool decides = c->route.sub == KUBE_SUB_APPROVAL ||
-                   status_differs(q->object, old, "certificate") ||
-                   status_differs(q->object, old, "conditions");
-    int err = status_differs(q->object, old, "certificate") ? certificate_check_issued(q) : 0;
+                   api_status_differs(q->object, old, "certificate") ||
+                   api_status_differs(q->object, old, "conditions");
+    int err = api_status_differs(q->object, old, "certificate") ? certificate_check_issued(q) : 0;
 
     return err == 0 && verb != NULL && decides ? certificate_check_decision(c, q, old, verb) : err;
 }
@@ -359,7 +290,7 @@ int api_certificate_prepare(struct api_call *c)
     if (kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL) != 0) {
         return KVS_E_NOMEM; /* the JSON is known to be valid */
     }
-    err = signer_allows(
+    err = api_signer_allows(
         c, signer_verb(c),
         kube_json_get_str(kube_json_get(yyjson_mut_doc_get_root(doc), "spec"), "signerName"),
         &allowed);

@@ -1,6 +1,5 @@
 /* CertificateSigningRequests: one that no signer could use is rejected on creation, and only users
- * with a permission for the signer may approve or sign. Messages are those of Kubernetes 1.32. This
- * is not in kube/object/kinds, which cannot parse certificates. */
+ * with a permission for the signer may approve or sign. Messages are those of Kubernetes 1.32. */
 #ifndef KUBE_API_CERTIFICATE_H
 #define KUBE_API_CERTIFICATE_H
 
@@ -13,5 +12,13 @@ KVS_MUST_USE int api_certificate_prepare(struct api_call *c);
 /* Part of a request's `check`. KVS_E_INVALID with the status set; KVS_E_NOMEM. */
 KVS_MUST_USE int
 api_certificate_check(struct api_call *c, struct kube_request *q, yyjson_mut_val *old);
+
+/* Checks the permission for the signer itself, then for its whole domain. API_WAITS; KVS_E_NOMEM.
+ */
+KVS_MUST_USE int
+api_signer_allows(struct api_call *c, const char *verb, struct kvs_view signer, bool *ret_allowed);
+
+/* Compares a member of the status of two objects. */
+bool api_status_differs(yyjson_mut_val *a, yyjson_mut_val *b, const char *member);
 
 #endif

@@ -85,6 +85,12 @@ static bool concerns_claims(const struct api_call *c)
                             KUBE_GATE_DRAResourceClaimGranularStatusAuthorization);
 }
 
+static bool concerns_signers(const struct api_call *c)
+{
+    return c->route.resource->id == KUBE_RES_CLUSTER_TRUST_BUNDLE ||
+           c->route.resource->id == KUBE_RES_POD_CERTIFICATE_REQUEST;
+}
+
 static void plugins_resume(struct api_call *c);
 
 static int plugins_check(struct api_call *c, struct kube_request *q)
@@ -105,6 +111,9 @@ static int plugins_check(struct api_call *c, struct kube_request *q)
     }
     if (err == 0 && concerns_claims(c)) {
         err = api_claims_check(c, q);
+    }
+    if (err == 0 && concerns_signers(c)) {
+        err = api_signers_check(c, q);
     }
     if (err != API_WAITS) {
         c->go_on = NULL;
@@ -139,8 +148,8 @@ void api_plugins_ask(struct api_call *c, struct kube_request *q)
     bool writes = action == KUBE_ACTION_UPDATE || action == KUBE_ACTION_PATCH ||
                   (action == KUBE_ACTION_CREATE && c->route.sub == KUBE_SUB_NONE);
 
-    if (writes &&
-        (concerns_images(c) || concerns_events(c) || concerns_owners(c) || concerns_claims(c))) {
+    if (writes && (concerns_images(c) || concerns_events(c) || concerns_owners(c) ||
+                   concerns_claims(c) || concerns_signers(c))) {
         c->plugins.request = q;
         c->plugins.next = q->hook;
         q->hook = plugins_hook;

@@ -33,6 +33,7 @@ bool api_plugins_provision(struct api_call *c, void (*again)(struct api_call *c)
  * KVS_E_INVALID with q->status set. */
 KVS_MUST_USE int api_owners_check(struct api_call *c, struct kube_request *q);
 KVS_MUST_USE int api_claims_check(struct api_call *c, struct kube_request *q);
+KVS_MUST_USE int api_signers_check(struct api_call *c, struct kube_request *q);
 KVS_MUST_USE int api_images_check(struct api_call *c, struct kube_request *q);
 
 /* An api_keep_fn for ImageReview responses; `ctx` is the struct api_plugins. */

@@ -31,9 +31,10 @@ static const struct {
     [KUBE_PLUGIN_RESOURCE_QUOTA] = {"ResourceQuota", NULL, NULL}, /* quota.h */
     [KUBE_PLUGIN_NODE_FEATURES] = {"NodeDeclaredFeatureValidator", NULL, admit_node_features},
     [KUBE_PLUGIN_POD_RESIZE] = {"PodResizeValidator", NULL, admit_resize_fits},
-    /* The API server runs these: kube/api/api_certificate.c and kube/api/hooks. */
+    /* The API server runs these: kube/api/api_certificate.c, api_signers.c and kube/api/hooks. */
     [KUBE_PLUGIN_CERTIFICATE_APPROVAL] = {"CertificateApproval", NULL, NULL},
     [KUBE_PLUGIN_CERTIFICATE_SIGNING] = {"CertificateSigning", NULL, NULL},
+    [KUBE_PLUGIN_BUNDLE_ATTEST] = {"ClusterTrustBundleAttest", NULL, NULL},
     [KUBE_PLUGIN_CERTIFICATE_SUBJECT] = {"CertificateSubjectRestriction", NULL, NULL},
     [KUBE_PLUGIN_MUTATING_POLICY] = {"MutatingAdmissionPolicy", NULL, NULL},
     [KUBE_PLUGIN_MUTATING_WEBHOOK] = {"MutatingAdmissionWebhook", NULL, NULL},
@@ -67,8 +68,7 @@ const char *kube_plugin_name(enum kube_plugin plugin)
 }
 
 /* Upstream's plugins for APIs that are not served, which would have nothing to do. */
-#define IDLE_PLUGINS                                                                               \
-    "ClusterTrustBundleAttest,JobValidation,PodGroupProtection,PodGroupWorkloadExists"
+#define IDLE_PLUGINS "JobValidation,PodGroupProtection,PodGroupWorkloadExists"
 
 static int plugin_refuse(struct kvs_view name, const char *why, struct kvs_error *error)
 {

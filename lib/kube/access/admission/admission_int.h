@@ -12,6 +12,7 @@ admit_fn admit_namespace;
 admit_fn admit_limits_mutate, admit_limits_validate;
 admit_fn admit_account;
 admit_fn admit_node;
+void admit_node_certificate(struct kube_admission *a, const char *node);
 admit_fn admit_taints;
 admit_fn admit_topology;
 admit_fn admit_security;

@@ -96,6 +96,7 @@ static void node_check_references(struct kube_admission *a, const char *node)
         {POD_SECRET, "secrets"},
         {POD_CONFIG_MAP, "configmaps"},
         {POD_TRUST_BUNDLE, "clustertrustbundles"},
+        {POD_SIGNER, "podcertificates"},
         {POD_CLAIM, "persistentvolumeclaims"},
         {POD_RESOURCE_CLAIM, "resourceclaims"},
     };
@@ -442,6 +443,8 @@ static void node_admit(struct kube_admission *a, const char *node)
         node_claim(a, node);
     } else if (id == KUBE_RES_RESOURCE_SLICE) {
         node_slice(a, node);
+    } else if (id == KUBE_RES_POD_CERTIFICATE_REQUEST) {
+        admit_node_certificate(a, node);
     } else if (id == KUBE_RES_LEASE) {
         if (!view_equal_str(a->route->namespace, "kube-node-lease")) {
             admit_forbid(a, "can only access leases in the \"kube-node-lease\" system namespace");

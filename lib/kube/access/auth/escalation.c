@@ -186,7 +186,7 @@ static bool escalation_within(yyjson_mut_val *a, yyjson_mut_val *b, const char *
     return true;
 }
 
-static bool escalation_only_upkeep(yyjson_mut_val *object, yyjson_mut_val *old)
+bool kube_escalation_only_upkeep(yyjson_mut_val *object, yyjson_mut_val *old)
 {
     yyjson_mut_val *a = kube_meta_get(object);
     yyjson_mut_val *b = kube_meta_get(old);
@@ -289,7 +289,7 @@ int kube_escalation_check(struct kube_authorizer *a,
     int err;
 
     if (resource->custom != NULL || strcmp(resource->group, "rbac.authorization.k8s.io") != 0 ||
-        kube_user_in(user, KUBE_GROUP_MASTERS) || escalation_only_upkeep(object, old)) {
+        kube_user_in(user, KUBE_GROUP_MASTERS) || kube_escalation_only_upkeep(object, old)) {
         return 0;
     }
     arena_init(&e.arena, 0);

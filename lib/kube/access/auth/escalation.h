@@ -17,4 +17,7 @@ KVS_MUST_USE int kube_escalation_check(struct kube_authorizer *a,
                                        yyjson_mut_val *old,
                                        struct kube_status *status);
 
+/* True for an update that changes only what the garbage collector does. `old` may be NULL. */
+bool kube_escalation_only_upkeep(yyjson_mut_val *object, yyjson_mut_val *old);
+
 #endif

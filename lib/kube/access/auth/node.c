@@ -231,11 +231,12 @@ static bool node_attachment(const struct node_question *q)
 
 static bool node_token(const struct node_question *q)
 {
+    const struct kube_gates *gates = q->authorizer->caches.gates;
     const struct kube_access *a = q->access;
 
     if (node_verb_in(q, "get") && a->sub.len == 0 &&
-        kube_gates_is_on(q->authorizer->caches.gates,
-                         KUBE_GATE_KubeletServiceAccountTokenForCredentialProviders)) {
+        (kube_gates_is_on(gates, KUBE_GATE_KubeletServiceAccountTokenForCredentialProviders) ||
+         kube_gates_is_on(gates, KUBE_GATE_PodCertificateRequest))) {
         return node_reads_named(q, POD_SERVICE_ACCOUNT);
     }
     if (!node_verb_in(q, "create") || a->name.len == 0) {
@@ -326,11 +327,22 @@ static bool node_selects_itself(const struct node_question *q)
     return own;
 }
 
+/* True if the requested object of a namespace has the node as its spec.nodeName. */
+static bool node_is_named_in(const struct node_question *q, const struct kube_cache *cache)
+{
+    const struct kube_item *item;
+    BUF(key);
+
+    buf_append_view(&key, q->access->namespace);
+    buf_append_str(&key, "/");
+    buf_append_view(&key, q->access->name);
+    item = key.failed || cache == NULL ? NULL : kube_cache_get(cache, buf_view(&key));
+    return (item != NULL && node_has_pod(q, item)) || node_unrelated(q);
+}
+
 static bool node_pod(const struct node_question *q)
 {
     const struct kube_access *a = q->access;
-    const struct kube_item *pod = NULL;
-    struct buf key;
 
     if (view_equal_str(a->sub, "status")) {
         return node_verb_in(q, "update patch");
@@ -354,15 +366,35 @@ static bool node_pod(const struct node_question *q)
         return node_question_refuse(q,
                                     "can only list/watch pods with spec.nodeName field selector");
     }
-    buf_init(&key);
-    buf_append_view(&key, a->namespace);
-    buf_append_str(&key, "/");
-    buf_append_view(&key, a->name);
-    if (!key.failed) {
-        pod = kube_cache_get(q->authorizer->caches.pods, buf_view(&key));
+    return node_is_named_in(q, q->authorizer->caches.pods);
+}
+
+/* NodeRestriction checks new requests. */
+static bool node_pod_certificate(const struct node_question *q)
+{
+    if (!kube_gates_is_on(q->authorizer->caches.gates, KUBE_GATE_PodCertificateRequest)) {
+        return false;
     }
-    buf_fini(&key);
-    return (pod != NULL && node_has_pod(q, pod)) || node_unrelated(q);
+    if (q->access->sub.len > 0) {
+        return node_question_refuse(
+            q, "nodes may not access the status subresource of PodCertificateRequests");
+    }
+    if (node_verb_in(q, "create")) {
+        return true;
+    }
+    if (node_verb_in(q, "get")) {
+        return node_has_name(q) && node_is_named_in(q, q->authorizer->caches.pod_certificates);
+    }
+    if (node_verb_in(q, "list watch")) {
+        return node_selects_itself(q) ||
+               node_question_refuse(
+                   q, "can only list/watch podcertificaterequests with nodeName field selector");
+    }
+    if (q->reason != NULL) {
+        buf_printf(q->reason, "nodes may not %.*s podcertificaterequests",
+                   PRINT_VIEW(q->access->verb));
+    }
+    return false;
 }
 
 static bool node_resource_claim(const struct node_question *q)
@@ -402,6 +434,7 @@ static const struct {
     {"", "persistentvolumes", node_volume},
     {"storage.k8s.io", "volumeattachments", node_attachment},
     {"", "serviceaccounts", node_token},
+    {"certificates.k8s.io", "podcertificaterequests", node_pod_certificate},
     {"coordination.k8s.io", "leases", node_lease},
     {"storage.k8s.io", "csinodes", node_csi_node},
     {"resource.k8s.io", "resourceclaims", node_resource_claim},

@@ -174,9 +174,11 @@ rules_validate_update(struct kube_rules *rules, yyjson_mut_val *object, yyjson_m
     const struct kube_meta_rules meta = rules_of_metadata(rules, false);
     struct kube_path path = kube_path_root("metadata");
     struct kube_errors errors;
+    char now[KUBE_TIME_TEXT_MAX];
     bool is_valid;
     int err;
 
+    change.now = view_make(now, kube_time_print(rules_time(rules->now_ns), now));
     kube_errors_init(&errors);
     errors.minor = kube_gates_minor(rules->gates);
     kube_meta_validate_update(object, old, &meta, &path, &errors);

@@ -6,6 +6,7 @@
 #include "kube/object/kinds/pods/pod_int.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/storage/migration.h"
+#include "kube/object/kinds/signers/signers.h"
 #include "kube/object/kinds/texts.h"
 #include "kube/object/kinds/versions.h"
 #include "kube/object/meta/object_meta.h"
@@ -73,6 +74,7 @@ static void check_type_once(const struct check *condition)
 void check_standard_condition(const struct check *condition, void *ctx)
 {
     enum { REASON_MAX = 1024, MESSAGE_MAX = 32768 };
+    const char *unset = condition->errors->minor >= 34 ? "" : "must be set";
     int64_t generation = kube_json_get_int(condition->object, "observedGeneration", 0);
 
     (void)ctx;
@@ -84,9 +86,9 @@ void check_standard_condition(const struct check *condition, void *ctx)
                   "must be greater than or equal to zero");
     }
     if (!kube_json_is_set(kube_json_get(condition->object, "lastTransitionTime"))) {
-        check_need(condition, "lastTransitionTime", "must be set");
+        check_need(condition, "lastTransitionTime", unset);
     }
-    check_filled(condition, "reason", "must be set", kube_name_condition_reason);
+    check_filled(condition, "reason", unset, kube_name_condition_reason);
     check_length(condition, "reason", REASON_MAX, REASON_MAX);
     check_length(condition, "message", MESSAGE_MAX, MESSAGE_MAX);
 }
@@ -368,6 +370,7 @@ static const struct status_rules {
     [KUBE_RES_STORAGE_VERSION_MIGRATION] = {.check = migration_check_status},
     [KUBE_RES_VOLUME_ATTACHMENT] = {.check = check_attachment},
     [KUBE_RES_CERTIFICATE_SIGNING_REQUEST] = {.check = check_certificate},
+    [KUBE_RES_POD_CERTIFICATE_REQUEST] = {.check = pod_certificate_check_status},
     [KUBE_RES_VALIDATING_ADMISSION_POLICY] = {.check = check_policy},
     [KUBE_RES_RESOURCE_CLAIM] = {.check = device_claim_check_status},
     [KUBE_RES_DEVICE_TAINT_RULE] = {.check = device_rule_check_status},

@@ -9,6 +9,7 @@
 #include "kube/object/kinds/devices/device.h"
 #include "kube/object/kinds/network/service_cidr.h"
 #include "kube/object/kinds/policy/admission_scope.h"
+#include "kube/object/kinds/signers/signers.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/strategy_int.h"
 #include "kube/object/kinds/storage/migration.h"
@@ -86,6 +87,9 @@ static const struct kube_strategy strategies[KUBE_RES_COUNT] = {
     [KUBE_RES_PRIORITY_CLASS] = {priority_class_default, NULL, NULL, priority_class_validate,
                                  priority_class_validate_update, NULL},
     [KUBE_RES_POD_DISRUPTION_BUDGET] = {NULL, NULL, NULL, disruption_budget_validate, NULL, NULL},
+    [KUBE_RES_CLUSTER_TRUST_BUNDLE] = {.validate = trust_bundle_validate},
+    [KUBE_RES_POD_CERTIFICATE_REQUEST] = {.defaults = pod_certificate_default,
+                                          .validate = pod_certificate_validate},
     [KUBE_RES_CERTIFICATE_SIGNING_REQUEST] = {NULL, NULL, certificate_prepare_update,
                                               certificate_validate, certificate_validate_update,
                                               NULL},

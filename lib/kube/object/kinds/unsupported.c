@@ -56,7 +56,6 @@ static const struct unsupported table[] = {
     {KUBE_MESSAGE_CORE_V1_VOLUME, "scaleIO", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_VOLUME, "storageos", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_VOLUME, "vsphereVolume", KUBELET, NULL},
-    {KUBE_MESSAGE_CORE_V1_VOLUMEPROJECTION, "clusterTrustBundle", KUBELET, NULL},
 };
 
 static bool is_usual(const struct unsupported *u, yyjson_mut_val *value)

@@ -124,9 +124,51 @@ static void csr_cells(struct kube_row *row)
     csr_cell_condition(row);
 }
 
+#define POD_REQUEST "certificates.v1.PodCertificateRequestSpec"
+
+static const struct kube_column pod_request_columns[] = {
+    PRINTER_NAME,
+    {"PodName", "string", "", 0, PRINTER_DOC(POD_REQUEST, "podName")},
+    {"ServiceAccountName", "string", "", 0, PRINTER_DOC(POD_REQUEST, "serviceAccountName")},
+    {"NodeName", "string", "", 0, PRINTER_DOC(POD_REQUEST, "nodeName")},
+    {"SignerName", "string", "", 0, PRINTER_DOC(POD_REQUEST, "signerName")},
+    {"State", "string", "", 0, PRINTER_SAYS("Pending, Issued, Denied or Failed.")},
+    {"UnverifiedUserAnnotations", "string", "", 0,
+     PRINTER_DOC(POD_REQUEST, "unverifiedUserAnnotations")},
+};
+
+static void pod_request_cells(struct kube_row *row)
+{
+    yyjson_mut_val *outcome = yyjson_mut_arr_get_last(printer_at(row->object, "status.conditions"));
+
+    kube_cell_name(row);
+    printer_cell_str(row, "spec.podName");
+    printer_cell_str(row, "spec.serviceAccountName");
+    printer_cell_str(row, "spec.nodeName");
+    printer_cell_str(row, "spec.signerName");
+    kube_cell_text(row, outcome == NULL ? view_str("Pending") : printer_str(outcome, "type"));
+    printer_cell_labels(row, "spec.unverifiedUserAnnotations");
+}
+
+/* ---- trust bundles ---- */
+
+static const struct kube_column bundle_columns[] = {
+    PRINTER_NAME,
+    {"SignerName", "string", "", 0,
+     PRINTER_DOC("certificates.v1.ClusterTrustBundleSpec", "signerName")},
+};
+
+static void bundle_cells(struct kube_row *row)
+{
+    kube_cell_name(row);
+    printer_cell_str_or(row, "spec.signerName", "<none>");
+}
+
 const struct kube_printer printers_access[] = {
     PRINTER_OF(KUBE_RES_ROLE_BINDING, role_binding_columns, binding_cells),
     PRINTER_OF(KUBE_RES_CLUSTER_ROLE_BINDING, cluster_role_binding_columns, binding_cells),
     PRINTER_OF(KUBE_RES_CERTIFICATE_SIGNING_REQUEST, csr_columns, csr_cells),
+    PRINTER_OF(KUBE_RES_POD_CERTIFICATE_REQUEST, pod_request_columns, pod_request_cells),
+    PRINTER_OF(KUBE_RES_CLUSTER_TRUST_BUNDLE, bundle_columns, bundle_cells),
     {0},
 };

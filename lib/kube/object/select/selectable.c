@@ -86,6 +86,14 @@ static const struct kube_selectable service_fields[] = {
     NAME, NAMESPACE, {"spec.clusterIP", NULL, "", NULL}, {"spec.type", NULL, "", NULL}, END,
 };
 
+static const struct kube_selectable pod_certificate_fields[] = {
+    NAME,
+    {"spec.signerName", NULL, "", NULL},
+    {"spec.podName", NULL, "", NULL},
+    {"spec.nodeName", NULL, "", NULL},
+    END,
+};
+
 static const struct kube_selectable signing_fields[] = {
     NAME, {"spec.signerName", NULL, "", NULL}, END};
 
@@ -109,6 +117,8 @@ static const struct kube_selectable *const tables[KUBE_RES_COUNT] = {
     [KUBE_RES_JOB] = job_fields,
     [KUBE_RES_SERVICE] = service_fields,
     [KUBE_RES_CERTIFICATE_SIGNING_REQUEST] = signing_fields,
+    [KUBE_RES_CLUSTER_TRUST_BUNDLE] = signing_fields,
+    [KUBE_RES_POD_CERTIFICATE_REQUEST] = pod_certificate_fields,
 };
 
 const struct kube_selectable *kube_selectables(const struct kube_resource *r)

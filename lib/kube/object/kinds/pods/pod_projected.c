@@ -1,5 +1,7 @@
 /* Projected volumes: several sources in one directory, so their paths must differ. */
 #include "kube/object/kinds/pods/pod_int.h"
+#include "kube/object/kinds/signers/signers.h"
+#include "kube/object/kinds/texts.h"
 #include "kube/object/select/label_selector.h"
 
 /* The volume, and the paths of the files before the present one. */
@@ -53,6 +55,26 @@ static void check_token(const struct check *token, const struct check *projected
     }
 }
 
+/* Whatever precedes the last colon stands for the signer. */
+static void check_bundle_reference(const struct check *bundle)
+{
+    struct kvs_view name = pod_text(bundle->object, "name");
+    const char *colon = name.len == 0 ? NULL : memrchr(name.data, ':', name.len);
+    size_t prefix = colon == NULL || colon == name.data || memchr(name.data, '/', name.len) != NULL
+                        ? 0
+                        : view_between(name.data, colon + 1).len;
+    struct kube_name_messages messages;
+
+    if (name.len == 0) {
+        check_need(bundle, "name", "must be a valid object name");
+    }
+    (void)kube_name_dns1123_subdomain(view_skip(name, prefix), &messages);
+    for (size_t i = 0; i < messages.count; i++) {
+        pod_say(bundle, "name", kube_bad_string(name), "not a valid clustertrustbundlename: %s",
+                messages.text[i]);
+    }
+}
+
 static void check_bundle(const struct check *bundle, const struct projection *p)
 {
     bool has_name = yyjson_mut_is_str(kube_json_get(bundle->object, "name"));
@@ -63,9 +85,7 @@ static void check_bundle(const struct check *bundle, const struct projection *p)
     if (has_name && has_signer) {
         pod_say_json(bundle, NULL, bundle->object, "only one of name and signerName may be used");
     } else if (has_name) {
-        if (pod_text(bundle->object, "name").len == 0) {
-            check_need(bundle, "name", "must be a valid object name");
-        }
+        check_bundle_reference(bundle);
         if (kube_json_is_set(selector)) {
             pod_say_json(bundle, "labelSelector", selector,
                          "labelSelector must be unset if name is specified");
@@ -74,6 +94,7 @@ static void check_bundle(const struct check *bundle, const struct projection *p)
         if (pod_text(bundle->object, "signerName").len == 0) {
             check_need(bundle, "signerName", "must be a valid signer name");
         }
+        signer_check_name(bundle);
         kube_label_selector_validate(selector, false, &selector_path, bundle->errors);
     } else {
         kube_errors_required(bundle->errors, bundle->path,
@@ -84,11 +105,45 @@ static void check_bundle(const struct check *bundle, const struct projection *p)
     check_path_once(p, pod_text(bundle->object, "path"));
 }
 
+static void check_pod_certificate(const struct check *source, const struct projection *p)
+{
+    static const char *const types[] = {"RSA3072",   "RSA4096",   "ECDSAP256",
+                                        "ECDSAP384", "ECDSAP521", "ED25519"};
+    static const char *const paths[] = {"credentialBundlePath", "keyPath", "certificateChainPath"};
+    int64_t seconds =
+        kube_json_get_int(source->object, "maxExpirationSeconds", SIGNER_LIFETIME_MIN_S);
+    bool has_path = false;
+
+    signer_check_name(source);
+    signer_check_annotations(source, "userAnnotations");
+    check_plain_choice(source, "keyType", types, ARRAY_LEN(types));
+    if (seconds < SIGNER_LIFETIME_MIN_S) {
+        check_say(source, "maxExpirationSeconds", kube_bad_int(seconds),
+                  "if provided, maxExpirationSeconds must be >= 3600");
+    } else if (seconds > signer_lifetime_max_s(source)) {
+        pod_say(source, "maxExpirationSeconds", kube_bad_int(seconds),
+                "if provided, maxExpirationSeconds must be <= %d", signer_lifetime_max_s(source));
+    }
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        if (pod_text(source->object, paths[i]).len > 0) {
+            has_path = true;
+            pod_check_volume_path(source, paths[i]);
+            check_path_once(p, pod_text(source->object, paths[i]));
+        }
+    }
+    if (!has_path) {
+        kube_errors_required(
+            source->errors, source->path,
+            "specify at least one of credentialBundlePath, keyPath, and certificateChainPath");
+    }
+}
+
 /* An entry may have only one kind of source. */
 static void check_projection(const struct check *entry, void *ctx)
 {
-    static const char *const types[] = {"secret", "configMap", "downwardAPI", "serviceAccountToken",
-                                        "clusterTrustBundle"};
+    static const char *const types[] = {
+        "secret",        "configMap", "downwardAPI", "serviceAccountToken", "clusterTrustBundle",
+        "podCertificate"};
     size_t n = 0;
 
     for (size_t i = 0; i < ARRAY_LEN(types); i++) {
@@ -109,8 +164,10 @@ static void check_projection(const struct check *entry, void *ctx)
             check_each(&source, "items", check_file, &p);
         } else if (i == 3) {
             check_token(&source, ctx);
-        } else {
+        } else if (i == 4) {
             check_bundle(&source, &p);
+        } else {
+            check_pod_certificate(&source, &p);
         }
     }
     if (n > 1) {

@@ -30,6 +30,7 @@ static const struct reference_path spec_paths[] = {
     {POD_CONFIG_MAP, "volumes.[].projected.sources.[].configMap.name"},
     {POD_TRUST_BUNDLE, "volumes.[].projected.sources.[].clusterTrustBundle.name"},
     {POD_TRUST_BUNDLE, "volumes.[].projected.sources.[].clusterTrustBundle.signerName"},
+    {POD_SIGNER, "volumes.[].projected.sources.[].podCertificate.signerName"},
     {POD_CLAIM, "volumes.[].persistentVolumeClaim.claimName"},
     {POD_RESOURCE_CLAIM, "resourceClaims.[].resourceClaimName"},
     {POD_RESOURCE_CLAIM, "resourceClaims.[].resourceClaimTemplateName"},

@@ -10,7 +10,8 @@ enum pod_reference {
     POD_SECRET,
     POD_CONFIG_MAP,
     POD_TRUST_BUNDLE,
-    POD_CLAIM, /* includes the claims of generic ephemeral volumes */
+    POD_SIGNER, /* of its certificates */
+    POD_CLAIM,  /* includes the claims of generic ephemeral volumes */
     POD_RESOURCE_CLAIM,
     POD_SERVICE_ACCOUNT,
 };

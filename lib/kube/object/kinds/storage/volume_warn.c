@@ -72,7 +72,9 @@ static struct kvs_view files_overlap(const struct files *f, struct kvs_view path
         struct kvs_view above = view_make(at, len);
 
         if ((len == path.len || at[len] == '/') && kube_keymap_get(&f->paths, above) != NULL) {
-            return above;
+            place = kube_keymap_seek(&f->paths, above);
+            (void)kube_keymap_next(&f->paths, &place, &next);
+            return next;
         }
     }
     buf_append_view(&below, path);
@@ -97,6 +99,16 @@ static const struct source_kind {
     {"downwardAPI", "DownwardAPI", false},
     {"serviceAccountToken", "ServiceAccountToken", false},
     {"clusterTrustBundle", "ClusterTrustBundle", true},
+    {"podCertificate", "PodCertificate", false},
+};
+
+static const struct {
+    const char *member;
+    const char *what;
+} certificate_files[] = {
+    {"certificateChainPath", " chain"},
+    {"keyPath", " key"},
+    {"credentialBundlePath", " credential bundle"},
 };
 
 /* `source` is a volume, or a source of a projected volume. NULL: it has no files. */
@@ -110,12 +122,18 @@ static const struct source_kind *kind_of_source(yyjson_mut_val *source)
     return NULL;
 }
 
-static void print_source(struct buf *out, yyjson_mut_val *source)
+/* `path` borrows from the source. */
+static void print_source(struct buf *out, yyjson_mut_val *source, struct kvs_view path)
 {
     const struct source_kind *kind = kind_of_source(source);
     yyjson_mut_val *from = kube_json_get(source, kind->member);
 
     buf_printf(out, " (%s", kind->kind);
+    for (size_t i = 0; i < ARRAY_LEN(certificate_files); i++) {
+        if (pod_text(from, certificate_files[i].member).data == path.data) {
+            buf_append_str(out, certificate_files[i].what);
+        }
+    }
     if (kind->has_name) {
         buf_append_u8(out, ' ');
         kube_quote(out, pod_text(from, kube_json_get(from, "secretName") != NULL   ? "secretName"
@@ -135,17 +153,17 @@ files_warn(struct files *f, yyjson_mut_val *source, struct kvs_view path, struct
     if (f->is_projected) {
         buf_append_str(out, " (Projected)");
     } else {
-        print_source(out, source);
+        print_source(out, source, path);
     }
     buf_append_str(out, ": overlapping paths: ");
     kube_quote(out, path);
     if (f->is_projected) {
-        print_source(out, source);
+        print_source(out, source, path);
     }
     buf_append_str(out, " with ");
     kube_quote(out, other);
     if (f->is_projected) {
-        print_source(out, kube_keymap_get(&f->paths, other));
+        print_source(out, kube_keymap_get(&f->paths, other), other);
     }
     buf_append_u8(out, 0);
 }
@@ -178,6 +196,9 @@ static void files_add_source(struct files *f, yyjson_mut_val *source)
     yyjson_mut_val *item;
 
     files_add(f, source, pod_text(from, "path"));
+    for (size_t i = 0; i < ARRAY_LEN(certificate_files); i++) {
+        files_add(f, source, pod_text(from, certificate_files[i].member));
+    }
     while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
         files_add(f, source, pod_text(item, "path"));
     }
