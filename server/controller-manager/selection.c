@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/view.h"
 #include "kube/control/controllers/controllers.h"
+#include "kube/control/controllers/identity/signers.h"
 #include "kube/control/controllers/policy/policy_status.h"
 #include "kube/control/controllers/migration/migrator.h"
 #include "kube/control/controllers/nodes/resource_claim.h"
@@ -78,6 +79,10 @@ static const struct {
      "certificate-controller", false},
     {"certificatesigningrequest-cleaner", "csrcleaner", &controller_certificate_cleaner,
      "certificate-controller", false},
+    {"kube-apiserver-serving-clustertrustbundle-publisher", NULL, &controller_serving_bundle,
+     "kube-apiserver-serving-clustertrustbundle-publisher", false},
+    {"podcertificaterequest-cleaner", NULL, &controller_pod_certificate_cleaner,
+     "podcertificaterequestcleaner", false},
     {"validatingadmissionpolicy-status", NULL, &controller_policy_status,
      "validatingadmissionpolicy-status-controller", false},
     {"bootstrap-signer", "bootstrapsigner", &controller_bootstrap_signer, "bootstrap-signer", true},
@@ -94,9 +99,7 @@ static const struct {
     const char *reason;
 } selection_missing[] = {
     {"cloud-node-lifecycle", IN_CLOUD},
-    {"kube-apiserver-serving-clustertrustbundle-publisher", GATED_OFF},
     {"node-route", IN_CLOUD},
-    {"podcertificaterequest-cleaner", GATED_OFF},
     {"podgroup-protection", GATED_OFF},
     {"resourcepoolstatusrequest", GATED_OFF},
     {"route", IN_CLOUD},

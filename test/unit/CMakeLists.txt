@@ -39,7 +39,7 @@ kvs_tests_need(kube_registry_load DEPS node WRAP mvcc_iter_next iter_count loop_
 add_library(kvs_kube_world STATIC EXCLUDE_FROM_ALL kube_world.c)
 target_link_libraries(kvs_kube_world PUBLIC kvs_kube_runner PkgConfig::CMOCKA PRIVATE kvs_options)
 kvs_tests_need("kube_(runner.*|controllers.*|cloud)" DEPS kube_world)
-kvs_tests_need("kube_(controllers_(cluster|workloads|autoscale|balancer|latest)|cloud)"
+kvs_tests_need("kube_(controllers_(cluster|workloads|autoscale|balancer|latest|signers)|cloud)"
   SRCS controller_script.c DEFINE CONTROLLER_SCRIPTS="${here}/controllers")
 kvs_tests_need("kube_controllers_(trouble|shortage)" DEPS kube_scheduler_driver)
 kvs_tests_need(kube_controllers_cost WRAP kube_json_read_into kube_item_label kube_label_selector_matches_labels)

@@ -109,7 +109,7 @@ TEST(all_of_kubernetes)
             assert_non_null(strstr(error.msg, "is not supported: "));
         }
     }
-    assert_int_equal(n_running, 43);
+    assert_int_equal(n_running, 44);
 }
 
 TEST(accounts)
