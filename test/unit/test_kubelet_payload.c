@@ -181,10 +181,8 @@ TEST(refused)
         {SOURCES("{'configMap':{'name':'gone'}},{'secret':{'name':'gone'}},{'configMap':{'name':'"
                  "gone'}}"),
          KVS_E_NOT_FOUND, "[configmap \"gone\" not found, secret \"gone\" not found]"},
-        {SOURCES("{'clusterTrustBundle':{'path':'x'}}"), KVS_E_UNSUPPORTED,
-         "a source of a projected volume is not supported here: only secret, configMap, "
-         "downwardAPI "
-         "and serviceAccountToken are"},
+        {SOURCES("{'later':{'path':'x'}}"), KVS_E_UNSUPPORTED,
+         "a source of the projected volume is of an unknown type"},
         {"{'emptyDir':{}}", KVS_E_UNSUPPORTED,
          "the volume is not a configMap, secret, downwardAPI or projected volume"},
     };

@@ -10,18 +10,22 @@
 #include "base/view.h"
 #include "kube/access/pki/pki_int.h"
 
+static bool key_append(EVP_PKEY *key, struct buf *to)
+{
+    BIO *bio = BIO_new(BIO_s_mem());
+    bool ok = key != NULL && bio != NULL &&
+              PEM_write_bio_PrivateKey(bio, key, NULL, NULL, 0, NULL, NULL) == 1 &&
+              pki_append_bio(bio, to);
+
+    BIO_free(bio);
+    return ok;
+}
+
 int kube_pki_new_key(struct buf *to, struct kvs_error *error)
 {
     EVP_PKEY *key = EVP_EC_gen("P-256");
-    BIO *bio = BIO_new(BIO_s_mem());
-    int err = 0;
+    int err = key_append(key, to) ? 0 : error_set(error, KVS_E_TLS, "cannot create a key");
 
-    if (key == NULL || bio == NULL ||
-        PEM_write_bio_PrivateKey(bio, key, NULL, NULL, 0, NULL, NULL) != 1 ||
-        !pki_append_bio(bio, to)) {
-        err = error_set(error, KVS_E_TLS, "cannot create a key");
-    }
-    BIO_free(bio);
     EVP_PKEY_free(key);
     return err;
 }
@@ -83,6 +87,48 @@ int kube_pki_new_request(struct kvs_view key_text,
     X509_REQ_free(request);
     EVP_PKEY_free(key);
     return err;
+}
+
+static bool stub_append(EVP_PKEY *key, struct buf *to)
+{
+    X509_REQ *request = X509_REQ_new();
+    unsigned char *der = NULL;
+    bool is_signed = request != NULL && X509_REQ_set_pubkey(request, key) == 1 &&
+                     X509_REQ_sign(request, key, pki_digest(key)) > 0;
+    int len = is_signed ? i2d_X509_REQ(request, &der) : 0;
+    uint8_t *text = len > 0 ? buf_reserve(to, base64_size((size_t)len)) : NULL;
+
+    if (text != NULL) {
+        base64_encode((char *)text, view_make(der, (size_t)len));
+        to->len += base64_size((size_t)len);
+    }
+    OPENSSL_free(der);
+    X509_REQ_free(request);
+    return text != NULL;
+}
+
+int kube_pki_new_stub(const char *key_type, struct buf *to_key, struct buf *to_stub)
+{
+    static const struct {
+        const char *name;
+        const char *curve;
+        size_t rsa_bits;
+    } types[] = {{"RSA3072", NULL, 3072},   {"RSA4096", NULL, 4096},   {"ECDSAP256", "P-256", 0},
+                 {"ECDSAP384", "P-384", 0}, {"ECDSAP521", "P-521", 0}, {"ED25519", NULL, 0}};
+
+    for (size_t i = 0; i < ARRAY_LEN(types); i++) {
+        if (strcmp(key_type, types[i].name) == 0) {
+            EVP_PKEY *key = types[i].rsa_bits > 0 ? EVP_RSA_gen(types[i].rsa_bits)
+                            : types[i].curve != NULL
+                                ? EVP_PKEY_Q_keygen(NULL, NULL, "EC", types[i].curve)
+                                : EVP_PKEY_Q_keygen(NULL, NULL, "ED25519");
+            bool ok = key_append(key, to_key) && stub_append(key, to_stub);
+
+            EVP_PKEY_free(key);
+            return ok ? 0 : KVS_E_TLS;
+        }
+    }
+    return KVS_E_UNSUPPORTED;
 }
 
 bool kube_pki_request_is_of(struct kvs_view text, struct kvs_view key_text)

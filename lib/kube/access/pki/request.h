@@ -15,6 +15,10 @@ KVS_MUST_USE int kube_pki_new_request(struct kvs_view key,
                                       struct buf *to,
                                       struct kvs_error *error);
 
+/* Appends a new key of a pod certificate's keyType, and an empty request that it has signed, as DER
+ * in base64. Can take seconds. KVS_E_UNSUPPORTED, KVS_E_TLS. */
+KVS_MUST_USE int kube_pki_new_stub(const char *key_type, struct buf *to_key, struct buf *to_stub);
+
 /* Whether `request` was signed with `key`. */
 bool kube_pki_request_is_of(struct kvs_view request, struct kvs_view key);
 

@@ -140,6 +140,10 @@ static void kubelet_stop(struct kubelet *k)
     node_status_close(k);
     plugins_close(k);
     csi_mount_close(k);
+    LIST_FOREACH(at, &k->pods)
+    {
+        references_release(list_entry(at, struct pod, node));
+    }
     control_events_close(k->events, kubelet_events_closed, k);
 }
 

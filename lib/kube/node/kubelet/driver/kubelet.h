@@ -116,6 +116,8 @@ struct pod {
     unsigned references_pending; /* requests in flight */
     struct loop_task references_task;
     struct loop_timer references_timer;
+    struct list credentials;   /* pod_certificates.h */
+    bool uses_bundles;         /* trust_bundles.h */
     struct loop_timer refresh; /* refreshes configMap, secret and similar volumes */
     struct references_wait refresh_wait;
     struct list pulls;             /* image pulls that the runtime is working on; carry.c */
@@ -220,6 +222,10 @@ void references_fini(struct pod *p);
 void references_fetch(struct pod *p, struct references_wait *w);
 /* Makes the next fetch read configMaps and secrets again, even if they are fresh. */
 void references_expire(struct pod *p);
+/* A trust bundle or a certificate of the pod has changed. Its volumes follow soon. */
+void references_changed(struct pod *p);
+/* Stops following those, because the pod has ended or the kubelet is stopping. */
+void references_release(struct pod *p);
 struct kubelet_lookup references_lookup(struct pod *p);
 /* A cached object; NULL if it does not exist. KVS_E_UNAVAILABLE if it has not been fetched. */
 KVS_MUST_USE int references_object(const struct pod *p,
@@ -600,6 +606,16 @@ struct shutdown_state {
     struct kubelet_shutdown now;
 };
 
+/* trust_bundles.h, pod_certificates.h. Watches are NULL while no pod needs them. */
+struct signers_state {
+    struct watched *bundles;
+    size_t n_bundle_users;
+    struct watched *requests;
+    struct kube_keymap credentials; /* by "UID/VOLUME/INDEX" */
+    struct list keyless;            /* those that wait for a key */
+    bool is_making_key;
+};
+
 /* measures.h */
 struct measures_state {
     struct metrics_family starts;
@@ -635,6 +651,7 @@ struct kubelet {
     struct kubelet_parser *parser;
     struct node_state node;
     struct identity_state identity;
+    struct signers_state signers;
     struct runtime_state runtime;
     struct images_state images;
     struct eviction_state eviction;

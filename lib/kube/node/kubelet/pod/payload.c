@@ -309,18 +309,45 @@ static void add_downward(struct gathering *g, yyjson_mut_val *source)
     }
 }
 
+/* Tokens, keys and certificates belong to the pod's user, if that is known. */
+static void add_private(struct gathering *g, struct kvs_view path, struct kubelet_file file)
+{
+    file.path = path;
+    file.mode = g->owner >= 0 || g->group >= 0 ? MODE_TOKEN : g->default_mode;
+    file.owner = g->owner;
+    note(g, add_file(g, &file));
+}
+
 static void add_token(struct gathering *g, yyjson_mut_val *source)
 {
     const struct kubelet_file file = {
-        .path = kube_json_get_str(source, "path"),
-        .mode = g->owner >= 0 || g->group >= 0 ? MODE_TOKEN : g->default_mode,
-        .owner = g->owner,
         .is_token = true,
         .audience = kube_json_get_str(source, "audience"),
         .expiration_s = kube_json_get_int(source, "expirationSeconds", TOKEN_DEFAULT_S),
     };
 
-    note(g, add_file(g, &file));
+    add_private(g, kube_json_get_str(source, "path"), file);
+}
+
+static void add_certificate(struct gathering *g, yyjson_mut_val *source, size_t index)
+{
+    static const struct {
+        const char *member;
+        bool has_key;
+        bool has_chain;
+    } files[] = {{"credentialBundlePath", true, true},
+                 {"keyPath", true, false},
+                 {"certificateChainPath", false, true}};
+
+    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+        struct kvs_view path = kube_json_get_str(source, files[i].member);
+        const struct kubelet_file file = {
+            .has_key = files[i].has_key, .has_chain = files[i].has_chain, .source_index = index};
+
+        if (path.len > 0) {
+            add_private(g, path, file);
+        }
+    }
 }
 
 /* The user that all containers run as; -1 if they differ, or the image decides. */
@@ -353,6 +380,8 @@ static void add_projected(struct gathering *g, yyjson_mut_val *volume)
         yyjson_mut_val *config_map = kube_json_get(source, "configMap");
         yyjson_mut_val *downward = kube_json_get(source, "downwardAPI");
         yyjson_mut_val *token = kube_json_get(source, "serviceAccountToken");
+        yyjson_mut_val *bundle = kube_json_get(source, "clusterTrustBundle");
+        yyjson_mut_val *certificate = kube_json_get(source, "podCertificate");
 
         if (kube_json_is_set(secret)) {
             add_object(g, KUBELET_SECRET, secret, "name");
@@ -362,9 +391,13 @@ static void add_projected(struct gathering *g, yyjson_mut_val *volume)
             add_downward(g, downward);
         } else if (kube_json_is_set(token)) {
             add_token(g, token);
-        } else {
-            buf_append_str(&g->text, "a source of a projected volume is not supported here: only "
-                                     "secret, configMap, downwardAPI and serviceAccountToken are");
+        } else if (kube_json_is_set(bundle)) {
+            add_private(g, kube_json_get_str(bundle, "path"),
+                        (struct kubelet_file){.trust_bundle = bundle});
+        } else if (kube_json_is_set(certificate)) {
+            add_certificate(g, certificate, JSON_INDEX(source));
+        } else if (!kube_json_is_empty(source)) { /* a dropped field leaves an empty source */
+            buf_append_str(&g->text, "a source of the projected volume is of an unknown type");
             note(g, KVS_E_UNSUPPORTED);
         }
     }

@@ -16,6 +16,12 @@ struct kubelet_file {
     bool is_token;
     struct kvs_view audience; /* empty: the API server's own */
     int64_t expiration_s;
+
+    /* Likewise for a clusterTrustBundle source, and for the parts of a podCertificate source. */
+    yyjson_mut_val *trust_bundle;
+    bool has_key;
+    bool has_chain;
+    size_t source_index;
 };
 
 struct kubelet_payload {

@@ -212,6 +212,9 @@ static void pod_conclude(struct pod *p)
     /* A final phase lets the claims go to other pods, so it is reported after their release. */
     bool defers_phase = has_claims && has_final_phase(w);
 
+    if (ended) {
+        references_release(p);
+    }
     w->changed = w->changed || w->defers_phase != defers_phase;
     w->defers_phase = defers_phase;
     if (p->gone) {

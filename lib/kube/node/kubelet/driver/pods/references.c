@@ -10,6 +10,8 @@
 #include "kube/node/kubelet/pod/claim.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/runtime/providers.h"
+#include "kube/node/kubelet/driver/volumes/pod_certificates.h"
+#include "kube/node/kubelet/driver/volumes/trust_bundles.h"
 
 enum {
     FRESH_MS = 1000,    /* an object this fresh is not fetched again */
@@ -111,6 +113,8 @@ static void want_claim(struct pod *p, yyjson_mut_val *volume)
 
 static void want_volume(struct pod *p, yyjson_mut_val *volume)
 {
+    bool may_watch = p->file == NULL && p->stage < POD_RELEASED && !p->kubelet->stopping;
+
     want_claim(p, volume);
     want_reference(p, REFERENCE_CONFIG_MAP, kube_json_get(volume, "configMap"), "name");
     want_reference(p, REFERENCE_SECRET, kube_json_get(volume, "secret"), "secretName");
@@ -122,6 +126,12 @@ static void want_volume(struct pod *p, yyjson_mut_val *volume)
         if (token != NULL) {
             (void)want(p, REFERENCE_TOKEN, kube_json_get_str(token, "audience"),
                        kube_json_get_int(token, "expirationSeconds", TOKEN_S));
+        }
+        if (may_watch && kube_json_is_set(kube_json_get(source, "clusterTrustBundle"))) {
+            trust_bundles_want(p);
+        }
+        if (may_watch && kube_json_is_set(kube_json_get(source, "podCertificate"))) {
+            pod_certificates_want(p, volume, JSON_INDEX(source));
         }
     }
 }
@@ -193,6 +203,33 @@ static void references_notify(struct pod *p)
         struct references_wait *w = list_entry(it, struct references_wait, node);
 
         w->done(w);
+    }
+}
+
+/* A pod that is new to this kubelet waits a moment for its bundles and certificates, so that a
+ * prompt signer causes no failed mount. */
+static bool awaits_signers(const struct pod *p)
+{
+    return loop_now_ms(p->kubelet->loop) - p->born_ms < PATIENCE_MS &&
+           (trust_bundles_are_awaited(p) || pod_certificates_are_awaited(p));
+}
+
+static void references_complete(struct pod *p)
+{
+    if (awaits_signers(p)) {
+        loop_timer_start(&p->references_timer, PATIENCE_MS);
+        return;
+    }
+    if (p->references_pending == 0) {
+        loop_timer_stop(&p->references_timer);
+    }
+    references_notify(p);
+}
+
+static void references_resume(struct pod *p)
+{
+    if (p->references_timer.active && p->references_pending == 0 && !awaits_signers(p)) {
+        loop_timer_start(&p->references_timer, 1);
     }
 }
 
@@ -268,7 +305,7 @@ static void reference_fetched(void *ctx, const struct kube_call *call)
     if (list_empty(&p->references_waiters)) {
         pod_step(p); /* its removal may be waiting for this */
     } else {
-        references_notify(p);
+        references_complete(p);
     }
 }
 
@@ -333,7 +370,7 @@ static void references_all_cached(struct loop_task *t)
     struct pod *p = container_of(t, struct pod, references_task);
 
     pod_release(p);
-    references_notify(p);
+    references_complete(p);
 }
 
 void references_fetch(struct pod *p, struct references_wait *w)
@@ -372,6 +409,24 @@ void references_expire(struct pod *p)
     {
         list_entry(it, struct reference, node)->read_ms = 0;
     }
+}
+
+void references_changed(struct pod *p)
+{
+    references_resume(p);
+    if (p->worker->unprepared > 0) {
+        p->worker->due_ms = 0;
+        loop_timer_start(&p->timer, 1);
+    } else if (p->refresh.active) { /* otherwise one is in progress */
+        loop_timer_start(&p->refresh, 1);
+    }
+}
+
+void references_release(struct pod *p)
+{
+    trust_bundles_release(p);
+    pod_certificates_release(p);
+    references_resume(p);
 }
 
 /* --- lookup ----------------------------------------------------------------------------------- */
@@ -438,6 +493,7 @@ struct kvs_view references_token(const struct pod *p,
 void references_init(struct pod *p)
 {
     list_init(&p->references);
+    list_init(&p->credentials);
     list_init(&p->references_waiters);
     loop_task_init(&p->references_task, references_all_cached);
     loop_timer_init(p->kubelet->loop, &p->references_timer, references_timed_out);
@@ -445,6 +501,7 @@ void references_init(struct pod *p)
 
 void references_fini(struct pod *p)
 {
+    references_release(p);
     loop_task_cancel(&p->references_task);
     loop_timer_stop(&p->references_timer);
     LIST_FOREACH_SAFE(it, after, &p->references)

@@ -7,6 +7,7 @@
 #include "base/metrics.h"
 #include "kube/node/kubelet/driver/node/identity.h"
 #include "kube/node/kubelet/driver/runtime/user_namespace.h"
+#include "kube/node/kubelet/driver/volumes/pod_certificates.h"
 #include "kube/node/kubelet/driver/volumes/tally.h"
 #include "loop/requests.h"
 
@@ -237,6 +238,7 @@ void measures_serve(const struct serve_request *r)
     write_work(r->kubelet, &body);
     tally_write(r->kubelet, &body);
     identity_metrics(r->kubelet, &body);
+    pod_certificates_metrics(r->kubelet, &body);
     loop_requests_metrics(r->kubelet->loop, &body);
     kube_version_metrics(&body);
     metrics_process(&body);

@@ -12,6 +12,7 @@
 
 #include "base/attr.h"
 #include "base/error.h"
+#include "base/must.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
@@ -21,7 +22,12 @@
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/volumes/local_device.h"
+#include "kube/node/kubelet/driver/volumes/pod_certificates.h"
+#include "kube/node/kubelet/driver/volumes/trust_bundles.h"
 #include "kube/object/json/lists.h"
+
+/* A small pod could otherwise name a large bundle thousands of times. */
+enum { CERTIFICATES_MAX_MIB = 16 };
 
 /* --- volumes ---------------------------------------------------------------------------------- */
 
@@ -44,6 +50,38 @@ static int fill_tokens(const struct pod *p, struct kubelet_payload *payload, str
     return 0;
 }
 
+static int fill_certificates(const struct pod *p,
+                             yyjson_mut_val *volume,
+                             struct kubelet_payload *payload,
+                             struct arena *arena,
+                             struct buf *why)
+{
+    size_t total = 0;
+    int err = 0;
+
+    for (size_t i = 0; err == 0 && i < payload->n; i++) {
+        struct kubelet_file *file = &payload->files[i];
+        BUF(text);
+
+        if (file->trust_bundle == NULL && !file->has_key && !file->has_chain) {
+            continue;
+        }
+        if (p->file != NULL) {
+            buf_append_str(why, "static pods may not use trust bundles or pod certificates");
+            return KVS_E_INVALID;
+        }
+        err = file->trust_bundle != NULL ? trust_bundles_read(p, file->trust_bundle, &text, why)
+                                         : pod_certificates_read(p, volume, file, &text, why);
+        total += text.len;
+        if (total > (size_t)CERTIFICATES_MAX_MIB << 20) {
+            buf_printf(why, "the volume's certificates exceed %d MiB", CERTIFICATES_MAX_MIB);
+            return KVS_E_TOO_LONG;
+        }
+        file->content = arena_dup(arena, buf_view(&text));
+    }
+    return err;
+}
+
 /* Writes the files of a configMap, secret, downwardAPI or projected volume. */
 static int
 write_payload(struct pod *p, yyjson_mut_val *volume, const char *path, struct kvs_error *error)
@@ -61,6 +99,9 @@ write_payload(struct pod *p, yyjson_mut_val *volume, const char *path, struct kv
     err = kubelet_payload(&pod, &objects, volume, &arena, &payload, &why);
     if (err == 0) {
         err = fill_tokens(p, &payload, &why);
+    }
+    if (err == 0) {
+        err = fill_certificates(p, volume, &payload, &arena, &why);
     }
     if (err == 0) {
         err = atomic_dir_write(
