@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <zlib.h>
 
@@ -10,9 +11,31 @@
 
 enum { CHUNK_BYTES = 64 * 1024 };
 
+/* Whoever may not read the file `like` may not read the new one either. NULL after a failure. */
+static gzFile create_like(const char *path, int like)
+{
+    struct stat st;
+    gzFile file;
+    int fd;
+
+    if (fstat(like, &st) != 0) {
+        return NULL;
+    }
+    (void)unlink(path); /* one that was left behind would keep its mode */
+    fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, st.st_mode & 0666);
+    if (fd < 0) {
+        return NULL;
+    }
+    file = gzdopen(fd, "wb");
+    if (file == NULL) {
+        (void)close(fd);
+    }
+    return file;
+}
+
 static bool write_compressed(int in, const char *path)
 {
-    gzFile out = gzopen(path, "wbe");
+    gzFile out = create_like(path, in);
     char chunk[CHUNK_BYTES];
     ssize_t n;
 

@@ -65,6 +65,17 @@ TEST_WITH(replaces_the_file, enter, leave)
     assert_false(exists("log") || exists("log.tmp"));
 }
 
+TEST_WITH(keeps_a_private_file_private, enter, leave)
+{
+    struct stat st;
+
+    (void)umask(022);
+    assert_int_equal(chmod("log", 0600), 0);
+    assert_int_equal(gzip_file("log", false), 0);
+    assert_int_equal(stat("log.gz", &st), 0);
+    assert_int_equal(st.st_mode & 0777, 0600);
+}
+
 TEST_WITH(follows_a_link_on_request, enter, leave)
 {
     assert_int_equal(symlink("log", "link"), 0);
