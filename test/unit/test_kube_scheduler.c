@@ -128,7 +128,9 @@ static void case_check(struct run *r, yyjson_mut_val *c, size_t n_nodes)
 
 static void case_run(struct run *r, yyjson_mut_val *c)
 {
-    struct sched_options options = {.seed = r->n_cases, .percentage_of_nodes = 100};
+    const struct kube_gates gates = {.minor = (uint8_t)kube_json_get_int(c, "minor", 0)};
+    struct sched_options options = {
+        .seed = r->n_cases, .percentage_of_nodes = 100, .gates = &gates};
     yyjson_mut_val *nodes = kube_json_get(c, "nodes");
     struct sched_decision d;
     struct sched *s;

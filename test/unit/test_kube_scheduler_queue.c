@@ -386,6 +386,81 @@ static void promises(void **state)
     world_close(&w);
 }
 
+/* The pod is deleted, is bound elsewhere by somebody or by us, loses its nomination, or gives it
+ * up. */
+static void unused_promises(void **state)
+{
+    static const struct {
+        enum sched_kind kind;
+        const char *change;
+        const char *decision;
+    } cases[] = {
+        {SCHED_POD, NULL, ""},
+        {SCHED_POD, "{name: x, at: b}", ""},
+        {SCHED_POD, "{name: x, asks: {cpu: 2}, selector: {k: v}}", "x: -"},
+        {SCHED_NODE, "{name: b, labels: {k: v}}", "x: b"},
+        {SCHED_NODE, "{name: b}", "x: -"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct world w;
+
+        world_open(&w);
+        tell(&w, SCHED_NODE, "{name: a, has: {cpu: 2}}", 0);
+        tell(&w, SCHED_POD, "{name: t, asks: {cpu: 1}, selector: {kubernetes.io/hostname: a}}", 0);
+        tell(&w, SCHED_POD, "{name: x, asks: {cpu: 2}, selector: {k: v}, nominated: a}", 1);
+        assert_string_equal(next(&w, 1), "t: -");
+        if (cases[i].change == NULL) {
+            gone(&w, SCHED_POD, "default/x", 2);
+        } else {
+            tell(&w, cases[i].kind, cases[i].change, 2);
+        }
+        assert_string_equal(next(&w, 2), cases[i].decision);
+        assert_string_equal(next(&w, 2000), "t: a");
+        world_close(&w);
+    }
+}
+
+static void anti_affinity_ends(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_open(&w);
+    tell(&w, SCHED_NODE, "{name: a}", 0);
+    tell(&w, SCHED_POD,
+         "{name: v, at: a, apart: [{topologyKey: kubernetes.io/hostname, labelSelector: "
+         "{matchLabels: {app: web}}}]}",
+         0);
+    tell(&w, SCHED_POD, "{name: x, labels: {app: web}}", 0);
+    tell(&w, SCHED_POD, "{name: t, labels: {app: web}}", 0);
+    assert_string_equal(next(&w, 0), "x: -");
+    assert_string_equal(next(&w, 0), "t: -");
+    tell(&w, SCHED_POD, "{name: x, labels: {app: db}}", 2000);
+    assert_string_equal(next(&w, 2000), "x: a");
+    assert_string_equal(next(&w, 2000), "");
+    gone(&w, SCHED_POD, "default/v", 2000);
+    assert_string_equal(next(&w, 2000), "t: a");
+    world_close(&w);
+}
+
+static void deleted_while_it_is_bound(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_open(&w);
+    tell(&w, SCHED_NODE, "{name: a}", 0);
+    tell(&w, SCHED_POD, "{name: x, asks: {cpu: 3}}", 0);
+    tell(&w, SCHED_POD, "{name: t, asks: {cpu: 3}}", 0);
+    assert_string_equal(next(&w, 0), "x: a");
+    assert_string_equal(next(&w, 0), "t: -");
+    gone(&w, SCHED_POD, "default/x", 2000);
+    assert_string_equal(next(&w, 2000), "t: a");
+    world_close(&w);
+}
+
 /* The lower promise is withdrawn. */
 static void displaced(void **state)
 {
@@ -418,8 +493,8 @@ static void shared_failure(void **state)
         assert_string_equal(next(&w, 0) + 1, ": -");
         assert_true(view_equal_str(w.d.message,
                                    "0/1 nodes are available: 1 Insufficient cpu. preemption: 0/1 "
-                                   "nodes are available: 1 No preemption victims found for "
-                                   "incoming pod."));
+                                   "nodes are available: 1 Preemption is not helpful for "
+                                   "scheduling."));
     }
     tell(&w, SCHED_POD, "{name: z, asks: {cpu: 2}}", 0);
     tell(&w, SCHED_NODE, "{name: a, has: {cpu: 1}, cordoned: true}", 0);
@@ -534,14 +609,24 @@ static void devices_are_held_while_a_write_may_succeed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(order),      cmocka_unit_test(devices_are_held_while_a_write_may_succeed),
-        cmocka_unit_test(backoff),    cmocka_unit_test(claims),
-        cmocka_unit_test(prepared),   cmocka_unit_test(refused),
-        cmocka_unit_test(unprepared), cmocka_unit_test(hints),
-        cmocka_unit_test(one_by_one), cmocka_unit_test(bindings),
-        cmocka_unit_test(gates),      cmocka_unit_test(promises),
-        cmocka_unit_test(displaced),  cmocka_unit_test(shared_failure),
+        cmocka_unit_test(order),
+        cmocka_unit_test(devices_are_held_while_a_write_may_succeed),
+        cmocka_unit_test(backoff),
+        cmocka_unit_test(claims),
+        cmocka_unit_test(prepared),
+        cmocka_unit_test(refused),
+        cmocka_unit_test(unprepared),
+        cmocka_unit_test(hints),
+        cmocka_unit_test(one_by_one),
+        cmocka_unit_test(bindings),
+        cmocka_unit_test(gates),
+        cmocka_unit_test(promises),
+        cmocka_unit_test(displaced),
+        cmocka_unit_test(shared_failure),
         cmocka_unit_test(missed),
+        cmocka_unit_test(unused_promises),
+        cmocka_unit_test(anti_affinity_ends),
+        cmocka_unit_test(deleted_while_it_is_bound),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

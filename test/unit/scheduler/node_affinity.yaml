@@ -59,7 +59,7 @@ cases:
   - case: a full named node
     nodes: [{name: a, has: {cpu: 1}}, {name: b}]
     pod: {asks: {cpu: 2}, needs: [{matchFields: [{key: metadata.name, operator: In, values: [a]}]}]}
-    message: "0/2 nodes are available: 1 Insufficient cpu, 1 node(s) didn't satisfy plugin(s) [NodeAffinity]. preemption: 0/2 nodes are available: 1 No preemption victims found for incoming pod, 1 Preemption is not helpful for scheduling."
+    message: "0/2 nodes are available: 1 Insufficient cpu, 1 node(s) didn't satisfy plugin(s) [NodeAffinity]. preemption: 0/2 nodes are available: 2 Preemption is not helpful for scheduling."
   # preferred
   - {case: prefers one, pod: {prefers: [{weight: 1, preference: {matchExpressions: [{key: size, operator: In, values: [Small]}]}}]}, best: [c]}
   - {case: prefers what nobody has, pod: {prefers: [{weight: 100, preference: {matchExpressions: [{key: gpu, operator: Exists}]}}]}, best: [a, b, c]}

@@ -4,8 +4,8 @@ nodes:
   - {name: b, has: {cpu: 2, memory: 4Gi}}
   - {name: c, has: {cpu: 1, memory: 2Gi}}
 cases:
-  - {case: more processors than anybody has, pod: {asks: {cpu: 40}}, message: "0/3 nodes are available: 3 Insufficient cpu. preemption: 0/3 nodes are available: 3 No preemption victims found for incoming pod."}
-  - {case: more memory than anybody has, pod: {asks: {memory: 64Gi, cpu: 10m}}, message: "0/3 nodes are available: 3 Insufficient memory. preemption: 0/3 nodes are available: 3 No preemption victims found for incoming pod."}
+  - {case: more processors than anybody has, pod: {asks: {cpu: 40}}, message: "0/3 nodes are available: 3 Insufficient cpu. preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling."}
+  - {case: more memory than anybody has, pod: {asks: {memory: 64Gi, cpu: 10m}}, message: "0/3 nodes are available: 3 Insufficient memory. preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling."}
   - {case: both, pod: {asks: {cpu: 40, memory: 64Gi}}, why: "3 Insufficient cpu, 3 Insufficient memory"}
   - {case: one thing here and another there, nodes: [{name: a, has: {cpu: 1}}, {name: b, has: {memory: 1Gi}}], pod: {asks: {cpu: 2, memory: 2Gi}}, why: "1 Insufficient cpu, 1 Insufficient memory"}
   - {case: exactly what is there, pod: {asks: {cpu: 4, memory: 8Gi}}, best: [a]}
@@ -35,7 +35,7 @@ cases:
   - {case: storage, nodes: [{name: a, has: {ephemeral-storage: 10Gi}}, {name: b, has: {ephemeral-storage: 1Gi}}], pod: {asks: {ephemeral-storage: 2Gi}}, best: [a]}
   - {case: no storage is told, nodes: [{name: a}], pod: {asks: {ephemeral-storage: 1}}, why: 1 Insufficient ephemeral-storage}
   # extended resources
-  - {case: a resource that nobody has, pod: {asks: {example.com/gpu: 1}}, message: "0/3 nodes are available: 3 Insufficient example.com/gpu. preemption: 0/3 nodes are available: 3 No preemption victims found for incoming pod."}
+  - {case: a resource that nobody has, pod: {asks: {example.com/gpu: 1}}, message: "0/3 nodes are available: 3 Insufficient example.com/gpu. preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling."}
   - {case: a resource that one has, nodes: [{name: a}, {name: b, has: {example.com/gpu: 2}}], pod: {asks: {example.com/gpu: 1}}, best: [b]}
   - {case: a resource that is used up, nodes: [{name: a, has: {example.com/gpu: 2}}], pods: [{name: x, at: a, asks: {example.com/gpu: 2}}], pod: {asks: {example.com/gpu: 1}}, why: 1 Insufficient example.com/gpu}
   - {case: a resource that is half used, nodes: [{name: a, has: {example.com/gpu: 2}}], pods: [{name: x, at: a, asks: {example.com/gpu: 1}}], pod: {asks: {example.com/gpu: 1}}, best: [a]}
@@ -65,5 +65,5 @@ cases:
   # left: a (50 + 75) / 2 = 62, balance 100 - 12 = 87; b (75 + 50) / 2 = 62, balance 87: equal.
   - {case: processors and memory weigh the same, nodes: [{name: a}, {name: b}], pods: [{name: x, at: a, asks: {cpu: 1, memory: 0}}, {name: t, at: b, asks: {cpu: 0, memory: 2Gi}}], pod: {asks: {cpu: 1, memory: 2Gi}}, best: [a, b]}
   # Both have 62 % left after it; a is then used by halves and quarters, b evenly.
-  - {case: balance decides, nodes: [{name: a}, {name: b}], pods: [{name: x, at: a, asks: {cpu: 1, memory: 0}}, {name: t, at: b, asks: {cpu: 500m, memory: 1Gi}}], pod: {asks: {cpu: 1, memory: 2Gi}}, best: [b]}
+  - {case: balance decides, minor: 35, nodes: [{name: a}, {name: b}], pods: [{name: x, at: a, asks: {cpu: 1, memory: 0}}, {name: t, at: b, asks: {cpu: 500m, memory: 1Gi}}], pod: {asks: {cpu: 1, memory: 2Gi}}, best: [b]}
   - {case: who asks for nothing does not care for balance, nodes: [{name: a}, {name: b}], pods: [{name: x, at: a, asks: {cpu: 2, memory: 0}}, {name: t, at: b, asks: {cpu: 1, memory: 2Gi}}], pod: {}, best: [a, b]}

@@ -31,7 +31,7 @@ cases:
   - case: two volumes in two zones
     objects: [{kind: PersistentVolume, metadata: {name: pv}, spec: {nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: In, values: [z2]}]}]}}}}, {kind: PersistentVolumeClaim, metadata: {name: data, namespace: default}, spec: {volumeName: pv}, status: {phase: Bound}}, {kind: PersistentVolume, metadata: {name: pv1}, spec: {nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: In, values: [z1]}]}]}}}}, {kind: PersistentVolumeClaim, metadata: {name: logs, namespace: default}, spec: {volumeName: pv1}, status: {phase: Bound}}]
     pod: {spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: data}}, {name: w, persistentVolumeClaim: {claimName: logs}}]}}
-    message: "0/2 nodes are available: 2 node(s) had volume node affinity conflict. preemption: 0/2 nodes are available: 2 Preemption is not helpful for scheduling."
+    message: "0/2 nodes are available: 2 node(s) didn't match PersistentVolume's node affinity. preemption: 0/2 nodes are available: 2 Preemption is not helpful for scheduling."
   - case: a bound claim whose volume has gone
     objects: [{kind: PersistentVolumeClaim, metadata: {name: data, namespace: default}, spec: {volumeName: pv}, status: {phase: Bound}}]
     pod: {spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}}

@@ -70,7 +70,7 @@ int sched_class_key(yyjson_mut_val *pod, struct buf *to)
         }
         if (kube_json_get(volume, "persistentVolumeClaim") != NULL) {
             key_add_members(to, volume, volume_members);
-        } else if (sched_is_disk(volume)) {
+        } else if (sched_is_disk(volume) || kube_json_get(volume, "image") != NULL) {
             key_add(to, volume);
         }
     }

@@ -96,17 +96,34 @@ static size_t ports_count(yyjson_mut_val *list)
     return n;
 }
 
-static int all_containers_read(yyjson_mut_val *spec, struct sched_class *class)
+static int volume_images_read(yyjson_mut_val *volumes, struct sched_class *class)
+{
+    JSON_EACH(volume, volumes) {
+        struct kvs_view name = kube_json_get_str(kube_json_get(volume, "image"), "reference");
+
+        if (name.len > 0 &&
+            sched_image_name(&class->arena, name, &class->images[class->n_images++]) != 0) {
+            return KVS_E_NOMEM;
+        }
+    }
+    return 0;
+}
+
+static int
+all_containers_read(const struct sched *s, yyjson_mut_val *spec, struct sched_class *class)
 {
     yyjson_mut_val *containers = kube_json_get(spec, "containers");
     yyjson_mut_val *init = kube_json_get(spec, "initContainers");
+    yyjson_mut_val *volumes =
+        kube_gates_minor(s->gates) >= 36 ? kube_json_get(spec, "volumes") : NULL;
 
     class->restarts_all = pod_may_restart_all(&(struct check){.object = spec});
     class->n_containers = yyjson_mut_arr_size(containers) + yyjson_mut_arr_size(init);
-    class->images = arena_calloc(&class->arena, class->n_containers, sizeof *class->images);
+    class->images = arena_calloc(&class->arena, class->n_containers + yyjson_mut_arr_size(volumes),
+                                 sizeof *class->images);
     class->ports = arena_calloc(&class->arena, ports_count(containers) + ports_count(init),
                                 sizeof *class->ports);
-    if (class->images == NULL || class->ports == NULL ||
+    if (class->images == NULL || class->ports == NULL || volume_images_read(volumes, class) != 0 ||
         containers_read(containers, false, class) != 0) {
         return KVS_E_NOMEM;
     }
@@ -279,7 +296,8 @@ int sched_class_read(struct sched *s, yyjson_mut_val *pod, struct sched_class *c
         arena_copy(&class->arena, kube_json_str(kube_json_get(controller, "name")),
                    &class->owner) != 0 ||
         kube_needs_read(spec, &class->needs) != 0 ||
-        sched_class_read_requests(s, spec, class) != 0 || all_containers_read(spec, class) != 0 ||
+        sched_class_read_requests(s, spec, class) != 0 ||
+        all_containers_read(s, spec, class) != 0 ||
         claims_read(spec, kube_meta_name(pod), class) != 0 ||
         all_wishes_read(kube_json_get(spec, "affinity"), class) != 0) {
         return KVS_E_NOMEM;

@@ -56,8 +56,11 @@ static int decide_bind(struct sched *s,
                        uint64_t now_ms,
                        struct sched_decision *d)
 {
-    int err;
+    int err = sched_hint_diverted(s, pod, n, now_ms);
 
+    if (err != 0) {
+        return err;
+    }
     d->outcome = SCHED_BIND;
     d->node = n->name;
     sched_pod_nominate(s, pod, NULL);
@@ -172,8 +175,9 @@ static int failure_end(struct sched_cycle *c,
                        uint64_t now_ms,
                        struct sched_decision *d)
 {
-    int err = nominate(c, n, keep, d);
+    int err = keep ? 0 : sched_hint_diverted(c->sched, c->pod, n, now_ms);
 
+    err = err != 0 ? err : nominate(c, n, keep, d);
     d->outcome = SCHED_FAILED;
     err = err != 0 ? err : failure_keep(c, d);
     d->message = buf_view(&c->sched->message);
@@ -225,12 +229,14 @@ static int decide_failed(struct sched_cycle *c, uint64_t now_ms, struct sched_de
 /* An extender that cannot be done without has failed. */
 static int decide_error(struct sched_cycle *c, uint64_t now_ms, struct sched_decision *d)
 {
+    int err = sched_hint_diverted(c->sched, c->pod, NULL, now_ms);
+
     d->outcome = SCHED_FAILED;
     d->is_error = true;
     d->message = buf_view(&c->sched->question.failure);
     d->renominate = c->pod->nominated != NULL;
     sched_pod_nominate(c->sched, c->pod, NULL);
-    return sched_queue_retry(c->sched, c->pod, now_ms);
+    return err != 0 ? err : sched_queue_retry(c->sched, c->pod, now_ms);
 }
 
 /* Without nodes there is nothing to say about them. */

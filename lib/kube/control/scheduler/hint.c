@@ -107,6 +107,16 @@ int sched_hint_left(struct sched *s,
     return 0;
 }
 
+int sched_hint_diverted(struct sched *s,
+                        const struct sched_pod *pod,
+                        const struct sched_node *n,
+                        uint64_t now_ms)
+{
+    return pod->nominated == NULL || pod->nominated == n
+               ? 0
+               : sched_hint_left(s, pod->class, pod->nominated, now_ms);
+}
+
 static int hint_failed_by(struct sched *s, unsigned plugins, uint64_t now_ms)
 {
     s->changes++; /* what is known of failures no longer holds */

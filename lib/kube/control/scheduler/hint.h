@@ -5,6 +5,7 @@
 
 #include "kube/control/scheduler/class.h"
 #include "kube/control/scheduler/node.h"
+#include "kube/control/scheduler/pod.h"
 
 /* A node is new or has changed: `changes` are bits of enum sched_node_change. KVS_E_NOMEM, as
  * below.
@@ -18,6 +19,12 @@ KVS_MUST_USE int sched_hint_left(struct sched *s,
                                  const struct sched_class *class,
                                  const struct sched_node *n,
                                  uint64_t now_ms);
+/* The pod is about to be bound or nominated to `n` (NULL: to none). That frees a place which was
+ * promised to it elsewhere. */
+KVS_MUST_USE int sched_hint_diverted(struct sched *s,
+                                     const struct sched_pod *pod,
+                                     const struct sched_node *n,
+                                     uint64_t now_ms);
 /* A claim, volume or storage class is new or has changed. */
 KVS_MUST_USE int sched_hint_volumes(struct sched *s, uint64_t now_ms);
 /* Devices have appeared or become free; a DeviceClass or a ResourceClaim has changed. */

@@ -4,6 +4,7 @@
 #include "kube/control/scheduler/config.h"
 #include "kube/control/scheduler/cycle.h"
 #include "kube/control/scheduler/plugin.h"
+#include "kube/control/scheduler/scheduler_int.h"
 #include "kube/control/scheduler/usage.h"
 
 static double deviation(const double *shares, size_t count)
@@ -24,10 +25,16 @@ static double deviation(const double *shares, size_t count)
     return sqrt(sum / (double)count);
 }
 
+static int64_t balance(const double *shares, size_t count)
+{
+    return (int64_t)((1 - deviation(shares, count)) * 100);
+}
+
 static int64_t balanced_score(const struct sched_cycle *c, const struct sched_node *n)
 {
     const struct sched_scored *resources = &c->class->profile->balanced;
     double shares[SCHED_SCORED_MAX];
+    double before[SCHED_SCORED_MAX];
     bool asks = false;
     size_t count = 0;
 
@@ -36,11 +43,18 @@ static int64_t balanced_score(const struct sched_cycle *c, const struct sched_no
 
         asks = asks || u.asked > 0;
         if (u.all > 0) {
+            before[count] = (double)u.before / (double)u.all;
             shares[count++] = (double)u.used / (double)u.all;
         }
     }
     /* A pod that asks for none of them changes nothing anywhere. */
-    return asks ? (int64_t)((1 - deviation(shares, count)) * 100) : 0;
+    if (!asks) {
+        return 0;
+    }
+    /* Since 1.36 it counts how the pod changes the balance; no change gives 75. */
+    return kube_gates_minor(c->sched->gates) < 36
+               ? balance(shares, count)
+               : (150 + balance(shares, count) - balance(before, count)) / 2;
 }
 
 const struct sched_plugin sched_plugin_balanced = {

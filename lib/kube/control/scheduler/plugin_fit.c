@@ -6,6 +6,7 @@
 #include "kube/control/scheduler/devices.h"
 #include "kube/control/scheduler/node.h"
 #include "kube/control/scheduler/plugin.h"
+#include "kube/control/scheduler/scheduler_int.h"
 #include "kube/control/scheduler/usage.h"
 #include "kube/control/scheduler/verdict.h"
 
@@ -43,12 +44,15 @@ fit_is_fine(const struct sched *s, const struct sched_class *class, const struct
     return fine;
 }
 
-/* Everything that is short, each reason ended by a 0 byte. */
-static void fit_explain(const struct sched *s,
+/* Everything that is short, each reason ended by a 0 byte. True if the pod would not fit on the
+ * empty node either. */
+static bool fit_explain(const struct sched *s,
                         const struct sched_class *class,
                         const struct sched_node *n,
                         struct buf *to)
 {
+    bool too_large = false;
+
     if (n->n_pods >= n->pods_max) {
         buf_append(to, "Too many pods", sizeof "Too many pods");
     }
@@ -56,30 +60,37 @@ static void fit_explain(const struct sched *s,
         if (class->request[i] > 0 && class->request[i] > n->allocatable[i] - n->used[i]) {
             buf_printf(to, "Insufficient %s", sched_amount_names[i]);
             buf_append_u8(to, '\0');
+            too_large = too_large || class->request[i] > n->allocatable[i];
         }
     }
     for (size_t i = 0; i < class->n_fitted; i++) {
         if (!extra_fits(s, class, n, &class->extras[i])) {
+            struct sched_usage u = sched_usage_of(class, n, class->extras[i].resource, false);
+
+            too_large = too_large || u.asked > u.all;
             buf_append_str(to, "Insufficient ");
             buf_append_view(to, sched_resource_name(s, class->extras[i].resource));
             buf_append_u8(to, '\0');
         }
     }
+    return too_large;
 }
 
 static int fit_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *ret_verdict)
 {
     struct buf text;
+    bool resolvable;
     int err;
 
     if (fit_is_fine(c->sched, c->class, n)) {
         return 0;
     }
     buf_init(&text);
-    fit_explain(c->sched, c->class, n, &text);
-    err = text.failed
-              ? KVS_E_NOMEM
-              : sched_verdict_get(c->sched, SCHED_PLUGIN_FIT, true, buf_view(&text), ret_verdict);
+    resolvable =
+        !fit_explain(c->sched, c->class, n, &text) || kube_gates_minor(c->sched->gates) < 34;
+    err = text.failed ? KVS_E_NOMEM
+                      : sched_verdict_get(c->sched, SCHED_PLUGIN_FIT, resolvable, buf_view(&text),
+                                          ret_verdict);
     buf_fini(&text);
     return err;
 }

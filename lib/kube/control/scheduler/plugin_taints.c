@@ -5,6 +5,7 @@
 #include "kube/control/scheduler/cycle.h"
 #include "kube/control/scheduler/node.h"
 #include "kube/control/scheduler/plugin.h"
+#include "kube/control/scheduler/scheduler_int.h"
 #include "kube/control/scheduler/verdict.h"
 #include "kube/object/pod/needs.h"
 
@@ -17,6 +18,11 @@ taints_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *
 
     if (taint == NULL) {
         return 0;
+    }
+    /* Who may read a pod need not be allowed to read the taints of nodes. */
+    if (kube_gates_minor(c->sched->gates) >= 34) {
+        return sched_verdict_say(c->sched, SCHED_PLUGIN_TAINTS, ret_verdict,
+                                 "node(s) had untolerated taint(s)");
     }
     buf_init(&text);
     buf_append_str(&text, "node(s) had untolerated taint {");

@@ -91,6 +91,8 @@ static int pod_remove(struct sched *s, struct sched_pod *pod, uint64_t now_ms)
         sched_queue_remove(s, pod);
         sched_unplace_pod(s, pod);
         err = sched_hint_left(s, class, n, now_ms);
+    } else {
+        err = sched_hint_diverted(s, pod, NULL, now_ms);
     }
     sched_pod_free(s, pod);
     if (n != NULL) {
@@ -213,9 +215,11 @@ static int pod_set_deleting(struct sched *s, struct sched_pod *pod, bool deletin
 }
 
 /* What the status says; but a promise that it cannot know of yet is kept. */
-static int pod_nominate_named(struct sched *s, struct sched_pod *pod, struct kvs_view name)
+static int
+pod_nominate_named(struct sched *s, struct sched_pod *pod, struct kvs_view name, uint64_t now_ms)
 {
     struct sched_node *n = NULL;
+    int err;
 
     if (pod->node == NULL && name.len == 0 && !pod->nominated_told) {
         return 0;
@@ -224,8 +228,9 @@ static int pod_nominate_named(struct sched *s, struct sched_pod *pod, struct kvs
     if (pod->node == NULL && name.len > 0 && sched_node_get(s, name, &n) != 0) {
         return KVS_E_NOMEM;
     }
+    err = sched_hint_diverted(s, pod, n != NULL ? n : pod->node, now_ms);
     sched_pod_nominate(s, pod, n);
-    return 0;
+    return err;
 }
 
 /* A pod without a node: in the queue, unless it is on its way out. */
@@ -264,7 +269,7 @@ static int pod_update(struct sched *s,
     }
     err = err != 0 ? err : pod_set_deleting(s, pod, state->deleting);
     if (err == 0 && (pod->node == NULL || state->node.len > 0)) {
-        err = pod_nominate_named(s, pod, state->nominated);
+        err = pod_nominate_named(s, pod, state->nominated, now_ms);
     }
     if (err == 0 && pod->node == NULL) {
         err = pod_wait(s, pod, now_ms);

@@ -7,6 +7,7 @@
 
 struct sched_usage {
     int64_t asked; /* by the pod */
+    int64_t before; /* without the pod; at most `all` */
     int64_t used;  /* including the pod; at most `all` */
     int64_t all;   /* 0: the node has none, or it is an extended resource that the pod lacks */
 };
@@ -21,7 +22,7 @@ static inline struct sched_usage sched_usage_of(const struct sched_class *class,
 
     if (resource < SCHED_AMOUNT_COUNT) {
         u.asked = with_defaults ? class->scored[resource] : class->request[resource];
-        u.used = u.asked + (with_defaults ? n->scored[resource] : n->used[resource]);
+        u.before = with_defaults ? n->scored[resource] : n->used[resource];
         u.all = n->allocatable[resource];
     } else {
         for (size_t i = 0; i < class->n_extras; i++) {
@@ -29,12 +30,13 @@ static inline struct sched_usage sched_usage_of(const struct sched_class *class,
         }
         for (size_t i = 0; i < n->n_extras && u.asked > 0; i++) {
             if (n->extras[i].resource == resource) {
-                u.used = u.asked + n->extras[i].used;
+                u.before = n->extras[i].used;
                 u.all = n->extras[i].amount;
             }
         }
     }
-    u.used = u.used > u.all ? u.all : u.used;
+    u.before = u.before > u.all ? u.all : u.before;
+    u.used = u.before + u.asked > u.all ? u.all : u.before + u.asked;
     return u;
 }
 

@@ -104,6 +104,15 @@ int sched_verdicts_init(struct sched *s)
     kvs_assert(s->verdicts_max >= SCHED_SAID_COUNT);
     memcpy(s->verdicts, verdict_fixed, sizeof verdict_fixed);
     s->n_verdicts = SCHED_SAID_COUNT;
+    if (kube_gates_minor(s->gates) >= 33) {
+        s->verdicts[SCHED_SAID_VOLUME_AFFINITY].text =
+            (struct kvs_view)SAYS("node(s) didn't match PersistentVolume's node affinity");
+    }
+    if (kube_gates_minor(s->gates) >= 34) {
+        s->verdicts[SCHED_SAID_ONE_POD].text =
+            (struct kvs_view)SAYS("node(s) unavailable due to PersistentVolumeClaim with "
+                                  "ReadWriteOncePod access mode already in-use by another pod");
+    }
     return 0;
 }
 
