@@ -1,4 +1,6 @@
-/* Deletes CertificateSigningRequests an hour after a decision, or after a day without one. */
+/* Deletes CertificateSigningRequests an hour after a decision, or after a day without one. The
+ * signer of an approved request has a day, too. */
+#include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/meta/object_meta.h"
@@ -9,9 +11,13 @@ enum { DECIDED_S = 3600, PENDING_S = 24 * 3600 };
 static int64_t request_due(yyjson_mut_val *object)
 {
     static const char *const decisions[] = {"Approved", "Denied", "Failed"};
+    yyjson_mut_val *status = kube_json_get(object, "status");
+    bool awaits_signer = condition_find(status, "Approved") != NULL &&
+                         condition_find(status, "Failed") == NULL &&
+                         kube_json_get_str(status, "certificate").len == 0;
     int64_t decided_s = 0;
 
-    JSON_EACH(condition, kube_json_get(kube_json_get(object, "status"), "conditions")) {
+    JSON_EACH(condition, kube_json_get(status, "conditions")) {
         int64_t at_s = kube_json_get_time(condition, "lastUpdateTime");
 
         for (size_t i = 0; i < ARRAY_LEN(decisions); i++) {
@@ -21,7 +27,7 @@ static int64_t request_due(yyjson_mut_val *object)
         }
     }
     return decided_s > 0
-               ? decided_s + DECIDED_S
+               ? decided_s + (awaits_signer ? PENDING_S : DECIDED_S)
                : kube_json_get_time(kube_json_get(object, "metadata"), "creationTimestamp") +
                      PENDING_S;
 }

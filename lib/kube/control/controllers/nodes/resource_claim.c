@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "kube/control/controllers/claim.h"
+#include "kube/control/controllers/config.h"
 #include "kube/control/controllers/settle.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/json/ring.h"
@@ -58,6 +59,7 @@ static void claim_create(struct control_sync *s, yyjson_mut_val *pod, yyjson_mut
     yyjson_mut_val *template =
         control_get(s, "resourceclaimtemplates", kube_meta_namespace(pod), from);
     yyjson_mut_val *claim = kube_json_get(template, "spec");
+    yyjson_mut_val *owner = owner_reference(s, &pod_kind, pod);
     yyjson_mut_val *metadata;
 
     if (claim == NULL) {
@@ -70,7 +72,10 @@ static void claim_create(struct control_sync *s, yyjson_mut_val *pod, yyjson_mut
     metadata = edit_object(&s->edit, claim, "metadata");
     edit_text(&s->edit, metadata, "generateName", name_base(s, kube_meta_name(pod), name));
     edit_text(&s->edit, edit_object(&s->edit, metadata, "annotations"), ENTRY_ANNOTATION, name);
-    edit_append(&s->edit, metadata, "ownerReferences", owner_reference(s, &pod_kind, pod));
+    if (kube_gates_minor(controllers_config(s)->gates) >= 35) {
+        kube_json_remove(owner, "blockOwnerDeletion");
+    }
+    edit_append(&s->edit, metadata, "ownerReferences", owner);
     control_event_failed(
         s, control_create(s, CLAIMS, kube_meta_namespace(pod), claim), pod, reason,
         sync_print(s, "PodResourceClaim %.*s: create ResourceClaim : %%M", PRINT_VIEW(name)).data);
