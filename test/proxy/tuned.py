@@ -81,6 +81,7 @@ def case_connection_limit(w) -> None:  # type: ignore[no-untyped-def]
         file.touch()
         network.run("mount", "--bind", str(file), path)
     assert written("--conntrack-max-per-core=4000", "--conntrack-min=100") == [4000 * cores, 1000 * cores]
+    assert written("--conntrack-max-per-core=2000000") == [1048576, 262144]
     assert written("--conntrack-max-per-core=1", "--conntrack-min=40000") == [40000, 10000]
     assert written(w.config_flag(conntrack={"maxPerCore": 8000, "min": 100})) == [8000 * cores, 2000 * cores]
     assert written(w.config_flag(conntrack={"maxPerCore": 1, "min": 80000})) == [80000, 20000]

@@ -36,7 +36,13 @@ static int candidate_compare(const void *a, const void *b)
     return order != 0 ? order : (int)x->port - (int)y->port;
 }
 
-/* A pod may be in two slices while it moves from one to the other: the one that is ready counts. */
+/* An address appears twice if a new pod has got it from one that terminates, or while a pod moves
+ * from one slice to another. The new pod counts, or else the entry that is ready. */
+static bool endpoint_yields(const struct proxy_endpoint *e, const struct proxy_endpoint *other)
+{
+    return e->is_serving != other->is_serving ? e->is_serving : !e->is_ready;
+}
+
 static void candidates_sort(struct candidates *c)
 {
     size_t n = 0;
@@ -47,7 +53,7 @@ static void candidates_sort(struct candidates *c)
     for (size_t i = 0; i < c->n; i++) {
         if (n == 0 || candidate_compare(&c->all[n - 1], &c->all[i]) != 0) {
             c->all[n++] = c->all[i];
-        } else if (!c->all[n - 1].endpoint->is_ready) {
+        } else if (endpoint_yields(c->all[n - 1].endpoint, c->all[i].endpoint)) {
             c->all[n - 1] = c->all[i];
         }
     }

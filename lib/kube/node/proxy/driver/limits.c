@@ -7,6 +7,8 @@
 
 /* The most connections per bucket of the conntrack hash table. */
 enum { CONNECTIONS_OF_BUCKET = 4, MS_OF_S = 1000 };
+/* On a machine with many cores, the table would take too much memory. */
+enum { SCALED_MAX = 1 << 20 };
 
 static void limit_set(const char *name, uint64_t value, struct log *log)
 {
@@ -26,6 +28,7 @@ static void limit_connections(const struct proxy_conntrack *wanted, struct log *
     struct kvs_error error = {0};
     uint64_t now;
 
+    max = max > SCALED_MAX ? SCALED_MAX : max;
     max = max < wanted->min ? wanted->min : max;
     if (sysctl_set("net/netfilter/nf_conntrack_max", max, &error) != 0 &&
         (sysctl_get("net/netfilter/nf_conntrack_max", &now, &error) != 0 || now < max)) {
