@@ -2,6 +2,7 @@
 import os
 import pathlib
 import socket
+import ssl
 import subprocess
 import time
 
@@ -199,6 +200,25 @@ def case_client_ca_reload(b):
     for text, code in (own, 200), (other, 401), (own, 200):
         b.write("clients.crt", text)
         b.until(lambda: b.ask("127.0.0.1", b.port, "/pods", identity="admin") == code, f"the answer {code}")
+
+
+def case_serving_certificate_reload(b):
+    def presented():
+        return ssl.get_server_certificate(("127.0.0.1", b.port))
+
+    cert, key = b.certificate()
+    start(b, flags=[f"--tls-cert-file={cert}", f"--tls-private-key-file={key}"])
+    node_of(b)
+    first = presented()
+    b.certificate()  # replaces both files
+    b.until(lambda: presented() != first, "the new certificate")
+
+
+def case_events_name_the_version_of_the_node(b):
+    start(b)
+    path = f"/api/v1/events?fieldSelector=involvedObject.name={b.node},reason=Starting"
+    about = b.until(lambda: b.get(path)["items"], "the event")[0]["involvedObject"]
+    assert (about["apiVersion"], about["kind"]) == ("v1", "Node"), about
 
 
 def case_remembered_access(b):

@@ -71,6 +71,8 @@ static struct tally tally_of(const struct kubelet_worker *w)
 
             t.init_failed = t.init_failed || (stopped && exit_code != 0 && !runs_again);
             t.init_pending = t.init_pending || !stopped;
+        } else if (c->role == KUBELET_SIDECAR && !c->passed) {
+            t.init_pending = t.init_pending || (c->state == KUBELET_RUNNING && !c->started);
         } else if (c->role == KUBELET_MAIN) {
             t.mains++;
             t.waiting += container_shown_state(c) == KUBELET_WAITING && !c->has_last;
@@ -151,12 +153,19 @@ write_waiting(const struct kubelet_worker *w, const struct kubelet_container *c,
     buf_printf(to, "\"reason\":\"%s\"}}", c->waiting != NULL ? c->waiting : first);
 }
 
+/* An init container that has done its work, and of which neither the runtime nor the stored status
+ * has a record. */
+static bool is_forgotten(const struct kubelet_container *c)
+{
+    return c->role == KUBELET_INIT && c->passed && c->state == KUBELET_WAITING && !c->has_last;
+}
+
 static void write_state(const struct kubelet_worker *w,
                         const struct kubelet_container *c,
                         const char *runtime,
                         struct buf *to)
 {
-    switch (container_shown_state(c)) {
+    switch (is_forgotten(c) ? KUBELET_EXITED : container_shown_state(c)) {
     case KUBELET_RUNNING:
         buf_append_str(to, "{\"running\":{\"startedAt\":");
         write_time(to, c->run.started_ms);
@@ -195,7 +204,7 @@ static void write_container(const struct kubelet_worker *w,
         buf_append_str(to, "{}");
     }
     buf_printf(to, ",\"name\":\"%s\",\"ready\":%s,\"restartCount\":%u,", c->name,
-               c->ready ? "true" : "false", c->restarts);
+               c->ready || is_forgotten(c) ? "true" : "false", c->restarts);
     if (c->role != KUBELET_EPHEMERAL) {
         buf_printf(to, "\"started\":%s,", c->started ? "true" : "false");
     }

@@ -44,11 +44,13 @@ void node_event(struct kubelet *k, bool warning, const char *reason, const char 
     if (warning) {
         measures_failed(k, reason);
     }
-    kubelet_post_event(
-        k, &(struct control_event){.about = {.kind = view_str("Node"), .name = name, .uid = uid},
-                                   .type = view_str(warning ? "Warning" : "Normal"),
-                                   .reason = view_str(reason),
-                                   .message = view_str(message)});
+    kubelet_post_event(k, &(struct control_event){.about = {.api_version = view_str("v1"),
+                                                            .kind = view_str("Node"),
+                                                            .name = name,
+                                                            .uid = uid},
+                                                  .type = view_str(warning ? "Warning" : "Normal"),
+                                                  .reason = view_str(reason),
+                                                  .message = view_str(message)});
 }
 
 /* --- the object ------------------------------------------------------------------------------- */
