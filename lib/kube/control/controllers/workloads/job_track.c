@@ -265,8 +265,10 @@ static bool job_say_end(struct job *j, bool is_over)
     if (!is_over) {
         return false;
     }
-    /* A suspended job can finish without having started; the API server wants a start time. */
-    if (!kube_json_is_set(kube_json_get(j->status, "startTime"))) {
+    /* A suspended job can finish without having started. The API server wants a start time all the
+     * same, except since 1.34 of a job without work. */
+    if (!kube_json_is_set(kube_json_get(j->status, "startTime")) &&
+        (j->completions != 0 || kube_gates_minor(controllers_config(j->s)->gates) < 34)) {
         edit_time(&j->s->edit, j->status, "startTime", sync_now_s(j->s));
     }
     end.type = is_good ? "Complete" : "Failed";

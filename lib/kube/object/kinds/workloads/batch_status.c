@@ -152,11 +152,13 @@ static void check_finished(const struct update *u)
     static const char name[] = "uncountedTerminatedPods";
     yyjson_mut_val *uncounted = kube_json_get(u->status->object, name);
     bool is_new = (u->before & FINISHED) == 0;
+    bool needs_no_start = check_since(u->status, 34) && kube_json_get_bool(u->spec, "suspend") &&
+                          kube_json_get_int(u->spec, "completions", -1) == 0;
 
     if ((is_new || changes(u, "active")) && count_of(u, "active") > 0) {
         say(u, "active", "active>0 is invalid for finished job");
     }
-    if ((is_new || changes(u, "startTime")) && !has(u, "startTime")) {
+    if ((is_new || changes(u, "startTime")) && !has(u, "startTime") && !needs_no_start) {
         check_need(u->status, "startTime", "startTime is required for finished job");
     }
     if ((is_new || changes(u, name)) && !kube_json_is_empty(uncounted)) {
