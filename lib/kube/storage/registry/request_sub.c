@@ -480,6 +480,8 @@ static int bind_assign(struct kube_request *q, yyjson_mut_val *pod, yyjson_mut_v
     if (kube_gates_is_on(rules.gates, KUBE_GATE_ClearingNominatedNodeNameAfterBinding)) {
         kube_json_remove(kube_json_get(pod, "status"), "nominatedNodeName");
     }
+    /* That was the generation which did not fit anywhere. */
+    kube_json_remove(kube_condition_find(pod, scheduled.type), "observedGeneration");
     err = bind_annotate(q, pod, binding);
     if (err == 0 && kube_gates_is_on(&q->registry->gates, KUBE_GATE_PodTopologyLabelsAdmission)) {
         err = bind_label(q, pod, binding);
