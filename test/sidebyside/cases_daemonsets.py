@@ -45,6 +45,7 @@ def case_daemonset_taints(s):
     ready(s, 2)
     s.look("two nodes")
     s.patch("Node/b", TAINT % "NoSchedule")
+    s.patch(AGENT, "spec: {revisionHistoryLimit: 5}")  # later versions do not count again for the taint alone
     s.status(AGENT, "numberMisscheduled: 1")
     s.look("a running pod stays")
 

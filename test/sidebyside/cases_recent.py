@@ -2,7 +2,7 @@
 from cases_endpoints import WEB, ZONE, behind, service, start
 from cases_volumes import BODY, CLAIM, USES, bound, claim, storage_class, volume
 
-VERSION = "1.34"
+SINCE = "1.34"
 GOLD = "VolumeAttributesClass/gold"
 WANTS_GOLD = "volumeAttributesClassName: $NS-gold"
 

@@ -13,13 +13,15 @@ from harness.kube import STEP_S, kubeconfig_for
 from harness.processes import free_ports, wait_until
 from harness.upstream import version_of
 
+REFERENCE = "1.36"  # of the recording, and the default of our programs
 # Played nodes send no heartbeats.
 MANAGER_FLAGS = ("--node-monitor-grace-period=1h", "--node-startup-grace-period=1h", "--node-eviction-rate=100",
                  "--secondary-node-eviction-rate=100", "--unhealthy-zone-threshold=1",
                  "--horizontal-pod-autoscaler-sync-period=2s")
 # By version: features of later releases that Kubernetes already has behind a gate.
-GATES = {"1.32": [], "1.34": ["--feature-gates=DeploymentReplicaSetTerminatingReplicas=true,"
-                              "NominatedNodeNameForExpectation=true,ClearingNominatedNodeNameAfterBinding=true"]}
+GATES = {"1.34": ["--feature-gates=DeploymentReplicaSetTerminatingReplicas=true,"
+                  "NominatedNodeNameForExpectation=true,ClearingNominatedNodeNameAfterBinding=true"]}
+FORK_CONTROLLER = "service-ca-certificate-publisher-controller"  # only OpenShift's fork has it
 
 
 class Ours(ControlPlane):
@@ -29,7 +31,7 @@ class Ours(ControlPlane):
     headers = {}
 
     def __init__(self, binaries, version, through_api=False):
-        self.version_flags = [f"--emulated-version={version}", *GATES[version]]
+        self.version_flags = [] if version == REFERENCE else [f"--emulated-version={version}", *GATES.get(version, ())]
         super().__init__(binaries, api_flags=self.version_flags)
         self.through_api = through_api
 
@@ -60,7 +62,7 @@ class Real:
     def __init__(self, programs, etcd):
         self.programs = programs
         self.etcd = etcd
-        self.gates = GATES[version_of(programs)]
+        self.gates = GATES.get(version_of(programs), ())
         self.folder = tempfile.mkdtemp(prefix="keelson-test-")
         self.ca = f"{self.folder}/apiserver.crt"
         self.port, self.store_port, self.peer_port = free_ports(3)
@@ -118,9 +120,11 @@ class Real:
         """After the custom resources are defined: the garbage collector looks for new ones only every 30 s."""
         common = (f"--kubeconfig={self.folder}/kubeconfig", "--secure-port=0", "--leader-elect=false", "--kube-api-qps=1000",
                   "--kube-api-burst=1000", *self.gates)
-        self._run(f"{self.programs}/kube-controller-manager", *common, *MANAGER_FLAGS, "--node-monitor-period=1s",
+        manager = f"{self.programs}/kube-controller-manager"
+        is_fork = FORK_CONTROLLER in subprocess.run([manager, "--help"], check=True, capture_output=True, text=True).stdout
+        self._run(manager, *common, *MANAGER_FLAGS, "--node-monitor-period=1s",
                   f"--service-account-private-key-file={self.folder}/sa.key", f"--root-ca-file={self.ca}",
-                  "--pvclaimbinder-sync-period=2s")
+                  "--pvclaimbinder-sync-period=2s", *([f"--controllers=*,-{FORK_CONTROLLER}"] if is_fork else []))
         self._run(f"{self.programs}/kube-scheduler", *common)
 
     def connect(self, timeout_s):

@@ -58,9 +58,9 @@ def load(topic):
 class Differences:
     """differences.yaml"""
 
-    def __init__(self):
+    def __init__(self, version):
         with open(f"{HERE}/differences.yaml", encoding="utf-8") as f:
-            self.entries = yaml.safe_load(f)
+            self.entries = [entry for entry in yaml.safe_load(f) if version in entry.get("versions", [version])]
         for entry in self.entries:
             if not entry.get("reason") or not entry.get("lines"):
                 raise ValueError(f"differences.yaml: {entry} lacks its reason or its lines")
