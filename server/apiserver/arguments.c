@@ -361,6 +361,11 @@ static int settle_gates(struct arguments *a, struct kvs_error *error)
                             kube_gate_name(r->gate), r->plural);
         }
     }
+    if (err == 0 && kube_gates_is_on(gates, KUBE_GATE_ClusterTrustBundleProjection) &&
+        !kube_gates_is_on(gates, KUBE_GATE_ClusterTrustBundle)) {
+        return conflict(error, "invalid --feature-gates: ClusterTrustBundleProjection needs "
+                               "ClusterTrustBundle");
+    }
     return err;
 }
 

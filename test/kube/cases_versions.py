@@ -221,6 +221,8 @@ def case_versions_decide_what_is_served(server):
     for flags, why in ((["--emulated-version=1.31"], "use 1.32 to 1.37"), (["--emulated-version=1.38"], "use 1.32 to 1.37"),
                        (["--feature-gates=ImageVolume=false"], "locked to true"),
                        (["--emulated-version=1.34", "--feature-gates=MutatingAdmissionPolicy=true"], "needs a later"),
+                       (["--feature-gates=PodCertificateRequest=true"], "needs a later"),
+                       (["--feature-gates=ClusterTrustBundleProjection=true"], "needs ClusterTrustBundle"),
                        (["--emulated-version=1.33", "--feature-gates=EnvFiles=true"], "does not exist")):
         ended = subprocess.run([server.binary, *flags, "--version"], capture_output=True, text=True, check=False)
         assert ended.returncode == 2 and why in ended.stderr, ended
