@@ -1,5 +1,6 @@
 # The control plane's programs as processes.
 kvs_suite(kube.advisories COMMAND advisories QUICK)
+kvs_suite(kube.fixes COMMAND fixes QUICK)
 if(NOT TARGET kube-apiserver)
   return()
 endif()

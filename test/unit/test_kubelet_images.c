@@ -3,6 +3,7 @@
 
 #include "base/attr.h"
 #include "kube/node/kubelet/images/images.h"
+#include "kube/node/kubelet/images/pull_record.h"
 
 enum { MINUTE = 60 * 1000 };
 
@@ -80,4 +81,12 @@ TEST(maximum_age)
     assert_null(kubelet_images_unused(&images, 20 * MINUTE));
     assert_string_equal(kubelet_images_unused(&images, 21 * MINUTE)->id, "c");
     kubelet_images_fini(&images);
+}
+
+TEST(short_names_in_the_allowlist)
+{
+    static const char policy[] = "NeverVerifyAllowlistedImages";
+
+    assert_false(kubelet_pull_must_verify(policy, "alpine", "docker.io/library/alpine", false));
+    assert_true(kubelet_pull_must_verify(policy, "alpine", "other.test/alpine", false));
 }
