@@ -9,7 +9,8 @@ def case_upstream136_devices_after_fixes(server):
 
     with cluster(server) as c:
         d = plain(40)
-        part = {"allowMultipleAllocations": True, "consumesCounters": [{"counterSet": "card", "counters": {"m": {"value": "1"}}}]}
+        part = {"allowMultipleAllocations": True, "consumesCounters": [{"counterSet": "card", "counters": {"m": {"value": "1"}}}],
+                "capacity": {"lanes": {"value": "9", "requestPolicy": {"default": "1", "validValues": ["1"]}}}}
         split, card = ({"name": name, "resourceSliceCount": 2} for name in ("split", "card"))
         c.slice("here", d[:2], split)
         c.slice("there", d[2:3], split, nodeName="n2")

@@ -1,13 +1,16 @@
 """What controllers gained after 1.32. planes.py turns on the gates that 1.34 does not have by default."""
 from cases_endpoints import WEB, ZONE, behind, service, start
 from cases_volumes import BODY, CLAIM, USES, bound, claim, storage_class, volume
+from scene import alone
 
 SINCE = "1.34"
 GOLD = "VolumeAttributesClass/gold"
 WANTS_GOLD = "volumeAttributesClassName: $NS-gold"
 
 
+@alone
 def case_service_cidr_is_held_by_a_service(s):
+    """Kubernetes would give addresses of these ranges to the services of other scenarios."""
     wide = s.make("ServiceCIDR/wide", "spec: {cidrs: [10.200.0.0/24]}")
     narrow = s.make("ServiceCIDR/narrow", "spec: {cidrs: [10.200.0.0/28]}")
     s.condition(wide, "Ready")
