@@ -227,7 +227,7 @@ struct kube_request {
     bool is_outdated;      /* it is stored in another version than it would be now */
     bool keeps_null_times; /* a subresource leaves the templates of an earlier release alone */
     yyjson_mut_val *owner; /* request_find_owner */
-    bool has_spaces;       /* request_revision.c */
+    bool has_spaces;       /* request_spaces.c */
     bool gone;
     int unreadable; /* why a deletion cannot read the object: KVS_E_MALFORMED, KVS_E_PERMISSION; or
                        0 */

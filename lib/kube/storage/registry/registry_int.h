@@ -162,14 +162,14 @@ KVS_MUST_USE int request_confirm(struct kube_request *q, int outcome);
  * precondition, so that is a conflict. KVS_E_INVALID, KVS_E_NOMEM. */
 KVS_MUST_USE int request_missing(struct kube_request *q);
 
-/* --- the formatting of a ControllerRevision's data: request_revision.c --- */
+/* --- the formatting of a ControllerRevision's data: request_spaces.c --- */
 
 /* `stored` is the value that is about to be changed: sets q->has_spaces. */
-void request_revision_open(struct kube_request *q, struct kvs_view stored);
+void request_spaces_open(struct kube_request *q, struct kvs_view stored);
 /* A step: sets q->has_spaces for a new revision, and refuses a change that would alter it. */
-KVS_MUST_USE int request_revision_check(struct kube_request *q);
+KVS_MUST_USE int request_spaces_check(struct kube_request *q);
 /* Records q->has_spaces in q->value. KVS_E_NOMEM. */
-KVS_MUST_USE int request_revision_mark(struct kube_request *q);
+KVS_MUST_USE int request_spaces_mark(struct kube_request *q);
 
 /* --- owners: request_owner.c --- */
 

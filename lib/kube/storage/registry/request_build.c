@@ -458,13 +458,13 @@ static build_step *const steps_of_connect[] = {build_mutate, build_validate, bui
 static build_step *const steps_of_create[] = {
     build_new,           build_tell,          build_new_metadata,  build_managed,
     build_admit,         build_mutate,        build_mutated,       build_owners,
-    build_new_rules,     build_ask,           request_check_rules, request_revision_check,
+    build_new_rules,     build_ask,           request_check_rules, request_spaces_check,
     build_validate,      build_new_key,       request_charge,      build_new_version,
     request_convert_new, request_make_normal, request_make_value,  request_write};
 static build_step *const steps_of_change[] = {
     build_changed,      build_tell,           build_managed,          build_admit,
     build_mutate,       build_mutated,        build_owners,           build_changed_rules,
-    build_ask,          request_check_rules,  request_revision_check, build_validate,
+    build_ask,          request_check_rules,  request_spaces_check, build_validate,
     build_unchanged,    build_changed_charge, request_convert_new,    request_make_normal,
     request_make_value, request_write};
 static build_step *const steps_of_delete[] = {
@@ -504,7 +504,7 @@ bool request_step_is_pure(const struct kube_request *q)
     }
     return step == build_new_metadata || step == build_managed || step == build_owners ||
            step == build_changed_rules || step == build_new_version ||
-           step == request_revision_check || step == build_new_key || step == build_unchanged ||
+           step == request_spaces_check || step == build_new_key || step == build_unchanged ||
            step == request_make_normal || (step == build_tell && q->heard == NULL) ||
            (step == build_changed && q->route->sub != KUBE_SUB_SCALE);
 }
@@ -572,7 +572,7 @@ static int request_build_change(struct kube_request *q, struct kvs_view stored, 
     if (err != 0) {
         return err;
     }
-    request_revision_open(q, stored);
+    request_spaces_open(q, stored);
     return request_begin_steps(q, request_is_action(q)                     ? steps_of_action
                                   : q->route->action == KUBE_ACTION_DELETE ? steps_of_delete
                                                                            : steps_of_change);

@@ -68,7 +68,7 @@ static int request_encode(struct kube_request *q)
     (void)buf_reserve(&q->value, q->batch.is_on ? 2 * q->batch.bytes : 0);
     err = request_store_as(q, &stored);
     err = err == 0 ? kube_json_write(&q->value, stored) : err;
-    err = err == 0 ? request_revision_mark(q) : err;
+    err = err == 0 ? request_spaces_mark(q) : err;
     /* The annotations of a v1 autoscaler are derived from the stored object. */
     if (err == 0 && stored != q->object && r->id == KUBE_RES_HORIZONTAL_POD_AUTOSCALER) {
         q->object = stored;

@@ -63,7 +63,7 @@ static struct data_place find_data(struct kvs_view json)
     return found;
 }
 
-void request_revision_open(struct kube_request *q, struct kvs_view stored)
+void request_spaces_open(struct kube_request *q, struct kvs_view stored)
 {
     q->has_spaces = is_revision(q) && stored.len > 0 && *(const char *)stored.data == '{' &&
                     find_data(stored).has_spaces;
@@ -96,7 +96,7 @@ static int refuse(struct kube_request *q)
     return err;
 }
 
-int request_revision_check(struct kube_request *q)
+int request_spaces_check(struct kube_request *q)
 {
     bool has_spaces;
 
@@ -114,7 +114,7 @@ int request_revision_check(struct kube_request *q)
                : refuse(q);
 }
 
-int request_revision_mark(struct kube_request *q)
+int request_spaces_mark(struct kube_request *q)
 {
     size_t at = q->has_spaces ? find_data(buf_view(&q->value)).inside : 0;
 
