@@ -312,7 +312,7 @@ def case_upstream136_attributes_of_volumes_are_fixed(server):
 
 
 def case_upstream136_patches_that_repeat_opaque_parameters_change_nothing(server):
-    """Kubernetes compares their bytes, so it sees a change if they were created with white space. We do not."""
+    """Kubernetes compares their bytes, so it sees a change if they were created with white space."""
     config = {"config": [{"opaque": {"driver": "example.com", "parameters": {"a": "b"}}}]}
     api, group = Client(server), "/apis/resource.k8s.io/v1"
     for path, spec in (f"{group}/deviceclasses", config), (f"{group}/namespaces/default/resourceclaims", {"devices": config}):

@@ -1,15 +1,35 @@
-/* Kubernetes compares the data of a ControllerRevision byte by byte. A patch writes it compactly,
- * so it fails on a revision that was created from JSON with white space in its data. We store
- * compact JSON, and mark such data with one space after its first brace. */
+/* Kubernetes compares free-form values byte by byte: the data of a ControllerRevision, and the
+ * opaque parameters of devices. A patch writes them compactly, so it changes a value that was
+ * created from JSON with white space. We store compact JSON, and mark such a value with one space
+ * after its first brace. */
 #include <string.h>
 
+#include "base/attr.h"
 #include "base/view.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/storage/registry/registry_int.h"
 
-static bool is_revision(const struct kube_request *q)
+/* The members `name` at `depth`, which are in the member `top` of the object or are that member. */
+static const struct free_form {
+    enum kube_resource_id resource;
+    const char *top;
+    const char *name;
+    size_t depth;
+} free_forms[] = {
+    {KUBE_RES_CONTROLLER_REVISION, "data", "data", 1},
+    {KUBE_RES_DEVICE_CLASS, "spec", "parameters", 5},
+    {KUBE_RES_RESOURCE_CLAIM, "spec", "parameters", 6},
+    {KUBE_RES_RESOURCE_CLAIM_TEMPLATE, "spec", "parameters", 7},
+};
+
+static const struct free_form *free_form_of(const struct kube_request *q)
 {
-    return q->route->resource->id == KUBE_RES_CONTROLLER_REVISION;
+    for (size_t i = 0; i < ARRAY_LEN(free_forms); i++) {
+        if (free_forms[i].resource == q->route->resource->id) {
+            return &free_forms[i];
+        }
+    }
+    return NULL;
 }
 
 static bool is_space(char c)
@@ -34,29 +54,34 @@ struct data_place {
     bool has_spaces;
 };
 
-static struct data_place find_data(struct kvs_view json)
+static struct data_place find_data(const struct kube_request *q, struct kvs_view json)
 {
-    static const char name[] = "\"data\"";
+    const struct free_form *form = free_form_of(q);
     const char *at = json.data;
     struct data_place found = {0};
+    bool is_top = false;
     bool is_data = false;
     size_t depth = 0;
 
-    for (size_t i = 0; i < json.len; i++) {
+    for (size_t i = 0; form != NULL && i < json.len; i++) {
         if (at[i] == '"') {
             size_t end = string_end(json, i);
+            struct kvs_view text = view_make(at + i + 1, end < json.len ? end - i - 1 : 0);
 
             if (depth == 1) {
-                is_data = end < json.len && view_equal_str(view_make(at + i, end + 1 - i), name);
+                is_top = view_equal_str(text, form->top);
+            }
+            if (depth <= form->depth) {
+                is_data = is_top && depth == form->depth && view_equal_str(text, form->name);
             }
             i = end;
         } else if (at[i] == '{' || at[i] == '[') {
-            if (++depth == 2 && is_data) {
-                found = (struct data_place){.inside = i + 1};
+            if (depth++ == form->depth && is_data) {
+                found.inside = i + 1;
             }
         } else if (at[i] == '}' || at[i] == ']') {
             depth--;
-        } else if (is_data && depth > 1 && is_space(at[i])) {
+        } else if (is_data && depth > form->depth && is_space(at[i])) {
             found.has_spaces = true;
         }
     }
@@ -65,23 +90,24 @@ static struct data_place find_data(struct kvs_view json)
 
 void request_spaces_open(struct kube_request *q, struct kvs_view stored)
 {
-    q->has_spaces = is_revision(q) && stored.len > 0 && *(const char *)stored.data == '{' &&
-                    find_data(stored).has_spaces;
+    q->has_spaces =
+        stored.len > 0 && *(const char *)stored.data == '{' && find_data(q, stored).has_spaces;
 }
 
-/* Controllers have to be able to adopt and release any revision. */
+/* Controllers have to be able to adopt any revision, and to set the finalizers of any claim. */
 static bool is_controller(const struct kube_user *user)
 {
     static const char accounts[] = "system:serviceaccount:kube-system:";
 
     return user == NULL || view_equal_str(user->name, "system:kube-controller-manager") ||
+           view_equal_str(user->name, "system:kube-scheduler") ||
            (user->name.len >= sizeof accounts &&
             memcmp(user->name.data, accounts, sizeof accounts - 1) == 0);
 }
 
 static int refuse(struct kube_request *q)
 {
-    const struct kube_path path = kube_path_root("data");
+    const struct kube_path path = kube_path_root(free_form_of(q)->top);
     struct kube_errors errors;
     int err;
 
@@ -96,27 +122,40 @@ static int refuse(struct kube_request *q)
     return err;
 }
 
+static int count_change(struct kube_request *q)
+{
+    int64_t generation = kube_meta_generation(q->old);
+
+    q->has_spaces = false;
+    q->same = false;
+    return kube_meta_set_number(q->doc, q->object, "generation",
+                                generation + (generation < INT64_MAX));
+}
+
 int request_spaces_check(struct kube_request *q)
 {
-    bool has_spaces;
+    enum kube_resource_id id = q->route->resource->id;
+    bool has_spaces = (q->media == KUBE_MEDIA_JSON || q->media == KUBE_MEDIA_NONE) &&
+                      find_data(q, q->body).has_spaces;
 
-    if (!is_revision(q)) {
-        return 0;
-    }
-    has_spaces = (q->media == KUBE_MEDIA_JSON || q->media == KUBE_MEDIA_NONE) &&
-                 find_data(q->body).has_spaces;
     if (q->old == NULL) {
         q->has_spaces = has_spaces;
     }
     /* With protobuf, Kubernetes' clients send back the bytes that they have read. */
-    return has_spaces == q->has_spaces || q->media == KUBE_MEDIA_PROTOBUF || is_controller(q->user)
-               ? 0
-               : refuse(q);
+    if (has_spaces == q->has_spaces || q->media == KUBE_MEDIA_PROTOBUF ||
+        q->route->sub != KUBE_SUB_NONE || is_controller(q->user)) {
+        return 0;
+    }
+    /* Earlier releases marked only revisions, so other values may have had white space. */
+    if (has_spaces && id != KUBE_RES_CONTROLLER_REVISION) {
+        return 0;
+    }
+    return id == KUBE_RES_DEVICE_CLASS ? count_change(q) : refuse(q);
 }
 
 int request_spaces_mark(struct kube_request *q)
 {
-    size_t at = q->has_spaces ? find_data(buf_view(&q->value)).inside : 0;
+    size_t at = q->has_spaces ? find_data(q, buf_view(&q->value)).inside : 0;
 
     if (at == 0) {
         return 0;
