@@ -95,7 +95,8 @@ static int decode_map(struct kube_decoder *d,
 
     while (err == 0 && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
         at.name = kube_json_str(key);
-        err = decode_one(d, f, yyjson_mut_obj_iter_get_val(key), true, &at);
+        err = decode_one(d, f, yyjson_mut_obj_iter_get_val(key), true,
+                         d->report->omits_keys ? path : &at);
     }
     return err != 0 ? err : kube_json_sort_members(value, false, path, found_duplicate, d->report);
 }

@@ -28,6 +28,7 @@ struct kube_report {
     size_t n_dropped;    /* beyond KUBE_FINDINGS_MAX */
     /* Where the decoded value stands in a larger one: findings begin with it. NULL: it is all. */
     const struct kube_json_path *within;
+    bool omits_keys; /* paths leave out the keys of maps, as after a strategic patch */
     bool find; /* false: fieldValidation=Ignore, nothing is collected */
     bool mend; /* of stored objects: an amount that cannot be parsed becomes 0. Earlier
                 * releases kept any, and no client can read a list with one. */

@@ -58,7 +58,7 @@ bool kube_decode_is_empty(const struct kube_field *f, yyjson_mut_val *value)
     }
 }
 
-/* Validation tells an empty value of these fields from none, and refuses it. */
+/* Validation tells an empty value of these fields from none, or the field manager does. */
 static bool
 stays_empty(const struct kube_message *m, const struct kube_field *f, yyjson_mut_val *value)
 {
@@ -70,6 +70,7 @@ stays_empty(const struct kube_message *m, const struct kube_field *f, yyjson_mut
         {"io.k8s.api.core.v1.EphemeralContainer", "ports"},
         {"io.k8s.api.core.v1.EphemeralContainer", "resizePolicy"},
         {"io.k8s.api.core.v1.EphemeralContainer", "restartPolicyRules"},
+        {"io.k8s.api.resource.v1.ResourceSliceSpec", "devices"},
         {"io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps",
          "dependencies"},
     };

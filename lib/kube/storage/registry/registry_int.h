@@ -162,11 +162,17 @@ KVS_MUST_USE int request_confirm(struct kube_request *q, int outcome);
  * precondition, so that is a conflict. KVS_E_INVALID, KVS_E_NOMEM. */
 KVS_MUST_USE int request_missing(struct kube_request *q);
 
-/* --- the formatting of a ControllerRevision's data: request_spaces.c --- */
+/* Kubernetes decodes this annotation of a Deployment into a number. Returns its text if that is
+ * new and no number, and otherwise nothing. */
+struct kvs_view request_bad_rollback(const struct kube_request *q, yyjson_mut_val *object);
+#define REQUEST_BAD_ROLLBACK                                                                       \
+    "failed to parse annotation[deprecated.deployment.rollback.to] as int64"
+
+/* --- the formatting of free-form values: request_spaces.c --- */
 
 /* `stored` is the value that is about to be changed: sets q->has_spaces. */
 void request_spaces_open(struct kube_request *q, struct kvs_view stored);
-/* A step: sets q->has_spaces for a new revision, and refuses a change that would alter it. */
+/* A step: sets q->has_spaces for a new object. A change of it is refused, or counted. */
 KVS_MUST_USE int request_spaces_check(struct kube_request *q);
 /* Records q->has_spaces in q->value. KVS_E_NOMEM. */
 KVS_MUST_USE int request_spaces_mark(struct kube_request *q);

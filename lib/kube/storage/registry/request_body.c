@@ -397,8 +397,7 @@ int request_check_replicas(struct kube_request *q, yyjson_mut_val *object)
     return err;
 }
 
-/* Kubernetes decodes this annotation of a Deployment into a number. */
-static int request_check_rollback(struct kube_request *q, yyjson_mut_val *object)
+struct kvs_view request_bad_rollback(const struct kube_request *q, yyjson_mut_val *object)
 {
     static const char key[] = "deprecated.deployment.rollback.to";
     const struct kube_resource *type = kube_request_type(q);
@@ -406,22 +405,28 @@ static int request_check_rollback(struct kube_request *q, yyjson_mut_val *object
     char *end;
 
     if (type->id != KUBE_RES_DEPLOYMENT) {
-        return 0;
+        return VIEW_LITERAL("");
     }
     text = kube_json_get_str(kube_meta_annotations(object), key);
     if (text.len == 0 ||
         (q->old != NULL &&
          view_equal(text, kube_json_get_str(kube_meta_annotations(q->old), key)))) {
-        return 0;
+        return VIEW_LITERAL("");
     }
     errno = 0;
     (void)strtoll(text.data, &end, 10);
     if (errno == 0 && end == (const char *)text.data + text.len &&
         !isspace(*(const unsigned char *)text.data)) {
-        return 0;
+        return VIEW_LITERAL("");
     }
-    return request_cannot_be(
-        q, "failed to parse annotation[deprecated.deployment.rollback.to] as int64: ", text);
+    return text;
+}
+
+static int request_check_rollback(struct kube_request *q, yyjson_mut_val *object)
+{
+    struct kvs_view text = request_bad_rollback(q, object);
+
+    return text.len == 0 ? 0 : request_cannot_be(q, REQUEST_BAD_ROLLBACK ": ", text);
 }
 
 int request_check_size(struct kube_request *q)

@@ -122,7 +122,7 @@ static int request_manager(struct kube_request *q, struct request_manager *m)
     return r->custom == NULL ? 0 : kube_custom_schema(kube_defined_of(r), &m->manager.custom);
 }
 
-int request_manage(struct kube_request *q, yyjson_mut_val *old)
+static int manage_update(struct kube_request *q, yyjson_mut_val *old)
 {
     struct request_manager m;
     int err;
@@ -139,6 +139,47 @@ int request_manage(struct kube_request *q, yyjson_mut_val *old)
         err = KVS_E_INVALID;
     }
     return err;
+}
+
+/* Before 1.35, a slice without devices had `devices: null`, which the one who emptied it owned. */
+static int manage_slice(struct kube_request *q, yyjson_mut_val *old)
+{
+    yyjson_mut_val *spec = kube_json_get(q->object, "spec");
+    struct kube_edit e = {.doc = q->doc};
+    int err;
+
+    if (!kube_json_is_empty(kube_json_get(spec, "devices"))) {
+        return manage_update(q, old);
+    }
+    if (kube_gates_minor(&q->registry->gates) >= 35) {
+        kube_json_remove(spec, "devices");
+    } else if (!kube_json_is_empty(kube_json_get(kube_json_get(old, "spec"), "devices"))) {
+        (void)edit_list(&e, spec, "devices");
+    }
+    err = e.failed ? KVS_E_NOMEM : manage_update(q, old);
+    kube_json_remove(spec, "devices");
+    return err;
+}
+
+/* The key of this list has no default. Without it, Kubernetes stops tracking the object. */
+static int manage_account(struct kube_request *q, yyjson_mut_val *old)
+{
+    JSON_EACH(secret, kube_json_get(q->object, "secrets")) {
+        if (kube_json_get(secret, "name") == NULL && q->media != KUBE_MEDIA_APPLY_PATCH) {
+            kube_json_remove(kube_json_get(q->object, "metadata"), "managedFields");
+            return 0;
+        }
+    }
+    return manage_update(q, old);
+}
+
+int request_manage(struct kube_request *q, yyjson_mut_val *old)
+{
+    if (q->route->resource->id == KUBE_RES_RESOURCE_SLICE) {
+        return manage_slice(q, old);
+    }
+    return q->route->resource->id == KUBE_RES_SERVICE_ACCOUNT ? manage_account(q, old)
+                                                              : manage_update(q, old);
 }
 
 int kube_request_manage(struct kube_registry *r, struct kube_request *q)

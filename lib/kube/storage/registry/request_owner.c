@@ -31,10 +31,12 @@ int request_unique_owners(struct kube_request *q)
     kube_list_index_fini(&index);
     if (repeated != NULL) {
         edit_put(&e, kube_meta_get(q->object), "ownerReferences", unique);
-        buf_append_str(&q->warnings,
-                       ".metadata.ownerReferences contains duplicate entries; API server dedups "
-                       "owner references in 1.20+, and may reject such requests as early as 1.24; "
-                       "please fix your requests; duplicate UID(s) observed: ");
+        buf_printf(&q->warnings,
+                   ".metadata.ownerReferences contains duplicate entries%s; API server dedups "
+                   "owner references in 1.20+, and may reject such requests as early as 1.24; "
+                   "please fix your requests; duplicate UID(s) observed: ",
+                   q->route->action == KUBE_ACTION_PATCH ? " after mutating admission happens"
+                                                         : "");
         buf_append_view(&q->warnings, kube_json_get_str(repeated, "uid"));
         buf_append_u8(&q->warnings, 0);
     }

@@ -283,6 +283,7 @@ static int patch_typed(struct kube_request *q,
     int err;
 
     kube_report_init(&report, q->query->validation != KUBE_VALIDATION_IGNORE);
+    report.omits_keys = q->media == KUBE_MEDIA_STRATEGIC_PATCH;
     buf_init(&text);
     err = request_decode_as(q, type, object, &report);
     if (err == KVS_E_INVALID) {
@@ -301,6 +302,18 @@ static int patch_typed(struct kube_request *q,
     return err;
 }
 
+static int patch_check_rollback(struct kube_request *q, yyjson_mut_val *object)
+{
+    if (request_bad_rollback(q, object).len == 0) {
+        return 0;
+    }
+    if (q->media == KUBE_MEDIA_MERGE_PATCH || q->media == KUBE_MEDIA_JSON_PATCH) {
+        return patch_invalid(q, NULL, object, view_str(REQUEST_BAD_ROLLBACK));
+    }
+    kube_status_plain(&q->status, 500, view_str(REQUEST_BAD_ROLLBACK));
+    return KVS_E_INVALID;
+}
+
 int request_patch(struct kube_request *q, yyjson_mut_val *old, yyjson_mut_val **ret_object)
 {
     const struct kube_resource *type = kube_request_type(q);
@@ -312,6 +325,7 @@ int request_patch(struct kube_request *q, yyjson_mut_val *old, yyjson_mut_val **
         if (err == 0) {
             err = request_check_kind(q, q->route->resource, *ret_object);
         }
+        err = err == 0 ? patch_check_rollback(q, *ret_object) : err;
         return err == 0 ? request_typed(q, q->route->resource, *ret_object, false) : err;
     }
     err = patch_copy(q, old, &patch, ret_object);
@@ -321,5 +335,6 @@ int request_patch(struct kube_request *q, yyjson_mut_val *old, yyjson_mut_val **
     if (err == 0) {
         err = request_check_replicas(q, *ret_object);
     }
+    err = err == 0 ? patch_check_rollback(q, *ret_object) : err;
     return err == 0 ? patch_typed(q, type, patch, *ret_object) : err;
 }
