@@ -325,7 +325,8 @@ static void check_stored_versions(const struct definition *d)
     JSON_EACH(item, d->versions) {
         struct kvs_view name = kube_json_get_str(item, "name");
 
-        if (kube_json_get_bool(item, "storage") && !kube_definition_list_has(stored, name, NULL)) {
+        if (kube_json_get_bool(item, "storage") && (!kube_definition_list_has(stored, name, NULL) ||
+                                                    has_version(d->versions, name, item))) {
             refuse_stored(d, stored, name, &path);
         }
     }

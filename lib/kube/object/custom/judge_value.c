@@ -345,25 +345,35 @@ static void refuse_number(const struct kube_judge *j,
     }
 }
 
-/* Whether the number fits its format, which Kubernetes checks from 1.36 on. */
-static bool
-width_fits(const struct kube_judge *j, const struct kube_node *node, const struct kube_subject *s)
+static bool is_in_width(const struct kube_node *node, double number)
 {
-    double number = yyjson_mut_get_num(s->value);
+    double end = view_equal_str(node->rules->format_text, "int32") ? 0x1p31 : 0x1p63;
+
+    if (node->type == KUBE_NODE_INTEGER) {
+        return number >= -end && number < end && (double)(int64_t)number == number;
+    }
+    return node->type != KUBE_NODE_NUMBER || !view_equal_str(node->rules->format_text, "float") ||
+           fabs(number) < FLOAT_OVERFLOWS;
+}
+
+static bool width_fits(const struct kube_judge *j,
+                       const struct kube_node *node,
+                       const struct kube_subject *s,
+                       const char *what,
+                       double number)
+{
     struct kvs_view format = node->rules->format_text;
-    bool is_integer = node->type == KUBE_NODE_INTEGER;
     BUF(text);
 
-    if (j->minor < 36 ||
-        (is_integer
-             ? !view_equal_str(format, "int32") || (number >= INT32_MIN && number <= INT32_MAX)
-             : node->type != KUBE_NODE_NUMBER || !view_equal_str(format, "float") ||
-                   fabs(number) < FLOAT_OVERFLOWS)) {
+    if (is_in_width(node, number)) {
         return true;
     }
     if (j->errors != NULL) {
-        buf_printf(&text, "Checked value must be of type %s in ",
-                   is_integer ? "integer with format int32" : "number with format float");
+        buf_printf(&text, "%s value must be of type %s in ", what,
+                   node->type == KUBE_NODE_NUMBER    ? "number with format float"
+                   : view_equal_str(format, "int32") ? "integer with format int32"
+                   : view_equal_str(format, "int64") ? "integer with format int64"
+                                                     : "integer (default format)");
         kube_judge_print_place(j, s->path, &text);
         buf_append_u8(&text, 0);
         j->errors->failed |= text.failed;
@@ -371,6 +381,24 @@ width_fits(const struct kube_judge *j, const struct kube_node *node, const struc
                             text.failed ? "" : (const char *)text.data);
     }
     return false;
+}
+
+/* From 1.36 on, a number and its limits must fit the type and format. A missing limit reads as 0.
+ */
+static bool
+widths_fit(const struct kube_judge *j, const struct kube_node *node, const struct kube_subject *s)
+{
+    const struct kube_node_rules *rules = node->rules;
+    bool fits = true;
+
+    /* As a double, the largest integer would be too large. */
+    if (!yyjson_mut_is_int(s->value) || view_equal_str(rules->format_text, "int32")) {
+        fits = width_fits(j, node, s, "Checked", yyjson_mut_get_num(s->value));
+    }
+    fits &= width_fits(j, node, s, "MultipleOf", yyjson_get_num(rules->multiple_of));
+    fits &= width_fits(j, node, s, "Minimum boundary", yyjson_get_num(rules->minimum));
+    fits &= width_fits(j, node, s, "Maximum boundary", yyjson_get_num(rules->maximum));
+    return fits;
 }
 
 static void judge_number(const struct kube_judge *j,
@@ -426,7 +454,7 @@ void kube_judge_scalar(const struct kube_judge *j,
     } else if (yyjson_mut_is_num(s->value)) {
         verdict->matches += 2;
         if (rules != NULL) {
-            verdict->is_invalid |= !width_fits(j, node, s);
+            verdict->is_invalid |= j->minor >= 36 && !widths_fit(j, node, s);
             judge_number(j, rules, s, verdict);
         }
     }

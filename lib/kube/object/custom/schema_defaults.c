@@ -55,7 +55,7 @@ static void check_value(const struct default_check *c, yyjson_mut_doc *doc)
         before = c->errors->count;
         kube_judge_embedded(c->errors, c->node, c->value, c->path);
         if (c->errors->count == before) {
-            kube_judge(c->errors, c->node, c->value, NULL, c->path, 0);
+            kube_judge(c->errors, c->node, c->value, NULL, c->path, c->errors->minor);
         }
     }
     kube_report_fini(&report);

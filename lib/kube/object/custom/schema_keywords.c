@@ -52,6 +52,13 @@ check_type_name(const struct keywords *k, yyjson_mut_val *schema, const struct k
             return;
         }
     }
+    /* No default has an unknown type, but Kubernetes lets a format stand in for a string's. */
+    if (kube_json_is_set(kube_json_get(schema, "default")) &&
+        (kube_json_get_str(schema, "format").len == 0 ||
+         !yyjson_mut_is_str(kube_json_get(schema, "default")))) {
+        kube_schema_refuse(k->errors, KUBE_ERROR_TYPE_INVALID, path, "default", kube_bad_omitted(),
+                           "must be of the schema's type");
+    }
     kube_errors_not_supported(k->errors, &at, kube_bad_string(type), types, ARRAY_LEN(types));
 }
 

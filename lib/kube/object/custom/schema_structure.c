@@ -206,6 +206,7 @@ check_forbidden(struct kube_errors *errors, yyjson_mut_val *schema, const struct
         {"x-kubernetes-list-map-keys", "must be empty to be structural"},
         {"x-kubernetes-list-type", "must be undefined to be structural"},
         {"x-kubernetes-map-type", "must be undefined to be structural"},
+        {"x-kubernetes-validations", "must be empty to be structural"},
     };
 
     for (size_t i = 0; i < ARRAY_LEN(keywords); i++) {

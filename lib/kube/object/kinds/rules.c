@@ -682,7 +682,7 @@ static bool rules_terminate_namespace(struct kube_rules *rules, yyjson_mut_val *
     return rules_put_str(rules, status, "phase", view_str("Terminating"));
 }
 
-/* A definition goes when its objects have gone. */
+/* A definition goes when its objects have gone, whatever the propagation policy is. */
 static bool rules_end_definition(struct kube_rules *rules, yyjson_mut_val *object)
 {
     const struct kube_condition ending = {
@@ -693,9 +693,6 @@ static bool rules_end_definition(struct kube_rules *rules, yyjson_mut_val *objec
                                 "deletion will begin soon")};
     char now[KUBE_TIME_TEXT_MAX];
 
-    if (rules->route->resource->id != KUBE_RES_CUSTOM_RESOURCE_DEFINITION) {
-        return true;
-    }
     return kube_meta_add_finalizer(rules->doc, object, view_str(KUBE_DEFINITIONS_FINALIZER)) == 0 &&
            kube_condition_set(rules->doc, object, &ending,
                               view_make(now, kube_time_print(rules_time(rules->now_ns), now))) == 0;
@@ -714,7 +711,7 @@ int kube_rules_delete(struct kube_rules *rules,
     bool is_graceful = kube_resource_has(r, KUBE_TRAIT_GRACEFUL);
     int64_t grace = is_graceful ? rules_pod_grace(options, object) : 0;
     int err = rules_check_delete(rules, options, object);
-    bool changed;
+    bool changed = false;
     bool waits;
 
     if (err != 0) {
@@ -727,8 +724,9 @@ int kube_rules_delete(struct kube_rules *rules,
                  "propagationPolicy=Background to remove them or set propagationPolicy=Orphan to "
                  "suppress this warning");
     }
-    if (!rules_set_propagation(rules, options, object, &changed) ||
-        (!pending && !rules_end_definition(rules, object))) {
+    if (r->id == KUBE_RES_CUSTOM_RESOURCE_DEFINITION && !pending
+            ? !rules_end_definition(rules, object)
+            : !rules_set_propagation(rules, options, object, &changed)) {
         return KVS_E_NOMEM;
     }
     waits = yyjson_mut_arr_size(kube_json_get(metadata, "finalizers")) > 0 ||

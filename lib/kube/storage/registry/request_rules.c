@@ -74,6 +74,17 @@ static int schema_compile(yyjson_mut_val *schema,
     if (err == 0) {
         err = kube_cel_rules_new(compiled, &path, found->minor, &found->errors, &rules);
     }
+    /* Defaults are checked like stored objects, with the functions that the next release allows.
+     * 1.32 does not yet have all those of 1.33. */
+    if (err == 0 && found->errors.count > 0 && found->minor >= 33) {
+        struct kube_errors ignored;
+
+        kube_cel_rules_free(rules);
+        rules = NULL;
+        kube_errors_init(&ignored);
+        err = kube_cel_rules_new(compiled, &path, found->minor + 1, &ignored, &rules);
+        kube_errors_fini(&ignored);
+    }
     if (rules != NULL) {
         kube_cel_rules_check_defaults(rules, &path, budget, &found->defaults);
     }
@@ -170,6 +181,10 @@ static compile_fn *const compilers[KUBE_RES_COUNT] = {
 
 static compile_fn *compiler_of(const struct kube_request *q)
 {
+    if (q->route->resource->id == KUBE_RES_RESOURCE_CLAIM && q->old != NULL &&
+        kube_gates_minor(&q->registry->gates) >= 35) {
+        return NULL; /* Its spec cannot change, and is not checked again. */
+    }
     return q->route->sub == KUBE_SUB_NONE ? compilers[q->route->resource->id] : NULL;
 }
 
