@@ -283,6 +283,25 @@ static void avoid_given_ports(struct filling *f)
     }
 }
 
+/* In an update, Kubernetes' allocator finds this before validation does. */
+static void refuse_repeated_port(struct filling *f, yyjson_mut_val *port)
+{
+    int64_t number = kube_json_get_int(port, "nodePort", 0);
+    struct kvs_view protocol = kube_json_get_str(port, "protocol");
+    char text[80];
+
+    JSON_EACH(other, kube_json_get(f->spec, "ports")) {
+        if (other != port && number != 0 && kube_json_get_int(other, "nodePort", 0) == number &&
+            view_equal(kube_json_get_str(other, "protocol"), protocol)) {
+            (void)snprintf(text, sizeof text, "duplicate nodePort: {%.*s %lld}",
+                           PRINT_VIEW(protocol), (long long)number);
+            kube_status_plain(f->a->status, 500, view_str(text));
+            f->a->err = KVS_E_INVALID;
+            return;
+        }
+    }
+}
+
 static void fill_ports(struct filling *f)
 {
     yyjson_mut_val *ports = kube_json_get(f->spec, "ports");
@@ -305,6 +324,8 @@ static void fill_ports(struct filling *f)
     for (int i = 0; f->a->err == 0 && (port = yyjson_mut_arr_iter_next(&at)) != NULL; i++) {
         if (chooses && kube_json_get_int(port, "nodePort", 0) == 0) {
             fill_port(f, port, i);
+        } else if (f->a->old != NULL) {
+            refuse_repeated_port(f, port);
         }
     }
 }
@@ -312,9 +333,18 @@ static void fill_ports(struct filling *f)
 static void fill_health_check(struct filling *f)
 {
     struct kube_address chosen = {.kind = KUBE_ADDRESS_PORT, .port = -1};
+    int64_t given = health_check_port(f->spec);
 
-    if (f->a->err == 0 && service_has_health_check(f->spec) && health_check_port(f->spec) == 0 &&
-        fill_choose(f, &chosen)) {
+    if (f->a->err != 0 || !service_has_health_check(f->spec)) {
+        return;
+    }
+    if (given != 0 && !is_port(given) && f->a->old == NULL) {
+        kube_status_internal(f->a->status,
+                             "failed to allocate requested HealthCheck NodePort %lld: provided "
+                             "port is not in the valid range. The range of valid ports is %s",
+                             (long long)given, f->ranges->of[KUBE_ADDRESS_PORT].text);
+        f->a->err = KVS_E_INVALID;
+    } else if (given == 0 && fill_choose(f, &chosen)) {
         edit_put(&f->a->edit, f->spec, "healthCheckNodePort",
                  yyjson_mut_sint(f->a->doc, chosen.number));
     }

@@ -8,6 +8,7 @@
 
 #include "base/attr.h"
 #include "kube/access/admission/address_int.h"
+#include "kube/object/kinds/network/ip_fields.h"
 #include "kube/object/meta/field_error.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/text/names.h"
@@ -108,11 +109,17 @@ check_ip(struct families *f, const struct kube_path *element, size_t i, struct k
     struct kube_name_messages messages;
     char why[96];
 
+    if (kube_gates_is_on(f->a->gates, KUBE_GATE_StrictIPCIDRValidation) &&
+        !view_equal(ip,
+                    kube_json_str(yyjson_mut_arr_get(kube_json_get(f->old, "clusterIPs"), i)))) {
+        ip_fields_need_unambiguous(&f->errors, element, ip, false);
+    }
     if (!kube_name_ip(ip, &messages)) {
         kube_errors_names(&f->errors, element, ip, &messages);
-    } else if (family.len > 0 && !view_equal_str(family, family_of(ip))) {
+    } else if ((view_equal_str(family, "IPv4") || view_equal_str(family, "IPv6")) &&
+               !view_equal_str(family, family_of(ip))) {
         (void)snprintf(why, sizeof why, "expected an %.*s value as indicated by `ipFamilies[%zu]`",
-                       (int)(family.len < 16 ? family.len : 16), (const char *)family.data, i);
+                       (int)family.len, (const char *)family.data, i);
         kube_errors_invalid(&f->errors, element, kube_bad_string(ip), why);
     } else if (i == 1 && view_equal_str(view_str(family_of(ip)), family_of(first))) {
         say_ips(f, "may specify no more than one IP for each IP family");

@@ -8,7 +8,12 @@
 #include "kube/object/kinds/warn.h"
 #include "kube/object/text/ip.h"
 
-enum { RANGE = 1, STATUS = 2, WARNING_ONLY = 4 };
+enum {
+    RANGE = 1,
+    STATUS = 2,
+    WARNING_ONLY = 4,
+    IN_ITEM = 8 /* errors name the item, not its member */
+};
 
 /* Lists on a path are entered. */
 static const struct ip_field {
@@ -18,8 +23,8 @@ static const struct ip_field {
 } fields[] = {
     {KUBE_RES_OTHER, 0, "dnsConfig.nameservers"},
     {KUBE_RES_OTHER, 0, "hostAliases.ip"},
-    {KUBE_RES_POD, STATUS, "status.podIPs.ip"},
-    {KUBE_RES_POD, STATUS, "status.hostIPs.ip"},
+    {KUBE_RES_POD, STATUS | IN_ITEM, "status.podIPs.ip"},
+    {KUBE_RES_POD, STATUS | IN_ITEM, "status.hostIPs.ip"},
     {KUBE_RES_NODE, RANGE, "spec.podCIDRs"},
     {KUBE_RES_SERVICE, 0, "spec.clusterIPs"},
     {KUBE_RES_SERVICE, 0, "spec.externalIPs"},
@@ -120,6 +125,9 @@ static void descend(struct search *s,
         struct kube_path at = {.parent = path, .name = view_make(rest, len)};
         bool is_last = rest[len] == '\0';
 
+        if (s->errors != NULL && strcmp(rest, "loadBalancerSourceRanges") == 0) {
+            at.name = VIEW_LITERAL("LoadBalancerSourceRanges"); /* as in Kubernetes' errors */
+        }
         descend(s, yyjson_mut_obj_getn(value, rest, len), &at, is_last ? then : rest + len + 1,
                 is_last ? "" : then);
     }
@@ -129,7 +137,7 @@ static void search_all(struct search *s, yyjson_mut_val *object)
 {
     const struct kube_resource *r = s->change->resource;
 
-    if (r->custom != NULL || kube_json_is(object, "addressType", "FQDN")) {
+    if (r->custom != NULL || (s->errors != NULL && kube_json_is(object, "addressType", "FQDN"))) {
         return;
     }
     for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
@@ -186,7 +194,8 @@ static void refuse(struct search *s, const struct kube_path *path, const struct 
         s->has_read_old = true;
     }
     if (kube_keymap_get(&s->old, v->text) == NULL) {
-        kube_errors_invalid(s->errors, path, kube_bad_string(v->text), problem);
+        kube_errors_invalid(s->errors, (s->field->flags & IN_ITEM) != 0 ? path->parent : path,
+                            kube_bad_string(v->text), problem);
     }
 }
 
@@ -196,11 +205,33 @@ void ip_fields_validate(const struct kube_change *change,
 {
     struct search s = {.change = change, .found = refuse, .errors = errors};
 
+    /* Such a status is refused as a whole. */
+    if (change->resource->id == KUBE_RES_SERVICE && change->sub == KUBE_SUB_STATUS &&
+        !kube_json_is(kube_json_get(object, "spec"), "type", "LoadBalancer")) {
+        return;
+    }
     if (kube_gates_is_on(change->gates, KUBE_GATE_StrictIPCIDRValidation)) {
         kube_keymap_init(&s.old);
         search_all(&s, object);
         kube_keymap_fini(&s.old);
     }
+}
+
+static void refuse_new(struct search *s, const struct kube_path *path, const struct spelling *v)
+{
+    if (problem_of(v) != NULL) {
+        kube_errors_invalid(s->errors, path, kube_bad_string(v->text), problem_of(v));
+    }
+}
+
+void ip_fields_need_unambiguous(struct kube_errors *errors,
+                                const struct kube_path *path,
+                                struct kvs_view text,
+                                bool is_range)
+{
+    const struct ip_field field = {.flags = is_range ? RANGE : 0};
+
+    inspect(&(struct search){.field = &field, .found = refuse_new, .errors = errors}, path, text);
 }
 
 static void refuse_any(struct search *s, const struct kube_path *path, const struct spelling *v)

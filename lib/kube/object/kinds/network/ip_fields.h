@@ -12,6 +12,12 @@ void ip_fields_validate(const struct kube_change *change,
                         struct kube_errors *errors);
 void ip_fields_warn(const struct kube_change *change, yyjson_mut_val *object, struct buf *out);
 
+/* The strict check of one new value, whatever the gate is. */
+void ip_fields_need_unambiguous(struct kube_errors *errors,
+                                const struct kube_path *path,
+                                struct kvs_view text,
+                                bool is_range);
+
 /* For fields that have always allowed only the canonical spelling. */
 void ip_fields_need_canonical(struct kube_errors *errors,
                               const struct kube_path *path,

@@ -5,6 +5,7 @@
 
 #include "base/view.h"
 #include "kube/object/kinds/network/address.h"
+#include "kube/object/kinds/network/ip_fields.h"
 #include "kube/object/kinds/texts.h"
 #include "kube/object/kinds/versions.h"
 #include "kube/object/meta/meta_validate.h"
@@ -195,7 +196,6 @@ static void check_source_annotation(const struct check *spec, struct kvs_view te
     struct kube_path metadata = kube_path_root("metadata");
     struct kube_path annotations = kube_path_child(&metadata, "annotations");
     struct kube_path path = kube_path_key(&annotations, view_str(key));
-    const char *p;
 
     if (!kube_json_is(spec->object, "type", "LoadBalancer")) {
         kube_errors_forbidden(spec->errors, &path,
@@ -206,13 +206,17 @@ static void check_source_annotation(const struct check *spec, struct kvs_view te
         return;
     }
     for (;;) {
-        p = memchr(text.data, ',', text.len);
+        const char *p = memchr(text.data, ',', text.len);
+        struct kvs_view range =
+            p == NULL ? text : view_make(text.data, (size_t)(p - (const char *)text.data));
+
+        check_range_text(spec->errors, &path, range);
+        if (check_gate(spec, KUBE_GATE_StrictIPCIDRValidation)) {
+            ip_fields_need_unambiguous(spec->errors, &path, view_trim_space(range), true);
+        }
         if (p == NULL) {
-            check_range_text(spec->errors, &path, text);
             return;
         }
-        check_range_text(spec->errors, &path,
-                         view_make(text.data, (size_t)(p - (const char *)text.data)));
         text = view_make(p + 1, text.len - (size_t)(p + 1 - (const char *)text.data));
     }
 }
@@ -345,6 +349,17 @@ static void check_topology_annotations(const struct check *spec, yyjson_mut_val 
     }
 }
 
+static void check_not_kubelet_port(const struct check *port, void *ctx)
+{
+    enum { KUBELET_PORT = 10250 };
+
+    (void)ctx;
+    if (kube_json_get_int(port->object, "port", 0) == KUBELET_PORT) {
+        kube_errors_invalid(port->errors, port->path, kube_bad_int(KUBELET_PORT),
+                            "may not expose port 10250 externally since it is used by kubelet");
+    }
+}
+
 void service_validate(const struct kube_change *change,
                       yyjson_mut_val *object,
                       struct kube_errors *errors)
@@ -355,6 +370,9 @@ void service_validate(const struct kube_change *change,
     yyjson_mut_val *annotations = kube_json_get(kube_json_get(object, "metadata"), "annotations");
 
     check_topology_annotations(&spec, annotations);
+    if (!check_since(&spec, 33) && kube_json_is(spec.object, "type", "LoadBalancer")) {
+        check_each(&spec, "ports", check_not_kubelet_port, NULL);
+    }
     check_service_spec(&spec, annotations);
 }
 
