@@ -410,8 +410,6 @@ static const struct row storage_rows[] = {
           "'volumeLifecycleModes':['Persistent','Ephemeral']}",
      "'x',false,true,true,'a,b',true,'Persistent,Ephemeral','10m'"},
     {"csinodes", MADE ",'spec':{'drivers':[{},{}]}", "'x',2,'10m'"},
-    {"csistoragecapacities", MADE ",'storageClassName':'s','capacity':'1Gi'", "'x','s','1Gi'"},
-    {"csistoragecapacities", MADE, "'x','','<unset>'"},
     {"volumeattachments",
      MADE ",'spec':{'attacher':'a','nodeName':'n','source':{'persistentVolumeName':'v'}},'status':{"
           "'attached':true}",

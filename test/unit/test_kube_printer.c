@@ -352,7 +352,7 @@ static void wrong_types_leave_a_row(void **state)
 static bool shows_creation(const char *plural)
 {
     static const char *const plurals[] = {"limitranges", "roles", "clusterroles",
-                                          "customresourcedefinitions"};
+                                          "customresourcedefinitions", "csistoragecapacities"};
 
     for (size_t i = 0; i < sizeof plurals / sizeof plurals[0]; i++) {
         if (strcmp(plural, plurals[i]) == 0) {

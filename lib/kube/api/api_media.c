@@ -312,8 +312,9 @@ bool api_negotiate(struct api_call *c, struct kube_status *status)
     if (c->route.kind == KUBE_ROUTE_OTHER) {
         return true; /* these have one form each */
     }
-    /* A table cannot carry the annotation that ends the initial events. */
-    if (is_watch && c->query.send_initial_events && c->query.bookmarks) {
+    /* Before 1.34, a table cannot carry the annotation that ends the initial events. */
+    if (is_watch && c->query.send_initial_events && c->query.bookmarks &&
+        kube_gates_minor(kube_registry_gates(c->api->registry)) < 34) {
         forms &= ~(unsigned)API_FORM_TABLE;
     }
     if (!api_accept(c, forms) || (is_watch && c->text == API_YAML)) {

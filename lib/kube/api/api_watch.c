@@ -224,6 +224,21 @@ static bool api_watch_status(struct api_watch *w, const char *message)
     return ok;
 }
 
+/* The row keeps its metadata, which has the annotation that ends the initial events. */
+static void bookmark_to_table(struct api_call *c, struct buf *json)
+{
+    struct kvs_view asked = c->query.include_object;
+    struct buf object = *json;
+
+    if (view_equal_str(asked, "None")) {
+        c->query.include_object = VIEW_LITERAL("Metadata");
+    }
+    buf_init(json);
+    api_table_object(c, buf_view(&object), json);
+    c->query.include_object = asked;
+    buf_fini(&object);
+}
+
 /* No event at or below `revision` may follow: the client comes back from there. */
 static bool api_watch_bookmark(struct api_watch *w, uint64_t revision, bool initial)
 {
@@ -241,6 +256,9 @@ static bool api_watch_bookmark(struct api_watch *w, uint64_t revision, bool init
         api_watch_list_annotations(w->call, &json);
     }
     buf_append_str(&json, "}}");
+    if (w->call->format == API_TABLE && !json.failed) {
+        bookmark_to_table(w->call, &json);
+    }
     if (json.failed) {
         api_watch_end(w);
     }

@@ -39,6 +39,10 @@ void api_watch_list_annotations(const struct api_call *c, struct buf *to)
     BUF(list);
     uint8_t *encoded;
 
+    if (kube_gates_minor(kube_registry_gates(c->api->registry)) >= 34) {
+        buf_append_str(to, "{\"k8s.io/initial-events-end\":\"true\"}");
+        return;
+    }
     blueprint_write(c, &list);
     buf_append_str(to, "{\"k8s.io/initial-events-end\":\"true\","
                        "\"kubernetes.io/initial-events-list-blueprint\":\"");

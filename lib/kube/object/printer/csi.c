@@ -62,23 +62,6 @@ static void node_cells(struct kube_row *row)
     kube_cell_age(row);
 }
 
-/* ---- capacities ---- */
-
-#define CAPACITY "storage.v1.CSIStorageCapacity"
-
-static const struct kube_column capacity_columns[] = {
-    PRINTER_NAME,
-    {"StorageClassName", "string", "", 0, PRINTER_DOC(CAPACITY, "storageClassName")},
-    {"Capacity", "string", "", 0, PRINTER_DOC(CAPACITY, "capacity")},
-};
-
-static void capacity_cells(struct kube_row *row)
-{
-    kube_cell_name(row);
-    printer_cell_str(row, "storageClassName");
-    printer_cell_str_or(row, "capacity", "<unset>");
-}
-
 /* ---- attachments ---- */
 
 static const struct kube_column attachment_columns[] = {
@@ -104,7 +87,6 @@ static void attachment_cells(struct kube_row *row)
 const struct kube_printer printers_csi[] = {
     PRINTER_OF(KUBE_RES_CSI_DRIVER, driver_columns, driver_cells),
     PRINTER_OF(KUBE_RES_CSI_NODE, node_columns, node_cells),
-    PRINTER_OF(KUBE_RES_CSI_STORAGE_CAPACITY, capacity_columns, capacity_cells),
     PRINTER_OF(KUBE_RES_VOLUME_ATTACHMENT, attachment_columns, attachment_cells),
     {0},
 };
