@@ -423,13 +423,15 @@ static bool is_counted(struct kvs_view resource)
                                           "replicationcontrollers",
                                           "services.nodeports",
                                           "services.loadbalancers"};
+    struct kube_name_messages messages;
 
     for (size_t i = 0; i < ARRAY_LEN(counted); i++) {
         if (view_equal_str(resource, counted[i])) {
             return true;
         }
     }
-    return check_is_extended(resource);
+    return check_is_extended(resource) && !view_starts_with(resource, "requests.") &&
+           kube_name_qualified(resource, &messages);
 }
 
 void check_quantity(struct kube_errors *errors,

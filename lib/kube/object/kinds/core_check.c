@@ -348,6 +348,11 @@ static void check_pod_ranges(const struct check *spec)
     }
     are_valid = kube_ip_range_parse(kube_json_str(yyjson_mut_arr_get(list, 0)), &a) &&
                 kube_ip_range_parse(kube_json_str(yyjson_mut_arr_get(list, 1)), &b);
+    JSON_EACH(text, list) {
+        struct kube_ip_range any;
+
+        are_valid = are_valid && kube_ip_range_parse(kube_json_str(text), &any);
+    }
     if (!are_valid) {
         kube_errors_add(spec->errors, KUBE_ERROR_INTERNAL, &path, kube_bad_omitted(),
                         "invalid PodCIDRs: failed to check for dual stack");
@@ -450,6 +455,18 @@ void node_check_status(const struct check *status, yyjson_mut_val *node)
     }
 }
 
+/* Kubernetes reports this under "metadata", and does not check it in a write to the status. */
+static void check_swap(const struct check *metadata, yyjson_mut_val *node)
+{
+    yyjson_mut_val *info = kube_json_get(kube_json_get(node, "status"), "nodeInfo");
+    int64_t capacity = kube_json_get_int(kube_json_get(info, "swap"), "capacity", 1);
+
+    if (capacity <= 0 && check_since(metadata, 33)) {
+        check_say(metadata, "nodeSwapStatus.capacity", kube_bad_int(capacity),
+                  "must be greater than zero");
+    }
+}
+
 /* Errors about taints stand at "metadata", where taints once were annotations. */
 void node_validate(const struct kube_change *change,
                    yyjson_mut_val *object,
@@ -471,6 +488,7 @@ void node_validate(const struct kube_change *change,
                          KUBE_MESSAGE_CORE_V1_TAINT, check_taint);
     check_each(&taints, "taints", check_taint, NULL);
     status_validate(change, object, errors);
+    check_swap(&taints, object);
     check_pod_ranges(&spec);
 }
 

@@ -20,8 +20,11 @@ struct walk {
     struct buf *warnings;
 };
 
-static bool is_used(const struct kube_field *f, yyjson_mut_val *value)
+static bool is_used(size_t message, const struct kube_field *f, yyjson_mut_val *value)
 {
+    if (message == KUBE_MESSAGE_CORE_V1_EPHEMERALCONTAINER) {
+        return true; /* An empty list has become null, and would be refused. */
+    }
     if (f->gate == KUBE_GATE_ProcMountType) {
         return !view_equal_str(kube_json_str(value), "Default");
     }
@@ -133,14 +136,14 @@ static bool visit(struct walk *w,
 {
     enum kube_gate gate = gate_of(w, message, f, value, path);
 
-    if (kube_gates_is_on(w->gates, gate) || !is_used(f, value) || is_kept_anyway(w, message, f)) {
+    if (kube_gates_is_on(w->gates, gate) || !is_used(message, f, value)) {
         return true;
     }
     w->found = true;
     if (!w->drops && counts_as_use(message, f)) {
         w->in_use[gate] = true;
     }
-    if (!is_dropped(w, gate)) {
+    if (!is_dropped(w, gate) || is_kept_anyway(w, message, f)) {
         return true;
     }
     if (f->gate == KUBE_GATE_ProcMountType) {
@@ -294,6 +297,8 @@ int kube_drop_gated(const struct kube_change *change, yyjson_mut_val *object, yy
     }
     if (owner == NULL) {
         (void)find_uses(change, kind, change->old, in_use);
+        in_use[KUBE_GATE_CrossNamespaceVolumeDataSource] =
+            kube_json_is_set(kube_json_get(kube_json_get(change->old, "spec"), "dataSourceRef"));
     } else {
         (void)find_uses(change,
                         kube_kind_find_api(kube_json_get_str(owner, "apiVersion"),

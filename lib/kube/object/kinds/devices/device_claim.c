@@ -167,7 +167,8 @@ static void check_fixed_spec(const struct check *root, check_item_fn *fn)
     if (root->change->old != NULL) {
         check_immutable(root, root->change->old, "spec");
     }
-    if (root->change->old == NULL || device_is_before_135(root)) {
+    if (root->change->old == NULL || device_is_before_135(root) ||
+        root->change->resource->id == KUBE_RES_RESOURCE_CLAIM_TEMPLATE) {
         device_check_in(root, "spec", fn, NULL);
     }
 }

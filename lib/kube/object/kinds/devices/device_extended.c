@@ -24,6 +24,7 @@ static void check_mapping(const struct check *c, void *names)
     bool is_repeated =
         check_seen_text(c, arena_printf(&c->errors->arena, "%.*s %.*s", PRINT_VIEW(pair),
                                         PRINT_VIEW(kube_json_get_str(c->object, fields[2]))));
+    struct check above = *c;
 
     if (kube_keymap_get(names, container) == NULL) {
         check_say(
@@ -34,7 +35,8 @@ static void check_mapping(const struct check *c, void *names)
                   "must match the extended resource name of an entry in "
                   "spec.initContainers.resources.requests or spec.containers.resources.requests");
     }
-    check_always(c, fields[2], kube_name_dns1123_label);
+    above.path = c->path->parent->parent; /* Kubernetes reports this name beside the list. */
+    check_always(&above, fields[2], kube_name_dns1123_label);
     for (size_t i = 0; is_repeated && i < ARRAY_LEN(fields); i++) {
         struct kube_path path = kube_path_child(c->path, fields[i]);
 

@@ -151,13 +151,7 @@ static void check_amount(const struct amount *a, bool is_pod_level)
     } else {
         pod_check_resource_name(a->resources->errors, &a->path, a->name);
     }
-    if (a->q.nano < 0) {
-        say(a, CHECK_NOT_NEGATIVE);
-    }
-    if ((is_extended(a->name) || view_is_among(a->name, of_quotas, ARRAY_LEN(of_quotas))) &&
-        kube_quantity_milli(&a->q) % 1000 != 0) {
-        say(a, "must be an integer");
-    }
+    check_quantity(a->resources->errors, &a->path, a->name, a->text);
 }
 
 /* A resource that cannot be overcommitted must have a request equal to its limit. */

@@ -20,6 +20,7 @@ static void check_file_ref(const struct check *ref, const struct pod_rules *rule
     if (check_required(ref, "path")) {
         pod_check_no_backsteps(ref, "path", pod_text(ref->object, "path"));
     }
+    volume = volume != NULL ? volume : kube_keymap_get(&rules->invalid_volumes, name);
     if (volume == NULL) {
         kube_errors_not_found(ref->errors, &path, kube_bad_string(name));
     } else if (kube_json_get(volume, "emptyDir") == NULL) {

@@ -119,7 +119,10 @@ void pod_check_annotations(const struct check *spec,
 
         if (view_equal_str(name, MIRROR) &&
             !kube_json_is_empty(kube_json_get(spec->object, "resourceClaims"))) {
-            check_forbid(spec, "resourceClaims", "static pods do not support resource claims");
+            const struct kube_path none = kube_path_root("[]"); /* an empty path, to Kubernetes */
+
+            kube_errors_forbidden(spec->errors, &none,
+                                  "static pods do not support resource claims");
         }
         if (view_equal_str(name, MIRROR) && pod_text(spec->object, "nodeName").len == 0) {
             kube_errors_invalid(spec->errors, &path, kube_bad_string(value),

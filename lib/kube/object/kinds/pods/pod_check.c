@@ -239,6 +239,7 @@ static void rules_init(struct pod_rules *rules, const struct check *spec, yyjson
                                 .is_pod = pod != NULL,
                                 .pod_name = pod_text(kube_json_get(pod, "metadata"), "name")};
     kube_keymap_init(&rules->volumes);
+    kube_keymap_init(&rules->invalid_volumes);
     check_index(spec, "resourceClaims", "name", &rules->claims);
     check_index(spec, "containers", "name", &rules->containers);
     check_index(spec, "initContainers", "name", &rules->init_containers);
@@ -247,6 +248,7 @@ static void rules_init(struct pod_rules *rules, const struct check *spec, yyjson
 static void rules_fini(struct pod_rules *rules)
 {
     kube_keymap_fini(&rules->volumes);
+    kube_keymap_fini(&rules->invalid_volumes);
     kube_keymap_fini(&rules->claims);
     kube_keymap_fini(&rules->containers);
     kube_keymap_fini(&rules->init_containers);

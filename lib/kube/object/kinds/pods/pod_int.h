@@ -15,6 +15,7 @@ struct pod_rules {
     struct kvs_view pod_name;   /* empty for templates */
     struct kube_keymap volumes; /* what containers may mount: those without errors */
     struct kube_keymap claims;  /* resourceClaims */
+    struct kube_keymap invalid_volumes;
     struct kube_keymap containers;
     struct kube_keymap init_containers;
 };

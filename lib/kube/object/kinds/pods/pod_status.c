@@ -296,7 +296,8 @@ static void check_claim(const struct check *claim, void *claims)
         kube_errors_duplicate(claim->errors, &path, kube_bad_string(name));
     }
     if (made != NULL) {
-        check_text(claim, "name", check_text_of(made), kube_name_dns1123_subdomain);
+        check_text(claim, check_since(claim, 36) ? "resourceClaimName" : "name",
+                   check_text_of(made), kube_name_dns1123_subdomain);
     }
 }
 

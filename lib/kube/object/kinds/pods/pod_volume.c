@@ -97,8 +97,8 @@ static void check_volume(const struct check *volume, void *ctx)
     if (kube_keymap_get(&rules->volumes, name) != NULL) {
         kube_errors_duplicate(volume->errors, &path, kube_bad_string(name));
     }
-    if (volume->errors->count == before &&
-        kube_keymap_put(&rules->volumes, name, volume->object, &old) != 0) {
+    if (kube_keymap_put(volume->errors->count == before ? &rules->volumes : &rules->invalid_volumes,
+                        name, volume->object, &old) != 0) {
         volume->errors->failed = true;
     }
     check_own_claim(volume, rules);

@@ -191,18 +191,18 @@ static void check_label_keys(const struct check *c,
     struct kube_path path = kube_path_child(c->path, name);
     yyjson_mut_val *keys = kube_json_get(c->object, name);
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(keys);
+    bool has_selector = kube_json_is_set(kube_json_get(c->object, "labelSelector"));
     yyjson_mut_val *key;
 
-    if (!kube_json_is_empty(keys) && !kube_json_is_set(kube_json_get(c->object, "labelSelector"))) {
+    if (!kube_json_is_empty(keys) && !has_selector) {
         check_forbid(c, name, "must not be specified when labelSelector is not set");
-        return;
     }
     for (size_t i = 0; (key = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
         struct kvs_view text = kube_json_str(key);
         struct kube_path at = kube_path_index(&path, i);
         struct kube_name_messages messages;
 
-        if (!kube_name_qualified(text, &messages)) {
+        if (has_selector && !kube_name_qualified(text, &messages)) {
             kube_errors_names(c->errors, &at, text, &messages);
         }
         if (taken != NULL && kube_keymap_get(taken, text) != NULL) {

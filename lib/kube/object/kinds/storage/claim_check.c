@@ -73,6 +73,14 @@ bool check_attributes_change(const struct check *spec, yyjson_mut_val *old)
 
 /* --- claims ----------------------------------------------------------------------------------- */
 
+/* Kubernetes does not look at the groups again once a claim has one. */
+static bool had_source_group(const struct kube_change *change)
+{
+    yyjson_mut_val *old = kube_json_get(change == NULL ? NULL : change->old, "spec");
+
+    return kube_json_is_set(kube_json_get(kube_json_get(old, "dataSourceRef"), "apiGroup"));
+}
+
 static void check_data_source(const struct check *spec, const char *name)
 {
     struct kube_path path;
@@ -92,7 +100,9 @@ static void check_data_source(const struct check *spec, const char *name)
             kube_bad_string(check_text_of(kube_json_get(source.object, "kind"))),
             "must be 'PersistentVolumeClaim' when referencing the default apiGroup");
     }
-    check_name(&source, "apiGroup", kube_name_dns1123_subdomain);
+    if (!had_source_group(spec->change)) {
+        check_name(&source, "apiGroup", kube_name_dns1123_subdomain);
+    }
     check_name(&source, "namespace", kube_name_dns1123_label);
 }
 

@@ -409,7 +409,7 @@ void attachment_validate(const struct kube_change *change,
     (void)check_required(&spec, "attacher");
     check_attached(&spec);
     check_always(&spec, "nodeName", kube_name_dns1123_subdomain);
-    if (change->old == NULL) { /* Stored objects may have invalid names. */
+    if (change->old == NULL || change_since(change, 36)) {
         check_driver_name(&spec, "attacher");
         check_enter(&spec, "source", &source_path, &source);
         check_if_set(&source, "persistentVolumeName", kube_name_dns1123_subdomain);

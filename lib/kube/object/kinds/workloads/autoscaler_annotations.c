@@ -207,14 +207,36 @@ void autoscaler_annotations_set(struct kube_edit *e, yyjson_mut_val *object)
     annotate_json(e, object, keys[METRICS], metrics_of(e, kube_json_get(spec, "metrics"), false));
 }
 
+/* Kubernetes believes the annotation rather than the field, unless it cannot be read. */
+static void utilization_restore(struct kube_edit *e, yyjson_mut_val *object, struct kvs_view text)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    yyjson_mut_val *metrics = NULL;
+    int err = kube_json_read_into(e->doc, text, &limits, &metrics, NULL);
+
+    e->failed = e->failed || err == KVS_E_NOMEM;
+    JSON_EACH(metric, err == 0 ? metrics : NULL) {
+        yyjson_mut_val *resource = kube_json_get(metric, "resource");
+        int64_t percent = kube_json_get_int(resource, "currentAverageUtilization", INT64_MAX);
+
+        if (kube_json_is(resource, "name", "cpu") && percent == (int32_t)percent) {
+            edit_int(e, edit_object(e, object, "status"), "currentCPUUtilizationPercentage",
+                     percent);
+        }
+    }
+}
+
 void autoscaler_annotations_default(struct kube_edit *e, yyjson_mut_val *object)
 {
     yyjson_mut_val *percent =
         kube_json_get(kube_json_get(object, "status"), "currentCPUUtilizationPercentage");
+    struct kvs_view given = kube_json_get_str(kube_meta_annotations(object), keys[CURRENT_METRICS]);
     char text[160];
 
-    if (percent == NULL ||
-        kube_json_get(kube_meta_annotations(object), keys[CURRENT_METRICS]) != NULL) {
+    if (given.len > 0) {
+        utilization_restore(e, object, given);
+    }
+    if (percent == NULL || given.len > 0) {
         return;
     }
     (void)snprintf(text, sizeof text,

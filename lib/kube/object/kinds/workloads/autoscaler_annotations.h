@@ -10,7 +10,7 @@ void autoscaler_annotations_set(struct kube_edit *e, yyjson_mut_val *object);
 void autoscaler_annotations_remove(yyjson_mut_val *object);
 
 /* For an object of v1 with a CPU utilization in its status: adds the annotation that a read would
- * show for it, so that the writer manages both. */
+ * show for it, so that the writer manages both. An annotation that is there sets the field. */
 void autoscaler_annotations_default(struct kube_edit *e, yyjson_mut_val *object);
 
 /* Gives `object` the annotations of `old` (NULL: none). Appends a warning to `warnings` (may be

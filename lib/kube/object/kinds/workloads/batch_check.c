@@ -211,6 +211,12 @@ static void check_own_selector(const struct check *job, yyjson_mut_val *metadata
                                      {view_str("job-name"), name},
                                      {view_str("batch.kubernetes.io/controller-uid"), uid},
                                      {view_str("batch.kubernetes.io/job-name"), name}};
+    yyjson_mut_val *old = kube_json_get(kube_json_get(job->change->old, "spec"), "template");
+    yyjson_mut_val *had = kube_json_get(kube_json_get(old, "metadata"), "labels");
+    /* A stored job needs the labels with a prefix only if it has them. */
+    bool is_prefixed = old == NULL || (kube_json_get_view(had, own[2].key) != NULL &&
+                                       kube_json_get_view(had, own[3].key) != NULL);
+    size_t n = is_prefixed ? ARRAY_LEN(own) : 2;
     struct kube_path path[3];
     struct check at[3];
     struct kube_label_selector selector;
@@ -220,7 +226,7 @@ static void check_own_selector(const struct check *job, yyjson_mut_val *metadata
     check_enter(job, "template", &path[0], &at[0]);
     check_enter(&at[0], "metadata", &path[1], &at[1]);
     check_enter(&at[1], "labels", &path[2], &at[2]);
-    for (size_t i = 0; i < ARRAY_LEN(own); i++) {
+    for (size_t i = 0; i < n; i++) {
         check_own_label(&at[2], own[i].key.data, own[i].value);
     }
     err = kube_label_selector_read(kube_json_get(job->object, "selector"), &selector, NULL);
@@ -228,7 +234,7 @@ static void check_own_selector(const struct check *job, yyjson_mut_val *metadata
         job->errors->failed = job->errors->failed || err == KVS_E_NOMEM;
         return;
     }
-    if (!kube_label_selector_matches_labels(&selector, own, ARRAY_LEN(own))) {
+    if (!kube_label_selector_matches_labels(&selector, own, n)) {
         buf_init(&text);
         check_print_selector(&text, kube_json_get(job->object, "selector"));
         check_say_text(job, "selector", &text, "`selector` not auto-generated");

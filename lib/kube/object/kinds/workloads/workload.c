@@ -92,6 +92,11 @@ void daemonset_default(struct kube_edit *e, yyjson_mut_val *object)
                       TEMPLATE_GENERATION, "0");
     if (rolling != NULL) {
         edit_default_int(e, rolling, "maxUnavailable", 1);
+    }
+    /* With any strategy, Kubernetes cannot tell a missing amount from 0. */
+    rolling = kube_json_get(kube_json_get(spec, "updateStrategy"), "rollingUpdate");
+    if (yyjson_mut_is_obj(rolling)) {
+        edit_default_int(e, rolling, "maxUnavailable", 0);
         edit_default_int(e, rolling, "maxSurge", 0);
     }
     edit_default_int(e, spec, "revisionHistoryLimit", 10);
