@@ -191,7 +191,12 @@ static void table_begin(const struct api_call *c, struct buf *to)
 static void table_begin_rows(struct api_call *c, struct buf *to)
 {
     buf_append_str(to, ",");
-    table_columns(table_printer(c), to);
+    /* Only the first event of a watch has the columns. That event chooses the printer. */
+    if (c->route.action == KUBE_ACTION_WATCH && c->printer != NULL) {
+        buf_append_str(to, "\"columnDefinitions\":null,");
+    } else {
+        table_columns(table_printer(c), to);
+    }
     buf_append_str(to, "\"rows\":[");
 }
 
