@@ -20,7 +20,7 @@ struct kube_authorizer_caches {
     struct kube_cache *volumes;
     struct kube_cache *slices;
     struct kube_cache *attachments;
-    struct kube_cache *nodes; /* may be NULL */
+    struct kube_cache *nodes;            /* may be NULL */
     struct kube_cache *pod_certificates; /* likewise */
 };
 

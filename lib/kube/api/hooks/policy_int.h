@@ -36,7 +36,7 @@ struct api_policies {
     uint64_t generations[SOURCE_COUNT];
     const struct static_folder *files;
     uint64_t n_loads; /* of the files, at the last load */
-    bool is_on; /* their admission plugin */
+    bool is_on;       /* their admission plugin */
     bool is_read;
     struct api_policy *policies;
     size_t n_policies;

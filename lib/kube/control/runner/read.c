@@ -46,7 +46,8 @@ static bool builtin_is_served(struct control *c, const struct kube_resource *r)
     const struct kube_cache *cache = kube_client_cache(c->options.client, r);
 
     return kube_catalog_serves(control_catalog(c), r) &&
-           (cache == NULL ? kube_gates_is_on(NULL, r->gate) : !cache->unserved || *r->group == '\0');
+           (cache == NULL ? kube_gates_is_on(NULL, r->gate)
+                          : !cache->unserved || *r->group == '\0');
 }
 
 const struct kube_resource *control_next_resource(struct control *c, size_t *at)

@@ -6,10 +6,10 @@
 #include "kube/control/scheduler/node.h"
 
 struct sched_usage {
-    int64_t asked; /* by the pod */
+    int64_t asked;  /* by the pod */
     int64_t before; /* without the pod; at most `all` */
-    int64_t used;  /* including the pod; at most `all` */
-    int64_t all;   /* 0: the node has none, or it is an extended resource that the pod lacks */
+    int64_t used;   /* including the pod; at most `all` */
+    int64_t all;    /* 0: the node has none, or it is an extended resource that the pod lacks */
 };
 
 /* `with_defaults`: use default values for containers without CPU or memory requests. */

@@ -29,9 +29,9 @@ struct kube_report {
     /* Where the decoded value stands in a larger one: findings begin with it. NULL: it is all. */
     const struct kube_json_path *within;
     bool omits_keys; /* paths leave out the keys of maps, as after a strategic patch */
-    bool find; /* false: fieldValidation=Ignore, nothing is collected */
-    bool mend; /* of stored objects: an amount that cannot be parsed becomes 0. Earlier
-                * releases kept any, and no client can read a list with one. */
+    bool find;       /* false: fieldValidation=Ignore, nothing is collected */
+    bool mend;       /* of stored objects: an amount that cannot be parsed becomes 0. Earlier
+                      * releases kept any, and no client can read a list with one. */
 };
 
 void kube_report_init(struct kube_report *r, bool find);

@@ -462,10 +462,10 @@ static build_step *const steps_of_create[] = {
     build_validate,      build_new_key,       request_charge,      build_new_version,
     request_convert_new, request_make_normal, request_make_value,  request_write};
 static build_step *const steps_of_change[] = {
-    build_changed,      build_tell,           build_managed,          build_admit,
-    build_mutate,       build_mutated,        build_owners,           build_changed_rules,
+    build_changed,      build_tell,           build_managed,        build_admit,
+    build_mutate,       build_mutated,        build_owners,         build_changed_rules,
     build_ask,          request_check_rules,  request_spaces_check, build_validate,
-    build_unchanged,    build_changed_charge, request_convert_new,    request_make_normal,
+    build_unchanged,    build_changed_charge, request_convert_new,  request_make_normal,
     request_make_value, request_write};
 static build_step *const steps_of_delete[] = {
     build_ending,        build_mutate,        build_validate,     build_ended,

@@ -9,7 +9,7 @@
 #include "kube/object/pod/resource_claims.h"
 #include "kube/object/pod/tolerations.h"
 
-#define EVICTING VIEW_LITERAL("\"NoExecute\"")
+#define EVICTING    VIEW_LITERAL("\"NoExecute\"")
 #define RULE_PREFIX "rule/"
 
 struct eviction_state {

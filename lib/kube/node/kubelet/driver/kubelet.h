@@ -596,7 +596,7 @@ struct cgroups_state {
     bool limits_pages;            /* the machine has huge pages, and their controller */
     int64_t burstable_shares;     /* the last queued value */
     struct kubelet_memory_policy memory_policy;
-    struct list changes;          /* the first is running */
+    struct list changes; /* the first is running */
     struct loop_timer timer;
 };
 
