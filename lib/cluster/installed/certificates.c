@@ -38,7 +38,7 @@ enum {
     "/registry/namespaces/,/registry/persistentvolumeclaims/,/registry/persistentvolumes/,"        \
     "/registry/poddisruptionbudgets/,/registry/replicasets/,/registry/resourceclaims/,"            \
     "/registry/resourceslices/,/registry/services/specs/,/registry/statefulsets/,"                 \
-    "/registry/storageclasses/,/registry/volumeattachments/"
+    "/registry/storageclasses/,/registry/volumeattachments/,/registry/devicetaintrules/"
 
 enum names { NAMES_NONE, NAMES_NODE, NAMES_LOOPBACK, NAMES_STORE, NAMES_API };
 

@@ -170,6 +170,14 @@ static const char *path_from(const char *folder, const char *name)
     return *name == '/' ? name : textf("%s/%s", folder, name);
 }
 
+static void study_manifests(struct study *s, const char *folder)
+{
+    study_input(s, folder);
+    JSON_EACH(name, files_list(folder)) {
+        study_input(s, path_from(folder, json_str(name, "")));
+    }
+}
+
 /* False if the setting is no socket. An abstract one has no permissions. */
 static bool study_socket(struct study *s, const char *name, const char *value)
 {
@@ -199,6 +207,9 @@ static void study_config(struct study *s, const char *config)
                 json_extend(pending, value);
             } else if (yyjson_mut_is_obj(value)) {
                 (void)yyjson_mut_arr_append(pending, yyjson_mut_val_mut_copy(json_doc(), value));
+            } else if (text_is(json_str(key, ""), "staticManifestsDir") &&
+                       *json_str(value, "") == '/') {
+                study_manifests(s, path);
             } else if (!study_socket(s, json_str(key, ""), json_str(value, "")) &&
                        !files_is_dir(path)) {
                 study_input(s, path);
@@ -230,10 +241,7 @@ static void study_item(struct study *s, const char *flag, const char *value)
             add_config(s, path);
         }
     } else if (text_is(flag, "create-manifests")) {
-        study_input(s, path);
-        JSON_EACH(name, files_list(path)) {
-            study_input(s, path_from(path, json_str(name, "")));
-        }
+        study_manifests(s, path);
     } else if (!files_is_dir(path)) {
         study_input(s, path);
     }
