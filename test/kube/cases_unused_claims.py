@@ -1,6 +1,6 @@
 """The condition Unused of PersistentVolumeClaims."""
 from next_release import await_condition, condition, upgraded
-from resource_claims import PODS, named
+from resource_claims import PODS, cluster, named
 
 CLAIMS = "/api/v1/namespaces/default/persistentvolumeclaims"
 SPEC = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
@@ -38,3 +38,13 @@ def case_upstream136_unused_claims(server):
         unused("p-own", False)
         unused("p-other", True)
         assert c.real or not condition(c, f"{CLAIMS}/a-pending", "Unused")  # Only 1.37 waits for the binding.
+
+
+def case_unused_is_retracted_without_its_gate(server):
+    with cluster(server) as c:
+        c.must("POST", CLAIMS, named("data", **SPEC))
+        c.must("PATCH", f"{CLAIMS}/data/status", {"status": {"phase": "Bound", "conditions": [
+            {"type": "Unused", "status": "True", "reason": "NoPodsUsingPVC"}]}})
+        assert condition(c, f"{CLAIMS}/data", "Unused")
+        c.manage("persistentvolumeclaim-protection")
+        c.until(lambda: not condition(c, f"{CLAIMS}/data", "Unused"), "the removal of the condition")

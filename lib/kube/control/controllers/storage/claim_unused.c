@@ -3,6 +3,7 @@
 #include "base/alloc.h"
 #include "base/must.h"
 #include "kube/control/controllers/condition.h"
+#include "kube/control/controllers/nodes/resource_claim.h"
 #include "kube/control/controllers/storage/pod_claims.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/json/fields.h"
@@ -158,6 +159,17 @@ void claim_report_unused(struct control_sync *s, const struct kube_item *item)
         (c == &used || control_knows_all(s, control_resource("pods"), item->namespace,
                                          item->revision) == CONTROL_KNOWN)) {
         condition_put(s, status, c);
+        (void)control_update(s, "persistentvolumeclaims", "status", claim);
+    }
+}
+
+void claim_retract_unused(struct control_sync *s, const struct kube_item *item)
+{
+    yyjson_mut_val *claim =
+        item_mentions(item, VIEW_LITERAL("\"NoPodsUsingPVC\"")) ? control_read(s, item) : NULL;
+
+    if (!item->is_deleting && condition_is(kube_json_get(claim, "status"), "Unused", "True")) {
+        condition_remove(kube_json_get(claim, "status"), "Unused");
         (void)control_update(s, "persistentvolumeclaims", "status", claim);
     }
 }

@@ -95,6 +95,8 @@ static void claim_sync(struct control_sync *s, struct kvs_view key)
     if (kube_gates_is_on(controllers_config(s)->gates,
                          KUBE_GATE_PersistentVolumeClaimUnusedSinceTime)) {
         claim_report_unused(s, item);
+    } else if (kube_gates_minor(controllers_config(s)->gates) >= 36) { /* it may write the status */
+        claim_retract_unused(s, item);
     }
 }
 

@@ -92,7 +92,9 @@ int trust_bundles_read(const struct pod *p, yyjson_mut_val *source, struct buf *
     int err = 0;
 
     if (!p->uses_bundles || !bundles->is_loaded) {
-        buf_append_str(why, "the API server has not listed the ClusterTrustBundles yet");
+        buf_append_str(
+            why,
+            "the API server has not listed the ClusterTrustBundles yet; it needs version 1.37");
         return KVS_E_UNAVAILABLE;
     }
     if (name.len > 0) {
