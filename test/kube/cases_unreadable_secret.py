@@ -9,7 +9,8 @@ QUOTAS, MAPS = f"{NAMESPACES}/default/resourcequotas", f"{NAMESPACES}/default/co
 def case_controllers_work_beside_an_unreadable_secret(server):
     restart(server, keys("aesgcm", 0))
     put(server, "lost", "word")
-    owner = {"apiVersion": "v1", "kind": "Secret", "name": "lost", "uid": server.call("GET", f"{SECRETS}/lost")[1]["metadata"]["uid"]}
+    owner = {"apiVersion": "v1", "kind": "Secret", "name": "lost",
+             "uid": server.call("GET", f"{SECRETS}/lost")[1]["metadata"]["uid"]}
     server.create(MAPS, {"metadata": {"name": "owned", "ownerReferences": [owner]}})
     server.create(QUOTAS, named("q", hard={"secrets": "5", "configmaps": "5"}))
     for name in "full", "empty":
