@@ -209,7 +209,7 @@ def _check_secrets_stay_hidden(c: Cluster) -> None:
     assert not readable(ADMIN)
 
 
-def _doctor_between(c: Cluster, change: str, undo: str) -> str:
+def doctor_between(c: Cluster, change: str, undo: str) -> str:
     """No sync runs meanwhile."""
     return c.server.ask("flock", LOCK, "sh", "-c", f"{change}; keelson doctor; {undo}").stdout
 
@@ -230,7 +230,7 @@ def check_files_of_root(c: Cluster) -> None:
     assert done.returncode == 0 and "scheduler may read other users' files" in done.stderr, done
     assert _rights(c.server, "kube-apiserver")[0] == 0 and _rights(c.server, "kube-scheduler")[1] == READS_ALL
     user = re.findall(r"API server runs as root, because it writes to /srv/audit/log.* the user (\d+)", done.stderr)[0]
-    assert "API server still runs as root" in _doctor_between(c, f"chown {user} /srv/audit", "chown 0 /srv/audit")
+    assert "API server still runs as root" in doctor_between(c, f"chown {user} /srv/audit", "chown 0 /srv/audit")
     _give_folder_during_a_sync(c, user)
     check_users(c, c.server, reads_all="kube-scheduler")
     _check_secrets_stay_hidden(c)
@@ -239,4 +239,4 @@ def check_files_of_root(c: Cluster) -> None:
     for _ in "the folder", "the file":
         c.server.sh(re.findall("note: The scheduler .* To end that: (.*)", try_keelson(c.server, "doctor").stdout)[0] + " --start")
     assert _rights(c.server, "kube-scheduler")[1] == 0
-    assert "The scheduler lacks rights" in _doctor_between(c, *(f"chmod g{sign}r /srv/closed/scheduler.yaml" for sign in "-+"))
+    assert "The scheduler lacks rights" in doctor_between(c, *(f"chmod g{sign}r /srv/closed/scheduler.yaml" for sign in "-+"))
