@@ -1,17 +1,22 @@
 """Admission policies and webhooks from files."""
+import contextlib
+import fcntl
 import json
 import os
 import re
+import signal
 import subprocess
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 
 from cases_api import CONFIGMAPS, make, refused
 from cases_next_release import NEXT
 from cases_webhook import MUTATING, VALIDATING, configure, label
 from cases_webhook_reach import ADMISSION, rules, warnings_of
+from harness.bench import listens
 from harness.checks import equal, expect
 from harness.files import write_file, write_json
-from harness.processes import STEP_S, complaint
+from harness.processes import STEP_S, complaint, wait_until
 from harness.webhook import webhooks
 
 GATE = "--feature-gates=ManifestBasedAdmissionControlConfig=true"
@@ -92,6 +97,31 @@ def case_upstream136_static_webhooks(server):
         equal(server.must("GET", VALIDATING)["items"], [])
         os.unlink(f"{server.folder}/ValidatingAdmissionWebhook/a.yaml")
         server.until(lambda: attempt(server, "bad")[0] == 201, "the removal", 90)
+
+
+def case_static_admission_on_a_slow_disk(server):
+    @contextlib.contextmanager
+    def stalled():
+        """A lease keeps the server waiting in open()."""
+        with open(write_json(f"{server.folder}/new", BINDING), "rb") as file:
+            fcntl.fcntl(file, fcntl.F_SETSIG, signal.SIGURG)  # SIGIO would end the test
+            server.until(lambda: leased(file), "the lease")
+            os.rename(file.name, f"{server.folder}/{POLICY}/b.json")
+            server.until(lambda: fcntl.fcntl(file, fcntl.F_GETLEASE) == fcntl.F_RDLCK, "a reader")
+            yield
+
+    def leased(file):
+        with contextlib.suppress(BlockingIOError):  # a child of another case may have the file open until its exec
+            return fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_WRLCK) == 0
+
+    server.restart(GATE, flag(server, server.folder, **{POLICY: [policy("false")]}))
+    with stalled():
+        equal(attempt(server, "a")[0], 201)
+    server.until(lambda: attempt(server, "a")[0] == 422, "the binding")
+    with ThreadPoolExecutor() as pool, stalled():
+        stopped = pool.submit(server.stop)
+        wait_until(lambda: not listens("127.0.0.1", server.port), STEP_S, "the shutdown")
+    stopped.result()
 
 
 def case_static_admission_fails_closed(server):

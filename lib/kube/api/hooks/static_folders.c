@@ -27,9 +27,18 @@ static const struct {
     {KUBE_PLUGIN_VALIDATING_WEBHOOK, {KUBE_RES_VALIDATING_WEBHOOK_CONFIGURATION}},
 };
 
+struct reading {
+    struct buf files;
+    struct kvs_error error;
+    int err;
+};
+
 struct static_folders {
-    struct kube_api *api;
+    struct kube_api *api; /* NULL: the server has gone, and the end of `work` frees the rest */
     struct loop_timer timer;
+    struct loop_work work;
+    bool is_reading; /* a worker thread owns `readings` */
+    struct reading readings[ARRAY_LEN(plugins)];
     struct static_folder folders[ARRAY_LEN(plugins)];
 };
 
@@ -70,27 +79,29 @@ file_append(const char *folder, const char *name, struct buf *to, struct kvs_err
     return to->failed ? KVS_E_NOMEM : 0;
 }
 
-static int folder_read(const char *path, struct buf *to, struct kvs_error *error)
+static void folder_read(const char *path, struct reading *r)
 {
     struct manifest_folder files = {0};
-    int err = manifest_folder_list(&files, path, is_manifest, error);
 
-    for (int i = 0; err == 0 && i < files.n; i++) {
-        err = file_append(path, files.names[i], to, error);
+    *r = (struct reading){.error.msg = "out of memory"};
+    r->err = manifest_folder_list(&files, path, is_manifest, &r->error);
+    for (int i = 0; r->err == 0 && i < files.n; i++) {
+        r->err = file_append(path, files.names[i], &r->files, &r->error);
     }
     manifest_folder_fini(&files);
-    return err;
 }
 
-/* Returns each fault once. */
-static int folder_load(struct static_folders *all, size_t i, struct kvs_error *error)
+/* Uses up the folder's reading, whose `error` describes a fault. Returns each fault once. */
+static int folder_load(struct static_folders *all, size_t i)
 {
     struct static_folder *f = &all->folders[i];
     struct static_set next = {.kinds = {plugins[i].kinds[0], plugins[i].kinds[1]}};
-    BUF(files);
-    int err = folder_read(f->path, &files, error);
+    KVS_CLEANUP(buf_fini) struct buf files = all->readings[i].files;
+    struct kvs_error *error = &all->readings[i].error;
+    int err = all->readings[i].err;
     struct kvs_view seen = err == 0 ? buf_view(&files) : view_str(error->msg);
 
+    buf_init(&all->readings[i].files);
     if (f->n_loads > 0 && view_equal(seen, buf_view(&f->seen))) {
         return 0;
     }
@@ -112,18 +123,46 @@ static int folder_load(struct static_folders *all, size_t i, struct kvs_error *e
     return 0;
 }
 
+static void folders_read(struct loop_work *work)
+{
+    struct static_folders *all = container_of(work, struct static_folders, work);
+
+    for (size_t i = 0; i < ARRAY_LEN(plugins); i++) {
+        if (all->folders[i].path != NULL) {
+            folder_read(all->folders[i].path, &all->readings[i]);
+        }
+    }
+}
+
+static void folders_load(struct loop_work *work)
+{
+    struct static_folders *all = container_of(work, struct static_folders, work);
+
+    all->is_reading = false;
+    if (all->api == NULL) {
+        static_folders_free(all);
+        return;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(plugins); i++) {
+        if (all->folders[i].path != NULL && folder_load(all, i) != 0) {
+            log_error(all->api->log,
+                      "cannot load admission manifests; the previous ones still apply",
+                      LOG_STR("error", all->readings[i].error.msg));
+        }
+    }
+}
+
 static void folders_look(struct loop_timer *t)
 {
     struct static_folders *all = container_of(t, struct static_folders, timer);
 
-    for (size_t i = 0; i < ARRAY_LEN(plugins); i++) {
-        struct kvs_error error = {.msg = "out of memory"};
-
-        if (all->folders[i].path != NULL && folder_load(all, i, &error) != 0) {
-            log_error(all->api->log,
-                      "cannot load admission manifests; the previous ones still apply",
-                      LOG_STR("error", error.msg));
-        }
+    if (all->is_reading) {
+        return;
+    }
+    all->is_reading = true;
+    if (loop_work_submit(all->api->loop, &all->work) != 0) {
+        folders_read(&all->work);
+        folders_load(&all->work);
     }
 }
 
@@ -142,6 +181,7 @@ static int folders_new(struct kube_api *api, struct kvs_error *error)
         return KVS_E_NOMEM;
     }
     all->api = api;
+    all->work = (struct loop_work){folders_read, folders_load};
     api->static_folders = all;
     loop_timer_init(api->loop, &all->timer, folders_look);
     loop_timer_start_repeat(&all->timer, LOOK_MS, LOOK_MS);
@@ -161,8 +201,12 @@ int static_folders_open(struct kube_api *api,
             err = folders_new(api, error);
         }
         if (path != NULL && api->static_folders != NULL) {
+            struct reading *r = &api->static_folders->readings[i];
+
             api->static_folders->folders[i].path = path;
-            err = folder_load(api->static_folders, i, error);
+            folder_read(path, r);
+            err = folder_load(api->static_folders, i);
+            err = err == 0 ? 0 : error_set(error, err, "%s", r->error.msg);
         }
     }
     return err;
@@ -174,9 +218,14 @@ void static_folders_free(struct static_folders *all)
         return;
     }
     loop_timer_stop(&all->timer);
+    all->api = NULL;
+    if (all->is_reading) {
+        return;
+    }
     for (size_t i = 0; i < ARRAY_LEN(plugins); i++) {
         static_set_fini(&all->folders[i].set);
         buf_fini(&all->folders[i].seen);
+        buf_fini(&all->readings[i].files);
     }
     kvs_free(all);
 }

@@ -1,5 +1,5 @@
 /* Admission from files: follows the staticManifestsDir of each plugin. A folder is taken as a whole
- * or not at all, so its last valid contents stay in force. Loop thread. */
+ * or not at all, so its last valid contents stay in force. Loop thread; a worker reads. */
 #ifndef KUBE_API_STATIC_FOLDERS_H
 #define KUBE_API_STATIC_FOLDERS_H
 
@@ -16,7 +16,7 @@ struct static_folder {
 };
 
 /* Sets api->static_folders if `config` (may be NULL) names any. KVS_E_NOMEM, or another error that
- * is described in `error`. */
+ * is described in `error`. `config` outlives the loop. */
 KVS_MUST_USE int static_folders_open(struct kube_api *api,
                                      const struct kube_admission_config *config,
                                      struct kvs_error *error);
