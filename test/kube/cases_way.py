@@ -15,8 +15,9 @@ import urllib.parse
 
 from cases_extension import address as own_address
 from cases_hollow import expect
+from harness.checks import equal
 from harness.duplex import Duplex
-from harness.https_server import QuietHandler, ThreadingServer
+from harness.https_server import HttpsServer, QuietHandler, ThreadingServer
 from harness.kube import STEP_S, kubectls
 from harness.kubectl import Kubectl
 from harness.kubelet import Kubelet
@@ -188,6 +189,47 @@ def case_proxy_elsewhere(server):
         server.create(f"{pods}/endpoints", {"metadata": {"name": "s"}, "subsets": subsets})
         refused(server.call("GET", f"{pods}/services/s:80/proxy/"), 503, 'no endpoints available for service "s"',
                 "ServiceUnavailable")
+
+
+@with_own_address
+def case_proxy_by_slices(server, host):
+    """The address type FQDN stands in for a second family, which this machine may lack."""
+    core, slices = "/api/v1/namespaces/default", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
+    pod = {"namespace": "default", "name": "p"}
+
+    def ask(name="s:80"):
+        code, answer = server.call("GET", f"{core}/services/https:{name}/proxy/")
+        return answer["from"] if code == 200 else code
+
+    def add(backend, service="s", port="web", family="IPv4", **endpoint):
+        server.create(slices, {"metadata": {"generateName": "s", "labels": {"kubernetes.io/service-name": service}},
+                               "addressType": family, "ports": [{"name": port, "port": backend.port}],
+                               "endpoints": [{"addresses": [host], "targetRef": pod, **endpoint}]})
+
+    def backend(name):
+        return contextlib.closing(HttpsServer(server.folder, name, lambda *_: (200, {"from": name}), host))
+
+    with backend("a") as a, backend("b") as b:
+        for name in "pq":
+            server.create(f"{core}/pods", {"metadata": {"name": name}, "spec": {"containers": [{"name": "c", "image": "i"}]}})
+        server.must("PATCH", f"{POD}/status", {"status": {"podIP": host, "podIPs": [{"ip": host}]}})
+        server.create(f"{core}/services", {"metadata": {"name": "s"}, "spec": {"ports": [{"port": 80, "name": "web"}]}})
+        server.create(f"{core}/endpoints", {"metadata": {"name": "s"}, "subsets": [
+            {"addresses": [{"ip": host, "targetRef": pod}], "ports": [{"name": "web", "port": a.port}]}]})
+        for unfit in ({"service": "t"}, {"port": ""}, {"conditions": {"ready": False}}, {"targetRef": None},
+                      {"targetRef": {**pod, "name": "q"}}, {"targetRef": {**pod, "namespace": "other"}}):
+            add(b, **unfit)
+        server.until(lambda: ask() == "a", "the Endpoints, at 1.36")
+        server.restart("--emulated-version=1.37")
+        equal([ask(name) for name in ("s:80", "s:", "t:web", "t:80", "u:web")], [503, "b", "b", 404, 503])
+        add(a, family="FQDN")
+        server.until(lambda: ask() == "a", "the other family")
+        add(b)
+        server.until(lambda: ask() == "b", "the slice")
+        equal({ask() for _ in range(20)}, {"b"})
+        add(a)
+        for name in "ab":
+            server.until(lambda: ask() == name, "each slice's turn")
 
 
 @with_own_address

@@ -6,6 +6,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/relay/params.h"
+#include "kube/object/json/fields.h"
 #include "kube/object/json/lists.h"
 #include "kube/object/text/ip.h"
 #include "kube/object/text/quote.h"
@@ -195,7 +196,7 @@ int relay_service_port(yyjson_mut_val *service,
     return KVS_E_INVALID;
 }
 
-/* The port's number in a subset; 0: it has none of that name. */
+/* The port's number in a subset or a slice; 0: it has none of that name. */
 static int64_t subset_port(yyjson_mut_val *subset, struct kvs_view name)
 {
     yyjson_mut_val *port = kube_json_list_find(kube_json_get(subset, "ports"), "name", name);
@@ -231,6 +232,39 @@ int relay_service_target(yyjson_mut_val *endpoints,
             }
         }
     }
+    return relay_no_endpoints(name, status);
+}
+
+bool relay_slice_target(yyjson_mut_val *object,
+                        const struct relay_name *name,
+                        struct kvs_view port,
+                        uint64_t chance,
+                        relay_is_pods_fn is_pods,
+                        void *ctx,
+                        struct net_addr *ret_target)
+{
+    struct discoveryv1_endpoint_slice slice = {.json = object};
+    yyjson_mut_val *endpoints = FIELD(slice, endpoints).json;
+    size_t n = yyjson_mut_arr_size(endpoints);
+    int64_t number = subset_port(object, port);
+
+    for (size_t i = 0; number != 0 && i < n; i++) {
+        struct discoveryv1_endpoint e = {.json = yyjson_mut_arr_get(endpoints, (chance + i) % n)};
+        struct kvs_view ip = kube_json_str(yyjson_mut_arr_get_first(FIELD(e, addresses).json));
+
+        if (!FIELD_IS_FALSE(e, conditions, ready) &&
+            view_equal(FIELD_TEXT(e, targetRef, namespace),
+                       FIELD_TEXT(slice, metadata, namespace)) &&
+            is_pods(ctx, FIELD_TEXT(e, targetRef, name), ip) &&
+            target_set(ret_target, ip, number, name->tls)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int relay_no_endpoints(const struct relay_name *name, struct kube_status *status)
+{
     return service_refuse(status, "no endpoints available for service ", name->name);
 }
 

@@ -56,6 +56,16 @@ KVS_MUST_USE int relay_service_target(yyjson_mut_val *endpoints,
                                       struct net_addr *ret_target,
                                       struct kube_status *status);
 
+/* The same in one EndpointSlice. False if it has none. The caller checks the host. */
+bool relay_slice_target(yyjson_mut_val *object,
+                        const struct relay_name *name,
+                        struct kvs_view port,
+                        uint64_t chance,
+                        relay_is_pods_fn is_pods,
+                        void *ctx,
+                        struct net_addr *ret_target);
+KVS_MUST_USE int relay_no_endpoints(const struct relay_name *name, struct kube_status *status);
+
 /* Splits a request's path after its segment "proxy": /api/v1/nodes/n/proxy | /metrics. The path is
  * not decoded, so escapes are kept. False: there is no such segment. */
 KVS_MUST_USE bool relay_path_split(struct kvs_view path,
