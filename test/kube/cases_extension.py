@@ -15,6 +15,7 @@ from harness.runner import Skip
 
 SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
 FLUNDERS = f"/apis/{GROUP}/v1alpha1/namespaces/default/flunders"
+METRICS = {"custom.metrics.k8s.io": "v1beta1", "external.metrics.k8s.io": "v1beta1"}
 
 
 def address():
@@ -44,6 +45,23 @@ def expose(server, host, port):
     wait_until(lambda: (available(server, f"v1alpha1.{GROUP}") or "?")[1] == "EndpointsNotFound", STEP_S, "no endpoints")
     subsets = [{"addresses": [{"ip": host}], "ports": [{"name": "api", "port": port}]}]
     server.create("/api/v1/namespaces/default/endpoints", {"metadata": {"name": "wardle"}, "subsets": subsets})
+
+
+def serve_metrics(api, other, host):
+    """APIServices of both groups, behind one service."""
+    api.create("/api/v1/namespaces/default/services", {"metadata": {"name": "wardle"}, "spec": {"ports": [{"port": 7443}]}})
+    api.create("/api/v1/namespaces/default/endpoints", {
+        "metadata": {"name": "wardle"}, "subsets": [{"addresses": [{"ip": host}], "ports": [{"port": other.port}]}]})
+    for group, version in METRICS.items():
+        other.pages[f"/apis/{group}/{version}"] = {"kind": "APIResourceList", "apiVersion": "v1",
+                                                   "groupVersion": f"{group}/{version}", "resources": []}
+        api.create(SERVICES, {"metadata": {"name": f"{version}.{group}"}, "spec": {
+            "group": group, "version": version, "groupPriorityMinimum": 100, "versionPriority": 100,
+            "insecureSkipTLSVerify": True, "service": {"namespace": "default", "name": "wardle", "port": 7443}}})
+    for group, version in METRICS.items():
+        wait_until(lambda name=f"{version}.{group}": any(
+            c["status"] == "True" for c in api.call("GET", f"{SERVICES}/{name}")[1].get("status", {}).get("conditions", ())),
+            STEP_S, f"{group} being available")
 
 
 def case_extension_local(server):
