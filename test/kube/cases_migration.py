@@ -1,10 +1,13 @@
 """StorageVersionMigrations, judged by what the store holds afterwards."""
 import base64
 import json
+import threading
 import urllib.request
 
 from cases_seal import SECRETS, configure, keys, put, restart, word_of
 from cases_store_writers import ADMISSION, open_store
+from harness.processes import STEP_S
+from harness.webhook import webhooks
 from next_release import await_condition, condition, refusal, table, upgraded
 from resource_claims import named, same
 
@@ -117,3 +120,36 @@ def case_migration_to_a_new_key(server):
         same(c.must("GET", SECRETS)["items"], before)
     restart(server, keys("aesgcm", 1))
     same(word_of(server, "s9"), "word")
+
+
+def case_migration_survives_a_kill(server):
+    """A webhook holds the only write of the second page until its sender is dead, and then refuses it."""
+    def hold(request):
+        if request["dryRun"] or killed.is_set():
+            return {"allowed": True}
+        held.set()
+        killed.wait(STEP_S)
+        return {"allowed": False}
+
+    def keys_in_use():
+        return [value.split(b":")[4] for value in stored(store, "secrets")]
+
+    held, killed = threading.Event(), threading.Event()
+    store = open_store(server, "--encryption-provider-config", configure(server, keys("aesgcm", 0)))
+    for i in range(51):
+        put(server, f"s{i:02}", "word")
+    configure(server, keys("aesgcm", 1, 0))
+    with upgraded(server) as c, webhooks(server.folder, {"/": hold}) as hooks:
+        c.must("POST", f"{ADMISSION}/validatingwebhookconfigurations", {"metadata": {"name": "hold"}, "webhooks": [hooks.hook(
+            "hold.example.com", "/", timeoutSeconds=30, matchConditions=[{"name": "last", "expression": "request.name == 's50'"}],
+            rules=[{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["UPDATE"], "resources": ["secrets"]}])]})
+        c.until(lambda: c.must("PATCH", f"{SECRETS}/s50?dryRun=All", {}) and hooks.seen, "the webhook")
+        manager, path = c.manage("storage-version-migrator"), migrate(c, "m", "secrets", "")
+        c.until(held.is_set, "the last write")
+        c.bench.kill(manager)
+        killed.set()
+        same((keys_in_use(), condition(c, path, "Running")["status"]), ([b"key1"] * 50 + [b"key0"], "True"))
+        done = c.must("GET", SECRETS)["items"][:50]
+        c.manage("storage-version-migrator")
+        await_condition(c, path, "Succeeded", status="True")
+        same((keys_in_use(), c.must("GET", SECRETS)["items"][:50]), ([b"key1"] * 51, done))
