@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/metrics_label.h"
 #include "base/view.h"
 #include "kube/api/usage/usage_int.h"
 
@@ -33,34 +34,6 @@ static const struct {
 
 /* --- lines ------------------------------------------------------------------------------------ */
 
-/* Reads NAME="VALUE" and advances `at` past it. False if there are no more labels. */
-static bool
-read_label(const char **at, const char *end, struct kvs_view *name, struct kvs_view *value)
-{
-    const char *start = *at;
-    const char *equals;
-    const char *stop;
-
-    while (start < end && (*start == ',' || *start == ' ')) {
-        start++;
-    }
-    equals = memchr(start, '=', (size_t)(end - start));
-    if (equals == NULL || end - equals < 2 || equals[1] != '"') {
-        return false;
-    }
-    stop = equals + 2;
-    while (stop < end && *stop != '"') {
-        stop += *stop == '\\' ? 2 : 1;
-    }
-    if (stop >= end) {
-        return false;
-    }
-    *name = view_make(start, (size_t)(equals - start));
-    *value = view_make(equals + 2, (size_t)(stop - equals - 2));
-    *at = stop + 1;
-    return true;
-}
-
 /* Advances `at` past the labels. False if they are not terminated. */
 static bool read_labels(const char **at, const char *end, struct mark *m)
 {
@@ -71,7 +44,7 @@ static bool read_labels(const char **at, const char *end, struct mark *m)
         return true;
     }
     (*at)++;
-    while (read_label(at, end, &name, &value)) {
+    while (metrics_read_label(at, end, &name, &value)) {
         if (view_equal_str(name, "namespace")) {
             m->namespace = value;
         } else if (view_equal_str(name, "pod")) {
