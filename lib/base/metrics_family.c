@@ -8,12 +8,14 @@
 #include "base/alloc.h"
 #include "base/checksum.h"
 #include "base/metrics.h"
+#include "base/metrics_native.h"
 
 enum { BOUND_BYTES = 32 };
 
 struct series {
     const char *labels; /* stored behind the counts */
     double sum;
+    struct metrics_native *native;
     uint64_t counts[];
 };
 
@@ -23,6 +25,7 @@ void metrics_family_fini(struct metrics_family *f)
     size_t at = 0;
 
     while ((s = map_next(&f->series, &at)) != NULL) {
+        kvs_free(s->native);
         kvs_free(s);
     }
     map_fini(&f->series);
@@ -82,6 +85,9 @@ void metrics_family_add(struct metrics_family *f,
     if (s != NULL) {
         s->counts[metrics_bucket(spec, value)]++;
         s->sum += value;
+        if (spec->bounds != NULL) {
+            metrics_native_add(&s->native, value);
+        }
     }
 }
 
@@ -136,6 +142,7 @@ void metrics_family_write(const struct metrics_family *f,
     metrics_head(to, spec->name, spec->bounds != NULL ? "histogram" : "counter", spec->help);
     while ((s = map_next(&f->series, &at)) != NULL) {
         if (spec->bounds != NULL) {
+            metrics_native_write(s->native, spec->name, to);
             metrics_buckets_write(spec, s->labels, s->counts, s->sum, to);
         } else {
             write_sample(spec->name, "", s->labels, s->sum, to);

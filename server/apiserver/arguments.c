@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/metrics_native.h"
 #include "base/search.h"
 #include "base/view.h"
 #include "given_files.h"
@@ -350,6 +351,7 @@ static int settle_gates(struct arguments *a, struct kvs_error *error)
     struct kube_gates *gates = &a->options.gates;
     int err = kube_gates_parse(a->emulated_version, a->gates, gates, error);
 
+    metrics_native_switch(kube_gates_is_on(gates, KUBE_GATE_NativeHistograms));
     for (size_t i = 0; err == 0 && i < kube_resource_count(); i++) {
         const struct kube_resource *r = kube_resource_at(i);
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/metrics_native.h"
 #include "base/view.h"
 #include "config.h"
 #include "placement.h"
@@ -584,6 +585,7 @@ static void apply_gates(struct kubelet_settings *s)
     buf_init(&warnings);
     kubelet_gates_read(s->file_gates, &s->gates, &warnings);
     kubelet_gates_read(s->flag_gates, &s->gates, &warnings);
+    metrics_native_switch(kube_gates_is_on(&s->gates, KUBE_GATE_NativeHistograms));
     s->limited_swap = strcmp(s->swap_behavior, "LimitedSwap") == 0;
     if (!kube_gates_is_on(&s->gates, KUBE_GATE_KubeletEnsureSecretPulledImages) &&
         strcmp(s->pull_policy, KUBELET_PULL_POLICY) != 0) {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/confine.h"
+#include "base/metrics_native.h"
 #include "base/notify.h"
 #include "base/view.h"
 #include "kube/object/schema/gates.h"
@@ -299,7 +300,10 @@ static int settle_access(struct component_flags *c, struct kvs_error *error)
 
 static int settle_gates(struct component_flags *c, struct kvs_error *error)
 {
-    return kube_gates_parse(c->emulated_version, c->gates, &c->options->gates, error);
+    int err = kube_gates_parse(c->emulated_version, c->gates, &c->options->gates, error);
+
+    metrics_native_switch(kube_gates_is_on(&c->options->gates, KUBE_GATE_NativeHistograms));
+    return err;
 }
 
 int component_flags_settle(struct component_flags *c, struct kvs_error *error)

@@ -2,10 +2,13 @@
  * of a request for logs or a command. The first byte says which. */
 #include "input.h"
 
+#include "base/metrics_native.h"
+#include "base/pb_wire.h"
 #include "kube/api/relay/params.h"
 #include "kube/api/usage/usage.h"
 #include "kube/node/kubelet/pod/log_lines.h"
 #include "kube/object/json/json.h"
+#include "kube/object/rest/metrics_format.h"
 
 enum { NOW_S = 1600000200 };
 
@@ -57,11 +60,30 @@ static void check_usage(const struct usage_page *page, bool is_pod)
     kube_item_unref(item);
 }
 
+/* In protobuf, any text becomes a row of whole messages. */
+static void check_protobuf(struct kvs_view text)
+{
+    struct pb_reader reader;
+    BUF(page);
+
+    metrics_native_switch(true);
+    (void)kube_metrics_format(text, &page);
+    buf_append_view(&page, text);
+    (void)kube_metrics_format(view_str("application/vnd.google.protobuf;encoding=delimited;"
+                                       "proto=io.prometheus.client.MetricFamily"),
+                              &page);
+    reader = pb_reader_make(buf_view(&page));
+    while (reader.at < reader.end) {
+        kvs_assert(pb_skip(&reader, PB_WIRE_LEN));
+    }
+}
+
 /* Pages are divided by form feeds. What is made of them is JSON. */
 static void check_pages(struct kvs_view text)
 {
     struct usage_page *last = NULL;
 
+    check_protobuf(text);
     while (text.len > 0) {
         struct usage_page *page;
 

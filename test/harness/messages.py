@@ -4,6 +4,8 @@ from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 _F = descriptor_pb2.FieldDescriptorProto
 _SCALARS = {
     "fixed64": _F.TYPE_FIXED64,
+    "double": _F.TYPE_DOUBLE,
+    "sint64": _F.TYPE_SINT64,
     "bytes": _F.TYPE_BYTES,
     "string": _F.TYPE_STRING,
     "int32": _F.TYPE_INT32,

@@ -7,6 +7,7 @@
 #include "base/attr.h"
 #include "base/checksum.h"
 #include "base/metrics.h"
+#include "base/metrics_native.h"
 #include "base/view.h"
 #include "base/unzeroed.h"
 #include "kube/api/api_int.h"
@@ -52,6 +53,7 @@ struct code_count {
 struct histogram {
     uint64_t count;
     double sum_s;
+    struct metrics_native *native;
     uint64_t buckets[ARRAY_LEN(seconds) + 1];
 };
 
@@ -81,6 +83,8 @@ void api_metrics_fini(struct api_metrics *m)
             s->codes = first->next;
             kvs_free(first);
         }
+        kvs_free(s->duration.native);
+        kvs_free(s->sli.native);
         kvs_free(s);
     }
     map_fini(&m->series);
@@ -211,6 +215,7 @@ static void observe(struct histogram *h, const struct metrics_spec *spec, uint64
     h->buckets[metrics_bucket(spec, took_s)]++;
     h->count++;
     h->sum_s += took_s;
+    metrics_native_add(&h->native, took_s);
 }
 
 static void count_time(const struct api_call *c, enum verb verb, struct api_series *s)
@@ -329,6 +334,7 @@ static void write_times(const struct api_metrics *m, bool is_sli, struct buf *to
         if (h->count > 0) {
             (void)snprintf(labels, sizeof labels, "component=\"apiserver\",%s%s",
                            is_sli ? "" : dry_run, s->labels);
+            metrics_native_write(h->native, spec->name, to);
             metrics_buckets_write(spec, labels, h->buckets, h->sum_s, to);
         }
     }

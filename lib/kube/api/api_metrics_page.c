@@ -13,6 +13,7 @@
 #include "kube/api/api_flow.h"
 #include "kube/api/api_int.h"
 #include "kube/api/api_share.h"
+#include "kube/object/rest/metrics_format.h"
 #include "kube/storage/registry/store_metrics.h"
 #include "kube/object/schema/version.h"
 
@@ -103,6 +104,7 @@ static void metrics_reply(struct api_call *c, int64_t size_bytes)
     static const char size[] = "apiserver_storage_size_bytes";
     struct kube_api *api = c->api;
     struct kube_store *store = kube_registry_store(api->registry);
+    struct kvs_view accept = {"", 0};
     struct buf page;
 
     buf_init(&page);
@@ -126,7 +128,8 @@ static void metrics_reply(struct api_call *c, int64_t size_bytes)
     api_decisions_metrics(api, &page);
     api_login_metrics(api->auth->login, &page);
     metrics_filter(&page, api->disabled_metrics);
-    api_reply(c, 200, "text/plain; version=0.0.4; charset=utf-8", NULL, 0, &page);
+    (void)rpc_call_header(c->call, "accept", &accept);
+    api_reply(c, 200, kube_metrics_format(accept, &page), NULL, 0, &page);
 }
 
 static void metrics_sized(struct kube_store_size *size)

@@ -43,6 +43,13 @@ void kube_flow_free(struct kube_flow *f)
     while ((node = list_pop_front(&f->series)) != NULL) {
         struct flow_series *s = list_entry(node, struct flow_series, node);
 
+        for (size_t i = 0; i < 2; i++) {
+            kvs_free(s->waited[i].native);
+            kvs_free(s->ran[i].native);
+        }
+        kvs_free(s->queue_length.native);
+        kvs_free(s->watchers.native);
+        kvs_free(s->seats.native);
         kvs_free(s->level);
         kvs_free(s->schema);
         kvs_free(s);
@@ -187,9 +194,9 @@ kube_flow_enter(struct kube_flow *f, struct kube_flow_request *r, uint64_t now_n
     enum kube_flow_verdict verdict;
 
     level_sync(l, now_ns);
-    flow_observe(&r->series->seats, &flow_bounds_seats, work_most(&r->work), 1);
+    flow_sample(&r->series->seats, &flow_bounds_seats, work_most(&r->work));
     if (r->writes) {
-        flow_observe(&r->series->watchers, &flow_bounds_watchers, (double)r->n_watchers, 1);
+        flow_sample(&r->series->watchers, &flow_bounds_watchers, (double)r->n_watchers);
     }
     verdict = level_enter(l, r);
     if (verdict == KUBE_FLOW_WAITS) {

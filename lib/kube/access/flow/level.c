@@ -92,8 +92,8 @@ static bool level_has_room(const struct flow_level *l, unsigned seats)
 
 static void level_note_wait(struct flow_level *l, struct kube_flow_request *r, bool runs)
 {
-    flow_observe(&r->series->waited[runs], &flow_bounds_seconds,
-                 (double)(l->at_ns - r->arrived_ns) / 1e9, 1);
+    flow_sample(&r->series->waited[runs], &flow_bounds_seconds,
+                (double)(l->at_ns - r->arrived_ns) / 1e9);
 }
 
 static void level_refuse(struct flow_level *l, struct kube_flow_request *r, enum flow_refusal why)
@@ -162,7 +162,7 @@ enum kube_flow_verdict level_enter(struct flow_level *l, struct kube_flow_reques
     l->seats_waiting += seats;
     r->series->waiting++;
     r->series->waiting_seats += seats;
-    flow_observe(&r->series->queue_length, &flow_bounds_length, q->n_waiting, 1);
+    flow_sample(&r->series->queue_length, &flow_bounds_length, q->n_waiting);
     level_note_demand(l);
     return KUBE_FLOW_WAITS;
 }
@@ -195,8 +195,8 @@ void level_leave(struct flow_level *l, struct kube_flow_request *r)
     l->n_running--;
     r->series->running--;
     r->series->running_seats -= seats;
-    flow_observe(&r->series->ran[r->is_watch], &flow_bounds_seconds,
-                 (double)(l->at_ns - r->started_ns) / 1e9, 1);
+    flow_sample(&r->series->ran[r->is_watch], &flow_bounds_seconds,
+                (double)(l->at_ns - r->started_ns) / 1e9);
     if (r->queue != NULL) {
         queue_done(l, r->queue, r);
     }

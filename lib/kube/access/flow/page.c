@@ -4,6 +4,7 @@
 
 #include "base/attr.h"
 #include "base/metrics.h"
+#include "base/metrics_native.h"
 #include "kube/access/flow/flow_int.h"
 
 #define NAME(what) "apiserver_flowcontrol_" what
@@ -26,6 +27,9 @@ static void page_histogram(struct buf *to,
     }
     if (count == 0) {
         return;
+    }
+    if (h->native != NULL) {
+        metrics_native_write(h->native, name, to);
     }
     count = 0;
     for (size_t i = 0; i < bounds->n; i++) {

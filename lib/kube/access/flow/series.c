@@ -1,5 +1,7 @@
 #include "kube/access/flow/series.h"
 
+#include "base/metrics_native.h"
+
 const struct flow_bounds flow_bounds_seconds = {
     13, {0, 0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30}};
 const struct flow_bounds flow_bounds_length = {8, {0, 10, 25, 50, 100, 250, 500, 1000}};
@@ -26,4 +28,10 @@ void flow_observe(struct flow_histogram *h,
     }
     h->slots[i] += weight;
     h->sum += value * (double)weight;
+}
+
+void flow_sample(struct flow_histogram *h, const struct flow_bounds *bounds, double value)
+{
+    flow_observe(h, bounds, value, 1);
+    metrics_native_add(&h->native, value);
 }

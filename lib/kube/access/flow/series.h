@@ -24,12 +24,14 @@ extern const struct flow_bounds flow_bounds_seconds, flow_bounds_length, flow_bo
 struct flow_histogram {
     uint64_t slots[FLOW_SLOTS_MAX];
     double sum;
+    struct metrics_native *native; /* only of samples, as in Kubernetes */
 };
 
 void flow_observe(struct flow_histogram *h,
                   const struct flow_bounds *bounds,
                   double value,
                   uint64_t weight);
+void flow_sample(struct flow_histogram *h, const struct flow_bounds *bounds, double value);
 
 /* --- per schema and level --------------------------------------------------------------------- */
 

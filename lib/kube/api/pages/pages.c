@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "kube/access/pki/pki.h"
+#include "kube/object/rest/metrics_format.h"
 
 enum { CERT_DAYS = 365 };
 
@@ -21,6 +22,14 @@ void kube_page_reply(struct rpc_call *call,
         return;
     }
     rpc_http_reply(call, code, type, all, (size_t)fields, buf_take(body));
+}
+
+void kube_page_reply_metrics(struct rpc_call *call, enum kube_page_fields fields, struct buf *page)
+{
+    struct kvs_view accept = {"", 0};
+
+    (void)rpc_call_header(call, "accept", &accept);
+    kube_page_reply(call, fields, 200, kube_metrics_format(accept, page), page);
 }
 
 bool kube_page_reply_z(struct rpc_call *call,

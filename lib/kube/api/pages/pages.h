@@ -17,6 +17,9 @@ void kube_page_reply(struct rpc_call *call,
                      const char *type,
                      struct buf *body);
 
+/* The same for a page of metrics, in the format that the call asks for. */
+void kube_page_reply_metrics(struct rpc_call *call, enum kube_page_fields fields, struct buf *page);
+
 /* Answers a request for /statusz or /flagz. False if the call is for another page. */
 bool kube_page_reply_z(struct rpc_call *call,
                        enum kube_page_fields fields,

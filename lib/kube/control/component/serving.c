@@ -65,8 +65,7 @@ static void serving_answer(void *ctx, struct rpc_call *call, const struct kube_s
             kube_health_metrics(o->checks, o->ctx, &body);
         }
         metrics_filter(&body, o->where->disabled_metrics);
-        kube_page_reply(call, KUBE_PAGE_UNCACHED, 200, "text/plain; version=0.0.4; charset=utf-8",
-                        &body);
+        kube_page_reply_metrics(call, KUBE_PAGE_UNCACHED, &body);
         return;
     }
     code = kube_health(o->checks, o->ctx, path, rpc_http_query(call), &body);

@@ -249,6 +249,7 @@ static void control_free(struct control *c)
         }
         kvs_free(w->state);
         kvs_free(w->follows);
+        kvs_free(w->native_waits);
     }
     control_contests_expire(c, UINT64_MAX);
     kvs_free(c->later.keys);

@@ -75,6 +75,7 @@ struct control_worker {
     uint64_t n_adds;
     uint64_t waits[CONTROL_WAIT_BOUNDS + 1]; /* a histogram of how long keys were READY */
     double waited_s;
+    struct metrics_native *native_waits;
     uint64_t log_ns; /* when `n_logged` starts again */
     unsigned n_logged;
     uint64_t n_unlogged; /* failures since the last line */

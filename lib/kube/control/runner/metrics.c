@@ -3,6 +3,7 @@
 
 #include "base/metrics.h"
 #include "base/metrics_family.h"
+#include "base/metrics_native.h"
 #include "kube/control/runner/control_int.h"
 
 enum { LABELS_BYTES = 80 };
@@ -20,6 +21,7 @@ void control_measure_wait(const struct control_key *k)
 
     w->waits[metrics_bucket(&waits, seconds)]++;
     w->waited_s += seconds;
+    metrics_native_add(&w->native_waits, seconds);
 }
 
 static const char *labels_of(const struct control_worker *w, char to[LABELS_BYTES])
@@ -53,6 +55,7 @@ void control_metrics(const struct control *c, struct buf *to)
     }
     metrics_head(to, waits.name, "histogram", waits.help);
     for (const struct control_worker *w = c->workers; w < end; w++) {
+        metrics_native_write(w->native_waits, waits.name, to);
         metrics_buckets_write(&waits, labels_of(w, labels), w->waits, w->waited_s, to);
     }
 }

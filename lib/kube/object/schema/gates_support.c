@@ -59,7 +59,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(MutablePodResourcesForSuspendedJobs),
     SWITCHABLE(MutableSchedulingDirectivesForSuspendedJobs),
     SWITCHABLE(MutatingAdmissionPolicy),
-    MISSING(NativeHistograms),
+    SWITCHABLE(NativeHistograms),
     SWITCHABLE(NodeControllerLeaseCircuitBreaker),
     SWITCHABLE(NodeDeclaredFeatures),
     SWITCHABLE(NodeSwap),

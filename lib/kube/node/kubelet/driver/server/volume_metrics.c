@@ -10,6 +10,7 @@
 #include "base/metrics.h"
 #include "base/must.h"
 #include "base/view.h"
+#include "kube/api/pages/pages.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/server/disks.h"
@@ -75,7 +76,7 @@ static void scrape_end(struct scrape *s)
         rpc_fail(s->call, RPC_UNAVAILABLE, "the kubelet is stopping");
     } else {
         write_gauges(s);
-        serve_body(s->call, 200, METRICS_TYPE, &s->page);
+        kube_page_reply_metrics(s->call, KUBE_PAGE_BARE, &s->page);
     }
     buf_fini(&s->page);
     kube_keymap_fini(&s->claims);
