@@ -103,6 +103,23 @@ def case_extension(server):
         wait_until(lambda: server.call("GET", FLUNDERS)[0] == 404, STEP_S, "nobody serves it")
 
 
+def case_upstream136_extension_behind_a_slice(server):
+    """The Service has no Endpoints. Webhooks are found in the same way."""
+    host = address()
+    if host is None:
+        raise Skip("this machine has only loopback addresses")
+    server.restart("--enable-aggregator-routing", f"--proxy-client-cert-file={server.pki}/front-proxy-client.crt",
+                   f"--proxy-client-key-file={server.pki}/front-proxy-client.key")
+    with extension(server.folder, host, f"{server.pki}/front-proxy-ca.crt") as other:
+        server.create("/api/v1/namespaces/default/services",
+                      {"metadata": {"name": "wardle"}, "spec": {"ports": [{"name": "api", "port": 7443}]}})
+        server.create("/apis/discovery.k8s.io/v1/namespaces/default/endpointslices", {
+            "metadata": {"name": "s", "labels": {"kubernetes.io/service-name": "wardle"}}, "addressType": "IPv4",
+            "ports": [{"name": "api", "port": other.port}], "endpoints": [{"addresses": [host]}]})
+        register(server, caBundle=base64.b64encode(other.certificate).decode())
+        server.until(lambda: server.call("GET", FLUNDERS)[0] == 200, "an answer of the extension")
+
+
 def case_extension_sees_the_given_certificate(server):
     """It trusts a CA that has not signed the server's own certificate."""
     host = address()

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/view.h"
+#include "kube/api/forward/slices.h"
 #include "kube/api/relay/proxy.h"
 
 /* KVS_E_INVALID: there is none. */
@@ -77,6 +78,19 @@ search_run(struct kube_api *api, struct backend_search *s, uint64_t chance, stru
         s->step = STEP_ADDRESSES;
         err = relay_service_target(yyjson_mut_doc_get_root(s->endpoints), &s->name, s->port, chance,
                                    backend_takes_any, NULL, target, &status);
+    }
+    /* A Service without a selector may have only slices. Endpoints are found without a scan. */
+    if (err == KVS_E_INVALID && s->step >= STEP_ENDPOINTS) {
+        struct api_slice_search search = {.namespace = s->backend->namespace,
+                                          .service = &s->name,
+                                          .port = s->port,
+                                          .chance = chance};
+
+        kube_status_fini(&status);
+        kube_status_init(&status);
+        if (api_slices_find(api, &search, target)) {
+            err = relay_check_host(view_str(target->host), &status);
+        }
     }
     kube_status_fini(&status);
     return err;

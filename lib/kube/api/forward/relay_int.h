@@ -14,7 +14,6 @@ struct api_relay {
     const char *client_protocol; /* the WebSocket subprotocol to translate; NULL: none */
     /* The target: */
     struct net_addr target;
-    unsigned n_pod_checks;
     bool is_kubelet;         /* it gets our certificate */
     bool checks_name;        /* its host is a name whose addresses have to be checked ... */
     struct loop_work lookup; /* ... on a worker */

@@ -3,18 +3,14 @@
 #include <string.h>
 
 #include "base/rand.h"
-#include "base/search.h"
 #include "base/view.h"
 #include "kube/api/forward/relay_int.h"
+#include "kube/api/forward/slices.h"
 #include "kube/api/relay/params.h"
-#include "kube/object/json/fields.h"
 #include "kube/object/json/json.h"
 #include "kube/api/relay/kubelet.h"
 #include "kube/api/relay/proxy.h"
 #include "kube/object/text/ip.h"
-
-/* A Service can have any number of slices, so a search ends after this many wrong addresses. */
-enum { POD_CHECKS_MAX = 1000 };
 
 /* --- objects ---------------------------------------------------------------------------------- */
 
@@ -138,7 +134,6 @@ static bool target_is_pods(void *ctx, struct kvs_view name, struct kvs_view ip)
         kube_resource_find(view_str(""), view_str("v1"), view_str("pods"));
     yyjson_mut_val *pod = name.len == 0 ? NULL : target_look_up(r, pods, name);
 
-    r->n_pod_checks++;
     return pod != NULL && relay_pod_has_ip(pod, ip) && !target_pod_is_simulated(r, pod);
 }
 
@@ -163,90 +158,27 @@ static int target_service(struct api_relay *r, const struct relay_name *name)
                                 &r->target, &r->status);
 }
 
-/* On the heap. NULL without an item, or out of memory. */
-static yyjson_mut_doc *target_parse(const struct kube_item *item)
-{
-    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
-    yyjson_mut_doc *doc;
-
-    if (item == NULL ||
-        kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL) != 0) {
-        return NULL;
-    }
-    return doc;
-}
-
-/* The Service "kubernetes" always has the cluster's primary family. */
-static const char *target_family(struct kube_registry *registry)
-{
-    const struct kube_cache *all =
-        kube_registry_cache(registry, kube_resource_of(KUBE_RES_SERVICE));
-    yyjson_mut_doc *doc = target_parse(kube_cache_get(all, view_str("default/kubernetes")));
-    struct corev1_service service = {.json = yyjson_mut_doc_get_root(doc)};
-    bool is_six = view_contains(FIELD_TEXT(service, spec, clusterIP), ":");
-
-    yyjson_mut_doc_free(doc);
-    return is_six ? "IPv6" : "IPv4";
-}
-
-/* Appends a pointer to the item of each EndpointSlice of the Service, and returns their number. */
-static size_t target_slices(const struct api_call *c, struct kvs_view service, struct buf *to)
-{
-    const struct kube_cache *all =
-        kube_registry_cache(c->api->registry, kube_resource_of(KUBE_RES_ENDPOINT_SLICE));
-    struct kube_keymap_at at = kube_cache_seek(all, c->route.namespace);
-    struct kvs_view owner;
-    const void *item;
-
-    while ((item = kube_cache_next(all, &at, c->route.namespace)) != NULL) {
-        if (kube_item_label(item, view_str("kubernetes.io/service-name"), &owner) &&
-            view_equal(owner, service)) {
-            buf_append(to, (const void *)&item, sizeof item);
-        }
-    }
-    return to->len / sizeof item;
-}
-
-/* Goes round the slices twice: for the primary family, and for the other. */
-static int
-target_in_slices(struct api_relay *r, const struct relay_name *name, struct kvs_view port)
-{
-    const char *family = target_family(r->call->api->registry);
-    BUF(items);
-    size_t n = target_slices(r->call, name->name, &items);
-    bool is_found = false;
-    struct rng chance;
-    uint32_t first;
-
-    rng_init(&chance, clock_ns(loop_clock(r->call->api->loop)));
-    first = (uint32_t)rng_next(&chance);
-    for (size_t i = 0; !is_found && i / 2 < n && r->n_pod_checks < POD_CHECKS_MAX; i++) {
-        yyjson_mut_doc *doc = target_parse(((const void **)items.data)[(first + i) % n]);
-        struct discoveryv1_endpoint_slice slice = {.json = yyjson_mut_doc_get_root(doc)};
-
-        is_found = field_is(FIELD(slice, addressType), family) == (i < n) &&
-                   relay_slice_target(slice.json, name, port, rng_next(&chance), target_is_pods, r,
-                                      &r->target);
-        yyjson_mut_doc_free(doc);
-    }
-    return is_found ? relay_check_host(view_str(r->target.host), &r->status)
-                    : relay_no_endpoints(name, &r->status);
-}
-
 /* The Service itself is needed only to name a port that is given by its number. */
 static int target_sliced_service(struct api_relay *r, const struct relay_name *name)
 {
-    struct kvs_view port = name->port;
+    struct api_slice_search search = {.namespace = r->call->route.namespace,
+                                      .service = name,
+                                      .port = name->port,
+                                      .chance = clock_ns(loop_clock(r->call->api->loop)),
+                                      .is_pods = target_is_pods,
+                                      .ctx = r};
     int64_t number;
 
-    if (relay_params_number(port, &number)) {
+    if (relay_params_number(name->port, &number)) {
         yyjson_mut_val *service = target_object(r, "services", name->name);
 
-        if (service == NULL || relay_service_port(service, name, &port, &r->status) != 0) {
+        if (service == NULL || relay_service_port(service, name, &search.port, &r->status) != 0) {
             return KVS_E_INVALID;
         }
     }
-    return target_in_slices(r, name, port);
+    return api_slices_find(r->call->api, &search, &r->target)
+               ? relay_check_host(view_str(r->target.host), &r->status)
+               : relay_no_endpoints(name, &r->status);
 }
 
 /* --- proxies ---------------------------------------------------------------------------------- */

@@ -253,9 +253,9 @@ bool relay_slice_target(yyjson_mut_val *object,
         struct kvs_view ip = kube_json_str(yyjson_mut_arr_get_first(FIELD(e, addresses).json));
 
         if (!FIELD_IS_FALSE(e, conditions, ready) &&
-            view_equal(FIELD_TEXT(e, targetRef, namespace),
-                       FIELD_TEXT(slice, metadata, namespace)) &&
-            is_pods(ctx, FIELD_TEXT(e, targetRef, name), ip) &&
+            (is_pods == NULL || (view_equal(FIELD_TEXT(e, targetRef, namespace),
+                                            FIELD_TEXT(slice, metadata, namespace)) &&
+                                 is_pods(ctx, FIELD_TEXT(e, targetRef, name), ip))) &&
             target_set(ret_target, ip, number, name->tls)) {
             return true;
         }

@@ -56,7 +56,8 @@ KVS_MUST_USE int relay_service_target(yyjson_mut_val *endpoints,
                                       struct net_addr *ret_target,
                                       struct kube_status *status);
 
-/* The same in one EndpointSlice. False if it has none. The caller checks the host. */
+/* The same in one EndpointSlice. False if it has none. `is_pods` may be NULL. The caller checks
+ * the host. */
 bool relay_slice_target(yyjson_mut_val *object,
                         const struct relay_name *name,
                         struct kvs_view port,
