@@ -510,6 +510,7 @@ struct node_state {
     uint64_t asked_ms;       /* when the last Status call began; loop clock */
     char runtime_fault[512]; /* from its last answer; "": none */
     bool registered;
+    bool knows_boot;   /* the Node is new, or its boot ID has been read */
     bool needs_labels; /* the Node existed, and may lack the standard labels */
     bool reporting;
     bool report_again;    /* the status changed during a report */

@@ -413,6 +413,7 @@ static void node_reported(void *ctx, const struct kube_call *call)
             node_start_events(k);
         }
         n->needs_labels = n->needs_labels || exists;
+        n->knows_boot = n->knows_boot || !exists;
         n->registered = true;
         n->reported = exists ? 0 : n->reporting_hash;
         n->reported_ms = loop_now_ms(k->loop);
@@ -443,9 +444,40 @@ bool node_may_mount(const struct kubelet *k, struct kvs_view unique_name)
            volume_is_listed(node, "volumesAttached", unique_name);
 }
 
+static void node_tell_reboot(struct kubelet *k, struct kvs_view json)
+{
+    yyjson_doc *doc = yyjson_read(json.data, json.len, 0);
+    yyjson_val *before = yyjson_ptr_get(yyjson_doc_get_root(doc), "/status/nodeInfo/bootID");
+    char text[3 * MACHINE_TEXT_MAX];
+
+    if (yyjson_get_len(before) > 0 && !yyjson_equals_str(before, k->node.machine.boot_id)) {
+        (void)snprintf(text, sizeof text, "Node %s has been rebooted, boot id: %s",
+                       k->options.hostname, k->node.machine.boot_id);
+        node_event(k, true, "Rebooted", text);
+    }
+    yyjson_doc_free(doc);
+}
+
+/* The watch cannot tell of a reboot: it may begin after the first report has replaced the ID. */
+static void node_boot_read(void *ctx, const struct kube_call *call)
+{
+    struct kubelet *k = ctx;
+
+    k->node.reporting = false;
+    if (k->stopping) {
+        return;
+    }
+    k->node.knows_boot = call->status == 0 && call->code < 500;
+    if (kube_call_is_ok(call)) {
+        node_tell_reboot(k, call->json);
+    }
+    loop_timer_start(&k->node.report_timer, k->node.knows_boot ? 1 : RETRY_MS);
+}
+
 static void node_report(struct kubelet *k)
 {
     struct node_state *n = &k->node;
+    bool exists = n->registered || !k->settings.register_node;
     uint64_t hash = status_hash(k);
     uint64_t age_ms = loop_now_ms(k->loop) - n->reported_ms;
     struct buf path;
@@ -464,7 +496,10 @@ static void node_report(struct kubelet *k)
     n->reporting_hash = hash;
     buf_init(&path);
     buf_init(&body);
-    if (n->registered || !k->settings.register_node) {
+    if (exists && !n->knows_boot) {
+        buf_printf(&path, "/api/v1/nodes/%s", k->options.hostname);
+        api_send(k, "GET", NULL, &path, &body, node_boot_read, k);
+    } else if (exists) {
         buf_printf(&path, "/api/v1/nodes/%s/status", k->options.hostname);
         buf_append_str(&body, "{\"status\":");
         write_status(k, kubelet_now_ms(k), &body);
