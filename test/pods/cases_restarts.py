@@ -47,7 +47,7 @@ def case_restart_all(s):
     s.exec("p", "touch /v/again", check=False)
     s.wait(lambda: set(counts(s.status("p")).values()) == {1} and s.container_status("p")["ready"], "the restart")
     equal((s.status("p")["podIP"], s.condition("p", "AllContainersRestarting")["status"]), (address, "False"))
-    equal(s.container_status("p", "watcher")["lastState"]["terminated"]["exitCode"], 88)
+    equal(s.container_status("p", "watcher")["lastState"]["terminated"]["reason"], "RestartingAllContainers")
     s.cluster.restart("kubelet")
     s.cluster.on_node(f"cd /var/lib/kubelet/pods/{s.get('pods/p')['metadata']['uid']}/volumes/*empty-dir/v; touch end")
     equal(set(counts(s.wait_phase("p", "Succeeded")).values()), {1})

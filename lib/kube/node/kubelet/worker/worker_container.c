@@ -155,9 +155,16 @@ void container_begin_again(struct kubelet_worker *w, struct kubelet_container *c
 
 void container_rewind(struct kubelet_worker *w, struct kubelet_container *c, int64_t now_ms)
 {
+    static const char why[] = "The container is removed because RestartAllContainers in place";
+
     c->passed = false;
+    if (c->state == KUBELET_EXITED) {
+        c->run.exit_code = WORKER_EXIT_UNKNOWN;
+        worker_set_text(&c->run.reason, WORKER_RESTARTING_ALL);
+        worker_set_text(&c->run.message, why);
+    }
     if (c->ran) {
-        container_wait(w, c, WORKER_RESTARTING_ALL, NULL, now_ms);
+        container_wait(w, c, WORKER_RESTARTING_ALL, why, now_ms);
     }
 }
 
