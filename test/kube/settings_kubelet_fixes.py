@@ -1,9 +1,21 @@
 """Bugs that Kubernetes has fixed in its kubelet, on a simulated runtime; fixes.txt lists them."""
+import re
+
 from settings_kubelet import node_of, seeing
+from settings_kubelet_logs import fetch
+from settings_kubelet_memory import RANGE, run, tree
 from settings_kubelet_numa import sized
 from settings_kubelet_pods import EXITED, PODS, Runtime, create_pod, node, restart, wait_running
 
 from harness.bench import Bench
+from harness.messages import build_messages
+
+M = build_messages("fixes", {
+    "Id": "id 1 string",
+    "Cpu": "timestamp 1 int64",
+    "Stats": "attributes 1 .fixes.Id; cpu 2 .fixes.Cpu",
+    "AllStats": "stats 1 .fixes.Stats *",
+})
 
 
 def case_reboot_is_told_once(b: Bench) -> None:
@@ -32,3 +44,21 @@ def case_last_state_after_restart_of_all(b: Bench) -> None:
         runtime.containers[0]["state"] = EXITED
         b.until(lambda: len(last_states()) == 2, "the restart")
         assert {(last["reason"], last["exitCode"]) for last in last_states()} == {("RestartingAllContainers", 137)}, last_states()
+
+
+def with_swap(b: Bench) -> list[str]:
+    return [*tree(b), *seeing(b, {"/proc/meminfo": "MemTotal: 4000000 kB\nMemFree: 3000000 kB\nSwapTotal: 9 kB\nSwapFree: 6 kB\n"})]
+
+
+def case_swap_is_measured(b: Bench) -> None:
+    runtime = Runtime()
+    runtime.answers["ListContainerStats"] = M["AllStats"](stats=[{"attributes": {"id": "0"}, "cpu": {"timestamp": runtime.began}}])
+    with node(b, runtime, [], with_swap(b), cgroupsPerQOS=True) as calls:
+        run(b, calls, "p", "burstable", RANGE)
+        cgroup = f"seen/sys/fs/cgroup/kubepods/burstable/pod{b.get(f'{PODS}/p')['metadata']['uid']}/0"
+        b.write(f"{cgroup}/memory.swap.current", "1024\n")
+        for limit in "2048", "0", "max":
+            b.write(f"{cgroup}/memory.swap.max", limit)
+            got = dict(re.findall(r"(?m)^(\w+_swap_\w+)_bytes\S* (\d+)", fetch(b, "/metrics/resource")[2]))
+            assert got.pop("container_swap_limit", "max") == limit
+            assert got == {"node_swap_usage": "3072", "pod_swap_usage": "1024", "container_swap_usage": "1024"}, got

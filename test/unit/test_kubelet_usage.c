@@ -232,6 +232,12 @@ TEST(resource)
         "node_memory_working_set_bytes 400 1600000101000",
         "pod_cpu_usage_seconds_total{namespace=\"n\",pod=\"p\"} 12345679.901234568 1600000100500",
         "pod_memory_working_set_bytes{namespace=\"n\",pod=\"p\"} 220 1600000100500",
+        "container_swap_limit_bytes{container=\"c\",namespace=\"n\",pod=\"p\"} 0 1600000100500",
+        "container_swap_limit_bytes{container=\"d\",namespace=\"n\",pod=\"p\"} 0 1600000100400",
+        "container_swap_usage_bytes{container=\"c\",namespace=\"n\",pod=\"p\"} 0 1600000100500",
+        "container_swap_usage_bytes{container=\"d\",namespace=\"n\",pod=\"p\"} 0 1600000100400",
+        "node_swap_usage_bytes 0 1600000101000",
+        "pod_swap_usage_bytes{namespace=\"n\",pod=\"p\"} 0 1600000100500",
     };
     struct buf got;
 

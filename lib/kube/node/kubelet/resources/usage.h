@@ -77,6 +77,7 @@ enum kubelet_cgroup_value {
 struct kubelet_cgroup_usage {
     uint64_t values[KUBELET_CGROUP_VALUES];
     bool is_known[KUBELET_CGROUP_VALUES];
+    bool limits_swap; /* tells a limit of 0 from none */
 };
 
 enum {
@@ -144,6 +145,8 @@ struct kubelet_node_usage {
     const char *name;
     unsigned cpus;
     int64_t memory_bytes;
+    int64_t swap_bytes; /* these two only for /metrics/resource */
+    int64_t swap_free_bytes;
     int64_t began_ms;
     struct kubelet_usage usage;
     struct kubelet_disk disk;   /* holds the kubelet's directory */

@@ -4,6 +4,8 @@
 
 #include "kube/node/kubelet/resources/usage.h"
 
+#define LIMIT_MAX (UINT64_C(1) << 62)
+
 struct source {
     const char *controller;
     const char *file;
@@ -88,9 +90,12 @@ void kubelet_usage_cgroup(int version,
             loaded = all[i].file;
         }
         is_known[i] = find_number(&text, &all[i], &values[i]);
+        if (i == KUBELET_SWAP_LIMIT_BYTES) {
+            ret_usage->limits_swap = is_known[i] && values[i] <= LIMIT_MAX;
+        }
         if (i >= KUBELET_MEMORY_LIMIT_BYTES) { /* no limit is "max", or a huge number */
             is_known[i] = text.len > 1;
-            values[i] = values[i] > UINT64_C(1) << 62 ? 0 : values[i];
+            values[i] = values[i] > LIMIT_MAX ? 0 : values[i];
         }
     }
     for (size_t i = KUBELET_CFS_PERIODS; i <= KUBELET_CFS_THROTTLED_NS; i++) {

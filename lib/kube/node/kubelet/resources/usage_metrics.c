@@ -106,6 +106,55 @@ static void write_containers(struct buf *to,
     }
 }
 
+/* Without swap on the node, no cgroup is read and all values are 0. */
+static void
+write_container_swap(struct buf *to, const struct kubelet_node_usage *node, bool is_limit)
+{
+    const char *name = is_limit ? "container_swap_limit_bytes" : "container_swap_usage_bytes";
+    int which = is_limit ? KUBELET_SWAP_LIMIT_BYTES : KUBELET_SWAP_BYTES;
+    char labels[LABELS_MAX];
+
+    metrics_head(to, name, "gauge",
+                 is_limit ? "Swap that the container may use." : "Swap that the container uses.");
+    for (size_t i = 0; i < node->n_pods; i++) {
+        for (size_t j = 0; j < node->pods[i].n_containers; j++) {
+            const struct kubelet_container_usage *c = &node->pods[i].containers[j];
+            bool is_known = is_limit ? c->cgroup.limits_swap : c->cgroup.is_known[which];
+
+            if (is_known || node->swap_bytes == 0) {
+                (void)container_labels(&node->pods[i], c, false, labels);
+                buf_printf(to, "%s{%s} %" PRIu64 " %" PRId64 "\n", name, labels,
+                           c->cgroup.values[which], c->usage.at_ms);
+            }
+        }
+    }
+}
+
+static void write_swap(struct buf *to, const struct kubelet_node_usage *node)
+{
+    write_container_swap(to, node, true);
+    write_container_swap(to, node, false);
+    metrics_head(to, "node_swap_usage_bytes", "gauge", "Swap that the node uses.");
+    buf_printf(to, "node_swap_usage_bytes %" PRId64 " %" PRId64 "\n",
+               node->swap_bytes - node->swap_free_bytes, node->usage.at_ms);
+    metrics_head(to, "pod_swap_usage_bytes", "gauge", "Swap that the pod's containers use.");
+    for (size_t i = 0; i < node->n_pods; i++) {
+        const struct kubelet_pod_usage *pod = &node->pods[i];
+        bool is_known = node->swap_bytes == 0;
+        uint64_t sum = 0;
+
+        for (size_t j = 0; j < pod->n_containers; j++) {
+            is_known = is_known || pod->containers[j].cgroup.is_known[KUBELET_SWAP_BYTES];
+            sum += pod->containers[j].cgroup.values[KUBELET_SWAP_BYTES];
+        }
+        if (is_known) {
+            buf_printf(
+                to, "pod_swap_usage_bytes{namespace=\"%s\",pod=\"%s\"} %" PRIu64 " %" PRId64 "\n",
+                pod->namespace, pod->name, sum, pod->usage.at_ms);
+        }
+    }
+}
+
 void kubelet_usage_resource(struct buf *to, const struct kubelet_node_usage *node)
 {
     static const struct series containers[] = {
@@ -146,6 +195,7 @@ void kubelet_usage_resource(struct buf *to, const struct kubelet_node_usage *nod
             write_value(to, &pods[i], labels, &node->pods[j].usage, NULL, 0);
         }
     }
+    write_swap(to, node);
 }
 
 /* --- interfaces ------------------------------------------------------------------------------- */

@@ -92,6 +92,12 @@ void machine_processes(int64_t *ret_available, int64_t *ret_most)
     *ret_available = slash != NULL ? *ret_most - strtoll(slash + 1, NULL, 10) : *ret_most;
 }
 
+void machine_swap(int64_t *ret_bytes, int64_t *ret_free_bytes)
+{
+    *ret_bytes = memory_line("SwapTotal:");
+    *ret_free_bytes = *ret_bytes > 0 ? memory_line("SwapFree:") : 0;
+}
+
 int64_t machine_began_ms(void)
 {
     char value[MACHINE_TEXT_MAX];

@@ -28,7 +28,7 @@ enum {
 
 typedef int stats_write_fn(struct buf *to, const struct kubelet_node_usage *node);
 
-/* One collection. It ends after the first step unless disks and networks are needed:
+/* One collection. Without disks and networks, only the cgroups may follow the first step:
  *
  *   container CPU and memory -> sandbox pids -> image file system -> disks, on a worker thread */
 struct measuring {
@@ -38,8 +38,8 @@ struct measuring {
     stats_write_fn *write;
     stats_done_fn *done; /* set instead of `call` */
     bool with_disks;
-    bool with_cgroups;  /* only with disks */
-    bool with_pressure; /* likewise */
+    bool with_cgroups;
+    bool with_pressure; /* only with disks */
     struct arena arena;
     struct kubelet_node_usage node;
     const char *image_path;
@@ -176,6 +176,10 @@ static void gather(struct measuring *m, const Cri__ListContainerStatsResponse *a
                                       .cpus = k->node.machine.cpus,
                                       .memory_bytes = k->node.machine.memory_bytes,
                                       .began_ms = machine_began_ms()};
+    if (!m->with_disks) {
+        machine_swap(&to->swap_bytes, &to->swap_free_bytes);
+        m->with_cgroups = to->swap_bytes > 0;
+    }
     machine_usage(&to->usage);
     to->usage.at_ms = kubelet_now_ms(k);
     kubelet_usage_rate(&k->measured, "", &to->usage);
@@ -280,7 +284,18 @@ static void each_tree(struct measuring *m,
     }
 }
 
-/* Runs on a worker thread, which has exclusive use of `m`. */
+/* This and read_disks run on a worker thread, which has exclusive use of `m`. */
+static void read_cgroups(struct loop_work *work)
+{
+    struct measuring *m = container_of(work, struct measuring, work);
+
+    for (size_t i = 0; i < m->node.n_pods; i++) {
+        if (m->node.pods[i].cgroup_path != NULL) {
+            cgroup_tree_measure(&m->node.pods[i], m->with_cgroups, m->with_pressure, &m->arena);
+        }
+    }
+}
+
 static void read_disks(struct loop_work *work)
 {
     struct measuring *m = container_of(work, struct measuring, work);
@@ -297,24 +312,35 @@ static void read_disks(struct loop_work *work)
     }
     for (size_t i = 0; i < m->node.n_pods; i++) {
         disks_tree(m->node.pods[i].hosts_path, &m->node.pods[i].hosts);
-        if (m->node.pods[i].cgroup_path != NULL) {
-            cgroup_tree_measure(&m->node.pods[i], m->with_cgroups, m->with_pressure, &m->arena);
-        }
         if (m->pids[i] > 0) {
             disks_links(m->pids[i], &m->arena, &m->node.pods[i].links);
         }
     }
+    read_cgroups(work);
     each_tree(m, read_tree);
 }
 
-static void disks_read(struct loop_work *work)
+static void files_read(struct loop_work *work)
 {
     struct measuring *m = container_of(work, struct measuring, work);
     struct kubelet *k = m->kubelet;
 
-    each_tree(m, remember_tree);
+    if (m->with_disks) {
+        each_tree(m, remember_tree);
+    }
     reply(m);
     kubelet_end_work(k);
+}
+
+static void read_files(struct measuring *m)
+{
+    m->work =
+        (struct loop_work){.run = m->with_disks ? read_disks : read_cgroups, .done = files_read};
+    if (m->kubelet->stopping || loop_work_submit(m->kubelet->loop, &m->work) != 0) {
+        reply(m);
+    } else {
+        m->kubelet->n_working++;
+    }
 }
 
 static void images_known(void *ctx, const struct cri_result *result)
@@ -328,12 +354,7 @@ static void images_known(void *ctx, const struct cri_result *result)
         m->node.images.is_known = true;
     }
     each_tree(m, recall_tree);
-    m->work = (struct loop_work){.run = read_disks, .done = disks_read};
-    if (m->kubelet->stopping || loop_work_submit(m->kubelet->loop, &m->work) != 0) {
-        reply(m);
-    } else {
-        m->kubelet->n_working++;
-    }
+    read_files(m);
 }
 
 static void sandbox_done(struct measuring *m)
@@ -437,8 +458,10 @@ static void measured(void *ctx, const struct cri_result *result)
         measuring_free(m);
     } else {
         gather(m, result->answer);
-        if (!m->with_disks) {
+        if (!m->with_disks && !m->with_cgroups) {
             reply(m);
+        } else if (!m->with_disks) {
+            read_files(m);
         } else {
             m->n_asked = 1; /* held until the loop has ended */
             for (size_t i = 0; i < m->node.n_pods; i++) {
