@@ -1,10 +1,11 @@
 """Bugs that Kubernetes has fixed in its kubelet, on a simulated runtime; fixes.txt lists them."""
+import pathlib
 import re
 
 from settings_kubelet import node_of, seeing
 from settings_kubelet_logs import fetch
 from settings_kubelet_memory import RANGE, run, tree
-from settings_kubelet_numa import sized
+from settings_kubelet_numa import machine, resources_of, sized
 from settings_kubelet_pods import EXITED, PODS, Runtime, create_pod, node, restart, wait_running
 
 from harness.bench import Bench
@@ -62,3 +63,18 @@ def case_swap_is_measured(b: Bench) -> None:
             got = dict(re.findall(r"(?m)^(\w+_swap_\w+)_bytes\S* (\d+)", fetch(b, "/metrics/resource")[2]))
             assert got.pop("container_swap_limit", "max") == limit
             assert got == {"node_swap_usage": "3072", "pod_swap_usage": "1024", "container_swap_usage": "1024"}, got
+
+
+def case_exclusive_cpus_have_no_quota(b: Bench) -> None:
+    def quotas(name: str, cpu: str) -> tuple[int, str]:
+        run(b, calls, name, "", sized(9, cpu=cpu)["resources"])
+        uid = b.get(f"{PODS}/{name}")["metadata"]["uid"]
+        of_pod = pathlib.Path(f"{b.folder}/seen/sys/fs/cgroup/kubepods/pod{uid}/cpu.max").read_text()
+        return resources_of(calls, uid)[0].quota, of_pod
+
+    with node(b, Runtime(), [], tree(b) + machine(b), cgroupsPerQOS=True, cpuManagerPolicy="static",
+              reservedSystemCPUs="0") as calls:
+        assert quotas("own", "1") == (-1, "max 100000")
+        assert quotas("shared", "500m") == (50000, "50000 100000")
+        restart(b, "--feature-gates=DisableCPUQuotaWithExclusiveCPUs=false")
+        assert quotas("off", "1") == (100000, "100000 100000")

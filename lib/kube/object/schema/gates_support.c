@@ -28,6 +28,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(DRAResourceClaimDeviceStatus),
     SWITCHABLE(DRAResourceClaimGranularStatusAuthorization),
     SWITCHABLE(DeploymentReplicaSetTerminatingReplicas),
+    SWITCHABLE(DisableCPUQuotaWithExclusiveCPUs),
     SWITCHABLE(DynamicResourceAllocation),
     SWITCHABLE(EnvFiles),
     MISSING(EtcdRangeStream),

@@ -325,7 +325,6 @@ static void pod_ended(struct change *c)
 void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx)
 {
     struct kubelet *k = p->kubelet;
-    const struct kubelet_machine machine = config_machine(k);
     struct change c = {.ended = pod_ended, .pod = p, .done = done, .ctx = ctx};
     ARENA(arena);
 
@@ -340,7 +339,7 @@ void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx)
         done(ctx, NULL);
         return;
     }
-    c.limits = kubelet_pod_resources(&machine, pod_object(p), &arena);
+    c.limits = config_pod_resources(p, &arena);
     update_burstable(k);
     pod_hold(p);
     queue(k, kubelet_qos(pod_object(p)), p->worker->uid, c);

@@ -28,6 +28,23 @@ static void print_cpuset(const struct pod *p, const char *container, struct buf 
     buf_append_u8(to, 0);
 }
 
+static bool lifts_quota(const struct pod *p, const char *container)
+{
+    return cpus_exclusive(p, container) != NULL &&
+           kube_gates_is_on(&p->kubelet->settings.gates,
+                            KUBE_GATE_DisableCPUQuotaWithExclusiveCPUs);
+}
+
+bool cpus_lift_quota(const struct pod *p)
+{
+    for (size_t i = 0; i < p->worker->n_containers; i++) {
+        if (lifts_quota(p, p->worker->containers[i].name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void cpus_configure(const struct pod *p,
                     const char *container,
                     struct arena *arena,
@@ -40,6 +57,9 @@ void cpus_configure(const struct pod *p,
     }
     print_cpuset(p, container, &text);
     to->cpuset_cpus = arena_strndup(arena, (const char *)text.data, text.len);
+    if (to->cpu_quota > 0 && lifts_quota(p, container)) {
+        to->cpu_quota = -1;
+    }
 }
 
 bool cpus_release_ended(struct cpus *m)

@@ -15,7 +15,10 @@ void cpus_close(struct kubelet *k);
 /* Assigns CPUs to a container that needs some and has none. Errors as numa_assign. */
 KVS_MUST_USE int cpus_assign(struct pod *p, yyjson_mut_val *container, struct kvs_error *error);
 
-/* Sets the cpuset of a new container. */
+/* A quota would only throttle exclusive CPUs, so a pod that has some gets none. */
+bool cpus_lift_quota(const struct pod *p);
+
+/* Sets the cpuset of a new container, and lifts its quota if the CPUs are its own. */
 void cpus_configure(const struct pod *p,
                     const char *container,
                     struct arena *arena,

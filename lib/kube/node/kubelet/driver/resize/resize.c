@@ -192,7 +192,6 @@ static void cgroup_changed(void *ctx, const char *why)
 
 static void apply(struct resize *r, struct arena *arena)
 {
-    const struct kubelet_machine machine = config_machine(r->pod->kubelet);
     struct kubelet_resources limits;
 
     if (r->phase == RESIZE_CONTAINERS) {
@@ -206,7 +205,7 @@ static void apply(struct resize *r, struct arena *arena)
         }
         r->phase = RESIZE_NARROW;
     }
-    limits = kubelet_pod_resources(&machine, pod_object(r->pod), arena);
+    limits = config_pod_resources(r->pod, arena);
     if (r->phase == RESIZE_WIDEN || has_room(r, NULL, limits.memory_bytes)) {
         call_begin(r);
         cgroups_resize(r->pod, &limits, r->phase == RESIZE_WIDEN, cgroup_changed, r);

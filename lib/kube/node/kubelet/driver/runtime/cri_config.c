@@ -310,6 +310,14 @@ struct kubelet_machine config_machine(const struct kubelet *k)
     return machine;
 }
 
+struct kubelet_resources config_pod_resources(const struct pod *p, struct arena *arena)
+{
+    struct kubelet_machine machine = config_machine(p->kubelet);
+
+    machine.no_cpu_quota = machine.no_cpu_quota || cpus_lift_quota(p);
+    return kubelet_pod_resources(&machine, pod_object(p), arena);
+}
+
 static void config_pages(const struct kubelet_machine *machine,
                          const struct kubelet_resources *r,
                          struct arena *arena,

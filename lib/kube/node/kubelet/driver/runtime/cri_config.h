@@ -12,6 +12,9 @@ struct kubelet_pod config_downward_pod(const struct pod *p, struct kvs_view addr
 /* The node's parameters for converting resources to cgroup values. */
 struct kubelet_machine config_machine(const struct kubelet *k);
 
+/* The values of the pod's own cgroup. */
+struct kubelet_resources config_pod_resources(const struct pod *p, struct arena *arena);
+
 /* The path of the pod's cgroup; in `arena`. Errors as kubelet_cgroup_path. */
 KVS_MUST_USE int
 config_cgroup_path(const struct pod *p, struct arena *arena, const char **ret_path);
