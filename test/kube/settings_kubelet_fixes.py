@@ -5,7 +5,7 @@ import re
 from settings_kubelet import node_of, seeing
 from settings_kubelet_logs import fetch
 from settings_kubelet_memory import RANGE, run, tree
-from settings_kubelet_numa import machine, resources_of, sized
+from settings_kubelet_numa import M as CRI, machine, resources_of, sized
 from settings_kubelet_pods import EXITED, PODS, Runtime, create_pod, node, restart, wait_running
 
 from harness.bench import Bench
@@ -78,3 +78,14 @@ def case_exclusive_cpus_have_no_quota(b: Bench) -> None:
         assert quotas("shared", "500m") == (50000, "50000 100000")
         restart(b, "--feature-gates=DisableCPUQuotaWithExclusiveCPUs=false")
         assert quotas("off", "1") == (100000, "100000 100000")
+
+
+def case_interrupts_are_masked(b: Bench) -> None:
+    thermal = [f"/sys/devices/system/cpu/cpu{n}/thermal_throttle" for n in (0, 11)]
+    for path in thermal:
+        b.write(f"seen{path}/core_throttle_count", "0")
+    with node(b, Runtime(), [], machine(b)) as calls:
+        create_pod(b, "p")
+        wait_running(b, "p")
+    masked = next(CRI["Create"].FromString(call[1]) for call in calls if call[0] == "CreateContainer").config.linux.security.masked
+    assert "/proc/interrupts" in masked and [path for path in masked if "thermal" in path] == thermal, masked

@@ -14,7 +14,8 @@ from harness.messages import build_messages
 M = build_messages("numa", {
     "Pair": "key 1 string; value 2 string",
     "Resources": "quota 2 int64; cpus 6 string; mems 7 string; unified 9 .numa.Pair *",
-    "Linux": "resources 1 .numa.Resources",
+    "Security": "masked 13 string *",
+    "Linux": "resources 1 .numa.Resources; security 2 .numa.Security",
     "Config": "labels 9 .numa.Pair *; linux 15 .numa.Linux",
     "Create": "config 2 .numa.Config",
     "Node": "id 1 int64",

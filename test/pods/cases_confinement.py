@@ -118,7 +118,8 @@ def case_capabilities_and_privileges(s):
 
 def case_masked_paths(s):
     seen = dict(line.split() for line in s.output("p", confined(MOUNTS, "c", procMount="Default")).splitlines())
-    equal([path for path in MASKED if os.path.exists(path) and path not in seen], [])
+    masked = MASKED + ["/proc/interrupts"] * (not s.is_upstream)  # Kubernetes masks it from 1.32.9 on.
+    equal([path for path in masked if os.path.exists(path) and path not in seen], [])
     equal([path for path in READ_ONLY if os.path.exists(path) and seen.get(path) != "ro"], [])
 
 

@@ -14,17 +14,11 @@
 #define APPARMOR_ANNOTATION "container.apparmor.security.beta.kubernetes.io/"
 #define LOCALHOST           "localhost/"
 
-static const char *masked[] = {"/proc/asound",
-                               "/proc/acpi",
-                               "/proc/kcore",
-                               "/proc/keys",
-                               "/proc/latency_stats",
-                               "/proc/timer_list",
-                               "/proc/timer_stats",
-                               "/proc/sched_debug",
-                               "/proc/scsi",
-                               "/sys/firmware",
-                               "/sys/devices/virtual/powercap"};
+static const char *masked[] = {
+    "/proc/asound",     "/proc/acpi",        "/proc/interrupts",
+    "/proc/kcore",      "/proc/keys",        "/proc/latency_stats",
+    "/proc/timer_list", "/proc/timer_stats", "/proc/sched_debug",
+    "/proc/scsi",       "/sys/firmware",     "/sys/devices/virtual/powercap"};
 static const char *readonly[] = {"/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys",
                                  "/proc/sysrq-trigger"};
 

@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "base/attr.h"
 #include "base/view.h"
@@ -16,6 +17,7 @@
 #include "kube/node/kubelet/pod/resolver.h"
 #include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
 #include "kube/node/kubelet/driver/cpus/cpus.h"
+#include "kube/node/kubelet/driver/listing.h"
 #include "kube/node/kubelet/driver/memory/memory.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/runtime/user_namespace.h"
@@ -395,6 +397,33 @@ int config_resources(const struct pod *p,
     return 0;
 }
 
+/* The counts of thermal interrupts betray what other containers compute. */
+static void mask_thermal(struct arena *arena, Cri__LinuxContainerSecurityContext *to)
+{
+    static const char folder[] = "/sys/devices/system/cpu";
+    struct listing cpus;
+    const char **all;
+
+    if (to->n_masked_paths == 0) {
+        return;
+    }
+    (void)listing_read(&cpus, folder, "cpu");
+    all = arena_calloc(arena, to->n_masked_paths + cpus.n, sizeof *all);
+    for (size_t i = 0; i < to->n_masked_paths; i++) {
+        all[i] = to->masked_paths[i];
+    }
+    for (size_t i = 0; i < cpus.n; i++) {
+        const char *path =
+            arena_printf(arena, "%s/%s/thermal_throttle", folder, cpus.entries[i].name).data;
+
+        if (access(path, F_OK) == 0) {
+            all[to->n_masked_paths++] = path;
+        }
+    }
+    to->masked_paths = all;
+    listing_fini(&cpus);
+}
+
 /* An ephemeral container shares the process namespace of its target. */
 static int find_target(const struct pod *p,
                        yyjson_mut_val *container,
@@ -464,6 +493,7 @@ int config_container(struct pod *p,
         err = cri_container_config(&pod, container, attempt, image, arena, &ret->config, error);
     }
     if (err == 0) {
+        mask_thermal(arena, ret->config->linux->security_context);
         err = copy_error(config_process(p, container, arena, ret->config, &environment, &why), &why,
                          error);
     }
