@@ -61,6 +61,13 @@ def case_registration(b):
     assert os.path.isdir(f"{b.folder}/root") and os.path.isdir(f"{b.folder}/logs/pods")
 
 
+def case_only_loopback(b):
+    alone = [*seeing(b, {}), "unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+    assert b.ended(start(b, wrapper=alone)) == 1 and "no address besides loopback" in b.logs()
+    start(b, flags=["--node-ip=127.0.0.1"], wrapper=alone)
+    b.until(lambda: os.path.exists(f"{b.folder}/root/pod-resources/kubelet.sock"), "the start")
+
+
 def case_taints_in_file(b):
     taints = [{"key": "example.com/a", "value": "v", "effect": "NoExecute"}, {"key": "b", "effect": "NoSchedule"}]
     for flags, expected in ([], taints), (["--register-with-taints=c:NoSchedule"], [{"key": "c", "effect": "NoSchedule"}]):

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/text_file.h"
 #include "kube/access/pki/pki.h"
 #include "rpc/front.h"
@@ -102,7 +103,11 @@ int serve_credentials_open(struct kubelet *k, struct kvs_error *error)
     loop_timer_init(k->loop, &c->timer, credentials_check);
     loop_timer_start_repeat(&c->timer, CHECK_MS, CHECK_MS);
     (void)credentials_have_changed(c);
-    if (s->cert_file == NULL) {
+    if (s->cert_file == NULL && k->node.machine.address[0] == '\0') {
+        err = error_set(
+            error, KVS_E_INVALID,
+            "the machine has no address besides loopback; bring up an interface, or set --node-ip");
+    } else if (s->cert_file == NULL) {
         err = kube_pki_temporary(&subject, &c->texts[CERT], &c->texts[KEY], error);
     }
     return err != 0 ? err : credentials_send(c, error);
