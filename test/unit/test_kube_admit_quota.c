@@ -86,7 +86,7 @@ static void test_usage(void **state)
 
         arena_init(&arena, 0);
         buf_init(&got);
-        usage = kube_quota_usage(&arena, change.resource, object, 0);
+        usage = kube_quota_usage(&arena, NULL, change.resource, object, 0);
         for (size_t at = 0; at < usage.n; at++) {
             buf_append_str(&got, at == 0 ? "" : " ");
             buf_append_view(&got, usage.items[at].name);

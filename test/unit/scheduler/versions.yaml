@@ -5,6 +5,15 @@ parts:
   - &uneven [{name: x, at: a, asks: {cpu: 1, memory: 2Gi}}, {name: t, at: b, asks: {cpu: 2, memory: 0}}]
   - &with_image [{name: a, images: {"data:1": 500}}, {name: b}]
   - &mounts_image {spec: {volumes: [{name: v, image: {reference: "data:1"}}]}}
+  # The totals that are wanted, allocated and in force: 3, 2 and 2.5 CPUs; 3, 6 and 5 Gi.
+  - &resized
+    - name: x
+      at: a
+      spec: {containers: [{name: c, resources: {requests: {cpu: "2500m", memory: 1Gi}}}, {name: d, resources: {requests: {cpu: 500m, memory: 2Gi}}}]}
+      status:
+        containerStatuses:
+          - {name: c, allocatedResources: {cpu: "1", memory: 5Gi}, resources: {requests: {cpu: "1", memory: 2Gi}}}
+          - {name: d, allocatedResources: {cpu: "1", memory: 1Gi}, resources: {requests: {cpu: 1500m, memory: 3Gi}}}
 nodes: [{name: a}, {name: b}]
 cases:
   - {case: a taint is named, minor: 33, nodes: *tainted, pod: {}, why: "1 node(s) had untolerated taint {k: v}"}
@@ -15,3 +24,6 @@ cases:
   - {case: the change of the balance counts, minor: 36, pods: *uneven, pod: {asks: {cpu: 0, memory: 1Gi}}, best: [b]}
   - {case: the image of a volume does not count, minor: 35, nodes: *with_image, pod: *mounts_image, best: [a, b]}
   - {case: the image of a volume counts, minor: 36, nodes: *with_image, pods: [{name: x, at: a}, {name: t, at: b}], pod: *mounts_image, best: [a]}
+  - {case: a resize holds the most of each container, minor: 36, nodes: [{name: a}], pods: *resized, pod: {asks: {cpu: 1, memory: 2Gi}}, why: "1 Insufficient cpu, 1 Insufficient memory"}
+  - {case: a resize holds the greatest total, minor: 37, nodes: [{name: a}], pods: *resized, pod: {asks: {cpu: 1, memory: 2Gi}}, best: [a]}
+  - {case: a resize holds no less than that, minor: 37, nodes: [{name: a}], pods: *resized, pod: {asks: {cpu: 1001m, memory: 2049Mi}}, why: "1 Insufficient cpu, 1 Insufficient memory"}

@@ -239,7 +239,7 @@ static yyjson_mut_val *quota_object(struct kube_admission *a)
 static struct kube_amounts quota_delta(struct kube_admission *a, yyjson_mut_val *old)
 {
     const struct kube_resource *r = a->route->resource;
-    struct kube_amounts delta = kube_quota_usage(a->arena, r, quota_object(a), 0);
+    struct kube_amounts delta = kube_quota_usage(a->arena, a->gates, r, quota_object(a), 0);
     struct kube_amounts before = kube_amounts_make(a->arena);
     size_t kept = 0;
 
@@ -251,7 +251,7 @@ static struct kube_amounts quota_delta(struct kube_admission *a, yyjson_mut_val 
         kube_quota_add_extended(&a->edit, &caches, a->object, &delta);
     }
     if (old != NULL) {
-        before = kube_quota_usage(a->arena, r, old, 0);
+        before = kube_quota_usage(a->arena, a->gates, r, old, 0);
     }
     for (size_t i = 0; i < delta.n; i++) {
         const struct kube_amount *was = kube_amounts_find(&before, delta.items[i].name);

@@ -29,6 +29,7 @@ KVS_MUST_USE int kube_quota_charge(struct kube_admission *a, struct kube_charges
 /* What an object uses of all that quotas can count: "count/pods", "requests.cpu". `now_s` says
  * whether a pod that is being deleted still counts. The names live in the arena. */
 struct kube_amounts kube_quota_usage(struct arena *arena,
+                                     const struct kube_gates *gates,
                                      const struct kube_resource *r,
                                      yyjson_mut_val *object,
                                      int64_t now_s);

@@ -49,7 +49,7 @@ static struct kube_amounts prepaid(struct kube_edit *e,
                        : has_sibling(caches->claims, claim, kube_meta_uid(pod)))) {
         return kube_amounts_make(arena);
     }
-    return kube_quota_usage(arena, kube_resource_of(KUBE_RES_POD), pod, 0);
+    return kube_quota_usage(arena, NULL, kube_resource_of(KUBE_RES_POD), pod, 0);
 }
 
 static void charge(struct kube_amounts *usage,

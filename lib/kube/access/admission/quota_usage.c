@@ -178,7 +178,10 @@ static bool pod_is_alive(yyjson_mut_val *pod, int64_t now_s)
     return now_s <= at.seconds + grace_s;
 }
 
-static void usage_of_pod(struct kube_amounts *to, yyjson_mut_val *pod, int64_t now_s)
+static void usage_of_pod(struct kube_amounts *to,
+                         const struct kube_gates *gates,
+                         yyjson_mut_val *pod,
+                         int64_t now_s)
 {
     struct kube_amounts requests;
     struct kube_amounts limits;
@@ -186,7 +189,7 @@ static void usage_of_pod(struct kube_amounts *to, yyjson_mut_val *pod, int64_t n
     if (!pod_is_alive(pod, now_s)) {
         return;
     }
-    pod = kube_pod_as_held(to->arena, pod);
+    pod = kube_pod_as_held(to->arena, pod, kube_gates_minor(gates));
     to->failed = to->failed || pod == NULL;
     requests = kube_amounts_of_pod(to->arena, pod, "requests", true);
     limits = kube_amounts_of_pod(to->arena, pod, "limits", true);
@@ -313,6 +316,7 @@ static void usage_of_devices(struct kube_amounts *to, yyjson_mut_val *claim)
 }
 
 struct kube_amounts kube_quota_usage(struct arena *arena,
+                                     const struct kube_gates *gates,
                                      const struct kube_resource *r,
                                      yyjson_mut_val *object,
                                      int64_t now_s)
@@ -323,7 +327,7 @@ struct kube_amounts kube_quota_usage(struct arena *arena,
     count_name(r, count, sizeof count);
     usage_count(&usage, count, 1);
     if (r->id == KUBE_RES_POD) {
-        usage_of_pod(&usage, object, now_s);
+        usage_of_pod(&usage, gates, object, now_s);
     } else if (r->id == KUBE_RES_SERVICE) {
         usage_of_service(&usage, object);
     } else if (r->id == KUBE_RES_PERSISTENT_VOLUME_CLAIM) {

@@ -285,7 +285,7 @@ static int pod_class_get(struct sched *s, yyjson_mut_val *object, struct sched_c
     int err;
 
     arena_init(&arena, 0);
-    object = kube_pod_as_held(&arena, object);
+    object = kube_pod_as_held(&arena, object, kube_gates_minor(s->gates));
     err = object != NULL ? sched_class_get(s, object, ret_class) : KVS_E_NOMEM;
     arena_fini(&arena);
     return err;

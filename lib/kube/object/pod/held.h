@@ -6,7 +6,7 @@
 #include "kube/object/json/json.h"
 
 /* A pod whose spec has these amounts: `pod` itself if it has them, else a copy in `arena`. NULL:
- * out of memory. */
-yyjson_mut_val *kube_pod_as_held(struct arena *arena, yyjson_mut_val *pod);
+ * out of memory. From `minor` 37 on, the containers' totals are compared, not each container. */
+yyjson_mut_val *kube_pod_as_held(struct arena *arena, yyjson_mut_val *pod, unsigned minor);
 
 #endif

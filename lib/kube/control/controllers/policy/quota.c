@@ -4,6 +4,7 @@
 #include "base/rcbuf.h"
 #include "base/view.h"
 #include "kube/access/admission/quota.h"
+#include "kube/control/controllers/config.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/control/controllers/settle.h"
@@ -53,7 +54,7 @@ static void count_object(struct control_sync *s,
     if (object == NULL || !kube_quota_selects(c->quota, r, object)) {
         return;
     }
-    usage = kube_quota_usage(s->arena, r, object, sync_now_s(s));
+    usage = kube_quota_usage(s->arena, controllers_config(s)->gates, r, object, sync_now_s(s));
     if (r->id == KUBE_RES_RESOURCE_CLAIM) {
         const struct kube_quota_caches caches = {control_cache(s->control, "deviceclasses"),
                                                  control_cache(s->control, r->plural),
