@@ -282,6 +282,8 @@ def check_policy(server, name, group, resources, validations, **spec):
 
 def case_upstream_policies_are_type_checked(server):
     fields_of_spec = {"size": {"type": "integer"}, "namespace": {"type": "string"}, "a-b": {"type": "string"}}
+    if not isinstance(server, UpstreamApiServer):  # This crashes the controller manager before 1.33.10.
+        fields_of_spec["any"] = {"type": "object", "additionalProperties": True}
     rules = [{"rule": "self.namespace == self.__namespace__"}]
     spec = {"type": "object", "properties": fields_of_spec, "x-kubernetes-validations": rules}
     schema = {"type": "object", "properties": {"spec": spec}}

@@ -1,12 +1,17 @@
 """Bugs that Kubernetes has fixed in its kubelet, on a simulated runtime; fixes.txt lists them."""
 import pathlib
 import re
+from concurrent import futures
+from typing import Any
 
+import grpc
 from settings_kubelet import node_of, seeing
 from settings_kubelet_logs import fetch
 from settings_kubelet_memory import RANGE, run, tree
-from settings_kubelet_numa import M as CRI, machine, resources_of, sized
+from settings_kubelet_numa import M as CRI, ask, machine, resources_of, sized
 from settings_kubelet_pods import EXITED, PODS, Runtime, create_pod, node, restart, wait_running
+from settings_kubelet_runtime import Runtime as Service
+from settings_kubelet_versions import INFO
 
 from harness.bench import Bench
 from harness.messages import build_messages
@@ -16,6 +21,10 @@ M = build_messages("fixes", {
     "Cpu": "timestamp 1 int64",
     "Stats": "attributes 1 .fixes.Id; cpu 2 .fixes.Cpu",
     "AllStats": "stats 1 .fixes.Stats *",
+    "Claim": "uid 2 string; name 3 string",
+    "Claims": "claims 1 .fixes.Claim *",
+    "Entry": "key 1 string; value 2 .fixes.Id",
+    "Prepared": "claims 1 .fixes.Entry *",
 })
 
 
@@ -89,3 +98,61 @@ def case_interrupts_are_masked(b: Bench) -> None:
         wait_running(b, "p")
     masked = next(CRI["Create"].FromString(call[1]) for call in calls if call[0] == "CreateContainer").config.linux.security.masked
     assert "/proc/interrupts" in masked and [path for path in masked if "thermal" in path] == thermal, masked
+
+
+def case_swap_is_not_resized(b: Bench) -> None:
+    with node(b, Runtime(), [], with_swap(b), cgroupsPerQOS=True, memorySwap={"swapBehavior": "LimitedSwap"}) as calls:
+        run(b, calls, "p", "burstable", RANGE)
+        change = {"op": "replace", "path": "/spec/containers/0/resources/requests/memory", "value": "200Mi"}
+        assert b.server.call("PATCH", f"{PODS}/p/resize", [change], "application/json-patch+json")[0] == 200
+        b.until(lambda: any(c.get("reason") == "Infeasible" and "swap" in c["message"]
+                            for c in b.get(f"{PODS}/p")["status"]["conditions"]), "the refusal")
+
+
+def case_ended_pods_have_no_resources(b: Bench) -> None:
+    runtime = Runtime()
+    with node(b, runtime):
+        for name in "ends", "stays":
+            create_pod(b, name, restartPolicy="Never")
+            wait_running(b, name)
+        assert len(ask(b, "List").pods) == 2
+        runtime.containers[0]["state"] = EXITED
+        b.until(lambda: [pod.name for pod in ask(b, "List").pods] == ["stays"], "a list without the pod")
+
+
+def reserve_claim(b: Bench, name: str, users: dict[str, str]) -> None:
+    path = "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims"
+    claim = b.server.create(path, {"metadata": {"name": name}, "spec": {
+        "devices": {"requests": [{"name": "r", "exactly": {"deviceClassName": "c"}}]}}})
+    assert b.server.call("PUT", f"{path}/{name}/status", {**claim, "status": {
+        "allocation": {"devices": {"results": [{"request": "r", "driver": "own.test", "pool": "p", "device": name}]}},
+        "reservedFor": [{"resource": "pods", "name": pod, "uid": uid} for pod, uid in users.items()]}})[0] == 200
+
+
+def case_claim_beside_a_prepared_one(b: Bench) -> None:
+    def prepare(request: bytes) -> Any:
+        claims = M["Claims"].FromString(request).claims
+        prepared.extend(claim.name for claim in claims)
+        return M["Prepared"](claims=[{"key": claim.uid, "value": {}} for claim in claims])
+
+    prepared: list[str] = []
+    pods = {"first": ["shared"], "second": ["shared", "own"]}
+    driver = Service({"GetInfo": INFO(type="DRAPlugin", name="own.test", versions=["v1.DRAPlugin"]),
+                      "NodePrepareResources": prepare})
+    server = grpc.server(futures.ThreadPoolExecutor(1), handlers=[driver])
+    pathlib.Path(f"{b.folder}/root/plugins_registry").mkdir(parents=True)
+    server.add_insecure_port(f"unix://{b.folder}/root/plugins_registry/own")
+    server.start()
+    try:
+        with node(b, Runtime()):
+            b.until(lambda: any(call[0] == "NotifyRegistrationStatus" for call in driver.calls), "the registration")
+            uids = {pod: create_pod(b, pod, nodeName="", resourceClaims=[{"name": c, "resourceClaimName": c} for c in claims])
+                    for pod, claims in pods.items()}
+            reserve_claim(b, "shared", uids | {f"other-{n}": str(n) for n in range(254)})
+            reserve_claim(b, "own", uids)
+            for pod, claims in pods.items():
+                b.server.create("/api/v1/namespaces/default/bindings", {"metadata": {"name": pod}, "target": {"name": b.node}})
+                wait_running(b, pod)
+                assert prepared == claims, prepared
+    finally:
+        server.stop(None).wait()

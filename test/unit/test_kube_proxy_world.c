@@ -153,6 +153,20 @@ TEST(test_flows)
     proxy_world_fini(&w);
 }
 
+TEST(test_flows_end_with_the_last_endpoint)
+{
+    struct proxy_world w;
+
+    proxy_world_init(&w, &proxy_nftables, &settings, "me");
+    put(&w, PROXY_SERVICES, "ns/a", SERVICE("10.0.0.1"));
+    put(&w, PROXY_SLICES, "ns/a-1", SLICE("a", "10.1.0.1"));
+    (void)write_lines(&w, "\n");
+    proxy_world_remove(&w, PROXY_SLICES, view_str("ns/a-1"));
+    (void)write_lines(&w, "\n");
+    assert_true(is_stale(&w, "10.0.0.1", 53, false, "10.1.0.1", 5353));
+    proxy_world_fini(&w);
+}
+
 /* After the kernel has refused a script, everything is written again. */
 TEST(test_forget)
 {

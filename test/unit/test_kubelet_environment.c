@@ -455,6 +455,7 @@ TEST(words)
         {"{}", ""},
         {"{'args':[]}", ""},
         {"{'args':['','a b']}", "|a b|"},
+        {"{'args':['$\u00a3$(USER)']}", "$\u00a3ada|"},
         {"{'args':['--user=$(USER)','$(NONE)','$$(USER)','$(EMPTY)']}",
          "--user=ada|$(NONE)|$(USER)||"},
         {"{'args':['$()','$','$$','a$','$(USER','$(USER)$(USER)','$x$(USER)']}",

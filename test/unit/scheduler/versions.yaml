@@ -27,3 +27,4 @@ cases:
   - {case: a resize holds the most of each container, minor: 36, nodes: [{name: a}], pods: *resized, pod: {asks: {cpu: 1, memory: 2Gi}}, why: "1 Insufficient cpu, 1 Insufficient memory"}
   - {case: a resize holds the greatest total, minor: 37, nodes: [{name: a}], pods: *resized, pod: {asks: {cpu: 1, memory: 2Gi}}, best: [a]}
   - {case: a resize holds no less than that, minor: 37, nodes: [{name: a}], pods: *resized, pod: {asks: {cpu: 1001m, memory: 2049Mi}}, why: "1 Insufficient cpu, 1 Insufficient memory"}
+  - {case: a status without requests, nodes: [{name: a}], pods: [{name: x, at: a, spec: {containers: [{name: c, resources: {requests: {cpu: "4"}}}]}, status: {containerStatuses: [{name: c, resources: {}}]}}], pod: {asks: {cpu: 1}}, why: 1 Insufficient cpu}
