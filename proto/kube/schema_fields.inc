@@ -2722,6 +2722,7 @@ struct corev1_node_system_info_schema {
     struct field_text operatingSystem;
     struct field_text architecture;
     struct corev1_node_swap_status swap;
+    struct field_bool runningInUserNamespace;
 };
 
 struct corev1_object_field_selector_schema {

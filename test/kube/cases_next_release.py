@@ -42,7 +42,7 @@ def case_next_release_is_hidden_by_default(server):
         condition = pages[0]["definitions"]["io.k8s.api.autoscaling.v2.HorizontalPodAutoscalerCondition"]["properties"]
         return {word for word in (*ungated, *gated) if word in text} | {"observedGeneration"} & set(condition)
 
-    ungated = {'metrics.k8s.io/v1"', "metrics.v1.NodeMetrics", '"metrics.k8s.io", "version": "v1",'}
+    ungated = {'metrics.k8s.io/v1"', "metrics.v1.NodeMetrics", '"metrics.k8s.io", "version": "v1",', "runningInUserNamespace"}
     gated = {"/storagemigration", "v1.storagemigration", '"storagemigration.k8s.io", "version": "v1",', "clustertrustbundles",
              "podcertificaterequests", "devicetaintrules"}
     equal(shown(), set())

@@ -138,6 +138,19 @@ def case_changes_without_a_gate(b: Bench) -> None:
             assert node_of(b)["status"]["capacity"]["ephemeral-storage"].endswith("i") != is_next
 
 
+def case_user_namespace_is_reported(b: Bench) -> None:
+    def reported(flag: str, wrapper: list[str]) -> bool | None:
+        start(b, flags=[flag], wrapper=wrapper)
+        return node_of(b)["status"]["nodeInfo"].get("runningInUserNamespace")
+
+    inside = seeing(b, {})
+    assert reported(NEXT, inside) is None
+    b.server.restart(NEXT)
+    assert reported(NEXT, inside) is True and reported("--feature-gates=KubeletInUserNamespace=true", inside) is None
+    with open("/proc/self/uid_map", encoding="ascii") as own:
+        assert reported(NEXT, []) is (own.read().split() != ["0", "0", "4294967295"])
+
+
 def case_node_events_have_its_uid(b: Bench) -> None:
     runtime = Runtime()
     with node(b, runtime, [NEXT], nodeStatusUpdateFrequency="100ms"):

@@ -351,7 +351,8 @@ static yyjson_mut_val *openapi_message_schema(struct openapi *o, const struct ku
     for (size_t i = 0; i < m->n_flat; i++) {
         const struct kube_field *f = kube_field_flat(m, i);
 
-        if (f->gate == KUBE_GATE_HPAGeneration && !openapi_has_next_release(o)) {
+        if ((f->gate == KUBE_GATE_HPAGeneration || f->gate == KUBE_GATE_KubeletInUserNamespace) &&
+            !openapi_has_next_release(o)) {
             continue;
         }
         openapi_put(o, properties, kube_field_name(f), openapi_field(o, f));

@@ -47,7 +47,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(KubeletCrashLoopBackOffMax),
     SWITCHABLE(KubeletEnsureSecretPulledImages),
     SWITCHABLE(KubeletFineGrainedAuthz),
-    MISSING(KubeletInUserNamespace),
+    SWITCHABLE(KubeletInUserNamespace),
     SWITCHABLE(KubeletPSI),
     SWITCHABLE(KubeletPodResourcesDynamicResources),
     SWITCHABLE(KubeletServiceAccountTokenForCredentialProviders),

@@ -267,6 +267,15 @@ bool machine_numa_memory(const struct machine *m,
     return true;
 }
 
+/* The initial namespace maps all IDs in one range. A kernel without namespaces has no map. */
+static bool is_in_user_namespace(void)
+{
+    char map[MACHINE_TEXT_MAX];
+
+    read_line("/proc/self/uid_map", map);
+    return map[0] != '\0' && strstr(map, " 4294967295") == NULL;
+}
+
 void machine_read(struct machine *m, const char *root_dir)
 {
     struct statvfs disk;
@@ -284,6 +293,7 @@ void machine_read(struct machine *m, const char *root_dir)
         memcpy(m->system_uuid, m->machine_id, sizeof m->system_uuid);
     }
     read_os(m->os_image);
+    m->in_user_namespace = is_in_user_namespace();
     m->cpus = (unsigned)sysconf(_SC_NPROCESSORS_ONLN);
     m->memory_bytes = memory_line("MemTotal:");
     m->swap_bytes = memory_line("SwapTotal:");

@@ -22,6 +22,7 @@ struct machine {
     char kernel[MACHINE_TEXT_MAX];
     char os_image[MACHINE_TEXT_MAX];
     const char *architecture; /* as Go names it */
+    bool in_user_namespace;
     unsigned cpus;
     int64_t memory_bytes;
     int64_t swap_bytes;

@@ -206,6 +206,9 @@ static void write_info(const struct kubelet *k, struct buf *to)
     write_text(to, m->kernel);
     buf_append_str(to, ",\"osImage\":");
     write_text(to, m->os_image);
+    if (kube_gates_is_on(&k->settings.gates, KUBE_GATE_KubeletInUserNamespace)) {
+        buf_printf(to, ",\"runningInUserNamespace\":%s", m->in_user_namespace ? "true" : "false");
+    }
     if (m->swap_bytes > 0 && kube_gates_is_on(&k->settings.gates, KUBE_GATE_NodeSwap)) {
         buf_printf(to, ",\"swap\":{\"capacity\":%" PRId64 "}", m->swap_bytes);
     } else {
