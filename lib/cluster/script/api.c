@@ -143,6 +143,12 @@ static struct api_response api_exchange(struct api *api,
     return x.response;
 }
 
+/* An API server answers 504 while its store restarts or has no leader. */
+static bool is_temporary(unsigned code)
+{
+    return code == 0 || code == 429 || code == 503 || code == 504;
+}
+
 struct api_response api_call(struct api *api,
                              const char *method,
                              const char *path,
@@ -154,7 +160,7 @@ struct api_response api_call(struct api *api,
 
     do {
         r = api_exchange(api, method, path, content_type, body);
-    } while ((r.code == 0 || r.code == 429 || r.code == 503) && deadline_pause(&deadline));
+    } while (is_temporary(r.code) && deadline_pause(&deadline));
     return r;
 }
 

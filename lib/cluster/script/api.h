@@ -30,8 +30,8 @@ struct api *api_open(const char *kubeconfig, const char *server);
 struct api *api_open_text(const char *kubeconfig);
 void api_close(struct api *api); /* NULL is allowed */
 
-/* How long a request may take, including retries after connection errors, 429 and 503. Initially
- * 15 s. */
+/* How long a request may take, including retries after connection errors, 429, 503 and 504.
+ * Initially 15 s. */
 void api_set_timeout(struct api *api, unsigned timeout_ms);
 
 /* `content_type` NULL: JSON. `body` may be NULL. Prints nothing. */
