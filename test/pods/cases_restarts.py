@@ -48,6 +48,8 @@ def case_restart_all(s):
     s.wait(lambda: set(counts(s.status("p")).values()) == {1} and s.container_status("p")["ready"], "the restart")
     equal((s.status("p")["podIP"], s.condition("p", "AllContainersRestarting")["status"]), (address, "False"))
     equal(s.container_status("p", "watcher")["lastState"]["terminated"]["reason"], "RestartingAllContainers")
+    # A restart counts from the container's creation, and a start that is cut short may count as another one.
+    s.wait(lambda: "terminated" in s.container_status("p", "done")["state"], "the second run of done")
     s.cluster.restart("kubelet")
     s.cluster.on_node(f"cd /var/lib/kubelet/pods/{s.get('pods/p')['metadata']['uid']}/volumes/*empty-dir/v; touch end")
     equal(set(counts(s.wait_phase("p", "Succeeded")).values()), {1})
