@@ -1,5 +1,6 @@
 """Phases that upgrade, restore and remove the cluster."""
 import concurrent.futures
+import contextlib
 from collections.abc import Callable
 
 from cluster import residue, tokens
@@ -7,7 +8,7 @@ from cluster.cluster import DATA, eventually, join_line, keelson, refused, until
 from cluster.install import from_packages
 from cluster.machines import Machine
 from cluster.phases_keys import backups, check_not_restarted, check_secret, steady_containers
-from cluster.processes import processes, runs_file_ending
+from cluster.processes import Process, processes, runs_file_ending
 from cluster.scene import IMAGE, Scene
 from cluster.versions import mark
 
@@ -26,11 +27,17 @@ OWN_FILES = {"/etc/keelson/manifests/own.yaml": "{apiVersion: v1, kind: ConfigMa
 
 
 def _check_version(scene: Scene, machine: Machine, number: int) -> None:
+    def is_old(one: Process) -> bool:
+        with contextlib.suppress(OSError, KeyError):
+            if runs_file_ending(machine, one, mark(number)):
+                return False
+        return one in processes(machine)  # a child may since have ended, or become nft or iptables
+
     expected = SERVER if machine in scene.servers else NODE
     running = [each for each in processes(machine) if each.name in expected and not each.in_pod
                and "sync" not in each.arguments[1:2]]  # it may end at any moment
     assert {each.name for each in running} == expected, f"on {machine}: {running}"
-    old = [each.arguments[:2] for each in running if not runs_file_ending(machine, each, mark(number))]
+    old = [each.arguments[:2] for each in running if is_old(each)]
     assert not old, f"on {machine} these are not of version {number}: {old}"
 
 
