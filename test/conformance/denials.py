@@ -2,6 +2,8 @@
 import contextlib
 import ctypes
 import os
+import random
+import re
 import struct
 import threading
 from collections.abc import Iterator
@@ -9,7 +11,8 @@ from collections.abc import Iterator
 SECCOMP_CALL = {"x86_64": 317, "aarch64": 277}
 SET_MODE_FILTER, FLAG_LOG = 1, 2
 LOAD_NUMBER, JUMP_IF_EQUAL, RETURN, DENY, ALLOW = 0x20, 0x15, 0x06, 0x50001, 0x7fff0000
-UNUSED_CALL = 4000
+UNUSED_CALL = random.randrange(10**7, 10**8)  # runs that overlap must not take each other's marks
+ANY_MARK = re.compile(r" syscall=\d{8} ")
 WAIT_S = 30
 
 
@@ -35,6 +38,8 @@ def _collect(log: int, found: list[str]) -> None:
             continue
         if "type=1326" in line and f" syscall={UNUSED_CALL} " in line:
             return
+        if ANY_MARK.search(line):
+            continue
         if "type=1326" in line or "kauditd_printk_skb" in line:  # the latter counts records that were left out
             found.append(line)
 
