@@ -134,6 +134,10 @@ int rpc_client_http_start(struct rpc_client *c,
     }
     s->unary = h->call.on_message == NULL;
     s->patient = question->wait_for_ready;
+    if (question->skips_backoff && c->state == RPC_CLIENT_BACKOFF) {
+        c->retry_at_once = true;
+        rpc_client_connect_now(c);
+    }
     err = http_fill(s, question);
     if (err != 0) {
         client_stream_drop(s);

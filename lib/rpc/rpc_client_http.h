@@ -30,6 +30,7 @@ struct rpc_http_question {
     struct kvs_view body;
     unsigned timeout_ms; /* 0: none */
     bool wait_for_ready; /* as the client's option, for this one */
+    bool skips_backoff;  /* in BACKOFF, connects at once instead of failing */
 };
 
 /* Copies the question. If non-zero is returned on_done never runs. KVS_E_NOMEM, KVS_E_TOO_LONG. */

@@ -50,6 +50,19 @@ def accounts(b):
     return b.get("/api/v1/namespaces/kube-system/serviceaccounts")["items"]
 
 
+def case_leader_resigns_after_its_server_restarts(b):
+    """As in an upgrade. After seven failures, the scheduler would not try to connect for two seconds."""
+    with own_server(b) as server:
+        b.start("kube-scheduler", f"--kubeconfig={server.kubeconfig}", "--secure-port=0", "--leader-elect-lease-duration=2h",
+                "--leader-elect-renew-deadline=1h", "--leader-elect-retry-period=10m")
+        b.until(lambda: '"msg":"leading"' in b.logs(), "its leading")
+        server.stop()
+        b.until(lambda: b.logs().count("cannot connect to the API server") >= 7, "its failures")
+        server.start()
+        b.stop_all()
+        assert b.get("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler")["spec"]["holderIdentity"] == ""
+
+
 def case_leaders_give_up(b):
     """The patient ones lose their server first, and still outlast the others."""
     def logging_to(name):

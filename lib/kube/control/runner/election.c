@@ -212,8 +212,11 @@ static void election_send(struct control_election *e,
     (void)snprintf(path, sizeof path, "/apis/coordination.k8s.io/v1/namespaces/%s/leases%s%s",
                    e->options.namespace, is_new ? "" : "/", is_new ? "" : e->options.name);
     e->asked_ns = election_now(e);
-    e->call = (struct kube_call){
-        .cb = cb, .method = method, .path = view_str(path), .body = buf_view(body)};
+    e->call = (struct kube_call){.cb = cb,
+                                 .method = method,
+                                 .path = view_str(path),
+                                 .body = buf_view(body),
+                                 .is_last_chance = e->closing};
     e->busy = !body->failed && kube_client_call(e->options.client, &e->call) == 0;
     buf_fini(body);
 }

@@ -29,6 +29,7 @@ struct kube_call {
     struct kvs_view path;            /* in: "/api/v1/namespaces/default/pods?dryRun=All"; copied */
     const char *content_type;        /* in: NULL: application/json; a constant */
     struct kvs_view body;            /* in: copied */
+    bool is_last_chance;             /* in: tries to connect even if that has just failed */
     int status;           /* out: 0, or KVS_E_*: there was no answer, and it may have happened */
     unsigned code;        /* out: HTTP's: 200, 201, 409 */
     struct kvs_view json; /* out: the object, or a Status; until the callback returns */

@@ -79,6 +79,7 @@ int kube_https_call(struct kube_https *https,
                                          .path = call->path,
                                          .fields = fields,
                                          .body = call->body,
+                                         .skips_backoff = call->is_last_chance,
                                          .timeout_ms = CALL_TIMEOUT_MS};
     struct https_call *h;
     BUF(bearer);
