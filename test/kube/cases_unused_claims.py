@@ -41,10 +41,11 @@ def case_upstream136_unused_claims(server):
 
 
 def case_unused_is_retracted_without_its_gate(server):
+    claims = {"idle": {"status": "True", "reason": "NoPodsUsingPVC"}, "busy": {"status": "False", "reason": "PodUsingPVC"}}
     with cluster(server) as c:
-        c.must("POST", CLAIMS, named("data", **SPEC))
-        c.must("PATCH", f"{CLAIMS}/data/status", {"status": {"phase": "Bound", "conditions": [
-            {"type": "Unused", "status": "True", "reason": "NoPodsUsingPVC"}]}})
-        assert condition(c, f"{CLAIMS}/data", "Unused")
+        for name, old in claims.items():
+            c.must("POST", CLAIMS, named(name, **SPEC))
+            c.must("PATCH", f"{CLAIMS}/{name}/status", {"status": {"phase": "Bound", "conditions": [{"type": "Unused", **old}]}})
+            assert condition(c, f"{CLAIMS}/{name}", "Unused")
         c.manage("persistentvolumeclaim-protection")
-        c.until(lambda: not condition(c, f"{CLAIMS}/data", "Unused"), "the removal of the condition")
+        c.until(lambda: not any(condition(c, f"{CLAIMS}/{name}", "Unused") for name in claims), "the removal of the conditions")

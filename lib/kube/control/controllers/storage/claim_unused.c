@@ -166,10 +166,12 @@ void claim_report_unused(struct control_sync *s, const struct kube_item *item)
 void claim_retract_unused(struct control_sync *s, const struct kube_item *item)
 {
     yyjson_mut_val *claim =
-        item_mentions(item, VIEW_LITERAL("\"NoPodsUsingPVC\"")) ? control_read(s, item) : NULL;
+        item_mentions(item, VIEW_LITERAL("UsingPVC\"")) ? control_read(s, item) : NULL;
+    yyjson_mut_val *status = kube_json_get(claim, "status");
 
-    if (!item->is_deleting && condition_is(kube_json_get(claim, "status"), "Unused", "True")) {
-        condition_remove(kube_json_get(claim, "status"), "Unused");
+    if (!item->is_deleting &&
+        (condition_is(status, "Unused", "True") || condition_is(status, "Unused", "False"))) {
+        condition_remove(status, "Unused");
         (void)control_update(s, "persistentvolumeclaims", "status", claim);
     }
 }

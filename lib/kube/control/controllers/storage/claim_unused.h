@@ -15,7 +15,7 @@ control_map_fn claim_users_map_pod;
 
 /* Orders an update of the claim's status, if one is needed. */
 void claim_report_unused(struct control_sync *s, const struct kube_item *item);
-/* Removes the condition if it is true. Without the gate, it would stay so while a pod runs. */
+/* Removes the condition, which would go stale without the gate. */
 void claim_retract_unused(struct control_sync *s, const struct kube_item *item);
 
 #endif
