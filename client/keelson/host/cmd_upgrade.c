@@ -193,7 +193,7 @@ static void warn_of_rights(const struct host *h)
 {
     yyjson_mut_val *notes = jsonf("[]");
 
-    rights_explain(h, notes);
+    rights_explain(h, notes, NULL);
     JSON_EACH(note, notes) {
         (void)fail("warning: %s", json_str(note, ""));
     }

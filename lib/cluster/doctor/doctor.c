@@ -74,7 +74,7 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
         api_close(d.api);
         return d;
     }
-    rights_explain(h, d.notes);
+    rights_explain(h, d.notes, d.findings);
     supervised_diagnose(h, d.findings);
     relocation_diagnose(h, d.findings);
     succession_diagnose(h, d.findings);

@@ -9,6 +9,7 @@
 
 #include "cluster/installed/accounts.h"
 #include "cluster/installed/backup_settings.h"
+#include "cluster/installed/finding.h"
 #include "cluster/installed/key_copies.h"
 #include "cluster/installed/manager.h"
 #include "cluster/installed/units.h"
@@ -407,7 +408,7 @@ static enum plan_level running_level(enum component_id id, enum plan_level other
                : PLAN_OWN_FILES;
 }
 
-static const char *explain(const struct plan_process *process)
+static const char *explain(const struct plan_process *process, yyjson_mut_val *findings)
 {
     const struct rights rights = rights_of(process);
     const char *name = components[process->id].description;
@@ -415,8 +416,16 @@ static const char *explain(const struct plan_process *process)
     const char *exposed = level == PLAN_READS_ALL ? rights_exposed(process->id) : NULL;
 
     if (level < rights.unit.level) {
-        return textf("The %s lacks rights that it needs by now, because %s. To end that: %s", name,
-                     rights.cause, rights.remedy);
+        const struct finding lack = {
+            .id = "rights-missing",
+            .cause = textf("The %s lacks rights that it needs, because %s.", name, rights.cause),
+            .fix = textf("To end that: %s", rights.remedy)};
+
+        if (findings == NULL) {
+            return textf("%s %s", lack.cause, lack.fix);
+        }
+        finding_add(findings, lack);
+        return NULL;
     }
     if (level > rights.unit.level) {
         return textf("The %s still %s, which it no longer needs. To end that: keelson sync", name,
@@ -430,14 +439,14 @@ static const char *explain(const struct plan_process *process)
     return rights_obstacle(process->id, &rights);
 }
 
-void rights_explain(const struct host *h, yyjson_mut_val *notes)
+void rights_explain(const struct host *h, yyjson_mut_val *notes, yyjson_mut_val *findings)
 {
     const struct plan_settings settings = host_plan_settings(h);
     const struct plan plan = plan_make(&settings);
 
     for (size_t i = 0; i < plan.n_processes; i++) {
-        const char *note =
-            component_has_account(plan.processes[i].id) ? explain(&plan.processes[i]) : NULL;
+        const struct plan_process *process = &plan.processes[i];
+        const char *note = component_has_account(process->id) ? explain(process, findings) : NULL;
 
         if (note != NULL) {
             json_push(notes, note);

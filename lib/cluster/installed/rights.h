@@ -20,7 +20,7 @@ const char *rights_obstacle(enum component_id id, const struct rights *rights);
  * started; NULL if there is none. */
 const char *rights_exposed(enum component_id id);
 /* Appends the obstacles of all servers to a list, or that a server has other rights by now than it
- * needs. */
-void rights_explain(const struct host *h, yyjson_mut_val *notes);
+ * needs. Missing rights go to `findings` instead, unless that is NULL. */
+void rights_explain(const struct host *h, yyjson_mut_val *notes, yyjson_mut_val *findings);
 
 #endif
