@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster/plan/user_flags.h"
+#include "cluster/plan/paths.h"
 #include "cluster/script/shell.h"
 #include "commands.h"
 #include "host/cmd.h"
@@ -159,7 +160,7 @@ static bool find_cluster(int without, int *ret_status)
     (void)fputc('\n', stderr);
     if (cmd_host_is_member()) {
         (void)fputs("keelson: this command is for local clusters; for the cluster of keelson init, "
-                    "use kubectl\n",
+                    "use kubectl, and copy images to " HOST_IMAGES "\n",
                     stderr);
     }
     *ret_status = without;
