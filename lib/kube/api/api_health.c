@@ -68,6 +68,7 @@ static const struct kube_health_check checks[] = {
     /* Steps of the start (apiserver.c) under Kubernetes' names. Each passes once all are done. */
     /* The caches are loaded, including those of admission, CRDs and APIServices. */
     STEP("generic-apiserver-start-informers"),
+    STEP("storage-readiness"),
     STEP("start-apiserver-admission-initializer"),
     STEP("start-apiextensions-informers"),
     STEP("crd-informer-synced"),
