@@ -128,3 +128,16 @@ def case_pressure(s):
             assert page.sum(name, id="/") is not None, name
             equal([sorted(level[resource]["psi"][kind]) for level in levels], [["avg10", "avg300", "avg60", "total"]] * 3)
     assert all(level["cpu"]["psi"]["some"]["total"] > 0 for level in levels), levels
+
+
+def case_exits(s):
+    """No other case uses these codes."""
+    def exits(kind, code):
+        return scrape(s).sum("kubelet_terminated_containers_total", container_type=kind, exit_code=code, reason="Error")
+
+    here = {"nodeName": s.cluster.nodes[0], "restartPolicy": "Never"}
+    s.pod("main", container("exit 71"), container("exit 71", "d"), **here)
+    s.pod("init", container("true"), initContainers=[container("exit 72", "i")], **here)
+    for pod in "main", "init":
+        s.wait_phase(pod, "Failed")
+    equal((exits("container", "71"), exits("init_container", "72")), (2, 1))

@@ -627,6 +627,8 @@ struct measures_state {
     struct metrics_family failures;
     struct metrics_family cgroups;
     struct metrics_family mounts;
+    struct metrics_family exits;
+    int64_t opened_ms;  /* since 1970 */
     uint64_t relist_ns; /* start of the last poll; 0: none yet */
     uint64_t userns_starts;
     uint64_t userns_errors;

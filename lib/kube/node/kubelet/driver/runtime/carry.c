@@ -512,9 +512,16 @@ static const char *write_user(const Cri__LinuxContainerUser *user, struct buf *t
     return (const char *)to->data;
 }
 
+static bool knows_end(const struct kubelet_container *c, const struct kubelet_seen *seen)
+{
+    return c->run.finished_ms == seen->finished_ms || c->last.finished_ms == seen->finished_ms;
+}
+
 static void see(struct pod *p, int container, const Cri__ContainerStatus *c, struct kvs_view output)
 {
+    const struct kubelet_container *known = &p->worker->containers[container];
     struct kubelet_seen seen;
+    bool is_new_end;
     BUF(message);
     BUF(user);
 
@@ -524,7 +531,11 @@ static void see(struct pod *p, int container, const Cri__ContainerStatus *c, str
              LOG_STR("container", p->worker->containers[container].name), LOG_STR("id", c->id),
              LOG_U64("attempt", c->metadata->attempt), LOG_STR("state", state_name(c->state)),
              LOG_I64("exit-code", c->exit_code), LOG_STR("reason", cri_text(c->reason)));
+    is_new_end = seen.state == KUBELET_EXITED && !knows_end(known, &seen);
     kubelet_worker_see(p->worker, (size_t)container, &seen, kubelet_now_ms(p->kubelet));
+    if (is_new_end && knows_end(known, &seen)) { /* a busy worker takes it at a later poll */
+        measures_exited(p->kubelet, known->role, &seen);
+    }
 }
 
 /* The container was started or stopped. The worker gets its new status along with the answer. */

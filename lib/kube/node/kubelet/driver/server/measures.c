@@ -34,6 +34,8 @@ static const struct metrics_spec cgroups = {"kubelet_cgroup_manager_duration_sec
                                             ARRAY_LEN(seconds)};
 static const struct metrics_spec evictions = {.name = "kubelet_evictions",
                                               .help = "Pods that have been evicted."};
+static const struct metrics_spec exits = {.name = "kubelet_terminated_containers_total",
+                                          .help = "Containers that have ended."};
 static const struct metrics_spec failures = {.name = "keelson_kubelet_failures_total",
                                              .help = "Warning events and logged failures."};
 
@@ -87,6 +89,7 @@ void measures_open(struct kubelet *k)
     add_evictions(k, KUBELET_EMPTYDIR_LIMIT, 0);
     add_evictions(k, KUBELET_POD_LIMIT, 0);
     add_evictions(k, KUBELET_CONTAINER_LIMIT, 0);
+    k->measures.opened_ms = kubelet_now_ms(k);
 }
 
 void measures_close(struct kubelet *k)
@@ -99,6 +102,7 @@ void measures_close(struct kubelet *k)
     metrics_family_fini(&k->measures.failures);
     metrics_family_fini(&k->measures.cgroups);
     metrics_family_fini(&k->measures.mounts);
+    metrics_family_fini(&k->measures.exits);
 }
 
 /* --- pods ------------------------------------------------------------------------------------- */
@@ -173,6 +177,24 @@ void measures_answered(struct pod *p, const struct kubelet_answer *answer)
     }
 }
 
+/* A restarted kubelet sees earlier exits again, and does not count them. */
+void measures_exited(struct kubelet *k, enum kubelet_role role, const struct kubelet_seen *seen)
+{
+    static const char *const types[] = {[KUBELET_INIT] = "init_container",
+                                        [KUBELET_SIDECAR] = "init_container",
+                                        [KUBELET_MAIN] = "container",
+                                        [KUBELET_EPHEMERAL] = "ephemeral_container"};
+    const char *reason = seen->reason != NULL ? seen->reason : "";
+    char labels[160];
+
+    if (seen->finished_ms >= k->measures.opened_ms) {
+        (void)snprintf(labels, sizeof labels,
+                       "container_type=\"%s\",exit_code=\"%d\",reason=\"%.64s\"", types[role],
+                       seen->exit_code, strpbrk(reason, "\"\\\n") == NULL ? reason : "Unknown");
+        metrics_family_add(&k->measures.exits, &exits, labels, 1);
+    }
+}
+
 /* --- the runtime ------------------------------------------------------------------------------ */
 
 void measures_relist_begin(struct kubelet *k)
@@ -199,6 +221,7 @@ static void write_work(const struct kubelet *k, struct buf *to)
     metrics_family_write(&k->measures.relists, &relists, to);
     metrics_family_write(&k->measures.intervals, &intervals, to);
     metrics_family_write(&k->measures.evictions, &evictions, to);
+    metrics_family_write(&k->measures.exits, &exits, to);
     metrics_family_write(&k->measures.failures, &failures, to);
     metrics_family_write(&k->measures.cgroups, &cgroups, to);
     metrics_counter(to, "kubelet_started_user_namespaced_pods_total",

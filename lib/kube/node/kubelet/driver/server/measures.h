@@ -12,6 +12,8 @@ void measures_close(struct kubelet *k);
 void measures_follow(struct pod *p);
 /* Call before the worker gets the answer. */
 void measures_answered(struct pod *p, const struct kubelet_answer *answer);
+/* Call once for each run of a container that has ended. */
+void measures_exited(struct kubelet *k, enum kubelet_role role, const struct kubelet_seen *seen);
 /* Call at the start and the end of each poll of the runtime. */
 void measures_relist_begin(struct kubelet *k);
 void measures_relist_end(struct kubelet *k);
