@@ -9,7 +9,7 @@ from harness.processes import free_ports
 
 ADDRESS = "192.0.2.10"
 OUR_DEFAULTS = ("--enable-admission-plugins=NodeRestriction", "--allow-privileged")
-CASE_PREFIXES = {"1.32": "case_upstream_", "1.34": "case_upstream134_", "1.36": "case_upstream136_"}
+CASE_PREFIXES = {"1.32": "case_upstream_", "1.34": "case_upstream134_", "1.35": "case_upstream135_", "1.36": "case_upstream136_"}
 
 
 def version_of_case(name):

@@ -197,3 +197,18 @@ def case_init_containers_are_not_restarted_for_a_resize(server: ApiServer) -> No
     causes(server.call("PATCH", f"{PODS}/new/resize", pod("new", "NotRequired", "2"), strategic))
     causes(server.call("PATCH", f"{PODS}/old/resize", pod("old", "RestartContainer", "2"), strategic),
            "spec.initContainers[0]: Forbidden: non-sidecar init containers with a resize policy of RestartContainer")
+
+
+def fields_of_a_bad_key(server):
+    _, status = server.call("POST", "/apis/resource.k8s.io/v1/resourceslices", {"metadata": {"name": "s"}, "spec": {
+        "driver": "d.test", "allNodes": True, "pool": {"name": "p", "resourceSliceCount": 1},
+        "devices": [{"name": "d", "capacity": {"a-b": {"value": "1"}}}]}})
+    return [cause["field"] for cause in status["details"]["causes"]]
+
+
+def case_upstream135_bad_key_is_in_the_path(server):
+    assert fields_of_a_bad_key(server) == ["spec.devices[0].capacity[a-b]"]
+
+
+def case_upstream136_bad_key_is_not_in_the_path(server):
+    assert fields_of_a_bad_key(server) == ["spec.devices[0].capacity"]

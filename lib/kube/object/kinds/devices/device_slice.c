@@ -45,7 +45,7 @@ static void check_map(const struct check *c,
         struct kube_path at = kube_path_key(&path, kube_json_str(key));
         struct check entry = {.change = c->change,
                               .errors = c->errors,
-                              .path = device_is_before_135(c) ? &at : &path,
+                              .path = check_since(c, 36) ? &path : &at,
                               .object = key};
         const char *text = at.name.data;
 
