@@ -46,6 +46,7 @@ class Extension:
         self.events = threading.Event()
         self.answers_checks = threading.Event()
         self.answers_checks.set()
+        self.checks_to_fail = 0
         key, certificate = f"{folder}/extension.key", f"{folder}/extension.crt"
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days",
                         "2", "-subj", "/CN=extension", "-addext", "subjectAltName=DNS:wardle.default.svc",
@@ -63,6 +64,9 @@ class Extension:
                 path = self.path.split("?")[0]
                 if path in outer.pages:
                     self.say(outer.pages[path])
+                elif path == f"/apis/{GROUP}/v1alpha1" and outer.checks_to_fail:
+                    outer.checks_to_fail -= 1
+                    self.say({}, 500)
                 elif path == f"/apis/{GROUP}/v1alpha1":
                     outer.answers_checks.wait(30)
                     with contextlib.suppress(OSError):  # the API server may have given up meanwhile

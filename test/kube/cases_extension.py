@@ -163,6 +163,28 @@ def case_extension_stays_available_until_checked(server):
         wait_until(lambda: server.call("GET", FLUNDERS)[0] == 503, STEP_S, "the refusal")
 
 
+def case_extension_gets_five_attempts(server):
+    """As in Kubernetes, so that one broken replica does not make it unavailable."""
+    host = address()
+    if host is None:
+        raise Skip("this machine has only loopback addresses")
+
+    def check(failures):
+        other.seen.clear()
+        other.checks_to_fail = failures
+        return server.must("PATCH", f"{SERVICES}/{name}", {"spec": {"versionPriority": failures}})
+
+    with extension(server.folder, host, f"{server.pki}/front-proxy-ca.crt") as other:
+        name = register(server, caBundle=base64.b64encode(other.certificate).decode())[1]["metadata"]["name"]
+        expose(server, host, other.port)
+        server.until(lambda: available(server, name)[0] == "True", "its availability")
+        changed = check(4)
+        server.until(lambda: sum(seen[1].endswith("v1alpha1") for seen in other.seen) >= 5, "five attempts")
+        expect(server.must("GET", f"{SERVICES}/{name}") == changed, "the status stays")
+        check(999)
+        server.until(lambda: available(server, name)[1] == "FailedDiscoveryCheck", "the failure")
+
+
 def forwarded(server, other):
     other.seen.clear()
     code, answer = server.call("POST", FLUNDERS + "?dryRun=All", {"kind": "Flunder"})

@@ -17,6 +17,7 @@ enum {
     PERIOD_MS = 30000,
     RETRY_MIN_MS = 200,
     RETRY_MAX_MS = 5000,
+    ATTEMPTS = 5,
     ANSWER_MS = 5000,
     ANSWER_MAX = 1 << 20,
 };
@@ -68,6 +69,7 @@ static void extension_found(struct api_extension *e, const char *reason, const c
     if (!available && e->is_available) {
         e->delay_ms = RETRY_MIN_MS;
     }
+    e->n_misses = 0;
     e->is_checked = true;
     e->is_available = available;
     e->reason = reason;
@@ -180,6 +182,10 @@ static void check_judge(struct api_extension *e, const char *failure)
         e->check.body = old;
         extension_found(e, "Passed", "all checks passed");
         extension_ask_document(e);
+        return;
+    }
+    if (e->is_available && ++e->n_misses < ATTEMPTS) { /* another of its endpoints may work */
+        loop_timer_start(&e->timer, 1);
         return;
     }
     if (failure == NULL) {

@@ -39,6 +39,7 @@ struct api_extension {
     struct loop_timer timer;
     struct http_fetch check;
     unsigned delay_ms; /* until the next check */
+    unsigned n_misses; /* failed requests of this check */
     /* Its OpenAPI document (kube_foreign_take), and when it was fetched: */
     struct buf document;  /* empty: nothing yet */
     uint64_t document_ms; /* 0: not with this spec */
