@@ -358,8 +358,8 @@ static void statefulset_step(struct statefulset *set)
     bool is_full;
 
     statefulset_write_status(set);
-    statefulset_apply_retention(set);
-    if (set->s->edit.failed || kube_meta_is_deleting(set->object)) {
+    if (!statefulset_apply_retention(set) || set->s->edit.failed ||
+        kube_meta_is_deleting(set->object)) {
         return;
     }
     /* A surplus pod may hold the quota that a missing one needs. A rollout waits for missing pods:

@@ -44,8 +44,9 @@ void statefulset_report_update(struct statefulset *set,
                                const struct kube_item *pod);
 
 /* Orders the updates that make the owners of the claims match the retention policy. A pod is
- * deleted only after those of its own claims. */
-void statefulset_apply_retention(struct statefulset *set);
+ * deleted only after those of its own claims.
+ * False: a claim has to wait, so no pod may be deleted. */
+bool statefulset_apply_retention(struct statefulset *set);
 
 /* Warns if the retention policy cannot apply to the claim of a pod (NULL: it is not created yet)
  * because the claim has another controller. */

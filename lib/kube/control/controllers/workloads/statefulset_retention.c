@@ -99,7 +99,17 @@ static struct control_effect *claim_hand_over(struct statefulset *set,
     return control_update(s, "persistentvolumeclaims", NULL, claim);
 }
 
-static void retain_for_pod(struct statefulset *set,
+/* A deletion that orphans takes the set out of its claims. If the set took one back, also before
+ * its cache shows the deletion, the garbage collector would delete that claim. */
+static bool may_take(const struct statefulset *set, const struct kube_item *claim)
+{
+    struct control_sync *s = set->s;
+
+    return !kube_meta_is_deleting(set->object) &&
+           control_has_seen(s, control_cache(s->control, "statefulsets"), claim->revision);
+}
+
+static bool retain_for_pod(struct statefulset *set,
                            const struct pod *pod,
                            int64_t ordinal,
                            struct control_effect **ret_effects)
@@ -122,6 +132,9 @@ static void retain_for_pod(struct statefulset *set,
             claim_agrees(claim, pod->item->uid, keeper == KEEPER_POD)) {
             continue;
         }
+        if (keeper == KEEPER_SET && !may_take(set, claim)) {
+            return false;
+        }
         statefulset_report_conflict(set, claim, pod->item);
         e = claim_hand_over(set, claim, pod->item, keeper);
         control_subject(e, pod->item->name);
@@ -130,6 +143,7 @@ static void retain_for_pod(struct statefulset *set,
             statefulset_report_update(set, e, pod->item);
         }
     }
+    return true;
 }
 
 static bool has_pod(const struct statefulset *set, int64_t ordinal)
@@ -159,13 +173,18 @@ static void release_podless(struct statefulset *set)
     }
 }
 
-void statefulset_apply_retention(struct statefulset *set)
+bool statefulset_apply_retention(struct statefulset *set)
 {
+    bool is_whole = true;
+
     set->handovers = arena_calloc(set->s->arena, set->n_pods * set->n_claims + 1, sizeof(void *));
     for (size_t i = 0; i < set->n_pods; i++) {
-        retain_for_pod(set, &set->pods[i], set->ordinals[i], &set->handovers[i * set->n_claims]);
+        struct control_effect **effects = &set->handovers[i * set->n_claims];
+
+        is_whole = retain_for_pod(set, &set->pods[i], set->ordinals[i], effects) && is_whole;
     }
     if (!set->deletes_with_set) {
         release_podless(set);
     }
+    return is_whole;
 }
