@@ -67,6 +67,6 @@
   - 'only (real|ours): event \S+ Warning FailedScheduling: .*'
 
 - reason: Kubernetes may try a pod once more while it is being deleted.
-  scenarios: [schedule_on_the_place_of_a_deleted_nominee]
+  scenarios: [schedule_on_the_place_of_a_deleted_nominee, schedule_by_preemption]
   sometimes: true
-  lines: ['only real: event Pod/high Warning FailedScheduling: skip schedule deleting pod: .*']
+  lines: ['only real: event Pod/\S+ Warning FailedScheduling: skip schedule deleting pod: .*']
