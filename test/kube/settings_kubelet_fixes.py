@@ -83,7 +83,7 @@ def case_exclusive_cpus_have_no_quota(b: Bench) -> None:
 
     with node(b, Runtime(), [], tree(b) + machine(b), cgroupsPerQOS=True, cpuManagerPolicy="static",
               reservedSystemCPUs="0") as calls:
-        assert quotas("own", "1") == (-1, "max 100000")
+        assert quotas("own", "1") == (0, "max 100000")
         assert quotas("shared", "500m") == (50000, "50000 100000")
         restart(b, "--feature-gates=DisableCPUQuotaWithExclusiveCPUs=false")
         assert quotas("off", "1") == (100000, "100000 100000")

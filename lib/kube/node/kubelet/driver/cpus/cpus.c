@@ -58,7 +58,7 @@ void cpus_configure(const struct pod *p,
     print_cpuset(p, container, &text);
     to->cpuset_cpus = arena_strndup(arena, (const char *)text.data, text.len);
     if (to->cpu_quota > 0 && lifts_quota(p, container)) {
-        to->cpu_quota = -1;
+        to->cpu_quota = 0; /* unset: crun 1.8 fails on Kubernetes' -1 with cgroup v1 */
     }
 }
 
