@@ -3,8 +3,11 @@
 #include <errno.h>
 #include <glob.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/mount.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/tree.h"
@@ -28,7 +31,7 @@
 #define POD_CGROUPS     "/sys/fs/cgroup/{,*/}kubepods{,.slice}"
 #define RUNTIME_CGROUPS "/sys/fs/cgroup/{,*/}system.slice/keelson-{containerd,kubelet}.service"
 #define OWN_CGROUPS     "/sys/fs/cgroup/{,*/}" BOOT_CGROUP
-#define TASKS           HOST_RUN "/containerd/io.containerd.runtime.v2.task/k8s.io"
+#define SHIM_SOCKETS    "/run/containerd/s"
 #define CNI_RESULTS     "/var/lib/cni/results"
 
 enum { TERMINATE_MS = 2000, GRACE_MS = 30000, KILL_MS = 20000 };
@@ -40,13 +43,12 @@ const char *const teardown_own_paths[] = {HOST_STORE,    HOST_CONTAINERD, HOST_L
 static const char *const kubelet_dirs[] = {HOST_KUBELET, "/var/log/pods", "/var/log/containers"};
 
 /* Removed if they are empty and were not there before. */
-static const char *const created_dirs[] = {HOST_VOLUMES,      HOST_KUBELET,
-                                           "/var/log/pods",   "/var/log/containers",
-                                           CNI_RESULTS,       "/var/lib/cni/networks",
-                                           "/var/lib/cni",    "/run/containerd/s",
-                                           "/run/containerd", HOST_MANIFESTS,
-                                           HOST_ETC,          HOST_IMAGES,
-                                           HOST_BACKUPS,      HOST_DATA};
+static const char *const created_dirs[] = {
+    HOST_VOLUMES,          HOST_KUBELET, "/var/log/pods",
+    "/var/log/containers", CNI_RESULTS,  "/var/lib/cni/networks",
+    "/var/lib/cni",        SHIM_SOCKETS, "/run/containerd",
+    HOST_MANIFESTS,        HOST_ETC,     HOST_IMAGES,
+    HOST_BACKUPS,          HOST_DATA};
 
 yyjson_mut_val *teardown_find_existing(void)
 {
@@ -181,25 +183,55 @@ bool teardown_end_service(const char *unit, const char *folder)
            unmount_below(folder) && files_clear(folder);
 }
 
-/* containerd keeps these outside its directories, beside those of other runtimes. */
-static void remove_runtime_traces(void)
+/* A stream socket that is in use answers EPROTOTYPE, and its owner sees no connection. */
+static bool is_abandoned_socket(const char *path)
 {
-    JSON_EACH(task, files_list(TASKS)) {
-        struct kvs_view socket = files_read(textf(TASKS "/%s/address", json_str(task, "")));
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool is_abandoned;
 
-        if (socket.len == 0) { /* a shim of containerd 2 */
-            socket = files_read(textf(TASKS "/%s/bootstrap.json", json_str(task, "")));
-            socket = view_str(json_str(json_parse(socket), "address"));
-        }
-        if (view_starts_with(socket, "unix:///run/containerd/s/")) {
-            (void)unlink((const char *)socket.data + strlen("unix://"));
+    if (fd < 0) {
+        return false;
+    }
+    (void)snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
+    is_abandoned =
+        connect(fd, (struct sockaddr *)&address, sizeof address) != 0 && errno == ECONNREFUSED;
+    (void)close(fd);
+    return is_abandoned;
+}
+
+/* A sandbox gets its network before its directory. The result then names only its namespace. */
+static bool is_our_result(const char *path, yyjson_mut_val *sandboxes)
+{
+    JSON_EACH(sandbox, sandboxes) {
+        if (strstr(path, json_str(sandbox, "")) != NULL) {
+            return true;
         }
     }
-    JSON_EACH(sandbox, files_list(HOST_CONTAINERD "/io.containerd.grpc.v1.cri/sandboxes")) {
-        JSON_EACH(result, files_list(CNI_RESULTS)) {
-            if (strstr(json_str(result, ""), json_str(sandbox, "")) != NULL) {
-                (void)unlink(textf(CNI_RESULTS "/%s", json_str(result, "")));
-            }
+    return strstr(text_of(files_read(path)), "\"" HOST_RUN "/containerd/") != NULL;
+}
+
+/* containerd keeps these outside its directories, beside those of other runtimes. It has no record
+ * of the socket of a shim that was starting or ending. */
+static void remove_runtime_traces(void)
+{
+    yyjson_mut_val *sandboxes = files_list(HOST_CONTAINERD "/io.containerd.grpc.v1.cri/sandboxes");
+
+    if (!files_exists(HOST_CONTAINERD)) {
+        return;
+    }
+    JSON_EACH(name, files_list(SHIM_SOCKETS)) {
+        const char *path = textf(SHIM_SOCKETS "/%s", json_str(name, ""));
+
+        if (is_abandoned_socket(path)) {
+            (void)unlink(path);
+        }
+    }
+    JSON_EACH(name, files_list(CNI_RESULTS)) {
+        const char *path = textf(CNI_RESULTS "/%s", json_str(name, ""));
+
+        if (is_our_result(path, sandboxes)) {
+            (void)unlink(path);
         }
     }
 }
@@ -246,7 +278,8 @@ bool teardown_run(const struct host *h, enum teardown_mode mode)
               (hands_back ? !has_run || teardown_end_pods() : teardown_stop_pods()) &&
               end_cgroups(RUNTIME_CGROUPS, 0) && end_cgroups(OWN_CGROUPS, 0);
 
-    if (!ok) {
+    /* Until the shims had ended, they could finish the start of a container. */
+    if (!ok || (!hands_back && !end_cgroups(POD_CGROUPS, 0))) {
         return false;
     }
     if (!hands_back && !runtime_is_ours(h) && !runtime_remove_pods(h)) {
