@@ -64,6 +64,10 @@ def call(socket: str, method: str, request: dict) -> dict:
             return {"code": error.code().name, "error": error.details()}
 
 
+def report(*words: str) -> None:
+    print(f"{json.dumps(words)}\n", end="", flush=True)  # in one write, because calls are served in parallel
+
+
 class Plugin:
     def __init__(self, resource: str, how: str) -> None:
         self.resource, self.how = resource, how
@@ -92,7 +96,7 @@ class Plugin:
     def allocate(self, request, context):
         ids = sorted(request.containers[0].ids)
         with self.changed:
-            print(json.dumps(["Allocate", *ids]), flush=True)
+            report("Allocate", *ids)
             if "slow" in ids:
                 self.changed.wait()  # for the next input line
         if "broken" in ids:
@@ -106,7 +110,7 @@ class Plugin:
 
     @staticmethod
     def pre_start(request, _):
-        print(json.dumps(["PreStartContainer", *sorted(request.ids)]), flush=True)
+        report("PreStartContainer", *sorted(request.ids))
         return M["Nothing"]()
 
     def listen(self) -> grpc.Server:
@@ -138,7 +142,7 @@ class Plugin:
             while os.path.exists(self.socket) and not ended.wait(0.1):
                 if not is_registered and call("device-plugins", "Register", request) == {}:
                     is_registered = True
-                    print(json.dumps(["registered"]), flush=True)
+                    report("registered")
             server.stop(None).wait()
 
     def serve(self) -> None:

@@ -42,7 +42,7 @@ CALLS: list[str] = []
 def note(call: str) -> str:
     """Returns the error of this call."""
     CALLS.append(call)
-    print(call, flush=True)
+    print(f"{call}\n", end="", flush=True)  # in one write, because calls are served in parallel
     return "not this time" if call.endswith(" flaky") and CALLS.count(call) == 1 else ""
 
 
