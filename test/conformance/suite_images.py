@@ -87,6 +87,18 @@ def _program(suite: str, name: str, path: str = "", mode: int = 0o755) -> bytes:
         return _file(path or name, file.read(), mode)
 
 
+def _registry_files(suite: str) -> bytes:
+    """The image pause:testing, where `agnhost fake-registry-server` looks for it."""
+    archive, layer = Archive(), Layer()
+    archive.add_image("pause:testing", [_program(suite, "pause")], {"Entrypoint": ["/pause"]})
+    manifest = str(archive.images[0]["digest"])
+    layer.add("var/registry/pause/manifests/testing", manifest.encode())
+    for digest, data in archive.blobs.items():
+        kind = "manifests" if manifest.endswith(digest) else "blobs"
+        layer.add(f"var/registry/pause/{kind}/sha256/{digest[:2]}/{digest}/data", data)
+    return layer.finish()
+
+
 def _agnhost_files() -> bytes:
     layer = Layer()
     layer.add_link("agnhost-2", "agnhost")
@@ -124,7 +136,7 @@ def _images(suite: str) -> dict[str, Image]:
         "busybox": ([_own_shell()], {"Cmd": ["sh"]}),
         "alpine": ([], {"Cmd": ["sh"]}),
         "nonroot": ([], {"Cmd": ["sh"], "User": "1234"}),
-        "agnhost": ([tools, agnhost, *dns, _agnhost_files()], {"Entrypoint": ["/agnhost"], "Cmd": ["pause"]}),
+        "agnhost": ([tools, agnhost, *dns, _agnhost_files(), _registry_files(suite)], {"Entrypoint": ["/agnhost"], "Cmd": ["pause"]}),
         "pause": ([_program(suite, "pause")], {"Entrypoint": ["/pause"], "User": "65535:65535"}),
         "etcd": ([_add_tools(Layer(), "usr/local/bin", ("etcd",)).finish()], {"Cmd": ["etcd"]}),
         "ipc-utils": ([_add_tools(Layer(), "usr/bin", ("ipcmk", "ipcs")).finish()], {"Cmd": ["sh"]}),
