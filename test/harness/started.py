@@ -1,11 +1,13 @@
 """A cluster as users get it from `keelson start`, with nodes that run containers, in namespaces that have no way out."""
 import contextlib
 import fcntl
+import http.client
 import json
 import os
 import pathlib
 import shutil
 import signal
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -18,6 +20,7 @@ sys.path.append(f"{TESTS}/mixed")
 
 import real_node  # noqa: E402
 from harness.files import write_file  # noqa: E402
+from harness.kube import Session  # noqa: E402
 from harness.kubectl import Kubectl  # noqa: E402
 from harness.processes import complaint, wait_until  # noqa: E402
 from harness.runner import SKIPPED, clean_up_on_sigterm, skip_if_lacking  # noqa: E402, F401
@@ -104,10 +107,12 @@ def run(command: Sequence[str], stdin: str | None = None, check: bool = True) ->
 class Started:
     """To be used within `run_apart`. At its end the logs are searched for sanitizers' reports, and the cluster is deleted."""
 
-    def __init__(self, bindir: str, machines: int = 1, images: Sequence[str] = (), flags: Sequence[str] = ()) -> None:
+    def __init__(self, bindir: str, machines: int = 1, images: Sequence[str] = (), flags: Sequence[str] = (),
+                 hollow: int = 0) -> None:
         self.bindir = bindir
         self.flags = flags
         self.machines = machines
+        self.hollow = hollow
         self.images = images
         self.dir = f"{tempfile.mkdtemp()}/c"
         self.kubeconfig = f"{self.dir}/kubeconfig"
@@ -145,7 +150,7 @@ class Started:
             self.restart("kubelet", node=node)
 
     def start(self) -> None:
-        self.keelson("start", "--machines", str(self.machines), "--hollow", "0", *self.flags)
+        self.keelson("start", "--machines", str(self.machines), "--hollow", str(self.hollow), *self.flags)
         wait_until(lambda: len(self.kubectl("get", "nodes", "-o", "name").split()) >= self.machines, STEP_S, "all nodes", 0.2)
         self.kubectl("wait", "--for=condition=Ready", "nodes", *self.nodes, f"--timeout={STEP_S:.0f}s")
 
@@ -169,3 +174,14 @@ class Started:
         self.keelson("delete", check=False)
         if fault:
             raise AssertionError(fault)
+
+
+class Api(Session):
+    """Requests as the administrator, on one connection for each thread: polling with kubectl would take all the CPU."""
+
+    def __init__(self, cluster: Started) -> None:
+        config = json.loads(cluster.kubectl("config", "view", "--minify", "-o", "json"))
+        self.address = config["clusters"][0]["cluster"]["server"].removeprefix("https://")
+        self.context = ssl.create_default_context(cafile=f"{cluster.dir}/pki/ca.crt")
+        self.context.load_cert_chain(f"{cluster.dir}/pki/admin.crt", f"{cluster.dir}/pki/admin.key")
+        super().__init__(lambda: http.client.HTTPSConnection(self.address, context=self.context, timeout=STEP_S))

@@ -1,17 +1,14 @@
 """What a case works with: a namespace of its own in the cluster."""
-import http.client
 import json
-import ssl
 import subprocess
 from typing import Any, Callable
 
 import yaml
 
 from harness.checks import equal  # noqa: F401 (cases take it from here)
-from harness.kube import Session
 from harness.processes import wait_until
 from harness.runner import Skip
-from harness.started import STEP_S, Started
+from harness.started import STEP_S, Api, Started
 
 IMAGE = "pods.test/busybox:1"
 IMAGE_OF_USER = "pods.test/user:1"  # the same, with USER 1234
@@ -33,17 +30,6 @@ def slow(case: Callable[["Space"], None]) -> Callable[["Space"], None]:
 
 def container(script: str, name: str = "c", **fields: Any) -> Object:
     return {"name": name, "image": IMAGE, "command": ["sh", "-c", script], **fields}
-
-
-class Api(Session):
-    """Requests as the administrator, on one connection for each thread: polling with kubectl would take all the CPU."""
-
-    def __init__(self, cluster: Started) -> None:
-        config = json.loads(cluster.kubectl("config", "view", "--minify", "-o", "json"))
-        self.address = config["clusters"][0]["cluster"]["server"].removeprefix("https://")
-        self.context = ssl.create_default_context(cafile=f"{cluster.dir}/pki/ca.crt")
-        self.context.load_cert_chain(f"{cluster.dir}/pki/admin.crt", f"{cluster.dir}/pki/admin.key")
-        super().__init__(lambda: http.client.HTTPSConnection(self.address, context=self.context, timeout=STEP_S))
 
 
 class Space:
