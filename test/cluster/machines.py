@@ -409,6 +409,16 @@ class Machine:
         with open(target, "wb") as file:
             subprocess.run([*self.enter(), "cat", path], stdout=file, check=True)
 
+    def delay_syncs(self, milliseconds: int) -> None:
+        """In the processes that have started since the first call."""
+        delay = pathlib.Path(self.disk, "etc/sync-delay")
+        if not delay.exists():
+            delay.write_bytes(struct.pack("I", 0))
+            execute(["cc", "-shared", "-fPIC", "-o", f"{self.disk}/usr/lib/slow.so", f"{HERE}/slow_disk.c"])
+            self.sh("umask 022; echo /usr/lib/slow.so >>/etc/ld.so.preload")
+        with open(delay, "r+b") as file:
+            file.write(struct.pack("I", milliseconds))
+
     def fill_disk(self) -> None:
         self.ask("sh", "-c", "cat /dev/zero >>/var/filler")
 

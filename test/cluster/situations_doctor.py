@@ -4,7 +4,6 @@ import contextlib
 import functools
 import json
 import os
-import pathlib
 import re
 import signal
 import struct
@@ -14,7 +13,6 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from cluster import machines
 from cluster.cluster import DATA, Cluster, eventually, keelson, refused, try_keelson, until
 from cluster.machines import Machine
 from cluster.scene import IMAGE
@@ -203,12 +201,9 @@ def read_only_disk(c: Cluster) -> None:
 
 
 def slow_disk(c: Cluster) -> None:
-    preload = pathlib.Path(c.server.disk, "etc/ld.so.preload")
-    before = preload.read_bytes()
-    machines.execute(["cc", "-shared", "-fPIC", "-o", f"{c.server.disk}/usr/lib/slow.so", f"{machines.HERE}/slow_disk.c"])
-    preload.write_bytes(before + b"/usr/lib/slow.so\n")
+    c.server.delay_syncs(600)
     expect(c.server, "disk-slow", "store's disk")
-    preload.write_bytes(before)
+    c.server.delay_syncs(0)
 
 
 def lost_address(c: Cluster) -> None:
