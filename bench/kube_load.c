@@ -20,14 +20,14 @@
 #include "procs.h"
 #include "rpc/rpc_client_http.h"
 
-enum { CLIENTS_MAX = 1000, FIELDS_MAX = 16 };
+enum { CLIENTS_MAX = 1000, FIELDS_MAX = 16, BODIES_MAX = 500 };
 
 /* Replaces "{n}" before a body is encoded. Numbers of the same width leave all lengths valid. */
 static const char wide_mark[] = "{nnnnnn}";
 
 static const char usage[] =
     "usage: kubebench --server HOST:PORT --ca F --cert F --key F --path P [flags]\n"
-    "  --method M     (GET)           --body TEXT     request body\n"
+    "  --method M     (GET)           --body TEXT     request body; up to 500 are sent in turn\n"
     "  --fields TEXT  additional header fields, each terminated by \\r\\n\n"
     "  --clients N    (1)             --seconds N     maximum duration (5)\n"
     "  --count N      maximum number of requests; 0: no limit (0)\n"
@@ -43,7 +43,8 @@ struct options {
     const char *server;
     const char *method;
     const char *path;
-    const char *body;
+    const char *bodies[BODIES_MAX];
+    size_t n_bodies;
     const char *fields;
     const char *watch;
     unsigned clients;
@@ -74,8 +75,8 @@ struct bench {
     struct rpc_metadata fields[FIELDS_MAX]; /* for HTTP/2 */
     size_t n_fields;
     struct buf field_text;
-    struct buf encoded; /* the body with --protobuf */
-    struct buf path;    /* of the latest request */
+    struct buf encoded[BODIES_MAX]; /* the bodies with --protobuf */
+    struct buf path;                /* of the latest request */
     struct buf body;
     struct loop_timer end;
     uint64_t n_sent;
@@ -154,6 +155,7 @@ static void client_next(struct client *c)
     struct bench *b = c->bench;
     const struct options *o = &b->options;
     uint64_t n = o->first + (o->keys == 0 ? b->n_sent : b->n_sent % o->keys);
+    size_t turn = n % o->n_bodies;
     char number[24];
 
     if (b->ending || (o->count > 0 && b->n_sent == o->count)) {
@@ -165,9 +167,9 @@ static void client_next(struct client *c)
                    n);
     expand(&b->path, view_str(o->path), "{n}", number);
     if (o->protobuf) {
-        expand(&b->body, buf_view(&b->encoded), wide_mark, number);
+        expand(&b->body, buf_view(&b->encoded[turn]), wide_mark, number);
     } else {
-        expand(&b->body, view_str(o->body), "{n}", number);
+        expand(&b->body, view_str(o->bodies[turn]), "{n}", number);
     }
     b->n_sent++;
     b->n_busy++;
@@ -386,19 +388,21 @@ static bool parse(int argc, char **argv, struct options *o)
     const char **texts[128] = {
         ['s'] = &o->server,       ['a'] = &o->tls.ca_file, ['c'] = &o->tls.cert_file,
         ['k'] = &o->tls.key_file, ['p'] = &o->path,        ['m'] = &o->method,
-        ['b'] = &o->body,         ['f'] = &o->fields,      ['w'] = &o->watch};
+        ['f'] = &o->fields,       ['w'] = &o->watch};
     uint64_t *numbers[128] = {['x'] = &o->count, ['y'] = &o->keys, ['z'] = &o->first};
     bool *switches[128] = {['2'] = &o->http2, ['u'] = &o->protobuf, ['r'] = &o->warm};
     int flag;
 
     while ((flag = getopt_long(argc, argv, "", flags, NULL)) != -1) {
-        if (flag == '?') {
+        if (flag == '?' || (flag == 'b' && o->n_bodies == BODIES_MAX)) {
             return false;
         }
         if (texts[flag] != NULL) {
             *texts[flag] = optarg;
         } else if (numbers[flag] != NULL) {
             *numbers[flag] = strtoull(optarg, NULL, 10);
+        } else if (flag == 'b') {
+            o->bodies[o->n_bodies++] = optarg;
         } else if (flag == 'n') {
             o->clients = (unsigned)strtoul(optarg, NULL, 10);
         } else if (flag == 't') {
@@ -409,6 +413,9 @@ static bool parse(int argc, char **argv, struct options *o)
             return false;
         }
     }
+    if (o->n_bodies == 0) {
+        o->bodies[o->n_bodies++] = "";
+    }
     return o->server != NULL && o->path != NULL && o->clients > 0 && o->clients <= CLIENTS_MAX &&
            (o->watch == NULL || (o->clients == 1 && !o->http2));
 }
@@ -416,7 +423,7 @@ static bool parse(int argc, char **argv, struct options *o)
 int main(int argc, char **argv)
 {
     static struct bench b = {
-        .options = {.method = "GET", .body = "", .fields = "", .clients = 1, .seconds = 5}};
+        .options = {.method = "GET", .fields = "", .clients = 1, .seconds = 5}};
     struct tls_context *tls;
     struct kvs_error error = {0};
 
@@ -428,9 +435,11 @@ int main(int argc, char **argv)
         (void)fprintf(stderr, "kubebench: %s\n", error.msg);
         return 1;
     }
-    expand(&b.body, view_str(b.options.body), "{n}", wide_mark);
-    if (b.options.protobuf && !kube_protobuf_from_json(&b.encoded, buf_view(&b.body))) {
-        fail("--protobuf", "--body must be an object of a built-in apiVersion and kind");
+    for (size_t i = 0; b.options.protobuf && i < b.options.n_bodies; i++) {
+        expand(&b.body, view_str(b.options.bodies[i]), "{n}", wide_mark);
+        if (!kube_protobuf_from_json(&b.encoded[i], buf_view(&b.body))) {
+            fail("--protobuf", "--body must be an object of a built-in apiVersion and kind");
+        }
     }
     b.clients = calloc(b.options.clients, sizeof *b.clients);
     b.n_cold = b.options.warm ? b.options.clients : 0;

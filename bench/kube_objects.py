@@ -1,4 +1,7 @@
 """Objects of a realistic size for benchmarks. kubebench replaces "{n}" with the number of the request."""
+import random
+import string
+
 PODS = "/api/v1/namespaces/default/pods"
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -30,3 +33,25 @@ DEFAULTED: dict[str, object] = {f"f{i}": {"type": "string", "maxLength": 64, "de
 WIDGET_DEFINITION = definition("Widget", {
     "x-kubernetes-validations": [{"rule": "self.min <= self.max"}],
     "properties": dict(DEFAULTED, min={"type": "integer"}, max={"type": "integer"})})
+
+
+def workload_pod(number: int) -> dict[str, object]:
+    """Like POD and about as large on average, but its names, values and numbers of entries depend on `number`."""
+    chance = random.Random(number)
+
+    def word(length: int = 8) -> str:
+        return "".join(chance.choices(string.ascii_lowercase, k=length))
+
+    def container() -> dict[str, object]:
+        port, mib = chance.randrange(1024, 10000), chance.randrange(32, 1000)
+        return {"name": word(), "image": f"registry.example/{word()}:1.{chance.randrange(40)}", "ports": [{"containerPort": port}],
+                "env": [{"name": word().upper(), "value": word(chance.randrange(4, 28))} for _ in range(chance.randrange(25))],
+                chance.choice(("readinessProbe", "livenessProbe")): {"httpGet": {"path": f"/{word()}", "port": port}},
+                "volumeMounts": [{"name": volume, "mountPath": f"/etc/{word()}"}],
+                "resources": {"requests": {"cpu": f"{chance.randrange(10, 1000)}m", "memory": f"{mib}Mi"},
+                              "limits": {"memory": f"{2 * mib}Mi"}}}
+
+    volume = word()
+    return {**POD, "metadata": {"name": "p{n}", "labels": {"app": word()}}, "spec": {
+        "containers": [container() for _ in range(chance.randint(1, 3))],
+        "volumes": [{"name": volume, "configMap": {"name": word()}}]}}

@@ -16,6 +16,7 @@ import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any
 
+import counters
 from harness.processes import free_ports
 from harness.upstream import ADDRESS, with_our_defaults
 
@@ -41,6 +42,7 @@ class Server:
         self.kubeconfig = f"{folder}/kubeconfig"
         self.data = f"{folder}/{name}"
         self.log = f"{folder}/{name}.log"
+        self.counts = False  # `load` also returns "counts"
         self.port: int = free_ports(1)[0]
         self.processes: list[subprocess.Popen[bytes]] = []
 
@@ -115,17 +117,20 @@ class Server:
         return self.retry(path, lambda: self.fetch(f"https://127.0.0.1:{self.port}{path}"))
 
     def load(self, path: str, body: object = None, **flags: object) -> Any:
-        """Runs kubebench and returns its result. A request with a body is a POST by default."""
+        """Runs kubebench and returns its result. A request with a body is a POST by default. A tuple holds several bodies."""
         command = [f"{self.bindir}/kubebench", f"--server=127.0.0.1:{self.port}", f"--ca={self.pki}/ca.crt",
                    f"--cert={self.pki}/admin.crt", f"--key={self.pki}/admin.key", f"--path={path}",
                    f"--pids={','.join(map(str, self.pids()))}", "--seconds=3600"]
         if body is not None:
-            command += ["--method=POST", f"--body={json.dumps(body)}"]
+            command += ["--method=POST", *(f"--body={json.dumps(one)}" for one in (body if isinstance(body, tuple) else [body]))]
         command += [f"--{name}" if value is True else f"--{name}={value}" for name, value in flags.items() if value is not False]
+        if self.counts:
+            command[:0] = counters.counting(self.pids(), f"{self.data}.counts")
         done = subprocess.run(command, capture_output=True, text=True, check=False)
-        if done.returncode != 0:
+        result = json.loads(done.stdout or "{}")
+        if done.returncode != 0 or result.get("errors") != 0:  # perf may not pass the exit status on
             raise SystemExit(f"bench: {self.name}: {path}: {done.stderr}{done.stdout}")
-        return json.loads(done.stdout)
+        return {**result, "counts": counters.read(f"{self.data}.counts") if self.counts else {}}
 
     def create_account(self) -> None:
         """Pods need it, and no controller runs that would create it."""
