@@ -1,5 +1,6 @@
 """Pod-level resources at the emulated version 1.37. The expected values follow its sources; no such server was run."""
 from access import Client
+from cases_admission import make_quota
 from cases_versions import CORE, restart
 
 PODS = f"{CORE}/pods"
@@ -33,3 +34,22 @@ def case_pod_level_defaults(server):
     api.must("POST", f"{CORE}/limitranges", {"metadata": {"name": "a"}, "spec": {
         "limits": [{"type": "Container", "default": SMALL}]}})
     assert make(api, "admitted", {"limits": whole}, {}) == ("Burstable", {"limits": whole, "requests": SMALL})
+
+
+def case_quota_counts_a_resize_by_totals(server):
+    """One CPU moves between the containers of a pod that fills its quota."""
+    def containers(*cpus):
+        return [{"name": f"c{n}", "image": "i", "resources": {"requests": {"cpu": cpu}}} for n, cpu in enumerate(cpus)]
+
+    def resize(*cpus):
+        return server.call("PATCH", f"{PODS}/p/resize", {"spec": {"containers": containers(*cpus)}},
+                           "application/strategic-merge-patch+json")
+
+    make_quota(server, "q", cpu=3)
+    api = Client(server)
+    api.must("POST", PODS, {"metadata": {"name": "p"}, "spec": {"containers": containers("1", "2")}})
+    api.must("PATCH", f"{PODS}/p/status", {"status": {"containerStatuses": containers("1", "2")}})
+    assert "exceeded quota" in resize("2", "1")[1]["message"]
+    restart(server, "1.37")
+    assert "exceeded quota" in resize("2", "2")[1]["message"]
+    assert resize("2", "1")[0] == 200
