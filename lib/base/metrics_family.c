@@ -14,6 +14,7 @@ enum { BOUND_BYTES = 32 };
 
 struct series {
     const char *labels; /* stored behind the counts */
+    uint64_t id;
     double sum;
     struct metrics_native *native;
     uint64_t counts[];
@@ -29,6 +30,20 @@ void metrics_family_fini(struct metrics_family *f)
         kvs_free(s);
     }
     map_fini(&f->series);
+}
+
+void metrics_family_forget(struct metrics_family *f, const char *text)
+{
+    struct series *s;
+    size_t at = 0;
+
+    while ((s = map_next(&f->series, &at)) != NULL) {
+        if (strstr(s->labels, text) != NULL) {
+            kvs_free(s->native);
+            kvs_free(map_remove(&f->series, s->id));
+            at = 0;
+        }
+    }
 }
 
 /* NULL if there is none: `ret_id` is free for it. Labels with the same hash take the next id. */
@@ -61,6 +76,7 @@ static struct series *series_get(struct metrics_family *f, size_t n_counts, cons
         kvs_free(s);
         return NULL;
     }
+    s->id = id;
     s->labels = memcpy(s->counts + n_counts, labels, strlen(labels) + 1);
     return s;
 }

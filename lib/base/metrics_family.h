@@ -30,6 +30,9 @@ void metrics_family_add(struct metrics_family *f,
                         const char *labels,
                         double value);
 
+/* Removes the series whose labels contain `text`. */
+void metrics_family_forget(struct metrics_family *f, const char *text);
+
 /* Appends the head and all series. */
 void metrics_family_write(const struct metrics_family *f,
                           const struct metrics_spec *spec,

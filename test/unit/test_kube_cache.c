@@ -1,5 +1,6 @@
 /* The watch cache: what it holds, what watches see of it, when they expire. */
 #include "kube/object/cache/cache.h"
+#include "kube/object/cache/cache_tidy.h"
 #include "kube/object/cache/definitions.h"
 
 #include <limits.h>
@@ -527,6 +528,32 @@ static void test_definitions_after_a_gap(void **state)
     kube_definitions_follow_free(&follow);
 }
 
+static void test_old_events_go(void **state)
+{
+    struct fixture *f = *state;
+    struct kube_cache_watch w;
+
+    f->cache.window_least = 1024;
+    load(f, 1);
+    for (uint64_t revision = 2; revision <= 500; revision++) {
+        put(f, "a/p", revision);
+        put(f, "a/q", revision);
+    }
+    assert_int_equal(kube_cache_watch_open(&f->cache, &w, 200, readable), 0);
+    kube_cache_age(&f->cache, 150);
+    assert_int_equal(f->cache.since, 150);
+    kube_cache_age(&f->cache, 500);
+    assert_int_equal(kube_cache_watch_next(&f->cache, &w)->revision, 201);
+    kube_cache_watch_close(&w);
+    kube_cache_age(&f->cache, 500);
+    assert_int_equal(f->cache.since, 450);
+    assert_int_equal(f->cache.window_size, 256);
+    assert_int_equal(f->cache.floor, 0);
+    put(f, "a/p", 501);
+    kube_cache_age(&f->cache, 500);
+    assert_int_equal(f->cache.floor, 451); /* half of that revision is left */
+}
+
 /* Takes up to `most` events. */
 static void replay(struct fixture *f, struct kube_cache_watch *w, uint64_t *seen, unsigned most)
 {
@@ -599,6 +626,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_patience_ends, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_history_has_a_limit_in_bytes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_window_grows_with_the_objects, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_old_events_go, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_reset_expires, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_waiters, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_definitions_after_a_gap, set_up, tear_down),

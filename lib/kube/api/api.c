@@ -27,6 +27,7 @@
 #include "kube/object/text/quote.h"
 #include "kube/api/users/signer.h"
 #include "kube/api/tracing.h"
+#include "kube/object/custom/lifetime.h"
 #include "loop/stream.h"
 #include "rpc/http_fetch.h"
 
@@ -111,9 +112,13 @@ static void api_routed_to(struct api_call *c, int err, struct kube_status *statu
 
 static int api_parse(struct api_call *c, struct kube_status *status)
 {
-    return kube_route_parse(c->arena, kube_registry_catalog(c->api->registry),
-                            rpc_http_method(c->call), rpc_call_path(c->call),
-                            rpc_http_query(c->call), &c->route, &c->query, status);
+    int err = kube_route_parse(c->arena, kube_registry_catalog(c->api->registry),
+                               rpc_http_method(c->call), rpc_call_path(c->call),
+                               rpc_http_query(c->call), &c->route, &c->query, status);
+
+    kube_resource_release(c->held);
+    c->held = kube_resource_hold(c->route.resource);
+    return err;
 }
 
 static void api_parse_again(struct api_fresh *f)
@@ -134,18 +139,20 @@ static bool api_is_named(struct kvs_view path)
     return path.len >= sizeof root && memcmp(path.data, root, sizeof root - 1) == 0;
 }
 
+static struct kube_cache *api_definitions(const struct kube_api *api)
+{
+    return kube_registry_cache(api->registry,
+                               kube_resource_of(KUBE_RES_CUSTOM_RESOURCE_DEFINITION));
+}
+
 /* A resource that is not there may have been defined a moment ago, by way of another server. True
  * if the call waits for that. */
 static bool api_awaits_definition(struct api_call *c)
 {
-    const struct kube_resource *definitions = kube_resource_find(
-        view_str("apiextensions.k8s.io"), view_str("v1"), view_str("customresourcedefinitions"));
-    struct kube_cache *cache = kube_registry_cache(c->api->registry, definitions);
-
-    if (!api_is_named(rpc_call_path(c->call)) || cache == NULL) {
+    if (!api_is_named(rpc_call_path(c->call))) {
         return false;
     }
-    api_fresh_start(&c->definitions, c->api->registry, cache, 0, api_parse_again);
+    api_fresh_start(&c->definitions, c->api->registry, api_definitions(c->api), 0, api_parse_again);
     return true;
 }
 
@@ -274,6 +281,18 @@ static void api_handle(void *ctx, struct rpc_call *call)
 }
 
 /* --- life ------------------------------------------------------------------------------------- */
+
+static void api_definition_changed(struct api_follow *f, const struct kube_event *e)
+{
+    struct kube_api *api = container_of(f, struct kube_api, definitions);
+
+    if (e == NULL || e->type == KUBE_EVENT_DELETED) {
+        (void)kube_registry_catalog(api->registry); /* it may not have read the event yet */
+        api_watch_end_deleted(api);
+        api_metrics_drop_deleted(&api->metrics);
+        api_converter_drop_deleted(api->converter);
+    }
+}
 
 static void api_free(struct kube_api *api)
 {
@@ -512,6 +531,8 @@ int kube_api_open(const struct kube_api_options *options,
         return err;
     }
     api_set_address(api, options->advertise == NULL ? "127.0.0.1" : options->advertise);
+    api_follow_events(&api->definitions, api->registry, api_definitions(api),
+                      api_definition_changed);
     *ret_api = api;
     return 0;
 }
@@ -559,6 +580,7 @@ void kube_api_close(struct kube_api *api, unsigned grace_ms, void (*cb)(void *ct
     api->close_cb = cb;
     api->close_ctx = ctx;
     loop_task_init(&api->closed, api_closed_cb);
+    api_follow_close(&api->definitions);
     api_watch_stop(api);
     relay_set_stop(&api->relays);
     api_usage_stop(api->usage);

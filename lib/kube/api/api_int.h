@@ -10,6 +10,7 @@
 #include "kube/object/json/json_indent.h"
 #include "kube/storage/registry/scan.h"
 #include "kube/api/relay/relay.h"
+#include "kube/api/upkeep/follow.h"
 #include "kube/object/rest/list.h"
 #include "kube/object/rest/user.h"
 #include "loop/tls.h"
@@ -47,6 +48,7 @@ struct kube_api {
     uint16_t port;
     struct net_addr self; /* where it reaches itself */
     struct list watches;  /* struct api_watch.node */
+    struct api_follow definitions;
     struct kube_health_ports health_ports;
     const char *version; /* as in the options */
     struct api_openapi *openapi;
@@ -151,6 +153,7 @@ struct api_call {
     bool is_partial_list; /* ... and the client expects a list of them */
     bool is_beta;         /* that, and tables, as v1beta1 of their group */
     struct kube_route route;
+    const struct kube_resource *held; /* that of the route, until the call is counted */
     struct kube_query query;
     const struct kube_printer *printer; /* of tables; NULL: not yet */
     struct api_fresh definitions;       /* may have one for the path */
@@ -363,6 +366,8 @@ void api_relays_idle(struct relay_set *set);
 void api_watch(struct api_call *c);
 /* All watches end. */
 void api_watch_stop(struct kube_api *api);
+/* Lets the watches of deleted custom resources end. */
+void api_watch_end_deleted(struct kube_api *api);
 
 /* The OpenAPI documents that are kept, none yet. KVS_E_NOMEM. */
 KVS_MUST_USE int api_openapi_new(struct loop *loop, struct api_openapi **ret_openapi);

@@ -11,6 +11,7 @@
 #include "base/view.h"
 #include "base/unzeroed.h"
 #include "kube/api/api_int.h"
+#include "kube/object/custom/lifetime.h"
 
 static const double seconds[] = {0.005, 0.025, 0.05, 0.1,  0.2,  0.4,  0.6, 0.8,
                                  1.0,   1.25,  1.5,  2.0,  3.0,  4.0,  5.0, 6.0,
@@ -59,6 +60,8 @@ struct histogram {
 
 /* The requests that have all labels but the code in common. */
 struct api_series {
+    uint64_t id;
+    const struct kube_resource *resource; /* held; may be NULL */
     struct code_count *codes;
     struct histogram duration;
     struct histogram sli; /* has no label dry_run: dry runs are in the series of the others */
@@ -71,21 +74,40 @@ void api_metrics_init(struct api_metrics *m)
     *m = (struct api_metrics){0};
 }
 
+static void series_free(struct api_series *s)
+{
+    kube_resource_release(s->resource);
+    while (s->codes != NULL) {
+        struct code_count *first = s->codes;
+
+        s->codes = first->next;
+        kvs_free(first);
+    }
+    kvs_free(s->duration.native);
+    kvs_free(s->sli.native);
+    kvs_free(s);
+}
+
+void api_metrics_drop_deleted(struct api_metrics *m)
+{
+    struct api_series *s;
+    size_t at = 0;
+
+    while ((s = map_next(&m->series, &at)) != NULL) {
+        if (kube_resource_is_deleted(s->resource)) {
+            series_free(map_remove(&m->series, s->id));
+            at = 0;
+        }
+    }
+}
+
 void api_metrics_fini(struct api_metrics *m)
 {
     struct api_series *s;
     size_t at = 0;
 
     while ((s = map_next(&m->series, &at)) != NULL) {
-        while (s->codes != NULL) {
-            struct code_count *first = s->codes;
-
-            s->codes = first->next;
-            kvs_free(first);
-        }
-        kvs_free(s->duration.native);
-        kvs_free(s->sli.native);
-        kvs_free(s);
+        series_free(s);
     }
     map_fini(&m->series);
     metrics_family_fini(&m->terminations);
@@ -131,7 +153,6 @@ static const char *scope_of(enum verb verb, struct kvs_view namespace, struct kv
     return namespace.len > 0 ? "namespace" : "cluster";
 }
 
-/* By name, since a custom resource gets a new struct whenever its definition changes. */
 static uint64_t series_id(const struct kube_resource *r, uint64_t rest)
 {
     if (r == NULL || r->custom == NULL) {
@@ -145,7 +166,10 @@ static struct api_series *series_of(const struct api_call *c, enum verb verb, bo
 {
     struct map *all = &c->api->metrics.series;
     const struct kube_route *route = &c->route;
-    const struct kube_resource *r = route->kind == KUBE_ROUTE_RESOURCE ? route->resource : NULL;
+    const struct kube_resource *r =
+        route->kind == KUBE_ROUTE_RESOURCE && !kube_resource_is_deleted(route->resource)
+            ? route->resource
+            : NULL;
     enum kube_subresource sub = r == NULL ? KUBE_SUB_NONE : route->sub;
     const char *scope = r == NULL ? "" : scope_of(verb, route->namespace, route->name);
     uint64_t id = series_id(r, (uint64_t)dry_run | (uint64_t)verb << 1 | (uint64_t)scope[0] << 8 |
@@ -167,6 +191,8 @@ static struct api_series *series_of(const struct api_call *c, enum verb verb, bo
         kvs_free(s);
         return NULL;
     }
+    s->id = id;
+    s->resource = kube_resource_hold(r);
     s->dry_run = dry_run;
     memcpy(s->labels, labels, strlen(labels) + 1);
     return s;

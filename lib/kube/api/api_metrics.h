@@ -30,6 +30,8 @@ struct api_timing {
 
 void api_metrics_init(struct api_metrics *m);
 void api_metrics_fini(struct api_metrics *m);
+/* Removes the series of deleted custom resources. */
+void api_metrics_drop_deleted(struct api_metrics *m);
 
 /* The time between these two does not count for the latency SLI. Waits may overlap. */
 void api_metrics_wait_begin(struct api_call *c);

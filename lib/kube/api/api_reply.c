@@ -15,6 +15,7 @@
 #include "kube/api/warning.h"
 #include "kube/object/custom/custom.h"
 #include "kube/api/tracing.h"
+#include "kube/object/custom/lifetime.h"
 
 /* As kube-apiserver: below, it is not worth the client's time. */
 enum { GZIP_LEAST_BYTES = 128 * 1024 };
@@ -96,6 +97,8 @@ void api_count(struct api_call *c, unsigned code)
     api_flow_leave(c);
     api_limit_leave(c);
     api_share_leave(c);
+    kube_resource_release(c->held);
+    c->held = NULL;
     if (c->inflight != NULL) {
         (*c->inflight)--;
         c->inflight = NULL;

@@ -23,6 +23,7 @@
 #include "kube/api/api_watch_list.h"
 #include "kube/api/gzip.h"
 #include "kube/api/relay/subprotocols.h"
+#include "kube/object/custom/lifetime.h"
 #include "kube/object/kinds/convert.h"
 
 enum {
@@ -30,6 +31,7 @@ enum {
     PIECE = 500,            /* objects or events looked at in one go */
     BUDGET_WAIT_MS = 20,    /* until a client that holds too much memory is looked at again */
     MEMBER_BYTES = 1 << 17, /* of events that are compressed together */
+    DELETED_MS = 1000,      /* for the last events of a resource whose definition is gone */
     TIMEOUT_LEAST_S = 1800, /* without timeoutSeconds: this to twice this, as kube-apiserver */
 };
 
@@ -44,6 +46,7 @@ struct api_watch {
     uint64_t revision;             /* asked for; none: of the beginning */
     struct kube_scan scan;         /* of what there was at the beginning */
     bool initial_told;             /* the bookmark that ends the beginning, if one was asked for */
+    bool is_deleted;               /* its resource is, and `timeout` has been shortened */
     bool bookmark_due;             /* as soon as everything before it has been sent */
     struct api_batch *batch;       /* of events whose objects a webhook converts; NULL: none does */
     struct kube_item *after;       /* of a change: the next to go into the batch; a reference */
@@ -542,6 +545,22 @@ static void api_watch_due_timeout(struct loop_timer *t)
     api_watch_end(w);
 }
 
+static void api_watch_mind_deletion(struct api_watch *w)
+{
+    if (w->watching && !w->is_deleted && kube_resource_is_deleted(w->call->route.resource)) {
+        w->is_deleted = true;
+        loop_timer_start(&w->timeout, DELETED_MS);
+    }
+}
+
+void api_watch_end_deleted(struct kube_api *api)
+{
+    LIST_FOREACH(it, &api->watches)
+    {
+        api_watch_mind_deletion(list_entry(it, struct api_watch, node));
+    }
+}
+
 static void api_watch_start_timers(struct api_watch *w)
 {
     struct loop *l = w->call->api->loop;
@@ -602,6 +621,7 @@ static void api_watch_begin(struct api_watch *w)
     w->watched = api_flow_watch(w->call);
     api_watch_open(w);
     api_watch_start_timers(w);
+    api_watch_mind_deletion(w);
     api_watch_catch_up(w);
     api_watch_pump(w);
 }

@@ -10,6 +10,7 @@
 #include "kube/object/meta/object_meta.h"
 #include "kube/storage/registry/conversion.h"
 #include "kube/access/webhook/conversion.h"
+#include "kube/object/custom/lifetime.h"
 
 enum {
     TIMEOUT_S = 30, /* as kube-apiserver */
@@ -23,6 +24,7 @@ struct convert_hook {
     struct list node;
     unsigned refs;    /* one for the converter and one for each call */
     const char *name; /* of the definition */
+    const struct kube_resource *held;
     uint64_t definition;
     yyjson_mut_doc *doc;
     struct tls_context *tls;
@@ -58,6 +60,7 @@ static void hook_unref(struct convert_hook *h)
         return;
     }
     list_remove(&h->node);
+    kube_resource_release(h->held);
     tls_context_free(h->tls);
     yyjson_mut_doc_free(h->doc);
     kvs_free(h);
@@ -72,6 +75,7 @@ static struct convert_hook *hook_new(struct api_converter *c, const struct kube_
         return NULL;
     }
     h->refs = 1;
+    h->held = kube_resource_hold(&defined->resource);
     h->name = defined->custom.name;
     h->definition = defined->checksum;
     list_push_back(&c->hooks, &h->node);
@@ -99,6 +103,19 @@ static struct convert_hook *hook_of(struct api_converter *c, const struct kube_d
         found->refs++;
     }
     return found;
+}
+
+void api_converter_drop_deleted(struct api_converter *c)
+{
+    LIST_FOREACH_SAFE(it, after, &c->hooks)
+    {
+        struct convert_hook *h = list_entry(it, struct convert_hook, node);
+
+        if (kube_resource_is_deleted(h->held)) {
+            list_remove(&h->node);
+            hook_unref(h);
+        }
+    }
 }
 
 /* --- the response ----------------------------------------------------------------------------- */

@@ -14,4 +14,7 @@ void api_converter_stop(struct api_converter *c);
 bool api_converter_is_idle(const struct api_converter *c);
 void api_converter_free(struct api_converter *c); /* NULL is allowed */
 
+/* Forgets the webhooks of deleted definitions. */
+void api_converter_drop_deleted(struct api_converter *c);
+
 #endif

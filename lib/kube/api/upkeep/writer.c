@@ -3,12 +3,14 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/object/custom/lifetime.h"
 
 enum { NOT_FOUND = 404, CONFLICT = 409 };
 
 static void writer_end(struct kube_writer *w, bool ok)
 {
     w->busy = false;
+    kube_resource_release(w->route.resource);
     w->cb(w, ok);
 }
 
@@ -58,7 +60,7 @@ void kube_writer_start(struct kube_writer *w,
     w->route = (struct kube_route){.kind = KUBE_ROUTE_RESOURCE,
                                    .group = view_str(resource->group),
                                    .version = view_str(resource->version),
-                                   .resource = resource,
+                                   .resource = kube_resource_hold(resource),
                                    .sub = sub,
                                    .action = action};
     w->query = (struct kube_query){.grace_period_s = -1, .force = action == KUBE_ACTION_PATCH};

@@ -44,7 +44,7 @@ static void follow_readable(struct kube_cache_watch *watch)
     if (kube_cache_watch_expired(f->cache, watch)) {
         f->worker->stale = true;
     }
-    if (f->worker->stale) {
+    if (f->worker->stale || f->cache->resource->id == KUBE_RES_CUSTOM_RESOURCE_DEFINITION) {
         loop_hook_mark(&f->worker->control->hook);
     }
 }
@@ -128,7 +128,7 @@ static void control_sleep(struct control *c)
     if (due_ns != UINT64_MAX) {
         after_ms = due_ns <= now_ns ? 1 : (due_ns - now_ns) / NS_PER_MS + 1;
     }
-    if (stale && after_ms > STALE_RETRY_MS) {
+    if ((stale || c->has_deleted) && after_ms > STALE_RETRY_MS) {
         after_ms = STALE_RETRY_MS;
     }
     loop_timer_start(&c->timer, after_ms < SLEEP_MAX_MS ? after_ms : SLEEP_MAX_MS);
@@ -453,8 +453,8 @@ void control_maybe_closed(struct control *c)
         control_close_customs(&c->workers[i]);
     }
     control_keep_former(c, false);
-    control_close_hurries(c);
-    control_index_free(c);
+    control_close_hurries(c, false);
+    control_index_free(c, false);
     c->n_closing = n;
     for (size_t i = 0; i < n; i++) {
         control_events_close(c->workers[i].events, control_events_closed, c);

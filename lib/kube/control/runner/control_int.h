@@ -108,6 +108,7 @@ struct control {
     struct list hurries; /* hurry.c */
     size_t next;         /* worker whose turn it is */
     uint64_t catalog;    /* generation of the custom resources that are followed */
+    bool has_deleted;    /* among those */
     bool started;
     bool closing;
     struct loop_task start_task;
@@ -142,9 +143,10 @@ struct control_custom {
     struct list node;
     struct control_follow follow;
     struct kube_cache_wait wait; /* until it is loaded */
+    uint64_t until_ns;           /* monotonic; 0 unless its resource is deleted */
 };
 
-/* Follows those that have been defined since the last time. False if there is no memory. */
+/* Follows those that are new, and drops those that are deleted. False if there is no memory. */
 bool control_follow_customs(struct control *c);
 /* All objects are looked at again. */
 void control_list_customs(struct control_worker *w);
@@ -154,7 +156,7 @@ bool control_follow_list(struct control_follow *f);
 
 /* --- hurry.c ---------------------------------------------------------------------------------- */
 
-void control_close_hurries(struct control *c);
+void control_close_hurries(struct control *c, bool only_deleted);
 
 /* --- queue.c ---------------------------------------------------------------------------------- */
 
@@ -199,7 +201,7 @@ struct control_index *control_index_select(struct control *c,
 /* The next one, borrowed until the cache changes; NULL: no more of this value. */
 struct kube_item *
 control_index_next(struct control_index *x, struct kvs_view value, struct kube_keymap_at *at);
-void control_index_free(struct control *c);
+void control_index_free(struct control *c, bool only_deleted);
 
 /* --- one sync --------------------------------------------------------------------------------- */
 

@@ -2,6 +2,9 @@
 #include "base/alloc.h"
 #include "base/view.h"
 #include "kube/control/runner/control_int.h"
+#include "kube/object/custom/lifetime.h"
+
+#define LINGER_NS UINT64_C(60000000000)
 
 static const struct control_watch *custom_watch(const struct controller *controller)
 {
@@ -54,10 +57,52 @@ worker_follow_custom(struct control_worker *w, control_map_fn *map, const struct
     }
     x = kvs_calloc(1, sizeof *x);
     x->follow = (struct control_follow){.worker = w, .cache = cache, .map = map};
+    (void)kube_resource_hold(cache->resource);
     list_init(&x->wait.node);
     list_push_back(&w->customs, &x->node);
     custom_list(x);
     return true;
+}
+
+static void custom_free(struct control_custom *x)
+{
+    list_remove(&x->node);
+    kube_cache_wait_cancel(&x->wait);
+    if (x->follow.watch.readable != NULL) {
+        kube_cache_watch_close(&x->follow.watch);
+    }
+    kube_resource_release(x->follow.cache->resource);
+    kvs_free(x);
+}
+
+/* The deletions of objects may arrive after that of their definition, and the garbage collector
+ * must see them. They never come if somebody has removed the definition's finalizer. */
+static void worker_drop_deleted(struct control_worker *w, uint64_t now_ns)
+{
+    LIST_FOREACH_SAFE(it, after, &w->customs)
+    {
+        struct control_custom *x = list_entry(it, struct control_custom, node);
+
+        if (!kube_resource_is_deleted(x->follow.cache->resource)) {
+            continue;
+        }
+        x->until_ns = x->until_ns != 0 ? x->until_ns : now_ns + LINGER_NS;
+        if (x->follow.cache->objects.count == 0 || now_ns >= x->until_ns) {
+            custom_free(x);
+        } else {
+            w->control->has_deleted = true;
+        }
+    }
+}
+
+static void control_drop_deleted(struct control *c)
+{
+    c->has_deleted = false;
+    for (size_t i = 0; i < c->n_workers; i++) {
+        worker_drop_deleted(&c->workers[i], clock_ns(c->options.clock));
+    }
+    control_close_hurries(c, true);
+    control_index_free(c, true);
 }
 
 bool control_follow_customs(struct control *c)
@@ -65,6 +110,9 @@ bool control_follow_customs(struct control *c)
     uint64_t generation = kube_catalog_generation(kube_client_catalog(c->options.client));
     const struct kube_resource *r;
 
+    if (generation != c->catalog || c->has_deleted) {
+        control_drop_deleted(c);
+    }
     if (generation == c->catalog) {
         return true;
     }
@@ -92,14 +140,8 @@ void control_list_customs(struct control_worker *w)
 
 void control_close_customs(struct control_worker *w)
 {
-    while (!list_empty(&w->customs)) {
-        struct control_custom *x = list_entry(w->customs.next, struct control_custom, node);
-
-        list_remove(&x->node);
-        kube_cache_wait_cancel(&x->wait);
-        if (x->follow.watch.readable != NULL) {
-            kube_cache_watch_close(&x->follow.watch);
-        }
-        kvs_free(x);
+    LIST_FOREACH_SAFE(it, after, &w->customs)
+    {
+        custom_free(list_entry(it, struct control_custom, node));
     }
 }

@@ -7,6 +7,7 @@
 #include "base/view.h"
 #include "kube/control/runner/attempt.h"
 #include "kube/control/runner/control_int.h"
+#include "kube/object/custom/lifetime.h"
 #include "kube/object/meta/object_meta.h"
 
 static struct control_run *effect_run(struct control_sync *s)
@@ -94,7 +95,7 @@ static struct control_effect *effect_add(struct control_sync *s,
     e->verb = verb;
     e->subject = control_subject_id(path, 0);
     list_init(&e->node);
-    e->resource = resource;
+    e->resource = kube_resource_hold(resource);
     e->path = path;
     e->body = effect_keep(s, &text);
     *r->effects_end = e;

@@ -3,6 +3,7 @@
 #include "base/alloc.h"
 #include "base/view.h"
 #include "kube/control/runner/control_int.h"
+#include "kube/object/custom/lifetime.h"
 
 enum { BEHIND_RETRY_MS = 100, UNLISTED_RETRY_MS = 2000, OK = 200 };
 
@@ -125,13 +126,15 @@ enum control_knowledge control_knows_all(struct control_sync *s,
     return CONTROL_UNKNOWN;
 }
 
-void control_close_hurries(struct control *c)
+void control_close_hurries(struct control *c, bool only_deleted)
 {
-    while (!list_empty(&c->hurries)) {
-        struct control_hurry *h =
-            list_entry(list_pop_front(&c->hurries), struct control_hurry, node);
+    LIST_FOREACH_SAFE(it, after, &c->hurries)
+    {
+        struct control_hurry *h = list_entry(it, struct control_hurry, node);
 
-        kube_cache_wait_cancel(&h->wait);
-        kvs_free(h);
+        if (!only_deleted || kube_resource_is_deleted(h->cache->resource)) {
+            kube_cache_wait_cancel(&h->wait);
+            hurry_end(&h->wait);
+        }
     }
 }

@@ -11,6 +11,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/control/runner/control_int.h"
+#include "kube/object/custom/lifetime.h"
 
 struct control_index {
     struct control_index *next;
@@ -197,6 +198,7 @@ index_of(struct control *c, struct kube_cache *cache, const char *field, struct 
     if (x != NULL) {
         x->next = c->indexes;
         x->cache = cache;
+        (void)kube_resource_hold(cache->resource);
         x->field = field;
         x->label = view_make(memcpy(x + 1, label.data, label.len), label.len);
         kube_keymap_init(&x->objects);
@@ -294,14 +296,21 @@ control_index_next(struct control_index *x, struct kvs_view value, struct kube_k
     return e->item;
 }
 
-void control_index_free(struct control *c)
+void control_index_free(struct control *c, bool only_deleted)
 {
-    while (c->indexes != NULL) {
-        struct control_index *x = c->indexes;
+    struct control_index **at = &c->indexes;
 
-        c->indexes = x->next;
+    while (*at != NULL) {
+        struct control_index *x = *at;
+
+        if (only_deleted && !kube_resource_is_deleted(x->cache->resource)) {
+            at = &x->next;
+            continue;
+        }
+        *at = x->next;
         index_forget(x);
         kube_keymap_fini(&x->objects);
+        kube_resource_release(x->cache->resource);
         kvs_free(x);
     }
 }

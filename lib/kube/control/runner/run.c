@@ -9,6 +9,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/control/runner/control_int.h"
+#include "kube/object/custom/lifetime.h"
 
 enum { MS_IN_NS = 1000000, BEHIND_MAX = 16 };
 
@@ -95,6 +96,9 @@ void control_run_init(struct control_run *r,
 
 void control_run_fini(struct control_run *r)
 {
+    for (const struct control_effect *e = r->effects; e != NULL; e = e->next) {
+        kube_resource_release(e->resource);
+    }
     yyjson_mut_doc_free(r->sync.edit.doc);
     arena_fini(&r->arena);
 }

@@ -8,6 +8,7 @@
 #include "base/view.h"
 #include "kube/object/cache/cache_int.h"
 #include "kube/object/cache/cache_pack.h"
+#include "kube/object/cache/cache_tidy.h"
 
 enum {
     NAMESPACE_MAX = 253,
@@ -17,6 +18,8 @@ enum {
     OLD_BYTES_MAX = 48 << 20,    /* of old objects in a window, whoever has not seen them, ... */
     OLD_BYTES_PER_OBJECT = 2048, /* ... and so many more for each object of the cache */
     TRIMMED_AT_ONCE = 256,
+    AGED_EVENTS = 100,      /* stay however old they are, as in Kubernetes, ... */
+    AGED_BYTES = 64 * 1024, /* ... if their old objects take no more than this */
 };
 
 #define SEQUENCE_FIRST (UINT64_C(1) << 32) /* leaves room for kube_cache_prepend */
@@ -97,9 +100,14 @@ static void cache_forget(struct kube_cache *c)
     kube_keymap_fini(&c->objects);
 }
 
+bool kube_cache_is_read(const struct kube_cache *c)
+{
+    return !list_empty(&c->watches) || c->sleepers.count > 0 || !list_empty(&c->waiters);
+}
+
 void kube_cache_fini(struct kube_cache *c)
 {
-    kvs_assert(list_empty(&c->watches) && c->sleepers.count == 0 && list_empty(&c->waiters));
+    kvs_assert(!kube_cache_is_read(c));
     cache_forget(c);
     kube_snapshot_unref(c->former);
     cache_pack_fini(c);
@@ -256,6 +264,27 @@ static void cache_trim(struct kube_cache *c)
     }
     if (c->window_size > c->window_least && c->end - c->first <= c->window_size / 4) {
         cache_resize(c, c->window_size / 2);
+    }
+}
+
+void kube_cache_age(struct kube_cache *c, uint64_t revision)
+{
+    uint64_t floor = c->floor;
+    size_t size = c->window_size;
+
+    while ((c->end - c->first > AGED_EVENTS || c->old_bytes > AGED_BYTES) &&
+           cache_slot(c, c->first)->revision <= revision && !cache_oldest_is_wanted(c)) {
+        cache_drop_oldest(c);
+    }
+    /* If a part of a revision is left, prepending that revision would repeat the part. */
+    if (c->first == c->end || cache_slot(c, c->first)->revision > c->since) {
+        c->floor = floor;
+    }
+    while (size > WINDOW_FIRST && c->end - c->first <= size / 4) {
+        size /= 2;
+    }
+    if (size < c->window_size) {
+        cache_resize(c, size);
     }
 }
 

@@ -4,9 +4,8 @@
  *                                  `.resource` in the catalog: routes, caches, responses
  *                                  `kube_custom_schema`: compiled on first use
  *
- * A struct kube_defined and its strings live as long as its struct kube_definitions: requests and
- * caches may hold it while definitions change or are deleted. Its other members change with the
- * definition. One thread. */
+ * A struct kube_defined and its strings outlive changes of the definition, and its deletion while
+ * they are held (lifetime.h). Its other members change with the definition. One thread. */
 #ifndef KUBE_CUSTOM_H
 #define KUBE_CUSTOM_H
 
@@ -79,10 +78,6 @@ const struct kube_catalog *kube_definitions_catalog(const struct kube_definition
 
 /* The i-th version among all custom resources, served or not; NULL after the last. */
 struct kube_defined *kube_definitions_at(const struct kube_definitions *d, size_t i);
-struct kube_defined *kube_definitions_find(const struct kube_definitions *d,
-                                           struct kvs_view group,
-                                           struct kvs_view version,
-                                           struct kvs_view plural);
 
 /* The version that an object's apiVersion names, served or not; NULL if the definition has no such
  * version. */

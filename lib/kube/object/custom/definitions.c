@@ -5,41 +5,18 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "base/arena.h"
 #include "base/attr.h"
 #include "base/checksum.h"
 #include "base/map.h"
 #include "base/view.h"
+#include "kube/object/custom/definitions_int.h"
 #include "kube/object/json/source.h"
 #include "kube/object/schema/catalog_gates.h"
-
-/* An interned string; it lives as long as the definitions. */
-struct definition_text {
-    struct definition_text *next; /* of the same checksum */
-    char text[];
-};
-
-/* One version of a definition. */
-struct definition_version {
-    struct kube_defined defined;
-    struct rcbuf *json; /* the definition; NULL: deleted */
-    bool is_served;
-    struct kube_custom_column *columns;
-    struct kube_structural *schema; /* NULL: not compiled yet */
-};
-
-struct kube_definitions {
-    struct kube_catalog *catalog;
-    struct definition_version **versions;
-    size_t n_versions;
-    struct map texts;
-    struct arena text_arena;
-};
 
 /* ---- strings ---- */
 
 /* NULL if out of memory. */
-static const char *definitions_text(struct kube_definitions *d, struct kvs_view text)
+static const char *definition_intern(struct definition *d, struct kvs_view text)
 {
     uint64_t id = checksum64(text.data, text.len, 0);
     struct definition_text *first = map_get(&d->texts, id);
@@ -50,7 +27,7 @@ static const char *definitions_text(struct kube_definitions *d, struct kvs_view 
             return t->text;
         }
     }
-    made = arena_alloc(&d->text_arena, sizeof *made + text.len + 1);
+    made = kvs_malloc(sizeof *made + text.len + 1);
     if (made == NULL) {
         return NULL;
     }
@@ -59,18 +36,23 @@ static const char *definitions_text(struct kube_definitions *d, struct kvs_view 
         memcpy(made->text, text.data, text.len);
     }
     made->text[text.len] = '\0';
-    return map_put(&d->texts, id, made) == 0 ? made->text : NULL;
+    if (map_put(&d->texts, id, made) != 0) {
+        kvs_free(made);
+        return NULL;
+    }
+    return made->text;
 }
 
 /* Reads a definition. If out of memory, fields read as empty and `failed` is set. */
 struct definition_reader {
     struct kube_definitions *d;
+    struct definition *definition;
     bool failed;
 };
 
 static const char *reader_keep(struct definition_reader *r, struct kvs_view text)
 {
-    const char *kept = definitions_text(r->d, text);
+    const char *kept = definition_intern(r->definition, text);
 
     r->failed = r->failed || kept == NULL;
     return kept == NULL ? "" : kept;
@@ -99,26 +81,18 @@ static const char *reader_words(struct definition_reader *r, yyjson_val *object,
 
 /* ---- versions ---- */
 
-static struct definition_version *version_of(const struct kube_defined *c)
-{
-    return container_of((struct kube_defined *)(uintptr_t)c, struct definition_version, defined);
-}
-
 struct kube_defined *kube_definitions_at(const struct kube_definitions *d, size_t i)
 {
     return i < d->n_versions ? &d->versions[i]->defined : NULL;
 }
 
-struct kube_defined *kube_definitions_find(const struct kube_definitions *d,
-                                           struct kvs_view group,
-                                           struct kvs_view version,
-                                           struct kvs_view plural)
+static struct kube_defined *version_find(const struct kube_definitions *d,
+                                         const struct definition *definition,
+                                         struct kvs_view version)
 {
     for (size_t i = 0; i < d->n_versions; i++) {
-        const struct kube_resource *r = &d->versions[i]->defined.resource;
-
-        if (view_equal_str(plural, r->plural) && view_equal_str(group, r->group) &&
-            view_equal_str(version, r->version)) {
+        if (d->versions[i]->definition == definition &&
+            view_equal_str(version, d->versions[i]->defined.resource.version)) {
             return &d->versions[i]->defined;
         }
     }
@@ -126,13 +100,13 @@ struct kube_defined *kube_definitions_find(const struct kube_definitions *d,
 }
 
 /* Finds the version, or makes one that is not served. NULL if there is no memory. */
-static struct definition_version *definitions_version(struct kube_definitions *d,
+static struct definition_version *definitions_version(struct definition_reader *r,
                                                       const char *group,
                                                       const char *version,
                                                       const char *plural)
 {
-    struct kube_defined *found =
-        kube_definitions_find(d, view_str(group), view_str(version), view_str(plural));
+    struct kube_definitions *d = r->d;
+    struct kube_defined *found = version_find(d, r->definition, view_str(version));
     struct definition_version **versions;
     struct definition_version *v;
 
@@ -158,6 +132,7 @@ static struct definition_version *definitions_version(struct kube_definitions *d
                                                  .storage = "",
                                                  .traits = KUBE_TRAITS_CUSTOM,
                                                  .custom = &v->defined.custom};
+    v->definition = r->definition;
     v->defined.of = d;
     v->defined.custom = (struct kube_custom){.storage = &v->defined.resource,
                                              .name = "",
@@ -165,25 +140,6 @@ static struct definition_version *definitions_version(struct kube_definitions *d
                                              .number = (unsigned)d->n_versions};
     d->versions[d->n_versions++] = v;
     return v;
-}
-
-/* Frees everything that depends on the definition's JSON. */
-static void version_forget(struct definition_version *v)
-{
-    if (v->defined.free_rules != NULL) {
-        v->defined.free_rules(v->defined.rules);
-    }
-    v->defined.rules = NULL;
-    v->defined.free_rules = NULL;
-    rcbuf_unref(v->json);
-    v->json = NULL;
-    kube_structural_free(v->schema);
-    v->schema = NULL;
-    kvs_free(v->columns);
-    v->columns = NULL;
-    v->defined.columns = NULL;
-    v->defined.n_columns = 0;
-    v->is_served = false;
 }
 
 /* ---- a definition ---- */
@@ -319,7 +275,7 @@ static void version_read(struct definition_reader *r,
 {
     struct kube_defined *c = &v->defined;
 
-    version_forget(v);
+    definition_version_forget(v);
     v->json = rcbuf_ref(facts->json);
     c->checksum = checksum64(facts->json->data, facts->json->len, 0);
     c->is_named = facts->is_named;
@@ -384,7 +340,7 @@ static void definitions_forget(struct kube_definitions *d, const char *group, co
         const struct kube_resource *r = &d->versions[i]->defined.resource;
 
         if (r->group == group && r->plural == plural) {
-            version_forget(d->versions[i]);
+            definition_version_forget(d->versions[i]);
         }
     }
 }
@@ -400,7 +356,7 @@ static void definition_read(struct definition_reader *r,
     definitions_forget(r->d, facts->group, facts->plural);
     while (!r->failed && (from = yyjson_arr_iter_next(&it)) != NULL) {
         struct definition_version *v =
-            definitions_version(r->d, facts->group, reader_text(r, from, "name"), facts->plural);
+            definitions_version(r, facts->group, reader_text(r, from, "name"), facts->plural);
 
         if (v == NULL || r->failed) {
             r->failed = true;
@@ -452,6 +408,12 @@ int kube_definitions_put(struct kube_definitions *d, struct rcbuf *json)
     if (doc == NULL) {
         return KVS_E_MALFORMED;
     }
+    r.definition =
+        definition_named(d, kube_source_get_text(yyjson_obj_get(object, "metadata"), "name"));
+    if (r.definition == NULL) {
+        yyjson_doc_free(doc);
+        return KVS_E_NOMEM;
+    }
     facts.group = reader_text(&r, spec, "group");
     facts.plural = reader_text(&r, yyjson_obj_get(spec, "names"), "plural");
     facts.storage = reader_join(&r, facts.group, "/", facts.plural);
@@ -471,26 +433,6 @@ int kube_definitions_put(struct kube_definitions *d, struct rcbuf *json)
     return r.failed ? KVS_E_NOMEM : 0;
 }
 
-void kube_definitions_remove(struct kube_definitions *d, struct kvs_view name)
-{
-    const char *dot = memchr(name.data, '.', name.len);
-    struct kvs_view plural;
-    struct kvs_view group;
-
-    if (dot == NULL) {
-        return;
-    }
-    plural = view_make(name.data, (size_t)(dot - (const char *)name.data));
-    group = view_make(dot + 1, name.len - plural.len - 1);
-    for (size_t i = 0; i < d->n_versions; i++) {
-        const struct kube_resource *r = &d->versions[i]->defined.resource;
-
-        if (view_equal_str(group, r->group) && view_equal_str(plural, r->plural)) {
-            version_forget(d->versions[i]);
-        }
-    }
-}
-
 /* ---- the catalog ---- */
 
 int kube_definitions_commit(struct kube_definitions *d)
@@ -504,11 +446,12 @@ int kube_definitions_commit(struct kube_definitions *d)
         return KVS_E_NOMEM;
     }
     for (size_t i = 0; i < d->n_versions; i++) {
-        if (d->versions[i]->is_served) {
+        if (d->versions[i]->is_served && !d->versions[i]->definition->is_deleted) {
             served[n++] = &d->versions[i]->defined.resource;
         }
     }
     err = kube_catalog_set(d->catalog, served, n);
+    d->is_committed = err == 0;
     kvs_free(served);
     return err;
 }
@@ -544,10 +487,9 @@ struct kube_defined *kube_custom_version(const struct kube_defined *c, struct kv
         memcmp(api_version.data, group.data, group.len) != 0) {
         return NULL;
     }
-    return kube_definitions_find(
-        c->of, group,
-        view_make((const char *)api_version.data + group.len + 1, api_version.len - group.len - 1),
-        view_str(c->resource.plural));
+    return version_find(
+        c->of, version_of(c)->definition,
+        view_make((const char *)api_version.data + group.len + 1, api_version.len - group.len - 1));
 }
 
 int kube_custom_webhook(const struct kube_defined *c, yyjson_mut_doc **ret_doc)
@@ -620,41 +562,7 @@ struct kube_defined *kube_custom_copy(const struct kube_defined *c)
 void kube_custom_copy_free(struct kube_defined *c)
 {
     if (c != NULL) {
-        version_forget(version_of(c));
+        definition_version_forget(version_of(c));
         kvs_free(version_of(c));
     }
-}
-
-/* ---- lifecycle ---- */
-
-struct kube_definitions *kube_definitions_new(void)
-{
-    struct kube_definitions *d = kvs_calloc(1, sizeof *d);
-
-    if (d == NULL) {
-        return NULL;
-    }
-    map_init(&d->texts);
-    d->catalog = kube_catalog_new();
-    if (d->catalog == NULL) {
-        kube_definitions_free(d);
-        return NULL;
-    }
-    return d;
-}
-
-void kube_definitions_free(struct kube_definitions *d)
-{
-    if (d == NULL) {
-        return;
-    }
-    for (size_t i = 0; i < d->n_versions; i++) {
-        version_forget(d->versions[i]);
-        kvs_free(d->versions[i]);
-    }
-    kvs_free(d->versions);
-    kube_catalog_free(d->catalog);
-    map_fini(&d->texts);
-    arena_fini(&d->text_arena);
-    kvs_free(d);
 }

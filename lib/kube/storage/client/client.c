@@ -1,4 +1,5 @@
 #include "kube/storage/client/client_as.h"
+#include "kube/object/custom/lifetime.h"
 #include "kube/storage/client/client_demand.h"
 #include "kube/storage/client/client_int.h"
 
@@ -19,7 +20,7 @@ struct kube_client *kube_client_as(struct kube_client *client, const char *name)
 struct kube_cache *kube_client_cache(struct kube_client *client,
                                      const struct kube_resource *resource)
 {
-    return client->ops->cache(client, resource);
+    return kube_resource_is_deleted(resource) ? NULL : client->ops->cache(client, resource);
 }
 
 const struct kube_catalog *kube_client_catalog(struct kube_client *client)

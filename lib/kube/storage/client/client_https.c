@@ -7,7 +7,9 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
+#include "kube/object/cache/cache_tidy.h"
 #include "kube/object/cache/definitions.h"
+#include "kube/object/custom/lifetime.h"
 #include "kube/storage/client/accounts.h"
 #include "kube/storage/client/client_int.h"
 #include "kube/storage/client/https_call.h"
@@ -49,6 +51,7 @@ struct https_client {
     struct list customs;                        /* struct https_custom.node */
     bool closing;
     struct loop_timer hurry;
+    struct loop_timer tidy;
     struct loop_task wake; /* for waiters that came when their revision was there */
     struct loop_task ready;
     void (*ready_cb)(void *ctx);
@@ -175,12 +178,8 @@ static void follow_wake(void *ctx)
 static bool follow_is_undefined(void *ctx)
 {
     struct https_follow *f = ctx;
-    const struct kube_resource *r = f->cache->resource;
-    const struct kube_cache *definitions = kube_client_cache(
-        &f->client->client, kube_resource_of(KUBE_RES_CUSTOM_RESOURCE_DEFINITION));
 
-    return r->custom != NULL && definitions != NULL && definitions->loaded &&
-           kube_cache_get(definitions, view_str(r->custom->name)) == NULL;
+    return kube_resource_is_deleted(f->cache->resource);
 }
 
 static const struct kube_reflect_ops follow_ops = {
@@ -201,6 +200,42 @@ static const struct kube_catalog *https_catalog(struct kube_client *client)
 
     return c->definitions.definitions == NULL ? NULL
                                               : kube_definitions_follow_catalog(&c->definitions);
+}
+
+static void https_add_custom(struct https_client *c, struct https_custom *x)
+{
+    list_push_back(&c->customs, &x->node);
+    if (kube_resource_hold(x->follow.cache->resource)->custom != NULL && !c->tidy.active) {
+        loop_timer_start_repeat(&c->tidy, KUBE_TIDY_MS, KUBE_TIDY_MS);
+    }
+}
+
+static void https_free_custom(struct https_custom *x)
+{
+    list_remove(&x->node);
+    if (x->follow.cache == &x->follow.own) {
+        kube_cache_fini(&x->follow.own);
+    }
+    kvs_free(x);
+}
+
+static void https_tidy(struct loop_timer *t)
+{
+    struct https_client *c = container_of(t, struct https_client, tidy);
+
+    LIST_FOREACH_SAFE(it, after, &c->customs)
+    {
+        struct https_custom *x = list_entry(it, struct https_custom, node);
+        const struct kube_cache *cache = x->follow.cache;
+        unsigned n_holds = cache == &x->follow.own ? 1 : 2; /* the lender has one too */
+
+        if (kube_resource_is_abandoned(cache->resource, n_holds) && !kube_cache_is_read(cache)) {
+            kube_reflect_close(x->follow.reflect);
+            kube_resource_release(cache->resource);
+            https_free_custom(x);
+        }
+    }
+    kube_definitions_sweep(c->definitions.definitions);
 }
 
 /* NULL if there is no memory. */
@@ -230,7 +265,7 @@ static struct kube_cache *https_custom_cache(struct https_client *c,
         return NULL;
     }
     x->follow.loaded = true; /* the client is ready without it */
-    list_push_back(&c->customs, &x->node);
+    https_add_custom(c, x);
     return x->follow.cache;
 }
 
@@ -256,7 +291,7 @@ int kube_client_fill(struct kube_client *client, struct kube_cache *cache)
         return KVS_E_NOMEM;
     }
     c->n_unloaded += cache->resource->custom == NULL;
-    list_push_back(&c->customs, &x->node);
+    https_add_custom(c, x);
     return 0;
 }
 
@@ -404,8 +439,7 @@ static void https_on_ready(struct kube_client *client, void (*cb)(void *ctx), vo
 
 static void https_free(struct https_client *c)
 {
-    struct https_custom *x;
-
+    loop_timer_stop(&c->tidy);
     kube_definitions_follow_stop(&c->definitions);
     LIST_FOREACH(it, &c->customs)
     {
@@ -419,13 +453,9 @@ static void https_free(struct https_client *c)
     for (size_t i = 0; i < c->n_follows; i++) {
         kube_cache_fini(c->follows[i].cache);
     }
-    while (!list_empty(&c->customs)) {
-        x = list_entry(c->customs.next, struct https_custom, node);
-        list_remove(&x->node);
-        if (x->follow.cache == &x->follow.own) {
-            kube_cache_fini(&x->follow.own);
-        }
-        kvs_free(x);
+    LIST_FOREACH_SAFE(it, after, &c->customs)
+    {
+        https_free_custom(list_entry(it, struct https_custom, node));
     }
     kube_definitions_follow_free(&c->definitions);
     loop_timer_stop(&c->hurry);
@@ -508,9 +538,11 @@ static int https_follow_all(struct https_client *c, const struct kube_client_htt
     definitions =
         https_cache(&c->client, kube_resource_find(view_str("apiextensions.k8s.io"), view_str("v1"),
                                                    view_str("customresourcedefinitions")));
-    return err != 0 || definitions == NULL
-               ? err
-               : kube_definitions_follow_open(&c->definitions, definitions, c->log);
+    if (err != 0 || definitions == NULL) {
+        return err;
+    }
+    loop_timer_start_repeat(&c->tidy, KUBE_TIDY_MS, KUBE_TIDY_MS);
+    return kube_definitions_follow_open(&c->definitions, definitions, c->log);
 }
 
 struct kube_https *kube_client_connection(struct kube_client *client)
@@ -535,6 +567,7 @@ int kube_client_open_https(const struct kube_client_https_options *options,
     c->log = options->log;
     c->account = options->account;
     loop_timer_init(c->loop, &c->hurry, https_hurry);
+    loop_timer_init(c->loop, &c->tidy, https_tidy);
     loop_task_init(&c->wake, https_wake);
     loop_task_init(&c->ready, https_tell_ready);
     loop_task_init(&c->close, https_close_now);

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
+#include "kube/object/custom/lifetime.h"
 #include "kube/object/kinds/convert.h"
 #include "kube/storage/registry/direct.h"
 
@@ -22,6 +23,7 @@ struct direct_call {
 static void call_free(struct direct_call *dc)
 {
     kube_request_fini(&dc->request);
+    kube_resource_release(dc->route.resource);
     arena_fini(&dc->arena);
     kvs_free(dc);
 }
@@ -134,6 +136,7 @@ static int call_submit(struct direct_call *dc, const struct kube_call *c)
     struct kube_request *q = &dc->request;
     int err = call_route(dc, c);
 
+    (void)kube_resource_hold(dc->route.resource);
     if (err == KVS_E_INVALID) {
         loop_task_init(&dc->task, call_refused);
         loop_task_post(kube_registry_loop(dc->all->registry), &dc->task);

@@ -3,7 +3,10 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/object/cache/cache_tidy.h"
+#include "kube/object/custom/lifetime.h"
 #include "kube/storage/registry/registry_int.h"
+#include "kube/storage/registry/store_metrics.h"
 
 enum { CUSTOM_WINDOW = 1024 };
 
@@ -16,12 +19,14 @@ struct custom_keeper {
     struct kube_feed *feed;
     struct kube_feed_target target;
     struct buf prefix;
+    bool is_closing;
 };
 
 /* ---- objects --------------------------------------------------------------------------------- */
 
 static void keeper_free(struct custom_keeper *k)
 {
+    kube_resource_release(k->cache.resource);
     kube_cache_fini(&k->cache);
     buf_fini(&k->prefix);
     list_remove(&k->node);
@@ -57,6 +62,7 @@ static struct custom_keeper *keeper_new(struct kube_registry *r, const struct ku
         kvs_free(k);
         return NULL;
     }
+    (void)kube_resource_hold(k->cache.resource);
     k->cache.window_grows = r->serves;
     k->target = (struct kube_feed_target){buf_view(&k->prefix), &k->cache};
     if (kube_feed_open(r->loop, r->store, k->target.prefix, &k->target, 1, r->log, &k->feed) != 0) {
@@ -85,6 +91,30 @@ struct kube_cache *registry_custom_cache(struct kube_registry *r,
 struct kube_feed *registry_custom_feed(struct kube_cache *cache)
 {
     return container_of(cache, struct custom_keeper, cache)->feed;
+}
+
+static void keeper_abandoned(void *ctx)
+{
+    struct custom_keeper *k = ctx;
+
+    kube_store_meter_forget(kube_store_meter(k->registry->store), k->cache.resource->custom->name);
+    keeper_free(k);
+}
+
+void registry_custom_tidy(struct kube_registry *r, uint64_t revision)
+{
+    LIST_FOREACH_SAFE(it, after, &r->custom.keepers)
+    {
+        struct custom_keeper *k = list_entry(it, struct custom_keeper, node);
+
+        kube_cache_age(&k->cache, revision);
+        if (!k->is_closing && kube_resource_is_abandoned(k->cache.resource, 1) &&
+            !kube_cache_is_read(&k->cache)) {
+            k->is_closing = true;
+            kube_feed_close(k->feed, keeper_abandoned, k);
+        }
+    }
+    kube_definitions_sweep(r->custom.follow.definitions);
 }
 
 /* ---- lifecycle ------------------------------------------------------------------------------- */

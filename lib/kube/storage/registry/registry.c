@@ -162,8 +162,11 @@ static void registry_move_events_last(struct kube_registry *r)
     }
 }
 
-static struct kube_feed *registry_feed(struct kube_registry *r, const struct kube_cache *c)
+static struct kube_feed *registry_feed(struct kube_registry *r, struct kube_cache *c)
 {
+    if (c->resource->custom != NULL) {
+        return registry_custom_feed(c);
+    }
     return r->event_feed != NULL && kube_resource_is_event(c->resource) ? r->event_feed : r->feed;
 }
 
@@ -234,6 +237,7 @@ int kube_registry_open(const struct kube_registry_options *options,
     if (!r->serves) {
         kube_feed_need_all(r->feed);
     }
+    registry_tidy_start(r);
     *ret_registry = r;
     return 0;
 }
@@ -266,6 +270,7 @@ void kube_registry_close(struct kube_registry *r, void (*cb)(void *ctx), void *c
 {
     r->close_cb = cb;
     r->close_ctx = ctx;
+    loop_timer_stop(&r->tidy.timer);
     if (r->event_feed != NULL) {
         kube_feed_close(r->event_feed, registry_close_feed, r);
     } else {
@@ -304,8 +309,7 @@ void kube_registry_wait(struct kube_registry *r,
     if (revision <= c->revision && c->loaded) {
         kube_cache_wake(c);
     } else {
-        kube_feed_hurry(c->resource->custom != NULL ? registry_custom_feed(c)
-                                                    : registry_feed(r, c));
+        kube_feed_hurry(registry_feed(r, c));
     }
 }
 

@@ -25,6 +25,13 @@ struct registry_custom {
     struct list keepers; /* of objects */
 };
 
+/* tidy.c */
+struct registry_tidy {
+    struct loop_timer timer;
+    uint64_t revisions[15]; /* a ring, of the last 75 s: Kubernetes keeps events that long */
+    size_t n_ticks;
+};
+
 struct kube_registry {
     struct loop *loop;
     struct kube_store *store;
@@ -47,6 +54,7 @@ struct kube_registry {
     bool *hidden; /* by kube_resource_index */
     struct registry_expiry expiry;
     struct registry_custom custom;
+    struct registry_tidy tidy;
     struct kube_converter *converter; /* conversion.h; NULL: nobody asks webhooks */
     bool serves;
     struct list charging; /* struct kube_request.turn: one for each namespace */
@@ -57,10 +65,14 @@ struct kube_registry {
     void *close_ctx;
 };
 
+void registry_tidy_start(struct kube_registry *r);
+
 /* --- custom resources: custom.c --- */
 
 /* Begins to follow the definitions. KVS_E_NOMEM. */
 KVS_MUST_USE int registry_custom_open(struct kube_registry *r);
+/* Ages the caches up to `revision`, and frees those of deleted resources. */
+void registry_custom_tidy(struct kube_registry *r, uint64_t revision);
 /* Ends with registry_closed. */
 void registry_custom_close(struct kube_registry *r);
 void registry_custom_free(struct kube_registry *r);

@@ -1,5 +1,6 @@
 #include "kube/storage/registry/store_metrics.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -49,6 +50,14 @@ void kube_store_meter_free(struct kube_store_meter *m)
 void kube_store_meter_set_prefix(struct kube_store_meter *m, size_t len)
 {
     m->prefix_len = len;
+}
+
+void kube_store_meter_forget(struct kube_store_meter *m, const char *type)
+{
+    char label[METRICS_VALUE_BYTES];
+
+    (void)snprintf(label, sizeof label, ",type=\"%s\"", type);
+    metrics_family_forget(&m->durations, label);
 }
 
 void kube_store_meter_write(struct kube_store_meter *m, struct buf *to)

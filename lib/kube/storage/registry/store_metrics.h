@@ -16,6 +16,8 @@ struct kube_store_meter *kube_store_meter(struct kube_store *s);
 void kube_store_meter_set_prefix(struct kube_store_meter *m, size_t len);
 /* Appends etcd_request_duration_seconds. */
 void kube_store_meter_write(struct kube_store_meter *m, struct buf *to);
+/* Removes the series of a custom resource, such as "widgets.example.com". */
+void kube_store_meter_forget(struct kube_store_meter *m, const char *type);
 
 /* kvs_range and kvs_txn on the store's client, timed. `operation` ("create") is static. */
 KVS_MUST_USE int
