@@ -3,7 +3,7 @@
  *
  * Two more kinds of entries keep an object from flooding the store: how many distinct messages a
  * reason has had lately (from the eleventh on they are combined), and a bucket of tokens for each
- * object. All kinds share one table, the least recently used goes first. */
+ * object. All kinds share one table, the least recently used goes first. Unused ones expire. */
 #include "kube/control/runner/events.h"
 
 #include <inttypes.h>
@@ -29,7 +29,9 @@ enum {
     SIMILAR_S = 600,
     BURST = 25,
     REFILL_S = 300,
-    NAME_MAX_BYTES = 330,
+    SERIES_S = 360, /* after which Kubernetes ends a series of events.k8s.io */
+    EXPIRE_MS = 60000,
+    NAME_MAX_BYTES = 254,
     NOT_FOUND = 404,
 };
 
@@ -50,6 +52,7 @@ struct events_entry {
     struct control_events *owner;
     uint64_t hash;
     enum entry_kind kind;
+    uint64_t used_ms;  /* loop time */
     uint64_t since_ns; /* EVENT: first seen; SIMILAR: begin of the window; BUCKET: last refill */
     unsigned count;    /* EVENT: so far; SIMILAR: distinct messages; BUCKET: tokens */
     /* EVENT only */
@@ -73,6 +76,7 @@ struct control_events {
     struct list waiting; /* held back by options.qps, oldest first */
     size_t n_waiting;
     struct loop_timer turn;
+    struct loop_timer expiry;
     uint64_t full_ns; /* loop time at which the whole burst is available again */
     bool closing;
     void (*close_cb)(void *ctx);
@@ -114,6 +118,27 @@ static void events_make_room(struct control_events *ev)
     }
 }
 
+/* Entries of the old style stay until their bucket is full again. */
+static void events_expire(struct loop_timer *timer)
+{
+    struct control_events *ev = container_of(timer, struct control_events, expiry);
+    uint64_t kept_ms = UINT64_C(1000) * (ev->options.is_new_style ? SERIES_S : BURST * REFILL_S);
+
+    LIST_FOREACH_SAFE(it, after, &ev->used)
+    {
+        struct events_entry *e = list_entry(it, struct events_entry, node);
+        uint64_t unused_ms = loop_now_ms(ev->options.loop) - e->used_ms;
+
+        if (e->busy || unused_ms < kept_ms) {
+            loop_timer_start(timer, EXPIRE_MS);
+            return;
+        }
+        entry_free(e);
+    }
+    map_fini(&ev->entries);
+    map_init(&ev->entries);
+}
+
 /* NULL if out of memory. */
 static struct events_entry *events_entry_of(struct control_events *ev,
                                             enum entry_kind kind,
@@ -149,10 +174,13 @@ static struct events_entry *events_entry_of(struct control_events *ev,
             kvs_free(e);
             return NULL;
         }
-        list_push_back(&ev->used, &e->node);
-        return e;
+    } else {
+        list_remove(&e->node);
     }
-    list_remove(&e->node);
+    if (!ev->expiry.active) {
+        loop_timer_start(&ev->expiry, EXPIRE_MS);
+    }
+    e->used_ms = loop_now_ms(ev->options.loop);
     list_push_back(&ev->used, &e->node);
     return e;
 }
@@ -520,6 +548,7 @@ int control_events_open(const struct control_events_options *options,
     list_init(&ev->used);
     list_init(&ev->waiting);
     loop_timer_init(options->loop, &ev->turn, events_take_turns);
+    loop_timer_init(options->loop, &ev->expiry, events_expire);
     *ret_events = ev;
     return 0;
 }
@@ -534,6 +563,7 @@ void control_events_close(struct control_events *ev, void (*cb)(void *ctx), void
     kvs_assert(!ev->closing);
     ev->closing = true;
     loop_timer_stop(&ev->turn);
+    loop_timer_stop(&ev->expiry);
     ev->close_cb = cb;
     ev->close_ctx = ctx;
     if (ev->n_calls == 0) {
