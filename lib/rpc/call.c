@@ -105,13 +105,17 @@ static void call_free(struct rpc_call *c)
         }
         c->node.next = (struct list *)(void *)s->free_calls;
         s->free_calls = c;
-        s->n_free_calls++;
+        if (++s->n_free_calls > CALLS_FREE_IDLE && !s->pool_expiry.active) {
+            loop_timer_start(&s->pool_expiry, POOL_MS);
+        }
     }
     server_free_if_unused(s);
 }
 
 void call_free_pooled(struct rpc_server *s)
 {
+    loop_timer_stop(&s->pool_expiry);
+    s->n_free_calls = 0;
     while (s->free_calls != NULL) {
         struct rpc_call *c = s->free_calls;
 

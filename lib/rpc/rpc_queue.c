@@ -20,18 +20,23 @@ struct rpc_pool *rpc_pool_new(void)
     return kvs_calloc(1, sizeof(struct rpc_pool));
 }
 
-static void pool_free_if_unused(struct rpc_pool *p)
+void rpc_pool_empty(struct rpc_pool *p)
 {
-    if (!p->abandoned || p->n_used > 0) {
-        return;
-    }
     while (p->free != NULL) {
         struct rpc_piece *piece = p->free;
 
         p->free = piece->next;
         kvs_free(piece);
     }
-    kvs_free(p);
+    p->n_free = 0;
+}
+
+static void pool_free_if_unused(struct rpc_pool *p)
+{
+    if (p->abandoned && p->n_used == 0) {
+        rpc_pool_empty(p);
+        kvs_free(p);
+    }
 }
 
 void rpc_pool_unref(struct rpc_pool *p)

@@ -24,6 +24,8 @@ struct rpc_pool;
 /* NULL if out of memory. */
 KVS_MUST_USE struct rpc_pool *rpc_pool_new(void);
 void rpc_pool_unref(struct rpc_pool *p); /* NULL is allowed */
+/* Frees the pieces that are not in use. */
+void rpc_pool_empty(struct rpc_pool *p);
 
 /* One queued unit: head bytes (copied) and then payload bytes (owned, shared, or none). */
 struct rpc_piece {

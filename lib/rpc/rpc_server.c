@@ -13,6 +13,7 @@ static void server_flush(struct loop_hook *h);
 static void server_drained_cb(struct loop_task *t);
 static void server_close_cb(struct loop_task *t);
 static void server_grace_cb(struct loop_timer *t);
+static void server_pool_cb(struct loop_timer *t);
 
 /* ---- limits ---- */
 
@@ -490,6 +491,7 @@ int rpc_server_new(struct loop *l,
     loop_task_init(&s->json_next, server_run_json);
     loop_task_init(&s->drained, server_drained_cb);
     loop_task_init(&s->close_task, server_close_cb);
+    loop_timer_init(l, &s->pool_expiry, server_pool_cb);
     loop_timer_init(l, &s->grace, server_grace_cb);
     loop_hook_init(l, &s->flush, LOOP_PHASE_FLUSH, server_flush);
     s->pool = rpc_pool_new();
@@ -608,6 +610,14 @@ void rpc_drain_extend(struct rpc_server *s, unsigned grace_ms)
     if (s->drain_done != NULL) {
         loop_timer_start(&s->grace, grace_ms);
     }
+}
+
+static void server_pool_cb(struct loop_timer *t)
+{
+    struct rpc_server *s = container_of(t, struct rpc_server, pool_expiry);
+
+    call_free_pooled(s);
+    rpc_pool_empty(s->pool);
 }
 
 void server_free_if_unused(struct rpc_server *s)

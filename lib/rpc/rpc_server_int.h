@@ -21,6 +21,8 @@ struct rpc_socket;
 enum {
     CONN_PREFACE_BYTES = 24,
     CALLS_FREE_MAX = 4096,
+    CALLS_FREE_IDLE = 8, /* a larger pool is emptied after POOL_MS */
+    POOL_MS = 20000,
     CALL_LINGER_MS = 5000,   /* for an HTTP client to end a request that was answered early */
     CALL_OVERDUE_MS = 2000,  /* for a client to end a call at its deadline, amid the answer */
     CALL_CHUNK_BYTES = 1000, /* of a call's arena before its handler runs, and from then on */
@@ -87,6 +89,7 @@ struct rpc_server {
 
     struct rpc_call *free_calls;
     unsigned n_free_calls;
+    struct loop_timer pool_expiry;
     unsigned n_orphans; /* calls without a connection that the handler's side holds */
     unsigned n_streams; /* transport streams not yet reported closed */
     size_t held_bytes;  /* of requests received in part */
