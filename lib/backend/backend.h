@@ -184,14 +184,19 @@ void backend_note_scan(struct backend_txn *txn, size_t n);
 /* True if anything was read since the last call. Any thread. */
 bool backend_take_was_read(struct backend *b);
 
-/* Lets the heap of the calling thread have huge pages, for large write transactions of that thread.
- * Once, before the first of them: it costs about a thousand page faults, and what it says of the
- * addresses stays true when their memory is given back. */
-void backend_prepare_heap(void);
+/* The addresses of a thread's heap; all zero at first. */
+struct backend_heap {
+    uintptr_t begin;
+    uintptr_t end;
+};
+
+/* Lets the heap of the calling thread have huge pages until it is released. Before each large write
+ * transaction of that thread; the first call costs about a thousand page faults. */
+void backend_prepare_heap(struct backend_heap *h);
 
 /* Gives free blocks of the heap back to the system. They cost page faults when they are needed
  * again: not while much is written. Any thread. */
-void backend_release_heap(void);
+void backend_release_heap(const struct backend_heap *h);
 
 /* References held; exact as long as only the caller's thread takes new ones. */
 unsigned backend_refs(const struct backend *b);

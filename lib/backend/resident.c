@@ -72,19 +72,20 @@ bool backend_take_was_read(struct backend *b)
     return atomic_exchange_explicit(&b->was_read, false, memory_order_relaxed);
 }
 
-/* Advice: nothing is lost if it is not taken. */
-static void heap_advise(uintptr_t begin, uintptr_t end)
+/* Advice: nothing is lost if it is not taken, or if the addresses have another use by now. */
+static void heap_advise(const struct backend_heap *h, int advice)
 {
     uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
+    uintptr_t begin = (h->begin + page - 1) & ~(page - 1);
+    uintptr_t end = h->end & ~(page - 1);
 
-    begin = (begin + page - 1) & ~(page - 1);
-    end &= ~(page - 1);
     if (begin < end) {
-        (void)madvise((void *)begin, end - begin, MADV_HUGEPAGE); /* NOLINT: within our blocks */
+        (void)madvise((void *)begin, end - begin, advice); /* NOLINT: an address of the heap */
     }
 }
 
-void backend_prepare_heap(void)
+/* Finds the longest range that the thread's heap grows into. */
+static void heap_find(struct backend_heap *h)
 {
     void *blocks[HEAP_BLOCKS];
     size_t n = 0;
@@ -96,7 +97,9 @@ void backend_prepare_heap(void)
         uintptr_t end = (uintptr_t)blocks[i] + HEAP_BLOCK_BYTES;
 
         if (i + 1 == n || (uintptr_t)blocks[i + 1] - end > HEAP_GAP_BYTES) {
-            heap_advise((uintptr_t)blocks[first], end);
+            if (end - (uintptr_t)blocks[first] > h->end - h->begin) {
+                *h = (struct backend_heap){(uintptr_t)blocks[first], end};
+            }
             first = i + 1;
         }
     }
@@ -106,7 +109,17 @@ void backend_prepare_heap(void)
     }
 }
 
-void backend_release_heap(void)
+void backend_prepare_heap(struct backend_heap *h)
 {
+    if (h->end == 0) {
+        heap_find(h);
+    }
+    heap_advise(h, MADV_HUGEPAGE);
+}
+
+void backend_release_heap(const struct backend_heap *h)
+{
+    /* Otherwise khugepaged fills the gaps again, 2 MiB around each page that is still in use. */
+    heap_advise(h, MADV_NOHUGEPAGE);
     (void)malloc_trim(0);
 }

@@ -98,7 +98,7 @@ struct mvcc {
     struct mvcc_figures figures;
 
     struct compact_window window; /* the job's while `storing` */
-    bool heap_prepared;           /* the job's, too: of the backend's thread, for large batches */
+    struct backend_heap heap;     /* the job's, too: of the backend's thread, for large batches */
     uint64_t scrub_at_ms;         /* the scrub's next step; 0: not planned yet */
     uint64_t scrub_began_ms;      /* this pass */
     uint64_t map_due_ms;          /* next look at whether the file is still read */

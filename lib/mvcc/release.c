@@ -50,7 +50,7 @@ void store_release(struct mvcc *m)
     m->batch_max_bytes = 0;
     m->n_releases++;
     err = release_reopen(m);
-    backend_release_heap();
+    backend_release_heap(&m->heap);
     if (err == 0 && m->view->snap->state.index == stored.index &&
         m->view->snap->state.revision == stored.revision) {
         return;

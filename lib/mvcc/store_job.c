@@ -130,9 +130,8 @@ static int put_generation(struct batch *b, const struct gen *g)
 /* A node that hardly writes never needs it. */
 static void store_job_prepare(struct store_job *j)
 {
-    if (!j->m->heap_prepared && j->gen_bytes >= STORE_LARGE_BYTES) {
-        j->m->heap_prepared = true;
-        backend_prepare_heap();
+    if (j->gen_bytes >= STORE_LARGE_BYTES) {
+        backend_prepare_heap(&j->m->heap);
     }
 }
 
