@@ -1,7 +1,10 @@
 #include "loop/heap.h"
 
 #include <malloc.h>
+#include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -26,8 +29,9 @@ bool heap_care_is_due(struct heap_care *h, size_t used_bytes, size_t free_bytes)
 
     h->given_bytes = h->given_bytes < free_bytes ? h->given_bytes : free_bytes;
     kept = free_bytes - h->given_bytes;
-    h->free_bytes = kept >= FREE_LEAST && kept >= used_bytes / 4 ? free_bytes : 0;
-    if (h->free_bytes == 0 || last == 0 || free_bytes < last) {
+    h->free_bytes =
+        kept >= FREE_LEAST && kept >= used_bytes / (h->is_idle ? 32 : 4) ? free_bytes : 0;
+    if (h->free_bytes == 0 || last == 0 || (free_bytes < last && !h->is_idle)) {
         return false;
     }
     h->free_bytes = 0;
@@ -37,7 +41,8 @@ bool heap_care_is_due(struct heap_care *h, size_t used_bytes, size_t free_bytes)
 
 void heap_care_count_faults(struct heap_care *h, uint64_t cpu_us, uint64_t faults)
 {
-    if (cpu_us - h->cpu_us <= IDLE_CPU_US) {
+    h->is_idle = cpu_us - h->cpu_us <= IDLE_CPU_US;
+    if (h->is_idle) {
         uint64_t taken_bytes = (faults - h->faults) * (uint64_t)sysconf(_SC_PAGESIZE);
 
         h->given_bytes = taken_bytes < h->given_bytes ? h->given_bytes - (size_t)taken_bytes : 0;
@@ -56,9 +61,20 @@ uint64_t heap_care_pause_ms(size_t free_pieces)
     return LOOK_MS + free_pieces / PIECES_PER_MS;
 }
 
-static void heap_care_look(struct loop_timer *t)
+/* Where all memory gets huge pages, as on Debian, khugepaged would fill the gaps again. */
+static void heap_trim(const struct heap_care *h)
 {
-    struct heap_care *h = container_of(t, struct heap_care, timer);
+    char *end = sbrk(0);
+
+    if (h->is_idle && end > h->begin) {
+        (void)madvise(h->begin, (size_t)(end - h->begin), MADV_NOHUGEPAGE);
+    }
+    (void)malloc_trim(0);
+}
+
+/* Returns the time until the next look. */
+static uint64_t heap_care_look(struct heap_care *h)
+{
     struct mallinfo2 info = mallinfo2();
     struct rusage usage;
 
@@ -67,17 +83,54 @@ static void heap_care_look(struct loop_timer *t)
                                (uint64_t)usage.ru_minflt);
     }
     if (heap_care_is_due(h, info.uordblks, info.fordblks)) {
-        (void)malloc_trim(0);
+        heap_trim(h);
     }
-    loop_timer_start(t, heap_care_pause_ms(info.ordblks));
+    return heap_care_pause_ms(info.ordblks);
+}
+
+static void heap_care_init(struct heap_care *h)
+{
+    /* Large blocks go back at once, always: by default the limit grows with the first of them. */
+    (void)mallopt(M_MMAP_THRESHOLD, MMAP_BYTES);
+    *h = (struct heap_care){.begin = sbrk(0)};
+    h->begin -= (uintptr_t)h->begin % (uintptr_t)sysconf(_SC_PAGESIZE);
+}
+
+static void heap_care_due(struct loop_timer *t)
+{
+    loop_timer_start(t, heap_care_look(container_of(t, struct heap_care, timer)));
 }
 
 void heap_care_start(struct heap_care *h, struct loop *l)
 {
-    /* Large blocks go back at once, always: by default the limit grows with the first of them. */
-    (void)mallopt(M_MMAP_THRESHOLD, MMAP_BYTES);
-    loop_timer_init(l, &h->timer, heap_care_look);
+    heap_care_init(h);
+    loop_timer_init(l, &h->timer, heap_care_due);
     loop_timer_start(&h->timer, LOOK_MS);
+}
+
+static _Noreturn void *heap_care_run(void *h)
+{
+    for (uint64_t pause_ms = LOOK_MS;; pause_ms = heap_care_look(h)) {
+        const struct timespec pause = {.tv_sec = (time_t)(pause_ms / 1000)};
+
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+void heap_care_start_thread(void)
+{
+    static struct heap_care h;
+    pthread_t thread;
+    sigset_t all;
+    sigset_t before;
+
+    heap_care_init(&h);
+    (void)sigfillset(&all);
+    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
+    if (pthread_create(&thread, NULL, heap_care_run, &h) == 0) {
+        (void)pthread_detach(thread);
+    }
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
 void heap_hold(bool on)

@@ -12,10 +12,14 @@ struct heap_care {
     size_t given_bytes; /* free, and already given back */
     uint64_t cpu_us;    /* of the process, at the last look */
     uint64_t faults;    /* its page faults, at the last look when it was idle */
+    bool is_idle;       /* since the look before that */
+    char *begin;        /* of what the main heap has grown by since the start */
 };
 
 /* In the caller's storage, until it is stopped. */
 void heap_care_start(struct heap_care *h, struct loop *l);
+/* For a program without a loop of its own. Call it once; the thread ends with the process. */
+void heap_care_start_thread(void);
 /* Harmless if it was never started (all zero). */
 void heap_care_stop(struct heap_care *h);
 
@@ -33,7 +37,8 @@ void heap_hold(bool on);
 void heap_set_bulk(bool on);
 
 /* One look: true if it is time to give memory back. What is free has to be much, and no less than
- * at the last look, since a burst that goes on would only fetch it again. */
+ * at the last look, since a burst that goes on would only fetch it again. An idle process gives
+ * back smaller amounts, too. */
 bool heap_care_is_due(struct heap_care *h, size_t used_bytes, size_t free_bytes);
 
 /* Before each look, with the process's totals. A burst between two looks takes pages back and may

@@ -1,7 +1,6 @@
 /* kvstored: one member of a store cluster as a program, with etcd's flags.
  *
  * Everything but the command line is in libkvstore; see kvstore/node.h. */
-#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,6 +16,7 @@
 #include "base/notify.h"
 #include "warnings.h"
 #include "flags/release.h"
+#include "loop/heap.h"
 
 /* The one global: what a signal stops. Set once, before the handlers are. */
 static struct kvs_node *main_node;
@@ -45,13 +45,6 @@ static void main_ignore_signals(void)
     (void)signal(SIGINT, SIG_IGN);
 }
 
-/* Large blocks go back to the system when they are freed: what a burst of writes left in the
- * overlay would otherwise stay in the heap. (By default the limit grows with the first free.) */
-static void main_set_up_heap(void)
-{
-    (void)mallopt(M_MMAP_THRESHOLD, 128 * 1024);
-}
-
 static int main_fail(const struct kvs_error *error)
 {
     (void)fprintf(stderr, "kvstored: %s\n", error->msg);
@@ -61,8 +54,10 @@ static int main_fail(const struct kvs_error *error)
 static int main_serve(struct config *config, struct kvs_error *error)
 {
     struct kvs_node *node;
-    int err = kvs_node_open(&config->node, &node, error);
+    int err;
 
+    heap_care_start_thread();
+    err = kvs_node_open(&config->node, &node, error);
     if (err != 0) {
         return err;
     }
@@ -107,7 +102,6 @@ int main(int argc, char **argv)
         config_usage(&config);
         return 0;
     }
-    main_set_up_heap();
     crash_guard_store(config.node.data_dir, argv);
     (void)signal(SIGPIPE, SIG_IGN);
     limits_raise_files();

@@ -465,6 +465,20 @@ static void memory_goes_back_after_a_burst_between_two_looks(void **state)
     }
 }
 
+static void an_idle_process_gives_back_smaller_amounts(void **state)
+{
+    enum { MIB = 1 << 20 };
+
+    (void)state;
+    for (uint64_t cpu_us = 0; cpu_us <= 4000000; cpu_us += 4000000) {
+        struct heap_care h = {0};
+
+        heap_care_count_faults(&h, cpu_us, 0);
+        assert_false(heap_care_is_due(&h, 10 * MIB, MIB));
+        assert_int_equal(heap_care_is_due(&h, 10 * MIB, MIB - 100), cpu_us == 0);
+    }
+}
+
 /* In place of the C library's: what the heap is like, and whether it was asked to shrink. */
 static struct mallinfo2 heap_now;
 static unsigned n_trims;
@@ -523,6 +537,7 @@ int main(void)
         cmocka_unit_test(addresses_parse),
         cmocka_unit_test(memory_goes_back_when_a_burst_is_over),
         cmocka_unit_test(memory_goes_back_after_a_burst_between_two_looks),
+        cmocka_unit_test(an_idle_process_gives_back_smaller_amounts),
         cmocka_unit_test(a_heap_after_a_burst_is_trimmed),
         cmocka_unit_test(a_heap_in_pieces_is_seldom_looked_at),
     };
