@@ -255,6 +255,10 @@ bench: build ## benchmark the store against etcd 3.5, then the control plane and
 full-scale: build need-deps ## check Kubernetes' scalability objectives with NODES (5000) simulated nodes; DIR keeps the cluster
 	@bench/full $(addprefix --nodes=,$(NODES)) $(addprefix --dir=,$(DIR)) $(BUILD)/bin
 
+soak: build need-deps ## check that memory levels off over a million simulated pods and 5,000 real ones (root; hours)
+	@bench/soak $(BUILD)/bin
+	@bench/soak --containers $(BUILD)/bin
+
 fuzzers: need-deps
 	@$(call configure,fuzz)
 	@cmake --build --preset fuzz -j $(JOBS) --target fuzzers

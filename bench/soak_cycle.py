@@ -43,7 +43,6 @@ class Cycle:
         self.create("/api/v1/namespaces")
         self.api.must("POST", DEFINITIONS, definition(self.name.title(), {
             "properties": {"size": {"type": "integer"}}, "x-kubernetes-validations": [{"rule": "self.size > 0"}]}))
-        self.hooks.seen.clear()
         self.create(WEBHOOKS, webhooks=[self.hooks.hook(f"{self.name}.example.com", "/", namespaceSelector={
             "matchLabels": {"kubernetes.io/metadata.name": self.name}})])
         wait_until(self.is_webhook_called, STEP_S, "a call of the webhook", POLL_S)
