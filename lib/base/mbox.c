@@ -8,6 +8,7 @@
 
 struct mbox {
     pthread_mutex_t lock;
+    pthread_mutex_t waking; /* a sender holds it until it has woken the receiver */
     pthread_cond_t arrived;
     struct list messages;
     bool stopped;
@@ -25,6 +26,7 @@ struct mbox *mbox_new(mbox_wake_fn wake, void *ctx)
         return NULL;
     }
     (void)pthread_mutex_init(&m->lock, NULL);
+    (void)pthread_mutex_init(&m->waking, NULL);
     (void)pthread_condattr_init(&attr);
     (void)pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
     (void)pthread_cond_init(&m->arrived, &attr);
@@ -35,29 +37,40 @@ struct mbox *mbox_new(mbox_wake_fn wake, void *ctx)
     return m;
 }
 
+static void mbox_await_senders(struct mbox *m)
+{
+    (void)pthread_mutex_lock(&m->waking);
+    (void)pthread_mutex_unlock(&m->waking);
+}
+
 void mbox_free(struct mbox *m)
 {
     if (m == NULL) {
         return;
     }
     kvs_assert(list_empty(&m->messages));
+    mbox_await_senders(m);
+    (void)pthread_mutex_destroy(&m->waking);
     (void)pthread_cond_destroy(&m->arrived);
     (void)pthread_mutex_destroy(&m->lock);
     kvs_free(m);
 }
 
-/* With the lock held. */
-static void mbox_notify(struct mbox *m)
+/* The receiver often takes the sender's core at once, and must not find the mailbox locked. */
+static void mbox_unlock(struct mbox *m, bool wakes)
 {
-    if (m->woken || list_empty(&m->messages)) {
+    if (!wakes || m->woken || list_empty(&m->messages)) {
+        (void)pthread_mutex_unlock(&m->lock);
         return;
     }
     m->woken = true;
+    (void)pthread_mutex_lock(&m->waking);
+    (void)pthread_mutex_unlock(&m->lock);
     (void)pthread_cond_signal(&m->arrived);
-    /* Under the lock: the receiver cannot take the message and free the mailbox in between. */
     if (m->wake != NULL) {
         m->wake(m->ctx);
     }
+    (void)pthread_mutex_unlock(&m->waking);
 }
 
 static void mbox_append(struct mbox *m, struct list *message)
@@ -66,17 +79,11 @@ static void mbox_append(struct mbox *m, struct list *message)
     list_push_back(&m->messages, message);
 }
 
-static void mbox_add(struct mbox *m, struct list *message)
-{
-    mbox_append(m, message);
-    mbox_notify(m);
-}
-
 void mbox_post(struct mbox *m, struct list *message)
 {
     (void)pthread_mutex_lock(&m->lock);
-    mbox_add(m, message);
-    (void)pthread_mutex_unlock(&m->lock);
+    mbox_append(m, message);
+    mbox_unlock(m, true);
 }
 
 bool mbox_offer(struct mbox *m, struct list *message)
@@ -86,9 +93,9 @@ bool mbox_offer(struct mbox *m, struct list *message)
     (void)pthread_mutex_lock(&m->lock);
     taken = !m->stopped;
     if (taken) {
-        mbox_add(m, message);
+        mbox_append(m, message);
     }
-    (void)pthread_mutex_unlock(&m->lock);
+    mbox_unlock(m, taken);
     return taken;
 }
 
@@ -108,10 +115,7 @@ bool mbox_queue(struct mbox *m, struct list *message)
 void mbox_flush(struct mbox *m)
 {
     (void)pthread_mutex_lock(&m->lock);
-    if (!m->stopped) {
-        mbox_notify(m);
-    }
-    (void)pthread_mutex_unlock(&m->lock);
+    mbox_unlock(m, !m->stopped);
 }
 
 bool mbox_take(struct mbox *m, struct list *ret_messages)
@@ -166,6 +170,7 @@ void mbox_stop(struct mbox *m)
 {
     (void)pthread_mutex_lock(&m->lock);
     m->stopped = true;
+    mbox_await_senders(m);
     (void)pthread_cond_broadcast(&m->arrived);
     (void)pthread_mutex_unlock(&m->lock);
 }
