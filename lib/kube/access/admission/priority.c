@@ -3,6 +3,7 @@
 #include "base/attr.h"
 #include "kube/access/admission/admission_int.h"
 #include "kube/object/meta/object_meta.h"
+#include <string.h>
 
 /* Of several, which only a race can make, the lowest. NULL: none. */
 static yyjson_mut_val *priority_default_class(struct kube_admission *a)
@@ -13,9 +14,13 @@ static yyjson_mut_val *priority_default_class(struct kube_admission *a)
 
     admit_walk_begin(a, KUBE_RES_PRIORITY_CLASS, view_str(""), &walk);
     while ((item = admit_walk_next(&walk)) != NULL) {
-        yyjson_mut_val *class = admit_parse(a, item);
+        static const char name[] = "globalDefault";
+        struct kvs_view text = kube_item_json(item);
+        yyjson_mut_val *class = memmem(text.data, text.len, name, sizeof name - 1) != NULL
+                                    ? admit_parse(a, item)
+                                    : NULL;
 
-        if (kube_json_get_bool(class, "globalDefault") &&
+        if (kube_json_get_bool(class, name) &&
             (found == NULL ||
              kube_json_get_int(class, "value", 0) < kube_json_get_int(found, "value", 0))) {
             found = class;

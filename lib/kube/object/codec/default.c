@@ -75,15 +75,34 @@ static int default_values(yyjson_mut_doc *doc,
 
 /* A pointer is set where it is absent, anything else where it is empty: Go cannot tell these
  * apart. */
-static int set_default(yyjson_mut_doc *doc, const struct kube_field *f, yyjson_mut_val **value)
+static bool lacks_default(const struct kube_field *f, yyjson_mut_val *object)
 {
-    const char *text = kube_field_default(f);
-    struct kube_json_limits limits = kube_json_limits_default();
+    return f->default_value != 0 &&
+           kube_decode_is_empty(f, kube_json_get(object, kube_field_name(f)));
+}
 
-    if (text == NULL || (*value != NULL && !kube_decode_is_empty(f, *value))) {
-        return 0;
+static int
+set_default(yyjson_mut_doc *doc, const struct kube_message *m, size_t pos, yyjson_mut_val *object)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    const char *text = kube_string(kube_table_defaults[kube_field_flat(m, pos)->default_value]);
+    KVS_UNZEROED struct kube_slots slots;
+    yyjson_mut_val *value;
+    int err = kube_json_read_into(doc, view_str(text), &limits, &value, NULL);
+
+    if (err != 0) {
+        return err;
     }
-    return kube_json_read_into(doc, view_str(text), &limits, value, NULL);
+    slots.present = 0;
+    JSON_EACH_KEY(key, object) {
+        int at = kube_field_find(m, ring_text(key), 0);
+
+        if (at >= 0) {
+            kube_slots_put(&slots, (size_t)at, key, key->next);
+        }
+    }
+    kube_slots_put(&slots, pos, NULL, value);
+    return kube_slots_arrange(doc, m, object, &slots);
 }
 
 static int default_message(yyjson_mut_doc *doc,
@@ -91,11 +110,6 @@ static int default_message(yyjson_mut_doc *doc,
                            yyjson_mut_val *object,
                            unsigned depth)
 {
-    KVS_UNZEROED struct kube_slots slots;
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(object);
-    yyjson_mut_val *key;
-    size_t hint = 0;
-    bool changed = false;
     int err = 0;
 
     if (depth == KUBE_DECODE_DEPTH_MAX) {
@@ -104,30 +118,18 @@ static int default_message(yyjson_mut_doc *doc,
     if (!yyjson_mut_is_obj(object)) {
         return 0;
     }
-    slots.present = 0;
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
-        int pos = kube_field_find(m, ring_text(key), hint);
-
-        if (pos >= 0) {
-            kube_slots_put(&slots, (size_t)pos, key, key->next);
-            hint = (size_t)pos + 1;
-        }
-    }
     for (size_t pos = 0; err == 0 && pos < m->n_flat; pos++) {
-        const struct kube_field *f = kube_field_flat(m, pos);
-        yyjson_mut_val *before = (slots.present >> pos & 1) != 0 ? slots.values[pos] : NULL;
-        yyjson_mut_val *value = before;
+        err = lacks_default(kube_field_flat(m, pos), object) ? set_default(doc, m, pos, object) : 0;
+    }
+    JSON_EACH_KEY(key, object) {
+        const struct kube_field *f =
+            unsafe_yyjson_is_ctn(key->next) ? kube_field_named(m, ring_text(key)) : NULL;
 
-        err = f->default_value == 0 ? 0 : set_default(doc, f, &value);
-        if (value != before) {
-            kube_slots_put(&slots, pos, NULL, value);
-            changed = true;
-        }
-        if (err == 0 && yyjson_mut_is_ctn(value)) {
-            err = default_values(doc, f, value, depth + 1);
+        if (err == 0 && f != NULL) {
+            err = default_values(doc, f, key->next, depth + 1);
         }
     }
-    return err == 0 && changed ? kube_slots_arrange(doc, m, object, &slots) : err;
+    return err;
 }
 
 int kube_default(yyjson_mut_doc *doc, const struct kube_message *message, yyjson_mut_val *value)

@@ -382,11 +382,12 @@ void kube_judge_parts(kube_judge_fn *fn,
     }
     while ((next = yyjson_mut_obj_iter_next(&members)) != NULL) {
         struct kvs_view name = kube_json_str(next);
-        const struct kube_node *member = kube_node_member(node, name);
+        bool is_container = yyjson_mut_is_ctn(next->next);
+        const struct kube_node *member = is_container ? kube_node_member(node, name) : NULL;
         struct kube_path at = {.parent = path, .name = name, .is_subscript = member == NULL};
 
         member = member == NULL ? node->values : member;
-        if (member != NULL) {
+        if (is_container && member != NULL) {
             fn(errors, member, yyjson_mut_obj_iter_get_val(next), &at);
         }
     }

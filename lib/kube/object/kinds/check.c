@@ -104,13 +104,10 @@ bool check_seen(const struct check *item, const char *field)
     if (text.data == NULL) {
         text = view_make("", 0);
     }
-    if (kube_keymap_get(item->seen, text) != NULL) {
-        return true;
-    }
     if (kube_keymap_put(item->seen, text, item->object, &before) != 0) {
         item->errors->failed = true;
     }
-    return false;
+    return before != NULL;
 }
 
 void check_index(const struct check *c,

@@ -201,10 +201,12 @@ static int rules_drop(struct kube_rules *rules, yyjson_mut_val *object, yyjson_m
 {
     const struct kube_resource *r = rules->route->resource;
     const struct kube_kind *kind =
-        kube_kind_find(view_str(r->group), view_str(r->version), view_str(r->kind));
+        r->custom != NULL
+            ? NULL
+            : kube_kind_find(view_str(r->group), view_str(r->version), view_str(r->kind));
     struct kube_change change = rules_change(rules);
 
-    if (kind != NULL && r->custom == NULL && r->id != KUBE_RES_CUSTOM_RESOURCE_DEFINITION) {
+    if (kind != NULL && r->id != KUBE_RES_CUSTOM_RESOURCE_DEFINITION) {
         kube_null_empty_lists(kube_kind_message(kind), object);
         kube_null_empty_lists(kube_kind_message(kind), old); /* as earlier releases stored it */
     }

@@ -175,7 +175,9 @@ int kube_strategy_default(const struct kube_change *change, yyjson_mut_val *obje
     const struct kube_resource *r = change->resource;
     const struct kube_strategy *strategy = kube_strategy_of(r);
     const struct kube_kind *kind =
-        kube_kind_find(view_str(r->group), view_str(r->version), view_str(r->kind));
+        r->custom != NULL
+            ? NULL
+            : kube_kind_find(view_str(r->group), view_str(r->version), view_str(r->kind));
     struct kube_edit e = edit_begin(change);
     int err;
 

@@ -69,6 +69,18 @@ static bool is_usual(const struct unsupported *u, yyjson_mut_val *value)
            view_equal_str(buf_view(&json), u->usual);
 }
 
+/* Rules out most messages. The compiler reduces the loop to a constant. */
+static bool may_be_listed(size_t message)
+{
+    uint64_t bits = 0;
+
+#pragma GCC unroll 64
+    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+        bits |= UINT64_C(1) << table[i].message % 64;
+    }
+    return (bits >> message % 64 & 1) != 0;
+}
+
 /* The reader of the object has limited its depth. */
 static void walk(const struct kube_message *m, /* NOLINT(misc-no-recursion) */
                  yyjson_mut_val *value,
@@ -83,7 +95,7 @@ static void walk(const struct kube_message *m, /* NOLINT(misc-no-recursion) */
 
         walk(m, next, &at, has_nodes, out);
     }
-    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+    for (size_t i = 0; may_be_listed(id) && i < ARRAY_LEN(table); i++) {
         if (table[i].message == id && (has_nodes || strcmp(table[i].warning, KUBELET) != 0) &&
             !is_usual(&table[i], kube_json_get(value, table[i].field))) {
             warn_at(out, path, table[i].field, table[i].warning);
@@ -108,8 +120,11 @@ void kube_warn_unsupported(const struct kube_resource *resource,
                            bool has_nodes,
                            struct buf *out)
 {
-    const struct kube_kind *kind = kube_kind_find(
-        view_str(resource->group), view_str(resource->version), view_str(resource->kind));
+    const struct kube_kind *kind =
+        resource->custom != NULL
+            ? NULL
+            : kube_kind_find(view_str(resource->group), view_str(resource->version),
+                             view_str(resource->kind));
     const char *name = kube_json_get(object, "spec") != NULL ? "spec" : "template";
     struct kube_path path = kube_path_root(name);
     yyjson_mut_val *spec = kube_json_get(object, name);

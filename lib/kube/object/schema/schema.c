@@ -6,6 +6,7 @@
 #include "base/attr.h"
 #include "base/short_view.h"
 #include "kube/schema_sizes.h"
+#include <stdatomic.h>
 
 /* All tables together are meant to stay small (lib/kube/README.md). */
 _Static_assert(sizeof(struct kube_field) == 20, "a field is 20 bytes");
@@ -184,40 +185,58 @@ const char *kube_message_go_type(const struct kube_message *m)
     return at;
 }
 
-/* The lengths are equal. */
-static inline bool field_is(const struct kube_message *m, size_t pos, struct kvs_view name)
+/* The mark holds the length. Without a call to memcmp, a look-up needs no stack frame. */
+static inline bool
+field_is(const struct kube_message *m, size_t pos, struct kvs_view name, size_t mark)
 {
-    return short_equal(name, view_make(kube_field_name(kube_field_flat(m, pos)), name.len));
+    const char *own;
+
+    if (pos >= m->n_flat || kube_table_marks[m->first_flat + pos] != mark) {
+        return false;
+    }
+    own = kube_field_name(kube_field_flat(m, pos));
+    for (; name.len > 16; name.len -= 8) {
+        if (short_load(name.data, name.len - 8, 8) != short_load(own, name.len - 8, 8)) {
+            return false;
+        }
+    }
+    return short_equal(name, view_make(own, name.len));
+}
+
+__attribute__((noinline)) static int field_search(const struct kube_message *m,
+                                                  struct kvs_view name,
+                                                  size_t mark,
+                                                  size_t hint,
+                                                  _Atomic uint8_t *guess)
+{
+    for (size_t i = 0; i < m->n_flat; i++, hint++) {
+        hint = hint < m->n_flat ? hint : 0;
+        if (field_is(m, hint, name, mark)) {
+            atomic_store_explicit(guess, (uint8_t)hint, memory_order_relaxed);
+            return (int)hint;
+        }
+    }
+    return -1;
 }
 
 /* tools/kube-schema computes the same mark. */
 int kube_field_find(const struct kube_message *m, struct kvs_view name, size_t hint)
 {
-    const uint16_t *marks = &kube_table_marks[m->first_flat];
-    const uint64_t lanes = UINT64_MAX / UINT16_MAX;
+    enum { GUESS_BITS = 13 };
+    /* Where names were found last. A guess is checked, so any thread may overwrite it. */
+    static _Atomic uint8_t guesses[1 << GUESS_BITS];
     const uint8_t *at = name.data;
+    _Atomic uint8_t *guess;
     size_t mark;
+    size_t pos;
 
     if (name.len == 0) {
         return -1;
     }
     mark = name.len << 8 | (uint8_t)(at[0] + 3 * at[name.len / 2] + 7 * at[name.len - 1]);
-    if (hint < m->n_flat && marks[hint] == mark && field_is(m, hint, name)) {
-        return (int)hint;
-    }
-    for (size_t pos = 0; pos < m->n_flat; pos++) {
-        for (; pos + 4 < m->n_flat; pos += 4) { /* skips four marks at a time */
-            uint64_t four = short_load(&marks[pos], 0, sizeof four) ^ mark * lanes;
-
-            if (((four - lanes) & ~four & lanes << 15) != 0) {
-                break;
-            }
-        }
-        if (marks[pos] == mark && field_is(m, pos, name)) {
-            return (int)pos;
-        }
-    }
-    return -1;
+    guess = &guesses[(uint32_t)(mark << 16 | m->first_flat) * 0x9e3779b1U >> (32 - GUESS_BITS)];
+    pos = atomic_load_explicit(guess, memory_order_relaxed);
+    return field_is(m, pos, name, mark) ? (int)pos : field_search(m, name, mark, hint, guess);
 }
 
 const struct kube_field *kube_field_named(const struct kube_message *m, struct kvs_view name)
