@@ -19,30 +19,38 @@ struct kvs_view kube_json_str(yyjson_mut_val *value)
     return view_make(yyjson_mut_get_str(value), yyjson_mut_get_len(value));
 }
 
-yyjson_mut_val *kube_json_get_view(yyjson_mut_val *object, struct kvs_view name)
+/* Among the `n` members from `key` on. */
+static inline yyjson_mut_val *member_find(yyjson_mut_val *key, size_t n, struct kvs_view name)
 {
-    size_t n = name.data == NULL ? 0 : yyjson_mut_obj_size(object);
-
-    for (yyjson_mut_val *key = n == 0 ? NULL : ring_first(object); n > 0; n--) {
+    for (; n > 0; n--, key = key->next->next) {
         if (short_equal(ring_text(key), name)) {
             return key->next;
         }
-        key = key->next->next;
     }
     return NULL;
 }
 
+yyjson_mut_val *kube_json_get_view(yyjson_mut_val *object, struct kvs_view name)
+{
+    size_t n = name.data == NULL ? 0 : yyjson_mut_obj_size(object);
+
+    return n == 0 ? NULL : member_find(ring_first(object), n, name);
+}
+
+__attribute__((noinline)) static yyjson_mut_val *
+member_named(yyjson_mut_val *key, const char *name, size_t n)
+{
+    return member_find(key, n, view_str(name));
+}
+
+/* Most names that are looked up are absent, and need neither their length nor a stack frame. */
 yyjson_mut_val *kube_json_get(yyjson_mut_val *object, const char *name)
 {
     size_t n = yyjson_mut_obj_size(object);
-    size_t len = SIZE_MAX; /* most names that are looked up are absent */
 
     for (yyjson_mut_val *key = n == 0 ? NULL : ring_first(object); n > 0; n--) {
         if (ring_text(key).len == 0 || key->uni.str[0] == name[0]) {
-            len = len == SIZE_MAX ? strlen(name) : len;
-            if (short_equal(ring_text(key), view_make(name, len))) {
-                return key->next;
-            }
+            return member_named(key, name, n);
         }
         key = key->next->next;
     }
@@ -115,14 +123,14 @@ static bool arrays_equal(yyjson_mut_val *a, yyjson_mut_val *b)
     return true;
 }
 
-/* The members of `a` from `key` on. Without memory for an index it only takes longer. */
-static bool rest_equal(yyjson_mut_obj_iter *a, yyjson_mut_val *key, yyjson_mut_val *b)
+/* The `n` members from `key` on. Without memory for an index it only takes longer. */
+__attribute__((noinline)) static bool rest_equal(yyjson_mut_val *key, size_t n, yyjson_mut_val *b)
 {
-    struct kube_tree_index index;
+    KVS_UNZEROED struct kube_tree_index index;
     bool is_indexed = kube_tree_index_init(&index, b) == 0;
     bool equal = true;
 
-    for (; equal && key != NULL; key = yyjson_mut_obj_iter_next(a)) {
+    for (; equal && n > 0; n--, key = key->next->next) {
         const struct kube_tree_slot *slot = kube_tree_index_find(&index, kube_json_str(key));
         yyjson_mut_val *other = slot != NULL  ? kube_tree_slot_value(slot)
                                 : !is_indexed ? kube_json_get_view(b, kube_json_str(key))
@@ -134,29 +142,21 @@ static bool rest_equal(yyjson_mut_obj_iter *a, yyjson_mut_val *key, yyjson_mut_v
     return equal;
 }
 
-/* A quick test that holds for copies, which share their strings, and for empty containers. */
-static inline bool is_same_leaf(yyjson_mut_val *a, yyjson_mut_val *b)
-{
-    return a->tag == b->tag &&
-           (unsafe_yyjson_is_str(a) ? a->uni.str == b->uni.str : a->tag == YYJSON_TYPE_OBJ);
-}
-
 /* Trees are mostly in the same order. */
 static bool objects_equal(yyjson_mut_val *a, yyjson_mut_val *b)
 {
-    yyjson_mut_obj_iter x = yyjson_mut_obj_iter_with(a);
-    yyjson_mut_obj_iter y = yyjson_mut_obj_iter_with(b);
-    yyjson_mut_val *key;
+    yyjson_mut_val *key = ring_first(a);
+    yyjson_mut_val *other = ring_first(b);
 
-    while ((key = yyjson_mut_obj_iter_next(&x)) != NULL) {
-        yyjson_mut_val *other = yyjson_mut_obj_iter_next(&y);
-
+    for (size_t n = unsafe_yyjson_get_len(a); n > 0; n--) {
         if (!short_equal(ring_text(key), ring_text(other))) {
-            return rest_equal(&x, key, b);
+            return rest_equal(key, n, b);
         }
-        if (!is_same_leaf(key->next, other->next) && !kube_json_equal(key->next, other->next)) {
+        if (!ring_is_same(key->next, other->next) && !kube_json_equal(key->next, other->next)) {
             return false;
         }
+        key = key->next->next;
+        other = other->next->next;
     }
     return true;
 }

@@ -30,6 +30,13 @@ static inline yyjson_mut_val *ring_first(yyjson_mut_val *container)
                                                  : last->next;
 }
 
+/* A quick test that holds for copies, which share their strings, and for empty containers. */
+static inline bool ring_is_same(yyjson_mut_val *a, yyjson_mut_val *b)
+{
+    return a->tag == b->tag &&
+           (unsafe_yyjson_is_str(a) ? a->uni.str == b->uni.str : a->tag == YYJSON_TYPE_OBJ);
+}
+
 /* Removes the item that the iterator returned last. On its own, yyjson 0.10 then skips the next
  * item and ends with the first one again. */
 static inline void ring_remove_item(yyjson_mut_arr_iter *it)

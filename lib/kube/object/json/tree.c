@@ -151,7 +151,9 @@ static int tree_objects_equal(yyjson_mut_val *a, yyjson_mut_val *b, unsigned dep
     *ret_equal = yyjson_mut_obj_size(a) == yyjson_mut_obj_size(b);
     /* Members are mostly in the same order, which needs no index. */
     while (err == 0 && *ret_equal && key != NULL && short_equal(ring_text(key), ring_text(other))) {
-        err = tree_equal(key->next, other->next, depth, ret_equal);
+        if (depth == 0 || !ring_is_same(key->next, other->next)) {
+            err = tree_equal(key->next, other->next, depth, ret_equal);
+        }
         key = yyjson_mut_obj_iter_next(&it);
         other = other->next->next;
     }

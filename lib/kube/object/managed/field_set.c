@@ -66,26 +66,19 @@ static int value_compare_lists(yyjson_mut_val *a, yyjson_mut_val *b)
 /* Members in their order: those of keys are sorted. */
 static int value_compare_maps(yyjson_mut_val *a, yyjson_mut_val *b)
 {
-    yyjson_mut_obj_iter x = yyjson_mut_obj_iter_with(a);
-    yyjson_mut_obj_iter y = yyjson_mut_obj_iter_with(b);
+    size_t x = ring_size(a);
+    size_t y = ring_size(b);
+    yyjson_mut_val *p = ring_first(a);
+    yyjson_mut_val *q = ring_first(b);
 
-    for (;;) {
-        yyjson_mut_val *p = yyjson_mut_obj_iter_next(&x);
-        yyjson_mut_val *q = yyjson_mut_obj_iter_next(&y);
-        int order;
+    for (size_t n = x < y ? x : y; n > 0; n--, p = p->next, q = q->next) {
+        int order = ring_is_same(p, q) ? 0 : value_compare(p, q);
 
-        if (p == NULL || q == NULL) {
-            return p != NULL ? 1 : q != NULL ? -1 : 0;
-        }
-        order =
-            short_equal(ring_text(p), ring_text(q)) ? 0 : short_compare(ring_text(p), ring_text(q));
-        if (order == 0) {
-            order = value_compare(yyjson_mut_obj_iter_get_val(p), yyjson_mut_obj_iter_get_val(q));
-        }
         if (order != 0) {
             return order;
         }
     }
+    return x < y ? -1 : x > y;
 }
 
 static int value_compare(yyjson_mut_val *a, yyjson_mut_val *b)

@@ -248,11 +248,11 @@ static int typed_keyed_element(const struct kube_typed *t,
                        (int)key.len, (const char *)key.data);
         }
         if (err == 0 &&
-            !yyjson_mut_obj_add(keys, yyjson_mut_strncpy(t->doc, key.data, key.len), value)) {
+            !yyjson_mut_obj_add(keys, yyjson_mut_strn(t->doc, key.data, key.len), value)) {
             err = KVS_E_NOMEM;
         }
     }
-    if (err == 0) {
+    if (err == 0 && yyjson_mut_obj_size(keys) > 1) {
         err = kube_json_sort_members(keys, false, NULL, NULL, NULL);
     }
     *ret_element = (struct kube_element){.kind = KUBE_ELEMENT_KEY, .value = keys};
