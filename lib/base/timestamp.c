@@ -117,6 +117,17 @@ static int timestamp_days(int year, int month)
     return month >= 1 && month <= 12 ? days[month - 1] : 0;
 }
 
+/* Since 1970. Unlike timegm, this takes no lock. Years begin in March here, so leap days are last,
+ * and are moved by one cycle of 400, so none is negative. */
+static int64_t timestamp_day_number(int year, int month, int day)
+{
+    enum { DAY_OF_1970 = 865566 };
+    int years = year + 400 - (month < 3);
+
+    return years * 365 + years / 4 - years / 100 + years / 400 + ((month + 9) % 12 * 153 + 2) / 5 +
+           day - DAY_OF_1970;
+}
+
 static void timestamp_scan_all(struct timestamp_scan *s, bool micro, struct timestamp *ret_time)
 {
     struct tm tm = {0};
@@ -142,9 +153,10 @@ static void timestamp_scan_all(struct timestamp_scan *s, bool micro, struct time
     if (s->failed_as == NULL && s->out_of_range == NULL && s->at == s->end) {
         timestamp_range(s, tm.tm_mday >= 1 && tm.tm_mday <= timestamp_days(year, tm.tm_mon), "day");
     }
-    tm.tm_year = year - 1900;
-    tm.tm_mon -= 1;
-    ret_time->seconds = timegm(&tm) - offset;
+    ret_time->seconds =
+        ((timestamp_day_number(year, tm.tm_mon, tm.tm_mday) * 24 + tm.tm_hour) * 60 + tm.tm_min) *
+            60 +
+        tm.tm_sec - offset;
     ret_time->offset = offset;
 }
 

@@ -39,7 +39,7 @@ static __int128 quantity_clamp(__int128 nano)
 /* ---- suffixes ---- */
 
 static const struct quantity_suffix {
-    const char *text;
+    char text[4];
     int exponent; /* of 10, or of 2 */
     enum kube_quantity_format format;
 } quantity_suffixes[] = {
@@ -96,10 +96,13 @@ static bool quantity_exponent(struct kvs_view text, int *ret_exponent)
 static bool quantity_suffix_parse(struct kvs_view text, struct quantity_suffix *ret_suffix)
 {
     const char *p = text.data;
+    char padded[sizeof ret_suffix->text] = "";
 
+    for (size_t i = 0; i < text.len && i < sizeof padded; i++) {
+        padded[i] = p[i];
+    }
     for (size_t i = 0; i < ARRAY_LEN(quantity_suffixes); i++) {
-        if ((text.len == 0 || p[0] == quantity_suffixes[i].text[0]) &&
-            view_equal_str(text, quantity_suffixes[i].text)) {
+        if (memcmp(padded, quantity_suffixes[i].text, sizeof padded) == 0) {
             *ret_suffix = quantity_suffixes[i];
             return true;
         }
@@ -107,7 +110,6 @@ static bool quantity_suffix_parse(struct kvs_view text, struct quantity_suffix *
     if (text.len < 2 || (p[0] != 'e' && p[0] != 'E')) {
         return false;
     }
-    ret_suffix->text = NULL;
     ret_suffix->format = KUBE_QUANTITY_DECIMAL_EXPONENT;
     return quantity_exponent(view_make(p + 1, text.len - 1), &ret_suffix->exponent);
 }
@@ -177,6 +179,18 @@ struct quantity_sum {
 static void quantity_sum_digits(struct quantity_sum *sum, struct kvs_view digits, long exponent)
 {
     const char *p = digits.data;
+
+    if (digits.len <= QUANTITY_DIGITS && exponent >= QUANTITY_NANO &&
+        exponent <= QUANTITY_EXP_MAX - QUANTITY_DIGITS) {
+        uint64_t number = 0;
+
+        for (size_t i = 0; i < digits.len; i++) {
+            number = number * 10 + (uint64_t)(p[i] - '0');
+        }
+        sum->nano =
+            quantity_clamp(sum->nano + number * quantity_pow10((int)exponent - QUANTITY_NANO));
+        return;
+    }
 
     for (size_t i = 0; i < digits.len; i++) {
         long at = (long)(digits.len - 1 - i) + exponent;
@@ -262,6 +276,16 @@ static bool quantity_is_kept(const struct quantity_parts *parts,
     return n_last < 3 || memcmp(last + n_last - 3, "000", 3) != 0;
 }
 
+/* Such as "128Mi": below the next unit and the limit, and with nothing but digits and the unit. */
+static bool quantity_is_short_binary(struct kvs_view text,
+                                     const struct quantity_parts *parts,
+                                     const struct quantity_suffix *suffix)
+{
+    return suffix->format == KUBE_QUANTITY_BINARY_SI && suffix->exponent < 60 &&
+           parts->whole.len > 0 && parts->whole.len <= 3 &&
+           text.len == parts->whole.len + parts->suffix.len;
+}
+
 static int quantity_fail(const char **ret_why, const char *why)
 {
     if (ret_why != NULL) {
@@ -337,7 +361,8 @@ int kube_quantity_normalize(struct kvs_view text,
     if (err != 0) {
         return err;
     }
-    *ret_same = view_equal_str(text, "0") || quantity_is_kept(&parts, &suffix);
+    *ret_same = view_equal_str(text, "0") || quantity_is_short_binary(text, &parts, &suffix) ||
+                quantity_is_kept(&parts, &suffix);
     if (!*ret_same) {
         q = quantity_compute(&parts, &suffix);
         len = kube_quantity_print(&q, ret_text);

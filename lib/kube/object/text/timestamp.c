@@ -71,9 +71,15 @@ static size_t timestamp_date(int64_t seconds, char text[KUBE_TIME_TEXT_MAX])
         memset(&tm, 0, sizeof tm);
         tm.tm_mday = 1;
     }
-    n = snprintf(text, KUBE_TIME_TEXT_MAX, "%04d-%02d-%02dT%02d:%02d:%02d", tm.tm_year + 1900,
-                 tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec);
-    kvs_assert(n > 0 && n + 10 < KUBE_TIME_TEXT_MAX);
+    n = snprintf(text, KUBE_TIME_TEXT_MAX, "%04d", tm.tm_year + 1900);
+    kvs_assert(n > 0 && n + 25 < KUBE_TIME_TEXT_MAX);
+    for (size_t i = 0; i < 5; i++) {
+        int part = (const int[]){tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec}[i];
+
+        text[n++] = "--T::"[i];
+        text[n++] = (char)('0' + part / 10);
+        text[n++] = (char)('0' + part % 10);
+    }
     return (size_t)n;
 }
 
