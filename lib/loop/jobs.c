@@ -2,6 +2,7 @@
  * turn, so a request passes through its steps without waiting for the network. */
 #include "loop/loop_int.h"
 #include "loop/workers.h"
+#include "base/unzeroed.h"
 
 enum {
     BATCH_JOBS = 512,
@@ -41,7 +42,7 @@ static uint64_t jobs_first_batch_ns(const struct loop *l)
 
 static void jobs_run_batch(struct loop *l, uint64_t limit_ns)
 {
-    struct job_batch b;
+    KVS_UNZEROED struct job_batch b;
     uint64_t cost_us = 0;
     size_t n = 0;
 

@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 
 #include "loop/stream_int.h"
+#include "base/unzeroed.h"
 
 enum { STREAMS_MAX = 256, SEND_US = 12, BYTES_PER_US = 1024 };
 
@@ -55,7 +56,7 @@ static void send_done(const struct sending *x)
 
 void streams_send_in_parallel(struct loop *l, struct list *dirty)
 {
-    struct sending all[STREAMS_MAX];
+    KVS_UNZEROED struct sending all[STREAMS_MAX];
     struct list left;
 
     list_init(&left);

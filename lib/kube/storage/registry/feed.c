@@ -7,6 +7,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/storage/registry/feed_int.h"
+#include "base/unzeroed.h"
 
 enum {
     RETRY_MS = 500,
@@ -299,7 +300,7 @@ static void feed_deliver_again(struct kube_store_message *m)
  * and so before the answer to the write that caused it. */
 static void feed_parse_ahead(struct kube_feed *f)
 {
-    struct feed_batch batch;
+    KVS_UNZEROED struct feed_batch batch;
 
     feed_batch_init(&batch, f);
     for (struct feed_message *m = atomic_exchange(&f->unparsed, NULL); m != NULL; m = m->below) {
