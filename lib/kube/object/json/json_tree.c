@@ -161,8 +161,30 @@ static bool objects_equal(yyjson_mut_val *a, yyjson_mut_val *b)
     return true;
 }
 
+/* `raw` is compact JSON, so another order of its members has the same length. Without memory to
+ * read it, the values count as different. */
+__attribute__((noinline)) static bool raw_equal(yyjson_mut_val *raw, yyjson_mut_val *other)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    struct kvs_view text = ring_text(raw);
+    yyjson_mut_doc *doc = NULL;
+    bool equal;
+
+    if (yyjson_mut_is_raw(other) &&
+        (text.len != ring_text(other).len || view_equal(text, ring_text(other)))) {
+        return text.len == ring_text(other).len;
+    }
+    equal = kube_json_read(text, &limits, kube_json_heap(), &doc, NULL) == 0 &&
+            kube_json_equal(doc->root, other);
+    yyjson_mut_doc_free(doc);
+    return equal;
+}
+
 bool kube_json_equal(yyjson_mut_val *a, yyjson_mut_val *b)
 {
+    if (yyjson_mut_is_raw(a) || yyjson_mut_is_raw(b)) {
+        return yyjson_mut_is_raw(a) ? raw_equal(a, b) : raw_equal(b, a);
+    }
     if (a == NULL || b == NULL || yyjson_mut_get_type(a) != yyjson_mut_get_type(b)) {
         return a == b;
     }

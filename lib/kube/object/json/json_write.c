@@ -3,6 +3,7 @@
 #include "base/alloc.h"
 #include "kube/object/json/json.h"
 #include "kube/object/json/ring.h"
+#include "kube/object/json/plain.h"
 
 enum { LEAF_BYTES = 24 /* a number, or quotes, and a separator */ };
 
@@ -21,55 +22,6 @@ static int write_by_library(struct buf *to, yyjson_mut_val *value, yyjson_write_
     return to->failed ? KVS_E_NOMEM : 0;
 }
 
-static inline char *room(struct buf *to, size_t more)
-{
-    return (char *)(to->capacity - to->len >= more ? to->data + to->len : buf_reserve(to, more));
-}
-
-/* Non-zero if a byte is a control character, a quote, a backslash or not ASCII. */
-static inline uint64_t special_bytes(uint64_t word)
-{
-    const uint64_t ones = UINT64_MAX / 255;
-
-    return (word | (word - ones * ' ') | ((word ^ ones * '"') - ones) |
-            ((word ^ ones * '\\') - ones)) &
-           ones * 0x80;
-}
-
-static inline bool is_plain(struct kvs_view text)
-{
-    const uint8_t *at = text.data;
-    size_t n = text.len;
-    uint64_t found;
-
-    if (n < 4) {
-        return n == 0 || special_bytes(UINT64_C(0x2020202020000000) | (uint32_t)at[0] << 16 |
-                                       (uint32_t)at[n / 2] << 8 | at[n - 1]) == 0;
-    }
-    if (n < 8) {
-        return special_bytes(short_load(at, 0, 4) << 32 | short_load(at, n - 4, 4)) == 0;
-    }
-    found = special_bytes(short_load(at, n - 8, 8));
-    for (size_t i = 0; found == 0 && i + 8 < n; i += 8) {
-        found = special_bytes(short_load(at, i, 8));
-    }
-    return found == 0;
-}
-
-/* The keys in managedFields have quotes. NULL if the text needs other escapes. */
-static char *put_escaped(char *to, struct kvs_view text)
-{
-    for (const uint8_t *at = text.data; text.len > 0; at++, text.len--) {
-        if (*at < ' ' || *at >= 0x80) {
-            return NULL;
-        }
-        *to = '\\';
-        to += *at == '"' || *at == '\\';
-        *to++ = (char)*at;
-    }
-    return to;
-}
-
 static char *put_number(char *to, uint64_t number)
 {
     char digits[20];
@@ -85,12 +37,12 @@ static char *put_number(char *to, uint64_t number)
 static inline char *put_string(struct buf *to, yyjson_mut_val *value)
 {
     struct kvs_view text = ring_text(value);
-    bool plain = unsafe_yyjson_get_subtype(value) == YYJSON_SUBTYPE_NOESC || is_plain(text);
-    char *at = plain || text.len <= 256 ? room(to, (text.len << !plain) + LEAF_BYTES) : NULL;
+    bool plain = unsafe_yyjson_get_subtype(value) == YYJSON_SUBTYPE_NOESC || plain_is(text);
+    char *at = plain || text.len <= 256 ? plain_room(to, (text.len << !plain) + LEAF_BYTES) : NULL;
 
     if (at != NULL) {
         *at++ = '"';
-        at = plain ? short_copy(at, text) : put_escaped(at, text);
+        at = plain ? short_copy(at, text) : plain_escape(at, text);
     }
     if (at != NULL) {
         *at++ = '"';
@@ -106,7 +58,11 @@ static inline char *put_leaf(struct buf *to, yyjson_mut_val *value)
     if (unsafe_yyjson_is_str(value)) {
         return put_string(to, value);
     }
-    at = room(to, LEAF_BYTES);
+    if (unsafe_yyjson_is_raw(value)) {
+        at = plain_room(to, ring_text(value).len + 1);
+        return at == NULL ? NULL : short_copy(at, ring_text(value));
+    }
+    at = plain_room(to, LEAF_BYTES);
     if (at == NULL) {
         return NULL;
     }
@@ -141,7 +97,7 @@ static int write_ring(struct buf *to, yyjson_mut_val *value, size_t n, bool keye
             } else {
                 err = write_by_library(to, value, YYJSON_WRITE_NOFLAG);
             }
-            end = err == 0 ? room(to, 1) : NULL;
+            end = err == 0 ? plain_room(to, 1) : NULL;
             if (end == NULL) {
                 return err != 0 ? err : KVS_E_NOMEM;
             }
@@ -169,7 +125,7 @@ int kube_json_write(struct buf *to, yyjson_mut_val *value)
 int kube_json_write_pretty(struct buf *to, yyjson_mut_val *value)
 {
     int err = write_by_library(to, value, YYJSON_WRITE_PRETTY_TWO_SPACES);
-    char *end = err == 0 ? room(to, 1) : NULL;
+    char *end = err == 0 ? plain_room(to, 1) : NULL;
 
     if (end != NULL) {
         *end = '\0';

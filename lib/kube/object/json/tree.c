@@ -182,6 +182,10 @@ static int tree_equal(yyjson_mut_val *a, yyjson_mut_val *b, unsigned depth, bool
     if (depth == 0) {
         return KVS_E_TOO_LONG;
     }
+    if (type == YYJSON_TYPE_RAW || yyjson_mut_is_raw(b)) {
+        *ret_equal = kube_json_equal(a, b);
+        return 0;
+    }
     *ret_equal = type == yyjson_mut_get_type(b);
     if (!*ret_equal) {
         return 0;
@@ -196,11 +200,6 @@ static int tree_equal(yyjson_mut_val *a, yyjson_mut_val *b, unsigned depth, bool
         return 0;
     case YYJSON_TYPE_BOOL:
         *ret_equal = yyjson_mut_get_bool(a) == yyjson_mut_get_bool(b);
-        return 0;
-    case YYJSON_TYPE_RAW:
-        *ret_equal =
-            yyjson_mut_get_len(a) == yyjson_mut_get_len(b) &&
-            memcmp(yyjson_mut_get_raw(a), yyjson_mut_get_raw(b), yyjson_mut_get_len(a)) == 0;
         return 0;
     case YYJSON_TYPE_STR:
         *ret_equal = short_equal(ring_text(a), ring_text(b));

@@ -9,6 +9,7 @@
 #include "kube/object/json/tree.h"
 #include "kube/object/managed/apply_prune.h"
 #include "kube/object/text/quote.h"
+#include "kube/object/managed/field_text.h"
 
 #define LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
 #define BEFORE_FIRST "before-first-apply"
@@ -415,6 +416,33 @@ static int apply_set_own(struct applying *a)
                     : kube_field_set_difference(&a->m.arena, own->set, a->m.reset, true, &own->set);
 }
 
+static int apply_check_read(struct applying *a, int err)
+{
+    if (err == KVS_E_MALFORMED) {
+        kube_status_plain(a->in->status, 500, VIEW_LITERAL("failed to decode managed fields"));
+        return KVS_E_INVALID;
+    }
+    return err;
+}
+
+/* A manager mostly applies the same fields as before. Then it gives up none, and its text stays. */
+static int apply_read_last(struct applying *a)
+{
+    struct managed_entry *own = &a->m.entries[a->self];
+    yyjson_mut_doc *doc = a->in->manager->doc;
+    const struct kube_field_set *set = NULL;
+    int err = kube_field_set_difference(&a->m.arena, own->set, a->m.strip, false, &set);
+
+    own->unread = NULL;
+    if (err == 0 && set != NULL) {
+        err = kube_field_text_write(doc, set, &own->unread);
+    }
+    if (err != 0 || kube_json_equal(own->unread, a->last.unread)) {
+        return err;
+    }
+    return apply_check_read(a, kube_field_set_read(&a->m.arena, doc, a->last.unread, &a->last.set));
+}
+
 static int apply_read_live(struct applying *a)
 {
     yyjson_mut_val *empty;
@@ -428,11 +456,8 @@ static int apply_read_live(struct applying *a)
     if (a->merged == NULL) {
         return KVS_E_NOMEM;
     }
-    err = managed_read(&a->m, a->live);
-    if (err == KVS_E_MALFORMED) {
-        kube_status_plain(a->in->status, 500, VIEW_LITERAL("failed to decode managed fields"));
-        return KVS_E_INVALID;
-    }
+    a->m.is_apply = true;
+    err = apply_check_read(a, managed_read(&a->m, a->live));
     if (err == 0 && a->m.n == 0) {
         err = managed_track(&a->m, VIEW_LITERAL(BEFORE_FIRST), "", empty, a->live);
     }
@@ -445,6 +470,9 @@ static int apply_merge(struct applying *a)
 
     if (err == 0) {
         err = apply_set_own(a);
+    }
+    if (err == 0 && a->last.unread != NULL) {
+        err = apply_read_last(a);
     }
     return err != 0 ? err : apply_prune_given_up(a);
 }

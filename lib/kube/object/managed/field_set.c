@@ -9,6 +9,8 @@
 #include "kube/object/json/json.h"
 #include "kube/object/json/json_member.h"
 #include "kube/object/json/ring.h"
+#include "kube/object/json/stored.h"
+#include "kube/object/json/plain.h"
 
 /* ---- order ---- */
 
@@ -304,8 +306,10 @@ int kube_field_set_read(struct arena *a,
     struct set_reader r = {a, doc};
     const struct kube_field_set *set = NULL;
     bool member;
-    int err = set_read(&r, fields, KUBE_FIELD_SET_DEPTH_MAX, &member, &set);
+    int err =
+        yyjson_mut_is_raw(fields) ? kube_stored_read_into(doc, ring_text(fields), &fields) : 0;
 
+    err = err != 0 ? err : set_read(&r, fields, KUBE_FIELD_SET_DEPTH_MAX, &member, &set);
     if (err == 0) {
         *ret_set = set;
     }
@@ -390,11 +394,28 @@ const struct kube_field_node *kube_field_set_find(const struct kube_field_set *s
     return set == NULL ? NULL : bsearch(&wanted, set->nodes, set->n, sizeof wanted, node_compare);
 }
 
+/* Looks only for the names at the top of `set`, which are few. */
+static bool text_may_overlap(struct kvs_view text, const struct kube_field_set *set)
+{
+    for (size_t i = 0; set != NULL && i < set->n; i++) {
+        const struct kube_element *e = &set->nodes[i].element;
+
+        if (e->kind != KUBE_ELEMENT_FIELD || !plain_is(e->name) ||
+            memmem(text.data, text.len, e->name.data, e->name.len) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool kube_field_set_may_overlap(yyjson_mut_val *fields, const struct kube_field_set *set)
 {
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(fields);
     yyjson_mut_val *key;
 
+    if (yyjson_mut_is_raw(fields)) {
+        return text_may_overlap(ring_text(fields), set);
+    }
     while (set != NULL && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
         struct kube_element element = {.kind = KUBE_ELEMENT_FIELD};
         const struct kube_field_node *node;

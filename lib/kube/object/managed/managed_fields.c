@@ -14,6 +14,7 @@
 #include "kube/object/json/tree.h"
 #include "kube/object/managed/managed_fields_int.h"
 #include "kube/object/text/timestamp.h"
+#include "kube/object/managed/field_text.h"
 
 /* ---- names ---- */
 
@@ -167,8 +168,19 @@ struct managed_entry *managed_find(struct managed *m, struct kvs_view manager, b
     return managed_same(m, &wanted);
 }
 
+static bool
+managed_defers(const struct managed *m, const struct managed_entry *e, yyjson_mut_val *fields)
+{
+    if (!yyjson_mut_is_raw(fields)) {
+        return m->is_lazy && yyjson_mut_obj_size(fields) > 0;
+    }
+    return m->is_lazy || (m->is_apply && e->applied && view_equal(e->manager, m->manager->name) &&
+                          view_equal_str(e->subresource, m->manager->subresource));
+}
+
 static int managed_read_entry(struct managed *m, yyjson_mut_val *from)
 {
+    yyjson_mut_val *fields = kube_json_get(from, "fieldsV1");
     struct kvs_view operation = kube_json_get_str(from, "operation");
     struct managed_entry entry = {.manager = kube_json_get_str(from, "manager"),
                                   .api_version = kube_json_get_str(from, "apiVersion"),
@@ -181,12 +193,11 @@ static int managed_read_entry(struct managed *m, yyjson_mut_val *from)
         !kube_json_is(from, "fieldsType", "FieldsV1")) {
         return KVS_E_MALFORMED;
     }
-    if (m->is_lazy && yyjson_mut_obj_size(kube_json_get(from, "fieldsV1")) > 0) {
-        entry.unread = kube_json_get(from, "fieldsV1");
+    if (managed_defers(m, &entry, fields)) {
+        entry.unread = fields;
         return managed_add(m, &entry);
     }
-    err = kube_field_set_read(&m->arena, m->manager->doc, kube_json_get(from, "fieldsV1"),
-                              &entry.set);
+    err = kube_field_set_read(&m->arena, m->manager->doc, fields, &entry.set);
     if (err != 0) {
         return err == KVS_E_TOO_LONG ? KVS_E_MALFORMED : err;
     }
@@ -318,7 +329,9 @@ managed_write_entry(struct managed *m, const struct managed_entry *e, yyjson_mut
     yyjson_mut_doc *doc = m->manager->doc;
     yyjson_mut_val *to = yyjson_mut_obj(doc);
     yyjson_mut_val *fields = kube_json_copy(doc, e->unread);
-    int err = e->unread != NULL ? 0 : kube_field_set_write(doc, e->set, &fields);
+    int err = e->unread != NULL         ? 0
+              : m->manager->writes_text ? kube_field_text_write(doc, e->set, &fields)
+                                        : kube_field_set_write(doc, e->set, &fields);
 
     if (err != 0 || to == NULL) {
         return KVS_E_NOMEM;
@@ -589,10 +602,12 @@ static bool managed_lists_equal(yyjson_mut_val *a, yyjson_mut_val *b)
     if (yyjson_mut_arr_size(a) != yyjson_mut_arr_size(b)) {
         return false;
     }
-    kube_list_index_init(&others, b,
-                         "manager,operation,apiVersion,fieldsType,subresource,fieldsV1");
+    kube_list_index_init(&others, b, "manager,operation,apiVersion,fieldsType,subresource");
     while (equal && (entry = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        equal = kube_list_index_find(&others, entry) != NULL;
+        yyjson_mut_val *other = kube_list_index_find(&others, entry);
+
+        equal = other != NULL &&
+                kube_json_equal(kube_json_get(entry, "fieldsV1"), kube_json_get(other, "fieldsV1"));
     }
     kube_list_index_fini(&others);
     return equal;

@@ -29,6 +29,7 @@ struct kube_manager {
     bool has_status; /* the status is a subresource: the object's own writers never own it */
     /* Before 1.34, nested metadata had `creationTimestamp: null`, which its writer owned. */
     bool has_null_timestamps;
+    bool writes_text; /* field_text.h */
     /* For kinds whose versions have different fields; otherwise NULL. Makes a copy of `object` in
      * another version, and gives that version's type or schema. KVS_E_INVALID if there is no such
      * version. Any other error ends the call. */

@@ -40,6 +40,7 @@ struct managed {
     size_t n;
     size_t room;
     bool is_lazy;                       /* sets are read only if the write may change them */
+    bool is_apply;                      /* the applier's own set is not read if it is text */
     const struct kube_field_set *strip; /* what is never owned */
     const struct kube_field_set *reset; /* what this kind of request cannot set */
     const struct managed_other *others;

@@ -394,6 +394,8 @@ request_patch(struct kube_request *q, yyjson_mut_val *old, yyjson_mut_val **ret_
 /* The request's options, as far as they say who manages fields. */
 KVS_MUST_USE int request_check_options(struct kube_request *q);
 
+/* True if the try's trees may hold their field sets as text (kube/object/managed/field_text.h). */
+bool request_has_field_text(const struct kube_request *q);
 /* Sets q->object's managedFields; `old` is NULL if it is created. */
 KVS_MUST_USE int request_manage(struct kube_request *q, yyjson_mut_val *old);
 

@@ -20,6 +20,7 @@
 #include "kube/object/meta/object_meta.h"
 #include "kube/storage/registry/registry_int.h"
 #include "kube/object/rest/query.h"
+#include "kube/object/managed/field_text.h"
 
 /* Options, reviews, bindings and the like are decoded on the loop. This leaves room for the most
  * annotations that an object may have. */
@@ -495,6 +496,7 @@ int request_decode_stored(struct kube_request *q,
     const struct kube_kind *kind;
     char text[24];
     int err = kube_proto_is_envelope(value) ? kube_proto_decode(q->doc, value, &kind, ret_object)
+              : request_has_field_text(q)   ? kube_field_text_read_object(q->doc, value, ret_object)
                                             : kube_stored_read_into(q->doc, value, ret_object);
     const struct kube_resource *stored_as;
     yyjson_mut_val *metadata;

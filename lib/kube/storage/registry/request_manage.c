@@ -92,6 +92,14 @@ static int manager_convert(void *ctx,
     return err != 0 ? err : request_normalise(q, to, *object);
 }
 
+/* Hooks and JSON patches can look into the sets, an update brings its own as trees, and those of
+ * custom objects are sorted differently. */
+bool request_has_field_text(const struct kube_request *q)
+{
+    return q->batch.is_on && q->hook == NULL && q->route->resource->custom == NULL &&
+           q->route->action != KUBE_ACTION_UPDATE && q->media != KUBE_MEDIA_JSON_PATCH;
+}
+
 static int request_manager(struct kube_request *q, struct request_manager *m)
 {
     const struct kube_resource *r =
@@ -108,6 +116,7 @@ static int request_manager(struct kube_request *q, struct request_manager *m)
         .subresource = q->route->sub == KUBE_SUB_NONE ? "" : kube_subresource_name(q->route->sub),
         .now_s = (int64_t)(clock->wall_ns(clock->ctx) / 1000000000),
         .has_status = (r->subresources & KUBE_SUB_STATUS) != 0,
+        .writes_text = request_has_field_text(q),
         .has_null_timestamps = kube_gates_minor(&q->registry->gates) < 34};
     if (r->custom == NULL && !request_is_action(q) && kube_resource_has_versions(r)) {
         m->manager.convert = manager_convert;
