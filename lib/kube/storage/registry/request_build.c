@@ -334,13 +334,38 @@ static int compute_changed(struct kube_request *q)
     return outcome == 0 ? request_default(q, q->object) : outcome;
 }
 
+/* What kubelets send. No default of a pod's metadata or status depends on its spec. */
+static bool patches_only_pod_status(const struct kube_request *q)
+{
+    return q->route->resource->id == KUBE_RES_POD && q->route->sub == KUBE_SUB_STATUS &&
+           q->route->action == KUBE_ACTION_PATCH && q->media == KUBE_MEDIA_STRATEGIC_PATCH &&
+           q->hook == NULL && q->body.len > 0 &&
+           memmem(q->body.data, q->body.len, "spec\"", 5) == NULL;
+}
+
+/* The old spec is in normal form and has its defaults, so it is set aside meanwhile. */
+static int compute_pod_status(struct kube_request *q)
+{
+    yyjson_mut_val *spec = kube_json_get(q->old, "spec");
+    yyjson_mut_val aside = *spec;
+    int outcome;
+
+    (void)yyjson_mut_set_obj(spec);
+    outcome = compute_changed(q);
+    kube_tree_assign(spec, &aside);
+    return outcome != 0 ? outcome
+                        : kube_tree_set(q->doc, q->object, VIEW_LITERAL("spec"),
+                                        kube_json_copy(q->doc, spec));
+}
+
 /* Decoding a Scale calls q->heard, so it stays on the loop. */
 static int build_changed(struct kube_request *q)
 {
     int outcome;
 
     if (q->route->sub != KUBE_SUB_SCALE) {
-        return request_compute(q, compute_changed);
+        return request_compute(q,
+                               patches_only_pod_status(q) ? compute_pod_status : compute_changed);
     }
     outcome = request_scale(q, q->old, &q->object);
     return outcome == 0 ? request_default(q, q->object) : outcome;
