@@ -15,8 +15,10 @@
 #include "kube/object/json/json.h"
 #include "kube/object/json/stored.h"
 #include "kube/object/select/selectable.h"
+#include "kube/object/json/json_copy.h"
+#include "base/unzeroed.h"
 
-enum { REVISION_TEXT_MAX = 24, PATH_PART_MAX = 64 };
+enum { REVISION_TEXT_MAX = 24, PATH_PART_MAX = 64, DRAFT_VALUES_MAX = 2048 };
 
 /* --- the encoded object ----------------------------------------------------------------------- */
 
@@ -365,6 +367,37 @@ static bool item_is_normal(yyjson_val *root)
     return kind == NULL || kube_amounts_are_normal(kube_kind_message(kind), root);
 }
 
+/* Without text and revision. NULL if out of memory. */
+static struct kube_item *
+item_describe(const struct kube_resource *r, struct kvs_view key, yyjson_val *root)
+{
+    yyjson_val *metadata = yyjson_obj_get(root, "metadata");
+    struct item_facts f = {0};
+    struct kube_item *item;
+
+    if (item_find_labels(metadata, &f) != 0) {
+        return NULL;
+    }
+    item_find_fields(r, root, &f);
+    item_find_identity(metadata, &f);
+    f.is_ready = item_find_ready(root);
+    item = item_build(key, &f);
+    kvs_free(f.labels);
+    if (item != NULL) {
+        item_set_key(item, r->namespaced);
+    }
+    return item;
+}
+
+struct kube_item *
+kube_item_draft(const struct kube_resource *r, struct kvs_view key, yyjson_mut_val *object)
+{
+    KVS_UNZEROED yyjson_val values[DRAFT_VALUES_MAX];
+
+    return kube_json_flatten(object, values, ARRAY_LEN(values)) ? item_describe(r, key, values)
+                                                                : NULL;
+}
+
 static int item_from_doc(const struct kube_resource *r,
                          struct kvs_view key,
                          yyjson_doc *doc,
@@ -372,32 +405,21 @@ static int item_from_doc(const struct kube_resource *r,
                          uint64_t revision,
                          struct kube_item **ret_item)
 {
-    yyjson_val *root = yyjson_doc_get_root(doc);
-    yyjson_val *metadata = yyjson_obj_get(root, "metadata");
-    struct item_facts f = {0};
-    struct kube_item *item = NULL;
+    struct kube_item *item;
     struct rcbuf *json = NULL;
     int err;
 
-    if (!yyjson_is_obj(metadata)) {
+    if (!yyjson_is_obj(yyjson_obj_get(doc->root, "metadata"))) {
         return KVS_E_MALFORMED;
     }
-    err = item_find_labels(metadata, &f);
-    if (err == 0) {
-        item_find_fields(r, root, &f);
-        item_find_identity(metadata, &f);
-        f.is_ready = item_find_ready(root);
-        item = item_build(key, &f);
-        err = item == NULL ? KVS_E_NOMEM : item_encode(r, doc, text, revision, &json);
-    }
-    kvs_free(f.labels);
+    item = item_describe(r, key, doc->root);
+    err = item == NULL ? KVS_E_NOMEM : item_encode(r, doc, text, revision, &json);
     if (err != 0) {
         kube_item_unref(item);
         return err;
     }
     item->json = kube_packed_make(json);
     item->revision = revision;
-    item_set_key(item, r->namespaced);
     *ret_item = item;
     return 0;
 }

@@ -15,6 +15,8 @@
 #include "kvstore/err.h"
 #include "kvstore/types.h"
 
+struct yyjson_mut_val;
+
 struct kube_item_owner {
     struct kvs_view kind;
     struct kvs_view name;
@@ -34,6 +36,7 @@ struct kube_item {
     unsigned refs;
     bool is_ready;             /* its condition Ready is True: pods, nodes */
     bool is_deleting;          /* has a deletionTimestamp */
+    bool is_normal;            /* known to be in normal form, because this process wrote it */
     uint64_t revision;         /* resourceVersion; 0: it is not stored, and has none */
     struct kvs_view key;       /* below the resource's prefix: "namespace/name", or "name" */
     struct kvs_view namespace; /* empty if the resource has none */
@@ -58,6 +61,11 @@ KVS_MUST_USE int kube_item_new(const struct kube_resource *r,
                                struct kvs_view value,
                                uint64_t revision,
                                struct kube_item **ret_item);
+
+/* All of an item but its text and revision, from the tree that is about to be stored. Any thread.
+ * NULL if the tree is large, or out of memory. */
+KVS_MUST_USE struct kube_item *
+kube_item_draft(const struct kube_resource *r, struct kvs_view key, struct yyjson_mut_val *object);
 
 /* The same object with another resourceVersion: what a deletion shows. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_item_at_revision(const struct kube_resource *r,

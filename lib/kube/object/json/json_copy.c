@@ -59,6 +59,30 @@ int kube_json_adopt(yyjson_mut_doc *doc,
     return 0;
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static yyjson_val *
+flatten_ring(yyjson_mut_val *from, size_t n, yyjson_val *to, const yyjson_val *limit)
+{
+    for (; n > 0 && to < limit; n--, from = from->next) {
+        yyjson_val *value = to++;
+
+        *value = (yyjson_val){from->tag, from->uni};
+        if (unsafe_yyjson_is_ctn(from)) {
+            to = flatten_ring(ring_first(from), ring_size(from), to, limit);
+            if (to == NULL) {
+                return NULL;
+            }
+            value->uni.ofs = (size_t)(to - value) * sizeof *to;
+        }
+    }
+    return n == 0 ? to : NULL;
+}
+
+bool kube_json_flatten(yyjson_mut_val *value, yyjson_val *to, size_t room)
+{
+    return flatten_ring(value, 1, to, to + room) != NULL;
+}
+
 /* Strings never change, so a copy within one document can point to the original. */
 static bool can_share(const yyjson_mut_doc *doc, struct kvs_view text)
 {

@@ -174,7 +174,12 @@ void feed_batch_run(struct feed_batch *b)
 /* Only plain JSON: the sealer belongs to the loop. */
 void feed_batch_add(struct feed_batch *b, const struct kvs_kv *kv, struct kube_item **item)
 {
-    if (kv->value.len > 0 && *(const char *)kv->value.data == '{') {
+    if (kv->value.len == 0 || *(const char *)kv->value.data != '{' ||
+        feed_target(b->feed, kv->key) == NULL) {
+        return;
+    }
+    *item = kube_store_take_draft(b->feed->store, kv);
+    if (*item == NULL) {
         b->kvs[b->n] = kv;
         b->items[b->n++] = item;
         b->bytes += kv->value.len;

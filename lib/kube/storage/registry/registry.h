@@ -205,6 +205,7 @@ struct kube_request {
     bool dry_run;
     bool is_fresh;  /* the caches have seen all that was acknowledged before the request came */
     bool is_cached; /* the try began with the cache's object, which may be outdated */
+    bool is_normal; /* that object needs no decoding */
     bool is_unconfirmed; /* it has a response, which holds if that object was current */
     bool has_leave;      /* an eviction: the pod's disruption budget has been asked */
     struct kube_store_barrier barrier;
@@ -252,6 +253,7 @@ struct kube_request {
     struct kube_store_read read;
     struct kube_store_write write;
     struct buf value;
+    struct kube_store_draft draft; /* of `value` */
 };
 
 void kube_request_init(struct kube_request *q);

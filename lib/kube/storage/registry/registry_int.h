@@ -271,6 +271,9 @@ KVS_MUST_USE int request_check_size(struct kube_request *q);
  * (request_type). */
 KVS_MUST_USE int request_decode(struct kube_request *q, yyjson_mut_val **ret_object);
 
+/* Only parses a stored object into q->doc. KVS_E_MALFORMED, KVS_E_NOMEM. */
+KVS_MUST_USE int
+request_read_stored(struct kube_request *q, struct kvs_view json, yyjson_mut_val **ret_object);
 /* Decodes a stored value (JSON or protobuf) of `resource` into q->doc, with its resourceVersion.
  * KVS_E_MALFORMED, KVS_E_NOMEM. */
 KVS_MUST_USE int request_decode_stored(struct kube_request *q,

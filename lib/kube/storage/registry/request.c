@@ -60,6 +60,7 @@ void kube_request_fini(struct kube_request *q)
     yyjson_mut_doc_free(q->doc);
     kube_custom_copy_free(q->pace.defined);
     kube_item_unref(q->source);
+    kube_item_unref(q->draft.item);
     request_across_forget(q);
     kube_status_fini(&q->status);
     buf_fini(&q->json);
@@ -467,6 +468,7 @@ static int request_change_cached(struct kube_request *q)
         return request_read(q);
     }
     q->base_revision = item->revision;
+    q->is_normal = item->is_normal;
     q->stale = false; /* nothing to change: that is looked at again */
     q->is_cached = true;
     return request_confirm(q, request_change(q, kube_item_json(item)));

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/view.h"
-#include "kube/object/cache/version_text.h"
 #include "kube/object/kinds/convert.h"
 #include "kube/storage/registry/registry_int.h"
 
@@ -48,27 +47,22 @@ static unsigned request_code(const struct kube_request *q)
 
 bool request_answers_with_value(const struct kube_request *q)
 {
-    const struct kube_resource *r = q->route->resource;
-
-    return !q->gone && !q->has_spaces && r->custom == NULL && kube_resource_storage(r) == r &&
-           q->route->sub != KUBE_SUB_SCALE && !request_is_action(q);
+    return q->draft.version_at > 0 && q->route->sub != KUBE_SUB_SCALE && !request_is_action(q);
 }
 
 static bool answer_from_value(struct kube_request *q, uint64_t revision)
 {
     struct kvs_view value = buf_view(&q->value);
-    size_t begin;
-    size_t end;
+    size_t at = q->draft.version_at;
 
-    if (revision == 0 || !request_answers_with_value(q) ||
-        !kube_version_find(value, &begin, &end)) {
+    if (revision == 0 || !request_answers_with_value(q)) {
         return false;
     }
     q->code = request_code(q);
     (void)buf_reserve(&q->json, value.len + 64);
-    buf_append(&q->json, value.data, begin);
+    buf_append(&q->json, value.data, at);
     buf_printf(&q->json, ",\"resourceVersion\":\"%llu\"", (unsigned long long)revision);
-    buf_append_view(&q->json, view_skip(value, end));
+    buf_append_view(&q->json, view_skip(value, at));
     return true;
 }
 

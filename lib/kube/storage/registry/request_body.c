@@ -487,6 +487,12 @@ int kube_request_read(struct kube_request *q)
 
 /* --- stored objects --------------------------------------------------------------------------- */
 
+int request_read_stored(struct kube_request *q, struct kvs_view json, yyjson_mut_val **ret_object)
+{
+    return request_has_field_text(q) ? kube_field_text_read_object(q->doc, json, ret_object)
+                                     : kube_stored_read_into(q->doc, json, ret_object);
+}
+
 int request_decode_stored(struct kube_request *q,
                           const struct kube_resource *resource,
                           struct kvs_view value,
@@ -496,8 +502,7 @@ int request_decode_stored(struct kube_request *q,
     const struct kube_kind *kind;
     char text[24];
     int err = kube_proto_is_envelope(value) ? kube_proto_decode(q->doc, value, &kind, ret_object)
-              : request_has_field_text(q)   ? kube_field_text_read_object(q->doc, value, ret_object)
-                                            : kube_stored_read_into(q->doc, value, ret_object);
+                                            : request_read_stored(q, value, ret_object);
     const struct kube_resource *stored_as;
     yyjson_mut_val *metadata;
     yyjson_mut_val *version;

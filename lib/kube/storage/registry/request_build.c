@@ -101,6 +101,8 @@ int request_fresh(struct kube_request *q)
     q->pace.defined = NULL;
     kube_item_unref(q->source);
     q->source = NULL;
+    kube_item_unref(q->draft.item);
+    q->draft = (struct kube_store_draft){0};
     q->gone = false;
     q->n_parts = 0;
     buf_clear(&q->warnings);
@@ -564,7 +566,9 @@ static int request_begin_steps(struct kube_request *q, build_step *const *steps)
 static int request_open(struct kube_request *q, struct kvs_view stored, yyjson_mut_val **ret_old)
 {
     const struct kube_resource *storage = kube_resource_storage(q->route->resource);
-    int err = request_decode_stored(q, q->route->resource, stored, q->base_revision, ret_old);
+    int err = q->is_cached && q->is_normal && storage == q->route->resource
+                  ? request_read_stored(q, stored, ret_old)
+                  : request_decode_stored(q, q->route->resource, stored, q->base_revision, ret_old);
 
     if (err == 0 && storage != q->route->resource && storage->custom == NULL) {
         err = request_decode_stored(q, storage, stored, q->base_revision, &q->kept);

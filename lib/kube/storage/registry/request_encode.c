@@ -6,6 +6,12 @@
 #include "kube/object/json/tree.h"
 #include "kube/object/kinds/convert.h"
 #include "kube/storage/registry/registry_int.h"
+#include "kube/object/cache/version_text.h"
+#include "kube/object/custom/custom.h"
+#include "kube/object/custom/structural.h"
+#include "kube/object/meta/object_meta.h"
+#include <string.h>
+#include "kube/object/json/plain.h"
 
 /* The object in the version in which its resource is stored. */
 static int request_store_as(struct kube_request *q, yyjson_mut_val **ret_object)
@@ -51,6 +57,56 @@ static int request_check_depth(struct kube_request *q)
     return KVS_E_INVALID;
 }
 
+/* A new custom object is stored without its status; the response has the defaults of a read. */
+static bool response_gains_defaults(const struct kube_request *q)
+{
+    const struct kube_structural *schema;
+    const struct kube_node *status;
+
+    if (q->base_revision != 0) {
+        return false;
+    }
+    if (kube_custom_schema(kube_defined_of(q->route->resource), &schema) != 0) {
+        return true;
+    }
+    status = kube_node_member(kube_structural_root(schema), VIEW_LITERAL("status"));
+    return status != NULL && status->default_value != NULL;
+}
+
+/* The sorted metadata of a custom object ends with its uid. 0 if that occurs elsewhere, too. */
+static size_t end_of_uid(struct kvs_view value, struct kvs_view uid)
+{
+    const char *at =
+        uid.len > 0 && plain_is(uid) ? memmem(value.data, value.len, uid.data, uid.len) : NULL;
+    size_t begin = at == NULL ? 0 : view_between(value.data, at).len;
+
+    return at != NULL && memmem(at + 1, value.len - begin - 1, uid.data, uid.len) == NULL
+               ? begin + uid.len + 1
+               : 0;
+}
+
+/* q->value is the text of q->object, so the response and the cache's item can be made from it. */
+static void request_draft(struct kube_request *q)
+{
+    const struct kube_resource *r = q->route->resource;
+    struct kvs_view value = buf_view(&q->value);
+    struct kube_store_draft *d = &q->draft;
+    size_t end;
+
+    if (r->custom != NULL) {
+        d->version_at =
+            response_gains_defaults(q) ? 0 : end_of_uid(value, kube_meta_uid(q->object));
+    } else if (!kube_version_find(value, &d->version_at, &end)) {
+        d->version_at = 0;
+    }
+    if (d->version_at > 0 && q->batch.is_on && !q->dry_run) {
+        d->item = kube_item_draft(r, request_key_below(q), q->object);
+    }
+    if (d->item != NULL) {
+        d->item->is_normal = r->custom == NULL && !q->keeps_null_times;
+    }
+}
+
 /* The stored value has no resourceVersion: that is the revision of the write. */
 static int request_encode(struct kube_request *q)
 {
@@ -69,6 +125,9 @@ static int request_encode(struct kube_request *q)
     err = request_store_as(q, &stored);
     err = err == 0 ? kube_json_write(&q->value, stored) : err;
     err = err == 0 ? request_spaces_mark(q) : err;
+    if (err == 0 && stored == q->object && !q->has_spaces) {
+        request_draft(q);
+    }
     /* The annotations of a v1 autoscaler are derived from the stored object. */
     if (err == 0 && stored != q->object && r->id == KUBE_RES_HORIZONTAL_POD_AUTOSCALER) {
         q->object = stored;
@@ -108,8 +167,7 @@ int request_write(struct kube_request *q)
 {
     int err = 0;
 
-    /* A new custom object is stored without its status; the response has the defaults of a read. */
-    if (q->base_revision == 0 && q->route->resource->custom != NULL) {
+    if (q->base_revision == 0 && q->route->resource->custom != NULL && q->draft.version_at == 0) {
         err = request_default(q, q->object);
     }
     if (err != 0) {
@@ -124,7 +182,8 @@ int request_write(struct kube_request *q)
                                          .expected = q->base_revision,
                                          .lease = request_lease(q),
                                          .parts = q->parts,
-                                         .n_parts = q->n_parts};
+                                         .n_parts = q->n_parts,
+                                         .draft = &q->draft};
     err = kube_store_write(q->registry->store, &q->write);
     if (err == KVS_E_UNAVAILABLE) {
         kube_status_internal(&q->status,

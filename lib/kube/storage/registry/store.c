@@ -7,6 +7,8 @@
 #include "base/view.h"
 #include "base/unzeroed.h"
 #include "kube/storage/registry/store_metrics.h"
+#include "kube/object/cache/item.h"
+#include "kube/object/cache/version_text.h"
 
 struct kube_store {
     struct loop *loop;
@@ -17,6 +19,7 @@ struct kube_store {
     struct loop_mbox *mbox;
     struct loop_hook hook; /* sends the turn's writes, and its barriers as one read */
     struct list barriers;  /* struct kube_store_barrier.node: wait for the hook */
+    struct list drafted;   /* struct kube_store_write.drafted, oldest first */
     unsigned n_rounds;     /* under way */
     struct kube_store_barrier probe;
     bool is_probing;
@@ -24,7 +27,7 @@ struct kube_store {
     unsigned probe_ticks; /* for how long it has been under way */
 };
 
-enum { ROUNDS_MAX = 2, PROBE_TICK_MS = 100, PROBE_TICKS = 20 };
+enum { ROUNDS_MAX = 2, PROBE_TICK_MS = 100, PROBE_TICKS = 20, DRAFTS_SEARCHED = 64 };
 
 /* The barriers of one turn, or of several. */
 struct store_round {
@@ -65,6 +68,7 @@ int kube_store_new(struct loop *l, struct kvs_client *client, struct kube_store 
     s->client = client;
     s->meter = meter;
     list_init(&s->barriers);
+    list_init(&s->drafted);
     loop_hook_init(l, &s->hook, LOOP_PHASE_WORK, store_flush);
     *ret_store = s;
     return 0;
@@ -427,6 +431,7 @@ static void store_write_deliver(struct kube_store_message *m)
             store_read_current(w, resp, &plain);
         }
     }
+    list_remove(&w->drafted);
     w->cb(w);
     buf_fini(&plain);
     kvs_resp_free(resp);
@@ -528,10 +533,46 @@ int kube_store_write(struct kube_store *s, struct kube_store_write *w)
         loop_mbox_defer_wake(NULL);
         loop_hook_mark(&s->hook);
     }
+    list_init(&w->drafted);
+    if (err == 0 && w->draft != NULL && w->draft->item != NULL) {
+        list_push_back(&s->drafted, &w->drafted);
+    }
+
     for (size_t i = 0; i < t.n_sealed; i++) {
         buf_fini(&t.sealed[i]);
     }
     return err;
+}
+
+static struct kube_item *store_finish_draft(struct kube_store_write *w, uint64_t revision)
+{
+    struct kube_item *item = w->draft->item;
+    size_t at = w->draft->version_at;
+    struct rcbuf *json = kube_version_splice(w->value, at, at, revision);
+
+    if (json == NULL) {
+        return NULL;
+    }
+    list_remove(&w->drafted);
+    w->draft->item = NULL;
+    item->json = kube_packed_make(json);
+    item->revision = revision;
+    return item;
+}
+
+/* Events come in about the order of the writes. */
+struct kube_item *kube_store_take_draft(struct kube_store *s, const struct kvs_kv *kv)
+{
+    struct list *at = s->drafted.next;
+
+    for (int i = 0; i < DRAFTS_SEARCHED && at != &s->drafted; i++, at = at->next) {
+        struct kube_store_write *w = container_of(at, struct kube_store_write, drafted);
+
+        if (view_equal(w->key, kv->key) && view_equal(w->value, kv->value)) {
+            return store_finish_draft(w, (uint64_t)kv->mod_revision);
+        }
+    }
+    return NULL;
 }
 
 /* --- the end ---------------------------------------------------------------------------------- */

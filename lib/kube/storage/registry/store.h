@@ -143,6 +143,12 @@ struct kube_store_part {
 /* So many keys fit into one transaction. */
 #define KUBE_STORE_PARTS_MAX 120
 
+/* What the writer knows of a value, so that a feed need not parse it when it comes back. */
+struct kube_store_draft {
+    size_t version_at;      /* where its resourceVersion belongs; 0: not known */
+    struct kube_item *item; /* kube_item_draft; NULL: none, or a feed has taken it */
+};
+
 /* Writes or deletes a key if its mod_revision is `expected` (0: it does not exist), and with it
  * other keys on their own conditions: all that, or nothing. */
 struct kube_store_write {
@@ -154,6 +160,7 @@ struct kube_store_write {
     kvs_lease_id lease;                     /* in: PUT; 0 for none */
     struct kube_store_part *parts;          /* in: live until the callback */
     size_t n_parts;                         /* in: at most KUBE_STORE_PARTS_MAX */
+    struct kube_store_draft *draft; /* in: may be NULL; else it, key and value live as long */
     int status;              /* out: 0, also if a condition failed; KVS_E_*: it may have happened */
     bool done;               /* out: all conditions held */
     uint64_t revision;       /* out: of the write, or of the look at what is there instead */
@@ -163,9 +170,14 @@ struct kube_store_write {
     struct kube_store_message message; /* the store's, from here on */
     struct kube_store *store;
     const struct kvs_txn_resp *resp;
+    struct list drafted;
 };
 
 /* KVS_E_TOO_LONG: too many parts. KVS_E_UNAVAILABLE: the value cannot be encrypted now. */
 KVS_MUST_USE int kube_store_write(struct kube_store *s, struct kube_store_write *w);
+
+/* The item of `kv`, if a write that is under way has this key, this value and a draft; else NULL.
+ */
+KVS_MUST_USE struct kube_item *kube_store_take_draft(struct kube_store *s, const struct kvs_kv *kv);
 
 #endif
