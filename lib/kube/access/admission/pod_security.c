@@ -85,10 +85,10 @@ policy_read_label(struct policy *p, struct labeled from, enum security_mode mode
     struct kube_path labels = kube_path_child(&metadata, "labels");
     struct kube_path path;
     struct kvs_view value;
-    char name[LABEL_MAX];
+    const char *key = is_level ? security_level_key(mode) : security_version_key(mode);
+    char name[LABEL_MAX] = PREFIX;
 
-    (void)snprintf(name, sizeof name, PREFIX "%s",
-                   is_level ? security_level_key(mode) : security_version_key(mode));
+    memcpy(name + strlen(PREFIX), key, strlen(key) + 1);
     if (from.item != NULL ? !kube_item_label(from.item, view_str(name), &value)
                           : !kube_meta_label(from.object, view_str(name), &value)) {
         return LABEL_ABSENT;

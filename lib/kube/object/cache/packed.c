@@ -11,6 +11,7 @@ enum {
     SHARE_MAX = 5, /* the differences may take a fifth of the value */
     WORD = 8,
     MATCH_MIN = 16,
+    MATCH_LONG = 256,
     STRIDE = 4,
     INDEX_BITS = 12,
     INDEXES = 4,
@@ -132,6 +133,9 @@ static inline size_t match_len(const struct rcbuf *a, size_t i, const struct rcb
     size_t most = a->len - i < b->len - j ? a->len - i : b->len - j;
     size_t n = MATCH_MIN;
 
+    while (n + MATCH_LONG <= most && memcmp(a->data + i + n, b->data + j + n, MATCH_LONG) == 0) {
+        n += MATCH_LONG;
+    }
     while (n + MATCH_MIN <= most && memcmp(a->data + i + n, b->data + j + n, MATCH_MIN) == 0) {
         n += MATCH_MIN;
     }

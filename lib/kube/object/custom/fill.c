@@ -13,7 +13,10 @@ static yyjson_mut_val *new_default(yyjson_mut_doc *doc, const struct kube_node *
 {
     yyjson_mut_val *value = yyjson_val_mut_copy(doc, node->default_value);
 
-    return value != NULL && kube_custom_prune_default(node, doc, value) == 0 ? value : NULL;
+    return value == NULL || yyjson_mut_is_str(value) ||
+                   kube_custom_prune_default(node, doc, value) == 0
+               ? value
+               : NULL;
 }
 
 static bool is_refused_null(const struct kube_node *node, yyjson_mut_val *value)

@@ -7,6 +7,7 @@
 #include "kube/object/json/list_index.h"
 #include "kube/object/json/source.h"
 #include "kube/object/text/quote.h"
+#include "kube/object/custom/structural_int.h"
 
 /* The cost of visiting one value, in regex steps. */
 #define STEPS_PER_VALUE 10
@@ -273,10 +274,11 @@ static void judge_members(const struct kube_judge *j,
 {
     yyjson_mut_obj_iter old = yyjson_mut_obj_iter_with(s->old);
     yyjson_mut_val *old_key = yyjson_mut_obj_iter_next(&old);
+    size_t next = 0;
 
     JSON_EACH_KEY(key, s->value) {
         struct kvs_view name = kube_json_str(key);
-        const struct kube_node *member = kube_node_member(node, name);
+        const struct kube_node *member = kube_node_member_next(node, name, &next);
         struct kube_path at = {.parent = s->path, .name = name};
         struct kube_subject below = {yyjson_mut_obj_iter_get_val(key), NULL, &at};
 

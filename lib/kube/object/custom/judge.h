@@ -84,7 +84,7 @@ typedef void kube_judge_fn(struct kube_errors *errors,
 kube_judge_fn kube_judge_lists;
 kube_judge_fn kube_judge_embedded;
 
-/* Calls `fn` for each item or member that has a schema. */
+/* Calls `fn` for each item, and each member that is a list or an object, if it has a schema. */
 void kube_judge_parts(kube_judge_fn *fn,
                       struct kube_errors *errors,
                       const struct kube_node *node,

@@ -168,6 +168,7 @@ static int prune_members(struct pruner *p,
     struct kube_json_path at = {path, KUBE_JSON_KEY, {NULL, 0}, 0};
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(object);
     yyjson_mut_val *key;
+    size_t next = 0;
     int err = 0;
 
     while (err == 0 && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
@@ -175,7 +176,7 @@ static int prune_members(struct pruner *p,
         const struct kube_node *member;
 
         at.name = kube_json_str(key);
-        member = kube_node_member(node, at.name);
+        member = kube_node_member_next(node, at.name, &next);
         member = member == NULL ? node->values : member;
         if (member != NULL && is_spare_null(member, value)) {
             (void)yyjson_mut_obj_iter_remove(&it);
@@ -186,7 +187,7 @@ static int prune_members(struct pruner *p,
                 err = 0;
             }
         } else if (member != NULL) {
-            err = prune_value(p, member, false, value, &at);
+            err = yyjson_mut_is_ctn(value) ? prune_value(p, member, false, value, &at) : 0;
         } else if (!keeps) {
             kube_report_add(p->report, "unknown field", &at);
             (void)yyjson_mut_obj_iter_remove(&it);

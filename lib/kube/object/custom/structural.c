@@ -361,3 +361,18 @@ const struct kube_node *kube_node_member(const struct kube_node *node, struct kv
     }
     return NULL;
 }
+
+const struct kube_node *
+kube_node_member_next(const struct kube_node *node, struct kvs_view name, size_t *next)
+{
+    const struct kube_node *found =
+        *next < node->n_members && short_equal(name, node->members[*next].name)
+            ? &node->members[*next].node
+            : kube_node_member(node, name);
+
+    if (found != NULL) {
+        *next =
+            (size_t)(container_of(found, const struct kube_node_member, node) - node->members) + 1;
+    }
+    return found;
+}

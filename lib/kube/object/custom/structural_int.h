@@ -55,4 +55,8 @@ kube_custom_prune_default(const struct kube_node *node, yyjson_mut_doc *doc, yyj
 /* True for apiVersion, kind and metadata, which a resource has whatever its schema says. */
 bool kube_custom_is_meta(struct kvs_view name);
 
+/* As kube_node_member, for names that mostly come in order. `*next` begins as 0. */
+const struct kube_node *
+kube_node_member_next(const struct kube_node *node, struct kvs_view name, size_t *next);
+
 #endif

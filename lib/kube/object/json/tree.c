@@ -140,38 +140,44 @@ static int tree_lists_equal(yyjson_mut_val *a, yyjson_mut_val *b, unsigned depth
     return err;
 }
 
-static int tree_objects_equal(yyjson_mut_val *a, yyjson_mut_val *b, unsigned depth, bool *ret_equal)
+/* The `n` members from `key` on. */
+__attribute__((noinline)) static int
+tree_rest_equal(yyjson_mut_val *key, size_t n, yyjson_mut_val *b, unsigned depth, bool *ret_equal)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(a);
-    yyjson_mut_val *key = yyjson_mut_obj_iter_next(&it);
-    yyjson_mut_val *other = ring_first(b);
     KVS_UNZEROED struct kube_tree_index index;
-    int err = 0;
+    int err = kube_tree_index_init(&index, b);
 
-    *ret_equal = yyjson_mut_obj_size(a) == yyjson_mut_obj_size(b);
-    /* Members are mostly in the same order, which needs no index. */
-    while (err == 0 && *ret_equal && key != NULL && short_equal(ring_text(key), ring_text(other))) {
-        if (depth == 0 || !ring_is_same(key->next, other->next)) {
-            err = tree_equal(key->next, other->next, depth, ret_equal);
-        }
-        key = yyjson_mut_obj_iter_next(&it);
-        other = other->next->next;
-    }
-    if (err != 0 || !*ret_equal || key == NULL) {
-        return err;
-    }
-    err = kube_tree_index_init(&index, b);
-    for (; err == 0 && *ret_equal && key != NULL; key = yyjson_mut_obj_iter_next(&it)) {
-        struct kube_tree_slot *slot = kube_tree_index_find(&index, kube_json_str(key));
+    for (; err == 0 && *ret_equal && n > 0; n--, key = key->next->next) {
+        struct kube_tree_slot *slot = kube_tree_index_find(&index, ring_text(key));
 
         if (slot == NULL) {
             *ret_equal = false;
         } else {
-            err = tree_equal(yyjson_mut_obj_iter_get_val(key), kube_tree_slot_value(slot), depth,
-                             ret_equal);
+            err = tree_equal(key->next, kube_tree_slot_value(slot), depth, ret_equal);
         }
     }
     kube_tree_index_fini(&index);
+    return err;
+}
+
+/* Members are mostly in the same order, which needs no index. */
+static int tree_objects_equal(yyjson_mut_val *a, yyjson_mut_val *b, unsigned depth, bool *ret_equal)
+{
+    yyjson_mut_val *key = ring_first(a);
+    yyjson_mut_val *other = ring_first(b);
+    int err = 0;
+
+    *ret_equal = unsafe_yyjson_get_len(a) == unsafe_yyjson_get_len(b);
+    for (size_t n = unsafe_yyjson_get_len(a); err == 0 && *ret_equal && n > 0; n--) {
+        if (!short_equal(ring_text(key), ring_text(other))) {
+            return tree_rest_equal(key, n, b, depth, ret_equal);
+        }
+        if (depth == 0 || !ring_is_same(key->next, other->next)) {
+            err = tree_equal(key->next, other->next, depth, ret_equal);
+        }
+        key = key->next->next;
+        other = other->next->next;
+    }
     return err;
 }
 

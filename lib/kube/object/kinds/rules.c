@@ -511,7 +511,7 @@ int kube_rules_update(struct kube_rules *rules,
     if (err == 0) {
         err = rules_prepare_update(rules, object, old);
     }
-    if (err == 0) {
+    if (err == 0 && rules->route->sub != KUBE_SUB_STATUS) {
         err = rules_spec_changed(r, object, old, &changed);
     }
     changed = changed || has_other_endpoints || has_other_devices ||

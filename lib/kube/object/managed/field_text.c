@@ -7,7 +7,12 @@
 #include "kube/object/json/stored.h"
 #include "kube/object/json/tree.h"
 
-enum { DEPTH_MAX = 32, SETS_MAX = 16, USUAL_BYTES = 4096 };
+enum {
+    DEPTH_MAX = 32,
+    SETS_MAX = 16,
+    GAP_BYTES_MAX = 400, /* between the sets of two entries */
+    USUAL_BYTES = 4096,
+};
 
 /* ---- reading ---- */
 
@@ -65,9 +70,10 @@ static size_t cut_sets(struct kvs_view text, struct kvs_view sets[SETS_MAX], str
     const char *at = text.data;
     const char *end = at + text.len;
     const char *set;
+    size_t ahead = text.len;
     size_t n = 0;
 
-    while ((set = memmem(at, (size_t)(end - at), name, sizeof name - 1)) != NULL) {
+    while ((set = memmem(at, ahead, name, sizeof name - 1)) != NULL) {
         set += sizeof name - 1;
         buf_append_view(rest, view_between(at, set));
         buf_append_str(rest, "null");
@@ -76,6 +82,7 @@ static size_t cut_sets(struct kvs_view text, struct kvs_view sets[SETS_MAX], str
             return 0;
         }
         sets[n++] = view_between(set, at);
+        ahead = end - at < GAP_BYTES_MAX ? (size_t)(end - at) : GAP_BYTES_MAX;
     }
     buf_append_view(rest, view_between(at, end));
     return n;

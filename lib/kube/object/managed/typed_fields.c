@@ -48,7 +48,9 @@ static int fields_below(const struct kube_typed *t,
             .element = entries.at[i].element,
             .is_member = at->shape != TYPED_STRUCT || yyjson_mut_is_null(child) ||
                          (yyjson_mut_is_obj(child) && yyjson_mut_obj_size(child) == 0)};
-        if (entries.at[i].duplicates == NULL) {
+        if (at->message != NULL && yyjson_mut_is_str(child)) {
+            node->is_member = true; /* the value fits its built-in type, which is a leaf then */
+        } else if (entries.at[i].duplicates == NULL) {
             const struct typed_at below = typed_below(at, &node->element);
 
             err = fields_of(t, &below, child, node);

@@ -657,7 +657,8 @@ int request_change(struct kube_request *q, struct kvs_view stored)
     request_weigh(q, stored.len);
     q->unreadable = 0;
     q->is_outdated = kube_convert_is_outdated(q->route->resource, stored);
-    q->keeps_null_times = q->route->sub != KUBE_SUB_NONE && kube_null_times_occur(stored);
+    q->keeps_null_times = q->route->sub != KUBE_SUB_NONE && !(q->is_cached && q->is_normal) &&
+                          kube_null_times_occur(stored);
     outcome = request_in_version(q, stored, q->base_revision, request_build_change);
     if (outcome == KVS_E_MALFORMED && q->route->action == KUBE_ACTION_DELETE &&
         request_is_unreadable(q, stored)) {
