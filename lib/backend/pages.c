@@ -203,25 +203,30 @@ static int ahead_read(const struct walker *k, uint64_t number, uint8_t *to, size
 {
     struct ahead *a = k->ahead;
     struct pages *p = k->p;
-    bool has_it = a->bytes.len > 0 && number - a->first < a->count;
+    uint64_t count = (len + p->page_bytes - 1) / p->page_bytes;
+    bool follows = number - a->first <= a->count;
+    bool has_it = a->bytes.len > 0 && follows && number + count <= a->first + a->count;
 
-    if (!has_it && len == p->page_bytes) {
-        a->count = number != a->first + a->count ? 1
-                   : a->count < AHEAD_PAGES_MAX  ? 2 * a->count
-                                                 : a->count;
+    if (!has_it && count <= AHEAD_PAGES_MAX / 4) {
+        size_t bytes;
+
+        a->count = !follows                         ? count
+                   : 2 * a->count < AHEAD_PAGES_MAX ? 2 * a->count
+                                                    : AHEAD_PAGES_MAX;
         a->first = number;
+        bytes = a->count * p->page_bytes;
         buf_clear(&a->bytes);
-        if (a->count > 1 && buf_reserve(&a->bytes, a->count * len) == NULL) {
+        if (a->count > count && buf_reserve(&a->bytes, bytes) == NULL) {
             return KVS_E_NOMEM;
         }
-        has_it = a->count > 1 && pread(p->fd, a->bytes.data, a->count * len,
-                                       (off_t)(number * len)) == (ssize_t)(a->count * len);
-        a->bytes.len = has_it ? a->count * len : 0;
+        has_it = a->count > count && pread(p->fd, a->bytes.data, bytes,
+                                           (off_t)(number * p->page_bytes)) == (ssize_t)bytes;
+        a->bytes.len = has_it ? bytes : 0;
     }
-    if (!has_it || len != p->page_bytes) {
+    if (!has_it) {
         return pages_read(p, number * p->page_bytes, to, len);
     }
-    memcpy(to, a->bytes.data + (number - a->first) * len, len);
+    memcpy(to, a->bytes.data + (number - a->first) * p->page_bytes, len);
     p->read_bytes += len;
     return 0;
 }
