@@ -1,5 +1,8 @@
-"""Counts what the kernel and the processor do for other processes while a command runs. Needs perf and root."""
+"""Counts what the kernel and the processor do for other processes while a command runs."""
 import csv
+import glob
+import os
+import subprocess
 
 EVENTS = {"instructions": "instructions", "cache-misses": "cache misses", "raw_syscalls:sys_enter": "system calls",
           "context-switches": "switches", "page-faults": "faults"}
@@ -8,7 +11,7 @@ WITH_TRACEFS = 'mountpoint -q /sys/kernel/tracing || mount -t tracefs tracefs /s
 
 
 def counting(pids: list[int], path: str) -> list[str]:
-    """The beginning of a command; `read` then finds the counts in `path`."""
+    """The beginning of a command; `read` then finds the counts in `path`. Needs perf and root."""
     return ["unshare", "--mount", "sh", "-ec", WITH_TRACEFS, "sh", "perf", "stat", "--field-separator=,", f"--output={path}",
             f"--event={','.join(EVENTS)}", f"--pid={','.join(map(str, pids))}", "--"]
 
@@ -17,3 +20,19 @@ def read(path: str) -> dict[str, int]:
     """By the names in EVENTS. Many virtual machines lack the processor's counters; these are then left out."""
     with open(path, encoding="utf-8") as file:
         return {EVENTS[row[2]]: int(row[0]) for row in csv.reader(file) if len(row) > 2 and row[2] in EVENTS and row[0].isdecimal()}
+
+
+def simulating(path: str) -> list[str]:
+    """The beginning of a server's command, for `simulated`. TLS handshakes are left out."""
+    return ["valgrind", "--tool=callgrind", "--fair-sched=yes", "--toggle-collect=SSL_do_handshake", "--collect-atstart=yes",
+            f"--callgrind-out-file={path}"]
+
+
+def simulated(pid: int, path: str) -> dict[str, int]:
+    """The instructions outside the kernel since the last call."""
+    subprocess.run(["vgdb", f"--pid={pid}", "dump"], check=True, capture_output=True)
+    dump, = glob.glob(f"{glob.escape(path)}.*")
+    with open(dump, "rb") as file:
+        total = next(int(line.split()[1]) for line in file if line.startswith(b"totals:"))
+    os.remove(dump)
+    return {"instructions": total}

@@ -43,6 +43,7 @@ class Server:
         self.data = f"{folder}/{name}"
         self.log = f"{folder}/{name}.log"
         self.counts = False  # `load` also returns "counts"
+        self.callgrind = ""  # if set, it runs under valgrind, which writes to this path and supplies the counts
         self.port: int = free_ports(1)[0]
         self.processes: list[subprocess.Popen[bytes]] = []
 
@@ -50,6 +51,8 @@ class Server:
         raise NotImplementedError
 
     def spawn(self, *command: str) -> None:
+        if self.callgrind:
+            command = (*counters.simulating(self.callgrind), *command)
         with open(self.log, "ab") as log:
             self.processes.append(subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log))
 
@@ -123,13 +126,19 @@ class Server:
                    f"--pids={','.join(map(str, self.pids()))}", "--seconds=3600"]
         if body is not None:
             command += ["--method=POST", *(f"--body={json.dumps(one)}" for one in (body if isinstance(body, tuple) else [body]))]
+        if self.callgrind and "clients" in flags:
+            flags["clients"] = 4  # more handshakes would time out
         command += [f"--{name}" if value is True else f"--{name}={value}" for name, value in flags.items() if value is not False]
         if self.counts:
             command[:0] = counters.counting(self.pids(), f"{self.data}.counts")
+        if self.callgrind:
+            counters.simulated(self.pids()[0], self.callgrind)
         done = subprocess.run(command, capture_output=True, text=True, check=False)
         result = json.loads(done.stdout or "{}")
         if done.returncode != 0 or result.get("errors") != 0:  # perf may not pass the exit status on
             raise SystemExit(f"bench: {self.name}: {path}: {done.stderr}{done.stdout}")
+        if self.callgrind:
+            return {**result, "counts": counters.simulated(self.pids()[0], self.callgrind)}
         return {**result, "counts": counters.read(f"{self.data}.counts") if self.counts else {}}
 
     def create_account(self) -> None:
