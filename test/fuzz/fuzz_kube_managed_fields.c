@@ -10,6 +10,8 @@
 #include "kube/object/codec/decode.h"
 #include "kube/object/managed/apply.h"
 #include "kube/object/managed/field_set.h"
+#include "kube/object/managed/field_text.h"
+#include "kube/object/json/stored.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -20,6 +22,33 @@ static yyjson_mut_val *fuzz_tree(yyjson_mut_doc *doc, const uint8_t *json, size_
 
     return kube_json_read_into(doc, view_make(json, size), &limits, &value, NULL) == 0 ? value
                                                                                        : NULL;
+}
+
+static void fuzz_same_text(yyjson_mut_val *a, yyjson_mut_val *b)
+{
+    BUF(x);
+    BUF(y);
+
+    kvs_assert(kube_json_write(&x, a) == 0 && kube_json_write(&y, b) == 0);
+    kvs_assert(view_equal(buf_view(&x), buf_view(&y)));
+}
+
+/* Any bytes in the place of a set are read as the parser alone reads them. */
+static void fuzz_stored(yyjson_mut_doc *doc, struct kvs_view set)
+{
+    yyjson_mut_val *tree;
+    yyjson_mut_val *with_text;
+    BUF(text);
+    int err;
+
+    buf_append_str(&text, "{\"metadata\":{\"managedFields\":[{\"fieldsV1\":");
+    buf_append_view(&text, set);
+    buf_append_str(&text, "}]},\"spec\":{}}");
+    err = kube_stored_read_into(doc, buf_view(&text), &tree);
+    kvs_assert(kube_field_text_read_object(doc, buf_view(&text), &with_text) == err);
+    if (err == 0) {
+        fuzz_same_text(tree, with_text);
+    }
 }
 
 static const struct kube_field_set *
@@ -33,6 +62,8 @@ fuzz_read(struct arena *a, yyjson_mut_doc *doc, yyjson_mut_val *fields)
         kvs_assert(kube_field_set_write(doc, set, &written) == 0);
         kvs_assert(kube_field_set_read(a, doc, written, &again) == 0);
         kvs_assert(kube_field_set_equal(set, again));
+        kvs_assert(kube_field_text_write(doc, set, &fields) == 0);
+        fuzz_same_text(fields, written);
     }
     return set;
 }
@@ -104,6 +135,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     arena_init(&arena, 0);
     doc = kube_json_new(kube_json_heap());
+    fuzz_stored(doc, view_between(data, middle));
     x = fuzz_tree(doc, data, (size_t)(middle - data));
     y = fuzz_tree(doc, middle + 1, size - (size_t)(middle - data) - 1);
     if (x != NULL && y != NULL) {

@@ -175,6 +175,36 @@ static void test_mbox_queue_defers_the_wake(void **state)
     mbox_free(mbox);
 }
 
+static void *take_run(void *mbox)
+{
+    struct list taken;
+
+    list_init(&taken);
+    return mbox_take(mbox, &taken) ? mbox : NULL;
+}
+
+/* As if the receiver had preempted the sender. */
+static void wake_and_yield(void *ctx)
+{
+    pthread_t receiver;
+    void *took;
+
+    assert_int_equal(pthread_create(&receiver, NULL, take_run, *(struct mbox **)ctx), 0);
+    assert_int_equal(pthread_join(receiver, &took), 0);
+    assert_non_null(took);
+}
+
+static void test_mbox_is_open_during_the_wake(void **state)
+{
+    struct mbox *mbox = NULL;
+    struct list message;
+
+    (void)state;
+    mbox = mbox_new(wake_and_yield, &mbox);
+    mbox_post(mbox, &message);
+    mbox_free(mbox);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -183,6 +213,7 @@ int main(void)
         cmocka_unit_test(test_mbox_stop_wakes_and_delivers_what_was_posted),
         cmocka_unit_test(test_mbox_wakes_once_until_taken),
         cmocka_unit_test(test_mbox_wait_has_a_bound),
+        cmocka_unit_test(test_mbox_is_open_during_the_wake),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
