@@ -35,7 +35,8 @@ KVS_MUST_USE int kube_typed_validate(const struct kube_typed *t,
                                      yyjson_mut_val *object,
                                      struct buf *why);
 
-/* The fields that an object says something about. KVS_E_TOO_LONG, KVS_E_NOMEM, as all below. */
+/* The fields that an object says something about; it has been validated or decoded. KVS_E_TOO_LONG,
+ * KVS_E_NOMEM, as all below. */
 KVS_MUST_USE int kube_typed_fields(const struct kube_typed *t,
                                    const struct kube_message *type,
                                    yyjson_mut_val *object,
