@@ -69,22 +69,22 @@ static bool is_usual(const struct unsupported *u, yyjson_mut_val *value)
            view_equal_str(buf_view(&json), u->usual);
 }
 
-/* Rules out most messages. The compiler reduces the loop to a constant. */
-static bool may_be_listed(size_t message)
+/* A bit for each message of the table, modulo 64. That rules out most others. */
+static uint64_t listed_messages(void)
 {
     uint64_t bits = 0;
 
-#pragma GCC unroll 64
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         bits |= UINT64_C(1) << table[i].message % 64;
     }
-    return (bits >> message % 64 & 1) != 0;
+    return bits;
 }
 
 /* The reader of the object has limited its depth. */
 static void walk(const struct kube_message *m, /* NOLINT(misc-no-recursion) */
                  yyjson_mut_val *value,
                  const struct kube_path *path,
+                 uint64_t listed,
                  bool has_nodes,
                  struct buf *out)
 {
@@ -93,9 +93,9 @@ static void walk(const struct kube_message *m, /* NOLINT(misc-no-recursion) */
     JSON_EACH(next, value) {
         struct kube_path at = kube_path_index(path, JSON_INDEX(next));
 
-        walk(m, next, &at, has_nodes, out);
+        walk(m, next, &at, listed, has_nodes, out);
     }
-    for (size_t i = 0; may_be_listed(id) && i < ARRAY_LEN(table); i++) {
+    for (size_t i = 0; (listed >> id % 64 & 1) != 0 && i < ARRAY_LEN(table); i++) {
         if (table[i].message == id && (has_nodes || strcmp(table[i].warning, KUBELET) != 0) &&
             !is_usual(&table[i], kube_json_get(value, table[i].field))) {
             warn_at(out, path, table[i].field, table[i].warning);
@@ -109,7 +109,7 @@ static void walk(const struct kube_message *m, /* NOLINT(misc-no-recursion) */
         if (f != NULL && f->type == KUBE_TYPE_MESSAGE && f->shape != KUBE_SHAPE_MAP) {
             struct kube_path at = kube_path_child(path, kube_field_name(f));
 
-            walk(kube_field_message(f), inner, &at, has_nodes, out);
+            walk(kube_field_message(f), inner, &at, listed, has_nodes, out);
         }
     }
 }
@@ -135,6 +135,6 @@ void kube_warn_unsupported(const struct kube_resource *resource,
     }
     f = kube_field_named(kube_kind_message(kind), view_str(name));
     if (f != NULL && f->type == KUBE_TYPE_MESSAGE) {
-        walk(kube_field_message(f), spec, &path, has_nodes, out);
+        walk(kube_field_message(f), spec, &path, listed_messages(), has_nodes, out);
     }
 }

@@ -81,8 +81,8 @@ static inline const struct kube_field *kube_field_flat(const struct kube_message
     return &kube_table_fields[kube_table_flat[m->first_flat + pos]];
 }
 
-/* Position (for kube_field_flat) of the field with this JSON name, or -1. `hint` is looked at
- * first: objects mostly come in order, so a caller passes the last position plus 1. */
+/* Position (for kube_field_flat) of the field with this JSON name, or -1. A search begins at
+ * `hint`: objects mostly come in order, so a caller passes the last position plus 1. */
 int kube_field_find(const struct kube_message *m, struct kvs_view name, size_t hint);
 
 /* The same as a field; NULL if there is none. */
