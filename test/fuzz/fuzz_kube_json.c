@@ -8,6 +8,7 @@
 #include "base/view.h"
 #include "kube/object/codec/decode.h"
 #include "kube/object/codec/proto.h"
+#include "kube/object/codec/proto_text.h"
 #include "kube/object/json/stored.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -64,6 +65,27 @@ static void check_protobuf(const struct kube_message *m, yyjson_mut_val *root)
     yyjson_mut_doc_free(doc);
 }
 
+/* Text that is encoded directly gives the bytes of its tree. The second round uses the memo. */
+static void check_from_text(const struct kube_message *m, struct kvs_view text)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    struct kube_proto_memo memo = {0};
+    yyjson_mut_doc *doc;
+
+    for (int round = 0; round < 2; round++) {
+        BUF(got);
+        BUF(want);
+
+        if (kube_proto_from_text(&got, m, text, &memo) &&
+            kube_json_read(text, &limits, kube_json_heap(), &doc, NULL) == 0) {
+            kvs_assert(kube_proto_encode_message(&want, m, doc->root) == 0);
+            kvs_assert(view_equal(buf_view(&got), buf_view(&want)));
+            yyjson_mut_doc_free(doc);
+        }
+    }
+    kube_proto_memo_fini(&memo);
+}
+
 static void check_stable(yyjson_mut_doc *doc, const struct kube_message *m)
 {
     yyjson_mut_val *root = yyjson_mut_doc_get_root(doc);
@@ -79,6 +101,7 @@ static void check_stable(yyjson_mut_doc *doc, const struct kube_message *m)
     kvs_assert(report.n_findings == 0);
     kvs_assert(kube_json_write(&second, root) == 0);
     kvs_assert(view_equal(buf_view(&first), buf_view(&second)));
+    check_from_text(m, buf_view(&first));
     if (has_protobuf(m)) {
         check_protobuf(m, root);
     }
@@ -125,6 +148,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     m = kube_kind_message(kube_kind_at((data[0] | (data[1] & 128U) << 1) % kube_n_kinds()));
     kvs_alloc_set(&failing);
     check_as_library(view_make(data + 2, size - 2));
+    check_from_text(m, view_make(data + 2, size - 2));
     countdown = data[1] & 63U; /* mostly more than are made */
     err = kube_json_read(view_make(data + 2, size - 2), &limits, kube_json_heap(), &doc, &error);
     if (err == 0) {

@@ -44,6 +44,7 @@ static void api_list_free(struct api_list_call *l)
     kube_filter_fini(&l->filter);
     buf_fini(&l->type);
     buf_fini(&l->tail);
+    kube_proto_memo_fini(&l->memo);
     buf_fini(&l->scratch);
     rcbuf_unref(l->block);
     kvs_free(l);
@@ -402,12 +403,9 @@ static void api_list_send(struct api_list_call *l)
     buf_fini(&head);
 }
 
-/* Its share in the size of the list. In protobuf the size is sent first, so items that are not
- * encoded yet are added to `batch`. */
-static int api_list_measure_item(struct api_list_call *l,
-                                 struct kube_item *item,
-                                 size_t *budget,
-                                 struct api_list_batch *batch)
+/* Its share in the size of the list. In protobuf the size is sent first, so the item is encoded
+ * now; one that does not fit its type makes it a list in JSON. */
+static int api_list_measure_item(struct api_list_call *l, struct kube_item *item, size_t *budget)
 {
     struct kube_item *shaped;
     int err;
@@ -417,13 +415,20 @@ static int api_list_measure_item(struct api_list_call *l,
         return 0;
     }
     err = api_list_shape(l, item, budget, &shaped);
-    if (err == 0 && shaped->proto.bytes == NULL) {
-        api_list_spend(budget, item);
-        batch->at[batch->n++].item = shaped;
-    } else if (err == 0) {
-        l->bytes += api_proto_item_bytes(shaped);
-        kube_item_unref(shaped);
+    if (err != 0) {
+        return err;
     }
+    if (shaped->proto.bytes == NULL) {
+        api_list_spend(budget, item);
+        err = kube_item_proto_with(shaped, &l->memo);
+    }
+    if (err == 0) {
+        l->bytes += api_proto_item_bytes(shaped);
+    } else if (err != KVS_E_NOMEM) {
+        l->call->format = API_JSON;
+        err = 0;
+    }
+    kube_item_unref(shaped);
     return err;
 }
 
@@ -441,7 +446,6 @@ static void api_list_measure_piece(struct rpc_call *call)
 {
     struct api_list_call *l = rpc_call_user(call);
     struct kube_page *p = &l->page;
-    struct api_list_batch batch = {0};
     size_t budget = PIECE;
     struct kube_item *item;
     int err = 0;
@@ -450,11 +454,9 @@ static void api_list_measure_piece(struct rpc_call *call)
         api_list_drop(l);
         return;
     }
-    while (err == 0 && batch.n < ARRAY_LEN(batch.at) &&
-           (item = kube_page_next(p, &budget)) != NULL) {
-        err = api_list_measure_item(l, item, &budget, &batch);
+    while (err == 0 && (item = kube_page_next(p, &budget)) != NULL) {
+        err = api_list_measure_item(l, item, &budget);
     }
-    err = api_list_encode(l, &batch) != 0 ? KVS_E_NOMEM : err;
     err = err == 0 ? p->status : err;
     if (err == 0 && !p->ended &&
         (p->limit > 0 || l->call->format == API_PROTO || l->call->text == API_YAML)) {
@@ -469,6 +471,7 @@ static void api_list_measure_piece(struct rpc_call *call)
         return;
     }
     l->bytes += p->ended ? 0 : l->bytes * kube_page_left(p) / PIECE;
+    kube_proto_memo_fini(&l->memo);
     kube_page_rewind(p);
     api_list_send(l);
 }

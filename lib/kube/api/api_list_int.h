@@ -4,6 +4,7 @@
 
 #include "kube/api/hooks/batch.h"
 #include "kube/api/api_int.h"
+#include "kube/object/cache/item_proto.h"
 #include "kube/storage/registry/page.h"
 
 struct api_list_call {
@@ -22,6 +23,7 @@ struct api_list_call {
     struct api_list_yaml *yaml;            /* the item that a worker is writing; NULL: none */
     struct buf type;                       /* the prefix of each item that is omitted */
     struct buf tail;                       /* in YAML, the text after the items */
+    struct kube_proto_memo memo;           /* during the first pass */
     struct buf scratch;
     struct rcbuf *block; /* items that are not queued yet; NULL: none */
     /* While a webhook converts the objects: */
@@ -49,20 +51,6 @@ void api_list_yaml_cancel(struct api_list_call *l);
  * the response. Flush before anything else is written. KVS_E_NOMEM, KVS_E_CLOSED. */
 KVS_MUST_USE int api_list_write(struct api_list_call *l, const struct kube_packed *p, size_t skip);
 KVS_MUST_USE int api_list_flush(struct api_list_call *l);
-
-/* Items to encode as protobuf, a reference each. */
-struct api_list_batch {
-    size_t n;
-    struct {
-        struct kube_item *item;
-        struct rcbuf *proto;
-        int err;
-    } at[64];
-};
-
-/* Encodes them in parallel, adds their size to the list's, and drops the references. An object that
- * does not fit its type makes it a list in JSON. KVS_E_NOMEM. */
-KVS_MUST_USE int api_list_encode(struct api_list_call *l, struct api_list_batch *batch);
 
 /* The first pass. */
 void api_list_measure(struct rpc_call *call);

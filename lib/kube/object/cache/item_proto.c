@@ -1,61 +1,55 @@
 /* Few clients want protobuf, so an object is encoded for the first of them. */
-#include "base/view.h"
-#include "kube/object/cache/item.h"
+#include "kube/object/cache/item_proto.h"
+
 #include "kube/object/codec/proto.h"
-#include "kube/object/json/json.h"
+#include "kube/object/codec/proto_text.h"
 
-static int proto_encode(yyjson_mut_val *object, size_t json_len, struct rcbuf **ret_proto)
+static int encode_tree(struct buf *to, struct kvs_view json)
 {
-    const struct kube_kind *kind = kube_kind_find_api(kube_json_get_str(object, "apiVersion"),
-                                                      kube_json_get_str(object, "kind"));
-    struct buf message;
-    int err;
+    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
+    const struct kube_kind *kind;
+    yyjson_mut_val *object;
+    yyjson_mut_doc *doc;
+    int err = kube_json_read(json, &limits, kube_json_heap(), &doc, NULL);
 
-    if (kind == NULL) {
-        return KVS_E_MALFORMED;
+    if (err != 0) {
+        return err;
     }
-    buf_init(&message);
-    (void)buf_reserve(&message, json_len);
-    err = kube_proto_encode_message(&message, kube_kind_message(kind), object);
-    if (err == 0) {
-        *ret_proto = rcbuf_copy(buf_view(&message));
-        err = *ret_proto == NULL ? KVS_E_NOMEM : 0;
-    }
-    buf_fini(&message);
+    object = yyjson_mut_doc_get_root(doc);
+    kind = kube_kind_find_api(kube_json_get_str(object, "apiVersion"),
+                              kube_json_get_str(object, "kind"));
+    err = kind == NULL ? KVS_E_MALFORMED
+                       : kube_proto_encode_message(to, kube_kind_message(kind), object);
+    yyjson_mut_doc_free(doc);
     return err == 0 || err == KVS_E_NOMEM ? err : KVS_E_MALFORMED;
 }
 
-int kube_item_encode_proto(const struct kube_item *item, struct rcbuf **ret_proto)
+static int encode_item(struct kube_item *item, struct kube_proto_memo *memo)
 {
-    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
-    struct rcbuf *json = kube_packed_share(&item->json);
-    yyjson_mut_doc *doc;
-    int err = json == NULL
-                  ? KVS_E_NOMEM
-                  : kube_json_read(rcbuf_view(json), &limits, kube_json_heap(), &doc, NULL);
+    struct kvs_view json = kube_item_json(item);
+    const struct kube_kind *kind = kube_proto_text_kind(json);
+    BUF(message);
+    int err = kind != NULL && kube_proto_from_text(&message, kube_kind_message(kind), json, memo)
+                  ? 0
+                  : encode_tree(&message, json);
 
-    rcbuf_unref(json);
-    if (err == 0) {
-        err = proto_encode(yyjson_mut_doc_get_root(doc), item->json.len, ret_proto);
-        yyjson_mut_doc_free(doc);
+    if (err != 0) {
+        return err;
     }
-    return err;
+    item->proto = kube_packed_make(rcbuf_copy(buf_view(&message)));
+    if (item->proto.bytes == NULL) {
+        return KVS_E_NOMEM;
+    }
+    kube_packed_pack_beside(&item->proto, &item->json);
+    return 0;
 }
 
-void kube_item_keep_proto(struct kube_item *item, struct rcbuf *proto)
+int kube_item_proto_with(struct kube_item *item, struct kube_proto_memo *memo)
 {
-    kube_packed_fini(&item->proto);
-    item->proto = kube_packed_make(proto);
-    kube_packed_pack_beside(&item->proto, &item->json);
+    return item->proto.bytes != NULL ? 0 : encode_item(item, memo);
 }
 
 int kube_item_proto(struct kube_item *item)
 {
-    struct rcbuf *proto = NULL;
-    int err = item->proto.bytes != NULL ? 0 : kube_item_encode_proto(item, &proto);
-
-    if (proto != NULL) {
-        kube_item_keep_proto(item, proto);
-    }
-    return err;
+    return kube_item_proto_with(item, NULL);
 }

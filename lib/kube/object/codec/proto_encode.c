@@ -1,5 +1,4 @@
-/* JSON trees to protobuf. Written forwards: a nested message's length is left open as one byte,
- * and what it holds moves up if the length takes more. */
+/* JSON trees to protobuf. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -9,7 +8,7 @@
 #include "base/unzeroed.h"
 #include "base/view.h"
 #include "kube/object/codec/proto.h"
-#include "kube/object/codec/proto_int.h"
+#include "kube/object/codec/proto_put.h"
 #include "kube/object/codec/wire_time.h"
 #include "kube/object/json/json_member.h"
 #include "kube/schema_sizes.h"
@@ -33,8 +32,7 @@ static void put_varint(struct buf *to, uint64_t value)
 
 static void put_number(struct buf *to, unsigned number, uint64_t value)
 {
-    put_varint(to, pb_tag(number, PB_WIRE_VARINT));
-    put_varint(to, value);
+    put_head(to, pb_tag(number, PB_WIRE_VARINT), value);
 }
 
 static void put_double(struct buf *to, unsigned number, double value)
@@ -46,41 +44,6 @@ static void put_double(struct buf *to, unsigned number, double value)
     for (int shift = 0; shift < 64; shift += 8) {
         buf_append_u8(to, (uint8_t)(bits >> shift));
     }
-}
-
-static void put_bytes(struct buf *to, unsigned number, struct kvs_view bytes)
-{
-    put_varint(to, pb_tag(number, PB_WIRE_LEN));
-    put_varint(to, bytes.len);
-    buf_append_view(to, bytes);
-}
-
-/* Begins a nested message; the result goes to close_nested. */
-static size_t open_nested(struct buf *to, unsigned number)
-{
-    put_varint(to, pb_tag(number, PB_WIRE_LEN));
-    buf_append_u8(to, 0);
-    return to->len;
-}
-
-static void close_nested(struct buf *to, size_t begin)
-{
-    size_t len;
-    size_t more;
-
-    if (to->failed) {
-        return;
-    }
-    len = to->len - begin;
-    more = pb_varint_size(len) - 1;
-    if (more > 0) {
-        if (buf_reserve(to, more) == NULL) {
-            return;
-        }
-        memmove(to->data + begin + more, to->data + begin, len);
-        to->len += more;
-    }
-    (void)pb_put_varint(to->data + begin - 1, len);
 }
 
 static bool is_present(yyjson_mut_val *value)
@@ -252,12 +215,11 @@ encode_body(struct buf *to, const struct kube_field *f, yyjson_mut_val *value, u
     }
 }
 
-/* One value under `number`, zero if it is NULL or null. */
-static int encode_value(struct buf *to,
-                        const struct kube_field *f,
-                        unsigned number,
-                        yyjson_mut_val *value,
-                        unsigned depth)
+int kube_proto_encode_value(struct buf *to,
+                            const struct kube_field *f,
+                            unsigned number,
+                            yyjson_mut_val *value,
+                            unsigned depth)
 {
     bool present = is_present(value);
     size_t begin;
@@ -295,7 +257,7 @@ encode_list(struct buf *to, const struct kube_field *f, yyjson_mut_val *value, u
     int err = 0;
 
     while (err == 0 && (element = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        err = encode_value(to, f, f->number, element, depth);
+        err = kube_proto_encode_value(to, f, f->number, element, depth);
     }
     return err;
 }
@@ -311,29 +273,17 @@ encode_map(struct buf *to, const struct kube_field *f, yyjson_mut_val *value, un
         size_t begin = open_nested(to, f->number);
 
         put_bytes(to, KUBE_PROTO_KEY, kube_json_str(key));
-        err = encode_value(to, f, KUBE_PROTO_VALUE, yyjson_mut_obj_iter_get_val(key), depth);
+        err = kube_proto_encode_value(to, f, KUBE_PROTO_VALUE, yyjson_mut_obj_iter_get_val(key),
+                                      depth);
         close_nested(to, begin);
     }
     return err;
 }
 
-/* True if Go has nil there, of which nothing is written. */
-static bool is_nil(const struct kube_field *f, yyjson_mut_val *value)
-{
-    const struct kube_message *inner = kube_field_message(f);
-
-    if (is_present(value)) {
-        return false;
-    }
-    return f->shape != KUBE_SHAPE_ONE || (f->flags & KUBE_FIELD_POINTER) != 0 ||
-           f->type == KUBE_TYPE_BYTES ||
-           (inner != NULL && (inner->flags & KUBE_MESSAGE_IS_LIST) != 0);
-}
-
 static int
 encode_field(struct buf *to, const struct kube_field *f, yyjson_mut_val *value, unsigned depth)
 {
-    if (is_nil(f, value)) {
+    if (!is_present(value) && kube_proto_can_be_nil(f)) {
         return 0;
     }
     switch (f->shape) {
@@ -342,7 +292,7 @@ encode_field(struct buf *to, const struct kube_field *f, yyjson_mut_val *value, 
     case KUBE_SHAPE_MAP:
         return yyjson_mut_is_obj(value) ? encode_map(to, f, value, depth) : KVS_E_INVALID;
     default:
-        return encode_value(to, f, f->number, value, depth);
+        return kube_proto_encode_value(to, f, f->number, value, depth);
     }
 }
 
