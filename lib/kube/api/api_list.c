@@ -25,12 +25,14 @@
 #include "kube/api/api_watch_list.h"
 #include "kube/object/codec/proto.h"
 #include "kube/object/kinds/convert.h"
+#include "loop/heap.h"
 
 enum {
     PIECE = 500,                   /* objects looked at in one turn of the loop */
     ENCODED_COSTS = 9,             /* as much as so many more */
     ENCODED_BYTES_PER_COST = 2048, /* and one more for so many of its bytes */
-    QUEUE_BYTES = 4 * RPC_QUEUE_HIGH,
+    /* With its last item, a piece fills two blocks, and leaves in two writes of TLS in one turn. */
+    QUEUE_BYTES = 208 * 1024,
 };
 
 static void api_list_continue(struct rpc_call *call);
@@ -47,6 +49,9 @@ static void api_list_free(struct api_list_call *l)
     kube_proto_memo_fini(&l->memo);
     buf_fini(&l->scratch);
     rcbuf_unref(l->block);
+    if (l->holds_heap) {
+        heap_hold(false);
+    }
     kvs_free(l);
 }
 
@@ -231,7 +236,9 @@ static int api_list_write_piece(struct api_list_call *l)
     struct kube_item *item;
     int err = 0;
 
-    while (err == 0 && l->yaml == NULL && rpc_stream_queued(l->call->call) < QUEUE_BYTES &&
+    while (err == 0 && l->yaml == NULL &&
+           rpc_stream_queued(l->call->call) + (l->block == NULL ? 0 : l->block->len) <
+               QUEUE_BYTES &&
            (item = kube_page_next(&l->page, &budget)) != NULL) {
         struct kube_item *shaped;
 
@@ -391,6 +398,11 @@ static void api_list_send(struct api_list_call *l)
         buf_fini(&head);
         api_list_refuse(l, KVS_E_NOMEM);
         return;
+    }
+    /* Each piece frees its blocks before the next one takes as many. */
+    l->holds_heap = l->bytes > QUEUE_BYTES;
+    if (l->holds_heap) {
+        heap_hold(true);
     }
     api_begin(c,
               c->format == API_PROTO ? API_PROTO_TYPE

@@ -3,7 +3,7 @@
 #include "base/view.h"
 #include "kube/api/api_list_int.h"
 
-enum { BLOCK_BYTES = 96 * 1024, COPIED_MAX = BLOCK_BYTES / 2 };
+enum { BLOCK_BYTES = 112 * 1024, COPIED_MAX = BLOCK_BYTES / 2 };
 
 int api_list_flush(struct api_list_call *l)
 {

@@ -16,6 +16,7 @@ struct api_list_call {
     bool exact;        /* the list is at exactly that revision */
     bool probed;       /* the store was asked whether it still has that revision */
     bool any;          /* any revision in the cache will do */
+    bool holds_heap;   /* heap_hold */
     uint64_t bytes;    /* of the items */
     size_t n_sent;
     struct loop_timer pause;               /* for a pause, or a client that does not read */
