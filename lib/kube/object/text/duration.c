@@ -105,15 +105,29 @@ size_t kube_duration_print(int64_t ns, char ret_text[KUBE_DURATION_TEXT_MAX])
 
 /* ---- kubectl's ages ---- */
 
+/* Each row of a table has an age, and snprintf would be the row's largest cost. */
+static char *duration_part(char *to, int64_t n, char unit)
+{
+    kvs_assert(n >= 0 && n < 1000); /* 64 bits of nanoseconds are 292 years */
+    if (n >= 100) {
+        *to++ = (char)('0' + n / 100);
+    }
+    if (n >= 10) {
+        *to++ = (char)('0' + n / 10 % 10);
+    }
+    *to++ = (char)('0' + n % 10);
+    *to++ = unit;
+    return to;
+}
+
 /* `a` with its unit and, unless it is zero, `b` with its own. */
 static size_t duration_pair(char *text, int64_t a, char a_unit, int64_t b, char b_unit)
 {
-    int n = b == 0 ? snprintf(text, KUBE_DURATION_TEXT_MAX, "%lld%c", (long long)a, a_unit)
-                   : snprintf(text, KUBE_DURATION_TEXT_MAX, "%lld%c%lld%c", (long long)a, a_unit,
-                              (long long)b, b_unit);
+    char *end = duration_part(text, a, a_unit);
 
-    kvs_assert(n > 0 && n < KUBE_DURATION_TEXT_MAX);
-    return (size_t)n;
+    end = b == 0 ? end : duration_part(end, b, b_unit);
+    *end = '\0';
+    return (size_t)(end - text);
 }
 
 /* What both kinds say about the future and about now; 0 if neither applies. */
