@@ -63,6 +63,16 @@ pkg_check_modules(GLIB REQUIRED IMPORTED_TARGET glib-2.0)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 # Large answers of the API server, compressed.
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
+# The same, faster. Debian 12's library for arm64 patches its code when it is loaded, which confined servers may not do.
+pkg_check_modules(ISAL IMPORTED_TARGET libisal)
+set(KVS_GZIP ZLIB)
+if(ISAL_FOUND)
+  execute_process(COMMAND ${CMAKE_READELF} -d ${ISAL_LINK_LIBRARIES} OUTPUT_VARIABLE isal_tags)
+  if(isal_tags MATCHES "SONAME" AND NOT isal_tags MATCHES "TEXTREL")
+    set(KVS_GZIP ISAL)
+  endif()
+endif()
+message(STATUS "The API server compresses with ${KVS_GZIP}")
 # The secretbox cipher of encryption at rest. Without it only the store is built.
 pkg_check_modules(SODIUM IMPORTED_TARGET libsodium)
 # The database of k3s, for keelson migrate. Without it only the store is built.

@@ -8,6 +8,7 @@ set(to ${PROJECT_BINARY_DIR}/combined)
 # The files are packaged as they are built.
 set(CMAKE_BUILD_WITH_INSTALL_RPATH ON)
 add_library(keelson-servers SHARED on_demand.c)
+set_source_files_properties(on_demand.c PROPERTIES COMPILE_DEFINITIONS GZIP_WITH_${KVS_GZIP})
 set_target_properties(keelson-servers PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${to}/lib/keelson INSTALL_RPATH "$ORIGIN"
   KVS_STATIC_LIBRARIES "OPENSSL;YAML;XXHASH;SODIUM;PCRE2;ZLIB;PROTOBUFC")
 target_link_options(keelson-servers PRIVATE

@@ -82,6 +82,32 @@ gint32 g_time_zone_get_offset(GTimeZone *tz, gint interval)
     return REAL(glib(), g_time_zone_get_offset)(tz, interval);
 }
 
+/* --- ISA-L, for compressed answers ------------------------------------------------------------ */
+
+#ifdef GZIP_WITH_ISAL
+#include <isa-l/igzip_lib.h>
+
+static void *isal(void)
+{
+    static _Thread_local void *library;
+
+    if (library == NULL) {
+        library = require(dlopen("libisal.so.2", RTLD_NOW));
+    }
+    return library;
+}
+
+void isal_deflate_init(struct isal_zstream *stream)
+{
+    REAL(isal(), isal_deflate_init)(stream);
+}
+
+int isal_deflate(struct isal_zstream *stream)
+{
+    return REAL(isal(), isal_deflate)(stream);
+}
+#endif
+
 /* --- SQLite, for keelson migrate -------------------------------------------------------------- */
 
 static void *sqlite(void)

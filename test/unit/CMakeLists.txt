@@ -30,6 +30,8 @@ endif()
 # The API server.
 kvs_tests_need("kube_admit_(plugins|limits|quota|address)" DEPS kube_admission)
 kvs_tests_need("kube_(selectable|scan|page)" DEPS kube_registry)
+kvs_tests_need(kube_gzip DEPS kube_api gzip)
+kvs_tests_need(kube_gzip_zlib SRCS test_kube_gzip.c ${PROJECT_SOURCE_DIR}/lib/kube/api/gzip.c DEPS gzip)
 kvs_tests_need(kube_conversion DEPS kube_webhook)
 kvs_tests_need(kube_client_store DEPS node)
 kvs_tests_need(kube_client_token WRAP loop_timer_start_repeat)

@@ -1,5 +1,5 @@
-/* The gzip coding of an answer, piece by piece. The only user of zlib. Any thread; an encoder is
- * one thread's at a time. */
+/* The gzip coding of an answer, piece by piece. The build takes gzip_isal.c if it can, else gzip.c.
+ * Any thread; an encoder is one thread's at a time. */
 #ifndef KUBE_GZIP_H
 #define KUBE_GZIP_H
 
