@@ -83,9 +83,6 @@ static inline struct kvs_view kube_item_json(const struct kube_item *item)
 /* Fills item->proto, the object as a protobuf message, unless that was done before. KVS_E_MALFORMED
  * if it does not fit its type; KVS_E_NOMEM. */
 KVS_MUST_USE int kube_item_proto(struct kube_item *item);
-/* The same in two steps. The first only reads the item, on any thread; the second moves `proto`. */
-KVS_MUST_USE int kube_item_encode_proto(const struct kube_item *item, struct rcbuf **ret_proto);
-void kube_item_keep_proto(struct kube_item *item, struct rcbuf *proto);
 
 /* How the item is shown as one of `r`, by the definition with that checksum; NULL: not known yet.
  */
