@@ -1,5 +1,7 @@
 #include "cluster/installed/host_plan.h"
 
+#include <stdlib.h>
+
 #include "cluster/installed/cni_folders.h"
 #include "cluster/installed/http_proxy.h"
 #include "cluster/installed/nat.h"
@@ -30,6 +32,14 @@ static const char *second_address(const struct host *h)
                              : yyjson_mut_get_str(json_find(h->machine, "secondAddress"));
 }
 
+/* As the kubelet sees it. In a container, sysinfo(2) would report the host's. */
+static unsigned long memory_mib(void)
+{
+    const char *line = strstr(text_of(files_read("/proc/meminfo")), "MemTotal:");
+
+    return line != NULL ? strtoul(line + strlen("MemTotal:"), NULL, 10) / 1024 : 0;
+}
+
 struct plan_settings host_plan_settings(const struct host *h)
 {
     return (struct plan_settings){
@@ -48,6 +58,7 @@ struct plan_settings host_plan_settings(const struct host *h)
         .installed = {.id = json_str(h->machine, "id"),
                       .pod_network = json_str(h->cluster, "podNetwork"),
                       .mtu = (unsigned)kube_json_get_int(h->cluster, "mtu", 0),
+                      .memory_mib = memory_mib(),
                       .virtual_address = json_str(h->cluster, "virtualAddress"),
                       .store_members = json_str(h->machine, "initialStore.cluster"),
                       .store_state = json_str(h->machine, "initialStore.state"),

@@ -300,6 +300,30 @@ static void proxy_flags(const struct line *l)
     }
 }
 
+/* A small machine never has the 100Mi available that the kubelet wants by default. With a lower
+ * threshold alone, pods would push our programs' pages out of memory before they are evicted. The
+ * reserve prevents that, because it limits the cgroup of all pods. */
+static void small_machine_flags(const struct line *l)
+{
+    enum { SMALL_MIB = 384, PODS_LEAST_MIB = 48 };
+    unsigned long memory = l->s->installed.memory_mib;
+    unsigned long reserve = l->s->is_server ? 144 : 120;
+
+    /* Flags would override the user's files. */
+    if (memory <= PODS_LEAST_MIB || memory >= SMALL_MIB || plan_user_sets(l->s, l->id, "config") ||
+        plan_user_sets(l->s, l->id, "config-dir")) {
+        return;
+    }
+    /* Added to the user's amounts, the reserve could exceed the machine's memory. */
+    if (!plan_user_sets(l->s, l->id, "system-reserved") &&
+        !plan_user_sets(l->s, l->id, "eviction-hard")) {
+        reserve = reserve < memory - PODS_LEAST_MIB ? reserve : memory - PODS_LEAST_MIB;
+        set(l, ARGS("kube-reserved", textf("memory=%luMi", reserve)));
+    }
+    set(l, ARGS("eviction-hard", ("memory.available<10Mi,nodefs.available<10%,nodefs.inodesFree<5%,"
+                                  "imagefs.available<15%,imagefs.inodesFree<5%")));
+}
+
 static void kubelet_flags(const struct line *l)
 {
     const struct plan_settings *s = l->s;
@@ -325,6 +349,7 @@ static void kubelet_flags(const struct line *l)
         "tls-cipher-suites", (CIPHERS),
         "anonymous-auth", "false",
         "authorization-mode", "Webhook"));
+    small_machine_flags(l);
     /* A worker gets this certificate once its kubelet has registered the node's address. */
     if (s->installed.has_kubelet_certificate) {
         set(l, ARGS(
