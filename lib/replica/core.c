@@ -260,6 +260,11 @@ void core_abstain(struct core *c, bool abstain)
     c->abstains = abstain;
 }
 
+void core_apply_ahead(struct core *c, bool on)
+{
+    c->applies_ahead = on;
+}
+
 int core_campaign(struct core *c)
 {
     int rc = core_event_begin(c);
@@ -348,7 +353,7 @@ void core_applied(struct core *c, uint64_t index)
 
 void core_compact(struct core *c, uint64_t index)
 {
-    kvs_assert(index <= c->applied);
+    kvs_assert(index <= c->applied && index <= c->persisted);
     if (index > c->log.base_index) {
         core_log_drop(&c->log, index);
         core_engine_compacted(c);

@@ -317,8 +317,12 @@ void core_applied(struct core *c, uint64_t index);
  * and follows as ever. For one whose disk does not answer: it would lead nobody. */
 void core_abstain(struct core *c, bool abstain);
 
-/* Drops entries up to and including `index` from memory; at most what is applied. Followers that
- * need them get a snapshot: keep more than are written while one is installed. */
+/* While this is on, committed entries may be applied before they are on this server's disk; they
+ * are on those of a majority. After a crash the stored state may then be ahead of the log. */
+void core_apply_ahead(struct core *c, bool on);
+
+/* Drops entries up to and including `index` from memory; at most what is applied and persisted.
+ * Followers that need them get a snapshot: keep more than are written while one is installed. */
 void core_compact(struct core *c, uint64_t index);
 
 /* A message to `peer` was or may have been lost (its connection broke). */

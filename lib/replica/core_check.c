@@ -28,7 +28,7 @@ static void check_indexes(const struct core *c)
     kvs_assert(c->log.base_index <= c->applied);
     kvs_assert(c->applied <= c->apply_given);
     kvs_assert(c->apply_given <= c->commit);
-    kvs_assert(c->apply_given <= c->persisted);
+    kvs_assert(c->log.base_index <= c->persisted);
     kvs_assert(c->commit <= last);
     kvs_assert(c->persisted <= last);
     kvs_assert(core_log_mark_last(&c->log)->index <= last);

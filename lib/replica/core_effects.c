@@ -257,9 +257,25 @@ static void effects_watch_membership(struct core *c, uint64_t apply_to)
     }
 }
 
+/* Entries are applied ahead of the disk only if its log ends in this term. A crash then leaves a
+ * log that is merely short, and none that contradicts the stored state. A configuration always
+ * waits for the disk. */
+static uint64_t effects_apply_limit(const struct core *c)
+{
+    uint64_t conf;
+
+    if (!c->applies_ahead || c->hard_seq > c->persisted_seq ||
+        !core_log_matches(&c->log, c->persisted, c->term)) {
+        return c->persisted;
+    }
+    conf = core_conf_after(c, c->persisted);
+    return conf != 0 ? conf - 1 : core_last(c);
+}
+
 static void effects_apply(struct core *c)
 {
-    uint64_t to = c->commit < c->persisted ? c->commit : c->persisted;
+    uint64_t limit = effects_apply_limit(c);
+    uint64_t to = c->commit < limit ? c->commit : limit;
 
     if (core_mutated(MUTANT_APPLY_BEFORE_COMMIT)) {
         to = c->persisted;

@@ -212,6 +212,7 @@ struct core {
     bool loss_told;
 
     bool abstains;
+    bool applies_ahead;
     uint32_t election_elapsed; /* ticks; leader: since the last quorum check */
     uint32_t heartbeat_elapsed;
     uint32_t timeout_ticks; /* drawn anew whenever the election clock starts again */

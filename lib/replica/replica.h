@@ -79,7 +79,7 @@ struct replica_owner {
      * called many times, also from inside replica_flush (then: one more turn). */
     void (*wake)(void *ctx);
 
-    /* A committed and persisted entry: strictly in index order, without gaps. `entry->type` is
+    /* A committed entry: strictly in index order, without gaps. `entry->type` is
      * CORE_ENTRY_DATA, or NOOP or CONFIG (then there is nothing to do but to count the index).
      * Reference entry->owner to keep the bytes. */
     void (*apply)(void *ctx, uint64_t index, const struct core_entry *entry);

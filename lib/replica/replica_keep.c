@@ -5,8 +5,8 @@
  *       |-- disk only --|---- kept_bytes ----|-----------|-----------|
  *                       forgotten from here while there are too many
  *
- * Nothing above what the backend has stored is ever forgotten, nothing that the core has not
- * applied either. The disk keeps what memory keeps and, up to a limit, what a follower still needs
+ * Nothing above what the backend has stored is ever forgotten, nothing that the log has not
+ * synced either. The disk keeps what memory keeps and, up to a limit, what a follower still needs
  * (replica_feed.c), rounded up to whole segments.
  *
  * So a backend that is slower than the log would fill the memory. When too much waits for it,
@@ -219,7 +219,8 @@ void replica_keep(struct replica *r)
     uint64_t durable = sabotaged(SABOTAGE_TRIM_BEYOND_STORED) ? r->applied : r->stored;
 
     r->keep_due = false;
-    while (r->kept_first <= durable && keep_too_many(r, alone)) {
+    while (r->kept_first <= durable && r->kept_first <= r->status.persisted &&
+           keep_too_many(r, alone)) {
         const struct core_entry *e = core_entry(r->core, r->kept_first);
 
         kvs_assert(e != NULL && r->kept_bytes >= keep_cost(e));

@@ -1,5 +1,6 @@
-/* Disks that stall. A leader whose disk does not answer hands its office to a member whose disk
- * does, and stands for no election until its own answers again.
+/* Disks that stall. A member whose log is slow applies what a majority has synced without it, so it
+ * keeps serving, also as the leader. While it is stalled it stands for no election. A leader whose
+ * disk seems to hang for good hands its office to a member whose disk answers.
  *
  *   answers --a write has waited as long as an election may take--> stalled
  *      ^                                                               |
@@ -15,6 +16,9 @@
 
 enum {
     STALL_AGAIN_ELECTIONS = 5, /* nothing is proposed while leadership moves, so not all the time */
+    STALL_SLOW_MS = 100,
+    STALL_HUNG_ELECTIONS = 12, /* by default, more than two syncs of five seconds in a row */
+    STALL_BACKLOG_BYTES = 16 << 20,
 };
 
 /* Followers draw their timeouts from one to two times election_ticks. */
@@ -29,15 +33,21 @@ void replica_stall_submitted(struct replica *r, struct replica_job *job)
     list_push_back(&r->writing, &job->link);
 }
 
+static uint64_t stall_waited_ticks(const struct replica *r)
+{
+    return list_empty(&r->writing)
+               ? 0
+               : r->ticks - list_entry(r->writing.next, struct replica_job, link)->tick;
+}
+
 static void stall_find(struct replica *r)
 {
     uint64_t limit = stall_limit_ticks(r);
-    uint64_t waited = 0;
+    uint64_t waited = stall_waited_ticks(r);
     bool was = r->log_stalled;
 
-    if (!list_empty(&r->writing)) {
-        waited = r->ticks - list_entry(r->writing.next, struct replica_job, link)->tick;
-    }
+    /* The first tick may follow the write at once. */
+    core_apply_ahead(r->core, waited > 0 && (waited - 1) * r->config.tick_ms >= STALL_SLOW_MS);
     r->log_stalled = waited >= limit || (was && waited > limit / 2);
     if (r->log_stalled && !was) {
         r->stalls++;
@@ -70,6 +80,24 @@ enum replica_stall replica_stalled(const struct replica *r)
     return r->store_stalled ? REPLICA_STALL_STORE : REPLICA_STALL_NONE;
 }
 
+/* Entries stay in memory until they are synced, and only a follower has a window that bounds them.
+ */
+static bool stall_is_too_long(const struct replica *r)
+{
+    size_t bytes = 0;
+
+    LIST_FOREACH(it, &r->writing)
+    {
+        const struct replica_job *job = list_entry(it, struct replica_job, link);
+
+        for (size_t i = 0; i < job->n; i++) {
+            bytes += job->entries[i].data.len + REPLICA_ENTRY_OVERHEAD;
+        }
+    }
+    return bytes > STALL_BACKLOG_BYTES ||
+           stall_waited_ticks(r) >= STALL_HUNG_ELECTIONS * (uint64_t)r->config.election_ticks;
+}
+
 static void stall_hand_over(struct replica *r)
 {
     struct core_status now;
@@ -77,7 +105,8 @@ static void stall_hand_over(struct replica *r)
 
     core_status(r->core, &now);
     if (now.role != CORE_LEADER || now.transfer_to != CORE_NONE || r->transfer != NULL ||
-        r->ticks < r->hand_over_tick || (!r->store_stalled && now.commit <= now.persisted)) {
+        r->ticks < r->hand_over_tick ||
+        (!r->store_stalled && (now.commit <= now.persisted || !stall_is_too_long(r)))) {
         return;
     }
     target = replica_transfer_choose(r);

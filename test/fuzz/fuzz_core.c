@@ -135,7 +135,8 @@ static void fuzz_event(struct core *c, struct input *in, uint64_t *seq)
         break;
     case 4:
         core_status(c, &st);
-        core_compact(c, st.applied);
+        core_compact(c, st.applied < st.persisted ? st.applied : st.persisted);
+        core_apply_ahead(c, st.last_index % 2 == 0);
         break;
     case 5:
         (void)!core_read_index(c, number(in));

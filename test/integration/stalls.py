@@ -1,4 +1,5 @@
-"""A disk that does not answer costs a leader its office, and the cluster nothing."""
+"""A disk that stalls costs the cluster nothing. One that hangs costs a leader its office."""
+import concurrent.futures
 import contextlib
 import fcntl
 import os
@@ -87,6 +88,30 @@ def stalled_disk_of_the_leader(server):
             said = log.read()
         assert "transferring leadership to a member with a working disk" in said and "--wal-dir" in said, said[-2000:]
     return f"{len(load.acks)} writes"
+
+
+@scenario
+def members_with_stalled_disks_serve(server):
+    cluster, library = with_gates(server)
+    with cluster as c, contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor() as pool:
+        start(c, library)
+        clients = {node: stack.enter_context(Client(node.endpoint)) for node in c.nodes}
+
+        def expect_everywhere(value):
+            assert [client.call("Range", key=b"k").kvs[0].value for client in clients.values()] == [value] * 3
+
+        for node, client in clients.items():
+            client.call("Put", key=b"k", value=b"before")
+            with stalled(node):
+                client.call("Put", key=b"k", value=b"during")
+                expect_everywhere(b"during")
+        with stalled(c.nodes[0]), stalled(c.nodes[1]), stalled(c.nodes[2]):
+            put = pool.submit(client.call, "Put", key=b"k", value=b"after", timeout_s=30)
+            wait_until(lambda: metric(node, "kvstore_disk_stalled") == 1, 30, "the stall noticed")
+            expect_everywhere(b"during")
+            assert not put.done()
+        put.result()
+        expect_everywhere(b"after")
 
 
 @scenario

@@ -47,7 +47,7 @@ set(core_scenarios
   figure-8 vote-survives-a-crash commit-only-what-matches no-disjoint-majorities
   old-leader-serves-no-reads two-single-changes-rolled-back sole-voter-by-single-steps
   snapshot-of-the-first-entry newer-snapshot-after-a-failed-one
-  founders-wait-for-all wiped-voter-loses-no-write older-disk-is-noticed)
+  founders-wait-for-all wiped-voter-loses-no-write older-disk-is-noticed state-ahead-of-the-log)
 # Several voters at once: libraft has no joint consensus. Its heartbeats say nothing of what a
 # follower has acknowledged.
 set(joint_scenarios two-changes-rolled-back sole-voter-takes-new-term no-disjoint-majorities)

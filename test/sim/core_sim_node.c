@@ -101,6 +101,7 @@ void sim_start(struct sim *s, uint64_t id)
     config.conf_policy = conf_policy;
     config.conf_policy_ctx = s;
     sim_rc(s, core_new(&config, &start, &n->core));
+    core_apply_ahead(n->core, config.seed % 2 == 0);
     n->up = true;
     n->lives++;
     n->now = n->disk.image;
@@ -258,6 +259,7 @@ static void drain_perhaps(struct sim *s, struct sim_node *n)
 
 void sim_store(struct sim *s, struct sim_node *n)
 {
+    struct core_status st;
     uint64_t keep;
 
     if (n->now.at.index <= n->disk.image.at.index) {
@@ -266,6 +268,8 @@ void sim_store(struct sim *s, struct sim_node *n)
     n->disk.image = image_now(s, n);
     keep = n->disk.image.at.index > s->params.trailing ? n->disk.image.at.index - s->params.trailing
                                                        : 0;
+    core_status(n->core, &st);
+    keep = keep < st.persisted ? keep : st.persisted;
     core_compact(n->core, keep);
     sim_disk_trim(&n->disk, keep + (uint64_t)rng_percent(&s->rng, 50));
 }

@@ -731,6 +731,29 @@ static void older_disk_is_noticed(struct sim *s)
     expect(s, n->gone && s->check.n_losses_noticed == 1, "a server with an older disk ends");
 }
 
+/* The leader's log stalls while its store works, and then it loses power. */
+static void state_ahead_of_the_log(struct sim *s)
+{
+    struct sim_node *n = sim_node(s, 1);
+    uint64_t synced;
+
+    elect(s, 1);
+    sim_run(s, 20);
+    synced = status_of(s, 1).persisted;
+    n->isolated_disk = true;
+    core_apply_ahead(n->core, true);
+    propose_some(s, 1, 20);
+    change_one(s, CORE_ADD_LEARNER, sim_add_node(s, NULL));
+    sim_run(s, 30);
+    expect(s, status_of(s, 1).commit == synced + 21, "the others commit without it");
+    expect(s, n->now.at.index == synced + 20, "it applies everything before the configuration");
+    sim_store(s, n);
+    sim_crash(s, 1);
+    n->isolated_disk = false;
+    sim_start(s, 1);
+    sim_run_until(s, sim_converged, 200, "all agree");
+}
+
 static const struct {
     const char *name;
     unsigned n_nodes;
@@ -762,6 +785,7 @@ static const struct {
     {"founders-wait-for-all", 3, founders_wait_for_all},
     {"wiped-voter-loses-no-write", 3, wiped_voter_loses_no_write},
     {"older-disk-is-noticed", 3, older_disk_is_noticed},
+    {"state-ahead-of-the-log", 3, state_ahead_of_the_log},
 };
 
 const char *sim_scenario_name(size_t i)

@@ -1,4 +1,4 @@
-/* Disks that do not answer: a leader hands over and stays out of office; nobody else notices. Each
+/* Disks that do not answer: a member keeps serving, and a leader hands over if it lasts. Each
  * test lives through several seeds. */
 #include "replica_cluster.h"
 
@@ -43,7 +43,7 @@ TEST(test_leader_hands_over)
 
         m->stalled = true;
         cluster_propose(c, old, "meanwhile", 1);
-        CLUSTER_UNTIL(c, leader_without(c, old) != 0, 2 * ELECTION_MS + 3 * TICK_MS);
+        CLUSTER_UNTIL(c, leader_without(c, old) != 0, 12 * ELECTION_MS + 3 * TICK_MS);
         next = leader_without(c, old);
         assert_int_equal(stall_of(c, old), REPLICA_STALL_LOG);
         assert_int_equal(stall_of(c, next), REPLICA_STALL_NONE);
@@ -61,6 +61,52 @@ TEST(test_leader_hands_over)
         CLUSTER_UNTIL(c, cluster_leader(c) != 0 && cluster_same(c), 10 * ELECTION_MS);
         cluster_free(c);
     }
+}
+
+static void read_cb(struct replica_read *read)
+{
+    assert_int_equal(read->status, 0);
+}
+
+TEST(test_stalled_member_serves_and_the_leader_stays)
+{
+    for (uint64_t slow = 1; slow <= 3; slow++) {
+        uint64_t leader;
+        struct cluster *c = new_led(3, 1, &leader);
+        struct member *m = &c->members[slow];
+        uint64_t term = m->term;
+
+        m->stalled = true;
+        for (unsigned i = 0; i < 80; i++) {
+            struct replica_read read = {.cb = read_cb};
+
+            cluster_propose(c, slow, "x", 1);
+            CLUSTER_UNTIL(c, m->live.n_data == 2 + i, 3 * TICK_MS);
+            assert_int_equal(replica_read(m->r, &read), 0);
+            cluster_run(c, TICK_MS);
+            assert_int_equal(read.index, m->live.index);
+        }
+        m->stalled = false;
+        CLUSTER_UNTIL(c, cluster_same(c) && stall_of(c, slow) == REPLICA_STALL_NONE, 2000);
+        assert_int_equal(m->term, term);
+        cluster_free(c);
+    }
+}
+
+TEST(test_leader_with_a_large_backlog_hands_over_early)
+{
+    static const char large[1 << 20];
+    uint64_t old;
+    struct cluster *c = new_led(3, 1, &old);
+
+    c->members[old].stalled = true;
+    for (unsigned i = 0; i < 17; i++) {
+        assert_int_equal(replica_propose(c->members[old].r, view_make(large, sizeof large), NULL),
+                         0);
+    }
+    CLUSTER_UNTIL(c, leader_without(c, old) != 0, 3 * ELECTION_MS);
+    c->members[old].stalled = false;
+    cluster_free(c);
 }
 
 struct handover {
@@ -119,6 +165,7 @@ TEST(test_all_disks_stall)
         cluster_run(c, 10 * ELECTION_MS);
         for (size_t i = 1; i <= c->n; i++) {
             assert_int_equal(stall_of(c, i), REPLICA_STALL_LOG);
+            assert_int_equal(c->members[i].live.n_data, 1);
             c->members[i].stalled = false;
         }
         CLUSTER_UNTIL(c, cluster_same(c) && c->members[leader].live.n_data == 2, 1000);
