@@ -307,12 +307,25 @@ static void node_writes_expire(struct node *n, struct list *writes, uint64_t now
     }
 }
 
+/* With a leader, entries that are not applied wait for disks. A client that is told of a timeout
+ * could only queue the same write behind them, so it gets more time. */
+static uint64_t node_writes_grace_ms(const struct node *n)
+{
+    enum { GRACE_MS = 8000 };
+    struct replica_status now;
+
+    replica_status(n->replica, &now);
+    return now.core.leader != 0 && now.core.last_index > now.applied ? GRACE_MS : 0;
+}
+
 void node_writes_tick(struct node *n, uint64_t now_ms)
 {
+    uint64_t grace_ms = list_empty(&n->writes) ? 0 : node_writes_grace_ms(n);
+
     if (!list_empty(&n->unsent)) {
         node_writes_send_unsent(n);
     }
-    node_writes_expire(n, &n->writes, now_ms);
+    node_writes_expire(n, &n->writes, now_ms > grace_ms ? now_ms - grace_ms : 0);
     node_writes_expire(n, &n->fresh, now_ms);
     node_writes_expire(n, &n->unsent, now_ms);
     node_refused_tick(n, now_ms);

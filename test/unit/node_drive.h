@@ -54,6 +54,7 @@ struct drive {
     struct list works;
     bool refuse_works; /* as without memory */
     bool hold_works;
+    bool hold_log;
     bool woken;
     bool closed;
     unsigned n_stopped;
@@ -214,7 +215,9 @@ static inline bool drive_run_work(struct drive *d)
 /* What one turn of a loop may bring. */
 static inline void drive_turn(struct drive *d)
 {
-    (void)log_inline_run(d->log, 0);
+    if (!d->hold_log) {
+        (void)log_inline_run(d->log, 0);
+    }
     log_deliver(d->log);
     if (!d->hold_backend) {
         (void)backend_inline_step(&d->backend);

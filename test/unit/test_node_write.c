@@ -107,6 +107,25 @@ static void test_without_a_leader_writes_wait_and_time_out(void **state)
     drive_write_fini(&w);
 }
 
+static void test_writes_wait_longer_for_a_slow_log(void **state)
+{
+    struct drive *d = *state;
+    struct drive_write w;
+
+    open_alone(d);
+    for (unsigned hangs = 0; hangs < 2; hangs++) {
+        d->hold_log = true;
+        drive_write_init(d, &w);
+        assert_int_equal(drive_put(d, &w, "k", 1), 0);
+        drive_pass_ms(d, hangs ? 15100 : 14800);
+        assert_int_equal(w.n_calls, hangs);
+        d->hold_log = false;
+        DRIVE_UNTIL(d, w.n_calls == 1);
+        assert_int_equal(w.write.status, hangs ? KVS_E_TIMEOUT : 0);
+        drive_write_fini(&w);
+    }
+}
+
 /* A callback may cancel whichever write comes next. */
 static void test_writes_wait_for_a_slow_store(void **state)
 {
@@ -458,6 +477,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_without_a_leader_writes_wait_and_time_out, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_writes_wait_for_a_slow_store, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_writes_wait_longer_for_a_slow_log, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_callback_may_cancel_the_next, setup, teardown),
         cmocka_unit_test_setup_teardown(test_the_alarm_goes_when_there_is_space, setup, teardown),
         cmocka_unit_test_setup_teardown(test_an_alarm_that_was_set_by_hand_stays, setup, teardown),

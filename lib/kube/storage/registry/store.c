@@ -264,7 +264,7 @@ int kube_store_grant(struct kube_store *s, struct kube_store_grant *g)
 
     g->store = s;
     g->message.deliver = store_grant_deliver;
-    return kvs_lease_grant(s->client, &req, NULL, store_grant_cb, g);
+    return kvs_lease_grant(s->client, &req, KUBE_STORE_WRITE_OPTIONS, store_grant_cb, g);
 }
 
 /* --- barriers --------------------------------------------------------------------------------- */

@@ -180,7 +180,7 @@ int kube_store_txn(struct kube_store *s,
     if (t != NULL) {
         t->txn_cb = cb;
         t->ctx = ctx;
-        err = kvs_txn(kube_store_client(s), req, NULL, txn_ended, t);
+        err = kvs_txn(kube_store_client(s), req, KUBE_STORE_WRITE_OPTIONS, txn_ended, t);
     }
     if (err != 0) {
         kvs_free(t);

@@ -19,6 +19,10 @@ void kube_store_meter_write(struct kube_store_meter *m, struct buf *to);
 /* Removes the series of a custom resource, such as "widgets.example.com". */
 void kube_store_meter_forget(struct kube_store_meter *m, const char *type);
 
+/* The client's default timeout is shorter than one sync of a slow disk. */
+#define KUBE_STORE_WRITE_OPTIONS                                                                   \
+    (&(const struct kvs_call_options){.size = sizeof(struct kvs_call_options), .timeout_ms = 16000})
+
 /* kvs_range and kvs_txn on the store's client, timed. `operation` ("create") is static. */
 KVS_MUST_USE int
 kube_store_range(struct kube_store *s, const struct kvs_range_req *req, kvs_range_cb cb, void *ctx);
