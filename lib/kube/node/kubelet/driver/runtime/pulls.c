@@ -1,6 +1,7 @@
 #include "kube/node/kubelet/driver/runtime/pulls.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -140,14 +141,14 @@ static bool record_pull(struct pull *pull, const struct kubelet *k, const char *
     yyjson_mut_val *record = load(&pull->edit, record_path(k, id, path));
     const char *repository;
     ARENA(arena);
-    bool ok;
 
     repository = kubelet_repository(pull->name, &arena);
     if (!kubelet_pull_record_allows(record, pull->puller)) {
         kubelet_pull_record_add(&pull->edit, record, repository, pull->puller);
+    } else if (utimensat(AT_FDCWD, path, NULL, 0) == 0) {
+        return true; /* A sweep goes by its time. Saving it would block the loop in a sync. */
     }
-    ok = save_record(k, &pull->edit, id, record); /* also if unchanged: a sweep goes by its time */
-    return ok;
+    return save_record(k, &pull->edit, id, record);
 }
 
 void pulls_end(struct pull *pull, const struct kubelet *k, const Cri__Image *image)
