@@ -462,9 +462,9 @@ void shutdown_close(struct kubelet *k);
 
 typedef void stats_done_fn(struct kubelet *k, const struct kubelet_node_usage *node);
 
-/* Collects the usage of the node and its pods, including disks. `done` is called once, later; with
- * NULL after a failure. */
-void stats_collect(struct kubelet *k, stats_done_fn *done);
+/* Collects the usage of the node and its pods. `done` is called once, later; with NULL after a
+ * failure. */
+void stats_collect(struct kubelet *k, bool with_disks, stats_done_fn *done);
 
 /* --- node.c: the Node object and its lease ---------------------------------------------------- */
 
@@ -582,6 +582,7 @@ struct images_state {
 
 struct eviction_state {
     struct loop_timer timer;
+    struct loop_timer memory_timer;
     struct kubelet_eviction known;
     struct kubelet_observation observed[KUBELET_SIGNAL_COUNT];
     const struct kubelet_threshold *threshold; /* being acted on; NULL: none */

@@ -1,4 +1,5 @@
-/* Checks the node's free memory, disk space and process IDs every ten seconds.
+/* Checks the node's free memory, disk space and process IDs every ten seconds. Memory is checked
+ * more often when it is near its hard threshold.
  *
  *   no threshold met --> done, unless pods have limits on ephemeral storage
  *   disk threshold   --> remove unused images, check again
@@ -39,18 +40,53 @@ static void observe_disk(const char *path,
     *inodes = (struct kubelet_observation){(int64_t)disk.inodes_free, (int64_t)disk.inodes};
 }
 
-static void observe(struct kubelet *k, struct kubelet_observation *to)
+static struct kubelet_observation observe_memory(const struct kubelet *k)
 {
     struct kubelet_usage usage;
     int64_t capacity = k->node.machine.memory_bytes;
     int64_t of_pods = cgroups_available_bytes(k);
+    int64_t of_node;
 
     machine_usage(&usage);
-    to[KUBELET_MEMORY_AVAILABLE] =
-        (struct kubelet_observation){capacity - (int64_t)usage.working_bytes, capacity};
-    if (of_pods < to[KUBELET_MEMORY_AVAILABLE].available) { /* the limit of all pods is closer */
-        to[KUBELET_MEMORY_AVAILABLE].available = of_pods;
+    of_node = capacity - (int64_t)usage.working_bytes;
+    return (struct kubelet_observation){of_pods < of_node ? of_pods : of_node, capacity};
+}
+
+/* Schedules a check for when a quickly growing pod could reach the hard threshold. False if the
+ * threshold is met already. */
+static bool watch_memory(struct kubelet *k, struct kubelet_observation memory)
+{
+    enum { GROWTH_BYTES_PER_MS = 100 * 1024, LEAST_MS = 500 };
+
+    loop_timer_stop(&k->eviction.memory_timer);
+    for (size_t i = 0; i < k->settings.thresholds.n && !k->stopping; i++) {
+        const struct kubelet_threshold *t = &k->settings.thresholds.items[i];
+        int64_t room = memory.available - kubelet_part_of(&t->least, memory.capacity);
+        int64_t ms = room / GROWTH_BYTES_PER_MS;
+
+        if (t->signal != KUBELET_MEMORY_AVAILABLE || t->soft || ms >= LOOK_EVERY_MS) {
+            continue;
+        }
+        if (room < 0 && !k->eviction.measuring) {
+            return false;
+        }
+        loop_timer_start(&k->eviction.memory_timer, ms > LEAST_MS ? (uint64_t)ms : LEAST_MS);
     }
+    return true;
+}
+
+static void memory_due(struct loop_timer *t)
+{
+    struct kubelet *k = container_of(t, struct kubelet, eviction.memory_timer);
+
+    if (!watch_memory(k, observe_memory(k))) {
+        look_again(k, 0);
+    }
+}
+
+static void observe(struct kubelet *k, struct kubelet_observation *to)
+{
+    to[KUBELET_MEMORY_AVAILABLE] = observe_memory(k);
     observe_disk(k->options.root_dir, &to[KUBELET_NODEFS_AVAILABLE], &to[KUBELET_NODEFS_INODES]);
     observe_disk(k->eviction.image_path, &to[KUBELET_IMAGEFS_AVAILABLE],
                  &to[KUBELET_IMAGEFS_INODES]);
@@ -272,6 +308,7 @@ static void look(struct kubelet *k)
     int64_t now_ms = kubelet_now_ms(k);
 
     observe(k, e->observed);
+    (void)watch_memory(k, e->observed[KUBELET_MEMORY_AVAILABLE]);
     t = kubelet_eviction_look(&e->known, &k->settings.thresholds, e->observed, now_ms);
     node_set_pressures(k, kubelet_eviction_pressures(&e->known, k->settings.pressure_ms, now_ms));
     loop_timer_start(&e->timer, LOOK_EVERY_MS); /* the runtime may take minutes */
@@ -291,7 +328,7 @@ static void look(struct kubelet *k)
             tell_threshold(k, t);
         }
         e->measuring = true;
-        stats_collect(k, pods_measured);
+        stats_collect(k, t == NULL || is_of_disk(t) || any_limits(k), pods_measured);
     } else {
         look_again(k, kubelet_poll_ms(k, LOOK_EVERY_MS));
     }
@@ -324,10 +361,12 @@ static void eviction_due(struct loop_timer *t)
 void eviction_open(struct kubelet *k)
 {
     loop_timer_init(k->loop, &k->eviction.timer, eviction_due);
+    loop_timer_init(k->loop, &k->eviction.memory_timer, memory_due);
     loop_timer_start(&k->eviction.timer, GONE_MS);
 }
 
 void eviction_close(struct kubelet *k)
 {
     loop_timer_stop(&k->eviction.timer);
+    loop_timer_stop(&k->eviction.memory_timer);
 }

@@ -491,12 +491,12 @@ measure(const struct serve_request *r, const char *type, enum depth depth, stats
     runtime_call(r->kubelet, CRI_LIST_STATS, NULL, measured, m);
 }
 
-void stats_collect(struct kubelet *k, stats_done_fn *done)
+void stats_collect(struct kubelet *k, bool with_disks, stats_done_fn *done)
 {
     struct measuring *m = kvs_calloc(1, sizeof *m);
 
     m->kubelet = k;
-    m->with_disks = true;
+    m->with_disks = with_disks;
     m->done = done;
     runtime_call(k, CRI_LIST_STATS, NULL, measured, m);
 }
