@@ -371,6 +371,9 @@ cluster-upgrade: cluster-packages build ## upgrade a local and an installed clus
 cluster-bench: cluster-packages ## time keelson init and join, and measure idle memory, from packages; ROUNDS (3) (root)
 	@bench/cluster --rounds $(ROUNDS) $(DIST)
 
+slow-disk: cluster-packages ## check that an installed cluster keeps working while its disks stall; SERVERS (3) (root)
+	@bench/slow-disk $(addprefix --servers=,$(SERVERS)) $(DIST)
+
 cluster-conformance: cluster-packages ## make conformance on four installed machines (root; slow)
 	@test/conformance/run --dist $(DIST) --suite $(SUITE) --set $(SET) --report $(BUILD)/cluster-conformance-$(SET)
 

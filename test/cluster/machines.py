@@ -419,6 +419,12 @@ class Machine:
         with open(delay, "r+b") as file:
             file.write(struct.pack("I", milliseconds))
 
+    def processes_of_units(self) -> dict[str, str]:
+        """The main process of each of Keelson's running services."""
+        shown = self.run("systemctl", "show", "--property=Id,MainPID", "--state=running", "keelson-*.service")
+        units = [dict(line.split("=") for line in unit.split()) for unit in shown.split("\n\n")]
+        return {unit["Id"]: unit["MainPID"] for unit in units}
+
     def fill_disk(self) -> None:
         self.ask("sh", "-c", "cat /dev/zero >>/var/filler")
 
