@@ -17,16 +17,18 @@
 #define LEASE  LEASES "/keelson-vip"
 
 /* The holder's address expires in the kernel before another server may take the Lease, even if this
- * process is killed. Only monotonic clocks are compared. */
-enum { RENEW_S = 2, CALL_MS = 1500, ADDRESS_S = 6, TAKEOVER_S = 9, ANNOUNCE_ROUNDS = 3 };
+ * process is killed. Only monotonic clocks are compared. The address's time counts from the start
+ * of the write, which may wait for a slow disk. */
+enum { RENEW_S = 2, ADDRESS_MS = 8500, TAKEOVER_S = 9, ANNOUNCE_ROUNDS = 3 };
+enum { CALL_MS = 1500, WRITE_MS = 7000 };
 
 struct vip {
     struct api *api;
     char interface[IF_NAMESIZE];
     char address[INET6_ADDRSTRLEN]; /* "": not held */
-    uint64_t renewed_ms;
-    unsigned n_rounds; /* since it was taken */
-    char seen[32];     /* the Lease's resource version */
+    uint64_t renewed_ms;            /* the start of the last successful write */
+    unsigned n_rounds;              /* since it was taken */
+    char seen[32];                  /* the Lease's resource version */
     uint64_t seen_ms;
 };
 
@@ -49,6 +51,8 @@ static bool lease_renew(struct vip *v, const char *name, bool *ret_is_lost)
     struct api_response r = api_once(v->api, "GET", LEASE, NULL);
     const char *holder = json_str(r.body, "spec.holderIdentity");
     const char *version = r.ok ? json_str(r.body, "metadata.resourceVersion") : "";
+    uint64_t began_ms = deadline_now_ms();
+    bool ok;
 
     if (!r.ok && r.code != 404) {
         return false;
@@ -59,7 +63,18 @@ static bool lease_renew(struct vip *v, const char *name, bool *ret_is_lost)
     }
     *ret_is_lost = *holder != '\0' && !text_is(holder, name) &&
                    deadline_now_ms() - v->seen_ms < (uint64_t)TAKEOVER_S * 1000;
-    return !*ret_is_lost && lease_write(v, name, version);
+    api_set_timeout(v->api, WRITE_MS);
+    ok = !*ret_is_lost && lease_write(v, name, version);
+    api_set_timeout(v->api, CALL_MS);
+    v->renewed_ms = ok ? began_ms : v->renewed_ms;
+    return ok;
+}
+
+static unsigned vip_left_s(const struct vip *v)
+{
+    uint64_t age_ms = deadline_now_ms() - v->renewed_ms;
+
+    return age_ms < ADDRESS_MS ? (unsigned)(ADDRESS_MS - age_ms) / 1000 : 0;
 }
 
 static void vip_drop(struct vip *v)
@@ -73,7 +88,7 @@ static void vip_drop(struct vip *v)
 
 static void vip_hold(struct vip *v, const char *interface, const char *address)
 {
-    int err = vip_link_add(interface, address, ADDRESS_S);
+    int err = vip_link_add(interface, address, vip_left_s(v));
 
     if (err != 0) {
         (void)fail("cannot add %s to %s: %s", address, interface, strerror(err));
@@ -85,7 +100,6 @@ static void vip_hold(struct vip *v, const char *interface, const char *address)
         (void)fprintf(stderr, "holding the virtual address %s on %s\n", address, interface);
         v->n_rounds = 0;
     }
-    v->renewed_ms = deadline_now_ms();
     if (v->n_rounds < ANNOUNCE_ROUNDS) {
         v->n_rounds++;
         (void)vip_link_announce(interface, address); /* caches also expire by themselves */
@@ -102,9 +116,9 @@ static void vip_round(struct vip *v, const struct host *h)
     if (!text_is(address, v->address)) {
         vip_drop(v);
     }
-    if (!is_lost && lease_renew(v, h->name, &is_lost)) {
+    if (!is_lost && lease_renew(v, h->name, &is_lost) && vip_left_s(v) > 0) {
         vip_hold(v, interface, address);
-    } else if (is_lost || deadline_now_ms() - v->renewed_ms >= (uint64_t)ADDRESS_S * 1000) {
+    } else if (is_lost || vip_left_s(v) == 0) {
         vip_drop(v);
     }
 }
@@ -121,7 +135,7 @@ static void vip_hand_over(struct vip *v, const char *name)
 
 bool vip_run(void)
 {
-    const struct timespec pause = {.tv_sec = RENEW_S};
+    struct timespec pause = {0};
     struct vip v = {0};
     struct host h = {.name = ""};
     sigset_t stop;
@@ -136,10 +150,13 @@ bool vip_run(void)
     }
     api_set_timeout(v.api, CALL_MS);
     do {
+        uint64_t began_ms = deadline_now_ms();
+
         scratch_reset();
         if (host_load(&h)) {
             vip_round(&v, &h);
         }
+        pause.tv_sec = deadline_now_ms() - began_ms < (uint64_t)RENEW_S * 1000 ? RENEW_S : 0;
     } while (sigtimedwait(&stop, NULL, &pause) != SIGTERM);
     vip_hand_over(&v, h.name);
     api_close(v.api);

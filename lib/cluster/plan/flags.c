@@ -219,6 +219,12 @@ static void control_flags(const struct line *l)
             l->id == COMPONENT_SCHEDULER ? PKI("scheduler-loopback.pem") : PKI("loopback.pem");
 
         set(l, ARGS("tls-cert-file", pair, "tls-private-key-file", pair));
+        if (!plan_user_sets(s, l->id, "config") &&
+            !plan_user_sets(s, l->id, "leader-elect-lease-duration") &&
+            !plan_user_sets(s, l->id, "leader-elect-retry-period")) {
+            /* It outlasts two syncs of five seconds in a row, and still ends before the lease. */
+            suggest(l, ARGS("leader-elect-renew-deadline", "12.5s"));
+        }
     } else if (s->local.store_nodes == 1) {
         /* There is one of each, and renewing its lease would write to disk every two seconds. */
         suggest(l, ARGS("leader-elect", "false"));

@@ -40,8 +40,8 @@ struct plan_local {
 struct plan_installed {
     const char *id;
     const char *pod_network;
-    unsigned mtu; /* of the network between the machines; 0: that of their interfaces */
-    unsigned long memory_mib;    /* 0: unknown */
+    unsigned mtu;             /* of the network between the machines; 0: that of their interfaces */
+    unsigned long memory_mib; /* 0: unknown */
     const char *virtual_address; /* "": none */
     const char *store_members;   /* at the store's first start; "": only this one */
     const char *store_state;     /* likewise; "": "existing" */
