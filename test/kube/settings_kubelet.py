@@ -355,6 +355,17 @@ def case_soft_eviction(b):
                             for event in b.get("/api/v1/namespaces/default/events")["items"]), "the end of the grace period")
 
 
+def case_active_cache_of_a_small_machine(b):
+    memory = "MemTotal: 215000 kB\nMemFree: 2000 kB\nInactive(file): 2000 kB\nActive(file): %d kB\n"
+    start(b, {"evictionHard": {"memory.available": "10Mi", "pid.available": "1G"}},
+          wrapper=seeing(b, {"/proc/meminfo": memory % 80000}))
+    b.until(lambda: condition(b, "PIDPressure")["status"] == "True", "the first check")
+    assert condition(b, "MemoryPressure")["status"] == "False"
+    with open(f"{b.folder}/seen/proc/meminfo", "r+", encoding="ascii") as file:
+        file.write(memory % 10000)
+    b.until(lambda: condition(b, "MemoryPressure")["status"] == "True", "the pressure")
+
+
 def stays_under_pressure(b, **how):
     """Of 1000 process IDs 100 have to be free, and 200 more once that was not so. Returns a function that sets the free ones."""
     def set_free(count):

@@ -105,10 +105,22 @@ int64_t machine_began_ms(void)
     return find_line("/proc/stat", "btime ", value) ? strtoll(value, NULL, 10) * 1000 : 0;
 }
 
+/* Kubernetes counts the inactive page cache. On a very small machine, starting a few pods can make
+ * nearly all of the cache active, until the kernel balances the two halves again. */
+static int64_t reclaimable_bytes(int64_t total)
+{
+    enum { SMALL_BYTES = 384 << 20 };
+    int64_t inactive = memory_line("Inactive(file):");
+    int64_t active = total < SMALL_BYTES ? memory_line("Active(file):") : 0;
+
+    return active > inactive ? (active + inactive) / 2 : inactive;
+}
+
 void machine_usage(struct kubelet_usage *ret_usage)
 {
-    int64_t used = memory_line("MemTotal:") - memory_line("MemFree:");
-    int64_t dropped = memory_line("Inactive(file):"); /* reclaimable */
+    int64_t total = memory_line("MemTotal:");
+    int64_t used = total - memory_line("MemFree:");
+    int64_t dropped = reclaimable_bytes(total);
 
     *ret_usage =
         (struct kubelet_usage){.cpu_ns = cpu_ns(),
