@@ -9,8 +9,8 @@ from bundle import RUNTIME, RUNTIME_FOLDER
 from cluster.caller import PAGE
 from cluster.cluster import DATA, Cluster, eventually, keelson, refused, until
 from cluster.machines import Machine
-from cluster.processes import process
-from cluster.scene import IMAGE
+from cluster.processes import process, processes
+from cluster.scene import IMAGE, SERVE
 from cluster.situations_parts import NETWORKS, address_of, run_pod
 from harness.runner import Skip
 from images import Layer
@@ -108,6 +108,55 @@ def case_short_runtime(c: Cluster) -> None:
                      runtimeClassName="nvidia", volumes=[{"name": "v", "image": {"reference": IMAGE}}]).strip() == "1048576"
     server.run("grep", "create", "/usr/bin/nvidia-container-runtime.calls")
     assert IMAGE in server.run(f"{INCLUDED}/ctr", f"--address={USUAL}", "--namespace=k8s.io", "images", "list")
+
+
+def shims_of(machine: Machine) -> dict[str, int]:
+    """The parent of each container of `add_pods`, by the name of its pod."""
+    found = [(each.arguments[-1], int(machine.run("cat", f"/proc/{each.pid}/stat").split()[3]))
+             for each in processes(machine) if each.is_container and SERVE in each.arguments]
+    assert len(dict(found)) == len(found), f"a container runs twice: {found}"
+    return dict(found)
+
+
+def add_pods(c: Cluster, *names: str, metadata: dict | None = None, container: dict | None = None, **spec: object) -> set[int]:
+    """Returns their shims."""
+    c.apply("".join(json.dumps({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, **(metadata or {})}, "spec": {
+        "containers": [{"name": "c", "image": IMAGE, "command": ["sh", "-c", SERVE, name], **(container or {})}], **spec}})
+        for name in names))
+    until(lambda: shims_of(c.server).keys() >= set(names), "the containers")
+    return {shim for name, shim in shims_of(c.server).items() if name in names}
+
+
+def case_short_shared_shims(c: Cluster) -> None:
+    server = c.new_machine("s1")
+    c.found(server, "init", "--disable=ingress", "--disable=dns")
+    shared = add_pods(c, "first")
+    arguments = process(server, "containerd-shim-runc-v2").arguments
+    wish = {"annotations": {"io.containerd.runc.v2.group": arguments[arguments.index("-id") + 1]}}
+    assert add_pods(c, "a") == shared
+    assert len(shared | add_pods(c, "x", "y", metadata={"namespace": "kube-public", **wish})) == 2
+    assert add_pods(c, "probed", metadata=wish, container={"livenessProbe": {"exec": {"command": ["sh"]}}}) != shared
+    assert add_pods(c, "mounts", volumes=[{"name": "v", "hostPath": {"path": "/tmp"}}]) != shared
+
+    # The shim's working directory and log go with its first pod.
+    c.kubectl("delete", "pods", "first", "probed", "mounts")
+    before = shims_of(server)
+    server.run("systemctl", "restart", "keelson-containerd")
+    assert add_pods(c, "b") == shared and shims_of(server).items() > before.items()
+    assert eventually(lambda: c.kubectl("exec", "a", "--", "cat", "/pages/index.html")) == PAGE.decode()
+
+    def has_recovered() -> None:
+        now = shims_of(server)
+        assert now.get("a", 1) == now.get("b", 1) not in (1, before["a"]) and now["x"] == before["x"], now
+    server.sh(f"kill -9 {before['a']}")
+    eventually(has_recovered)
+
+    for most, names in (2, "cde"), (1, "fg"):
+        before = shims_of(server)
+        keelson(server, "init", f"--extra-config=kubelet.pods-per-shim={most}")
+        assert len(add_pods(c, *names, metadata=wish) - set(before.values())) == 2 and shims_of(server).items() > before.items()
+    keelson(server, "reset", "--force")
+    assert not [each for each in processes(server) if each.in_pod or "containerd" in each.name]
 
 
 def case_runtime_of_the_machine(c: Cluster) -> None:

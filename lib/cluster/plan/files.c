@@ -1,4 +1,6 @@
 /* The configuration files of the components. */
+#include <stdlib.h>
+
 #include "cluster/plan/plan_int.h"
 #include "cluster/plan/template.h"
 #include "cluster/plan/user_flags.h"
@@ -84,6 +86,14 @@ static const char *shim_type(const char *program)
     return textf("io.containerd.%s.%s", text_of(kind), version + 1);
 }
 
+/* Otherwise the kubelet passes on a pod's own annotation, which could name any shim. */
+static bool kubelet_chooses_shims(const struct plan_settings *s)
+{
+    const char *most = user_flags_get(s->flags, COMPONENT_KUBELET, "pods-per-shim");
+
+    return most != NULL ? strtoul(most, NULL, 10) > 1 : !s->is_local;
+}
+
 /* clang-format off */
 static void add_static_pod(const struct plan_settings *s, yyjson_mut_val *files,
                            enum component_id id, const char *cpu, const char *probe)
@@ -136,6 +146,7 @@ handler_config(const struct plan_settings *s, const char *name, const char *prog
         "name", name,
         "type", text_quoted(type != NULL ? type : "io.containerd.runc.v2"),
         "is_shim", template_bool(type != NULL),
+        "shares_shims", template_bool(text_is(name, "runc") && kubelet_chooses_shims(s)),
         "program", text_quoted(program),
         "has_slices", template_bool(driver != NULL && text_is(driver, "systemd")),
         "has_root", template_bool(type == NULL && !s->is_local),

@@ -356,6 +356,9 @@ static void kubelet_flags(const struct line *l)
         "anonymous-auth", "false",
         "authorization-mode", "Webhook"));
     small_machine_flags(l);
+    if (plan_count(s, COMPONENT_CONTAINERD) > 0) {
+        set(l, ARGS("pods-per-shim", "32"));
+    }
     /* A worker gets this certificate once its kubelet has registered the node's address. */
     if (s->installed.has_kubelet_certificate) {
         set(l, ARGS(

@@ -48,6 +48,7 @@ struct prober;
 struct resize;
 struct rpc_front;
 struct serve_credentials;
+struct shim;
 struct static_pod;
 struct watched;
 
@@ -123,6 +124,7 @@ struct pod {
     struct list pulls;             /* image pulls that the runtime is working on; carry.c */
     struct nfs_mounting *mounting; /* NULL: no NFS volume is being mounted */
     struct resize *resize;         /* NULL: it was never resized */
+    struct shim *shim;             /* shims.h; NULL: no other pod can join it */
     struct prober *probers;        /* NULL: it has no probes */
     size_t n_probers;              /* one for each container that it had at creation */
     bool has_cgroup;               /* this process has set its cgroup limits */
@@ -547,6 +549,8 @@ struct identity_state {
 struct runtime_state {
     struct support support;
     struct list calls; /* calls.c */
+    struct list turns; /* shims.c */
+    struct list waiting_turns;
     struct loop_timer timer;
     bool driver_known; /* the runtime has been asked for its cgroup driver */
     bool looking;

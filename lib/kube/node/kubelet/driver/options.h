@@ -148,6 +148,7 @@ struct kubelet_options {
     const char *authorization_mode;
     const char *fail_swap_on;   /* a string, so "--fail-swap-on true" works */
     const char *cloud_provider; /* "external": a cloud controller initializes the node */
+    unsigned pods_per_shim;     /* runtime/shims.h */
     bool check;                 /* check the configuration and exit */
     bool version;
     unsigned poll_factor; /* a simulator polls this many times less often; no flag sets it */

@@ -11,6 +11,7 @@
 #include "base/attr.h"
 #include "base/utf8.h"
 #include "base/view.h"
+#include "kube/node/kubelet/driver/runtime/shims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/meta/object_meta.h"
@@ -159,6 +160,7 @@ void pod_free(struct pod *p)
     }
     references_fini(p);
     resize_free(p);
+    shims_leave(p);
     kubelet_worker_free(p->worker);
     yyjson_mut_doc_free(p->doc);
     kvs_free(p->process);

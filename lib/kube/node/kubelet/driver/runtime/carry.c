@@ -22,6 +22,7 @@
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
 #include "kube/node/kubelet/driver/runtime/pulls.h"
+#include "kube/node/kubelet/driver/runtime/shims.h"
 #include "kube/node/kubelet/driver/volumes/local_device.h"
 
 enum {
@@ -50,6 +51,7 @@ struct work {
     struct references_wait wait;
     struct providers_query providers;
     struct pull pull;
+    struct shim_turn turn;
     char *image; /* a copy, because the pod may get another meanwhile */
 };
 
@@ -76,11 +78,13 @@ static void work_end(struct work *w, struct kubelet_answer *answer)
 
     answer->what = w->what;
     answer->container = w->container;
+    shims_end_turn(&w->turn, answer);
     pod_release(p);
     if (!p->kubelet->stopping) {
         measures_answered(p, answer);
         pod_answer(p, answer);
     }
+    shims_advance(kubelet_of(w));
     work_free(w);
 }
 
@@ -213,6 +217,7 @@ static void work_stop_sandbox(struct work *w)
     enum cri_method how =
         worker->deleting && worker->failures == 0 ? CRI_REMOVE_SANDBOX : CRI_STOP_SANDBOX;
 
+    shims_leave(w->pod);
     if (w->id == NULL) {
         work_settle(w, 0, NULL); /* the runtime has lost it */
     } else {
@@ -820,6 +825,19 @@ static void claims_prepared(void *ctx, const char *why)
     }
 }
 
+static void work_has_turn(struct shim_turn *turn)
+{
+    struct work *w = container_of(turn, struct work, turn);
+
+    if (kubelet_of(w)->stopping) {
+        work_settle(w, KVS_E_UNAVAILABLE, NULL);
+    } else if (w->what == KUBELET_RUN_SANDBOX) {
+        work_run_sandbox(w);
+    } else {
+        runtime_call(kubelet_of(w), CRI_START, CRI_CONTAINER(w->id), container_begun, w);
+    }
+}
+
 /* The pod's references have been fetched, as far as that was possible. */
 static void work_references_fetched(struct references_wait *wait)
 {
@@ -828,7 +846,7 @@ static void work_references_fetched(struct references_wait *wait)
     if (kubelet_of(w)->stopping) {
         work_fail(w, NULL, "the kubelet is stopping");
     } else if (w->what == KUBELET_RUN_SANDBOX) {
-        work_run_sandbox(w);
+        shims_take_turn(w->pod, &w->turn, true, work_has_turn);
     } else if (w->what == KUBELET_PULL_IMAGE) {
         providers_ask(w->pod, w->image, &w->providers, providers_asked);
     } else if (w->what == KUBELET_LOOK_IMAGE) {
@@ -887,7 +905,7 @@ static void work_begin(struct work *w)
     } else if (w->what == KUBELET_LOOK_IMAGE) {
         work_ask_image(w, image_known);
     } else if (w->what == KUBELET_START) {
-        runtime_call(kubelet_of(w), CRI_START, CRI_CONTAINER(w->id), container_begun, w);
+        shims_take_turn(w->pod, &w->turn, false, work_has_turn);
     } else if (w->what == KUBELET_REMOVE) {
         runtime_call(kubelet_of(w), CRI_REMOVE, CRI_CONTAINER(w->id), container_removed, w);
     } else if (w->what == KUBELET_POST_START) {

@@ -20,6 +20,7 @@
 #include "kube/node/kubelet/driver/listing.h"
 #include "kube/node/kubelet/driver/memory/memory.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
+#include "kube/node/kubelet/driver/runtime/shims.h"
 #include "kube/node/kubelet/driver/runtime/user_namespace.h"
 #include "kube/node/kubelet/driver/volumes/env_source.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
@@ -219,6 +220,9 @@ int config_sandbox(struct pod *p,
     }
     if (err == 0) {
         err = cri_sandbox_config(&pod, arena, ret, error);
+    }
+    if (err == 0) {
+        shims_annotate(p, arena, *ret);
     }
     return err != 0 ? err : folder_make_all((*ret)->log_directory, error);
 }

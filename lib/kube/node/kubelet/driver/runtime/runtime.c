@@ -501,6 +501,8 @@ int runtime_open(struct kubelet *k, struct kvs_error *error)
     int err;
 
     list_init(&k->runtime.calls);
+    list_init(&k->runtime.turns);
+    list_init(&k->runtime.waiting_turns);
     buf_init(&k->runtime.orphans);
     k->runtime.listed_ms = loop_now_ms(k->loop);
     /* For some runtimes kubeadm writes a path without a scheme. */

@@ -1,0 +1,35 @@
+/* Lets pods of one namespace share a shim of containerd: --pods-per-shim, and decision 027.
+ *
+ * A shim creates one container at a time and answers nothing meanwhile, so these pods take turns to
+ * start their sandboxes and containers. Nothing is stored: a restarted kubelet fills new shims. */
+#ifndef KUBELET_SHIMS_H
+#define KUBELET_SHIMS_H
+
+#include "kube/node/kubelet/driver/kubelet.h"
+
+/* Caller's storage; all zero at first. */
+struct shim_turn {
+    struct pod *pod; /* NULL: no turn was needed */
+    struct list node;
+    struct loop_timer patience;
+    bool is_for_sandbox;
+    void (*go)(struct shim_turn *t);
+};
+
+/* `go` is called once, possibly before this returns, and must not end the turn itself. Hold the pod
+ * until shims_end_turn. */
+void shims_take_turn(struct pod *p,
+                     struct shim_turn *t,
+                     bool is_for_sandbox,
+                     void (*go)(struct shim_turn *t));
+/* Call shims_advance once the worker has the answer too. */
+void shims_end_turn(struct shim_turn *t, const struct kubelet_answer *answer);
+void shims_advance(struct kubelet *k);
+
+/* The pod's sandbox is about to end, or has ended. */
+void shims_leave(struct pod *p);
+
+/* Names the pod's shim, in place of any that the pod itself names. */
+void shims_annotate(const struct pod *p, struct arena *arena, Cri__PodSandboxConfig *config);
+
+#endif
