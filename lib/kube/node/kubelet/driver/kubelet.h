@@ -364,6 +364,8 @@ void cgroups_resize(struct pod *p,
 /* The working set of a container, or of the pod if `id` is NULL; 0 if unknown. */
 uint64_t cgroups_working_bytes(const struct pod *p, const char *id);
 void cgroups_clean(struct kubelet *k, const char *uid);
+/* Ends what is left of a container that the runtime reports as exited. */
+void cgroups_kill_container(const struct pod *p, const char *id);
 /* The memory left under the limit of all pods together; INT64_MAX if there is no limit. */
 int64_t cgroups_available_bytes(const struct kubelet *k);
 /* The number of a pod's processes and threads; 0 if unknown. */

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -214,6 +215,67 @@ int cgroup_tree_remove(const char *path, bool systemd, struct kvs_error *error)
     return err;
 }
 
+static bool find_container(const char *pod_path, const char *id, char path[PATH_BYTES])
+{
+    char folder[FILE_PATH_BYTES];
+    const struct dirent *entry;
+    DIR *dir;
+
+    path[0] = '\0';
+    locate("memory", pod_path, "", folder);
+    dir = opendir(folder);
+    if (dir == NULL) {
+        return false;
+    }
+    while ((entry = readdir(dir)) != NULL) {
+        if (kubelet_usage_is_cgroup_of(entry->d_name, id)) {
+            (void)snprintf(path, PATH_BYTES, "%s/%s", pod_path, entry->d_name);
+        }
+    }
+    (void)closedir(dir);
+    return path[0] != '\0';
+}
+
+/* False if the cgroup has no process. */
+static bool kill_processes(const char *path)
+{
+    char file[FILE_PATH_BYTES];
+    char *end;
+    BUF(text);
+
+    locate("memory", path, "cgroup.procs", file);
+    (void)folder_read(file, STAT_BYTES, &text);
+    buf_append_u8(&text, 0);
+    for (const char *at = (const char *)text.data;; at = end + 1) {
+        long pid = strtol(at, &end, 10);
+
+        if (*end != '\n') { /* the last number may be cut off */
+            return text.len > 1;
+        }
+        if (pid > 0) { /* 0: in another PID namespace */
+            (void)kill((pid_t)pid, SIGKILL);
+        }
+    }
+}
+
+int cgroup_tree_kill_container(const char *pod_path, const char *id, struct kvs_error *error)
+{
+    enum { TRIES = 100, PAUSE_US = 10000 };
+    char path[PATH_BYTES];
+
+    if (!find_container(pod_path, id, path)) {
+        return 0;
+    }
+    for (int i = 0; kill_processes(path); i++) {
+        if (i == TRIES) {
+            return error_set(error, KVS_E_IO, "the processes of the container %s do not end", id);
+        }
+        (void)usleep(PAUSE_US);
+    }
+    remove_everywhere(path);
+    return 0;
+}
+
 /* --- usage ------------------------------------------------------------------------------------ */
 
 /* The number after the first `key` of the file. */
@@ -255,23 +317,9 @@ uint64_t cgroup_tree_working_bytes(const char *path)
 
 uint64_t cgroup_tree_container_bytes(const char *pod_path, const char *id)
 {
-    char folder[FILE_PATH_BYTES];
-    char path[PATH_BYTES] = "";
-    const struct dirent *entry;
-    DIR *dir;
+    char path[PATH_BYTES];
 
-    locate("memory", pod_path, "", folder);
-    dir = opendir(folder);
-    if (dir == NULL) {
-        return 0;
-    }
-    while ((entry = readdir(dir)) != NULL) {
-        if (kubelet_usage_is_cgroup_of(entry->d_name, id)) {
-            (void)snprintf(path, sizeof path, "%s/%s", pod_path, entry->d_name);
-        }
-    }
-    (void)closedir(dir);
-    return path[0] != '\0' ? cgroup_tree_working_bytes(path) : 0;
+    return find_container(pod_path, id, path) ? cgroup_tree_working_bytes(path) : 0;
 }
 
 /* No limit reads as 0 in version 2 ("max"), and as a huge number in version 1. */

@@ -31,6 +31,11 @@ KVS_MUST_USE int cgroup_tree_apply(const char *path,
 /* Removes the cgroup if it exists and is empty. KVS_E_IO if systemd refuses; sets `error`. */
 KVS_MUST_USE int cgroup_tree_remove(const char *path, bool systemd, struct kvs_error *error);
 
+/* Kills the processes of a container's cgroup, if it still has one, and removes it. KVS_E_IO if
+ * some are left after a second; sets `error`. */
+KVS_MUST_USE int
+cgroup_tree_kill_container(const char *pod_path, const char *id, struct kvs_error *error);
+
 /* The number of processes and threads, and the memory in use minus the inactive file cache. 0 if
  * they cannot be read. */
 uint64_t cgroup_tree_processes(const char *path);

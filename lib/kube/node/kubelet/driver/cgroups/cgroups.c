@@ -25,6 +25,7 @@ struct change {
     char path[PATH_BYTES];
     bool systemd;
     bool removes;
+    char *container; /* the ID of the only one to remove; owned, or NULL */
     bool only_raises;
     struct kubelet_machine machine;
     struct kubelet_resources limits;
@@ -70,6 +71,8 @@ static void change_run(struct loop_work *work)
     c->operation = c->removes ? "destroy" : cgroup_tree_exists(c->path) ? "update" : "create";
     if (c->path[0] == '\0') {
         c->err = error_set(&c->error, KVS_E_INVALID, "the cgroup has no valid name");
+    } else if (c->container != NULL) {
+        c->err = cgroup_tree_kill_container(c->path, c->container, &c->error);
     } else if (c->removes) {
         c->err = cgroup_tree_remove(c->path, c->systemd, &c->error);
     } else {
@@ -102,6 +105,7 @@ static void change_done(struct loop_work *work)
     }
     measures_cgroup_changed(k, c->operation, c->took_ns);
     c->ended(c);
+    kvs_free(c->container);
     kvs_free(c);
     kubelet_end_work(k);
 }
@@ -392,6 +396,15 @@ void cgroups_clean(struct kubelet *k, const char *uid)
               (struct change){.removes = true, .ended = removal_ended});
     }
     update_burstable(k);
+}
+
+void cgroups_kill_container(const struct pod *p, const char *id)
+{
+    if (p->kubelet->settings.cgroups_per_qos && !p->kubelet->stopping) {
+        queue(
+            p->kubelet, kubelet_qos(pod_object(p)), p->worker->uid,
+            (struct change){.removes = true, .container = kvs_strdup(id), .ended = removal_ended});
+    }
 }
 
 /* --- usage ------------------------------------------------------------------------------------ */

@@ -29,6 +29,7 @@ enum {
     HOOK_MS = 10 * 60 * 1000,
     COMMAND_MS = 7 * 24 * 3600 * 1000,
     CALL_TEXT_MAX = 1024,
+    UNKNOWN_EXIT_CODE = 255,
 };
 
 /* An effect in progress. */
@@ -537,6 +538,10 @@ static void see(struct pod *p, int container, const Cri__ContainerStatus *c, str
              LOG_U64("attempt", c->metadata->attempt), LOG_STR("state", state_name(c->state)),
              LOG_I64("exit-code", c->exit_code), LOG_STR("reason", cri_text(c->reason)));
     is_new_end = seen.state == KUBELET_EXITED && !knows_end(known, &seen);
+    /* containerd 2 reports this when a shim has crashed, but leaves its containers running. */
+    if (is_new_end && c->state == CRI_EXITED && c->exit_code == UNKNOWN_EXIT_CODE) {
+        cgroups_kill_container(p, c->id);
+    }
     kubelet_worker_see(p->worker, (size_t)container, &seen, kubelet_now_ms(p->kubelet));
     if (is_new_end && knows_end(known, &seen)) { /* a busy worker takes it at a later poll */
         measures_exited(p->kubelet, known->role, &seen);
