@@ -838,6 +838,8 @@ static void work_has_turn(struct shim_turn *turn)
         work_settle(w, KVS_E_UNAVAILABLE, NULL);
     } else if (w->what == KUBELET_RUN_SANDBOX) {
         work_run_sandbox(w);
+    } else if (w->what == KUBELET_STOP_SANDBOX) {
+        work_stop_sandbox(w);
     } else {
         runtime_call(kubelet_of(w), CRI_START, CRI_CONTAINER(w->id), container_begun, w);
     }
@@ -905,11 +907,9 @@ static void work_begin(struct work *w)
                (w->what == KUBELET_LOOK_IMAGE && pulls_need_references(w->pod))) {
         w->wait.done = work_references_fetched;
         references_fetch(w->pod, &w->wait);
-    } else if (w->what == KUBELET_STOP_SANDBOX) {
-        work_stop_sandbox(w);
     } else if (w->what == KUBELET_LOOK_IMAGE) {
         work_ask_image(w, image_known);
-    } else if (w->what == KUBELET_START) {
+    } else if (w->what == KUBELET_START || w->what == KUBELET_STOP_SANDBOX) {
         shims_take_turn(w->pod, &w->turn, false, work_has_turn);
     } else if (w->what == KUBELET_REMOVE) {
         runtime_call(kubelet_of(w), CRI_REMOVE, CRI_CONTAINER(w->id), container_removed, w);

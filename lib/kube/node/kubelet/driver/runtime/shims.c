@@ -8,7 +8,6 @@
 #define GROUP "io.containerd.runc.v2.group"
 
 enum {
-    TURNS_PER_CPU = 2, /* in each namespace */
     PATIENCE_MS = 30000,
     JOINS_MAX = 1000, /* a shim was not written to outlive countless pods */
 };
@@ -113,6 +112,7 @@ void shims_annotate(const struct pod *p, struct arena *arena, Cri__PodSandboxCon
 
 /* --- turns ------------------------------------------------------------------------------------ */
 
+/* A namespace has a turn for each CPU. More would only add to the memory of runc's processes. */
 static bool must_wait(const struct shim_turn *t)
 {
     const struct kubelet *k = t->pod->kubelet;
@@ -121,10 +121,10 @@ static bool must_wait(const struct shim_turn *t)
     LIST_FOREACH(it, &k->runtime.turns)
     {
         const struct shim_turn *other = list_entry(it, struct shim_turn, node);
-        bool makes_shim = other->is_for_sandbox && other->pod->shim == NULL;
+        bool makes_shim = other->makes_sandbox && other->pod->shim == NULL;
 
         if (are_neighbours(t->pod, other->pod) &&
-            (++n >= TURNS_PER_CPU * k->node.machine.cpus || (makes_shim && t->is_for_sandbox))) {
+            (++n >= k->node.machine.cpus || (makes_shim && t->makes_sandbox))) {
             return true;
         }
     }
@@ -141,7 +141,7 @@ void shims_advance(struct kubelet *k)
         if (!k->stopping && must_wait(t)) {
             continue;
         }
-        s = t->is_for_sandbox ? find_shim(t->pod) : NULL;
+        s = t->makes_sandbox ? find_shim(t->pod) : NULL;
         if (s != NULL) {
             s->n_pods++;
             s->joins_left--;
@@ -169,22 +169,22 @@ static void lose_patience(struct loop_timer *timer)
 
 void shims_take_turn(struct pod *p,
                      struct shim_turn *t,
-                     bool is_for_sandbox,
+                     bool makes_sandbox,
                      void (*go)(struct shim_turn *t))
 {
     struct kubelet *k = p->kubelet;
 
-    if (is_for_sandbox) {
+    if (makes_sandbox) {
         shims_leave(p);
     }
     if (!may_share(p)) {
         go(t);
         return;
     }
-    *t = (struct shim_turn){.pod = p, .is_for_sandbox = is_for_sandbox, .go = go};
+    *t = (struct shim_turn){.pod = p, .makes_sandbox = makes_sandbox, .go = go};
     loop_timer_init(k->loop, &t->patience, lose_patience);
     /* Pods that have begun are finished first. */
-    (is_for_sandbox ? list_push_back : list_push_front)(&k->runtime.waiting_turns, &t->node);
+    (makes_sandbox ? list_push_back : list_push_front)(&k->runtime.waiting_turns, &t->node);
     shims_advance(k);
 }
 
@@ -197,9 +197,9 @@ void shims_end_turn(struct shim_turn *t, const struct kubelet_answer *answer)
     }
     list_remove(&t->node);
     loop_timer_stop(&t->patience);
-    if (t->is_for_sandbox && !answer->ok) {
+    if (t->makes_sandbox && !answer->ok) {
         release_shim(p);
-    } else if (t->is_for_sandbox && p->shim == NULL) {
+    } else if (t->makes_sandbox && p->shim == NULL) {
         p->shim = kvs_malloc(sizeof *p->shim);
         *p->shim =
             (struct shim){.group = kvs_strdup(answer->id), .n_pods = 1, .joins_left = JOINS_MAX};

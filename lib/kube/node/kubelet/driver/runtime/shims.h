@@ -1,7 +1,8 @@
 /* Lets pods of one namespace share a shim of containerd: --pods-per-shim, and decision 027.
  *
  * A shim creates one container at a time and answers nothing meanwhile, so these pods take turns to
- * start their sandboxes and containers. Nothing is stored: a restarted kubelet fills new shims. */
+ * start containers, and to start and stop sandboxes. Nothing is stored: a restarted kubelet fills
+ * new shims. */
 #ifndef KUBELET_SHIMS_H
 #define KUBELET_SHIMS_H
 
@@ -12,7 +13,7 @@ struct shim_turn {
     struct pod *pod; /* NULL: no turn was needed */
     struct list node;
     struct loop_timer patience;
-    bool is_for_sandbox;
+    bool makes_sandbox;
     void (*go)(struct shim_turn *t);
 };
 
@@ -20,7 +21,7 @@ struct shim_turn {
  * until shims_end_turn. */
 void shims_take_turn(struct pod *p,
                      struct shim_turn *t,
-                     bool is_for_sandbox,
+                     bool makes_sandbox,
                      void (*go)(struct shim_turn *t));
 /* Call shims_advance once the worker has the answer too. */
 void shims_end_turn(struct shim_turn *t, const struct kubelet_answer *answer);
