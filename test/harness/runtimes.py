@@ -138,7 +138,8 @@ def _import(runtime: str, source: str) -> None:
 def _stand_in(folder: str, program: str, *arguments: str) -> None:
     os.environ["PATH"] = f"{folder}:{os.environ['PATH']}"
     if program == "containerd":
-        with open(arguments[arguments.index("--config") + 1], "rb") as file:
+        words = [part for word in arguments for part in word.split("=", 1)]
+        with open(words[words.index("--config") + 1], "rb") as file:
             config = tomllib.load(file)
         root = config.get("root", "/var/lib/containerd")
         for path in (root, os.path.dirname(SOCKET)):
