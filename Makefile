@@ -368,6 +368,9 @@ cluster-upgrade: cluster-packages build ## upgrade a local and an installed clus
 	@test/keelson/upgrade $(BUILD)/releases/keelson-$(FROM)/dist/*/bin $(BUILD)/bin
 	@PEERS="$(PEERS)" test/cluster/upgrade $(BUILD)/releases/keelson-$(FROM)/dist $(DIST)
 
+vm-small: cluster-packages ## take 20 pods through a rollout, a backup and a reboot in a virtual machine with 256 MB (root; slow without KVM)
+	@test/install/small $(DIST)
+
 cluster-bench: cluster-packages ## time keelson init and join, and measure idle memory, from packages; ROUNDS (3) (root)
 	@bench/cluster --rounds $(ROUNDS) $(DIST)
 

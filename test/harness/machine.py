@@ -1,19 +1,22 @@
 """A virtual machine with Debian's own kernel, for what the kernel of this machine lacks. It sees the files of this machine,
-and what it writes is gone with it.
+and what it writes is gone with it. A `Board` has a disk of its own instead.
 
 The kernel comes from a package linux-image-*, installed or only unpacked:
   apt-get download linux-image-6.1.0-NN-amd64 && dpkg-deb -x linux-image-*.deb FOLDER
 """
 from __future__ import annotations
 
+import contextlib
 import glob
 import os
 import re
 import shlex
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator
 
 FOLDERS = ("/", "/usr/local/share/keelson/kernel")
 # What no other module names although it needs it, and what shows this machine's files.
@@ -22,13 +25,15 @@ _ALWAYS = ("crc32c_generic", "virtio_pci", "9pnet_virtio", "9p", "overlay")
 # translated again each time.
 _EMULATED = ["-accel", "tcg", "-cpu", "Nehalem"]
 _EMULATED_SETTINGS = "norandmaps tsc=reliable clocksource=tsc init_on_alloc=0 preempt=none"
-_MOUNTS = """#!/bin/busybox sh
+_SETTINGS = "console=ttyS0 quiet loglevel=3 panic=-1 no_timer_check mitigations=off"
+_LOAD = """#!/bin/busybox sh
 export PATH=/bin
 busybox mount -t proc proc /proc
 for module in $(busybox cat /modules); do
     busybox insmod /lib/$module || echo "insmod $module failed"
 done
-busybox mkdir -p /files /changes /root
+"""
+_MOUNTS = """busybox mkdir -p /files /changes /root
 busybox mount -t 9p -o trans=virtio,version=9p2000.L,msize=512000,cache=loose,ro files /files
 busybox mount -t tmpfs tmpfs /changes
 busybox mkdir /changes/up /changes/work
@@ -76,6 +81,20 @@ busybox mount --bind /disk /root/var/tmp
 busybox umount /root/proc /root/sys /proc
 exec busybox switch_root /root /lib/systemd/systemd --unit=command.service --show-status=no
 """
+_FROM_DISK = """set -e
+busybox mkdir -p /root /dev
+busybox mount -t devtmpfs devtmpfs /dev
+busybox mount -t ext4 /dev/vda /root
+busybox ip address add 10.0.2.15/24 dev eth0
+busybox ip link set eth0 up
+busybox ip route add default via 10.0.2.2
+busybox umount /proc
+exec busybox switch_root /root /lib/systemd/systemd --show-status=no
+"""
+_SHELL = """[Service]
+ExecStart=/bin/sh -c 'exec <>/dev/ttyS1 >&0 2>&0; stty raw -echo; echo status 0; cat | sh'
+Environment=HOME=/root SYSTEMD_COLORS=0 SYSTEMD_PAGER=
+"""
 
 
 def _find_kernel(folder: str) -> tuple[str, str] | None:
@@ -91,6 +110,10 @@ def _find_kernel(folder: str) -> tuple[str, str] | None:
 def _folders() -> tuple[str, ...]:
     own = os.environ.get("KEELSON_KERNEL")
     return (own,) if own else FOLDERS
+
+
+def _is_emulated() -> bool:
+    return bool(os.environ.get("KEELSON_EMULATE")) or not os.access("/dev/kvm", os.W_OK)
 
 
 def missing() -> str:
@@ -137,7 +160,7 @@ def _pack(folder: str, modules: _Modules, start: str, command: str, busybox: str
     for name, content in modules.files.items():
         with open(f"{root}/lib/{name}", "wb") as f:
             f.write(content)
-    for name, text in (("init", _MOUNTS + start), ("modules", "\n".join(modules.files)), ("command", command)):
+    for name, text in (("init", _LOAD + start), ("modules", "\n".join(modules.files)), ("command", command)):
         with open(f"{root}/{name}", "w", encoding="utf-8") as f:
             f.write(text)
     os.chmod(f"{root}/init", 0o755)
@@ -178,13 +201,13 @@ def run(command: list[str], modules: tuple[str, ...] = (), timeout_s: float = 60
         start = _prepare_boot(folder, found[1], root) if systemd else _RUN
         disk = ["-drive", f"file={folder}/disk,format=raw,if=virtio,cache=unsafe"] if systemd else []
         processor = ["-accel", "kvm", "-cpu", "max", "-smp", str(min(os.cpu_count() or 1, 4))]
-        settings = "console=ttyS0 quiet loglevel=3 panic=-1 no_timer_check mitigations=off"
+        settings = _SETTINGS
         qemu = "qemu-system-x86_64"
         if found[0].endswith("arm64"):
             # Its clock counts instructions, so the programs' timeouts do not depend on how fast the emulator is.
             qemu, processor = "qemu-system-aarch64", ["-machine", "virt", "-cpu", "cortex-a72", "-icount", "shift=0"]
             settings = f"{settings.replace('ttyS0', 'ttyAMA0')} norandmaps init_on_alloc=0 cryptomgr.notests"
-        elif os.environ.get("KEELSON_EMULATE") or not os.access("/dev/kvm", os.W_OK):
+        elif _is_emulated():
             processor, settings = [*_EMULATED, "-smp", str(emulated_cpus)], f"{settings} {_EMULATED_SETTINGS}"
         if selinux:
             settings += " security=selinux"
@@ -192,7 +215,7 @@ def run(command: list[str], modules: tuple[str, ...] = (), timeout_s: float = 60
             ["timeout", str(timeout_s), qemu, *processor, *disk, "-m", str(memory_mib),
              "-display", "none", "-serial", "stdio", "-no-reboot", "-nic", "none",
              "-virtfs", f"local,path={root}/,mount_tag=files,security_model=none,readonly=on,multidevs=remap",
-             "-kernel", found[0], "-initrd", _pack(folder, needed, start, text, busybox),
+             "-kernel", found[0], "-initrd", _pack(folder, needed, _MOUNTS + start, text, busybox),
              "-append", settings],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, errors="replace")
         assert machine.stdout
@@ -206,3 +229,67 @@ def run(command: list[str], modules: tuple[str, ...] = (), timeout_s: float = 60
     if status is None:
         raise RuntimeError("the machine ended before the command did")
     return status
+
+
+class Board:
+    """One core, and a slow disk with a copy of `root`, which has systemd and kmod. The kernel's modules are added to `root`.
+    Its network leads nowhere; `ports` maps ports of this machine's loopback to its own."""
+
+    # An SD card.
+    THROTTLE = {"bps-read": 20_000_000, "bps-write": 10_000_000, "iops-read": 1500, "iops-write": 100}
+
+    def __init__(self, folder: str, root: str, memory_mib: int, ports: dict[int, int]) -> None:
+        image, modules = next(kernel for kernel in map(_find_kernel, _folders()) if kernel)
+        version, needed = os.path.basename(modules), _Modules(modules)
+        needed.add("crc32c_generic|ext4|virtio_(pci|blk|net)")
+        shutil.copytree(modules, f"{root}/lib/modules/{version}", symlinks=True,
+                        ignore=shutil.ignore_patterns("gpu", "media", "sound", "wireless", "ethernet", "scsi"))
+        subprocess.run(["depmod", "--basedir", root, version], check=True)
+        with open(f"{root}/etc/systemd/system/shell.service", "w", encoding="ascii") as f:
+            f.write(_SHELL)
+        os.symlink("../shell.service", f"{root}/etc/systemd/system/multi-user.target.wants/shell.service")
+        # QEMU throttles by the real clock, against which that of a busy emulated machine is slow. So services are limited by both.
+        with open(f"{root}/etc/systemd/system/system.slice", "w", encoding="ascii") as f:
+            f.write(f"[Slice]\nIOReadBandwidthMax=/dev/vda {self.THROTTLE['bps-read']}\n"
+                    f"IOReadIOPSMax=/dev/vda {self.THROTTLE['iops-read']}\n")
+        subprocess.run(["mkfs.ext4", "-q", "-d", root, f"{folder}/disk", "4G"], check=True, stdout=subprocess.DEVNULL)
+        processor, settings = ["-accel", "kvm", "-cpu", "max"], f"{_SETTINGS} systemd.mask=getty.target systemd.getty_auto=no"
+        if _is_emulated():  # a billion instructions make a second of its clock
+            processor, settings = [*_EMULATED, "-icount", "shift=0"], f"{settings} {_EMULATED_SETTINGS} cryptomgr.notests"
+        throttle = "".join(f",throttling.{name}={most}" for name, most in self.THROTTLE.items())
+        forwards = "".join(f",hostfwd=tcp:127.0.0.1:{outer}-:{inner}" for outer, inner in ports.items())
+        self._command = ["qemu-system-x86_64", *processor, "-m", str(memory_mib), "-display", "none", "-serial", "stdio",
+                         "-drive", f"file={folder}/disk,format=raw,if=virtio,cache=unsafe{throttle}",
+                         "-nic", f"user,model=virtio-net-pci,restrict=on,ipv6=off{forwards}", "-kernel", image,
+                         "-initrd", _pack(folder, needed, _FROM_DISK, "", shutil.which("busybox") or ""), "-append", settings]
+
+    @contextlib.contextmanager
+    def powered(self, timeout_s: float) -> Iterator[None]:
+        """The timeout is for each boot and command."""
+        ours, theirs = socket.socketpair()
+        ours.settimeout(timeout_s)
+        self._shell, self._answers = ours, ours.makefile(errors="replace")
+        command = [*self._command, "-chardev", f"socket,id=shell,fd={theirs.fileno()}", "-serial", "chardev:shell"]
+        with ours, subprocess.Popen(command, stdin=subprocess.DEVNULL, pass_fds=[theirs.fileno()]) as qemu:
+            theirs.close()
+            try:
+                self._ask("")
+                yield
+            finally:
+                qemu.kill()
+
+    def _ask(self, script: str) -> str:
+        self._shell.sendall(script.encode())
+        output = ""
+        for line in self._answers:
+            if match := re.fullmatch(r"status (\d+)\n", line):
+                assert match[1] == "0", f"{script}{output}{line}"
+                return output.strip()
+            output += line
+        raise RuntimeError("the machine ended before the command did")
+
+    def sh(self, script: str) -> str:
+        return self._ask(f"({script}) </dev/null; printf '\\nstatus %d\\n' $?\n")
+
+    def reboot(self) -> None:
+        self._ask("systemctl reboot\n")
