@@ -1,7 +1,8 @@
 /* Followers that are served from the log's files. */
 #include "replica_cluster.h"
 
-enum { ROUNDS = 150, PER_ROUND = 100, ENTRIES = ROUNDS * PER_ROUND };
+/* A round is one message, and the window takes the first 1,024. */
+enum { ROUNDS = 2500, PER_ROUND = 6, ENTRIES = ROUNDS * PER_ROUND };
 
 static const struct replica_limits limits = {
     .keep_entries = 10,
@@ -46,7 +47,7 @@ static struct lagging lagging_new(size_t hold_bytes_max)
     write_round(&l, 1, 500);
     l.slow->stalled = true;
     for (unsigned i = 0; i < ROUNDS; i++) {
-        write_round(&l, PER_ROUND, 30);
+        write_round(&l, PER_ROUND, TURN_MS);
         assert_true(status_of(l.leader).log_bytes < 32768);
     }
     cluster_run(l.c, 100);
