@@ -127,7 +127,8 @@ def add_pods(c: Cluster, *names: str, metadata: dict | None = None, container: d
     return {shim for name, shim in shims_of(c.server).items() if name in names}
 
 
-def case_short_shared_shims(c: Cluster) -> None:
+def case_shared_shims(c: Cluster) -> None:
+    """The kubelet's --pods-per-shim: the default of `init`, then 2, then 1."""
     server = c.new_machine("s1")
     c.found(server, "init", "--disable=ingress", "--disable=dns")
     shared = add_pods(c, "first")
