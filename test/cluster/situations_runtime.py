@@ -128,9 +128,9 @@ def add_pods(c: Cluster, *names: str, metadata: dict | None = None, container: d
 
 
 def case_shared_shims(c: Cluster) -> None:
-    """The kubelet's --pods-per-shim: the default of `init`, then 2, then 1."""
     server = c.new_machine("s1")
     c.found(server, "init", "--disable=ingress", "--disable=dns")
+    assert "--pods-per-shim=32" in process(server, "kubelet").arguments
     shared = add_pods(c, "first")
     arguments = process(server, "containerd-shim-runc-v2").arguments
     wish = {"annotations": {"io.containerd.runc.v2.group": arguments[arguments.index("-id") + 1]}}
