@@ -125,7 +125,7 @@ def case_forgetting_old_events_breaks_no_watch(server):
     define(server, definition())
     for path, body in (MAPS, {"metadata": {"name": "one"}}), (WIDGETS, widget()):
         changes = [server.create(path, body)] + [
-            server.must("PATCH", f"{path}/one", {"metadata": {"annotations": {"a": str(i) * 30000}}}) for i in range(8)]
+            server.must("PATCH", f"{path}/one", {"metadata": {"annotations": {"a": str(i) * 200000}}}) for i in range(9)]
         versions[path] = [change["metadata"]["resourceVersion"] for change in changes]
     for _ in range(20):
         tick()

@@ -18,8 +18,8 @@ enum {
     OLD_BYTES_MAX = 48 << 20,    /* of old objects in a window, whoever has not seen them, ... */
     OLD_BYTES_PER_OBJECT = 2048, /* ... and so many more for each object of the cache */
     TRIMMED_AT_ONCE = 256,
-    AGED_EVENTS = 100,      /* stay however old they are, as in Kubernetes, ... */
-    AGED_BYTES = 64 * 1024, /* ... if their old objects take no more than this */
+    AGED_EVENTS = 100,    /* stay however old they are, as in Kubernetes, ... */
+    AGED_BYTES = 1 << 20, /* ... if their old objects take no more than this */
 };
 
 #define SEQUENCE_FIRST (UINT64_C(1) << 32) /* leaves room for kube_cache_prepend */
