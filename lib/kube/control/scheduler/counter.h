@@ -55,6 +55,7 @@ struct sched_term {
 /* A namespace, made if nobody has heard of it yet. KVS_E_NOMEM. */
 KVS_MUST_USE int
 sched_namespace_get(struct sched *s, struct kvs_view name, struct sched_namespace **ret_namespace);
+void sched_namespace_free(struct sched_namespace *ns);
 /* The namespace's object; NULL: it has gone. Its labels decide who is selected. KVS_E_NOMEM. */
 KVS_MUST_USE int
 sched_namespace_apply(struct sched *s, struct kvs_view name, yyjson_mut_val *object);

@@ -86,6 +86,29 @@ static int class_meet(struct sched *s, struct sched_class *class)
     return err != 0 || !class->rules.ready ? err : sched_terms_meet(s, class);
 }
 
+void sched_namespace_free(struct sched_namespace *ns)
+{
+    arena_fini(&ns->arena);
+    kvs_free((void *)ns->name.data);
+    kvs_free(ns);
+}
+
+/* All are looked at, because a namespace's last pod may be seen to go after the namespace. */
+static void namespaces_drop_unused(struct sched *s)
+{
+    struct kube_keymap_at at = {0};
+    struct sched_namespace *ns;
+
+    while ((ns = kube_keymap_next(&s->namespaces, &at, NULL)) != NULL) {
+        if (ns->n_labels == 0 && list_empty(&ns->classes) && list_empty(&ns->counters) &&
+            list_empty(&ns->terms)) {
+            (void)kube_keymap_remove(&s->namespaces, ns->name);
+            at = kube_keymap_seek(&s->namespaces, ns->name);
+            sched_namespace_free(ns);
+        }
+    }
+}
+
 int sched_namespace_apply(struct sched *s, struct kvs_view name, yyjson_mut_val *object)
 {
     struct sched_namespace *ns;
@@ -107,6 +130,9 @@ int sched_namespace_apply(struct sched *s, struct kvs_view name, yyjson_mut_val 
         if (err == 0) {
             err = class_meet(s, list_entry(it, struct sched_class, in_namespace));
         }
+    }
+    if (object == NULL) {
+        namespaces_drop_unused(s);
     }
     return err;
 }

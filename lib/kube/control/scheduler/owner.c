@@ -9,7 +9,6 @@
 
 struct sched_owner {
     struct kvs_view key; /* kind and key: "Service ns/name" */
-    struct sched_namespace *namespace;
     struct sched_selector *selector;
     uint64_t selector_bits;
 };
@@ -97,7 +96,6 @@ static int owner_new(struct sched *s,
     if (o == NULL) {
         return KVS_E_NOMEM;
     }
-    o->namespace = ns;
     o->key = view_make(kvs_strndup((char *)s->scratch.data, s->scratch.len), s->scratch.len);
     if (o->key.data == NULL || selector_read(kind, object, ns->name, &o->selector) != 0) {
         owner_free(o);

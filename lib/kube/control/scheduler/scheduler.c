@@ -105,9 +105,7 @@ static void objects_free(struct sched *s)
     }
     at = start;
     while ((ns = kube_keymap_next(&s->namespaces, &at, NULL)) != NULL) {
-        arena_fini(&ns->arena);
-        kvs_free((void *)ns->name.data);
-        kvs_free(ns);
+        sched_namespace_free(ns);
     }
 }
 
