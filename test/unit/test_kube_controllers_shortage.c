@@ -152,3 +152,24 @@ TEST_WITH(test_too_many_events_are_dropped, set_up, tear_down)
     control_events_close(events, set_flag, &is_closed);
     turn_until(&is_closed);
 }
+
+TEST_WITH(test_events_of_a_deleted_object_are_forgotten, set_up, tear_down)
+{
+    const struct control_events_options options = {
+        .loop = world->loop, .client = &world->client, .clock = &world->clock, .component = "test"};
+    struct control_events *events;
+    bool is_closed = false;
+
+    assert_int_equal(control_events_open(&options, &events), 0);
+    for (unsigned round = 0; round < 2; round++) {
+        for (unsigned i = 0; i < 3; i++) {
+            post_event(events, i);
+        }
+        control_events_forget(events, view_str("p0")); /* while its event is under way */
+        world_settle(world);
+        assert_int_equal(world_count(world, "events"), 3 + round);
+        control_events_forget(events, view_str("p1"));
+    }
+    control_events_close(events, set_flag, &is_closed);
+    turn_until(&is_closed);
+}

@@ -29,6 +29,9 @@ static void follow_event(struct control_follow *f, const struct kube_event *e)
     struct control_map m = {.follow = f, .revision = e->revision};
 
     f->map(&m, e->prev, e->type == KUBE_EVENT_DELETED ? NULL : e->item);
+    if (e->type == KUBE_EVENT_DELETED) {
+        control_events_forget(f->worker->events, e->item->uid);
+    }
 }
 
 static void worker_list(struct control_worker *w);

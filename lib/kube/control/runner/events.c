@@ -51,6 +51,8 @@ struct events_entry {
     struct list node; /* by last use, oldest first */
     struct control_events *owner;
     uint64_t hash;
+    uint64_t object;         /* the hash of its uid */
+    struct list same_object; /* a ring */
     enum entry_kind kind;
     uint64_t used_ms;  /* loop time */
     uint64_t since_ns; /* EVENT: first seen; SIMILAR: begin of the window; BUCKET: last refill */
@@ -69,6 +71,7 @@ struct events_entry {
 struct control_events {
     struct control_events_options options;
     struct map entries;
+    struct map objects; /* one entry of each */
     struct list used;
     uint64_t named_ns; /* in the last name; events of one instant need different names */
     size_t n_calls;
@@ -95,12 +98,55 @@ struct control_ref control_ref_of(yyjson_mut_val *object)
 
 /* --- entries ---------------------------------------------------------------------------------- */
 
+static int entry_join_object(struct events_entry *e, struct kvs_view uid)
+{
+    struct events_entry *other;
+
+    e->object = checksum64(uid.data, uid.len, 0);
+    other = map_get(&e->owner->objects, e->object);
+    list_init(&e->same_object);
+    if (other != NULL) {
+        list_push_back(&other->same_object, &e->same_object);
+        return 0;
+    }
+    return map_put(&e->owner->objects, e->object, e);
+}
+
+static void entry_leave_object(struct events_entry *e)
+{
+    struct events_entry *next = list_entry(e->same_object.next, struct events_entry, same_object);
+
+    list_remove(&e->same_object);
+    if (map_get(&e->owner->objects, e->object) == e) {
+        int err;
+
+        (void)map_remove(&e->owner->objects, e->object);
+        err = next == e ? 0 : map_put(&e->owner->objects, e->object, next);
+        kvs_assert(err == 0); /* the removal has made room */
+    }
+}
+
 static void entry_free(struct events_entry *e)
 {
+    entry_leave_object(e);
     (void)map_remove(&e->owner->entries, e->hash);
     list_remove(&e->node);
     kvs_free(e->body.data);
     kvs_free(e);
+}
+
+void control_events_forget(struct control_events *ev, struct kvs_view uid)
+{
+    uint64_t object = checksum64(uid.data, uid.len, 0);
+    struct events_entry *e;
+
+    while (uid.len > 0 && (e = map_get(&ev->objects, object)) != NULL) {
+        if (e->busy) {
+            entry_leave_object(e); /* it expires instead */
+        } else {
+            entry_free(e);
+        }
+    }
 }
 
 static void events_make_room(struct control_events *ev)
@@ -135,8 +181,6 @@ static void events_expire(struct loop_timer *timer)
         }
         entry_free(e);
     }
-    map_fini(&ev->entries);
-    map_init(&ev->entries);
 }
 
 /* NULL if out of memory. */
@@ -170,8 +214,9 @@ static struct events_entry *events_entry_of(struct control_events *ev,
         }
         *e = (struct events_entry){.owner = ev, .hash = hash, .kind = kind, .since_ns = now_ns};
         e->count = kind == ENTRY_BUCKET ? BURST : 0;
-        if (map_put(&ev->entries, hash, e) != 0) {
-            kvs_free(e);
+        list_init(&e->node);
+        if (entry_join_object(e, about->uid) != 0 || map_put(&ev->entries, hash, e) != 0) {
+            entry_free(e);
             return NULL;
         }
     } else {
@@ -210,6 +255,7 @@ static void events_closed(struct control_events *ev)
         entry_free(list_entry(ev->used.next, struct events_entry, node));
     }
     map_fini(&ev->entries);
+    map_fini(&ev->objects);
     kvs_free(ev);
     if (cb != NULL) {
         cb(ctx);

@@ -60,6 +60,9 @@ KVS_MUST_USE int control_events_open(const struct control_events_options *option
 /* Copies what it needs. */
 void control_events_post(struct control_events *ev, const struct control_event *event);
 
+/* The object is deleted, so none of its events can recur. Pending ones are still sent. */
+void control_events_forget(struct control_events *ev, struct kvs_view uid);
+
 /* Number of calls under way. */
 size_t control_events_pending(const struct control_events *ev);
 

@@ -107,6 +107,9 @@ static int feed_follow(struct driver_feed *f, size_t *budget)
         int err;
 
         f->seen = event->revision;
+        for (size_t i = 0; event->type == KUBE_EVENT_DELETED && i < f->driver->n_events; i++) {
+            control_events_forget(f->driver->events[i], event->item->uid);
+        }
         err = feed_apply(f, event->item, event->type == KUBE_EVENT_DELETED);
         if (err != 0) {
             return err;

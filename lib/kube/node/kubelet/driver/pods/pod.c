@@ -158,6 +158,9 @@ void pod_free(struct pod *p)
     if (p->worker != NULL) {
         probes_fini(p);
     }
+    if (p->worker != NULL && p->kubelet->events != NULL) {
+        control_events_forget(p->kubelet->events, view_str(p->worker->uid));
+    }
     references_fini(p);
     resize_free(p);
     shims_leave(p);
