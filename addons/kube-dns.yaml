@@ -72,7 +72,7 @@ spec:
         - {name: metrics, containerPort: 9153, protocol: TCP}
         readinessProbe: {httpGet: {path: /ready, port: 8181}, periodSeconds: 1}
         livenessProbe: {httpGet: {path: /health, port: 8080}, initialDelaySeconds: 60}
-        resources: {limits: {memory: 170Mi}, requests: {cpu: 100m, memory: 16Mi}}
+        resources: {limits: {memory: 170Mi}, requests: {cpu: 100m, memory: $memory}}
         securityContext:
           allowPrivilegeEscalation: false
           capabilities: {add: [NET_BIND_SERVICE], drop: [ALL]}

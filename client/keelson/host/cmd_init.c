@@ -34,6 +34,7 @@ static bool create(struct host *h, yyjson_mut_val *given)
         h->cluster = settings_defaults();
         families_set_ranges(h, given);
         json_set_str(h->cluster, "id", text_hex(keys_random(16)));
+        json_set_str(h->cluster, "dnsMemory", "16Mi"); /* it fits on a machine of 256 MB */
     }
     /* Once the store exists, it holds addresses from the ranges. */
     return settings_merge(h->cluster, given, files_is_empty(HOST_STORE)) &&

@@ -68,6 +68,7 @@ struct plan_settings host_plan_settings(const struct host *h)
                       .runtime_socket = runtime_is_ours(h) ? NULL : runtime_socket(h),
                       .default_handler =
                           yyjson_mut_get_str(json_find(h->machine, "defaultRuntime")),
+                      .dns_memory = json_str(h->cluster, "dnsMemory"),
                       .server_label = json_str(h->cluster, "serverLabel"),
                       .servers = json_find(h->cluster, "servers"),
                       .has_run_proxy = files_exists(HOST_PROXY_STAMP),

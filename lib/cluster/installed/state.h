@@ -11,6 +11,7 @@
  *     components  {COMPONENT: {FLAG: VALUE}}
  *     servers     {NODE: ADDRESS}: the machines of the control plane
  *     serverLabel the value of their label: "true" if the cluster comes from k3s, else absent
+ *     dnsMemory   what a DNS pod requests; older clusters lack it, so an upgrade keeps their pods
  *     serverIDs, removedServers      {NODE: `id` of its machine}, and a list of former ones
  *     restores, restoredAt, replacedBy   strings: a count, seconds, an address (succession.h)
  *     trust       {cluster: PEM, kubelet: PEM}: accepted CAs; the first one signs

@@ -80,6 +80,7 @@ static const char *helm_definitions(void)
 yyjson_mut_val *plan_addons(const struct plan_settings *s)
 {
     bool has_dns = plan_has_addon(s->installed.addons, "dns");
+    const char *memory = s->installed.dns_memory;
     yyjson_mut_val *addons = jsonf("{}");
 
     if (!s->is_server) {
@@ -91,6 +92,7 @@ yyjson_mut_val *plan_addons(const struct plan_settings *s)
         "installed", template_bool(!s->is_local),
         "address", plan_service_address(s->service_cidr, 10),
         "label", text_quoted(s->installed.server_label != NULL ? s->installed.server_label : ""),
+        "memory", memory != NULL && *memory != '\0' ? memory : "70Mi",
         "image", PLAN_DNS_IMAGE));
     if (s->is_local) {
         add_local(s, addons);

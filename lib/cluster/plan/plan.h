@@ -51,6 +51,7 @@ struct plan_installed {
     const char *runtime_socket;  /* of the machine's own runtime; NULL: we run containerd */
     const char *default_handler; /* NULL: runc */
     yyjson_mut_val *handlers;    /* {NAME: PROGRAM}, besides runc */
+    const char *dns_memory;      /* the request of a DNS pod; NULL or "": 70Mi */
     const char *server_label;    /* the value of the servers' label; NULL: "" */
     /* The encryption from before a migration: {providers, encrypts} for Secrets, and the entries
      * for `others`; or else `whole`, all entries. May be NULL. */
