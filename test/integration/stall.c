@@ -40,9 +40,10 @@ static bool path_matches(int fd, const char *pattern)
 
 int fdatasync(int fd)
 {
+    const char *only = getenv("KEELSON_STALL_ONLY"); /* a pattern; other files pass the gate */
     unsigned char error = 0;
 
-    if (flock(GATE, LOCK_SH) == 0) {
+    if ((only == NULL || path_matches(fd, only)) && flock(GATE, LOCK_SH) == 0) {
         char order[64] = "";
 
         if (pread(GATE, order, sizeof order - 1, 0) > 0 &&

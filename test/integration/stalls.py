@@ -24,7 +24,7 @@ def with_gates(server):
     return cluster, library
 
 
-def start(cluster, library):
+def start(cluster, library, **environment):
     for node in cluster.nodes:
         gate = os.path.join(cluster.folder, f"{node.name}.gate")
         with open(gate, "w", encoding="ascii"):
@@ -34,6 +34,7 @@ def start(cluster, library):
             "KEELSON_STALL": gate,
             "LD_PRELOAD": library,
             "ASAN_OPTIONS": f"{sanitizer}:verify_asan_link_order=0".lstrip(":"),
+            **environment,
         }
     cluster.start()
 
@@ -112,6 +113,30 @@ def members_with_stalled_disks_serve(server):
             assert not put.done()
         put.result()
         expect_everywhere(b"after")
+
+
+@scenario
+def crash_with_the_store_ahead_of_the_log(server):
+    commits, value, keys = "etcd_disk_backend_commit_duration_seconds_count", bytes(300000), []
+    cluster, library = with_gates(server)
+    with cluster as c:
+        start(c, library, KEELSON_STALL_ONLY="*/wal/*")
+        leader = leader_of(c.nodes)
+        for node in next(n for n in c.nodes if n is not leader), leader:
+            with Client(node.endpoint) as client:
+                client.call("Put", key=b"first", value=b"of this term")
+                with stalled(node):
+                    for _ in range(6):
+                        before = metric(node, commits)
+                        keys.append(b"k%02d" % len(keys))
+                        client.call("Put", key=keys[-1], value=value)
+                    wait_until(lambda: metric(node, commits) > before, 90, "a commit of the store")
+                    node.kill()
+            node.start()
+            wait_until(lambda: all(n.health() for n in c.nodes), 30, "all healthy")
+            with Client(node.endpoint) as client:
+                assert [(kv.key, kv.version) for kv in client.call("Range", key=b"k", range_end=b"l", keys_only=True).kvs] \
+                    == [(key, 1) for key in keys]
 
 
 @scenario
