@@ -76,4 +76,6 @@ def case_memory_hogs_on_a_small_machine(c: Cluster) -> None:
         before = server.processes_of_units(), running_containers(c)
         assert end_of_hog(c, "slow", "sleep 0.4") == "Evicted"
         assert end_of_hog(c, "fast", ":") in ("137", "Evicted")
-        assert (server.processes_of_units(), running_containers(c)) == before
+        assert server.processes_of_units() == before[0], "a service has restarted"
+        assert running_containers(c) == before[1], c.kubectl("get", "pods", "--all-namespaces") + c.kubectl(
+            "get", "events", "--all-namespaces", "--field-selector=type=Warning")
