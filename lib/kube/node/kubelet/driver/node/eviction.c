@@ -216,6 +216,19 @@ static bool evict_first(struct kubelet *k,
     return true;
 }
 
+/* The kernel may have killed the pod that was to blame while the pods were being measured. */
+static bool is_still_met(struct kubelet *k)
+{
+    struct eviction_state *e = &k->eviction;
+
+    if (e->threshold == NULL) {
+        return false;
+    }
+    observe(k, e->observed);
+    return e->threshold == kubelet_eviction_look(&e->known, &k->settings.thresholds, e->observed,
+                                                 kubelet_now_ms(k));
+}
+
 static void pods_measured(struct kubelet *k, const struct kubelet_node_usage *node)
 {
     struct kubelet_candidate *candidates;
@@ -231,7 +244,7 @@ static void pods_measured(struct kubelet *k, const struct kubelet_node_usage *no
     }
     candidates = candidates_of(k, node, &arena, &pods, &n);
     any = evict_limited(k, candidates, n, pods) ||
-          (k->eviction.threshold != NULL && evict_first(k, candidates, n, pods));
+          (is_still_met(k) && evict_first(k, candidates, n, pods));
     look_again(k, any ? GONE_MS : LOOK_EVERY_MS);
 }
 
