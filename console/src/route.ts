@@ -29,6 +29,6 @@ export function linkHere(changes: Query) {
 
 /** Adds no entry to the history. */
 export function setParams(changes: Query) {
-    history.replaceState(null, "", linkHere(changes));
+    history.replaceState(history.state, "", linkHere(changes));
     dispatchEvent(new Event("hashchange"));
 }

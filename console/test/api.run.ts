@@ -64,7 +64,7 @@ test("YAML is read as kubectl reads it", () => {
 
 scenario(
     "a List is created in part, and an edit outlives its object",
-    async ({ ns, k, go, click, write, see, dialog, confirm }) => {
+    async ({ ns, k, page, go, click, write, see, dialog, confirm }) => {
         await go(`/create?ns=${ns}`);
         await write(
             JSON.stringify({
@@ -77,6 +77,7 @@ scenario(
         await click("Create", dialog);
         await see("already exists. Created so far: ConfigMap a, ConfigMap b.", dialog);
         await confirm("Cancel");
+        page.once("dialog", (question) => void question.accept());
         await go(`/r/configmaps/${ns}/b?tab=yaml`);
         await click("Edit");
         await write("typed: text");

@@ -10,6 +10,7 @@ import { link, linkHere, useParams } from "../route";
 import { Badge, Heading } from "../ui/parts";
 import { ResourceTable } from "../ui/ResourceTable";
 import { Empty, lazy, ListState } from "../ui/states";
+import { mayDiscard } from "../unsaved";
 import { Actions } from "./Actions";
 import { Family } from "./Family";
 import { Summary } from "./Summary";
@@ -57,9 +58,7 @@ export function ObjectPage({ resource, namespace, name }: { resource: Resource; 
         <>
             <Heading title={name} above={crumbs} badge={table.items[0] && <Badge text={rowStatus(table, table.items[0])} />}>
                 {resource.id === "secrets" && (
-                    <button data-leaves onClick={() => setHidden(!hidden)}>
-                        {hidden ? "Reveal values" : "Hide values"}
-                    </button>
+                    <button onClick={() => mayDiscard() && setHidden(!hidden)}>{hidden ? "Reveal values" : "Hide values"}</button>
                 )}
                 {object && <Actions key={object.metadata.uid} resource={resource} object={object} />}
             </Heading>

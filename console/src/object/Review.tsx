@@ -1,5 +1,4 @@
 // The dry run that precedes each write of YAML.
-import { useEffect } from "preact/hooks";
 import { request, withQuery } from "../api/http";
 import { fromJson, type Manifest, toJson } from "../model/manifest";
 import { Dialog } from "../ui/Dialog";
@@ -17,22 +16,6 @@ export async function write(method: "POST" | "PUT", path: string, object: Manife
     const query = { fieldManager: "keelson-console", fieldValidation: "Strict", dryRun: dryRun && "All" };
     const { text, warnings } = await request(withQuery(path, query), { method, body: toJson(object) });
     return { result: fromJson(text), warnings };
-}
-
-/** Asks before a link or closing the tab discards an edit. */
-export function useLeaveWarning(unsaved: boolean) {
-    useEffect(() => {
-        if (!unsaved) return;
-        const abort = new AbortController();
-        const onClick = (event: Event) => {
-            if (!(event.target as Element).closest("a, [data-leaves]") || confirm("Discard your changes?")) return;
-            event.preventDefault();
-            event.stopPropagation();
-        };
-        addEventListener("click", onClick, { capture: true, signal: abort.signal });
-        addEventListener("beforeunload", (event) => event.preventDefault(), { signal: abort.signal });
-        return () => abort.abort();
-    }, [unsaved]);
 }
 
 export const Review = ({ preview, action, onClose }: { preview: Preview; action: string; onClose: () => void }) => (

@@ -9,8 +9,9 @@ import { Dialog } from "../ui/Dialog";
 import { Diff } from "../ui/Diff";
 import { Editor } from "../ui/Editor";
 import { Failure, Loading, Notice } from "../ui/states";
+import { useUnsaved } from "../unsaved";
 import type { Subject } from "./ObjectPage";
-import { type Preview, Review, useLeaveWarning, write } from "./Review";
+import { type Preview, Review, write } from "./Review";
 
 const read = async (path: string) => fromJson((await request(path)).text);
 
@@ -31,7 +32,7 @@ function Edit({
     const [preview, setPreview] = useState<Preview>();
     const [conflict, setConflict] = useState<{ theirs: Manifest; merged: Manifest; clashes: string[] }>();
     const task = useTask();
-    useLeaveWarning(text !== before);
+    useUnsaved(text !== before);
 
     /** Writes only if the object still equals `from`; a change of its status alone is no conflict. */
     async function put(from: Manifest, mine: Manifest, dryRun: boolean) {

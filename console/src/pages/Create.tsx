@@ -3,11 +3,12 @@ import { findKind, listPath, type Resource, Resources } from "../api/discovery";
 import { useTask } from "../api/hooks";
 import { toError } from "../api/http";
 import { editable, fromYaml, type Manifest, toYaml } from "../model/manifest";
-import { type Preview, Review, useLeaveWarning, write } from "../object/Review";
+import { type Preview, Review, write } from "../object/Review";
 import { objectLink, useParams } from "../route";
 import { Editor } from "../ui/Editor";
 import { Heading } from "../ui/parts";
 import { Failure } from "../ui/states";
+import { markSaved, useUnsaved } from "../unsaved";
 
 function template(namespace: string, resource?: Resource) {
     const { apiVersion = "apps/v1", kind = "Deployment", namespaced = true } = resource ?? {};
@@ -25,10 +26,11 @@ export function Create({ fallbackNamespace }: { fallbackNamespace: string }) {
         ns,
         resources.find((resource) => resource.id === id),
     );
-    const [text, setText] = useState(initial);
+    const [edited, setText] = useState<string>();
+    const text = edited ?? initial;
     const [preview, setPreview] = useState<Preview>();
     const task = useTask();
-    useLeaveWarning(text !== initial);
+    useUnsaved(text !== initial);
 
     async function post(object: Manifest, dryRun: boolean) {
         const resource = findKind(resources, object);
@@ -53,6 +55,7 @@ export function Create({ fallbackNamespace }: { fallbackNamespace: string }) {
                 });
                 links.push(objectLink(resource.id, { name: "", ...result.metadata }));
             }
+            markSaved();
             location.hash = links[0] ?? "";
         };
         const after = results.map(({ resource, result }) => toYaml(editable(result, resource.subresources))).join("---\n");
