@@ -225,7 +225,7 @@ scenario("a Secret is hidden until asked for", async ({ ns, page, go, see, click
     await see(/Hide values.*typed: text/);
 });
 
-scenario("a user without rights sees forbidden", async ({ ns, k, page, go, see, click, dialog, connect }) => {
+scenario("a user without rights sees forbidden", async ({ ns, k, page, go, see, connect }) => {
     apply(ns, object("ConfigMap", "open", { data: { greeting: "hello" } }));
     k("create role reader --verb=get --resource=configmaps");
     k(`create rolebinding reader --role=reader --serviceaccount=${ns}:default`);
@@ -235,9 +235,7 @@ scenario("a user without rights sees forbidden", async ({ ns, k, page, go, see, 
     await see(/^Forbidden.*cannot list resource "pods"/, page.getByRole("alert"));
     await go(`/r/configmaps/${ns}/open`);
     await see("hello");
-    await click("Delete");
-    await click("Delete", dialog);
-    await see(/Forbidden.*cannot delete/, dialog);
+    await page.getByRole("button", { name: "Delete", disabled: true }).waitFor();
     assert.equal(await page.locator("nav a", { hasText: "Store" }).count(), 0);
 
     await connect(

@@ -4,8 +4,10 @@ import { useState } from "preact/hooks";
 import { objectPath } from "../api/discovery";
 import { useGet } from "../api/hooks";
 import { send } from "../api/http";
+import { right, type Right } from "../api/rights";
 import type { KubeNode } from "../api/types";
 import { Dialog } from "../ui/Dialog";
+import { Guarded } from "../ui/Guarded";
 import { Failure } from "../ui/states";
 import { Drain } from "./Drain";
 import type { Subject } from "./ObjectPage";
@@ -78,12 +80,16 @@ const DIALOGS: Record<string, FunctionComponent<ActionProps>> = { Scale, Restart
 export function Actions({ resource, object }: Subject) {
     const [chosen, setChosen] = useState("");
     const { name, namespace } = object.metadata;
-    const offered = [
-        resource.subresources.includes("scale") && "Scale",
-        RESTARTABLE.includes(resource.id) && "Restart",
-        ...(resource.id === "nodes" ? [(object as KubeNode).spec.unschedulable ? "Uncordon" : "Cordon", "Drain"] : []),
-        resource.verbs.includes("delete") && "Delete",
-    ];
+    const to = (verb: string, subresource = "") => right(verb, resource.id + subresource, object.metadata);
+    const node = resource.id === "nodes" && (object as KubeNode);
+    // Each action that the object has, with the rights that it needs.
+    const offered: Record<string, Right[] | false> = {
+        Scale: resource.subresources.includes("scale") && [to("patch", "/scale")],
+        Restart: RESTARTABLE.includes(resource.id) && [to("patch")],
+        [node && node.spec.unschedulable ? "Uncordon" : "Cordon"]: node && [to("patch")],
+        Drain: node && [to("patch"), right("list", "pods"), right("create", "pods/eviction")],
+        Delete: resource.verbs.includes("delete") && [to("delete")],
+    };
     const Chosen = DIALOGS[chosen];
     const dialog = {
         title: `${chosen} ${resource.kind} ${namespace ? `${namespace}/` : ""}${name}?`,
@@ -91,12 +97,17 @@ export function Actions({ resource, object }: Subject) {
     };
     return (
         <>
-            {offered.map(
-                (action) =>
-                    action && (
-                        <button class={action === "Delete" ? "danger" : ""} onClick={() => setChosen(action)}>
+            {Object.entries(offered).map(
+                ([action, needs]) =>
+                    needs && (
+                        <Guarded
+                            key={action}
+                            needs={needs}
+                            class={action === "Delete" ? "danger" : ""}
+                            onClick={() => setChosen(action)}
+                        >
                             {action}
-                        </button>
+                        </Guarded>
                     ),
             )}
             {Chosen && (

@@ -3,11 +3,13 @@ import { useCallback, useMemo, useState } from "preact/hooks";
 import { objectPath } from "../api/discovery";
 import { useLoad, useTask } from "../api/hooks";
 import { codeOf, request } from "../api/http";
+import { right } from "../api/rights";
 import { editable, fromJson, fromYaml, type Manifest, same, toYaml, viewable } from "../model/manifest";
 import { merge } from "../model/merge";
 import { Dialog } from "../ui/Dialog";
 import { Diff } from "../ui/Diff";
 import { Editor } from "../ui/Editor";
+import { Guarded } from "../ui/Guarded";
 import { Failure, Loading, Notice } from "../ui/states";
 import { useUnsaved } from "../unsaved";
 import type { Subject } from "./ObjectPage";
@@ -130,9 +132,13 @@ export function Yaml({ resource, object }: Subject) {
         <>
             <div class="bar">
                 {resource.verbs.includes("update") && (
-                    <button class="primary" onClick={() => task.run(() => read(path).then(setOriginal))}>
+                    <Guarded
+                        needs={[right("update", resource.id, object.metadata)]}
+                        class="primary"
+                        onClick={() => task.run(() => read(path).then(setOriginal))}
+                    >
                         Edit
-                    </button>
+                    </Guarded>
                 )}
                 <button onClick={() => task.run(() => navigator.clipboard.writeText(text))}>Copy</button>
             </div>

@@ -2,6 +2,7 @@
 import { useContext, useMemo } from "preact/hooks";
 import { listPath, type Resource, Resources, titleOf } from "../api/discovery";
 import { useList, useLists } from "../api/hooks";
+import { right, useRights } from "../api/rights";
 import type { Row } from "../api/types";
 import { contains, count } from "../model/format";
 import { link, useParams } from "../route";
@@ -11,6 +12,27 @@ import { ResourceTable } from "../ui/ResourceTable";
 import { Empty } from "../ui/states";
 import { Tree, WORKLOADS } from "../ui/Tree";
 
+/** Those for which the user has the verb, in the chosen namespace. */
+function usePermitted(verb: string, resources: Resource[]) {
+    const { ns } = useParams();
+    const granted = useRights(resources.map(({ id, namespaced }) => right(verb, id, { namespace: namespaced ? ns : undefined })));
+    return resources.filter((_, at) => granted[at]);
+}
+
+function CreateLink({ among }: { among: Resource[] }) {
+    const { ns } = useParams();
+    const where = among[0]?.namespaced ? ` in ${ns ?? "all namespaces; choose one"}` : "";
+    return usePermitted("create", among).length ? (
+        <a class="button primary" href={link("/create", { resource: among.length === 1 && among[0]?.id })}>
+            Create
+        </a>
+    ) : (
+        <button class="primary" disabled title={`You may not create these${where}.`}>
+            Create
+        </button>
+    );
+}
+
 export function ListPage({ resource }: { resource: Resource }) {
     const { ns, labels, q } = useParams();
     const list = useList<Row>({ path: listPath(resource, ns), form: "table", labels });
@@ -18,11 +40,7 @@ export function ListPage({ resource }: { resource: Resource }) {
     return (
         <>
             <Heading title={titleOf(resource)} badge={total}>
-                {resource.verbs.includes("create") && (
-                    <a class="button primary" href={link("/create", { resource: resource.id })}>
-                        Create
-                    </a>
-                )}
+                {resource.verbs.includes("create") && <CreateLink among={[resource]} />}
             </Heading>
             <Filters namespaced={resource.namespaced}>
                 {list.columns.some((column) => column.priority > 0) && <ParamCheckbox name="wide">All columns</ParamCheckbox>}
@@ -40,9 +58,7 @@ export function Workloads() {
     return (
         <>
             <Heading title="Workloads">
-                <a class="button primary" href={link("/create")}>
-                    Create
-                </a>
+                <CreateLink among={resources} />
             </Heading>
             <Filters namespaced />
             <Tree resources={resources} lists={lists} search={q} />

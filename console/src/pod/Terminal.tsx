@@ -3,12 +3,13 @@ import { FitAddon } from "@xterm/addon-fit";
 import { Terminal as Xterm } from "@xterm/xterm";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { objectPath, PODS } from "../api/discovery";
-import { useTask } from "../api/hooks";
-import { ApiError, openSocket, send, withQuery } from "../api/http";
-import type { Metadata, Pod } from "../api/types";
+import { openSocket, withQuery } from "../api/http";
+import { right } from "../api/rights";
+import type { Pod } from "../api/types";
 import type { Subject } from "../object/ObjectPage";
+import { Guarded } from "../ui/Guarded";
 import { styleNonce } from "../ui/parts";
-import { Empty, Failure } from "../ui/states";
+import { Empty } from "../ui/states";
 import { useContainer } from "./container";
 
 const [STDIN, STATUS, RESIZE] = [0, 3, 4];
@@ -70,19 +71,6 @@ function attach(parent: HTMLElement, path: string, onState: (state: string) => v
     };
 }
 
-/** A browser does not tell why a WebSocket was refused. */
-async function checkAccess({ name, namespace }: Metadata) {
-    for (const verb of ["create", "get"]) {
-        const spec = { resourceAttributes: { verb, resource: "pods", subresource: "exec", name, namespace } };
-        const { status } = await send<{ status: { allowed: boolean } }>(
-            "POST",
-            "/k8s/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
-            { spec },
-        );
-        if (!status.allowed) throw new ApiError(403, "Forbidden", `A terminal needs the right to ${verb} pods/exec.`);
-    }
-}
-
 function Session({ path }: { path: string }) {
     const parent = useRef<HTMLDivElement>(null);
     const [state, setState] = useState("");
@@ -103,10 +91,10 @@ function Session({ path }: { path: string }) {
 export function Terminal({ object }: Subject) {
     const { container, picker, status } = useContainer(object as Pod);
     const [session, setSession] = useState({ container: "", number: 0 });
-    const task = useTask();
     const running = status?.state?.running;
     const open = session.container === container;
-    const connect = () => checkAccess(object.metadata).then(() => setSession({ container, number: session.number + 1 }));
+    const needs = ["create", "get"].map((verb) => right(verb, "pods/exec", object.metadata));
+    const connect = () => setSession({ container, number: session.number + 1 });
     const command = SHELL.map((word) => `&command=${encodeURIComponent(word)}`).join("");
     const path =
         withQuery(`${objectPath(PODS, object.metadata)}/exec`, { container, stdin: true, stdout: true, tty: true }) + command;
@@ -114,11 +102,10 @@ export function Terminal({ object }: Subject) {
         <>
             <div class="bar filters">
                 {picker}
-                <button class={open ? "" : "primary"} disabled={!running || task.busy} onClick={() => task.run(connect)}>
+                <Guarded needs={needs} class={open ? "" : "primary"} disabled={!running} onClick={connect}>
                     {open ? "New shell" : "Start a shell"}
-                </button>
+                </Guarded>
             </div>
-            <Failure error={task.error} />
             {open ? (
                 <Session key={session.number} path={path} />
             ) : (
