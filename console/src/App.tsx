@@ -1,8 +1,9 @@
 // The frame around all pages, and which page an address shows.
-import { useCallback, useEffect, useErrorBoundary, useRef } from "preact/hooks";
+import { useCallback, useErrorBoundary, useRef } from "preact/hooks";
 import { discover, type Resource, Resources } from "./api/discovery";
 import { type Loaded, useGet, useLoad } from "./api/hooks";
-import { ApiError, codeOf, get, reasonOf, toError } from "./api/http";
+import { ApiError, codeOf, get, reasonOf, send, toError } from "./api/http";
+import { may, right } from "./api/rights";
 import type { Info, StoreStatus } from "./api/types";
 import { ObjectPage } from "./object/ObjectPage";
 import { Catalog, ListPage, Workloads } from "./pages/lists";
@@ -57,14 +58,25 @@ function useResources(path: string): Loaded<Resource[]> {
     return { error: useLoad(load).error, data: known.current };
 }
 
-/** A user without cluster-wide rights starts in the context's namespace. */
-function useOwnNamespace(ns?: string) {
-    useEffect(() => {
-        if (!ns) return;
-        get("/k8s/api/v1/pods?limit=1").catch((error: unknown) => {
-            if (codeOf(error) === 403 && !readRoute().params.ns) setParams({ ns });
-        });
-    }, [ns]);
+/** The context's namespace, or a service account's own if that of the context is closed to it. */
+async function homeNamespace(namespace: string) {
+    if (await may(right("list", "pods", { namespace }))) return namespace;
+    const path = "/k8s/apis/authentication.k8s.io/v1/selfsubjectreviews";
+    const self = await send<{ status: { userInfo: { username: string } } }>("POST", path, {}).catch(() => undefined);
+    return /^system:serviceaccount:(.+):/.exec(self?.status.userInfo.username ?? "")?.[1] ?? namespace;
+}
+
+/** For a user without cluster-wide rights, each page opens in a namespace. */
+function useOwnNamespace(path: string, ofContext?: string) {
+    const choose = useCallback(
+        async (signal: AbortSignal) => {
+            if (!ofContext || readRoute().params.ns || (await may(right("list", "pods")))) return;
+            const ns = /^\/r\/.+\/(.+)\//.exec(path)?.[1] ?? (await homeNamespace(ofContext));
+            if (!signal.aborted && !readRoute().params.ns) setParams({ ns });
+        },
+        [path, ofContext],
+    );
+    useLoad(choose);
 }
 
 export function App({ parts }: { parts: string[] }) {
@@ -74,7 +86,7 @@ export function App({ parts }: { parts: string[] }) {
     const store = useGet<StoreStatus>("/console/store", path === "/" || path === "/store" ? 2000 : 60_000);
     const hasStore = (useRef(false).current ||= !!store.data);
     const resources = useResources(path);
-    useOwnNamespace(info?.namespace);
+    useOwnNamespace(path, info?.namespace);
     const needsToken = reasonOf(version.error) === "ConsoleToken";
     if (needsToken && !version.data)
         return (

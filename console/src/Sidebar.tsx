@@ -1,7 +1,8 @@
 // Navigation, keyboard shortcuts and the theme.
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
+import { right, useRights } from "./api/rights";
 import type { Info } from "./api/types";
-import { link } from "./route";
+import { link, useParams } from "./route";
 import { Dialog } from "./ui/Dialog";
 import { Fact } from "./ui/parts";
 
@@ -24,6 +25,8 @@ const FREQUENT = {
     "Volume claims": "persistentvolumeclaims",
     Namespaces: "namespaces",
 };
+// The entries for these are left out if the user may not list them.
+const LISTED = ["nodes", "pods", "events", ...Object.values(FREQUENT)];
 
 function Shortcuts() {
     const [open, setOpen] = useState(false);
@@ -111,20 +114,23 @@ export function Sidebar({
 }) {
     const [open, setOpen] = useState(false);
     useEffect(() => setOpen(false), [path]);
-    const entry = (to: string, name: string, icon?: string) => (
-        <a
-            key={to}
-            href={link(to)}
-            aria-current={`${path.replace("/r/nodes", "/nodes")}/`.startsWith(`${to}/`) ? "page" : undefined}
-        >
-            {icon && (
-                <svg viewBox="0 0 16 16" aria-hidden>
-                    <path d={icon} />
-                </svg>
-            )}
-            {name}
-        </a>
-    );
+    const { ns } = useParams();
+    const granted = useRights(LISTED.map((id) => right("list", id, { namespace: id === "nodes" ? undefined : ns })));
+    const entry = (to: string, name: string, icon?: string) =>
+        granted[LISTED.indexOf(to.replace(/.*\//, ""))] !== false && (
+            <a
+                key={to}
+                href={link(to)}
+                aria-current={`${path.replace("/r/nodes", "/nodes")}/`.startsWith(`${to}/`) ? "page" : undefined}
+            >
+                {icon && (
+                    <svg viewBox="0 0 16 16" aria-hidden>
+                        <path d={icon} />
+                    </svg>
+                )}
+                {name}
+            </a>
+        );
     return (
         <aside class={open ? "open" : ""}>
             <button class="skip" onClick={() => document.querySelector("main")?.focus()}>

@@ -2,6 +2,7 @@ import { useContext } from "preact/hooks";
 import { findKind, listPath, PODS, Resources } from "../api/discovery";
 import type { List } from "../api/follow";
 import { useList } from "../api/hooks";
+import { right, useRights } from "../api/rights";
 import type { KubeEvent, KubeNode, KubeObject, Pod, Row, Strings } from "../api/types";
 import { cellText } from "../model/format";
 import { conditionsOf, conditionTone } from "../model/health";
@@ -17,6 +18,7 @@ const Usage = lazy(async () => (await import("./Usage")).Usage);
 
 function Details({ resource, object: { metadata }, table }: Subject & { table: List<Row> }) {
     const resources = useContext(Resources);
+    const [seesNodes] = useRights([right("get", "nodes")]);
     const labels = Object.entries(metadata.labels ?? {}).map((pair) => pair.join("="));
     return (
         <Card title="Details">
@@ -26,7 +28,7 @@ function Details({ resource, object: { metadata }, table }: Subject & { table: L
                     if (!text || ["Name", "Age", "Created At"].includes(name)) return null;
                     return (
                         <Fact key={name} name={name}>
-                            {name === "Node" ? <a href={objectLink("nodes", { name: text })}>{text}</a> : text}
+                            {name === "Node" && seesNodes ? <a href={objectLink("nodes", { name: text })}>{text}</a> : text}
                         </Fact>
                     );
                 })}

@@ -37,6 +37,7 @@ export function Usage({ resource, object: { metadata } }: Subject) {
         [path, uid],
     );
     const { data, error } = useLoad(load, 5000);
+    if (codeOf(error) === 403) return null;
     if (!data)
         return (
             <Card title="Usage">

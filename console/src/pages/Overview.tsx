@@ -1,7 +1,7 @@
 import { useCallback, useMemo } from "preact/hooks";
 import { listPath, NODES, PODS } from "../api/discovery";
 import { type Loaded, useGet, useList, useLoad } from "../api/hooks";
-import { get, toError, withQuery } from "../api/http";
+import { codeOf, get, toError, withQuery } from "../api/http";
 import { mapPaced } from "../api/pace";
 import type { Components, KubeNode, Row, StoreStatus } from "../api/types";
 import { count } from "../model/format";
@@ -11,8 +11,10 @@ import { NamespacePicker } from "../ui/Filters";
 import { Heading, usePage } from "../ui/parts";
 import { ListState } from "../ui/states";
 import { Diagram } from "./Diagram";
+import { WorkloadTree } from "./lists";
 import { isReady, unreadyFirst } from "./Nodes";
 import { Problems } from "./Problems";
+import { Quotas } from "./Quotas";
 
 /** The programs of each node, by its name. */
 function useAgents(nodes: KubeNode[]) {
@@ -41,6 +43,7 @@ export function Overview({ store }: { store: Loaded<StoreStatus> }) {
         12,
     );
     const agents = useAgents(shown);
+    const isTenant = !!ns && codeOf(nodes.error) === 403;
     const running = pods.items.filter((row) => cell(pods, row, "Status") === "Running");
     return (
         <>
@@ -63,11 +66,16 @@ export function Overview({ store }: { store: Loaded<StoreStatus> }) {
                 )}
                 <NamespacePicker />
             </Heading>
-            <Problems store={store} control={control} agents={agents} nodes={nodes} pods={pods} />
-            <Diagram store={store} control={control} agents={agents} nodes={shown}>
-                <ListState list={nodes} empty="The cluster has no nodes." />
-                {pager}
-            </Diagram>
+            <Problems store={store} control={control} agents={agents} nodes={isTenant ? undefined : nodes} pods={pods} />
+            {ns && <Quotas namespace={ns} />}
+            {isTenant ? (
+                <WorkloadTree />
+            ) : (
+                <Diagram store={store} control={control} agents={agents} nodes={shown}>
+                    <ListState list={nodes} empty="The cluster has no nodes." />
+                    {pager}
+                </Diagram>
+            )}
         </>
     );
 }

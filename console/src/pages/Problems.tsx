@@ -125,17 +125,18 @@ function missingPods(kind: string, id: string, objects: Workload[]) {
     });
 }
 
-export function Problems({ store, control, agents, nodes, pods }: Architecture & { nodes: List<KubeNode>; pods: List<Row> }) {
+/** Without `nodes`, the user sees only a namespace. */
+export function Problems({ store, control, agents, nodes, pods }: Architecture & { nodes?: List<KubeNode>; pods: List<Row> }) {
     const deployments = useWorkloads("apps/v1", "deployments");
     const statefulsets = useWorkloads("apps/v1", "statefulsets");
     const daemonsets = useWorkloads("apps/v1", "daemonsets");
     const jobs = useWorkloads("batch/v1", "jobs");
-    const lists = { nodes, deployments, statefulsets, daemonsets, jobs, pods };
+    const lists = { ...(nodes && { nodes }), deployments, statefulsets, daemonsets, jobs, pods };
     const [limit, setLimit] = useState(5);
     const problems = [
         ...storeProblems(store),
         ...[control, ...(agents?.values() ?? [])].flatMap(({ data }) => failing(data?.components)),
-        ...badConditions("Node", "nodes", nodes.items),
+        ...badConditions("Node", "nodes", nodes?.items ?? []),
         ...badConditions("Deployment", "deployments.apps", deployments.items, "Available"), // its pods explain that better
         ...badConditions("Job", "jobs.batch", jobs.items),
         ...missingPods("StatefulSet", "statefulsets.apps", statefulsets.items),
@@ -148,7 +149,12 @@ export function Problems({ store, control, agents, nodes, pods }: Architecture &
     );
     const loading = Object.values(lists).some((list) => list.loading) || !control.data || !agents || !(store.data ?? store.error);
     if (!problems.length && !gaps.length)
-        return <Notice tone={loading ? "plain" : "good"} title={loading ? "Checking…" : "No problems found"} />;
+        return (
+            <Notice
+                tone={loading ? "plain" : "good"}
+                title={loading ? "Checking…" : `No problems found${nodes ? "" : " in this namespace"}`}
+            />
+        );
     const more = problems.length > limit && (
         <button class="bare link" onClick={() => setLimit(limit + 10)}>
             Show more of {count(problems.length)}

@@ -50,25 +50,32 @@ export function ListPage({ resource }: { resource: Resource }) {
     );
 }
 
-export function Workloads() {
+export function WorkloadTree() {
     const { ns, labels, q } = useParams();
     const all = useContext(Resources);
     const resources = useMemo(() => all.filter(({ id }) => WORKLOADS.includes(id)), [all]);
     const lists = useLists<Row>(resources.map((resource) => ({ path: listPath(resource, ns), form: "table", labels })));
+    return <Tree resources={resources} lists={lists} search={q} />;
+}
+
+export function Workloads() {
+    const resources = useContext(Resources).filter(({ id }) => WORKLOADS.includes(id));
     return (
         <>
             <Heading title="Workloads">
                 <CreateLink among={resources} />
             </Heading>
             <Filters namespaced />
-            <Tree resources={resources} lists={lists} search={q} />
+            <WorkloadTree />
         </>
     );
 }
 
 export function Catalog() {
     const { q } = useParams();
-    const resources = useContext(Resources).filter(({ id, kind, shortNames }) => contains([id, kind, ...shortNames].join(" "), q));
+    const resources = usePermitted("list", useContext(Resources)).filter(({ id, kind, shortNames }) =>
+        contains([id, kind, ...shortNames].join(" "), q),
+    );
     return (
         <>
             <Heading title="All resources" />

@@ -2,12 +2,13 @@
 import { useMemo, useState } from "preact/hooks";
 import type { Resource } from "../api/discovery";
 import { keyOf, type List } from "../api/follow";
+import { codeOf } from "../api/http";
 import type { Metadata, Row } from "../api/types";
 import { contains } from "../model/format";
 import { rowStatus } from "../model/health";
 import { objectLink } from "../route";
 import { Age, Badge } from "./parts";
-import { Failure, ListState } from "./states";
+import { ListState } from "./states";
 import { type Column, Table } from "./Table";
 
 export const WORKLOADS = [
@@ -105,18 +106,16 @@ export function Tree({ resources, lists, root, current, search }: Props) {
         { name: "Namespace", width: 16, text: (line) => line.metadata.namespace ?? "" },
         { name: "Age", width: 5, text: () => "", render: (line) => <Age time={line.metadata.creationTimestamp} /> },
     ];
-    const failed = lists.find((list) => list.error);
-    const notable = lists.find((list) => list.loading || list.truncated) ?? lists[0];
+    const closed = resources.filter((_, at) => codeOf(lists[at]?.error) === 403).map(({ plural }) => plural);
+    const open = lists.filter((list) => codeOf(list.error) !== 403);
+    const notable = open.find((list) => list.error) ?? open.find((list) => list.loading || list.truncated) ?? open[0];
     return (
         <>
-            {failed ? (
-                <Failure error={failed.error} />
-            ) : (
-                notable && <ListState list={notable} shown={lines.length} empty="Nothing found." />
-            )}
+            {notable && <ListState list={notable} shown={lines.length} empty="Nothing found." />}
             {lines.length > 0 && (
                 <Table label="Owners and dependents" columns={columns} rows={lines} keyOf={(line) => line.metadata.uid} />
             )}
+            {closed.length > 0 && <p class="muted">You may not list {closed.join(", ")}.</p>}
         </>
     );
 }
