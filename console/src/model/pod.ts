@@ -1,5 +1,5 @@
 // What a pod requests, why it is not running, and what a drain does with it.
-import type { Container, ContainerStatus, KubeEvent, Pod } from "../api/types";
+import type { Container, ContainerStatus, KubeEvent, Metrics, Pod } from "../api/types";
 import { quantity, sum } from "./format";
 import { condition } from "./health";
 
@@ -29,6 +29,9 @@ export function requested({ spec }: Pod, resource: string) {
     const total = podLevel ? quantity(podLevel) : Math.max(peak, sidecars + sum(spec.containers.map(of)));
     return total + quantity(spec.overhead?.[resource]);
 }
+
+export const used = (sample: Metrics, resource: string) =>
+    sum((sample.containers ?? [sample]).map(({ usage }) => quantity(usage?.[resource])));
 
 function containerTrouble({ name, state, lastState }: ContainerStatus) {
     const ended = state?.terminated ?? (state?.waiting && lastState?.terminated);

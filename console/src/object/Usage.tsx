@@ -4,7 +4,8 @@ import { metricsOf, objectPath } from "../api/discovery";
 import { useLoad } from "../api/hooks";
 import { codeOf, get } from "../api/http";
 import type { Metrics } from "../api/types";
-import { bytes, cores, quantity, sum } from "../model/format";
+import { bytes, cores } from "../model/format";
+import { used } from "../model/pod";
 import { Card } from "../ui/parts";
 import { Plot } from "../ui/Plot";
 import { Empty, Loading } from "../ui/states";
@@ -52,9 +53,7 @@ export function Usage({ resource, object: { metadata } }: Subject) {
     return (
         <div class="columns">
             {PLOTS.map(({ title, key, format, steps }) => {
-                const values = data.map((sample) =>
-                    sum((sample.containers ?? [sample]).map(({ usage }) => quantity(usage?.[key]))),
-                );
+                const values = data.map((sample) => used(sample, key));
                 return (
                     <Card key={key} title={title} aside={error ? "no current data" : format(values.at(-1) ?? 0)}>
                         <Plot times={times} values={values} format={format} steps={steps} />

@@ -5,6 +5,7 @@ import { useList, useLists } from "../api/hooks";
 import { right, useRights } from "../api/rights";
 import type { Row } from "../api/types";
 import { contains, count } from "../model/format";
+import { useUsageColumns } from "../pod/usage";
 import { link, useParams } from "../route";
 import { Filters } from "../ui/Filters";
 import { Badge, Card, Heading, ParamCheckbox, Search } from "../ui/parts";
@@ -36,6 +37,7 @@ function CreateLink({ among }: { among: Resource[] }) {
 export function ListPage({ resource }: { resource: Resource }) {
     const { ns, labels, q } = useParams();
     const list = useList<Row>({ path: listPath(resource, ns), form: "table", labels });
+    const usage = useUsageColumns(resource.id === "pods" ? list : undefined, ns, labels);
     const total = list.items.length > 0 && <Badge text={count(list.items.length) + (list.loading ? "…" : q ? " in total" : "")} />;
     return (
         <>
@@ -45,7 +47,7 @@ export function ListPage({ resource }: { resource: Resource }) {
             <Filters namespaced={resource.namespaced}>
                 {list.columns.some((column) => column.priority > 0) && <ParamCheckbox name="wide">All columns</ParamCheckbox>}
             </Filters>
-            <ResourceTable id={resource.id} list={list} namespaces={resource.namespaced && !ns} />
+            <ResourceTable id={resource.id} list={list} namespaces={resource.namespaced && !ns} extra={usage} />
         </>
     );
 }

@@ -10,6 +10,8 @@ export interface Column<T> {
     text: (row: T) => string;
     /** The text is a timestamp, for sorting only. */
     isAge?: boolean;
+    /** Sorts in place of the text, which is then not searched. */
+    amount?: (row: T) => number;
     render?: (row: T) => ComponentChildren;
 }
 
