@@ -70,6 +70,9 @@ type Location = Pick<Resource, "apiVersion" | "plural" | "namespaced">;
 
 export const PODS: Location = { apiVersion: "v1", plural: "pods", namespaced: true };
 export const NODES: Location = { apiVersion: "v1", plural: "nodes", namespaced: false };
+export const EVENTS: Location = { ...PODS, plural: "events" };
+export const SLICES: Location = { apiVersion: "discovery.k8s.io/v1", plural: "endpointslices", namespaced: true };
+export const REPLICA_SETS: Location = { apiVersion: "apps/v1", plural: "replicasets", namespaced: true };
 export const metricsOf = (resource: Location) => ({ ...resource, apiVersion: "metrics.k8s.io/v1beta1" });
 
 export function listPath({ apiVersion, plural, namespaced }: Location, namespace?: string) {

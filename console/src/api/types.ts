@@ -51,6 +51,7 @@ export interface Container {
     name: string;
     image: string;
     restartPolicy?: string;
+    ports?: { name?: string; containerPort: number; protocol?: string }[];
     resources?: { requests?: Strings; limits?: Strings };
 }
 
@@ -91,6 +92,39 @@ export interface Pod extends KubeObject {
     };
 }
 
+export interface Selector {
+    matchLabels?: Strings;
+    matchExpressions?: { key: string; operator: string; values?: string[] }[];
+}
+
+export interface Workload extends KubeObject {
+    spec: { replicas?: number; paused?: boolean; suspend?: boolean; template: Pod };
+    status?: KubeObject["status"] & {
+        replicas?: number;
+        desiredNumberScheduled?: number;
+        currentNumberScheduled?: number;
+        readyReplicas?: number;
+        numberReady?: number;
+        active?: number;
+    };
+}
+
+export interface ServicePort {
+    name?: string;
+    port: number;
+    targetPort?: number | string;
+    protocol?: string;
+}
+
+export interface Service extends KubeObject {
+    spec: { type?: string; clusterIP?: string; selector?: Strings; ports?: ServicePort[] };
+}
+
+export interface Claim extends KubeObject {
+    spec: { storageClassName?: string; volumeName?: string };
+    status?: KubeObject["status"] & { phase?: string };
+}
+
 export interface KubeNode extends KubeObject {
     spec: { unschedulable?: boolean; taints?: { key: string; effect: string }[] };
     status: { conditions?: Condition[]; allocatable?: Strings; nodeInfo?: Strings };
@@ -109,6 +143,7 @@ export interface KubeEvent extends KubeObject {
 }
 
 export interface EndpointSlice extends KubeObject {
+    ports?: { name?: string }[] | null;
     endpoints?: { targetRef?: { uid?: string }; conditions?: { ready?: boolean } }[] | null;
 }
 

@@ -2,6 +2,7 @@
 import type { Container, ContainerStatus, KubeEvent, Metrics, Pod } from "../api/types";
 import { quantity, sum } from "./format";
 import { condition } from "./health";
+import { controllerOf } from "./workload";
 
 export const containersOf = ({ spec }: Pod) => [
     ...(spec.initContainers ?? []),
@@ -14,6 +15,7 @@ export const statusOf = (pod: Pod, name: string) => statusesOf(pod).find((status
 export const isFinished = ({ status }: Pod) => status.phase === "Succeeded" || status.phase === "Failed";
 export const lastSeen = (event: KubeEvent) =>
     event.series?.lastObservedTime ?? event.lastTimestamp ?? event.eventTime ?? event.metadata.creationTimestamp ?? "";
+export const isPodReady = (pod: Pod) => condition(pod, "Ready")?.status === "True" && !pod.metadata.deletionTimestamp;
 export const newestFirst = (events: KubeEvent[]) => [...events].sort((a, b) => lastSeen(a).localeCompare(lastSeen(b))).reverse();
 
 /** Init containers run one at a time, beside the sidecars that precede them. */
@@ -59,7 +61,7 @@ export function trouble(pod: Pod, events: KubeEvent[]) {
 
 /** The rules of `kubectl drain --ignore-daemonsets`. A pod with a `loss` needs the user's consent. */
 export function drainRule(pod: Pod): { stays?: string; loss?: string } {
-    const controller = pod.metadata.ownerReferences?.find((owner) => owner.controller);
+    const controller = controllerOf(pod);
     if (pod.metadata.annotations?.["kubernetes.io/config.mirror"] !== undefined) return { stays: "static pod" };
     if (isFinished(pod)) return {};
     if (controller?.kind === "DaemonSet" && controller.apiVersion === "apps/v1") return { stays: "DaemonSet" };

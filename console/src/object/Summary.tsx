@@ -1,17 +1,20 @@
 import { useContext } from "preact/hooks";
-import { findKind, listPath, PODS, Resources } from "../api/discovery";
+import { EVENTS, findKind, listPath, Resources } from "../api/discovery";
 import type { List } from "../api/follow";
 import { useList } from "../api/hooks";
 import { right, useRights } from "../api/rights";
-import type { KubeEvent, KubeNode, KubeObject, Pod, Row, Strings } from "../api/types";
+import type { Claim, KubeEvent, KubeNode, KubeObject, Pod, Row, Service, Strings } from "../api/types";
 import { cellText } from "../model/format";
 import { conditionsOf, conditionTone } from "../model/health";
 import { lastSeen, newestFirst } from "../model/pod";
+import { podSelector } from "../model/workload";
 import { NodeResources } from "../pages/Nodes";
 import { Containers, Timeline, Trouble } from "../pod/status";
 import { link, objectLink } from "../route";
 import { Age, Badge, Card, Fact, SmallTable } from "../ui/parts";
-import { lazy, ListState } from "../ui/states";
+import { lazy, ListState, Notice } from "../ui/states";
+import { Pods, ServiceTrouble } from "../workload/Pods";
+import { ClaimReason, isUnbound } from "../workload/reasons";
 import type { Subject } from "./ObjectPage";
 
 const Usage = lazy(async () => (await import("./Usage")).Usage);
@@ -131,14 +134,22 @@ export function Summary({ resource, object, table, hidden }: Subject & { table: 
     const { name, namespace, uid, annotations } = object.metadata;
     const pod = resource.id === "pods" && (object as Pod);
     const node = resource.id === "nodes" && (object as KubeNode);
+    const claim = resource.id === "persistentvolumeclaims" && (object as Claim);
     // The kubelet's events do not have the UID of a node, or of a static pod's mirror.
     const mirrored = pod ? annotations?.["kubernetes.io/config.mirror"] : undefined;
     const fields = node ? `involvedObject.kind=Node,involvedObject.name=${name}` : `involvedObject.uid=${mirrored ?? uid}`;
-    const events = useList<KubeEvent>({ path: listPath({ ...PODS, plural: "events" }, namespace), fields });
+    const events = useList<KubeEvent>({ path: listPath(EVENTS, namespace), fields });
     const { data } = object as { data?: Strings };
     return (
         <>
             {pod && <Trouble pod={pod} events={events.items} />}
+            {claim && isUnbound(claim) && (
+                <Notice tone="warn" title="Why it has no volume">
+                    <ClaimReason claim={claim} />
+                </Notice>
+            )}
+            {resource.id === "services" && <ServiceTrouble service={object as Service} />}
+            {podSelector(resource.id, object) && <Pods resource={resource} object={object} />}
             <div class="columns">
                 {pod && <Timeline pod={pod} events={events} />}
                 {node && (

@@ -1,17 +1,20 @@
 // What is wrong in the cluster, from the store upwards.
 import type { ComponentChildren } from "preact";
-import { useCallback, useState } from "preact/hooks";
-import { listPath, objectPath, PODS } from "../api/discovery";
+import { useState } from "preact/hooks";
+import { listPath, SLICES } from "../api/discovery";
 import { keyOf, type List } from "../api/follow";
-import { type Loaded, useList, useLoad } from "../api/hooks";
-import { codeOf, get, withQuery } from "../api/http";
-import type { Component, KubeEvent, KubeNode, KubeObject, Pod, Row, StoreStatus } from "../api/types";
+import { type Loaded, useList } from "../api/hooks";
+import { codeOf } from "../api/http";
+import type { Claim, Component, EndpointSlice, KubeNode, KubeObject, Row, Service, StoreStatus, Workload } from "../api/types";
 import { bytes, count } from "../model/format";
+import { groupBy } from "../model/group";
 import { conditionsOf, conditionTone, rowStatus, type Tone, toneOf } from "../model/health";
-import { trouble } from "../model/pod";
+import { lacksEndpoints, SERVICE_LABEL } from "../model/service";
+import { podCounts } from "../model/workload";
 import { link, objectLink, useParams } from "../route";
 import { Badge, Card } from "../ui/parts";
 import { Notice } from "../ui/states";
+import { ClaimReason, isUnbound, MissingReason, PodReason, ServiceReason } from "../workload/reasons";
 import { type Architecture, TITLES } from "./Diagram";
 
 interface Problem {
@@ -22,13 +25,8 @@ interface Problem {
     href?: () => string;
 }
 
-interface Workload extends KubeObject {
-    spec?: { replicas?: number };
-    status?: KubeObject["status"] & { replicas?: number; desiredNumberScheduled?: number; currentNumberScheduled?: number };
-}
-
-const useWorkloads = (apiVersion: string, plural: string) =>
-    useList<Workload>({ path: listPath({ apiVersion, plural, namespaced: true }, useParams().ns) });
+const useAll = <T extends KubeObject = Workload>(apiVersion: string, plural: string) =>
+    useList<T>({ path: listPath({ apiVersion, plural, namespaced: true }, useParams().ns) });
 
 const failing = (components: Component[] = []) =>
     components
@@ -67,23 +65,6 @@ function badConditions(kind: string, id: string, objects: KubeObject[], except?:
     });
 }
 
-/** Rows have no reasons, so the pods on screen are read in full. */
-function PodReason({ row: { metadata } }: { row: Row }) {
-    const path = objectPath(PODS, metadata);
-    const events = withQuery(listPath({ ...PODS, plural: "events" }, metadata.namespace), {
-        fieldSelector: `involvedObject.uid=${metadata.uid}`,
-    });
-    const load = useCallback(
-        async (signal: AbortSignal) => {
-            const { items } = await get<{ items: KubeEvent[] }>(events, { signal }).catch(() => ({ items: [] }));
-            return trouble(await get<Pod>(path, { signal }), items);
-        },
-        [path, events],
-    );
-    const { data, error } = useLoad(load, 5000);
-    return <>{data ?? error?.message}</>;
-}
-
 function podProblems(pods: List<Row>) {
     return pods.items.flatMap((row): Problem[] => {
         const status = rowStatus(pods, row);
@@ -93,7 +74,7 @@ function podProblems(pods: List<Row>) {
         const reason = deadline ? (
             `Its deletion waits for ${row.metadata.finalizers?.join(", ") ?? "the kubelet"}.`
         ) : (
-            <PodReason row={row} />
+            <PodReason pod={row} />
         );
         return [
             {
@@ -107,32 +88,48 @@ function podProblems(pods: List<Row>) {
     });
 }
 
-function LastWarning({ object: { metadata } }: { object: KubeObject }) {
-    const path = listPath({ ...PODS, plural: "events" }, metadata.namespace);
-    const { items } = useList<KubeEvent>({ path, fields: `involvedObject.uid=${metadata.uid},type=Warning` });
-    return <>{items.at(-1)?.message ?? "Some of its pods have not been created."}</>;
+const warning = (kind: string, id: string, object: KubeObject, status: string, reason: ComponentChildren): Problem => ({
+    subject: `${kind} ${keyOf(object)}`,
+    status,
+    tone: "warn",
+    reason,
+    href: () => objectLink(id, object.metadata),
+});
+
+function serviceProblems(services: Service[], slices: List<EndpointSlice>) {
+    if (slices.loading || slices.error || slices.truncated) return [];
+    const byService = groupBy(
+        slices.items,
+        ({ metadata }) => `${metadata.namespace ?? ""}/${metadata.labels?.[SERVICE_LABEL] ?? ""}`,
+    );
+    return services
+        .filter((service) => lacksEndpoints(service, byService.get(keyOf(service))))
+        .map((service) => warning("Service", "services", service, "No endpoints", <ServiceReason service={service} />));
 }
+
+const claimProblem = (claim: Claim) =>
+    warning("Claim", "persistentvolumeclaims", claim, claim.status?.phase ?? "", <ClaimReason claim={claim} />);
 
 /** These kinds have no condition for pods that cannot be created. */
 function missingPods(kind: string, id: string, objects: Workload[]) {
     return objects.flatMap((object): Problem[] => {
-        const wanted = object.spec?.replicas ?? object.status?.desiredNumberScheduled ?? 0;
-        const present = object.status?.replicas ?? object.status?.currentNumberScheduled ?? 0;
+        const { present, wanted } = podCounts(object);
         if (present >= wanted || object.metadata.deletionTimestamp) return [];
-        const href = () => objectLink(id, object.metadata);
-        const reason = <LastWarning object={object} />;
-        return [{ subject: `${kind} ${keyOf(object)}`, status: `${present}/${wanted} pods`, tone: "warn", reason, href }];
+        return [warning(kind, id, object, `${present}/${wanted} pods`, <MissingReason workload={object} />)];
     });
 }
 
 /** Without `nodes`, the user sees only a namespace. */
 export function Problems({ store, control, agents, nodes, pods }: Architecture & { nodes?: List<KubeNode>; pods: List<Row> }) {
-    const deployments = useWorkloads("apps/v1", "deployments");
-    const statefulsets = useWorkloads("apps/v1", "statefulsets");
-    const daemonsets = useWorkloads("apps/v1", "daemonsets");
-    const jobs = useWorkloads("batch/v1", "jobs");
-    const lists = { ...(nodes && { nodes }), deployments, statefulsets, daemonsets, jobs, pods };
-    const [limit, setLimit] = useState(5);
+    const deployments = useAll("apps/v1", "deployments");
+    const statefulsets = useAll("apps/v1", "statefulsets");
+    const daemonsets = useAll("apps/v1", "daemonsets");
+    const jobs = useAll("batch/v1", "jobs");
+    const services = useAll<Service>("v1", "services");
+    const endpointslices = useAll<EndpointSlice>(SLICES.apiVersion, SLICES.plural);
+    const claims = useAll<Claim>("v1", "persistentvolumeclaims");
+    const lists = { ...(nodes && { nodes }), deployments, statefulsets, daemonsets, jobs, pods, services, endpointslices, claims };
+    const [limit, setLimit] = useState(8);
     const problems = [
         ...storeProblems(store),
         ...[control, ...(agents?.values() ?? [])].flatMap(({ data }) => failing(data?.components)),
@@ -141,7 +138,9 @@ export function Problems({ store, control, agents, nodes, pods }: Architecture &
         ...badConditions("Job", "jobs.batch", jobs.items),
         ...missingPods("StatefulSet", "statefulsets.apps", statefulsets.items),
         ...missingPods("DaemonSet", "daemonsets.apps", daemonsets.items),
+        ...claims.items.filter(isUnbound).map(claimProblem),
         ...podProblems(pods),
+        ...serviceProblems(services.items, endpointslices),
     ].sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad"));
     const sources: Record<string, { error?: Error; truncated?: boolean }> = { components: control, ...lists };
     const gaps = Object.entries(sources).flatMap(([name, { error, truncated }]) =>

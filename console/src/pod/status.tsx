@@ -1,5 +1,5 @@
 // The parts of the summary that only a pod has.
-import { listPath } from "../api/discovery";
+import { listPath, SLICES } from "../api/discovery";
 import type { List } from "../api/follow";
 import { useList } from "../api/hooks";
 import type { EndpointSlice, KubeEvent, Pod } from "../api/types";
@@ -14,7 +14,6 @@ interface Props {
     events: KubeEvent[];
 }
 
-const SLICES = { apiVersion: "discovery.k8s.io/v1", plural: "endpointslices", namespaced: true };
 const took = (seconds: number) => (seconds < 0 ? "earlier" : seconds < 1 ? "<1s" : duration(seconds));
 
 export function Trouble({ pod, events }: Props) {
