@@ -3,14 +3,17 @@ import type { FunctionComponent } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { listPath, PODS, type Resource, titleOf } from "../api/discovery";
 import { useList } from "../api/hooks";
+import { right, useRights } from "../api/rights";
 import type { KubeObject, Row } from "../api/types";
 import { rowStatus } from "../model/health";
+import { podSelector } from "../model/workload";
 import { Logs } from "../pod/Logs";
 import { link, linkHere, useParams } from "../route";
 import { Badge, Heading } from "../ui/parts";
 import { ResourceTable } from "../ui/ResourceTable";
 import { Empty, lazy, ListState } from "../ui/states";
 import { mayDiscard } from "../unsaved";
+import { WorkloadLogs } from "../workload/Logs";
 import { Actions } from "./Actions";
 import { Family } from "./Family";
 import { Summary } from "./Summary";
@@ -36,9 +39,12 @@ export function ObjectPage({ resource, namespace, name }: { resource: Resource; 
     const list = useList({ path, name, form: hidden ? "metadata" : undefined });
     const table = useList<Row>({ path, name, form: "table" });
     const [object] = list.items;
+    const [readsLogs] = useRights([right("get", "pods/log", { namespace, name: resource.id === "pods" ? name : undefined })]);
+    const isWorkload = !!object && resource.id !== "services" && !!podSelector(resource.id, object);
     const tabs: Record<string, FunctionComponent<Subject> | undefined> = {
         Summary: undefined,
-        ...(resource.id === "pods" && { Logs, Terminal }),
+        ...(resource.id === "pods" && { ...(readsLogs && { Logs }), Terminal }),
+        ...(isWorkload && readsLogs && { Logs: WorkloadLogs }),
         ...(resource.id === "nodes" && { Pods: PodsOfNode }),
         Tree: Family,
         YAML: hidden ? Hidden : Yaml,

@@ -7,33 +7,33 @@ import type { Pod } from "../api/types";
 import { count } from "../model/format";
 import type { Subject } from "../object/ObjectPage";
 import { useParams } from "../route";
-import { ParamCheckbox, Search } from "../ui/parts";
+import { type Children, ParamCheckbox, Search } from "../ui/parts";
 import { Empty, Failure, Loading } from "../ui/states";
 import { useWindow } from "../ui/window";
 import { useContainer } from "./container";
 
-const MAX_LINES = 10_000;
+export const MAX_LINES = 10_000;
 const MAX_LINE_LENGTH = 10_000;
 // eslint-disable-next-line no-control-regex -- terminal colours
 const ESCAPES = /\x1b\[[\d;?]*[A-Za-z]|\r/g;
 
-interface Log {
+export interface Log {
     lines: string[];
     live: boolean;
     error?: Error;
 }
 
 /** The stream of a running container can also end, for instance when the kubelet restarts. It is then read again. */
-function followLog(path: string, running: boolean, signal: AbortSignal, produce: (log: Log) => void) {
+export function followLog(path: string, running: boolean, keep: number, signal: AbortSignal, produce: (log: Log) => void) {
     const log: Log = { lines: [], live: false };
     const publish = throttled(signal, () =>
-        produce({ ...log, lines: log.lines.slice(0, log.lines.at(-1) ? undefined : -1).slice(-MAX_LINES) }),
+        produce({ ...log, lines: log.lines.slice(0, log.lines.at(-1) ? undefined : -1).slice(-keep) }),
     );
     const append = (text: string) => {
         if (!log.live) Object.assign(log, { lines: [], live: true, error: undefined });
         for (const line of ((log.lines.pop() ?? "") + text).replace(ESCAPES, "").split("\n"))
             log.lines.push(line.length > MAX_LINE_LENGTH ? `${line.slice(0, MAX_LINE_LENGTH)}…` : line);
-        if (log.lines.length > 2 * MAX_LINES) log.lines = log.lines.slice(-MAX_LINES - 1);
+        if (log.lines.length > 2 * keep) log.lines = log.lines.slice(-keep - 1);
         publish();
     };
     const end = (error?: Error) => {
@@ -44,8 +44,11 @@ function followLog(path: string, running: boolean, signal: AbortSignal, produce:
     return repeat(signal, 2000, () => stream(path, signal, append).then(() => end()), end);
 }
 
-function Lines({ path, running, search }: { path: string; running: boolean; search?: string }) {
-    const log = useProduced<Log>(useCallback((signal, produce) => followLog(path, running, signal, produce), [path, running]));
+const hueOf = (name: string) => new TextEncoder().encode(name.trim()).reduce((hue, byte) => ((hue + byte) * 137) % 360, 0);
+
+/** The first `indent` characters of each line name its source. */
+export function Lines({ log, indent = 0 }: { log?: Log; indent?: number }) {
+    const search = useParams().q;
     // While the user has scrolled up, the lines stand still.
     const [frozen, setFrozen] = useState<string[]>();
     const all = frozen ?? log?.lines;
@@ -61,6 +64,8 @@ function Lines({ path, running, search }: { path: string; running: boolean; sear
         setFrozen(scrollHeight - scrollTop - clientHeight > 30 ? all : undefined);
         onScroll(event);
     };
+    const marked = (text: string) =>
+        pattern ? text.split(pattern).map((part, index) => (index % 2 ? <mark>{part}</mark> : part)) : text;
     if (!log || (log.error && !log.lines.length)) return <Loading error={log?.error} />;
     return (
         <>
@@ -70,7 +75,12 @@ function Lines({ path, running, search }: { path: string; running: boolean; sear
                 <pre style={style}>
                     {visible.map((line, at) => (
                         <div key={first + at}>
-                            {pattern ? line.split(pattern).map((part, index) => (index % 2 ? <mark>{part}</mark> : part)) : line}
+                            {indent > 0 && (
+                                <span class="source" style={{ "--hue": hueOf(line.slice(0, indent)) }}>
+                                    {marked(line.slice(0, indent))}
+                                </span>
+                            )}
+                            {marked(line.slice(indent))}
                         </div>
                     ))}
                 </pre>
@@ -90,26 +100,32 @@ function Lines({ path, running, search }: { path: string; running: boolean; sear
     );
 }
 
+export const LogFilters = ({ children }: Children) => (
+    <div class="bar filters">
+        {children}
+        <Search label="Search the log" />
+        <ParamCheckbox name="timestamps">Timestamps</ParamCheckbox>
+        <ParamCheckbox name="previous">Previous run</ParamCheckbox>
+    </div>
+);
+
+function Followed({ path, running }: { path: string; running: boolean }) {
+    const log = useProduced<Log>(
+        useCallback((signal, produce) => followLog(path, running, MAX_LINES, signal, produce), [path, running]),
+    );
+    return <Lines log={log} />;
+}
+
 export function Logs({ object }: Subject) {
-    const { q, previous, timestamps } = useParams();
+    const { previous, timestamps } = useParams();
     const { container, picker, status } = useContainer(object as Pod);
     const query = { container, follow: !previous, previous: !!previous, timestamps: !!timestamps, tailLines: MAX_LINES };
     const path = withQuery(`${objectPath(PODS, object.metadata)}/log`, query);
     return (
         <>
-            <div class="bar filters">
-                {picker}
-                <Search label="Search the log" />
-                <ParamCheckbox name="timestamps">Timestamps</ParamCheckbox>
-                <ParamCheckbox name="previous">Previous run</ParamCheckbox>
-            </div>
+            <LogFilters>{picker}</LogFilters>
             {status ? (
-                <Lines
-                    key={path + (status.containerID ?? "")}
-                    path={path}
-                    running={!previous && !!status.state?.running}
-                    search={q}
-                />
+                <Followed key={path + (status.containerID ?? "")} path={path} running={!previous && !!status.state?.running} />
             ) : (
                 <Empty>The container has not started.</Empty>
             )}
