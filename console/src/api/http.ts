@@ -40,13 +40,14 @@ export function withQuery(path: string, query: Query) {
 interface Options {
     method?: string;
     body?: string;
+    patch?: "merge" | "strategic-merge" | "json";
     accept?: string;
     signal?: AbortSignal;
 }
 
-export async function request(path: string, { method, body, accept, signal }: Options = {}) {
+export async function request(path: string, { method, body, patch = "merge", accept, signal }: Options = {}) {
     const headers = new Headers({ Authorization: `Bearer ${token()}`, Accept: accept ?? "application/json" });
-    if (body) headers.set("Content-Type", method === "PATCH" ? "application/merge-patch+json" : "application/json");
+    if (body) headers.set("Content-Type", method === "PATCH" ? `application/${patch}-patch+json` : "application/json");
     const timeout = AbortSignal.timeout(TIMEOUT_MS);
     let response, text;
     try {

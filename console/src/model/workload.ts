@@ -4,6 +4,13 @@ import type { KubeObject, Selector, Strings, Workload } from "../api/types";
 const WITH_MAP = ["services", "replicationcontrollers"];
 const WITH_SELECTOR = ["deployments.apps", "statefulsets.apps", "daemonsets.apps", "replicasets.apps", "jobs.batch"];
 
+/** The workloads that have rollouts, and the resources that hold their revisions. */
+export const REVISIONS: Partial<Strings> = {
+    "deployments.apps": "replicasets",
+    "statefulsets.apps": "controllerrevisions",
+    "daemonsets.apps": "controllerrevisions",
+};
+
 function selectorText({ matchLabels = {}, matchExpressions = [] }: Selector) {
     const expressions = matchExpressions.map(({ key, operator, values = [] }) =>
         operator === "Exists"

@@ -6,9 +6,10 @@ import { useGet } from "../api/hooks";
 import { send } from "../api/http";
 import { right, type Right } from "../api/rights";
 import type { KubeNode } from "../api/types";
+import { REVISIONS } from "../model/workload";
 import { Dialog } from "../ui/Dialog";
 import { Guarded } from "../ui/Guarded";
-import { Failure } from "../ui/states";
+import { Failure, lazy } from "../ui/states";
 import { Drain } from "./Drain";
 import type { Subject } from "./ObjectPage";
 
@@ -18,7 +19,8 @@ export interface ActionProps extends Subject {
     dialog: { title: string; onClose: () => void };
 }
 
-const RESTARTABLE = ["deployments.apps", "statefulsets.apps", "daemonsets.apps"];
+const Rollback = lazy(async () => (await import("../workload/Rollback")).Rollback, true);
+
 const ALSO_DELETED: Record<string, string> = {
     namespaces: "Everything in this namespace",
     "customresourcedefinitions.apiextensions.k8s.io": "Every object of this kind",
@@ -75,17 +77,27 @@ function Delete({ name, path, resource, object, dialog }: ActionProps) {
     );
 }
 
-const DIALOGS: Record<string, FunctionComponent<ActionProps>> = { Scale, Restart, Cordon, Uncordon: Cordon, Drain, Delete };
+const DIALOGS: Record<string, FunctionComponent<ActionProps>> = {
+    Scale,
+    Restart,
+    "Roll back": Rollback,
+    Cordon,
+    Uncordon: Cordon,
+    Drain,
+    Delete,
+};
 
 export function Actions({ resource, object }: Subject) {
     const [chosen, setChosen] = useState("");
     const { name, namespace } = object.metadata;
     const to = (verb: string, subresource = "") => right(verb, resource.id + subresource, object.metadata);
     const node = resource.id === "nodes" && (object as KubeNode);
+    const revisions = REVISIONS[resource.id];
     // Each action that the object has, with the rights that it needs.
     const offered: Record<string, Right[] | false> = {
         Scale: resource.subresources.includes("scale") && [to("patch", "/scale")],
-        Restart: RESTARTABLE.includes(resource.id) && [to("patch")],
+        Restart: !!revisions && [to("patch")],
+        "Roll back": !!revisions && [to("patch"), right("list", `${revisions}.apps`, { namespace })],
         [node && node.spec.unschedulable ? "Uncordon" : "Cordon"]: node && [to("patch")],
         Drain: node && [to("patch"), right("list", "pods"), right("create", "pods/eviction")],
         Delete: resource.verbs.includes("delete") && [to("delete")],

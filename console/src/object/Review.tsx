@@ -12,6 +12,8 @@ export interface Preview {
     save: () => Promise<void>;
 }
 
+export const read = async (path: string) => fromJson((await request(path)).text);
+
 export async function write(method: "POST" | "PUT", path: string, object: Manifest, dryRun: boolean) {
     const query = { fieldManager: "keelson-console", fieldValidation: "Strict", dryRun: dryRun && "All" };
     const { text, warnings } = await request(withQuery(path, query), { method, body: toJson(object) });

@@ -2,9 +2,9 @@
 import { useCallback, useMemo, useState } from "preact/hooks";
 import { objectPath } from "../api/discovery";
 import { useLoad, useTask } from "../api/hooks";
-import { codeOf, request } from "../api/http";
+import { codeOf } from "../api/http";
 import { right } from "../api/rights";
-import { editable, fromJson, fromYaml, type Manifest, same, toYaml, viewable } from "../model/manifest";
+import { editable, fromYaml, type Manifest, same, toYaml, viewable } from "../model/manifest";
 import { merge } from "../model/merge";
 import { Dialog } from "../ui/Dialog";
 import { Diff } from "../ui/Diff";
@@ -13,9 +13,7 @@ import { Guarded } from "../ui/Guarded";
 import { Failure, Loading, Notice } from "../ui/states";
 import { useUnsaved } from "../unsaved";
 import type { Subject } from "./ObjectPage";
-import { type Preview, Review, write } from "./Review";
-
-const read = async (path: string) => fromJson((await request(path)).text);
+import { type Preview, read, Review, write } from "./Review";
 
 function Edit({
     path,

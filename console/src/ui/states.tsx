@@ -59,10 +59,10 @@ export function ListState({ list, shown = list.items.length, empty }: { list: Li
     return list.loading ? <Loading /> : <Empty>{empty}</Empty>;
 }
 
-/** A component whose code is loaded when it is first shown. */
-export function lazy<P extends object>(load: () => Promise<FunctionComponent<P>>) {
+/** A component whose code is loaded when it is first shown. A dialog has no place for a spinner. */
+export function lazy<P extends object>(load: () => Promise<FunctionComponent<P>>, isDialog = false) {
     return function Lazy(props: P) {
         const { data: Loaded, error } = useLoad(load);
-        return Loaded ? <Loaded {...props} /> : <Loading error={error} />;
+        return Loaded ? <Loaded {...props} /> : isDialog ? <Failure error={error} /> : <Loading error={error} />;
     };
 }
