@@ -10,6 +10,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 
+from harness.keelson import free_row
 from kube_servers import Server, absolute, argument_parser, rss_mb, servers
 from results import Results, cpu_s
 
@@ -26,7 +27,7 @@ class LocalCluster(Server):
         super().__init__(name, folder, bindir)
         self.program = program
         self.pki = f"{self.data}/pki"
-        self.port = 26443  # it also uses the next three
+        self.port = free_row(6)
 
     def keelson(self, *args: str) -> str:
         return subprocess.check_output([self.program, *args, "--dir", self.data], text=True,
@@ -36,7 +37,7 @@ class LocalCluster(Server):
     def launch(self) -> None:
         vars(self).pop("context", None)  # each cluster has new certificates
         machines = ["--machines", "0"] if "--machines" in self.keelson("start", "--help") else []  # early releases have none
-        self.keelson("start", "--port", str(self.port), "--store-port", "22379", "--hollow", "0", *machines)
+        self.keelson("start", "--port", str(self.port), "--store-port", str(self.port + 4), "--hollow", "0", *machines)
         pathlib.Path(self.kubeconfig).write_text(self.keelson("kubeconfig"), encoding="utf-8")
 
     def pids(self) -> list[int]:
