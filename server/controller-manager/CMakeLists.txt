@@ -1,5 +1,5 @@
 if(TARGET kvs_kube_controllers)
-  kvs_program(kube-controller-manager SRCS main.c selection.c signers.c unsupported.c DEPS flags kube_component kube_controllers)
+  kvs_program(kube-controller-manager SRCS main.c signers.c unsupported.c DEPS flags kube_component kube_controllers)
   target_link_libraries(kube-controller-manager PRIVATE kvs_server_component)
   install(TARGETS kube-controller-manager)
   install(FILES ${PROJECT_SOURCE_DIR}/man/kube-controller-manager.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)

@@ -18,7 +18,7 @@
 #include "kube/object/text/duration.h"
 #include "kube/object/text/ip.h"
 #include "kube/storage/client/kubeconfig.h"
-#include "selection.h"
+#include "kube/control/controllers/selection.h"
 #include "shared/component_flags.h"
 #include "signers.h"
 #include "unsupported.h"

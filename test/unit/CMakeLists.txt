@@ -62,7 +62,7 @@ kvs_tests_need(kubelet_config DEPS server_shared process_flags
     ${server}/kubelet/settings.c ${PROJECT_SOURCE_DIR}/lib/kube/node/kubelet/driver/listing.c)
 kvs_tests_need(server_scheduler_config SRCS ${server}/scheduler/config.c DEPS server_config kube_scheduler)
 kvs_tests_need(server_proxy_config SRCS ${server}/proxy/config.c DEPS server_config)
-kvs_tests_need(server_selection SRCS ${server}/controller-manager/selection.c DEPS server_shared kube_controllers)
+kvs_tests_need(server_selection DEPS server_shared kube_controllers)
 kvs_tests_need(server_cloud SRCS ${server}/cloud-controller-manager/config.c ${server}/cloud-controller-manager/selection.c
   DEPS server_config kube_cloud)
 kvs_tests_need(hollow_pod SRCS ${server}/hollow-nodes/pod.c ${server}/hollow-nodes/pod_read.c ${server}/hollow-nodes/runtime.c

@@ -5,7 +5,7 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "controller-manager/selection.h"
+#include "kube/control/controllers/selection.h"
 
 static bool runs(const struct selection *s, const char *name)
 {

@@ -5,7 +5,7 @@ endif()
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
 list(FILTER sources EXCLUDE REGEX "/cluster/(main|sandbox)\\.c$")
-add_library(kvs_cluster_sim OBJECT ${sources} ${PROJECT_SOURCE_DIR}/server/controller-manager/selection.c)
+add_library(kvs_cluster_sim OBJECT ${sources})
 foreach(name settings config config_files field_flags placement)
   target_sources(kvs_cluster_sim PRIVATE ${PROJECT_SOURCE_DIR}/server/kubelet/${name}.c)
 endforeach()

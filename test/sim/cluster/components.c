@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "cluster.h"
-#include "controller-manager/selection.h"
+#include "kube/control/controllers/selection.h"
 #include "kube/control/cloud/cloud.h"
 #include "kube/control/component/component.h"
 #include "kube/control/scheduler/driver/driver_int.h"

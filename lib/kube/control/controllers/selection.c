@@ -1,4 +1,4 @@
-#include "selection.h"
+#include "kube/control/controllers/selection.h"
 
 #include <string.h>
 

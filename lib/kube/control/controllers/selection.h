@@ -1,6 +1,6 @@
 /* Which controllers run: --controllers. */
-#ifndef CONTROLLER_MANAGER_SELECTION_H
-#define CONTROLLER_MANAGER_SELECTION_H
+#ifndef KUBE_CONTROLLERS_SELECTION_H
+#define KUBE_CONTROLLERS_SELECTION_H
 
 #include "kube/control/controllers/config.h"
 
