@@ -107,6 +107,7 @@ static int run_dashboard(const char *const *words, size_t n_words)
     if (!check_flags()) {
         return SUBCOMMAND_USAGE;
     }
+    d->upstream.command = "dashboard";
     d->port = (uint16_t)given.port;
     if (!choose_cluster(&d->site.cluster, &d->upstream) || !page_find(d, d->site.cluster.bin) ||
         !upstream_load(&d->upstream) ||

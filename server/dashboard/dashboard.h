@@ -4,7 +4,7 @@
 
 #include "cluster/local/cluster.h"
 #include "kube/api/relay/relay.h"
-#include "upstream.h"
+#include "cluster/script/upstream.h"
 
 enum { SECRET_SIZE = 33 }; /* 128 bits in hex, and a NUL */
 

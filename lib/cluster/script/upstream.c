@@ -1,4 +1,4 @@
-#include "upstream.h"
+#include "cluster/script/upstream.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include "base/text_file.h"
-#include "kube/api/relay/relay.h"
+#include "cluster/script/plugin.h"
 #include "kube/object/json/yaml.h"
 #include "kube/object/schema/version.h"
-#include "plugin.h"
+#include "rpc/http_request.h"
 
 enum { FILE_BYTES_MAX = 4 << 20, REREAD_S = 60, RETRY_S = 2 };
 
@@ -179,7 +179,7 @@ bool upstream_load(struct upstream *u)
 
 void upstream_refresh(struct upstream *u)
 {
-    struct upstream fresh = {.files = u->files, .context = u->context};
+    struct upstream fresh = {.command = u->command, .files = u->files, .context = u->context};
     char before[NET_TEXT_MAX];
     char after[NET_TEXT_MAX];
 
@@ -217,7 +217,7 @@ bool upstream_begin(const struct upstream *u,
                             &u->config.server)) {
         return false;
     }
-    buf_append_str(to, "User-Agent: keelson-dashboard/" KUBE_VERSION "\r\n");
+    buf_printf(to, "User-Agent: keelson-%s/" KUBE_VERSION "\r\n", u->command);
     if (u->config.token != NULL && u->tls != NULL) { /* as kubectl: never in the clear */
         buf_printf(to, "Authorization: Bearer %s\r\n", u->config.token);
     }

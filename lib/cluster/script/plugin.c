@@ -1,4 +1,4 @@
-#include "plugin.h"
+#include "cluster/script/plugin.h"
 
 #include <signal.h>
 #include <unistd.h>

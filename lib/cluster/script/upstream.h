@@ -1,11 +1,12 @@
 /* The API server of the kubeconfig, and the current credentials for it. */
-#ifndef KEELSON_DASHBOARD_UPSTREAM_H
-#define KEELSON_DASHBOARD_UPSTREAM_H
+#ifndef CLUSTER_SCRIPT_UPSTREAM_H
+#define CLUSTER_SCRIPT_UPSTREAM_H
 
 #include "cluster/script/scratch.h"
 #include "kube/storage/client/kubeconfig.h"
 
 struct upstream {
+    const char *command; /* for User-Agent: "dashboard" */
     const char *files;   /* kubeconfigs, separated by colons */
     const char *context; /* NULL at first: the current one */
     struct kubeconfig config;

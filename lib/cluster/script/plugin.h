@@ -1,6 +1,6 @@
 /* Credential plugins: the `exec` entry of a user in a kubeconfig. */
-#ifndef KEELSON_DASHBOARD_PLUGIN_H
-#define KEELSON_DASHBOARD_PLUGIN_H
+#ifndef CLUSTER_SCRIPT_PLUGIN_H
+#define CLUSTER_SCRIPT_PLUGIN_H
 
 #include "cluster/script/scratch.h"
 
