@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/unzeroed.h"
 #include "base/view.h"
+#include "loop/stream_half.h"
 #include "loop/stream_int.h"
 
 struct stream *stream_alloc(struct loop *l, const struct stream_ops *ops, void *ctx)
@@ -123,8 +124,18 @@ static void stream_alloc_cb(uv_handle_t *handle, size_t hint, uv_buf_t *buf)
         uv_buf_init((char *)s->loop->read_buffer, stream_tls_defer_read(s) ? 0 : READ_BUFFER_BYTES);
 }
 
+void stream_allow_half_close(struct stream *s, void (*on_peer_end)(void *ctx))
+{
+    s->on_peer_end = on_peer_end;
+}
+
 void stream_read_failed(struct stream *s, int err)
 {
+    if (err == UV_EOF && s->on_peer_end != NULL && !s->shutting_down) {
+        s->peer_has_ended = true;
+        s->on_peer_end(s->ctx);
+        return;
+    }
     stream_tls_catch_up(s);
     stream_fail(s, err == UV_EOF ? 0 : KVS_E_CLOSED, uv_strerror(err));
 }
@@ -172,7 +183,7 @@ static void stream_read_start(struct stream *s)
 {
     int err;
 
-    if (s->reading || s->state == STREAM_CLOSING) {
+    if (s->reading || s->peer_has_ended || s->state == STREAM_CLOSING) {
         return;
     }
     err = uv_read_start((uv_stream_t *)&s->tcp, stream_alloc_cb, stream_read_cb);
@@ -341,6 +352,10 @@ static void stream_end(struct stream *s)
     uv_shutdown_t *req;
 
     if (s->shutting_down) {
+        return;
+    }
+    if (s->peer_has_ended) {
+        stream_close(s);
         return;
     }
     s->shutting_down = true;

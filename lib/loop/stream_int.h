@@ -102,6 +102,8 @@ struct stream {
     bool patient; /* stream_close_taken */
     bool hears_out;
     bool mute; /* a write has failed, and it hears out */
+    bool peer_has_ended;
+    void (*on_peer_end)(void *ctx); /* NULL: the peer's end closes the stream */
 
     struct tls_session *tls; /* NULL: in the clear */
     bool clear_too;          /* until the first byte says which it is */
