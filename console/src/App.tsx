@@ -9,6 +9,7 @@ import { ObjectPage } from "./object/ObjectPage";
 import { Catalog, ListPage, Workloads } from "./pages/lists";
 import { Nodes } from "./pages/Nodes";
 import { Overview } from "./pages/Overview";
+import { Ports } from "./pages/Ports";
 import { Store } from "./pages/Store";
 import { readRoute, setParams } from "./route";
 import { Sidebar } from "./Sidebar";
@@ -29,9 +30,10 @@ interface PageProps {
 function Page({ parts: [page, id, ...names], resources, store, info }: PageProps) {
     const crash: unknown = useErrorBoundary()[0];
     if (crash) return <Failure error={toError(crash)} />;
-    // These two are useful while the API server is down.
+    // These are useful while the API server is down.
     if (!page) return <Overview store={store} />;
     if (page === "store") return <Store store={store} />;
+    if (page === "ports") return <Ports />;
     if (!resources.data) return <Loading error={resources.error} />;
     if (page === "workloads") return <Workloads />;
     if (page === "nodes") return <Nodes />;

@@ -13,6 +13,7 @@ const PAGES = [
     { key: "n", path: "/nodes", name: "Nodes", icon: "M2 2h12v5H2zM2 9h12v5H2zM4.5 4.5h1M4.5 11.5h1" },
     { key: "s", path: "/store", name: "Store", icon: "M2 4c0-3 12-3 12 0S2 7 2 4v8c0 3 12 3 12 0V4M2 8c0 3 12 3 12 0" },
     { key: "e", path: "/r/events", name: "Events", icon: "M1 8h3l2-5 4 10 2-5h3" },
+    { key: "f", path: "/ports", name: "Port forwards", icon: "M2 5h12l-3-3M14 11H2l3 3" },
     { key: "r", path: "/resources", name: "All resources", icon: "M2 2h5v5H2zM9 2h5v5H9zM2 9h5v5H2zM9 9h5v5H9z" },
 ];
 const FREQUENT = {

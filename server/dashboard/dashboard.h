@@ -25,6 +25,8 @@ struct dashboard {
     struct relay_set relays;
     struct upstream upstream;
     struct site site;
+    struct list ports; /* ports.h */
+    unsigned n_ports;
     char page_dir[PATH_MAX];
     uint16_t port;
     char token[SECRET_SIZE];

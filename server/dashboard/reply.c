@@ -7,6 +7,13 @@ const char *request_header(struct rpc_call *call, const char *name)
     return rpc_call_header(call, name, &value) ? text_of(value) : "";
 }
 
+yyjson_mut_val *request_json(struct rpc_call *call)
+{
+    struct kvs_view body = rpc_call_request(call);
+
+    return body.len > 0 ? json_parse(body) : NULL;
+}
+
 bool request_offers(struct rpc_call *call, const char *protocol)
 {
     const char *list = request_header(call, "sec-websocket-protocol");

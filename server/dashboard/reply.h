@@ -8,6 +8,8 @@
 
 /* A header's value; "" if it is absent. */
 const char *request_header(struct rpc_call *call, const char *name);
+/* NULL if the body is not JSON. */
+yyjson_mut_val *request_json(struct rpc_call *call);
 /* Whether it asks for a WebSocket, and offers this subprotocol. */
 bool request_offers(struct rpc_call *call, const char *protocol);
 

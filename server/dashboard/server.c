@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "forward.h"
+#include "ports.h"
 #include "reply.h"
 #include "report.h"
 
@@ -76,6 +77,15 @@ static void route(struct rpc_call *call, int body_err)
         {"/console/store/keys", report_keys},     {"/console/store/value", report_value},
         {"/console/store/watch", report_changes},
     };
+    static const struct {
+        const char *method;
+        const char *path;
+        void (*run)(struct dashboard *d, struct rpc_call *call);
+    } commands[] = {
+        {"GET", "/console/ports", ports_list},
+        {"POST", "/console/ports", ports_start},
+        {"DELETE", "/console/ports", ports_stop},
+    };
     struct dashboard *d = rpc_call_user(call);
     struct kvs_view path = rpc_call_path(call);
 
@@ -92,6 +102,13 @@ static void route(struct rpc_call *call, int body_err)
     for (size_t i = 0; i < ARRAY_LEN(reports); i++) {
         if (view_equal_str(path, reports[i].path) && view_equal_str(rpc_http_method(call), "GET")) {
             report_start(d, call, reports[i].write);
+            return;
+        }
+    }
+    for (size_t i = 0; i < ARRAY_LEN(commands); i++) {
+        if (view_equal_str(path, commands[i].path) &&
+            view_equal_str(rpc_http_method(call), commands[i].method)) {
+            commands[i].run(d, call);
             return;
         }
     }
@@ -158,6 +175,7 @@ bool server_open(struct dashboard *d)
     struct kvs_error error = {KVS_E_NOMEM, "out of memory"};
 
     secret_make(d->token);
+    list_init(&d->ports);
     relay_set_init(&d->relays, ignore_idle);
     if (loop_new(&d->loop) != 0 || rpc_server_new(d->loop, &limits, NULL, &d->server) != 0 ||
         rpc_listen(d->server, &address, NULL, RPC_LISTEN_HTTP, 0, &d->port, &error) != 0) {

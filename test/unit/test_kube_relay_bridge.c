@@ -107,7 +107,7 @@ TEST(test_kubelet_speaks)
     BUF(input);
 
     buf_append(&input, "\x80\3\0\4\0\0\0\4\0\0\0\0", 12); /* settings: none */
-    spdy_put_open(&kubelet, &input, 2, "refused");
+    spdy_put_open(&kubelet, &input, 2, "refused", NULL);
     spdy_put_data(&input, 3, view_str("out"), false);
     spdy_put_ping(&input, 2);
     spdy_put_data(&input, 5, view_str("err"), true);

@@ -6,11 +6,12 @@ import { useGet } from "../api/hooks";
 import { send } from "../api/http";
 import { right, type Right } from "../api/rights";
 import type { KubeNode } from "../api/types";
-import { REVISIONS } from "../model/workload";
+import { podSelector, REVISIONS } from "../model/workload";
 import { Dialog } from "../ui/Dialog";
 import { Guarded } from "../ui/Guarded";
 import { Failure, lazy } from "../ui/states";
 import { Drain } from "./Drain";
+import { Forward } from "./Forward";
 import type { Subject } from "./ObjectPage";
 
 export interface ActionProps extends Subject {
@@ -78,6 +79,7 @@ function Delete({ name, path, resource, object, dialog }: ActionProps) {
 }
 
 const DIALOGS: Record<string, FunctionComponent<ActionProps>> = {
+    "Port forward": Forward,
     Scale,
     Restart,
     "Roll back": Rollback,
@@ -95,6 +97,14 @@ export function Actions({ resource, object }: Subject) {
     const revisions = REVISIONS[resource.id];
     // Each action that the object has, with the rights that it needs.
     const offered: Record<string, Right[] | false> = {
+        "Port forward":
+            resource.id === "pods"
+                ? [to("create", "/portforward")]
+                : resource.id === "services" &&
+                  !!podSelector(resource.id, object) && [
+                      right("list", "pods", { namespace }),
+                      right("create", "pods/portforward", { namespace }),
+                  ],
         Scale: resource.subresources.includes("scale") && [to("patch", "/scale")],
         Restart: !!revisions && [to("patch")],
         "Roll back": !!revisions && [to("patch"), right("list", `${revisions}.apps`, { namespace })],

@@ -88,7 +88,7 @@ void bridge_begin(struct bridge *b, struct buf *to_client, struct buf *to_server
     }
     for (unsigned i = 0; i < BRIDGE_CHANNEL_COUNT; i++) {
         if ((b->channels & 1u << i) != 0) {
-            spdy_put_open(&b->server, to_server, channel_stream(i), stream_types[i]);
+            spdy_put_open(&b->server, to_server, channel_stream(i), stream_types[i], NULL);
         }
     }
 }

@@ -141,15 +141,19 @@ static void put_text(struct buf *to, const char *text)
     buf_append_str(to, text);
 }
 
-void spdy_put_open(struct spdy *s, struct buf *to, uint32_t stream, const char *type)
+void spdy_put_open(
+    struct spdy *s, struct buf *to, uint32_t stream, const char *type, const char *port)
 {
-    static const char name[] = "streamtype";
+    const char *const texts[] = {"streamtype", type, "port", port, "requestid", "0"};
+    const uint32_t n_texts = port != NULL ? 6 : 2;
     /* An empty block: decompressors buffer earlier data until they see it. */
     static const char flush[] = "\x00\x00\x00\xff\xff";
-    const uint16_t len = (uint16_t)(4 + 4 + sizeof name - 1 + 4 + strlen(type));
-    const uint16_t inverse = (uint16_t)~len;
     const uint32_t extra = 5 + sizeof flush - 1 + (s->has_sent ? 0 : 2);
+    uint32_t len = 4;
 
+    for (uint32_t i = 0; i < n_texts; i++) {
+        len += 4 + (uint32_t)strlen(texts[i]);
+    }
     put_control(to, TYPE_SYN_STREAM, 10 + extra + len);
     put_word(to, stream);
     put_word(to, 0); /* no associated stream */
@@ -161,11 +165,12 @@ void spdy_put_open(struct spdy *s, struct buf *to, uint32_t stream, const char *
     buf_append_u8(to, 0); /* a stored block, not the last */
     buf_append_u8(to, (uint8_t)len);
     buf_append_u8(to, (uint8_t)(len >> 8));
-    buf_append_u8(to, (uint8_t)inverse);
-    buf_append_u8(to, (uint8_t)(inverse >> 8));
-    put_word(to, 1);
-    put_text(to, name);
-    put_text(to, type);
+    buf_append_u8(to, (uint8_t)~len);
+    buf_append_u8(to, (uint8_t)(~len >> 8));
+    put_word(to, n_texts / 2);
+    for (uint32_t i = 0; i < n_texts; i++) {
+        put_text(to, texts[i]);
+    }
     buf_append(to, flush, sizeof flush - 1);
 }
 

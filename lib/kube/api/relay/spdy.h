@@ -41,8 +41,10 @@ struct spdy_event {
 /* `s` is zeroed at first. Consumes bytes from the front of `*data`. */
 enum spdy_kind spdy_next(struct spdy *s, struct kvs_view *data, struct spdy_event *ret_event);
 
-/* Appends a frame that opens stream `stream` (odd, ascending) with the one header "streamtype". */
-void spdy_put_open(struct spdy *s, struct buf *to, uint32_t stream, const char *type);
+/* Appends a frame that opens stream `stream` (odd, ascending) with the header "streamtype". For
+ * port forwarding, of one connection in a session, `port` is not NULL. */
+void spdy_put_open(
+    struct spdy *s, struct buf *to, uint32_t stream, const char *type, const char *port);
 void spdy_put_data(struct buf *to, uint32_t stream, struct kvs_view data, bool ends);
 void spdy_put_ping(struct buf *to, uint32_t number);
 /* Refuses a stream. */
