@@ -2,11 +2,12 @@
 import type { FunctionComponent } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { listPath, PODS, type Resource, titleOf } from "../api/discovery";
+import { useHasHistory } from "../api/history";
 import { useList } from "../api/hooks";
 import { right, useRights } from "../api/rights";
 import type { KubeObject, Row } from "../api/types";
 import { rowStatus } from "../model/health";
-import { podSelector } from "../model/workload";
+import { controllerOf, podSelector } from "../model/workload";
 import { Logs } from "../pod/Logs";
 import { link, linkHere, useParams } from "../route";
 import { Badge, Heading } from "../ui/parts";
@@ -25,6 +26,7 @@ export interface Subject {
 
 const Yaml = lazy(async () => (await import("./Yaml")).Yaml);
 const Terminal = lazy(async () => (await import("../pod/Terminal")).Terminal);
+const History = lazy(async () => (await import("./History")).History);
 const Hidden = () => <Empty>The values of this Secret are hidden.</Empty>;
 
 function PodsOfNode({ object }: Subject) {
@@ -41,6 +43,15 @@ export function ObjectPage({ resource, namespace, name }: { resource: Resource; 
     const [object] = list.items;
     const [readsLogs] = useRights([right("get", "pods/log", { namespace, name: resource.id === "pods" ? name : undefined })]);
     const isWorkload = !!object && resource.id !== "services" && !!podSelector(resource.id, object);
+    const history = useHasHistory() && (
+        <History
+            resource={resource}
+            namespace={namespace}
+            name={name}
+            secrets={resource.id === "secrets" && !hidden}
+            isOwned={!!object && !!controllerOf(object)}
+        />
+    );
     const tabs: Record<string, FunctionComponent<Subject> | undefined> = {
         Summary: undefined,
         ...(resource.id === "pods" && { ...(readsLogs && { Logs }), Terminal }),
@@ -48,6 +59,7 @@ export function ObjectPage({ resource, namespace, name }: { resource: Resource; 
         ...(resource.id === "nodes" && { Pods: PodsOfNode }),
         Tree: Family,
         YAML: hidden ? Hidden : Yaml,
+        ...(history && { History: undefined }),
     };
     const current = Object.keys(tabs).find((title) => title.toLowerCase() === tab) ?? "Summary";
     const Tab = tabs[current];
@@ -69,6 +81,7 @@ export function ObjectPage({ resource, namespace, name }: { resource: Resource; 
                 {object && <Actions key={object.metadata.uid} resource={resource} object={object} />}
             </Heading>
             <ListState list={list} empty={`This ${resource.kind} does not exist. It may have been deleted.`} />
+            {!shown && !list.loading && !list.error && history}
             {shown && (
                 <>
                     <nav class="tabs" aria-label="Tabs">
@@ -84,6 +97,8 @@ export function ObjectPage({ resource, namespace, name }: { resource: Resource; 
                     </nav>
                     {Tab ? (
                         <Tab resource={resource} object={shown} />
+                    ) : current === "History" ? (
+                        history
                     ) : (
                         <Summary resource={resource} object={shown} table={table} hidden={hidden} />
                     )}

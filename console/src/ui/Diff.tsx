@@ -2,7 +2,7 @@ import { structuredPatch } from "diff";
 import { useMemo } from "preact/hooks";
 import { Empty } from "./states";
 
-export function Diff({ before, after }: { before: string; after: string }) {
+export function Diff({ before, after, title }: { before: string; after: string; title?: string }) {
     const patch = useMemo(() => structuredPatch("", "", before, after, "", "", { context: 4, timeout: 3000 }), [before, after]);
     if (!patch) return <Empty>There are too many changes to show.</Empty>;
     if (!patch.hunks.length) return <Empty>No changes.</Empty>;
@@ -10,7 +10,7 @@ export function Diff({ before, after }: { before: string; after: string }) {
         <div class="diff" tabIndex={0} role="group" aria-label="Changes">
             {patch.hunks.map(({ newStart, lines }) => (
                 <pre key={newStart}>
-                    <span class="muted">Line {newStart}</span>
+                    <span class="muted">{title ?? `Line ${newStart}`}</span>
                     {lines.map((line) =>
                         line.startsWith("+") ? (
                             <ins>{line}</ins>
