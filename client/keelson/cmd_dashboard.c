@@ -5,6 +5,7 @@
 
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
+#include "dashboard/previews.h"
 #include "dashboard/site.h"
 #include "subcommand.h"
 
@@ -126,6 +127,7 @@ static int run_dashboard(const char *const *words, size_t n_words)
         browser_open(d);
     }
     loop_run(d->loop);
+    previews_stop(d);
     return 0;
 }
 

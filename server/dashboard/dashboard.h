@@ -27,6 +27,8 @@ struct dashboard {
     struct site site;
     struct list ports; /* ports.h */
     unsigned n_ports;
+    struct list previews; /* previews.h */
+    unsigned n_previews;
     char page_dir[PATH_MAX];
     uint16_t port;
     char token[SECRET_SIZE];

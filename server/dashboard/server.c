@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "forward.h"
 #include "ports.h"
+#include "previews.h"
 #include "reply.h"
 #include "report.h"
 
@@ -85,6 +86,7 @@ static void route(struct rpc_call *call, int body_err)
         {"GET", "/console/ports", ports_list},
         {"POST", "/console/ports", ports_start},
         {"DELETE", "/console/ports", ports_stop},
+        {"POST", "/console/preview", previews_start},
     };
     struct dashboard *d = rpc_call_user(call);
     struct kvs_view path = rpc_call_path(call);
@@ -176,6 +178,7 @@ bool server_open(struct dashboard *d)
 
     secret_make(d->token);
     list_init(&d->ports);
+    list_init(&d->previews);
     relay_set_init(&d->relays, ignore_idle);
     if (loop_new(&d->loop) != 0 || rpc_server_new(d->loop, &limits, NULL, &d->server) != 0 ||
         rpc_listen(d->server, &address, NULL, RPC_LISTEN_HTTP, 0, &d->port, &error) != 0) {

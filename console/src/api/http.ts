@@ -43,12 +43,16 @@ interface Options {
     patch?: "merge" | "strategic-merge" | "json";
     accept?: string;
     signal?: AbortSignal;
+    timeoutMs?: number;
 }
 
-export async function request(path: string, { method, body, patch = "merge", accept, signal }: Options = {}) {
+export async function request(
+    path: string,
+    { method, body, patch = "merge", accept, signal, timeoutMs = TIMEOUT_MS }: Options = {},
+) {
     const headers = new Headers({ Authorization: `Bearer ${token()}`, Accept: accept ?? "application/json" });
     if (body) headers.set("Content-Type", method === "PATCH" ? `application/${patch}-patch+json` : "application/json");
-    const timeout = AbortSignal.timeout(TIMEOUT_MS);
+    const timeout = AbortSignal.timeout(timeoutMs);
     let response, text;
     try {
         response = await fetch(path, {

@@ -10,6 +10,7 @@ import { podSelector, REVISIONS } from "../model/workload";
 import { Dialog } from "../ui/Dialog";
 import { Guarded } from "../ui/Guarded";
 import { Failure, lazy } from "../ui/states";
+import { Consequences } from "./Consequences";
 import { Drain } from "./Drain";
 import { Forward } from "./Forward";
 import type { Subject } from "./ObjectPage";
@@ -74,6 +75,12 @@ function Delete({ name, path, resource, object, dialog }: ActionProps) {
     return (
         <Dialog {...dialog} action={{ name, run, danger: true }}>
             <p>{ALSO_DELETED[resource.id] ?? "Everything that it owns"} will be deleted too. This cannot be undone.</p>
+            <Consequences
+                action="delete"
+                resource={resource.id}
+                namespace={object.metadata.namespace}
+                name={object.metadata.name}
+            />
         </Dialog>
     );
 }

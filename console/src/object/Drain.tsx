@@ -11,6 +11,7 @@ import { Dialog } from "../ui/Dialog";
 import { SmallTable } from "../ui/parts";
 import { ListState } from "../ui/states";
 import type { ActionProps } from "./Actions";
+import { Consequences } from "./Consequences";
 
 export function Drain({ name, path, object, dialog }: ActionProps) {
     const fields = `spec.nodeName=${object.metadata.name}`;
@@ -69,6 +70,7 @@ export function Drain({ name, path, object, dialog }: ActionProps) {
                 The node will be cordoned and its pods evicted, within their disruption budgets. Closing this dialog stops the
                 evictions.
             </p>
+            <Consequences action="drain" name={object.metadata.name} />
             <ListState list={pods} empty="The node has no pods." />
             {rows.length > 0 && <SmallTable head={["Pod", "Action"]}>{rows}</SmallTable>}
             {risky && (

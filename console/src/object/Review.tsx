@@ -4,11 +4,14 @@ import { fromJson, type Manifest, toJson } from "../model/manifest";
 import { Dialog } from "../ui/Dialog";
 import { Diff } from "../ui/Diff";
 import { Notice } from "../ui/states";
+import { Consequences } from "./Consequences";
 
 export interface Preview {
     before: string;
     after: string;
     warnings: string[];
+    /** The edited object as JSON, unless it is new. */
+    manifest?: string;
     save: () => Promise<void>;
 }
 
@@ -33,5 +36,6 @@ export const Review = ({ preview, action, onClose }: { preview: Preview; action:
             </Notice>
         ))}
         <Diff before={preview.before} after={preview.after} />
+        {preview.manifest && preview.before !== preview.after && <Consequences action="replace" manifest={preview.manifest} />}
     </Dialog>
 );

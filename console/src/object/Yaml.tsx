@@ -4,7 +4,7 @@ import { objectPath } from "../api/discovery";
 import { useLoad, useTask } from "../api/hooks";
 import { codeOf } from "../api/http";
 import { right } from "../api/rights";
-import { editable, fromYaml, type Manifest, same, toYaml, viewable } from "../model/manifest";
+import { editable, fromYaml, type Manifest, same, toJson, toYaml, viewable } from "../model/manifest";
 import { merge } from "../model/merge";
 import { Dialog } from "../ui/Dialog";
 import { Diff } from "../ui/Diff";
@@ -65,6 +65,7 @@ function Edit({
                 before: toYaml(from),
                 after: toYaml(editable(dryRun.result, subresources)),
                 warnings: dryRun.warnings,
+                manifest: toJson(editable(dryRun.result, subresources)),
                 save,
             });
     }

@@ -4,10 +4,11 @@ import { listPath, REPLICA_SETS } from "../api/discovery";
 import { useLoad } from "../api/hooks";
 import { request, withQuery } from "../api/http";
 import type { Workload } from "../api/types";
-import { fromJson, type Manifest, toJson, toYaml } from "../model/manifest";
+import { editable, fromJson, type Manifest, toJson, toYaml } from "../model/manifest";
 import { imagesOf, numberOf, type Revision, revisionsOf, undoPatch } from "../model/rollback";
 import { podSelector, REVISIONS } from "../model/workload";
 import type { ActionProps } from "../object/Actions";
+import { Consequences } from "../object/Consequences";
 import { read } from "../object/Review";
 import { Dialog } from "../ui/Dialog";
 import { Diff } from "../ui/Diff";
@@ -19,7 +20,11 @@ async function undo(path: string, revision: Revision, dryRun: boolean) {
     const { patch, body } = undoPatch(current, revision);
     const target = withQuery(path, { fieldManager: "keelson-console", dryRun: dryRun && "All" });
     const result = fromJson((await request(target, { method: "PATCH", patch, body: toJson(body) })).text) as Manifest & Workload;
-    return { before: toYaml(current.spec.template), after: toYaml(result.spec.template) };
+    return {
+        before: toYaml(current.spec.template),
+        after: toYaml(result.spec.template),
+        manifest: toJson(editable(result, ["status"])),
+    };
 }
 
 export function Rollback({ name, path, resource, object, dialog }: ActionProps) {
@@ -61,6 +66,7 @@ export function Rollback({ name, path, resource, object, dialog }: ActionProps) 
                 </SmallTable>
             </div>
             {trial.data ? <Diff before={trial.data.before} after={trial.data.after} /> : <Loading error={trial.error} />}
+            {trial.data && <Consequences action="replace" manifest={trial.data.manifest} />}
         </Dialog>
     );
 }
