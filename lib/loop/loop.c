@@ -8,6 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "loop/isolated.h"
 
 bool loop_has_more(const struct loop *l)
 {
@@ -269,6 +270,16 @@ void loop_stop(struct loop *l)
     l->stop = true;
 }
 
+void loop_isolate(struct loop *l, const struct clock *clock)
+{
+    l->isolated_clock = clock;
+}
+
+bool loop_is_isolated(const struct loop *l)
+{
+    return l->isolated_clock != NULL;
+}
+
 void loop_assert_owner(const struct loop *l)
 {
     kvs_assert(pthread_equal(l->owner, pthread_self()));
@@ -281,6 +292,9 @@ uint64_t loop_now_ms(const struct loop *l)
 
 const struct clock *loop_clock(const struct loop *l)
 {
+    if (l->isolated_clock != NULL) {
+        return l->isolated_clock;
+    }
     return l->virtual_clock != NULL ? l->virtual_clock : clock_system();
 }
 

@@ -41,8 +41,9 @@ struct loop {
     pthread_t owner;
     bool running;
     bool stop;
-    const struct clock *virtual_clock; /* virtual.h; if set, libuv is not used */
-    bool has_messages;                 /* a virtual loop's wake-up */
+    const struct clock *isolated_clock; /* isolated.h; NULL: it is not isolated */
+    const struct clock *virtual_clock;  /* virtual.h; if set, libuv is not used */
+    bool has_messages;                  /* a virtual loop's wake-up */
 
     uv_prepare_t turn_end; /* runs the hooks: after all callbacks, before sleeping */
     uv_idle_t again;       /* active: the next poll does not sleep */

@@ -598,6 +598,9 @@ int stream_connect(struct loop *l,
 
     loop_assert_owner(l);
     kvs_assert(ops->on_data != NULL && ops->on_close != NULL);
+    if (l->isolated_clock != NULL) {
+        return KVS_E_CONNECT;
+    }
     s = stream_alloc(l, NULL, NULL);
     if (s == NULL) {
         return KVS_E_NOMEM;

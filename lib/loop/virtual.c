@@ -22,6 +22,12 @@ int loop_virtual_new(const struct clock *clock, struct loop **ret_loop)
     return 0;
 }
 
+void loop_virtual_free(struct loop *l)
+{
+    loop_mboxes_fini(l);
+    kvs_free(l);
+}
+
 bool loop_virtual_turn(struct loop *l)
 {
     kvs_assert(l->virtual_clock != NULL && !l->running);

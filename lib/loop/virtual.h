@@ -6,9 +6,11 @@
 
 #include "loop/loop.h"
 
-/* Borrows `clock`. Do not pass the loop to loop_run, loop_turn or loop_free: it lasts until the
- * process ends. KVS_E_NOMEM. */
+/* Borrows `clock`. Do not pass the loop to loop_run, loop_turn or loop_free. KVS_E_NOMEM. */
 KVS_MUST_USE int loop_virtual_new(const struct clock *clock, struct loop **ret_loop);
+
+/* Everything made on the loop has been closed before. */
+void loop_virtual_free(struct loop *l);
 
 /* Runs one turn at the clock's time. False once loop_stop has been called. */
 bool loop_virtual_turn(struct loop *l);
