@@ -118,7 +118,7 @@ static void client_dismantle(struct kvs_client *c)
     if (c->backend != NULL) {
         c->backend->ops->free(c->backend);
     }
-    if (c->loop != NULL) {
+    if (c->loop != NULL && !c->is_hosted) {
         loop_free(c->loop);
     }
 }
@@ -126,6 +126,11 @@ static void client_dismantle(struct kvs_client *c)
 void kvs_client_close(struct kvs_client *client)
 {
     if (client == NULL) {
+        return;
+    }
+    if (client->is_hosted) {
+        client_dismantle(client);
+        kvs_free(client);
         return;
     }
     kvs_assert(!client_on_thread(client));
@@ -161,6 +166,14 @@ static int start_thread(struct kvs_client *c)
     return err == 0 ? 0 : KVS_E_NOMEM;
 }
 
+int client_init_queues(struct kvs_client *c)
+{
+    list_init(&c->calls);
+    list_init(&c->streams);
+    list_init(&c->closers);
+    return loop_mbox_new(c->loop, client_task_cb, c, &c->mbox);
+}
+
 int client_open_backend(const struct kvs_client_options *options,
                         client_backend_fn backend_new,
                         const void *arg,
@@ -173,16 +186,13 @@ int client_open_backend(const struct kvs_client_options *options,
     if (c == NULL) {
         return client_error_set(ret_error, KVS_E_NOMEM, NULL);
     }
-    list_init(&c->calls);
-    list_init(&c->streams);
-    list_init(&c->closers);
     c->call_timeout_ms = options->call_timeout_ms;
     c->send_max_bytes = options->send_max_bytes;
     rng_init(&c->rng, clock_ns(clock_system()) ^ (uint64_t)(uintptr_t)c);
     (void)client_error_set(ret_error, KVS_E_NOMEM, NULL);
     err = loop_new(&c->loop);
     if (err == 0) {
-        err = loop_mbox_new(c->loop, client_task_cb, c, &c->mbox);
+        err = client_init_queues(c);
     }
     if (err == 0) {
         err = backend_new(c, arg, &c->backend, ret_error);

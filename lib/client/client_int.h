@@ -207,6 +207,7 @@ struct kvs_client {
     struct loop *loop;
     struct loop_mbox *mbox;
     pthread_t thread;
+    bool is_hosted; /* hosted.h: the loop and the thread are not its own */
     struct client_backend *backend;
     struct rng rng; /* jitter of retries */
     uint32_t call_timeout_ms;
@@ -230,6 +231,9 @@ KVS_MUST_USE int client_open_backend(const struct kvs_client_options *options,
                                      const void *arg,
                                      struct kvs_client **ret_client,
                                      struct kvs_error *ret_error);
+
+/* Sets up the lists and the mailbox of a client that has its loop. KVS_E_NOMEM. */
+KVS_MUST_USE int client_init_queues(struct kvs_client *c);
 
 /* True on the client's own thread. */
 bool client_on_thread(const struct kvs_client *c);
