@@ -522,7 +522,7 @@ int kube_api_open(const struct kube_api_options *options,
     if (err == 0) {
         err = api_serve(api, options->streams_max);
     }
-    if (err == 0) {
+    if (err == 0 && options->bind_address != NULL) {
         rpc_http(api->server, api_handle, api);
         err = api_listen(api, options, error);
     }

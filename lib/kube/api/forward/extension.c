@@ -6,6 +6,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/object/openapi/extend.h"
+#include "loop/isolated.h"
 
 /* --- one server ------------------------------------------------------------------------------- */
 
@@ -116,6 +117,9 @@ static void extensions_refresh(struct api_extensions *x)
     const struct kube_item *item;
     int err = 0;
 
+    if (loop_is_isolated(x->api->loop)) {
+        return;
+    }
     LIST_FOREACH(it, &x->all)
     {
         list_entry(it, struct api_extension, node)->is_seen = false;

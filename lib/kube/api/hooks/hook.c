@@ -102,6 +102,10 @@ static bool run_may_ask(struct hook_run *run, size_t at)
     const struct kube_hook *hook = &run->table->hooks.items[at];
     struct kube_status status;
 
+    if (run->hooks->skipped != NULL) {
+        run->hooks->skipped(run->hooks->skipped_ctx, hook->name, run->q);
+        return false;
+    }
     if (!run->q->dry_run || !hook->has_side_effects) {
         return true;
     }

@@ -5,6 +5,7 @@
 #include "base/rand.h"
 #include "kube/api/hooks/ask.h"
 #include "kube/api/hooks/hook.h"
+#include "kube/api/hooks/local.h"
 #include "kube/api/hooks/static_folders.h"
 #include "kube/object/cel/policy.h"
 #include "kube/object/meta/object_meta.h"
@@ -35,6 +36,8 @@ struct api_hooks {
     struct rng rng;
     struct hook_source sources[2]; /* by enum kube_hook_stage */
     struct api_policies *mutating;
+    kube_api_skipped_fn *skipped; /* NULL: webhooks are called */
+    void *skipped_ctx;
 };
 
 /* A conversion to another version: hooks/hook_convert.c. */

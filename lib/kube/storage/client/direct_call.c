@@ -17,7 +17,7 @@ struct direct_call {
     struct kube_query query;
     struct kube_request request;
     struct kube_store_list servers;
-    struct loop_task task; /* reports an invalid route */
+    struct loop_task task; /* reports an answer that needed no registry */
 };
 
 static void call_free(struct direct_call *dc)
@@ -42,10 +42,13 @@ static void call_end(struct direct_call *dc)
         c->json = buf_view(&refusal);
     }
     c->revision = dc->request.write.done ? dc->request.write.revision : 0;
+    if (all->server != NULL && dc->request.route != NULL) {
+        all->server->answered(all->server, &dc->request);
+    }
     c->cb(c);
     call_free(dc);
     kvs_assert(all->n > 0);
-    if (--all->n == 0) {
+    if (--all->n == 0 && all->idle != NULL) {
         all->idle(all);
     }
 }
@@ -55,9 +58,16 @@ static void call_done(struct kube_request *q)
     call_end(container_of(q, struct direct_call, request));
 }
 
-static void call_refused(struct loop_task *t)
+static void call_ended_early(struct loop_task *t)
 {
     call_end(container_of(t, struct direct_call, task));
+}
+
+static int call_end_later(struct direct_call *dc)
+{
+    loop_task_init(&dc->task, call_ended_early);
+    loop_task_post(kube_registry_loop(dc->all->registry), &dc->task);
+    return 0;
 }
 
 static void call_has_servers(struct kube_store_list *servers)
@@ -126,26 +136,24 @@ static int call_route(struct direct_call *dc, const struct kube_call *c)
 /* Requests for single objects; the caches stand in for lists and watches. */
 static bool call_is_possible(const struct kube_route *route)
 {
-    return route->kind == KUBE_ROUTE_RESOURCE && route->resource->storage != NULL &&
-           route->sub != KUBE_SUB_PROXY && route->action != KUBE_ACTION_LIST &&
-           route->action != KUBE_ACTION_WATCH;
+    return route->resource->storage != NULL && route->sub != KUBE_SUB_PROXY &&
+           route->action != KUBE_ACTION_LIST && route->action != KUBE_ACTION_WATCH;
 }
 
 static int call_submit(struct direct_call *dc, const struct kube_call *c)
 {
     struct kube_request *q = &dc->request;
+    struct kube_direct_server *server = dc->all->server;
     int err = call_route(dc, c);
 
     (void)kube_resource_hold(dc->route.resource);
     if (err == KVS_E_INVALID) {
-        loop_task_init(&dc->task, call_refused);
-        loop_task_post(kube_registry_loop(dc->all->registry), &dc->task);
-        return 0;
+        return call_end_later(dc);
     }
     if (err != 0) {
         return err;
     }
-    if (!call_is_possible(&dc->route)) {
+    if (dc->route.kind != KUBE_ROUTE_RESOURCE) {
         return KVS_E_INVALID;
     }
     if (dc->route.action == KUBE_ACTION_DELETE && kube_convert_by_webhook(dc->route.resource)) {
@@ -162,8 +170,15 @@ static int call_submit(struct direct_call *dc, const struct kube_call *c)
     if (err != 0) {
         return err;
     }
-    return strcmp(c->method, "GET") == 0 ? kube_registry_submit(dc->all->registry, q)
-                                         : call_list_servers(dc);
+    if (server != NULL && !server->prepare(server, q)) {
+        return call_end_later(dc);
+    }
+    if (!call_is_possible(&dc->route)) {
+        return KVS_E_INVALID;
+    }
+    return server != NULL || strcmp(c->method, "GET") == 0
+               ? kube_registry_submit(dc->all->registry, q)
+               : call_list_servers(dc);
 }
 
 int kube_direct_call(struct kube_direct_calls *d, struct kube_call *c)

@@ -7,11 +7,19 @@
 #include "kube/storage/client/client.h"
 #include "kube/storage/registry/registry.h"
 
+/* A program that does an API server's part itself, so that no other server is considered. */
+struct kube_direct_server {
+    /* May set the user and hooks. False: it has answered the request itself. */
+    bool (*prepare)(struct kube_direct_server *s, struct kube_request *q);
+    void (*answered)(struct kube_direct_server *s, const struct kube_request *q);
+};
+
 /* Caller-allocated; must live while calls are in progress. */
 struct kube_direct_calls {
     struct kube_registry *registry;            /* in */
     const char *agent;                         /* in: the manager of written fields */
     void (*idle)(struct kube_direct_calls *d); /* in: the last call has ended; may free `d` */
+    struct kube_direct_server *server;         /* in: may be NULL; else `idle` may be */
     size_t n;                                  /* calls in progress */
 };
 
