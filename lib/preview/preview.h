@@ -3,7 +3,8 @@
  *
  *   open -> load, unlisted, note (any order) -> resolve -> run (once) -> keep (optional) -> close
  *
- * Calls block. preview_run and preview_keep may fork, so no other thread may be at work then. */
+ * After preview_open, a failed allocation ends the process. Calls block. preview_run and
+ * preview_keep may fork, so no other thread may be at work then. */
 #ifndef PREVIEW_PREVIEW_H
 #define PREVIEW_PREVIEW_H
 
@@ -25,7 +26,7 @@ void preview_close(struct preview *p);
 
 enum preview_need {
     PREVIEW_SKIP,     /* of no use, such as events and metrics */
-    PREVIEW_METADATA, /* list it as PartialObjectMetadata; anything more is dropped */
+    PREVIEW_METADATA, /* only its metadata and type are kept; a name is enough */
     PREVIEW_WHOLE,
 };
 
@@ -43,8 +44,8 @@ KVS_MUST_USE int preview_load(struct preview *p,
                               struct kvs_view json,
                               struct kvs_error *error);
 
-/* The resource could not be listed, or not in all namespaces. Adds a note with `why`. Objects of it
- * that others refer to are assumed to exist. */
+/* The resource could not be listed, or not in all namespaces. Adds a note with `why`, unless that
+ * is NULL. Objects of it that others refer to are assumed to exist. */
 void preview_unlisted(struct preview *p, const char *group, const char *plural, const char *why);
 
 /* Adds a sentence to the report's notes. docs/cluster/preview-report.md lists the types. */
@@ -86,10 +87,6 @@ struct preview_change {
     size_t n_nodes;
     const char *zone; /* lose all nodes of this zone */
     bool each;        /* lose each node in turn */
-    /* Who makes the change, as admission policies see it. NULL: an administrator. */
-    const char *user;
-    const char *const *groups;
-    size_t n_groups;
 };
 
 /* Makes the change, runs until nothing moves, and appends the report as indented JSON. A refused

@@ -1,0 +1,106 @@
+/* What a kubelet waits for before it starts a pod: ConfigMaps, Secrets and attached volumes. */
+#include "kube/control/controllers/storage/pod_claims.h"
+#include "kube/object/pod/containers.h"
+#include "kube/object/volume/csi.h"
+#include "preview/preview_int.h"
+
+struct search {
+    struct control_sync *sync;
+    struct corev1_pod pod;
+    struct buf *why; /* the first finding */
+};
+
+static void need_key(const struct search *f, yyjson_mut_val *object, yyjson_mut_val *selector)
+{
+    struct kvs_view key = kube_json_get_str(selector, "key");
+
+    if (f->why->len == 0 && key.len > 0 &&
+        kube_json_get_view(kube_json_get(object, "data"), key) == NULL &&
+        kube_json_get_view(kube_json_get(object, "binaryData"), key) == NULL) {
+        buf_printf(f->why, "%.*s \"%.*s\" has no key \"%.*s\"",
+                   PRINT_VIEW(kube_json_get_str(object, "kind")),
+                   PRINT_VIEW(kube_meta_name(object)), PRINT_VIEW(key));
+    }
+}
+
+static void need(const struct search *f, enum kube_resource_id id, yyjson_mut_val *reference)
+{
+    struct preview *p = preview_of(f->sync);
+    const struct kube_resource *r = kube_resource_of(id);
+    struct kvs_view namespace = kube_meta_namespace(f->pod.json);
+    struct kvs_view name = kube_json_get_str(reference, "name");
+    const struct kube_item *item;
+
+    name = name.len > 0 ? name : kube_json_get_str(reference, "secretName");
+    if (f->why->len > 0 || name.len == 0 || kube_json_get_bool(reference, "optional") ||
+        view_equal_str(name, "kube-root-ca.crt") || preview_is_unknown(p, id, namespace)) {
+        return;
+    }
+    item = control_item(f->sync->control, r->plural, namespace, name);
+    if (item == NULL) {
+        buf_printf(f->why, "%s \"%.*s\" not found", r->singular, PRINT_VIEW(name));
+    } else if (id != KUBE_RES_SECRET || !preview_is_marked(p, text_id(item->uid), MARK_LOADED)) {
+        yyjson_mut_val *object = control_read(f->sync, item);
+
+        need_key(f, object, reference);
+        JSON_EACH(selector, kube_json_get(reference, "items")) {
+            need_key(f, object, selector);
+        }
+    }
+}
+
+static void need_attachment(struct control_sync *s, struct kvs_view name, void *ctx)
+{
+    const struct search *f = ctx;
+    struct corev1_persistent_volume_claim claim = {
+        .json = control_get(s, "persistentvolumeclaims", kube_meta_namespace(f->pod.json), name)};
+    struct corev1_persistent_volume volume = {
+        .json =
+            control_get(s, "persistentvolumes", NO_NAMESPACE, FIELD_TEXT(claim, spec, volumeName))};
+    struct kvs_view driver = FIELD_TEXT(volume, spec, csi, driver);
+    char id[CSI_ID_BYTES];
+
+    if (f->why->len > 0 || driver.len == 0 ||
+        FIELD_IS_FALSE(
+            JSON_AS(storagev1_csi_driver, control_get(s, "csidrivers", NO_NAMESPACE, driver)), spec,
+            attachRequired)) {
+        return;
+    }
+    csi_attachment_id(FIELD_TEXT(volume, spec, csi, volumeHandle), driver,
+                      FIELD_TEXT(f->pod, spec, nodeName), id);
+    if (control_item(s->control, "volumeattachments", NO_NAMESPACE, view_str(id)) == NULL) {
+        buf_printf(f->why, "the volume of claim \"%.*s\" is still attached to another node",
+                   PRINT_VIEW(name));
+    }
+}
+
+const char *preview_obstacle(struct control_sync *s, struct corev1_pod pod, struct buf *why)
+{
+    struct search f = {s, pod, why};
+
+    FIELD_EACH(volume, pod, spec, volumes) {
+        need(&f, KUBE_RES_CONFIG_MAP, FIELD(volume, configMap).json);
+        need(&f, KUBE_RES_SECRET, FIELD(volume, secret).json);
+        FIELD_EACH(source, volume, projected, sources) {
+            need(&f, KUBE_RES_CONFIG_MAP, FIELD(source, configMap).json);
+            need(&f, KUBE_RES_SECRET, FIELD(source, secret).json);
+        }
+    }
+    POD_EACH_CONTAINER(container, FIELD(pod, spec)) {
+        FIELD_EACH(source, container, envFrom) {
+            need(&f, KUBE_RES_CONFIG_MAP, FIELD(source, configMapRef).json);
+            need(&f, KUBE_RES_SECRET, FIELD(source, secretRef).json);
+        }
+        FIELD_EACH(variable, container, env) {
+            need(&f, KUBE_RES_CONFIG_MAP, FIELD(variable, valueFrom, configMapKeyRef).json);
+            need(&f, KUBE_RES_SECRET, FIELD(variable, valueFrom, secretKeyRef).json);
+        }
+    }
+    if (why->len > 0) {
+        return "MissingReference";
+    }
+    if (preview_knows_volumes(preview_of(s)) && !preview_of(s)->source.is_unlisted[KUBE_RES_NODE]) {
+        pod_each_claim(s, pod.json, need_attachment, &f);
+    }
+    return why->len > 0 ? "VolumeInUse" : NULL;
+}

@@ -1,0 +1,339 @@
+/* Reports what has happened to pods, sums that up by workload, and adds controllers' refusals. */
+#include "kube/control/controllers/storage/pod_claims.h"
+#include "kube/object/meta/condition.h"
+#include "preview/preview_int.h"
+
+enum { OWNERS_MAX = 8 };
+
+struct count {
+    int64_t pods;
+    int64_t ready;
+};
+
+struct workload {
+    yyjson_mut_val *ref;
+    bool is_written; /* the object itself has a new generation */
+    struct count after;
+    struct count growth;
+    int64_t created;
+    int64_t deleted;
+    int64_t replaced;
+    int64_t evicted;
+    int64_t pending;
+    int64_t blocked; /* those of the pending pods that are a problem */
+    struct kvs_view why;
+};
+
+static bool has_new_generation(struct preview *p, struct kvs_view key)
+{
+    const struct preview_entry *entry = kube_keymap_get(&p->journal, key);
+    SCRATCH(e);
+    struct preview_fate f = entry != NULL ? preview_fate(p, &e, entry) : (struct preview_fate){0};
+
+    return kube_meta_generation(f.before) != kube_meta_generation(f.now);
+}
+
+static struct workload *climb(struct preview *p, yyjson_mut_val *owner, struct kvs_view namespace)
+{
+    struct workload *w;
+    SCRATCH(e);
+    BUF(key);
+    BUF(name);
+
+    for (int i = 0; i < OWNERS_MAX; i++) {
+        const struct kube_resource *r = preview_resource_of(p, owner);
+        yyjson_mut_val *above = NULL;
+
+        if (r != NULL) {
+            namespace = r->namespaced ? namespace : NO_NAMESPACE;
+            buf_clear(&key);
+            preview_key(&key, r->storage, namespace, kube_json_get_str(owner, "name"));
+            above = kube_meta_controller(preview_recall(p, &e, buf_view(&key)));
+        }
+        if (above == NULL) {
+            break;
+        }
+        owner = above;
+    }
+    buf_printf(&name, "%.*s %.*s %.*s", PRINT_VIEW(namespace),
+               PRINT_VIEW(kube_json_get_str(owner, "name")),
+               PRINT_VIEW(kube_json_get_str(owner, "kind")));
+    w = preview_slot(p, &p->workloads, buf_view(&name), sizeof *w);
+    if (w->ref == NULL) {
+        w->ref = preview_ref(p, owner);
+        preview_say(p, w->ref, "namespace", namespace);
+        preview_say(p, w->ref, "name", kube_json_get_str(owner, "name"));
+        w->is_written = has_new_generation(p, buf_view(&key));
+    }
+    return w;
+}
+
+/* NULL for an object without a controller, and for a static pod. */
+static struct workload *workload_of(struct preview *p, yyjson_mut_val *object)
+{
+    yyjson_mut_val *owner = kube_meta_controller(object);
+    struct workload **known;
+
+    if (owner == NULL) {
+        return NULL;
+    }
+    known = preview_slot(p, &p->owners, kube_json_get_str(owner, "uid"), sizeof(void *));
+    if (*known == NULL && !kube_json_is(owner, "kind", "Node")) {
+        *known = climb(p, owner, kube_meta_namespace(object));
+    }
+    return *known;
+}
+
+static bool is_in_phase(yyjson_mut_val *pod, const char *phase)
+{
+    return field_is(FIELD(JSON_AS(corev1_pod, pod), status, phase), phase);
+}
+
+static bool is_active(yyjson_mut_val *pod)
+{
+    return pod != NULL && !kube_meta_is_deleting(pod) && !is_in_phase(pod, "Succeeded") &&
+           !is_in_phase(pod, "Failed");
+}
+
+static struct kvs_view node_of(yyjson_mut_val *pod)
+{
+    return FIELD_TEXT(JSON_AS(corev1_pod, pod), spec, nodeName);
+}
+
+static yyjson_mut_val *list_pod(struct preview *p, const char *list, yyjson_mut_val *pod)
+{
+    yyjson_mut_val *entry = preview_list(p, list, preview_ref(p, pod));
+    const struct workload *w = workload_of(p, pod);
+
+    edit_copy(&p->out, entry, "workload", w != NULL ? w->ref : NULL);
+    if (!view_equal_str(node_of(pod), UNKNOWN_NODE)) {
+        preview_say(p, entry, "node", node_of(pod));
+    }
+    return entry;
+}
+
+struct waiting {
+    const char *reason;
+    struct kvs_view message;
+    bool is_problem;
+};
+
+static struct waiting why_pending(struct preview *p, struct corev1_pod pod)
+{
+    const struct preview_start *start = kube_keymap_get(&p->starts, kube_meta_uid(pod.json));
+    struct kvs_view scheduler = FIELD_TEXT(pod, spec, schedulerName);
+    struct kvs_view said =
+        kube_json_get_str(kube_condition_find(pod.json, "PodScheduled"), "message");
+    const struct waiting slow = {"Starting", VIEW_LITERAL("it had not started when the run ended"),
+                                 false};
+
+    if (node_of(pod.json).len > 0) {
+        if (!preview_node_is_alive(p, node_of(pod.json))) {
+            return (struct waiting){"NodeNotReady",
+                                    VIEW_LITERAL("the node is missing or not ready"), true};
+        }
+        return start != NULL && start->reason != NULL
+                   ? (struct waiting){start->reason, start->message, true}
+                   : slow;
+    }
+    if (FIELD_IS_SET(pod, spec, schedulingGates)) {
+        return (struct waiting){"SchedulingGated", VIEW_LITERAL("it has scheduling gates"), false};
+    }
+    if (!view_equal_str(scheduler, "default-scheduler")) {
+        preview_notef(p, "scheduler",
+                      "The scheduler %.*s does not run in the copy, so its pods stay Pending.",
+                      PRINT_VIEW(scheduler));
+        return (struct waiting){"OtherScheduler", VIEW_LITERAL("it waits for another scheduler"),
+                                false};
+    }
+    return said.len > 0 ? (struct waiting){"Unschedulable", said, true} : slow;
+}
+
+static void report_pending(struct preview *p, yyjson_mut_val *pod)
+{
+    struct waiting why = why_pending(p, JSON_AS(corev1_pod, pod));
+    yyjson_mut_val *entry = list_pod(p, "/pods/pending", pod);
+    struct workload *w = workload_of(p, pod);
+
+    preview_say(p, entry, "reason", view_str(why.reason));
+    preview_say(p, entry, "message", why.message);
+    if (w != NULL) {
+        w->pending++;
+        if (why.is_problem && w->blocked++ == 0) {
+            w->why = kube_json_get_str(entry, "message");
+        }
+    } else if (why.is_problem) {
+        preview_problem(p, "pending", preview_ref(p, pod), "stays Pending: %.*s",
+                        PRINT_VIEW(why.message));
+    }
+}
+
+static void count(struct preview *p, yyjson_mut_val *pod, int64_t sign)
+{
+    struct workload *w = workload_of(p, pod);
+
+    if (w != NULL && is_active(pod)) {
+        w->growth.pods += sign;
+        w->growth.ready += sign * kube_condition_is_true(pod, "Ready");
+    }
+}
+
+static void report_arrival(struct preview *p, const struct preview_fate *f)
+{
+    struct workload *w = workload_of(p, f->now);
+
+    count(p, f->before, -1);
+    count(p, f->now, 1);
+    if (f->now == NULL || kube_meta_is_deleting(f->now)) {
+        return;
+    }
+    if (f->is_new) {
+        edit_bool(&p->out, list_pod(p, "/pods/created", f->now), "ready",
+                  kube_condition_is_true(f->now, "Ready"));
+        if (w != NULL) {
+            w->created++;
+        }
+        if (is_in_phase(f->now, "Pending")) {
+            report_pending(p, f->now);
+        }
+    } else if (node_of(f->before).len == 0 && node_of(f->now).len > 0) {
+        (void)list_pod(p, "/pods/scheduled", f->now);
+    }
+}
+
+static const char *why_deleted(struct preview *p, yyjson_mut_val *pod)
+{
+    yyjson_mut_val *cause = kube_condition_find(pod, "DisruptionTarget");
+
+    if (kube_keymap_get(&p->lost, node_of(pod)) != NULL ||
+        kube_json_is(cause, "reason", "DeletionByPodGC")) {
+        return "lost";
+    }
+    if (kube_json_is(cause, "reason", "PreemptionByScheduler")) {
+        return "preempted";
+    }
+    /* An eviction without a grace period leaves no condition in the store. */
+    return kube_json_is(cause, "status", "True") ||
+                   preview_is_marked(p, text_id(kube_meta_uid(pod)), MARK_EVICTED)
+               ? "evicted"
+               : "deleted";
+}
+
+/* Some pods belong to their node, and what an operator does about its pods is unknown. */
+static void report_loss(struct preview *p, yyjson_mut_val *pod, const char *how)
+{
+    yyjson_mut_val *owner = kube_meta_controller(pod);
+
+    if (is_active(pod) && !preview_has_annotation(pod, "kubernetes.io/config.mirror") &&
+        (owner == NULL ||
+         (preview_is_built_in(owner) && !kube_json_is(owner, "kind", "DaemonSet")))) {
+        preview_problem(p, "lost", preview_ref(p, pod), "is %s, and %s", how,
+                        owner == NULL ? "has no controller to replace it" : "is not replaced");
+    }
+}
+
+static void report_departure(struct preview *p, const struct preview_fate *f)
+{
+    struct workload *w = workload_of(p, f->before);
+    const char *reason = why_deleted(p, f->last);
+    bool is_forced = strcmp(reason, "deleted") != 0;
+    bool is_replaced = w != NULL && w->replaced < w->created && is_active(f->before);
+    yyjson_mut_val *entry;
+
+    if (!f->is_gone && (!kube_meta_is_deleting(f->last) || kube_meta_is_deleting(f->before))) {
+        if (strcmp(reason, "lost") == 0) {
+            report_loss(p, f->before, "never evicted from its lost node");
+        }
+        return;
+    }
+    entry = list_pod(p, "/pods/deleted", f->before);
+    preview_say(p, entry, "reason", view_str(reason));
+    edit_bool(&p->out, entry, "replaced", is_replaced);
+    FIELD_EACH(volume, JSON_AS(corev1_pod, f->before), spec, volumes) {
+        if (FIELD_IS_SET(volume, emptyDir)) {
+            edit_append(&p->out, entry, "emptyDirs",
+                        kube_json_copy(p->out.doc, FIELD(volume, name).json));
+        }
+    }
+    if (w != NULL) {
+        w->deleted++;
+        w->replaced += is_replaced;
+        w->evicted += is_forced;
+    }
+    if (is_forced && !is_replaced) {
+        report_loss(p, f->before, reason);
+    }
+}
+
+static void each_pod(struct preview *p,
+                     void (*report)(struct preview *p, const struct preview_fate *f))
+{
+    KEYMAP_EACH(const struct preview_entry, entry, &p->journal) {
+        if (view_starts_with(entry->key, PODS_PREFIX)) {
+            SCRATCH(e);
+            const struct preview_fate f = preview_fate(p, &e, entry);
+
+            report(p, &f);
+        }
+    }
+}
+
+static void count_all(struct preview *p)
+{
+    KEYMAP_EACH(const struct kube_item, pod, &preview_cache(p, KUBE_RES_POD)->objects) {
+        struct workload **known = kube_keymap_get(&p->owners, pod->owner.uid);
+        struct workload *w = known != NULL ? *known : NULL;
+
+        if (known == NULL && pod->owner.uid.len > 0) {
+            SCRATCH(e);
+
+            w = workload_of(p, edit_json(&e, kube_item_json(pod)));
+        }
+        if (w != NULL && !pod->is_deleting && !pod_has_ended(pod)) {
+            w->after.pods++;
+            w->after.ready += pod->is_ready;
+        }
+    }
+}
+
+static void report_workload(struct preview *p, const struct workload *w)
+{
+    struct kube_edit *e = &p->out;
+    yyjson_mut_val *entry = preview_list(p, "/workloads", w->ref);
+
+    edit_int(e, edit_object(e, entry, "before"), "pods", w->after.pods - w->growth.pods);
+    edit_int(e, edit_object(e, entry, "before"), "ready", w->after.ready - w->growth.ready);
+    edit_int(e, edit_object(e, entry, "after"), "pods", w->after.pods);
+    edit_int(e, edit_object(e, entry, "after"), "ready", w->after.ready);
+    edit_int(e, entry, "created", w->created);
+    edit_int(e, entry, "deleted", w->deleted);
+    edit_int(e, entry, "replaced", w->replaced);
+    edit_int(e, entry, "evicted", w->evicted);
+    edit_int(e, entry, "pending", w->pending);
+    if (w->blocked > 0) {
+        preview_problem(p, "pending", w->ref, "%lld %s Pending: %.*s", (long long)w->blocked,
+                        w->blocked == 1 ? "pod stays" : "pods stay", PRINT_VIEW(w->why));
+    }
+}
+
+void preview_report_pods(struct preview *p)
+{
+    each_pod(p, report_arrival);
+    each_pod(p, report_departure);
+    count_all(p);
+    KEYMAP_EACH(const struct workload, w, &p->workloads) {
+        if (w->created + w->deleted > 0 || w->growth.pods != 0 || w->growth.ready != 0) {
+            report_workload(p, w);
+        }
+    }
+    /* A controller that still wants something has tried again since the last write. */
+    KEYMAP_EACH(const struct preview_refusal, r, &p->refusals) {
+        const struct workload *w = workload_of(p, r->object);
+
+        if ((r->revision == p->store.host.revision || p->time.is_given_up) &&
+            (!r->is_old || (w != NULL && (w->is_written || w->growth.pods < 0)))) {
+            preview_refuse(p, preview_ref(p, r->object), w != NULL ? w->ref : NULL, r->code,
+                           buf_view(&r->message));
+        }
+    }
+}
