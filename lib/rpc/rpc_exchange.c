@@ -13,6 +13,7 @@
 #include "base/view.h"
 #include "loop/handover.h"
 #include "loop/stream_pair.h"
+#include "rpc/rpc_exchange_reuse.h"
 #include "rpc/rpc_handover.h"
 #include "rpc/rpc_tunnel.h"
 
@@ -27,6 +28,7 @@ struct rpc_exchange {
     struct stream *stream;     /* NULL: closed, and the tunnel is ending */
     struct rpc_tunnel *tunnel; /* NULL: there is none, or it has ended */
     const struct rpc_exchange_ops *ops;
+    void (*on_idle)(void *ctx); /* NULL: the connection ends with this response */
     void *ctx;
     struct net_addr target;
     struct loop_timer dial;
@@ -158,6 +160,9 @@ static int on_message_complete(llhttp_t *parser)
     struct rpc_exchange *e = exchange_of(parser);
 
     e->complete = e->answered && !e->upgraded;
+    if (e->complete && !llhttp_should_keep_alive(parser)) {
+        e->on_idle = NULL;
+    }
     return e->complete ? HPE_PAUSED : 0;
 }
 
@@ -195,7 +200,12 @@ static void exchange_on_data(void *ctx, struct kvs_view data)
         return;
     }
     err = llhttp_execute(&e->parser, data.data, data.len);
-    if (e->complete) {
+    if (e->complete && e->on_idle != NULL && !e->closing) {
+        llhttp_init(&e->parser, HTTP_RESPONSE, &exchange_settings);
+        e->complete = e->answered = false;
+        e->header_bytes = e->n_fields = 0;
+        e->on_idle(e->ctx);
+    } else if (e->complete) {
         exchange_fail(e, 0, "");
     } else if (e->upgraded) {
         rest = llhttp_get_error_pos(&e->parser);
@@ -402,6 +412,11 @@ int rpc_exchange_start(struct loop *l,
                        struct rpc_exchange **ret_exchange)
 {
     return rpc_exchange_start_via(l, NULL, target, tls, request, is_head, ops, ctx, ret_exchange);
+}
+
+void rpc_exchange_reuse(struct rpc_exchange *e, void (*on_idle)(void *ctx))
+{
+    e->on_idle = on_idle;
 }
 
 int rpc_exchange_write(struct rpc_exchange *e, struct kvs_view data)
