@@ -465,16 +465,23 @@ static size_t yaml_skip_blanks(const char *text, size_t at, size_t len)
 static size_t yaml_json_end(const char *text, size_t len)
 {
     size_t start = yaml_skip_blanks(text, 0, len);
-    yyjson_doc *doc;
-    size_t size;
+    yyjson_read_err error = {0};
+    size_t window = 0;
+    size_t size = 0;
 
     if (start == len || text[start] != '{') {
         return 0;
     }
-    doc = yyjson_read_opts((char *)(uintptr_t)(text + start), len - start,
-                           YYJSON_READ_STOP_WHEN_DONE, kube_json_heap(), NULL);
-    size = yyjson_doc_get_read_size(doc);
-    yyjson_doc_free(doc);
+    /* The reader copies all that it is given, so it gets more only if it fails near the end. */
+    while (size == 0 && window < len - start && error.pos + 16 >= window) {
+        yyjson_doc *doc;
+
+        window = 4 * window + 4096 < len - start ? 4 * window + 4096 : len - start;
+        doc = yyjson_read_opts((char *)(uintptr_t)(text + start), window,
+                               YYJSON_READ_STOP_WHEN_DONE, kube_json_heap(), &error);
+        size = yyjson_doc_get_read_size(doc);
+        yyjson_doc_free(doc);
+    }
     return size == 0 ? 0 : yaml_skip_blanks(text, start + size, len);
 }
 
