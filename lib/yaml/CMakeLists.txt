@@ -1,1 +1,1 @@
-kvs_module(yaml SRCS events.c scalar.c DEPS base LIBS PkgConfig::YAML)
+kvs_module(yaml SRCS events.c lines.c scalar.c DEPS base LIBS PkgConfig::YAML)

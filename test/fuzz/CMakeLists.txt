@@ -55,7 +55,7 @@ if(KVS_FUZZ)
   target_include_directories(fuzz_host PRIVATE ${host})
   file(GLOB backup CONFIGURE_DEPENDS ${host}/../backup/*.c)
   target_sources(fuzz_host PRIVATE ${backup} ${host}/../script/files.c ${host}/spelling.c ${host}/packet_filter.c
-    ${host}/packet_filter_read.c ${host}/../migrate/options.c)
+    ${host}/packet_filter_read.c ${host}/manifest.c ${host}/../migrate/options.c)
   target_link_libraries(fuzz_host PRIVATE kvs_gzip PkgConfig::SODIUM PkgConfig::OPENSSL)
   target_sources(fuzz_dashboard PRIVATE ${host}/../script/scratch.c ${PROJECT_SOURCE_DIR}/server/dashboard/changes.c
     ${PROJECT_SOURCE_DIR}/server/dashboard/samples.c)

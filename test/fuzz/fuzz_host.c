@@ -1,5 +1,5 @@
 /* What `keelson join` and `keelson restore` read: a token, settings, a backup, an S3 store's texts,
- * the listings of firewalls, and the unit of k3s. */
+ * manifests, the listings of firewalls, and the unit of k3s. */
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -9,6 +9,7 @@
 #include "cluster/backup/age.h"
 #include "cluster/backup/s3.h"
 #include "cluster/backup/volumes.h"
+#include "cluster/installed/manifest.h"
 #include "cluster/installed/packet_filter.h"
 #include "cluster/installed/spelling.h"
 #include "cluster/migrate/options.h"
@@ -23,6 +24,7 @@ static void read_texts(const char *text)
 {
     const struct http_server *server = http_server_parse(text);
     yyjson_mut_val *settings = json_from_yaml(view_str(text), NULL);
+    struct manifest manifest = {0};
 
     if (settings != NULL) {
         spelling_normalize(settings, view_str(text));
@@ -30,7 +32,10 @@ static void read_texts(const char *text)
     options_add_mapping(jsonf("{}"), settings);
     options_add_words(jsonf("{}"), options_split(text));
     (void)options_of_unit(text, "A");
-    (void)spelling_hint(view_str(text));
+    (void)manifest_parse(&manifest, "a", view_str(text));
+    if (manifest.last != NULL && manifest_line(manifest.last, "kind") == 0) {
+        abort();
+    }
     (void)http_is_direct(server != NULL ? server : http_server_parse("http://192.0.2.1"), text);
     (void)age_key_parse(AGE_PUBLIC, text);
     (void)s3_parse_credentials(text);

@@ -167,6 +167,7 @@ TEST(settings_are_read_in_their_usual_spellings)
 
 TEST(pasted_characters_are_named)
 {
-    assert_non_null(strstr(spelling_hint(view_str("a:\n\xc2\xa0x: 1")), "line 2 has a no-break"));
-    assert_non_null(strstr(spelling_hint(view_str("```yaml")), "line 1 is a fence"));
+    assert_non_null(
+        strstr(spelling_hint(view_str("a:\n\xc2\xa0x: 1"), 1), "line 2 has a no-break"));
+    assert_non_null(strstr(spelling_hint(view_str("```yaml"), 1), "line 1 is a fence"));
 }

@@ -7,9 +7,8 @@
 #include "base/text_file.h"
 #include "cluster/installed/addons.h"
 #include "cluster/installed/apply_set.h"
+#include "cluster/installed/manifest.h"
 #include "cluster/script/files.h"
-
-enum { FILE_BYTES_MAX = 64 << 20 };
 
 /* A directory that is being read, and those above it. */
 struct ancestor {
@@ -36,7 +35,7 @@ static void read_file(struct apply_set *set, const char *path)
     struct kvs_error error = {0};
     BUF(text);
 
-    if (text_file_read(path, FILE_BYTES_MAX, &text, &error) != 0) {
+    if (text_file_read(path, MANIFEST_BYTES_MAX, &text, &error) != 0) {
         set->is_incomplete = true;
         (void)fail("%s", error.msg);
     } else if (text.len == 0) {

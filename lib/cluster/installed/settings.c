@@ -175,7 +175,7 @@ static yyjson_mut_val *settings_parse(const char *path, struct kvs_view stream)
         twice = text_of(view_trim_space(text_take(&duplicates)));
         if (err != 0 || *twice != '\0') {
             (void)fail("%s: %s%s", path, err != 0 ? error.msg : twice,
-                       err != 0 ? spelling_hint(whole) : "");
+                       err != 0 ? spelling_hint(whole, 1) : "");
             return NULL;
         }
         if (kube_json_is_set(value) && (found != NULL || !yyjson_mut_is_obj(value))) {

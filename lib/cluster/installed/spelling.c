@@ -105,20 +105,20 @@ void spelling_normalize(yyjson_mut_val *settings, struct kvs_view document)
     normalize("", settings, kube_yaml_read_spelled(json_doc(), document));
 }
 
-const char *spelling_hint(struct kvs_view yaml)
+const char *spelling_hint(struct kvs_view yaml, size_t first_line)
 {
     const char *text = text_of(yaml);
     const char *line;
 
-    for (unsigned number = 1; text_next_line(&text, &line); number++) {
+    for (size_t number = first_line; text_next_line(&text, &line); number++) {
         if (line[strspn(line, " -")] == '\t') {
-            return textf("; line %u is indented with a tab, and YAML allows only spaces", number);
+            return textf("; line %zu is indented with a tab, and YAML allows only spaces", number);
         }
         if (strstr(line, "\xc2\xa0") != NULL) {
-            return textf("; line %u has a no-break space (U+00A0); type a plain one", number);
+            return textf("; line %zu has a no-break space (U+00A0); type a plain one", number);
         }
         if (view_starts_with(view_str(line), "```")) {
-            return textf("; line %u is a fence of Markdown; delete it", number);
+            return textf("; line %zu is a fence of Markdown; delete it", number);
         }
     }
     return "";
