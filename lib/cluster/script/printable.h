@@ -1,0 +1,8 @@
+/* Text from a cluster, made harmless for a terminal. Scratch memory. */
+#ifndef CLUSTER_SCRIPT_PRINTABLE_H
+#define CLUSTER_SCRIPT_PRINTABLE_H
+
+/* Escapes what does not print, such as line ends, ESC and marks that change the direction. */
+const char *text_printable(const char *text);
+
+#endif
