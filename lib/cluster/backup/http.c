@@ -72,6 +72,13 @@ bool http_is_direct(const struct http_server *server, const char *no_proxy)
     return false;
 }
 
+const char *http_proxy_fields(const struct http_server *proxy)
+{
+    return *proxy->user != '\0'
+               ? textf("Proxy-Authorization: Basic %s\r\n", text_base64(view_str(proxy->user)))
+               : "";
+}
+
 struct transfer {
     struct http_call *call;
     struct loop *loop;
@@ -139,10 +146,7 @@ static int start(struct transfer *t, struct tls_context *tls, struct tls_context
 
     if (c->proxy != NULL) {
         proxy.address = c->proxy->address;
-        if (*c->proxy->user != '\0') {
-            proxy.fields =
-                textf("Proxy-Authorization: Basic %s\r\n", text_base64(view_str(c->proxy->user)));
-        }
+        proxy.fields = http_proxy_fields(c->proxy);
     }
     head = view_str(textf("%s %s%s HTTP/1.1\r\n%s%sUser-Agent: keelson\r\nContent-Length: %zu\r\n"
                           "Connection: close\r\n\r\n",

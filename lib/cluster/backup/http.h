@@ -35,6 +35,8 @@ struct http_call {
 const struct http_server *http_server_parse(const char *url);
 /* Whether a list like that of $NO_PROXY exempts this server. Loopback is always exempt. */
 bool http_is_direct(const struct http_server *server, const char *no_proxy);
+/* The field with a proxy's user, and its line end; "" if it has none. */
+const char *http_proxy_fields(const struct http_server *proxy);
 /* Prints nothing. */
 void http_perform(struct http_call *call);
 
