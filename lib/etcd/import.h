@@ -37,6 +37,11 @@ bool import_is_directory(const struct import_source *s);
 /* Reads the whole file. KVS_E_DAMAGED. */
 KVS_MUST_USE int import_summarise(const struct import_source *s, struct import_summary *ret);
 
+/* Calls `fn` for each change in the database, in order, until it returns an error. The views live
+ * as long as `s`. The log of a directory is not read. KVS_E_DAMAGED. */
+typedef int import_change_fn(void *ctx, const struct mvcc_change *change);
+KVS_MUST_USE int import_scan(const struct import_source *s, import_change_fn *fn, void *ctx);
+
 /* Fills the empty store `to`, whose jobs run on `device`, and stores it. The result depends on the
  * source alone: members of a new cluster that are made from the same files are equal.
  * KVS_E_DAMAGED, KVS_E_INVALID (only etcd can tell what its log does), KVS_E_NOMEM or a fatal code:

@@ -11,6 +11,7 @@
 #include "base/alloc.h"
 #include "base/error.h"
 #include "base/view.h"
+#include "etcd/db.h"
 
 #define SOURCE_PATH_MAX 4096
 
@@ -137,4 +138,23 @@ void import_close(struct import_source *s)
 bool import_is_directory(const struct import_source *s)
 {
     return s->wal != NULL;
+}
+
+struct scan {
+    import_change_fn *fn;
+    void *ctx;
+};
+
+static int scan_record(void *ctx, struct kvs_view key, struct kvs_view value)
+{
+    const struct scan *scan = ctx;
+    struct mvcc_change change;
+    int err = etcd_change_read(key, value, &change);
+
+    return err != 0 || change.kv.key.len == 0 ? err : scan->fn(scan->ctx, &change);
+}
+
+int import_scan(const struct import_source *s, import_change_fn *fn, void *ctx)
+{
+    return etcd_bucket_scan(&s->bolt, "key", scan_record, &(struct scan){fn, ctx});
 }
