@@ -42,12 +42,8 @@ static bool check_flags(void)
 {
     const struct tls_options *tls = &given.store_tls;
 
-    for (size_t i = 0; i < ARRAY_LEN(flags); i++) {
-        const char *const *text = flags[i].type == FLAG_STRING ? flags[i].target : NULL;
-
-        if (text != NULL && *text != NULL && **text == '\0') {
-            return fail("--%s must not be empty", flags[i].name);
-        }
+    if (!subcommand_has_values(&dashboard_command)) {
+        return false;
     }
     if (dashboard.site.store_urls == NULL &&
         (tls->ca_file != NULL || tls->cert_file != NULL || tls->key_file != NULL)) {

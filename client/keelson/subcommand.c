@@ -28,7 +28,7 @@ static const struct subcommand version_command = {
 const struct subcommand *subcommand_at(size_t i)
 {
     static const struct subcommand *const general[] = {&completion_command, &help_command,
-                                                       &version_command, NULL};
+                                                       &preview_command, &version_command, NULL};
     const struct subcommand *const *const lists[] = {local_commands, host_commands, general};
 
     for (size_t l = 0; l < ARRAY_LEN(lists); l++) {
@@ -74,6 +74,19 @@ bool subcommand_shows(const struct subcommand *command, const struct flag *flag)
         at += strcspn(at, " ");
     }
     return command->shown == NULL;
+}
+
+bool subcommand_has_values(const struct subcommand *command)
+{
+    for (const struct flag *f = command->flags; f < command->flags + command->n_flags; f++) {
+        const char *const *text = f->type == FLAG_STRING ? f->target : NULL;
+
+        if (text != NULL && *text != NULL && **text == '\0') {
+            (void)fprintf(stderr, "keelson: --%s must not be empty\n", f->name);
+            return false;
+        }
+    }
+    return true;
 }
 
 int subcommand_usage(const struct subcommand *command)

@@ -7,7 +7,7 @@
 
 #include "flags/flags.h"
 
-enum { SUBCOMMAND_USAGE = 2, SUBCOMMAND_WORDS_MAX = 16 }; /* an exit status; a limit */
+enum { SUBCOMMAND_USAGE = 2, SUBCOMMAND_WORDS_MAX = 1024 }; /* an exit status; a limit */
 
 struct subcommand {
     const char *name;
@@ -60,6 +60,9 @@ bool command_line_parse(struct command_line *line, int argc, char **argv);
 
 bool subcommand_shows(const struct subcommand *command, const struct flag *flag);
 
+/* False, with a message, if a flag was given an empty text. */
+bool subcommand_has_values(const struct subcommand *command);
+
 /* Prints the command's usage to standard error and returns SUBCOMMAND_USAGE. */
 int subcommand_usage(const struct subcommand *command);
 
@@ -73,6 +76,6 @@ void subcommand_offer(const char *word, const char *prefix);
  * completions of the last word, which may be empty, one per line. */
 int subcommand_complete(int argc, char **argv);
 
-extern const struct subcommand help_command, completion_command, dashboard_command;
+extern const struct subcommand help_command, completion_command, dashboard_command, preview_command;
 
 #endif
