@@ -112,6 +112,9 @@ static int feed_apply(struct kube_feed *f, const struct kvs_event *e, struct kub
 
 static void feed_progress(struct kube_feed *f, kvs_revision revision)
 {
+    if (revision > f->tapped) {
+        feed_tap(f, revision, NULL, 0);
+    }
     for (size_t i = 0; i < f->n_targets; i++) {
         if (f->targets[i].cache->loaded && !f->delegated[i]) {
             kube_cache_progress(f->targets[i].cache, (uint64_t)revision);
@@ -168,6 +171,9 @@ feed_on_events(struct kube_feed *f, const struct kvs_watch_resp *resp, struct ku
                  "watch cache. etcd before 3.4.25 and 3.5.8 has this bug: upgrade it");
         feed_list_again(f);
         return;
+    }
+    if (resp->n_events > 0) {
+        feed_tap(f, resp->events[resp->n_events - 1].kv.mod_revision, resp->events, resp->n_events);
     }
     for (size_t i = 0; i < resp->n_events && !f->again; i++) {
         if (feed_apply(f, &resp->events[i], &parsed[i]) != 0) {
@@ -394,6 +400,7 @@ void feed_watch(struct kube_feed *f)
     struct kvs_watch_create_req req = {.key = f->prefix,
                                        .range_end = f->end,
                                        .start_revision = f->revision + 1,
+                                       .prev_kv = f->tap != NULL,
                                        .progress_notify = true};
     int err;
 
@@ -405,6 +412,8 @@ void feed_watch(struct kube_feed *f)
         return;
     }
     f->state = FEED_WATCHING;
+    f->tapped = f->revision;
+    feed_tap(f, f->revision, NULL, 0);
     if (!f->ready && (f->n_sealed == 0 || !f->needs_all)) {
         f->ready = true;
         if (f->second != NULL) {

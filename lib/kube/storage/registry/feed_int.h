@@ -52,8 +52,10 @@ struct kube_feed {
     bool again; /* the watch is closing: its events are ignored, and a list follows */
     struct kube_progress trust;
     struct loop_timer doubt;
-    kvs_revision told;   /* the reported progress while it is in doubt; else 0 */
-    struct list recalls; /* feed_history.c */
+    kvs_revision told;    /* the reported progress while it is in doubt; else 0 */
+    struct list recalls;  /* feed_history.c */
+    struct kube_tap *tap; /* tap.h; NULL: none */
+    kvs_revision tapped;
     /* encrypted objects */
     struct buf plain;
     struct kvs_blob *sealed; /* of each target: the key of an object that cannot be decrypted */
@@ -124,6 +126,10 @@ void feed_yield_over(struct loop_timer *t);
 void feed_list_over(struct kube_feed *f);
 void feed_list(struct kube_feed *f);
 void feed_forget_sealed(struct kube_feed *f);
+
+/* --- tap.c --- */
+
+void feed_tap(struct kube_feed *f, kvs_revision to, const struct kvs_event *events, size_t n);
 
 /* --- feed_history.c --- */
 
