@@ -34,6 +34,7 @@ add_subdirectory(access/pki)
 
 add_subdirectory(storage/encryption)
 add_subdirectory(storage/registry)
+add_subdirectory(storage/history)
 add_subdirectory(storage/client)
 
 add_subdirectory(api/pages)

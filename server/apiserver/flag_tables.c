@@ -292,6 +292,20 @@ static void add_audit(struct flag_table *table, struct arguments *a)
     flag_table_add(table, flags, ARRAY_LEN(flags));
 }
 
+static void add_history(struct flag_table *table, struct kube_apiserver_options *o)
+{
+    const struct flag flags[] = {
+        {"History", "history-dir", FLAG_STRING, &o->history_dir, "",
+         "directory in which to record changes, for keelson history"},
+        {NULL, "history-max-age", FLAG_LONG_DURATION_MS, &o->history_age_ms, "24h0m0s",
+         "how long to keep changes; 0s: no history"},
+        {NULL, "history-max-size", FLAG_UINT, &o->history_megabytes, "64",
+         "size in megabytes above which the oldest changes are dropped; 0: no history"},
+    };
+
+    flag_table_add(table, flags, ARRAY_LEN(flags));
+}
+
 void arguments_add_flags(struct flag_table *table, struct arguments *a)
 {
     const struct flag last[] = {
@@ -308,6 +322,7 @@ void arguments_add_flags(struct flag_table *table, struct arguments *a)
     add_webhooks(table, a);
     add_cluster(table, a);
     add_audit(table, a);
+    add_history(table, &a->options);
     process_flags_add(table, &a->process);
     arguments_add_unsupported(table);
     flag_table_add(table, last, ARRAY_LEN(last));

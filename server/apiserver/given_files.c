@@ -42,6 +42,7 @@ void given_files_settle(struct arguments *a)
         &o->audit_policy,
         &o->manifests,
         &a->audit_path,
+        &o->history_dir,
         &o->kubeconfig,
     };
 
@@ -141,6 +142,7 @@ static int check_configuration(struct arguments *a, struct kvs_error *error)
         {"--audit-policy-file", o->audit_policy, NAMED_TEXT, NAMED_REQUIRED},
         {"--create-manifests", o->manifests, NAMED_DIRECTORY, NAMED_REQUIRED},
         {"--audit-log-path", a->audit_path, NAMED_OUTPUT, NAMED_OPTIONAL},
+        {"--history-dir", o->history_dir, NAMED_DIRECTORY, NAMED_OPTIONAL},
         {"--write-kubeconfig", o->kubeconfig, NAMED_OUTPUT, NAMED_OPTIONAL},
         {"--cert-dir", a->own.all_given ? NULL : o->cert_dir, NAMED_DIRECTORY, NAMED_OPTIONAL},
     };
@@ -177,6 +179,7 @@ void given_files_allow(const struct arguments *a)
         (void)file_make_dirs(dirname(folder), 0700); /* opening the log reports a failure */
         confine_allow(a->audit_path, CONFINE_OUTPUT);
     }
+    confine_allow(o->history_dir, CONFINE_STATE);
     confine_allow(o->kubeconfig, CONFINE_OUTPUT);
     sockets_allow(o->store_listen);
 }

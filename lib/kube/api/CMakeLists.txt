@@ -6,5 +6,5 @@ else()
   list(FILTER sources EXCLUDE REGEX "/gzip_isal.c$")
 endif()
 kvs_module(kube_api SRCS ${sources} DEPS kube kube_registry kube_pki kube_auth kube_flow kube_audit kube_relay kube_usage kube_webhook kube_cel kube_client kube_external jws loop rpc client node
-  kube_pbc kube_api_proto
+  kube_history kube_pbc kube_api_proto
   LIBS PkgConfig::${KVS_GZIP})

@@ -16,6 +16,7 @@
 #include "kube/api/forward/extension.h"
 #include "kube/api/forward/peers.h"
 #include "kube/api/api_flow.h"
+#include "kube/api/api_history.h"
 #include "kube/api/hooks/hook.h"
 #include "kube/api/users/login.h"
 #include "kube/api/api_plugins.h"
@@ -46,8 +47,8 @@ static void api_dispatch(struct api_call *c, struct kube_status *status)
 {
     const struct kube_resource *r = c->route.resource;
 
-    if (c->route.kind == KUBE_ROUTE_OTHER &&
-        (api_openapi(c) || api_metrics_page(c) || api_flow_page(c) || api_index(c))) {
+    if (c->route.kind == KUBE_ROUTE_OTHER && (api_openapi(c) || api_metrics_page(c) ||
+                                              api_flow_page(c) || api_history(c) || api_index(c))) {
         return;
     }
     if (c->route.kind != KUBE_ROUTE_RESOURCE) {

@@ -10,6 +10,7 @@
 #include "base/utf8.h"
 #include "base/view.h"
 #include "kube/api/api_audit.h"
+#include "kube/api/api_history.h"
 #include "kube/api/relay/subprotocols.h"
 #include "kube/api/users/decide.h"
 #include "kube/api/users/login.h"
@@ -514,6 +515,14 @@ int api_may(struct api_call *c, struct kube_status *status)
 
         create.verb = VIEW_LITERAL("create");
         err = auth_require(c, &create, status);
+    }
+    if (err == 0 && api_is_history(c)) {
+        /* It shows every object, and roles for monitoring often allow all paths. */
+        const struct kvs_view all = VIEW_LITERAL("*");
+        const struct kube_access everything = {
+            .verb = all, .is_resource = true, .group = all, .version = all, .resource = all};
+
+        err = auth_require(c, &everything, status);
     }
     return err;
 }

@@ -36,6 +36,7 @@
 #include "kube/api/upkeep/upkeep.h"
 #include "kube/access/audit/policy.h"
 #include "kube/access/pki/pki_store.h"
+#include "kube/storage/history/history.h"
 #include "kube/storage/registry/repair.h"
 #include "loop/heap.h"
 #include "loop/workers.h"
@@ -53,6 +54,7 @@ struct apiserver {
     struct kube_sealer *sealer; /* NULL: nothing is encrypted */
     struct kube_store *store;
     struct kube_registry *registry;
+    struct kube_history *history;         /* NULL: none */
     struct kube_repair *repair;           /* NULL until the registry is ready */
     struct kube_api *api;                 /* NULL until it serves */
     struct kube_presence *presence;       /* likewise */
@@ -107,6 +109,8 @@ void kube_apiserver_options_init(struct kube_apiserver_options *options)
                           .backoff_ms = 10000,
                           .qps = 10,
                           .burst = 15},
+        .history_age_ms = 86400000,
+        .history_megabytes = 64,
         .log_level = LOG_INFO};
 }
 
@@ -239,6 +243,7 @@ static void apiserver_close_next(void *ctx)
     struct kube_flow_keeper *flow_keeper = s->flow_keeper;
     struct kube_default_cidr *cidr = s->cidr;
     struct kube_repair *repair = s->repair;
+    struct kube_history *history = s->history;
     struct kube_registry *registry = s->registry;
 
     if (api != NULL) {
@@ -276,6 +281,9 @@ static void apiserver_close_next(void *ctx)
         kube_repair_close(repair, apiserver_close_next, s);
     } else if (s->creating) {
         s->close_waits = true;
+    } else if (history != NULL) {
+        s->history = NULL;
+        kube_history_close(history, apiserver_close_next, s);
     } else if (registry != NULL) {
         s->registry = NULL;
         kube_registry_close(registry, apiserver_close_next, s);
@@ -592,6 +600,9 @@ static void apiserver_created(void *ctx, int status)
     if (status == 0) {
         status = apiserver_serve(s);
     }
+    if (status == 0 && s->history != NULL) {
+        kube_history_start(s->history);
+    }
     if (status == 0) {
         status = kube_token_issuer_open(s->api, &s->issuer);
     }
@@ -686,6 +697,18 @@ static void apiserver_loaded(void *ctx)
     }
 }
 
+static int apiserver_open_history(struct apiserver *s)
+{
+    const struct kube_history_options o = {.registry = s->registry,
+                                           .log = s->log,
+                                           .dir = s->options->history_dir,
+                                           .age_s =
+                                               (int64_t)((s->options->history_age_ms + 999) / 1000),
+                                           .bytes = (uint64_t)s->options->history_megabytes << 20};
+
+    return o.dir == NULL || o.age_s == 0 || o.bytes == 0 ? 0 : kube_history_open(&o, &s->history);
+}
+
 static int apiserver_open_registry(struct apiserver *s)
 {
     struct kube_registry_options o = {.loop = s->loop,
@@ -712,6 +735,7 @@ static int apiserver_open_registry(struct apiserver *s)
             .client_ca_file = apiserver_file(s->options->client_ca_file, s->paths.ca_cert),
             .proxies = &s->proxies};
         kube_registry_on_ready(s->registry, apiserver_loaded, s);
+        err = apiserver_open_history(s);
     }
     return err;
 }

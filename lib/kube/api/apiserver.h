@@ -98,6 +98,9 @@ struct kube_apiserver_options {
     void (*audit_write)(void *ctx, struct kvs_blob line);
     void *audit_ctx;
     struct audit_webhook_options audit_webhook; /* kubeconfig NULL: none */
+    const char *history_dir;                    /* NULL: no history */
+    uint64_t history_age_ms;                    /* 0: likewise */
+    unsigned history_megabytes;                 /* 0: likewise */
     enum log_level log_level;
     enum log_format log_format;
     /* Runs on the server's thread once it serves; may be NULL. */

@@ -1,0 +1,181 @@
+#include "kube/storage/history/change.h"
+
+#include "base/utf8.h"
+#include "kube/object/codec/proto.h"
+#include "kube/object/json/fields.h"
+#include "kube/object/json/stored.h"
+#include "kube/object/text/timestamp.h"
+#include "kube/storage/history/sift.h"
+
+#define JOB_LABELS "controller-uid,batch.kubernetes.io/controller-uid"
+
+static const char *const verbs[] = {
+    [HISTORY_CREATE] = "create", [HISTORY_UPDATE] = "update", [HISTORY_DELETE] = "delete"};
+
+static const char *const losses[] = {
+    [HISTORY_TOO_LARGE] = "the object is too large for the history",
+    [HISTORY_COMPACTED] = "the store no longer had the earlier version",
+    [HISTORY_ERASED] = "its clear text was erased when the resource became encrypted",
+    [HISTORY_NO_KEY] = "the API server has no key that decrypts it",
+    [HISTORY_MALFORMED] = "the stored value cannot be decoded",
+};
+
+void history_write_time(struct buf *to, const char *lead, int64_t seconds)
+{
+    char text[KUBE_TIME_TEXT_MAX];
+
+    (void)kube_time_print((struct kube_time){.seconds = seconds}, text);
+    buf_printf(to, "%s\"%s\"", lead, text);
+}
+
+void history_write_value(struct buf *to, const char *lead, yyjson_mut_val *value)
+{
+    if (value != NULL) {
+        buf_append_str(to, lead);
+        if (kube_json_write(to, value) != 0) {
+            buf_append_str(to, "null");
+        }
+    }
+}
+
+/* Removes `names` from the object `member`, and that too if it becomes empty. */
+static void drop(yyjson_mut_val *parent, const char *member, const char *names)
+{
+    yyjson_mut_val *object = kube_json_get(parent, member);
+
+    for (struct kvs_view name; view_next_item(&names, &name);) {
+        (void)yyjson_mut_obj_remove_keyn(object, name.data, name.len);
+    }
+    if (object != NULL && kube_json_is_empty(object)) {
+        kube_json_remove(parent, member);
+    }
+}
+
+static void drop_noise(yyjson_mut_val *object)
+{
+    kube_json_remove(object, "status");
+    drop(object, "metadata", "managedFields,generation,resourceVersion,deletionGracePeriodSeconds");
+    drop(kube_json_get(object, "metadata"), "annotations",
+         "kubectl.kubernetes.io/last-applied-configuration,deployment.kubernetes.io/revision,"
+         "deprecated.daemonset.template.generation,control-plane.alpha.kubernetes.io/leader");
+}
+
+/* With what the cluster has assigned, a new object would be refused, or collected as garbage. */
+static void drop_assigned(yyjson_mut_val *object, enum kube_resource_id id)
+{
+    yyjson_mut_val *metadata = kube_json_get(object, "metadata");
+    yyjson_mut_val *spec = kube_json_get(object, "spec");
+    yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(kube_json_get(metadata, "finalizers"));
+
+    for (yyjson_mut_val *name; (name = yyjson_mut_arr_iter_next(&at)) != NULL;) {
+        if (yyjson_mut_equals_str(name, "orphan") ||
+            yyjson_mut_equals_str(name, "foregroundDeletion")) {
+            (void)yyjson_mut_arr_iter_remove(&at);
+        }
+    }
+    drop(object, "metadata", "uid,creationTimestamp,deletionTimestamp,ownerReferences");
+    if (id == KUBE_RES_SERVICE &&
+        !field_is(FIELD(JSON_AS(corev1_service_spec, spec), clusterIP), "None")) {
+        drop(object, "spec", "clusterIP,clusterIPs,healthCheckNodePort");
+    } else if (id == KUBE_RES_JOB &&
+               !FIELD_IS_TRUE(JSON_AS(batchv1_job_spec, spec), manualSelector)) {
+        drop(object, "spec", "selector");
+        drop(metadata, "labels", JOB_LABELS);
+        drop(FIELD(JSON_AS(batchv1_job_spec, spec), template, metadata).json, "labels", JOB_LABELS);
+    } else if (id == KUBE_RES_POD) {
+        drop(object, "spec", "ephemeralContainers");
+    } else if (id == KUBE_RES_PERSISTENT_VOLUME) {
+        drop(spec, "claimRef", "uid,resourceVersion");
+    } else if (id == KUBE_RES_PERSISTENT_VOLUME_CLAIM) {
+        drop(metadata, "annotations",
+             "pv.kubernetes.io/bind-completed,pv.kubernetes.io/bound-by-controller");
+    }
+}
+
+static int decode(yyjson_mut_doc *doc, struct kvs_view value, yyjson_mut_val **ret_object)
+{
+    const struct kube_kind *kind;
+    int err = kube_proto_is_envelope(value) ? kube_proto_decode(doc, value, &kind, ret_object)
+                                            : kube_stored_read_into(doc, value, ret_object);
+
+    return err == 0 && !yyjson_mut_is_obj(*ret_object) ? KVS_E_MALFORMED : err;
+}
+
+/* Leaves the side NULL that a creation or a deletion lacks. */
+static int decode_sides(yyjson_mut_doc *doc, const struct history_record *r, yyjson_mut_val **sides)
+{
+    int err = r->kind == HISTORY_CREATE ? 0 : decode(doc, r->before, &sides[0]);
+    BUF(after);
+
+    if (err != 0 || r->kind == HISTORY_DELETE) {
+        return err;
+    }
+    if (!history_record_after(r, &after)) {
+        return KVS_E_MALFORMED;
+    }
+    return after.failed ? KVS_E_NOMEM : decode(doc, buf_view(&after), &sides[1]);
+}
+
+static bool write_content(struct buf *to,
+                          yyjson_mut_doc *doc,
+                          const struct history_record *r,
+                          enum kube_resource_id id,
+                          struct history_shown shown)
+{
+    bool hides = id == KUBE_RES_SECRET && !shown.secrets;
+    yyjson_mut_val *sides[] = {NULL, NULL};
+    int err = r->loss == HISTORY_WHOLE ? decode_sides(doc, r, sides) : 0;
+
+    if (err != 0 || r->loss != HISTORY_WHOLE) {
+        buf_printf(to, ",\"unreadable\":\"%s\"", losses[err != 0 ? HISTORY_MALFORMED : r->loss]);
+        to->failed |= err == KVS_E_NOMEM;
+        return true;
+    }
+    history_write_value(to, ",\"manager\":", history_manager(doc, r, sides[0], sides[1]));
+    drop_noise(sides[0]);
+    drop_noise(sides[1]);
+    if (r->kind == HISTORY_UPDATE && !history_write_fields(to, sides[0], sides[1], hides)) {
+        return false;
+    }
+    for (size_t i = 0; shown.objects && !hides && i < ARRAY_LEN(sides); i++) {
+        drop_assigned(sides[i], id);
+        history_write_value(to, i == 0 ? ",\"before\":" : ",\"after\":", sides[i]);
+    }
+    return true;
+}
+
+static void write_text(struct buf *to, const char *member, struct kvs_view text)
+{
+    buf_printf(to, ",\"%s\":", member);
+    buf_append_json(to, text);
+}
+
+bool history_write_change(struct buf *to,
+                          const struct history_record *r,
+                          struct history_shown shown)
+{
+    size_t start = to->len;
+    struct history_name n;
+    yyjson_mut_doc *doc;
+
+    if (r->kind < HISTORY_CREATE || !utf8_is_valid(r->key) || !history_name_of(r->key, &n)) {
+        return false;
+    }
+    buf_printf(to, "{\"revision\":\"%llu\"", (unsigned long long)r->at.revision);
+    history_write_time(to, ",\"time\":", r->time_s);
+    buf_append_str(to, (r->flags & HISTORY_LATE) != 0 ? ",\"late\":true" : "");
+    write_text(to, "verb", view_str(verbs[r->kind]));
+    write_text(to, "group", n.group);
+    write_text(to, "resource", n.resource);
+    write_text(to, "namespace", n.namespace);
+    write_text(to, "name", n.name);
+    doc = kube_json_new(kube_json_heap());
+    to->failed |= doc == NULL;
+    if (doc != NULL && write_content(to, doc, r, n.id, shown)) {
+        buf_append_u8(to, '}');
+    } else {
+        to->len = start;
+    }
+    yyjson_mut_doc_free(doc);
+    return to->len > start;
+}
