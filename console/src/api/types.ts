@@ -92,13 +92,15 @@ export interface Pod extends KubeObject {
     };
 }
 
+export type PodTemplate = Pick<Pod, "metadata" | "spec">;
+
 export interface Selector {
     matchLabels?: Strings;
     matchExpressions?: { key: string; operator: string; values?: string[] }[];
 }
 
 export interface Workload extends KubeObject {
-    spec: { replicas?: number; paused?: boolean; suspend?: boolean; template: Pod };
+    spec: { replicas?: number; paused?: boolean; suspend?: boolean; template: PodTemplate };
     status?: KubeObject["status"] & {
         replicas?: number;
         desiredNumberScheduled?: number;

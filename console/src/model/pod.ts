@@ -1,10 +1,10 @@
 // What a pod requests, why it is not running, and what a drain does with it.
-import type { Container, ContainerStatus, KubeEvent, Metrics, Pod } from "../api/types";
+import type { Container, ContainerStatus, KubeEvent, Metrics, Pod, PodTemplate } from "../api/types";
 import { quantity, sum } from "./format";
 import { condition } from "./health";
 import { controllerOf } from "./workload";
 
-export const containersOf = ({ spec }: Pod) => [
+export const containersOf = ({ spec }: PodTemplate) => [
     ...(spec.initContainers ?? []),
     ...spec.containers,
     ...(spec.ephemeralContainers ?? []),

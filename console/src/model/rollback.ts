@@ -1,12 +1,12 @@
 // A workload's revisions, and the patch with which `kubectl rollout undo` returns to one.
-import type { KubeObject, Pod } from "../api/types";
+import type { KubeObject, PodTemplate } from "../api/types";
 import { controllerOf } from "./workload";
 
 /** A ReplicaSet or a ControllerRevision. */
 export interface Revision extends KubeObject {
-    spec?: { template: Pod };
+    spec?: { template: PodTemplate };
     revision?: bigint;
-    data?: { spec?: { template?: Pod } };
+    data?: { spec?: { template?: PodTemplate } };
 }
 
 // These annotations describe the Deployment as it is now. All others return with the revision.

@@ -1,9 +1,9 @@
 // Which container the logs and the terminal are for.
-import type { Pod } from "../api/types";
+import type { Pod, PodTemplate } from "../api/types";
 import { containersOf, statusOf } from "../model/pod";
 import { setParams, useParams } from "../route";
 
-export function useContainer(pod: Pod) {
+export function useContainer(pod: Pod | PodTemplate) {
     const names = containersOf(pod).map(({ name }) => name);
     const wishes = [
         useParams().container,
@@ -18,5 +18,5 @@ export function useContainer(pod: Pod) {
             ))}
         </select>
     );
-    return { container, picker, status: statusOf(pod, container) };
+    return { container, picker, status: "status" in pod ? statusOf(pod, container) : undefined };
 }
