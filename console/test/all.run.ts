@@ -1,3 +1,5 @@
 import "./model";
 import "./api.run";
+import "./applications";
+import "./changes";
 import "./cluster";

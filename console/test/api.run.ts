@@ -8,21 +8,7 @@ import { test } from "node:test";
 import { mapPaced } from "../src/api/pace";
 import { fromYaml, toJson } from "../src/model/manifest";
 import { scenario } from "./scenario";
-import { apply, deployment, env, kubectl, object, podSpec, until } from "./tools";
-
-interface Kubeconfig {
-    clusters: [{ cluster: { server: string } }];
-    contexts: [{ context: { namespace?: string } }];
-    users: [{ user: object }];
-}
-
-function changedKubeconfig(change: (config: Kubeconfig) => unknown) {
-    const config = JSON.parse(kubectl("config view --minify --flatten -o json")) as Kubeconfig;
-    const path = `${env("KUBECONFIG")}.changed`;
-    change(config);
-    fs.writeFileSync(path, JSON.stringify(config));
-    return `--kubeconfig=${path}`;
-}
+import { apply, changedKubeconfig, deployment, env, kubectl, object, podSpec, until } from "./tools";
 
 async function listen(server: net.Server) {
     await once(server.listen(0, "127.0.0.1").unref(), "listening");

@@ -2,9 +2,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { scenario } from "./scenario";
-import { apply, deployment, env, etcdctl, object, podSpec, service, shell, until } from "./tools";
-
-const MARKUP = '<img id="markup" src="x" onerror="document.title=1"><b>bold</b>';
+import { apply, deployment, env, etcdctl, MARKUP, object, podSpec, service, shell, until } from "./tools";
 
 scenario("create a Deployment and watch it become ready", async ({ ns, k, go, follow, write, click, confirm, see, row, card }) => {
     const readinessProbe = { exec: { command: ["test", "-e", "/tmp/ready"] }, periodSeconds: 1, timeoutSeconds: 60 };
@@ -30,7 +28,7 @@ scenario("create a Deployment and watch it become ready", async ({ ns, k, go, fo
     await card("CPU").locator("canvas").waitFor();
 });
 
-scenario("logs, terminal, and markup as text", async ({ ns, k, page, go, follow, click, see, card }) => {
+scenario("logs, terminal, and markup as text", async ({ ns, k, page, go, follow, click, see, card, isText }) => {
     const spec = podSpec(`seq 12000; echo '${MARKUP}'; touch /tmp/log; tail -f /tmp/log`);
     apply(ns, object("Pod", "", { metadata: { name: "talker", annotations: { note: MARKUP } }, spec }));
     const involvedObject = { kind: "Pod", namespace: ns, name: "talker", uid: k("get pod talker -o jsonpath={.metadata.uid}") };
@@ -43,10 +41,6 @@ scenario("logs, terminal, and markup as text", async ({ ns, k, page, go, follow,
             message: MARKUP,
         }),
     );
-    const isText = async (place: typeof log) => {
-        await see(MARKUP, place);
-        assert.equal(await page.locator("#markup").count(), 0);
-    };
     const log = page.getByRole("log");
     await go(`/r/events?ns=${ns}`);
     await isText(page.getByRole("table"));

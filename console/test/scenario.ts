@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Browser, Locator, Page } from "playwright-core";
-import { createNamespace, kubectl, launch, startDashboard, STEP_MS } from "./tools";
+import { createNamespace, kubectl, launch, MARKUP, startDashboard, STEP_MS } from "./tools";
 
 type Dashboard = Awaited<ReturnType<typeof startDashboard>>;
 
@@ -24,6 +24,11 @@ function toolsFor(page: Page, ns: string, dashboards: Dashboard[]) {
         card: (name: string) => page.getByRole("region", { name, exact: true }),
         row: (hasText: string | RegExp) => page.getByRole("row").filter({ hasText }),
         see: (hasText: string | RegExp, within: Locator = main) => within.filter({ hasText }).first().waitFor(),
+        /** Waits for the markup to be shown as text. */
+        isText: async (within = main) => {
+            await within.filter({ hasText: MARKUP }).first().waitFor();
+            assert.equal(await page.locator("#markup").count(), 0);
+        },
         gone: (what: Locator) => what.first().waitFor({ state: "detached" }),
         confirm: async (name: string) => {
             await click(name, dialog);

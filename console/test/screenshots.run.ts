@@ -1,6 +1,17 @@
 // Pictures of every page, wide and narrow, in both themes. The argument is their folder.
 import assert from "node:assert/strict";
-import { apply, createNamespace, deployment, kubectl, launch, object, podSpec, service, startDashboard } from "./tools";
+import {
+    apply,
+    changedKubeconfig,
+    createNamespace,
+    deployment,
+    kubectl,
+    launch,
+    object,
+    podSpec,
+    service,
+    startDashboard,
+} from "./tools";
 
 function populate() {
     const script = 'while sleep 0.3; do echo "$(date +%T) GET /cart/$RANDOM 200 $((RANDOM % 40))ms"; done';
@@ -10,10 +21,24 @@ function populate() {
     apply(
         "shop",
         service("web"),
-        deployment("web", 1, podSpec(script, { resources, readinessProbe })),
+        deployment("web", 2, podSpec(script, { resources, readinessProbe })),
         deployment("cart", 3, podSpec("true", { resources })),
         object("Pod", "report", { spec: podSpec("true", { resources: { requests: { memory: "4Ti" } } }) }),
         object("Secret", "login", { stringData: { password: "example" } }),
+    );
+    apply(
+        "shop",
+        service("cart"),
+        service("search"),
+        object("ResourceQuota", "team", { spec: { hard: { pods: "12", services: "5", "requests.storage": "10Gi" } } }),
+        object("PersistentVolumeClaim", "orders", {
+            spec: { storageClassName: "fast", accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "2Gi" } } },
+        }),
+    );
+    kubectl("-n shop create rolebinding view --clusterrole=view --serviceaccount=shop:default");
+    kubectl("-n shop rollout status deployment/cart");
+    kubectl(
+        '-n shop patch deployment cart -p {"spec":{"template":{"spec":{"containers":[{"name":"main","image":"cart:2","imagePullPolicy":"Never"}]}}}}',
     );
     kubectl("-n shop rollout status deployment/web");
 }
@@ -22,9 +47,13 @@ async function main(folder: string) {
     if (!kubectl("get namespace shop --ignore-not-found")) populate();
     const pod = `/r/pods/shop/${kubectl("-n shop get pods -l app=web -o jsonpath={.items[0].metadata.name}")}`;
     const dashboard = await startDashboard();
+    const tenant = await startDashboard(
+        changedKubeconfig(({ users }) => (users[0].user = { token: kubectl("-n shop create token default") })),
+    );
+    const cart = "/r/deployments.apps/shop/cart";
     const browser = await launch();
     const page = await browser.newPage();
-    const click = (name: string) => page.getByRole("button", { name }).click();
+    const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
     const collect = (seconds: number) => () => page.waitForTimeout(seconds * 1000); // points for the plots
     const shell = async () => {
         await click("Start a shell");
@@ -34,7 +63,7 @@ async function main(folder: string) {
     const edit = async () => {
         await click("Edit");
         await page.getByText("Discard").waitFor();
-        await page.getByText("replicas: 1").click();
+        await page.getByText("replicas: 2").click();
         await page.keyboard.type("2");
         await click("Review");
     };
@@ -52,6 +81,17 @@ async function main(folder: string) {
         tree: [`${pod}?tab=tree`],
         yaml: [`${pod}?tab=yaml`],
         diff: ["/r/deployments.apps/shop/web?tab=yaml", edit],
+        workload: [cart],
+        service: ["/r/services/shop/search"],
+        claim: ["/r/persistentvolumeclaims/shop/orders"],
+        rollback: [cart, () => click("Roll back")],
+        merged: ["/r/deployments.apps/shop/web?tab=logs"],
+        history: [`${cart}?tab=history`],
+        delete: ["/r/namespaces/shop", () => click("Delete")],
+        forward: ["/r/services/shop/cart", () => click("Port forward")],
+        ports: ["/r/services/shop/web", () => click("Port forward").then(() => click("Forward"))],
+        tenant: ["/"],
+        "tenant-buttons": [cart],
         create: ["/create"],
         secret: ["/r/secrets/shop/login"],
         nodes: ["/nodes"],
@@ -61,10 +101,11 @@ async function main(folder: string) {
         disconnected: ["/r/pods", () => page.getByRole("table").waitFor().then(dashboard.stop).then(collect(4))],
     };
     try {
-        await page.goto(dashboard.url);
+        page.on("dialog", (question) => void question.accept());
+        for (const { url } of [tenant, dashboard]) await page.goto(url);
         for (const [name, [path, prepare]] of Object.entries(pages)) {
             if (!new RegExp(process.argv[3] ?? "").test(name)) continue;
-            await page.goto(`${dashboard.origin}/#${path}`);
+            await page.goto(`${(name.startsWith("tenant") ? tenant : dashboard).origin}/#${path}`);
             await prepare?.();
             await collect(1)();
             await page.locator(".spinner").first().waitFor({ state: "detached" });
@@ -85,7 +126,7 @@ async function main(folder: string) {
         }
     } finally {
         await browser.close();
-        await dashboard.stop();
+        await Promise.all([dashboard.stop(), tenant.stop()]);
     }
 }
 

@@ -2,11 +2,13 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
+import fs from "node:fs";
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import { chromium } from "playwright-core";
 
 export const STEP_MS = 1000 * Number(process.env.KEELSON_STEP_S ?? 120);
+export const MARKUP = '<img id="markup" src="x" onerror="document.title=1"><b>bold</b>';
 export const IMAGE = "pods.test/busybox:1";
 
 export const env = (name: string) => process.env[name] ?? assert.fail(`${name} is not set`);
@@ -73,4 +75,18 @@ export async function startDashboard(...flags: string[]) {
         assert.deepEqual(await exited, [0, null]);
     };
     return { url, token: url.replace(/.*=/, ""), origin: new URL(url).origin, pid: child.pid ?? 0, stop };
+}
+
+interface Kubeconfig {
+    clusters: [{ cluster: { server: string } }];
+    contexts: [{ context: { namespace?: string } }];
+    users: [{ user: object }];
+}
+
+export function changedKubeconfig(change: (config: Kubeconfig) => unknown) {
+    const config = JSON.parse(kubectl("config view --minify --flatten -o json")) as Kubeconfig;
+    const path = `${env("KUBECONFIG")}.changed`;
+    change(config);
+    fs.writeFileSync(path, JSON.stringify(config));
+    return `--kubeconfig=${path}`;
 }

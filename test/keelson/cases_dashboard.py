@@ -8,6 +8,7 @@ import queue
 import re
 import socket
 import ssl
+import struct
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -39,6 +40,8 @@ class Mock(http.server.BaseHTTPRequestHandler):
                 SEEN.put("closed")
         elif name == "flood":
             self.flood()
+        elif name == "portforward":
+            self.echo_at_the_end()
         elif name == "readyz":
             self.wfile.write(b"HTTP/1.1 500 No\r\nContent-Length: 28\r\n\r\n[+]ping ok\n[-]etcd \xff failed\n")
         else:
@@ -50,6 +53,18 @@ class Mock(http.server.BaseHTTPRequestHandler):
                              f"{json.dumps(echo)}".encode())
 
     do_POST = do_GET
+
+    def echo_at_the_end(self) -> None:
+        """Speaks enough SPDY to return the data of stream 3 once the client has ended it."""
+        self.wfile.write(b"HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n\r\n")
+        data, stream, word, last = bytearray(), 0, 0, 1 << 24
+        while stream != 3 or word < last:
+            stream, word = struct.unpack(">II", self.rfile.read(8))
+            payload = self.rfile.read(word % last)
+            data += payload if stream == 3 else b""
+        self.wfile.write(struct.pack(">II", 3, last + len(data)) + data + struct.pack(">II", 1, last))
+        with contextlib.suppress(OSError):
+            self.rfile.read()
 
     def flood(self) -> None:
         self.wfile.write(f"HTTP/1.1 200 OK\r\nContent-Length: {FLOOD_BYTES}\r\n\r\n".encode())
@@ -153,6 +168,46 @@ def case_dashboard_forwarding(keelson: Keelson) -> None:
             assert "mismatch" in other.get("/k8s/echo", 502)["message"] and other.token != d.token
         server.close()
         assert "refused" in d.get("/k8s/echo", 502)["message"] and "refused" in str(d.stream("/k8s/echo", 502).receive())
+
+
+def case_dashboard_ports(keelson: Keelson) -> None:
+    wish = {"namespace": "a", "pod": "b", "port": 80}
+    with mock(keelson) as server, dashboard(keelson, config(keelson, server.url, {})) as d:
+        for name, value in [("pod", "b/exec?"), ("namespace", "a" * 64), ("service", '"'), ("port", 0), ("port", 65536),
+                            ("port", "80"), ("localPort", -1), ("localPort", d.port)]:
+            assert d.open("/console/ports", "POST", {**wish, name: value}).status == 400, (name, value)
+        assert d.open("/console/ports", "POST").status == 400 and d.open("/console/ports", "DELETE").status == 404
+        assert d.open("/console/ports", "POST", wish, Authorization="").status == 401
+        assert [d.open("/console/ports", "POST", wish).status for _ in range(33)] == [200] * 32 + [400]
+        sent = os.urandom(12 << 20)
+        with socket.create_connection(("127.0.0.1", d.get("/console/ports")[0]["localPort"]), STEP_S) as client:
+            client.sendall(sent)
+            client.shutdown(socket.SHUT_WR)
+            assert client.makefile("rb").read() == sent
+        wait_until(lambda: d.get("/console/ports")[0]["connections"] == 0, STEP_S, "the end of the connection")
+        assert d.get("/console/ports")[0]["error"] == ""
+
+
+def case_dashboard_previews(keelson: Keelson) -> None:
+    """Names cannot become flags. A cluster that hangs holds only a few previews, and they end with the dashboard."""
+    with socket.create_server(("127.0.0.1", 0)) as silent, contextlib.ExitStack() as stack:
+        url = f"http://127.0.0.1:{silent.getsockname()[1]}"
+        with mock(keelson), dashboard(keelson, config(keelson, url, {})) as d:
+            for wish in [None, {"action": "--keep", "name": "a"}, {"action": "drain", "name": "--keep"},
+                         {"action": "delete", "resource": "-f", "name": "a"}, {"action": "delete", "resource": "pods"}]:
+                assert d.open("/console/preview", "POST", wish).status == 400, wish
+            drain = {"action": "drain", "name": "a"}
+            for _ in range(3):
+                page = stack.enter_context(contextlib.closing(http.client.HTTPConnection("127.0.0.1", d.port)))
+                page.request("POST", "/console/preview", json.dumps(drain), {"Authorization": f"Bearer {d.token}"})
+
+            def children() -> list[str]:
+                return subprocess.run(["pgrep", "-P", str(d.process.pid)], capture_output=True, text=True).stdout.split()
+
+            wait_until(lambda: len(children()) == 3, STEP_S, "three previews")
+            assert d.open("/console/preview", "POST", drain).status == 429
+            running = children()
+        assert not any(os.path.exists(f"/proc/{pid}") for pid in running)
 
 
 def case_dashboard_credentials(keelson: Keelson) -> None:

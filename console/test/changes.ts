@@ -1,0 +1,176 @@
+// Scenarios around a change: keeping an edit, previewing it, finding it later and rolling it back.
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import fs from "node:fs";
+import { scenario } from "./scenario";
+import { apply, changedKubeconfig, deployment, env, kubectl, MARKUP, object, podSpec, service, until } from "./tools";
+
+scenario("no way of leaving discards an edit without asking", async ({ ns, page, go, see, click, write, follow }) => {
+    const answer = (how: "accept" | "dismiss", leave: () => Promise<unknown>) =>
+        Promise.all([page.waitForEvent("dialog").then((question) => question[how]()), leave()]);
+    const back = () => page.evaluate(() => history.back());
+    await go(`/r/serviceaccounts/${ns}/default`);
+    await follow("YAML");
+    await click("Edit");
+    await write("typed: text");
+    const address = page.url();
+    const position = () => page.evaluate<number>("navigation.currentEntry.index");
+    const start = await position();
+    for (const leave of [
+        () => follow("Tree"),
+        () =>
+            page
+                .locator("h1")
+                .click()
+                .then(() => page.keyboard.type("gw")),
+        back,
+        back,
+        () => page.evaluate(() => (location.hash = "/nodes")),
+        () => page.close({ runBeforeUnload: true }),
+    ]) {
+        await answer("dismiss", leave);
+        await until(async () => (await position()) === start && page.url() === address);
+        await see("typed: text");
+    }
+    await answer("accept", back);
+    await see("Details");
+    await follow("ServiceAccounts");
+    await see("ServiceAccounts", page.locator("h1"));
+});
+
+scenario("a rollback has the result of kubectl rollout undo", async ({ ns, k, go, see, click, confirm, dialog, isText }) => {
+    const kinds = ["Deployment", "StatefulSet", "DaemonSet"];
+    const workload = (kind: string, name: string, revision: number) => {
+        const labels = { app: kind + name };
+        const annotations = { "kubernetes.io/change-cause": `${MARKUP} ${revision}`, [`only-${revision}`]: "" };
+        const spec = { ...podSpec("true", { env: [{ name: `V${revision}`, value: MARKUP }] }), nodeSelector: { no: "node" } };
+        const selector = { matchExpressions: [{ key: "app", operator: "In", values: [labels.app, "other"] }] };
+        const replicas = kind === "DaemonSet" ? undefined : 0;
+        return object(
+            kind,
+            "",
+            { metadata: { name, annotations }, spec: { replicas, selector, template: { metadata: { labels }, spec } } },
+            "apps/v1",
+        );
+    };
+    for (const revision of [1, 2, 3]) {
+        apply(ns, ...kinds.flatMap((kind) => ["ours", "twin"].map((name) => workload(kind, name, revision))));
+        await until(() => k("get replicasets,controllerrevisions -o name").split("\n").length === 6 * revision);
+    }
+    for (const kind of kinds) {
+        const target = kind === "StatefulSet" ? 2 : 1;
+        await go(`/r/${kind.toLowerCase()}s.apps/${ns}/ours`);
+        await click("Roll back");
+        await see("V2", dialog.locator("ins"));
+        await isText(dialog.getByRole("table"));
+        await dialog.getByLabel(String(target), { exact: true }).check();
+        await see(`V${target}`, dialog.locator("ins"));
+        await confirm("Roll back");
+        k(`rollout undo ${kind}/twin --to-revision=${target}`);
+        // The controller writes the number of the revision later.
+        const state = (name: string) =>
+            k(`get ${kind} ${name} -o jsonpath={.metadata.annotations}{.spec}`)
+                .replaceAll(name, "")
+                .replace(/revision":"\d/, "");
+        assert.equal(state("ours"), state("twin"));
+    }
+});
+
+scenario(
+    "the history of an object, a Secret and a deleted object",
+    async ({ ns, k, page, go, see, follow, click, dialog, isText }) => {
+        const recorded = (text: string) => until(() => k(`get --raw /keelson/history?namespace=${ns}&secrets=true`).includes(text));
+        for (const [page, password] of [
+            ["plain", "swordfish"],
+            [MARKUP, "marlin"],
+        ])
+            apply(ns, object("ConfigMap", "site", { data: { page } }), object("Secret", "login", { stringData: { password } }));
+        await recorded("data.password");
+        await go(`/r/configmaps/${ns}/site`);
+        await follow("History");
+        await see(/Changedby kubectl.*data\.page-plain\+.*Created/);
+        await isText(page.locator("ins"));
+        k("delete configmap site");
+        await recorded('"delete"');
+        await see("does not exist");
+        await click("Refresh");
+        await click("Version before", page.getByRole("article").filter({ hasText: "Deleted" }));
+        await isText(dialog);
+        kubectl("apply --validate=false -f -", await dialog.locator("pre").innerText());
+        assert.equal(k("get configmap site -o jsonpath={.data.page}"), MARKUP);
+
+        await go(`/r/namespaces/${ns}?tab=history`);
+        await see(/configmaps\/site.*secrets\/login.*value hidden/);
+        await go(`/r/secrets/${ns}/login?tab=history`);
+        await see(/Reveal values.*value hidden/);
+        assert.doesNotMatch(await page.content(), /swordfish|c3dvcmRmaXNo/);
+        await click("Reveal values");
+        await see("c3dvcmRmaXNo", page.locator("del"));
+    },
+);
+
+scenario("edits, deletions and drains are previewed", async ({ ns, k, go, see, click, write, confirm, card }) => {
+    const preview = card("Preview");
+    const name = "--keep <img id=markup>";
+    const budget = object("PodDisruptionBudget", "all", { spec: { minAvailable: 1, selector: {} } }, "policy/v1");
+    apply(
+        ns,
+        deployment("web", 1, podSpec("true", { resources: { requests: { cpu: "1m" } } })),
+        service("web"),
+        budget,
+        object("Role", "", { metadata: { name, finalizers: ["example.test/hold"] } }, "rbac.authorization.k8s.io/v1"),
+    );
+    k("rollout status deployment/web");
+    const pods = () => k("get pods -o jsonpath={..nodeName},{..metadata.name}{..deletionTimestamp}");
+    const before = pods();
+    await go(`/r/nodes/${before.replace(/,.*/, "")}`);
+    await click("Drain");
+    await see(new RegExp(`found problems.*PodDisruptionBudget ${ns}/all`), preview);
+    await confirm("Cancel");
+    await go(`/r/roles.rbac.authorization.k8s.io/${ns}/${encodeURIComponent(name)}`);
+    await click("Delete");
+    await see(`Left terminatingRole ${ns}/${name}`, preview);
+    await confirm("Cancel");
+    await go(`/r/deployments.apps/${ns}/web?tab=yaml`);
+    await click("Delete");
+    await see(/found problems.*Service .*web.*1 deleted, ready 1 → 0.*ReplicaSet \(1\)/, preview);
+    await confirm("Cancel");
+    await click("Edit");
+    await write("cpu: 5k", "cpu: 1m");
+    await click("Review");
+    await see(/found problems.*Insufficient cpu.*1 pending/, preview);
+    assert.equal(pods(), before);
+    await confirm("Save");
+    await until(() => k("get pods -o jsonpath={..message}").includes("Insufficient cpu"));
+});
+
+scenario(
+    "a slow or failed preview blocks nothing, and ends with its dialog",
+    async ({ ns, k, go, see, click, confirm, card, connect, dashboards, isText }) => {
+        // The dashboard runs this credential plugin once, and each preview runs it again.
+        const plugin = `${env("KUBECONFIG")}.plugin`;
+        const exec = { apiVersion: "client.authentication.k8s.io/v1", command: "sh", args: [plugin], interactiveMode: "Never" };
+        apply(ns, object("ConfigMap", "slow"), object("ConfigMap", "failed"));
+        k(`create rolebinding edit --clusterrole=edit --serviceaccount=${ns}:default`);
+        fs.writeFileSync(plugin, `echo '${JSON.stringify({ status: { token: k("create token default") } })}'`);
+        await connect(changedKubeconfig(({ users }) => (users[0].user = { exec })));
+        const isPreviewing = () => spawnSync("pgrep", ["-P", String(dashboards[1]?.pid)]).status === 0;
+
+        fs.writeFileSync(plugin, "sleep 3600");
+        await go(`/r/configmaps/${ns}/slow`);
+        for (const button of ["Cancel", "Delete"]) {
+            await click("Delete");
+            await until(isPreviewing);
+            await see("You need not wait", card("Preview"));
+            await confirm(button);
+            await until(() => !isPreviewing());
+        }
+        fs.writeFileSync(plugin, `echo '${MARKUP}' >&2; exit 1`);
+        await go(`/r/configmaps/${ns}/failed`);
+        await click("Delete");
+        await see(/No preview.*credential plugin/s, card("Preview"));
+        await isText(card("Preview"));
+        await confirm("Delete");
+        assert.equal(k("get configmaps -l app -o name"), "");
+    },
+);
