@@ -42,6 +42,19 @@ lines_add(struct yaml_lines *l, struct level *in, bool is_root, const yaml_event
     return map_put(&l->by_path, in->child, (void *)(uintptr_t)(event->start_mark.line + 1));
 }
 
+/* False at an alias without an anchor, which libyaml's parser does not notice. */
+static bool lines_track_anchor(struct yaml_lines *l, const yaml_event_t *event)
+{
+    const char *name = (const char *)event->data.alias.anchor; /* the first member of every node */
+    uint64_t id = name != NULL ? path_extend(path_extend(0, "&"), name) : 0;
+
+    if (event->type == YAML_ALIAS_EVENT && map_get(&l->by_path, id) == NULL) {
+        l->error_line = event->start_mark.line + 1;
+        return false;
+    }
+    return name == NULL || map_put(&l->by_path, id, l) == 0;
+}
+
 static size_t error_line(const yaml_parser_t *p, struct kvs_view text)
 {
     size_t line = 1;
@@ -82,7 +95,8 @@ void yaml_lines_read(struct yaml_lines *l, struct kvs_view text)
         goes_on = event.type != YAML_STREAM_END_EVENT &&
                   (event.type != YAML_DOCUMENT_END_EVENT || event.data.document_end.implicit);
         if (opens || event.type == YAML_SCALAR_EVENT || event.type == YAML_ALIAS_EVENT) {
-            goes_on = lines_add(l, &levels[depth], depth == 0, &event) == 0;
+            goes_on = lines_add(l, &levels[depth], depth == 0, &event) == 0 &&
+                      lines_track_anchor(l, &event);
         }
         if (opens) {
             levels[depth + 1] = (struct level){levels[depth].child, .is_map = is_map};
