@@ -2,8 +2,10 @@
  */
 #include <errno.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 
 #include "cluster/backup/age.h"
+#include "cluster/backup/tar.h"
 #include "cluster/installed/archive.h"
 #include "cluster/preview/snapshot.h"
 #include "cluster/preview/source.h"
@@ -11,6 +13,8 @@
 #include "kube/object/codec/proto.h"
 #include "kube/object/json/stored.h"
 #include "kube/object/schema/resource.h"
+
+enum { SUM_BYTES = 32 };
 
 struct loading {
     struct preview *preview;
@@ -103,6 +107,28 @@ static bool load_value(void *ctx, struct kvs_view key, struct kvs_view value)
            fail("%s", text_printable(textf("cannot copy %.*s: %s", PRINT_VIEW(key), error.msg)));
 }
 
+/* A snapshot is whole pages and their SHA-256. A copy of a stopped store's file has no sum. */
+static bool check_sum(FILE *from, const char *path)
+{
+    struct tar t = tar_open(from);
+    char chunk[TAR_CHUNK_BYTES];
+    struct stat info;
+    bool ok = fstat(fileno(from), &info) == 0;
+    const char *sum;
+
+    if (ok && info.st_size % 512 == SUM_BYTES) {
+        for (size_t left = (size_t)info.st_size - SUM_BYTES, len; ok && left > 0; left -= len) {
+            len = left < sizeof chunk ? left : sizeof chunk;
+            ok = tar_get(&t, chunk, len);
+        }
+        sum = tar_sum(&t);
+        ok = ok && tar_get(&t, chunk, SUM_BYTES) &&
+             text_is(sum, text_hex(view_make(chunk, SUM_BYTES)));
+    }
+    tar_close(&t);
+    return ok || fail("%s is damaged: its checksum does not match", path);
+}
+
 /* Closes `from`. The snapshot is unpacked into memory, so nothing decrypted reaches a disk. */
 static bool load_archive(struct loading *l, FILE *from, const char *path, yyjson_mut_val *keys)
 {
@@ -144,8 +170,8 @@ bool source_read_backup(struct preview_source *s, const char *path, const char *
     }
     /* Both kinds of snapshot begin with the number of their first page. */
     if (ungetc(getc(from), from) == 0) {
+        ok = check_sum(from, path) && snapshot_visit(path, path, load_value, &l);
         (void)fclose(from);
-        ok = snapshot_visit(path, path, load_value, &l);
     } else {
         ok = load_archive(&l, from, path, keys);
     }
