@@ -70,7 +70,7 @@ async function main(folder: string) {
     const pages: Record<string, [string, (() => Promise<void>)?]> = {
         overview: ["/", collect(20)],
         workloads: ["/workloads"],
-        pods: ["/r/pods"],
+        pods: ["/r/pods?ns=shop", () => click("Memory")],
         events: ["/r/events"],
         resources: ["/resources"],
         empty: ["/r/jobs.batch"],

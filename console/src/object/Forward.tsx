@@ -53,7 +53,7 @@ export function Forward({ resource, object, dialog }: ActionProps) {
                     <input
                         {...range}
                         required
-                        list="declared"
+
                         value={port}
                         onInput={(event) => setPort(event.currentTarget.value)}
                     />
@@ -63,11 +63,7 @@ export function Forward({ resource, object, dialog }: ActionProps) {
                     <input {...range} placeholder="any" value={local} onInput={(event) => setLocal(event.currentTarget.value)} />
                 </label>
             </div>
-            <datalist id="declared">
-                {declared.map((number) => (
-                    <option value={number} />
-                ))}
-            </datalist>
+            {declared.length > 1 && <p>It has the ports {declared.join(", ")}.</p>}
             <p class="muted">
                 The port opens on 127.0.0.1 of the machine that runs keelson dashboard. Everyone on that machine can use it.
             </p>

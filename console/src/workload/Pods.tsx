@@ -39,9 +39,9 @@ function WorkloadTrouble({ workload, pods, isJob }: { workload: Workload; pods: 
     const { present, wanted } = podCounts(workload);
     const held = spec.paused ? "Its rollout is paused." : spec.suspend && "It is suspended.";
     const failures = conditionsOf(workload).filter((each) => each.type !== "Available" && conditionTone(each) === "bad");
+    const hasEnough = !isJob && (status?.readyReplicas ?? status?.numberReady ?? 0) >= wanted;
     // Pods that have ended stay listed after they were replaced.
-    const isWhole = !isJob && present === wanted && (status?.readyReplicas ?? status?.numberReady ?? 0) === wanted;
-    const suspects = isWhole ? [] : pods.items.filter((row) => !row.metadata.deletionTimestamp);
+    const suspects = hasEnough && present === wanted ? [] : pods.items.filter((row) => !row.metadata.deletionTimestamp);
     const groups = [...groupBy(suspects, (row) => rowStatus(pods, row))].filter(
         ([state]) => state !== "Running" && state !== "Completed",
     );
@@ -53,9 +53,10 @@ function WorkloadTrouble({ workload, pods, isJob }: { workload: Workload; pods: 
                 {held}
             </Notice>
         ) : null;
+    const title = isJob ? "Why it is not complete" : hasEnough ? "Why its rollout is not complete" : "Why it is not ready";
     const isBad = failures.length > 0 || groups.some(([state]) => toneOf(state) === "bad");
     return (
-        <Notice tone={isBad ? "bad" : "warn"} title={isJob ? "Why it is not complete" : "Why it is not ready"}>
+        <Notice tone={isBad ? "bad" : "warn"} title={title}>
             <ul>
                 {groups.slice(0, 5).map(([state, [pod, ...others]]) => (
                     <li key={state}>
