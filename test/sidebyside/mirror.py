@@ -95,7 +95,10 @@ class Mirror:
         self._changed_at = time.monotonic()
         self._pauses = []  # (begin, end) of times without any change
         for kind in KINDS:
-            threading.Thread(target=self._follow, args=(kind,), daemon=True).start()
+            self.watch(kind)
+
+    def watch(self, kind):
+        threading.Thread(target=self._follow, args=(kind,), daemon=True).start()
 
     def rest(self, quiet_s):
         """Returns once no scenario's objects have changed for that long, so that no controller has a backlog."""
@@ -114,6 +117,9 @@ class Mirror:
                 response = connection.getresponse()
                 if response.status == 404:  # a kind of a later version
                     return
+                if response.status == 429:  # the server is still filling its cache of a new resource
+                    time.sleep(int(response.headers["Retry-After"]))
+                    continue
                 for line in response:
                     event = json.loads(line)
                     if event.get("type") not in ("ADDED", "MODIFIED", "DELETED"):

@@ -30,9 +30,11 @@ class Ours(ControlPlane):
     n_nodes = 0
     headers = {}
 
-    def __init__(self, binaries, version, through_api=False):
+    def __init__(self, binaries, version, through_api=False, api_flags=(), manager_flags=()):
         self.version_flags = [] if version == REFERENCE else [f"--emulated-version={version}", *GATES.get(version, ())]
-        super().__init__(binaries, api_flags=self.version_flags)
+        super().__init__(binaries, api_flags=[*self.version_flags, *api_flags])
+        self.port, self.ca = self.server.port, f"{self.server.pki}/ca.crt"
+        self.manager_flags = manager_flags
         self.through_api = through_api
 
     def start_nodes(self):
@@ -43,7 +45,7 @@ class Ours(ControlPlane):
             if self.through_api:
                 pki = self.server.pki
                 flags = [f"--kubeconfig={pki}/controller-manager.conf", f"--root-ca-file={pki}/ca.crt"]
-            flags = [*flags, *MANAGER_FLAGS]
+            flags = [*flags, *MANAGER_FLAGS, *self.manager_flags]
         super().start_part(name, [*flags, *self.version_flags])
 
     def start_controllers(self):
@@ -59,7 +61,9 @@ class Real:
     headers = {"Authorization": "Bearer admin"}
     ADDRESS = "192.0.2.10"
 
-    def __init__(self, programs, etcd):
+    def __init__(self, programs, etcd, api_flags=(), manager_flags=()):
+        self.api_flags = api_flags
+        self.manager_flags = manager_flags
         self.programs = programs
         self.etcd = etcd
         self.gates = GATES.get(version_of(programs), ())
@@ -98,7 +102,7 @@ class Real:
                   "--unsafe-no-fsync")
         self._run(f"{self.programs}/kube-apiserver", f"--etcd-servers={store}", f"--secure-port={self.port}",
                   "--bind-address=127.0.0.1", f"--advertise-address={self.ADDRESS}", f"--cert-dir={folder}",
-                  f"--token-auth-file={folder}/tokens", *self.gates,
+                  f"--token-auth-file={folder}/tokens", *self.gates, *self.api_flags,
                   "--authorization-mode=Node,RBAC", "--service-cluster-ip-range=10.96.0.0/16",
                   "--service-account-issuer=https://kubernetes.default.svc.cluster.local",
                   f"--service-account-key-file={folder}/sa.key", f"--service-account-signing-key-file={folder}/sa.key")
@@ -122,7 +126,7 @@ class Real:
                   "--kube-api-burst=1000", *self.gates)
         manager = f"{self.programs}/kube-controller-manager"
         is_fork = FORK_CONTROLLER in subprocess.run([manager, "--help"], check=True, capture_output=True, text=True).stdout
-        self._run(manager, *common, *MANAGER_FLAGS, "--node-monitor-period=1s",
+        self._run(manager, *common, *MANAGER_FLAGS, *self.manager_flags, "--node-monitor-period=1s",
                   f"--service-account-private-key-file={self.folder}/sa.key", f"--root-ca-file={self.ca}",
                   "--pvclaimbinder-sync-period=2s", *([f"--controllers=*,-{FORK_CONTROLLER}"] if is_fork else []))
         self._run(f"{self.programs}/kube-scheduler", *common)

@@ -7,8 +7,9 @@ import zlib
 import yaml
 
 from harness.kube import STEP_S
-from kubelet import now, status_of
-from mirror import KINDS, Space, path_of
+from harness.processes import wait_until
+from kubelet import Kubelets, now, status_of
+from mirror import HERDS, KINDS, Client, Mirror, Space, path_of
 from normal import Normaliser
 
 
@@ -31,6 +32,19 @@ def _has(found, wanted):
     if isinstance(wanted, list):
         return all(any(_has(item, one) for item in found or ()) for one in wanted)
     return found == wanted
+
+
+class Stage:
+    """What the scenarios on one control plane share."""
+
+    def __init__(self, plane, patience_s):
+        self.client = Client(plane)
+        self.client.must("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", HERDS)
+        wait_until(lambda: self.client.call("GET", path_of("Herd"))[0] == 200, STEP_S, "the custom resource being served")
+        plane.start_controllers()
+        self.mirror = Mirror(plane)
+        self.kubelets = Kubelets(self.client)
+        self.patience_s = patience_s
 
 
 class Scene:
