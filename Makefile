@@ -223,6 +223,10 @@ kubeadm: build ## test kubeadm init and join with our programs; needs LATEST, UP
 sidebyside: build ## compare our controllers and scheduler with Kubernetes'; part of make compare (root; slow)
 	@test/sidebyside/run --bin $(BUILD)/bin --real "$(if $(filter file,$(origin KUBERNETES)),$(REFERENCE),$(KUBERNETES))"
 
+previews: build ## compare previews of Kubernetes' control plane, and of ours, with what then happens there (root; slow)
+	@test/preview/compare --bin $(BUILD)/bin --real "$(REFERENCE)"
+	@test/preview/compare --bin $(BUILD)/bin
+
 deps: ## install the packages for building, packaging and testing (Debian 12 or 13; root or sudo)
 	@tools/deps
 
@@ -235,7 +239,7 @@ need-deps-%:
 	@tools/deps --check $* >$(BUILD)/deps-$*.log || { cat $(BUILD)/deps-$*.log; tools/deps $*; }
 
 # `build` alone does not install what tests need.
-conformance envtest kubectl-tests manifests etcd-tests vm ipvs wireguard mixed compare kubeadm sidebyside bench million imports: need-deps
+conformance envtest kubectl-tests manifests etcd-tests vm ipvs wireguard mixed compare kubeadm sidebyside previews bench million imports: need-deps
 
 ROUNDS ?= 3
 
