@@ -61,7 +61,8 @@ static bool write_planned(const struct host *h)
 static bool write_server(const struct host *h)
 {
     return admin_write(h) && files_make_dir(HOST_MANIFESTS, 0700) &&
-           files_make_dir(HOST_LOGS, 0700) && files_make_dir(HOST_STORE, 0700);
+           files_make_dir(HOST_LOGS, 0700) && files_make_dir(HOST_STORE, 0700) &&
+           files_make_dir(HOST_HISTORY, 0700);
 }
 
 /* A link, so that it follows the machine's file. Pods cannot reach name servers on loopback. */

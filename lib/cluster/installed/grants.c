@@ -205,6 +205,7 @@ void grants_withdraw(void)
 {
     withdraw(HOST_STORE, COMPONENT_STORE);
     withdraw(HOST_LOGS, COMPONENT_APISERVER);
+    withdraw(HOST_HISTORY, COMPONENT_APISERVER);
     withdraw(USUAL_CNI_CONF, COMPONENT_PROXY);
     withdraw(IPTABLES_LOCK, COMPONENT_PROXY);
 }

@@ -18,7 +18,7 @@
 #include "cluster/script/shell.h"
 
 #define OUTPUT_FILES   " audit-log-path log-output log-outputs write-kubeconfig "
-#define OUTPUT_FOLDERS " cert-dir cni-conf-dir data-dir wireguard-key-dir "
+#define OUTPUT_FOLDERS " cert-dir cni-conf-dir data-dir history-dir wireguard-key-dir "
 #define SOCKETS        " service-account-signing-endpoint udsName "
 
 enum { CONFIG_BYTES_MAX = 1 << 20 };
@@ -299,6 +299,7 @@ static yyjson_mut_val *own_folders(const struct plan_process *process)
         add_linked_part(folders, HOST_STORE "/member");
     } else if (process->id == COMPONENT_APISERVER) {
         json_push(folders, HOST_LOGS);
+        json_push(folders, HOST_HISTORY);
     }
     for (size_t i = 0; i < ARRAY_LEN(of_proxy); i++) {
         if (json_has(process->args, of_proxy[i])) {
@@ -316,6 +317,9 @@ static yyjson_mut_val *secrets_of_others(enum component_id own)
 
     if (own != COMPONENT_STORE) {
         json_push(paths, HOST_STORE);
+    }
+    if (own != COMPONENT_APISERVER) {
+        json_push(paths, HOST_HISTORY);
     }
     for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
         if (id != own && component_has_account(id)) {

@@ -36,8 +36,9 @@
 
 enum { TERMINATE_MS = 2000, GRACE_MS = 30000, KILL_MS = 20000 };
 
-const char *const teardown_own_paths[] = {HOST_STORE,    HOST_CONTAINERD, HOST_LOGS, HOST_GENERATED,
-                                          HOST_PROGRAMS, HOST_PKI,        NULL};
+const char *const teardown_own_paths[] = {
+    HOST_STORE,    HOST_CONTAINERD, HOST_LOGS,    HOST_GENERATED,
+    HOST_PROGRAMS, HOST_PKI,        HOST_HISTORY, NULL};
 
 /* New entries in these are the kubelet's, except for volumes and the two that users provide. */
 static const char *const kubelet_dirs[] = {HOST_KUBELET, "/var/log/pods", "/var/log/containers"};

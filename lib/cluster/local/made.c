@@ -19,7 +19,8 @@
 enum { NAMES_MAX = 32, NAME_LEN_MAX = 32 };
 
 #define HEX4    "[0-9a-f][0-9a-f][0-9a-f][0-9a-f]"
-#define SEGMENT HEX4 HEX4 HEX4 HEX4 ".wal"
+#define HEX16   HEX4 HEX4 HEX4 HEX4
+#define SEGMENT HEX16 ".wal"
 #define OF_PARTS(end)                                                                              \
     "etcd-[1-5]" end, "kube-apiserver" end, "kube-controller-manager" end, "kube-scheduler" end,   \
         "kubelet" end, "hollow-nodes" end, "node-[1-9]" end, "dns-relay" end, "port-[1-8]" end
@@ -39,6 +40,7 @@ static const struct made made[] = {
     {"addons",
      {"coredns.yaml", "kube-dns.yaml", "kube-proxy.yaml", "kubeadm-config.yaml",
       "kubelet-config.yaml", "node.yaml", "node-roles.yaml", "storage.yaml"}},
+    {"keelson-history", {HEX16 ".main", HEX16 ".owned"}},
     {"pki/store", {"ca.crt", "ca.key", "server.crt", "server.key", "client.crt", "client.key"}},
     {"pki",
      {"ca.crt",

@@ -186,6 +186,7 @@ static void apiserver_flags(const struct line *l)
     }
     suggest(l, ARGS(
         "encryption-provider-config", plan_encryption_path(s),
+        "history-dir", plan_path(s, "keelson-history", HOST_HISTORY),
         "service-cluster-ip-range", s->service_cidr,
         "service-account-issuer", textf("https://kubernetes.default.svc.%s", s->domain),
         "tls-cipher-suites", (CIPHERS),

@@ -15,6 +15,7 @@
 #define HOST_KEYS        HOST_PKI "/keys.json"
 #define HOST_PROXY_PAIR  HOST_PKI "/proxy.pem"
 #define HOST_STORE       HOST_DATA "/store"
+#define HOST_HISTORY     HOST_DATA "/history"
 #define HOST_BACKUPS     HOST_DATA "/backups"
 #define HOST_IMAGES      HOST_DATA "/images"     /* the user's */
 #define HOST_OLD_IMAGES  HOST_DATA "/old-images" /* of k3s, until they are imported */
