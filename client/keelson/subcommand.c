@@ -28,7 +28,8 @@ static const struct subcommand version_command = {
 const struct subcommand *subcommand_at(size_t i)
 {
     static const struct subcommand *const general[] = {&completion_command, &help_command,
-                                                       &preview_command, &version_command, NULL};
+                                                       &history_command,    &preview_command,
+                                                       &version_command,    NULL};
     const struct subcommand *const *const lists[] = {local_commands, host_commands, general};
 
     for (size_t l = 0; l < ARRAY_LEN(lists); l++) {

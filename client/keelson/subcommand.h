@@ -36,7 +36,7 @@ struct subcommand {
  * cluster that is installed on this machine. */
 extern const struct subcommand *const local_commands[];
 extern const struct subcommand *const host_commands[];
-extern const struct subcommand supervisor_command;
+extern const struct subcommand supervisor_command, history_command;
 /* local_commands.c: the flags that may stand before the name of a local command. */
 extern const struct subcommand local_options;
 

@@ -1,0 +1,14 @@
+/* The answers of docs/cluster/history.md as text for a terminal. Scratch memory. */
+#ifndef KEELSON_HISTORY_TEXT_H
+#define KEELSON_HISTORY_TEXT_H
+
+#include <stdio.h>
+
+#include "cluster/script/scratch.h"
+
+void history_print_change(yyjson_mut_val *change);
+void history_print_reach(FILE *to, yyjson_mut_val *answer);
+/* The gaps, and why the latest changes are missing. */
+void history_print_gaps(FILE *to, yyjson_mut_val *answer);
+
+#endif
