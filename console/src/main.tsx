@@ -15,14 +15,20 @@ let session = "";
 
 /** A change of the address cannot be prevented, only undone. */
 function stay() {
-    if (history.state === VISITED) return history.pushState(VISITED, "", shown.address);
-    history.replaceState(VISITED, "", shown.address);
-    history.back();
+    if (history.state === VISITED) {
+        history.pushState(VISITED, "", shown.address);
+    } else {
+        history.replaceState(VISITED, "", shown.address);
+        history.back();
+    }
 }
 
 function show() {
     const next = readRoute();
-    if ((next.path !== shown.path || next.params.tab !== shown.params.tab) && !mayDiscard()) return stay();
+    if ((next.path !== shown.path || next.params.tab !== shown.params.tab) && !mayDiscard()) {
+        stay();
+        return;
+    }
     // The token leaves the address, so that it is in no shared link.
     const token = /^#token=(\w+)$/.exec(location.hash)?.[1];
     if (token) localStorage.setItem("token", (session = token));
