@@ -1,0 +1,3 @@
+if(TARGET keelson)
+  kvs_suite(preview.command COMMAND run ${bin} TIMEOUT 900 COST 30)
+endif()
