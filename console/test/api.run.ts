@@ -114,6 +114,7 @@ scenario(
         await click("Edit");
         await write("colour: blue", "colour");
         await click("Review");
+        await see("The preview found no problems");
         await confirm("Save");
         const stored = k(`get --raw /apis/${group}/v1/namespaces/${ns}/boats/ark`);
         assert.match(stored, /\[9007199254740993,420,true\]/);
@@ -224,9 +225,13 @@ scenario("a user without rights sees forbidden", async ({ ns, k, page, go, see, 
     await page.getByRole("button", { name: "Delete", disabled: true }).waitFor();
     assert.equal(await page.locator("nav a", { hasText: "Store" }).count(), 0);
 
+    kubectl(`-n default create serviceaccount ${ns}`);
+    k("create role guest --verb=list --resource=pods");
+    k(`create rolebinding guest --role=guest --serviceaccount=default:${ns}`);
+    await until(() => k(`auth can-i --list --as=system:serviceaccount:default:${ns}`).includes("pods"));
     await connect(
         changedKubeconfig(({ users, contexts }) => {
-            users[0].user = { token: k("create token default") };
+            users[0].user = { token: kubectl(`-n default create token ${ns}`) };
             contexts[0].context.namespace = ns;
         }),
     );
