@@ -156,8 +156,11 @@ scenario(
         await connect(changedKubeconfig(({ users }) => (users[0].user = { exec })));
         const isPreviewing = () => spawnSync("pgrep", ["-P", String(dashboards[1]?.pid)]).status === 0;
 
-        fs.writeFileSync(plugin, "sleep 3600");
         await go(`/r/configmaps/${ns}/slow`);
+        await click("Delete");
+        await see(/It is incomplete.*nodes/, card("Preview")); // it has only this user's rights
+        await confirm("Cancel");
+        fs.writeFileSync(plugin, "sleep 3600");
         for (const button of ["Cancel", "Delete"]) {
             await click("Delete");
             await until(isPreviewing);

@@ -105,6 +105,7 @@ async function main(folder: string) {
         for (const { url } of [tenant, dashboard]) await page.goto(url);
         for (const [name, [path, prepare]] of Object.entries(pages)) {
             if (!new RegExp(process.argv[3] ?? "").test(name)) continue;
+            await page.keyboard.press("Escape");
             await page.goto(`${(name.startsWith("tenant") ? tenant : dashboard).origin}/#${path}`);
             await prepare?.();
             await collect(1)();

@@ -25,6 +25,7 @@ interface Workload extends Ref, Record<"created" | "deleted" | "replaced" | "evi
 
 interface Report {
     settled: boolean;
+    requests: { result: string }[];
     problems: (Ref & { message: string })[];
     workloads: Workload[];
     pods: Record<"created" | "scheduled", { node?: string }[]>;
@@ -50,6 +51,9 @@ function fate({ created, deleted, replaced, evicted, pending, before, after, ...
     return `${nameOf(ref)}: ${[...parts, `ready ${before.ready} → ${after.ready}`].join(", ")}`;
 }
 
+const endpoints = ({ before, fewest, after, ...ref }: Report["services"][number]) =>
+    `${nameOf(ref)}: ${before} → ${after}${fewest < Math.min(before, after) ? `, down to ${fewest} on the way` : ""}`;
+
 const list = (lines: string[]) => (
     <ul>
         {lines.map((line) => (
@@ -70,18 +74,17 @@ const Some = ({ lines }: { lines: string[] }) => (
     </>
 );
 
-function Findings({ settled, problems, workloads, pods, services, storage, objects, notes }: Report) {
+function Findings({ settled, requests, problems, workloads, pods, services, storage, objects, notes }: Report) {
     const facts = Object.entries({
         Pods: workloads.map(fate),
         "Placed on": tally([...pods.created, ...pods.scheduled].flatMap(({ node }) => node ?? [])),
-        "Ready endpoints": services.map(
-            (each) => `${nameOf(each)}: ${each.before} → ${each.after}, at least ${each.fewest} on the way`,
-        ),
+        "Ready endpoints": services.map(endpoints),
         Storage: storage.map((each) => `${nameOf(each)}${each.capacity ? ` (${each.capacity})` : ""}: ${each.result}`),
         Deleted: tally(objects.deleted.map(({ kind }) => kind)),
         "Left terminating": objects.terminating.map((each) => [nameOf(each), ...each.finalizers].join(", ")),
     }).filter(([, lines]) => lines.length);
-    const isPartial = !settled || notes.some(({ type }) => type === "unlisted");
+    const isPartial =
+        !settled || requests.some(({ result }) => result === "skipped") || notes.some(({ type }) => type === "unlisted");
     return (
         <>
             {problems.length ? (

@@ -72,13 +72,13 @@ export function Drain({ name, path, object, dialog }: ActionProps) {
             </p>
             <Consequences action="drain" name={object.metadata.name} />
             <ListState list={pods} empty="The node has no pods." />
-            {rows.length > 0 && <SmallTable head={["Pod", "Action"]}>{rows}</SmallTable>}
             {risky && (
                 <label>
                     <input type="checkbox" checked={consent} onChange={() => setConsent(!consent)} />
                     Also evict pods that lose data or will not be replaced
                 </label>
             )}
+            {rows.length > 0 && <SmallTable head={["Pod", "Action"]}>{rows}</SmallTable>}
         </Dialog>
     );
 }

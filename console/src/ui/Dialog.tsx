@@ -24,17 +24,19 @@ export function Dialog({ title, onClose, action, children }: Props) {
             <form class="stack" onSubmit={submit}>
                 <h2>{title}</h2>
                 {children}
-                <Failure error={task.error} />
-                <div class="bar end">
-                    <button type="button" onClick={close}>
-                        {action && !task.busy ? "Cancel" : "Close"}
-                    </button>
-                    {action && (
-                        <button class={action.danger ? "primary danger" : "primary"} disabled={task.busy ?? action.disabled}>
-                            {action.name}
+                <footer class="stack">
+                    <Failure error={task.error} />
+                    <div class="bar end">
+                        <button type="button" onClick={close}>
+                            {action && !task.busy ? "Cancel" : "Close"}
                         </button>
-                    )}
-                </div>
+                        {action && (
+                            <button class={action.danger ? "primary danger" : "primary"} disabled={task.busy ?? action.disabled}>
+                                {action.name}
+                            </button>
+                        )}
+                    </div>
+                </footer>
             </form>
         </dialog>
     );
