@@ -21,7 +21,8 @@ def case_usage(shop: Shop) -> None:
 
 def case_text_of_a_deletion(shop: Shop) -> None:
     lines = shop.run("delete", "namespace", "shop", status=3).splitlines()
-    equal(lines[:3], ["Preview of delete in a copy of context c (3 nodes, 2 pods): 1 problem.", "", "DATA THAT WOULD BE DELETED:"])
+    equal(lines[:3], ["Preview of delete in a copy of context c (3 nodes, 2 pods): 1 problem.", "",
+                      "STORAGE THAT WOULD BE DELETED:"])
     expect(lines[3].startswith("  PersistentVolumeClaim shop/data: deleted, 1Gi, volume disk"), lines)
     expect("  Deployment shop/web: 2 deleted, ready 2/2 -> 0/0" in lines, lines)
 

@@ -5,7 +5,7 @@
 #include "base/utf8.h"
 #include "cluster/script/printable.h"
 
-enum { ROWS_MAX = 8, NAMES_MAX = 4, KINDS_MAX = 12, ROW_CHARACTERS_MAX = 500 };
+enum { ROWS_MAX = 8, NAMES_MAX = 4, KINDS_MAX = 24, ROW_CHARACTERS_MAX = 500 };
 
 struct section {
     const char *title; /* NULL once it is printed */
@@ -119,7 +119,7 @@ static const char *names_text(yyjson_mut_val *list)
 
 static void print_storage(yyjson_mut_val *report, bool is_lost)
 {
-    struct section s = {.title = is_lost ? "DATA THAT WOULD BE DELETED" : "Storage"};
+    struct section s = {.title = is_lost ? "STORAGE THAT WOULD BE DELETED" : "Storage"};
 
     JSON_EACH(entry, json_find(report, "storage")) {
         bool is_held = kube_json_is(entry, "result", "terminating");
