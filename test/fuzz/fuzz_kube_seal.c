@@ -77,6 +77,7 @@ static void fuzz_change(struct kvs_view text)
     struct kvs_view rest;
     BUF(record);
     BUF(after);
+    BUF(slim);
 
     for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
         const char *end = memchr(text.data, '\n', text.len);
@@ -85,7 +86,7 @@ static void fuzz_change(struct kvs_view text)
         text = view_skip(text, lines[i]->len + (end != NULL));
     }
     parts[0] = history_split(r.before);
-    parts[1] = history_split(text);
+    parts[1] = history_split(history_slim(text, &slim));
     (void)(history_has_controller(&parts[1]) || history_is_same(&parts[0], &parts[1]));
     kvs_assert(history_record_append(&record, &r, text));
     rest = buf_view(&record);

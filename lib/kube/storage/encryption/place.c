@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
+#include "kube/storage/encryption/covers.h"
 #include "kube/storage/encryption/sealer_int.h"
 
 static int place_order(const void *a, const void *b)
@@ -92,4 +93,9 @@ struct seal_rule *seal_rule_of(const struct kube_sealer *s, struct kvs_view key)
         }
     }
     return place_custom(s, key);
+}
+
+bool kube_sealer_covers(const struct kube_sealer *s, struct kvs_view key)
+{
+    return s != NULL && seal_rule_of(s, key) != NULL;
 }

@@ -21,7 +21,7 @@ static void on_response(struct kube_store_message *m)
 
     if (!h->catch_up.is_ending && span.to > span.from) {
         h->catch_up.at = span.to;
-        history_take(h, &span, false);
+        history_take(h, &span, NULL);
     }
     kvs_resp_free(resp);
     kvs_free(response);
@@ -102,7 +102,8 @@ static void open_watch(struct kube_history *h)
 void history_catch_up(struct kube_history *h)
 {
     struct history_catch_up *c = &h->catch_up;
-    bool is_needed = h->is_loaded && h->seen < h->store_at && h->close_cb == NULL;
+    bool is_needed =
+        h->is_loaded && h->seen < h->store_at && list_empty(&h->live.held) && h->close_cb == NULL;
 
     if (c->watch == NULL) {
         if (is_needed && history_has_room(h) && !c->timer.active) {

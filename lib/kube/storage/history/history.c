@@ -160,7 +160,7 @@ void history_advance(struct kube_history *h)
         }
     }
     history_catch_up(h);
-    if (h->close_cb != NULL && !h->is_busy && h->catch_up.watch == NULL) {
+    if (h->close_cb != NULL && !h->is_busy && !h->live.is_reading && h->catch_up.watch == NULL) {
         finish(h);
     }
 }
@@ -193,6 +193,7 @@ static void on_tick(struct loop_timer *t)
 /* The journal may then tell to begin earlier. */
 static void begin_here(struct kube_history *h)
 {
+    history_live_drop(h);
     h->seen = h->store_at;
     h->seen_s = history_now(h);
     h->is_loaded = false;
@@ -208,7 +209,7 @@ static void on_span(struct kube_tap *tap, const struct kube_tap_span *span)
     if (went_back) {
         begin_here(h);
     }
-    history_take(h, span, true);
+    history_live_take(h, span);
     history_advance(h);
 }
 
@@ -228,6 +229,7 @@ int kube_history_open(const struct kube_history_options *options, struct kube_hi
         .job.work = {job_run, job_done},
         .job.journal = {.dir = options->dir, .age_s = options->age_s, .bytes = options->bytes}};
     list_init(&h->queries);
+    history_live_init(h);
     loop_timer_init(h->loop, &h->flush, on_flush);
     loop_timer_init(h->loop, &h->tick, on_tick);
     kube_registry_set_tap(h->registry, &h->tap);
@@ -249,6 +251,7 @@ void kube_history_close(struct kube_history *h, void (*cb)(void *ctx), void *ctx
 {
     kube_registry_set_tap(h->registry, NULL);
     loop_timer_stop(&h->tick);
+    history_live_drop(h);
     history_mark(h);
     h->close_cb = cb;
     h->close_ctx = ctx;

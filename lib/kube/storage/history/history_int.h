@@ -30,6 +30,22 @@ struct history_catch_up {
     struct kube_store_message ended;
 };
 
+struct history_live {
+    struct list held; /* spans, oldest first */
+    size_t bytes;
+    struct loop_timer timer;
+    bool is_reading;
+    struct kvs_event *wanted; /* whose previous value is being read; NULL: it was dropped */
+    struct buf value;         /* written by the client's thread */
+    struct kube_store_message read;
+};
+
+/* The event of a span whose previous value no cache has. */
+struct history_lack {
+    int why; /* from kube_registry_replaced; 0: there is none */
+    size_t event;
+};
+
 struct kube_history {
     struct kube_tap tap;
     struct kube_registry *registry;
@@ -43,6 +59,7 @@ struct kube_history {
     int64_t seen_s; /* when `seen` was last the store's revision */
     struct journal_end ends[JOURNAL_LANES];
     struct buf queues[JOURNAL_LANES];
+    struct history_live live;
     struct history_catch_up catch_up;
     struct history_job job;
     bool is_busy;
@@ -77,12 +94,20 @@ static inline bool history_has_room(const struct kube_history *h)
 /* history.c: starts what can be done now. While the history is closing, this may free it. */
 void history_advance(struct kube_history *h);
 
-/* take.c: records what follows `seen` directly, as far as there is room. */
-void history_take(struct kube_history *h, const struct kube_tap_span *span, bool is_live);
+/* take.c: records what follows `seen` directly, as far as there is room. `lack` is NULL for the
+ * events of catching up, which have their previous values. */
+void history_take(struct kube_history *h,
+                  const struct kube_tap_span *span,
+                  struct history_lack *lack);
 /* Records how far the history is. */
 void history_mark(struct kube_history *h);
 /* Records that the events up to `revision` are lost. */
 void history_skip(struct kube_history *h, uint64_t revision);
+
+/* live.c */
+void history_live_init(struct kube_history *h);
+void history_live_take(struct kube_history *h, const struct kube_tap_span *span);
+void history_live_drop(struct kube_history *h);
 
 /* catch_up.c: opens or ends the watch, as needed. */
 void history_catch_up(struct kube_history *h);

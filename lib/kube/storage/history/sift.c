@@ -95,3 +95,27 @@ bool history_is_same(const struct history_parts *a, const struct history_parts *
            view_ends_with(up_to(start, "{"), "\"metadata\":") &&
            view_equal(before_status(a->rest), before_status(b->rest));
 }
+
+struct kvs_view history_slim(struct kvs_view value, struct buf *to)
+{
+    enum { TAIL = 40 }; /* an entry's subresource follows its field set */
+    const struct history_parts parts = history_split(value);
+
+    if (parts.head.len == 0 || !view_ends_with(parts.managers, "}") ||
+        !view_starts_with(parts.rest, "]},\"spec\":") || buf_reserve(to, value.len) == NULL) {
+        return value;
+    }
+    buf_append_view(to, parts.head);
+    for (struct kvs_view rest = parts.managers; rest.len > 0;) {
+        struct kvs_view entry = up_to(view_make(rest.data, rest.len - 1), "},{\"manager\":\"");
+        struct kvs_view set = from(entry, ",\"fieldsType\":\"");
+
+        buf_append(to, entry.data, entry.len - set.len);
+        buf_append_view(
+            to, from(view_skip(set, set.len > TAIL ? set.len - TAIL : 0), ",\"subresource\":\""));
+        buf_append_u8(to, '}');
+        rest = view_skip(rest, entry.len + 1);
+    }
+    buf_append_view(to, parts.rest);
+    return buf_view(to);
+}

@@ -3,6 +3,7 @@
 #ifndef KUBE_HISTORY_SIFT_H
 #define KUBE_HISTORY_SIFT_H
 
+#include "base/buf.h"
 #include "base/view.h"
 #include "kube/object/schema/resource.h"
 
@@ -29,6 +30,10 @@ struct history_parts history_split(struct kvs_view value);
 bool history_has_controller(const struct history_parts *value);
 /* True only if at most the status and the managedFields differ. */
 bool history_is_same(const struct history_parts *a, const struct history_parts *b);
+
+/* A built-in object with a spec, in `to`, without the field sets of its managers, which are nearly
+ * half of a pod. Any other value as it is. */
+struct kvs_view history_slim(struct kvs_view value, struct buf *to);
 
 static inline bool history_is_sealed(struct kvs_view value)
 {

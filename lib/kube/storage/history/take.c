@@ -30,28 +30,32 @@ parts_of(struct kube_history *h, const struct kvs_kv *kv, struct buf *to)
                              : kv->value);
 }
 
-/* JOURNAL_LANES if the event is noise. */
-static enum journal_lane
-lane_of(struct kube_history *h, const struct kvs_event *e, enum kube_resource_id id)
+static bool is_creation(const struct kvs_event *e)
 {
-    BUF(new_text);
-    BUF(old_text);
-    const struct history_parts new =
-        parts_of(h, e->type == KVS_EVENT_DELETE ? &e->prev_kv : &e->kv, &new_text);
-    bool is_owned = history_has_controller(&new);
+    return e->type != KVS_EVENT_DELETE && e->kv.create_revision == e->kv.mod_revision;
+}
 
-    if (is_owned && id == KUBE_RES_POD) {
-        return JOURNAL_LANES;
+/* Gives a live event its previous value, in `to`. False if that is lacking. */
+static bool
+complete(struct kube_history *h, struct kvs_event *e, struct history_lack *lack, struct buf *to)
+{
+    if (lack == NULL || e->has_prev || is_creation(e)) {
+        return true;
     }
-    if (e->type != KVS_EVENT_DELETE && e->has_prev) {
-        const struct history_parts old = parts_of(h, &e->prev_kv, &old_text);
+    lack->why = kube_registry_replaced(h->registry, &e->kv, to);
+    e->prev_kv = (struct kvs_kv){.key = e->kv.key, .value = buf_view(to)};
+    e->has_prev = lack->why == 0;
+    return e->has_prev;
+}
 
-        if (history_is_same(&old, &new) &&
-            history_is_sealed(e->kv.value) == history_is_sealed(e->prev_kv.value)) {
-            return JOURNAL_LANES;
-        }
-    }
-    return is_owned ? JOURNAL_OWNED : JOURNAL_MAIN;
+static bool
+changes_nothing(struct kube_history *h, const struct kvs_event *e, const struct history_parts *new)
+{
+    BUF(text);
+    const struct history_parts old = parts_of(h, &e->prev_kv, &text);
+
+    return e->type != KVS_EVENT_DELETE && e->has_prev && history_is_same(&old, new) &&
+           history_is_sealed(e->kv.value) == history_is_sealed(e->prev_kv.value);
 }
 
 /* When an object is encrypted for the first time, its earlier value must be so too. */
@@ -70,39 +74,70 @@ seal(struct kube_history *h, const struct kvs_event *e, struct history_record *r
     }
 }
 
-/* `r` has its position and time. False if there is no room. */
-static bool take_event(struct kube_history *h, const struct kvs_event *e, struct history_record r)
+static bool record(struct kube_history *h,
+                   enum journal_lane lane,
+                   const struct kvs_event *e,
+                   struct history_record r)
 {
-    struct history_name name;
-    enum journal_lane lane;
     size_t bytes;
+    struct kvs_view after;
+    BUF(slim_before);
+    BUF(slim_after);
     BUF(sealed);
 
-    r.key = view_skip(e->kv.key, view_has_prefix(e->kv.key, h->prefix) ? h->prefix.len : 0);
-    if (!history_name_of(r.key, &name) || history_is_noise(name.id)) {
-        return true;
+    r.kind = e->type == KVS_EVENT_DELETE ? HISTORY_DELETE
+             : is_creation(e)            ? HISTORY_CREATE
+                                         : HISTORY_UPDATE;
+    r.before = history_slim(e->prev_kv.value, &slim_before);
+    after = history_slim(e->kv.value, &slim_after);
+    if (r.kind == HISTORY_UPDATE &&
+        view_equal(history_split(r.before).managers, history_split(after).managers)) {
+        after = e->kv.value; /* only its field sets can tell the manager */
     }
-    lane = lane_of(h, e, name.id);
-    if (lane == JOURNAL_LANES || !history_precedes(h->ends[lane].at, r.at)) {
-        return true;
-    }
-    r.kind = e->type == KVS_EVENT_DELETE                   ? HISTORY_DELETE
-             : e->kv.create_revision == e->kv.mod_revision ? HISTORY_CREATE
-                                                           : HISTORY_UPDATE;
-    r.before = e->prev_kv.value;
     if (history_is_sealed(r.kind == HISTORY_DELETE ? r.before : e->kv.value)) {
         seal(h, e, &r, &sealed);
     }
-    bytes = r.before.len + e->kv.value.len;
+    bytes = r.before.len + after.len;
     if (bytes > HISTORY_VALUES_MAX || bytes > journal_share(&h->job.journal, lane) / 2) {
         r.loss = HISTORY_TOO_LARGE;
     } else if (r.kind != HISTORY_CREATE && !e->has_prev) {
         r.loss = HISTORY_COMPACTED;
     }
-    return enqueue(h, lane, &r, e->kv.value);
+    return enqueue(h, lane, &r, after);
 }
 
-void history_take(struct kube_history *h, const struct kube_tap_span *span, bool is_live)
+/* `r` has its position and time. False if the event has to be taken again. */
+static bool take_event(struct kube_history *h,
+                       struct kvs_event e,
+                       struct history_record r,
+                       struct history_lack *lack)
+{
+    struct history_parts latest;
+    struct history_name name;
+    enum journal_lane lane;
+    BUF(previous);
+    BUF(text);
+
+    r.key = view_skip(e.kv.key, view_has_prefix(e.kv.key, h->prefix) ? h->prefix.len : 0);
+    if (!history_name_of(r.key, &name) || history_is_noise(name.id)) {
+        return true;
+    }
+    if (e.type == KVS_EVENT_DELETE && !complete(h, &e, lack, &previous)) {
+        return false;
+    }
+    latest = parts_of(h, e.type == KVS_EVENT_DELETE ? &e.prev_kv : &e.kv, &text);
+    lane = history_has_controller(&latest) ? JOURNAL_OWNED : JOURNAL_MAIN;
+    if ((lane == JOURNAL_OWNED && name.id == KUBE_RES_POD) ||
+        !history_precedes(h->ends[lane].at, r.at)) {
+        return true;
+    }
+    return complete(h, &e, lack, &previous) &&
+           (changes_nothing(h, &e, &latest) || record(h, lane, &e, r));
+}
+
+void history_take(struct kube_history *h,
+                  const struct kube_tap_span *span,
+                  struct history_lack *lack)
 {
     struct history_record r = {0};
 
@@ -110,12 +145,15 @@ void history_take(struct kube_history *h, const struct kube_tap_span *span, bool
         return;
     }
     r.time_s = history_now(h);
-    r.flags = !is_live && h->seen_s < r.time_s - LATE_S ? HISTORY_LATE : 0;
+    r.flags = lack == NULL && h->seen_s < r.time_s - LATE_S ? HISTORY_LATE : 0;
     for (size_t i = 0; i < span->n_events; i++) {
         uint64_t revision = (uint64_t)span->events[i].kv.mod_revision;
 
         r.at = (struct history_position){revision, revision == r.at.revision ? r.at.index + 1 : 0};
-        if (revision > h->seen && !take_event(h, &span->events[i], r)) {
+        if (revision > h->seen && !take_event(h, span->events[i], r, lack)) {
+            if (lack != NULL) {
+                lack->event = i;
+            }
             h->seen = revision - 1;
             return;
         }

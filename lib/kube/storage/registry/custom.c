@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "kube/object/cache/cache_tidy.h"
 #include "kube/object/custom/lifetime.h"
+#include "kube/storage/registry/feed_int.h"
 #include "kube/storage/registry/registry_int.h"
 #include "kube/storage/registry/store_metrics.h"
 
@@ -41,6 +42,20 @@ static struct custom_keeper *keeper_find(const struct kube_registry *r, const ch
 
         if (k->storage == storage) {
             return k;
+        }
+    }
+    return NULL;
+}
+
+const struct kube_feed_target *feed_custom_target(const struct kube_registry *r,
+                                                  struct kvs_view key)
+{
+    LIST_FOREACH(it, &r->custom.keepers)
+    {
+        const struct custom_keeper *k = list_entry(it, struct custom_keeper, node);
+
+        if (!k->is_closing && view_has_prefix(key, k->target.prefix)) {
+            return &k->target;
         }
     }
     return NULL;

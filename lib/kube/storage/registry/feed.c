@@ -110,16 +110,16 @@ static int feed_apply(struct kube_feed *f, const struct kvs_event *e, struct kub
     return err != 0 || item == NULL ? err : kube_cache_apply_put(t->cache, item);
 }
 
-static void feed_progress(struct kube_feed *f, kvs_revision revision)
+/* `resp` has the events that have led there; NULL: there were none. */
+static void
+feed_progress(struct kube_feed *f, kvs_revision revision, const struct kvs_watch_resp *resp)
 {
-    if (revision > f->tapped) {
-        feed_tap(f, revision, NULL, 0);
-    }
     for (size_t i = 0; i < f->n_targets; i++) {
         if (f->targets[i].cache->loaded && !f->delegated[i]) {
             kube_cache_progress(f->targets[i].cache, (uint64_t)revision);
         }
     }
+    feed_tap(f, revision, resp);
 }
 
 /* The waiter of any cache that is furthest ahead of the store's last word. */
@@ -172,18 +172,16 @@ feed_on_events(struct kube_feed *f, const struct kvs_watch_resp *resp, struct ku
         feed_list_again(f);
         return;
     }
-    if (resp->n_events > 0) {
-        feed_tap(f, resp->events[resp->n_events - 1].kv.mod_revision, resp->events, resp->n_events);
-    }
     for (size_t i = 0; i < resp->n_events && !f->again; i++) {
         if (feed_apply(f, &resp->events[i], &parsed[i]) != 0) {
             log_warn(f->log, "out of memory; reloading the watch cache");
+            f->tapped = resp->events[resp->n_events - 1].kv.mod_revision; /* it misses these */
             kvs_watch_close(f->watch);
             return;
         }
     }
     if (resp->n_events > 0 && !f->again) {
-        feed_progress(f, resp->events[resp->n_events - 1].kv.mod_revision);
+        feed_progress(f, resp->events[resp->n_events - 1].kv.mod_revision, resp);
     }
 }
 
@@ -201,7 +199,7 @@ static void feed_on_progress(struct kube_feed *f, const struct kvs_watch_resp *r
 {
     if (f->trust.is_given || resp->watch_id >= 0) {
         f->asked = false;
-        feed_progress(f, resp->header.revision);
+        feed_progress(f, resp->header.revision, NULL);
     } else {
         f->told = resp->header.revision;
         loop_timer_start(&f->doubt, DOUBT_MS);
@@ -213,7 +211,7 @@ static void feed_doubt_over(struct loop_timer *t)
     struct kube_feed *f = container_of(t, struct kube_feed, doubt);
 
     f->asked = false;
-    feed_progress(f, f->told);
+    feed_progress(f, f->told, NULL);
     f->told = 0;
     feed_wake_and_ask(f);
 }
@@ -400,7 +398,6 @@ void feed_watch(struct kube_feed *f)
     struct kvs_watch_create_req req = {.key = f->prefix,
                                        .range_end = f->end,
                                        .start_revision = f->revision + 1,
-                                       .prev_kv = f->tap != NULL,
                                        .progress_notify = true};
     int err;
 
@@ -413,7 +410,7 @@ void feed_watch(struct kube_feed *f)
     }
     f->state = FEED_WATCHING;
     f->tapped = f->revision;
-    feed_tap(f, f->revision, NULL, 0);
+    feed_tap(f, f->revision, NULL);
     if (!f->ready && (f->n_sealed == 0 || !f->needs_all)) {
         f->ready = true;
         if (f->second != NULL) {

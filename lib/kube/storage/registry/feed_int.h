@@ -129,7 +129,14 @@ void feed_forget_sealed(struct kube_feed *f);
 
 /* --- tap.c --- */
 
-void feed_tap(struct kube_feed *f, kvs_revision to, const struct kvs_event *events, size_t n);
+void feed_tap(struct kube_feed *f, kvs_revision to, const struct kvs_watch_resp *resp);
+
+/* --- custom.c --- */
+
+struct kube_registry;
+/* NULL unless the key is of a custom resource that has a cache already. */
+const struct kube_feed_target *feed_custom_target(const struct kube_registry *r,
+                                                  struct kvs_view key);
 
 /* --- feed_history.c --- */
 
