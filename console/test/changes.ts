@@ -38,7 +38,8 @@ scenario("no way of leaving discards an edit without asking", async ({ ns, page,
     await see("ServiceAccounts", page.locator("h1"));
 });
 
-scenario("a rollback has the result of kubectl rollout undo", async ({ ns, k, go, see, click, confirm, dialog, isText }) => {
+scenario("a rollback has the result of kubectl rollout undo", async ({ ns, k, page, go, see, click, confirm, dialog, isText }) => {
+    await page.route("**/console/preview", (route) => route.abort());
     const kinds = ["Deployment", "StatefulSet", "DaemonSet"];
     const workload = (kind: string, name: string, revision: number) => {
         const labels = { app: kind + name };
@@ -65,6 +66,7 @@ scenario("a rollback has the result of kubectl rollout undo", async ({ ns, k, go
         await isText(dialog.getByRole("table"));
         await dialog.getByLabel(String(target), { exact: true }).check();
         await see(`V${target}`, dialog.locator("ins"));
+        await see("No preview", dialog);
         await confirm("Roll back");
         k(`rollout undo ${kind}/twin --to-revision=${target}`);
         // The controller writes the number of the revision later.
@@ -145,7 +147,7 @@ scenario("edits, deletions and drains are previewed", async ({ ns, k, go, see, c
 });
 
 scenario(
-    "a slow or failed preview blocks nothing, and ends with its dialog",
+    "slow: a hanging or failed preview blocks nothing, and ends with its dialog",
     async ({ ns, k, go, see, click, confirm, card, connect, dashboards, isText }) => {
         // The dashboard runs this credential plugin once, and each preview runs it again.
         const plugin = `${env("KUBECONFIG")}.plugin`;
