@@ -99,6 +99,8 @@ static void content_add(struct control_sync *s,
                         const struct kube_resource *r,
                         struct kube_item *item)
 {
+    static const char member[] = "\"finalizers\"";
+    struct kvs_view json;
     yyjson_mut_arr_iter iter;
     yyjson_mut_val *finalizer;
 
@@ -110,6 +112,10 @@ static void content_add(struct control_sync *s,
         }
         c->is_changing = true;
         return;
+    }
+    json = kube_item_json(item);
+    if (memmem(json.data, json.len, member, sizeof member - 1) == NULL) {
+        return; /* Thousands of terminating pods need not be parsed. */
     }
     iter = yyjson_mut_arr_iter_with(kube_meta_finalizers(control_read(s, item)));
     while ((finalizer = yyjson_mut_arr_iter_next(&iter)) != NULL) {
