@@ -110,7 +110,8 @@ static void answered(struct kube_direct_server *s, const struct kube_request *q)
             at += strlen(text) + 1;
         }
     } else if (code != 0 && code != 404 && code != 409 && q->route->action != KUBE_ACTION_GET &&
-               !p->time.is_real) {
+               !p->time.is_real &&
+               !preview_contains(buf_view(&q->status.message), "is being terminated")) {
         remember_refusal(p, q);
     }
 }
@@ -171,8 +172,8 @@ preview_send(struct preview *p, struct kube_edit *e, const struct preview_call *
     buf_printf(&path, "/%s%s", r->plural, c->name.len > 0 ? "/" : "");
     percent_encode(&path, c->name, "-.");
     buf_append_str(&path, c->suffix != NULL ? c->suffix : "");
-    if (c->body != NULL) {
-        must(kube_json_write(&body, c->body));
+    if (c->body != NULL && kube_json_write(&body, c->body) != 0) {
+        buf_clear(&body); /* The registry refuses that. */
     }
     s.call.path = buf_view(&path);
     s.call.body = buf_view(&body);

@@ -23,7 +23,7 @@ apply_on_client(struct preview *p, struct kube_edit *e, struct preview_call c, y
     BUF(text);
 
     kube_json_remove(annotations, LAST_APPLIED);
-    must(kube_json_write_go(&text, c.body));
+    e->failed |= kube_json_write_go(&text, c.body) != 0;
     buf_append_u8(&text, '\n');
     edit_text(e, annotations, LAST_APPLIED, buf_view(&text));
     c.suffix = STRICTLY_AS "kubectl-client-side-apply";
@@ -46,7 +46,7 @@ apply_on_client(struct preview *p, struct kube_edit *e, struct preview_call c, y
     return preview_send(p, e, &c);
 }
 
-/* The copy knows neither the values nor the uid of a Secret, so neither may be a conflict. */
+/* What the copy does not know about a Secret must not be a conflict. */
 static bool accept_secret(struct preview *p, struct kube_edit *e, const struct preview_call *c)
 {
     yyjson_mut_val *live = c->resource->id == KUBE_RES_SECRET
@@ -55,6 +55,11 @@ static bool accept_secret(struct preview *p, struct kube_edit *e, const struct p
 
     if (live == NULL || !preview_is_marked(p, text_id(kube_meta_uid(live)), MARK_LOADED)) {
         return false;
+    }
+    if (preview_is_marked(p, text_id(kube_meta_uid(live)), MARK_UNTYPED) &&
+        !kube_json_is(c->body, "type", "")) {
+        edit_text(e, live, "type", kube_json_get_str(c->body, "type"));
+        (void)preview_put(p, c->resource->storage, live);
     }
     kube_meta_remove(c->body, "uid");
     preview_note(p, "assumption",

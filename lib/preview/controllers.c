@@ -17,9 +17,22 @@ enum {
     "-serviceaccount-token,-csrsigning,-csrapproving,-csrcleaner,-podcertificaterequest-cleaner,"  \
     "-kube-apiserver-serving-clustertrustbundle-publisher,-validatingadmissionpolicy-status"
 
+/* A real sync takes time, in which changes gather. Without this rest, an owner of thousands of pods
+ * would be synced again for each few of them. */
 static void sync_as_usual(struct control_sync *s, struct kvs_view key)
 {
-    ((const struct preview_controller *)s->config)->sync(s, key);
+    const struct preview_controller *c = s->config;
+    struct preview_time *t = &c->preview->time;
+    uint64_t id = text_id_add((uintptr_t)c->sync, key);
+
+    if (!t->is_real && key.len > 0 && s->answer == NULL && s->refusal.len == 0) {
+        if (map_get(&t->synced, id) != NULL) {
+            control_again(s, 1);
+            return;
+        }
+        must(map_put(&t->synced, id, t));
+    }
+    c->sync(s, key);
 }
 
 /* Passes over all nodes or pods would be most of the cost of virtual time. */
@@ -94,6 +107,8 @@ static void configure(struct preview *p, struct controller *c, struct preview_co
         c->sync = sync_if_nodes_move;
     } else if (c->sync == controller_garbage.sync) {
         c->sync = sync_garbage;
+    } else {
+        c->sync = sync_as_usual;
     }
 }
 

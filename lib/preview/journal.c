@@ -48,12 +48,11 @@ preview_fate(struct preview *p, struct kube_edit *e, const struct preview_entry 
 {
     struct preview_fate f = {.before = preview_parse(e, entry->before),
                              .now = preview_parse(e, preview_store_get(&p->store, entry->key)),
+                             .last = entry->last,
                              .is_gone = entry->last != NULL};
 
     f.is_new = f.now != NULL && (f.before == NULL || f.is_gone);
-    if (f.before != NULL) {
-        f.last = f.is_gone ? preview_parse(e, entry->last) : f.now;
-    }
+
     return f;
 }
 

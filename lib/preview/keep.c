@@ -58,16 +58,18 @@ static int start_serving(struct preview *p, struct kvs_error *error)
     const struct kube_pki_subject admin = {
         .common_name = "admin", .organization = KUBE_GROUP_MASTERS, .client = true, .days = DAYS};
     const struct kube_api_options o = {.bind_address = host,
-                                       .cert_file = "server.crt",
-                                       .key_file = "server.key",
-                                       .client_ca_file = "ca.crt",
+                                       .cert_file = "./server.crt",
+                                       .key_file = "./server.key",
+                                       .client_ca_file = "./ca.crt",
                                        .login.no_anonymous = true};
-    int err = kube_pki_ensure_ca("ca.crt", "ca.key", "preview-ca", error);
+    int err = kube_pki_ensure_ca("./ca.crt", "./ca.key", "preview-ca", error);
 
+    err = err != 0
+              ? err
+              : kube_pki_ensure("./ca.crt", "./ca.key", o.cert_file, o.key_file, &server, error);
     err = err != 0 ? err
-                   : kube_pki_ensure("ca.crt", "ca.key", o.cert_file, o.key_file, &server, error);
-    err = err != 0 ? err
-                   : kube_pki_ensure("ca.crt", "ca.key", "admin.crt", "admin.key", &admin, error);
+                   : kube_pki_ensure("./ca.crt", "./ca.key", "./admin.crt", "./admin.key", &admin,
+                                     error);
     preview_time_make_real(p);
     err = err != 0 ? err : preview_plane_open(p, &o, error);
     if (err != 0) {
@@ -77,9 +79,9 @@ static int start_serving(struct preview *p, struct kvs_error *error)
     kube_api_started(p->plane.api);
     must(loop_signal(p->plane.loop, SIGTERM, stop, p->plane.loop));
     return kube_pki_write_kubeconfig(
-        "kubeconfig",
-        arena_printf(&p->arena, "https://%s:%u", host, kube_api_port(p->plane.api)).data, "ca.crt",
-        "admin.crt", "admin.key", "preview", error);
+        "./kubeconfig",
+        arena_printf(&p->arena, "https://%s:%u", host, kube_api_port(p->plane.api)).data,
+        "./ca.crt", "./admin.crt", "./admin.key", "preview", error);
 }
 
 static void serve(struct preview *p, const char *dir)

@@ -156,17 +156,17 @@ static void start(struct control_sync *s, const struct kube_item *item)
 
 static void stop(struct control_sync *s, const struct kube_item *item)
 {
-    struct corev1_pod pod = {.json = control_read(s, item)};
-    int64_t grace_s = field_int(FIELD(pod, metadata, deletionGracePeriodSeconds), 0);
-    int64_t end_s = kube_json_get_time(FIELD(pod, metadata).json, "deletionTimestamp");
+    struct preview *p = preview_of(s);
+    struct preview_start *known = preview_slot(p, &p->starts, item->uid, sizeof *known);
 
-    if (!is_due(s, grace_s > STOP_S ? end_s - grace_s + STOP_S : end_s)) {
+    known->stop_s = known->stop_s > 0 ? known->stop_s : sync_now_s(s) + STOP_S;
+    if (!is_due(s, known->stop_s)) {
         return;
     }
     /* The last phase matters only to those who hold the pod, such as the Job controller. */
-    if (!pod_has_ended(item) && FIELD_IS_SET(pod, metadata, finalizers)) {
-        write_phase(s, pod, "Failed");
-    } else if (grace_s > 0) {
+    if (!pod_has_ended(item) && preview_contains(kube_item_json(item), "\"finalizers\"")) {
+        write_phase(s, JSON_AS(corev1_pod, control_read(s, item)), "Failed");
+    } else {
         (void)control_delete(s, "pods", item->namespace, item->name, item->uid, 0, NULL);
     }
 }
@@ -183,7 +183,7 @@ static void bind_anywhere(struct control_sync *s, const struct kube_item *item)
         edit_text(&s->edit, edit_object(&s->edit, binding, "metadata"), "name", item->name);
         edit_text(&s->edit, edit_object(&s->edit, binding, "target"), "name",
                   VIEW_LITERAL(UNKNOWN_NODE));
-        (void)control_request(s, "POST", path.data, binding);
+        (void)control_request(s, "POST", sync_print(s, "%.*s", PRINT_VIEW(path)).data, binding);
     }
 }
 

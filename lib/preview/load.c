@@ -63,26 +63,28 @@ void preview_unlisted(struct preview *p, const char *group, const char *plural, 
     p->source.is_unlisted[id_of(group, plural)] = true;
     if (why != NULL) {
         struct preview_gap *gap = preview_slot(p, &p->source.gaps, view_str(why), sizeof *gap);
+        bool is_custom = id_of(group, plural) == KUBE_RES_OTHER;
 
         gap->why = arena_dup(&p->arena, view_str(why));
-        gap->names =
-            arena_printf(&p->arena, "%.*s%s%s%s%s", PRINT_VIEW(gap->names),
-                         gap->names.len > 0 ? ", " : "", plural, *group != '\0' ? "." : "", group);
+        gap->names = arena_printf(&p->arena, "%.*s%s%s%s%s", PRINT_VIEW(gap->names),
+                                  gap->names.len > 0 ? ", " : "", plural, is_custom ? "." : "",
+                                  is_custom ? group : "");
     }
 }
 
-/* False if it replaces an object. */
-static bool put(struct preview *p, const char *storage, yyjson_mut_val *object)
+int preview_put(struct preview *p, const char *storage, yyjson_mut_val *object)
 {
-    size_t n = p->store.latest.count;
     BUF(key);
     BUF(value);
+    int err;
 
     preview_key(&key, storage, kube_meta_namespace(object), kube_meta_name(object));
     kube_meta_remove(object, "resourceVersion");
-    must(kube_json_write(&value, object));
-    preview_store_put(&p->store, buf_view(&key), buf_view(&value));
-    return p->store.latest.count > n;
+    err = kube_json_write(&value, object);
+    if (err == 0) {
+        preview_store_put(&p->store, buf_view(&key), buf_view(&value));
+    }
+    return err;
 }
 
 void preview_assume(struct preview *p, enum kube_resource_id id, struct kvs_view name)
@@ -102,7 +104,7 @@ void preview_assume(struct preview *p, enum kube_resource_id id, struct kvs_view
         must(kube_meta_set_text(e.doc, object, "uid", name));
         must(
             kube_meta_set_label(e.doc, object, VIEW_LITERAL("kubernetes.io/metadata.name"), &name));
-        (void)put(p, r->storage, object);
+        (void)preview_put(p, r->storage, object);
     }
 }
 
@@ -173,6 +175,8 @@ static void learn(struct preview *p, enum kube_resource_id id, yyjson_mut_val *o
     } else if (id == KUBE_RES_SERVICE_CIDR &&
                view_equal_str(kube_meta_name(object), "kubernetes")) {
         learn_ranges(p, FIELD(JSON_AS(networkingv1_service_cidr, object), spec, cidrs).json);
+    } else if (id == KUBE_RES_SECRET && kube_json_is(object, "type", "")) {
+        preview_mark(p, uid, MARK_UNTYPED);
     } else if (preview_awaits_driver(id, object)) {
         preview_mark(p, uid, MARK_STUCK);
     }
@@ -190,6 +194,10 @@ static void adjust(struct kube_edit *e, enum kube_resource_id id, yyjson_mut_val
         kube_json_remove(object, "immutable");
         kube_json_remove(kube_meta_annotations(object), LAST_APPLIED); /* It has the values. */
         edit_default_text(e, object, "type", "Opaque");
+    } else if ((id == KUBE_RES_POD || id == KUBE_RES_REPLICA_SET) &&
+               kube_meta_controller(object) != NULL) {
+        /* They are half of the cost of a copy, and no manifest has such an object. */
+        kube_meta_remove(object, "managedFields");
     } else if (id == KUBE_RES_NODE) {
         kube_json_remove(status, "volumesInUse"); /* No kubelet would report an unmount. */
     } else if (id == KUBE_RES_JOB && kube_json_get_int(status, "active", 0) > 0 &&
@@ -247,11 +255,13 @@ int preview_load(struct preview *p,
     if (r != NULL) {
         put_first(&e, object, "kind", r->kind);
         adjust(&e, r->id, object);
-        if (r != kube_resource_storage(r)) {
-            must(kube_convert(e.doc, object, r, kube_resource_storage(r), NULL));
-        }
     }
-    if (put(p, r != NULL ? r->storage : storage.data, object)) {
+    if ((r != NULL && r != kube_resource_storage(r) &&
+         kube_convert(e.doc, object, r, kube_resource_storage(r), NULL) != 0) ||
+        preview_put(p, r != NULL ? r->storage : storage.data, object) != 0) {
+        return error_set(error, KVS_E_INVALID, "an item of %s is malformed", plural);
+    }
+    if (p->store.latest.count > p->source.n_objects) { /* A page may be read twice. */
         p->source.seed += text_id(kube_meta_uid(object));
         p->source.n_objects++;
         p->source.counts[id]++;

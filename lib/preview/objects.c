@@ -1,6 +1,5 @@
 /* Finds the copy's objects and their types. */
-#include <strings.h>
-
+#include "kube/object/schema/catalog_resolve.h"
 #include "kube/object/schema/schema.h"
 #include "preview/preview_int.h"
 
@@ -77,48 +76,22 @@ const struct kube_resource *preview_resource_of(struct preview *p, yyjson_mut_va
     return NULL;
 }
 
-static bool is_called(const struct kube_resource *r, const char *name, bool is_short)
-{
-    ARENA(a);
-    const char *names = is_short
-                            ? r->short_names
-                            : arena_printf(&a, "%s,%s,%s", r->plural, r->singular, r->kind).data;
-    size_t len = strcspn(name, ".");
-    const char *rest = name + len + (name[len] == '.');
-    struct kvs_view one;
-
-    while (view_next_item(&names, &one)) {
-        if (one.len == len && strncasecmp(one.data, name, len) == 0) {
-            return view_starts_with(view_str(r->group), rest) ||
-                   view_equal_str(arena_printf(&a, "%s.%s", r->version, r->group), rest);
-        }
-    }
-    return false;
-}
-
 int preview_resolve(struct preview *p,
                     const char *name,
                     struct preview_type *ret_type,
                     struct kvs_error *error)
 {
     int err = preview_plane_open(p, NULL, error);
-    const struct kube_catalog *catalog;
-    size_t n;
+    const struct kube_resource *r;
 
     if (err != 0) {
         return err;
     }
-    catalog = kube_registry_catalog(p->plane.registry);
-    n = kube_catalog_count(catalog);
-    for (size_t i = 0; i < 2 * n; i++) { /* Full names go before short ones. */
-        const struct kube_resource *r = kube_catalog_at(catalog, i % n);
-
-        if (r->storage != NULL && kube_catalog_serves(catalog, r) && is_called(r, name, i >= n)) {
-            *ret_type =
-                (struct preview_type){preview_api_version(&p->arena, r->group, r->version).data,
-                                      arena_printf(&p->arena, "%s", r->kind).data, r->namespaced};
-            return 0;
-        }
+    r = kube_catalog_resolve(kube_registry_catalog(p->plane.registry), view_str(name));
+    if (r == NULL || r->storage == NULL) {
+        return error_set(error, KVS_E_NOT_FOUND, "unknown resource type \"%s\"", name);
     }
-    return error_set(error, KVS_E_NOT_FOUND, "unknown resource type \"%s\"", name);
+    *ret_type = (struct preview_type){preview_api_version(&p->arena, r->group, r->version).data,
+                                      arena_printf(&p->arena, "%s", r->kind).data, r->namespaced};
+    return 0;
 }

@@ -5,9 +5,10 @@
 #include "preview/preview_int.h"
 
 struct search {
-    struct control_sync *sync;
+    struct preview *preview;
     struct corev1_pod pod;
-    struct buf *why; /* the first finding */
+    struct buf *why;   /* the first finding */
+    bool only_written; /* by the change */
 };
 
 static void need_key(const struct search *f, yyjson_mut_val *object, yyjson_mut_val *selector)
@@ -23,29 +24,43 @@ static void need_key(const struct search *f, yyjson_mut_val *object, yyjson_mut_
     }
 }
 
-static void need(const struct search *f, enum kube_resource_id id, yyjson_mut_val *reference)
+static void need_named(const struct search *f,
+                       enum kube_resource_id id,
+                       struct kvs_view name,
+                       yyjson_mut_val *reference)
 {
-    struct preview *p = preview_of(f->sync);
+    struct preview *p = f->preview;
     const struct kube_resource *r = kube_resource_of(id);
     struct kvs_view namespace = kube_meta_namespace(f->pod.json);
-    struct kvs_view name = kube_json_get_str(reference, "name");
-    const struct kube_item *item;
+    yyjson_mut_val *object;
+    SCRATCH(e);
+    BUF(key);
 
-    name = name.len > 0 ? name : kube_json_get_str(reference, "secretName");
-    if (f->why->len > 0 || name.len == 0 || kube_json_get_bool(reference, "optional") ||
-        view_equal_str(name, "kube-root-ca.crt") || preview_is_unknown(p, id, namespace)) {
+    preview_key(&key, r->storage, namespace, name);
+    if (f->why->len > 0 || preview_is_unknown(p, id, namespace) ||
+        (f->only_written && kube_keymap_get(&p->journal, buf_view(&key)) == NULL)) {
         return;
     }
-    item = control_item(f->sync->control, r->plural, namespace, name);
-    if (item == NULL) {
+    object = preview_parse(&e, preview_store_get(&p->store, buf_view(&key)));
+    if (object == NULL) {
         buf_printf(f->why, "%s \"%.*s\" not found", r->singular, PRINT_VIEW(name));
-    } else if (id != KUBE_RES_SECRET || !preview_is_marked(p, text_id(item->uid), MARK_LOADED)) {
-        yyjson_mut_val *object = control_read(f->sync, item);
-
+    } else if (id != KUBE_RES_SECRET ||
+               !preview_is_marked(p, text_id(kube_meta_uid(object)), MARK_LOADED)) {
         need_key(f, object, reference);
         JSON_EACH(selector, kube_json_get(reference, "items")) {
             need_key(f, object, selector);
         }
+    }
+}
+
+static void need(const struct search *f, enum kube_resource_id id, yyjson_mut_val *reference)
+{
+    struct kvs_view name = kube_json_get_str(reference, "name");
+
+    name = name.len > 0 ? name : kube_json_get_str(reference, "secretName");
+    if (name.len > 0 && !kube_json_get_bool(reference, "optional") &&
+        !view_equal_str(name, "kube-root-ca.crt")) {
+        need_named(f, id, name, reference);
     }
 }
 
@@ -74,28 +89,43 @@ static void need_attachment(struct control_sync *s, struct kvs_view name, void *
     }
 }
 
-const char *preview_obstacle(struct control_sync *s, struct corev1_pod pod, struct buf *why)
+static void need_all(const struct search *f)
 {
-    struct search f = {s, pod, why};
+    struct corev1_pod pod = f->pod;
 
     FIELD_EACH(volume, pod, spec, volumes) {
-        need(&f, KUBE_RES_CONFIG_MAP, FIELD(volume, configMap).json);
-        need(&f, KUBE_RES_SECRET, FIELD(volume, secret).json);
+        need(f, KUBE_RES_CONFIG_MAP, FIELD(volume, configMap).json);
+        need(f, KUBE_RES_SECRET, FIELD(volume, secret).json);
         FIELD_EACH(source, volume, projected, sources) {
-            need(&f, KUBE_RES_CONFIG_MAP, FIELD(source, configMap).json);
-            need(&f, KUBE_RES_SECRET, FIELD(source, secret).json);
+            need(f, KUBE_RES_CONFIG_MAP, FIELD(source, configMap).json);
+            need(f, KUBE_RES_SECRET, FIELD(source, secret).json);
         }
     }
     POD_EACH_CONTAINER(container, FIELD(pod, spec)) {
         FIELD_EACH(source, container, envFrom) {
-            need(&f, KUBE_RES_CONFIG_MAP, FIELD(source, configMapRef).json);
-            need(&f, KUBE_RES_SECRET, FIELD(source, secretRef).json);
+            need(f, KUBE_RES_CONFIG_MAP, FIELD(source, configMapRef).json);
+            need(f, KUBE_RES_SECRET, FIELD(source, secretRef).json);
         }
         FIELD_EACH(variable, container, env) {
-            need(&f, KUBE_RES_CONFIG_MAP, FIELD(variable, valueFrom, configMapKeyRef).json);
-            need(&f, KUBE_RES_SECRET, FIELD(variable, valueFrom, secretKeyRef).json);
+            need(f, KUBE_RES_CONFIG_MAP, FIELD(variable, valueFrom, configMapKeyRef).json);
+            need(f, KUBE_RES_SECRET, FIELD(variable, valueFrom, secretKeyRef).json);
         }
     }
+}
+
+void preview_lost_reference(struct preview *p, struct corev1_pod pod, struct buf *why)
+{
+    const struct search f = {p, pod, why, true};
+
+    need_all(&f);
+    need_named(&f, KUBE_RES_SERVICE_ACCOUNT, FIELD_TEXT(pod, spec, serviceAccountName), NULL);
+}
+
+const char *preview_obstacle(struct control_sync *s, struct corev1_pod pod, struct buf *why)
+{
+    struct search f = {preview_of(s), pod, why, false};
+
+    need_all(&f);
     if (why->len > 0) {
         return "MissingReference";
     }

@@ -27,7 +27,7 @@ static void configure_admission(struct preview *p)
 
 static void repaired(void *flag, int status)
 {
-    must(status);
+    (void)status; /* At worst, the copy gives a new Service an address that is taken. */
     preview_set_flag(flag);
 }
 

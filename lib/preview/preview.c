@@ -84,6 +84,7 @@ void preview_close(struct preview *p)
     preview_journal_fini(p);
     preview_store_fini(&p->store);
     map_fini(&p->source.marks);
+    map_fini(&p->time.synced);
     kube_keymap_fini(&p->source.resources);
     kube_keymap_fini(&p->source.namespaces);
     kube_keymap_fini(&p->source.nodes);

@@ -33,6 +33,9 @@ enum preview_mark {
     MARK_STUCK = 1 << 2,  /* the object waits for a real program, so no stand-in helps it */
     MARK_ELSEWHERE = 1 << 3, /* only the source serves this apiVersion */
     MARK_EVICTED = 1 << 4,   /* a drain has evicted the pod */
+    MARK_UNTYPED = 1 << 5,   /* the type of the Secret is unknown */
+    MARK_CHECKED = 1 << 6,   /* the report has looked at what the pods of this owner refer to */
+    MARK_ALTERED = 1 << 7,   /* in this namespace, something that pods refer to has changed */
 };
 
 struct preview_source {
@@ -65,6 +68,7 @@ struct preview_time {
     size_t writes_max;
     size_t n_turns; /* since something was written or time has passed */
     bool is_given_up;
+    struct map synced; /* the controllers' keys that have had their turn in this millisecond */
 };
 
 /* What a controller gets as its configuration. */
@@ -116,9 +120,10 @@ struct preview_refusal {
     bool is_old;           /* it also failed without the change */
 };
 
-/* A pod that its node has not started yet. */
+/* A pod that its node starts or stops. */
 struct preview_start {
     int64_t due_s;
+    int64_t stop_s;
     kvs_revision revision; /* of the store, at the last look */
     const char *reason;    /* NULL: nothing is in its way */
     struct kvs_view message;
@@ -191,6 +196,8 @@ void preview_mark(struct preview *p, uint64_t id, enum preview_mark mark);
 bool preview_is_marked(const struct preview *p, uint64_t id, enum preview_mark mark);
 /* True if the source may have objects of this resource there, although the copy got none. */
 bool preview_is_unknown(struct preview *p, enum kube_resource_id id, struct kvs_view namespace);
+/* Stores an object as if the source had had it. KVS_E_MALFORMED. */
+int preview_put(struct preview *p, const char *storage, yyjson_mut_val *object);
 /* Makes up a namespace or node that is missing because the resource could not be listed. */
 void preview_assume(struct preview *p, enum kube_resource_id id, struct kvs_view name);
 void preview_note_gaps(struct preview *p);
@@ -278,6 +285,8 @@ extern const struct controller preview_attacher;
 bool preview_node_is_alive(struct preview *p, struct kvs_view name);
 /* The reason why a node cannot start the pod, with a message; NULL if it can. */
 const char *preview_obstacle(struct control_sync *s, struct corev1_pod pod, struct buf *why);
+/* Appends a message if the change has taken away something that the pod needs to start. */
+void preview_lost_reference(struct preview *p, struct corev1_pod pod, struct buf *why);
 bool preview_awaits_driver(enum kube_resource_id id, yyjson_mut_val *object);
 
 /* --- change_objects.c, change_nodes.c, each.c --- */
@@ -306,7 +315,7 @@ void preview_journal_fini(struct preview *p);
 /* An entry of the journal, parsed. Each may be NULL. */
 struct preview_fate {
     yyjson_mut_val *before;
-    yyjson_mut_val *last; /* the latest state of that same object */
+    const struct rcbuf *last; /* as in the entry */
     yyjson_mut_val *now;
     bool is_gone; /* `before` is */
     bool is_new;  /* `now` is */

@@ -127,6 +127,19 @@ static void note_operator(struct preview *p, yyjson_mut_val *typed)
     }
 }
 
+static void note_owned_secrets(struct preview *p, yyjson_mut_val *gone)
+{
+    const struct kube_cache *secrets = preview_cache(p, KUBE_RES_SECRET);
+    struct kube_keymap_at at = kube_cache_seek(secrets, kube_meta_namespace(gone));
+
+    if ((!preview_is_built_in(gone) || kube_json_is(gone, "kind", "ServiceAccount")) &&
+        kube_cache_next(secrets, &at, kube_meta_namespace(gone)) != NULL) {
+        preview_note(p, "unlisted",
+                     "The owners of Secrets are not read, so Secrets that go with a deleted object "
+                     "are not listed.");
+    }
+}
+
 void preview_report_objects(struct preview *p)
 {
     KEYMAP_EACH(const struct preview_entry, entry, &p->journal) {
@@ -142,6 +155,12 @@ void preview_report_objects(struct preview *p)
         }
         if (f.is_gone) {
             (void)preview_list(p, "/objects/deleted", ref);
+            note_owned_secrets(p, f.before);
+        }
+        if (kube_json_is(f.before, "kind", "ConfigMap") ||
+            kube_json_is(f.before, "kind", "Secret") ||
+            kube_json_is(f.before, "kind", "ServiceAccount")) {
+            preview_mark(p, text_id(kube_meta_namespace(f.before)), MARK_ALTERED);
         }
         if (f.is_new) {
             (void)preview_list(p, "/objects/created", ref);

@@ -33,6 +33,13 @@ static bool has_new_generation(struct preview *p, struct kvs_view key)
     return kube_meta_generation(f.before) != kube_meta_generation(f.now);
 }
 
+static void name_workload(struct buf *to, struct kvs_view namespace, yyjson_mut_val *reference)
+{
+    buf_printf(to, "%.*s %.*s %.*s", PRINT_VIEW(namespace),
+               PRINT_VIEW(kube_json_get_str(reference, "name")),
+               PRINT_VIEW(kube_json_get_str(reference, "kind")));
+}
+
 static struct workload *climb(struct preview *p, yyjson_mut_val *owner, struct kvs_view namespace)
 {
     struct workload *w;
@@ -55,9 +62,7 @@ static struct workload *climb(struct preview *p, yyjson_mut_val *owner, struct k
         }
         owner = above;
     }
-    buf_printf(&name, "%.*s %.*s %.*s", PRINT_VIEW(namespace),
-               PRINT_VIEW(kube_json_get_str(owner, "name")),
-               PRINT_VIEW(kube_json_get_str(owner, "kind")));
+    name_workload(&name, namespace, owner);
     w = preview_slot(p, &p->workloads, buf_view(&name), sizeof *w);
     if (w->ref == NULL) {
         w->ref = preview_ref(p, owner);
@@ -201,8 +206,10 @@ static void report_arrival(struct preview *p, const struct preview_fate *f)
     }
 }
 
-static const char *why_deleted(struct preview *p, yyjson_mut_val *pod)
+static const char *why_deleted(struct preview *p, const struct preview_fate *f)
 {
+    SCRATCH(e);
+    yyjson_mut_val *pod = f->is_gone ? preview_parse(&e, f->last) : f->now;
     yyjson_mut_val *cause = kube_condition_find(pod, "DisruptionTarget");
 
     if (kube_keymap_get(&p->lost, node_of(pod)) != NULL ||
@@ -235,12 +242,13 @@ static void report_loss(struct preview *p, yyjson_mut_val *pod, const char *how)
 static void report_departure(struct preview *p, const struct preview_fate *f)
 {
     struct workload *w = workload_of(p, f->before);
-    const char *reason = why_deleted(p, f->last);
+    const char *reason = why_deleted(p, f);
     bool is_forced = strcmp(reason, "deleted") != 0;
     bool is_replaced = w != NULL && w->replaced < w->created && is_active(f->before);
     yyjson_mut_val *entry;
 
-    if (!f->is_gone && (!kube_meta_is_deleting(f->last) || kube_meta_is_deleting(f->before))) {
+    if (!f->is_gone &&
+        (f->before == NULL || !kube_meta_is_deleting(f->now) || kube_meta_is_deleting(f->before))) {
         if (strcmp(reason, "lost") == 0) {
             report_loss(p, f->before, "never evicted from its lost node");
         }
@@ -278,6 +286,29 @@ static void each_pod(struct preview *p,
     }
 }
 
+/* One pod stands for all of its controller. */
+static void
+check_references(struct preview *p, const struct kube_item *item, const struct workload *w)
+{
+    uint64_t id = text_id(w != NULL ? item->owner.uid : item->uid);
+
+    if (preview_is_marked(p, text_id(item->namespace), MARK_ALTERED) &&
+        !preview_is_marked(p, id, MARK_CHECKED) &&
+        view_equal_str(preview_field(item, "status.phase"), "Running") && !item->is_deleting) {
+        SCRATCH(e);
+        struct corev1_pod pod = {.json = edit_json(&e, kube_item_json(item))};
+        BUF(why);
+
+        preview_mark(p, id, MARK_CHECKED);
+        preview_lost_reference(p, pod, &why);
+        if (why.len > 0) {
+            preview_problem(p, "reference", w != NULL ? w->ref : preview_ref(p, pod.json),
+                            "keeps running, but could not start again: %.*s",
+                            PRINT_VIEW(buf_view(&why)));
+        }
+    }
+}
+
 static void count_all(struct preview *p)
 {
     KEYMAP_EACH(const struct kube_item, pod, &preview_cache(p, KUBE_RES_POD)->objects) {
@@ -289,6 +320,7 @@ static void count_all(struct preview *p)
 
             w = workload_of(p, edit_json(&e, kube_item_json(pod)));
         }
+        check_references(p, pod, w);
         if (w != NULL && !pod->is_deleting && !pod_has_ended(pod)) {
             w->after.pods++;
             w->after.ready += pod->is_ready;
@@ -316,6 +348,23 @@ static void report_workload(struct preview *p, const struct workload *w)
     }
 }
 
+static void note_autoscaler(struct preview *p, const struct kube_item *item)
+{
+    SCRATCH(e);
+    struct autoscalingv2_horizontal_pod_autoscaler scaler = {
+        .json = edit_json(&e, kube_item_json(item))};
+    const struct workload *w;
+    BUF(name);
+
+    name_workload(&name, item->namespace, FIELD(scaler, spec, scaleTargetRef).json);
+    w = kube_keymap_get(&p->workloads, buf_view(&name));
+    if (w != NULL && w->created + w->deleted > 0) {
+        preview_notef(p, "assumption",
+                      "The autoscaler %.*s has no metrics in the copy, so only its bounds apply.",
+                      PRINT_VIEW(item->key));
+    }
+}
+
 void preview_report_pods(struct preview *p)
 {
     each_pod(p, report_arrival);
@@ -325,6 +374,10 @@ void preview_report_pods(struct preview *p)
         if (w->created + w->deleted > 0 || w->growth.pods != 0 || w->growth.ready != 0) {
             report_workload(p, w);
         }
+    }
+    KEYMAP_EACH(const struct kube_item, item,
+                &preview_cache(p, KUBE_RES_HORIZONTAL_POD_AUTOSCALER)->objects) {
+        note_autoscaler(p, item);
     }
     /* A controller that still wants something has tried again since the last write. */
     KEYMAP_EACH(const struct preview_refusal, r, &p->refusals) {

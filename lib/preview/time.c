@@ -58,6 +58,8 @@ static void step(struct preview *p, uint64_t least_ms, uint64_t most_ms)
 
     if (due_ms > t->now_ms) {
         preview_sample_endpoints(p);
+        map_fini(&t->synced);
+        map_init(&t->synced);
         due_ms = due_ms > least_ms ? due_ms : least_ms;
         t->now_ms = due_ms < most_ms ? due_ms : most_ms;
         t->n_turns = 0;

@@ -39,7 +39,7 @@ static struct kube_cache *local_cache(struct kube_client *client, const struct k
 {
     struct kube_registry *registry = local_of(client)->direct.registry;
 
-    return r->custom != NULL || kube_resource_is_enabled(r, kube_registry_gates(registry))
+    return kube_catalog_serves(kube_registry_peek_catalog(registry), r)
                ? kube_registry_cache(registry, r)
                : NULL;
 }

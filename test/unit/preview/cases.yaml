@@ -1,0 +1,233 @@
+# An object that is given as a list is merged from its parts. Controllers fill the cluster before the change.
+# `report` names only some members, and parts of texts, but all items of a list. `note` is part of one note.
+parts:
+- &n1 {kind: Node, metadata: {name: n1, labels: {host: n1}}, spec: {},
+       status: {allocatable: {cpu: "4", memory: 8Gi, pods: "2000"}, conditions: [{type: Ready, status: "True"}]}}
+- &n2 [*n1, {metadata: {name: n2, labels: {host: n2}}}]
+- &web
+  apiVersion: apps/v1
+  kind: Deployment
+  metadata: {name: web, namespace: default, uid: web, generation: 1}
+  spec:
+    replicas: 2
+    selector: {matchLabels: {app: web}}
+    strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
+    template:
+      metadata: {labels: {app: web}}
+      spec: &spec
+        containers: [{name: c, image: "web:1", imagePullPolicy: IfNotPresent, resources: {}, terminationMessagePolicy: File,
+                      terminationMessagePath: /dev/termination-log}]
+        dnsPolicy: ClusterFirst
+        restartPolicy: Always
+        schedulerName: default-scheduler
+        securityContext: {}
+        terminationGracePeriodSeconds: 30
+- &restarted {spec: {template: {metadata: {annotations: {restarted: now}}}}}
+- &reads_settings {spec: {template: {spec: {volumes: [{name: v, configMap: {name: settings, defaultMode: 420,
+                                                                            items: [{key: a, path: a}]}}]}}}}
+- &settings {apiVersion: v1, kind: ConfigMap, metadata: {name: settings, namespace: default}, data: {a: b}}
+- &service {apiVersion: v1, kind: Service, metadata: {name: web, namespace: default},
+            spec: {selector: {app: web}, type: ClusterIP, clusterIP: 172.20.0.9, clusterIPs: [172.20.0.9], ipFamilies: [IPv4],
+                   ports: [{port: 80, targetPort: 80, protocol: TCP}]}}
+- &pod {apiVersion: v1, kind: Pod, metadata: {name: p, namespace: default, labels: {app: web}}, spec: *spec}
+- &on_n1 {spec: {nodeName: n1}}
+- &running {status: {phase: Running, podIP: 10.0.0.1, podIPs: [{ip: 10.0.0.1}], conditions: [{type: Ready, status: "True"}]}}
+- &class {kind: StorageClass, metadata: {name: fast}, provisioner: disk.test, reclaimPolicy: Delete,
+          volumeBindingMode: WaitForFirstConsumer}
+- &claim {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: default}, status: {phase: Pending},
+          spec: {storageClassName: fast, volumeMode: Filesystem, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+- &one_with_data {spec: {replicas: 1, template: {spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: data}}],
+                                                        nodeSelector: {host: n1}}}}}
+- &job {apiVersion: batch/v1, kind: Job, metadata: {name: j, namespace: default},
+        spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: i}]}}}}
+- &quota {kind: ResourceQuota, metadata: {name: q, namespace: default}, spec: {hard: {pods: "1"}},
+          status: {hard: {pods: "1"}, used: {pods: "0"}}}
+- &any {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+- &names {plural: widgets, singular: widget, kind: Widget, listKind: WidgetList}
+- &widgets
+  apiVersion: apiextensions.k8s.io/v1
+  kind: CustomResourceDefinition
+  metadata: {name: widgets.x.test}
+  spec:
+    group: x.test
+    scope: Namespaced
+    names: *names
+    versions: [{name: v1, served: true, storage: true, schema: *any}, {name: v2, served: true, storage: false, schema: *any}]
+    conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1],
+                                              clientConfig: {service: {namespace: default, name: none, port: 443}}}}
+  status: {acceptedNames: *names, storedVersions: [v1],
+           conditions: [{type: NamesAccepted, status: "True"}, {type: Established, status: "True"}]}
+- &widget {apiVersion: x.test/v1, kind: Widget, metadata: {name: w, namespace: default}}
+- &secret {apiVersion: v1, kind: Secret, metadata: {name: s, namespace: default}}
+- &only_settings {problems: [], settled: true, workloads: [], objects: {created: [{name: settings}], changed: [], deleted: []}}
+
+always:
+- {kind: Namespace, metadata: {name: default}, spec: {finalizers: [kubernetes]}, status: {phase: Active}}
+
+cases:
+  a slow rollout ends, the same way each time:
+    cluster: [*n1, *n2, *service, [*web, {spec: {minReadySeconds: 1800}}]]
+    apply: [[*web, *restarted]]
+    twice: true
+    report: {problems: [], settled: true, workloads: [{replaced: 2}], services: [{before: 2, fewest: 2, after: 2}]}
+  a rollout of weeks is given up:
+    cluster: [*n1, [*web, {spec: {replicas: 40, minReadySeconds: 6000, progressDeadlineSeconds: 2147483647}}]]
+    apply: [[*web, *restarted, {spec: {replicas: 40}}]]
+    report: {settled: false}
+    note: still changing
+  a lost node's pods move after their toleration:
+    cluster: [*n1, *n2, *service, *web]
+    lose: [n1]
+    report: {problems: [], pods: {deleted: [{reason: lost, replaced: true}], created: [{node: n2}]}, services: [{fewest: 1, after: 2}]}
+  nothing is evicted from the only node:
+    cluster: [*n1, *service, [*pod, *on_n1, *running]]
+    lose: [n1]
+    report: {problems: [{type: lost}, {type: outage}]}
+  a foreign hash and an injected sidecar replace nothing:
+    cluster:
+    - *n1
+    - [*web, {spec: {replicas: 1}}]
+    - [*web, {kind: ReplicaSet,
+              metadata: {name: web-x, uid: set, labels: &hashed {app: web, pod-template-hash: x},
+                         ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: web, uid: web, controller: true}]},
+              spec: {replicas: 1, strategy: null, selector: {matchLabels: *hashed}, template: {metadata: {labels: *hashed}}}}]
+    - [*pod, *on_n1, *running, {spec: {containers: [{name: c, image: "web:1"}, {name: mesh, image: mesh}]}},
+       &of_set {metadata: {labels: *hashed, name: injected,
+                           ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web-x, uid: set, controller: true}]}}]
+    delete: [*web]
+    report: {pods: {deleted: [{name: injected, workload: {kind: Deployment}}]}, notes: [{type: assumption}]}
+  an owner that was not listed is not gone:
+    cluster: [*n1, [*pod, *on_n1, *running, *of_set]]
+    unlisted: [replicasets]
+    drain: [n1]
+    report: {pods: {deleted: [{name: injected, reason: evicted}]}}
+  what time and old faults do is not blamed on the change:
+    cluster:
+    - *n1
+    - *web
+    - *quota
+    - [*job, {kind: CronJob, spec: {template: null, schedule: "* * * * *", jobTemplate: {spec: {template: {spec: *spec}}}}}]
+    - [*job, {metadata: {uid: j}, spec: {activeDeadlineSeconds: 9000, parallelism: 1, selector: {matchLabels: {app: j}}},
+              status: {active: 1, startTime: "2020-01-01T00:00:00Z"}}]
+    - [*pod, *on_n1, *running, {metadata: {labels: {app: j}, finalizers: [batch.kubernetes.io/job-tracking],
+                                           ownerReferences: [{apiVersion: batch/v1, kind: Job, name: j, uid: j, controller: true}]}}]
+    apply: [*settings]
+    report: *only_settings
+  an old refusal counts when its workload changes:
+    cluster: [*n1, *web, *quota]
+    apply: [[*web, {spec: {replicas: 3}}]]
+    report: {refusals: [{by: quota, workload: {name: web}}]}
+  a pod without its image stays broken:
+    cluster: [*n1, [*pod, *on_n1, {status: {phase: Pending, containerStatuses: [{name: c, state: {waiting: {reason: ErrImagePull}}}]}}]]
+    apply: [*settings]
+    report: *only_settings
+    note: "Pending even without the change are left out: 1"
+  a new pod waits for a missing ConfigMap:
+    cluster: [*n1, *web]
+    apply: [[*web, *reads_settings]]
+    report: {problems: [{type: pending, message: settings}], pods: {pending: [{reason: MissingReference}], deleted: []}}
+  the missing ConfigMap starts pods:
+    cluster: [*n1, [*web, *reads_settings]]
+    apply: [*settings]
+    report: {problems: [], workloads: [{before: {ready: 0}, after: {ready: 2}}]}
+  running pods lose a key:
+    cluster: [*n1, *settings, [*web, *reads_settings]]
+    replace: [[*settings, {data: null}]]
+    report: {problems: [{type: reference, name: web, message: has no key}]}
+  a running pod loses its account:
+    cluster: [*n1, *secret, &account [*secret, {kind: ServiceAccount}], [*pod, *on_n1, *running, {spec: {serviceAccountName: s}}]]
+    delete: [*account]
+    report: {problems: [{type: reference, kind: Pod, message: serviceaccount}]}
+    note: owners of Secrets
+  without nodes and ConfigMaps a rollout is assumed to work:
+    cluster: [*service, [*web, *reads_settings]]
+    unlisted: [nodes, configmaps, persistentvolumes]
+    apply: [[*web, *restarted]]
+    report: {problems: [], workloads: [{replaced: 2}], services: [{fewest: 2}]}
+    note: assumed to fit
+  without volumes a claim is assumed to be bound:
+    cluster: [*n1]
+    unlisted: [persistentvolumes, storageclasses]
+    apply: [*claim, [*web, *one_with_data]]
+    report: {problems: [], workloads: [{after: {ready: 1}}]}
+  a claim is provisioned:
+    cluster: [*n1, *class]
+    apply: [*claim, [*web, *one_with_data]]
+    report: {problems: [], storage: [{result: provisioned, claim: default/data}], workloads: [{after: {ready: 1}}]}
+    note: disk.test is assumed
+  a rollout sticks on an attached volume:
+    cluster: &attached [*n1, *n2, *class, *claim, [*web, *one_with_data]]
+    apply: [[*web, *one_with_data, &to_n2 {spec: {template: {spec: {nodeSelector: {host: n2}}}}}]]
+    report: {pods: {pending: [{reason: VolumeInUse}]}}
+  the volume moves if the old pod goes first:
+    cluster: *attached
+    apply: [[*web, *one_with_data, *to_n2, {spec: {strategy: {type: Recreate, rollingUpdate: null}}}]]
+    report: {problems: [], pods: {created: [{node: n2, ready: true}]}}
+  the volume goes with its claim:
+    cluster: *attached
+    delete: [*web, *claim]
+    report: {storage: [{name: data, result: deleted}, {name: pvc-, result: deleted}]}
+  a new Job completes:
+    cluster: [*n1]
+    apply: [[*job, {spec: {completions: 3}}]]
+    report: {problems: [], workloads: [{created: 3, after: {pods: 0}}]}
+  an autoscaler enforces its bounds:
+    cluster: [*n1, *web, {kind: HorizontalPodAutoscaler, metadata: {name: h, namespace: default},
+                          spec: {minReplicas: 2, maxReplicas: 3, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}}}]
+    apply: [[*web, {spec: {replicas: 5}}]]
+    report: {problems: [], settled: true, workloads: [{after: {pods: 3}}]}
+    note: default/h has no metrics
+  a Secret of unknown type is applied:
+    cluster: [*secret]
+    apply: [[*secret, {type: kubernetes.io/basic-auth, stringData: {password: x}}]]
+    report: {requests: [{result: configured}]}
+  Services keep the source's range, even with a duplicate address:
+    cluster: [*service, [*service, {metadata: {name: twin}}]]
+    apply: [[*service, {metadata: {name: a}}], [*service, {metadata: {name: b}, spec: {clusterIP: 172.20.0.10, clusterIPs: null}}]]
+    report: {requests: [{result: refused, message: already allocated}, {result: created}]}
+  no conversion webhook is needed:
+    cluster: [*widgets, *widget]
+    apply: [[*widget, {apiVersion: x.test/v2, size: 2}]]
+    report: {requests: [{result: configured}]}
+    note: conversion webhook of widgets.x.test
+  a definition is deleted before its object:
+    cluster: [*widgets, *widget]
+    delete: [*widgets, *widget]
+    report: {problems: [], objects: {deleted: [{name: widgets}, {kind: Widget}]}}
+    note: No operator acts on Widget
+  a mutating policy changes a controller's pods:
+    cluster:
+    - *n1
+    - {kind: MutatingAdmissionPolicyBinding, metadata: {name: m}, spec: {policyName: m}}
+    - kind: MutatingAdmissionPolicy
+      metadata: {name: m}
+      spec:
+        matchConstraints: {namespaceSelector: {}, objectSelector: {},
+                           resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: "*"}]}
+        matchConditions: [{name: by, expression: "request.userInfo.username.endsWith(':replicaset-controller')"}]
+        mutations: [{patchType: JSONPatch, jsonPatch: {expression: "[JSONPatch{op: 'add', path: '/spec/schedulerName', value: 'x'}]"}}]
+    apply: [*web]
+    report: {problems: [], pods: {pending: [{reason: OtherScheduler}, {}]}}
+    note: policy m checks the user
+
+patches:
+- type: io.k8s.api.core.v1.Container
+  applied: {env: [{name: a}, {name: b}], args: [x]}
+  wanted: {env: [{name: c}, {name: b}]}
+  live: {env: [{name: a}, {name: b}, {name: foreign}], args: [x], image: i}
+  patch: {$setElementOrder/env: [{name: c}, {name: b}], env: [{name: c}, {name: a, $patch: delete}], args: null}
+- type: io.k8s.api.core.v1.ServiceSpec
+  applied: &dns {ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]}
+  wanted: *dns
+  live: *dns
+  patch: {}
+- type: io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta
+  applied: {finalizers: [a, b]}
+  wanted: {finalizers: [a]}
+  live: {finalizers: [a, b, c]}
+  patch: {$deleteFromPrimitiveList/finalizers: [b]}
+- type: custom
+  applied: {spec: {a: 1}}
+  wanted: {spec: {list: [1]}}
+  live: {spec: {a: 1, b: 2, list: [1, 2]}}
+  patch: {spec: {list: [1], a: null}}
