@@ -1,9 +1,8 @@
 #include "kube/api/api_history.h"
 
-#include <strings.h>
-
 #include "base/clock.h"
 #include "kube/api/relay/params.h"
+#include "kube/object/schema/catalog_resolve.h"
 #include "kube/object/text/duration.h"
 #include "kube/object/text/timestamp.h"
 #include "kube/storage/history/history.h"
@@ -27,53 +26,28 @@ static struct kvs_view take_word(struct kvs_view *text)
     return word;
 }
 
-static bool is_among(struct kvs_view word, const char *names)
-{
-    for (struct kvs_view name; view_next_item(&names, &name);) {
-        if (name.len == word.len && strncasecmp(name.data, word.data, word.len) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* `rest` is empty, GROUP or VERSION.GROUP. */
-static bool is_spelled(const struct kube_resource *r, struct kvs_view type, struct kvs_view rest)
-{
-    struct kvs_view group = rest;
-    bool has_version = view_equal_str(take_word(&group), r->version);
-
-    return (is_among(type, r->plural) || is_among(type, r->singular) || is_among(type, r->kind) ||
-            is_among(type, r->short_names)) &&
-           (rest.len == 0 || view_equal_str(has_version ? group : rest, r->group));
-}
-
 /* These return what is wrong with the text, or NULL. */
 static const char *read_resource(struct api_call *c, struct kvs_view text, struct journal_filter *f)
 {
-    const struct kube_catalog *catalog = kube_registry_catalog(c->api->registry);
+    const struct kube_resource *r =
+        kube_catalog_resolve(kube_registry_catalog(c->api->registry), text);
 
-    f->resource = take_word(&text);
-    f->group = text;
     f->with_owned = true;
-    for (size_t i = 0; i < kube_catalog_count(catalog); i++) {
-        const struct kube_resource *r = kube_catalog_at(catalog, i);
-
-        if (!is_spelled(r, f->resource, f->group)) {
-            continue;
-        }
-        if (r->storage == NULL || history_is_noise(r->id)) {
-            return "the history leaves this type out";
-        }
-        return arena_copy(c->arena, view_str(r->plural), &f->resource) != 0 ||
-                       arena_copy(c->arena, view_str(r->group), &f->group) != 0
-                   ? "out of memory"
-                   : NULL;
+    if (r == NULL) {
+        f->resource = take_word(&text);
+        f->group = text;
+        (void)take_word(&text); /* the group of a custom resource has a dot */
+        return text.len > 0 && f->resource.len > 0
+                   ? NULL
+                   : "no such type; write PLURAL.GROUP if its definition was deleted";
     }
-    (void)take_word(&text);
-    return text.len > 0 && f->resource.len > 0
-               ? NULL
-               : "no such type; write PLURAL.GROUP if its definition was deleted";
+    if (r->storage == NULL || history_is_noise(r->id)) {
+        return "the history leaves this type out";
+    }
+    return arena_copy(c->arena, view_str(r->plural), &f->resource) != 0 ||
+                   arena_copy(c->arena, view_str(r->group), &f->group) != 0
+               ? "out of memory"
+               : NULL;
 }
 
 static const char *read_time(const struct api_call *c, struct kvs_view text, int64_t *ret_s)
