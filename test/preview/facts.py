@@ -3,7 +3,7 @@ import collections
 import re
 
 PODS = "{before[ready]}/{before[pods]} +{created} -{deleted} {after[ready]}/{after[pods]}"
-GENERATED = ("Pod", "ReplicaSet", "ControllerRevision", "EndpointSlice")
+GENERATED = ("Pod", "ReplicaSet", "ControllerRevision", "EndpointSlice", "VolumeAttachment")
 ALWAYS_STATED = ("pods ", "pending ", "refused ", "blocks ")
 ONLY_IF_STATED = ("fewest ", "nodes ")  # they can depend on races and on ties
 
@@ -40,10 +40,12 @@ def facts_of(report, namespace):
     for one in report["refusals"]:
         facts[f"refused {owner(one)}"] = one["by"]
     for one in report["storage"]:
-        if (one["kind"], one["result"]) != ("PersistentVolume", "provisioned"):  # its claim says so too, and has a fixed name
-            facts[f"storage {name(one)}"] = one["result"]
+        if one["result"] == "provisioned":  # the test's driver names volumes after their claims
+            one = one | {"name": one["claim"].replace("/", "-")}
+        facts[f"storage {name(one)}"] = one["result"]
     for what in ("created", "deleted", "terminating") if "objects" in report else ():
-        facts.update(re.sub("^(created PersistentVolume/).*", r"\1*", f"{what} {name(one)}") for one in report["objects"][what])
+        facts.update(re.sub("^(created (PersistentVolume|IPAddress)/).*", r"\1*", f"{what} {name(one)}")
+                     for one in report["objects"][what])
     return {re.sub(f"{namespace}-?", "", key): str(value).replace(f"{namespace}-", "") for key, value in facts.items()}
 
 

@@ -140,5 +140,7 @@ class Observer:
                 continue
             if not stays(after.get(uid)):
                 yield ref(found, result="terminating" if uid in after else "deleted")
-            elif phase(found) != phase(self.before.get(uid)):
-                yield ref(found, result="provisioned" if phase(found) == "Bound" else phase(found).lower())
+            elif uid not in self.before and "claimRef" in found["spec"]:
+                yield ref(found, result="provisioned", claim="{namespace}/{name}".format(**found["spec"]["claimRef"]))
+            elif phase(found) not in ("Bound", phase(self.before.get(uid))):
+                yield ref(found, result=phase(found).lower())

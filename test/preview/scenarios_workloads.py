@@ -121,7 +121,7 @@ def case_statefulset_grows(s):
     s.storage_class(mode="WaitForFirstConsumer")
     s.app(DB, 1, CLAIMS)
     s.edit(DB, "spec: {replicas: 3}")
-    return Change(APPLY, f"pods {DB}: 1/1 +2 -0 3/3, storage PersistentVolumeClaim/data-db-2: provisioned")
+    return Change(APPLY, f"pods {DB}: 1/1 +2 -0 3/3, storage PersistentVolume/data-db-2: provisioned")
 
 
 def case_statefulset_shrinks_and_keeps_claims(s):

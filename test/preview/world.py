@@ -1,4 +1,4 @@
-"""What a scenario is given: a Scene of test/sidebyside, with manifests, heartbeats and a provisioner of volumes."""
+"""What a scenario is given: a Scene of test/sidebyside, with manifests, heartbeats and a storage driver."""
 import collections
 import contextlib
 import json
@@ -24,6 +24,7 @@ LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 APPLY = "apply -f manifest.yaml"
 
 KINDS.update({
+    "IPAddress": ("networking.k8s.io/v1", "ipaddresses", False),
     "CustomResourceDefinition": ("apiextensions.k8s.io/v1", "customresourcedefinitions", False),
     "ValidatingAdmissionPolicy": ("admissionregistration.k8s.io/v1", "validatingadmissionpolicies", False),
     "ValidatingAdmissionPolicyBinding": ("admissionregistration.k8s.io/v1", "validatingadmissionpolicybindings", False)})
@@ -67,7 +68,7 @@ class World(Scene):
         self.starts_pods = True
         self.lost = set()
 
-    # Kubelets and the provisioner
+    # Kubelets and the storage driver
 
     def _notice(self, kind, found):
         meta, spec, phase = found["metadata"], found.get("spec"), found.get("status", {}).get("phase")
@@ -82,6 +83,8 @@ class World(Scene):
                 f"spec: {{claimRef: {{namespace: $NS, name: {meta['name']}, uid: {meta['uid']}}}}}"]))
         elif kind == "PersistentVolume" and phase == "Released" and spec["persistentVolumeReclaimPolicy"] == "Delete":
             self.client.call("DELETE", path_of(kind, name=meta["name"]))
+        elif kind == "VolumeAttachment" and not found["status"]["attached"]:
+            self.client.call("PATCH", path_of(kind, name=meta["name"], sub="status"), {"status": {"attached": True}})
 
     def tend(self, pod):
         if pod["spec"].get("nodeName") not in self.lost:
@@ -120,6 +123,8 @@ class World(Scene):
 
     def make(self, ref, *bodies):
         """With the annotation of kubectl apply, which is too slow to run for every object."""
+        if ref.startswith("Node/"):
+            bodies += ("metadata: {annotations: {volumes.kubernetes.io/controller-managed-attach-detach: 'true'}}",)
         self.bodies[ref] = bodies
         if self.is_drafting:
             self.edit(ref)

@@ -133,7 +133,7 @@ class Mirror:
         meta = found["metadata"]
         meta.pop("managedFields", None)
         hints = (meta.get("namespace"), meta["name"], found.get("involvedObject", {}).get("name"),
-                 found.get("spec", {}).get("nodeName"))
+                 found.get("spec", {}).get("nodeName"), found.get("spec", {}).get("parentRef", {}).get("namespace"))
         namespace = _NAMESPACE.search(" ".join(filter(None, hints)))
         if namespace and namespace[0] in self.spaces and self.spaces[namespace[0]].apply(kind, found, is_gone):
             before, self._changed_at = self._changed_at, time.monotonic()
