@@ -27,8 +27,7 @@ def plant_secret(client):
 
 def check(kubectl, folder):
     def events(user):
-        return [event for event in map(json.loads, read_file(f"{folder}/audit").split("\n")[:-1])
-                if event["user"]["username"] == user]
+        return [json.loads(line) for line in read_file(f"{folder}/audit").split("\n")[:-1] if f'"username":"{user}"' in line]
 
     Kubectl(f"{folder}/witness.conf", program=kubectl)("get", "--raw", SECRETS)
     wait_until(lambda: PASSWORD in str(events("witness")), STEP_S, "the log showing the values that a plain list sends", 0.5)

@@ -20,6 +20,8 @@ def case_room_for_a_pending_pod(s):
 
 def case_image_is_fixed(s):
     s.web(2, ready=0, image="pending:1")
+    for pod in s.some("Pod", 2, "spec: {nodeName: $NS-a}"):
+        s.patch(pod, "status: {containerStatuses: [{name: c, state: {waiting: {reason: ImagePullBackOff}}}]}", "status")
     s.edit_pods(WEB)
     return Change(APPLY, f"pods {WEB}: 0/2 +2 -2 2/2, endpoints Service/web: 0 to 2")
 

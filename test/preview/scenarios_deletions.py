@@ -46,8 +46,9 @@ def case_custom_owner(s):
 
 
 def case_owner_of_a_secret(s):
+    """The server tells a Secret's owners only with its annotations, in which kubectl apply keeps the values."""
     s.make("Secret/login", f"metadata: {{ownerReferences: [{s.owner(s.make('Herd/cows'))}]}}")
-    return Change("delete herd cows", "deleted Herd/cows: 1, deleted Secret/login: 1")
+    return Change("delete herd cows", "deleted Herd/cows: 1, deleted Secret/login: 1", blind={"deleted Secret/login": "Secrets"})
 
 
 def case_background(s):

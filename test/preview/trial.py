@@ -107,7 +107,11 @@ class Trial:
         return unexpected(self.stated, facts_of(real, self.world.ns)) + self._lacks_reason("the real", real)
 
     def _unforeseen(self, real):
-        return unforeseen(self.stated, *(facts_of(one, self.world.ns) for one in (self.foreseen, real))) if self.foreseen else []
+        if not self.foreseen:
+            return []
+        admitted = [fact for fact, word in self.change.blind.items() if word in str(self.foreseen["notes"])]
+        knowable = {fact: value for fact, value in facts_of(real, self.world.ns).items() if fact not in admitted}
+        return unforeseen(self.stated, facts_of(self.foreseen, self.world.ns), knowable)
 
     def judge(self):
         if self.observer:
@@ -119,7 +123,7 @@ class Trial:
             if {one["type"] for one in self.foreseen["problems"]} != set(self.change.problems.split()):
                 self.faults.append(f"problems: expected {self.change.problems or 'none'}, previewed {self.foreseen['problems']}")
         assert not self.faults, "\n" + "\n".join(self.faults)
-        return f"{len(facts_of(real, self.world.ns))} facts"
+        return f"{len(facts_of(real, self.world.ns))} facts" + "".join(f"; not foreseen: {fact}" for fact in self.change.blind)
 
     def end(self):
         if self.kubectl:

@@ -30,7 +30,7 @@ KINDS.update({
     "ValidatingAdmissionPolicyBinding": ("admissionregistration.k8s.io/v1", "validatingadmissionpolicybindings", False)})
 
 # What a scenario returns; README.md describes the fields.
-Change = collections.namedtuple("Change", "command facts problems why loses", defaults=("", "", ""))
+Change = collections.namedtuple("Change", "command facts problems why loses blind", defaults=("", "", "", {}))
 
 
 def cpu(amount):
