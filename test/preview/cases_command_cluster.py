@@ -86,7 +86,7 @@ def case_user_of_one_namespace(shop: Shop) -> None:
     with shop.having((f"{RBAC}/clusterroles", role), (f"{RBAC}/clusterrolebindings", binding)):
         wait_until(lambda: shop.server.call("GET", "/api/v1/nodes", identity=None,
                                             headers={"Authorization": "Bearer clerk"})[0] == 200, STEP_S, "the new rights")
-        equal(len(shop.report("lose", "--zone=east", "-n", "default", *args, status=3)["pods"]["deleted"]), 2)
+        equal(shop.report("lose", "--zone=east", "-n", "default", *args, status=3)["source"]["pods"], 2)
 
 
 def case_unfriendly_server(shop: Shop) -> None:
