@@ -10,24 +10,28 @@
 #include "kube/access/pki/pki.h"
 #include "preview/preview_int.h"
 
-enum { RESULT_FD = 3, DAYS = 365 };
+enum { INHERITED_MAX = 1024, DAYS = 365 };
 
 /* Whoever reads the command's output must not have to wait for this process. */
-static void detach(int result_fd)
+static void detach(void)
 {
     int null;
 
     (void)setsid();
-    (void)dup2(result_fd, RESULT_FD);
     null = open("/dev/null", O_RDWR | O_CLOEXEC);
-    for (int fd = 0; null >= 0 && fd < RESULT_FD; fd++) {
+    for (int fd = 0; null >= 0 && fd <= STDERR_FILENO; fd++) {
         (void)dup2(null, fd);
     }
-    closefrom(RESULT_FD + 1);
+    /* Only inherited descriptors lack FD_CLOEXEC. Of our own, libuv still needs a pipe. */
+    for (int fd = STDERR_FILENO + 1; fd < INHERITED_MAX; fd++) {
+        if (fcntl(fd, F_GETFD) == 0) {
+            (void)close(fd);
+        }
+    }
 }
 
 /* A second process removes the directory even if the server is killed. */
-static bool start_janitor(const char *dir)
+static bool start_janitor(const char *dir, int result_fd)
 {
     int ends[2];
     pid_t pid = pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
@@ -36,7 +40,7 @@ static bool start_janitor(const char *dir)
         BUF(nothing);
 
         (void)setsid();
-        (void)close(RESULT_FD);
+        (void)close(result_fd);
         (void)close(ends[1]);
         preview_read_pipe(ends[0], &nothing);
         _exit(tree_remove(dir));
@@ -84,14 +88,14 @@ static int start_serving(struct preview *p, struct kvs_error *error)
         "./ca.crt", "./admin.crt", "./admin.key", "preview", error);
 }
 
-static void serve(struct preview *p, const char *dir)
+static void serve(struct preview *p, const char *dir, int result_fd)
 {
     struct kvs_error error = {0};
 
-    error.code =
-        start_janitor(dir) && chdir(dir) == 0 ? start_serving(p, &error) : error_errno(&error, dir);
-    if (file_write_all(RESULT_FD, view_make(&error, sizeof error)) == 0 && error.code == 0) {
-        (void)close(RESULT_FD);
+    error.code = start_janitor(dir, result_fd) && chdir(dir) == 0 ? start_serving(p, &error)
+                                                                  : error_errno(&error, dir);
+    if (file_write_all(result_fd, view_make(&error, sizeof error)) == 0 && error.code == 0) {
+        (void)close(result_fd);
         loop_run(p->plane.loop);
     }
 }
@@ -113,8 +117,8 @@ int preview_keep(struct preview *p, struct preview_kept *ret_kept, struct kvs_er
     (void)snprintf(ret_kept->kubeconfig, sizeof ret_kept->kubeconfig, "%s/kubeconfig", dir);
     ret_kept->pid = preview_fork(&fd);
     if (ret_kept->pid == 0) {
-        detach(fd);
-        serve(p, dir);
+        detach();
+        serve(p, dir, fd);
         _exit(tree_remove(dir));
     }
     if (ret_kept->pid > 0) {
