@@ -12,11 +12,14 @@ from kube_objects import DEFINITIONS, definition
 PAUSE = "docker.io/keelson/pause:1"
 WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
 POLL_S = 0.1
+REPLICAS_MAX = 25  # These are behind a Service and are replaced once. The other pods end with their namespace.
 
 
 class Cycle:
-    def __init__(self, api: Api, hooks: Webhooks, number: int, replicas: int) -> None:
-        self.api, self.hooks, self.replicas = api, hooks, replicas
+    def __init__(self, api: Api, hooks: Webhooks, number: int, pods: int) -> None:
+        self.api, self.hooks = api, hooks
+        self.replicas = max(1, min(REPLICAS_MAX, pods // 2))
+        self.workers = max(0, pods - 2 * self.replicas)
         self.name = f"soak{number}"
         self.namespace = f"/api/v1/namespaces/{self.name}"
         self.deployments = f"/apis/apps/v1/namespaces/{self.name}/deployments"
@@ -67,6 +70,13 @@ class Cycle:
                       "application/merge-patch+json")
         wait_until(self.is_rolled_out, STEP_S, f"the rollout of {self.name}", POLL_S)
 
+    def add_workers(self) -> None:
+        labels, sets = {self.name: "worker"}, f"/apis/apps/v1/namespaces/{self.name}/replicasets"
+        self.create(sets, spec={"replicas": self.workers, "selector": {"matchLabels": labels}, "template": {
+            "metadata": {"labels": labels}, "spec": {"containers": [{"name": "c", "image": PAUSE}]}}})
+        wait_until(lambda: json.loads(self.api.must("GET", f"{sets}/{self.name}"))["status"].get("readyReplicas", 0)
+                   == self.workers, STEP_S, f"the workers of {self.name}", POLL_S)
+
     def leave(self) -> None:
         for path in self.namespace, f"{WEBHOOKS}/{self.name}", f"{DEFINITIONS}/{self.name}s.example.com":
             self.api.must("DELETE", path)
@@ -78,5 +88,6 @@ class Cycle:
         with contextlib.closing(self.watch(self.custom)):  # the server ends this watch, and the client the other
             with contextlib.closing(self.watch(f"{self.namespace}/pods")):
                 self.work()
+                self.add_workers()
             self.leave()
-        return 2 * self.replicas
+        return 2 * self.replicas + self.workers
