@@ -35,6 +35,20 @@ static void sync_as_usual(struct control_sync *s, struct kvs_view key)
     c->sync(s, key);
 }
 
+/* In a namespace that is being deleted, they could only ask for pods in vain. */
+static void sync_replicas(struct control_sync *s, struct kvs_view key)
+{
+    const struct kube_item *item;
+    struct kvs_view namespace;
+    struct kvs_view name;
+
+    control_split_key(key, &namespace, &name);
+    item = control_item(s->control, "namespaces", NO_NAMESPACE, namespace);
+    if (item == NULL || !item->is_deleting) {
+        sync_as_usual(s, key);
+    }
+}
+
 /* Passes over all nodes or pods would be most of the cost of virtual time. */
 static void sync_if_nodes_move(struct control_sync *s, struct kvs_view key)
 {
@@ -107,6 +121,8 @@ static void configure(struct preview *p, struct controller *c, struct preview_co
         c->sync = sync_if_nodes_move;
     } else if (c->sync == controller_garbage.sync) {
         c->sync = sync_garbage;
+    } else if (c->sync == controller_replicaset.sync || c->sync == controller_deployment.sync) {
+        c->sync = sync_replicas;
     } else {
         c->sync = sync_as_usual;
     }

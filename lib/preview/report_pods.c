@@ -365,6 +365,33 @@ static void note_autoscaler(struct preview *p, const struct kube_item *item)
     }
 }
 
+/* A StatefulSet does not own its claims, which are called TEMPLATE-SET-ORDINAL. */
+static struct workload *claimant(struct preview *p, yyjson_mut_val *claim)
+{
+    const struct kube_cache *sets = preview_cache(p, KUBE_RES_STATEFUL_SET);
+    struct kube_keymap_at at = kube_cache_seek(sets, kube_meta_namespace(claim));
+    const struct kube_item *item;
+    ARENA(a);
+
+    while ((item = kube_cache_next(sets, &at, kube_meta_namespace(claim))) != NULL) {
+        SCRATCH(e);
+        struct appsv1_stateful_set set = {.json = edit_json(&e, kube_item_json(item))};
+
+        FIELD_EACH(template, set, spec, volumeClaimTemplates) {
+            struct kvs_view prefix =
+                arena_printf(&a, "%.*s-%.*s-", PRINT_VIEW(kube_meta_name(template.json)),
+                             PRINT_VIEW(item->name));
+            struct kvs_view ordinal;
+
+            if (view_cut_prefix(kube_meta_name(claim), prefix.data, &ordinal) &&
+                view_trim(ordinal, "0123456789").len == 0) {
+                return climb(p, preview_ref(p, set.json), item->namespace);
+            }
+        }
+    }
+    return NULL;
+}
+
 void preview_report_pods(struct preview *p)
 {
     each_pod(p, report_arrival);
@@ -383,6 +410,9 @@ void preview_report_pods(struct preview *p)
     KEYMAP_EACH(const struct preview_refusal, r, &p->refusals) {
         const struct workload *w = workload_of(p, r->object);
 
+        if (w == NULL && kube_json_is(r->object, "kind", "PersistentVolumeClaim")) {
+            w = claimant(p, r->object);
+        }
         if ((r->revision == p->store.host.revision || p->time.is_given_up) &&
             (!r->is_old || (w != NULL && (w->is_written || w->growth.pods < 0)))) {
             preview_refuse(p, preview_ref(p, r->object), w != NULL ? w->ref : NULL, r->code,
