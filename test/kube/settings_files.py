@@ -16,7 +16,8 @@ NAMES_A_FILE = re.compile(r"(file|conf|configs?|dir|path|key|certificate|authori
 NO_FILES = {"runtime-config", "check-config"}
 DIRECTORY = re.compile(r"(dir|manifests|node-kubeconfigs)$")
 WRITTEN = {"audit-log-path", "write-kubeconfig", "control-token-file"}
-CREATED = {"cert-dir", "root-dir", "pod-log-dir", "volume-plugin-dir", "cni-conf-dir", "cni-bin-dir", "wireguard-key-dir"}
+CREATED = {"cert-dir", "root-dir", "pod-log-dir", "volume-plugin-dir", "cni-conf-dir", "cni-bin-dir", "wireguard-key-dir",
+           "history-dir"}
 # These may appear while the program runs.
 LATER = {"resolv-conf", "pod-manifest-path", "pinned-images-file", "static-pods"}
 PAIRS = (("tls-cert-file", "tls-private-key-file"), ("client-certificate", "client-key"), ("certfile", "keyfile"),
