@@ -34,7 +34,7 @@ def case_kept_copy_works_and_calls_nobody(shop: Shop) -> None:
                                                        "daemonEndpoints": {"kubeletEndpoint": {"Port": port}}})
             pod = thing("v1", "Pod", "near", spec={"nodeName": "near", "containers": [{"name": "c", "image": "i"}]})
             kubectl("create", "--validate=false", "-f", "-", stdin=thing("v1", "List", "", items=[hook, node, pod]))
-            kubectl("logs", "near", status=1)
+            expect("connects to no node" in kubectl("logs", "near", status=1), "logs are refused")
             kubectl("scale", "deployment/web", "--current-replicas=3", "--replicas=4")
             kubectl("rollout", "status", "deployment/web")
             table = kubectl("get", "pods", "--chunk-size=2")

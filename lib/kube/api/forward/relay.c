@@ -11,6 +11,7 @@
 #include "kube/api/relay/params.h"
 #include "kube/api/relay/proxy.h"
 #include "kube/api/relay/subprotocols.h"
+#include "loop/isolated.h"
 
 /* --- errors ----------------------------------------------------------------------------------- */
 
@@ -381,6 +382,10 @@ static bool relay_check(struct api_relay *r)
     const struct kube_route *route = &r->call->route;
     bool is_read = route->action == KUBE_ACTION_GET;
 
+    if (loop_is_isolated(r->call->api->loop)) {
+        kube_status_bad_request(&r->status, "a copy of a cluster connects to no node or pod");
+        return false;
+    }
     if (route->sub == KUBE_SUB_PROXY) {
         return true;
     }
