@@ -47,39 +47,42 @@ scenario(
     },
 );
 
-scenario("a workload's logs are merged, and its pods show their usage", async ({ ns, k, page, go, see, click, row, isText }) => {
-    const log = page.getByRole("log");
-    apply(ns, deployment("web", 1, podSpec(`touch /tmp/log; echo '${MARKUP}'; tail -f /tmp/log`)));
-    await go(`/r/deployments.apps/${ns}/web?tab=logs`);
-    await isText(log);
-    const first = k("get pods -o jsonpath={.items[0].metadata.name}");
-    k("scale deployment web --replicas=2");
-    await see("2 lines");
-    k(`exec ${first} -- cp /etc/hostname /tmp/log`);
-    await see("3 lines");
-    const [second = ""] = k("get pods -o jsonpath={.items[*].metadata.name}")
-        .split(" ")
-        .filter((name) => name !== first);
-    assert.deepEqual(await log.locator("pre > div").allTextContents(), [
-        `${first}  ${MARKUP}`,
-        `${second}  ${MARKUP}`,
-        `${first}  ${first}`,
-    ]);
-    await page.getByLabel("Search the log").fill(second);
-    await see("1 of 3 lines");
+scenario(
+    "slow: a workload's logs are merged, and its pods show their usage",
+    async ({ ns, k, page, go, see, click, row, isText }) => {
+        const log = page.getByRole("log");
+        apply(ns, deployment("web", 1, podSpec(`touch /tmp/log; echo '${MARKUP}'; tail -f /tmp/log`)));
+        await go(`/r/deployments.apps/${ns}/web?tab=logs`);
+        await isText(log);
+        const first = k("get pods -o jsonpath={.items[0].metadata.name}");
+        k("scale deployment web --replicas=2");
+        await see("2 lines");
+        k(`exec ${first} -- cp /etc/hostname /tmp/log`);
+        await see("3 lines");
+        const [second = ""] = k("get pods -o jsonpath={.items[*].metadata.name}")
+            .split(" ")
+            .filter((name) => name !== first);
+        assert.deepEqual(await log.locator("pre > div").allTextContents(), [
+            `${first}  ${MARKUP}`,
+            `${second}  ${MARKUP}`,
+            `${first}  ${first}`,
+        ]);
+        await page.getByLabel("Search the log").fill(second);
+        await see("1 of 3 lines");
 
-    k(`exec ${second} -- dd if=/dev/zero of=/dev/shm/ballast bs=1M count=30`);
-    await go(`/r/pods?ns=${ns}`);
-    await see(/^3\d(\.\d)? MiB$/, row(second).getByRole("cell"));
-    await see(/Running0[\d.m]+ [KM]iB/, row(first));
-    for (const top of [first, second]) {
-        await click("Memory");
-        await see(top, row("web-").first());
-    }
-});
+        k(`exec ${second} -- dd if=/dev/zero of=/dev/shm/ballast bs=1M count=30`);
+        await go(`/r/pods?ns=${ns}`);
+        await see(/^3\d(\.\d)? MiB$/, row(second).getByRole("cell"));
+        await see(/Running0[\d.m]+ [KM]iB/, row(first));
+        for (const top of [first, second]) {
+            await click("Memory");
+            await see(top, row("web-").first());
+        }
+    },
+);
 
 scenario(
-    "ports of a pod and a Service are forwarded until stopped",
+    "slow: ports of a pod and a Service are forwarded until stopped",
     async ({ ns, k, page, go, see, gone, click, confirm, dialog, row }) => {
         const ports = [{ name: "echo", containerPort: 7000 }];
         const readinessProbe = { tcpSocket: { port: 7000 }, periodSeconds: 1, timeoutSeconds: 60 };

@@ -111,7 +111,7 @@ scenario(
     },
 );
 
-scenario("edits, deletions and drains are previewed", async ({ ns, k, go, see, click, write, confirm, card }) => {
+scenario("slow: edits, deletions and drains are previewed", async ({ ns, k, go, see, click, write, confirm, card }) => {
     const preview = card("Preview");
     const name = "--keep <img id=markup>";
     const budget = object("PodDisruptionBudget", "all", { spec: { minAvailable: 1, selector: {} } }, "policy/v1");
