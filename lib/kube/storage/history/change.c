@@ -4,6 +4,7 @@
 #include "kube/object/codec/proto.h"
 #include "kube/object/json/fields.h"
 #include "kube/object/json/stored.h"
+#include "kube/object/meta/object_meta.h"
 #include "kube/object/text/timestamp.h"
 #include "kube/storage/history/sift.h"
 
@@ -65,14 +66,9 @@ static void drop_assigned(yyjson_mut_val *object, enum kube_resource_id id)
 {
     yyjson_mut_val *metadata = kube_json_get(object, "metadata");
     yyjson_mut_val *spec = kube_json_get(object, "spec");
-    yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(kube_json_get(metadata, "finalizers"));
 
-    for (yyjson_mut_val *name; (name = yyjson_mut_arr_iter_next(&at)) != NULL;) {
-        if (yyjson_mut_equals_str(name, "orphan") ||
-            yyjson_mut_equals_str(name, "foregroundDeletion")) {
-            (void)yyjson_mut_arr_iter_remove(&at);
-        }
-    }
+    (void)kube_meta_remove_finalizer(object, view_str("orphan"));
+    (void)kube_meta_remove_finalizer(object, view_str("foregroundDeletion"));
     drop(object, "metadata", "uid,creationTimestamp,deletionTimestamp,ownerReferences");
     if (id == KUBE_RES_SERVICE &&
         !field_is(FIELD(JSON_AS(corev1_service_spec, spec), clusterIP), "None")) {
