@@ -1,5 +1,5 @@
 """Refusals of the change itself, and of the pods that controllers then ask for."""
-from world import AGENT, APPLY, CLAIMS, DB, WEB, Change, cpu, rolling
+from world import AGENT, APPLY, CLAIMS, DB, WEB, Change, cpu
 
 
 def case_quota_of_pods(s):
@@ -17,11 +17,10 @@ def case_quota_blocks_the_surge(s):
 
 
 def case_quota_is_freed_on_the_way(s):
-    """Each refusal doubles the ReplicaSet's back-off, so a longer rollout can pause for minutes."""
-    s.web(2, rolling(1, 1))
-    s.quota("pods: '2'", "pods: '2'")
+    s.web(4)
+    s.quota("pods: '4'", "pods: '4'")
     s.edit_pods(WEB)
-    return Change(APPLY, f"pods {WEB}: 2/2 +2 -2 2/2, fewest Service/web: 1")
+    return Change(APPLY, f"pods {WEB}: 4/4 +4 -4 4/4, fewest Service/web: 3")
 
 
 def case_quota_of_secrets(s):

@@ -26,8 +26,9 @@ struct control_key {
     struct list node;
     struct control_worker *worker;
     enum control_key_state state;
-    bool changed;                   /* while busy */
-    unsigned failures;              /* in a row */
+    bool changed;      /* while busy */
+    unsigned failures; /* in a row */
+    uint64_t failing_since_ns;
     uint64_t due_ns;                /* LATER: monotonic */
     uint64_t ready_ns;              /* READY: since when, monotonic */
     uint64_t rest_ns;               /* its last sync took long: not before this time, monotonic */

@@ -195,12 +195,25 @@ struct control_key *control_queue_take(struct control_worker *w)
     return k;
 }
 
+static void queue_count_failure(struct control_key *k)
+{
+    k->worker->n_retries++;
+    if (k->failures++ == 0) {
+        k->failing_since_ns = clock_ns(k->worker->control->options.clock);
+    }
+}
+
 static uint64_t queue_backoff_ns(const struct control_key *k)
 {
     unsigned doublings = k->failures - 1 < BACKOFF_DOUBLINGS ? k->failures - 1 : BACKOFF_DOUBLINGS;
     uint64_t ms = (uint64_t)BACKOFF_MIN_MS << doublings;
     unsigned tries = control_turns_failures(k);
+    uint64_t failing_ms = (clock_ns(k->worker->control->options.clock) - k->failing_since_ns) / MS;
 
+    /* Events cause attempts too, and twenty within a second must not add up to twenty minutes. */
+    if (ms > failing_ms + BACKOFF_CHANGED_MS) {
+        ms = failing_ms + BACKOFF_CHANGED_MS;
+    }
     /* A creation does not inherit the long back-off of others. */
     if (tries > 0 && tries < BACKOFF_DOUBLINGS &&
         ms > (uint64_t)BACKOFF_CHANGED_MS << (tries - 1)) {
@@ -250,8 +263,11 @@ void control_queue_done(struct control_key *k, bool failed, uint64_t again_ns)
     kvs_assert(k->worker->n_busy > 0 && k->worker->n_busy <= k->worker->control->n_busy);
     k->worker->control->n_busy--;
     k->worker->n_busy--;
-    k->worker->n_retries += failed;
-    k->failures = failed || k->is_stuck ? k->failures + failed : 0;
+    if (failed) {
+        queue_count_failure(k);
+    } else if (!k->is_stuck) {
+        k->failures = 0;
+    }
     if (!failed && k->answers != NULL) {
         /* First, or a controller with a limit would ask for all others before it reads them. */
         queue_insert(k, k->worker->ready.next);
@@ -281,8 +297,9 @@ void control_queue_late(struct control_key *k, bool failed)
     struct control *c = k->worker->control;
     uint64_t after_ns;
 
-    k->worker->n_retries += failed;
-    k->failures += failed;
+    if (failed) {
+        queue_count_failure(k);
+    }
     after_ns = failed ? queue_backoff_ns(k) : 0;
     if (k->state == CONTROL_KEY_BUSY) {
         k->changed = true;
