@@ -36,6 +36,23 @@ static const struct kube_user *user_of_controller(const struct kube_request *q)
     return user;
 }
 
+/* Nothing is left to notice how long the pods of a deleted namespace take to stop. Removing each
+ * with one write instead of two halves the cost. */
+static void skip_grace_period(struct preview *p, struct kube_request *q)
+{
+    const struct kube_route *route = q->route;
+    const struct kube_item *namespace =
+        kube_cache_get(preview_cache(p, KUBE_RES_NAMESPACE), route->namespace);
+    const struct kube_item *pod =
+        control_item(p->plane.control, "pods", route->namespace, route->name);
+
+    if (namespace != NULL && namespace->is_deleting && pod != NULL &&
+        preview_node_is_alive(p, preview_field(pod, "spec.nodeName")) &&
+        !preview_contains(kube_item_json(pod), "\"finalizers\"")) {
+        q->body = VIEW_LITERAL("{\"gracePeriodSeconds\":0}");
+    }
+}
+
 static bool prepare(struct kube_direct_server *s, struct kube_request *q)
 {
     static const struct kvs_view groups[] = {VIEW_LITERAL(KUBE_GROUP_MASTERS),
@@ -50,6 +67,10 @@ static bool prepare(struct kube_direct_server *s, struct kube_request *q)
         q->code = 200;
         buf_append_str(&q->json, "{}");
         return false;
+    }
+    if (q->route->resource->id == KUBE_RES_POD && q->route->action == KUBE_ACTION_DELETE &&
+        !is_users(q) && !p->time.is_real) {
+        skip_grace_period(p, q);
     }
     if (!is_stand_ins(q)) {
         q->user = is_users(q) ? &admin : user_of_controller(q);

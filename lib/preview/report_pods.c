@@ -187,9 +187,8 @@ static void report_arrival(struct preview *p, const struct preview_fate *f)
 {
     struct workload *w = workload_of(p, f->now);
 
-    count(p, f->before, -1);
     count(p, f->now, 1);
-    if (f->now == NULL || kube_meta_is_deleting(f->now)) {
+    if (kube_meta_is_deleting(f->now)) {
         return;
     }
     if (f->is_new) {
@@ -209,7 +208,10 @@ static void report_arrival(struct preview *p, const struct preview_fate *f)
 static const char *why_deleted(struct preview *p, const struct preview_fate *f)
 {
     SCRATCH(e);
-    yyjson_mut_val *pod = f->is_gone ? preview_parse(&e, f->last) : f->now;
+    bool is_disrupted = f->is_gone && preview_contains(rcbuf_view(f->last), "DisruptionTarget");
+    yyjson_mut_val *pod = is_disrupted ? preview_parse(&e, f->last)
+                          : f->is_gone ? f->before
+                                       : f->now;
     yyjson_mut_val *cause = kube_condition_find(pod, "DisruptionTarget");
 
     if (kube_keymap_get(&p->lost, node_of(pod)) != NULL ||
@@ -247,8 +249,8 @@ static void report_departure(struct preview *p, const struct preview_fate *f)
     bool is_replaced = w != NULL && w->replaced < w->created && is_active(f->before);
     yyjson_mut_val *entry;
 
-    if (!f->is_gone &&
-        (f->before == NULL || !kube_meta_is_deleting(f->now) || kube_meta_is_deleting(f->before))) {
+    count(p, f->before, -1);
+    if (!f->is_gone && (!kube_meta_is_deleting(f->now) || kube_meta_is_deleting(f->before))) {
         if (strcmp(reason, "lost") == 0) {
             report_loss(p, f->before, "never evicted from its lost node");
         }
@@ -273,11 +275,14 @@ static void report_departure(struct preview *p, const struct preview_fate *f)
     }
 }
 
+/* Visits the written pods that exist now, or else those that existed before. */
 static void each_pod(struct preview *p,
+                     bool exists_now,
                      void (*report)(struct preview *p, const struct preview_fate *f))
 {
     KEYMAP_EACH(const struct preview_entry, entry, &p->journal) {
-        if (view_starts_with(entry->key, PODS_PREFIX)) {
+        if (view_starts_with(entry->key, PODS_PREFIX) &&
+            (exists_now ? preview_store_get(&p->store, entry->key) : entry->before) != NULL) {
             SCRATCH(e);
             const struct preview_fate f = preview_fate(p, &e, entry);
 
@@ -394,8 +399,8 @@ static struct workload *claimant(struct preview *p, yyjson_mut_val *claim)
 
 void preview_report_pods(struct preview *p)
 {
-    each_pod(p, report_arrival);
-    each_pod(p, report_departure);
+    each_pod(p, true, report_arrival);
+    each_pod(p, false, report_departure);
     count_all(p);
     KEYMAP_EACH(const struct workload, w, &p->workloads) {
         if (w->created + w->deleted > 0 || w->growth.pods != 0 || w->growth.ready != 0) {

@@ -22,19 +22,6 @@ const struct kube_resource *control_resource(const char *plural)
     return NULL;
 }
 
-const struct kube_resource *control_find_resource(struct control *c, struct kvs_view name)
-{
-    const struct kube_resource *r;
-    size_t at = 0;
-
-    while ((r = control_next_resource(c, &at)) != NULL) {
-        if (view_equal_str(name, control_name(r))) {
-            return r;
-        }
-    }
-    return NULL;
-}
-
 const struct kube_catalog *control_catalog(struct control *c)
 {
     return kube_client_catalog(c->options.client);
@@ -50,6 +37,14 @@ static bool builtin_is_served(struct control *c, const struct kube_resource *r)
                           : !cache->unserved || *r->group == '\0');
 }
 
+/* True for one version of each resource that is served and stored. */
+static bool is_followed(struct control *c, const struct kube_resource *r)
+{
+    return r->storage != NULL &&
+           (r->custom != NULL ? r->custom->is_preferred
+                              : control_resource(r->plural) == r && builtin_is_served(c, r));
+}
+
 const struct kube_resource *control_next_resource(struct control *c, size_t *at)
 {
     const struct kube_catalog *catalog = control_catalog(c);
@@ -57,9 +52,21 @@ const struct kube_resource *control_next_resource(struct control *c, size_t *at)
     while (*at < kube_catalog_count(catalog)) {
         const struct kube_resource *r = kube_catalog_at(catalog, (*at)++);
 
-        if (r->storage != NULL &&
-            (r->custom != NULL ? r->custom->is_preferred
-                               : control_resource(r->plural) == r && builtin_is_served(c, r))) {
+        if (is_followed(c, r)) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+const struct kube_resource *control_find_resource(struct control *c, struct kvs_view name)
+{
+    const struct kube_catalog *catalog = control_catalog(c);
+
+    for (size_t i = 0; i < kube_catalog_count(catalog); i++) {
+        const struct kube_resource *r = kube_catalog_at(catalog, i);
+
+        if (view_equal_str(name, control_name(r)) && is_followed(c, r)) {
             return r;
         }
     }
