@@ -6,6 +6,7 @@
 #include "cluster/preview/objects.h"
 #include "cluster/preview/summary.h"
 #include "cluster/script/printable.h"
+#include "cluster/script/run.h"
 #include "subcommand.h"
 #include "user_cluster.h"
 
@@ -119,6 +120,20 @@ static bool read_names(const char *const *words, yyjson_mut_val *names)
     return true;
 }
 
+/* kubectl also takes "node/NAME", which is what -o name prints. */
+static const char *const *node_names(const char *const *words)
+{
+    yyjson_mut_val *names = jsonf("[]");
+
+    for (; *words != NULL; words++) {
+        struct kvs_view name = view_str(*words);
+
+        (void)view_cut_prefix(name, "node/", &name);
+        json_push(names, text_of(name));
+    }
+    return run_args(names);
+}
+
 static bool read_manifests(struct manifest *m)
 {
     bool ok = given.kustomization == NULL || objects_read_kustomization(m, given.kustomization);
@@ -225,7 +240,7 @@ static int run_preview(const char *const *words, size_t n_words)
         return SUBCOMMAND_USAGE;
     }
     if (action > PREVIEW_DELETE) {
-        change.nodes = words + 1;
+        change.nodes = node_names(words + 1);
         change.n_nodes = n_words - 1;
     }
     if ((!has_manifests || read_manifests(&manifest)) &&

@@ -63,7 +63,8 @@ static bool accept_secret(struct preview *p, struct kube_edit *e, const struct p
     }
     kube_meta_remove(c->body, "uid");
     preview_note(p, "assumption",
-                 "Secrets' values are not read, so a Secret that is written counts as changed.");
+                 "Secrets' values are not read, so a Secret that is written counts as changed. Its "
+                 "earlier keys, and whether it is immutable, are unknown.");
     return true;
 }
 
@@ -103,6 +104,7 @@ static struct preview_answer write_object(struct preview *p,
 
     translate_version(p, e, c.body, live, change->action == PREVIEW_REPLACE);
     if (change->action == PREVIEW_REPLACE) {
+        preview_mark(p, text_id(kube_meta_uid(live)), MARK_REPLACED);
         c.method = "PUT";
         c.suffix = STRICTLY_AS "kubectl-replace";
     } else if (change->server_side) {
@@ -155,6 +157,20 @@ static const char *miss_type(struct preview *p, yyjson_mut_val *object)
                                PRINT_VIEW(kind), PRINT_VIEW(version)));
 }
 
+static void note_later_effects(struct preview *p, enum kube_resource_id id)
+{
+    if (id == KUBE_RES_CRON_JOB) {
+        preview_note(p, "assumption", "CronJobs start no Jobs in the preview.");
+    } else if (id == KUBE_RES_NETWORK_POLICY) {
+        preview_note(p, "assumption", "The traffic that a NetworkPolicy blocks is not shown.");
+    } else if (id == KUBE_RES_RESOURCE_QUOTA || id == KUBE_RES_LIMIT_RANGE ||
+               id == KUBE_RES_VALIDATING_ADMISSION_POLICY) {
+        preview_note(p, "assumption",
+                     "Quotas, LimitRanges and policies leave running pods alone, but may refuse "
+                     "those that replace them later.");
+    }
+}
+
 /* True if an earlier request of the change has taken the object with it. */
 static bool was_deleted(struct preview *p, const struct preview_call *c)
 {
@@ -179,8 +195,8 @@ static const char *request(struct preview *p,
     if (a.is_refused) {
         return refuse(p, c->body, a.code, kube_json_get_str(a.body, "message"));
     }
-    if (c->resource->id == KUBE_RES_CRON_JOB && a.has_written) {
-        preview_note(p, "assumption", "CronJobs start no Jobs in the preview.");
+    if (a.has_written) {
+        note_later_effects(p, c->resource->id);
     }
     if (a.code == 201) {
         return "created";

@@ -6,7 +6,7 @@
 #include "kube/object/pod/containers.h"
 #include "preview/preview_int.h"
 
-enum { START_S = 5, STOP_S = 2, JOB_S = 10, RETRY_MS = 10000, STUCK_S = 300 };
+enum { START_S = 5, STOP_S = 2, JOB_S = 10, RETRY_MS = 10000, STUCK_S = 300, PROBE_PERIOD_S = 10 };
 
 bool preview_node_is_alive(struct preview *p, struct kvs_view name)
 {
@@ -154,6 +154,15 @@ static void start(struct control_sync *s, const struct kube_item *item)
     }
 }
 
+/* True if a pod of the source runs, and its first readiness probe may not have happened yet. */
+static bool awaits_probe(struct control_sync *s, struct corev1_pod pod)
+{
+    int64_t age_s = sync_now_s(s) - kube_json_get_time(FIELD(pod, status).json, "startTime");
+
+    return start_delay_s(pod) > START_S && age_s <= start_delay_s(pod) + PROBE_PERIOD_S &&
+           !has_error(FIELD(pod, status, containerStatuses));
+}
+
 static void stop(struct control_sync *s, const struct kube_item *item)
 {
     struct preview *p = preview_of(s);
@@ -206,6 +215,12 @@ static void kubelet_sync(struct control_sync *s, struct kvs_view key)
     } else if (view_equal_str(preview_field(item, "status.phase"), "Pending")) {
         if (!preview_is_marked(p, text_id(item->uid), MARK_STUCK)) {
             start(s, item);
+        }
+    } else if (!item->is_ready && !pod_has_ended(item) && !p->is_recording) {
+        struct corev1_pod pod = {.json = control_read(s, item)};
+
+        if (awaits_probe(s, pod)) {
+            write_phase(s, pod, "Running");
         }
     } else if (item->is_ready && view_equal_str(item->owner.kind, "Job") &&
                !preview_is_marked(p, text_id(item->owner.uid), MARK_OWNER)) {

@@ -31,7 +31,7 @@ static void need_named(const struct search *f,
 {
     struct preview *p = f->preview;
     const struct kube_resource *r = kube_resource_of(id);
-    struct kvs_view namespace = kube_meta_namespace(f->pod.json);
+    struct kvs_view namespace = r->namespaced ? kube_meta_namespace(f->pod.json) : NO_NAMESPACE;
     yyjson_mut_val *object;
     SCRATCH(e);
     BUF(key);
@@ -45,6 +45,7 @@ static void need_named(const struct search *f,
     if (object == NULL) {
         buf_printf(f->why, "%s \"%.*s\" not found", r->singular, PRINT_VIEW(name));
     } else if (id != KUBE_RES_SECRET ||
+               preview_is_marked(p, text_id(kube_meta_uid(object)), MARK_REPLACED) ||
                !preview_is_marked(p, text_id(kube_meta_uid(object)), MARK_LOADED)) {
         need_key(f, object, reference);
         JSON_EACH(selector, kube_json_get(reference, "items")) {
@@ -119,6 +120,11 @@ void preview_lost_reference(struct preview *p, struct corev1_pod pod, struct buf
 
     need_all(&f);
     need_named(&f, KUBE_RES_SERVICE_ACCOUNT, FIELD_TEXT(pod, spec, serviceAccountName), NULL);
+    need_named(&f, KUBE_RES_PRIORITY_CLASS, FIELD_TEXT(pod, spec, priorityClassName), NULL);
+    need_named(&f, KUBE_RES_RUNTIME_CLASS, FIELD_TEXT(pod, spec, runtimeClassName), NULL);
+    FIELD_EACH(secret, pod, spec, imagePullSecrets) {
+        need(&f, KUBE_RES_SECRET, secret.json);
+    }
 }
 
 const char *preview_obstacle(struct control_sync *s, struct corev1_pod pod, struct buf *why)

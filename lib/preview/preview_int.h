@@ -31,11 +31,14 @@ enum preview_mark {
     MARK_LOADED = 1 << 0, /* a uid; a uid with its resourceVersion; a resource with a namespace */
     MARK_OWNER = 1 << 1,  /* an owner reference has this uid */
     MARK_STUCK = 1 << 2,  /* the object waits for a real program, so no stand-in helps it */
-    MARK_ELSEWHERE = 1 << 3, /* only the source serves this apiVersion */
-    MARK_EVICTED = 1 << 4,   /* a drain has evicted the pod */
-    MARK_UNTYPED = 1 << 5,   /* the type of the Secret is unknown */
-    MARK_CHECKED = 1 << 6,   /* the report has looked at what the pods of this owner refer to */
-    MARK_ALTERED = 1 << 7,   /* in this namespace, something that pods refer to has changed */
+    MARK_ELSEWHERE = 1 << 3,  /* only the source serves this apiVersion */
+    MARK_EVICTED = 1 << 4,    /* a drain has evicted the pod */
+    MARK_UNTYPED = 1 << 5,    /* the type of the Secret is unknown */
+    MARK_CHECKED = 1 << 6,    /* the report has looked at what the pods of this owner refer to */
+    MARK_ALTERED = 1 << 7,    /* in this namespace, something that pods refer to has changed */
+    MARK_REPLACED = 1 << 8,   /* the change has given all keys of the Secret */
+    MARK_WAS_SERVED = 1 << 9, /* this port of a Service has had a ready endpoint */
+    MARK_SERVED = 1 << 10,    /* it has one in the end */
 };
 
 struct preview_source {

@@ -1,4 +1,5 @@
 /* Reports the objects that were created, changed or deleted, and claims and volumes among them. */
+#include "base/among.h"
 #include "kube/object/codec/decode.h"
 #include "kube/object/volume/volume.h"
 #include "preview/preview_int.h"
@@ -91,6 +92,7 @@ static void report_terminating(struct preview *p, yyjson_mut_val *object)
         edit_push(&p->out, list, kube_json_copy(p->out.doc, finalizer));
         if (!view_starts_with(name, "kubernetes.io/") &&
             !view_starts_with(name, "batch.kubernetes.io/") &&
+            !view_equal_str(name, "customresourcecleanup.apiextensions.k8s.io") &&
             !view_equal_str(name, "foregroundDeletion")) {
             preview_notef(p, "finalizer",
                           "Nothing in the copy removes the finalizer %.*s. More may be deleted "
@@ -109,6 +111,10 @@ static yyjson_mut_val *essence(struct kube_edit *e, yyjson_mut_val *object)
     int err = 0;
 
     kube_json_remove(object, "status");
+    if (kube_json_is(object, "kind", "StatefulSet")) {
+        kube_json_remove(object,
+                         "spec"); /* Protobuf lacks its claims' kinds; the generation tells. */
+    }
     kube_meta_remove(object, "managedFields");
     kube_report_init(&report, false);
     if (kind != NULL) { /* The source may write an object in another way. */
@@ -142,6 +148,9 @@ static void note_owned_secrets(struct preview *p, yyjson_mut_val *gone)
 
 void preview_report_objects(struct preview *p)
 {
+    static const char *const needed[] = {"ConfigMap", "Secret", "ServiceAccount", "PriorityClass",
+                                         "RuntimeClass"};
+
     KEYMAP_EACH(const struct preview_entry, entry, &p->journal) {
         SCRATCH(e);
         struct preview_fate f = preview_fate(p, &e, entry);
@@ -157,9 +166,7 @@ void preview_report_objects(struct preview *p)
             (void)preview_list(p, "/objects/deleted", ref);
             note_owned_secrets(p, f.before);
         }
-        if (kube_json_is(f.before, "kind", "ConfigMap") ||
-            kube_json_is(f.before, "kind", "Secret") ||
-            kube_json_is(f.before, "kind", "ServiceAccount")) {
+        if (view_is_among(kube_json_get_str(f.before, "kind"), needed, ARRAY_LEN(needed))) {
             preview_mark(p, text_id(kube_meta_namespace(f.before)), MARK_ALTERED);
         }
         if (f.is_new) {

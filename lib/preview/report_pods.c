@@ -162,6 +162,11 @@ static void report_pending(struct preview *p, yyjson_mut_val *pod)
 
     preview_say(p, entry, "reason", view_str(why.reason));
     preview_say(p, entry, "message", why.message);
+    if (strcmp(why.reason, "MissingReference") == 0) {
+        preview_note(p, "operator",
+                     "No program runs in the copy's pods. In the cluster, a Job or an operator may "
+                     "create the missing ConfigMap or Secret.");
+    }
     if (w != NULL) {
         w->pending++;
         if (why.is_problem && w->blocked++ == 0) {
@@ -275,6 +280,17 @@ static void report_departure(struct preview *p, const struct preview_fate *f)
     }
 }
 
+/* A template that names a missing node has its pods collected and made again for ever. */
+static bool comes_and_goes_anyway(struct preview *p, yyjson_mut_val *pod)
+{
+    const struct workload *w = workload_of(p, pod);
+    BUF(key);
+
+    preview_key(&key, kube_resource_of(KUBE_RES_NODE)->storage, NO_NAMESPACE, node_of(pod));
+    return node_of(pod).len > 0 && preview_store_get(&p->store, buf_view(&key)) == NULL &&
+           kube_keymap_get(&p->journal, buf_view(&key)) == NULL && w != NULL && !w->is_written;
+}
+
 /* Visits the written pods that exist now, or else those that existed before. */
 static void each_pod(struct preview *p,
                      bool exists_now,
@@ -286,7 +302,9 @@ static void each_pod(struct preview *p,
             SCRATCH(e);
             const struct preview_fate f = preview_fate(p, &e, entry);
 
-            report(p, &f);
+            if (!comes_and_goes_anyway(p, exists_now ? f.now : f.before)) {
+                report(p, &f);
+            }
         }
     }
 }
@@ -297,7 +315,8 @@ check_references(struct preview *p, const struct kube_item *item, const struct w
 {
     uint64_t id = text_id(w != NULL ? item->owner.uid : item->uid);
 
-    if (preview_is_marked(p, text_id(item->namespace), MARK_ALTERED) &&
+    if ((preview_is_marked(p, text_id(item->namespace), MARK_ALTERED) ||
+         preview_is_marked(p, text_id(NO_NAMESPACE), MARK_ALTERED)) &&
         !preview_is_marked(p, id, MARK_CHECKED) &&
         view_equal_str(preview_field(item, "status.phase"), "Running") && !item->is_deleting) {
         SCRATCH(e);

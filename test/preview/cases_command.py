@@ -64,6 +64,7 @@ def case_cascade(shop: Shop) -> None:
 def case_nodes(shop: Shop) -> None:
     report = shop.report("lose", "--zone=east", status=3)
     equal((len(report["nodes"]), names(report["problems"], "Service")), (3, ["web"]))
+    equal(shop.report("lose", *(f"node/{name}" for name in report["nodes"]), status=3)["nodes"], report["nodes"])
     pod = thing("v1", "Pod", "alone", spec={"nodeName": report["nodes"][0], "containers": [{"name": "c", "image": "i"}],
                                             "terminationGracePeriodSeconds": 0})
     with shop.having(("/api/v1/namespaces/shop/pods", pod)):

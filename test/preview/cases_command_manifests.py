@@ -36,6 +36,7 @@ def case_bad_manifests(shop: Shop) -> None:
               "name": ("kind: List\nitems:\n- {apiVersion: v1, kind: Pod}\n", 3, "metadata.name is missing"),
               "field": (f"{MAP}  lables: {{}}\n", 5, 'unknown field "metadata.lables"'),
               "type": (f"{MAP}immutable: a\n", 5, "of type bool"),
+              "base64": (f"{MAP}binaryData:\n  a: YQ==\n  b: '!'\n  c: '!'\n", 7, "binaryData.b: illegal base64"),
               "item": (listed, listed[:listed.index("nodeNam")].count("\n") + 1, "nodeNam")}
     for name, (text, _, _) in faults.items():
         shop.write(f"bad/{name}.yaml", f"{MAP}---\n{text}".replace("\n", "\r\n"))

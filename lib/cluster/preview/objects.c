@@ -128,6 +128,61 @@ static const struct kube_kind *built_in_kind(yyjson_mut_val *object)
                               kube_json_get_str(object, "kind"));
 }
 
+struct texts {
+    size_t n_kept;
+    size_t n_seen;
+    struct buf path;
+    const char *last_kept; /* its path */
+};
+
+/* Turns all but the first strings into null. */
+static void keep_texts(struct texts *t, yyjson_mut_val *value)
+{
+    size_t len = t->path.len;
+
+    if (yyjson_mut_is_str(value) && ++t->n_seen > t->n_kept) {
+        (void)yyjson_mut_set_null(value);
+    } else if (yyjson_mut_is_str(value) && t->n_seen == t->n_kept) {
+        t->last_kept = text_of(view_skip(buf_view(&t->path), 1));
+    }
+    JSON_EACH_KEY(key, value) {
+        buf_printf(&t->path, ".%.*s", PRINT_VIEW(kube_json_str(key)));
+        keep_texts(t, yyjson_mut_obj_iter_get_val(key));
+        t->path.len = len;
+    }
+    JSON_EACH(item, value) {
+        buf_printf(&t->path, "[%zu]", JSON_INDEX(item));
+        keep_texts(t, item);
+        t->path.len = len;
+    }
+}
+
+/* Kubernetes' message for a bad quantity, time or base64 names no field, so bisection finds it. */
+static const char *find_bad_text(const struct kube_kind *kind, yyjson_mut_val *object)
+{
+    const char *path = "";
+
+    for (size_t low = 0, high = SIZE_MAX; low < high;) {
+        struct texts t = {.n_kept = low + (high - low) / 2, .last_kept = ""};
+        yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
+        yyjson_mut_val *copy = kube_json_copy(doc, object);
+        struct kube_report report;
+
+        keep_texts(&t, copy);
+        kube_report_init(&report, false);
+        if (copy == NULL || kube_decode(doc, kube_kind_message(kind), copy, &report) != 0) {
+            high = t.n_kept <= t.n_seen ? t.n_kept : t.n_seen + 1;
+            path = t.last_kept;
+        } else {
+            low = t.n_kept + 1;
+        }
+        kube_report_fini(&report);
+        yyjson_mut_doc_free(doc);
+        buf_fini(&t.path);
+    }
+    return path;
+}
+
 bool objects_check_fields(const struct manifest *m)
 {
     unsigned n_errors = 0;
@@ -141,8 +196,14 @@ bool objects_check_fields(const struct manifest *m)
         kube_report_init(&report, true);
         if (copy != NULL &&
             kube_decode(json_doc(), kube_kind_message(kind), copy, &report) == KVS_E_INVALID) {
+            const char *field;
+
             why = text_of(buf_view(&report.error));
-            refuse(o, between(strstr(why, "struct field"), '.', ' '), why, &n_errors);
+            field = between(strstr(why, "struct field"), '.', ' ');
+            if (*field == '\0' && *(field = find_bad_text(kind, o->value)) != '\0') {
+                why = textf("%s: %s", field, why);
+            }
+            refuse(o, field, why, &n_errors);
         }
         for (size_t i = 0; (why = kube_report_finding(&report, i)) != NULL; i++) {
             refuse(o, between(why, '"', '"'), why, &n_errors);

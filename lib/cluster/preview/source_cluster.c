@@ -210,6 +210,19 @@ static void list_in(struct listed *r, yyjson_mut_val *namespaces)
     }
 }
 
+/* A copy without the pods would find no problem. The first of `named` is only the default. */
+static bool sees_pods(const struct listed *pods, yyjson_mut_val *named)
+{
+    JSON_EACH(name, pods->is_forbidden ? named : NULL) {
+        if ((JSON_INDEX(name) > 0 || kube_json_is_empty(pods->allowed)) &&
+            !json_has(pods->allowed, json_str(name, ""))) {
+            return fail("this preview needs permission to list pods in the namespace %s",
+                        text_printable(json_str(name, "")));
+        }
+    }
+    return true;
+}
+
 /* Trying every resource in every namespace would flood the server's log with refusals, so pods show
  * where the user has rights. */
 static bool list_forbidden(struct reading *x, yyjson_mut_val *named)
@@ -218,7 +231,7 @@ static bool list_forbidden(struct reading *x, yyjson_mut_val *named)
     yyjson_mut_val *promising = jsonf("[]");
 
     list_in(pods, x->lister.namespaces);
-    if (!gets_wait(x->lister.gets)) {
+    if (!gets_wait(x->lister.gets) || !sees_pods(pods, named)) {
         return false;
     }
     json_extend(promising, pods->allowed);

@@ -31,8 +31,12 @@ static void KVS_PRINTF(2, 3) print_row(struct section *s, const char *format, ..
     va_start(args, format);
     text = text_printable(text_vprintf(format, args));
     va_end(args);
-    len = utf8_offset(view_str(text), 0, ROW_CHARACTERS_MAX);
-    (void)printf("  %.*s%s\n", (int)len, text, text[len] != '\0' ? "..." : "");
+    len = utf8_len(view_str(text));
+    if (len > ROW_CHARACTERS_MAX) { /* A server's message often ends with the cause. */
+        text = textf("%.*s ... %s", (int)utf8_offset(view_str(text), 0, ROW_CHARACTERS_MAX / 2),
+                     text, text + utf8_offset(view_str(text), 0, len - ROW_CHARACTERS_MAX / 2));
+    }
+    (void)printf("  %s\n", text);
 }
 
 /* Further rows of the section have room again. */
@@ -346,6 +350,12 @@ static yyjson_mut_val *all_notes(yyjson_mut_val *report)
     return notes;
 }
 
+static bool is_incomplete(yyjson_mut_val *report)
+{
+    return yyjson_mut_is_false(json_find(report, "settled")) ||
+           json_find(tally_of(json_find(report, "notes"), "type"), "unlisted") != NULL;
+}
+
 void summary_print(yyjson_mut_val *report, const char *origin)
 {
     yyjson_mut_val *problems = json_find(report, "problems");
@@ -353,11 +363,12 @@ void summary_print(yyjson_mut_val *report, const char *origin)
     const char *nodes = names_text(json_find(report, "nodes"));
     long long n = (long long)yyjson_mut_arr_size(problems);
 
-    (void)puts(text_printable(textf("Preview of %s%s%s in a copy of %s (%s, %s): %s.",
-                                    json_str(report, "action"), *nodes != '\0' ? " " : "", nodes,
-                                    origin, counted(number(report, "source.nodes"), "node"),
-                                    counted(number(report, "source.pods"), "pod"),
-                                    n > 0 ? counted(n, "problem") : "no problems")));
+    (void)puts(text_printable(textf(
+        "Preview of %s%s%s in a copy of %s (%s, %s): %s.%s", json_str(report, "action"),
+        *nodes != '\0' ? " " : "", nodes, origin, counted(number(report, "source.nodes"), "node"),
+        counted(number(report, "source.pods"), "pod"),
+        n > 0 ? counted(n, "problem") : "no problems",
+        is_incomplete(report) ? " It is incomplete; see the notes." : "")));
     print_storage(report, true);
     print_messages("PROBLEMS", problems, each != NULL ? "" : "storage");
     print_each(each);

@@ -139,6 +139,37 @@ cases:
     delete: [*account]
     report: {problems: [{type: reference, kind: Pod, message: serviceaccount}]}
     note: owners of Secrets
+  a running pod loses its pull secret:
+    cluster: [*n1, *secret, [*pod, *on_n1, *running, {spec: {imagePullSecrets: [{name: s}]}}]]
+    delete: [*secret]
+    report: {problems: [{type: reference, message: secret}]}
+  a running pod loses its priority class:
+    cluster:
+    - *n1
+    - &high {apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: high}, value: 1}
+    - [*pod, *on_n1, *running, {spec: {priorityClassName: high}}]
+    delete: [*high]
+    report: {problems: [{type: reference, message: priorityclass}]}
+  a replaced Secret lacks a key:
+    cluster: [*n1, *secret, [*pod, *on_n1, *running, {spec: {volumes: [{name: v, secret: {secretName: s, items: [{key: a, path: a}]}}]}}]]
+    replace: [[*secret, {stringData: {b: c}}]]
+    report: {problems: [{type: reference, message: has no key}]}
+  no pod has the target port:
+    cluster: [*n1, *service, *web]
+    apply: [[*service, {spec: {ports: [{port: 80, targetPort: htp}]}}]]
+    report: {problems: [{type: outage, message: port 80}]}
+  a pod before its first probe counts as ready:
+    cluster:
+    - *n1
+    - *service
+    - [*pod, *on_n1, *running, {metadata: {creationTimestamp: &now "2030-01-01T00:00:00Z"}, status: {startTime: *now, conditions: []},
+                                spec: {containers: [{name: c, image: i, readinessProbe: {initialDelaySeconds: 10, tcpSocket: {port: 80}}}]}}]
+    delete: [*pod]
+    report: {problems: [{type: outage}]}
+  pods for a missing node are not blamed on the change:
+    cluster: [*n1, [*web, {spec: {template: {spec: {nodeName: gone}}}}]]
+    apply: [*settings]
+    report: {problems: [], workloads: []}
   without nodes and ConfigMaps a rollout is assumed to work:
     cluster: [*service, [*web, *reads_settings]]
     unlisted: [nodes, configmaps, persistentvolumes]
