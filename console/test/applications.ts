@@ -170,3 +170,13 @@ scenario(
         await disabled("Port forward");
     },
 );
+
+scenario("slow: a readiness gate is a reason, and scaling has a preview", async ({ ns, go, see, click, dialog, page }) => {
+    apply(ns, deployment("gated", 1, { ...podSpec(), readinessGates: [{ conditionType: "example.test/open" }] }));
+    await go(`/r/deployments.apps/${ns}/gated`);
+    await see(/Why it is not ready.*example.test\/open/, page.getByRole("alert"));
+    await click("Scale");
+    await until(() => dialog.getByLabel("Replicas").inputValue());
+    await dialog.getByLabel("Replicas").fill("0");
+    await see(/gated: 1 deleted/, dialog);
+});

@@ -39,6 +39,8 @@ export function cell({ columns }: List<Row>, row: Row, name: string) {
 /** A row of any table in a word or two. */
 export function rowStatus(list: List<Row>, row: Row) {
     const [status = "", ready = "", desired] = ["Status", "Ready", "Desired"].map((name) => cell(list, row, name));
+    const gates = cell(list, row, "Readiness Gates");
+    if (status === "Running" && toneOf(ready) !== "warn" && toneOf(gates) === "warn") return `${gates} gates ready`;
     if (status && !(status === "Running" && toneOf(ready) === "warn")) return status;
     if (desired) return `${ready}/${desired} ready`;
     return ready.includes("/") ? `${ready} ready` : ready || cell(list, row, "Schedule");

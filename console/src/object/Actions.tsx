@@ -1,11 +1,11 @@
 // Scale, restart, cordon and delete. Each asks first.
 import type { FunctionComponent } from "preact";
 import { useState } from "preact/hooks";
-import { objectPath } from "../api/discovery";
+import { objectPath, type Resource } from "../api/discovery";
 import { useGet } from "../api/hooks";
 import { send } from "../api/http";
 import { right, type Right } from "../api/rights";
-import type { KubeNode } from "../api/types";
+import type { KubeNode, Workload } from "../api/types";
 import { podSelector, REVISIONS } from "../model/workload";
 import { Dialog } from "../ui/Dialog";
 import { Guarded } from "../ui/Guarded";
@@ -30,7 +30,19 @@ const ALSO_DELETED: Record<string, string> = {
 
 const patch = (path: string, spec: object) => send("PATCH", `${path}?fieldManager=keelson-console`, { spec });
 
-function Scale({ name, path, dialog }: ActionProps) {
+/** Without what changes by itself, which would start the preview again. */
+function scaled(resource: Resource, { metadata, spec }: Workload, replicas: number) {
+    const { name, namespace, labels, annotations, ownerReferences } = metadata;
+    const { apiVersion, kind } = resource;
+    return JSON.stringify({
+        apiVersion,
+        kind,
+        metadata: { name, namespace, labels, annotations, ownerReferences },
+        spec: { ...spec, replicas },
+    });
+}
+
+function Scale({ name, path, resource, object, dialog }: ActionProps) {
     const { data, error } = useGet<{ spec?: { replicas?: number } }>(`${path}/scale`);
     const [typed, setTyped] = useState<string>();
     const value = typed ?? (data ? String(data.spec?.replicas ?? 0) : "");
@@ -41,6 +53,9 @@ function Scale({ name, path, dialog }: ActionProps) {
                 <input type="number" required min={0} value={value} onInput={(event) => setTyped(event.currentTarget.value)} />
             </label>
             <Failure error={error} />
+            {typed && podSelector(resource.id, object) && (
+                <Consequences action="replace" manifest={scaled(resource, object as Workload, Number(typed))} />
+            )}
         </Dialog>
     );
 }

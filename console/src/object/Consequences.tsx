@@ -26,7 +26,7 @@ interface Workload extends Ref, Record<"created" | "deleted" | "replaced" | "evi
 interface Report {
     settled: boolean;
     requests: { result: string }[];
-    problems: (Ref & { message: string })[];
+    problems: (Ref & { type: string; message: string })[];
     workloads: Workload[];
     pods: Record<"created" | "scheduled", { node?: string }[]>;
     services: (Ref & Record<"before" | "fewest" | "after", number>)[];
@@ -39,6 +39,8 @@ const SHOWN = 6;
 const TIMEOUT_MS = 150_000; // longer than the command's own limit
 
 const nameOf = ({ kind, namespace, name }: Ref) => `${kind} ${namespace ? `${namespace}/` : ""}${name}`;
+
+const causesFirst = (a: { type: string }, b: { type: string }) => Number(a.type === "lost") - Number(b.type === "lost");
 
 function tally(names: string[]) {
     const counts = [...groupBy(names, String)].map(([name, all]) => `${name} (${count(all.length)})`);
@@ -89,7 +91,7 @@ function Findings({ settled, requests, problems, workloads, pods, services, stor
         <>
             {problems.length ? (
                 <Notice tone="bad" title="The preview found problems">
-                    <Some lines={problems.map((each) => `${nameOf(each)}: ${each.message}`)} />
+                    <Some lines={problems.toSorted(causesFirst).map((each) => `${nameOf(each)}: ${each.message}`)} />
                 </Notice>
             ) : (
                 <Notice tone={isPartial ? "warn" : "good"} title="The preview found no problems">
