@@ -64,7 +64,8 @@ static bool read_arguments(const char *const *words, size_t n_words)
         return fail("--before and --after need an object: TYPE/NAME");
     }
     return text_is(given.output, "text") || text_is(given.output, "json") ||
-           fail("--output must be text or json");
+           (given.version != NULL && text_is(given.output, "yaml")) ||
+           fail("--output must be text or json, or yaml with --before or --after");
 }
 
 static const char *parameter(const char *name, const char *value)
@@ -96,7 +97,7 @@ static int explain(const struct get *g)
 {
     if (g->code == 404 || g->code == 200) {
         (void)fail("the cluster of the context %s keeps no history; that needs Keelson's API "
-                   "server with --history-dir",
+                   "server with --history-dir, and limits above zero",
                    text_printable(upstream.context));
     } else {
         (void)fail("%s%s", g->code == 403 ? "the history is only for administrators: " : "",
@@ -165,7 +166,9 @@ static bool print_version(yyjson_mut_val *answer)
     if (change == NULL) {
         history_print_reach(stderr, answer);
         return fail("found no such change of %s/%s%s", given.type, given.name,
-                    given.namespace != NULL ? textf(" (namespace %s)", given.namespace) : "");
+                    given.namespace != NULL
+                        ? textf(" (namespace %s); -n chooses another", given.namespace)
+                        : "");
     }
     if (json_find(change, "unreadable") != NULL) {
         return fail("that version is lost: %s", text_printable(json_str(change, "unreadable")));

@@ -80,6 +80,7 @@ def check_text(b: Bench) -> None:
         'data["a.conf"]:', "- 0", "1", "2", "...", "9", "10", "- 11", r"+ \x1b[2J", r'data.b: (none) -> "\u202e"'], lines
     for other in "--until=1h", "--since=2999-01-01T00:00:00Z", "-nother":
         assert history(b, "cm/text", other).startswith("No changes.")
+    assert b.server.call("GET", "/keelson/history?since=1m&until=5m")[0] == 400
     for word, complaint in ("--since=noon", "invalid since"), ("nonsense", "no such type"), ("leases", "leaves this type out"):
         assert complaint in history(b, word, status=2)
 

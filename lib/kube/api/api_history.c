@@ -105,6 +105,7 @@ read_parameter(struct history_call *h, struct kvs_view name, struct kvs_view tex
         why = read_time(h->call, text, &f->since_s);
     } else if (view_equal_str(name, "until")) {
         why = read_time(h->call, text, &f->until_s);
+        why = why == NULL && f->until_s < f->since_s ? "it is earlier than since" : why;
     } else if (view_equal_str(name, "continue")) {
         why = read_position(text, &f->before);
     } else if (view_equal_str(name, "owned")) {
