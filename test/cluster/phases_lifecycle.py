@@ -85,6 +85,8 @@ def restore(scene: Scene) -> None:
     uid = scene.get("/apis/apps/v1/namespaces/default/deployments/web")["metadata"]["uid"]
     keelson(scene.server, "backup", "/root/backup")
     keelson(scene.server, "backup", "--verify", "/root/backup")
+    preview = scene.server.ask("keelson", "preview", "delete", "deployment", "web", "--backup", "/root/backup")
+    assert preview.returncode == 3 and "Service default/web: has no ready endpoints" in preview.stdout, preview
     assert scene.server.run("stat", "--format=%a", "/root/backup") == "600\n"
     scene.server.copy_out("/root/backup", file)
     with scene.caller.outage():
