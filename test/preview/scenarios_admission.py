@@ -1,5 +1,5 @@
 """Refusals of the change itself, and of the pods that controllers then ask for."""
-from world import AGENT, APPLY, CLAIMS, DB, WEB, Change, cpu
+from world import AGENT, APPLY, CLAIMS, DB, WEB, Change, cpu, rolling
 
 
 def case_quota_of_pods(s):
@@ -17,10 +17,11 @@ def case_quota_blocks_the_surge(s):
 
 
 def case_quota_is_freed_on_the_way(s):
-    s.web(4)
-    s.quota("pods: '4'", "pods: '4'")
+    """In Kubernetes each refusal doubles the ReplicaSet's back-off, so a longer rollout can pause for minutes."""
+    s.web(2, rolling(1, 1))
+    s.quota("pods: '2'", "pods: '2'")
     s.edit_pods(WEB)
-    return Change(APPLY, f"pods {WEB}: 4/4 +4 -4 4/4, fewest Service/web: 3")
+    return Change(APPLY, f"pods {WEB}: 2/2 +2 -2 2/2, fewest Service/web: 1")
 
 
 def case_quota_of_secrets(s):

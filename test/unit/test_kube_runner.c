@@ -182,6 +182,24 @@ static void slows_down_when_refused(void **state)
     assert_int_equal(world_count(w, "secrets"), 100);
 }
 
+static void retries_soon_after_a_burst_of_changes(void **state)
+{
+    struct kube_world *w = *state;
+    size_t n_refused = 0;
+
+    w->refuse = refuse_secrets;
+    w->ctx = &n_refused;
+    world_control(w, secrets_only);
+    for (int i = 0; i < 20; i++) {
+        world_put(w, i % 2 == 0 ? CONFIG("c", "'n':'2'") : CONFIG("c", "'n':'1'"));
+        world_settle(w);
+    }
+    assert_int_equal(n_refused, 20);
+    w->refuse = NULL;
+    world_advance(w, 2000);
+    assert_int_equal(world_count(w, "secrets"), 1);
+}
+
 static void keep_line(void *ctx, const char *line, size_t len)
 {
     char *last = ctx;
@@ -506,6 +524,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(goes_on_in_a_quiet_cluster, set_up, tear_down),
         cmocka_unit_test_setup_teardown(waits_for_whole_lists, set_up, tear_down),
         cmocka_unit_test_setup_teardown(slows_down_when_refused, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(retries_soon_after_a_burst_of_changes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(warns_when_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(tells_users, set_up, tear_down),
         cmocka_unit_test_setup_teardown(explains_a_sync, set_up, tear_down),
