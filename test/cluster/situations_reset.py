@@ -10,6 +10,11 @@ JOB = """---
  restartPolicy: Never, containers: [{name: c, image: "%s", command: [sleep, "1"],
   lifecycle: {postStart: {exec: {command: [sleep, "0.5"]}}}}]}}, backoffLimit: 9999}}
 """ % IMAGE
+SLOW_SYSTEMCTL = """#!/bin/sh
+trap 'echo 1 >{freezer}' EXIT
+echo 0 >{freezer}
+/usr/bin/systemctl "$@"
+"""
 
 
 def case_reset_while_pods_start(c: Cluster) -> None:
@@ -26,3 +31,16 @@ def case_reset_while_pods_start(c: Cluster) -> None:
             until(lambda: c.get("/apis/batch/v1/namespaces/default/jobs/busy")["status"].get("succeeded", 0) >= ended, "the pods")
             keelson(s1, "reset")
             eventually(lambda: residue.check_unchanged(s1, fresh, (f"{DATA}/backups",)), 10)
+
+
+def case_reset_beside_a_slow_systemd(c: Cluster) -> None:
+    """systemd runs only during systemctl, and so misses the moment at which the runtime's cgroup is empty."""
+    s1 = c.new_machine("s1")
+    freezer = s1.sh("find /sys/fs/cgroup -path '*/init.scope/cgroup.freeze'").strip()
+    s1.write("/root/slow/systemctl", SLOW_SYSTEMCTL.format(freezer=freezer))
+    s1.run("chmod", "+x", "/root/slow/systemctl")
+    fresh = residue.state(s1)
+    c.found(s1, "init", "--disable=ingress")
+    eventually(c.check_healthy)
+    s1.sh(f"trap 'echo 0 >{freezer}' EXIT; PATH=/root/slow:$PATH keelson reset")
+    eventually(lambda: residue.check_unchanged(s1, fresh, (f"{DATA}/backups",)), 10)

@@ -277,7 +277,7 @@ bool teardown_run(const struct host *h, enum teardown_mode mode)
     yyjson_mut_val *found = kube_json_get(h->machine, "found");
     bool ok = units_remove() &&
               (hands_back ? !has_run || teardown_end_pods() : teardown_stop_pods()) &&
-              end_cgroups(RUNTIME_CGROUPS, 0) && end_cgroups(OWN_CGROUPS, 0);
+              end_cgroups(RUNTIME_CGROUPS, 0) && end_cgroups(OWN_CGROUPS, 0) && units_reload();
 
     /* Until the shims had ended, they could finish the start of a container. */
     if (!ok || (!hands_back && !end_cgroups(POD_CGROUPS, 0))) {

@@ -116,7 +116,7 @@ static bool component_write(enum component_id id, const struct host *h)
                              plan_unit_way_back(way_back_path(id), RELOAD, rights.unit.writable))));
 }
 
-static bool units_reload(void)
+bool units_reload(void)
 {
     return !files_exists(RELOAD) ||
            (run_checked(ARGS("systemctl", "daemon-reload")) && files_remove(RELOAD));
@@ -186,5 +186,5 @@ bool units_remove(void)
             (void)rmdir(files_parent(way_back_path(id - 1)));
         }
     }
-    return unit_remove(UNITS_TARGET) && units_reload() && ok;
+    return unit_remove(UNITS_TARGET) && ok;
 }

@@ -18,7 +18,10 @@ bool units_exist(void);
 bool units_are_disabled(void);
 /* Writes and enables the units, and stops and removes those that the machine no longer needs. */
 bool units_write(const struct host *h);
-/* Stops and removes all of them. */
+/* Stops all of them, and removes their files. */
 bool units_remove(void);
+/* Makes systemd forget the removed units. Their cgroups must be empty by now: systemd keeps a unit
+ * that has processes, and can miss their end if the cgroup is removed at once. */
+bool units_reload(void);
 
 #endif
