@@ -133,8 +133,10 @@ static void log_begin(enum reach reach)
                                         .segment_bytes_first = WAL_SEGMENT_BYTES_MIN};
     struct kvs_node_log log = {0};
     uint64_t index = mvcc_applied_index(w.store);
+    char path[PATH];
 
-    (void)snprintf(w.logs[reach], PATH, "%s/log%d", w.dir, (int)reach);
+    (void)snprintf(path, PATH, "%s/log%d", w.dir, (int)reach);
+    memcpy(w.logs[reach], path, PATH);
     assert_int_equal(wal_open(&options, &log.found, &log.wal, NULL), 0);
     assert_int_equal(
         reach == START ? kvs_node_found_log(&log, 1) : kvs_node_begin_log(log.wal, index, 1, 1), 0);
@@ -465,7 +467,7 @@ static unsigned flip_tree(size_t number, unsigned seen)
     seen |= kind;
     for (size_t i = 0; i < (end - PAGE_HEAD) / 2; i++) {
         struct pages_tree tree;
-        struct pages_node n;
+        struct pages_node n = {0};
 
         assert_true(pages_node_read(page, w.page, i, &n));
         if (kind == PAGE_BRANCH || n.flags == NODE_OVERFLOW) {
