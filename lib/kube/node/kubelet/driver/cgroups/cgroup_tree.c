@@ -181,29 +181,67 @@ int cgroup_tree_apply(const char *path,
 
 /* --- removal ---------------------------------------------------------------------------------- */
 
-/* The runtime created the cgroup in every hierarchy, and has already removed its children. */
-static void remove_everywhere(const char *path)
+static void kill_processes(const char *folder)
 {
-    DIR *top = version() == 1 ? opendir(CGROUPS) : NULL;
-    const struct dirent *entry;
-    char folder[FILE_PATH_BYTES];
+    char file[FILE_PATH_BYTES + sizeof "cgroup.procs"];
+    char *end;
+    BUF(text);
 
-    if (top == NULL) {
-        locate("", path, "", folder);
-        (void)rmdir(folder);
-        return;
-    }
-    while ((entry = readdir(top)) != NULL) {
-        if (entry->d_name[0] != '.') {
-            locate(entry->d_name, path, "", folder);
-            (void)rmdir(folder);
+    (void)snprintf(file, sizeof file, "%scgroup.procs", folder);
+    (void)folder_read(file, STAT_BYTES, &text);
+    buf_append_u8(&text, 0);
+    for (const char *at = (const char *)text.data;; at = end + 1) {
+        long pid = strtol(at, &end, 10);
+
+        if (*end != '\n') { /* the last number may be cut off */
+            return;
+        }
+        if (pid > 0) { /* 0: in another PID namespace */
+            (void)kill((pid_t)pid, SIGKILL);
         }
     }
-    (void)closedir(top);
 }
 
+static bool remove_folder(const char *folder);
+
+/* Removes `path` from each directory in `parent`. */
+static bool remove_in_each(const char *parent, const char *path)
+{
+    DIR *dir = opendir(parent);
+    const struct dirent *entry;
+    char folder[FILE_PATH_BYTES];
+    bool ok = true;
+
+    if (dir == NULL) {
+        return true;
+    }
+    while ((entry = readdir(dir)) != NULL) {
+        if (entry->d_type == DT_DIR && entry->d_name[0] != '.') {
+            int len = snprintf(folder, sizeof folder, "%s%s%s/", parent, entry->d_name, path);
+
+            ok = (size_t)len < sizeof folder && remove_folder(folder) && ok;
+        }
+    }
+    (void)closedir(dir);
+    return ok;
+}
+
+/* `folder` ends with a slash. False if it was in use; a later call finds it empty. */
+static bool remove_folder(const char *folder)
+{
+    if (rmdir(folder) == 0 || errno != EBUSY) {
+        return true;
+    }
+    kill_processes(folder);
+    (void)remove_in_each(folder, "");
+    return false;
+}
+
+/* The runtime creates the cgroup in every hierarchy. If it is interrupted while it creates a
+ * container, it leaves that container's cgroup behind. */
 int cgroup_tree_remove(const char *path, bool systemd, struct kvs_error *error)
 {
+    enum { TRIES = 100, PAUSE_US = 10000 };
     char folder[FILE_PATH_BYTES];
     int err = 0;
 
@@ -211,8 +249,13 @@ int cgroup_tree_remove(const char *path, bool systemd, struct kvs_error *error)
     if (systemd && access(folder, F_OK) == 0) {
         err = slices_stop(strrchr(path, '/') + 1, error);
     }
-    remove_everywhere(path);
-    return err;
+    for (int i = 0; i < TRIES; i++) {
+        if (version() == 1 ? remove_in_each(CGROUPS "/", path) : remove_folder(folder)) {
+            return err;
+        }
+        (void)usleep(PAUSE_US);
+    }
+    return error_set(error, KVS_E_IO, "the processes in %s do not end", strrchr(path, '/') + 1);
 }
 
 static bool find_container(const char *pod_path, const char *id, char path[PATH_BYTES])
@@ -236,44 +279,11 @@ static bool find_container(const char *pod_path, const char *id, char path[PATH_
     return path[0] != '\0';
 }
 
-/* False if the cgroup has no process. */
-static bool kill_processes(const char *path)
-{
-    char file[FILE_PATH_BYTES];
-    char *end;
-    BUF(text);
-
-    locate("memory", path, "cgroup.procs", file);
-    (void)folder_read(file, STAT_BYTES, &text);
-    buf_append_u8(&text, 0);
-    for (const char *at = (const char *)text.data;; at = end + 1) {
-        long pid = strtol(at, &end, 10);
-
-        if (*end != '\n') { /* the last number may be cut off */
-            return text.len > 1;
-        }
-        if (pid > 0) { /* 0: in another PID namespace */
-            (void)kill((pid_t)pid, SIGKILL);
-        }
-    }
-}
-
 int cgroup_tree_kill_container(const char *pod_path, const char *id, struct kvs_error *error)
 {
-    enum { TRIES = 100, PAUSE_US = 10000 };
     char path[PATH_BYTES];
 
-    if (!find_container(pod_path, id, path)) {
-        return 0;
-    }
-    for (int i = 0; kill_processes(path); i++) {
-        if (i == TRIES) {
-            return error_set(error, KVS_E_IO, "the processes of the container %s do not end", id);
-        }
-        (void)usleep(PAUSE_US);
-    }
-    remove_everywhere(path);
-    return 0;
+    return find_container(pod_path, id, path) ? cgroup_tree_remove(path, false, error) : 0;
 }
 
 /* --- usage ------------------------------------------------------------------------------------ */

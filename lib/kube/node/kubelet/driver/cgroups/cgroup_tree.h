@@ -28,11 +28,11 @@ KVS_MUST_USE int cgroup_tree_apply(const char *path,
                                    const struct kubelet_resources *limits,
                                    struct kvs_error *error);
 
-/* Removes the cgroup if it exists and is empty. KVS_E_IO if systemd refuses; sets `error`. */
+/* Removes the cgroup, if it exists, and those below it, and kills their processes. KVS_E_IO if
+ * systemd refuses, or if processes are left after a second; sets `error`. */
 KVS_MUST_USE int cgroup_tree_remove(const char *path, bool systemd, struct kvs_error *error);
 
-/* Kills the processes of a container's cgroup, if it still has one, and removes it. KVS_E_IO if
- * some are left after a second; sets `error`. */
+/* The same for a container's cgroup. */
 KVS_MUST_USE int
 cgroup_tree_kill_container(const char *pod_path, const char *id, struct kvs_error *error);
 

@@ -388,7 +388,7 @@ static void removal_ended(struct change *c)
 
 void cgroups_clean(struct kubelet *k, const char *uid)
 {
-    if (!k->settings.cgroups_per_qos) {
+    if (!k->settings.cgroups_per_qos || uid[0] == '\0') { /* "" would stand for all pods */
         return;
     }
     for (int class = 0; class < KUBELET_QOS_COUNT; class ++) {
