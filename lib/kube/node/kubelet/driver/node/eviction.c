@@ -5,6 +5,9 @@
  *   disk threshold   --> remove unused images, check again
  *   any threshold    --> measure the pods --> evict one --> check again
  *
+ * One shim that hangs keeps the runtime from measuring any pod. For memory and process IDs, the
+ * pods' cgroups then decide.
+ *
  * lib/kube/node/kubelet/resources/eviction.h makes the decisions. */
 #include "kube/node/kubelet/resources/eviction.h"
 
@@ -111,11 +114,18 @@ static bool is_active(const struct pod *p)
            !kubelet_is_critical(pod_object(p));
 }
 
-static const struct kubelet_pod_usage *usage_of(const struct kubelet_node_usage *node,
-                                                const char *uid)
+/* Without `node`, only the memory of the pod's cgroup is known. */
+static const struct kubelet_pod_usage *
+usage_of(const struct kubelet_node_usage *node, const struct pod *p, struct arena *arena)
 {
+    if (node == NULL) {
+        struct kubelet_pod_usage *pod = arena_calloc(arena, 1, sizeof *pod);
+
+        pod->usage.working_bytes = cgroups_working_bytes(p, NULL);
+        return pod;
+    }
     for (size_t i = 0; i < node->n_pods; i++) {
-        if (strcmp(node->pods[i].uid, uid) == 0) {
+        if (strcmp(node->pods[i].uid, p->worker->uid) == 0) {
             return &node->pods[i];
         }
     }
@@ -146,7 +156,7 @@ static struct kubelet_candidate *candidates_of(struct kubelet *k,
         if (is_active(p)) {
             (*ret_pods)[n] = p;
             all[n] = (struct kubelet_candidate){.pod = pod_object(p),
-                                                .usage = usage_of(node, p->worker->uid),
+                                                .usage = usage_of(node, p, arena),
                                                 .processes = cgroups_processes(p),
                                                 .at = n};
             n++;
@@ -216,17 +226,62 @@ static bool evict_first(struct kubelet *k,
     return true;
 }
 
-/* The kernel may have killed the pod that was to blame while the pods were being measured. */
-static bool is_still_met(struct kubelet *k)
+static const struct kubelet_threshold *met_threshold(struct kubelet *k)
 {
     struct eviction_state *e = &k->eviction;
 
-    if (e->threshold == NULL) {
-        return false;
-    }
     observe(k, e->observed);
-    return e->threshold == kubelet_eviction_look(&e->known, &k->settings.thresholds, e->observed,
-                                                 kubelet_now_ms(k));
+    return kubelet_eviction_look(&e->known, &k->settings.thresholds, e->observed,
+                                 kubelet_now_ms(k));
+}
+
+/* The kernel may have killed the pod that was to blame while the pods were being measured. */
+static bool is_still_met(struct kubelet *k)
+{
+    return k->eviction.threshold != NULL && k->eviction.threshold == met_threshold(k);
+}
+
+static bool is_of_disk(const struct kubelet_threshold *t)
+{
+    return t->signal != KUBELET_MEMORY_AVAILABLE && t->signal != KUBELET_PID_AVAILABLE;
+}
+
+/* An evicted pod frees resources only after it has stopped and its files are deleted. No other pod
+ * is evicted until then. */
+static bool is_evicting(const struct kubelet *k)
+{
+    LIST_FOREACH(it, &k->pods)
+    {
+        const struct pod *p = list_entry(it, struct pod, node);
+
+        if (p->worker->failure != NULL && p->worker->failure->grace_s >= 0 &&
+            !kubelet_worker_is_stopped(p->worker)) {
+            return true;
+        }
+    }
+    return k->n_removing > 0 && k->eviction.threshold != NULL && is_of_disk(k->eviction.threshold);
+}
+
+/* Such a runtime may not stop pods either, so the wait for the last eviction has no limit here. */
+static void evict_unmeasured(struct kubelet *k)
+{
+    struct eviction_state *e = &k->eviction;
+    const struct kubelet_threshold *t;
+    struct kubelet_candidate *candidates;
+    ARENA(arena);
+    struct pod **pods;
+    size_t n;
+
+    if (k->stopping || !k->settings.cgroups_per_qos || is_evicting(k)) {
+        return;
+    }
+    candidates = candidates_of(k, NULL, &arena, &pods, &n);
+    t = met_threshold(k);
+    if (t != NULL && !is_of_disk(t)) {
+        e->threshold = t;
+        (void)evict_first(k, candidates, n, pods);
+        e->threshold = NULL; /* or a late answer would evict another pod */
+    }
 }
 
 static void pods_measured(struct kubelet *k, const struct kubelet_node_usage *node)
@@ -239,6 +294,7 @@ static void pods_measured(struct kubelet *k, const struct kubelet_node_usage *no
 
     k->eviction.measuring = false;
     if (node == NULL || k->stopping) {
+        evict_unmeasured(k);
         look_again(k, LOOK_EVERY_MS);
         return;
     }
@@ -261,27 +317,6 @@ static bool any_limits(const struct kubelet *k)
         }
     }
     return false;
-}
-
-static bool is_of_disk(const struct kubelet_threshold *t)
-{
-    return t->signal != KUBELET_MEMORY_AVAILABLE && t->signal != KUBELET_PID_AVAILABLE;
-}
-
-/* An evicted pod frees resources only after it has stopped and its files are deleted. No other pod
- * is evicted until then. */
-static bool is_evicting(const struct kubelet *k)
-{
-    LIST_FOREACH(it, &k->pods)
-    {
-        const struct pod *p = list_entry(it, struct pod, node);
-
-        if (p->worker->failure != NULL && p->worker->failure->grace_s >= 0 &&
-            !kubelet_worker_is_stopped(p->worker)) {
-            return true;
-        }
-    }
-    return k->n_removing > 0 && k->eviction.threshold != NULL && is_of_disk(k->eviction.threshold);
 }
 
 /* On a full disk the runtime cannot record that a container has ended, so the wait is limited. */
@@ -367,6 +402,9 @@ static void eviction_due(struct loop_timer *t)
 
     if (k->eviction.image_path[0] == '\0' && !runtime_is_pending(k, CRI_IMAGE_FS, "")) {
         runtime_call(k, CRI_IMAGE_FS, NULL, image_disk_known, k);
+    }
+    if (k->eviction.measuring) {
+        evict_unmeasured(k);
     }
     look(k);
 }
