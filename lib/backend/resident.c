@@ -8,6 +8,8 @@
  * LMDB reads through a shared mapping: each page that was ever touched counts as ours until it is
  * unmapped, although it is the kernel's page cache that holds it. Dropping our reference costs a
  * minor fault at the next touch. */
+#include "backend/resident.h"
+
 #include <malloc.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -122,4 +124,15 @@ void backend_release_heap(const struct backend_heap *h)
     /* Otherwise khugepaged fills the gaps again, 2 MiB around each page that is still in use. */
     heap_advise(h, MADV_NOHUGEPAGE);
     (void)malloc_trim(0);
+}
+
+/* When glibc shrinks the heap, it frees pages only up to the heap's old end, which lay somewhere in
+ * a huge page. The rest of each such page stays, until the heap grows past it and shrinks again. */
+void backend_shed_heap(struct backend_heap *h)
+{
+    if (h->end != 0) {
+        heap_advise(h, MADV_NOHUGEPAGE);
+        heap_find(h);
+        *h = (struct backend_heap){0};
+    }
 }

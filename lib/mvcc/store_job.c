@@ -4,6 +4,7 @@
  * Format 2 is written by batch.c. In format 1, order matters twice: hist goes first, since a long
  * key is recognised by its records there (dbkey.c); keys go in order, so that neighbours share
  * pages and each page is written once. */
+#include "backend/resident.h"
 #include "base/assert.h"
 #include "base/view.h"
 #include "mvcc/batch.h"
@@ -132,6 +133,8 @@ static void store_job_prepare(struct store_job *j)
 {
     if (j->gen_bytes >= STORE_LARGE_BYTES) {
         backend_prepare_heap(&j->m->heap);
+    } else if (j->gen_bytes < STORE_LARGE_BYTES / 16) {
+        backend_shed_heap(&j->m->heap);
     }
 }
 
