@@ -2,6 +2,7 @@
 import http.client
 import json
 import re
+import ssl
 import threading
 import time
 
@@ -110,8 +111,8 @@ class Mirror:
     def _follow(self, kind):
         """Until the server has gone."""
         version = "0"
-        try:
-            while True:
+        while True:
+            try:
                 connection = self.plane.connect(None)
                 connection.request("GET", f"{path_of(kind)}?watch=1&resourceVersion={version}", headers=self.plane.headers)
                 response = connection.getresponse()
@@ -126,8 +127,10 @@ class Mirror:
                         raise RuntimeError(f"the watch of {kind} failed: {event}")
                     version = event["object"]["metadata"]["resourceVersion"]
                     self._deliver(kind, event["object"], event["type"] == "DELETED")
-        except (OSError, http.client.HTTPException):
-            return
+            except (ConnectionRefusedError, ssl.SSLCertVerificationError):  # another server may have its port by now
+                return
+            except (OSError, http.client.HTTPException):  # a busy server ends handshakes that take too long
+                time.sleep(1)
 
     def _deliver(self, kind, found, is_gone):
         meta = found["metadata"]
