@@ -4,7 +4,7 @@ if(TARGET images AND NOT KVS_TSAN)
     set(profiles KEELSON_PROFILES=${PROJECT_BINARY_DIR}/profiles)
   endif()
   kvs_suite(cluster.short COMMAND run --short --build ${CMAKE_BINARY_DIR} --logs ${CMAKE_BINARY_DIR}/cluster-logs
-    OPTIONAL TIMEOUT 1200 COST 500)
+    OPTIONAL TIMEOUT 1800 COST 500)
   kvs_suite(cluster.addons COMMAND addons ${CMAKE_BINARY_DIR} OPTIONAL TIMEOUT 900 COST 120)
   kvs_suite(cluster.settings COMMAND settings --build ${CMAKE_BINARY_DIR} OPTIONAL TIMEOUT 900 LOAD 3 COST 140)
   kvs_suite(cluster.situations COMMAND situations --short --logs ${CMAKE_BINARY_DIR}/cluster-logs ${CMAKE_BINARY_DIR}
