@@ -262,7 +262,8 @@ static bool is_evicting(const struct kubelet *k)
     return k->n_removing > 0 && k->eviction.threshold != NULL && is_of_disk(k->eviction.threshold);
 }
 
-/* Such a runtime may not stop pods either, so the wait for the last eviction has no limit here. */
+/* A runtime that measures nothing may not stop pods either. The wait for the last eviction
+ * therefore has no limit here, or all pods would be evicted in vain. */
 static void evict_unmeasured(struct kubelet *k)
 {
     struct eviction_state *e = &k->eviction;
