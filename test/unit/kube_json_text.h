@@ -8,6 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
+#include "counted_heap.h"
 #include "kube/object/codec/decode.h"
 #include "kube/object/json/json.h"
 
@@ -67,32 +68,14 @@ static inline const struct kube_message *message_of(const char *name)
 
 /* ---- the n-th allocation fails ---- */
 
-static size_t alloc_countdown; /* 0: nothing fails */
-
-static inline void *countdown_realloc(void *ctx, void *old, size_t size)
-{
-    (void)ctx;
-    if (alloc_countdown > 0 && --alloc_countdown == 0) {
-        return NULL;
-    }
-    return realloc(old, size);
-}
-
-static inline void countdown_free(void *ctx, void *memory)
-{
-    (void)ctx;
-    free(memory);
-}
-
 /* Runs `step` with each allocation failing in turn until it works: 0; KVS_E_NOMEM is the only
  * error it may give. */
 static inline void fail_each_allocation(int (*step)(void))
 {
-    static const struct kvs_allocator failing = {countdown_realloc, countdown_free, NULL};
     size_t n = 0;
     int err = KVS_E_NOMEM;
 
-    kvs_alloc_set(&failing);
+    counted_heap_use();
     while (err != 0) {
         alloc_countdown = ++n;
         err = step();

@@ -18,8 +18,6 @@ enum {
     OLD_BYTES_MAX = 48 << 20,    /* of old objects in a window, whoever has not seen them, ... */
     OLD_BYTES_PER_OBJECT = 2048, /* ... and so many more for each object of the cache */
     TRIMMED_AT_ONCE = 256,
-    AGED_EVENTS = 100,    /* stay however old they are, as in Kubernetes, ... */
-    AGED_BYTES = 1 << 20, /* ... if their old objects take no more than this */
 };
 
 #define SEQUENCE_FIRST (UINT64_C(1) << 32) /* leaves room for kube_cache_prepend */
@@ -57,15 +55,11 @@ int kube_cache_init(struct kube_cache *c, const struct kube_resource *r, size_t 
     return 0;
 }
 
-static struct kube_event *cache_slot(const struct kube_cache *c, uint64_t sequence)
-{
-    return &c->window[sequence & (c->window_size - 1)];
-}
-
 /* Of objects that only the window has. */
 static size_t cache_old_bytes(const struct kube_event *e)
 {
-    return (e->prev == NULL ? 0 : e->prev->json.len) + (e->last == NULL ? 0 : e->last->json.len);
+    return (e->prev == NULL ? e->cold_bytes : e->prev->json.len) +
+           (e->last == NULL ? 0 : e->last->json.len);
 }
 
 static void cache_drop_oldest(struct kube_cache *c)
@@ -80,6 +74,7 @@ static void cache_drop_oldest(struct kube_cache *c)
     kube_item_unref(e->prev);
     kube_item_unref(e->last);
     c->first++;
+    cache_drop_cold(c);
 }
 
 /* The objects are about to change: who still reads them has their copy. */
@@ -172,6 +167,20 @@ static void cache_resize(struct kube_cache *c, size_t size)
     c->window_size = size;
 }
 
+uint64_t cache_slowest(const struct kube_cache *c)
+{
+    uint64_t slowest = c->end;
+
+    for (const struct list *at = c->watches.next; at != &c->watches; at = at->next) {
+        const struct kube_cache_watch *w = container_of(at, struct kube_cache_watch, node);
+
+        if (!kube_cache_watch_expired(c, w) && w->next < slowest) {
+            slowest = w->next;
+        }
+    }
+    return slowest;
+}
+
 /* True if a watch has yet to read the oldest event. All are looked at only when the window has come
  * up to where the slowest was. */
 static bool cache_oldest_is_wanted(struct kube_cache *c)
@@ -179,14 +188,7 @@ static bool cache_oldest_is_wanted(struct kube_cache *c)
     if (c->first < c->slowest) {
         return false;
     }
-    c->slowest = c->end;
-    for (const struct list *at = c->watches.next; at != &c->watches; at = at->next) {
-        const struct kube_cache_watch *w = container_of(at, struct kube_cache_watch, node);
-
-        if (!kube_cache_watch_expired(c, w) && w->next < c->slowest) {
-            c->slowest = w->next;
-        }
-    }
+    c->slowest = cache_slowest(c);
     return c->slowest == c->first;
 }
 
@@ -237,7 +239,7 @@ bool kube_cache_prepend(struct kube_cache *c,
         size *= 2;
     }
     cache_resize(c, size);
-    if (c->window_size != size) {
+    if (c->window_size != size || cache_warm(c, c->first) != 0) {
         return false;
     }
     while (n > 0) {
@@ -272,7 +274,7 @@ void kube_cache_age(struct kube_cache *c, uint64_t revision)
     uint64_t floor = c->floor;
     size_t size = c->window_size;
 
-    while ((c->end - c->first > AGED_EVENTS || c->old_bytes > AGED_BYTES) &&
+    while ((c->end - c->first > CACHE_AGED_EVENTS || c->old_bytes > CACHE_AGED_BYTES) &&
            cache_slot(c, c->first)->revision <= revision && !cache_oldest_is_wanted(c)) {
         cache_drop_oldest(c);
     }
@@ -547,16 +549,22 @@ int kube_cache_watch_open(struct kube_cache *c,
                           uint64_t revision,
                           void (*readable)(struct kube_cache_watch *w))
 {
+    uint64_t next;
+    int err;
+
     if (!c->loaded || revision > c->revision) {
         return KVS_E_FUTURE_REV;
     }
     if (revision < c->since) {
         return KVS_E_COMPACTED;
     }
-    *w = (struct kube_cache_watch){.next = cache_after(c, revision),
-                                   .generation = c->generation,
-                                   .readable = readable,
-                                   .waiting = true};
+    next = cache_after(c, revision);
+    err = cache_warm(c, next);
+    if (err != 0) {
+        return err;
+    }
+    *w = (struct kube_cache_watch){
+        .next = next, .generation = c->generation, .readable = readable, .waiting = true};
     list_push_back(&c->watches, &w->node);
     c->slowest = w->next < c->slowest ? w->next : c->slowest;
     c->watches_due = c->watches_due || w->next != c->end;
@@ -600,6 +608,7 @@ struct kube_event *kube_cache_watch_next(struct kube_cache *c, struct kube_cache
         }
         return NULL;
     }
+    kvs_assert(cache_slot(c, w->next)->item != NULL && cache_slot(c, w->next)->cold_bytes == 0);
     return cache_slot(c, w->next++);
 }
 

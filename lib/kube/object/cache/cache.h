@@ -39,7 +39,8 @@ enum kube_event_type {
 
 struct kube_event {
     enum kube_event_type type;
-    uint16_t topics[4]; /* kube_cache_topic of its name, namespace, and node now and before */
+    uint16_t topics[4];  /* kube_cache_topic of its name, namespace, and node now and before */
+    uint32_t cold_bytes; /* of `prev`, while it is compressed; a watch never sees that */
     uint64_t revision;
     struct kube_item *item; /* of a deletion: the last state, at the deletion's revision */
     struct kube_item *prev; /* NULL for ADDED */
@@ -56,6 +57,8 @@ struct kube_cache {
     struct kube_snapshot *former;
     bool keeps_former;
     struct kube_event *window; /* ring of `window_size`, a power of two */
+    struct kube_cold *cold;    /* kube_cache_compress; NULL if nothing is compressed */
+    unsigned warm_calls;       /* of kube_cache_compress, that are to do nothing */
     size_t window_size;
     size_t window_least; /* events that are always kept */
     bool window_grows;   /* up to a quarter of the number of objects; the owner's to set */
@@ -196,7 +199,8 @@ struct kube_cache_watch {
 uint16_t kube_cache_topic(struct kvs_view text);
 
 /* Follows events after `revision`. KVS_E_COMPACTED if the window no longer has them all;
- * KVS_E_FUTURE_REV if the cache is not there yet (wait first). */
+ * KVS_E_FUTURE_REV if the cache is not there yet (wait first); KVS_E_NOMEM, only if there are such
+ * events. */
 KVS_MUST_USE int kube_cache_watch_open(struct kube_cache *c,
                                        struct kube_cache_watch *w,
                                        uint64_t revision,

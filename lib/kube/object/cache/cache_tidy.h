@@ -10,6 +10,10 @@ enum { KUBE_TIDY_MS = 5000 }; /* how often owners do that */
  * prepended again. */
 void kube_cache_age(struct kube_cache *c, uint64_t revision);
 
+/* After kube_cache_age: compresses the old versions in the window, if no event is newer than
+ * `revision` and every watch has read them all. True if it did, which takes milliseconds. */
+bool kube_cache_compress(struct kube_cache *c, uint64_t revision);
+
 /* True if it has a watch or a waiter. */
 bool kube_cache_is_read(const struct kube_cache *c);
 

@@ -122,7 +122,7 @@ void registry_custom_tidy(struct kube_registry *r, uint64_t revision)
     {
         struct custom_keeper *k = list_entry(it, struct custom_keeper, node);
 
-        kube_cache_age(&k->cache, revision);
+        registry_tidy_cache(r, &k->cache, revision);
         if (!k->is_closing && kube_resource_is_abandoned(k->cache.resource, 1) &&
             !kube_cache_is_read(&k->cache)) {
             k->is_closing = true;

@@ -30,6 +30,7 @@ struct registry_tidy {
     struct loop_timer timer;
     uint64_t revisions[15]; /* a ring, of the last 75 s: Kubernetes keeps events that long */
     size_t n_ticks;
+    size_t n_compressed; /* caches, in this tick */
 };
 
 struct kube_registry {
@@ -66,6 +67,7 @@ struct kube_registry {
 };
 
 void registry_tidy_start(struct kube_registry *r);
+void registry_tidy_cache(struct kube_registry *r, struct kube_cache *c, uint64_t revision);
 
 /* --- custom resources: custom.c --- */
 
