@@ -14,6 +14,7 @@
 
 #include "backend/calls.h"
 #include "backend/faults.h"
+#include "backend/resident.h"
 #include "base/alloc.h"
 #include "base/assert.h"
 
@@ -274,6 +275,7 @@ int backend_reopen(struct backend *b, const char *dir)
 {
     char path[PATH_MAX];
     struct stat st;
+    struct backend_fillers fillers;
     int err = backend_verified(b, verify_roots_again(&b->file));
 
     kvs_assert(b->state->refs == 1);
@@ -285,7 +287,9 @@ int backend_reopen(struct backend *b, const char *dir)
         return KVS_E_IO;
     }
     detach(b);
+    backend_fill_gaps(&fillers);
     err = attach(b, dir, NULL, NULL);
+    backend_free_gaps(&fillers);
     if (err != 0) {
         b->failure = kvs_err_is_fatal(err) ? err : KVS_E_IO;
     }

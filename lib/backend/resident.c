@@ -29,6 +29,7 @@ enum {
     SCAN_LOOK_VALUES = 1024,
     SCAN_MINOR_FAULTS = 768, /* each maps 64 KiB, or a larger folio */
     SCAN_MAJOR_FAULTS = 8,
+    FILLER_BYTES = 1 << 20, /* the smaller of LMDB's lists */
 };
 
 void backend_release_map(struct backend *b)
@@ -134,5 +135,25 @@ void backend_shed_heap(struct backend_heap *h)
         heap_advise(h, MADV_NOHUGEPAGE);
         heap_find(h);
         *h = (struct backend_heap){0};
+    }
+}
+
+/* The blocks are never written, so one too many costs a page. */
+void backend_fill_gaps(struct backend_fillers *f)
+{
+    struct rlimit limit;
+    /* Under `ulimit -v`, the map may need their addresses. */
+    bool has_room = getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY;
+    size_t most = has_room ? mallinfo2().fordblks / FILLER_BYTES : 0;
+
+    for (f->n = 0; f->n < most && f->n < ARRAY_LEN(f->blocks); f->n++) {
+        f->blocks[f->n] = kvs_malloc(FILLER_BYTES);
+    }
+}
+
+void backend_free_gaps(struct backend_fillers *f)
+{
+    while (f->n > 0) {
+        kvs_free(f->blocks[--f->n]);
     }
 }

@@ -8,4 +8,15 @@
  * It costs about a thousand page faults, or nothing if the heap is not prepared. */
 void backend_shed_heap(struct backend_heap *h);
 
+/* LMDB allocates lists of 3 MiB when it opens, and hardly uses them. As fresh mappings they cost
+ * nothing, but in a gap of the heap they are resident. These blocks fill the large gaps of the
+ * calling thread's heap meanwhile. */
+struct backend_fillers {
+    void *blocks[128];
+    size_t n;
+};
+
+void backend_fill_gaps(struct backend_fillers *f);
+void backend_free_gaps(struct backend_fillers *f);
+
 #endif
