@@ -69,6 +69,7 @@ struct loop {
 
     uint8_t *read_buffer;
     struct chunk *free_chunks;
+    uint64_t free_chunks_until_ms;
     unsigned n_free_chunks;
     unsigned n_streams;
     unsigned n_work;              /* submitted and not yet done */

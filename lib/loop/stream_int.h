@@ -16,6 +16,7 @@ typedef struct bio_method_st BIO_METHOD;
 enum {
     CHUNK_BYTES = 16 * 1024 - 32,
     FREE_CHUNKS_MAX = 128,
+    FREE_CHUNKS_MS = 20000, /* how long those of a burst are kept */
     FLUSH_BUFS_MAX = 64,
     CONNECT_ADDRS_MAX = 8,
     TLS_HANDSHAKE_TIMEOUT_MS = 10000,

@@ -34,6 +34,10 @@ static void chunk_unref(void *owner)
     if (--c->refs > 0) {
         return;
     }
+    if (loop_now_ms(l) >= l->free_chunks_until_ms) { /* a timer would keep the loop running */
+        loop_free_chunks(l);
+        l->free_chunks_until_ms = loop_now_ms(l) + FREE_CHUNKS_MS;
+    }
     if (l->n_free_chunks >= FREE_CHUNKS_MAX) {
         kvs_free(c);
         return;

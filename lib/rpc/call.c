@@ -106,7 +106,7 @@ static void call_free(struct rpc_call *c)
         c->node.next = (struct list *)(void *)s->free_calls;
         s->free_calls = c;
         if (++s->n_free_calls > CALLS_FREE_IDLE && !s->pool_expiry.active) {
-            loop_timer_start(&s->pool_expiry, POOL_MS);
+            loop_timer_start(&s->pool_expiry, RPC_POOL_MS);
         }
     }
     server_free_if_unused(s);

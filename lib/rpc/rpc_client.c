@@ -543,7 +543,7 @@ static int client_init(struct rpc_client *c, const struct rpc_client_options *op
     loop_timer_init(c->loop, &c->connect_timer, client_connect_timer_cb);
     loop_timer_init(c->loop, &c->keepalive, client_keepalive_cb);
     loop_task_init(&c->begin, client_begin_cb);
-    c->pool = rpc_pool_new();
+    c->pool = rpc_pool_new(c->loop);
     return c->pool != NULL ? client_init_session(c) : KVS_E_NOMEM;
 }
 

@@ -10,17 +10,13 @@
 
 struct rpc_pool {
     struct rpc_piece *free;
+    struct loop_timer expiry; /* after a burst, each free piece may hold a page of the heap */
     unsigned n_free;
     unsigned n_used;
     bool abandoned; /* by its owner: goes with the last piece */
 };
 
-struct rpc_pool *rpc_pool_new(void)
-{
-    return kvs_calloc(1, sizeof(struct rpc_pool));
-}
-
-void rpc_pool_empty(struct rpc_pool *p)
+static void pool_empty(struct rpc_pool *p)
 {
     while (p->free != NULL) {
         struct rpc_piece *piece = p->free;
@@ -31,10 +27,25 @@ void rpc_pool_empty(struct rpc_pool *p)
     p->n_free = 0;
 }
 
+static void pool_expired(struct loop_timer *t)
+{
+    pool_empty(container_of(t, struct rpc_pool, expiry));
+}
+
+struct rpc_pool *rpc_pool_new(struct loop *l)
+{
+    struct rpc_pool *p = kvs_calloc(1, sizeof *p);
+
+    if (p != NULL) {
+        loop_timer_init(l, &p->expiry, pool_expired);
+    }
+    return p;
+}
+
 static void pool_free_if_unused(struct rpc_pool *p)
 {
     if (p->abandoned && p->n_used == 0) {
-        rpc_pool_empty(p);
+        pool_empty(p);
         kvs_free(p);
     }
 }
@@ -44,6 +55,7 @@ void rpc_pool_unref(struct rpc_pool *p)
     if (p != NULL) {
         kvs_assert(!p->abandoned);
         p->abandoned = true;
+        loop_timer_stop(&p->expiry);
         pool_free_if_unused(p);
     }
 }
@@ -81,7 +93,9 @@ static void piece_unref(void *owner)
     if (piece->pooled && p->n_free < RPC_PIECES_FREE_MAX && !p->abandoned) {
         piece->next = p->free;
         p->free = piece;
-        p->n_free++;
+        if (++p->n_free > RPC_PIECES_FREE_IDLE && !p->expiry.active) {
+            loop_timer_start(&p->expiry, RPC_POOL_MS);
+        }
     } else {
         kvs_free(piece);
     }

@@ -15,6 +15,8 @@ enum {
     RPC_FRAME_PREFIX = 5, /* compressed flag, 32-bit big-endian length */
     RPC_PIECE_HEAD = 208, /* bytes inside a pooled piece */
     RPC_PIECES_FREE_MAX = 4096,
+    RPC_PIECES_FREE_IDLE = 16, /* a larger pool is emptied after RPC_POOL_MS */
+    RPC_POOL_MS = 20000,
     RPC_COPY_MAX = 1024, /* payload up to here is copied into the stream, above referenced */
 };
 
@@ -22,10 +24,8 @@ enum {
 struct rpc_pool;
 
 /* NULL if out of memory. */
-KVS_MUST_USE struct rpc_pool *rpc_pool_new(void);
+KVS_MUST_USE struct rpc_pool *rpc_pool_new(struct loop *l);
 void rpc_pool_unref(struct rpc_pool *p); /* NULL is allowed */
-/* Frees the pieces that are not in use. */
-void rpc_pool_empty(struct rpc_pool *p);
 
 /* One queued unit: head bytes (copied) and then payload bytes (owned, shared, or none). */
 struct rpc_piece {

@@ -494,7 +494,7 @@ int rpc_server_new(struct loop *l,
     loop_timer_init(l, &s->pool_expiry, server_pool_cb);
     loop_timer_init(l, &s->grace, server_grace_cb);
     loop_hook_init(l, &s->flush, LOOP_PHASE_FLUSH, server_flush);
-    s->pool = rpc_pool_new();
+    s->pool = rpc_pool_new(l);
     if (s->pool == NULL || h2_server_init(s) != 0) {
         rpc_server_free(s);
         return KVS_E_NOMEM;
@@ -617,7 +617,6 @@ static void server_pool_cb(struct loop_timer *t)
     struct rpc_server *s = container_of(t, struct rpc_server, pool_expiry);
 
     call_free_pooled(s);
-    rpc_pool_empty(s->pool);
 }
 
 void server_free_if_unused(struct rpc_server *s)

@@ -21,8 +21,7 @@ struct rpc_socket;
 enum {
     CONN_PREFACE_BYTES = 24,
     CALLS_FREE_MAX = 4096,
-    CALLS_FREE_IDLE = 8, /* a larger pool is emptied after POOL_MS */
-    POOL_MS = 20000,
+    CALLS_FREE_IDLE = 8,     /* a larger pool is emptied after RPC_POOL_MS */
     CALL_LINGER_MS = 5000,   /* for an HTTP client to end a request that was answered early */
     CALL_OVERDUE_MS = 2000,  /* for a client to end a call at its deadline, amid the answer */
     CALL_CHUNK_BYTES = 1000, /* of a call's arena before its handler runs, and from then on */
