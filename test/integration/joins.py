@@ -181,6 +181,7 @@ def the_secret_guards_the_peer_port(server: str) -> None:
         twin = Joiner(c, "--initial-advertise-peer-urls", second.address)
         twin.start()
         twin.wait_log("Peer URLs already exists")
+        wait_until(twin.handles_sigterm, READY_S, "the twin's signal handler")
         equal(twin.stop(), 0)
         with Client(founder.endpoint) as client, contextlib.suppress(RpcError):
             client.call("MemberAdd", peerURLs=[f"http://{twin.address}"])
