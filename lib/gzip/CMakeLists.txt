@@ -1,1 +1,1 @@
-kvs_module(gzip SRCS file.c stream.c DEPS base LIBS PkgConfig::ZLIB)
+kvs_module(gzip SRCS block.c file.c stream.c DEPS base LIBS PkgConfig::ZLIB)

@@ -4,11 +4,11 @@
  * their size in pages. Only a watch that starts in the past needs them. The events stay in the
  * window, with NULL in place of these versions, and no open watch has such an event to read. */
 #include <string.h>
-#include <zlib.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
+#include "gzip/block.h"
 #include "kube/object/cache/cache_int.h"
 #include "kube/object/cache/cache_tidy.h"
 
@@ -73,16 +73,14 @@ static void cold_free(struct kube_cache *c)
 static int cold_expand(struct kube_cache *c)
 {
     BUF(plain);
-    uLongf len = c->cold->plain_len;
     struct kvs_view key;
     struct kvs_view json;
     struct record r;
 
-    if (buf_reserve(&plain, len) == NULL ||
-        uncompress(plain.data, &len, c->cold->bytes, c->cold->len) != Z_OK) {
+    if (!gzip_inflate(view_make(c->cold->bytes, c->cold->len), c->cold->plain_len, &plain)) {
         return KVS_E_NOMEM;
     }
-    for (struct kvs_view rest = view_make(plain.data, len); record_next(&rest, &r, &key, &json);) {
+    for (struct kvs_view rest = buf_view(&plain); record_next(&rest, &r, &key, &json);) {
         struct kube_item *item;
         int err = kube_item_new(c->resource, key, json, r.revision, &item);
 
@@ -158,16 +156,14 @@ static void cold_write(const struct kube_cache *c, struct buf *to)
 static struct kube_cold *cold_new(struct kvs_view plain, uint64_t end)
 {
     BUF(deflated);
-    uLongf len = compressBound(plain.len);
-    struct kube_cold *cold;
+    struct kube_cold *cold =
+        gzip_deflate(plain, &deflated) ? kvs_malloc(sizeof *cold + deflated.len) : NULL;
 
-    if (buf_reserve(&deflated, len) == NULL ||
-        compress2(deflated.data, &len, plain.data, plain.len, Z_BEST_SPEED) != Z_OK ||
-        (cold = kvs_malloc(sizeof *cold + len)) == NULL) {
+    if (cold == NULL) {
         return NULL;
     }
-    *cold = (struct kube_cold){.end = end, .plain_len = plain.len, .len = len};
-    memcpy(cold->bytes, deflated.data, len);
+    *cold = (struct kube_cold){.end = end, .plain_len = plain.len, .len = deflated.len};
+    memcpy(cold->bytes, deflated.data, deflated.len);
     return cold;
 }
 
