@@ -57,9 +57,10 @@ add_compile_options(-fvisibility=hidden -fno-omit-frame-pointer)
 if(KVS_ASAN)
   kvs_link_into_programs(asan_options)
   # The tables behind UBSan's messages are half of each program, and the leak check reads them at every exit.
-  set(on_error $<IF:$<BOOL:${KVS_UBSAN_MESSAGES}>,-fno-sanitize-recover=undefined,-fsanitize-undefined-trap-on-error>)
-  add_compile_options(-fsanitize=address,undefined ${on_error})
-  add_link_options(-fsanitize=address,undefined ${on_error})
+  set(on_error $<IF:$<BOOL:${KVS_UBSAN_MESSAGES}>,-fno-sanitize-recover=all,-fsanitize-undefined-trap-on-error>)
+  # GCC's `undefined` leaves out the conversion of a floating-point number that does not fit its integer type.
+  add_compile_options(-fsanitize=address,undefined,float-cast-overflow ${on_error})
+  add_link_options(-fsanitize=address,undefined,float-cast-overflow ${on_error})
   # Each process of a test would otherwise have to relocate the addresses in the sanitizers' tables.
   string(APPEND CMAKE_EXE_LINKER_FLAGS " -no-pie")
 endif()

@@ -6,10 +6,13 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/poison.h"
 
 /* Many arenas live long and hold one selector, so chunks begin small. */
 #define ARENA_FIRST_BYTES 256
 #define ARENA_CHUNK_BYTES 4096
+/* Poisoned bytes after each object. They do not count towards the limit. */
+#define ARENA_GAP_BYTES (KVS_POISONS ? 16 : 0)
 
 struct arena_chunk {
     struct arena_chunk *older;
@@ -21,6 +24,7 @@ struct arena_chunk {
 static void arena_free_chunk(struct arena_chunk *chunk)
 {
     if (chunk->bulk > 0) {
+        unpoison(chunk->data, chunk->size);
         kvs_bulk_free(chunk, chunk->bulk);
     } else {
         kvs_free(chunk);
@@ -66,8 +70,11 @@ void arena_reset(struct arena *a)
         chunk = older;
     }
     a->chunks = keep;
-    a->at = (char *)keep->data;
-    a->end = a->at + keep->size;
+    poison(keep->data, (size_t)(a->at - (char *)keep->data));
+    /* A new object at an old address would hide the use of the old one. */
+    if (!KVS_POISONS) {
+        a->at = (char *)keep->data;
+    }
     a->used_bytes = 0;
     a->was_full = false;
 }
@@ -108,27 +115,32 @@ static bool arena_grow(struct arena *a, size_t size)
     a->chunks = chunk;
     a->at = (char *)chunk->data;
     a->end = a->at + want;
+    poison(a->at, want);
     return true;
 }
 
 void *arena_alloc(struct arena *a, size_t size)
 {
     char *memory;
+    size_t aligned;
+    size_t step;
 
-    if (size > SIZE_MAX - 15) {
+    if (size > SIZE_MAX - 15 - ARENA_GAP_BYTES) {
         return NULL;
     }
-    size = size > 0 ? (size + 7) & ~(size_t)7 : 8; /* nothing, too, has an address of its own */
-    if (a->max_bytes > 0 && size > a->max_bytes - a->used_bytes) {
+    aligned = size > 0 ? (size + 7) & ~(size_t)7 : 8; /* nothing, too, has an address of its own */
+    step = aligned + ARENA_GAP_BYTES;
+    if (a->max_bytes > 0 && aligned > a->max_bytes - a->used_bytes) {
         a->was_full = true;
         return NULL;
     }
-    if ((size_t)(a->end - a->at) < size && !arena_grow(a, size)) {
+    if ((size_t)(a->end - a->at) < step && !arena_grow(a, step)) {
         return NULL;
     }
     memory = a->at;
-    a->at += size;
-    a->used_bytes += size;
+    a->at += step;
+    a->used_bytes += aligned;
+    unpoison(memory, size);
     return memory;
 }
 

@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/poison.h"
 
 #define BUF_FIRST_BYTES 256
 
@@ -21,9 +22,19 @@ void buf_fini(struct buf *b)
     buf_init(b);
 }
 
+/* Poisons all but the contents and the `more` bytes after them. */
+static void buf_fence(struct buf *b, size_t more)
+{
+    if (KVS_POISONS && b->capacity > 0) {
+        unpoison(b->data + b->len, more);
+        poison_open_part(b->data + b->len + more, b->capacity - b->len - more);
+    }
+}
+
 void buf_clear(struct buf *b)
 {
     b->len = 0;
+    buf_fence(b, 0);
     b->failed = false;
 }
 
@@ -36,6 +47,7 @@ uint8_t *buf_reserve(struct buf *b, size_t more)
         return NULL;
     }
     if (b->capacity - b->len >= more && b->data != NULL) {
+        buf_fence(b, more);
         return b->data + b->len;
     }
     if (more > SIZE_MAX / 2 - b->len) {
@@ -52,6 +64,7 @@ uint8_t *buf_reserve(struct buf *b, size_t more)
     }
     b->data = grown;
     b->capacity = capacity;
+    poison(b->data + b->len + more, capacity - b->len - more);
     return b->data + b->len;
 }
 
@@ -102,7 +115,7 @@ void buf_append_le64(struct buf *b, uint64_t value)
 
 void buf_printf(struct buf *b, const char *format, ...)
 {
-    size_t room = b->failed ? 0 : b->capacity - b->len;
+    size_t room = b->failed || KVS_POISONS ? 0 : b->capacity - b->len;
     va_list args;
     int len;
 
@@ -147,6 +160,7 @@ void buf_consume(struct buf *b, size_t len)
     if (len > 0) {
         memmove(b->data, b->data + len, b->len - len);
         b->len -= len;
+        buf_fence(b, 0);
     }
 }
 

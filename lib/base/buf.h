@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "base/attr.h"
+#include "base/poison.h"
 #include "kvstore/types.h"
 
 struct buf {
@@ -27,8 +28,15 @@ void buf_fini(struct buf *b);
 void buf_clear(struct buf *b);
 
 /* Makes room for `more` bytes after `len` and returns where they go; NULL (and `failed`) if there
- * is no memory. The caller adds to `len` what it wrote. */
+ * is no memory. The caller adds to `len` what it wrote. The rest of the capacity is out of bounds,
+ * and so is this room after the next call. */
 uint8_t *buf_reserve(struct buf *b, size_t more);
+
+/* For hot loops: whether `more` bytes can be written after `len` without buf_reserve. */
+static inline bool buf_has_room(const struct buf *b, size_t more)
+{
+    return !KVS_POISONS && b->capacity - b->len >= more;
+}
 
 void buf_append(struct buf *b, const void *data, size_t len);
 void buf_append_view(struct buf *b, struct kvs_view view);

@@ -124,7 +124,7 @@ static void channel_deliver(struct channel *c)
 static void channel_read(struct channel *c)
 {
     union control control = {.room = {0}};
-    struct iovec room = {c->loop->read_buffer, READ_BUFFER_BYTES};
+    struct iovec room = {loop_read_begin(c->loop), READ_BUFFER_BYTES};
     struct msghdr m = {.msg_iov = &room,
                        .msg_iovlen = 1,
                        .msg_control = c->is_parent ? NULL : &control,
@@ -145,6 +145,7 @@ static void channel_read(struct channel *c)
         buf_append(&c->fds, &got, sizeof got);
     }
     buf_append(&c->in, room.iov_base, (size_t)n);
+    loop_read_limit(c->loop, 0);
 }
 
 /* ---- sending ---- */

@@ -7,6 +7,7 @@
 
 #include "base/mbox.h"
 #include "base/metrics_family.h"
+#include "base/poison.h"
 #include "loop/loop.h"
 #include "loop/stream.h"
 
@@ -67,7 +68,7 @@ struct loop {
     struct list mboxes;
     struct list signals;
 
-    uint8_t *read_buffer;
+    uint8_t *read_buffer; /* only through loop_read_begin */
     struct chunk *free_chunks;
     uint64_t free_chunks_until_ms;
     unsigned n_free_chunks;
@@ -92,6 +93,19 @@ KVS_MUST_USE int loop_virtual_submit(struct loop *l, struct loop_work *w);
 void loop_flush_streams(struct loop *l);
 
 void loop_free_chunks(struct loop *l);
+
+/* The buffer of READ_BUFFER_BYTES that all sockets of a loop read into. */
+static inline uint8_t *loop_read_begin(struct loop *l)
+{
+    unpoison(l->read_buffer, READ_BUFFER_BYTES);
+    return l->read_buffer;
+}
+
+/* Only its first `len` bytes are valid from now on; 0 when they have been handled. */
+static inline void loop_read_limit(struct loop *l, size_t len)
+{
+    poison(l->read_buffer + len, READ_BUFFER_BYTES - len);
+}
 
 /* Hands waiting messages of all mailboxes to their callbacks. */
 void loop_deliver_messages(struct loop *l);

@@ -120,8 +120,8 @@ static void stream_alloc_cb(uv_handle_t *handle, size_t hint, uv_buf_t *buf)
 
     (void)hint;
     /* Without room, libuv skips the read and reports UV_ENOBUFS. */
-    *buf =
-        uv_buf_init((char *)s->loop->read_buffer, stream_tls_defer_read(s) ? 0 : READ_BUFFER_BYTES);
+    *buf = uv_buf_init((char *)loop_read_begin(s->loop),
+                       stream_tls_defer_read(s) ? 0 : READ_BUFFER_BYTES);
 }
 
 void stream_allow_half_close(struct stream *s, void (*on_peer_end)(void *ctx))
@@ -151,10 +151,8 @@ static void stream_tell_apart(struct stream *s, uint8_t first)
     }
 }
 
-static void stream_read_cb(uv_stream_t *uv, ssize_t n, const uv_buf_t *buf)
+static void stream_input(struct stream *s, ssize_t n, const uv_buf_t *buf)
 {
-    struct stream *s = container_of((uv_tcp_t *)uv, struct stream, tcp);
-
     if (n == 0 || (n == UV_ENOBUFS && buf->len == 0) || s->state == STREAM_CLOSING) {
         return;
     }
@@ -177,6 +175,16 @@ static void stream_read_cb(uv_stream_t *uv, ssize_t n, const uv_buf_t *buf)
     } else {
         s->ops->on_data(s->ctx, view_make(buf->base, (size_t)n));
     }
+}
+
+static void stream_read_cb(uv_stream_t *uv, ssize_t n, const uv_buf_t *buf)
+{
+    struct stream *s = container_of((uv_tcp_t *)uv, struct stream, tcp);
+    struct loop *l = s->loop;
+
+    loop_read_limit(l, n > 0 ? (size_t)n : 0);
+    stream_input(s, n, buf);
+    loop_read_limit(l, 0);
 }
 
 static void stream_read_start(struct stream *s)

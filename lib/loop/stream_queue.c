@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/poison.h"
 #include "loop/stream_int.h"
 
 static struct chunk *chunk_get(struct loop *l)
@@ -12,6 +13,7 @@ static struct chunk *chunk_get(struct loop *l)
     if (c != NULL) {
         l->free_chunks = c->next;
         l->n_free_chunks--;
+        unpoison(c, offsetof(struct chunk, data));
     } else {
         c = kvs_malloc(sizeof *c);
         if (c == NULL) {
@@ -22,6 +24,7 @@ static struct chunk *chunk_get(struct loop *l)
     c->loop = l;
     c->refs = 1;
     c->len = 0;
+    POISON_FROM(c, data);
     return c;
 }
 
@@ -45,6 +48,7 @@ static void chunk_unref(void *owner)
     c->next = l->free_chunks;
     l->free_chunks = c;
     l->n_free_chunks++;
+    POISON_FROM(c, loop);
 }
 
 void loop_free_chunks(struct loop *l)
@@ -123,6 +127,7 @@ static int queue_append_tail(struct stream_queue *q, const uint8_t *data, size_t
         }
         c->refs++;
     }
+    unpoison(to, len);
     memcpy(to, data, len);
     c->len += (uint32_t)len;
     return 0;

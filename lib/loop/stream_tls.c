@@ -563,11 +563,14 @@ static void tls_deliver(struct stream *s)
     }
     buf_fini(&t->plain);
     while (s->state == STREAM_READY && t->why == SSL_ERROR_NONE) {
-        size_t len = tls_decrypt(s, s->loop->read_buffer, READ_BUFFER_BYTES);
+        uint8_t *plain = loop_read_begin(s->loop);
+        size_t len = tls_decrypt(s, plain, READ_BUFFER_BYTES);
 
+        loop_read_limit(s->loop, len);
         if (len > 0) {
-            s->ops->on_data(s->ctx, view_make(s->loop->read_buffer, len));
+            s->ops->on_data(s->ctx, view_make(plain, len));
         }
+        loop_read_limit(s->loop, 0);
     }
     tls_end_if_over(s);
     if (s->state != STREAM_CLOSING) {
@@ -601,7 +604,9 @@ static void tls_job_run(struct loop_job *j)
     if (t->stream->state == STREAM_HANDSHAKE) {
         tls_handshake_compute(t->stream);
     } else if (buf_reserve(&t->plain, BIO_ctrl_pending(t->in)) != NULL) {
-        t->plain.len = tls_decrypt(t->stream, t->plain.data, t->plain.capacity);
+        size_t room = t->plain.capacity - t->plain.len;
+
+        t->plain.len += tls_decrypt(t->stream, buf_reserve(&t->plain, room), room);
     }
 }
 

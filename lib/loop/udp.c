@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/error.h"
+#include "base/poison.h"
 #include "loop/loop_int.h"
 
 enum {
@@ -99,6 +100,7 @@ static void udp_prepare(struct udp_socket *u)
     for (unsigned i = 0; i < u->n_slots; i++) {
         struct udp_slot *slot = &u->slots[i];
 
+        unpoison(slot->data, sizeof slot->data);
         u->in[i].msg_hdr = (struct msghdr){.msg_name = &slot->peer.addr,
                                            .msg_namelen = sizeof slot->peer.addr,
                                            .msg_iov = &slot->in,
@@ -120,7 +122,9 @@ static unsigned udp_deliver(struct udp_socket *u, unsigned n)
         struct msghdr *out = &u->out[n_out].msg_hdr;
 
         udp_read_local(&u->in[i].msg_hdr, &slot->peer);
+        poison(slot->data + m.len, sizeof slot->data - m.len);
         u->cb(u->ctx, &m);
+        poison(slot->data, sizeof slot->data);
         if (m.reply_len == 0) {
             continue;
         }

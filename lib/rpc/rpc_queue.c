@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/poison.h"
 #include "base/view.h"
 
 struct rpc_pool {
@@ -69,6 +70,7 @@ static struct rpc_piece *piece_new(struct rpc_pool *p, size_t head_len)
         piece = p->free;
         p->free = piece->next;
         p->n_free--;
+        unpoison(piece, sizeof *piece + head_len);
     } else {
         piece = kvs_malloc(sizeof *piece + (pooled ? RPC_PIECE_HEAD : head_len));
     }
@@ -76,6 +78,7 @@ static struct rpc_piece *piece_new(struct rpc_pool *p, size_t head_len)
         return NULL;
     }
     *piece = (struct rpc_piece){.pool = p, .refs = 1, .pooled = pooled, .head_len = head_len};
+    poison(piece->head + head_len, pooled ? RPC_PIECE_HEAD - head_len : 0);
     p->n_used++;
     return piece;
 }
@@ -93,6 +96,8 @@ static void piece_unref(void *owner)
     if (piece->pooled && p->n_free < RPC_PIECES_FREE_MAX && !p->abandoned) {
         piece->next = p->free;
         p->free = piece;
+        poison(piece->head, piece->head_len);
+        POISON_FROM(piece, pool);
         if (++p->n_free > RPC_PIECES_FREE_IDLE && !p->expiry.active) {
             loop_timer_start(&p->expiry, RPC_POOL_MS);
         }

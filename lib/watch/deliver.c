@@ -1,6 +1,7 @@
 /* From events to responses: selection by range, shared payloads, fragments; the live path. */
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/poison.h"
 #include "watch/hub.h"
 
 #define SELECTIONS_KEEP 64 /* between commits */
@@ -30,17 +31,21 @@ static struct watch_event *hub_copy_event(struct watch_hub *h, const struct kvs_
     return h->copies[h->n_copies] != NULL ? h->copies[h->n_copies++] : NULL;
 }
 
-static struct watch_selection *selection_new(struct watch_hub *h)
+static struct watch_selection *selection_reuse(struct watch_hub *h)
 {
     struct watch_selection *s = h->free_selections;
 
-    if (s == NULL) {
-        return kvs_calloc(1, sizeof *s);
-    }
     h->free_selections = s->next;
     h->n_free_selections--;
+    unpoison(s, sizeof *s);
     s->next = NULL;
     return s;
+}
+
+static struct watch_selection *selection_new(struct watch_hub *h)
+{
+    return h->free_selections != NULL ? selection_reuse(h)
+                                      : kvs_calloc(1, sizeof(struct watch_selection));
 }
 
 static void selection_free(struct watch_selection *s)
@@ -63,17 +68,14 @@ static void selection_end(struct watch_hub *h, struct watch_selection *s)
     s->next = h->free_selections;
     h->free_selections = s;
     h->n_free_selections++;
+    POISON_FROM(s, n_events);
 }
 
 void watch_selections_free(struct watch_hub *h)
 {
     while (h->free_selections != NULL) {
-        struct watch_selection *s = h->free_selections;
-
-        h->free_selections = s->next;
-        selection_free(s);
+        selection_free(selection_reuse(h));
     }
-    h->n_free_selections = 0;
 }
 
 static int selection_add(struct watch_selection *s, struct watch_event *event)

@@ -1,6 +1,7 @@
 /* The queues of a level, and the order in which they are served. */
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/poison.h"
 #include "kube/access/flow/flow_int.h"
 
 /* The assumed duration of a request that has not ended yet. */
@@ -31,6 +32,7 @@ static struct flow_queue *queue_new(struct flow_level *l, uint32_t number)
         kvs_free(q);
         return NULL;
     }
+    unpoison(q, sizeof *q);
     *q = (struct flow_queue){.number = number};
     list_init(&q->node);
     list_init(&q->requests);
@@ -197,6 +199,7 @@ void queue_rest(struct flow_level *l, struct flow_queue *q)
     (void)map_remove(&l->queues, q->number);
     if (l->queues.count < POOL_MAX) {
         list_push_front(&l->pool, &q->node);
+        POISON_FROM(q, number);
     } else {
         kvs_free(q);
     }

@@ -87,7 +87,7 @@ static void registrar_create(struct kube_registrar *r,
                              const char *version,
                              bool is_newer)
 {
-    yyjson_mut_doc *doc = yyjson_mut_doc_new(kube_json_heap());
+    yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
     struct kube_edit e = {.doc = doc, .failed = doc == NULL};
     yyjson_mut_val *object = doc == NULL ? NULL : edit_new(&e);
     yyjson_mut_val *metadata = edit_object(&e, object, "metadata");

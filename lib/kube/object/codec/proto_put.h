@@ -26,7 +26,7 @@ static inline bool kube_proto_can_be_nil(const struct kube_field *f)
 
 static inline bool put_room(struct buf *to, size_t more)
 {
-    return to->capacity - to->len > more || buf_reserve(to, more) != NULL;
+    return buf_has_room(to, more + 1) || buf_reserve(to, more) != NULL;
 }
 
 static inline void put_head(struct buf *to, uint64_t tag, uint64_t value)

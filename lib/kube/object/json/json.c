@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/poison.h"
 #include "kube/object/json/json_copy.h"
 #include "kube/object/json/stored.h"
 
@@ -71,7 +72,23 @@ yyjson_alc kube_json_arena(struct arena *a)
 
 yyjson_mut_doc *kube_json_new(const yyjson_alc *alc)
 {
-    return yyjson_mut_doc_new(alc);
+    yyjson_mut_doc *doc = yyjson_mut_doc_new(alc);
+
+    /* Pools of no size make every string and value a block that the sanitizer can check. */
+    if (KVS_POISONS && doc != NULL) {
+        doc->str_pool.chunk_size = doc->str_pool.chunk_size_max = 0;
+        doc->val_pool.chunk_size = doc->val_pool.chunk_size_max = 0;
+    }
+    return doc;
+}
+
+void kube_json_set_pools(yyjson_mut_doc *doc, size_t string_bytes, size_t n_values)
+{
+    if (!KVS_POISONS) {
+        (void)yyjson_mut_doc_set_str_pool_size(doc, string_bytes);
+        (void)yyjson_mut_doc_set_val_pool_size(doc, n_values);
+        doc->val_pool.chunk_size_max = 2 * doc->val_pool.chunk_size;
+    }
 }
 
 /* ---- reading ---- */

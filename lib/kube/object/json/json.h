@@ -39,6 +39,9 @@ yyjson_alc kube_json_arena(struct arena *a);
 /* A new document without a root; NULL if out of memory. `alc` is copied. */
 KVS_MUST_USE yyjson_mut_doc *kube_json_new(const yyjson_alc *alc);
 
+/* The sizes of the next blocks that `doc` allocates. Later ones hold at most twice the values. */
+void kube_json_set_pools(yyjson_mut_doc *doc, size_t string_bytes, size_t n_values);
+
 /* Reads one JSON text, UTF-8 checked; integers stay integers. Copies what it needs from `text`.
  * `ret_doc` is the caller's to free. KVS_E_NOMEM; KVS_E_TOO_LONG (a limit) or KVS_E_MALFORMED,
  * with a text for the client in `error` (may be NULL), worded as Go's decoder does. */

@@ -1,5 +1,6 @@
 #include "kube/object/json/json_copy.h"
 
+#include "base/poison.h"
 #include "kube/object/json/ring.h"
 
 enum {
@@ -39,6 +40,20 @@ static size_t adopt_children(yyjson_mut_val *to, const yyjson_val *from, unsigne
     return at;
 }
 
+/* Parsed strings lie side by side in their text, where the sanitizer cannot see their ends. */
+static bool separate_strings(yyjson_mut_doc *doc, yyjson_mut_val *values, size_t n)
+{
+    for (yyjson_mut_val *v = values; v < values + n; v++) {
+        if (unsafe_yyjson_is_str(v)) {
+            v->uni.str = unsafe_yyjson_mut_strncpy(doc, v->uni.str, unsafe_yyjson_get_len(v));
+            if (v->uni.str == NULL) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 int kube_json_adopt(yyjson_mut_doc *doc,
                     yyjson_doc *read,
                     unsigned depth_max,
@@ -54,6 +69,9 @@ int kube_json_adopt(yyjson_mut_doc *doc,
     to->uni = read->root->uni;
     if (n > 1 && adopt_children(to, read->root, depth_max) == 0) {
         return KVS_E_TOO_LONG;
+    }
+    if (KVS_POISONS && !separate_strings(doc, to, n)) {
+        return KVS_E_NOMEM;
     }
     *ret_value = to;
     return 0;

@@ -8,7 +8,7 @@
 /* As buf_reserve. */
 static inline char *plain_room(struct buf *to, size_t more)
 {
-    return (char *)(to->capacity - to->len >= more ? to->data + to->len : buf_reserve(to, more));
+    return (char *)(buf_has_room(to, more) ? to->data + to->len : buf_reserve(to, more));
 }
 
 /* Non-zero if a byte is a control character, a quote, a backslash or not ASCII. */

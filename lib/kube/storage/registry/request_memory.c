@@ -51,9 +51,7 @@ int request_new_doc(struct kube_request *q)
     }
     /* Few allocations, all below the size at which malloc maps fresh pages. */
     if (q->doc != NULL && q->batch.is_on) {
-        (void)yyjson_mut_doc_set_str_pool_size(q->doc, q->batch.bytes + STRINGS_BYTES);
-        (void)yyjson_mut_doc_set_val_pool_size(q->doc, VALUES_PER_CHUNK);
-        q->doc->val_pool.chunk_size_max = 2 * q->doc->val_pool.chunk_size;
+        kube_json_set_pools(q->doc, q->batch.bytes + STRINGS_BYTES, VALUES_PER_CHUNK);
     }
     return q->doc == NULL ? KVS_E_NOMEM : 0;
 }
