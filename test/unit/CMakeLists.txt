@@ -27,6 +27,8 @@ if(NOT TARGET kvs_kube)
   return()
 endif()
 
+kvs_tests_need(kube_sanitizers DEPS kube rpc)
+
 # The API server.
 kvs_tests_need("kube_admit_(plugins|limits|quota|address)" DEPS kube_admission)
 kvs_tests_need("kube_(selectable|scan|page)" DEPS kube_registry)

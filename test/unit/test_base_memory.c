@@ -1,4 +1,5 @@
 /* arena, buf, rcbuf and the allocator: limits, growth, and what happens when memory ends. */
+#include "base/poison.h"
 #include "test_base.h"
 
 #include <string.h>
@@ -122,6 +123,9 @@ static void test_arena_is_reused_after_reset(void **state)
     struct arena a;
 
     (void)state;
+    if (KVS_POISONS) {
+        skip(); /* then no address is used twice */
+    }
     counting_begin(&c, 0);
     arena_init(&a, 0);
     for (int round = 0; round < 100; round++) {
@@ -146,7 +150,7 @@ static void test_arena_begins_small(void **state)
     for (int i = 0; i < 128; i++) {
         assert_non_null(arena_alloc(&a, 64));
     }
-    assert_int_equal(c.calls, 4);
+    assert_int_equal(c.calls, KVS_POISONS ? 5 : 4); /* with the gaps between objects */
     arena_fini(&a);
     counting_end(&c);
 }

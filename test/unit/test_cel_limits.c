@@ -6,10 +6,14 @@
 /* `text` with each % replaced by `n` copies of `part`. */
 static struct kvs_view repeat(struct arena *a, const char *text, const char *part, int n)
 {
-    size_t size = strlen(text) + strlen(part) * (size_t)n + 1;
-    char *out = arena_alloc(a, size);
+    size_t size = 0;
     size_t len = 0;
+    char *out;
 
+    for (const char *at = text; *at != '\0'; at++) {
+        size += *at == '%' ? strlen(part) * (size_t)n : 1;
+    }
+    out = arena_alloc(a, size);
     for (; *text != '\0'; text++) {
         if (*text != '%') {
             out[len++] = *text;

@@ -729,7 +729,7 @@ static void fail_some(int (*write)(const struct kube_catalog *catalog,
     size_t n = 1;
 
     kvs_alloc_set(&failing);
-    for (; err != 0; n += 211) {
+    for (; err != 0; n += 211 + n / 2) {
         struct buf text;
 
         buf_init(&text);

@@ -102,8 +102,14 @@ static bool yaml_integer(const char *text, bool *ret_negative, uint64_t *ret_amo
     return *end == '\0' && errno == 0 && (!*ret_negative || *ret_amount <= (uint64_t)INT64_MAX + 1);
 }
 
-/* A number without its underscores; NULL if it is none. */
-static yyjson_mut_val *yaml_number(yyjson_mut_doc *doc, const char *plain, bool *ret_bad)
+static yyjson_mut_val *yaml_text(yyjson_mut_doc *doc, struct kvs_view text)
+{
+    return yyjson_mut_strncpy(doc, text.len == 0 ? "" : text.data, text.len);
+}
+
+/* `plain` is `text` without its underscores. If that is no number, the result is a string. */
+static yyjson_mut_val *
+yaml_number(yyjson_mut_doc *doc, struct kvs_view text, const char *plain, bool *ret_bad)
 {
     bool negative;
     uint64_t amount;
@@ -114,7 +120,7 @@ static yyjson_mut_val *yaml_number(yyjson_mut_doc *doc, const char *plain, bool 
                         : yyjson_mut_uint(doc, amount);
     }
     if (!yaml_is_float(plain)) {
-        return NULL;
+        return yaml_text(doc, text);
     }
     real = strtod(plain, NULL);
     if (!isfinite(real)) {
@@ -122,11 +128,6 @@ static yyjson_mut_val *yaml_number(yyjson_mut_doc *doc, const char *plain, bool 
         return NULL;
     }
     return yyjson_mut_real(doc, real);
-}
-
-static yyjson_mut_val *yaml_text(yyjson_mut_doc *doc, struct kvs_view text)
-{
-    return yyjson_mut_strncpy(doc, text.len == 0 ? "" : text.data, text.len);
 }
 
 /* Longer ones are strings: no number needs so many digits. */
@@ -154,13 +155,11 @@ static bool yaml_begins_number(struct kvs_view text, char plain[NUMBER_MAX + 1])
 static yyjson_mut_val *yaml_maybe_number(yyjson_mut_doc *doc, struct kvs_view text, bool *ret_bad)
 {
     char plain[NUMBER_MAX + 1];
-    yyjson_mut_val *number;
 
     if (!yaml_begins_number(text, plain)) {
         return yaml_text(doc, text);
     }
-    number = yaml_number(doc, plain, ret_bad);
-    return number != NULL || *ret_bad ? number : yaml_text(doc, text);
+    return yaml_number(doc, text, plain, ret_bad);
 }
 
 yyjson_mut_val *yaml_plain(yyjson_mut_doc *doc, struct kvs_view text, bool *ret_bad)
