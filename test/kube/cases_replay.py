@@ -2,6 +2,7 @@
 import contextlib
 import difflib
 import functools
+import glob
 import os
 import pathlib
 import re
@@ -24,7 +25,8 @@ KUBECTL_RACE = re.compile(r"reflector\.go:.*Failed to watch .*: context deadline
 @functools.cache
 def recorded_client() -> str | None:
     """Not Google's dispatcher, which starts the version that fits the server."""
-    for program in sorted(kubectls(), key=lambda path: not path.endswith(CLIENT)):
+    unpacked = glob.glob(f"/usr/local/share/keelson/kubectl-{CLIENT}/usr/bin/kubectl")  # by tools/deps
+    for program in [*unpacked, *sorted(kubectls(), key=lambda path: not path.endswith(CLIENT))]:
         version = subprocess.run([program, "version", "--client"], capture_output=True, text=True, check=True).stdout
         if f"v{CLIENT}." in version and "dispatcher" not in version:
             return os.path.abspath(program)
@@ -46,7 +48,7 @@ def run_command(text: str, environment: dict[str, str]) -> list[str]:
 
 def replay(server: ApiServer, scenario: records.Scenario) -> None:
     if recorded_client() is None:
-        raise Skip(f"it needs kubectl {CLIENT}")
+        raise Skip(f"it needs kubectl {CLIENT} (make deps)")
     environment = cluster.client_environment(server, recorded_client())
     failures = []
     expect(server.call("POST", "/api/v1/namespaces", {"metadata": {"name": cluster.NAMESPACE}})[0] == 201, "a namespace")
