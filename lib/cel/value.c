@@ -126,9 +126,8 @@ static bool lists_equal(struct cel_run *run, const struct cel_value *a, const st
     struct cel_value item_a;
     struct cel_value item_b;
 
-    if (a->u.ref.class->equal != NULL || b->u.ref.class->equal != NULL) {
-        return a->u.ref.class->equal != NULL ? a->u.ref.class->equal(run, a, b)
-                                             : b->u.ref.class->equal(run, b, a);
+    if (a->u.ref.class->equal != NULL) { /* the left one decides whether order counts */
+        return a->u.ref.class->equal(run, a, b);
     }
     if (a->u.ref.class->len(a) != b->u.ref.class->len(b)) {
         return false;

@@ -443,6 +443,7 @@ int kube_cel_rules_new(const struct kube_structural *schema,
         return KVS_E_NOMEM;
     }
     kube_errors_init(&ignored);
+    rules->minor = minor;
     rules->common = errors != NULL ? kube_cel_env_new_strict(minor) : kube_cel_env_new();
     c.no_memory = rules->common == NULL;
     if (!c.no_memory) {

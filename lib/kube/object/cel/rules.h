@@ -10,8 +10,8 @@ struct kube_cel_rules;
 /* Compiles the rules of a schema and its subschemas. Rules that are invalid or may cost too much
  * are reported in `errors` (may be NULL), with their paths below `path`, the schema's path.
  * `ret_rules` is NULL if there are no rules. Otherwise it is usable even after errors: an invalid
- * rule then fails for every object. With `errors`, rules may use what Kubernetes 1.`minor` accepts.
- * Borrows `schema` for its lifetime. KVS_E_NOMEM. Any thread. */
+ * rule then fails for every object. Rules run as in Kubernetes 1.`minor`, and with `errors` may use
+ * only what that accepts. Borrows `schema` for its lifetime. KVS_E_NOMEM. Any thread. */
 KVS_MUST_USE int kube_cel_rules_new(const struct kube_structural *schema,
                                     const struct kube_path *path,
                                     unsigned minor,

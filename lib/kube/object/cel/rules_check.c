@@ -20,6 +20,7 @@ struct check {
     uint64_t budget;               /* of costs, for all rules */
     bool is_trial;                 /* the budget also stops a rule that is running */
     bool is_over;                  /* nothing further is run */
+    unsigned minor;
     struct arena arena;
 };
 
@@ -181,29 +182,32 @@ static void check_rule(struct check *c,
                        const struct pair *pair,
                        const struct kube_path *path)
 {
-    struct cel_run run = {.arena = &c->arena,
-                          .cost_max = c->is_trial ? c->budget + 1 : KUBE_CEL_CALL_COST_MAX};
+    struct kube_cel_run typed = {
+        .run = {.arena = &c->arena,
+                .cost_max = c->is_trial ? c->budget + 1 : KUBE_CEL_CALL_COST_MAX},
+        .minor = c->minor};
+    struct cel_run *run = &typed.run;
     struct kube_errors *errors = rule->is_transition || !pair->is_same ? c->errors : c->unchanged;
     struct cel_value variables[RULE_VARIABLES];
     struct cel_value old = cel_null();
     struct cel_value value;
     struct buf text;
 
-    variables[RULE_SELF] = kube_cel_typed(&run, r->node, pair->now);
+    variables[RULE_SELF] = kube_cel_typed(run, r->node, pair->now);
     if (pair->old != NULL) {
-        old = kube_cel_typed(&run, r->node, pair->old);
+        old = kube_cel_typed(run, r->node, pair->old);
     }
     variables[RULE_OLD_SELF] =
         rule->takes_no_old ? cel_optional(pair->old == NULL ? NULL : &old) : old;
-    run.variables = variables;
-    value = evaluate(c, rule->program, &run);
+    run->variables = variables;
+    value = evaluate(c, rule->program, run);
     if (cel_is_error(&value)) {
-        say_error(c, r, rule, path, &run, value.u.text);
+        say_error(c, r, rule, path, run, value.u.text);
     } else if (c->is_over) {
         run_out(c, r, path);
     } else if (!value.u.boolean && errors != NULL) {
         buf_init(&text);
-        broken(c, errors, r, rule, path, message(c, rule, &run, &text));
+        broken(c, errors, r, rule, path, message(c, rule, run, &text));
         buf_fini(&text);
     }
     arena_reset(&c->arena);
@@ -325,7 +329,10 @@ void kube_cel_rules_check(const struct kube_cel_rules *rules,
                           struct kube_errors *errors,
                           struct kube_errors *unchanged)
 {
-    struct check c = {.errors = errors, .unchanged = unchanged, .budget = KUBE_CEL_OBJECT_COST_MAX};
+    struct check c = {.errors = errors,
+                      .unchanged = unchanged,
+                      .budget = KUBE_CEL_OBJECT_COST_MAX,
+                      .minor = rules->minor};
 
     arena_init(&c.arena, RUN_BYTES_MAX);
     check_value(&c, rules->root, (struct pair){object, old, false}, NULL);
@@ -339,8 +346,11 @@ bool kube_cel_rules_try(const struct kube_cel_rules *rules,
                         struct kube_errors *errors,
                         struct kube_errors *unchanged)
 {
-    struct check c = {
-        .errors = errors, .unchanged = unchanged, .budget = cost_max, .is_trial = true};
+    struct check c = {.errors = errors,
+                      .unchanged = unchanged,
+                      .budget = cost_max,
+                      .is_trial = true,
+                      .minor = rules->minor};
 
     arena_init(&c.arena, RUN_BYTES_MAX);
     check_value(&c, rules->root, (struct pair){object, old, false}, NULL);
@@ -392,7 +402,7 @@ void kube_cel_rules_check_defaults(const struct kube_cel_rules *rules,
                                    uint64_t *budget,
                                    struct kube_errors *errors)
 {
-    struct check c = {.errors = errors, .budget = *budget};
+    struct check c = {.errors = errors, .budget = *budget, .minor = rules->minor};
 
     arena_init(&c.arena, RUN_BYTES_MAX);
     check_defaults(&c, rules->root, path);

@@ -48,6 +48,7 @@ struct kube_cel_rules {
     struct rule_node **all; /* to be freed */
     size_t n_all;
     size_t all_max;
+    unsigned minor;
     struct arena arena;
 };
 

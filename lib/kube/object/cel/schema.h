@@ -18,7 +18,14 @@ const struct cel_type *kube_cel_type(const struct kube_node *node,
                                      struct arena *arena,
                                      bool *ret_no_memory);
 
-/* `value` with the node's type, or an error if it does not match. Borrows both. */
+/* An evaluation that has typed values. */
+struct kube_cel_run {
+    struct cel_run run;
+    unsigned minor; /* lists compare as in Kubernetes 1.`minor` */
+};
+
+/* `value` with the node's type, or an error if it does not match. Borrows both. `run` is part of a
+ * struct kube_cel_run. */
 struct cel_value
 kube_cel_typed(struct cel_run *run, const struct kube_node *node, yyjson_mut_val *value);
 

@@ -5,11 +5,10 @@
 #include "base/duration.h"
 #include "base/timestamp.h"
 #include "base/view.h"
-#include "cel/collection.h"
 #include "kube/object/cel/schema.h"
 #include "kube/object/cel/schema_int.h"
+#include "kube/object/cel/unordered.h"
 #include "kube/object/cel/value.h"
-#include "kube/object/json/list_index.h"
 
 static yyjson_mut_val *tree(const struct cel_value *v)
 {
@@ -54,110 +53,14 @@ static bool list_next(struct cel_run *run,
     return true;
 }
 
-/* True if two items of a list have the same keys, or are equal where there are none. */
-static bool same_item(struct cel_run *run,
-                      const struct kube_node *list,
-                      const struct cel_value *a,
-                      const struct cel_value *b)
-{
-    const char *keys = list->list_keys;
-    struct kvs_view key;
-
-    if (list->list_type != KUBE_LIST_MAP || a->kind != CEL_OBJECT || b->kind != CEL_OBJECT) {
-        return cel_equal(run, a, b);
-    }
-    while (view_next_item(&keys, &key)) {
-        if (!kube_json_equal(kube_json_get_view(tree(a), key), kube_json_get_view(tree(b), key))) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* Finds the item of `in` that corresponds to `item`; false if there is none. */
-static bool find_item(struct cel_run *run,
-                      const struct kube_node *list,
-                      const struct cel_value *in,
-                      const struct cel_value *item,
-                      struct cel_value *ret_found)
-{
-    struct cel_cursor cursor = {0};
-    struct cel_value key;
-
-    while (cel_step(run, 1) && in->u.ref.class->next(run, in, &cursor, &key, ret_found)) {
-        if (same_item(run, list, ret_found, item)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Lists of type set or map are unordered: each item must have an equal one in the other list. Most
- * are found by their JSON; equal values that are spelled differently, such as durations, need a
- * search. */
-static bool lists_equal(struct cel_run *run, const struct cel_value *a, const struct cel_value *b)
-{
-    const struct kube_node *list = node_of(a);
-    bool has_tree = b->u.ref.class->next == list_next;
-    struct cel_cursor at_b = {0};
-    struct kube_list_index index;
-    struct cel_value key;
-    struct cel_value item_a;
-    struct cel_value item_b;
-    bool equal = true;
-
-    if (tree_len(a) != b->u.ref.class->len(b) || !cel_step(run, tree_len(a))) {
-        return false;
-    }
-    kube_list_index_init(&index, has_tree ? tree(a) : NULL,
-                         list->list_type == KUBE_LIST_MAP ? list->list_keys : NULL);
-    while (equal && b->u.ref.class->next(run, b, &at_b, &key, &item_b)) {
-        yyjson_mut_val *same =
-            has_tree ? kube_list_index_find(&index, (yyjson_mut_val *)(uintptr_t)at_b.at) : NULL;
-
-        if (same != NULL) {
-            item_a = kube_cel_typed(run, list->items, same);
-        }
-        equal = (same != NULL || find_item(run, list, a, &item_b, &item_a)) &&
-                cel_equal(run, &item_a, &item_b);
-    }
-    kube_list_index_fini(&index);
-    return equal;
-}
-
-/* Sets and maps are merged: items of `b` replace the corresponding items of `a`. */
-static struct cel_value
-lists_merged(struct cel_run *run, const struct cel_value *a, const struct cel_value *b)
-{
-    struct cel_value sum = cel_list();
-    struct cel_cursor at_a = {0};
-    struct cel_cursor at_b = {0};
-    struct cel_value key;
-    struct cel_value item;
-    struct cel_value found;
-
-    while (list_next(run, a, &at_a, &key, &item)) {
-        if (!cel_list_add(run, &sum,
-                          find_item(run, node_of(a), b, &item, &found) ? &found : &item)) {
-            return cel_no_memory(run);
-        }
-    }
-    while (b->u.ref.class->next(run, b, &at_b, &key, &item)) {
-        if (!find_item(run, node_of(a), a, &item, &found) && !cel_list_add(run, &sum, &item)) {
-            return cel_no_memory(run);
-        }
-    }
-    return sum;
-}
-
 static const struct cel_class list_class = {
     .name = "list", .len = tree_len, .at = list_at, .next = list_next};
 static const struct cel_class unordered_class = {.name = "list",
                                                  .len = tree_len,
                                                  .at = list_at,
                                                  .next = list_next,
-                                                 .equal = lists_equal,
-                                                 .add = lists_merged};
+                                                 .equal = kube_cel_unordered_equal,
+                                                 .add = kube_cel_unordered_add};
 
 /* ---- objects and maps ---- */
 

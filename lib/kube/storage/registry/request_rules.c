@@ -18,9 +18,9 @@ static void rules_free(void *rules)
 }
 
 /* Compiles the rules on first use. */
-static int rules_of(const struct kube_resource *r, const struct kube_cel_rules **ret_rules)
+static int rules_of(const struct kube_request *q, const struct kube_cel_rules **ret_rules)
 {
-    struct kube_defined *defined = kube_defined_of(r);
+    struct kube_defined *defined = kube_defined_of(q->route->resource);
     const struct kube_structural *schema;
     struct kube_cel_rules *rules;
     int err = 0;
@@ -28,7 +28,8 @@ static int rules_of(const struct kube_resource *r, const struct kube_cel_rules *
     if (defined->free_rules == NULL) {
         err = kube_custom_schema(defined, &schema);
         if (err == 0) {
-            err = kube_cel_rules_new(schema, NULL, 0, NULL, &rules);
+            err = kube_cel_rules_new(schema, NULL, kube_gates_minor(&q->registry->gates), NULL,
+                                     &rules);
         }
         if (err != 0) {
             return err;
@@ -279,7 +280,7 @@ void request_add_rule_errors(void *ctx, struct kube_errors *errors)
     struct kube_request *q = ctx;
     compile_fn *compile = compiler_of(q);
     const struct kube_cel_rules *rules = NULL;
-    int err = q->route->resource->custom == NULL ? 0 : rules_of(q->route->resource, &rules);
+    int err = q->route->resource->custom == NULL ? 0 : rules_of(q, &rules);
 
     if (rules != NULL && (keeps_rules_from_running(errors) || rules_are_too_expensive(q, rules))) {
         kube_errors_invalid(errors, NULL, kube_bad_null(),
@@ -306,7 +307,7 @@ static int rules_check(struct kube_request *q)
     int err = 0;
 
     findings_init(&found, q);
-    err = compile != NULL ? compile_changes(q, compile, &found) : rules_of(r, &rules);
+    err = compile != NULL ? compile_changes(q, compile, &found) : rules_of(q, &rules);
     if (rules != NULL && !check_object(q, rules, &found.errors)) {
         findings_fini(&found);
         return request_offload(q, rules_check);
@@ -333,7 +334,7 @@ int request_check_rules(struct kube_request *q)
 {
     const struct kube_resource *r = q->route->resource;
     const struct kube_cel_rules *rules = NULL;
-    int err = r->custom == NULL ? 0 : rules_of(r, &rules);
+    int err = r->custom == NULL ? 0 : rules_of(q, &rules);
 
     return err == 0 && (rules != NULL || compiler_of(q) != NULL) ? request_compute(q, rules_check)
                                                                  : err;
