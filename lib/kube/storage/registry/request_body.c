@@ -19,6 +19,7 @@
 #include "kube/object/kinds/extensions/custom_object.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/storage/registry/registry_int.h"
+#include "kube/storage/registry/request_type.h"
 #include "kube/object/rest/query.h"
 #include "kube/object/managed/field_text.h"
 
@@ -55,7 +56,12 @@ enum kube_media kube_media_parse(struct kvs_view content_type)
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (len == strlen(names[i].name) &&
             strncasecmp(content_type.data, names[i].name, len) == 0) {
-            return names[i].media;
+            /* Kubernetes compares the types of patches as plain text. */
+            bool is_exact = view_starts_with(content_type, names[i].name) &&
+                            !view_starts_with(view_skip(content_type, len), " ");
+
+            return is_exact || strstr(names[i].name, "patch") == NULL ? names[i].media
+                                                                      : KUBE_MEDIA_UNKNOWN;
         }
     }
     return KUBE_MEDIA_UNKNOWN;
@@ -146,12 +152,6 @@ static bool request_is_same_type(const struct kube_resource *type, struct kvs_vi
                                                : strcmp(type->kind, "DeleteOptions") == 0;
 }
 
-/* The package of a group's types, as Go prints it: "core", "rbac". */
-static int request_package(const struct kube_resource *r)
-{
-    return (int)strcspn(r->group, ".");
-}
-
 /* Another type than the resource's: one that there is not, one that cannot become the resource's,
  * or another version of that. */
 static int request_bad_type(struct kube_request *q,
@@ -159,7 +159,6 @@ static int request_bad_type(struct kube_request *q,
                             struct kvs_view api_version,
                             struct kvs_view kind)
 {
-    int len = request_package(r);
     struct kvs_view version = api_version;
     const char *slash = memchr(api_version.data, '/', api_version.len);
     struct buf why;
@@ -169,23 +168,14 @@ static int request_bad_type(struct kube_request *q,
         version.data = slash + 1;
     }
     buf_init(&why);
-    if (kube_kind_find_api(api_version, kind) == NULL) {
-        buf_printf(&why,
-                   "no kind \"%.*s\" is registered for version \"%.*s\" in scheme "
-                   "\"pkg/api/legacyscheme/scheme.go:30\"",
-                   (int)kind.len, (const char *)kind.data, (int)api_version.len,
-                   (const char *)api_version.data);
-    } else if (!view_equal_str(kind, r->kind)) {
-        buf_printf(&why, "converting (%.*s.%.*s) to (%.*s.%s): unknown conversion",
-                   (int)version.len, (const char *)version.data, (int)kind.len,
-                   (const char *)kind.data, len == 0 ? 4 : len, len == 0 ? "core" : r->group,
-                   r->kind);
+    if (kube_kind_find_api(api_version, kind) == NULL || !view_equal_str(kind, r->kind)) {
+        request_explain_type(r, api_version, kind, &why);
     } else {
         kube_status_bad_request(&q->status,
                                 "the API version in the data (%.*s) does not match the expected "
                                 "API version (%s%s%s)",
                                 (int)api_version.len, (const char *)api_version.data, r->group,
-                                len == 0 ? "" : "/", r->version);
+                                r->group[0] == '\0' ? "" : "/", r->version);
         return KVS_E_INVALID;
     }
     kube_status_bad_request(&q->status, "%.*s in version \"%.*s\" cannot be handled as a %s: %.*s",

@@ -11,6 +11,7 @@
 #include "kube/object/managed/managed_fields.h"
 #include "kube/object/meta/field_error.h"
 #include "kube/storage/registry/registry_int.h"
+#include "kube/storage/registry/request_type.h"
 
 /* ---- options ---- */
 
@@ -37,6 +38,9 @@ int request_check_options(struct kube_request *q)
 
     if (options.kind == NULL) {
         return 0;
+    }
+    if (q->route->action == KUBE_ACTION_PATCH && request_check_patch_media(q) != 0) {
+        return KVS_E_INVALID;
     }
     kube_errors_init(&errors);
     if (is_apply && q->query->field_manager.len == 0) {

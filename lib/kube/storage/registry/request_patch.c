@@ -1,15 +1,18 @@
 /* What becomes of an object by a request's patch. Texts as kube-apiserver's patch handler has them:
  * a patch whose result is no object of the kind is not a bad request but an invalid one, and shows
  * the patch. */
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/view.h"
 #include "kube/object/codec/decode.h"
+#include "kube/object/kinds/convert.h"
 #include "kube/object/patch/patch_json.h"
 #include "kube/object/patch/patch_merge.h"
 #include "kube/object/patch/patch_strategic.h"
 #include "kube/storage/registry/registry_int.h"
+#include "kube/storage/registry/request_type.h"
 
 static const char accepted_custom[] = "application/json-patch+json, application/merge-patch+json, "
                                       "application/apply-patch+yaml";
@@ -199,11 +202,33 @@ static int patch_no_list(struct kube_request *q, yyjson_mut_val *patch)
     return KVS_E_INVALID;
 }
 
+/* In a strategic patch, Kubernetes takes 2.0 for an integer. */
+static void patch_make_integers(yyjson_mut_val *value)
+{
+    yyjson_mut_obj_iter members = yyjson_mut_obj_iter_with(value);
+    yyjson_mut_arr_iter items = yyjson_mut_arr_iter_with(value);
+    double real = yyjson_mut_get_real(value);
+    yyjson_mut_val *inner;
+
+    if (yyjson_mut_is_real(value) && fabs(real) <= 0x1p53 && (double)(int64_t)real == real) {
+        (void)yyjson_mut_set_sint(value, (int64_t)real);
+    }
+    while ((inner = yyjson_mut_obj_iter_next(&members)) != NULL) {
+        patch_make_integers(yyjson_mut_obj_iter_get_val(inner));
+    }
+    while ((inner = yyjson_mut_arr_iter_next(&items)) != NULL) {
+        patch_make_integers(inner);
+    }
+}
+
 static int patch_apply(struct kube_request *q, yyjson_mut_val **target, yyjson_mut_val *patch)
 {
     struct buf why;
     int err;
 
+    if (yyjson_mut_is_null(patch) && q->media != KUBE_MEDIA_MERGE_PATCH) {
+        return 0;
+    }
     if (q->media == KUBE_MEDIA_JSON_PATCH && !yyjson_mut_is_arr(patch)) {
         return patch_no_list(q, patch);
     }
@@ -211,6 +236,7 @@ static int patch_apply(struct kube_request *q, yyjson_mut_val **target, yyjson_m
     if (q->media == KUBE_MEDIA_JSON_PATCH) {
         err = kube_patch_json(q->doc, *target, patch, target, &why);
     } else if (q->media == KUBE_MEDIA_STRATEGIC_PATCH) {
+        patch_make_integers(patch);
         err = kube_patch_strategic(q->doc, kube_kind_message(request_kind_of(kube_request_type(q))),
                                    *target, patch, target, &why);
     } else {
@@ -243,22 +269,29 @@ static int patch_read(struct kube_request *q, yyjson_mut_val **ret_patch)
     return KVS_E_INVALID;
 }
 
+int request_check_patch_media(struct kube_request *q)
+{
+    bool is_custom = q->route->resource->custom != NULL; /* there are no merge keys */
+
+    if (q->media == KUBE_MEDIA_MERGE_PATCH || q->media == KUBE_MEDIA_JSON_PATCH ||
+        q->media == KUBE_MEDIA_APPLY_PATCH ||
+        (q->media == KUBE_MEDIA_STRATEGIC_PATCH && !is_custom)) {
+        return 0;
+    }
+    kube_status_unsupported_media(&q->status, is_custom ? accepted_custom : accepted_patches);
+    return KVS_E_INVALID;
+}
+
 static int patch_copy(struct kube_request *q,
                       yyjson_mut_val *old,
                       yyjson_mut_val **ret_patch,
                       yyjson_mut_val **ret_object)
 {
     yyjson_mut_val *target = kube_json_copy(q->doc, old);
-    bool is_custom = kube_request_type(q)->custom != NULL; /* there are no merge keys */
     int err;
 
     if (target == NULL) {
         return KVS_E_NOMEM;
-    }
-    if (q->media != KUBE_MEDIA_MERGE_PATCH && q->media != KUBE_MEDIA_JSON_PATCH &&
-        (q->media != KUBE_MEDIA_STRATEGIC_PATCH || is_custom)) {
-        kube_status_unsupported_media(&q->status, is_custom ? accepted_custom : accepted_patches);
-        return KVS_E_INVALID;
     }
     err = patch_read(q, ret_patch);
     if (err == 0) {
@@ -314,9 +347,21 @@ static int patch_check_rollback(struct kube_request *q, yyjson_mut_val *object)
     return KVS_E_INVALID;
 }
 
+static int patch_settle_type(struct kube_request *q,
+                             yyjson_mut_val *patch,
+                             yyjson_mut_val *object,
+                             const struct kube_resource **type)
+{
+    BUF(why);
+    int err = request_settle_type(q, object, type, &why);
+
+    return err == KVS_E_MALFORMED ? patch_invalid(q, patch, object, buf_view(&why)) : err;
+}
+
 int request_patch(struct kube_request *q, yyjson_mut_val *old, yyjson_mut_val **ret_object)
 {
     const struct kube_resource *type = kube_request_type(q);
+    const struct kube_resource *given = type;
     yyjson_mut_val *patch;
     int err;
 
@@ -330,11 +375,16 @@ int request_patch(struct kube_request *q, yyjson_mut_val *old, yyjson_mut_val **
     }
     err = patch_copy(q, old, &patch, ret_object);
     if (err == 0) {
-        err = request_check_kind(q, type, *ret_object);
+        err = patch_settle_type(q, patch, *ret_object, &given);
     }
     if (err == 0) {
         err = request_check_replicas(q, *ret_object);
     }
     err = err == 0 ? patch_check_rollback(q, *ret_object) : err;
-    return err == 0 ? patch_typed(q, type, patch, *ret_object) : err;
+    err = err == 0 ? patch_typed(q, given, patch, *ret_object) : err;
+    if (err != 0 || given == type) {
+        return err;
+    }
+    err = kube_convert(q->doc, *ret_object, given, type, NULL);
+    return err == 0 ? request_normalise(q, type, *ret_object) : err;
 }

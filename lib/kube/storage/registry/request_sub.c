@@ -283,6 +283,20 @@ int request_scale(struct kube_request *q, yyjson_mut_val *old, yyjson_mut_val **
     return *ret_object == NULL ? KVS_E_NOMEM : scale_merge(q, scale, *ret_object);
 }
 
+static int scale_check_applied_type(struct kube_request *q, yyjson_mut_val *patch)
+{
+    struct kvs_view version = kube_json_get_str(patch, "apiVersion");
+    struct kvs_view kind = kube_json_get_str(patch, "kind");
+    bool has_group = version.len > 0 && memchr(version.data, '/', version.len) != NULL;
+
+    if (view_equal_str(version, "autoscaling/v1") && view_equal_str(kind, scale_type.kind)) {
+        return 0;
+    }
+    kube_status_bad_request(&q->status, "invalid object type: %s%.*s, Kind=%.*s",
+                            has_group ? "" : "/", PRINT_VIEW(version), PRINT_VIEW(kind));
+    return KVS_E_INVALID;
+}
+
 /* What is applied to a scale is applied to the object's number of replicas. */
 int request_scale_patch(struct kube_request *q, yyjson_mut_val **patch)
 {
@@ -293,6 +307,9 @@ int request_scale_patch(struct kube_request *q, yyjson_mut_val **patch)
     yyjson_mut_val *metadata;
     struct buf text;
 
+    if (scale_check_applied_type(q, *patch) != 0) {
+        return KVS_E_INVALID;
+    }
     buf_init(&text);
     buf_printf(&text, "%s%s%s", r->group, r->group[0] == '\0' ? "" : "/", r->version);
     version = text.failed ? NULL : yyjson_mut_strncpy(q->doc, (const char *)text.data, text.len);
