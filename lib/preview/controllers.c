@@ -107,6 +107,14 @@ static void sync_garbage(struct control_sync *s, struct kvs_view key)
     sync_as_usual(s, key);
 }
 
+/* The cluster's own controller has long started, and leaves Endpoints without a Service alone. */
+static void sync_endpoints(struct control_sync *s, struct kvs_view key)
+{
+    if (key.len > 0) {
+        sync_as_usual(s, key);
+    }
+}
+
 static void configure(struct preview *p, struct controller *c, struct preview_controller *own)
 {
     *own = (struct preview_controller){*controllers_config_default(), p, c->sync};
@@ -119,6 +127,8 @@ static void configure(struct preview *p, struct controller *c, struct preview_co
         c->sync = sync_node;
     } else if (c->sync == controller_pod_gc.sync) {
         c->sync = sync_if_nodes_move;
+    } else if (c->sync == controller_endpoints.sync) {
+        c->sync = sync_endpoints;
     } else if (c->sync == controller_garbage.sync) {
         c->sync = sync_garbage;
     } else if (c->sync == controller_replicaset.sync || c->sync == controller_deployment.sync) {

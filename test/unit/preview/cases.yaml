@@ -154,6 +154,11 @@ cases:
     cluster: [*n1, *secret, [*pod, *on_n1, *running, {spec: {volumes: [{name: v, secret: {secretName: s, items: [{key: a, path: a}]}}]}}]]
     replace: [[*secret, {stringData: {b: c}}]]
     report: {problems: [{type: reference, message: has no key}]}
+  Endpoints wait for their Service:
+    cluster: [{kind: Endpoints, metadata: {name: web, namespace: default},
+               subsets: [{addresses: [{ip: 10.0.0.1}], ports: [{port: 80, protocol: TCP}]}]}]
+    apply: [[*service, {spec: {selector: null, clusterIP: null, clusterIPs: null}}]]
+    report: {services: [{before: 0, after: 1}]}
   no pod has the target port:
     cluster: [*n1, *service, *web]
     apply: [[*service, {spec: {ports: [{port: 80, targetPort: htp}]}}]]

@@ -281,13 +281,37 @@ static int part_of_definition(struct kube_request *q)
     return request_key_of(q, r, view_make(NULL, 0), item->name, &part->key);
 }
 
+/* The Endpoints of a Service go with it. Those that have finalizers are left to the controller,
+ * which starts their deletion. After a few lost tries, the cache is no longer waited for. */
+static int part_of_endpoints(struct kube_request *q)
+{
+    static const char finalizers[] = "\"finalizers\":[";
+    const struct kube_resource *r = kube_resource_of(KUBE_RES_ENDPOINTS);
+    const struct kube_cache *cache = kube_registry_cache(q->registry, r);
+    const struct kube_item *item = cache == NULL ? NULL : request_cached(q, cache);
+    struct kube_store_part *part;
+
+    if (item != NULL) {
+        struct kvs_view json = kube_item_json(item);
+
+        if (memmem(json.data, json.len, finalizers, strlen(finalizers)) != NULL) {
+            return 0;
+        }
+    }
+    part = part_add(q, KUBE_STORE_DELETE);
+    part->expected = q->parts_lost >= CHANCES ? KUBE_STORE_ANY : item == NULL ? 0 : item->revision;
+    return request_key_of(q, r, q->route->namespace, q->route->name, &part->key);
+}
+
 /* Puts the transaction together. */
 static int parts_collect(struct kube_request *q, const struct kube_charges *charges)
 {
     bool is_inside = q->base_revision == 0 && q->route->namespace.len > 0;
     bool is_defined = q->base_revision == 0 && q->route->resource->custom != NULL;
     size_t n_addresses = q->plan.taken.n + q->plan.released.n;
-    size_t n = n_addresses + (n_addresses > 0 ? IPS_MAX : 0) + charges->n + is_inside + is_defined;
+    bool ends_service = q->gone && q->route->resource->id == KUBE_RES_SERVICE;
+    size_t n = n_addresses + (n_addresses > 0 ? IPS_MAX : 0) + charges->n + is_inside + is_defined +
+               ends_service;
     int err;
 
     q->n_parts = 0;
@@ -302,6 +326,9 @@ static int parts_collect(struct kube_request *q, const struct kube_charges *char
     err = q->parts == NULL ? KVS_E_NOMEM : parts_of_plan(q);
     for (size_t i = 0; err == 0 && i < charges->n; i++) {
         err = part_of_quota(q, &charges->items[i]);
+    }
+    if (err == 0 && ends_service) {
+        err = part_of_endpoints(q);
     }
     if (err == 0 && is_defined) {
         err = part_of_definition(q);

@@ -20,6 +20,7 @@ struct endpoint_state {
     struct endpoint_pod *pods;          /* likewise */
     size_t n_pods;
     struct map triggers; /* service's key -> struct endpoint_trigger */
+    bool has_swept;      /* Endpoints without a service have been looked for */
 };
 
 void endpoint_state_fini(void *state);

@@ -198,11 +198,21 @@ static void mirror_sync(struct control_sync *s, struct kvs_view key)
     }
 }
 
+/* A slice that is new to this controller may have lost its Endpoints, and its owner with them. */
 static void
 mirror_map_slice(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
 {
+    struct kvs_view by;
+    struct kvs_view service;
+    BUF(key);
+
     if (old != NULL) {
         control_map_owner(m, "Endpoints", old, now);
+    } else if (kube_item_label(now, VIEW_LITERAL("endpointslice.kubernetes.io/managed-by"), &by) &&
+               view_equal(by, manager) && !control_map_is_own(m) &&
+               kube_item_label(now, VIEW_LITERAL("kubernetes.io/service-name"), &service)) {
+        buf_printf(&key, "%.*s/%.*s", PRINT_VIEW(now->namespace), PRINT_VIEW(service));
+        control_map_key(m, buf_view(&key));
     }
 }
 

@@ -19,6 +19,7 @@ static const struct kvs_view over_capacity = VIEW_LITERAL("endpoints.kubernetes.
 static const struct kvs_view trigger =
     VIEW_LITERAL("endpoints.kubernetes.io/last-change-trigger-time");
 static const struct kvs_view headless = VIEW_LITERAL("service.kubernetes.io/headless");
+static const struct kvs_view leader = VIEW_LITERAL("control-plane.alpha.kubernetes.io/leader");
 
 struct subset {
     const struct endpoint **members; /* by address */
@@ -382,6 +383,25 @@ static void endpoints_write(struct control_sync *s,
                          "Error writing the Endpoints: %M");
 }
 
+/* Services may have been deleted while this controller did not run. This happens only once, since a
+ * user may create Endpoints before their service. Locks of leader elections never have one. */
+static void endpoints_queue_leftovers(struct control_sync *s)
+{
+    const struct control_filter all = {.field = NULL};
+    struct endpoint_state *state = s->state;
+    struct kube_item **items;
+    size_t n = state->has_swept ? 0 : control_find(s, "endpoints", &all, &items);
+    struct kvs_view holder;
+
+    for (size_t i = 0; i < n && !s->edit.failed; i++) {
+        if (control_item(s->control, "services", items[i]->namespace, items[i]->name) == NULL &&
+            !kube_meta_annotation(control_read(s, items[i]), leader, &holder) && !s->edit.failed) {
+            control_queue(s, items[i]->key);
+        }
+    }
+    state->has_swept = !s->edit.failed;
+}
+
 static void endpoints_sync(struct control_sync *s, struct kvs_view key)
 {
     struct kvs_view namespace;
@@ -391,6 +411,10 @@ static void endpoints_sync(struct control_sync *s, struct kvs_view key)
     const struct kube_item *item;
     yyjson_mut_val *object;
 
+    if (key.len == 0) {
+        endpoints_queue_leftovers(s);
+        return;
+    }
     control_split_key(key, &namespace, &name);
     item = control_item(s->control, "endpoints", namespace, name);
     if (control_item(s->control, "services", namespace, name) == NULL) {
@@ -436,4 +460,5 @@ const struct controller controller_endpoints = {
     .sync = endpoints_sync,
     .state_size = sizeof(struct endpoint_state),
     .state_fini = endpoint_state_fini,
+    .period_ms = UINT64_MAX, /* only at the start */
 };
