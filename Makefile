@@ -17,7 +17,7 @@ configure = log=$(BUILD)/$1/cmake.log; \
 describe = sed -En 's/^($1):.*\#\# /\1\t/p' Makefile | expand -t 22
 
 help:
-	@$(call describe,run|build|test|unit|test-all|coverage|lint|install|clean|help-all)
+	@$(call describe,run|build|test|unit|test-all|postponed|coverage|lint|install|clean|help-all)
 
 run: quick ## build and start a cluster with three store nodes on loopback; Ctrl-C stops it
 	@$(BUILD)/bin/keelson start --foreground --nodes 3 --dir $(BUILD)/cluster
@@ -67,37 +67,65 @@ unit: need-deps ## build and run only the unit tests test/unit/test_NAME*.c: mak
 	@ctest --test-dir $(BUILD)/dev/test/unit --output-on-failure --no-tests=error -j $$((4 * $(JOBS))) -R '^unit\.$(NAME)'
 
 test-all: dev console ## run the quick tests and those with containers, machines, packages and a browser (root)
-	@$(MAKE) --no-print-directory --keep-going -j2 suite released
+	@$(WITH_PEERS) tools/run-tests $(BUILD)/dev $(JOBS) -LE cgroup2
 
 coverage: need-deps console ## run the tests of test-all; print the coverage of each module, and unreached functions (root)
 	@$(call configure,cov)
 	@cmake --build --preset cov -j $(JOBS)
 	@rm -rf $(BUILD)/cov/profiles && mkdir -m 777 $(BUILD)/cov/profiles
-	@PEERS="$(abspath $(PEERS))" tools/run-tests $(BUILD)/cov $(JOBS) -LE 'sabotage|tidy'; status=$$?; tools/coverage $(BUILD)/cov && exit $$status
+	@$(WITH_PEERS) tools/run-tests $(BUILD)/cov $(JOBS) -LE 'sabotage|tidy'; status=$$?; tools/coverage $(BUILD)/cov && exit $$status
 
-suite:
-	@PEERS="$(abspath $(PEERS))" tools/run-tests $(BUILD)/dev $(JOBS)
+# PARTS selects checks, as in PARTS="tsan fuzz/*h2*". SHARE=2/4 is for one of four machines. MINUTES postpones what would end later.
+checks = $(WITH_PEERS) SUITES="$(abspath $(SUITES))" tools/checks $1 --jobs $(JOBS) $(addprefix --minutes=,$(MINUTES)) \
+	$(addprefix --share=,$(SHARE)) $(foreach part,$(PARTS),'$(part)')
 
-NICE = nice -n 19
+ci: ci-deps ## build, lint, run the quick tests and the release packages, then the slow checks; PARTS, SHARE, MINUTES (root)
+	@$(call checks,ci)
 
-# In the gaps that tests leave, which wait for timers and processes. Optimising shows warnings that the other builds do
-# not, so the programs are compiled; with LTO, linking them would take longer than that, and no test runs them.
-released:
+postponed: ci-deps ## run the slow checks of CI that have not passed on this code; PARTS, SHARE, MINUTES (root)
+	@$(call checks,postponed)
+
+nightly: ci-deps ## run those and the long checks; PARTS, SHARE, MINUTES (root; many hours)
+	@$(call checks,nightly)
+
+release-check: ci-deps ## run every check that has not passed on this code; SUITES, PARTS, SHARE, MINUTES (root; days)
+	@$(call checks,release)
+
+ci-deps:
+	@tools/deps ci
+	@$(MAKE) --no-print-directory peers
+
+sim-2000: need-deps ## simulate the store up to seed 2,000, in the release build
 	@$(call configure,release)
-	@test/install/hardening $(BUILD)/release
-	@$(NICE) ninja -C $(BUILD)/release -j $(JOBS) $$(ninja -C $(BUILD)/release -t inputs programs | grep '\.c\.o$$')
-	@$(NICE) cmake --build --preset release -j $(JOBS) --target sim-2000
+	@cmake --build --preset release --target sim-2000 -j $(JOBS)
 
-# Without what looks for faults of logic in one thread, once more, in programs that have them.
-tsan: need-deps ## run most of the test suite under ThreadSanitizer
+# These tests look at the reuse of memory, which the sanitizers prevent.
+unsanitized: need-deps
+	@$(call configure,release)
+	@cmake --build --preset release -j $(JOBS) --target test_base_memory test_backend_resident
+	@tools/run-tests $(BUILD)/release $(JOBS) -R '^unit\.(base_memory|backend_resident)$$'
+
+tsan-programs: need-deps
 	@$(call configure,tsan)
 	@cmake --build --preset tsan -j $(JOBS)
-	@tools/run-tests $(BUILD)/tsan $(JOBS) -LE 'sabotage|tidy'
+
+# Without what looks for faults of logic in one thread, once more, in programs that have them.
+tsan: tsan-programs ## run most of the test suite under ThreadSanitizer
+	@$(WITH_PEERS) tools/run-tests $(BUILD)/tsan $(JOBS) -LE 'sabotage|tidy'
+
+libraft: need-deps ## run the store's simulators and integration tests with libraft as the engine of the Raft core
+	@$(call configure,libraft)
+	@cmake --build --preset libraft -j $(JOBS)
+	@tools/run-tests $(BUILD)/libraft $(JOBS) -R '^(sim\.(core|node)|integration)'
+
+releases: build ## test upgrades and mixed versions of the store with the programs of its first two releases
+	@for commit in 4947dd1 518d0edf; do tools/earlier-release $$commit $(BUILD)/releases/keelson-$$commit || exit 1; done
+	@KEELSON_RELEASES=$(abspath $(BUILD))/releases test/integration/run --server $(BUILD)/release/bin/kvstored '*released_programs*'
 
 memcheck: need-deps ## run the unit tests under valgrind
 	@$(call configure,memcheck)
 	@cmake --build --preset memcheck --target memcheck-programs -j $(JOBS)
-	@ctest --test-dir $(BUILD)/memcheck -C memcheck -L memcheck --output-on-failure -j $(JOBS) --no-tests=error
+	@tools/run-tests $(BUILD)/memcheck $(JOBS) -C memcheck -L memcheck
 
 growth: need-deps ## check that the API server's work grows linearly with the size of a request
 	@$(call configure,steps)
@@ -203,12 +231,15 @@ mixed: build ## test clusters that mix Kubernetes' programs with ours; needs LAT
 	@test/mixed/run --bin $(BUILD)/bin --upstream "$(REFERENCE)"
 
 PEERS ?= $(BUILD)/peers
+# Other projects' test suites, for make release-check.
+SUITES ?= $(BUILD)/suites
+WITH_PEERS = PEERS="$(abspath $(PEERS))"
 KUBERNETES ?= $(PEERS)/k132/bin
 LATEST ?= $(PEERS)/k136/bin
 # 1.36 if its programs are there and UPSTREAM is not set, otherwise UPSTREAM.
 REFERENCE = $(if $(and $(filter file,$(origin UPSTREAM)),$(wildcard $(LATEST)/kubelet)),$(LATEST),$(UPSTREAM))
 
-peers: ## install Kubernetes 1.32.3 and 1.34.3, Helm and etcd 3.5 in PEERS (build/peers); needs micromamba, mamba or conda
+peers: ## install Kubernetes 1.32.3 and 1.34.3, etcd 3.5 and other programs for tests in PEERS (build/peers); needs micromamba, mamba or conda
 	@tools/peers "$(PEERS)"
 	@tools/etcd-3.5 "$(PEERS)/etcd35"
 
@@ -281,7 +312,12 @@ format: ## run clang-format on all C files
 check-format:
 	@clang-format --dry-run -Werror $(SOURCES)
 
-lint: need-deps lint-console ## run clang-tidy, flake8, shellcheck and mypy, and the console's linters
+lint-workflows:
+	@PATH="$(abspath $(PEERS))/actionlint/bin:$$PATH"; \
+		if command -v actionlint >/dev/null; then actionlint .github/workflows/*.yml && echo "actionlint: no findings"; \
+		else echo "skipped: actionlint: it is not installed (make peers)"; fi
+
+lint: need-deps lint-console lint-workflows ## run clang-tidy, flake8, shellcheck, mypy and actionlint, and the console's linters
 	@$(call configure,dev)
 	@tools/lint --build $(BUILD)/dev --jobs $(JOBS)
 
@@ -353,6 +389,10 @@ DIST ?= $(BUILD)/cluster-dist
 
 cluster-packages: need-deps $(if $(filter file,$(origin DIST)),combined console)
 	@$(if $(filter file,$(origin DIST)),rm -rf $(DIST) && tools/package $(BUILD)/release $(DIST) deb archive)
+
+installed: cluster-packages ## install the release packages, and take them through init, pods, a backup and its restore (root)
+	@test/install/hardening $(BUILD)/release
+	@test/cluster/situations $(DIST) shipped
 
 cluster: cluster-packages ## take four installed machines through faults, upgrades and a restore; PHASES (all) (root; slow)
 	@PEERS="$(PEERS)" test/cluster/run --dist $(DIST) $(PHASES)

@@ -9,7 +9,7 @@ function(kvs_preload_library name)
   set_target_properties(${name} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
 endfunction()
 
-foreach(folder unit codec sim fault fuzz compat integration nemesis damage migrate kube sidebyside proxy cni conformance node pods console cli keelson preview plan install embed cluster ledger tidy)
+foreach(folder unit codec sim fault fuzz compat integration nemesis damage migrate kube sidebyside proxy cni conformance node pods console cli keelson preview plan install embed cluster ledger checks tidy)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()
@@ -35,7 +35,7 @@ if(VALGRIND AND KVS_VALGRIND)
       COMMAND ${VALGRIND} -q --error-exitcode=9 --fair-sched=yes
         --leak-check=full --errors-for-leak-kinds=definite
         --suppressions=${CMAKE_CURRENT_SOURCE_DIR}/memcheck.supp $<TARGET_FILE:${program}>)
-    set_tests_properties(memcheck.${what} PROPERTIES LABELS memcheck TIMEOUT 600
+    set_tests_properties(memcheck.${what} PROPERTIES LABELS memcheck TIMEOUT 600 PROCESSORS 5
       ENVIRONMENT "KEELSON_SLOW=20;${memcheck_environment_${what}}")
   endforeach()
   add_custom_target(memcheck-programs DEPENDS ${programs})

@@ -441,6 +441,8 @@ def test_shells_ask_for_words(kvctl, _):
         assert b"kvctl" in script
         if shutil.which(shell):
             subprocess.run(check, input=script, check=True, timeout=60)
+        else:
+            print(f"skipped: completion in {shell}, which is not installed")
 
 
 def test_mistyped(kvctl, _):

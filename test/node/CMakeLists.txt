@@ -12,3 +12,11 @@ if(TARGET images AND NOT KVS_TSAN)
   kvs_suite(node.rootless COMMAND rootless --bin ${bin} OPTIONAL TIMEOUT 600 LOAD 3 COST 20)
   kvs_suite(node.walkthrough COMMAND walkthrough --bin ${bin} OPTIONAL TIMEOUT 600 LOAD 3 COST 25)
 endif()
+
+# The same on cgroup v2, in a virtual machine. Sanitizers would be too slow in an emulated one, so it runs the release build.
+set(KVS_RELEASE_BUILD "" CACHE PATH "the build of the preset release, for the tests that run in a virtual machine")
+if(KVS_RELEASE_BUILD)
+  foreach(suite systemd user cgroupfs-1 cgroupfs-2 cgroupfs-3 cgroupfs-4 cgroupfs-5 cgroupfs-6)
+    kvs_suite(cgroup2.${suite} COMMAND vm --bin ${KVS_RELEASE_BUILD}/bin --suite=${suite} OPTIONAL TIMEOUT 3600 LOAD 5 COST 600)
+  endforeach()
+endif()
