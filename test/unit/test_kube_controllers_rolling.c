@@ -287,12 +287,25 @@ static void spreads_a_difference(void **state)
     }
 }
 
+static void spreads_the_largest_sizes(void **state)
+{
+    const struct rolling r = {.wanted = INT32_MAX, .surge = INT32_MAX};
+    struct rolling_set large = {.size = INT32_MAX, .scale = 1};
+    struct rolling_set small = {.size = 1, .scale = INT64_MAX, .age = 1};
+    struct rolling_set *sets[] = {&large, &small};
+
+    (void)state;
+    rolling_spread(&r, sets, 2, 0);
+    assert_int_equal(large.size, INT32_MAX);
+    assert_int_equal(small.size, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(stays_within_limits),       cmocka_unit_test(changes_its_mind),
         cmocka_unit_test(grows_as_the_surge_allows), cmocka_unit_test(shrinks_what_nobody_misses),
-        cmocka_unit_test(spreads_a_difference),
+        cmocka_unit_test(spreads_a_difference),      cmocka_unit_test(spreads_the_largest_sizes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

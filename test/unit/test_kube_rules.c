@@ -301,6 +301,35 @@ static void test_delete_pod(void **state)
     }
 }
 
+/* Kubernetes 1.34 agrees on the first. For the others its sum wraps around. */
+static void test_longest_grace_periods(void **state)
+{
+    static const struct {
+        int64_t grace_s;
+        const char *end;
+    } cases[] = {
+        {9223372036, "2318-04-14T02:51:21Z"},
+        {18446744074, "2610-07-24T02:38:39Z"},
+        {300000000000, "9999-12-31T23:59:59Z"},
+        {INT64_MAX, "9999-12-31T23:59:59Z"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct kube_delete_options options = {.grace_period_s = cases[i].grace_s};
+        struct fixture f;
+        yyjson_mut_val *o;
+        bool same;
+        bool gone;
+
+        begin(&f, "", "pods", "p");
+        o = object(&f, "{'metadata':{'name':'p'},'spec':{'nodeName':'n'}}");
+        assert_int_equal(delete_with(&f, o, options, &same, &gone), 0);
+        assert_string_equal(kube_meta_text(o, "deletionTimestamp").data, cases[i].end);
+        end(&f);
+    }
+}
+
 static void test_delete_waits_for_finalizers(void **state)
 {
     struct kube_delete_options options = {.grace_period_s = -1,
@@ -466,6 +495,7 @@ int main(void)
         cmocka_unit_test(test_update_refused),
         cmocka_unit_test(test_update_of_any_version),
         cmocka_unit_test(test_delete_pod),
+        cmocka_unit_test(test_longest_grace_periods),
         cmocka_unit_test(test_delete_waits_for_finalizers),
         cmocka_unit_test(test_last_finalizer),
         cmocka_unit_test(test_daemonset_generation),

@@ -51,6 +51,11 @@ static const struct admit_case cases[] = {
      .reason = "OutOfmemory",
      .message = "Node didn't have enough resource: memory, requested: 3221225472, used: "
                 "2147483648, capacity: 4294967296"},
+    {.pod = POD(TOLERATES ASKS("'memory':'7Ei'")),
+     .others = {POD(ASKS("'memory':'7Ei'")), POD(ASKS("'memory':'7Ei'"))},
+     .reason = "OutOfmemory",
+     .message = "Node didn't have enough resource: memory, requested: 8070450532247928832, used: "
+                "9223372036854775807, capacity: 4294967296"},
     {.pod = POD(TOLERATES ASKS("'ephemeral-storage':'101Gi'")),
      .reason = "OutOfephemeral-storage",
      .message = "Node didn't have enough resource: ephemeral-storage, requested: 108447924224, "

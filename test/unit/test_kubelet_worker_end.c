@@ -57,6 +57,24 @@ TEST(one_grace_period_for_all)
     }
 }
 
+/* The driver also hands the worker's grace period to the runtime, where more would wrap around. */
+TEST(the_longest_grace_period_is_40_days)
+{
+    struct world w;
+
+    world_begin(&w, SPEC("'terminationGracePeriodSeconds':9223372036854775807,"
+                         "'containers':[" C("a") "]"));
+    assert_int_equal(w.worker->grace_s, 3456000);
+    world_run(&w, 0);
+    buf_clear(&w.trace);
+    w.shows_grace = true;
+    kubelet_worker_delete(w.worker, INT64_MAX);
+    assert_int_equal(w.worker->grace_s, 3456000);
+    world_run(&w, 1);
+    assert_string_equal(shown(&w.trace), "0 stop(a,3456000); 0 stop-sandbox");
+    world_end(&w);
+}
+
 /* Its end is never shown as its state, which the API server would hold it to. */
 TEST(an_unhealthy_container_has_not_succeeded)
 {

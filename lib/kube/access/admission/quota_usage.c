@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/attr.h"
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/access/admission/admission_int.h"
 #include "kube/access/admission/quota.h"
@@ -175,7 +176,7 @@ static bool pod_is_alive(yyjson_mut_val *pod, int64_t now_s)
         kube_time_parse(deleted, &at, NULL) != 0) {
         return true;
     }
-    return now_s <= at.seconds + grace_s;
+    return now_s <= saturate_add(at.seconds, grace_s);
 }
 
 static void usage_of_pod(struct kube_amounts *to,

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "base/saturate.h"
 #include "base/view.h"
 
 /* What is compared: greater goes first, but for `uid`. */
@@ -17,7 +18,7 @@ struct pod_rank {
 
 static int age_magnitude(const struct control_sync *s, int64_t since_s)
 {
-    uint64_t since_ns = since_s <= 0 ? 0 : (uint64_t)since_s * 1000000000u;
+    uint64_t since_ns = saturate_ns(since_s);
 
     return s->now_ns > since_ns ? 63 - __builtin_clzll(s->now_ns - since_ns) : -1;
 }

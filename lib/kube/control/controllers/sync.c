@@ -3,8 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-/* Ten years. Users' times can overflow a nanosecond count, and syncing early is harmless. */
-#define AGAIN_MAX_MS UINT64_C(315360000000)
+#include "base/saturate.h"
 
 struct control_effect *status_update(struct control_sync *s,
                                      const char *resource,
@@ -31,9 +30,8 @@ struct kvs_view sync_print(struct control_sync *s, const char *format, ...)
 
 void sync_again_at(struct control_sync *s, int64_t seconds)
 {
-    int64_t now_ms = (int64_t)(s->now_ns / 1000000u);
-    int64_t at_ms = seconds * 1000;
-    uint64_t after_ms = at_ms > now_ms ? (uint64_t)(at_ms - now_ms) : 0;
+    uint64_t now_ms = s->now_ns / 1000000u;
+    uint64_t at_ms = saturate_ms(seconds);
 
-    control_again(s, after_ms < AGAIN_MAX_MS ? after_ms : AGAIN_MAX_MS);
+    control_again(s, at_ms > now_ms ? at_ms - now_ms : 0);
 }

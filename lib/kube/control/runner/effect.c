@@ -10,6 +10,9 @@
 #include "kube/object/custom/lifetime.h"
 #include "kube/object/meta/object_meta.h"
 
+/* Ten years. Users' times can overflow a nanosecond count, and syncing early is harmless. */
+#define AGAIN_MAX_MS UINT64_C(315360000000)
+
 static struct control_run *effect_run(struct control_sync *s)
 {
     return s->inner;
@@ -318,6 +321,7 @@ void control_again(struct control_sync *s, uint64_t after_ms)
 {
     struct control_run *r = effect_run(s);
 
+    after_ms = after_ms < AGAIN_MAX_MS ? after_ms : AGAIN_MAX_MS;
     if (after_ms == 0) {
         r->has_more = true;
     } else if (after_ms < r->again_ms) {

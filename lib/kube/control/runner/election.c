@@ -9,6 +9,7 @@
 #include "base/arena.h"
 #include "base/assert.h"
 #include "base/attr.h"
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/control/runner/refusal.h"
 #include "kube/object/json/json.h"
@@ -277,7 +278,7 @@ static void election_write(struct control_election *e, bool release)
                "\"acquireTime\":\"%s\",\"renewTime\":\"%s\",\"leaseTransitions\":%" PRId64 "}}",
                release ? "" : e->identity, release ? 1 : (e->options.lease_ms + 999) / 1000,
                mine && e->acquired[0] != '\0' ? e->acquired : now, now,
-               e->transitions + (mine || e->version[0] == '\0' ? 0 : 1));
+               (int64_t)saturate_int32(e->transitions + (mine || e->version[0] == '\0' ? 0 : 1)));
     election_send(e, e->version[0] == '\0' ? "POST" : "PUT", &body, election_written);
 }
 

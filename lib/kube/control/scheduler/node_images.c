@@ -82,7 +82,7 @@ static int image_read(struct sched *s, struct sched_node *n, yyjson_mut_val *fro
         if (image_get(s, kube_json_str(name), &image) != 0) {
             return KVS_E_NOMEM;
         }
-        image->size_bytes = size > SCHED_AMOUNT_MAX ? SCHED_AMOUNT_MAX : size;
+        image->size_bytes = size < 0 ? 0 : size > SCHED_AMOUNT_MAX ? SCHED_AMOUNT_MAX : size;
         image->n_nodes++;
         n->images[n->n_images++] = image;
     }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/attr.h"
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/object/json/json.h"
 #include "kube/object/json/tree.h"
@@ -659,10 +660,12 @@ static int64_t rules_pod_grace(const struct kube_delete_options *options, yyjson
 
 static bool rules_mark(struct kube_rules *rules, yyjson_mut_val *object, int64_t grace_s)
 {
-    uint64_t at_ns = rules->now_ns + (uint64_t)grace_s * 1000000000;
+    const int64_t last_s = 253402300799; /* the end of the year 9999: clients parse no later time */
+    int64_t end_s = saturate_add(rules_time(rules->now_ns).seconds, grace_s);
+    struct kube_time end = {.seconds = end_s < last_s ? end_s : last_s};
     bool was_marked = kube_meta_text(object, "deletionTimestamp").len > 0;
 
-    return kube_meta_set_time(rules->doc, object, "deletionTimestamp", rules_time(at_ns)) == 0 &&
+    return kube_meta_set_time(rules->doc, object, "deletionTimestamp", end) == 0 &&
            kube_meta_set_number(rules->doc, object, "deletionGracePeriodSeconds", grace_s) == 0 &&
            (was_marked || kube_meta_generation(object) == 0 || rules_count(rules, object));
 }

@@ -10,10 +10,4 @@
 /* As Go's ParseInt with base 10 and 64 bits; false if it is invalid. */
 bool number_parse(struct kvs_view text, int64_t *ret_number);
 
-/* Adds one, saturating at INT64_MAX. */
-static inline int64_t number_next(int64_t number)
-{
-    return number == INT64_MAX ? number : number + 1;
-}
-
 #endif

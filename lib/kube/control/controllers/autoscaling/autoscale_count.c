@@ -1,5 +1,7 @@
 #include "kube/control/controllers/autoscaling/autoscale_count.h"
 
+#include "base/saturate.h"
+
 enum standing {
     GONE,
     UNREADY, /* starting: its usage is not representative */
@@ -43,27 +45,10 @@ static enum standing standing_of(const struct autoscale_target *t, const struct 
     return is_unready(t, p) ? UNREADY : READY;
 }
 
-/* Saturates, because extension API servers and users can supply any amount. */
-static int64_t plus(int64_t a, int64_t b)
-{
-    int64_t sum;
-
-    return !__builtin_add_overflow(a, b, &sum) ? sum : a > 0 ? INT64_MAX : INT64_MIN;
-}
-
-static int64_t times(int64_t a, int64_t b)
-{
-    int64_t product;
-
-    return !__builtin_mul_overflow(a, b, &product) ? product
-           : (a > 0) == (b > 0)                    ? INT64_MAX
-                                                   : INT64_MIN;
-}
-
 /* Usage divided by target. Usage is truncated to an integer first, as users see it. */
 static double ratio_of(const struct autoscale_target *t, const struct sum *s)
 {
-    int64_t used = t->percent > 0 ? times(s->used, 100) / s->requested : s->used / s->n;
+    int64_t used = t->percent > 0 ? saturate_mul(s->used, 100) / s->requested : s->used / s->n;
 
     return (double)used / (double)(t->percent > 0 ? t->percent : t->average);
 }
@@ -75,8 +60,8 @@ static bool is_within(struct autoscale_tolerance tolerance, double ratio)
 
 static void add(struct sum *to, const struct sum *more)
 {
-    to->used = plus(to->used, more->used);
-    to->requested = plus(to->requested, more->requested);
+    to->used = saturate_add(to->used, more->used);
+    to->requested = saturate_add(to->requested, more->requested);
     to->n += more->n;
 }
 
@@ -91,8 +76,8 @@ assume(const struct autoscale_target *t, const struct sum sums[STANDINGS], doubl
 
     missing.used = ratio >= 1.0 ? 0
                    : t->percent > 0
-                       ? times(missing.requested, t->percent > 100 ? t->percent : 100) / 100
-                       : times(t->average, missing.n);
+                       ? saturate_mul(missing.requested, t->percent > 100 ? t->percent : 100) / 100
+                       : saturate_mul(t->average, missing.n);
     unready.used = 0;
     if (ratio != 1.0 || t->percent == 0) {
         add(&all, &missing);
@@ -140,7 +125,8 @@ enum autoscale_why autoscale_count(const struct autoscale_target *t,
         return AUTOSCALE_NO_REQUEST;
     }
     ratio = ratio_of(t, ready);
-    ret_count->percent = ready->requested == 0 ? 0 : times(ready->used, 100) / ready->requested;
+    ret_count->percent =
+        ready->requested == 0 ? 0 : saturate_mul(ready->used, 100) / ready->requested;
     ret_count->average = ready->used / ready->n;
     if (sums[MISSING].n > 0 || (sums[UNREADY].n > 0 && ratio > 1.0)) {
         ret_count->replicas = count_cautiously(t, sums, ratio);

@@ -1,5 +1,6 @@
 /* One metric of an autoscaler: objects in, a number of pods and a status out. */
 
+#include "base/saturate.h"
 #include "kube/control/controllers/autoscaling/autoscaler_int.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/pods.h"
@@ -250,7 +251,7 @@ static yyjson_mut_val *resource_status(struct control_sync *s,
                  view_equal_str(m->resource, "memory") &&
                      kube_gates_minor(controllers_config(s)->gates) >= 34);
     if (has_percent) {
-        edit_int(&s->edit, current, "averageUtilization", count->percent);
+        edit_int(&s->edit, current, "averageUtilization", saturate_int32(count->percent));
     }
     return status;
 }

@@ -1,6 +1,7 @@
 #include "kube/control/controllers/nodes/node_health.h"
 
 #include "base/alloc.h"
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/config.h"
@@ -89,7 +90,7 @@ health_read_node(struct control_sync *s, struct node_health *health, const struc
         kube_item_label(node, VIEW_LITERAL("node.kubernetes.io/exclude-disruption"), &label);
     if (health->created_ns == 0) {
         health->created_ns =
-            (uint64_t)kube_json_get_time(kube_meta_get(object), "creationTimestamp") * 1000000000u;
+            saturate_ns(kube_json_get_time(kube_meta_get(object), "creationTimestamp"));
     }
     if (condition == NULL || (had_status && heartbeat == health->heartbeat)) {
         return false;

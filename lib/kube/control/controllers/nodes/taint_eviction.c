@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/map.h"
 #include "base/rcbuf.h"
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/controllers.h"
@@ -157,12 +158,12 @@ static void node_judge_pod(struct control_sync *s,
         return;
     }
     since_s = known != NULL ? known->since_s : pod_since_s(s, pod, taints);
-    if (stay_s == 0 || since_s + stay_s <= sync_now_s(s)) {
+    if (stay_s == 0 || saturate_add(since_s, stay_s) <= sync_now_s(s)) {
         taint_say(s, pod, "Marking for deletion");
         pod_evict(s, pod);
         return;
     }
-    sync_again_at(s, since_s + stay_s);
+    sync_again_at(s, saturate_add(since_s, stay_s));
     later->items[later->count++] = (struct eviction){id, since_s};
 }
 

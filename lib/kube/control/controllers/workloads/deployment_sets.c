@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/control/controllers/claim.h"
 #include "kube/control/controllers/sync.h"
@@ -169,7 +170,7 @@ static int64_t deployment_next_revision(const struct deployment *d)
             latest = d->sets[i].revision;
         }
     }
-    return number_next(latest);
+    return saturate_add(latest, 1);
 }
 
 /* Revisions that a set has had before: of a template that came back. The oldest go when the text

@@ -2,6 +2,7 @@
  * at. Facts: Kubernetes 1.32. */
 #include "kube/control/controllers/workloads/deployment_int.h"
 
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/config.h"
@@ -76,7 +77,7 @@ static void count_terminating(struct deployment *d)
         sum += kube_json_get_int(status, name, 0);
     }
     if (is_known) {
-        edit_int(&d->s->edit, d->status, name, sum);
+        edit_int(&d->s->edit, d->status, name, saturate_int32(sum));
     } else {
         kube_json_remove(d->status, name);
     }
@@ -99,11 +100,12 @@ void deployment_count(struct deployment *d)
         size += d->sets[i].size.size;
     }
     edit_count(&s->edit, d->status, "observedGeneration", kube_meta_generation(d->object));
-    edit_count(&s->edit, d->status, "replicas", n_pods);
+    edit_count(&s->edit, d->status, "replicas", saturate_int32(n_pods));
     edit_count(&s->edit, d->status, "updatedReplicas", current == NULL ? 0 : current->n_pods);
-    edit_count(&s->edit, d->status, "readyReplicas", ready);
-    edit_count(&s->edit, d->status, "availableReplicas", available);
-    edit_count(&s->edit, d->status, "unavailableReplicas", size > available ? size - available : 0);
+    edit_count(&s->edit, d->status, "readyReplicas", saturate_int32(ready));
+    edit_count(&s->edit, d->status, "availableReplicas", saturate_int32(available));
+    edit_count(&s->edit, d->status, "unavailableReplicas",
+               size > available ? saturate_int32(size - available) : 0);
     count_terminating(d);
     enough = available >= d->rolling.wanted - d->rolling.unavailable;
     say(d, "Available", enough ? "True" : "False",

@@ -4,6 +4,7 @@
  *   allowed = healthy pods - those that have to be
  *   has to be: minAvailable, or what the pods' controllers want less maxUnavailable */
 #include "base/map.h"
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/control/controllers/claim.h"
 #include "kube/control/controllers/condition.h"
@@ -142,6 +143,7 @@ static enum scale_result budget_count(struct control_sync *s, struct budget *b)
         return SCALE_FOUND;
     }
     result = budget_expect(s, b);
+    b->expected = saturate_int32(b->expected);
     b->desired = unavailable == NULL ? scaled(available, b->expected)
                                      : b->expected - scaled(unavailable, b->expected);
     b->desired = b->desired < 0 ? 0 : b->desired;

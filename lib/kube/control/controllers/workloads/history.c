@@ -2,11 +2,11 @@
 
 #include <stdlib.h>
 
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/control/controllers/config.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/meta/object_meta.h"
-#include "kube/object/text/number.h"
 
 enum { COLLISIONS_MAX = 1000 };
 
@@ -162,7 +162,7 @@ static void history_add(struct control_sync *s,
     yyjson_mut_val *object = edit_new(&s->edit);
     yyjson_mut_val *metadata = edit_object(&s->edit, object, "metadata");
 
-    r->number = h->n == 0 ? 1 : number_next(h->revisions[h->n - 1].number);
+    r->number = h->n == 0 ? 1 : saturate_add(h->revisions[h->n - 1].number, 1);
     history_pick_name(s, owner, data, h, r);
     edit_text(&s->edit, metadata, "name", r->name);
     edit_text(&s->edit, metadata, "namespace", kube_meta_namespace(owner));
@@ -190,7 +190,7 @@ static void history_renumber(struct control_sync *s, struct history *h)
     if (h->current == &h->revisions[h->n - 1]) {
         return;
     }
-    h->current->number = number_next(h->revisions[h->n - 1].number);
+    h->current->number = saturate_add(h->revisions[h->n - 1].number, 1);
     edit_int(&s->edit, h->current->object, "revision", h->current->number);
     control_subject(control_update(s, "controllerrevisions", NULL, h->current->object),
                     VIEW_LITERAL("the next revision"));

@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/control/controllers/claim.h"
 #include "kube/control/controllers/condition.h"
@@ -84,7 +85,7 @@ static bool job_restarts_too_often(const struct job *j)
 static bool job_is_late(struct job *j)
 {
     int64_t limit_s = kube_json_get_int(j->spec, "activeDeadlineSeconds", -1);
-    int64_t deadline_s = kube_json_get_time(j->status, "startTime") + limit_s;
+    int64_t deadline_s = saturate_add(kube_json_get_time(j->status, "startTime"), limit_s);
 
     if (limit_s < 0 || j->is_suspended) {
         return false;

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/config.h"
@@ -183,7 +184,8 @@ static void job_settle(struct job *j, const struct uids *tracked, const char *na
             counted++;
         }
     }
-    edit_count(&j->s->edit, j->status, name, kube_json_get_int(j->status, name, 0) + counted);
+    edit_count(&j->s->edit, j->status, name,
+               saturate_int32(kube_json_get_int(j->status, name, 0) + counted));
 }
 
 /* True if the pod may go now: it is counted by what the status will say. */

@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "base/saturate.h"
+
 static int64_t least(int64_t a, int64_t b)
 {
     return a < b ? a : b;
@@ -122,11 +124,13 @@ static int64_t spread_part(const struct rolling *r, const struct rolling_set *se
 {
     int64_t from = set->scale > 0 ? set->scale : n_pods;
     int64_t to = r->wanted + r->surge;
+    int64_t all;
 
     if (r->wanted == 0 || from <= 0) {
         return -set->size;
     }
-    return (2 * set->size * to + from) / (2 * from) - set->size; /* rounded */
+    all = saturate_mul(set->size, to);
+    return saturate_int32(saturate_add(all, from / 2) / from) - set->size; /* rounded */
 }
 
 void rolling_spread(const struct rolling *r,
@@ -151,5 +155,5 @@ void rolling_spread(const struct rolling *r,
         sets[i]->size += part;
         missing -= part;
     }
-    sets[0]->size = most(0, sets[0]->size + missing);
+    sets[0]->size = saturate_int32(most(0, sets[0]->size + missing));
 }

@@ -1,6 +1,7 @@
 /* Watches the API server and keeps a compact copy of the cluster's objects. */
 
 #include "base/must.h"
+#include "base/saturate.h"
 #include "kube/node/dns/driver/server_int.h"
 #include "kube/object/text/percent.h"
 #include "kube/object/text/timestamp.h"
@@ -65,7 +66,7 @@ static void follow_measure(struct dns_follow *f, const struct kube_reflect_objec
         kube_time_parse(view_make(yyjson_get_str(value), yyjson_get_len(value)), &t, NULL) != 0) {
         return;
     }
-    then_ns = (uint64_t)t.seconds * 1000000000 + (uint64_t)t.nanos;
+    then_ns = saturate_ns(t.seconds) + (uint64_t)t.nanos;
     dns_histogram_add_ns(&f->server->programming, now_ns > then_ns ? now_ns - then_ns : 0);
 }
 

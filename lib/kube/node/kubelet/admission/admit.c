@@ -5,6 +5,7 @@
 
 #include "base/attr.h"
 #include "base/must.h"
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/node/kubelet/admission/preempt.h"
 #include "kube/node/kubelet/resources/resources.h"
@@ -147,7 +148,7 @@ used_of(const struct admission *a, const struct kube_amounts *used, struct kvs_v
     int64_t sum = 0;
 
     for (size_t i = 0; i < a->place->n_pods; i++) {
-        sum += kubelet_request_of(&used[i], resource);
+        sum = saturate_add(sum, kubelet_request_of(&used[i], resource));
     }
     return sum;
 }
@@ -160,10 +161,11 @@ static void check_amount(struct admission *a,
     bool is_known;
     int64_t has = has_of(a, resource, &is_known);
     int64_t in_use = requested > 0 ? used_of(a, used, resource) : 0;
+    int64_t left = saturate_sub(has, in_use);
     BUF(reason);
     BUF(message);
 
-    if (requested <= 0 || requested <= has - in_use || (!is_known && is_extended(resource)) ||
+    if (requested <= 0 || requested <= left || (!is_known && is_extended(resource)) ||
         kube_claim_provides(a->pod, resource)) {
         return;
     }
@@ -173,7 +175,7 @@ static void check_amount(struct admission *a,
                ", capacity: %" PRId64,
                (int)resource.len, (const char *)resource.data, requested, in_use, has);
     a->shortages[a->n_shortages++] =
-        (struct kubelet_shortage){.resource = resource, .amount = requested - (has - in_use)};
+        (struct kubelet_shortage){.resource = resource, .amount = saturate_sub(requested, left)};
     refuse(a, keep(a, &reason), keep(a, &message));
 }
 

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/node/kubelet/admission/admit.h"
 #include "kube/node/kubelet/resources/resources.h"
@@ -49,7 +50,8 @@ static int64_t missing(const struct choice *c, size_t shortage, unsigned classes
 
     for (size_t i = 0; i < c->n; i++) {
         if (c->candidates[i].goes || (classes & 1U << c->candidates[i].class) != 0) {
-            left -= kubelet_request_of(&c->candidates[i].requests, c->shortages[shortage].resource);
+            left = saturate_sub(left, kubelet_request_of(&c->candidates[i].requests,
+                                                         c->shortages[shortage].resource));
         }
     }
     return left > 0 ? left : 0;

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/node/kubelet/admission/admit.h"
 #include "kube/node/kubelet/containers.h"
@@ -110,7 +111,7 @@ static void add_pages(const struct kubelet_machine *machine,
     }
     for (size_t i = 0; i < machine->n_page_sizes; i++) {
         if (machine->page_sizes[i] == kube_quantity_value(&size)) {
-            r->page_bytes[i] += kube_quantity_value(amount);
+            r->page_bytes[i] = saturate_add(r->page_bytes[i], kube_quantity_value(amount));
         }
     }
 }
@@ -188,7 +189,7 @@ oom_score(const struct kubelet_machine *machine, yyjson_mut_val *container, int6
     yyjson_mut_val *requests = kube_json_get(kube_json_get(container, "resources"), "requests");
     int64_t memory = machine->memory_bytes > 0 ? machine->memory_bytes : INT64_MAX;
 
-    return 1000 - scale(value_in(requests, "memory") + share, 1000, memory);
+    return 1000 - scale(saturate_add(value_in(requests, "memory"), share), 1000, memory);
 }
 
 /* A sidecar is killed after the main containers: its score is at most the highest of theirs. */

@@ -173,10 +173,10 @@ static void worker_end(struct kubelet_worker *w, int64_t now_ms, struct kubelet_
 static void worker_begin_end(struct kubelet_worker *w, int64_t grace_s)
 {
     if (worker_is_ending(w)) {
-        w->grace_s = earlier(w->grace_s, grace_s);
+        w->grace_s = earlier(w->grace_s, worker_limit_grace(grace_s));
         return;
     }
-    w->grace_s = grace_s;
+    w->grace_s = worker_limit_grace(grace_s);
     w->failures = 0;
     w->due_ms = 0;
 }

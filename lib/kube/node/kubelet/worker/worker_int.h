@@ -19,6 +19,14 @@ static inline int64_t earlier(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
+/* The milliseconds of the longest grace period fit the timeout of a runtime call. */
+static inline int64_t worker_limit_grace(int64_t grace_s)
+{
+    enum { GRACE_MAX_S = 40 * 24 * 3600 };
+
+    return grace_s < 0 ? 0 : earlier(grace_s, GRACE_MAX_S);
+}
+
 static inline bool worker_is_ending(const struct kubelet_worker *w)
 {
     return w->over || w->deleting;

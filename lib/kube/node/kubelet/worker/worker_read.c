@@ -295,8 +295,9 @@ static void adopt_container(struct kubelet_container *c, yyjson_mut_val *status)
     yyjson_mut_val *running = kube_json_get(state, "running");
     yyjson_mut_val *terminated = kube_json_get(state, "terminated");
     yyjson_mut_val *last = kube_json_get(kube_json_get(status, "lastState"), "terminated");
+    int64_t restarts = kube_json_get_int(status, "restartCount", 0);
 
-    c->restarts = (unsigned)kube_json_get_int(status, "restartCount", 0);
+    c->restarts = restarts > 0 ? (unsigned)restarts : 0;
     c->ready = kube_json_get_bool(status, "ready");
     c->started = kube_json_get_bool(status, "started");
     if (last != NULL) {
@@ -515,7 +516,8 @@ int kubelet_worker_new(yyjson_mut_val *pod, int64_t now_ms, struct kubelet_worke
     w->started_ms = now_ms;
     w->since = (struct kubelet_since){now_ms, now_ms, now_ms, now_ms, now_ms, now_ms};
     w->report_ms = KUBELET_NEVER;
-    w->grace_s = kube_json_get_int(spec, "terminationGracePeriodSeconds", GRACE_S);
+    w->grace_s =
+        worker_limit_grace(kube_json_get_int(spec, "terminationGracePeriodSeconds", GRACE_S));
     adopt(w, kube_json_get(pod, "status"));
     kubelet_worker_update(w, pod);
     *ret_worker = w;

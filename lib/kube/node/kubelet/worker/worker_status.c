@@ -2,6 +2,7 @@
  * conditions set their missing fields to null. */
 #include <string.h>
 
+#include "base/saturate.h"
 #include "base/utf8.h"
 #include "base/view.h"
 #include "kube/node/kubelet/worker/worker_int.h"
@@ -204,7 +205,8 @@ static void write_container(const struct kubelet_worker *w,
         buf_append_str(to, "{}");
     }
     buf_printf(to, ",\"name\":\"%s\",\"ready\":%s,\"restartCount\":%u,", c->name,
-               c->ready || is_forgotten(c) ? "true" : "false", c->restarts);
+               c->ready || is_forgotten(c) ? "true" : "false",
+               (unsigned)saturate_int32(c->restarts));
     if (c->role != KUBELET_EPHEMERAL) {
         buf_printf(to, "\"started\":%s,", c->started ? "true" : "false");
     }

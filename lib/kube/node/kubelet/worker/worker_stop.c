@@ -4,10 +4,7 @@
 #include "base/assert.h"
 #include "kube/node/kubelet/worker/worker_int.h"
 
-enum {
-    LEAST_GRACE_S = 2,
-    GRACE_MAX_S = 40 * 24 * 3600, /* its milliseconds fit the timeout of a runtime call */
-};
+enum { LEAST_GRACE_S = 2 };
 
 static void order(const struct kubelet_container *c,
                   size_t at,
@@ -33,7 +30,7 @@ void container_begin_stop(struct kubelet_container *c,
                           int64_t now_ms,
                           struct kubelet_effects *effects)
 {
-    int64_t by_ms = now_ms + earlier(grace_s, GRACE_MAX_S) * 1000;
+    int64_t by_ms = now_ms + worker_limit_grace(grace_s) * 1000;
 
     if (!c->stopping) {
         c->stopping = true;
@@ -42,7 +39,7 @@ void container_begin_stop(struct kubelet_container *c,
         c->due_ms = earlier(now_ms + (int64_t)c->pre_stop_sleep_s * 1000, by_ms);
         if (c->has_pre_stop && grace_s > 0) {
             c->due_ms = by_ms; /* or when the hook answers */
-            order(c, at, KUBELET_PRE_STOP, earlier(grace_s, GRACE_MAX_S), effects);
+            order(c, at, KUBELET_PRE_STOP, worker_limit_grace(grace_s), effects);
         }
     } else if (by_ms < c->stop_by_ms) {
         c->stop_by_ms = by_ms;

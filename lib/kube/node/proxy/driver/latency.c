@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/metrics.h"
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/object/text/timestamp.h"
 
@@ -35,7 +36,7 @@ void proxy_latency_note(struct proxy_latency *l, yyjson_val *slice)
     struct kube_time t;
 
     if (text != NULL && kube_time_parse(view_str(text), &t, NULL) == 0) {
-        buf_append_le64(&l->changed, (uint64_t)t.seconds * 1000000000 + (uint64_t)t.nanos);
+        buf_append_le64(&l->changed, saturate_ns(t.seconds) + (uint64_t)t.nanos);
     }
 }
 

@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
+#include "base/saturate.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/pods/handlers_int.h"
 #include "loop/handover.h"
@@ -404,7 +405,7 @@ static int handler_begin(struct handler *t)
         return try_exec(t);
     }
     if (sleep != NULL) {
-        loop_timer_start(&t->timeout, (uint64_t)kube_json_get_int(sleep, "seconds", 0) * 1000 + 1);
+        loop_timer_start(&t->timeout, saturate_ms(kube_json_get_int(sleep, "seconds", 0)) + 1);
         return 0;
     }
     if (get != NULL && find_address(t, get)) {
