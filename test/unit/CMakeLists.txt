@@ -47,6 +47,7 @@ kvs_tests_need("kube_controllers_(trouble|shortage)" DEPS kube_scheduler_driver)
 kvs_tests_need(kube_controllers_fixes SRCS controller_script.c DEFINE CONTROLLER_SCRIPTS="${here}/controllers")
 kvs_tests_need(kube_controllers_cost WRAP kube_json_read_into kube_item_label kube_label_selector_matches_labels)
 kvs_tests_need("kube_scheduler(_queue|_model)?" DEFINE SCHEDULER_CASES="${here}/scheduler")
+kvs_tests_need("(kube_controllers|kube_scheduler|kubelet)_extremes" SRCS extremes.c DEFINE EXTREME_SCENES="${here}/extremes")
 kvs_tests_need(preview DEFINE PREVIEW_CASES="${here}/preview/cases.yaml")
 
 # Nodes.
