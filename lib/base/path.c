@@ -1,0 +1,49 @@
+#include "base/path.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/assert.h"
+
+static void spoil(char *to, size_t size)
+{
+    static const char below_a_file[] = "/dev/null/";
+
+    kvs_assert(size >= sizeof below_a_file);
+    if (strlen(to) <= 1 + NAME_MAX) {
+        memcpy(to, below_a_file, sizeof below_a_file);
+        return;
+    }
+    for (char *at = to; (at = strchr(at, '/')) != NULL;) {
+        *at = '\\';
+    }
+    to[0] = '/';
+}
+
+bool path_vformat(char *to, size_t size, const char *format, va_list args)
+{
+    int before = errno;
+    int len = vsnprintf(to, size, format, args);
+
+    if (len >= 0 && (size_t)len < size) {
+        errno = before;
+        return true;
+    }
+    to[len < 0 ? 0 : size - 1] = '\0';
+    spoil(to, size);
+    errno = ENAMETOOLONG;
+    return false;
+}
+
+bool path_format(char *to, size_t size, const char *format, ...)
+{
+    va_list args;
+    bool fits;
+
+    va_start(args, format);
+    fits = path_vformat(to, size, format, args);
+    va_end(args);
+    return fits;
+}
