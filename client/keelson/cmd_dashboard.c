@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "dashboard/previews.h"
@@ -77,7 +78,7 @@ static bool choose_cluster(struct cluster *c, struct upstream *u)
     if (u->files != NULL) {
         return true;
     }
-    (void)snprintf(path, sizeof path, "%s/.kube/config", home != NULL ? home : "");
+    (void)path_format(path, sizeof path, "%s/.kube/config", home != NULL ? home : "");
     u->files = path;
     if (has_dir || u->context == NULL || !files_exists(path)) {
         u->files = cluster_pid(c) != 0             ? c->kubeconfig

@@ -9,6 +9,7 @@
 
 #include "base/checksum.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "commands.h"
 
 static int envtest_fail(const char *path)
@@ -27,8 +28,8 @@ static bool envtest_default_folder(const char *bin, char ret_folder[PATH_MAX])
     if (base == NULL || base[0] == '\0') {
         return false;
     }
-    (void)snprintf(ret_folder, PATH_MAX, "%.3000s%s/keelson/envtest-%08x", base,
-                   has_cache ? "" : "/.cache", (unsigned)checksum64(bin, strlen(bin), 0));
+    (void)path_format(ret_folder, PATH_MAX, "%s%s/keelson/envtest-%08x", base,
+                      has_cache ? "" : "/.cache", (unsigned)checksum64(bin, strlen(bin), 0));
     return true;
 }
 
@@ -39,7 +40,9 @@ static int envtest_link(const char *folder, const char *name, const char *target
     char temporary[sizeof path + 32];
     struct stat st;
 
-    (void)snprintf(path, sizeof path, "%s/%s", folder, name);
+    if (!path_format(path, sizeof path, "%s/%s", folder, name)) {
+        return envtest_fail(path);
+    }
     (void)snprintf(temporary, sizeof temporary, "%s.%ld", path, (long)getpid());
     if (lstat(path, &st) == 0 && !S_ISLNK(st.st_mode)) {
         errno = EEXIST;
@@ -53,7 +56,9 @@ envtest_link_program(const char *folder, const char *name, const char *bin, cons
 {
     char target[PATH_MAX + 32];
 
-    (void)snprintf(target, sizeof target, "%s/%s", bin, program);
+    if (!path_format(target, sizeof target, "%s/%s", bin, program)) {
+        return envtest_fail(target);
+    }
     if (access(target, X_OK) != 0) {
         (void)fprintf(stderr, "keelson: envtest needs %s; install or build %s\n", target, program);
         return 1;
@@ -71,7 +76,7 @@ static int envtest_link_kubectl(const char *folder)
         char candidate[PATH_MAX];
         char target[PATH_MAX];
 
-        (void)snprintf(candidate, sizeof candidate, "%.*s/kubectl", (int)len, at);
+        (void)path_format(candidate, sizeof candidate, "%.*s/kubectl", (int)len, at);
         if (access(candidate, X_OK) == 0 && realpath(candidate, target) != NULL) {
             return envtest_link(folder, "kubectl", target);
         }
@@ -87,7 +92,7 @@ int cmd_envtest(const char *bin, const char *dir)
     char folder[PATH_MAX];
 
     if (dir != NULL) {
-        (void)snprintf(wanted, sizeof wanted, "%s", dir);
+        (void)path_format(wanted, sizeof wanted, "%s", dir);
     } else if (!envtest_default_folder(bin, wanted)) {
         (void)fputs("keelson: HOME is not set; specify a directory with --dir\n", stderr);
         return 1;

@@ -11,6 +11,7 @@
 #include <sys/inotify.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "commands.h"
 #include "log_file.h"
 #include "log_line.h"
@@ -124,7 +125,7 @@ static void machine_logs(const struct cluster *c, unsigned i, char ret_folder[2 
     char name[CLUSTER_NAME_MAX];
 
     cluster_machine(c, i, name);
-    (void)snprintf(ret_folder, 2 * CLUSTER_PATH_MAX, "%s/machines/%s/var/log", c->dir, name);
+    (void)path_format(ret_folder, 2 * CLUSTER_PATH_MAX, "%s/machines/%s/var/log", c->dir, name);
 }
 
 /* Also those that have come since the last time. */
@@ -216,7 +217,7 @@ static bool logs_watch(const struct cluster *c, int events)
              end = strchr(end + 1, '/')) {
             char part[2 * CLUSTER_PATH_MAX];
 
-            (void)snprintf(part, sizeof part, "%.*s", (int)(end - folder), folder);
+            (void)path_format(part, sizeof part, "%.*s", (int)(end - folder), folder);
             (void)inotify_add_watch(events, part, what);
         }
         (void)inotify_add_watch(events, folder, what);

@@ -11,11 +11,13 @@
 
 #include "base/attr.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "cluster/installed/images.h"
 #include "cluster/local/rootless.h"
 #include "cluster/plan/node_paths.h"
 #include "cluster/script/run.h"
+#include "cluster/script/scratch.h"
 #include "commands.h"
 
 /* --- entering --------------------------------------------------------------------------------- */
@@ -29,7 +31,7 @@ static bool machine_enter(int pid)
     bool ok = geteuid() == 0 || rootless_enter(pid);
 
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        (void)snprintf(path, sizeof path, "/proc/%d/ns/%s", pid, kinds[i]);
+        (void)path_format(path, sizeof path, "/proc/%d/ns/%s", pid, kinds[i]);
         fds[i] = open(path, O_RDONLY | O_CLOEXEC);
     }
     for (size_t i = 0; ok && i < ARRAY_LEN(kinds); i++) {
@@ -54,10 +56,8 @@ static int await_child(pid_t child)
 static void machine_set_path(void)
 {
     const char *old = getenv("PATH");
-    char path[4096];
 
-    (void)snprintf(path, sizeof path, NODE_COMMANDS ":%s", old == NULL ? "/usr/bin:/bin" : old);
-    (void)setenv("PATH", path, 1);
+    (void)setenv("PATH", textf(NODE_COMMANDS ":%s", old == NULL ? "/usr/bin:/bin" : old), 1);
 }
 
 /* In a child of this process, since there is no way back. It stays outside; only its own child is

@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "cluster/local/dns_relay.h"
 #include "cluster/local/encryption.h"
 #include "cluster/local/extra_config.h"
@@ -37,7 +38,7 @@ static void say_program(const struct cluster *c, const char *name)
 {
     char path[2 * CLUSTER_PATH_MAX];
 
-    (void)snprintf(path, sizeof path, "%s/%s", c->bin, name);
+    (void)path_format(path, sizeof path, "%s/%s", c->bin, name);
     shell_write(stdout, path);
 }
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/path.h"
 #include "kvstore/node.h"
 #include "page.h"
 
@@ -143,7 +144,7 @@ static int download(struct download *d,
     int fd;
 
     folder = folder != NULL && *folder != '\0' ? folder : "/tmp";
-    (void)snprintf(name, sizeof name, "%s/kvctl-XXXXXX", folder);
+    (void)path_format(name, sizeof name, "%s/kvctl-XXXXXX", folder);
     fd = mkostemp(name, O_CLOEXEC);
     if (fd < 0) {
         return download_failed(folder, errno, ret_error);

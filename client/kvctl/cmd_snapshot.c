@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "commands.h"
 #include "kvstore/node.h"
 #include "output.h"
@@ -140,8 +141,8 @@ static void sync_folder(const char *path)
     const char *slash = strrchr(path, '/');
     int fd;
 
-    (void)snprintf(folder, sizeof folder, "%.*s", slash != NULL ? (int)(slash - path) + 1 : 1,
-                   slash != NULL ? path : ".");
+    (void)path_format(folder, sizeof folder, "%.*s", slash != NULL ? (int)(slash - path) + 1 : 1,
+                      slash != NULL ? path : ".");
     fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd >= 0) {
         (void)fsync(fd);
@@ -163,7 +164,7 @@ static int save_run(struct ctl *ctl)
     if (!s.etcd_format && strcmp(format, "kvstored") != 0) {
         return ctl_fail(EXIT_BAD_ARGS, "unknown format \"%s\": use kvstored or etcd", format);
     }
-    if ((size_t)snprintf(part, sizeof part, "%s.part", path) >= sizeof part) {
+    if (!path_format(part, sizeof part, "%s.part", path)) {
         return ctl_fail(EXIT_BAD_ARGS, "the file name is too long");
     }
     if (ctl_client(ctl) == NULL) {
@@ -346,8 +347,7 @@ static int restore_run(struct ctl *ctl)
     options.initial_cluster_token = ctl_string(ctl, "initial-cluster-token");
     options.initial_advertise_peer_urls = ctl_string(ctl, "initial-advertise-peer-urls");
     if (*options.data_dir == '\0') {
-        if ((size_t)snprintf(data_dir, sizeof data_dir, "%s.etcd", options.name) >=
-            sizeof data_dir) {
+        if (!path_format(data_dir, sizeof data_dir, "%s.etcd", options.name)) {
             return ctl_fail(EXIT_BAD_ARGS, "the name is too long");
         }
         options.data_dir = data_dir;

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "backend/backend_int.h"
 
 #define BACKEND_PATH_MAX 4096
@@ -21,7 +22,7 @@ static int backend_temp_file(const char *dir, int *ret_fd)
         *ret_fd = fd;
         return 0;
     }
-    if ((size_t)snprintf(path, sizeof path, "%s/copy.XXXXXX", dir) >= sizeof path) {
+    if (!path_format(path, sizeof path, "%s/copy.XXXXXX", dir)) {
         return ENAMETOOLONG;
     }
     fd = mkostemp(path, O_CLOEXEC);
@@ -62,7 +63,7 @@ int backend_shrink(struct backend *b, const char *dir, bool *ret_replaced)
     int rc;
 
     *ret_replaced = false;
-    if ((size_t)snprintf(path, sizeof path, "%s/shrink.part", dir) >= sizeof path) {
+    if (!path_format(path, sizeof path, "%s/shrink.part", dir)) {
         return KVS_E_IO;
     }
     fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600); /* one may be left of a crash */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <sys/statvfs.h>
 
+#include "base/path.h"
 #include "backend/backend_int.h"
 
 const struct backend_table_info backend_tables[BACKEND_TABLE_COUNT] = {
@@ -53,8 +54,7 @@ static int backend_code(int rc)
 
 bool backend_path(const char *dir, const char *name, char path[PATH_MAX])
 {
-    errno = ENAMETOOLONG;
-    return (size_t)snprintf(path, PATH_MAX, "%s/%s", dir, name) < PATH_MAX;
+    return path_format(path, PATH_MAX, "%s/%s", dir, name);
 }
 
 bool backend_has_room(const char *dir, uint64_t bytes)

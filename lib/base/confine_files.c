@@ -15,6 +15,7 @@
 #include "base/buf.h"
 #include "base/confine_int.h"
 #include "base/file.h"
+#include "base/path.h"
 
 /* The values of <linux/landlock.h>, which older distributions lack. */
 enum { CALL_CREATE = 444, CALL_ADD_RULE = 445, CALL_RESTRICT = 446 };
@@ -118,7 +119,9 @@ static void grant_above(struct rules *r, const char *path, uint64_t rights)
 {
     char above[PATH_MAX];
 
-    (void)snprintf(above, sizeof above, "%s", path);
+    if (!path_format(above, sizeof above, "%s", path)) {
+        return;
+    }
     while (cut_last_name(above) && !grant(r, above, rights)) {
     }
 }
@@ -146,7 +149,9 @@ static void grant_replaceable(struct rules *r, const char *path, uint64_t rights
     if (realpath(path, real) != NULL) {
         grant_above(r, real, rights);
     }
-    (void)snprintf(directory, sizeof directory, "%s", path);
+    if (!path_format(directory, sizeof directory, "%s", path)) {
+        return;
+    }
     if (rights == READ && cut_last_name(directory) && is_link(directory) &&
         realpath(directory, real) != NULL && strrchr(real, '/') != real) {
         grant_above(r, real, rights);

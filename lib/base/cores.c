@@ -7,6 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/path.h"
+
 /* The file's first or second number; not positive if it has none. */
 static long number_in(const char *dir, const char *name, int position)
 {
@@ -15,7 +17,7 @@ static long number_in(const char *dir, const char *name, int position)
     FILE *file;
     long number = 0;
 
-    (void)snprintf(text, sizeof text, "%s/%s", dir, name);
+    (void)path_format(text, sizeof text, "%s/%s", dir, name);
     file = fopen(text, "re");
     if (file == NULL) {
         return 0;
@@ -33,7 +35,9 @@ unsigned cores_of_cgroup(const char *root, const char *group)
     char dir[PATH_MAX];
     unsigned cores = UINT_MAX;
 
-    (void)snprintf(dir, sizeof dir, "%s%s/", root, group);
+    if (!path_format(dir, sizeof dir, "%s%s/", root, group)) {
+        return cores;
+    }
     for (char *slash; (slash = strrchr(dir + strlen(root), '/')) != NULL;) {
         long quota;
         long period;

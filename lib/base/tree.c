@@ -13,6 +13,8 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "base/path.h"
+
 enum { DEPTH_MAX = 32 };
 
 /* --- removal ---------------------------------------------------------------------------------- */
@@ -226,13 +228,14 @@ static bool resolve(const char *path, char real[PATH_MAX + NAME_MAX + 2])
         errno = EINVAL;
         return false;
     }
-    (void)snprintf(parent, sizeof parent, "%.*s/", (int)(name - path), path);
+    if (!path_format(parent, sizeof parent, "%.*s/", (int)(name - path), path)) {
+        return false;
+    }
     if (realpath(parent, real) == NULL) {
         return false;
     }
     len = strcmp(real, "/") == 0 ? 0 : strlen(real);
-    (void)snprintf(real + len, NAME_MAX + 2, "%s", name);
-    return true;
+    return path_format(real + len, NAME_MAX + 2, "%s", name);
 }
 
 bool tree_mounts(const char *path, struct buf *to)

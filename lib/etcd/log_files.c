@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/error.h"
+#include "base/path.h"
 
 #define SEGMENT_CHARS 37 /* SEQUENCE-INDEX.wal */
 
@@ -88,7 +89,7 @@ static int segments_read(const struct import_source *source,
         char path[8192];
         int err;
 
-        (void)snprintf(path, sizeof path, "%s/%s", source->wal, s->segments[at].name);
+        (void)path_format(path, sizeof path, "%s/%s", source->wal, s->segments[at].name);
         err = import_map_open(path, &s->segments[at].map);
         if (err == 0) {
             err = etcd_log_add(&s->log, s->segments[at].map.bytes, at + 1 == s->n_segments);

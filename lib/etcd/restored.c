@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/attr.h"
+#include "base/path.h"
 #include "etcd/log.h"
 #include "etcd/source.h"
 #include "rpc/pb.h"
@@ -138,9 +139,8 @@ int etcd_restored_read(const char *dir, struct arena *arena, struct etcd_restore
 {
     char path[8192];
     struct import_map map;
-    int err = (size_t)snprintf(path, sizeof path, "%s/" FIRST_SEGMENT, dir) < sizeof path
-                  ? import_map_open(path, &map)
-                  : KVS_E_NOT_FOUND;
+    int err = path_format(path, sizeof path, "%s/" FIRST_SEGMENT, dir) ? import_map_open(path, &map)
+                                                                       : KVS_E_NOT_FOUND;
 
     if (err == 0) {
         err = etcd_restored_parse(map.bytes, arena, ret_restored);

@@ -10,6 +10,7 @@
 
 #include "base/alloc.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "etcd/db.h"
 
@@ -67,8 +68,7 @@ static int source_find(struct import_source *s, struct kvs_error *ret_error)
     for (size_t i = 0; i < ARRAY_LEN(members); i++) {
         int err;
 
-        if ((size_t)snprintf(path, sizeof path, "%s%s/snap/db", s->path, members[i]) >=
-            sizeof path) {
+        if (!path_format(path, sizeof path, "%s%s/snap/db", s->path, members[i])) {
             return KVS_E_NOT_FOUND;
         }
         err = import_map_open(path, &s->db);
@@ -78,7 +78,7 @@ static int source_find(struct import_source *s, struct kvs_error *ret_error)
         if (err != 0) {
             return error_set(ret_error, err, "cannot read %s: %s", path, kvs_strerror(err));
         }
-        (void)snprintf(path, sizeof path, "%s%s/wal", s->path, members[i]);
+        (void)path_format(path, sizeof path, "%s%s/wal", s->path, members[i]);
         s->wal = kvs_strdup(path);
         return s->wal != NULL ? 0 : KVS_E_NOMEM;
     }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include <zlib.h>
 
+#include "base/path.h"
 #include "kvstore/err.h"
 
 enum { CHUNK_BYTES = 64 * 1024 };
@@ -55,8 +56,8 @@ int gzip_file(const char *path, bool follow_link)
     bool ok;
     int in;
 
-    if (snprintf(temporary, sizeof temporary, "%s.tmp", path) >= PATH_MAX ||
-        snprintf(compressed, sizeof compressed, "%s.gz", path) >= PATH_MAX) {
+    if (!path_format(temporary, sizeof temporary, "%s.tmp", path) ||
+        !path_format(compressed, sizeof compressed, "%s.gz", path)) {
         return KVS_E_IO;
     }
     in = open(path, O_RDONLY | O_CLOEXEC | (follow_link ? 0 : O_NOFOLLOW));

@@ -10,6 +10,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/path.h"
 #include "loop/handover.h"
 #include "loop/stream_int.h"
 
@@ -255,7 +256,7 @@ static void connect_add_path(struct stream_connect *c, const char *path)
     struct sockaddr_un *at = (struct sockaddr_un *)&c->addrs[c->n_addrs++];
 
     at->sun_family = AF_UNIX;
-    (void)snprintf(at->sun_path, sizeof at->sun_path, "%.*s", (int)sizeof at->sun_path - 1, path);
+    (void)path_format(at->sun_path, sizeof at->sun_path, "%s", path);
 }
 
 /* Addresses that need no lookup; "localhost" is one so that it costs no worker thread. */

@@ -16,6 +16,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/log.h"
+#include "base/path.h"
 #include "loop/handover.h"
 #include "loop/stream_int.h"
 
@@ -394,7 +395,9 @@ static int listener_bind_path(struct listener *l, const char *path)
     struct stat st;
     int err;
 
-    (void)snprintf(un.sun_path, sizeof un.sun_path, "%.107s", path);
+    if (!path_format(un.sun_path, sizeof un.sun_path, "%s", path)) {
+        return KVS_E_ADDRESS;
+    }
     if (stat(path, &st) == 0 && S_ISSOCK(st.st_mode)) {
         (void)unlink(path);
     }

@@ -11,6 +11,7 @@
 #include "base/buf.h"
 #include "base/error.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "loop/tls_int.h"
 
@@ -160,8 +161,10 @@ int tls_self_signed(const char *dir,
     X509 *cert = NULL;
     bool ok;
 
-    (void)snprintf(files.cert, sizeof files.cert, "%.4000s/cert.pem", dir);
-    (void)snprintf(files.key, sizeof files.key, "%.4000s/key.pem", dir);
+    if (!path_format(files.cert, sizeof files.cert, "%s/cert.pem", dir)) {
+        return error_errno(error, files.cert);
+    }
+    (void)path_format(files.key, sizeof files.key, "%s/key.pem", dir);
     if (self_is_needed(&files)) {
         (void)file_make_dirs(dir, 0700); /* writing the files reports a failure */
         cert = X509_new();

@@ -4,14 +4,14 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/path.h"
 #include "mvcc/mvcc_int.h"
 
 #define SCRUB_FIRST_MS 10000
 
 int store_path(const char *dir, const char *name, char path[STORE_PATH_MAX])
 {
-    return (size_t)snprintf(path, STORE_PATH_MAX, "%s/%s", dir, name) < STORE_PATH_MAX ? 0
-                                                                                       : KVS_E_IO;
+    return path_format(path, STORE_PATH_MAX, "%s/%s", dir, name) ? 0 : KVS_E_IO;
 }
 
 /* Format 1 has checksums in these two tables only. */

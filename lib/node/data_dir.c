@@ -6,6 +6,7 @@
 
 #include "base/attr.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "node/kvs_node.h"
 #include "replica/disk.h"
 #include "replica/wal.h"
@@ -33,7 +34,7 @@ static bool data_dir_has(const char *dir, const char *entry)
     char path[DATA_DIR_PATH_MAX + 32];
     struct stat st;
 
-    (void)snprintf(path, sizeof path, "%s/%s", dir, entry);
+    (void)path_format(path, sizeof path, "%s/%s", dir, entry);
     return stat(path, &st) == 0;
 }
 
@@ -44,7 +45,7 @@ static int data_dir_other_name(void *ctx, const char *name)
             return 0;
         }
     }
-    (void)snprintf(ctx, DATA_DIR_PATH_MAX, "%s", name);
+    (void)path_format(ctx, DATA_DIR_PATH_MAX, "%s", name);
     return KVS_E_INVALID;
 }
 

@@ -6,6 +6,7 @@
 #include "auth/password.h"
 #include "base/duration.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "loop/tls_secret.h"
 #include "node/kvs_node.h"
@@ -86,7 +87,9 @@ static int config_self_signed(const struct kvs_node *k,
     size_t n = 0;
     int err = kvs_node_addresses(urls, hosts, &n, ret_error);
 
-    (void)snprintf(dir, sizeof dir, "%.4000s/fixtures/%s", k->options.data_dir, name);
+    if (!path_format(dir, sizeof dir, "%s/fixtures/%s", k->options.data_dir, name)) {
+        return error_errno(ret_error, dir);
+    }
     return err != 0 ? err : tls_self_signed(dir, hosts, n, years, ret_files, ret_error);
 }
 

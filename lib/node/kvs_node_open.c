@@ -16,6 +16,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "node/data_dir.h"
 #include "node/kvs_node.h"
@@ -63,7 +64,9 @@ static int open_check_restored(const struct kvs_node_options *o,
     char path[KVS_NODE_PATH_MAX + 32];
     struct stat st;
 
-    (void)snprintf(path, sizeof path, "%s/" KVS_NODE_RESTORE_PART, o->data_dir);
+    if (!path_format(path, sizeof path, "%s/" KVS_NODE_RESTORE_PART, o->data_dir)) {
+        return error_errno(ret_error, path);
+    }
     return wal_exists(disk_posix(), wal_dir) || stat(path, &st) != 0
                ? 0
                : error_set(ret_error, KVS_E_DAMAGED,

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/path.h"
 #include "base/tree.h"
 #include "base/view.h"
 #include "replica/disk.h"
@@ -53,8 +54,7 @@ static int memory_sweep(void *ctx, const char *name)
 
     (void)ctx;
     if (view_starts_with(view_str(name), MEMORY_PREFIX) &&
-        snprintf(dir.path, sizeof dir.path, MEMORY_ROOT "/%s", name) < (int)sizeof dir.path &&
-        memory_lock(&dir)) {
+        path_format(dir.path, sizeof dir.path, MEMORY_ROOT "/%s", name) && memory_lock(&dir)) {
         memory_dir_remove(&dir);
     }
     return 0;

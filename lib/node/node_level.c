@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/checksum.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "node/levels.h"
 #include "node/node_int.h"
@@ -31,7 +32,7 @@ struct node_levels {
 
 static void levels_path(const struct node *n, const char *name, char path[LEVELS_PATH_MAX])
 {
-    (void)snprintf(path, LEVELS_PATH_MAX, "%s/%s", n->config.data_dir, name);
+    (void)path_format(path, LEVELS_PATH_MAX, "%s/%s", n->config.data_dir, name);
 }
 
 static void levels_load(struct node_levels *l)

@@ -8,6 +8,7 @@
 
 #include "apply/stored.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "replica/wal_format.h"
 
@@ -20,7 +21,7 @@
 
 const char *repair_path(char path[REPAIR_PATH_MAX], const char *dir, const char *name)
 {
-    (void)snprintf(path, REPAIR_PATH_MAX, "%.*s/%.60s", KVS_NODE_PATH_MAX, dir, name);
+    (void)path_format(path, REPAIR_PATH_MAX, "%s/%s", dir, name);
     return path;
 }
 

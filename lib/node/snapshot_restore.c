@@ -22,6 +22,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "base/sized.h"
 #include "etcd/import.h"
 #include "etcd/restored.h"
@@ -310,7 +311,7 @@ static int remove_file(void *dir, const char *name)
 {
     char path[2 * RESTORE_PATH_MAX];
 
-    (void)snprintf(path, sizeof path, "%s/%s", (const char *)dir, name);
+    (void)path_format(path, sizeof path, "%s/%s", (const char *)dir, name);
     (void)unlink(path);
     return 0;
 }
@@ -378,7 +379,7 @@ static int restore_make_dir(const struct restore *r, const char *path, bool *ret
     char parent[RESTORE_PATH_MAX];
 
     for (const char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
-        (void)snprintf(parent, sizeof parent, "%.*s", (int)(slash - path), path);
+        (void)path_format(parent, sizeof parent, "%.*s", (int)(slash - path), path);
         (void)mkdir(parent, 0700); /* the last one tells */
     }
     *ret_made = mkdir(path, 0700) == 0;
@@ -562,8 +563,8 @@ static int restore_put_aside(const char *dir, struct kvs_error *ret_error)
     char from[RESTORE_PATH_MAX];
     char to[RESTORE_PATH_MAX];
 
-    (void)snprintf(from, sizeof from, "%s/member", dir);
-    (void)snprintf(to, sizeof to, "%s/" KVS_NODE_TAKEN_OVER, dir);
+    (void)path_format(from, sizeof from, "%s/member", dir);
+    (void)path_format(to, sizeof to, "%s/" KVS_NODE_TAKEN_OVER, dir);
     return rename(from, to) == 0 ? 0
                                  : error_set(ret_error, KVS_E_IO, "cannot rename %s to %s: %s",
                                              from, to, strerror(errno));

@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/tree.h"
 #include "kube/access/pki/pki.h"
 #include "preview/preview_int.h"
@@ -109,12 +111,14 @@ int preview_keep(struct preview *p, struct preview_kept *ret_kept, struct kvs_er
     int fd;
 
     preview_plane_close(p);
-    (void)snprintf(dir, sizeof dir, "%s/keelson-preview-XXXXXX",
-                   base != NULL && *base == '/' ? base : "/tmp");
+    if (!path_format(dir, sizeof dir, "%s/keelson-preview-XXXXXX",
+                     base != NULL && *base == '/' ? base : "/tmp")) {
+        return error_errno(error, dir);
+    }
     if (mkdtemp(dir) == NULL) {
         return error_errno(error, dir);
     }
-    (void)snprintf(ret_kept->kubeconfig, sizeof ret_kept->kubeconfig, "%s/kubeconfig", dir);
+    (void)path_format(ret_kept->kubeconfig, sizeof ret_kept->kubeconfig, "%s/kubeconfig", dir);
     ret_kept->pid = preview_fork(&fd);
     if (ret_kept->pid == 0) {
         detach();

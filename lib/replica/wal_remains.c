@@ -14,6 +14,7 @@
 
 #include "base/bytes.h"
 #include "base/checksum.h"
+#include "base/path.h"
 #include "replica/wal_format.h"
 
 enum { SEGMENT_BYTES_MAX = 2 * WAL_ENTRY_BYTES_MAX, SECTOR_BYTES = 4096 };
@@ -45,7 +46,7 @@ static int segment_read(struct wal_remains *r, uint64_t number)
     int fd;
 
     wal_segment_name(number, name);
-    (void)snprintf(path, sizeof path, "%s/%s", r->dir, name);
+    (void)path_format(path, sizeof path, "%s/%s", r->dir, name);
     if (stat(path, &st) != 0 || (fd = open(path, O_RDONLY | O_CLOEXEC)) < 0) {
         return errno == EACCES ? KVS_E_PERMISSION : KVS_E_IO;
     }

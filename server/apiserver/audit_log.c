@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "base/list.h"
 #include "base/mbox.h"
+#include "base/path.h"
 
 enum { WAITING_MAX = 256 << 20 }; /* bytes */
 
@@ -168,7 +169,7 @@ int audit_log_open(const char *path,
     if (log == NULL) {
         return KVS_E_NOMEM;
     }
-    (void)snprintf(log->path, sizeof log->path, "%s", path);
+    (void)path_format(log->path, sizeof log->path, "%s", path);
     log->rotation = *rotation;
     log->is_file = strcmp(path, "-") != 0;
     log->fd = log->is_file ? -1 : STDOUT_FILENO;

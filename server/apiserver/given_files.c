@@ -8,6 +8,7 @@
 
 #include "base/confine.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "shared/sockets.h"
 
@@ -175,7 +176,7 @@ void given_files_allow(const struct arguments *a)
     if (a->audit_path != NULL && strcmp(a->audit_path, "-") != 0) {
         char folder[PATH_MAX];
 
-        (void)snprintf(folder, sizeof folder, "%s", a->audit_path);
+        (void)path_format(folder, sizeof folder, "%s", a->audit_path);
         (void)file_make_dirs(dirname(folder), 0700); /* opening the log reports a failure */
         confine_allow(a->audit_path, CONFINE_OUTPUT);
     }

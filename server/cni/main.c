@@ -8,6 +8,7 @@
 #include "kube/node/proxy/driver/pod_mtu.h"
 #include "answer.h"
 #include "base/alloc.h"
+#include "base/path.h"
 #include "flags/flags.h"
 #include "kube/object/schema/version.h"
 #include "ports.h"
@@ -208,9 +209,9 @@ static int restore_host_ports(void)
 
     read_input(&input);
     code = cni_network_read(buf_view(&input), &arena, &call, &fault);
-    /* Without the folder there has been no pod. */
-    if (code == 0 && snprintf(folder, sizeof folder, "%s/%s", call.folder, call.network) > 0 &&
-        (access(folder, F_OK) == 0 || errno != ENOENT)) {
+    /* Without the folder there has been no pod. records_open reports other failures. */
+    if (code == 0 && (!path_format(folder, sizeof folder, "%s/%s", call.folder, call.network) ||
+                      access(folder, F_OK) == 0 || errno != ENOENT)) {
         code = records_open(&records, &call, &arena, &fault);
         code = code != 0 ? code : ports_restore(&records, &call, &fault);
         records_close(&records);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/view.h"
 
 enum { RECORD_BYTES_MAX = 16 * 1024 };
@@ -24,7 +25,7 @@ static int records_fail(const char *path, struct cni_fault *fault)
 
 static void path_of(const struct cni_records *r, const char *name, char ret_path[RECORDS_PATH_MAX])
 {
-    (void)snprintf(ret_path, RECORDS_PATH_MAX, "%.1260s/%.100s", r->folder, name);
+    (void)path_format(ret_path, RECORDS_PATH_MAX, "%s/%s", r->folder, name);
 }
 
 /* "" if there is nothing to read. */
@@ -132,7 +133,7 @@ int records_open(struct cni_records *r,
     char path[RECORDS_PATH_MAX];
 
     *r = (struct cni_records){.arena = arena};
-    (void)snprintf(r->folder, sizeof r->folder, "%.1024s/%.200s", call->folder, call->network);
+    (void)path_format(r->folder, sizeof r->folder, "%s/%s", call->folder, call->network);
     path_of(r, "lock", path);
     r->lock = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0644);
     if (r->lock < 0) {

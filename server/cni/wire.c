@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
+#include "base/path.h"
 #include "kube/node/proxy/driver/sysctl.h"
 #include "records.h"
 
@@ -334,9 +335,9 @@ static void configure_six(const char *bridge)
     struct kvs_error ignored = {0};
     char name[64];
 
-    (void)snprintf(name, sizeof name, "net/ipv6/conf/%s/accept_ra", bridge);
+    (void)path_format(name, sizeof name, "net/ipv6/conf/%s/accept_ra", bridge);
     (void)sysctl_set(name, 0, &ignored);
-    (void)snprintf(name, sizeof name, "net/ipv6/conf/%s/accept_dad", bridge);
+    (void)path_format(name, sizeof name, "net/ipv6/conf/%s/accept_dad", bridge);
     (void)sysctl_set(name, 0, &ignored);
 }
 

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/path.h"
 #include "cluster/script/files.h"
 #include "dashboard.h"
 #include "reply.h"
@@ -16,8 +17,8 @@ bool page_find(struct dashboard *d, const char *bin)
         textf("%s/../%s", bin, is_source_tree ? "../console" : "share/keelson/console");
     const char *chosen = getenv("KEELSON_CONSOLE_DIR");
 
-    (void)snprintf(d->page_dir, sizeof d->page_dir, "%s",
-                   chosen != NULL && *chosen != '\0' ? chosen : dir);
+    (void)path_format(d->page_dir, sizeof d->page_dir, "%s",
+                      chosen != NULL && *chosen != '\0' ? chosen : dir);
     return files_exists(textf("%s/index.html", d->page_dir)) ||
            fail("the dashboard's page is not in %s.\nKeelson's packages and archive include it. In "
                 "the source tree, run `make console` (needs Node.js), and then `make install` if "

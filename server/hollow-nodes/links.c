@@ -3,7 +3,9 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "base/error.h"
 #include "base/must.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "hollow.h"
 
@@ -77,8 +79,10 @@ static int link_open(struct link *link, struct kvs_error *error)
         link->nodes[i].link = link;
     }
     if (link->is_own) {
-        (void)snprintf(file, sizeof file, "%s/%s.conf", h->options.node_kubeconfigs,
-                       link->nodes->name);
+        if (!path_format(file, sizeof file, "%s/%s.conf", h->options.node_kubeconfigs,
+                         link->nodes->name)) {
+            return error_errno(error, file);
+        }
     }
     err = kube_https_open(h->loop, h->log, link->is_own ? file : h->options.kubeconfig,
                           HOLLOW_AGENT, &link->https, error);

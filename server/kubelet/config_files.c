@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/error.h"
+#include "base/path.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "config.h"
@@ -139,7 +140,7 @@ merge_directory(yyjson_mut_doc *doc,
     for (size_t i = 0; i < files.n && err == 0; i++) {
         char path[PATH_MAX];
 
-        if (snprintf(path, sizeof path, "%s/%s", directory, files.entries[i].name) >= PATH_MAX) {
+        if (!path_format(path, sizeof path, "%s/%s", directory, files.entries[i].name)) {
             config_files_blame(directory, view_str("a path is too long"), error);
             err = KVS_E_INVALID;
         } else if (files.entries[i].is_directory) {

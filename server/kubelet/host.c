@@ -10,6 +10,7 @@
 
 #include "base/attr.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "shared/limits.h"
 #include "kube/node/kubelet/driver/node/util_chains.h"
 
@@ -58,7 +59,7 @@ static int check_kernel(struct kvs_error *error)
         char path[LINE_MAX_BYTES];
         char value[LINE_MAX_BYTES];
 
-        (void)snprintf(path, sizeof path, "/proc/sys/%s", tunables[i].name);
+        (void)path_format(path, sizeof path, "/proc/sys/%s", tunables[i].name);
         if (!read_line(path, 0, value) || strcmp(value, tunables[i].value) != 0) {
             buf_printf(&wrong, " %s=%s", tunables[i].name, tunables[i].value);
             err = KVS_E_INVALID;

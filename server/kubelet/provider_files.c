@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "config_files.h"
 #include "kube/node/kubelet/driver/listing.h"
@@ -40,7 +41,7 @@ read_all(yyjson_mut_doc *doc, const char *from, yyjson_mut_val *all, struct kvs_
         if (!files.entries[i].is_directory &&
             (view_ends_with(name, ".json") || view_ends_with(name, ".yaml") ||
              view_ends_with(name, ".yml"))) {
-            (void)snprintf(path, sizeof path, "%s/%s", from, files.entries[i].name);
+            (void)path_format(path, sizeof path, "%s/%s", from, files.entries[i].name);
             err = config_files_check_entry(path, error);
             err = err != 0 ? err : read_file(doc, path, all, error);
         }
@@ -59,8 +60,10 @@ static int check_programs(const struct kubelet_options *o, struct kvs_error *err
         char path[PATH_MAX];
         struct stat st;
 
-        (void)snprintf(path, sizeof path, "%s/%.*s", o->provider_dir,
-                       PRINT_VIEW(kube_json_get_str(provider, "name")));
+        if (!path_format(path, sizeof path, "%s/%.*s", o->provider_dir,
+                         PRINT_VIEW(kube_json_get_str(provider, "name")))) {
+            return error_errno(error, path);
+        }
         if (kube_json_is_set(kube_json_get(provider, "tokenAttributes")) &&
             !kube_gates_is_on(&o->settings.gates,
                               KUBE_GATE_KubeletServiceAccountTokenForCredentialProviders)) {

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/confine.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "shared/sockets.h"
 
@@ -17,7 +18,10 @@ static void allow_token_keys(const char *options)
         char option[PATH_MAX];
 
         if (view_starts_with(item, "pub-key=") || view_starts_with(item, "priv-key=")) {
-            (void)snprintf(option, sizeof option, "%.*s", (int)item.len, (const char *)item.data);
+            if (!path_format(option, sizeof option, "%.*s", (int)item.len,
+                             (const char *)item.data)) {
+                continue;
+            }
             confine_allow(strchr(option, '=') + 1, CONFINE_READ);
         }
     }
@@ -31,7 +35,7 @@ static void allow_linked_parts(const char *data_dir)
     for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
         char path[PATH_MAX];
 
-        (void)snprintf(path, sizeof path, "%s/%s", data_dir, parts[i]);
+        (void)path_format(path, sizeof path, "%s/%s", data_dir, parts[i]);
         if (access(path, F_OK) == 0) {
             confine_allow(path, CONFINE_WRITE);
         }

@@ -10,6 +10,7 @@
 
 #include "base/attr.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kvstore/node.h"
 
@@ -84,7 +85,7 @@ void crash_guard_store(const char *data_dir, char **argv)
         readlink("/proc/self/exe", crash.program, sizeof crash.program - 1) < 0) {
         crash.program[0] = '\0'; /* the exec fails, and the signal takes its course */
     }
-    (void)snprintf(crash.marker, sizeof crash.marker, "%s/store/verify", data_dir);
+    (void)path_format(crash.marker, sizeof crash.marker, "%s/store/verify", data_dir);
     (void)snprintf(
         crash.message, sizeof crash.message,
         "kvstored: fatal signal while reading %s/store/data.mdb: it is probably damaged, "

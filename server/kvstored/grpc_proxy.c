@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "grpcproxy/grpcproxy.h"
 #include "base/confine.h"
@@ -238,7 +240,9 @@ static int proxy_sign_itself(struct grpc_proxy *g, struct kvs_error *ret_error)
         return subcommand_fail(ret_error, "--auto-tls needs a validity of at least one year",
                                "--self-signed-cert-validity=0");
     }
-    (void)snprintf(dir, sizeof dir, "%.4000s/fixtures/proxy", g->data_dir);
+    if (!path_format(dir, sizeof dir, "%s/fixtures/proxy", g->data_dir)) {
+        return error_errno(ret_error, dir);
+    }
     g->client_tls.cert_file = g->self_signed.cert;
     g->client_tls.key_file = g->self_signed.key;
     return tls_self_signed(dir, &g->options.listen, 1, g->auto_tls_years, &g->self_signed,

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/path.h"
 #include "node.h"
 
 #define PLACE  "/sys/fs/cgroup"
@@ -24,16 +25,16 @@ static int show_again(int old, const char *name)
     char target[256];
     ssize_t len = readlinkat(old, name, target, sizeof target - 1);
 
-    (void)snprintf(to, sizeof to, PLACE "/%s", name);
+    (void)path_format(to, sizeof to, PLACE "/%s", name);
     if (len >= 0) {
         target[len] = '\0';
         return symlink(target, to);
     }
-    (void)snprintf(from, sizeof from, "%s/cgroup.procs", name);
+    (void)path_format(from, sizeof from, "%s/cgroup.procs", name);
     if (faccessat(old, from, F_OK, 0) != 0) {
         return 0;
     }
-    (void)snprintf(from, sizeof from, "/proc/self/fd/%d/%s", old, name);
+    (void)path_format(from, sizeof from, "/proc/self/fd/%d/%s", old, name);
     return mkdir(to, 0755) != 0 ? -1 : mount(from, to, NULL, MS_BIND, NULL);
 }
 

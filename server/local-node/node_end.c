@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "node.h"
 
 /* Containers that have not ended by then are killed, as on a machine that is switched off. */
@@ -25,7 +26,7 @@ static bool heeds_signals(const char *pid)
     bool is_first = false;
     FILE *file;
 
-    (void)snprintf(line, sizeof line, "/proc/%.20s/status", pid);
+    (void)path_format(line, sizeof line, "/proc/%s/status", pid);
     file = fopen(line, "re");
     while (file != NULL && fgets(line, sizeof line, file) != NULL) {
         unsigned long long mask = 0;

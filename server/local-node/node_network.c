@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/path.h"
 #include "cluster/script/run.h"
 #include "node.h"
 
@@ -17,7 +18,9 @@ static int network_setting(const char *name, const char *value, struct kvs_error
     int fd;
     int err = 0;
 
-    (void)snprintf(path, sizeof path, "/proc/sys/net/%s", name);
+    if (!path_format(path, sizeof path, "/proc/sys/net/%s", name)) {
+        return error_errno(error, path);
+    }
     fd = open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0 || write(fd, value, strlen(value)) < 0) {
         err = error_errno(error, path);

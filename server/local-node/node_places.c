@@ -11,6 +11,7 @@
 #include "base/attr.h"
 #include "base/error.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "cluster/script/capable.h"
 #include "cluster/script/scratch.h"
 #include "node.h"
@@ -58,13 +59,17 @@ static int mount_over(const struct node *n,
     int err = 0;
 
     for (size_t i = 0; i < ARRAY_LEN(bases); i++) {
-        (void)snprintf(upper, sizeof upper, "%s%s", bases[i], place);
-        (void)snprintf(work, sizeof work, "%s%s.work", bases[i], place);
+        if (!path_format(upper, sizeof upper, "%s%s", bases[i], place)) {
+            return error_errno(error, upper);
+        }
+        if (!path_format(work, sizeof work, "%s%s.work", bases[i], place)) {
+            return error_errno(error, work);
+        }
         (void)snprintf(options, sizeof options, "lowerdir=%s,upperdir=%s,workdir=%s", place, upper,
                        work);
         err = make_folder(work, error);
         for (size_t f = 0; err == 0 && folders[f] != NULL; f++) {
-            (void)snprintf(own, sizeof own, "%s/%s", upper, folders[f]);
+            (void)path_format(own, sizeof own, "%s/%s", upper, folders[f]);
             err = make_folder(own, error);
         }
         if (err != 0 || mount("overlay", place, "overlay", 0, options) == 0) {
@@ -78,7 +83,7 @@ static int mount_own(const struct node *n, const char *place, struct kvs_error *
 {
     char own[2 * NODE_PATH_MAX];
 
-    (void)snprintf(own, sizeof own, "%s%s", n->folder, place);
+    (void)path_format(own, sizeof own, "%s%s", n->folder, place);
     if (make_folder(own, error) != 0) {
         return KVS_E_IO;
     }
@@ -155,8 +160,10 @@ static int link_plugins(const char *from, struct kvs_error *error)
         return KVS_E_IO;
     }
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        (void)snprintf(source, sizeof source, "%s/%s", from, names[i]);
-        (void)snprintf(target, sizeof target, "%s/%s", place, names[i]);
+        if (!path_format(source, sizeof source, "%s/%s", from, names[i])) {
+            return error_errno(error, source);
+        }
+        (void)path_format(target, sizeof target, "%s/%s", place, names[i]);
         if (access(source, X_OK) == 0 && symlink(source, target) != 0 && errno != EEXIST) {
             return error_errno(error, target);
         }
@@ -171,7 +178,9 @@ static int link_own_plugin(const struct node *n, struct kvs_error *error)
     static const char *const targets[] = {"/opt/cni/bin/keelson-cni", "/opt/cni/bin/loopback"};
     char source[NODE_PATH_MAX + 16];
 
-    (void)snprintf(source, sizeof source, "%s/keelson-cni", n->bin);
+    if (!path_format(source, sizeof source, "%s/keelson-cni", n->bin)) {
+        return error_errno(error, source);
+    }
     for (size_t i = 0; access(source, X_OK) == 0 && i < ARRAY_LEN(targets); i++) {
         (void)unlink(targets[i]); /* the machine's, or that of another installation */
         if (symlink(source, targets[i]) != 0) {

@@ -10,6 +10,7 @@
 #include "base/confine.h"
 #include "base/error.h"
 #include "base/file.h"
+#include "base/path.h"
 
 /* A rule needs its path to exist. If that cannot be made, whoever uses it reports the failure. */
 static void allow_folder(const char *path, enum confine_access how)
@@ -30,8 +31,9 @@ static void allow_programs(void)
     for (const char *at = getenv("PATH"); at != NULL && *at != '\0'; at += *at == ':') {
         size_t len = strcspn(at, ":");
 
-        (void)snprintf(folder, sizeof folder, "%.*s", (int)len, at);
-        confine_allow(folder, CONFINE_RUN);
+        if (path_format(folder, sizeof folder, "%.*s", (int)len, at)) {
+            confine_allow(folder, CONFINE_RUN);
+        }
         at += len;
     }
     lock = lock != NULL && lock[0] != '\0' ? lock : "/run/xtables.lock";
@@ -49,7 +51,9 @@ static void allow_plugin(const char *folder)
     char path[PATH_MAX];
     FILE *script;
 
-    (void)snprintf(path, sizeof path, "%s/keelson-cni", folder);
+    if (!path_format(path, sizeof path, "%s/keelson-cni", folder)) {
+        return;
+    }
     confine_allow(folder, CONFINE_RUN);
     confine_allow(path, CONFINE_RUN);
     script = fopen(path, "re");

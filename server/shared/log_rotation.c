@@ -9,6 +9,7 @@
 
 #include "base/attr.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "flags/flags.h"
 #include "gzip/file.h"
@@ -127,8 +128,8 @@ int log_rotation_move(const struct log_rotation *r, const char *path)
         (void)gmtime_r(&now.tv_sec, &tm);
     }
     (void)strftime(stamp, sizeof stamp, "%Y-%m-%dT%H-%M-%S", &tm);
-    (void)snprintf(to, sizeof to, "%.*s-%s.%03ld%s", (int)stem, path, stamp, now.tv_nsec / 1000000,
-                   path + stem);
+    (void)path_format(to, sizeof to, "%.*s-%s.%03ld%s", (int)stem, path, stamp,
+                      now.tv_nsec / 1000000, path + stem);
     return rename(path, to) == 0 ? 0 : KVS_E_IO;
 }
 
@@ -169,14 +170,16 @@ void log_rotation_tidy(const struct log_rotation *r, const char *path)
     unsigned kept = 0;
     int n;
 
-    (void)snprintf(folder, sizeof folder, "%.*s", slash == NULL ? 1 : (int)(slash - path + 1),
-                   slash == NULL ? "." : path);
+    if (!path_format(folder, sizeof folder, "%.*s", slash == NULL ? 1 : (int)(slash - path + 1),
+                     slash == NULL ? "." : path)) {
+        return;
+    }
     n = scandir(folder, &names, NULL, alphasort);
     for (int i = n - 1; i >= 0; i--) { /* the newest first */
         const char *name = names[i]->d_name;
         char whole[BACKUP_PATH_MAX];
 
-        (void)snprintf(whole, sizeof whole, "%s/%s", folder, name);
+        (void)path_format(whole, sizeof whole, "%s/%s", folder, name);
         if (backup_is(name, base)) {
             if ((r->n_backups != 0 && kept >= r->n_backups) ||
                 backup_is_old(r, name, name_stem(base))) {

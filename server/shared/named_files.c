@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/confine.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "kube/access/pki/pem_file.h"
 #include "kube/storage/client/kubeconfig.h"
 
@@ -136,8 +137,10 @@ int named_files_check_sni(struct named_files *all,
         struct named_file cert = {.kind = NAMED_CERTS};
         struct named_file key = {.kind = NAMED_CERT_KEY};
 
-        (void)snprintf(pair, sizeof pair, "%.*s", (int)strcspn(policy->named[i], ":"),
-                       policy->named[i]);
+        if (!path_format(pair, sizeof pair, "%.*s", (int)strcspn(policy->named[i], ":"),
+                         policy->named[i])) {
+            return error_errno(error, policy->named[i]);
+        }
         cert.path = strsep(&rest, ",");
         key.path = rest; /* if it is missing, the server explains the syntax */
         if (key.path != NULL &&

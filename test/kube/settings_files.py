@@ -128,6 +128,18 @@ def case_files_with_the_wrong_content(b: Bench) -> None:
                                                f"--cluster-signing-cert-file={cert}", f"--cluster-signing-key-file={key}"], cause)
 
 
+def case_directories_with_too_long_paths(b: Bench) -> None:
+    """Cut off, the paths of a certificate and its key would be the same."""
+    deep = pathlib.Path(b.folder, "deep")
+    folder = (f"{deep}" + ("/" + "d" * 99) * 11)[:1018] + "d"
+    for flag in "root-dir", "pod-log-dir":
+        refused(b, "kubelet", [f"--kubeconfig={b.server.kubeconfig}", f"--root-dir={b.folder}/root", f"--{flag}={folder}",
+                               f"--container-runtime-endpoint=unix://{b.folder}/none"], f"--{flag}", "more than 768 bytes")
+    refused(b, "kube-apiserver", [f"--cert-dir={folder}", f"--store=embedded:{b.folder}/other-store", "--bind-address=127.0.0.1",
+                                  f"--secure-port={free_ports(1)[0]}"], "too long")
+    assert not [path for path in deep.rglob("*") if path.is_file()]
+
+
 def case_files_in_configurations(b: Bench) -> None:
     missing, url = f"{b.folder}/missing", f"https://127.0.0.1:{b.server.port}"
     scheduler = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}

@@ -52,7 +52,7 @@ kvs_tests_need(preview DEFINE PREVIEW_CASES="${here}/preview/cases.yaml")
 
 # Nodes.
 kvs_tests_need(kubelet_atomic_dir WRAP mkdirat symlinkat renameat unlinkat fchmod write) # killed before each change on disk
-kvs_tests_need(kubelet_disk_paths DEPS kube_kubelet_driver)
+kvs_tests_need("kubelet_(disk_paths|folder)" DEPS kube_kubelet_driver)
 kvs_tests_need(kubelet_subpath DEPS kube_kubelet_driver WRAP mount mkdirat)
 kvs_tests_need("kube_proxy_(scripts|policy)" DEFINE PROXY_SCRIPTS="${here}/proxy")
 kvs_tests_need(kube_proxy_policy SRCS nft_model.c DEPS kube_proxy_policy)

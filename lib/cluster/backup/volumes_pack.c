@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/map.h"
+#include "base/path.h"
 #include "cluster/backup/volumes.h"
 #include "cluster/script/files.h"
 
@@ -172,7 +173,7 @@ bool volumes_pack(struct tar *t, const char *folder)
         const char *name = json_str(item, "");
 
         if (ok && *name != '.') {
-            (void)snprintf(p.entry.name, PATH_MAX, VOLUMES_PREFIX "%s", name);
+            (void)path_format(p.entry.name, PATH_MAX, VOLUMES_PREFIX "%s", name);
             map_init(&p.linked);
             ok = pack(&p, AT_FDCWD, textf("%s/%s", folder, name), 0);
             map_fini(&p.linked);

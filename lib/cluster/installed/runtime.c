@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/must.h"
+#include "base/path.h"
 #include "cluster/installed/http_proxy.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
@@ -190,7 +191,7 @@ bool runtime_answers(const char *socket_path, unsigned timeout_ms)
     if (fd < 0) {
         return false;
     }
-    (void)snprintf(address.sun_path, sizeof address.sun_path, "%s", socket_path);
+    (void)path_format(address.sun_path, sizeof address.sun_path, "%s", socket_path);
     ok = connect(fd, (const struct sockaddr *)&address, sizeof address) == 0 &&
          send(fd, preface, sizeof preface - 1, MSG_NOSIGNAL) > 0 &&
          poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, (int)timeout_ms) > 0 &&

@@ -10,6 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "base/tree.h"
 #include "cluster/installed/grants.h"
 #include "cluster/installed/admin.h"
@@ -194,7 +195,7 @@ static bool is_abandoned_socket(const char *path)
     if (fd < 0) {
         return false;
     }
-    (void)snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
+    (void)path_format(address.sun_path, sizeof address.sun_path, "%s", path);
     is_abandoned =
         connect(fd, (struct sockaddr *)&address, sizeof address) != 0 && errno == ECONNREFUSED;
     (void)close(fd);

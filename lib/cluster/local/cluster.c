@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "cluster/local/encryption.h"
 #include "cluster/local/extra_config.h"
 #include "cluster/local/ports.h"
@@ -84,14 +85,14 @@ bool cluster_find(struct cluster *c, const struct cluster_options *options)
     if (!cluster_find_dir(c) || !cluster_find_programs(c)) {
         return false;
     }
-    (void)snprintf(c->log_dir, sizeof c->log_dir, "%.900s/logs", c->dir);
-    (void)snprintf(c->run_dir, sizeof c->run_dir, "%.900s/run", c->dir);
-    (void)snprintf(c->pki_dir, sizeof c->pki_dir, "%.900s/pki", c->dir);
-    (void)snprintf(c->manifest_dir, sizeof c->manifest_dir, "%.900s/manifests", c->dir);
-    (void)snprintf(c->addon_dir, sizeof c->addon_dir, "%.900s/addons", c->dir);
-    (void)snprintf(c->admin_config, sizeof c->admin_config, "%.900s/admin.conf", c->pki_dir);
-    (void)snprintf(c->kubeconfig, sizeof c->kubeconfig, "%.900s/kubeconfig", c->dir);
-    (void)snprintf(c->env, sizeof c->env, "%.900s/env", c->dir);
+    (void)path_format(c->log_dir, sizeof c->log_dir, "%s/logs", c->dir);
+    (void)path_format(c->run_dir, sizeof c->run_dir, "%s/run", c->dir);
+    (void)path_format(c->pki_dir, sizeof c->pki_dir, "%s/pki", c->dir);
+    (void)path_format(c->manifest_dir, sizeof c->manifest_dir, "%s/manifests", c->dir);
+    (void)path_format(c->addon_dir, sizeof c->addon_dir, "%s/addons", c->dir);
+    (void)path_format(c->admin_config, sizeof c->admin_config, "%s/admin.conf", c->pki_dir);
+    (void)path_format(c->kubeconfig, sizeof c->kubeconfig, "%s/kubeconfig", c->dir);
+    (void)path_format(c->env, sizeof c->env, "%s/env", c->dir);
     cluster_load(c);
     c->extra_config = c->saved.extra_config;
     return true;
@@ -103,7 +104,7 @@ static int cluster_open_lock(const struct cluster *c, int flags)
 {
     char path[CLUSTER_PATH_MAX];
 
-    (void)snprintf(path, sizeof path, "%.1000s/lock", c->run_dir);
+    (void)path_format(path, sizeof path, "%s/lock", c->run_dir);
     return open(path, flags | O_CLOEXEC, 0600);
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/text_file.h"
 #include "cluster/script/files.h"
 #include "kube/access/pki/pki.h"
@@ -209,18 +210,18 @@ static void user_choose_file(const struct cluster *c, char ret_file[CLUSTER_PATH
         size_t len = strcspn(list, ":");
         char file[CLUSTER_PATH_MAX];
 
-        (void)snprintf(file, sizeof file, "%.*s", (int)len, list);
+        (void)path_format(file, sizeof file, "%.*s", (int)len, list);
         list += len + (list[len] == ':');
         if (len == 0 || strcmp(file, c->kubeconfig) == 0) {
             continue;
         }
-        (void)snprintf(ret_file, CLUSTER_PATH_MAX, "%s", file);
+        (void)path_format(ret_file, CLUSTER_PATH_MAX, "%s", file);
         if (access(file, F_OK) == 0) {
             return;
         }
     }
     if (ret_file[0] == '\0') {
-        (void)snprintf(ret_file, CLUSTER_PATH_MAX, "%.900s/.kube/config", home == NULL ? "" : home);
+        (void)path_format(ret_file, CLUSTER_PATH_MAX, "%s/.kube/config", home == NULL ? "" : home);
     }
 }
 
@@ -232,7 +233,7 @@ static void user_file(const struct cluster *c, char ret_file[CLUSTER_PATH_MAX])
     user_choose_file(c, ret_file);
     real = realpath(ret_file, NULL);
     if (real != NULL) {
-        (void)snprintf(ret_file, CLUSTER_PATH_MAX, "%s", real);
+        (void)path_format(ret_file, CLUSTER_PATH_MAX, "%s", real);
         free(real);
     }
 }
@@ -249,7 +250,7 @@ static int user_change(const struct cluster *c,
     int fd;
 
     kubeconfig_context(c, name);
-    (void)snprintf(lock, sizeof lock, "%s.lock", file);
+    (void)path_format(lock, sizeof lock, "%s.lock", file);
     fd = open(lock, O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0) {
         return error_set(
@@ -289,7 +290,7 @@ static void merged_file(const struct cluster *c, char ret_file[CLUSTER_PATH_MAX]
     char note[CLUSTER_PATH_MAX];
     FILE *file;
 
-    (void)snprintf(note, sizeof note, "%.900s/merged", c->dir);
+    (void)path_format(note, sizeof note, "%s/merged", c->dir);
     ret_file[0] = '\0';
     file = fopen(note, "re");
     if (file != NULL) {
@@ -313,7 +314,7 @@ void kubeconfig_follow(const struct cluster *c, int64_t *changed_ns)
     struct stat st;
     int64_t now_ns;
 
-    (void)snprintf(cert, sizeof cert, "%.900s/admin.crt", c->pki_dir);
+    (void)path_format(cert, sizeof cert, "%s/admin.crt", c->pki_dir);
     now_ns =
         stat(cert, &st) != 0 ? 0 : (int64_t)st.st_mtim.tv_sec * 1000000000 + st.st_mtim.tv_nsec;
     if (now_ns == *changed_ns) {

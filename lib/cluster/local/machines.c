@@ -11,6 +11,7 @@
 
 #include "base/checksum.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "base/tree.h"
 #include "cluster/local/cluster.h"
 #include "cluster/local/dns_relay.h"
@@ -28,8 +29,8 @@ int cluster_identify_machines(const struct cluster *c, struct kvs_error *error)
     char name[CLUSTER_NAME_MAX];
     int err;
 
-    (void)snprintf(cert, sizeof cert, "%.900s/ca.crt", c->pki_dir);
-    (void)snprintf(key, sizeof key, "%.900s/ca.key", c->pki_dir);
+    (void)path_format(cert, sizeof cert, "%s/ca.crt", c->pki_dir);
+    (void)path_format(key, sizeof key, "%s/ca.key", c->pki_dir);
     (void)snprintf(url, sizeof url, "https://%s:%u", c->saved.fabric.host, c->saved.port);
     err = kube_pki_ensure_ca(cert, key, "kubernetes", error);
     if (err == 0) {
@@ -200,8 +201,8 @@ void cluster_clean_machines(const struct cluster *c, unsigned number)
     glob_t found;
 
     /* Version 2, and each hierarchy of version 1. */
-    (void)snprintf(pattern, sizeof pattern, "/sys/fs/cgroup/{,*/}keelson[0-9]-%s-%08x",
-                   number == 0 ? "[1-9]" : textf("%u", number), node_cgroup_id(c->dir));
+    (void)path_format(pattern, sizeof pattern, "/sys/fs/cgroup/{,*/}keelson[0-9]-%s-%08x",
+                      number == 0 ? "[1-9]" : textf("%u", number), node_cgroup_id(c->dir));
     if (glob(pattern, GLOB_BRACE | GLOB_NOSORT, NULL, &found) == 0) {
         for (size_t i = 0; i < found.gl_pathc; i++) {
             (void)nftw(found.gl_pathv[i], clean_cgroup, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
@@ -212,7 +213,7 @@ void cluster_clean_machines(const struct cluster *c, unsigned number)
 
 void node_folder(const char *dir, const char *name, char ret_folder[NODE_PATH_MAX])
 {
-    (void)snprintf(ret_folder, NODE_PATH_MAX, "%.200s/machines/%.253s", dir, name);
+    (void)path_format(ret_folder, NODE_PATH_MAX, "%s/machines/%s", dir, name);
 }
 
 unsigned node_cgroup_id(const char *dir)

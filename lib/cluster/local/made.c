@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/path.h"
 #include "cluster/local/cluster.h"
 #include "cluster/script/files.h"
 
@@ -149,8 +150,8 @@ made_each_in(int root, const char *folder, const char *const *patterns, made_fn 
         char path[NAME_LEN_MAX + sizeof entry->d_name];
 
         if (made_is_one(at, entry->d_name, patterns)) {
-            (void)snprintf(path, sizeof path, "%s%s%s", folder, *folder == '\0' ? "" : "/",
-                           entry->d_name);
+            (void)path_format(path, sizeof path, "%s%s%s", folder, *folder == '\0' ? "" : "/",
+                              entry->d_name);
             err = fn(ctx, &(struct made_entry){at, entry->d_name, path, false});
         }
     }
@@ -173,7 +174,7 @@ static int made_each(const struct cluster *c, made_fn fn, void *ctx)
     }
     for (size_t s = 0; err == 0 && s < sizeof stores / sizeof stores[0]; s++) {
         for (size_t i = 0; err == 0 && i < sizeof made_in_store / sizeof made_in_store[0]; i++) {
-            (void)snprintf(folder, sizeof folder, "%s%s", stores[s], made_in_store[i].folder);
+            (void)path_format(folder, sizeof folder, "%s%s", stores[s], made_in_store[i].folder);
             err = made_each_in(root, folder, made_in_store[i].names, fn, ctx);
         }
     }
@@ -220,7 +221,7 @@ void cluster_find_older(const struct cluster *c, char ret_found[CLUSTER_FOUND_MA
     char first[CLUSTER_PATH_MAX]; /* of the files that a cluster makes in pki/ */
     struct stat info;
 
-    (void)snprintf(first, sizeof first, "%.900s/store/ca.key", c->pki_dir);
+    (void)path_format(first, sizeof first, "%s/store/ca.key", c->pki_dir);
     ret_found[0] = '\0';
     if (stat(first, &info) == 0) {
         f.before = info.st_mtim;
@@ -276,7 +277,7 @@ int cluster_claim(struct cluster *c, struct kvs_error *error)
     struct stat info;
 
     for (size_t i = 0; i < sizeof alone / sizeof alone[0]; i++) {
-        (void)snprintf(path, sizeof path, "%.900s/%s", c->dir, alone[i]);
+        (void)path_format(path, sizeof path, "%s/%s", c->dir, alone[i]);
         if (lstat(path, &info) == 0 && !is_empty_folder(path)) {
             return refuse_taken(path, error);
         }

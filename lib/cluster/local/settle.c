@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/path.h"
 #include "cluster/local/cluster.h"
 #include "cluster/local/ports.h"
 #include "cluster/script/capable.h"
@@ -133,7 +134,7 @@ static bool settle_has_entry(const struct cluster *c, const char *name)
 {
     char path[CLUSTER_PATH_MAX];
 
-    (void)snprintf(path, sizeof path, "%.900s/%s", c->dir, name);
+    (void)path_format(path, sizeof path, "%s/%s", c->dir, name);
     return access(path, F_OK) == 0;
 }
 

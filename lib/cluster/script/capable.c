@@ -11,6 +11,7 @@
 #include <linux/capability.h>
 
 #include "base/attr.h"
+#include "base/path.h"
 #include "cluster/script/run.h"
 #include "cluster/script/scratch.h"
 
@@ -47,7 +48,7 @@ const char *capable_plugins(void)
     char path[64];
 
     for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
-        (void)snprintf(path, sizeof path, "%s/bridge", folders[i]);
+        (void)path_format(path, sizeof path, "%s/bridge", folders[i]);
         if (access(path, X_OK) == 0) {
             return folders[i];
         }

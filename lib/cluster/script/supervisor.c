@@ -17,6 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "cluster/script/files.h"
 #include "cluster/script/deadline.h"
 
@@ -114,7 +115,7 @@ static void part_write_pid(const struct running *r, const struct part *p)
         part_write_record(r, p, p->pid);
         return;
     }
-    (void)snprintf(path, sizeof path, "%s/%s.pid", r->s->state_dir, p->name);
+    (void)path_format(path, sizeof path, "%s/%s.pid", r->s->state_dir, p->name);
     if (p->pid == 0) {
         (void)unlink(path);
         return;
@@ -166,7 +167,9 @@ static int part_start(struct running *r, struct part *p)
     pid_t parent = getpid();
     int log;
 
-    (void)snprintf(path, sizeof path, "%s/%s.log", r->s->log_dir, p->name);
+    if (!path_format(path, sizeof path, "%s/%s.log", r->s->log_dir, p->name)) {
+        return running_fail(r, KVS_E_IO, path, strerror(errno));
+    }
     log = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     if (r->s->is_lasting) {
         p->start_at_ms = deadline_now_ms() + LASTING_PAUSE_MS;
@@ -201,7 +204,7 @@ static void part_log_end(const struct running *r, const struct part *p, char tex
     ssize_t len = 0;
     int fd;
 
-    (void)snprintf(path, sizeof path, "%s/%s.log", r->s->log_dir, p->name);
+    (void)path_format(path, sizeof path, "%s/%s.log", r->s->log_dir, p->name);
     fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd >= 0) {
         (void)lseek(fd, -LOG_END, SEEK_END); /* fails for shorter files, which are read whole */
@@ -454,11 +457,10 @@ static int running_open_socket(struct running *r)
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int on = 1;
 
-    (void)snprintf(r->socket_path, sizeof r->socket_path, "%s/notify", r->s->state_dir);
-    if (strlen(r->socket_path) >= sizeof address.sun_path) {
+    if (!path_format(r->socket_path, sizeof r->socket_path, "%s/notify", r->s->state_dir) ||
+        !path_format(address.sun_path, sizeof address.sun_path, "%s", r->socket_path)) {
         return running_fail(r, KVS_E_INVALID, r->socket_path, "path too long for a socket");
     }
-    (void)strncpy(address.sun_path, r->socket_path, sizeof address.sun_path - 1);
     (void)unlink(r->socket_path);
     r->notices = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (r->notices < 0 || setsockopt(r->notices, SOL_SOCKET, SO_PASSCRED, &on, sizeof on) != 0 ||

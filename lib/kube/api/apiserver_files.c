@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/error.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/access/pki/identity.h"
 #include "kube/access/pki/pki.h"
@@ -35,20 +36,20 @@ void apiserver_paths(const struct kube_apiserver_options *o, struct paths *p)
 {
     const char *dir = o->cert_dir;
 
-    (void)snprintf(p->ca_cert, PATH_LEN_MAX, "%s/ca.crt", dir);
-    (void)snprintf(p->ca_key, PATH_LEN_MAX, "%s/ca.key", dir);
-    (void)snprintf(p->server_cert, PATH_LEN_MAX, "%s/apiserver.crt", dir);
-    (void)snprintf(p->server_key, PATH_LEN_MAX, "%s/apiserver.key", dir);
-    (void)snprintf(p->admin_cert, PATH_LEN_MAX, "%s/admin.crt", dir);
-    (void)snprintf(p->admin_key, PATH_LEN_MAX, "%s/admin.key", dir);
-    (void)snprintf(p->kubelet_cert, PATH_LEN_MAX, "%s/apiserver-kubelet-client.crt", dir);
-    (void)snprintf(p->kubelet_key, PATH_LEN_MAX, "%s/apiserver-kubelet-client.key", dir);
-    (void)snprintf(p->proxy_ca_cert, PATH_LEN_MAX, "%s/front-proxy-ca.crt", dir);
-    (void)snprintf(p->proxy_ca_key, PATH_LEN_MAX, "%s/front-proxy-ca.key", dir);
-    (void)snprintf(p->proxy_cert, PATH_LEN_MAX, "%s/front-proxy-client.crt", dir);
-    (void)snprintf(p->proxy_key, PATH_LEN_MAX, "%s/front-proxy-client.key", dir);
-    (void)snprintf(p->token_key, PATH_LEN_MAX, "%s/sa.key", dir);
-    (void)snprintf(p->token_public, PATH_LEN_MAX, "%s/sa.pub", dir);
+    (void)path_format(p->ca_cert, PATH_LEN_MAX, "%s/ca.crt", dir);
+    (void)path_format(p->ca_key, PATH_LEN_MAX, "%s/ca.key", dir);
+    (void)path_format(p->server_cert, PATH_LEN_MAX, "%s/apiserver.crt", dir);
+    (void)path_format(p->server_key, PATH_LEN_MAX, "%s/apiserver.key", dir);
+    (void)path_format(p->admin_cert, PATH_LEN_MAX, "%s/admin.crt", dir);
+    (void)path_format(p->admin_key, PATH_LEN_MAX, "%s/admin.key", dir);
+    (void)path_format(p->kubelet_cert, PATH_LEN_MAX, "%s/apiserver-kubelet-client.crt", dir);
+    (void)path_format(p->kubelet_key, PATH_LEN_MAX, "%s/apiserver-kubelet-client.key", dir);
+    (void)path_format(p->proxy_ca_cert, PATH_LEN_MAX, "%s/front-proxy-ca.crt", dir);
+    (void)path_format(p->proxy_ca_key, PATH_LEN_MAX, "%s/front-proxy-ca.key", dir);
+    (void)path_format(p->proxy_cert, PATH_LEN_MAX, "%s/front-proxy-client.crt", dir);
+    (void)path_format(p->proxy_key, PATH_LEN_MAX, "%s/front-proxy-client.key", dir);
+    (void)path_format(p->token_key, PATH_LEN_MAX, "%s/sa.key", dir);
+    (void)path_format(p->token_public, PATH_LEN_MAX, "%s/sa.pub", dir);
     p->all_given = has_all_files(o, p);
 }
 

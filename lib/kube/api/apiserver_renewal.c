@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/path.h"
 #include "base/tls_policy.h"
 #include "base/view.h"
 #include "kube/access/pki/pki.h"
@@ -66,7 +67,7 @@ static void warn(const struct apiserver_renewal *r, const char *store_dir)
         const char *pair = o->tls_policy->named[i];
         char file[PATH_LEN_MAX];
 
-        (void)snprintf(file, sizeof file, "%.*s", (int)strcspn(pair, ","), pair);
+        (void)path_format(file, sizeof file, "%.*s", (int)strcspn(pair, ","), pair);
         kube_pki_warn_expiry(file, r->log);
     }
 }
@@ -80,7 +81,7 @@ static void renewal_tick(struct loop_timer *t)
     if (llabs(now_s - r->checked_s) < (r->failed ? RETRY_S : CHECK_S)) {
         return;
     }
-    (void)snprintf(store_dir, sizeof store_dir, "%s/store", r->options->cert_dir);
+    (void)path_format(store_dir, sizeof store_dir, "%s/store", r->options->cert_dir);
     r->checked_s = now_s;
     r->failed = !renew(r, store_dir);
     if (llabs(now_s - r->warned_s) >= WARN_S) {

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/path.h"
 #include "base/text_file.h"
 #include "kube/api/manifest_folder.h"
 #include "kube/object/json/yaml.h"
@@ -50,7 +51,7 @@ static void manifests_free(struct manifests *m)
 
 static int manifests_read(struct manifests *m, const char *path)
 {
-    (void)snprintf(m->path, sizeof m->path, "%s", path);
+    (void)path_format(m->path, sizeof m->path, "%s", path);
     return text_file_read(path, KUBE_JSON_BYTES_MAX, &m->text, m->options.error);
 }
 
@@ -107,7 +108,7 @@ static int manifests_read_next(struct manifests *m, yyjson_mut_doc *doc)
     int err = manifests_read_object(m, doc);
 
     while (err == 0 && yyjson_mut_doc_get_root(doc) == NULL && ++m->at < m->files.n) {
-        (void)snprintf(path, sizeof path, "%s/%s", m->options.folder, m->files.names[m->at]);
+        (void)path_format(path, sizeof path, "%s/%s", m->options.folder, m->files.names[m->at]);
         err = manifests_read(m, path);
         m->documents = buf_view(&m->text);
         err = err == 0 ? manifests_read_object(m, doc) : err;

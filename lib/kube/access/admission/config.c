@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/path.h"
 #include "base/text_file.h"
 #include "kube/access/admission/admission_int.h"
 #include "kube/object/json/yaml.h"
@@ -299,7 +300,7 @@ static int reader_load_beside(const struct reader *r, const char *path, yyjson_m
     int folder = path[0] == '/' || slash == NULL ? 0 : (int)(slash - r->path) + 1;
     char whole[PATH_BYTES_MAX];
 
-    (void)snprintf(whole, sizeof whole, "%.*s%s", folder, r->path, path);
+    (void)path_format(whole, sizeof whole, "%.*s%s", folder, r->path, path);
     return reader_load(r, whole, ret_root);
 }
 

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/path.h"
 #include "kube/access/pki/pki.h"
 
 enum { PATH_LEN_MAX = 1024, NAME_LEN_MAX = 300, CERT_DAYS = 365 };
@@ -35,11 +36,11 @@ int kube_pki_ensure_identity(const char *dir,
     struct identity_paths p;
     int err;
 
-    (void)snprintf(p.ca_cert, PATH_LEN_MAX, "%s/ca.crt", dir);
-    (void)snprintf(p.ca_key, PATH_LEN_MAX, "%s/ca.key", dir);
-    (void)snprintf(p.cert, PATH_LEN_MAX, "%s/%s.crt", dir, name);
-    (void)snprintf(p.key, PATH_LEN_MAX, "%s/%s.key", dir, name);
-    if (snprintf(p.config, PATH_LEN_MAX, "%s/%s.conf", dir, name) >= PATH_LEN_MAX) {
+    (void)path_format(p.ca_cert, PATH_LEN_MAX, "%s/ca.crt", dir);
+    (void)path_format(p.ca_key, PATH_LEN_MAX, "%s/ca.key", dir);
+    (void)path_format(p.cert, PATH_LEN_MAX, "%s/%s.crt", dir, name);
+    (void)path_format(p.key, PATH_LEN_MAX, "%s/%s.key", dir, name);
+    if (!path_format(p.config, PATH_LEN_MAX, "%s/%s.conf", dir, name)) {
         return identity_too_long(error, name); /* the longest of them */
     }
     err = kube_pki_ensure(p.ca_cert, p.ca_key, p.cert, p.key, &subject, error);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/access/pki/pki_int.h"
 
@@ -98,7 +99,9 @@ int kube_pki_keep_original(const char *file, struct kvs_error *error)
         return 0;
     }
     for (unsigned i = 1;; i++) {
-        (void)snprintf(kept, sizeof kept, "%s.original-%u", file, i);
+        if (!path_format(kept, sizeof kept, "%s.original-%u", file, i)) {
+            return error_errno(error, kept);
+        }
         if (link(file, kept) == 0) {
             return 0;
         }
@@ -149,7 +152,7 @@ int kube_pki_store_pair(const char *dir,
         return error_errno(error, dir);
     }
     (void)strftime(when, sizeof when, "%Y-%m-%d-%H-%M-%S", localtime_r(&now, &parts));
-    if ((size_t)snprintf(file, sizeof file, "%s/%s-%s.pem", whole, name, when) >= sizeof file) {
+    if (!path_format(file, sizeof file, "%s/%s-%s.pem", whole, name, when)) {
         return error_set(error, KVS_E_INVALID, "%s: file name too long", dir);
     }
     buf_append_view(&text, cert);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "kube/access/pki/pki.h"
 
 enum { CERT_DAYS = 365 };
@@ -28,7 +29,7 @@ int kube_pki_ensure_store(const char *dir,
     char folder[KUBE_PKI_PATH_MAX - 16];
     int err;
 
-    if (snprintf(folder, sizeof folder, "%s/store", dir) >= (int)sizeof folder) {
+    if (!path_format(folder, sizeof folder, "%s/store", dir)) {
         error->code = KVS_E_INVALID;
         (void)snprintf(error->msg, sizeof error->msg,
                        "the certificate directory's path is too long");
@@ -40,12 +41,12 @@ int kube_pki_ensure_store(const char *dir,
         (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", folder, strerror(errno));
         return KVS_E_IO;
     }
-    (void)snprintf(f->ca_cert, KUBE_PKI_PATH_MAX, "%s/ca.crt", folder);
-    (void)snprintf(ca_key, KUBE_PKI_PATH_MAX, "%s/ca.key", folder);
-    (void)snprintf(f->server_cert, KUBE_PKI_PATH_MAX, "%s/server.crt", folder);
-    (void)snprintf(f->server_key, KUBE_PKI_PATH_MAX, "%s/server.key", folder);
-    (void)snprintf(f->client_cert, KUBE_PKI_PATH_MAX, "%s/client.crt", folder);
-    (void)snprintf(f->client_key, KUBE_PKI_PATH_MAX, "%s/client.key", folder);
+    (void)path_format(f->ca_cert, KUBE_PKI_PATH_MAX, "%s/ca.crt", folder);
+    (void)path_format(ca_key, KUBE_PKI_PATH_MAX, "%s/ca.key", folder);
+    (void)path_format(f->server_cert, KUBE_PKI_PATH_MAX, "%s/server.crt", folder);
+    (void)path_format(f->server_key, KUBE_PKI_PATH_MAX, "%s/server.key", folder);
+    (void)path_format(f->client_cert, KUBE_PKI_PATH_MAX, "%s/client.crt", folder);
+    (void)path_format(f->client_key, KUBE_PKI_PATH_MAX, "%s/client.key", folder);
     err = kube_pki_ensure_ca(f->ca_cert, ca_key, "keelson-store-ca", error);
     if (err == 0) {
         err = kube_pki_ensure(f->ca_cert, ca_key, f->server_cert, f->server_key, &server, error);

@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "base/error.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/access/pki/pki_int.h"
 
@@ -75,7 +76,7 @@ static bool each_cert(const char *dir,
     }
     while ((entry = readdir(entries)) != NULL) {
         if (view_ends_with(view_str(entry->d_name), ".crt") &&
-            snprintf(file, sizeof file, "%s/%s", dir, entry->d_name) < PATH_MAX) {
+            path_format(file, sizeof file, "%s/%s", dir, entry->d_name)) {
             ok = visit(dir, file, log) && ok;
         }
     }
@@ -116,11 +117,13 @@ static int renew_with(const char *dir,
     X509 *ca;
     int err = 0;
 
-    (void)snprintf(path, sizeof path, "%s/%s.crt", dir, name);
+    if (!path_format(path, sizeof path, "%s/%s.crt", dir, name)) {
+        return error_errno(error, path);
+    }
     ca = pki_read_cert(path);
     if (ca != NULL && pki_is_due(cert, ca, pki_own_days(cert)) &&
         X509_verify(cert, X509_get0_pubkey(ca)) == 1) {
-        (void)snprintf(path, sizeof path, "%s/%s.key", dir, name);
+        (void)path_format(path, sizeof path, "%s/%s.key", dir, name);
         key = pki_read_key(path);
     }
     if (key != NULL && X509_check_private_key(ca, key) == 1) {
@@ -142,8 +145,8 @@ static bool renew_file(const char *dir, const char *file, struct log *log)
     int err = 0;
 
     if (cert != NULL && pki_own_days(cert) > 0) {
-        (void)snprintf(config, sizeof config, "%.*s.conf", (int)(strlen(file) - strlen(".crt")),
-                       file);
+        (void)path_format(config, sizeof config, "%.*s.conf", (int)(strlen(file) - strlen(".crt")),
+                          file);
         err = renew_with(dir, "ca", cert, file, log, &error);
         err = err != 0 ? err : renew_with(dir, "front-proxy-ca", cert, file, log, &error);
         err = err != 0 ? err : kube_pki_refresh_kubeconfig(config, file, &error);

@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "base/error.h"
 #include "base/metrics.h"
+#include "base/path.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/api/manifest_folder.h"
@@ -58,7 +59,9 @@ file_append(const char *folder, const char *name, struct buf *to, struct kvs_err
     BUF(text);
     int err;
 
-    (void)snprintf(path, sizeof path, "%s/%s", folder, name);
+    if (!path_format(path, sizeof path, "%s/%s", folder, name)) {
+        return error_errno(error, path);
+    }
     if (stat(path, &about) == 0 && !S_ISREG(about.st_mode)) {
         return S_ISDIR(about.st_mode) ? 0
                                       : error_set(error, KVS_E_IO, "%s: not a regular file", path);

@@ -6,7 +6,9 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/metrics_filter.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/api/pages/pages.h"
 #include "kube/control/component/access.h"
@@ -95,8 +97,10 @@ static int serving_find_pair(const struct component_serving_options *o,
         {.host = "localhost"}, {.host = "127.0.0.1"}, {.host = "::1"}};
     const char *dir = o->where->cert_dir;
 
-    (void)snprintf(ret_files->cert, sizeof ret_files->cert, "%s/%s.crt", dir, o->name);
-    (void)snprintf(ret_files->key, sizeof ret_files->key, "%s/%s.key", dir, o->name);
+    if (!path_format(ret_files->cert, sizeof ret_files->cert, "%s/%s.crt", dir, o->name)) {
+        return error_errno(error, ret_files->cert);
+    }
+    (void)path_format(ret_files->key, sizeof ret_files->key, "%s/%s.key", dir, o->name);
     return access(ret_files->cert, F_OK) == 0
                ? 0
                : tls_self_signed(dir, hosts, ARRAY_LEN(hosts), 1, ret_files, error);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/path.h"
 #include "base/view.h"
 
 #define ZONE_NAME_MAX 128
@@ -39,8 +40,8 @@ static GTimeZone *zone_load_bundled(const char *name)
     if (end == NULL) {
         return NULL;
     }
-    (void)snprintf(path, sizeof path, "%.*s/" ZONE_BUNDLED "/%s", (int)(end - program), program,
-                   name);
+    (void)path_format(path, sizeof path, "%.*s/" ZONE_BUNDLED "/%s", (int)(end - program), program,
+                      name);
     return access(path, R_OK) == 0 ? g_time_zone_new_identifier(path) : NULL;
 }
 

@@ -14,6 +14,7 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "kube/storage/history/sift.h"
 
 enum {
@@ -28,7 +29,7 @@ static const char *const suffixes[JOURNAL_LANES] = {".main", ".owned"};
 static const char *
 path_of(const struct journal *j, enum journal_lane lane, uint64_t start, char path[PATH_MAX])
 {
-    (void)snprintf(path, PATH_MAX, "%s/%016" PRIx64 "%s", j->dir, start, suffixes[lane]);
+    (void)path_format(path, PATH_MAX, "%s/%016" PRIx64 "%s", j->dir, start, suffixes[lane]);
     return path;
 }
 

@@ -6,6 +6,8 @@
 
 #include "base/alloc.h"
 #include "base/checksum.h"
+#include "base/error.h"
+#include "base/path.h"
 #include "base/text_file.h"
 #include "kube/node/dns/driver/server_int.h"
 #include "loop/tls.h"
@@ -49,7 +51,9 @@ static int setup_import(void *ctx, const char *pattern, struct buf *to, struct k
     glob_t found;
     int err = 0;
 
-    (void)snprintf(path, sizeof path, "%.*s%s", folder, reading->corefile, pattern);
+    if (!path_format(path, sizeof path, "%.*s%s", folder, reading->corefile, pattern)) {
+        return error_errno(error, path);
+    }
     if (strpbrk(pattern, "*?[") == NULL) {
         err = read_more(path, to, error);
     } else if (glob(path, 0, NULL, &found) == 0) {

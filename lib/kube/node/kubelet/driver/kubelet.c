@@ -15,6 +15,7 @@
 #include "kube/storage/client/client_https.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 #include "base/notify.h"
+#include "base/path.h"
 #include "loop/heap.h"
 #include "kube/node/kubelet/driver/child.h"
 #include "kube/node/kubelet/driver/runtime/providers.h"
@@ -293,9 +294,22 @@ static void kubelet_name(struct kubelet *k)
     (void)snprintf(k->identity.user, sizeof k->identity.user, "system:node:%s",
                    k->options.hostname);
     if (k->options.cert_dir == NULL) {
-        (void)snprintf(k->identity.dir, sizeof k->identity.dir, "%s/pki", k->options.root_dir);
+        (void)path_format(k->identity.dir, sizeof k->identity.dir, "%s/pki", k->options.root_dir);
         k->options.cert_dir = k->identity.dir;
     }
+}
+
+/* Leaves room for the kubelet's own names and a pod's UID, so that only long names of users can
+ * make a path too long. */
+static int check_length(const char *flag, const char *folder, struct kvs_error *error)
+{
+    enum { FOLDER_MAX = PATH_BYTES - 256 };
+
+    if (folder != NULL && strlen(folder) > FOLDER_MAX) {
+        return error_set(error, KVS_E_INVALID, "%s: the path has more than %d bytes", flag,
+                         FOLDER_MAX);
+    }
+    return 0;
 }
 
 int kubelet_init(struct kubelet *k,
@@ -326,7 +340,11 @@ int kubelet_init(struct kubelet *k,
     kube_answer_cache_init(&k->access.rights);
     kube_answer_cache_init(&k->measured);
     measures_open(k);
-    err = folder_make_all(k->options.root_dir, error); /* needed to measure the disk capacity */
+    err = check_length("--root-dir", k->options.root_dir, error);
+    err = err != 0 ? err : check_length("--pod-log-dir", k->options.log_dir, error);
+    if (err == 0) {
+        err = folder_make_all(k->options.root_dir, error); /* needed to measure the disk capacity */
+    }
     kubelet_name(k);
     if (err == 0 && !machine_set_addresses(&k->node.machine, k->options.node_ip)) {
         err = error_set(error, KVS_E_INVALID,

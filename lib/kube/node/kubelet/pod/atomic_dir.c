@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/tree.h"
 #include "base/view.h"
 
@@ -106,7 +107,9 @@ static bool is_there(const struct writer *w, const struct kubelet_file *file)
     bool same;
     int fd;
 
-    (void)snprintf(path, sizeof path, "%s/%.*s", w->version, PRINT_VIEW(file->path));
+    if (!path_format(path, sizeof path, "%s/%.*s", w->version, PRINT_VIEW(file->path))) {
+        return false;
+    }
     fd = openat(w->fd, path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0) {
         return false;
@@ -125,8 +128,7 @@ static FTS *open_version(const struct writer *w, const char *version)
     char path[PATH_MAX];
     char *const roots[] = {path, NULL};
 
-    if ((size_t)snprintf(path, sizeof path, "%s/%s", w->dir, version) >= sizeof path) {
-        errno = ENAMETOOLONG;
+    if (!path_format(path, sizeof path, "%s/%s", w->dir, version)) {
         return NULL;
     }
     return fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_NOSTAT, NULL);
@@ -210,7 +212,9 @@ static int write_file(const struct writer *w, const char *version, const struct 
     int err;
     int fd;
 
-    (void)snprintf(path, sizeof path, "%s/%.*s", version, PRINT_VIEW(file->path));
+    if (!path_format(path, sizeof path, "%s/%.*s", version, PRINT_VIEW(file->path))) {
+        return fail(w, "make", path);
+    }
     err = make_parents(w, path);
     if (err != 0) {
         return err;
@@ -256,7 +260,7 @@ static int make_links(const struct writer *w)
         char target[NAME_MAX + sizeof DATA + 1];
 
         (void)snprintf(name, sizeof name, "%.*s", PRINT_VIEW(top));
-        (void)snprintf(target, sizeof target, DATA "/%s", name);
+        (void)path_format(target, sizeof target, DATA "/%s", name);
         if (symlinkat(target, w->fd, name) != 0 && errno != EEXIST) {
             return fail(w, "make", name);
         }
@@ -297,7 +301,7 @@ static int remove_version(const struct writer *w, const char *version)
 {
     char path[PATH_MAX];
 
-    if ((size_t)snprintf(path, sizeof path, "%s/%s", w->dir, version) >= sizeof path) {
+    if (!path_format(path, sizeof path, "%s/%s", w->dir, version)) {
         errno = ENAMETOOLONG;
     } else {
         errno = tree_remove(path);

@@ -9,6 +9,7 @@
 
 #include "base/checksum.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/object/json/edit.h"
@@ -108,7 +109,7 @@ static void scan_file(const struct kubelet_manifest_scan *scan, const char *name
     BUF(text);
     int err;
 
-    (void)snprintf(path, sizeof path, "%s/%s", scan->directory, name);
+    (void)path_format(path, sizeof path, "%s/%s", scan->directory, name);
     err = text_file_read(path, KUBE_JSON_BYTES_MAX, &text, &error);
     if (err == 0) {
         err = manifest_parse(&m, buf_view(&text), &error);

@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/node/proxy/driver/cni_chain.h"
@@ -36,8 +37,8 @@ int conf_file_write(const char *folder,
     bool is_invalid = false;
     int why;
 
-    if (snprintf(path, sizeof path, "%s/%s", folder, name) >= PATH_MAX ||
-        snprintf(part, sizeof part, "%s/.%s.new", folder, name) >= PATH_MAX) {
+    if (!path_format(path, sizeof path, "%s/%s", folder, name) ||
+        !path_format(part, sizeof part, "%s/.%s.new", folder, name)) {
         return file_fail(folder, ENAMETOOLONG, error);
     }
     if (text_file_read(path, FILE_BYTES_MAX, &there, NULL) == 0) {

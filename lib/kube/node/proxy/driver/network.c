@@ -10,6 +10,7 @@
 #include "base/backoff.h"
 #include "base/error.h"
 #include "base/must.h"
+#include "base/path.h"
 #include "base/program.h"
 #include "base/view.h"
 #include "kube/storage/client/reflect.h"
@@ -159,7 +160,7 @@ static void job_restore_ports(struct network_job *job)
     char path[PATH_MAX];
 
     if (job->was_flushed && job->plugin_folder != NULL) {
-        (void)snprintf(path, sizeof path, "%s/keelson-cni", job->plugin_folder);
+        (void)path_format(path, sizeof path, "%s/keelson-cni", job->plugin_folder);
         error->code = program_run((const char *const[]){path, "--restore-host-ports", NULL},
                                   job->plan.config, NULL, error);
     }
@@ -295,7 +296,7 @@ static bool folder_has(const char *folder, const char *program)
 {
     char path[PATH_MAX];
 
-    (void)snprintf(path, sizeof path, "%s/%s", folder, program);
+    (void)path_format(path, sizeof path, "%s/%s", folder, program);
     return access(path, X_OK) == 0;
 }
 

@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "kube/node/proxy/driver/device.h"
 
 /* The node's end of a pod's interface. */
@@ -183,7 +184,7 @@ static int change_pods(struct change *c)
         char path[PATH_MAX];
         int netns;
 
-        (void)snprintf(path, sizeof path, "/proc/%s/ns/net", entry->d_name);
+        (void)path_format(path, sizeof path, "/proc/%s/ns/net", entry->d_name);
         netns = open(path, O_RDONLY | O_CLOEXEC);
         was_denied = was_denied || (netns < 0 && errno == EACCES);
         if (netns >= 0) {

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/path.h"
 
 enum { VALUE_MAX = 32, PATH_MAX_LEN = 128 };
 
@@ -27,7 +28,9 @@ int sysctl_get(const char *name, uint64_t *ret_value, struct kvs_error *error)
     char text[VALUE_MAX] = "";
     int fd;
 
-    (void)snprintf(path, sizeof path, "/proc/sys/%s", name);
+    if (!path_format(path, sizeof path, "/proc/sys/%s", name)) {
+        return sysctl_fail(name, error);
+    }
     fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0 || read(fd, text, sizeof text - 1) < 0) {
         (void)sysctl_fail(name, error);
@@ -52,7 +55,9 @@ int sysctl_set(const char *name, uint64_t value, struct kvs_error *error)
     if (err != 0 || now == value) {
         return err;
     }
-    (void)snprintf(path, sizeof path, "/proc/sys/%s", name);
+    if (!path_format(path, sizeof path, "/proc/sys/%s", name)) {
+        return sysctl_fail(name, error);
+    }
     fd = open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0) {
         return sysctl_fail(name, error);
@@ -86,8 +91,8 @@ static int sysctl_keep_advertisements(struct kvs_error *error)
         char accepts[64];
         char forwards[64];
 
-        (void)snprintf(accepts, sizeof accepts, "net/ipv6/conf/%.16s/accept_ra", entry->d_name);
-        (void)snprintf(forwards, sizeof forwards, "net/ipv6/conf/%.16s/forwarding", entry->d_name);
+        (void)path_format(accepts, sizeof accepts, "net/ipv6/conf/%s/accept_ra", entry->d_name);
+        (void)path_format(forwards, sizeof forwards, "net/ipv6/conf/%s/forwarding", entry->d_name);
         if (sysctl_is(accepts, 1) && sysctl_is(forwards, 0)) {
             err = sysctl_set(accepts, 2, error);
         }

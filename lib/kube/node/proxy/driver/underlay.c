@@ -10,6 +10,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "kube/node/proxy/driver/netlink.h"
 #include "kube/node/proxy/driver/routes.h"
 #include "kube/node/proxy/driver/sysctl.h"
@@ -48,7 +49,7 @@ static unsigned interface_mtu_of_six(const char *name)
     char setting[64];
     uint64_t mtu;
 
-    (void)snprintf(setting, sizeof setting, "net/ipv6/conf/%s/mtu", name);
+    (void)path_format(setting, sizeof setting, "net/ipv6/conf/%s/mtu", name);
     return sysctl_get(setting, &mtu, &ignored) == 0 ? (unsigned)mtu : interface_mtu(name);
 }
 

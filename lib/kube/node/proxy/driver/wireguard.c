@@ -14,6 +14,7 @@
 #include "base/base64.h"
 #include "base/error.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/node/proxy/driver/netlink.h"
@@ -44,9 +45,9 @@ static int key_read(const char *folder, struct pod_key *ret_key, struct kvs_erro
 {
     char path[PATH_MAX];
     BUF(text);
-    int err = snprintf(path, sizeof path, "%s/private.key", folder) >= PATH_MAX ? ENAMETOOLONG
-              : access(path, F_OK) != 0 ? key_make(folder, path)
-                                        : 0;
+    int err = !path_format(path, sizeof path, "%s/private.key", folder) ? ENAMETOOLONG
+              : access(path, F_OK) != 0                                 ? key_make(folder, path)
+                                                                        : 0;
 
     if (err != 0) {
         return error_set(error, KVS_E_IO, "%s: %s", path, strerror(err));

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/path.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/resources/cgroup.h"
 #include "kube/node/kubelet/driver/cgroups/slices.h"
@@ -28,8 +29,8 @@ static int version(void)
 static void
 locate(const char *controller, const char *path, const char *name, char to[FILE_PATH_BYTES])
 {
-    (void)snprintf(to, FILE_PATH_BYTES, CGROUPS "%s%s%s/%s", version() == 1 ? "/" : "",
-                   version() == 1 ? controller : "", path, name);
+    (void)path_format(to, FILE_PATH_BYTES, CGROUPS "%s%s%s/%s", version() == 1 ? "/" : "",
+                      version() == 1 ? controller : "", path, name);
 }
 
 bool cgroup_tree_is_writable(void)
@@ -109,7 +110,7 @@ static int make_all(const char *controller, const char *path, struct kvs_error *
             (void)write_value(file, enable);
         }
         len += 1 + strcspn(path + len + 1, "/");
-        (void)snprintf(part, sizeof part, "%.*s", (int)len, path);
+        (void)path_format(part, sizeof part, "%.*s", (int)len, path);
         locate(controller, part, "", file);
         if (mkdir(file, 0755) != 0 && errno != EEXIST) {
             return folder_fail(error, file);
@@ -187,7 +188,7 @@ static void kill_processes(const char *folder)
     char *end;
     BUF(text);
 
-    (void)snprintf(file, sizeof file, "%scgroup.procs", folder);
+    (void)path_format(file, sizeof file, "%scgroup.procs", folder);
     (void)folder_read(file, STAT_BYTES, &text);
     buf_append_u8(&text, 0);
     for (const char *at = (const char *)text.data;; at = end + 1) {
@@ -217,9 +218,8 @@ static bool remove_in_each(const char *parent, const char *path)
     }
     while ((entry = readdir(dir)) != NULL) {
         if (entry->d_type == DT_DIR && entry->d_name[0] != '.') {
-            int len = snprintf(folder, sizeof folder, "%s%s%s/", parent, entry->d_name, path);
-
-            ok = (size_t)len < sizeof folder && remove_folder(folder) && ok;
+            ok = path_format(folder, sizeof folder, "%s%s%s/", parent, entry->d_name, path) &&
+                 remove_folder(folder) && ok;
         }
     }
     (void)closedir(dir);
@@ -272,7 +272,7 @@ static bool find_container(const char *pod_path, const char *id, char path[PATH_
     }
     while ((entry = readdir(dir)) != NULL) {
         if (kubelet_usage_is_cgroup_of(entry->d_name, id)) {
-            (void)snprintf(path, PATH_BYTES, "%s/%s", pod_path, entry->d_name);
+            (void)path_format(path, PATH_BYTES, "%s/%s", pod_path, entry->d_name);
         }
     }
     (void)closedir(dir);
@@ -369,7 +369,7 @@ static struct kubelet_io *name_devices(struct kubelet_io *first)
         char target[FILE_PATH_BYTES] = "";
         char link[FILE_PATH_BYTES];
 
-        (void)snprintf(link, sizeof link, "/sys/dev/block/%s", io->device);
+        (void)path_format(link, sizeof link, "/sys/dev/block/%s", io->device);
         if (readlink(link, target, sizeof target - 1) > 0) {
             (void)snprintf(io->device, sizeof io->device, "/dev/%.32s", basename(target));
         }
@@ -399,7 +399,7 @@ void cgroup_tree_measure(struct kubelet_pod_usage *pod,
     while ((entry = readdir(dir)) != NULL) {
         for (size_t i = 0; i < pod->n_containers; i++) {
             if (kubelet_usage_is_cgroup_of(entry->d_name, pod->containers[i].id)) {
-                (void)snprintf(path, sizeof path, "%s/%s", pod->cgroup_path, entry->d_name);
+                (void)path_format(path, sizeof path, "%s/%s", pod->cgroup_path, entry->d_name);
                 if (with_values) {
                     kubelet_usage_cgroup(version(), read_file, path, &pod->containers[i].cgroup);
                     pod->containers[i].io =

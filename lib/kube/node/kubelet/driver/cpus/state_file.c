@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/text_file.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 
@@ -36,7 +37,9 @@ int state_file_load(const struct kubelet *k,
     char path[PATH_BYTES];
     BUF(text);
 
-    (void)snprintf(path, sizeof path, "%s/%s", k->options.root_dir, name);
+    if (!path_format(path, sizeof path, "%s/%s", k->options.root_dir, name)) {
+        return error_errno(error, path);
+    }
     if (access(path, F_OK) != 0) {
         return 0;
     }
@@ -62,7 +65,7 @@ int state_file_store(const struct kubelet *k,
     BUF(text);
     int err;
 
-    (void)snprintf(path, sizeof path, "%s/%s", k->options.root_dir, name);
+    (void)path_format(path, sizeof path, "%s/%s", k->options.root_dir, name);
     edit_int(e, state, "checksum", 0); /* to Kubernetes' kubelet, this means that there is none */
     err = e->failed ? KVS_E_NOMEM : kube_json_write(&text, state);
     yyjson_mut_doc_free(e->doc);

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "kube/node/kubelet/driver/cpus/cpus_int.h"
 #include "kube/node/kubelet/driver/listing.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
@@ -28,7 +29,7 @@ static unsigned first_sibling(unsigned cpu, const char *file, unsigned absent)
     char path[128];
     unsigned first = 0;
 
-    (void)snprintf(path, sizeof path, CPUS "/cpu%u/%s", cpu, file);
+    (void)path_format(path, sizeof path, CPUS "/cpu%u/%s", cpu, file);
     if (!read_list(path, &siblings)) {
         return absent;
     }

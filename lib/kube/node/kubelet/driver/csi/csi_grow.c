@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "base/attr.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -219,9 +220,9 @@ static void expand(struct csi_turn *t)
     }
     csi_read_capability(&g->source, p->can, -1, &g->arena, &request.volume_capability);
     csi_pod_folder(k, g->pod->worker->uid, g->source.name, folder);
-    (void)snprintf(path, sizeof path, "%s/mount", folder);
+    (void)path_format(path, sizeof path, "%s/mount", folder);
     csi_stage_folder(k, g->source.driver, g->source.handle, folder);
-    (void)snprintf(stage, sizeof stage, "%s/globalmount", folder);
+    (void)path_format(stage, sizeof stage, "%s/globalmount", folder);
     request.volume_path = path;
     request.staging_target_path = (p->can & 1U << CSI_CAN_STAGE) != 0 ? stage : NULL;
     range.required_bytes = kube_quantity_value(&size);

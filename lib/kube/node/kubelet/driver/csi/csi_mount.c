@@ -13,6 +13,7 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/must.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -592,7 +593,7 @@ static bool step_stage(struct csi_mounts *m)
         return true;
     }
     csi_stage_folder(m->kubelet, m->source.driver, m->source.handle, folder);
-    (void)snprintf(m->stage, sizeof m->stage, "%.1000s/globalmount", folder);
+    (void)path_format(m->stage, sizeof m->stage, "%s/globalmount", folder);
     if (csi_is_ready(folder, "globalmount")) {
         return true;
     }
@@ -758,7 +759,7 @@ static bool next_volume(struct csi_mounts *m)
             continue;
         }
         csi_pod_folder(m->kubelet, m->pod->worker->uid, m->source.name, folder);
-        (void)snprintf(m->target, sizeof m->target, "%.1000s/mount", folder);
+        (void)path_format(m->target, sizeof m->target, "%s/mount", folder);
         if (is_published(m, folder) == m->again) {
             return true;
         }

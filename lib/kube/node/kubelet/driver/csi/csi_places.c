@@ -11,6 +11,7 @@
 
 #include "base/file.h"
 #include "base/must.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/listing.h"
@@ -30,8 +31,8 @@ void csi_pod_folder(const struct kubelet *k,
                     struct kvs_view name,
                     char path[PATH_BYTES])
 {
-    (void)snprintf(path, PATH_BYTES, "%s/pods/%s/" VOLUMES "/%.*s", k->options.root_dir, uid,
-                   (int)name.len, (const char *)name.data);
+    (void)path_format(path, PATH_BYTES, "%s/pods/%s/" VOLUMES "/%.*s", k->options.root_dir, uid,
+                      (int)name.len, (const char *)name.data);
 }
 
 void csi_stage_folder(const struct kubelet *k,
@@ -42,8 +43,8 @@ void csi_stage_folder(const struct kubelet *k,
     char hash[CSI_HASH_BYTES];
 
     csi_hash(handle, hash);
-    (void)snprintf(path, PATH_BYTES, "%s/" STAGES "/%.*s/%s", k->options.root_dir, (int)driver.len,
-                   (const char *)driver.data, hash);
+    (void)path_format(path, PATH_BYTES, "%s/" STAGES "/%.*s/%s", k->options.root_dir,
+                      (int)driver.len, (const char *)driver.data, hash);
 }
 
 /* --- mounts ----------------------------------------------------------------------------------- */
@@ -72,12 +73,13 @@ static bool resolve(const char *path, char real[PATH_MAX + 256])
     const char *name = strrchr(path, '/');
     char around[PATH_BYTES];
 
-    (void)snprintf(around, sizeof around, "%.*s", (int)(name - path), path);
+    if (!path_format(around, sizeof around, "%.*s", (int)(name - path), path)) {
+        return false;
+    }
     if (realpath(around, real) == NULL) {
         return false;
     }
-    (void)snprintf(real + strlen(real), 256, "%.250s", name);
-    return true;
+    return path_format(real + strlen(real), NAME_MAX + 2, "%s", name);
 }
 
 /* Ignores the mounts whose line contains `except`, unless that is NULL. */
@@ -138,8 +140,10 @@ static int replace_note(const char *folder, struct kvs_view text, struct kvs_err
     char made[PATH_BYTES + 32];
     const struct file_options options = {.mode = 0600, .exact_mode = true, .temporary = made};
 
-    (void)snprintf(path, sizeof path, "%s/" NOTE_FILE, folder);
-    (void)snprintf(made, sizeof made, "%s/." NOTE_FILE, folder);
+    (void)path_format(path, sizeof path, "%s/" NOTE_FILE, folder);
+    if (!path_format(made, sizeof made, "%s/." NOTE_FILE, folder)) {
+        return folder_fail(error, made);
+    }
     errno = file_replace(path, text, &options);
     return errno == 0 ? 0 : folder_fail(error, path);
 }
@@ -194,7 +198,7 @@ struct csi_note *csi_note_read(const char *folder, struct arena *arena)
     char path[PATH_BYTES + 32];
     BUF(text);
 
-    (void)snprintf(path, sizeof path, "%s/" NOTE_FILE, folder);
+    (void)path_format(path, sizeof path, "%s/" NOTE_FILE, folder);
     if (folder_read(path, NOTE_MAX, &text) &&
         kube_json_read(buf_view(&text), &limits, &alc, &doc, NULL) == 0) {
         root = yyjson_mut_doc_get_root(doc);
@@ -215,7 +219,7 @@ bool csi_is_ready(const char *folder, const char *mount)
     char path[PATH_BYTES + 32];
     ARENA(arena);
 
-    (void)snprintf(path, sizeof path, "%s/%s", folder, mount);
+    (void)path_format(path, sizeof path, "%s/%s", folder, mount);
     note = csi_note_read(folder, &arena);
     return note != NULL && !note->is_pending && csi_is_mounted(path, false);
 }
@@ -229,7 +233,9 @@ static const struct csi_note *notes_of_pod(const struct kubelet *k,
     const struct dirent *entry;
     DIR *folders;
 
-    (void)snprintf(around, sizeof around, "%s/pods/%s/" VOLUMES, k->options.root_dir, uid);
+    if (!path_format(around, sizeof around, "%s/pods/%s/" VOLUMES, k->options.root_dir, uid)) {
+        return list;
+    }
     folders = opendir(around);
     while (folders != NULL && (entry = readdir(folders)) != NULL) {
         char folder[PATH_BYTES];
@@ -261,7 +267,7 @@ const struct csi_note *csi_notes(const struct kubelet *k, const char *uid, struc
     if (uid != NULL) {
         return notes_of_pod(k, uid, NULL, arena);
     }
-    (void)snprintf(path, sizeof path, "%s/pods", k->options.root_dir);
+    (void)path_format(path, sizeof path, "%s/pods", k->options.root_dir);
     pods = opendir(path);
     while (pods != NULL && (entry = readdir(pods)) != NULL) {
         if (entry->d_name[0] != '.') {
@@ -281,19 +287,19 @@ csi_pending_stages(const struct kubelet *k, const struct csi_note *list, struct 
     struct listing drivers;
     char path[PATH_BYTES];
 
-    (void)snprintf(path, sizeof path, "%s/" STAGES, root);
+    (void)path_format(path, sizeof path, "%s/" STAGES, root);
     (void)listing_read(&drivers, path, "");
     for (size_t i = 0; i < drivers.n; i++) {
         const char *driver = drivers.entries[i].name;
         struct listing volumes;
 
-        (void)snprintf(path, sizeof path, "%s/" STAGES "/%s", root, driver);
+        (void)path_format(path, sizeof path, "%s/" STAGES "/%s", root, driver);
         (void)listing_read(&volumes, path, "");
         for (size_t j = 0; j < volumes.n; j++) {
             struct csi_note *note;
 
-            (void)snprintf(path, sizeof path, "%s/" STAGES "/%s/%s", root, driver,
-                           volumes.entries[j].name);
+            (void)path_format(path, sizeof path, "%s/" STAGES "/%s/%s", root, driver,
+                              volumes.entries[j].name);
             note = csi_note_read(path, arena);
             if (note != NULL && note->is_pending) {
                 note->next = list;
@@ -310,11 +316,11 @@ bool csi_folder_remove(const char *folder, const char *mount)
 {
     char path[PATH_BYTES + 32];
 
-    (void)snprintf(path, sizeof path, "%s/%s", folder, mount);
+    (void)path_format(path, sizeof path, "%s/%s", folder, mount);
     if (csi_is_mounted(path, false) || (remove(path) != 0 && errno != ENOENT)) {
         return false;
     }
-    (void)snprintf(path, sizeof path, "%s/" NOTE_FILE, folder);
+    (void)path_format(path, sizeof path, "%s/" NOTE_FILE, folder);
     return (unlink(path) == 0 || errno == ENOENT) && (rmdir(folder) == 0 || errno == ENOENT);
 }
 

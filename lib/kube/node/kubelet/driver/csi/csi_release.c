@@ -12,6 +12,7 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/backoff.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 
@@ -199,7 +200,7 @@ static void release_begin(struct kubelet *k, const char *folder, const char *uid
     r = kvs_calloc(1, sizeof *r);
     r->kubelet = k;
     (void)snprintf(r->uid, sizeof r->uid, "%s", uid);
-    (void)snprintf(r->mount, sizeof r->mount, "%.1000s/%s", folder, mount_name(r));
+    (void)path_format(r->mount, sizeof r->mount, "%s/%s", folder, mount_name(r));
     arena_init(&r->arena, 0);
     list_init(&r->turn.node);
     list_push_back(&k->csi.releases, &r->node);

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 
@@ -129,7 +130,7 @@ bool csi_measure(struct kubelet *k,
     }
     m = kvs_calloc(1, sizeof *m);
     *m = (struct measuring_volume){.kubelet = k, .disk = disk, .done = done, .ctx = ctx};
-    (void)snprintf(m->path, sizeof m->path, "%s", path);
+    (void)path_format(m->path, sizeof m->path, "%s", path);
     list_push_back(&k->csi.measurements, &m->node);
     loop_timer_init(k->loop, &m->patience, patience_ended);
     loop_timer_start(&m->patience, PATIENCE_MS);

@@ -12,6 +12,7 @@
 #include "base/backoff.h"
 #include "base/checksum.h"
 #include "base/must.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
@@ -250,7 +251,7 @@ static void plugin_new(struct kubelet *k, const char *path, uint64_t id)
     p->kubelet = k;
     p->id = id;
     p->seen = true;
-    (void)snprintf(p->path, sizeof p->path, "%s", path);
+    (void)path_format(p->path, sizeof p->path, "%s", path);
     arena_init(&p->arena, 0);
     loop_timer_init(k->loop, &p->retry, plugin_retry);
     loop_timer_init(k->loop, &p->limit, csi_limit_look);
@@ -349,7 +350,7 @@ static void scan(struct loop_timer *t)
     {
         list_entry(it, struct plugin, node)->seen = false;
     }
-    (void)snprintf(folder, sizeof folder, "%s/plugins_registry", k->options.root_dir);
+    (void)path_format(folder, sizeof folder, "%s/plugins_registry", k->options.root_dir);
     scan_folder(k, folder);
     LIST_FOREACH_SAFE(it, after, &k->csi.plugins)
     {
@@ -372,7 +373,7 @@ void plugins_open(struct kubelet *k)
     for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
         char path[PATH_BYTES];
 
-        (void)snprintf(path, sizeof path, "%.900s/%s", k->options.root_dir, folders[i]);
+        (void)path_format(path, sizeof path, "%s/%s", k->options.root_dir, folders[i]);
         if (folder_make(path, 0750, &why) != 0) {
             log_warn(k->log, "cannot create plugin directory", LOG_STR("why", why.msg));
         }

@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/node/kubelet/devices/checkpoint.h"
@@ -40,8 +41,8 @@ void devices_add_amounts(const struct kubelet *k, bool only_healthy, struct kube
 
 static void checkpoint_path(const struct kubelet *k, char path[PATH_BYTES])
 {
-    (void)snprintf(path, PATH_BYTES, "%s/device-plugins/kubelet_internal_checkpoint",
-                   k->options.root_dir);
+    (void)path_format(path, PATH_BYTES, "%s/device-plugins/kubelet_internal_checkpoint",
+                      k->options.root_dir);
 }
 
 int devices_store(struct kubelet *k, struct kvs_error *error)
@@ -120,7 +121,7 @@ static void remove_sockets(const char *folder)
         char path[2 * PATH_BYTES];
         struct stat st;
 
-        (void)snprintf(path, sizeof path, "%s/%s", folder, files.entries[i].name);
+        (void)path_format(path, sizeof path, "%s/%s", folder, files.entries[i].name);
         if (lstat(path, &st) == 0 && S_ISSOCK(st.st_mode)) {
             (void)unlink(path);
         }
@@ -136,9 +137,9 @@ static void listen_in(struct kubelet *k, const char *name, enum devices_socket s
     struct net_addr addr;
     uint16_t port;
 
-    (void)snprintf(folder, sizeof folder, "%s/%s", k->options.root_dir, name);
-    (void)snprintf(path, sizeof path, "%s/%s.sock", folder,
-                   socket == DEVICES_PODS ? "pods-api" : "kubelet");
+    (void)path_format(folder, sizeof folder, "%s/%s", k->options.root_dir, name);
+    (void)path_format(path, sizeof path, "%s/%s.sock", folder,
+                      socket == DEVICES_PODS ? "pods-api" : "kubelet");
     if (socket == DEVICES_REGISTRATION) {
         remove_sockets(folder);
     }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/devices/devices_int.h"
 #include "kube/object/text/names.h"
@@ -304,8 +305,8 @@ void device_plugin_register(void *kubelet, struct rpc_call *call)
     if (request == NULL || strstr(request->endpoint, "../") != NULL) {
         buf_append_str(&why, "the request is malformed, or its endpoint is outside the directory");
     } else if (has_version(&request->version, 1, &why)) {
-        (void)snprintf(socket, sizeof socket, "%s/device-plugins/%s", k->options.root_dir,
-                       request->endpoint);
+        (void)path_format(socket, sizeof socket, "%s/device-plugins/%s", k->options.root_dir,
+                          request->endpoint);
         c = connect_to(k, request->resource_name, socket, &why);
     }
     buf_append_u8(&why, 0);

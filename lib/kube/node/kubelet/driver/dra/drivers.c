@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/dra/dra_int.h"
 
@@ -72,7 +73,7 @@ bool dra_register(struct kubelet *k, const char *socket, const Plugin__Info *inf
             !driver->has_health_v1 && !supports(info, dh__draresource_health__descriptor.name);
     }
     endpoint += view_starts_with(view_str(endpoint), "unix://") ? strlen("unix://") : 0;
-    (void)snprintf(driver->socket, sizeof driver->socket, "%s", socket);
+    (void)path_format(driver->socket, sizeof driver->socket, "%s", socket);
     (void)snprintf(driver->endpoint, sizeof driver->endpoint, "%s", endpoint);
     log_info(k->log, "DRA driver registered", LOG_STR("driver", driver->name));
     dra_save_or_warn(k->dra);
@@ -133,9 +134,10 @@ static bool is_listening(const char *path)
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     bool listens = true;
 
-    (void)snprintf(address.sun_path, sizeof address.sun_path, "%.107s", path);
     if (fd >= 0) {
-        listens = connect(fd, (struct sockaddr *)&address, sizeof address) == 0 || errno == EAGAIN;
+        listens =
+            path_format(address.sun_path, sizeof address.sun_path, "%s", path) &&
+            (connect(fd, (struct sockaddr *)&address, sizeof address) == 0 || errno == EAGAIN);
         (void)close(fd);
     }
     return listens;

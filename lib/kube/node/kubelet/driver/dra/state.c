@@ -8,6 +8,7 @@
 #include "base/base64.h"
 #include "base/error.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/dra/dra_int.h"
@@ -56,7 +57,7 @@ bool dra_use_shares(const struct dra_use *u, const struct dra_use *other)
 
 static void state_path(const struct dra *d, char path[PATH_BYTES])
 {
-    (void)snprintf(path, PATH_BYTES, "%s/dra_state.json", d->kubelet->options.root_dir);
+    (void)path_format(path, PATH_BYTES, "%s/dra_state.json", d->kubelet->options.root_dir);
 }
 
 static void write_use(const struct dra_use *u, struct buf *to)

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/driver/logs/log_files.h"
 
@@ -24,7 +25,7 @@ static void links_folder(const struct kubelet *k, char path[PATH_BYTES])
     while (len > 0 && logs[len - 1] != '/') {
         len--;
     }
-    (void)snprintf(path, PATH_BYTES, "%.*scontainers", (int)len, logs);
+    (void)path_format(path, PATH_BYTES, "%.*scontainers", (int)len, logs);
 }
 
 void links_add(const struct pod *p, const char *container, const char *id, const char *log)
@@ -39,7 +40,7 @@ void links_add(const struct pod *p, const char *container, const char *id, const
     links_folder(p->kubelet, folder);
     /* A name that is too long is truncated. */
     len = len < FILE_NAME_MAX - 4 ? len : FILE_NAME_MAX - 4;
-    (void)snprintf(path, sizeof path, "%s/%.*s.log", folder, len, name);
+    (void)path_format(path, sizeof path, "%s/%.*s.log", folder, len, name);
     if (folder_make(folder, 0755, &error) != 0 || (symlink(log, path) != 0 && errno != EEXIST)) {
         log_warn(p->kubelet->log, "cannot create link to container log", LOG_STR("link", path),
                  LOG_STR("why", error.msg[0] != '\0' ? error.msg : strerror(errno)));
@@ -77,7 +78,7 @@ void links_sweep(struct kubelet *k)
     while (links != NULL && (entry = readdir(links)) != NULL) {
         char path[2 * PATH_BYTES];
 
-        (void)snprintf(path, sizeof path, "%s/%s", folder, entry->d_name);
+        (void)path_format(path, sizeof path, "%s/%s", folder, entry->d_name);
         if (entry->d_type == DT_LNK && stat(path, &st) != 0 && errno == ENOENT &&
             !is_running(k, entry->d_name)) {
             (void)unlink(path);

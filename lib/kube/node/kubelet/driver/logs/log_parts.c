@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "gzip/file.h"
 #include "kube/node/kubelet/driver/listing.h"
@@ -17,7 +18,7 @@ static void parts_list(const char *log, char folder[PATH_BYTES], struct listing 
     const char *name = strrchr(log, '/');
     char prefix[NAME_BYTES];
 
-    (void)snprintf(folder, PATH_BYTES, "%.*s", (int)(name - log), log);
+    (void)path_format(folder, PATH_BYTES, "%.*s", (int)(name - log), log);
     (void)snprintf(prefix, sizeof prefix, "%s.", name + 1);
     (void)listing_read(ret_parts, folder, prefix);
 }
@@ -31,7 +32,7 @@ void parts_remove(const char *log, unsigned keep)
     for (size_t i = 0; i < parts.n; i++) {
         char path[PATH_BYTES + NAME_BYTES];
 
-        (void)snprintf(path, sizeof path, "%s/%s", folder, parts.entries[i].name);
+        (void)path_format(path, sizeof path, "%s/%s", folder, parts.entries[i].name);
         if (parts.n - i > keep || view_ends_with(view_str(path), ".tmp")) {
             (void)unlink(path); /* retried at the next rotation */
         }
@@ -64,7 +65,7 @@ static void compress_begin(struct kubelet *k, const char *folder, const char *na
     struct compressing *c = kvs_calloc(1, sizeof *c);
 
     c->work = (struct loop_work){.run = compress_run, .done = compress_done};
-    (void)snprintf(c->path, sizeof c->path, "%s/%s", folder, name);
+    (void)path_format(c->path, sizeof c->path, "%s/%s", folder, name);
     if (loop_work_submit(k->loop, &c->work) != 0) {
         kvs_free(c);
     }

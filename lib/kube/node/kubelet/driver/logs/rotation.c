@@ -12,6 +12,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/path.h"
 #include "kube/node/kubelet/driver/logs/log_files.h"
 
 void rotation_path(const struct pod *p,
@@ -20,11 +21,11 @@ void rotation_path(const struct pod *p,
                    char path[PATH_BYTES])
 {
     if (p->process_log != NULL) {
-        (void)snprintf(path, PATH_BYTES, "%s", p->process_log);
+        (void)path_format(path, PATH_BYTES, "%s", p->process_log);
         return;
     }
-    (void)snprintf(path, PATH_BYTES, "%s/%s_%s_%s/%s/%u.log", p->kubelet->options.log_dir,
-                   p->worker->namespace, p->worker->name, p->worker->uid, container, attempt);
+    (void)path_format(path, PATH_BYTES, "%s/%s_%s_%s/%s/%u.log", p->kubelet->options.log_dir,
+                      p->worker->namespace, p->worker->name, p->worker->uid, container, attempt);
 }
 
 void rotation_link(const struct pod *p, int container, unsigned attempt, const char *id)
@@ -79,8 +80,8 @@ static void rotate(struct kubelet *k, const char *path, const char *id)
 
     t->kubelet = k;
     (void)strftime(stamp, sizeof stamp, "%Y%m%d-%H%M%S", gmtime_r(&now, &tm));
-    (void)snprintf(t->path, sizeof t->path, "%s", path);
-    (void)snprintf(t->part, sizeof t->part, "%s.%s", path, stamp);
+    (void)path_format(t->path, sizeof t->path, "%s", path);
+    (void)path_format(t->part, sizeof t->part, "%s.%s", path, stamp);
     if (access(t->part, F_OK) == 0) { /* rotated within this second; the next check tries again */
         kvs_free(t);
         return;

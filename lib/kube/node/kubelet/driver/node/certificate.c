@@ -9,6 +9,7 @@
 #include "base/backoff.h"
 #include "base/error.h"
 #include "base/must.h"
+#include "base/path.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
@@ -39,7 +40,7 @@ static int64_t now_s(const struct certificate *c)
 /* The key of the first certificate request, kept for a restart. */
 static void key_path(const struct certificate *c, char path[CERTIFICATE_PATH_BYTES])
 {
-    (void)snprintf(path, CERTIFICATE_PATH_BYTES, "%s/%s.key.tmp", c->dir, c->kind->file);
+    (void)path_format(path, CERTIFICATE_PATH_BYTES, "%s/%s.key.tmp", c->dir, c->kind->file);
 }
 
 void certificate_forget_key(const struct certificate *c)
@@ -425,7 +426,7 @@ int certificate_open(struct certificate *c, struct kvs_error *error)
     if (realpath(c->dir, whole) == NULL) {
         return folder_fail(error, c->dir);
     }
-    (void)snprintf(c->file, sizeof c->file, "%s/%s-current.pem", whole, c->kind->file);
+    (void)path_format(c->file, sizeof c->file, "%s/%s-current.pem", whole, c->kind->file);
     c->call.cb = certificate_answered;
     buf_init(&c->key);
     kubelet_certificate_answer_init(&c->answer);

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/path.h"
 #include "kube/node/kubelet/driver/server/disks.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/driver/server/measures.h"
@@ -389,8 +390,8 @@ static void image_disk_known(void *ctx, const struct cri_result *result)
     const Cri__ImageFsInfoResponse *fs = result->answer;
 
     if (fs != NULL && fs->n_image_filesystems > 0) {
-        (void)snprintf(k->eviction.image_path, sizeof k->eviction.image_path, "%s",
-                       fs->image_filesystems[0]->fs_id->mountpoint);
+        (void)path_format(k->eviction.image_path, sizeof k->eviction.image_path, "%s",
+                          fs->image_filesystems[0]->fs_id->mountpoint);
     }
     if (!k->stopping && k->eviction.image_path[0] != '\0') {
         look(k);

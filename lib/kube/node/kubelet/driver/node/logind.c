@@ -12,6 +12,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/node/bus_message.h"
 #include "loop/ready.h"
@@ -336,10 +337,11 @@ static int reach(struct logind *l, char why[256])
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
-    (void)snprintf(address.sun_path, sizeof address.sun_path, "%.*s",
-                   (int)strcspn(bus_path(), ",;"), bus_path());
-    if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof address) != 0) {
-        (void)snprintf(why, 256, "%s: %s; does this machine run systemd?", address.sun_path,
+    if (fd < 0 ||
+        !path_format(address.sun_path, sizeof address.sun_path, "%.*s",
+                     (int)strcspn(bus_path(), ",;"), bus_path()) ||
+        connect(fd, (struct sockaddr *)&address, sizeof address) != 0) {
+        (void)snprintf(why, 256, "%s: %s; does this machine run systemd?", bus_path(),
                        strerror(errno));
         drop(&fd);
         return KVS_E_IO;

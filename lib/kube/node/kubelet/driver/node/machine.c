@@ -1,6 +1,7 @@
 #include "kube/node/kubelet/driver/node/machine.h"
 #include "kube/object/schema/version.h"
 #include "kube/node/kubelet/driver/listing.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/object/text/ip.h"
 
@@ -243,7 +244,7 @@ static void read_pools(struct machine *m)
         char path[2 * MACHINE_TEXT_MAX];
         char count[MACHINE_TEXT_MAX];
 
-        (void)snprintf(path, sizeof path, "%s/%s/nr_hugepages", folder, sizes.entries[i].name);
+        (void)path_format(path, sizeof path, "%s/%s/nr_hugepages", folder, sizes.entries[i].name);
         read_line(path, count);
         m->pools[m->n_pools] =
             (struct kubelet_page_pool){page_bytes, page_bytes * strtoll(count, NULL, 10)};
@@ -263,15 +264,15 @@ bool machine_numa_memory(const struct machine *m,
     char value[MACHINE_TEXT_MAX];
     char key[32];
 
-    (void)snprintf(path, sizeof path, "%s/node%u/meminfo", folder, node);
+    (void)path_format(path, sizeof path, "%s/node%u/meminfo", folder, node);
     (void)snprintf(key, sizeof key, "Node %u MemTotal:", node);
     if (has_numa && !find_line(path, key, value)) {
         return false;
     }
     *ret_bytes = has_numa ? strtoll(value, NULL, 10) * 1024 : m->memory_bytes;
     for (size_t i = 0; i < m->n_pools; i++) {
-        (void)snprintf(path, sizeof path, "%s/node%u/hugepages/hugepages-%lldkB/nr_hugepages",
-                       folder, node, (long long)m->pools[i].page_bytes / 1024);
+        (void)path_format(path, sizeof path, "%s/node%u/hugepages/hugepages-%lldkB/nr_hugepages",
+                          folder, node, (long long)m->pools[i].page_bytes / 1024);
         read_line(path, value);
         ret_pool_bytes[i] =
             has_numa ? strtoll(value, NULL, 10) * m->pools[i].page_bytes : m->pools[i].total_bytes;

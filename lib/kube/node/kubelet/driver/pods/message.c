@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/alloc.h"
+#include "base/path.h"
 #include "kube/node/kubelet/driver/parser/parser.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 
@@ -118,7 +119,7 @@ static void find_file(const struct pod *p,
     len = strlen(path);
     for (size_t i = 0; i < c->n_mounts; i++) {
         if (strncmp(c->mounts[i]->host_path, path, len) == 0) {
-            (void)snprintf(path, PATH_BYTES, "%s", c->mounts[i]->host_path);
+            (void)path_format(path, PATH_BYTES, "%s", c->mounts[i]->host_path);
             return;
         }
     }

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/path.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
 static bool has_changed_since(const char *file, int flags, struct statx_timestamp since)
@@ -24,7 +25,7 @@ static bool was_made_of(const struct kubelet *k, const char *uid, const char *fi
     char path[PATH_BYTES];
     struct statx st;
 
-    (void)snprintf(path, sizeof path, "%s/pods/%s/plugins", k->options.root_dir, uid);
+    (void)path_format(path, sizeof path, "%s/pods/%s/plugins", k->options.root_dir, uid);
     return statx(AT_FDCWD, path, 0, STATX_BTIME, &st) == 0 && (st.stx_mask & STATX_BTIME) != 0 &&
            !has_changed_since(file, 0, st.stx_btime) &&
            !has_changed_since(file, AT_SYMLINK_NOFOLLOW, st.stx_btime);

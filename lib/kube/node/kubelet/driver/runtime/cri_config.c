@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/attr.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/resources/cgroup.h"
@@ -467,8 +468,10 @@ static int make_log_folder(const Cri__CreateContainerRequest *request, struct kv
 {
     char path[PATH_BYTES];
 
-    (void)snprintf(path, sizeof path, "%s/%s", request->sandbox_config->log_directory,
-                   request->config->metadata->name);
+    if (!path_format(path, sizeof path, "%s/%s", request->sandbox_config->log_directory,
+                     request->config->metadata->name)) {
+        return folder_fail(error, path);
+    }
     return folder_make(path, 0755, error);
 }
 

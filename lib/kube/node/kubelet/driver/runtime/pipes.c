@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/object/json/json.h"
@@ -167,7 +168,7 @@ static void command_ended(void *ctx)
     loop_ready_close(c->process);
     c->process = NULL;
     loop_timer_start(&c->settle, SETTLE_MS);
-    (void)snprintf(path, sizeof path, "%s/%s-stdin", c->folder, c->id);
+    (void)path_format(path, sizeof path, "%s/%s-stdin", c->folder, c->id);
     fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0 || loop_ready_new(c->pipes->kubelet->loop, fd, input_readable, c, &c->input) != 0) {
         command_free(c);
@@ -183,7 +184,7 @@ static int noted_process(const struct pipes *p, const char *name)
     BUF(text);
     int pid = 0;
 
-    (void)snprintf(path, sizeof path, "%s/%s.pid", p->task, name);
+    (void)path_format(path, sizeof path, "%s/%s.pid", p->task, name);
     if (folder_read(path, 16, &text) && text.len > 0) {
         buf_append_u8(&text, 0);
         pid = (int)strtol((const char *)text.data, NULL, 10);
@@ -232,7 +233,7 @@ static void command_hold(struct command *c, unsigned which, const char *name)
     char path[PATH_BYTES + 300];
 
     if (c->held[which] < 0) {
-        (void)snprintf(path, sizeof path, "%s/%s", c->folder, name);
+        (void)path_format(path, sizeof path, "%s/%s", c->folder, name);
         c->held[which] = open(path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
     }
 }
@@ -261,7 +262,7 @@ static bool command_has_input(const struct command *c)
 {
     char path[PATH_BYTES + 160];
 
-    (void)snprintf(path, sizeof path, "%s/%s-stdin", c->folder, c->id);
+    (void)path_format(path, sizeof path, "%s/%s-stdin", c->folder, c->id);
     return access(path, F_OK) == 0;
 }
 
@@ -273,7 +274,7 @@ static void command_new(struct pipes *p, const char *name)
     c->held[OUTPUT] = c->held[ERRORS] = -1;
     c->received_bytes = UINT64_MAX;
     loop_timer_init(p->kubelet->loop, &c->settle, command_settle);
-    if (snprintf(c->folder, sizeof c->folder, "%s/%s", p->io, name) >= (int)sizeof c->folder ||
+    if (!path_format(c->folder, sizeof c->folder, "%s/%s", p->io, name) ||
         inotify_add_watch(loop_ready_fd(p->notify), c->folder, IN_CREATE) < 0) {
         kvs_free(c);
         return;
@@ -331,8 +332,8 @@ read_state(const Cri__StatusResponse *config, struct arena *arena, char path[PAT
         return false;
     }
     state = kube_json_get_str(yyjson_mut_doc_get_root(doc), "stateDir");
-    return state.len > 0 && snprintf(path, PATH_BYTES, "%.*s", (int)state.len,
-                                     (const char *)state.data) < PATH_BYTES - 300;
+    return state.len > 0 &&
+           path_format(path, PATH_BYTES, "%.*s", (int)state.len, (const char *)state.data);
 }
 
 struct pipes *pipes_guard(struct kubelet *k,
@@ -353,9 +354,9 @@ struct pipes *pipes_guard(struct kubelet *k,
     p->call = call;
     list_init(&p->commands);
     loop_timer_init(k->loop, &p->resume, pipes_resume);
-    (void)snprintf(p->io, sizeof p->io, "%.700s/containers/%s/io", state, container);
-    (void)snprintf(p->task, sizeof p->task, "%.700s/../io.containerd.runtime.v2.task/k8s.io/%s",
-                   state, container);
+    (void)path_format(p->io, sizeof p->io, "%s/containers/%s/io", state, container);
+    (void)path_format(p->task, sizeof p->task, "%s/../io.containerd.runtime.v2.task/k8s.io/%s",
+                      state, container);
     p->io_watch = inotify_add_watch(fd, p->io, IN_CREATE);
     if (p->io_watch < 0 || inotify_add_watch(fd, p->task, IN_CLOSE_WRITE | IN_MOVED_TO) < 0) {
         pipes_release(p);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/listing.h"
 #include "kube/node/kubelet/driver/runtime/providers.h"
@@ -38,7 +39,8 @@ static const char *name_for(const char *key, char name[NAME_BYTES])
 static const char *
 path_of(const struct kubelet *k, const char *folder, const char *name, char path[PATH_BYTES])
 {
-    (void)snprintf(path, PATH_BYTES, "%s/image_manager/%s/%s", k->options.root_dir, folder, name);
+    (void)path_format(path, PATH_BYTES, "%s/image_manager/%s/%s", k->options.root_dir, folder,
+                      name);
     return path;
 }
 
@@ -69,7 +71,7 @@ static int save(struct kube_edit *e,
     BUF(json);
     int err;
 
-    (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(path, '/') - path), path);
+    (void)path_format(folder, sizeof folder, "%.*s", (int)(strrchr(path, '/') - path), path);
     edit_text(e, object, "apiVersion", view_str("kubelet.config.k8s.io/v1beta1"));
     edit_text(e, object, "kind", view_str(kind));
     err = e->failed ? KVS_E_NOMEM : kube_json_write(&json, object);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/attr.h"
+#include "base/path.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 
 enum { CONFIG_MAX = 10 * 1024 * 1024 };
@@ -18,7 +19,7 @@ read_config(const struct kubelet *k, const char *folder, const char *name, struc
     char path[PATH_BYTES];
     BUF(text);
 
-    if (folder != NULL && snprintf(path, sizeof path, "%s/%s", folder, name) < PATH_BYTES &&
+    if (folder != NULL && path_format(path, sizeof path, "%s/%s", folder, name) &&
         folder_read(path, CONFIG_MAX, &text)) {
         if (kube_json_read(buf_view(&text), &limits, &alc, &doc, NULL) == 0 &&
             yyjson_mut_is_obj(yyjson_mut_doc_get_root(doc))) {

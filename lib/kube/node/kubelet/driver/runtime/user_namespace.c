@@ -10,6 +10,7 @@
 #include "base/checksum.h"
 #include "base/error.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/text_file.h"
 #include "kube/node/kubelet/driver/listing.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
@@ -131,7 +132,8 @@ skip_taken(const char *pods, struct arena *arena, struct id_range *range, struct
     for (size_t i = 0; err == 0 && i < all.n; i++) {
         char path[2 * PATH_BYTES];
 
-        (void)snprintf(path, sizeof path, "%s/%s/" USER_NAMESPACE_FILE, pods, all.entries[i].name);
+        (void)path_format(path, sizeof path, "%s/%s/" USER_NAMESPACE_FILE, pods,
+                          all.entries[i].name);
         err = record_read(path, &taken[i], error);
     }
     if (err == 0) {
@@ -166,7 +168,9 @@ static int assign(const struct kubelet *k,
     struct id_range pool;
     int err = read_pool((uint64_t)k->settings.ids_per_pod, &pool, error);
 
-    (void)snprintf(pods, sizeof pods, "%s/pods", k->options.root_dir);
+    if (!path_format(pods, sizeof pods, "%s/pods", k->options.root_dir)) {
+        return folder_fail(error, pods);
+    }
     *ret = (struct id_range){pool.first, (uint64_t)k->settings.ids_per_pod};
     if (err != 0) {
         return err;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/api/relay/params.h"
 #include "kube/node/kubelet/driver/child.h"
@@ -120,9 +121,9 @@ static void send_file_of(const struct query *q, const char *service)
                    service);
         return;
     }
-    (void)snprintf(names[0], sizeof names[0], "/%s", service);
-    (void)snprintf(names[1], sizeof names[1], "/%s.log", service);
-    (void)snprintf(names[2], sizeof names[2], "/%s/%s.log", service, service);
+    (void)path_format(names[0], sizeof names[0], "/%s", service);
+    (void)path_format(names[1], sizeof names[1], "/%s.log", service);
+    (void)path_format(names[2], sizeof names[2], "/%s/%s.log", service, service);
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if (serve_log_file(q->call, names[i])) {
             return;

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/listing.h"
 #include "kube/object/rest/query.h"
@@ -178,8 +179,7 @@ static int open_inside(const char *name)
     int folder;
     int fd;
 
-    if ((size_t)snprintf(path, sizeof path, TOP "%s/", name) >= sizeof path ||
-        strstr(path, "/../") != NULL) {
+    if (!path_format(path, sizeof path, TOP "%s/", name) || strstr(path, "/../") != NULL) {
         errno = ENOENT;
         return -1;
     }

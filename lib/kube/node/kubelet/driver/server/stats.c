@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/metrics.h"
+#include "base/path.h"
 #include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -100,8 +101,8 @@ static void gather_container(struct measuring *m,
                     .is_known = true}};
     kubelet_usage_rate(&p->kubelet->measured, to->id, &to->usage);
     if (m->with_disks) {
-        (void)snprintf(logs, sizeof logs, "%s/%s_%s_%s/%s", p->kubelet->options.log_dir,
-                       p->worker->namespace, p->worker->name, p->worker->uid, c->name);
+        (void)path_format(logs, sizeof logs, "%s/%s_%s_%s/%s", p->kubelet->options.log_dir,
+                          p->worker->namespace, p->worker->name, p->worker->uid, c->name);
         to->log_path = keep(m, logs);
     }
 }

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/volumes/directories.h"
@@ -92,7 +93,9 @@ claims_link(struct pod *p, yyjson_mut_val *volume, struct kvs_view to, struct kv
         return err;
     }
     folder_path(p, path, "/claims/%.*s", (int)name.len, (const char *)name.data);
-    (void)snprintf(target, sizeof target, "%.*s", (int)to.len, (const char *)to.data);
+    if (!path_format(target, sizeof target, "%.*s", (int)to.len, (const char *)to.data)) {
+        return folder_fail(error, target);
+    }
     (void)unlink(path);
     return symlink(target, path) != 0 ? folder_fail(error, path) : 0;
 }
@@ -106,7 +109,10 @@ static int check_local(const struct kubelet_claimed *found, struct kvs_error *er
     if (folder_check_path(found->path, error) != 0) {
         return KVS_E_INVALID;
     }
-    (void)snprintf(path, sizeof path, "%.*s", (int)found->path.len, (const char *)found->path.data);
+    if (!path_format(path, sizeof path, "%.*s", (int)found->path.len,
+                     (const char *)found->path.data)) {
+        return folder_fail(error, path);
+    }
     if (found->is_made) {
         return directories_make(path, error);
     }
@@ -229,7 +235,9 @@ static int link_driven(struct pod *p,
     char path[PATH_BYTES + 16];
 
     csi_pod_folder(p->kubelet, p->worker->uid, found->volume, folder);
-    (void)snprintf(path, sizeof path, "%s/mount", folder);
+    if (!path_format(path, sizeof path, "%s/mount", folder)) {
+        return folder_fail(error, path);
+    }
     return claims_link(p, volume, view_str(path), error);
 }
 

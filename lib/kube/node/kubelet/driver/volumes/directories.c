@@ -8,6 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/path.h"
 #include "base/tree.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
@@ -86,7 +87,7 @@ void serve_volumes(const struct serve_request *request)
     r->kubelet = request->kubelet;
     r->call = request->call;
     r->work = (struct loop_work){.run = remove_run, .done = remove_done};
-    (void)snprintf(r->path, sizeof r->path, "%s/%s", VOLUME_DIRECTORIES, name);
+    (void)path_format(r->path, sizeof r->path, "%s/%s", VOLUME_DIRECTORIES, name);
     if (loop_work_submit(r->kubelet->loop, &r->work) != 0) {
         serve_text(r->call, 503, "out of memory\n");
         kvs_free(r);

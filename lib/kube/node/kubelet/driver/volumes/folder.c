@@ -11,6 +11,7 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/tree.h"
 
 int folder_fail(struct kvs_error *error, const char *path)
@@ -20,14 +21,14 @@ int folder_fail(struct kvs_error *error, const char *path)
 
 void folder_path(const struct pod *p, char path[PATH_BYTES], const char *format, ...)
 {
-    int n = snprintf(path, PATH_BYTES, "%s/pods/%s", p->kubelet->options.root_dir, p->worker->uid);
+    char rest[PATH_BYTES];
     va_list args;
 
     va_start(args, format);
-    if (n < PATH_BYTES) {
-        (void)vsnprintf(path + n, (size_t)(PATH_BYTES - n), format, args);
-    }
+    (void)path_vformat(rest, sizeof rest, format, args); /* then the whole does not fit either */
     va_end(args);
+    (void)path_format(path, PATH_BYTES, "%s/pods/%s%s", p->kubelet->options.root_dir,
+                      p->worker->uid, rest);
 }
 
 int folder_check_path(struct kvs_view path, struct kvs_error *error)

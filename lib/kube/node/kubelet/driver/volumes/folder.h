@@ -6,7 +6,8 @@
 
 #include "kube/node/kubelet/driver/kubelet.h"
 
-/* Writes ROOT/pods/UID, followed by the formatted text. */
+/* Writes ROOT/pods/UID, followed by the formatted text. If that is too long, every use of `path`
+ * fails with ENAMETOOLONG (base/path.h). */
 void KVS_PRINTF(3, 4)
     folder_path(const struct pod *p, char path[PATH_BYTES], const char *format, ...);
 

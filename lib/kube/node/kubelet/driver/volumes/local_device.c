@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/alloc.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/child.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -105,7 +106,9 @@ static const char *read_volume(struct device_mount *m, yyjson_mut_val *volume)
         type[strspn(type, "abcdefghijklmnopqrstuvwxyz0123456789")] != '\0') {
         return "fsType is not the name of a file system";
     }
-    (void)snprintf(m->device, sizeof m->device, "%.*s", PRINT_VIEW(found.path));
+    if (!path_format(m->device, sizeof m->device, "%.*s", PRINT_VIEW(found.path))) {
+        return "the path of the device is too long";
+    }
     m->number = st.st_rdev;
     m->readonly = kube_json_get_bool(kube_json_get(volume, "persistentVolumeClaim"), "readOnly");
     buf_clear(&m->options);

@@ -144,7 +144,8 @@ static int mount_volume(struct mounting *m, yyjson_mut_val *mount, size_t number
                 m->container);
     err = folder_make_all(place, m->error);
     if (err == 0) {
-        (void)snprintf(place + strlen(place), sizeof place - strlen(place), "/%zu", number);
+        folder_path(m->pod, place, "/volume-subpaths/%s/%s/%zu", volumes_disk_name(m->pod, name),
+                    m->container, number);
         err = subpath_mount(source, part, place, m->error);
     }
     if (err != 0) {

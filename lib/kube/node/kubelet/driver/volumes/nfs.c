@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "base/tree.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/child.h"
@@ -237,11 +238,11 @@ static bool find_mount(const char *pod_folder, const char *volumes, char ret_pat
         char subpaths[2 * PATH_BYTES];
 
         name = name != NULL && name[strlen(type)] == '/' ? name + strlen(type) + 1 : "";
-        (void)snprintf(subpaths, sizeof subpaths, "%s/volume-subpaths/%.*s", pod_folder,
-                       (int)strcspn(name, "/"), name);
+        (void)path_format(subpaths, sizeof subpaths, "%s/volume-subpaths/%.*s", pod_folder,
+                          (int)strcspn(name, "/"), name);
         ok = name[0] == '\0' || access(subpaths, F_OK) != 0 || tree_mounts(subpaths, &points);
     }
-    (void)snprintf(ret_path, PATH_BYTES, "%s", ok ? cri_text(last_of(&points)) : "");
+    (void)path_format(ret_path, PATH_BYTES, "%s", ok ? cri_text(last_of(&points)) : "");
     return ok;
 }
 
@@ -252,8 +253,12 @@ static bool release(struct kubelet *k, const char *uid, const char *type)
     char path[PATH_BYTES];
     struct unmounting *u;
 
-    (void)snprintf(folder, sizeof folder, "%s/pods/%s", k->options.root_dir, uid);
-    (void)snprintf(volumes, sizeof volumes, "%s%s", folder, type);
+    if (!path_format(folder, sizeof folder, "%s/pods/%s", k->options.root_dir, uid)) {
+        return false;
+    }
+    if (!path_format(volumes, sizeof volumes, "%s%s", folder, type)) {
+        return false;
+    }
     if (access(volumes, F_OK) != 0) {
         return true;
     }

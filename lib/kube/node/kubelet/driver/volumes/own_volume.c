@@ -9,6 +9,7 @@
 
 #include "base/attr.h"
 #include "base/error.h"
+#include "base/path.h"
 #include "base/tree.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
 #include "kube/node/kubelet/pod/payload.h"
@@ -121,7 +122,7 @@ static bool has_own_file_system(const char *path)
     struct stat inner;
     struct stat outer;
 
-    (void)snprintf(parent, sizeof parent, "%s/..", path);
+    (void)path_format(parent, sizeof parent, "%s/..", path);
     return stat(path, &inner) == 0 && stat(parent, &outer) == 0 && inner.st_dev != outer.st_dev;
 }
 

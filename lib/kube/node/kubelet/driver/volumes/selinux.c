@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <sys/xattr.h>
 
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
@@ -25,8 +26,8 @@ static void read_contexts(struct buf *to)
     }
     (void)folder_read("/etc/selinux/config", FILE_MAX, to);
     policy = kubelet_selinux_setting(buf_view(to), "SELINUXTYPE");
-    (void)snprintf(path, sizeof path, "/etc/selinux/%.*s/contexts/lxc_contexts",
-                   PRINT_VIEW(policy));
+    (void)path_format(path, sizeof path, "/etc/selinux/%.*s/contexts/lxc_contexts",
+                      PRINT_VIEW(policy));
     buf_clear(to);
     (void)folder_read(path, FILE_MAX, to);
 }

@@ -4,6 +4,7 @@
  *
  *   ROOT/pods/UID/volume-subpaths/VOLUME/CONTAINER/NUMBER */
 #include "base/error.h"
+#include "base/path.h"
 #include "kube/node/kubelet/driver/volumes/subpath.h"
 
 #include <errno.h>
@@ -52,8 +53,9 @@ static int make_below(int folder, const char *path)
         size_t len = strcspn(name, "/");
         int err;
 
-        (void)snprintf(part, sizeof part, "%.*s", (int)(name + len - path), path);
-        err = make_one(at, part + (name - path), volume.st_mode & 07777);
+        err = path_format(part, sizeof part, "%.*s", (int)(name + len - path), path)
+                  ? make_one(at, part + (name - path), volume.st_mode & 07777)
+                  : -1;
         (void)close(at);
         at = err == 0 ? subpath_open_below(folder, part) : -1;
         name += len + strspn(name + len, "/");

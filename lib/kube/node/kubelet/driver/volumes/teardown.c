@@ -13,6 +13,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
+#include "base/path.h"
 #include "base/tree.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/external/external.h"
@@ -62,7 +63,7 @@ static void removal_begin(struct kubelet *k, const char *name)
 
     r->kubelet = k;
     r->work = (struct loop_work){.run = removal_run, .done = removal_done};
-    (void)snprintf(r->path, sizeof r->path, "%s/pods/%s", k->options.root_dir, name);
+    (void)path_format(r->path, sizeof r->path, "%s/pods/%s", k->options.root_dir, name);
     if (loop_work_submit(k->loop, &r->work) != 0) {
         kvs_free(r);
         return;
@@ -87,7 +88,7 @@ static void discard(struct kubelet *k, const char *path)
     char moved[PATH_BYTES];
 
     (void)snprintf(name, sizeof name, REMOVED "%" PRId64 "-%u", kubelet_now_ms(k), k->n_removed++);
-    (void)snprintf(moved, sizeof moved, "%s/pods/%s", k->options.root_dir, name);
+    (void)path_format(moved, sizeof moved, "%s/pods/%s", k->options.root_dir, name);
     if (rename(path, moved) == 0) {
         removal_begin(k, name);
     } else if (errno != ENOENT) {
@@ -106,10 +107,12 @@ static void discard_volumes(struct kubelet *k, const char *uid, bool all)
     const struct dirent *entry;
     DIR *volumes;
 
-    (void)snprintf(folder, sizeof folder, "%s/pods/%s/volumes", k->options.root_dir, uid);
+    (void)path_format(folder, sizeof folder, "%s/pods/%s/volumes", k->options.root_dir, uid);
     volumes = opendir(folder);
     while (volumes != NULL && (entry = readdir(volumes)) != NULL) {
-        (void)snprintf(path, sizeof path, "%s/%s", folder, entry->d_name);
+        if (!path_format(path, sizeof path, "%s/%s", folder, entry->d_name)) {
+            continue;
+        }
         if (entry->d_name[0] != '.' && strcmp(entry->d_name, DRIVEN) != 0 &&
             (all || own_volume_is_directory(entry->d_name)) && unmount(k, path)) {
             discard(k, path);
@@ -129,7 +132,10 @@ static bool release_own(struct kubelet *k, const char *uid)
     bool done = nfs_release(k, uid);
 
     for (size_t i = 0; i < ARRAY_LEN(subpaths); i++) {
-        (void)snprintf(path, sizeof path, "%s/pods/%s/%s", k->options.root_dir, uid, subpaths[i]);
+        if (!path_format(path, sizeof path, "%s/pods/%s/%s", k->options.root_dir, uid,
+                         subpaths[i])) {
+            return false;
+        }
         if (access(path, F_OK) == 0 && (!done || !unmount(k, path) || tree_remove(path) != 0)) {
             return false;
         }
@@ -140,7 +146,8 @@ static bool release_own(struct kubelet *k, const char *uid)
         (void)csi_release(k, uid);
         return false;
     }
-    (void)snprintf(path, sizeof path, "%s/pods/%s/" USER_NAMESPACE_FILE, k->options.root_dir, uid);
+    (void)path_format(path, sizeof path, "%s/pods/%s/" USER_NAMESPACE_FILE, k->options.root_dir,
+                      uid);
     (void)unlink(path);
     return true;
 }
@@ -170,7 +177,7 @@ static void remove_logs(const struct kubelet *k, const char *uid)
         if (end != NULL && strcmp(end + 1, uid) == 0) {
             char path[2 * PATH_BYTES];
 
-            (void)snprintf(path, sizeof path, "%s/%s", k->options.log_dir, entry->d_name);
+            (void)path_format(path, sizeof path, "%s/%s", k->options.log_dir, entry->d_name);
             (void)tree_remove(path);
         }
     }
@@ -187,7 +194,7 @@ void volumes_clean(struct kubelet *k, const char *uid)
         return; /* the next sweep retries */
     }
     cgroups_clean(k, uid);
-    (void)snprintf(folder, sizeof folder, "%s/pods/%s", k->options.root_dir, uid);
+    (void)path_format(folder, sizeof folder, "%s/pods/%s", k->options.root_dir, uid);
     if (csi_is_mounted(folder, true)) {
         failure_note(k, "FailedRemovePodFiles", folder, "it still contains a mount");
     } else {
@@ -213,7 +220,7 @@ void volumes_sweep(struct kubelet *k)
     const struct dirent *entry;
     DIR *pods;
 
-    (void)snprintf(path, sizeof path, "%s/pods", k->options.root_dir);
+    (void)path_format(path, sizeof path, "%s/pods", k->options.root_dir);
     pods = opendir(path);
     while (pods != NULL && (entry = readdir(pods)) != NULL) {
         if (entry->d_name[0] != '.' && !is_known(k, entry->d_name) &&

@@ -13,6 +13,7 @@
 #include "base/attr.h"
 #include "base/error.h"
 #include "base/must.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
@@ -130,7 +131,7 @@ void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BY
     if (claims_is(volume)) {
         claims_source(p, name, path);
     } else if (host != NULL) {
-        (void)snprintf(path, PATH_BYTES, "%s", cri_text(kube_json_get_str(host, "path").data));
+        (void)path_format(path, PATH_BYTES, "%s", cri_text(kube_json_get_str(host, "path").data));
     } else if (kube_json_is_set(kube_json_get(volume, "csi"))) {
         folder_path(p, path, "/volumes/kubernetes.io~csi/%.*s/mount", (int)name.len,
                     (const char *)name.data);
@@ -335,7 +336,9 @@ int volumes_prepare(struct pod *p, struct kvs_error *error)
     char path[PATH_BYTES];
     int err;
 
-    (void)snprintf(path, sizeof path, "%s/pods", p->kubelet->options.root_dir);
+    if (!path_format(path, sizeof path, "%s/pods", p->kubelet->options.root_dir)) {
+        return folder_fail(error, path);
+    }
     err = folder_make(path, 0750, error);
     for (size_t i = 0; i < ARRAY_LEN(folders) && err == 0; i++) {
         folder_path(p, path, "%s", folders[i]);
@@ -356,7 +359,7 @@ static bool is_set_up(const struct pod *p, yyjson_mut_val *volume)
         external_is(volume)) {
         return path[0] != '\0'; /* a network file system may hang */
     }
-    (void)snprintf(data, sizeof data, "%s/..data", path);
+    (void)path_format(data, sizeof data, "%s/..data", path);
     return access(kubelet_has_payload(volume) ? data : path, F_OK) == 0;
 }
 
