@@ -14,3 +14,4 @@ cases:
   # 400 on one of three: 133; 300 on two of three: 200.
   - {case: one that many have counts for more, nodes: [{name: a, images: {"x:1": 400}}, {name: b, images: {"y:1": 300}}, {name: c, images: {"y:1": 300}}], pod: {spec: {containers: [{name: x, image: "x:1"}, {name: t, image: "y:1"}]}}, best: [b, c]}
   - {case: more than enough is enough, nodes: [{name: a, images: {"nginx:latest": 4000}}, {name: b, images: {"nginx:latest": 4000}}, {name: c}], pod: {}, best: [a, b]}
+  - {case: negative sizes count for nothing, nodes: [{name: a, images: {"x:1": 500}}], objects: [{kind: Node, metadata: {name: b}, status: {allocatable: {cpu: "4", memory: 8Gi, pods: "110"}, images: [{names: ["z:1", "t:1", "u:1"], sizeBytes: -9223372036854775807}]}}], pod: {spec: {containers: [{name: x, image: "x:1"}, {name: z, image: "z:1"}, {name: t, image: "t:1"}, {name: u, image: "u:1"}]}}, best: [a]}

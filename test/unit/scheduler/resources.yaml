@@ -67,3 +67,4 @@ cases:
   # Both have 62 % left after it; a is then used by halves and quarters, b evenly.
   - {case: balance decides, minor: 35, nodes: [{name: a}, {name: b}], pods: [{name: x, at: a, asks: {cpu: 1, memory: 0}}, {name: t, at: b, asks: {cpu: 500m, memory: 1Gi}}], pod: {asks: {cpu: 1, memory: 2Gi}}, best: [b]}
   - {case: who asks for nothing does not care for balance, nodes: [{name: a}, {name: b}], pods: [{name: x, at: a, asks: {cpu: 2, memory: 0}}, {name: t, at: b, asks: {cpu: 1, memory: 2Gi}}], pod: {}, best: [a, b]}
+  - {case: the sum of the largest requests does not wrap around, nodes: [{name: a}], pods: [{name: p1, at: a, asks: {memory: 7Ei}}, {name: p2, at: a, asks: {memory: 7Ei}}], pod: {asks: {memory: 1Gi}}, why: 1 Insufficient memory}
