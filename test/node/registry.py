@@ -20,6 +20,7 @@ class Registry(http.server.ThreadingHTTPServer):
         self.blobs: dict[str, bytes] = {}
         self.tags: dict[str, str] = {}
         self.pulls: list[str] = []  # the manifests that were asked for
+        self.logins: set[str] = set()  # the Authorization of each request; "" for none
         with tarfile.open(archive) as tar:
             for member in tar.getmembers():
                 file = tar.extractfile(member)
@@ -61,6 +62,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self) -> None:  # pylint: disable=invalid-name
         path = self.path.split("?")[0].removeprefix("/v2/")
         digest = self.server.tags.get(path, path.rsplit("/", 1)[-1])
+        self.server.logins.add(self.headers.get("Authorization", ""))
         if not self._is_allowed():
             self._answer(401, WWW_Authenticate='Basic realm="images"')
         elif path == "" or digest not in self.server.blobs:

@@ -81,6 +81,7 @@ static bool write_pem_files(const char *host, yyjson_mut_val *tls)
     return ok;
 }
 
+/* containerd has deprecated this table, and has no equivalent; see docs/install.md. */
 static void append_auth(struct buf *toml, const char *host, yyjson_mut_val *auth)
 {
     if (kube_json_is_empty(auth)) {
