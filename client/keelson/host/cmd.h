@@ -29,8 +29,8 @@ bool cmd_remove(const char *name);
 bool cmd_adopt(const char *address);
 /* `keelson run-unit NAME`, with which the supervisor starts a component. Returns an exit status. */
 int cmd_run_unit(const char *name);
-/* `source` NULL: the programs beside this command. */
-bool cmd_upgrade(const char *source, bool force);
+/* `source` NULL: the programs beside this command. `public_key` NULL: no signature is checked. */
+bool cmd_upgrade(const char *source, const char *public_key, bool force);
 /* Also works for users who cannot read the state. */
 bool cmd_host_is_member(void);
 bool cmd_host_status(void);

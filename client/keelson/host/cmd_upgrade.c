@@ -13,6 +13,7 @@
 #include "cluster/installed/relocation.h"
 #include "cluster/installed/rights.h"
 #include "cluster/installed/services.h"
+#include "cluster/installed/signature.h"
 #include "cluster/installed/sync.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
@@ -23,6 +24,7 @@
 #include "cmd.h"
 
 #define UNPACKED HOST_PROGRAMS "/unpacked"
+#define VERIFIED HOST_PROGRAMS "/verified"
 #define SUMS     "share/doc/keelson/SHA256SUMS"
 
 enum { TURN_MS = 600000, PEERS_MS = 30000, STABLE_MS = 5000 };
@@ -42,22 +44,36 @@ static bool unpack(const char *archive)
                             *archive == '/' ? archive : textf("./%s", archive), "-C", (UNPACKED)));
 }
 
-static const char *find_prefix(const char *source)
+static bool unpack_checked(const char *archive, const char *key)
+{
+    bool ok = files_remove(VERIFIED) &&
+              (key == NULL || signature_copy_verified(archive, key, VERIFIED)) &&
+              files_remove(UNPACKED) && files_make_dir(UNPACKED, 0700) &&
+              unpack(key == NULL ? archive : VERIFIED);
+
+    return files_remove(VERIFIED) && ok;
+}
+
+static const char *find_prefix(const char *source, const char *key)
 {
     struct stat info;
     yyjson_mut_val *names;
 
+    if (source == NULL && key != NULL) {
+        (void)fail("installed programs cannot be verified; with --public-key, name an archive");
+        return NULL;
+    }
     if (source == NULL) {
         return programs_own();
     }
-    if (stat(source, &info) == 0 && S_ISDIR(info.st_mode)) {
+    if (key == NULL && stat(source, &info) == 0 && S_ISDIR(info.st_mode)) {
         return source;
     }
     if (view_ends_with(view_str(source), ".deb")) {
         (void)fail("install a package with apt, which then runs keelson upgrade");
         return NULL;
     }
-    if (!files_remove(UNPACKED) || !files_make_dir(UNPACKED, 0700) || !unpack(source)) {
+    if (!unpack_checked(source, key)) {
         return NULL;
     }
     names = files_list(UNPACKED);
@@ -78,18 +94,22 @@ static bool is_intact(const char *prefix)
            run_checked(ARGS("sh", "-c", script, prefix));
 }
 
-static const char *stage(const char *source)
+static const char *stage(const char *source, const char *key)
 {
-    const char *prefix = find_prefix(source);
+    const char *prefix = find_prefix(source, key);
     bool ok = prefix != NULL &&
               (files_exists(textf("%s/bin/keelson", prefix)) ||
                fail("%s is not an unpacked archive of Keelson", prefix)) &&
               programs_check(prefix) && (source == NULL || is_intact(prefix));
     const char *id = ok ? programs_stage(prefix) : NULL;
 
-    if (!files_remove(UNPACKED) || id == NULL ||
+    ok = id != NULL && (key == NULL || programs_equal(prefix, id));
+    if (!files_remove(UNPACKED) || !ok ||
         !run_checked(ARGS(textf(HOST_PROGRAMS "/%s/bin/keelson", id), "version"))) {
         return NULL;
+    }
+    if (key != NULL) {
+        (void)printf("Verified %s with the key %s.\n", source, key);
     }
     return id;
 }
@@ -199,7 +219,7 @@ static void warn_of_rights(const struct host *h)
     }
 }
 
-bool cmd_upgrade(const char *source, bool force)
+bool cmd_upgrade(const char *source, const char *public_key, bool force)
 {
     const char *previous;
     const char *id;
@@ -211,7 +231,7 @@ bool cmd_upgrade(const char *source, bool force)
         return false;
     }
     relocation_warn();
-    id = stage(source);
+    id = stage(source, public_key);
     if (id == NULL) {
         return false;
     }

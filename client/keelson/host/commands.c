@@ -24,6 +24,7 @@ static struct {
     const char *report;
     const char *verify;
     const char *new_key;
+    const char *public_key;
     bool list;
     bool scheduled;
     bool control_plane;
@@ -575,12 +576,14 @@ static const struct subcommand restore_command = {
 static const struct flag upgrade_flags[] = {
     {NULL, "force", FLAG_BOOL, &given.force, "",
      "continue if the cluster is not healthy, or no backup can be taken"},
+    {NULL, "public-key", FLAG_STRING, &given.public_key, "FILE",
+     "accept the archive only if this key has signed the SHA256SUMS beside it"},
 };
 
 static int run_upgrade(const char *const *words, size_t n_words)
 {
     (void)n_words;
-    return status_of(cmd_upgrade(words[0], given.force));
+    return status_of(cmd_upgrade(words[0], given.public_key, given.force));
 }
 
 static const struct subcommand upgrade_command = {

@@ -182,6 +182,47 @@ const char *programs_stage(const char *prefix)
     return ok ? strrchr(place, '/') + 1 : NULL;
 }
 
+static bool has_same_content(const char *a, const char *b)
+{
+    FILE *files[] = {fopen(a, "re"), fopen(b, "re")};
+    char chunks[2][CHUNK_BYTES / 2];
+    size_t got = sizeof chunks[0];
+    bool same = files[0] != NULL && files[1] != NULL;
+
+    while (same && got == sizeof chunks[0]) {
+        got = fread(chunks[0], 1, sizeof chunks[0], files[0]);
+        same = fread(chunks[1], 1, sizeof chunks[1], files[1]) == got &&
+               memcmp(chunks[0], chunks[1], got) == 0;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+        if (files[i] != NULL) {
+            same = same && ferror(files[i]) == 0;
+            (void)fclose(files[i]);
+        }
+    }
+    return same;
+}
+
+bool programs_equal(const char *prefix, const char *id)
+{
+    const char *place = textf(HOST_PROGRAMS "/%s", id);
+    yyjson_mut_val *paths = programs_files(prefix);
+
+    JSON_EACH(name, files_tree(place)) {
+        json_set_str(paths, json_str(name, ""), "");
+    }
+    JSON_EACH_KEY(key, paths) {
+        const char *path = json_str(key, "");
+
+        if (!has_same_content(textf("%s/%s", prefix, path), textf("%s/%s", place, path))) {
+            return fail("%s/%s is not as in the archive; replace it with the archive's file, or "
+                        "remove it if the archive has none",
+                        place, path);
+        }
+    }
+    return true;
+}
+
 const char *programs_current(void)
 {
     return files_link_target(HOST_CURRENT);

@@ -15,6 +15,9 @@ const char *programs_find(const char *prefix, const char *name);
 bool programs_check(const char *prefix);
 /* Copies `prefix` unless that version is there already. Returns its ID, a hash of the content. */
 const char *programs_stage(const char *prefix);
+/* Whether that version has the same files as `prefix`, and no runtime from the PATH. Its ID does
+ * not prove that: the hash is weak, and a file may have changed since through another hard link. */
+bool programs_equal(const char *prefix, const char *id);
 /* The ID of the version in use; "" if none. */
 const char *programs_current(void);
 /* A hash of the containerd in use and its C library, which many versions share. */
