@@ -1,7 +1,7 @@
 # Keelson: a Kubernetes control plane in C on libkvstore, its own replicated store.
 # One static target per module; a module names what it may see, and nothing else is linked.
 cmake_minimum_required(VERSION 3.25)
-project(keelson VERSION 0.4.0 LANGUAGES C)
+project(keelson VERSION 0.5.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_STANDARD_REQUIRED ON)
