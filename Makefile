@@ -349,14 +349,17 @@ NATIVE := $(if $(filter aarch64,$(shell uname -m)),arm64,amd64)
 FOREIGN = $(filter-out $(NATIVE),amd64 arm64)
 ARCH ?= amd64 arm64
 
-dist: need-debian-12 need-deps-packages console $(addprefix dist-programs-,$(ARCH)) ## build archives, packages and images in build/dist; ARCH (amd64 arm64)
-	@tools/dist $(ARCH)
+dist: need-debian-12 need-signing-key need-deps-packages console $(addprefix dist-programs-,$(ARCH)) ## build archives, packages and images in build/dist; ARCH (amd64 arm64), SIGNING_KEY
+	@tools/dist $(if $(SIGNING_KEY),--sign "$(SIGNING_KEY)") $(ARCH)
 
 dist-programs-$(NATIVE): need-deps-build sysroot-$(NATIVE)
 	@cmake --preset release -DKVS_ARCHIVE_ROOT=$(abspath $(BUILD))/sysroot-$(NATIVE) >$(BUILD)/cmake-release.log 2>&1 || \
 		{ cat $(BUILD)/cmake-release.log; exit 1; }
 	@$(MAKE) --no-print-directory combined
 dist-programs-$(FOREIGN): cross ;
+
+need-signing-key:
+	@$(if $(SIGNING_KEY),tools/sign "$(SIGNING_KEY)")
 
 need-debian-12:
 	@grep -qx VERSION_CODENAME=bookworm /etc/os-release || { echo "run this on Debian 12: the programs are bundled with its libraries" >&2; exit 1; }
@@ -405,7 +408,7 @@ ecosystem: ## run other projects' add-ons on installed clusters: make ecosystem 
 	@$(MAKE) --no-print-directory cluster-packages
 	@test/ecosystem/run --jobs $(JOBS) --programs "$(PROGRAMS)" $(DIST) $(ONLY)
 
-FROM ?= 8432b834
+FROM ?= 66b80d87
 
 cluster-upgrade: cluster-packages build ## upgrade a local and an installed cluster of the commit FROM, and go back (root; slow)
 	@tools/earlier-release --packages $(FROM) $(BUILD)/releases/keelson-$(FROM)

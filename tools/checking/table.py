@@ -65,7 +65,7 @@ NIGHTLY = (
     Check("kubeadm", "kubeadm", 10, "test/mixed"),
     Check("cluster", "cluster", 45, "test/cluster"),
     Check("situations", "situations", 90, "test/cluster"),
-    Check("cluster-upgrade", "cluster-upgrade", 30, "test/cluster"),
+    Check("upgrade-0.4.0", "cluster-upgrade FROM=66b80d87", 30, "test/cluster"),
 )
 
 # These need other projects' suites in $SUITES, the files of a release, or a quiet machine; or they write a report.
@@ -78,6 +78,7 @@ RELEASE = (
     Check("manifests", 'manifests FILES="$(echo $SUITES/manifests/*)"', 10, "test/kube"),
     Check("ecosystem", "ecosystem PROGRAMS=$SUITES/ecosystem", 60, "test/ecosystem"),
     Check("compat", "compat ETCD36=$SUITES/etcd-3.6", 15, "test/compat"),
+    Check("upgrade-0.3.0", "cluster-upgrade FROM=8432b834", 30, "test/cluster"),
     Check("vm", "vm", 120, "test/node"),
     Check("packages", "packages", 10),
     Check("cross-test", "cross-test", 60),
