@@ -49,7 +49,8 @@ class Records:
         """None removes a record."""
         with open(self._file.with_suffix(".lock"), "w", encoding="ascii") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
-            self.all = {name: record for name, record in {**self._read(), **changes}.items() if record is not None}
+            merged = [(name, record) for name, record in self._read().items() if name not in changes] + list(changes.items())
+            self.all = {name: record for name, record in merged if record is not None}
             new = self._file.with_suffix(".new")
             new.write_text(json.dumps({name: vars(record) for name, record in self.all.items()}, indent=0), encoding="ascii")
             new.replace(self._file)

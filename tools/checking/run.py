@@ -149,9 +149,8 @@ class Run:
             self._has_given_turn |= not all(each.has_failed for each in chosen)
             numbers = ",".join(str(tests[each.name].number) for each in chosen)
             outcomes = self._execute(check.name, f"tools/run-tests build/{preset} {self._cores} -I 0,0,0,{numbers}")
-            whole = outcomes[check.name]
-            self._record({each.name: (outcomes.get(each.name) or Outcome(each.name, "failed", 0, f"It did not run.\n{whole.output}"),
-                                      codes[each.name]) for each in chosen})
+            not_run = Outcome("", "failed", 0, f"{outcomes[check.name].output}\nctest has not run this test.")
+            self._record({each.name: (outcomes.get(each.name, not_run), codes[each.name]) for each in chosen})
             waiting = [each for each in waiting if each not in chosen]
         self._postponed += waiting
 
