@@ -193,8 +193,15 @@ static bool long_field(struct h2_long *l, struct field_reader *r, unsigned *numb
     begin = r->at;
     ok = ok && read_string(r, &text, &is_coded);
     if (ok && text.len >= LONG_BYTES) {
-        write_place(to, is_indexed);
-        return long_keep(l, *number, text, is_coded);
+        if (!long_keep(l, *number, text, is_coded)) {
+            return false;
+        }
+        if (l->fields[l->n_fields - 1].len >= TABLE_BYTES) {
+            write_place(to, is_indexed);
+            return true;
+        }
+        /* Long codes of a short value. It may fit the table, so nghttp2 has to see it. */
+        l->values.len = l->fields[--l->n_fields].at;
     }
     buf_append(to, begin, (size_t)(r->at - begin));
     return ok;
