@@ -1,22 +1,26 @@
 #include "kube/node/kubelet/images/credentials.h"
 
 #include <fnmatch.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/node/kubelet/images/image_name.h"
 #include "kube/node/kubelet/pod/nul.h"
 
 enum { HOST_MAX = 256 };
 
-#define DEFAULT_REGISTRY "index.docker.io"
+struct found {
+    struct kubelet_credential is;
+    size_t registry_len;
+    size_t number; /* in the order of reading */
+};
 
 struct reading {
     struct arena *arena;
-    struct kubelet_credentials *to;
     const char *image;      /* with its registry, without tag and digest */
-    bool is_default;        /* the image is from the default registry */
-    size_t n_before;        /* credentials that stay ahead of all further ones */
+    struct buf found;       /* of struct found */
     bool has_nul;           /* in a string of the current credential */
     yyjson_mut_val *secret; /* being read */
 };
@@ -31,28 +35,13 @@ static const char *copy(struct reading *r, struct kvs_view text)
 
 /* --- names ------------------------------------------------------------------------------------ */
 
-/* "redis:1" becomes "docker.io/library/redis". */
-static const char *full_name(struct reading *r, const char *image)
+const char *kubelet_repository(const char *image, struct arena *arena)
 {
-    size_t len = strcspn(image, "@");
-    const char *slash = memchr(image, '/', len);
-    size_t first = slash != NULL ? (size_t)(slash - image) : 0;
-    const char *last = memrchr(image, '/', len);
-    const char *tag =
-        memchr(last != NULL ? last : image, ':', len - (last != NULL ? (size_t)(last - image) : 0));
-    bool has_host = memchr(image, '.', first) != NULL || memchr(image, ':', first) != NULL ||
-                    (first == strlen("localhost") && memcmp(image, "localhost", first) == 0);
     BUF(name);
 
-    r->is_default = !has_host || strncmp(image, "docker.io/", 10) == 0 ||
-                    strncmp(image, DEFAULT_REGISTRY "/", sizeof DEFAULT_REGISTRY) == 0;
-    len = tag != NULL ? (size_t)(tag - image) : len;
-    buf_printf(&name, "%s%.*s",
-               has_host        ? ""
-               : slash != NULL ? "docker.io/"
-                               : "docker.io/library/",
-               (int)len, image);
-    return copy(r, buf_view(&name));
+    kubelet_image_name_full(arena_strndup(arena, image, strcspn(image, "@")), &name);
+    image = (const char *)name.data;
+    return arena_strndup(arena, image, (size_t)(strrchr(image, ':') - image));
 }
 
 /* "https://index.docker.io/v1/" is the same as "index.docker.io". */
@@ -103,6 +92,14 @@ bool kubelet_registry_serves(const char *registry, const char *image)
     return view_equal(port_of(pattern), port_of(name)) && fnmatch(pattern, name, FNM_PATHNAME) == 0;
 }
 
+/* Docker Hub has two names, and a kubelet_repository has the shorter one. */
+static bool is_for(const char *registry, const char *image)
+{
+    bool is_hub = view_equal_str(view_make(registry, strcspn(registry, "/")), "index.docker.io");
+
+    return kubelet_registry_serves(registry + (is_hub ? strlen("index.") : 0), image);
+}
+
 /* --- secrets ---------------------------------------------------------------------------------- */
 
 /* `auth` is "user:password" in base64; it overrides the members username and password. */
@@ -129,11 +126,9 @@ static void take_credential(struct reading *r, struct kvs_view key, yyjson_mut_v
                                    .identity_token =
                                        copy(r, kube_json_get_str(value, "identitytoken"))};
     struct kvs_view auth = kube_json_get_str(value, "auth");
-    struct kubelet_credential *items;
-    size_t at = r->to->n;
+    struct found found;
 
-    if (!kubelet_registry_serves(c.registry, r->image) &&
-        !(r->is_default && strcmp(c.registry, DEFAULT_REGISTRY) == 0)) {
+    if (!is_for(c.registry, r->image)) {
         return;
     }
     if (auth.len > 0) {
@@ -142,16 +137,38 @@ static void take_credential(struct reading *r, struct kvs_view key, yyjson_mut_v
     if (r->has_nul) {
         return;
     }
-    items = arena_calloc(r->arena, r->to->n + 1, sizeof *items);
-    while (at > r->n_before && strlen(r->to->items[at - 1].registry) < strlen(c.registry)) {
-        at--;
-    }
-    for (size_t i = 0; i < r->to->n; i++) {
-        items[i < at ? i : i + 1] = r->to->items[i];
-    }
     c.secret = r->secret;
-    items[at] = c;
-    *r->to = (struct kubelet_credentials){items, r->to->n + 1};
+    found = (struct found){c, strlen(c.registry), r->found.len / sizeof found};
+    buf_append(&r->found, &found, sizeof found);
+}
+
+static int found_compare(const void *left, const void *right)
+{
+    const struct found *a = left;
+    const struct found *b = right;
+
+    if (a->registry_len != b->registry_len) {
+        return a->registry_len > b->registry_len ? -1 : 1;
+    }
+    return a->number < b->number ? -1 : a->number > b->number;
+}
+
+/* Moves what was found to the end of `to`, longer registry names first. */
+static void reading_end(struct reading *r, struct kubelet_credentials *to)
+{
+    struct found *found = (void *)r->found.data;
+    size_t n = r->found.len / sizeof *found;
+
+    if (n > 0) {
+        struct kubelet_credential *items = arena_calloc(r->arena, to->n + n, sizeof *items);
+
+        qsort(found, n, sizeof *found, found_compare);
+        for (size_t i = 0; i < to->n + n; i++) {
+            items[i] = i < to->n ? to->items[i] : found[i - to->n].is;
+        }
+        *to = (struct kubelet_credentials){items, to->n + n};
+    }
+    buf_fini(&r->found);
 }
 
 static void take_registries(struct reading *r, yyjson_mut_val *registries)
@@ -188,10 +205,9 @@ void kubelet_credentials(yyjson_mut_val *pod,
                          struct kubelet_credentials *ret,
                          struct buf *missing)
 {
-    struct reading r = {.arena = arena, .to = ret};
+    struct reading r = {.arena = arena, .image = kubelet_repository(image, arena)};
 
     *ret = (struct kubelet_credentials){0};
-    r.image = full_name(&r, image);
     JSON_EACH(reference, kube_json_get(kube_json_get(pod, "spec"), "imagePullSecrets")) {
         struct kvs_view name = kube_json_get_str(reference, "name");
         yyjson_mut_val *secret = NULL;
@@ -206,9 +222,8 @@ void kubelet_credentials(yyjson_mut_val *pod,
         take_secret(&r, secret, ".dockerconfigjson", true);
         take_secret(&r, secret, ".dockercfg", false);
     }
-    r.secret = NULL;
-    r.n_before = ret->n;
-    take_registries(&r, of_node);
+    reading_end(&r, ret);
+    kubelet_credentials_append(of_node, image, arena, ret);
 }
 
 void kubelet_credentials_append(yyjson_mut_val *registries,
@@ -216,13 +231,8 @@ void kubelet_credentials_append(yyjson_mut_val *registries,
                                 struct arena *arena,
                                 struct kubelet_credentials *to)
 {
-    struct reading r = {.arena = arena, .to = to, .n_before = to->n};
+    struct reading r = {.arena = arena, .image = kubelet_repository(image, arena)};
 
-    r.image = full_name(&r, image);
     take_registries(&r, registries);
-}
-
-const char *kubelet_repository(const char *image, struct arena *arena)
-{
-    return full_name(&(struct reading){.arena = arena}, image);
+    reading_end(&r, to);
 }
