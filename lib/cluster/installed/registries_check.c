@@ -12,17 +12,26 @@
 
 enum { HOST_LEN_MAX = 255, PEM_BYTES_MAX = 256 << 10 };
 
+/* As a C string, the text would end early. */
+static bool has_nul(yyjson_mut_val *text)
+{
+    return strlen(json_str(text, "")) != kube_json_str(text).len;
+}
+
 /* `known` is a list of keys, separated by ", "; NULL allows any. */
 static bool check_map(yyjson_mut_val *map, const char *at, const char *known)
 {
     if (kube_json_is_set(map) && !yyjson_mut_is_obj(map)) {
         return fail("%s: must be a map", at);
     }
-    JSON_EACH_KEY(key, known == NULL ? NULL : map) {
+    JSON_EACH_KEY(key, map) {
         const char *name = json_str(key, "");
 
-        if (strchr(name, ',') != NULL ||
-            strstr(textf(" %s,", known), textf(" %s,", name)) == NULL) {
+        if (has_nul(key)) {
+            return fail("%s: the key %s contains a NUL character", at, json_text(key));
+        }
+        if (known != NULL && (strchr(name, ',') != NULL ||
+                              strstr(textf(" %s,", known), textf(" %s,", name)) == NULL)) {
             return fail("%s: unknown key %s; the keys are %s", at, text_quoted(name), known);
         }
     }
@@ -80,7 +89,7 @@ static bool check_mirror(yyjson_mut_val *mirror, const char *at)
         const char *url = json_str(endpoint, "");
 
         /* Not quoted in the message, since it may contain a password. */
-        if (!is_endpoint(url)) {
+        if (has_nul(endpoint) || !is_endpoint(url)) {
             return fail("%s.endpoint: item %zu must have the form https://HOST[:PORT][/PATH], or "
                         "the same with http",
                         at, yyjson_mut_obj_size(seen) + 1);
@@ -137,7 +146,7 @@ static bool inline_file(yyjson_mut_val *tls, const char *at, const char *name)
         return json_find(tls, name) == NULL || *json_str(tls, name) != '\0' ||
                fail("%s.%s: must be PEM text", at, name);
     }
-    if (*path == '\0' || json_find(tls, name) != NULL) {
+    if (*path == '\0' || has_nul(json_find(tls, file_key)) || json_find(tls, name) != NULL) {
         return fail("%s.%s: must be a path, and cannot be combined with %s", at, file_key, name);
     }
     err = text_file_read(path[0] == '/' ? path : textf(HOST_ETC "/%s", path), PEM_BYTES_MAX, &text,
