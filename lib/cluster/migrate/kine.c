@@ -9,7 +9,7 @@
 
 #define CURRENT                                                                                    \
     " FROM kine WHERE id IN (SELECT MAX(id) FROM kine GROUP BY name) AND deleted = 0 "             \
-    "AND name LIKE '/registry/%' AND name != '/registry/health'"
+    "AND name GLOB '/registry/*' AND name != '/registry/health'"
 #define KEYS   "SELECT id, name, value, create_revision, MAX(lease, 0)" CURRENT " ORDER BY id"
 #define LEASES "SELECT DISTINCT lease" CURRENT " AND lease > 0 ORDER BY lease"
 
@@ -58,6 +58,11 @@ static void write_pages(struct conversion *c)
     }
 }
 
+static bool fail_to_read(const struct conversion *c)
+{
+    return fail("cannot read the database of k3s: %s", sqlite3_errmsg(c->db));
+}
+
 static bool write_bucket(struct conversion *c,
                          const char *name,
                          const char *query,
@@ -66,14 +71,18 @@ static bool write_bucket(struct conversion *c,
     sqlite3_stmt *rows;
 
     if (sqlite3_prepare_v2(c->db, query, -1, &rows, NULL) != SQLITE_OK) {
-        return false;
+        return fail_to_read(c);
     }
     for (; sqlite3_step(rows) == SQLITE_ROW; c->n_rows++) {
+        if (sqlite3_column_int64(rows, 0) <= 0) {
+            (void)sqlite3_finalize(rows);
+            return fail("the database of k3s has a row with an invalid id or lease");
+        }
         write_row(&c->writer, rows);
         write_pages(c);
     }
     bolt_writer_end_bucket(&c->writer, name);
-    return sqlite3_finalize(rows) == SQLITE_OK;
+    return sqlite3_finalize(rows) == SQLITE_OK || fail_to_read(c);
 }
 
 /* The first pass only finds `end`. */
@@ -82,9 +91,7 @@ static bool pass(struct conversion *c, bool is_first, struct bolt_end *end)
     bool ok;
 
     bolt_writer_init(&c->writer, is_first ? NULL : end, &c->pages);
-    ok = (write_bucket(c, "key", KEYS, write_key) &&
-          write_bucket(c, "lease", LEASES, write_lease)) ||
-         fail("cannot read the database of k3s: %s", sqlite3_errmsg(c->db));
+    ok = write_bucket(c, "key", KEYS, write_key) && write_bucket(c, "lease", LEASES, write_lease);
     bolt_writer_end_bucket(&c->writer, "meta");
     *end = bolt_writer_end(&c->writer);
     write_pages(c);
