@@ -155,7 +155,9 @@ int kube_pki_refresh_kubeconfig(const char *file, const char *cert_file, struct 
     BUF(changed);
     int err = 0;
 
-    if (text_file_read(file, FILE_BYTES_MAX, &text, NULL) == 0) {
+    /* A file with a NUL is no kubeconfig, and would lose all that follows it. */
+    if (text_file_read(file, FILE_BYTES_MAX, &text, NULL) == 0 && text.len > 0 &&
+        memchr(text.data, 0, text.len) == NULL) {
         buf_append_u8(&text, 0);
         err = text.failed ? error_set(error, KVS_E_NOMEM, "out of memory")
                           : replace_outdated((const char *)text.data, cert_file, &changed, error);
