@@ -77,7 +77,7 @@ int config_fallthrough(struct config_reader *r,
                        const struct corefile_line *line,
                        struct dns_fallthrough *ret_fallthrough);
 
-/* Copies an array in the arena, with one more zeroed element at the end. */
+/* As corefile_add, but returns the list. */
 void *config_add(struct config_reader *r, const void *list, size_t *n, size_t size);
 
 #endif

@@ -11,13 +11,9 @@ enum { ZONES_OF_RANGE_MAX = 128 };
 
 void *config_add(struct config_reader *r, const void *list, size_t *n, size_t size)
 {
-    char *more = arena_calloc(r->arena, *n + 1, size);
+    char *last = corefile_add(r->arena, &list, n, size);
 
-    if (*n > 0) {
-        memcpy(more, list, *n * size);
-    }
-    ++*n;
-    return more;
+    return last - (*n - 1) * size;
 }
 
 /* --- lines ------------------------------------------------------------------------------------ */

@@ -55,8 +55,7 @@ struct parser {
 
 /* --- lists that grow in the arena ------------------------------------------------------------- */
 
-/* Room for one more element of `size` bytes; the list may move. */
-static void *list_add(struct arena *arena, const void **list, size_t *n, size_t size)
+void *corefile_add(struct arena *arena, const void **list, size_t *n, size_t size)
 {
     /* Full at each power of two. */
     if ((*n & (*n - 1)) == 0) {
@@ -160,7 +159,7 @@ static int parser_lex(struct parser *p, const char *file, struct kvs_view text, 
     int err = 0;
 
     for (lexer_skip(&l); err == 0 && l.at < l.end; lexer_skip(&l)) {
-        struct corefile_word *w = list_add(p->arena, &words, &n, sizeof *w);
+        struct corefile_word *w = corefile_add(p->arena, &words, &n, sizeof *w);
 
         buf_clear(&word);
         w->file = file;
@@ -220,7 +219,7 @@ static struct corefile_line parser_line(struct parser *p)
 
     while (words_share_line(first, parser_peek(p)) && !word_is(parser_peek(p), "{") &&
            !word_is(parser_peek(p), "}")) {
-        struct corefile_word *w = list_add(p->arena, &words, &n, sizeof *w);
+        struct corefile_word *w = corefile_add(p->arena, &words, &n, sizeof *w);
 
         *w = *parser_next(p);
     }
@@ -291,7 +290,7 @@ static int parser_snippet(struct parser *p, const struct corefile_word *name)
         if (depth == 0) {
             break;
         }
-        w = list_add(p->arena, &words, &n, sizeof *w);
+        w = corefile_add(p->arena, &words, &n, sizeof *w);
         *w = *from;
     }
     s->name = arena_strndup(p->arena, name->text + 1, strlen(name->text) - 2);
@@ -321,7 +320,7 @@ static int parser_plugin(struct parser *p, struct corefile_plugin *ret_plugin)
             return corefile_fail(p->error, parser_peek(p), "unexpected '{' in %s",
                                  ret_plugin->head.words[0].text);
         }
-        line = list_add(p->arena, &lines, &n, sizeof *line);
+        line = corefile_add(p->arena, &lines, &n, sizeof *line);
         *line = parser_line(p);
     }
     if (parser_next(p) == NULL) {
@@ -347,7 +346,7 @@ static int parser_body(struct parser *p, struct corefile_block *block, bool has_
             err = corefile_fail(p->error, w, "Unexpected '{'");
         } else {
             struct corefile_plugin *plugin =
-                list_add(p->arena, &plugins, &block->n_plugins, sizeof *plugin);
+                corefile_add(p->arena, &plugins, &block->n_plugins, sizeof *plugin);
 
             err = parser_plugin(p, plugin);
         }
@@ -374,7 +373,7 @@ static int parser_keys(struct parser *p, struct corefile_line *ret_keys)
     while (parser_peek(p) != NULL && !word_is(parser_peek(p), "{") &&
            (last == NULL || last->text[strlen(last->text) - 1] == ',' ||
             words_share_line(last, parser_peek(p)))) {
-        struct corefile_word *w = list_add(p->arena, &words, &n, sizeof *w);
+        struct corefile_word *w = corefile_add(p->arena, &words, &n, sizeof *w);
 
         last = parser_next(p);
         if (last->text[0] == '\0') {
@@ -415,7 +414,7 @@ static int parser_block(struct parser *p, const void **blocks, struct corefile *
     if (err != 0) {
         return err;
     }
-    to = list_add(p->arena, blocks, &ret->n_blocks, sizeof *to);
+    to = corefile_add(p->arena, blocks, &ret->n_blocks, sizeof *to);
     *to = block;
     return 0;
 }

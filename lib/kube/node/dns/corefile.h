@@ -60,6 +60,10 @@ KVS_MUST_USE int corefile_parse(const struct corefile_source *source,
                                 struct corefile *ret_corefile,
                                 struct kvs_error *error);
 
+/* Returns one more zeroed element of a list that began empty and has grown only by this function.
+ * The list may move. */
+void *corefile_add(struct arena *arena, const void **list, size_t *n, size_t size);
+
 /* Sets "FILE:LINE - Error during parsing: ...", as in CoreDNS. Returns KVS_E_INVALID. */
 int corefile_fail(struct kvs_error *error,
                   const struct corefile_word *where,
