@@ -17,7 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     service_init();
     fake_accept(&s);
-    piece = data[0] == 0 ? size : data[0];
+    piece = data[0] == 0 ? size : data[0] + size / 4096;
     s.deaf = data[1] == 1;
     for (size_t at = 2; at < size; at += piece) {
         fake_receive(service_loop, &s, data + at, piece < size - at ? piece : size - at);

@@ -77,7 +77,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                            "CONNECT h:1 HTTP/1.1\r\n\r\n"};
     struct kvs_view bytes = view_make(data, size);
     const char *request = requests[take_byte(&bytes) % ARRAY_LEN(requests)];
-    size_t piece = take_byte(&bytes) + 1U;
+    size_t piece = take_byte(&bytes) + 1U + size / 4096;
     struct response whole = receive(request, bytes, SIZE_MAX);
     struct response pieces = receive(request, bytes, piece);
 

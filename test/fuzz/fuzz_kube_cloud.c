@@ -9,6 +9,8 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+enum { OUT_MAX = 8192 }; /* further lines cost time and show nothing new */
+
 static void read_line(struct kvs_view line, struct buf *out)
 {
     struct cloud_message m;
@@ -30,15 +32,20 @@ static void read_all(struct kvs_view text, size_t step, struct buf *out)
 {
     struct cloud_lines l = {.is_whole = false};
     struct kvs_view line;
+    int err = KVS_E_AGAIN;
 
-    while (text.len > 0) {
+    while (text.len > 0 && err == KVS_E_AGAIN) {
         struct kvs_view piece = view_make(text.data, text.len < step ? text.len : step);
 
         text = view_make((const char *)text.data + piece.len, text.len - piece.len);
-        while (cloud_lines_next(&l, &piece, &line) == 0) {
+        while ((err = cloud_lines_next(&l, &piece, &line)) == 0) {
             read_line(line, out);
+            if (out->len > OUT_MAX) {
+                cloud_lines_fini(&l);
+                return;
+            }
         }
-        kvs_assert(piece.len == 0);
+        kvs_assert(err == KVS_E_TOO_LONG || piece.len == 0);
     }
     cloud_lines_fini(&l);
 }
@@ -52,7 +59,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     read_all(view_make(data + 1, size - 1), size, &whole);
-    read_all(view_make(data + 1, size - 1), (size_t)data[0] + 1, &pieces);
+    read_all(view_make(data + 1, size - 1), data[0] + 1U + size / 4096, &pieces);
     kvs_assert(view_equal(buf_view(&whole), buf_view(&pieces)));
     return 0;
 }

@@ -8,11 +8,19 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+/* Or else a long text that imports itself a thousand times takes seconds. */
+enum { IMPORTED_BYTES_MAX = 128 << 10 };
+
+static size_t imported_bytes;
+
 static int import_itself(void *ctx, const char *pattern, struct buf *to, struct kvs_error *error)
 {
     (void)pattern;
     (void)error;
-    buf_append_view(to, *(const struct kvs_view *)ctx);
+    imported_bytes += ((const struct kvs_view *)ctx)->len;
+    if (imported_bytes <= IMPORTED_BYTES_MAX) {
+        buf_append_view(to, *(const struct kvs_view *)ctx);
+    }
     return to->failed ? KVS_E_NOMEM : 0;
 }
 
@@ -25,9 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct dns_config config;
     struct dns_place place;
 
-    if (size > 4096) {
-        return 0;
-    }
+    imported_bytes = 0;
     if (dns_config_read(&source, 53, &config, &error) != 0) {
         kvs_assert(error.code != 0 && error.msg[0] != '\0');
         return 0;

@@ -121,7 +121,8 @@ static void check_as_library(struct kvs_view text)
     struct buf written;
 
     buf_init(&written);
-    kvs_assert((err == 0) == (theirs != NULL && kube_stored_is_readable(theirs)));
+    kvs_assert((err == 0) ==
+               (theirs != NULL && text.len <= limits.bytes_max && kube_stored_is_readable(theirs)));
     if (err == 0) {
         kvs_assert(kube_json_write(&written, kube_json_copy(doc, doc->root)) == 0);
         kvs_assert(view_equal_str(buf_view(&written), expected));

@@ -60,7 +60,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     return 0;
 }
 
-size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t size_max, unsigned seed)
+size_t mutate_input(uint8_t *data, size_t size, size_t size_max, unsigned seed)
 {
     struct rng rng;
     BUF(next);

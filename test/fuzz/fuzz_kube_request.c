@@ -240,7 +240,7 @@ static void mutate_begin(struct rng *rng, struct buf *to)
     buf_append_view(to, r->body);
 }
 
-size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t size_max, unsigned seed)
+size_t mutate_input(uint8_t *data, size_t size, size_t size_max, unsigned seed)
 {
     struct kvs_view body = view_make(data, size);
     bool is_made = true;

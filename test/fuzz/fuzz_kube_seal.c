@@ -97,12 +97,12 @@ static void fuzz_change(struct kvs_view text)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    if (size > 0 && size <= 8192 && data[0] == 0) {
+    if (size > 0 && data[0] == 0) {
         fuzz_value(view_make(data + 1, size - 1));
-    } else if (size > 0 && size <= 8192 && data[0] == 1) {
+    } else if (size > 0 && data[0] == 1) {
         show_records(view_make(data + 1, size - 1));
         fuzz_change(view_make(data + 1, size - 1));
-    } else if (size > 0 && size <= 8192) {
+    } else if (size > 0) {
         fuzz_config(view_make(data, size));
     }
     return 0;

@@ -9,8 +9,9 @@
 #include "base/view.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t size_max, unsigned seed);
 size_t LLVMFuzzerMutate(uint8_t *data, size_t size, size_t size_max);
+/* A target may define this in place of LLVMFuzzerCustomMutator, which stretch.c has. */
+size_t mutate_input(uint8_t *data, size_t size, size_t size_max, unsigned seed);
 
 /* Takes up to `most` bytes off the text. */
 static inline struct kvs_view take_bytes(struct kvs_view *text, size_t most)
