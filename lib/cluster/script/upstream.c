@@ -41,7 +41,8 @@ merge_entries(yyjson_mut_val *all, yyjson_mut_val *root, const char *kind, const
             resolve_path(json_find(value, "exec"), "command", file);
         }
         if (kube_json_get(json_object(all, kind), json_str(entry, "name")) == NULL) {
-            json_set(json_object(all, kind), json_str(entry, "name"), value);
+            json_set(json_object(all, kind), json_str(entry, "name"),
+                     value != NULL ? value : jsonf("{}"));
         }
     }
 }
@@ -158,7 +159,9 @@ bool upstream_load(struct upstream *u)
     }
     if (all == NULL || (context = find_entry(u, all, "context", name)) == NULL ||
         (cluster = find_entry(u, all, "cluster", json_str(context, "cluster"))) == NULL ||
-        (*json_str(context, "user") != '\0' &&
+        /* As in kubectl, a context without a user takes the entry without a name. */
+        ((*json_str(context, "user") != '\0' ||
+          kube_json_get(json_find(all, "user"), "") != NULL) &&
          (user = find_entry(u, all, "user", json_str(context, "user"))) == NULL)) {
         return false;
     }
