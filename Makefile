@@ -393,9 +393,11 @@ DIST ?= $(BUILD)/cluster-dist
 cluster-packages: need-deps $(if $(filter file,$(origin DIST)),combined console)
 	@$(if $(filter file,$(origin DIST)),rm -rf $(DIST) && tools/package $(BUILD)/release $(DIST) deb archive)
 
-installed: cluster-packages ## install the release packages, and take them through init, pods, a backup and its restore (root)
+# Full compression would take longer than the test.
+installed: need-deps combined console ## install the release packages, and take them through init, pods, a backup and its restore (root)
 	@test/install/hardening $(BUILD)/release
-	@test/cluster/situations $(DIST) shipped
+	@rm -rf $(BUILD)/installed && DPKG_DEB_COMPRESSOR_LEVEL=0 tools/package $(BUILD)/release $(BUILD)/installed deb
+	@test/cluster/situations $(BUILD)/installed shipped
 
 cluster: cluster-packages ## take four installed machines through faults, upgrades and a restore; PHASES (all) (root; slow)
 	@PEERS="$(PEERS)" test/cluster/run --dist $(DIST) $(PHASES)
