@@ -208,7 +208,10 @@ def run(command: list[str], modules: tuple[str, ...] = (), timeout_s: float = 60
             qemu, processor = "qemu-system-aarch64", ["-machine", "virt", "-cpu", "cortex-a72", "-icount", "shift=0"]
             settings = f"{settings.replace('ttyS0', 'ttyAMA0')} norandmaps init_on_alloc=0 cryptomgr.notests"
         elif _is_emulated():
-            processor, settings = [*_EMULATED, "-smp", str(emulated_cpus)], f"{settings} {_EMULATED_SETTINGS}"
+            # Likewise, with one processor. Otherwise other work on this machine would make timeouts expire there.
+            clock = ["-icount", "shift=0"] if emulated_cpus == 1 else []
+            processor = [*_EMULATED, *clock, "-smp", str(emulated_cpus)]
+            settings += f" {_EMULATED_SETTINGS} cryptomgr.notests"
         if selinux:
             settings += " security=selinux"
         machine = subprocess.Popen(
