@@ -15,6 +15,7 @@
     X(WRITE_RETRIED_BLINDLY, "write-proposed-again-without-term-check")                            \
     X(WRITE_RETRIED_AFTER_SNAPSHOT, "write-proposed-again-after-snapshot")                         \
     X(READ_WITHOUT_BARRIER, "read-without-barrier")                                                \
+    X(READ_BEFORE_CATCHING_UP, "read-before-catching-up")                                          \
     X(SNAPSHOT_OLD_CONF, "snapshot-without-its-configuration")                                     \
     X(SNAPSHOT_NO_RELOAD, "snapshot-without-leases-and-members")                                   \
     X(LEASE_OLD_LEADER, "lease-ended-by-old-leader")                                               \

@@ -5,6 +5,8 @@
  *             `-- canceled, or too late: the client is answered at once, the rest is dropped
  *
  * The message and its cancellation each come back; the storage goes with the later one. */
+#include <string.h>
+
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "client/embedded_call_int.h"
@@ -70,25 +72,45 @@ int call_read_later(struct node_call *c, struct node *n, void (*cb)(struct node_
 
 /* ---- there ---- */
 
+static void call_started(struct node_call *c, int err)
+{
+    if (err != CALL_LATER) {
+        call_return(c, err);
+    }
+}
+
+static void call_current_cb(struct node_read *r)
+{
+    struct node_call *c = container_of(r, struct node_call, u.read);
+    int err = r->status;
+
+    c->awaits_current = false;
+    memset(&c->u, 0, sizeof c->u);
+    call_started(c, err != 0 ? err : c->type->start(c, c->node));
+}
+
 static void call_there(struct embedded_msg *m, struct node *n)
 {
     struct node_call *c = container_of(m, struct node_call, msg);
-    int err;
 
     c->node = n;
-    err = c->type->start(c, n);
-    if (err != CALL_LATER) {
-        call_return(c, err);
+    c->awaits_current = c->reads_locally && !node_is_current(n);
+    if (c->awaits_current) {
+        c->u.read = (struct node_read){.cb = call_current_cb};
+        call_started(c, call_later(c, node_await_current(n, &c->u.read)));
+    } else {
+        call_started(c, c->type->start(c, n));
     }
 }
 
 static void call_cancel_there(struct embedded_msg *m, struct node *n)
 {
     struct node_call *c = container_of(m, struct node_call, cancel);
+    void (*cancel)(struct node_call * c) = c->awaits_current ? call_read_cancel : c->type->cancel;
 
     (void)n;
-    if (c->pending && c->type->cancel != NULL) {
-        c->type->cancel(c);
+    if (c->pending && cancel != NULL) {
+        cancel(c);
         call_return(c, KVS_E_CANCELED);
     }
     embedded_return(m, 0);
@@ -177,6 +199,8 @@ void embedded_call(struct client_backend *b, struct client_call *call)
     c->type = id >= CLIENT_AUTH                     ? &embedded_auth_type
               : embedded_kv_types[id].start != NULL ? &embedded_kv_types[id]
                                                     : &embedded_cluster_types[id];
+    c->reads_locally =
+        id == CLIENT_RANGE || id == CLIENT_TXN || id == CLIENT_LEASE_TTL || id == CLIENT_LEASE_LIST;
     c->req = call->request;
     c->arena = call->arena; /* moved: the call may end before the node has */
     arena_init(&call->arena, 0);

@@ -17,6 +17,7 @@ struct node_call {
     unsigned n_out; /* of `msg` and `cancel` */
     /* Whose the message is: */
     const struct call_type *type;
+    bool reads_locally; /* it may be answered from the member's state without asking the leader */
     struct arena arena; /* of the request */
     const void *req;
     void *resp;
@@ -24,7 +25,8 @@ struct node_call {
     /* The node's thread: */
     struct node *node;
     struct kvs_header header;
-    bool pending; /* a callback will come */
+    bool pending;        /* a callback will come */
+    bool awaits_current; /* with u.read, before its start */
     union {
         struct node_write write;
         struct node_read read;

@@ -194,7 +194,8 @@ static void stream_open_there(struct embedded_msg *m, struct node *n)
 
     ns->node = n;
     ns->watch.send = stream_send_effect;
-    err = node_watch_open(n, WATCH_CREDIT_BYTES, &ns->watch);
+    /* With this error the watch tries again, as it does with a remote member. */
+    err = node_is_current(n) ? node_watch_open(n, WATCH_CREDIT_BYTES, &ns->watch) : KVS_E_NO_LEADER;
     if (err == 0) {
         ns->is_open = true;
         ns->local.end = stream_node_ends;

@@ -6,7 +6,7 @@ kvs_module(node
        service_lease.c service_limits.c service_list.c service_maintenance.c service_metrics.c service_recipe.c service_snapshot.c service_times.c service_unary.c service_watch.c snapshot_restore.c
        kvs_node_admit.c kvs_node_enter.c kvs_node_events.c kvs_node_secret.c memory_dir.c node_voters.c voters.c
        snapshot_status.c salvage.c salvage_dir.c salvage_replay.c salvage_report.c salvage_tables.c kvs_node_salvage.c
-       kvs_node_diverged.c kvs_node_standin.c node_audit.c node_clock.c service_reader.c service_repair.c
+       kvs_node_diverged.c kvs_node_standin.c kvs_node_stopped.c node_audit.c node_clock.c service_reader.c service_repair.c
        kvs_node_donor.c kvs_node_fetch.c kvs_node_members.c kvs_node_repair.c kvs_node_survey.c repair_files.c repair_format.c
        kvs_node_probe.c levels.c node_level.c
   DEPS base loop backend mvcc lease auth watch apply replica rpc etcd

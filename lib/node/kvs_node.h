@@ -17,6 +17,7 @@
  *   kvs_node_donor.c     gives a copy of the store to a member that repairs itself
  *   kvs_node_repair.c    replaces a damaged store or log (kvs_node_repair.h)
  *   kvs_node_diverged.c  remembers that the store differs from the majority's
+ *   kvs_node_stopped.c   remembers that the store was complete when the member stopped
  *   kvs_node_standin.c   answers health probes during a repair
  *   kvs_node_open.c      what is started in which order
  *   kvs_node_live.c      ticks, turns, wakes: what the parts call while the node lives
@@ -127,6 +128,7 @@ struct kvs_node {
     struct tls_context *peer_server_tls;
     struct tls_context *peer_client_tls;
     struct kvs_node_told told;
+    uint64_t closed_at_index; /* applied when the node began to close; 0: it was not current */
 
     /* Who we are. */
     uint64_t cluster_id;
@@ -262,6 +264,11 @@ kvs_node_members_load(const struct kvs_node *k, struct arena *arena, struct repa
 void kvs_node_save_diverged(struct kvs_node *k);
 /* Before the store is opened: loads `majority`. KVS_E_DAMAGED: the store has diverged. */
 KVS_MUST_USE int kvs_node_check_diverged(struct kvs_node *k, struct kvs_error *ret_error);
+
+/* kvs_node_stopped.c. The node has closed, and had been current. */
+void kvs_node_save_stopped(struct kvs_node *k, uint64_t applied_index);
+/* Before the node starts: tells it whether it is current. KVS_E_IO. */
+KVS_MUST_USE int kvs_node_take_stopped(struct kvs_node *k, struct kvs_error *ret_error);
 
 /* kvs_node_standin.c. Each may be repeated, and a failure is only logged. If `damage` is set, takes
  * the ports that `rpc` has closed; connections wait in the kernel's queue. */

@@ -141,7 +141,7 @@ static int live_submit_work(void *ctx, struct node_work *work)
 static void live_check_ready(struct kvs_node *k)
 {
     if (atomic_load(&k->state) == KVS_NODE_STARTING && node_is_ready(k->node) &&
-        node_has_settled(k->node)) {
+        node_is_current(k->node) && node_has_settled(k->node)) {
         /* Programs that start etcd wait for these lines. */
         log_info(k->log, "enabled capabilities for version", LOG_STR("version", kvs_version()));
         log_info(k->log, "ready to serve client requests");

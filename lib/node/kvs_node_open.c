@@ -422,6 +422,9 @@ static int open_running(struct kvs_node *k,
         err = kvs_node_compare_first(k, ret_error);
     }
     if (err == 0) {
+        err = kvs_node_take_stopped(k, ret_error);
+    }
+    if (err == 0) {
         kvs_node_begin_turns(k);
         err = open_start(k, log, new_cluster);
     }

@@ -61,6 +61,9 @@ static void stop_node_closed(void *ctx)
     if (k->exit_code == 0) {
         k->exit_code = k->failed; /* on the way down: the store could not be written out */
     }
+    if (k->closed_at_index != 0) {
+        kvs_node_save_stopped(k, k->closed_at_index);
+    }
     stop_log(k);
 }
 
@@ -79,6 +82,7 @@ static void stop_clients_gone(void *ctx)
     kvs_node_end_local_streams(k);
     if (k->node != NULL) {
         kvs_node_members_stop(k);
+        k->closed_at_index = node_is_current(k->node) ? mvcc_applied_index(node_mvcc(k->node)) : 0;
         node_close(k->node, stop_node_closed, k);
     } else {
         stop_log(k);

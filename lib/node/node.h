@@ -159,6 +159,14 @@ const char *node_stalled(const struct node *n);
 /* A leader is known and this member has caught up with what was committed when it started. */
 bool node_is_ready(const struct node *n);
 
+/* The state is not older than any that this member has had before it started. The store is written
+ * later than entries are applied, so after a crash that is only known once the leader's commit
+ * index has been reached. Until then, nothing may be answered from the state without a node_read.
+ */
+bool node_is_current(const struct node *n);
+/* Before node_start, if the member was current when it stopped, and has stored all its entries. */
+void node_set_current(struct node *n);
+
 /* --- the file ------------------------------------------------------------------------------- */
 
 /* Rewrites the store's file without its free pages, for Defragment. Caller's storage; `cb` runs
@@ -229,12 +237,14 @@ struct node_read {
     bool waiting; /* in the replica; else for a leader */
 };
 
-/* Waits until what is read now is linearizable. Serializable reads need no waiting: read at once
- * after node_read_check. */
+/* Waits until what is read now is linearizable. Serializable reads need no waiting if
+ * node_is_current: read at once after node_read_check. */
 KVS_MUST_USE int node_read(struct node *n, struct node_read *r);
 /* The same for members, users and the like, which are also served under the alarm CORRUPT: the
  * operator needs them to replace the member. */
 KVS_MUST_USE int node_read_cluster(struct node *n, struct node_read *r);
+/* Waits until node_is_current, also on a learner. */
+KVS_MUST_USE int node_await_current(struct node *n, struct node_read *r);
 void node_read_cancel(struct node *n, struct node_read *r);
 
 /* 0, or why this member may not answer a read: KVS_E_NOT_SUPPORTED_FOR_LEARNER (linearizable ones),

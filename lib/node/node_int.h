@@ -117,6 +117,9 @@ struct node {
 
     struct list reads;      /* in the replica */
     struct list reads_idle; /* no leader to ask */
+    bool is_current;
+    bool catching_up; /* `catch_up` is in the replica */
+    struct replica_read catch_up;
 
     struct list watches;
     struct watch_effects effects;
@@ -268,6 +271,8 @@ void node_quota_tick(struct node *n, uint64_t now_ms);
 /* node_read.c */
 void node_reads_tick(struct node *n, uint64_t now_ms);
 void node_reads_retry(struct node *n);
+/* While there is a leader: asks for its commit index, unless the state is current. */
+void node_catch_up(struct node *n);
 void node_reads_stop(struct node *n, int err);
 
 /* node_watch.c */

@@ -22,6 +22,40 @@ int node_read_check(const struct node *n, bool serializable)
     return err == 0 && apply_alarm_is_set(n->apply, KVS_ALARM_CORRUPT) ? KVS_E_CORRUPT : err;
 }
 
+bool node_is_current(const struct node *n)
+{
+    return n->is_current || sabotaged(SABOTAGE_READ_BEFORE_CATCHING_UP);
+}
+
+void node_set_current(struct node *n)
+{
+    kvs_assert(!n->started);
+    n->is_current = true;
+}
+
+/* What this member has ever applied was committed, and a barrier is behind all of that. */
+static void node_barrier_passed(struct node *n, const struct replica_read *barrier)
+{
+    n->is_current = n->is_current || (barrier->status == 0 && n->failed == 0);
+}
+
+static void node_caught_up_cb(struct replica_read *barrier)
+{
+    struct node *n = container_of(barrier, struct node, catch_up);
+
+    n->catching_up = false;
+    node_barrier_passed(n, barrier);
+    n->env.wake(n->env.ctx);
+}
+
+void node_catch_up(struct node *n)
+{
+    if (!n->is_current && !n->catching_up) {
+        n->catch_up = (struct replica_read){.cb = node_caught_up_cb};
+        n->catching_up = replica_read(n->replica, &n->catch_up) == 0;
+    }
+}
+
 static void node_read_finish(struct node_read *r, int status)
 {
     list_remove(&r->link);
@@ -34,6 +68,7 @@ static void node_read_barrier_cb(struct replica_read *barrier)
     struct node_read *r = container_of(barrier, struct node_read, barrier);
 
     r->waiting = false;
+    node_barrier_passed(r->node, barrier);
     if (barrier->status == KVS_E_LEADER_CHANGED || barrier->status == KVS_E_NO_LEADER) {
         list_remove(&r->link);
         list_push_back(&r->node->reads_idle, &r->link); /* node_reads_retry asks again */
@@ -75,6 +110,13 @@ int node_read(struct node *n, struct node_read *r)
 int node_read_cluster(struct node *n, struct node_read *r)
 {
     int err = node_serve_check(n, false);
+
+    return err != 0 ? err : node_await_current(n, r);
+}
+
+int node_await_current(struct node *n, struct node_read *r)
+{
+    int err = node_serve_check(n, true);
 
     if (err != 0) {
         return err;
@@ -156,6 +198,10 @@ void node_reads_tick(struct node *n, uint64_t now_ms)
 
 void node_reads_stop(struct node *n, int err)
 {
+    if (n->catching_up) {
+        replica_read_cancel(n->replica, &n->catch_up);
+        n->catching_up = false;
+    }
     (void)node_reads_finish_all(n, &n->reads, err); /* how many is of no interest any more */
     (void)node_reads_finish_all(n, &n->reads_idle, err);
 }

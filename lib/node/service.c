@@ -1,5 +1,7 @@
 #include "node/service.h"
 
+#include <string.h>
+
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
@@ -52,7 +54,8 @@ bool service_stream_start(struct service *s,
                           struct rpc_call *call,
                           const struct rpc_stream_ops *ops)
 {
-    int err = service_check_leader(s, call);
+    int err =
+        s->ending && !node_is_current(s->node) ? KVS_E_STOPPED : service_check_leader(s, call);
 
     if (err != 0) {
         rpc_fail_err(call, err);
@@ -95,6 +98,7 @@ void service_end_streams(struct service *s, int err, bool only_require_leader)
                               kvs_strerror(err));
         }
     }
+    service_turn(s); /* a node that has failed takes no more turns */
 }
 
 void service_tick(struct service *s)
@@ -123,9 +127,27 @@ static void method_enter(void *ctx, struct rpc_call *call)
 
     if (!m->is_for_readers && service_reader_of(call) != NULL) {
         rpc_fail_err(call, KVS_E_PERMISSION_DENIED);
-    } else if (m->kind == RPC_BIDI || !service_hold(m->service, call, m->handler, m->service)) {
+    } else if (m->kind == RPC_BIDI || !service_hold(m->service, call, m->lag, m->handler)) {
         m->handler(m->service, call);
     }
+}
+
+/* The exceptions are what an operator needs when the majority is lost. */
+static enum service_lag method_lag(const char *path)
+{
+    static const char *const harmless[] = {
+        "/etcdserverpb.Maintenance/Status", "/etcdserverpb.Maintenance/Hash",
+        "/etcdserverpb.Maintenance/HashKV", "/etcdserverpb.Maintenance/Defragment",
+        "/etcdserverpb.Cluster/MemberList",
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(harmless); i++) {
+        if (strcmp(path, harmless[i]) == 0) {
+            return SERVICE_LAG_HARMLESS;
+        }
+    }
+    return strcmp(path, "/etcdserverpb.Maintenance/Snapshot") == 0 ? SERVICE_LAG_DELAYS
+                                                                   : SERVICE_LAG_WAITS;
 }
 
 int service_method(struct service *s, const char *path, enum rpc_kind kind, rpc_handler handler)
@@ -134,7 +156,7 @@ int service_method(struct service *s, const char *path, enum rpc_kind kind, rpc_
 
     kvs_assert(s->n_methods < SERVICE_METHODS_MAX);
     s->n_methods++;
-    *m = (struct service_method){s, handler, kind, service_reader_may_call(path)};
+    *m = (struct service_method){s, handler, kind, service_reader_may_call(path), method_lag(path)};
     return rpc_method(s->rpc, path, kind, method_enter, m);
 }
 

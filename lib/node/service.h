@@ -17,11 +17,19 @@ struct service_login {
     struct kvs_view name;  /* of the certificate, where such names count; else empty */
 };
 
+/* What a call does while the member has not caught up after a crash (node_is_current). */
+enum service_lag {
+    SERVICE_LAG_WAITS,    /* and fails if that takes too long */
+    SERVICE_LAG_DELAYS,   /* it waits likewise, but is then answered from what there is */
+    SERVICE_LAG_HARMLESS, /* it is answered at once */
+};
+
 struct service_method {
     struct service *service;
     rpc_handler handler;
     enum rpc_kind kind;
     bool is_for_readers; /* service_reader.h */
+    enum service_lag lag;
 };
 
 enum { SERVICE_METHODS_MAX = 80 };
@@ -39,7 +47,7 @@ struct service {
     size_t n_methods;
     struct service_times times;
     bool initial_corrupt_check;
-    struct list held;         /* calls whose login is not known here yet */
+    struct list held;         /* calls for which this member is not far enough yet */
     struct list held_streams; /* likewise; of struct service_stream */
     bool ending;
     uint64_t n_repairs;     /* by this process, before the service began */
@@ -58,7 +66,7 @@ struct service_stream {
     struct rpc_call *call;
     bool require_leader; /* metadata "hasleader: true": ended when there is no leader for long */
     struct service_login login; /* its bytes are the stream's */
-    struct list held;           /* in service->held_streams: no message before the login is known */
+    struct list held;           /* in service->held_streams: it gets no message meanwhile */
 };
 
 /* Registers every service on `rpc`. KVS_E_NOMEM. */
@@ -78,7 +86,7 @@ void service_end_backups(struct service *s, uint64_t before_ms);
 /* Each tick: streams that require a leader end after three election timeouts without one. */
 void service_tick(struct service *s);
 
-/* Each turn of the loop: calls that had to wait for a login go on. */
+/* Each turn of the loop: calls that had to wait for entries to be applied go on. */
 void service_turn(struct service *s);
 
 /* Serves a method. KVS_E_NOMEM. */

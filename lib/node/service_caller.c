@@ -96,7 +96,8 @@ int service_check_root(struct service *s, struct rpc_call *call)
     return err != 0 ? err : auth_check_root(apply_auth_store(node_apply(s->node)), &caller);
 }
 
-bool service_login_is_ahead(const struct service *s, const struct service_login *login)
+/* True if this member may not know the token yet. */
+static bool service_login_is_ahead(const struct service *s, const struct service_login *login)
 {
     struct kvs_view secret;
     uint64_t index;
@@ -142,7 +143,7 @@ struct held_call {
     struct rpc_call *call;
     struct service_login login;
     rpc_handler go_on;
-    void *ctx;
+    enum service_lag lag;
     uint64_t until_ms;
 };
 
@@ -152,42 +153,67 @@ static uint64_t hold_until_ms(struct service *s)
     return loop_now_ms(s->loop) + 5000 + 2 * (uint64_t)node_config(s->node)->election_ms;
 }
 
-bool service_hold(struct service *s, struct rpc_call *call, rpc_handler go_on, void *ctx)
+static bool
+must_wait(const struct service *s, const struct service_login *login, enum service_lag lag)
 {
+    return (lag != SERVICE_LAG_HARMLESS && !node_is_current(s->node)) ||
+           service_login_is_ahead(s, login);
+}
+
+/* 0, or why the call ends here. */
+static int lag_check(struct service *s, struct rpc_call *call, enum service_lag lag)
+{
+    int err;
+
+    if (lag == SERVICE_LAG_HARMLESS || node_is_current(s->node)) {
+        return 0;
+    }
+    err = s->ending ? KVS_E_STOPPED : node_serve_check(s->node, true);
+    return err != 0 ? err : service_check_leader(s, call);
+}
+
+bool service_hold(struct service *s, struct rpc_call *call, enum service_lag lag, rpc_handler go_on)
+{
+    int err = lag_check(s, call, lag);
     struct held_call *held;
     struct service_login login;
 
     service_login_read(s, call, &login);
-    if (s->ending || !service_login_is_ahead(s, &login)) {
+    if (err == 0 && (s->ending || !must_wait(s, &login, lag))) {
         return false;
     }
-    held = arena_alloc(rpc_call_arena(call), sizeof *held);
+    held = err == 0 ? arena_alloc(rpc_call_arena(call), sizeof *held) : NULL;
     if (held == NULL) {
-        return false; /* the call will find that there is no memory */
+        rpc_fail_err(call, err != 0 ? err : KVS_E_NOMEM);
+        return true;
     }
     *held = (struct held_call){
-        .call = call, .login = login, .go_on = go_on, .ctx = ctx, .until_ms = hold_until_ms(s)};
+        .call = call, .login = login, .go_on = go_on, .lag = lag, .until_ms = hold_until_ms(s)};
     list_push_back(&s->held, &held->link);
     return true;
 }
 
 void service_hold_stream(struct service *s, struct service_stream *stream)
 {
-    if (!s->ending && service_login_is_ahead(s, &stream->login)) {
+    if (!s->ending && must_wait(s, &stream->login, SERVICE_LAG_WAITS)) {
         rpc_stream_pause(stream->call);
         list_push_back(&s->held_streams, &stream->held);
     }
 }
 
-static void held_go_on(struct held_call *held)
+static void held_go_on(struct service *s, struct held_call *held)
 {
     struct rpc_call *call = held->call;
+    int err = rpc_call_is_canceled(call) ? KVS_E_CANCELED : lag_check(s, call, held->lag);
 
     list_remove(&held->link);
-    if (rpc_call_is_canceled(call)) {
-        rpc_fail_err(call, KVS_E_CANCELED);
+    if (err == 0 && held->lag == SERVICE_LAG_WAITS && !node_is_current(s->node)) {
+        err = KVS_E_TIMEOUT;
+    }
+    if (err != 0) {
+        rpc_fail_err(call, err);
     } else {
-        held->go_on(held->ctx, call);
+        held->go_on(s, call);
     }
 }
 
@@ -197,16 +223,16 @@ void service_turn(struct service *s)
     {
         struct held_call *held = list_entry(it, struct held_call, link);
 
-        if (s->ending || !service_login_is_ahead(s, &held->login) ||
-            loop_now_ms(s->loop) >= held->until_ms) {
-            held_go_on(held);
+        if (s->ending || !must_wait(s, &held->login, held->lag) ||
+            rpc_call_is_canceled(held->call) || loop_now_ms(s->loop) >= held->until_ms) {
+            held_go_on(s, held);
         }
     }
     LIST_FOREACH_SAFE(it, after, &s->held_streams)
     {
         struct service_stream *stream = list_entry(it, struct service_stream, held);
 
-        if (s->ending || !service_login_is_ahead(s, &stream->login)) {
+        if (s->ending || !must_wait(s, &stream->login, SERVICE_LAG_WAITS)) {
             list_remove(&stream->held);
             rpc_stream_resume(stream->call);
         }

@@ -1,7 +1,9 @@
 /* Who calls: the token of a login, or the name in the client's certificate.
  *
  * A token names the log index of its login. Calls that come with one that is not known here yet are
- * held until this member has applied so much: clients log in at one member and go on at all. */
+ * held until this member has applied so much: clients log in at one member and go on at all. Calls
+ * are also held while the member catches up after a crash: its keys and its users may be outdated.
+ */
 #ifndef NODE_SERVICE_CALLER_H
 #define NODE_SERVICE_CALLER_H
 
@@ -18,11 +20,12 @@ KVS_MUST_USE int service_login_caller(struct service *s,
 /* 0, or why who makes the call may not do what only root may. */
 KVS_MUST_USE int service_check_root(struct service *s, struct rpc_call *call);
 
-/* True if this member may not know the token yet. */
-bool service_login_is_ahead(const struct service *s, const struct service_login *login);
-
-/* True if the call has to wait for that: `go_on` runs later. Not for RPC_BIDI. */
-bool service_hold(struct service *s, struct rpc_call *call, rpc_handler go_on, void *ctx);
+/* True if the call has to wait: `go_on` runs later with `s`, or the call fails. Not for RPC_BIDI.
+ */
+bool service_hold(struct service *s,
+                  struct rpc_call *call,
+                  enum service_lag lag,
+                  rpc_handler go_on);
 
 /* The same for a stream that has just been started: its first message waits. */
 void service_hold_stream(struct service *s, struct service_stream *stream);

@@ -31,7 +31,7 @@ static void member_list_read_cb(struct node_read *r)
 
     if (r->status != 0) {
         service_fail(c, r->status);
-    } else {
+    } else if (service_permit_user(c)) {
         cluster_answer_list(c);
     }
 }

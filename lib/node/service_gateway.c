@@ -166,7 +166,7 @@ bool service_gateway_handle(struct service *s, struct rpc_call *rpc)
         return false;
     }
     /* Other methods wait by themselves (service_method). */
-    if (!method->two_way || !service_hold(s, rpc, gateway_go_on, s)) {
+    if (!method->two_way || !service_hold(s, rpc, SERVICE_LAG_WAITS, gateway_go_on)) {
         gateway_go_on(s, rpc);
     }
     return true;

@@ -31,6 +31,8 @@ static const struct pb_message list_resp_pb = {.name = "RangeStreamResponse",
 struct list_call {
     struct service_stream stream;
     struct service *service;
+    struct service_call *call;
+    struct kvs_header header; /* as of the first read */
     struct kvs_range_req req; /* of what is left */
     int64_t page;             /* keys of the next message */
     int64_t count;            /* of the whole range; -1: not known yet */
@@ -75,7 +77,7 @@ static int list_send(struct list_call *l, struct list_resp *resp)
     BUF(b);
     int err;
 
-    r->header = last ? node_header(l->service->node) : (struct kvs_header){0};
+    r->header = last ? l->header : (struct kvs_header){0};
     r->count = last ? l->count : 0;
     r->more = last && r->more;
     pb_encode(&b, &list_resp_pb, resp);
@@ -131,8 +133,9 @@ static void list_turn(struct rpc_call *rpc)
 
 static void list_begin(struct list_call *l)
 {
+    l->header = node_header(l->service->node);
     if (l->req.revision <= 0) {
-        l->req.revision = mvcc_revision(node_mvcc(l->service->node));
+        l->req.revision = l->header.revision;
     }
     rpc_call_in_turn(l->stream.call, list_turn);
 }
@@ -140,10 +143,13 @@ static void list_begin(struct list_call *l)
 static void list_read_cb(struct node_read *r)
 {
     struct list_call *l = container_of(r, struct list_call, read);
+    /* The entries that the read has waited for may have changed who is permitted. */
+    int err =
+        r->status != 0 ? r->status : service_check_read(l->call, l->req.key, l->req.range_end);
 
     l->reads = false;
-    if (r->status != 0) {
-        list_fail(l, r->status);
+    if (err != 0) {
+        list_fail(l, err);
     } else {
         list_begin(l);
     }
@@ -220,6 +226,7 @@ static void list_handle(void *ctx, struct rpc_call *rpc)
         return;
     }
     l->service = ctx;
+    l->call = c;
     l->page = LIST_FIRST_KEYS;
     l->count = -1;
     buf_init(&l->next);

@@ -247,6 +247,9 @@ static void leader_cb(struct node_read *r)
     int err = r->status != 0 ? r->status : recipe_range(arena, req->name, &from, &end);
 
     if (err == 0) {
+        err = service_check_read(c, from, end);
+    }
+    if (err == 0) {
         err = recipe_find_leader(c->service->node, from, end, arena, &resp.kv);
     }
     if (err == KVS_E_NOT_FOUND) {
@@ -270,22 +273,14 @@ static void leader_handle(void *ctx, struct rpc_call *rpc)
 {
     struct service_call *c = service_call_new(ctx, rpc);
     struct recipe_req *req = c == NULL ? NULL : recipe_decode(c, &recipe_pb_leader_req);
-    struct kvs_view from;
-    struct kvs_view end;
     int err;
 
     if (req == NULL) {
         return;
     }
-    err = recipe_range(rpc_call_arena(rpc), req->name, &from, &end);
-    if (err == 0 && !service_permit_read(c, from, end)) {
-        return;
-    }
     c->request = req;
     c->u.read.cb = leader_cb;
-    if (err == 0) {
-        err = node_read(c->service->node, &c->u.read);
-    }
+    err = node_read(c->service->node, &c->u.read);
     if (err != 0) {
         service_fail(c, err);
         return;

@@ -62,16 +62,22 @@ bool service_permit_root(struct service_call *c)
     return service_caller(c, &caller) && permitted(c, auth_check_root(auth_of(c), &caller));
 }
 
-bool service_permit_read(struct service_call *c, struct kvs_view key, struct kvs_view range_end)
+int service_check_read(struct service_call *c, struct kvs_view key, struct kvs_view range_end)
 {
     const char *prefixes = service_reader_of(c->rpc);
     struct auth_caller caller;
+    int err;
 
     if (prefixes != NULL && !service_reader_may_read(prefixes, key, range_end)) {
-        return permitted(c, KVS_E_PERMISSION_DENIED);
+        return KVS_E_PERMISSION_DENIED;
     }
-    return service_caller(c, &caller) &&
-           permitted(c, auth_check_read(auth_of(c), &caller, key, range_end));
+    err = service_login_caller(c->service, &c->login, &caller);
+    return err != 0 ? err : auth_check_read(auth_of(c), &caller, key, range_end);
+}
+
+bool service_permit_read(struct service_call *c, struct kvs_view key, struct kvs_view range_end)
+{
+    return permitted(c, service_check_read(c, key, range_end));
 }
 
 /* --- Writes and answers ----------------------------------------------------------------------- */

@@ -38,6 +38,9 @@ bool service_caller(struct service_call *c, struct auth_caller *ret_caller);
 bool service_permit_user(struct service_call *c); /* any user */
 bool service_permit_root(struct service_call *c);
 bool service_permit_read(struct service_call *c, struct kvs_view key, struct kvs_view range_end);
+/* The same without ending the call: 0, or why the caller may not. */
+KVS_MUST_USE int
+service_check_read(struct service_call *c, struct kvs_view key, struct kvs_view range_end);
 
 /* Answers with an error; the call is gone. */
 void service_fail(struct service_call *c, int err);

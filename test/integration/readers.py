@@ -93,7 +93,7 @@ def a_backup_that_nobody_reads_ends(server):
         deaf.close()
 
 
-def in_messages(client, **fields):
+def in_messages(client, after_first=lambda: None, **fields):
     """RangeStream: the responses in it, in order."""
     def unwrap(message):
         """RangeStreamResponse has one field, the response."""
@@ -109,7 +109,21 @@ def in_messages(client, **fields):
 
     stream = client.channel.unary_stream("/etcdserverpb.KV/RangeStream", response_deserializer=unwrap,
                                          request_serializer=lambda m: m.SerializeToString())
-    return list(stream(UNARY["Range"][1](**fields), timeout=60))
+    messages = stream(UNARY["Range"][1](**fields), timeout=60)
+    first = next(messages)
+    after_first()
+    return [first, *messages]
+
+
+@scenario
+def a_range_in_messages_names_the_revision_of_its_keys(server):
+    """The range is far larger than the stream's window, so the write comes before its last message."""
+    if is_etcd(server):
+        raise Skip("etcd has RangeStream from 3.7 on")
+    with Cluster(server, 1) as c, Client(c.nodes[0].endpoint) as client, Client(c.nodes[0].endpoint) as writer:
+        before = [client.call("Put", key=b"k/%02d" % i, value=bytes(1000000)).header.revision for i in range(50)][-1]
+        messages = in_messages(client, lambda: writer.call("Put", key=b"k/late"), key=b"k/", range_end=b"k0")
+        assert (messages[-1].header.revision, sum(len(m.kvs) for m in messages)) == (before, 50), messages[-1].header
 
 
 @scenario

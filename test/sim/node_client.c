@@ -340,7 +340,9 @@ static void op_submit(struct op *op)
         op_submitted(op, node_read(n, &op->read));
         break;
     case OP_READ_LOCAL:
-        if (node_read_check(n, true) == 0) {
+        if (!node_is_current(n)) {
+            op_submitted(op, node_await_current(n, &op->read));
+        } else if (node_read_check(n, true) == 0) {
             op_read_now(op);
         } else {
             op_submitted(op, KVS_E_STOPPED);

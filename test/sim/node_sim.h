@@ -128,8 +128,9 @@ struct sim_node {
     /* What must not go back; see node_sim_check.c. */
     uint64_t seen_commit;
     uint64_t seen_applied;
-    uint64_t seen_stored; /* over all lives */
-    uint64_t led_term;    /* likewise: in which it was leader, so durable */
+    uint64_t seen_stored;  /* over all lives */
+    uint64_t ever_applied; /* likewise */
+    uint64_t led_term;     /* likewise: in which it was leader, so durable */
 };
 
 /* --- the cluster --- */

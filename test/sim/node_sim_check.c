@@ -67,6 +67,12 @@ static void sim_check_monotonic(struct sim *s, struct sim_node *n)
         sim_fail(s, "node %u: applied went back from %" PRIu64 " to %" PRIu64, n->at,
                  n->seen_applied, applied);
     }
+    if (node_is_current(n->node) && applied < n->ever_applied) {
+        sim_fail(s,
+                 "node %u: serves reads at %" PRIu64 ", but had applied %" PRIu64
+                 " before it restarted",
+                 n->at, applied, n->ever_applied);
+    }
     if (stored < n->seen_stored) {
         sim_fail(s, "node %u: stored went back from %" PRIu64 " to %" PRIu64, n->at, n->seen_stored,
                  stored);
@@ -78,6 +84,7 @@ static void sim_check_monotonic(struct sim *s, struct sim_node *n)
     n->seen_commit = replica_commit(r);
     n->seen_applied = applied;
     n->seen_stored = stored;
+    n->ever_applied = applied > n->ever_applied ? applied : n->ever_applied;
 }
 
 void sim_check_step(struct sim *s)
