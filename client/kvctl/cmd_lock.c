@@ -14,12 +14,14 @@ static const struct flag lock_flags[] = {
     FLAG_END,
 };
 
-/* The command's exit code; its environment names the lock. */
-static int run_command(const struct kvs_lock *lock, const char *const *exec)
+/* The command's exit code; its environment names the lock. It is left unreaped, so that its process
+ * id stays its own while the session may signal it. */
+static int run_command(struct session *s, const char *const *exec)
 {
+    const struct kvs_lock *lock = s->lock;
     struct kvs_view key = kvs_lock_key(lock);
     char text[512];
-    int status = 0;
+    siginfo_t end = {0};
     pid_t pid;
 
     (void)fflush(stdout);
@@ -37,8 +39,12 @@ static int run_command(const struct kvs_lock *lock, const char *const *exec)
         (void)fprintf(stderr, "Error: exec: \"%s\": executable file not found in $PATH\n", exec[0]);
         _exit(EXIT_ERROR);
     }
-    (void)waitpid(pid, &status, 0);
-    return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_ERROR;
+    session_guard_child(s, pid);
+    (void)waitid(P_PID, (id_t)pid, &end, WEXITED | WNOWAIT);
+    if (s->lost) {
+        return ctl_fail(EXIT_ERROR, "the lock was lost while the command ran");
+    }
+    return end.si_code == CLD_EXITED ? end.si_status : EXIT_ERROR;
 }
 
 static int hold(struct session *s)
@@ -68,7 +74,7 @@ static int lock_run(struct ctl *ctl)
         code = session_acquire(&s, ctl->args[0], (struct kvs_view){"", 0});
     }
     if (code == 0) {
-        code = ctl->n_args > 1 ? run_command(s.lock, &ctl->args[1]) : hold(&s);
+        code = ctl->n_args > 1 ? run_command(&s, &ctl->args[1]) : hold(&s);
     }
     if (ctl->client != NULL) {
         session_close(&s);

@@ -1,18 +1,45 @@
 #include "session.h"
 
+#include <signal.h>
 #include <stdio.h>
 
 #include "output.h"
 
+static void session_stop_child(struct session *s)
+{
+    pid_t child = atomic_load(&s->lost) ? atomic_exchange(&s->child, 0) : 0;
+
+    if (child != 0) {
+        (void)kill(child, SIGTERM);
+    }
+}
+
+void session_guard_child(struct session *s, pid_t child)
+{
+    atomic_store(&s->child, child);
+    session_stop_child(s);
+}
+
+static void session_lose(struct session *s)
+{
+    atomic_store(&s->lost, true);
+    session_stop_child(s);
+    interrupt_raise(&s->interrupt);
+}
+
+static void lost_cb(void *ctx, const struct kvs_error *error)
+{
+    if (error->code != KVS_E_CANCELED) {
+        session_lose(ctx);
+    }
+}
+
 static void
 keeper_cb(void *ctx, const struct kvs_error *error, const struct kvs_lease_keepalive_resp *resp)
 {
-    struct session *s = ctx;
-
     (void)resp;
     if (error->code == KVS_E_LEASE_NOT_FOUND) {
-        s->lost = true;
-        interrupt_raise(&s->interrupt);
+        session_lose(ctx);
     }
 }
 
@@ -67,7 +94,11 @@ int session_acquire(struct session *s, const char *name, struct kvs_view value)
     if (s->lost) {
         return ctl_fail(EXIT_ERROR, "session expired");
     }
-    return s->lock != NULL ? 0 : ctl_fail_kvs(&s->error);
+    if (s->lock == NULL) {
+        return ctl_fail_kvs(&s->error);
+    }
+    err = kvs_lock_on_lost(s->lock, lost_cb, s);
+    return err == 0 ? 0 : ctl_fail(EXIT_ERROR, "%s", kvs_strerror(err));
 }
 
 int session_show(struct session *s)

@@ -53,7 +53,7 @@ static void hold_attend(struct kvs_call *call)
     }
 }
 
-/* After the last callback of a grant, a keeper or an attempt. */
+/* After the last callback of a grant, a keeper, an attempt or kvs_lock_on_lost. */
 static void hold_part_ended(struct hold *h, const struct kvs_error *error)
 {
     if (error->code != 0 && !h->releasing) {
@@ -61,6 +61,15 @@ static void hold_part_ended(struct hold *h, const struct kvs_error *error)
     }
     hold_attend(&h->call);
     flat_unref(&h->call);
+}
+
+/* One code stands for every loss, whether the keeper or the watch notices it first. */
+static void hold_lost_cb(void *ctx, const struct kvs_error *error)
+{
+    struct kvs_error lost = *error;
+
+    lost.code = error->code == KVS_E_SESSION_EXPIRED ? KVS_E_LEASE_NOT_FOUND : error->code;
+    hold_part_ended(ctx, &lost);
 }
 
 static void hold_locked_cb(void *ctx, const struct kvs_error *error, struct kvs_lock *lock)
@@ -72,6 +81,9 @@ static void hold_locked_cb(void *ctx, const struct kvs_error *error, struct kvs_
         const struct kvs_kv kv = {
             .key = {h->key, lock->key.len}, .create_revision = lock->revision, .lease = h->lease};
 
+        if (!h->releasing && flat_begin(&h->call)) {
+            flat_begun(&h->call, kvs_lock_on_lost(lock, hold_lost_cb, h));
+        }
         memcpy(h->key, lock->key.data, lock->key.len);
         flat_push(&h->call, &(struct flat_batch){.n_rows = 1, .kv = kv, .header = lock->header});
         kvs_lock_forget(lock);

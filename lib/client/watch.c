@@ -7,7 +7,9 @@
  *      events below it are dropped: no revision is missed or repeated.
  *   2. A revision's events come in one response (fragments are not asked for), so `next` never
  *      points into one.
- *   3. ENDED is the last callback, once; the storage lives until no task refers to it. */
+ *   3. ENDED is the last callback, once; the storage lives until no task refers to it.
+ *   4. It resumes only in the history that it has followed: not in another cluster, and not in one
+ *      whose revision is below what the watch has seen, as after a restore. */
 #include <stdatomic.h>
 #include <string.h>
 
@@ -21,7 +23,8 @@
 enum {
     RETRY_MIN_MS = 50,
     RETRY_MAX_MS = 1000,
-    LOGINS_MAX = 3, /* in a row */
+    VERDICT_MS = 1000, /* see watch_on_created */
+    LOGINS_MAX = 3,    /* in a row */
 };
 
 struct kvs_watch {
@@ -42,10 +45,15 @@ struct kvs_watch {
     bool started;   /* the server has registered the watch on it */
     bool closing;
     bool ended;
-    bool paused;        /* the reader wants no more for now */
-    bool told_paused;   /* PAUSED was the last word */
-    bool want_progress; /* asked for while there was no stream */
-    kvs_revision next;  /* 0: from now on, not known yet */
+    bool paused;             /* the reader wants no more for now */
+    bool told_paused;        /* PAUSED was the last word */
+    bool want_progress;      /* asked for while there was no stream */
+    kvs_revision next;       /* 0: from now on, not known yet */
+    kvs_revision seen;       /* the highest in any response's header */
+    uint64_t cluster_id;     /* 0: not known yet */
+    bool is_foreign;         /* the stream leads to another cluster */
+    struct loop_timer doubt; /* until the watch asks which history this is, or ends as foreign */
+    kvs_revision doubted;    /* the revision that the cluster must have reached; 0: no doubt */
     unsigned delay_ms;
     unsigned n_logins; /* since a watch was last created */
     bool logs_in;      /* the stream ends for that */
@@ -81,11 +89,67 @@ static void watch_end(struct kvs_watch *w, int code, const char *text)
     kvs_assert(!w->ended && !w->streaming);
     w->ended = true;
     loop_timer_stop(&w->retry);
+    loop_timer_stop(&w->doubt);
     (void)client_error_set(&error, code, text);
     watch_tell(w, KVS_WATCH_ENDED, &error, w->last_words);
     kvs_resp_free(w->last_words);
     client_closer_remove(c, &w->closer);
     watch_unref(w);
+}
+
+/* Its last callback follows, with `code`. */
+static void watch_give_up(struct kvs_watch *w, int code, const char *text)
+{
+    if (w->ended || w->closing) {
+        return;
+    }
+    w->closing = true;
+    (void)client_error_set(&w->why, code, text);
+    if (w->streaming) {
+        client_stream_cancel(&w->stream);
+    } else {
+        watch_end(w, code, text);
+    }
+}
+
+/* ---- whether it is still the same history ---- */
+
+static void watch_give_up_foreign(struct kvs_watch *w)
+{
+    watch_give_up(w, KVS_E_CLUSTER_ID_MISMATCH,
+                  "the watch cannot resume: the endpoint now belongs to another cluster");
+}
+
+static void
+watch_probed_cb(void *ctx, const struct kvs_error *error, const struct kvs_range_resp *resp)
+{
+    struct kvs_watch *w = ctx;
+
+    if (error->code != 0 && !w->ended) {
+        loop_timer_start(&w->doubt, RETRY_MAX_MS);
+    } else if (error->code == 0 && resp->header.revision < w->doubted) {
+        watch_give_up(w, KVS_E_FUTURE_REV,
+                      "the watch cannot resume: the store has gone back to an earlier revision");
+    } else {
+        w->doubted = 0;
+    }
+    watch_unref(w);
+}
+
+/* A member may lag, but a linearizable read cannot be older than what any member has shown. */
+static void watch_doubt_cb(struct loop_timer *t)
+{
+    struct kvs_watch *w = container_of(t, struct kvs_watch, doubt);
+    const struct kvs_range_req req = {.key = w->req.key.len > 0 ? w->req.key : view_make("", 1),
+                                      .count_only = true};
+
+    if (w->is_foreign) {
+        watch_give_up_foreign(w);
+    } else if (kvs_range(w->client, &req, NULL, watch_probed_cb, w) == 0) {
+        kvs_watch_keep(w);
+    } else {
+        loop_timer_start(t, RETRY_MAX_MS);
+    }
 }
 
 /* ---- what the server says ---- */
@@ -148,6 +212,18 @@ static void watch_send_progress(struct kvs_watch *w)
 
 static void watch_on_created(struct kvs_watch *w, const struct kvs_watch_resp *resp)
 {
+    if (w->cluster_id != 0 && resp->header.cluster_id != w->cluster_id) {
+        /* A cluster that was restored with --mark-compacted says so next, and programs know what
+         * to do about that. */
+        w->is_foreign = true;
+        loop_timer_start(&w->doubt, VERDICT_MS);
+        return;
+    }
+    w->cluster_id = resp->header.cluster_id;
+    if (resp->header.revision < w->seen && w->doubted == 0) {
+        w->doubted = w->seen;
+        loop_timer_start(&w->doubt, 0);
+    }
     w->started = true;
     w->n_logins = 0;
     w->told_paused = false;
@@ -193,8 +269,11 @@ static void watch_message_cb(struct client_stream *s, void *message)
         kvs_resp_free(resp);
         return;
     }
+    w->seen = resp->header.revision > w->seen ? resp->header.revision : w->seen;
     if (resp->canceled) {
         watch_on_canceled(w, resp);
+    } else if (w->is_foreign) {
+        watch_give_up_foreign(w);
     } else if (resp->created) {
         watch_on_created(w, resp);
     } else if (resp->n_events > 0) {
@@ -280,16 +359,7 @@ static void watch_open_stream(struct kvs_watch *w)
 
 static void watch_close_now(struct kvs_watch *w)
 {
-    if (w->ended || w->closing) {
-        return;
-    }
-    w->closing = true;
-    (void)client_error_set(&w->why, KVS_E_CANCELED, NULL);
-    if (w->streaming) {
-        client_stream_cancel(&w->stream);
-    } else {
-        watch_end(w, KVS_E_CANCELED, NULL);
-    }
+    watch_give_up(w, KVS_E_CANCELED, NULL);
 }
 
 static void watch_closer(struct client_closer *closer)
@@ -417,6 +487,7 @@ int watch_open(struct kvs_client *client,
     w->closer.close = watch_closer;
     list_init(&w->closer.node);
     loop_timer_init(client->loop, &w->retry, watch_retry_cb);
+    loop_timer_init(client->loop, &w->doubt, watch_doubt_cb);
     *ret_watch = w; /* before the first callback can run */
     err = client_submit(client, &w->open_task);
     if (err != 0) {

@@ -103,6 +103,27 @@ def test_watch_goes_on_after_a_restart(kvctl, server):
         assert seen == truth(kvctl, [node.endpoint], "r", 2, len(seen)), seen
 
 
+def test_watch_ends_when_the_store_is_replaced(kvctl, server):
+    """With the same token the new cluster has the old one's id, and only its revision tells."""
+    for token, puts, words in (None, 0, "gone back"), ("another", 0, "another cluster"), ("another", 9, "another cluster"):
+        with Cluster(server) as cluster:
+            node = cluster.nodes[0]
+            for i in range(3):
+                call(kvctl, cluster.endpoints, "put", "r", str(i))
+            watch = Program([kvctl, "watch", "r", "--rev", "2"], cluster.endpoints)
+            watch.wait_output("r\n2\n", "the events")
+            watch.p.send_signal(signal.SIGSTOP)
+            node.kill()
+            shutil.rmtree(node.data_dir)
+            node.token = token or node.token
+            node.start()
+            node.wait_ready()
+            for _ in range(puts):
+                call(kvctl, cluster.endpoints, "put", "r", "foreign")
+            watch.p.send_signal(signal.SIGCONT)
+            assert watch.p.wait(WAIT_S) != 0 and words in watch.err.read() and "foreign" not in watch.output(), words
+
+
 def test_watch_moves_to_another_member(kvctl, server):
     """The member is killed under the watch: which one, kvctl does not tell, so each in turn."""
     with Cluster(server, 3) as cluster:
@@ -185,6 +206,17 @@ def test_lock_gives_up_its_place_when_interrupted(kvctl, server):
         assert len(call(kvctl, cluster.endpoints, *keys).split()) == 1
         holder.end()
         assert call(kvctl, cluster.endpoints, *keys) == ""
+
+
+def test_lock_ends_when_its_key_is_deleted(kvctl, server):
+    with Cluster(server) as cluster:
+        for words, first, last in ((("lock", "l", "--ttl=600"), "l/", "session expired"),
+                                   (("elect", "l", "me"), "l/", "session expired"),
+                                   (("lock", "l", "--ttl=600", "--", "sh", "-c", "echo runs; exec sleep 600"), "runs", "was lost")):
+            holder = Program([kvctl, *words], cluster.endpoints)
+            holder.wait_output(first, "the lock")
+            call(kvctl, cluster.endpoints, "del", "l/", "--prefix")
+            assert holder.p.wait(WAIT_S) == 1 and last in holder.err.read(), words
 
 
 def test_lease_keep_alive_outlives_its_ttl(kvctl, server):

@@ -132,6 +132,17 @@ def case_locks(store: Store) -> None:
 
 
 @embedded_and_remote
+def case_a_lock_is_lost_with_its_key(store: Store) -> None:
+    for take_away in lambda lock: store.delete(lock.key), lambda lock: store.revoke(lock.id):
+        first = store.lock("lock", LONG_S)
+        take_away(first)
+        with store.lock("lock", LONG_S) as second:
+            equal((first.lost(READY_S), second.lost()), (True, False))
+        with fails("LEASE_NOT_FOUND"):
+            first.release()
+
+
+@embedded_and_remote
 def case_asyncio(store: Store) -> None:
     async def main() -> None:
         changes = await store.start.watch("k")

@@ -265,7 +265,9 @@ KVS_API void kvs_txn_builder_free(struct kvs_txn_builder *b);
 /* A watch follows a key or range from a revision on, for ever. Each watch has a stream of its own
  * and its own flow control. When the connection or the member goes away it resumes by itself on
  * another endpoint, behind the last revision it delivered whole: no revision is missed, repeated,
- * or delivered in part. */
+ * or delivered in part. It ends with KVS_E_CLUSTER_ID_MISMATCH if it finds another cluster there,
+ * and with KVS_E_FUTURE_REV if the cluster has gone back behind a revision that the watch has seen.
+ */
 struct kvs_watch;
 
 enum kvs_watch_what {
@@ -463,6 +465,16 @@ KVS_API KVS_MUST_USE int kvs_lock_acquire_sync(struct kvs_client *client,
 KVS_API struct kvs_view kvs_lock_key(const struct kvs_lock *lock);
 KVS_API kvs_revision kvs_lock_revision(const struct kvs_lock *lock);
 KVS_API struct kvs_header kvs_lock_header(const struct kvs_lock *lock);
+
+/* KVS_E_SESSION_EXPIRED: the key was deleted, by anyone, or with its lease. KVS_E_CANCELED: the
+ * client is closed. With another error the key can no longer be followed: take the lock as lost. */
+typedef void (*kvs_lock_lost_cb)(void *ctx, const struct kvs_error *error);
+
+/* Has `cb` called once, on the client's thread, when the lock is no longer held; releasing it
+ * counts. A member that cannot be reached tells nothing, so follow the lease too (kvs_lease_keep).
+ * Borrows `lock` for this call only. Any thread. KVS_E_CLOSED, KVS_E_NOMEM. */
+KVS_API KVS_MUST_USE int
+kvs_lock_on_lost(const struct kvs_lock *lock, kvs_lock_lost_cb cb, void *ctx);
 
 /* Deletes the key if it is still ours, and frees `lock` in any case. Blocks. */
 KVS_API int kvs_lock_release_sync(struct kvs_lock *lock, struct kvs_error *ret_error);

@@ -126,7 +126,8 @@ enum {
 
 /* One row KVS_TYPE_STARTED, and then one for each change from `revision` on (0: after that row),
  * until it is cancelled. None is lost or repeated: a slow reader catches up from history, or gets
- * KVS_E_COMPACTED. */
+ * KVS_E_COMPACTED. KVS_E_CLUSTER_ID_MISMATCH, KVS_E_FUTURE_REV: a remote store has been replaced.
+ */
 KVS_API struct kvs_call *kvs_db_watch(struct kvs_db *db,
                                       const void *key,
                                       size_t key_len,
@@ -151,7 +152,8 @@ KVS_API struct kvs_call *kvs_db_lease_keep(struct kvs_db *db, int64_t ttl_s);
 
 /* As kvs_db_lease_keep, but the row comes when that lease holds the lock `name`. It has the owner's
  * key, whose KVS_FIELD_CREATE_REVISION is greater for each new owner. Cancelling the call releases
- * the lock or stops waiting for it. These locks exclude those of etcd's clients. */
+ * the lock or stops waiting for it. It also ends with KVS_E_LEASE_NOT_FOUND when that key is
+ * deleted. A lock owns all keys below `name`/. These locks exclude those of etcd's clients. */
 KVS_API struct kvs_call *
 kvs_db_lock(struct kvs_db *db, const void *name, size_t name_len, int64_t ttl_s);
 
