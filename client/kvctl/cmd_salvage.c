@@ -140,8 +140,9 @@ static int salvage_run(struct ctl *ctl)
         return code;
     }
     if (ctl->n_args != 1 || *options.data_dir == '\0') {
-        return ctl_fail(EXIT_BAD_ARGS, "salvage takes the damaged data directory as its argument, "
-                                       "and the new one as --data-dir");
+        return ctl_fail(EXIT_BAD_ARGS,
+                        "salvage takes the damaged data directory or snapshot as its argument, "
+                        "and the new one as --data-dir");
     }
     if (kvs_salvage(&options, &report, &error) != 0) {
         return ctl_fail_kvs(&error);
@@ -156,6 +157,6 @@ static int salvage_run(struct ctl *ctl)
 }
 
 const struct command command_salvage = {
-    "salvage", "<damaged data directory> --data-dir <new one>",
+    "salvage", "<damaged data directory or snapshot> --data-dir <new one>",
     "Writes a new data directory from all that is intact in a damaged one, and lists what is lost",
     salvage_flags, salvage_run};

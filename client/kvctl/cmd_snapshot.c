@@ -320,6 +320,19 @@ static void choice_report(const struct ctl *ctl, const struct kvs_snapshot_choic
     }
 }
 
+static int restore_fail(const char *path, const struct kvs_error *error)
+{
+    int code = ctl_fail_kvs(error);
+    uint32_t hash;
+
+    if (error->code == KVS_E_DAMAGED && !is_folder(path) &&
+        kvs_snapshot_etcd_hash(path, &hash) == KVS_E_NOT_FOUND) {
+        (void)fprintf(stderr, "If there is no other snapshot, kvctl salvage recovers the intact "
+                              "part of one that kvstored wrote.\n");
+    }
+    return code;
+}
+
 static int restore_run(struct ctl *ctl)
 {
     char data_dir[PATH_MAX_BYTES];
@@ -354,7 +367,7 @@ static int restore_run(struct ctl *ctl)
     }
     if (kvs_snapshot_choose(ctl->args, (size_t)ctl->n_args, &choice, &error) != 0 ||
         kvs_snapshot_restore_as(ctl->args[choice.newest], &options, &how, &error) != 0) {
-        return ctl_fail_kvs(&error);
+        return restore_fail(ctl->args[0], &error);
     }
     choice_report(ctl, &choice);
     return EXIT_OK;

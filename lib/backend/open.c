@@ -72,6 +72,7 @@ static int open_env(struct backend *b, const char *dir, const char *draft)
 {
     uint64_t needed = map_needed(b->file.pages.n_pages * b->file.pages.page_bytes);
     uint64_t bytes = b->options.map_bytes > 0 ? b->options.map_bytes : map_wanted(dir, needed);
+    mdb_filehandle_t fd;
     int rc;
 
     for (;; bytes = bytes / 2 > needed ? bytes / 2 & ~(MAP_UNIT_BYTES - 1) : needed) {
@@ -84,6 +85,9 @@ static int open_env(struct backend *b, const char *dir, const char *draft)
         rc = draft != NULL
                  ? mdb_env_open(b->env, draft, MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOSYNC, 0600)
                  : mdb_env_open(b->env, dir, MDB_NOTLS | MDB_NORDAHEAD, 0600);
+        if (rc == 0 && mdb_env_get_fd(b->env, &fd) == 0) {
+            (void)fcntl(fd, F_SETFD, FD_CLOEXEC); /* LMDB leaves that to its caller */
+        }
         if ((rc != ENOMEM && rc != EINVAL) || bytes <= needed) {
             return rc;
         }

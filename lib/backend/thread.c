@@ -1,11 +1,11 @@
 /* The device of production: one thread that executes jobs in order. Two mailboxes, one each way;
  * a job is in exactly one of them, or with one of the two threads. */
 #include <pthread.h>
-#include <signal.h>
 
 #include "backend/device.h"
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/thread.h"
 
 struct backend_thread {
     struct backend_device device;
@@ -47,22 +47,6 @@ static void backend_thread_submit(struct backend_device *d, struct backend_job *
 }
 
 /* Signals are for the owner's thread, except those of a fault: blocked, they skip its handler. */
-static int backend_thread_start(struct backend_thread *t)
-{
-    sigset_t all;
-    sigset_t before;
-    int rc;
-
-    (void)sigfillset(&all);
-    (void)sigdelset(&all, SIGSEGV);
-    (void)sigdelset(&all, SIGBUS);
-    (void)sigdelset(&all, SIGFPE);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    rc = pthread_create(&t->thread, NULL, backend_thread_main, t);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return rc == 0 ? 0 : KVS_E_AGAIN;
-}
-
 int backend_thread_new(mbox_wake_fn wake, void *ctx, struct backend_thread **ret)
 {
     struct backend_thread *t = kvs_calloc(1, sizeof *t);
@@ -80,7 +64,7 @@ int backend_thread_new(mbox_wake_fn wake, void *ctx, struct backend_thread **ret
     if (t->done == NULL) {
         goto free_todo;
     }
-    err = backend_thread_start(t);
+    err = thread_start(&t->thread, NULL, backend_thread_main, t);
     if (err != 0) {
         goto free_done;
     }

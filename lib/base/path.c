@@ -4,6 +4,9 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
 
 #include "base/assert.h"
 
@@ -46,4 +49,21 @@ bool path_format(char *to, size_t size, const char *format, ...)
     fits = path_vformat(to, size, format, args);
     va_end(args);
     return fits;
+}
+
+char *path_absolute(const char *path)
+{
+    char dir[PATH_MAX];
+    size_t size;
+    char *whole;
+
+    if (*path == '/' || *path == '\0' || getcwd(dir, sizeof dir) == NULL) {
+        return kvs_strdup(path);
+    }
+    size = strlen(dir) + strlen(path) + 2;
+    whole = kvs_malloc(size);
+    if (whole != NULL) {
+        (void)snprintf(whole, size, "%s/%s", strcmp(dir, "/") == 0 ? "" : dir, path);
+    }
+    return whole;
 }

@@ -20,4 +20,8 @@
 bool path_format(char *to, size_t size, const char *format, ...) KVS_PRINTF(3, 4);
 bool path_vformat(char *to, size_t size, const char *format, va_list args) KVS_PRINTF(3, 0);
 
+/* A copy of `path` that names the same file after a chdir; kvs_free. If the working directory has
+ * no name, it stays relative. NULL if out of memory. */
+KVS_MUST_USE char *path_absolute(const char *path);
+
 #endif

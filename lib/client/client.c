@@ -4,7 +4,6 @@
  *
  * Invariants: the thread ends only when no call, stream or closer is left, so every callback has
  * run; a task submitted before `stopped` runs. */
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,6 +12,8 @@
 #include "base/clock.h"
 #include "base/sized.h"
 #include "client/client_int.h"
+#include "base/thread.h"
+#include "base/fork.h"
 
 int client_error_set(struct kvs_error *error, int code, const char *text)
 {
@@ -31,9 +32,15 @@ bool client_on_thread(const struct kvs_client *c)
 
 /* ---- tasks ---- */
 
+/* This is a child of the process that opened it, so it has no thread. */
+static bool client_is_inherited(const struct kvs_client *c)
+{
+    return !c->is_hosted && c->fork_generation != fork_generation();
+}
+
 int client_submit(struct kvs_client *c, struct client_task *task)
 {
-    if (atomic_load_explicit(&c->stopped, memory_order_acquire)) {
+    if (atomic_load_explicit(&c->stopped, memory_order_acquire) || client_is_inherited(c)) {
         return KVS_E_CLOSED;
     }
     loop_mbox_post(c->mbox, &task->node);
@@ -125,7 +132,7 @@ static void client_dismantle(struct kvs_client *c)
 
 void kvs_client_close(struct kvs_client *client)
 {
-    if (client == NULL) {
+    if (client == NULL || client_is_inherited(client)) {
         return;
     }
     if (client->is_hosted) {
@@ -152,20 +159,6 @@ static void *client_thread(void *ctx)
     return NULL;
 }
 
-/* Signals are the program's business: the thread takes none. */
-static int start_thread(struct kvs_client *c)
-{
-    sigset_t all;
-    sigset_t before;
-    int err;
-
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    err = pthread_create(&c->thread, NULL, client_thread, c);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return err == 0 ? 0 : KVS_E_NOMEM;
-}
-
 int client_init_queues(struct kvs_client *c)
 {
     list_init(&c->calls);
@@ -188,17 +181,19 @@ int client_open_backend(const struct kvs_client_options *options,
     }
     c->call_timeout_ms = options->call_timeout_ms;
     c->send_max_bytes = options->send_max_bytes;
+    c->fork_generation = fork_generation();
     rng_init(&c->rng, clock_ns(clock_system()) ^ (uint64_t)(uintptr_t)c);
     (void)client_error_set(ret_error, KVS_E_NOMEM, NULL);
     err = loop_new(&c->loop);
     if (err == 0) {
+        loop_close_in_forks(c->loop);
         err = client_init_queues(c);
     }
     if (err == 0) {
         err = backend_new(c, arg, &c->backend, ret_error);
     }
     if (err == 0) {
-        err = start_thread(c);
+        err = thread_start(&c->thread, NULL, client_thread, c) == 0 ? 0 : KVS_E_NOMEM;
     }
     if (err != 0) {
         client_dismantle(c);

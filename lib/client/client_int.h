@@ -211,6 +211,7 @@ struct kvs_client {
     struct client_backend *backend;
     struct rng rng; /* jitter of retries */
     uint32_t call_timeout_ms;
+    unsigned fork_generation;
     uint32_t send_max_bytes;
     atomic_bool stopped; /* submissions are refused */
     /* The client's thread only: */

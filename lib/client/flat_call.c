@@ -1,6 +1,7 @@
 /* A call of the flat API: a queue of rows from the client's thread to the program's. */
 #include "base/alloc.h"
 #include "client/flat_int.h"
+#include "base/fork.h"
 
 static void call_drop_batch(struct kvs_call *call)
 {
@@ -60,9 +61,14 @@ static void call_announce(struct kvs_call *call)
     }
 }
 
+bool flat_is_inherited(const struct kvs_db *db)
+{
+    return db->fork_generation != fork_generation();
+}
+
 void flat_ask_attention(struct kvs_call *call)
 {
-    if (call->attend != NULL) {
+    if (call->attend != NULL && !flat_is_inherited(call->db)) {
         call_enqueue(call, call->db->inbox, &call->attend_task.node, &call->attend_posted);
     }
 }
@@ -99,8 +105,10 @@ bool flat_begin(struct kvs_call *call)
     if (call == NULL) {
         return false;
     }
-    if (call->db->client == NULL) {
-        flat_end(call, KVS_E_CLOSED, "the store is not open");
+    if (call->db->client == NULL || flat_is_inherited(call->db)) {
+        flat_end(call, KVS_E_CLOSED,
+                 call->db->client == NULL ? "the store is not open"
+                                          : "the store belongs to the parent process");
         return false;
     }
     call_ref(call);

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "client/flat_int.h"
+#include "base/fork.h"
 
 static void db_inbox_task(struct client_task *task)
 {
@@ -55,6 +56,7 @@ struct kvs_db *kvs_db_new(void)
         return NULL;
     }
     atomic_init(&db->refs, 1);
+    db->fork_generation = fork_generation();
     arena_init(&db->arena, 0);
     list_init(&db->ready_taken);
     list_init(&db->listeners);
@@ -109,6 +111,18 @@ static int db_open(struct kvs_db *db)
     }
     return is_remote ? kvs_client_open(&db->client_options, &db->client, &db->error)
                      : db_open_node(db);
+}
+
+int kvs_db_restore(struct kvs_db *db, const char *path)
+{
+    if (db == NULL || db->error.code != 0) {
+        return db == NULL ? KVS_E_NOMEM : db->error.code;
+    }
+    if (db->client != NULL || db->client_options.endpoints != NULL || path == NULL) {
+        return error_set(&db->error, KVS_E_INVALID,
+                         "a restore needs a file, and an embedded store that is not open");
+    }
+    return kvs_snapshot_restore(path, &db->node_options, false, &db->error);
 }
 
 /* Only one thread may call kvs_node_wait, and the client's does. */
@@ -193,7 +207,7 @@ uint64_t kvs_db_ready(struct kvs_db *db)
 
 void kvs_db_close(struct kvs_db *db)
 {
-    if (db == NULL) {
+    if (db == NULL || flat_is_inherited(db)) {
         return;
     }
     mbox_stop(db->inbox);

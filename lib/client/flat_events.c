@@ -3,8 +3,6 @@
 #include "base/alloc.h"
 #include "client/flat_int.h"
 
-enum { EVENTS_UNREAD_MAX = 1024 };
-
 struct events_listener {
     struct kvs_call call;
     struct list node; /* in db.listeners, with a reference */
@@ -53,7 +51,7 @@ static void events_message_task(struct client_task *task)
         struct events_listener *l = list_entry(it, struct events_listener, node);
 
         flat_push(&l->call, &m->row);
-        if (l->call.ended || atomic_load(&l->call.n_batches) >= EVENTS_UNREAD_MAX) {
+        if (l->call.ended || atomic_load(&l->call.n_batches) >= FLAT_UNREAD_MAX) {
             events_leave(l, KVS_E_TOO_LONG, "too many events are unread");
         }
     }

@@ -13,12 +13,15 @@
 
 enum { HOLD_SUFFIX_MAX = 17 }; /* '/' and the lease in hex */
 
+enum hold_kind { HOLD_LEASE, HOLD_LOCK, HOLD_LOCK_IF_FREE };
+
 struct hold {
     struct kvs_call call;
     kvs_lease_id lease;              /* 0: not granted yet */
     struct kvs_lease_keeper *keeper; /* NULL: none runs */
     struct lock_try *attempt;        /* likewise */
-    bool is_lock;
+    enum hold_kind kind;
+    struct kvs_view value; /* behind `key` */
     bool renewed;
     bool releasing;
     size_t name_len;
@@ -57,7 +60,7 @@ static void hold_attend(struct kvs_call *call)
 static void hold_part_ended(struct hold *h, const struct kvs_error *error)
 {
     if (error->code != 0 && !h->releasing) {
-        flat_end(&h->call, error->code, error->msg);
+        flat_end(&h->call, error->code == KVS_E_BUSY ? KVS_CONFLICT : error->code, error->msg);
     }
     hold_attend(&h->call);
     flat_unref(&h->call);
@@ -78,8 +81,10 @@ static void hold_locked_cb(void *ctx, const struct kvs_error *error, struct kvs_
 
     h->attempt = NULL;
     if (lock != NULL) {
-        const struct kvs_kv kv = {
-            .key = {h->key, lock->key.len}, .create_revision = lock->revision, .lease = h->lease};
+        const struct kvs_kv kv = {.key = {h->key, lock->key.len},
+                                  .value = h->value,
+                                  .create_revision = lock->revision,
+                                  .lease = h->lease};
 
         if (!h->releasing && flat_begin(&h->call)) {
             flat_begun(&h->call, kvs_lock_on_lost(lock, hold_lost_cb, h));
@@ -108,12 +113,13 @@ static void hold_renewed_cb(void *ctx,
         return;
     }
     h->renewed = true;
-    if (!h->is_lock) {
+    if (h->kind == HOLD_LEASE) {
         flat_push(call,
                   &(struct flat_batch){.n_rows = 1, .kv.lease = h->lease, .header = resp->header});
     } else if (flat_begin(call)) {
         flat_begun(call, lock_try_start(call->db->client, view_make(h->key, h->name_len), h->lease,
-                                        VIEW_LITERAL(""), NULL, hold_locked_cb, h, &h->attempt));
+                                        h->value, h->kind == HOLD_LOCK, NULL, hold_locked_cb, h,
+                                        &h->attempt));
     }
     hold_attend(call);
 }
@@ -134,16 +140,23 @@ hold_granted_cb(void *ctx, const struct kvs_error *error, const struct kvs_lease
     hold_part_ended(h, error);
 }
 
-static struct kvs_call *
-hold_start(struct kvs_db *db, bool is_lock, struct kvs_view name, int64_t ttl_s)
+static struct kvs_call *hold_start(struct kvs_db *db,
+                                   enum hold_kind kind,
+                                   struct kvs_view name,
+                                   struct kvs_view value,
+                                   int64_t ttl_s)
 {
     const struct kvs_lease_grant_req req = {.ttl_s = ttl_s};
-    struct kvs_call *call = flat_call_new(db, sizeof(struct hold) + name.len + HOLD_SUFFIX_MAX);
+    struct kvs_call *call =
+        flat_call_new(db, sizeof(struct hold) + name.len + HOLD_SUFFIX_MAX + value.len);
 
     if (flat_begin(call)) {
         struct hold *h = container_of(call, struct hold, call);
+        char *value_at = h->key + name.len + HOLD_SUFFIX_MAX;
 
-        h->is_lock = is_lock;
+        h->kind = kind;
+        h->value = view_make(value.len > 0 ? memcpy(value_at, value.data, value.len) : value_at,
+                             value.len);
         h->name_len = name.len;
         if (name.len > 0) {
             memcpy(h->key, name.data, name.len);
@@ -156,10 +169,26 @@ hold_start(struct kvs_db *db, bool is_lock, struct kvs_view name, int64_t ttl_s)
 
 struct kvs_call *kvs_db_lease_keep(struct kvs_db *db, int64_t ttl_s)
 {
-    return hold_start(db, false, VIEW_LITERAL(""), ttl_s);
+    return hold_start(db, HOLD_LEASE, VIEW_LITERAL(""), VIEW_LITERAL(""), ttl_s);
 }
 
 struct kvs_call *kvs_db_lock(struct kvs_db *db, const void *name, size_t name_len, int64_t ttl_s)
 {
-    return hold_start(db, true, view_make(name, name_len), ttl_s);
+    return kvs_db_campaign(db, name, name_len, "", 0, ttl_s);
+}
+
+struct kvs_call *
+kvs_db_try_lock(struct kvs_db *db, const void *name, size_t name_len, int64_t ttl_s)
+{
+    return hold_start(db, HOLD_LOCK_IF_FREE, view_make(name, name_len), VIEW_LITERAL(""), ttl_s);
+}
+
+struct kvs_call *kvs_db_campaign(struct kvs_db *db,
+                                 const void *name,
+                                 size_t name_len,
+                                 const void *value,
+                                 size_t value_len,
+                                 int64_t ttl_s)
+{
+    return hold_start(db, HOLD_LOCK, view_make(name, name_len), view_make(value, value_len), ttl_s);
 }

@@ -17,7 +17,8 @@
 
 enum {
     FLAT_WATCH_BATCHES_MAX = 16,
-    FLAT_TOPICS = 3, /* of events: repair, leader, quorum */
+    FLAT_UNREAD_MAX = 1024, /* rows of a call that cannot be paused */
+    FLAT_TOPICS = 3,        /* of events: repair, leader, quorum */
 };
 
 /* Rows that arrive together: `n_rows` of `events`, or of `kvs`, or else `kv` alone. */
@@ -65,6 +66,7 @@ struct kvs_db {
     const char *node_option;   /* the name of one that was set, or NULL */
     const char *remote_option; /* likewise */
     struct kvs_error error;
+    unsigned fork_generation;
     struct kvs_node *node;
     struct kvs_client *client;
     struct mbox *inbox; /* of struct client_task */
@@ -83,6 +85,12 @@ struct kvs_db {
 };
 
 void flat_db_unref(struct kvs_db *db);
+
+/* This is a child of the process that made it. */
+bool flat_is_inherited(const struct kvs_db *db);
+
+/* A call with one response. Copies `req`. */
+struct kvs_call *flat_unary(struct kvs_db *db, enum client_method_id method, const void *req);
 
 /* A zeroed struct of `size` bytes that begins with a call. NULL if out of memory. */
 struct kvs_call *flat_call_new(struct kvs_db *db, size_t size);

@@ -101,6 +101,7 @@ static const struct flat_option options[] = {
     NODE(join_secret),
     NODE(voters),
     NODE(in_memory),
+    NODE(history_revisions),
     REMOTE(endpoints),
     REMOTE(tls.ca_file),
     REMOTE(tls.cert_file),

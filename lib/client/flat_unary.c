@@ -65,8 +65,7 @@ static void unary_finish(struct client_call *done, const struct kvs_error *error
     flat_unref(call);
 }
 
-static struct kvs_call *
-unary_start(struct kvs_db *db, enum client_method_id method, const void *req)
+struct kvs_call *flat_unary(struct kvs_db *db, enum client_method_id method, const void *req)
 {
     struct kvs_call *call = flat_call_new(db, sizeof *call);
 
@@ -85,8 +84,7 @@ static struct kvs_call *unary_start_range(struct kvs_db *db,
                                           struct kvs_view *end)
 {
     void *memory = NULL;
-    struct kvs_call *call =
-        flat_range(key, end, &memory) == 0 ? unary_start(db, method, req) : NULL;
+    struct kvs_call *call = flat_range(key, end, &memory) == 0 ? flat_unary(db, method, req) : NULL;
 
     kvs_free(memory);
     return call;
@@ -120,7 +118,7 @@ struct kvs_call *kvs_db_put(struct kvs_db *db,
 {
     struct kvs_put_req req = {.key = {key, key_len}, .value = {value, value_len}, .lease = lease};
 
-    return unary_start(db, CLIENT_PUT, &req);
+    return flat_unary(db, CLIENT_PUT, &req);
 }
 
 struct kvs_call *
@@ -141,7 +139,7 @@ unary_swap(struct kvs_db *db, struct kvs_compare *equal, struct kvs_view value, 
                               .success = value.len == KVS_ABSENT ? &del : &put,
                               .n_success = 1};
 
-    return unary_start(db, CLIENT_TXN, &req);
+    return flat_unary(db, CLIENT_TXN, &req);
 }
 
 struct kvs_call *kvs_db_swap(struct kvs_db *db,
@@ -176,20 +174,26 @@ struct kvs_call *kvs_db_swap_at(struct kvs_db *db,
 
 struct kvs_call *kvs_db_lease_grant(struct kvs_db *db, int64_t ttl_s)
 {
-    return unary_start(db, CLIENT_LEASE_GRANT, &(struct kvs_lease_grant_req){.ttl_s = ttl_s});
+    return flat_unary(db, CLIENT_LEASE_GRANT, &(struct kvs_lease_grant_req){.ttl_s = ttl_s});
 }
 
 struct kvs_call *kvs_db_lease_renew(struct kvs_db *db, int64_t lease)
 {
-    return unary_start(db, CLIENT_LEASE_KEEPALIVE, &(struct kvs_lease_keepalive_req){lease});
+    return flat_unary(db, CLIENT_LEASE_KEEPALIVE, &(struct kvs_lease_keepalive_req){lease});
 }
 
 struct kvs_call *kvs_db_lease_revoke(struct kvs_db *db, int64_t lease)
 {
-    return unary_start(db, CLIENT_LEASE_REVOKE, &(struct kvs_lease_revoke_req){lease});
+    return flat_unary(db, CLIENT_LEASE_REVOKE, &(struct kvs_lease_revoke_req){lease});
 }
 
 struct kvs_call *kvs_db_status(struct kvs_db *db)
 {
-    return unary_start(db, CLIENT_STATUS, &(struct kvs_status_req){0});
+    return flat_unary(db, CLIENT_STATUS, &(struct kvs_status_req){0});
+}
+
+struct kvs_call *kvs_db_compact(struct kvs_db *db, int64_t revision)
+{
+    return flat_unary(db, CLIENT_COMPACT,
+                      &(struct kvs_compact_req){.revision = revision, .physical = true});
 }

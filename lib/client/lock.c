@@ -31,8 +31,9 @@ struct lock_try {
     uint32_t timeout_ms; /* 0: none */
     struct loop_timer deadline;
     struct kvs_watch *watch; /* NULL: not waiting */
-    bool created;            /* our key may exist */
-    struct kvs_error error;  /* code 0: going on */
+    bool waits;
+    bool created;           /* our key may exist */
+    struct kvs_error error; /* code 0: going on */
 };
 
 static void try_look(struct lock_try *t);
@@ -215,6 +216,8 @@ static void try_look_cb(void *ctx, const struct kvs_error *error, const struct k
         try_fail(t, KVS_E_SESSION_EXPIRED, NULL);
     } else if (before->n_kvs == 0) {
         try_owned(t, &resp->header);
+    } else if (!t->waits) {
+        try_fail(t, KVS_E_BUSY, NULL);
     } else {
         try_wait(t, before->kvs[0].key, resp->header.revision);
     }
@@ -324,6 +327,7 @@ int lock_try_start(struct kvs_client *client,
                    struct kvs_view name,
                    kvs_lease_id lease,
                    struct kvs_view value,
+                   bool waits,
                    const struct kvs_call_options *options,
                    kvs_lock_cb cb,
                    void *ctx,
@@ -336,6 +340,7 @@ int lock_try_start(struct kvs_client *client,
         return KVS_E_NOMEM;
     }
     t->client = client;
+    t->waits = waits;
     t->cb = cb;
     t->ctx = ctx;
     t->task.run = try_task;
@@ -371,7 +376,7 @@ int kvs_lock_acquire(struct kvs_client *client,
 {
     struct lock_try *t;
 
-    return lock_try_start(client, name, lease, value, options, cb, ctx, &t);
+    return lock_try_start(client, name, lease, value, true, options, cb, ctx, &t);
 }
 
 struct lock_wait {

@@ -26,11 +26,13 @@ struct kvs_compare lock_still_ours(const struct kvs_lock *lock);
 
 struct lock_try;
 
-/* As kvs_lock_acquire. `*ret_try` is valid on the client's thread until `cb` runs. */
+/* As kvs_lock_acquire; unless it `waits`, it fails with KVS_E_BUSY if another is ahead in the line.
+ * `*ret_try` is valid on the client's thread until `cb` runs. */
 KVS_MUST_USE int lock_try_start(struct kvs_client *client,
                                 struct kvs_view name,
                                 kvs_lease_id lease,
                                 struct kvs_view value,
+                                bool waits,
                                 const struct kvs_call_options *options,
                                 kvs_lock_cb cb,
                                 void *ctx,

@@ -85,10 +85,9 @@ static void connect_next(struct stream_connect *c);
 static void connect_won(struct stream_connect *c, int fd)
 {
     struct stream *s = c->stream;
-    int err = uv_tcp_open(&s->tcp, fd);
+    int err = stream_take_socket(s, fd);
 
     if (err != 0) {
-        (void)close(fd);
         connect_fail(c, err);
         return;
     }

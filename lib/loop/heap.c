@@ -2,7 +2,6 @@
 
 #include <malloc.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -10,6 +9,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/thread.h"
 
 enum {
     LOOK_MS = 5000,
@@ -121,16 +121,11 @@ void heap_care_start_thread(void)
 {
     static struct heap_care h;
     pthread_t thread;
-    sigset_t all;
-    sigset_t before;
 
     heap_care_init(&h);
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    if (pthread_create(&thread, NULL, heap_care_run, &h) == 0) {
+    if (thread_start(&thread, NULL, heap_care_run, &h) == 0) {
         (void)pthread_detach(thread);
     }
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
 void heap_hold(bool on)

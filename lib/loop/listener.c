@@ -19,6 +19,7 @@
 #include "base/path.h"
 #include "loop/handover.h"
 #include "loop/stream_int.h"
+#include "base/fork.h"
 
 enum {
     LISTEN_BACKLOG = 1024,
@@ -140,8 +141,7 @@ static void listener_take(struct listener *l, int fd)
         (void)close(fd);
         return;
     }
-    if (uv_tcp_open(&s->tcp, fd) != 0) {
-        (void)close(fd);
+    if (stream_take_socket(s, fd) != 0) {
         stream_close(s);
         return;
     }
@@ -267,6 +267,7 @@ unsigned listener_give_up(struct listener *l, int ret_fds[LISTEN_SOCKETS_MAX])
     for (unsigned i = 0; i < n; i++) {
         uv_close((uv_handle_t *)&l->sockets[i].poll, listener_closed_cb);
         ret_fds[i] = l->sockets[i].fd;
+        fork_keeps(ret_fds[i]);
     }
     listener_free_if_closed(l);
     return n;
@@ -336,6 +337,9 @@ static int listener_adopt(struct listener *l, int fd)
     if (err != 0) {
         (void)close(fd);
         return err;
+    }
+    if (l->loop->closes_in_forks) {
+        fork_closes(fd);
     }
     socket->listener = l;
     socket->fd = fd;

@@ -174,6 +174,7 @@ void loop_init_queues(struct loop *l)
 int loop_new(struct loop **ret_loop)
 {
     struct loop *l = kvs_calloc(1, sizeof *l);
+    struct sigaction on_pipe;
     int err;
 
     if (l == NULL) {
@@ -191,9 +192,16 @@ int loop_new(struct loop **ret_loop)
         return err;
     }
     loop_init_queues(l);
-    (void)signal(SIGPIPE, SIG_IGN);
+    if (sigaction(SIGPIPE, NULL, &on_pipe) == 0 && on_pipe.sa_handler == SIG_DFL) {
+        (void)signal(SIGPIPE, SIG_IGN);
+    }
     *ret_loop = l;
     return 0;
+}
+
+void loop_close_in_forks(struct loop *l)
+{
+    l->closes_in_forks = true;
 }
 
 void loop_free(struct loop *l)

@@ -22,8 +22,11 @@ struct loop;
 struct loop_mbox;
 
 /* The calling thread becomes the owner until loop_run is called by another one. Ignores SIGPIPE
- * for the process. KVS_E_NOMEM, KVS_E_INTERNAL (no descriptor left). */
+ * for the process, unless it has a handler. KVS_E_NOMEM, KVS_E_INTERNAL (no descriptor left). */
 KVS_MUST_USE int loop_new(struct loop **ret_loop);
+
+/* Children of fork will not have the loop's later listeners and streams (base/fork.h). */
+void loop_close_in_forks(struct loop *l);
 
 /* Everything made on the loop has been closed before (mailboxes and signals are freed here).
  * Runs outstanding close callbacks. Not from a callback. */

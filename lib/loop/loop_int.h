@@ -42,6 +42,7 @@ struct loop {
     pthread_t owner;
     bool running;
     bool stop;
+    bool closes_in_forks;
     const struct clock *isolated_clock; /* isolated.h; NULL: it is not isolated */
     const struct clock *virtual_clock;  /* virtual.h; if set, libuv is not used */
     bool has_messages;                  /* a virtual loop's wake-up */

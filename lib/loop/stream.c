@@ -4,6 +4,7 @@
 #include <netinet/tcp.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 #include <sys/ioctl.h>
 
 #include <linux/sockios.h>
@@ -14,6 +15,7 @@
 #include "base/view.h"
 #include "loop/stream_half.h"
 #include "loop/stream_int.h"
+#include "base/fork.h"
 
 struct stream *stream_alloc(struct loop *l, const struct stream_ops *ops, void *ctx)
 {
@@ -48,8 +50,22 @@ static void stream_closed_cb(uv_handle_t *handle)
     kvs_free(s);
 }
 
+int stream_take_socket(struct stream *s, int fd)
+{
+    int err = uv_tcp_open(&s->tcp, fd);
+
+    if (err != 0) {
+        (void)close(fd);
+    } else if (s->loop->closes_in_forks) {
+        fork_closes(fd);
+    }
+    return err;
+}
+
 void stream_fail(struct stream *s, int err, const char *text)
 {
+    uv_os_fd_t fd;
+
     if (s->state == STREAM_CLOSING) {
         return;
     }
@@ -62,6 +78,9 @@ void stream_fail(struct stream *s, int err, const char *text)
     }
     loop_timer_stop(&s->timer);
     stream_connect_cancel(s);
+    if (uv_fileno((uv_handle_t *)&s->tcp, &fd) == 0) {
+        fork_keeps(fd);
+    }
     uv_close((uv_handle_t *)&s->tcp, stream_closed_cb);
 }
 

@@ -127,6 +127,9 @@ void stream_mark_dirty(struct stream *s);
 /* Closes with a reason; the first one counts. */
 void stream_fail(struct stream *s, int err, const char *text);
 
+/* Takes `fd`, also if it fails. Returns libuv's code. */
+int stream_take_socket(struct stream *s, int fd);
+
 /* A read has returned libuv's error `err`. */
 void stream_read_failed(struct stream *s, int err);
 

@@ -34,8 +34,7 @@ int stream_await(struct loop *l,
 /* Takes `fd` over, also on failure. */
 static bool stream_adopt(struct stream *s, int fd)
 {
-    if (uv_tcp_open(&s->tcp, fd) != 0) {
-        (void)close(fd);
+    if (stream_take_socket(s, fd) != 0) {
         return false;
     }
     return true;

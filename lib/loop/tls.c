@@ -17,6 +17,7 @@
 #include "loop/tls_client_ca.h"
 #include "loop/tls_credentials.h"
 #include "loop/tls_int.h"
+#include "base/path.h"
 
 enum { TLS_FILES = 5 };
 
@@ -287,12 +288,19 @@ static int tls_copy(const char **at)
 /* All are copied even after a failure, so that none is left borrowed and freed later. */
 static int tls_copy_options(struct tls_options *o)
 {
-    const char **strings[] = {
-        &o->cert_file,        &o->key_file,      &o->ca_file,      &o->cert_text,   &o->key_text,
-        &o->ca_text,          &o->crl_file,      &o->allowed_cn,   &o->server_name, &o->ciphers,
-        &o->allowed_hostname, &o->proxy_ca_file, &o->cipher_suites};
+    const char **files[] = {&o->cert_file, &o->key_file, &o->ca_file, &o->crl_file,
+                            &o->proxy_ca_file};
+    const char **strings[] = {&o->cert_text,        &o->key_text,     &o->ca_text,
+                              &o->allowed_cn,       &o->server_name,  &o->ciphers,
+                              &o->allowed_hostname, &o->cipher_suites};
     int err = 0;
 
+    /* Files are read again later, when the program may have changed its directory. */
+    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+        if (*files[i] != NULL && (*files[i] = path_absolute(*files[i])) == NULL) {
+            err = KVS_E_NOMEM;
+        }
+    }
     for (size_t i = 0; i < ARRAY_LEN(strings); i++) {
         err |= tls_copy(strings[i]);
     }

@@ -1,13 +1,13 @@
 #include "loop/workers.h"
 
 #include <sched.h>
-#include <signal.h>
 #include <stdatomic.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "loop/heap.h"
 #include "loop/loop_int.h"
+#include "base/thread.h"
 
 enum {
     COST_PER_THREAD_US = 60, /* a wake-up costs about a tenth of this */
@@ -132,23 +132,18 @@ static void *worker_main(void *ctx)
 static void workers_start(struct loop_workers *w, unsigned n)
 {
     pthread_attr_t attr;
-    sigset_t all;
-    sigset_t before;
 
     (void)pthread_attr_init(&attr);
     (void)pthread_attr_setstacksize(&attr, STACK_BYTES);
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
     for (; w->n_started < n; w->n_started++) {
         struct worker *next = &w->workers[w->n_started];
 
         next->all = w;
-        if (pthread_create(&next->thread, &attr, worker_main, next) != 0) {
+        if (thread_start(&next->thread, &attr, worker_main, next) != 0) {
             break;
         }
     }
     w->avoided_core = -1;
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     (void)pthread_attr_destroy(&attr);
 }
 

@@ -9,6 +9,9 @@
 #include "base/error.h"
 #include "base/sized.h"
 #include "node/local.h"
+#include "base/thread.h"
+#include "base/fork.h"
+#include "base/path.h"
 
 /* How long kvs_node_wait_ready sleeps at a time when asked to wait for ever. */
 #define KVS_NODE_WAIT_SLICE_MS 60000
@@ -66,6 +69,20 @@ static int options_copy_string(struct kvs_node *k, const char **text)
     }
     *text = arena_strndup(&k->arena, *text, strlen(*text));
     return *text != NULL ? 0 : KVS_E_NOMEM;
+}
+
+/* The program may change its directory later. */
+static int options_anchor(struct kvs_node *k, const char **path)
+{
+    char *absolute = *path != NULL ? path_absolute(*path) : NULL;
+    int err = 0;
+
+    if (*path != NULL) {
+        *path = absolute;
+        err = absolute != NULL ? options_copy_string(k, path) : KVS_E_NOMEM;
+    }
+    kvs_free(absolute);
+    return err;
 }
 
 static int options_copy(struct kvs_node *k, const struct kvs_node_options *options)
@@ -127,7 +144,7 @@ static int options_copy(struct kvs_node *k, const struct kvs_node_options *optio
     if (o->initial_cluster_token == NULL) {
         o->initial_cluster_token = ""; /* a token like any other */
     }
-    return 0;
+    return options_anchor(k, &o->data_dir) == 0 ? options_anchor(k, &o->wal_dir) : KVS_E_NOMEM;
 }
 
 static bool options_is_empty(const char *text)
@@ -240,6 +257,7 @@ static struct kvs_node *kvs_node_new(const struct kvs_node_options *options)
         return NULL;
     }
     arena_init(&k->arena, 0);
+    k->fork_generation = fork_generation();
     atomic_init(&k->refs, 1);
     list_init(&k->local_streams);
     buf_init(&k->members.bytes);
@@ -296,7 +314,7 @@ int kvs_node_open(const struct kvs_node_options *options,
         return error_set(ret_error, KVS_E_NOMEM, "out of memory");
     }
     err = kvs_node_bring_up(k, ret_error);
-    if (err == 0 && pthread_create(&k->thread, NULL, kvs_node_main, k) != 0) {
+    if (err == 0 && thread_start(&k->thread, NULL, kvs_node_main, k) != 0) {
         /* The loop is ours until a thread runs it: take the orderly way down on this one. */
         if (k->repair == NULL && k->join_attempts == 0) {
             kvs_node_begin_stop(k, KVS_E_AGAIN);
@@ -360,7 +378,7 @@ int kvs_node_wait(struct kvs_node *k, struct kvs_error *ret_error)
 
 void kvs_node_close(struct kvs_node *k)
 {
-    if (k == NULL) {
+    if (k == NULL || k->fork_generation != fork_generation()) {
         return;
     }
     kvs_node_stop(k);

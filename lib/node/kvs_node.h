@@ -87,6 +87,7 @@ struct kvs_node {
     struct kvs_node_paths paths;
     struct memory_dir memory; /* of options.in_memory */
     uint64_t seed;
+    unsigned fork_generation;
 
     /* Other threads look at these. */
     atomic_bool stop_requested;
@@ -209,7 +210,9 @@ void kvs_node_describe(void *ctx, struct peer_question *question);
 
 /* kvs_node_secret.c. Checks and completes the options. KVS_E_INVALID, KVS_E_ADDRESS, KVS_E_NOMEM.
  */
-KVS_MUST_USE int kvs_node_secret_options(struct kvs_node *k, struct kvs_error *ret_error);
+KVS_MUST_USE int kvs_node_secret_options(struct kvs_node_options *o,
+                                         struct arena *arena,
+                                         struct kvs_error *ret_error);
 /* KVS_E_INVALID: a stored member would be reached without the secret. */
 KVS_MUST_USE int kvs_node_secret_check_members(struct kvs_node *k, struct kvs_error *ret_error);
 

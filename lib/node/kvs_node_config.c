@@ -263,6 +263,7 @@ config_compaction(const struct kvs_node *k, struct node_config *config, struct k
         return error_set(ret_error, KVS_E_INVALID, "bad --auto-compaction-retention \"%s\"",
                          retention);
     }
+    config->history_revisions = k->options.history_revisions;
     if (config->compaction_retention > 0) {
         config->compaction_mode = periodic ? NODE_COMPACT_PERIODIC : NODE_COMPACT_REVISION;
     }

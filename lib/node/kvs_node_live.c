@@ -209,6 +209,7 @@ int kvs_node_new_loop(struct kvs_node *k)
     if (err != 0) {
         return err;
     }
+    loop_close_in_forks(k->loop);
     list_init(&k->wake_log);
     list_init(&k->wake_backend);
     list_init(&k->wake_local);

@@ -446,7 +446,7 @@ static int open_options(struct kvs_node *k, struct kvs_error *ret_error)
     if (!o->in_memory && o->data_dir == NULL) {
         return error_set(ret_error, KVS_E_INVALID, "no data directory given");
     }
-    err = kvs_node_secret_options(k, ret_error);
+    err = kvs_node_secret_options(o, &k->arena, ret_error);
     if (err == 0 && o->in_memory) {
         err = memory_dir_create(&k->memory, ret_error);
         o->data_dir = k->memory.path;

@@ -25,7 +25,7 @@ static const char *secret_conflict(const struct kvs_node_options *o)
 
 /* Rewrites a list as https URLs and leaves out `except`; NULL if none remains. */
 static int
-secret_urls(struct kvs_node *k, const char **urls, const char *except, struct kvs_error *ret_error)
+secret_urls(struct arena *arena, const char **urls, const char *except, struct kvs_error *ret_error)
 {
     struct net_addr addresses[KVS_NODE_LISTENERS_MAX];
     size_t n = 0;
@@ -50,18 +50,19 @@ secret_urls(struct kvs_node *k, const char **urls, const char *except, struct kv
             buf_printf(&list, "%s%s", list.len > 0 ? "," : "", url);
         }
     }
-    *urls = list.len > 0 ? arena_strndup(&k->arena, (const char *)list.data, list.len) : NULL;
+    *urls = list.len > 0 ? arena_strndup(arena, (const char *)list.data, list.len) : NULL;
     return list.failed || (list.len > 0 && *urls == NULL) ? KVS_E_NOMEM : 0;
 }
 
-static int secret_own_address(struct kvs_node *k, struct kvs_error *ret_error)
+static int
+secret_own_address(struct kvs_node_options *o, struct arena *arena, struct kvs_error *ret_error)
 {
-    const char **own = &k->options.initial_advertise_peer_urls;
+    const char **own = &o->initial_advertise_peer_urls;
     struct net_addr addr;
     int err;
 
-    *own = *own != NULL ? *own : k->options.listen_peer_urls;
-    err = secret_urls(k, own, "", ret_error);
+    *own = *own != NULL ? *own : o->listen_peer_urls;
+    err = secret_urls(arena, own, "", ret_error);
     if (err == 0 && (net_addr_parse(*own, &addr) != 0 || addr.port == 0 ||
                      addr.host[strspn(addr.host, "0.:")] == '\0')) {
         return error_set(ret_error, KVS_E_INVALID,
@@ -72,9 +73,10 @@ static int secret_own_address(struct kvs_node *k, struct kvs_error *ret_error)
     return err;
 }
 
-int kvs_node_secret_options(struct kvs_node *k, struct kvs_error *ret_error)
+int kvs_node_secret_options(struct kvs_node_options *o,
+                            struct arena *arena,
+                            struct kvs_error *ret_error)
 {
-    struct kvs_node_options *o = &k->options;
     const char *conflict = secret_conflict(o);
     int err;
 
@@ -90,12 +92,12 @@ int kvs_node_secret_options(struct kvs_node *k, struct kvs_error *ret_error)
     if (conflict != NULL) {
         return error_set(ret_error, KVS_E_INVALID, "a join secret %s", conflict);
     }
-    err = secret_urls(k, &o->listen_peer_urls, "", ret_error);
+    err = secret_urls(arena, &o->listen_peer_urls, "", ret_error);
     if (err == 0) {
-        err = secret_own_address(k, ret_error);
+        err = secret_own_address(o, arena, ret_error);
     }
     if (err == 0) {
-        err = secret_urls(k, &o->join_urls, o->initial_advertise_peer_urls, ret_error);
+        err = secret_urls(arena, &o->join_urls, o->initial_advertise_peer_urls, ret_error);
     }
     if (err == 0 && strcmp(o->name, "default") == 0) {
         o->name = o->initial_advertise_peer_urls + strlen("https://");

@@ -4,6 +4,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "node/kvs_node.h"
+#include "base/thread.h"
 
 struct standin {
     struct service service; /* without a node */
@@ -45,6 +46,7 @@ static int standin_init(struct kvs_node *k, struct standin *s, struct kvs_error 
     list_init(&s->stop);
     err = loop_new(&service->loop);
     if (err == 0) {
+        loop_close_in_forks(service->loop);
         err = loop_mbox_new(service->loop, standin_stop_cb, service->loop, &s->mbox);
     }
     if (err == 0) {
@@ -82,7 +84,7 @@ void kvs_node_standin_serve(struct kvs_node *k)
     if (s == NULL || s->thread_runs) {
         return;
     }
-    s->thread_runs = pthread_create(&s->thread, NULL, standin_main, s->service.loop) == 0;
+    s->thread_runs = thread_start(&s->thread, NULL, standin_main, s->service.loop) == 0;
     if (!s->thread_runs) {
         standin_give_up(k, "cannot start a thread");
     }

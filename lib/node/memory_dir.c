@@ -16,6 +16,7 @@
 #include "base/tree.h"
 #include "base/view.h"
 #include "replica/disk.h"
+#include "base/fork.h"
 
 #define MEMORY_ROOT   "/dev/shm"
 #define MEMORY_PREFIX "kvstore-in-memory."
@@ -33,6 +34,7 @@ static bool memory_lock(struct memory_dir *dir)
     }
     if (flock(dir->fd, LOCK_EX | LOCK_NB) == 0 && fstat(dir->fd, &st) == 0 && st.st_nlink > 0 &&
         st.st_uid == geteuid()) {
+        fork_closes(dir->fd);
         return true;
     }
     (void)close(dir->fd);
@@ -43,6 +45,7 @@ void memory_dir_remove(struct memory_dir *dir)
 {
     if (dir->path[0] != '\0') {
         (void)tree_remove(dir->path); /* the next node tries again */
+        fork_keeps(dir->fd);
         (void)close(dir->fd);
         dir->path[0] = '\0';
     }

@@ -262,6 +262,7 @@ void node_flush(struct node *n)
         }
         node_reads_retry(n);
         node_catch_up(n);
+        node_compactor_bound(n);
     }
     node_copies_progress(n);
     node_writes_flush_begin(n);

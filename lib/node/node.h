@@ -99,6 +99,7 @@ struct node_config {
     bool json_gateway;          /* HTTP requests under /v3/ */
     uint64_t shrink_free_bytes; /* at the start, rewrite a file with so much unused; 0: no */
     enum node_compaction compaction_mode;
+    uint64_t history_revisions;    /* 0: no bound */
     uint64_t compaction_retention; /* milliseconds, or revisions */
     size_t store_batch_bytes;      /* a store job starts at this size ... */
     unsigned store_batch_delay_ms; /* ... or at this age */

@@ -4,12 +4,16 @@
  *   periodic   the revision is noted every tenth of the period; each period (at most an hour) the
  *              store is compacted to the revision noted one retention ago; if that fails, it is
  *              tried again a tenth later
- *   revision   every five minutes to the present revision minus the retention */
+ *   revision   every five minutes to the present revision minus the retention
+ *
+ * Neither bounds the history of fast writers. history_revisions does, since it is checked in each
+ * turn of the loop. */
 #include "base/assert.h"
 #include "node/node_int.h"
 
 #define COMPACTOR_PERIOD_MAX_MS   (UINT64_C(60) * 60 * 1000)
 #define COMPACTOR_REVISION_MS     (UINT64_C(5) * 60 * 1000)
+#define COMPACTOR_RETRY_MS        1000
 #define COMPACTOR_NOTES_PER_ROUND 10
 
 static uint64_t compactor_period_ms(const struct node *n)
@@ -19,12 +23,34 @@ static uint64_t compactor_period_ms(const struct node *n)
     return retention_ms < COMPACTOR_PERIOD_MAX_MS ? retention_ms : COMPACTOR_PERIOD_MAX_MS;
 }
 
-static bool compactor_propose(struct node *n, kvs_revision revision)
+static bool compactor_submit(struct node *n, kvs_revision revision)
 {
     struct apply_entry entry = {.kind = APPLY_COMPACT, .u.compact = {.revision = revision}};
 
-    if (!replica_is_leader(n->replica) || revision <= 0 ||
-        revision <= mvcc_compact_revision(n->mvcc) || node_submit_quiet(n, &entry) != 0) {
+    return replica_is_leader(n->replica) && revision > 0 &&
+           revision > mvcc_compact_revision(n->mvcc) && node_submit_quiet(n, &entry) == 0;
+}
+
+void node_compactor_bound(struct node *n)
+{
+    struct node_compactor *c = &n->compactor;
+    uint64_t keep = n->config.history_revisions;
+    kvs_revision compacted = mvcc_compact_revision(n->mvcc);
+    uint64_t has = (uint64_t)(mvcc_revision(n->mvcc) - compacted);
+
+    if (keep == 0 || has <= keep || has - keep <= keep / 4 ||
+        (c->bounded > compacted && node_now_ms(n) < c->bound_retry_ms)) {
+        return;
+    }
+    if (compactor_submit(n, mvcc_revision(n->mvcc) - (kvs_revision)keep)) {
+        c->bounded = mvcc_revision(n->mvcc) - (kvs_revision)keep;
+        c->bound_retry_ms = node_now_ms(n) + COMPACTOR_RETRY_MS;
+    }
+}
+
+static bool compactor_propose(struct node *n, kvs_revision revision)
+{
+    if (!compactor_submit(n, revision)) {
         return false;
     }
     log_info(n->env.log, "automatic compaction", LOG_I64("revision", revision));
@@ -102,6 +128,9 @@ void node_compactor_progress(struct node *n)
     }
     n->compactor.removed = removed;
     mvcc_get_data_size(n->mvcc, &size);
+    if (n->config.history_revisions != 0) {
+        return; /* many times a second */
+    }
     log_info(n->env.log, "finished scheduled compaction", LOG_I64("compact-revision", removed),
              LOG_U64("current-db-size-bytes", size.total_bytes),
              LOG_U64("current-db-size-in-use-bytes", size.in_use_bytes));

@@ -59,12 +59,14 @@ struct node_compactor_note {
 };
 
 struct node_compactor {
-    uint64_t due_ms;       /* next note, or next compaction by revision */
-    uint64_t round_ms;     /* not before: next compaction by time */
-    uint64_t note_ms;      /* not before: next note */
-    kvs_revision expired;  /* the latest one that is older than the retention */
-    kvs_revision proposed; /* by this member, last */
-    kvs_revision removed;  /* up to here the store has let go of history, and the log says so */
+    uint64_t due_ms;         /* next note, or next compaction by revision */
+    uint64_t round_ms;       /* not before: next compaction by time */
+    uint64_t note_ms;        /* not before: next note */
+    kvs_revision expired;    /* the latest one that is older than the retention */
+    kvs_revision proposed;   /* by this member, last */
+    kvs_revision removed;    /* up to here the store has let go of history, and the log says so */
+    kvs_revision bounded;    /* proposed last for history_revisions */
+    uint64_t bound_retry_ms; /* then it counts as lost */
     size_t first;
     size_t n_notes;
     struct node_compactor_note notes[NODE_COMPACTOR_NOTES];
@@ -317,6 +319,7 @@ void node_guests_update(struct node *n);
 
 /* node_compactor.c */
 void node_compactor_tick(struct node *n, uint64_t now_ms);
+void node_compactor_bound(struct node *n);
 /* The store's progress: reports compactions of any origin at their end. */
 void node_compactor_progress(struct node *n);
 

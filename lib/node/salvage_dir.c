@@ -75,12 +75,17 @@ static int dir_fill(const struct kvs_salvage_options *o,
                               .to_dir = repair_path(part, o->data_dir, KVS_NODE_RESTORE_PART),
                               .disable_auth = o->disable_auth};
     struct repair_members members;
+    struct stat st;
     ARENA(arena);
     BUF(bytes);
     int err;
 
-    if (access(o->from_dir, F_OK) != 0) {
+    if (stat(o->from_dir, &st) != 0) {
         return error_errno(ret_error, o->from_dir);
+    }
+    if (!S_ISDIR(st.st_mode)) { /* a backup is a store without a log */
+        job.file = o->from_dir;
+        job.wal_dir = has_wal_dir ? job.wal_dir : repair_path(wal, part, "no-log");
     }
     if (has_wal_dir && access(job.wal_dir, F_OK) != 0) {
         return error_errno(ret_error, job.wal_dir);

@@ -14,6 +14,7 @@
 #include <ftw.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -28,6 +29,7 @@
 #include "etcd/restored.h"
 #include "node/digest.h"
 #include "node/kvs_node.h"
+#include "node/snapshot_restore.h"
 
 #define RESTORE_PATH_MAX   4096
 #define RESTORE_READ_BYTES ((size_t)256 * 1024)
@@ -35,6 +37,7 @@
 
 struct restore {
     const struct kvs_node_options *options;
+    struct kvs_node_options with_secret; /* what `options` then points to */
     struct kvs_restore_options how;
     struct import_source *etcd; /* NULL: the file is ours */
     const struct disk *disk;
@@ -204,6 +207,14 @@ out:
     return err;
 }
 
+int snapshot_check_sum(const char *path, struct kvs_error *ret_error)
+{
+    struct restore r = {.error = ret_error};
+    int err = restore_copy(&r, path, NULL);
+
+    return err == KVS_E_NOMEM ? error_set(ret_error, err, "%s", kvs_strerror(err)) : err;
+}
+
 /* --- state and log --- */
 
 static int restore_members(struct restore *r, struct mvcc *mvcc)
@@ -349,6 +360,29 @@ static int restore_check_empty(const struct restore *r, const char *what, const 
                : 0;
 }
 
+/* With a secret, as when such a cluster is founded: peer URLs are https, and the id is random. */
+static int restore_identify(struct restore *r)
+{
+    uint64_t *id = &r->cluster.cluster_id;
+    int err = 0;
+
+    sized_copy(&r->with_secret, sizeof r->with_secret, r->options, r->options->size);
+    if (r->with_secret.join_secret != NULL) {
+        r->options = &r->with_secret;
+        err = kvs_node_secret_options(&r->with_secret, &r->arena, r->error);
+    }
+    if (err == 0) {
+        err = kvs_node_first_members(r->options, &r->arena, &r->cluster, &r->member_id, r->error);
+    }
+    if (err == 0 && r->with_secret.join_secret != NULL) {
+        err = getrandom(id, sizeof *id, 0) == (ssize_t)sizeof *id
+                  ? 0
+                  : error_errno(r->error, "getrandom");
+        *id |= 1;
+    }
+    return err;
+}
+
 static int restore_check(struct restore *r)
 {
     const struct kvs_node_options *o = r->options;
@@ -365,7 +399,7 @@ static int restore_check(struct restore *r)
     if (name == NULL || *name == '\0' || o->initial_cluster_token == NULL) {
         return error_set(r->error, KVS_E_INVALID, "no member name or no cluster token given");
     }
-    err = kvs_node_first_members(o, &r->arena, &r->cluster, &r->member_id, r->error);
+    err = restore_identify(r);
     if (err != 0) {
         return err;
     }

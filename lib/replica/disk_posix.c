@@ -13,6 +13,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/fork.h"
 
 #define FOLIO_BYTES_MAX ((uint64_t)2 << 20)
 
@@ -137,6 +138,7 @@ static int posix_lock(void *ctx, const char *path, struct disk_lock **ret_lock)
         rv = posix_error(errno);
         goto free_lock;
     }
+    fork_closes(lock->fd);
     if (flock(lock->fd, LOCK_EX | LOCK_NB) != 0) {
         rv = errno == EWOULDBLOCK ? KVS_E_LOCKED : posix_error(errno);
         goto close_fd;
@@ -145,6 +147,7 @@ static int posix_lock(void *ctx, const char *path, struct disk_lock **ret_lock)
     return 0;
 
 close_fd:
+    fork_keeps(lock->fd);
     (void)close(lock->fd);
 free_lock:
     kvs_free(lock);
@@ -154,7 +157,9 @@ free_lock:
 static void posix_unlock(void *ctx, struct disk_lock *lock)
 {
     (void)ctx;
-    (void)close(lock->fd); /* Gives the lock back, too; the file stays. */
+    (void)flock(lock->fd, LOCK_UN); /* A child that is about to exec still has the descriptor. */
+    fork_keeps(lock->fd);
+    (void)close(lock->fd);
     kvs_free(lock);
 }
 
@@ -174,6 +179,7 @@ static int posix_open(void *ctx, const char *path, enum disk_open how, struct di
         kvs_free(file);
         return rv;
     }
+    fork_closes(file->fd); /* or the child would keep the space of a deleted segment */
     *ret_file = file;
     return 0;
 }
@@ -181,6 +187,7 @@ static int posix_open(void *ctx, const char *path, enum disk_open how, struct di
 static void posix_close(void *ctx, struct disk_file *file)
 {
     (void)ctx;
+    fork_keeps(file->fd);
     (void)close(file->fd); /* What mattered was synced before. */
     kvs_free(file);
 }

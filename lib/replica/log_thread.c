@@ -7,11 +7,11 @@
 #include "replica/log_thread.h"
 
 #include <pthread.h>
-#include <signal.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "replica/log_exec.h"
+#include "base/thread.h"
 
 enum {
     MARK_AFTER_MS = 1000,
@@ -140,19 +140,6 @@ static void thread_close(struct log_device *d, log_close_cb cb, void *ctx)
 }
 
 /* Signals are the loop's. */
-static int thread_create(struct log_thread *t)
-{
-    sigset_t all;
-    sigset_t before;
-    int err;
-
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    err = pthread_create(&t->thread, NULL, thread_run, t);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return err == 0 ? 0 : KVS_E_AGAIN;
-}
-
 int log_thread_start(struct wal *wal,
                      const struct clock *clock,
                      mbox_wake_fn wake,
@@ -179,7 +166,7 @@ int log_thread_start(struct wal *wal,
     if (t->completed == NULL) {
         goto free_submitted;
     }
-    rv = thread_create(t);
+    rv = thread_start(&t->thread, NULL, thread_run, t);
     if (rv != 0) {
         goto free_completed;
     }

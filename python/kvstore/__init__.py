@@ -1,10 +1,12 @@
 """A replicated key-value store inside your program, or a client of a remote one. Start with `Store`.
 
-It needs libkvstore 0.4 or later, where the loader finds it or at the path in the variable LIBKVSTORE.
+The wheel contains libkvstore. Otherwise it needs release 0.5 or later, where the loader finds it or at the path in LIBKVSTORE.
 """
 from ._calls import Lease, Lock, Pending, Stream
 from ._library import Error
-from ._rows import Change, Event, EventType, KeyValue, Range, Status
+from ._rows import Change, Event, EventType, KeyValue, Member, Range, Status
 from ._store import Store
+from ._txn import If, Step, TxnResult
 
-__all__ = ["Change", "Error", "Event", "EventType", "KeyValue", "Lease", "Lock", "Pending", "Range", "Status", "Store", "Stream"]
+__all__ = ["Change", "Error", "Event", "EventType", "If", "KeyValue", "Lease", "Lock", "Member", "Pending", "Range", "Status",
+           "Step", "Store", "Stream", "TxnResult"]

@@ -1,6 +1,7 @@
 """Calls in progress, and the ways to wait for them: blocking, with asyncio, or in another event loop."""
 import asyncio
 import atexit
+import contextlib
 import math
 import os
 import threading
@@ -15,6 +16,7 @@ from ._rows import KeyValue, number
 T = TypeVar("T")
 R = TypeVar("R")
 SLICE_S = 0.1  # Python handles signals only between calls into C.
+ROWS_PER_TURN = 64  # of an event loop, which a backlog must not starve
 
 
 class Database:
@@ -83,6 +85,7 @@ class Stream(Generic[T]):
         self._read = read
         self._outcome = c.PENDING
         self._stepping = threading.Lock()
+        self._rows_this_turn = 0
 
     def __del__(self) -> None:
         if not self._db.inherited:
@@ -96,6 +99,8 @@ class Stream(Generic[T]):
         return number(self._call, field)
 
     def _step(self, seconds: float) -> T | None:
+        if self._db.inherited:
+            raise Error(c.E_CLOSED, b"the store belongs to the parent process")
         if not self._stepping.acquire(timeout=seconds):
             return None
         try:
@@ -149,6 +154,9 @@ class Stream(Generic[T]):
         return self
 
     async def __anext__(self) -> T:
+        self._rows_this_turn = (self._rows_this_turn + 1) % ROWS_PER_TURN
+        if self._rows_this_turn == 0:
+            await asyncio.sleep(0)
         while (row := self.poll()) is None:
             if self.ended:
                 raise StopAsyncIteration
@@ -159,6 +167,12 @@ class Stream(Generic[T]):
         return self
 
     def __exit__(self, *_: object) -> None:
+        self.close()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
         self.close()
 
 
@@ -244,14 +258,16 @@ class Lease:
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_: object) -> None:
-        self.release()
+    def __exit__(self, raised: object, *_: object) -> None:
+        with contextlib.suppress(*([Error] if raised else [])):  # the body's own exception matters more
+            self.release()
 
     async def __aenter__(self) -> Self:
         return self
 
-    async def __aexit__(self, *_: object) -> None:
-        await self.start_release()
+    async def __aexit__(self, raised: object, *_: object) -> None:
+        with contextlib.suppress(*([Error] if raised else [])):
+            await self.start_release()
 
 
 class Lock(Lease):

@@ -5,7 +5,7 @@ from typing import Any
 
 DONE, ROW, PENDING, CONFLICT = range(4)
 REVISION, COUNT, TYPE, CREATE_REVISION, MOD_REVISION, VERSION, LEASE, MEMBER, LEADER = range(9)
-TYPE_DELETE = 1
+TYPE_DELETE, TYPE_RESULT, TYPE_VOTER = 1, 3, 4
 PREFIX = ABSENT = c_size_t(-1).value
 E_CLOSED, E_CANCELED = -8, -139
 
@@ -16,6 +16,7 @@ _FUNCTIONS: dict[str, tuple[Any, ...]] = {
     "kvs_db_new": (c_void_p,),
     "kvs_db_set": (c_int, c_void_p, c_char_p, c_char_p),
     "kvs_db_open": (c_int, c_void_p, c_int),
+    "kvs_db_restore": (c_int, c_void_p, c_char_p),
     "kvs_db_error": (c_char_p, c_void_p),
     "kvs_db_close": (None, c_void_p),
     "kvs_db_get": (c_void_p, c_void_p, *_BYTES),
@@ -24,12 +25,30 @@ _FUNCTIONS: dict[str, tuple[Any, ...]] = {
     "kvs_db_delete": (c_void_p, c_void_p, *_BYTES, *_BYTES),
     "kvs_db_swap": (c_void_p, c_void_p, *_BYTES, *_BYTES, *_BYTES, c_int64),
     "kvs_db_swap_at": (c_void_p, c_void_p, *_BYTES, c_int64, *_BYTES, c_int64),
+    "kvs_db_txn_new": (c_void_p,),
+    "kvs_db_txn_free": (None, c_void_p),
+    "kvs_db_txn_if_value": (None, c_void_p, *_BYTES, c_int, *_BYTES),
+    "kvs_db_txn_if_int": (None, c_void_p, *_BYTES, c_int, c_int, c_int64),
+    "kvs_db_txn_fence": (None, c_void_p, *_BYTES, c_int64),
+    "kvs_db_txn_range": (None, c_void_p, *_BYTES, *_BYTES, c_int64),
+    "kvs_db_txn_put": (None, c_void_p, *_BYTES, *_BYTES, c_int64),
+    "kvs_db_txn_delete": (None, c_void_p, *_BYTES, *_BYTES),
+    "kvs_db_txn_else": (None, c_void_p),
+    "kvs_db_commit": (c_void_p, c_void_p, c_void_p),
+    "kvs_db_compact": (c_void_p, c_void_p, c_int64),
     "kvs_db_watch": (c_void_p, c_void_p, *_BYTES, *_BYTES, c_int64),
     "kvs_db_lease_grant": (c_void_p, c_void_p, c_int64),
     "kvs_db_lease_renew": (c_void_p, c_void_p, c_int64),
     "kvs_db_lease_revoke": (c_void_p, c_void_p, c_int64),
     "kvs_db_lease_keep": (c_void_p, c_void_p, c_int64),
     "kvs_db_lock": (c_void_p, c_void_p, *_BYTES, c_int64),
+    "kvs_db_try_lock": (c_void_p, c_void_p, *_BYTES, c_int64),
+    "kvs_db_campaign": (c_void_p, c_void_p, *_BYTES, *_BYTES, c_int64),
+    "kvs_db_leader": (c_void_p, c_void_p, *_BYTES),
+    "kvs_db_observe": (c_void_p, c_void_p, *_BYTES),
+    "kvs_db_members": (c_void_p, c_void_p),
+    "kvs_db_member_remove": (c_void_p, c_void_p, c_uint64),
+    "kvs_db_snapshot": (c_void_p, c_void_p, c_char_p),
     "kvs_db_status": (c_void_p, c_void_p),
     "kvs_db_events": (c_void_p, c_void_p),
     "kvs_db_fd": (c_int, c_void_p),
@@ -48,13 +67,14 @@ _FUNCTIONS: dict[str, tuple[Any, ...]] = {
 
 
 def _load() -> CDLL:
+    bundled = os.path.join(os.path.dirname(__file__), "libs", "libkvstore.so.0")
     try:
-        library = CDLL(os.environ.get("LIBKVSTORE") or "libkvstore.so.0")
+        library = CDLL(os.environ.get("LIBKVSTORE") or (bundled if os.path.exists(bundled) else "libkvstore.so.0"))
         for name, types in _FUNCTIONS.items():
             function = getattr(library, name)
             function.restype, function.argtypes = types[0], types[1:]
     except (OSError, AttributeError) as error:
-        raise ImportError(f"install libkvstore 0.4 or later, or set LIBKVSTORE to its path: {error}") from None
+        raise ImportError(f"install libkvstore 0.5 or later, or set LIBKVSTORE to its path: {error}") from None
     return library
 
 

@@ -40,6 +40,15 @@ class Status:
     revision: int
 
 
+@dataclass(frozen=True)
+class Member:
+    """`name` is empty until the member has started. Learners and standbys do not vote."""
+    id: int
+    name: str
+    peer_url: str
+    votes: bool
+
+
 class EventType(enum.IntEnum):
     UNKNOWN = 0  # of a later release
     LEADING = 1
@@ -78,6 +87,12 @@ def change(call: int) -> Change:
 
 def status(call: int) -> Status:
     return Status(number(call, c.MEMBER), number(call, c.LEADER), number(call, c.REVISION))
+
+
+def member(call: int) -> Member:
+    row = key_value(call)
+    return Member(number(call, c.MEMBER), row.key.decode(errors="replace"), row.value.decode(errors="replace"),
+                  number(call, c.TYPE) == c.TYPE_VOTER)
 
 
 def event(call: int) -> Event:

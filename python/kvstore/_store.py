@@ -1,38 +1,18 @@
 """The store and its operations."""
-import os
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Any, Self, TypeVar
 
 from . import _library as c
-from . import _rows
+from . import _rows, _txn
+from ._arguments import Data, Path, data, int64, optional, span, text
 from ._calls import Database, Lease, Lock, Pending, Stream
 from ._library import Error, lib
-from ._rows import Change, Event, KeyValue, Range, Status
+from ._rows import Change, Event, KeyValue, Member, Range, Status
+from ._txn import If, Step, TxnResult
 
 T = TypeVar("T")
-Data = str | bytes
-
-
-def _data(data: Data) -> tuple[bytes, int]:
-    encoded = data.encode() if isinstance(data, str) else memoryview(data).tobytes()
-    return encoded, len(encoded)
-
-
-def _optional(data: Data | None) -> tuple[bytes, int]:
-    return (b"", c.ABSENT) if data is None else _data(data)
-
-
-def _span(key: Data, end: Data, prefix: bool) -> tuple[object, ...]:
-    if prefix and end:
-        raise ValueError("end and prefix exclude each other")
-    return *_data(key), *((b"", c.PREFIX) if prefix else _data(end))
-
-
-def _int(value: int) -> int:
-    if not -2**63 <= value < 2**63:  # ctypes would wrap it
-        raise OverflowError(f"{value} does not fit into 64 bits")
-    return value
+R = TypeVar("R")
 
 
 class Starter:
@@ -48,48 +28,98 @@ class Starter:
         return self._stream(_rows.key_value, function, *arguments)
 
     def get(self, key: Data) -> Pending[bytes | None]:
-        return Pending(self._keys(lib.kvs_db_get, *_data(key)), lambda rows: rows[0].value if rows else None)
+        return Pending(self._keys(lib.kvs_db_get, *data(key)), lambda rows: rows[0].value if rows else None)
 
     def range(self, key: Data, end: Data = b"", *, prefix: bool = False, limit: int = 0, revision: int = 0) -> Pending[Range]:
-        call = self._keys(lib.kvs_db_range, *_span(key, end, prefix), _int(limit), _int(revision))
+        call = self._keys(lib.kvs_db_range, *span(key, end, prefix), int64(limit), int64(revision))
         return Pending(call, lambda rows: Range(rows, call._number(c.REVISION), call._number(c.COUNT)))
 
-    def put(self, key: Data, value: Data, *, lease: int = 0) -> Pending[int]:
-        call = self._keys(lib.kvs_db_put, *_data(key), *_data(value), _int(lease))
+    def _commit(self, finish: Callable[[TxnResult], R], fence: Lock | None, tests: Iterable[If], then: Iterable[Step],
+                otherwise: Iterable[Step] = ()) -> Pending[R]:
+        txn = _txn.build(tests, then, otherwise, fence)
+        try:
+            call = self._stream(_txn.row, lib.kvs_db_commit, txn)
+        finally:
+            lib.kvs_db_txn_free(txn)
+        return Pending(call, lambda rows: finish(TxnResult(call._outcome == c.DONE, call._number(c.REVISION), _txn.results(rows))))
+
+    def txn(self, tests: Iterable[If] = (), then: Iterable[Step] = (), otherwise: Iterable[Step] = (), *,
+            fence: Lock | None = None) -> Pending[TxnResult]:
+        return self._commit(lambda result: result, fence, tests, then, otherwise)
+
+    def put(self, key: Data, value: Data, *, lease: int = 0, fence: Lock | None = None) -> Pending[int]:
+        if fence is not None:
+            return self._commit(lambda result: result.revision, fence, (), [Step.put(key, value, lease=lease)])
+        call = self._keys(lib.kvs_db_put, *data(key), *data(value), int64(lease))
         return Pending(call, lambda _: call._number(c.REVISION))
 
-    def delete(self, key: Data, end: Data = b"", *, prefix: bool = False) -> Pending[int]:
-        call = self._keys(lib.kvs_db_delete, *_span(key, end, prefix))
+    def delete(self, key: Data, end: Data = b"", *, prefix: bool = False, fence: Lock | None = None) -> Pending[int]:
+        if fence is not None:
+            return self._commit(lambda result: result.results[0].total, fence, (), [Step.delete(key, end, prefix=prefix)])
+        call = self._keys(lib.kvs_db_delete, *span(key, end, prefix))
         return Pending(call, lambda _: call._number(c.COUNT))
 
-    def swap(self, key: Data, old: Data | None, value: Data | None, *, lease: int = 0) -> Pending[bool]:
-        call = self._keys(lib.kvs_db_swap, *_data(key), *_optional(old), *_optional(value), _int(lease))
+    def _fenced_swap(self, test: If, key: Data, value: Data | None, lease: int, fence: Lock) -> Pending[bool]:
+        return self._commit(bool, fence, [test], [Step.delete(key) if value is None else Step.put(key, value, lease=lease)])
+
+    def swap(self, key: Data, old: Data | None, value: Data | None, *, lease: int = 0, fence: Lock | None = None) -> Pending[bool]:
+        if fence is not None:
+            return self._fenced_swap(If.absent(key) if old is None else If.value(key, "==", old), key, value, lease, fence)
+        call = self._keys(lib.kvs_db_swap, *data(key), *optional(old), *optional(value), int64(lease))
         return Pending(call, lambda _: call._outcome == c.DONE)
 
-    def swap_at(self, key: Data, mod_revision: int, value: Data | None, *, lease: int = 0) -> Pending[bool]:
-        call = self._keys(lib.kvs_db_swap_at, *_data(key), _int(mod_revision), *_optional(value), _int(lease))
+    def swap_at(self, key: Data, mod_revision: int, value: Data | None, *, lease: int = 0,
+                fence: Lock | None = None) -> Pending[bool]:
+        if fence is not None:
+            return self._fenced_swap(If.mod_revision(key, "==", mod_revision), key, value, lease, fence)
+        call = self._keys(lib.kvs_db_swap_at, *data(key), int64(mod_revision), *optional(value), int64(lease))
         return Pending(call, lambda _: call._outcome == c.DONE)
+
+    def compact(self, revision: int) -> Pending[None]:
+        return Pending(self._keys(lib.kvs_db_compact, int64(revision)), lambda _: None)
 
     def watch(self, key: Data, end: Data = b"", *, prefix: bool = False, revision: int = 0) -> Pending[Stream[Change]]:
-        call = self._stream(_rows.change, lib.kvs_db_watch, *_span(key, end, prefix), _int(revision))
+        call = self._stream(_rows.change, lib.kvs_db_watch, *span(key, end, prefix), int64(revision))
         return Pending(call, lambda _: call, at_first_row=True)
 
     def grant(self, ttl: int) -> Pending[int]:
-        return Pending(self._keys(lib.kvs_db_lease_grant, _int(ttl)), lambda rows: rows[0].lease)
+        return Pending(self._keys(lib.kvs_db_lease_grant, int64(ttl)), lambda rows: rows[0].lease)
 
     def renew(self, lease: int) -> Pending[None]:
-        return Pending(self._keys(lib.kvs_db_lease_renew, _int(lease)), lambda _: None)
+        return Pending(self._keys(lib.kvs_db_lease_renew, int64(lease)), lambda _: None)
 
     def revoke(self, lease: int) -> Pending[None]:
-        return Pending(self._keys(lib.kvs_db_lease_revoke, _int(lease)), lambda _: None)
+        return Pending(self._keys(lib.kvs_db_lease_revoke, int64(lease)), lambda _: None)
 
     def lease(self, ttl: int) -> Pending[Lease]:
-        call = self._keys(lib.kvs_db_lease_keep, _int(ttl))
+        call = self._keys(lib.kvs_db_lease_keep, int64(ttl))
         return Pending(call, lambda rows: Lease(call, rows[0]), at_first_row=True)
 
     def lock(self, name: Data, ttl: int = 10) -> Pending[Lock]:
-        call = self._keys(lib.kvs_db_lock, *_data(name), _int(ttl))
+        call = self._keys(lib.kvs_db_lock, *data(name), int64(ttl))
         return Pending(call, lambda rows: Lock(call, rows[0]), at_first_row=True)
+
+    def try_lock(self, name: Data, ttl: int = 10) -> Pending[Lock | None]:
+        call = self._keys(lib.kvs_db_try_lock, *data(name), int64(ttl))
+        return Pending(call, lambda rows: Lock(call, rows[0]) if rows else None, at_first_row=True)
+
+    def campaign(self, name: Data, value: Data, ttl: int = 10) -> Pending[Lock]:
+        call = self._keys(lib.kvs_db_campaign, *data(name), *data(value), int64(ttl))
+        return Pending(call, lambda rows: Lock(call, rows[0]), at_first_row=True)
+
+    def leader(self, name: Data) -> Pending[KeyValue | None]:
+        return Pending(self._keys(lib.kvs_db_leader, *data(name)), lambda rows: rows[0] if rows else None)
+
+    def members(self) -> Pending[list[Member]]:
+        return Pending(self._stream(_rows.member, lib.kvs_db_members), lambda rows: rows)
+
+    def remove_member(self, id: int) -> Pending[None]:
+        if not 0 <= id < 2**64:
+            raise OverflowError(f"{id} is no member id")
+        return Pending(self._keys(lib.kvs_db_member_remove, id), lambda _: None)
+
+    def snapshot(self, path: Path) -> Pending[None]:
+        return Pending(self._keys(lib.kvs_db_snapshot, text("the path", path)), lambda _: None)
 
     def status(self) -> Pending[Status]:
         return Pending(self._stream(_rows.status, lib.kvs_db_status), lambda rows: rows[0])
@@ -100,17 +130,20 @@ class Store:
 
     `options` are those of kvs_db_set in kvstore/flat.h, such as data_dir, in_memory or peer_tls_cert_file. With `wait` the
     constructor returns when the store serves. `store.start` has the same operations for event loops.
+    `restore_from` fills an empty data_dir from a file of `snapshot` first.
+
+    A write with a `fence` happens only while that lock is held, and raises Error with the name "LEASE_NOT_FOUND" otherwise.
     """
 
-    def __init__(self, *, wait: bool = True, **options: str | int | os.PathLike[str]) -> None:
+    def __init__(self, *, wait: bool = True, restore_from: Path | None = None, **options: int | Path) -> None:
         self._db = Database()
         self.start = Starter(self._db)
         try:
             for name, value in options.items():
-                text = os.fsencode(str(value).lower() if isinstance(value, int) else value)
-                if b"\0" in text:
-                    raise ValueError(f"the option {name} contains a zero byte")
-                self._db.call(lib.kvs_db_set, name.encode(), text)
+                given = str(value).lower() if isinstance(value, int) else value
+                self._db.call(lib.kvs_db_set, name.encode(), text(f"the option {name}", given))
+            if restore_from is not None:
+                self._db.call(lib.kvs_db_restore, text("restore_from", restore_from))
             self.wait_ready(None if wait else 0)
         except BaseException:
             self.close()
@@ -135,21 +168,30 @@ class Store:
         """One key, the keys in [key, end), or those with a prefix; at most `limit` of them, as of `revision`."""
         return self.start.range(key, end, prefix=prefix, limit=limit, revision=revision).result()
 
-    def put(self, key: Data, value: Data, *, lease: int = 0) -> int:
+    def put(self, key: Data, value: Data, *, lease: int = 0, fence: Lock | None = None) -> int:
         """Returns the revision of the write."""
-        return self.start.put(key, value, lease=lease).result()
+        return self.start.put(key, value, lease=lease, fence=fence).result()
 
-    def delete(self, key: Data, end: Data = b"", *, prefix: bool = False) -> int:
+    def delete(self, key: Data, end: Data = b"", *, prefix: bool = False, fence: Lock | None = None) -> int:
         """Returns the number of deleted keys."""
-        return self.start.delete(key, end, prefix=prefix).result()
+        return self.start.delete(key, end, prefix=prefix, fence=fence).result()
 
-    def swap(self, key: Data, old: Data | None, value: Data | None, *, lease: int = 0) -> bool:
+    def swap(self, key: Data, old: Data | None, value: Data | None, *, lease: int = 0, fence: Lock | None = None) -> bool:
         """Writes `value` if the key has the value `old`, and says whether it did. None stands for no key."""
-        return self.start.swap(key, old, value, lease=lease).result()
+        return self.start.swap(key, old, value, lease=lease, fence=fence).result()
 
-    def swap_at(self, key: Data, mod_revision: int, value: Data | None, *, lease: int = 0) -> bool:
+    def swap_at(self, key: Data, mod_revision: int, value: Data | None, *, lease: int = 0, fence: Lock | None = None) -> bool:
         """The same if the key was last changed at `mod_revision`; 0 stands for no key."""
-        return self.start.swap_at(key, mod_revision, value, lease=lease).result()
+        return self.start.swap_at(key, mod_revision, value, lease=lease, fence=fence).result()
+
+    def txn(self, tests: Iterable[If] = (), then: Iterable[Step] = (), otherwise: Iterable[Step] = (), *,
+            fence: Lock | None = None) -> TxnResult:
+        """Runs `then` if all tests hold, and else `otherwise`, as one change."""
+        return self.start.txn(tests, then, otherwise, fence=fence).result()
+
+    def compact(self, revision: int) -> None:
+        """Drops the history before `revision`. The option history_revisions does this continuously."""
+        self.start.compact(revision).result()
 
     def watch(self, key: Data, end: Data = b"", *, prefix: bool = False, revision: int = 0) -> Stream[Change]:
         """All changes from `revision` on, or after this returns."""
@@ -171,8 +213,39 @@ class Store:
         return self.start.lease(ttl).result()
 
     def lock(self, name: Data, ttl: int = 10, *, timeout: float | None = None) -> Lock:
-        """Waits for a lock, or raises TimeoutError. It is not reentrant."""
-        return self.start.lock(name, ttl).result(timeout)
+        """Waits for a lock, or raises TimeoutError. It is not reentrant. With a `timeout` of 0 it takes only a free lock."""
+        if timeout is None or timeout > 0:
+            return self.start.lock(name, ttl).result(timeout)
+        if (lock := self.try_lock(name, ttl)) is None:
+            raise TimeoutError("the lock is taken")
+        return lock
+
+    def try_lock(self, name: Data, ttl: int = 10) -> Lock | None:
+        """The lock, or None if another holds it or waits for it."""
+        return self.start.try_lock(name, ttl).result()
+
+    def campaign(self, name: Data, value: Data, ttl: int = 10, *, timeout: float | None = None) -> Lock:
+        """Waits until this candidate leads the election `name`, or raises TimeoutError. Releasing the lock resigns."""
+        return self.start.campaign(name, value, ttl).result(timeout)
+
+    def leader(self, name: Data) -> KeyValue | None:
+        """The key and the value of the election's leader, or None if there is no candidate."""
+        return self.start.leader(name).result()
+
+    def observe(self, name: Data) -> Stream[KeyValue]:
+        """The election's leader now, and whenever it or its value changes. Returns at once."""
+        return self.start._keys(lib.kvs_db_observe, *data(name))
+
+    def members(self) -> list[Member]:
+        return self.start.members().result()
+
+    def remove_member(self, id: int) -> None:
+        """Removes a member of the cluster for good."""
+        self.start.remove_member(id).result()
+
+    def snapshot(self, path: Path) -> None:
+        """Saves the whole store in a file, for `restore_from` or kvctl snapshot restore."""
+        self.start.snapshot(path).result()
 
     def status(self) -> Status:
         return self.start.status().result()

@@ -8,8 +8,12 @@
  * fails with KVS_E_UNAVAILABLE or a timeout may or may not have happened.
  *
  * Threads. One thread sets up, opens and closes a store; in between, any thread may start calls.
- * A call belongs to one thread at a time. Only kvs_db_open, kvs_db_close, kvs_call_finish and
- * kvs_call_step with a timeout block. */
+ * A call belongs to one thread at a time. Only kvs_db_open, kvs_db_restore, kvs_db_close,
+ * kvs_call_finish and kvs_call_step with a timeout block.
+ *
+ * After a fork, the store stays with the parent. In the child, new calls fail with KVS_E_CLOSED and
+ * kvs_db_close does nothing; earlier calls must not be used. The child may open stores of its own.
+ */
 #ifndef KVSTORE_FLAT_H
 #define KVSTORE_FLAT_H
 
@@ -25,13 +29,14 @@ extern "C" {
 struct kvs_db;
 struct kvs_call;
 struct kvs_client;
+struct kvs_db_txn;
 
 /* Outcomes beside the negative KVS_E_*. */
 enum {
     KVS_DONE = 0,
     KVS_ROW = 1,
     KVS_PENDING = 2,  /* the timeout has passed; ask again */
-    KVS_CONFLICT = 3, /* the comparison of a swap failed, and nothing was written */
+    KVS_CONFLICT = 3, /* a comparison failed, or a lock is taken */
 };
 
 #define KVS_FOREVER (-1)     /* as a timeout */
@@ -59,7 +64,12 @@ KVS_API int kvs_db_set(struct kvs_db *db, const char *name, const char *value);
  * kvs_client_open; the handle must still be closed. */
 KVS_API KVS_MUST_USE int kvs_db_open(struct kvs_db *db, int timeout_ms);
 
-/* Why kvs_db_set or kvs_db_open failed. Valid until kvs_db_close. */
+/* Before kvs_db_open: fills the empty "data_dir" from a file of kvs_db_snapshot. The store is then
+ * the only member of a new cluster, or one of "initial_cluster". Errors are those of
+ * kvs_snapshot_restore (kvstore/node.h); after one, kvs_db_open fails likewise. */
+KVS_API int kvs_db_restore(struct kvs_db *db, const char *path);
+
+/* Why kvs_db_set, kvs_db_restore or kvs_db_open failed. Valid until kvs_db_close. */
 KVS_API const char *kvs_db_error(const struct kvs_db *db);
 
 /* Ends all calls with KVS_E_CANCELED, stops the node and frees `db`. Calls stay valid until they
@@ -117,11 +127,18 @@ KVS_API struct kvs_call *kvs_db_swap_at(struct kvs_db *db,
                                         size_t value_len,
                                         int64_t lease);
 
-/* KVS_FIELD_TYPE in the rows of a watch. */
+/* Drops the history before `revision`, and ends when its space is free. No rows. KVS_E_COMPACTED,
+ * KVS_E_FUTURE_REV. The option "history_revisions" does this continuously. */
+KVS_API struct kvs_call *kvs_db_compact(struct kvs_db *db, int64_t revision);
+
+/* KVS_FIELD_TYPE in the rows of a watch, a transaction and a member list. */
 enum {
     KVS_TYPE_PUT = 0,
     KVS_TYPE_DELETE = 1,
     KVS_TYPE_STARTED = 2,
+    KVS_TYPE_RESULT = 3,
+    KVS_TYPE_VOTER = 4,
+    KVS_TYPE_LEARNER = 5, /* also a standby */
 };
 
 /* One row KVS_TYPE_STARTED, and then one for each change from `revision` on (0: after that row),
@@ -135,7 +152,65 @@ KVS_API struct kvs_call *kvs_db_watch(struct kvs_db *db,
                                       size_t end_len,
                                       int64_t revision);
 
-/* ---- Leases and locks ---- */
+/* ---- Transactions. A transaction has tests and two lists of steps, and takes effect at once or
+ * not at all. These functions copy their arguments. Any thread, one at a time. ---- */
+
+/* An empty transaction. NULL if memory ran out; the functions below allow that, and kvs_db_commit
+ * reports it, as it does their own errors. */
+KVS_API struct kvs_db_txn *kvs_db_txn_new(void);
+KVS_API void kvs_db_txn_free(struct kvs_db_txn *txn);
+
+/* How the key's value or number relates to the given one. */
+enum { KVS_EQUAL = 0, KVS_GREATER = 1, KVS_LESS = 2, KVS_NOT_EQUAL = 3 };
+
+/* Adds a test of a key's value. It fails if there is no such key. */
+KVS_API void kvs_db_txn_if_value(struct kvs_db_txn *txn,
+                                 const void *key,
+                                 size_t key_len,
+                                 int relation,
+                                 const void *value,
+                                 size_t value_len);
+
+/* Adds a test of KVS_FIELD_CREATE_REVISION, _MOD_REVISION, _VERSION or _LEASE. All are 0 if there
+ * is no such key. */
+KVS_API void kvs_db_txn_if_int(struct kvs_db_txn *txn,
+                               const void *key,
+                               size_t key_len,
+                               int field,
+                               int relation,
+                               int64_t number);
+
+/* No step runs unless a lock is still held. `key` and `revision` are the key and the
+ * KVS_FIELD_CREATE_REVISION of the lock's row. The store decides this together with the writes. */
+KVS_API void
+kvs_db_txn_fence(struct kvs_db_txn *txn, const void *key, size_t key_len, int64_t revision);
+
+/* Add a step, as the calls of the same names. A transaction may write each key once. */
+KVS_API void kvs_db_txn_range(struct kvs_db_txn *txn,
+                              const void *key,
+                              size_t key_len,
+                              const void *end,
+                              size_t end_len,
+                              int64_t limit);
+KVS_API void kvs_db_txn_put(struct kvs_db_txn *txn,
+                            const void *key,
+                            size_t key_len,
+                            const void *value,
+                            size_t value_len,
+                            int64_t lease);
+KVS_API void kvs_db_txn_delete(
+    struct kvs_db_txn *txn, const void *key, size_t key_len, const void *end, size_t end_len);
+
+/* The steps so far run if all tests hold; those that are added from now on run otherwise. */
+KVS_API void kvs_db_txn_else(struct kvs_db_txn *txn);
+
+/* Runs a transaction, which stays yours. Each step that ran has a row KVS_TYPE_RESULT with
+ * KVS_FIELD_COUNT, and after it one for each key that it read. KVS_DONE: all tests held;
+ * KVS_CONFLICT: one did not. KVS_E_LEASE_NOT_FOUND: a fence's lock is lost, or a put's lease.
+ * KVS_E_INVALID (a field, a relation or a fence), KVS_E_DUPLICATE_KEY, KVS_E_TOO_MANY_OPS. */
+KVS_API struct kvs_call *kvs_db_commit(struct kvs_db *db, struct kvs_db_txn *txn);
+
+/* ---- Leases, locks and elections ---- */
 
 /* Makes a lease that expires after `ttl_s` seconds, and its keys with it. One row, with
  * KVS_FIELD_LEASE. */
@@ -157,7 +232,42 @@ KVS_API struct kvs_call *kvs_db_lease_keep(struct kvs_db *db, int64_t ttl_s);
 KVS_API struct kvs_call *
 kvs_db_lock(struct kvs_db *db, const void *name, size_t name_len, int64_t ttl_s);
 
+/* As kvs_db_lock, but it ends with KVS_CONFLICT and no row if another holds the lock or waits for
+ * it. */
+KVS_API struct kvs_call *
+kvs_db_try_lock(struct kvs_db *db, const void *name, size_t name_len, int64_t ttl_s);
+
+/* As kvs_db_lock, with `value` in the owner's key: the row comes when this candidate leads the
+ * election `name`. To change the value, put that key with its lease, behind a fence. */
+KVS_API struct kvs_call *kvs_db_campaign(struct kvs_db *db,
+                                         const void *name,
+                                         size_t name_len,
+                                         const void *value,
+                                         size_t value_len,
+                                         int64_t ttl_s);
+
+/* One row with the key and the value of the election's leader, or none if there is no candidate. */
+KVS_API struct kvs_call *kvs_db_leader(struct kvs_db *db, const void *name, size_t name_len);
+
+/* Such a row now, if there is a leader, and whenever another leads or the value changes, until it
+ * is cancelled. Leaders that come and go quickly may be left out. KVS_E_TOO_LONG (1,024 unread
+ * rows). */
+KVS_API struct kvs_call *kvs_db_observe(struct kvs_db *db, const void *name, size_t name_len);
+
 /* ---- The cluster ---- */
+
+/* A row for each member: its name as the key, its first peer URL as the value, KVS_FIELD_MEMBER and
+ * KVS_FIELD_TYPE. It needs a majority. */
+KVS_API struct kvs_call *kvs_db_members(struct kvs_db *db);
+
+/* Removes a member for good. No rows. KVS_E_MEMBER_NOT_FOUND; KVS_E_UNHEALTHY and
+ * KVS_E_MEMBER_NOT_ENOUGH_STARTED: the others would have no majority. */
+KVS_API struct kvs_call *kvs_db_member_remove(struct kvs_db *db, uint64_t id);
+
+/* Saves the member's whole store in the file `path`, with mode 0600. It replaces an existing file
+ * only when the new one is verified and on the disk. No rows, and no timeout. KVS_E_IO,
+ * KVS_E_DAMAGED. */
+KVS_API struct kvs_call *kvs_db_snapshot(struct kvs_db *db, const char *path);
 
 /* One row, with KVS_FIELD_MEMBER and KVS_FIELD_LEADER as the answering member knows them. */
 KVS_API struct kvs_call *kvs_db_status(struct kvs_db *db);
@@ -201,8 +311,8 @@ KVS_API int64_t kvs_call_int(const struct kvs_call *call, int field);
  */
 KVS_API const char *kvs_call_error(const struct kvs_call *call);
 
-/* Asks a watch, a kept lease, a lock or kvs_db_events to end; KVS_DONE follows when it has. Other
- * calls run to their end. Any thread, also while another one waits in kvs_call_step. */
+/* Asks a watch, a kept lease, a lock, an observer or kvs_db_events to end; KVS_DONE follows when it
+ * has. Other calls run to their end. Any thread, also while another one waits in kvs_call_step. */
 KVS_API void kvs_call_cancel(struct kvs_call *call);
 
 /* Cancels and frees a call without waiting. */

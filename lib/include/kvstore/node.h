@@ -195,6 +195,10 @@ struct kvs_node_options {
     bool in_memory;
     kvs_node_event_fn event_fn; /* NULL: none */
     void *event_ctx;            /* borrowed until kvs_node_close returns */
+
+    /* The leader compacts continuously, so that the history has this many revisions, and at times a
+     * quarter more. Give all members the same value. 0: only auto_compaction_* compacts. */
+    uint64_t history_revisions;
 };
 
 /* Fills in etcd's defaults. A program that was compiled with an older, shorter struct keeps it. */
@@ -295,7 +299,8 @@ KVS_API KVS_MUST_USE int kvs_snapshot_auth_diff(const char *wanted_path,
  * cluster that is founded with these options.
  *
  * Takes name, data_dir (empty or not there yet), initial_cluster, initial_cluster_token and
- * initial_advertise_peer_urls from `options`, and wal_dir (empty or not there yet).
+ * initial_advertise_peer_urls from `options`, and wal_dir (empty or not there yet). With a
+ * join_secret it makes the only member of a cluster that others can join.
  * `skip_hash_check`: the checksum at the end of the file may be wrong or missing, as in the copy of
  * a stopped node's file. After a failure or a crash there is no directory that a node would start
  * with. Any thread; blocks. KVS_E_INVALID (options, or the directory is not empty), KVS_E_DAMAGED

@@ -53,7 +53,7 @@ struct kvs_salvage_report {
 
 struct kvs_salvage_options {
     size_t size;              /* sizeof this struct */
-    const char *from_dir;     /* the damaged data directory; it is only read */
+    const char *from_dir;     /* the damaged data directory or snapshot file; only read */
     const char *from_wal_dir; /* its log; NULL or empty: inside of it */
     const char *data_dir;     /* the new one, with its log; absent or empty */
     bool disable_auth;        /* turns authentication off in the new store */

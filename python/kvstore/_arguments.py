@@ -1,0 +1,35 @@
+"""Turns Python's values into the arguments of kvstore/flat.h."""
+import os
+
+from . import _library as c
+
+Data = str | bytes
+Path = str | os.PathLike[str]
+
+
+def data(given: Data) -> tuple[bytes, int]:
+    encoded = given.encode() if isinstance(given, str) else memoryview(given).tobytes()
+    return encoded, len(encoded)
+
+
+def optional(given: Data | None) -> tuple[bytes, int]:
+    return (b"", c.ABSENT) if given is None else data(given)
+
+
+def span(key: Data, end: Data, prefix: bool) -> tuple[object, ...]:
+    if prefix and end:
+        raise ValueError("end and prefix exclude each other")
+    return *data(key), *((b"", c.PREFIX) if prefix else data(end))
+
+
+def int64(value: int) -> int:
+    if not -2**63 <= value < 2**63:  # ctypes would wrap it
+        raise OverflowError(f"{value} does not fit into 64 bits")
+    return value
+
+
+def text(name: str, value: Path) -> bytes:
+    encoded = os.fsencode(value)
+    if b"\0" in encoded:
+        raise ValueError(f"{name} contains a zero byte")
+    return encoded
