@@ -102,6 +102,8 @@ static const struct flat_option options[] = {
     NODE(voters),
     NODE(in_memory),
     NODE(history_revisions),
+    NODE(remove_absent_ms),
+    NODE(leave_on_stop),
     REMOTE(endpoints),
     REMOTE(tls.ca_file),
     REMOTE(tls.cert_file),

@@ -194,13 +194,31 @@ static int options_check(const struct kvs_node_options *o, struct kvs_error *ret
 
 /* --- life --- */
 
+static int kvs_node_rejoin(struct kvs_node *k, struct kvs_error *ret_error)
+{
+    int err;
+
+    kvs_node_reset(k);
+    kvs_node_drop_repair(k);
+    kvs_node_members_fini(k);
+    k->damage.code = 0;
+    k->exit_code = 0;
+    k->n_identities++;
+    err = kvs_node_forget_member(k, ret_error);
+    return err != 0 ? err : kvs_node_bring_up(k, ret_error);
+}
+
 /* Until the node is down for good. */
 static void kvs_node_run(struct kvs_node *k)
 {
     struct kvs_error error = {0};
     int err = 0;
 
-    while (err == 0) {
+    while (err == 0 || kvs_node_may_rejoin(k, err)) {
+        if (err != 0) {
+            err = kvs_node_rejoin(k, &error);
+            continue;
+        }
         if (k->repair != NULL) {
             kvs_node_tell(k, KVS_NODE_EVENT_REPAIR_STARTED);
             err = kvs_node_repair(k, &error);
@@ -217,10 +235,13 @@ static void kvs_node_run(struct kvs_node *k)
         }
         loop_run(k->loop);
         kvs_node_tell_changes(k);
-        if (k->damage.code == 0) {
+        if (kvs_node_may_rejoin(k, k->exit_code)) {
+            err = kvs_node_rejoin(k, &error);
+        } else if (k->damage.code != 0) {
+            err = kvs_node_plan_repair(k, &error);
+        } else {
             return;
         }
-        err = kvs_node_plan_repair(k, &error);
     }
     k->exit_code = err != KVS_E_CANCELED ? err : 0;
     (void)snprintf(k->exit_text, sizeof k->exit_text, "%s", error.msg);
@@ -314,6 +335,9 @@ int kvs_node_open(const struct kvs_node_options *options,
         return error_set(ret_error, KVS_E_NOMEM, "out of memory");
     }
     err = kvs_node_bring_up(k, ret_error);
+    if (kvs_node_may_rejoin(k, err)) {
+        err = kvs_node_rejoin(k, ret_error);
+    }
     if (err == 0 && thread_start(&k->thread, NULL, kvs_node_main, k) != 0) {
         /* The loop is ours until a thread runs it: take the orderly way down on this one. */
         if (k->repair == NULL && k->join_attempts == 0) {

@@ -17,6 +17,8 @@
  *   kvs_node_donor.c     gives a copy of the store to a member that repairs itself
  *   kvs_node_repair.c    replaces a damaged store or log (kvs_node_repair.h)
  *   kvs_node_diverged.c  remembers that the store differs from the majority's
+ *   kvs_node_locate.c    finds members that have moved, and the original of a copy
+ *   kvs_node_forget.c    removes the files of a failed start, or of a former member
  *   kvs_node_stopped.c   remembers that the store was complete when the member stopped
  *   kvs_node_standin.c   answers health probes during a repair
  *   kvs_node_open.c      what is started in which order
@@ -47,6 +49,8 @@
 
 /* In the data directory: what snapshot_restore.c has not finished. */
 #define KVS_NODE_RESTORE_PART "restore.part"
+/* The store of the member that this directory had before it left or was removed. */
+#define KVS_NODE_FORMER_STORE "store.removed"
 /* What etcd's tools have restored, once it has been taken over. */
 #define KVS_NODE_TAKEN_OVER "member.restored"
 
@@ -137,8 +141,16 @@ struct kvs_node {
     struct ident_cluster cluster; /* new or joined cluster; empty on a restart */
     struct kvs_view *advertised;  /* client URLs */
     size_t n_advertised;
-    uint16_t client_port;   /* of the first listener */
-    uint64_t join_attempts; /* that have failed; not 0: the node is down and will try again */
+    uint16_t client_port;      /* of the first listener */
+    uint64_t join_attempts;    /* that have failed; not 0: the node is down and will try again */
+    struct newcomer *newcomer; /* meanwhile */
+    struct locator *locator;   /* NULL: the node is down, or has no peer port */
+    uint64_t n_identities;     /* that this handle has given up */
+    struct {
+        bool data_dir;
+        bool wal_dir;
+        bool store;
+    } made; /* what was not there before this handle */
 
     /* Repair. */
     struct kvs_node_members members;
@@ -154,7 +166,9 @@ struct kvs_node {
     /* The way down. */
     bool stopping;
     bool transferring; /* its callback starts the next step */
-    bool draining;     /* clients get their last answers */
+    bool resigning;    /* a tick starts the next step */
+    bool has_left;
+    bool draining; /* clients get their last answers */
     uint64_t drain_until_ms;
     size_t drain_writes; /* that waited at the last look */
     bool down;           /* the last step of stopping is done */
@@ -221,6 +235,33 @@ KVS_MUST_USE int kvs_node_secret_check_members(struct kvs_node *k, struct kvs_er
 KVS_MUST_USE int kvs_node_enter(struct kvs_node *k, struct kvs_error *ret_error);
 /* Turns the loop until the next attempt is due. KVS_E_CANCELED: kvs_node_stop. */
 KVS_MUST_USE int kvs_node_enter_pause(struct kvs_node *k);
+/* Gives the attempts up, if there are any. Turns the loop. */
+void kvs_node_enter_end(struct kvs_node *k);
+
+/* kvs_node_forget.c. Whether a node that ends with `code` joins again as a new member. */
+bool kvs_node_may_rejoin(const struct kvs_node *k, int code);
+/* Each of these needs the lock of the directory, with neither log nor store open. Removes
+ * the log. KVS_E_IO. */
+KVS_MUST_USE int kvs_node_forget_log(struct kvs_node *k, struct kvs_error *ret_error);
+/* Sets the store aside too. */
+KVS_MUST_USE int kvs_node_forget_member(struct kvs_node *k, struct kvs_error *ret_error);
+/* Completes that, if a crash has interrupted it. */
+KVS_MUST_USE int kvs_node_forget_rest(struct kvs_node *k, struct kvs_error *ret_error);
+/* Removes what this handle has made, unless it has become a member. */
+void kvs_node_forget_start(struct kvs_node *k);
+
+/* kvs_node_locate.c. Before the node starts; may turn the loop. KVS_E_MEMBER_EXISTS: this is a
+ * copy. KVS_E_MEMBER_NOT_FOUND: it was removed. KVS_E_NOMEM. */
+KVS_MUST_USE int kvs_node_locate_begin(struct kvs_node *k, struct kvs_error *ret_error);
+/* Each tick, with the same errors. */
+KVS_MUST_USE int kvs_node_locate_tick(struct kvs_node *k, struct kvs_error *ret_error);
+/* After the node has closed: calls `then` when no question is left, which may be at once. */
+void kvs_node_locate_end(struct kvs_node *k, void (*then)(struct kvs_node *k));
+/* For peer_transport_options; `ctx` is the node. */
+void kvs_node_tell_place(void *ctx,
+                         struct peer_question *question,
+                         uint64_t from,
+                         struct kvs_view url);
 
 /* kvs_node_admit.c. For peer_transport_options; `ctx` is the node. */
 void kvs_node_admit(void *ctx, struct peer_question *question, uint64_t id, struct kvs_view url);
@@ -306,7 +347,7 @@ struct kvs_node_log {
  * kvs_node_identify_joining. */
 KVS_MUST_USE int
 kvs_node_identify(struct kvs_node *k, const char *wal_dir, struct kvs_error *ret_error);
-/* Odd, and the same as long as the handle lives. */
+/* Odd, and the same until the handle gives an identity up. */
 uint64_t kvs_node_random_id(const struct kvs_node *k);
 /* As one of those who found a cluster. */
 KVS_MUST_USE int kvs_node_identify_new(struct kvs_node *k, struct kvs_error *ret_error);

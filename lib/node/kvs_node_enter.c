@@ -1,14 +1,18 @@
-/* A node without a log asks a member to add it to the cluster (kvs_node_admit.c answers).
+/* A node without a log asks a member to add it to the cluster (kvs_node_admit.c answers). Meanwhile
+ * it answers at its own peer port, so that newcomers who find only each other can found one
+ * (founding.h).
  *
  * It draws its own id and keeps it for all attempts, so a lost answer does no harm. The id becomes
  * durable with the log, before the node takes part in anything; a process that is killed earlier
  * comes back with another id, which replaces the first. */
+#include "base/alloc.h"
 #include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/view.h"
-#include "loop/stream.h"
+#include "node/founding.h"
 #include "node/ident_info.h"
+#include "node/join_list.h"
 #include "node/kvs_node.h"
 
 enum {
@@ -16,6 +20,18 @@ enum {
     ENTER_POLL_MS = 50, /* for kvs_node_stop, which cannot wake the loop */
     ENTER_PAUSE_MS_MAX = 1000,
     ENTER_LOG_EACH = 16, /* attempts */
+    ENTER_FOUNDERS = 3,  /* unless options.voters says how many */
+};
+
+/* In the place of a URL, it makes the question a claim. Only newcomers get that. */
+#define ENTER_CLAIM "founder"
+
+struct newcomer {
+    struct peer_transport *port; /* NULL: closed */
+    struct founding_grant grant;
+    struct join_list list;
+    bool is_resolved;
+    uint64_t others[JOIN_LIST_MAX]; /* the newcomer at each address; 0: none */
 };
 
 struct enter_question {
@@ -41,6 +57,67 @@ static bool enter_turn(struct kvs_node *k)
     return !atomic_load(&k->stop_requested);
 }
 
+static uint64_t enter_now_ms(struct kvs_node *k)
+{
+    return clock_ms(loop_clock(k->loop));
+}
+
+/* --- answering other newcomers --- */
+
+static void
+enter_on_question(void *ctx, struct peer_question *question, uint64_t id, struct kvs_view url)
+{
+    struct kvs_node *k = ctx;
+    bool refuses = view_equal_str(url, ENTER_CLAIM) &&
+                   !founding_grant(&k->newcomer->grant, id, enter_now_ms(k));
+    uint8_t answer[4];
+
+    store_le32(answer, (uint32_t)(refuses ? KVS_E_BUSY : KVS_E_NOT_FOUND));
+    peer_question_answer(question, view_make(answer, sizeof answer));
+}
+
+/* A node that cannot listen must neither become a member nor replace the one that has the port. */
+static int enter_open(struct kvs_node *k, struct kvs_error *ret_error)
+{
+    struct net_addr listen[KVS_NODE_LISTENERS_MAX];
+    struct peer_transport_options options = {
+        .loop = k->loop,
+        .member_id = k->member_id,
+        .listen = listen,
+        .server_tls = k->peer_server_tls,
+        .join = enter_on_question,
+        .ctx = k,
+    };
+    int err = kvs_node_addresses(k->options.listen_peer_urls, listen, &options.n_listen, ret_error);
+
+    k->newcomer = kvs_calloc(1, sizeof *k->newcomer);
+    if (err == 0 && k->newcomer == NULL) {
+        err = KVS_E_NOMEM;
+    }
+    return err != 0 ? err : peer_transport_new(&options, &k->newcomer->port, ret_error);
+}
+
+static void enter_closed_cb(void *ctx)
+{
+    ((struct newcomer *)ctx)->port = NULL;
+}
+
+void kvs_node_enter_end(struct kvs_node *k)
+{
+    if (k->newcomer != NULL && k->newcomer->port != NULL) {
+        (void)loop_turn(k->loop, false); /* makes this thread the loop's owner */
+        peer_transport_close(k->newcomer->port, enter_closed_cb, k->newcomer);
+        while (k->newcomer->port != NULL) {
+            (void)enter_turn(k);
+        }
+    }
+    kvs_free(k->newcomer);
+    k->newcomer = NULL;
+    k->join_attempts = 0;
+}
+
+/* --- asking --- */
+
 static void enter_answer_cb(struct peer_info_request *r)
 {
     struct enter_question *q = container_of(r, struct enter_question, request);
@@ -55,83 +132,126 @@ static void enter_answer_cb(struct peer_info_request *r)
     }
 }
 
-/* KVS_E_AGAIN: another attempt may succeed. */
-static int enter_ask(struct kvs_node *k, const struct net_addr *addr, struct kvs_error *ret_error)
+/* Returns the id of the newcomer at `addr` if it has not refused, and otherwise 0. */
+static uint64_t enter_fetch(struct enter_question *q, const struct net_addr *addr, const char *url)
 {
-    const struct peer_join_question question = {k->member_id,
-                                                k->options.initial_advertise_peer_urls};
-    struct enter_question q = {.k = k, .request.cb = enter_answer_cb};
-    char at[NET_TEXT_MAX];
-    int err =
-        peer_join_fetch(k->loop, addr, k->peer_client_tls, ENTER_TIMEOUT_MS, &question, &q.request);
+    struct kvs_node *k = q->k;
+    const struct peer_join_question question = {k->member_id, url};
+    int err;
 
-    while (err == 0 && !q.done) {
+    q->request.cb = enter_answer_cb;
+    err = peer_join_fetch(k->loop, addr, k->peer_client_tls, ENTER_TIMEOUT_MS, &question,
+                          &q->request);
+    while (err == 0 && !q->done) {
         if (!enter_turn(k)) {
-            peer_info_cancel(&q.request);
+            peer_info_cancel(&q->request);
         }
     }
-    err = err != 0 ? err : q.request.status;
-    (void)net_addr_text(addr, at);
-    switch (err) {
+    q->request.status = err != 0 ? err : q->request.status;
+    return q->request.status == KVS_E_NOT_FOUND && q->request.cluster_id == 0 ? q->request.member_id
+                                                                              : 0;
+}
+
+/* KVS_E_AGAIN: another attempt may succeed. */
+static int enter_ask(struct kvs_node *k, size_t at, struct kvs_error *ret_error)
+{
+    const struct net_addr *addr = &k->newcomer->list.addresses[at];
+    struct enter_question q = {.k = k};
+    char text[NET_TEXT_MAX];
+
+    k->newcomer->others[at] = enter_fetch(&q, addr, k->options.initial_advertise_peer_urls);
+    (void)net_addr_text(addr, text);
+    switch (q.request.status) {
     case 0:
         return 0;
     case KVS_E_TLS:
         return error_set(ret_error, KVS_E_PERMISSION,
-                         "cannot join: %s does not have the same join secret (%s)", at,
+                         "cannot join: %s does not have the same join secret (%s)", text,
                          q.request.text);
     case KVS_E_TOO_LONG:
-        return error_set(ret_error, err, "cannot join: the cluster of %s has %d members already",
-                         at, IDENT_MEMBERS_MAX);
+        return error_set(ret_error, KVS_E_TOO_LONG,
+                         "cannot join: the cluster of %s has %d members already", text,
+                         IDENT_MEMBERS_MAX);
     case KVS_E_MEMBER_NOT_FOUND:
         k->member_id += 2; /* removed between two attempts; an odd id is never 0 */
         break;
     default:
         break;
     }
-    if (k->join_attempts % ENTER_LOG_EACH == 0) {
-        log_warn(k->log, "cannot join the cluster yet; retrying", LOG_STR("address", at),
-                 LOG_STR("reason", q.request.text[0] != '\0' ? q.request.text : kvs_strerror(err)));
+    if (k->join_attempts % ENTER_LOG_EACH == 0 && k->newcomer->others[at] == 0) {
+        log_warn(k->log, "cannot join the cluster yet; retrying", LOG_STR("address", text),
+                 LOG_STR("reason", q.request.text[0] != '\0' ? q.request.text
+                                                             : kvs_strerror(q.request.status)));
     }
     return KVS_E_AGAIN;
 }
 
-static void enter_accept_cb(void *ctx, struct stream *s)
+static bool enter_claim(struct kvs_node *k)
 {
-    (void)ctx;
-    stream_close(s);
+    struct newcomer *n = k->newcomer;
+    uint64_t began_ms = enter_now_ms(k);
+    bool granted = founding_grant(&n->grant, k->member_id, began_ms);
+
+    for (size_t i = 0; granted && i < n->list.n_addresses; i++) {
+        struct enter_question q = {.k = k};
+
+        granted = enter_fetch(&q, &n->list.addresses[i], ENTER_CLAIM) == n->others[i];
+    }
+    return granted && enter_now_ms(k) - began_ms < FOUNDING_CLAIM_MS;
 }
 
-/* A node that cannot listen must neither become a member nor replace the one that has the port. */
-static int enter_check_ports(struct kvs_node *k, struct kvs_error *ret_error)
+/* After all addresses have been asked in vain. KVS_E_AGAIN: this process founds no cluster now. */
+static int enter_found(struct kvs_node *k, struct kvs_error *ret_error)
 {
-    struct net_addr addresses[KVS_NODE_LISTENERS_MAX];
-    size_t n = 0;
-    int err = kvs_node_addresses(k->options.listen_peer_urls, addresses, &n, ret_error);
+    const struct newcomer *n = k->newcomer;
+    size_t n_needed = k->options.voters != 0 ? k->options.voters : ENTER_FOUNDERS;
+    size_t n_found = founding_count(n->others, n->list.n_addresses);
 
-    for (size_t i = 0; i < n && err == 0; i++) {
-        struct listener *listener = NULL;
-
-        err = stream_listen(k->loop, &addresses[i], k->peer_server_tls, NULL, enter_accept_cb, NULL,
-                            &listener, ret_error);
-        listener_close(listener);
+    if (n->list.is_whole &&
+        founding_is_candidate(k->member_id, n->others, n->list.n_addresses, n_needed) &&
+        enter_claim(k)) {
+        log_info(k->log, "no member has data; founding a new cluster", LOG_U64("members", n_found));
+        k->options.initial_cluster_existing = false;
+        return kvs_node_identify_new(k, ret_error);
     }
-    return err;
+    if (k->join_attempts % ENTER_LOG_EACH == 0 && !n->list.is_whole) {
+        log_warn(k->log, "cannot join the cluster yet; retrying",
+                 LOG_STR("address", k->options.join_urls),
+                 LOG_STR("reason", "a name has no address, or too many"));
+    } else if (k->join_attempts % ENTER_LOG_EACH == 0 && n_found > 0 && n_found < n_needed) {
+        log_warn(k->log, "too few members without data to found a cluster; waiting",
+                 LOG_U64("found", n_found), LOG_U64("needed", n_needed));
+    }
+    return KVS_E_AGAIN;
+}
+
+static void enter_resolved_cb(struct join_list *list)
+{
+    container_of(list, struct newcomer, list)->is_resolved = true;
 }
 
 /* A wrong secret at one address ends the attempts only if no other address lets the node in. */
 static int enter_attempt(struct kvs_node *k, struct kvs_error *ret_error)
 {
-    struct net_addr addresses[KVS_NODE_LISTENERS_MAX];
+    struct newcomer *n = k->newcomer;
     struct kvs_error refusal = {.code = KVS_E_AGAIN};
-    size_t n = 0;
-    int err = kvs_node_addresses(k->options.join_urls, addresses, &n, ret_error);
+    int err;
 
-    for (size_t i = 0; i < n; i++) {
-        if (enter_ask(k, &addresses[i], &refusal) == 0) {
+    n->is_resolved = false;
+    n->list.cb = enter_resolved_cb;
+    err = join_list_resolve(k, &n->list);
+    while (err == 0 && !n->is_resolved) {
+        (void)enter_turn(k);
+    }
+    for (size_t i = 0; err == 0 && i < n->list.n_addresses; i++) {
+        if (enter_ask(k, i, &refusal) == 0) {
             return 0;
         }
     }
-    return err != 0 ? err : error_set(ret_error, refusal.code, "%s", refusal.msg);
+    if (err == 0 && refusal.code != KVS_E_AGAIN) {
+        return error_set(ret_error, refusal.code, "%s", refusal.msg);
+    }
+    return err != 0 ? err : enter_found(k, ret_error);
 }
 
 int kvs_node_enter(struct kvs_node *k, struct kvs_error *ret_error)
@@ -139,7 +259,6 @@ int kvs_node_enter(struct kvs_node *k, struct kvs_error *ret_error)
     int err = 0;
 
     if (k->options.join_urls == NULL || wal_exists(disk_posix(), k->paths.wal)) {
-        k->join_attempts = 0;
         return 0;
     }
     if (mvcc_stored_index(k->store) > 0) {
@@ -149,21 +268,27 @@ int kvs_node_enter(struct kvs_node *k, struct kvs_error *ret_error)
     }
     if (k->join_attempts == 0) {
         k->member_id = kvs_node_random_id(k);
-        err = enter_check_ports(k, ret_error);
+        k->cluster_id = 0;
+        k->options.initial_cluster_existing = true;
+        err = enter_open(k, ret_error);
     }
     err = err != 0 ? err : enter_attempt(k, ret_error);
-    k->join_attempts = err == KVS_E_AGAIN ? k->join_attempts + 1 : 0;
+    if (err == KVS_E_AGAIN) {
+        k->join_attempts++;
+    } else {
+        kvs_node_enter_end(k);
+    }
     return err;
 }
 
 int kvs_node_enter_pause(struct kvs_node *k)
 {
-    uint64_t until_ms = clock_ms(loop_clock(k->loop)) +
-                        backoff_after(k->join_attempts - 1, ENTER_POLL_MS, ENTER_PAUSE_MS_MAX);
+    uint64_t until_ms =
+        enter_now_ms(k) + backoff_after(k->join_attempts - 1, ENTER_POLL_MS, ENTER_PAUSE_MS_MAX);
 
     (void)loop_turn(k->loop, false); /* makes this thread the loop's owner */
     while (enter_turn(k)) {
-        if (clock_ms(loop_clock(k->loop)) >= until_ms) {
+        if (enter_now_ms(k) >= until_ms) {
             return 0;
         }
     }

@@ -13,7 +13,7 @@ uint64_t kvs_node_random_id(const struct kvs_node *k)
 {
     struct rng rng;
 
-    rng_init(&rng, k->seed);
+    rng_init(&rng, k->seed + k->n_identities);
     return rng_next(&rng) | 1;
 }
 

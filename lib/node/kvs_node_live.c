@@ -91,7 +91,7 @@ static void live_stopped(void *ctx, int code, const char *text)
         !k->stopping) {
         (void)error_set(&k->damage, KVS_E_DAMAGED, "%s",
                         diverged ? text : mvcc_damage(node_mvcc(k->node)));
-    } else {
+    } else if (!kvs_node_may_rejoin(k, code)) {
         atomic_store(&k->ends, true);
     }
     (void)snprintf(k->exit_text, sizeof k->exit_text, "%s: %s%s", text, kvs_strerror(code),
@@ -179,6 +179,7 @@ static void live_on_flush(struct loop_hook *hook)
 static void live_on_tick(struct loop_timer *timer)
 {
     struct kvs_node *k = container_of(timer, struct kvs_node, tick);
+    struct kvs_error error;
 
     if (k->failed != 0) {
         live_set_starting(k);
@@ -190,6 +191,14 @@ static void live_on_tick(struct loop_timer *timer)
         return;
     }
     kvs_node_stop_tick(k);
+    if (k->node != NULL && !k->stopping && kvs_node_locate_tick(k, &error) != 0) {
+        log_error(k->log, "stopping", LOG_STR("reason", error.msg));
+        (void)snprintf(k->exit_text, sizeof k->exit_text, "%s", error.msg);
+        kvs_node_begin_stop(k, error.code);
+    }
+    if (k->node == NULL) {
+        return;
+    }
     node_tick(k->node);
     kvs_node_members_tick(k);
     if (k->rpc != NULL && !k->stopping) {

@@ -23,6 +23,7 @@
 #include "node/node_level.h"
 #include "node/repair_files.h"
 #include "replica/log_thread.h"
+#include "loop/stream.h"
 
 #define OPEN_REQUEST_BYTES (10u * 1024 * 1024) /* above, a warning: as etcd */
 #define OPEN_SMALL_GAP_MS  60000
@@ -101,6 +102,9 @@ open_paths_make(struct kvs_node *k, struct kvs_node_paths *p, struct kvs_error *
     if (err == 0) {
         err = data_dir_check(k->log, o->data_dir, p->wal, ret_error);
     }
+    k->made.data_dir = stat(o->data_dir, &st) != 0;
+    k->made.wal_dir = stat(p->wal, &st) != 0;
+    k->made.store = stat(p->store, &st) != 0;
     if (err == 0) {
         err = open_make_dir(k, o->data_dir, ret_error);
     }
@@ -183,6 +187,7 @@ static int open_transport(struct kvs_node *k, struct kvs_error *ret_error)
         .hash = kvs_node_tell_hash,
         .copy = kvs_node_donate,
         .join = k->options.join_secret != NULL ? kvs_node_admit : NULL,
+        .locate = kvs_node_tell_place,
         .link = kvs_node_peer_link,
         .ctx = k,
     };
@@ -244,6 +249,25 @@ static size_t open_join_schemes(struct net_addr *addresses, size_t n)
     return kept;
 }
 
+static void open_drop_cb(void *ctx, struct stream *s)
+{
+    (void)ctx;
+    stream_close(s);
+}
+
+static int open_try_port(struct kvs_node *k,
+                         const struct net_addr *address,
+                         struct tls_context *tls,
+                         struct kvs_error *ret_error)
+{
+    struct listener *listener = NULL;
+    int err = stream_listen(k->loop, address, tls, NULL, open_drop_cb, NULL, &listener, ret_error);
+
+    listener_close(listener);
+    return err;
+}
+
+/* Without `rpc`, it only finds out whether it could. */
 static int open_listen(struct kvs_node *k,
                        struct rpc_server *rpc,
                        const char *urls,
@@ -255,7 +279,7 @@ static int open_listen(struct kvs_node *k,
     size_t n = 0;
     int err = kvs_node_addresses(urls, addresses, &n, ret_error);
 
-    if (err == 0 && tag != SERVICE_METRICS_PORT) {
+    if (err == 0 && rpc != NULL && tag != SERVICE_METRICS_PORT) {
         open_warn_plain(k, addresses, n, &k->options.client_tls,
                         "scheme is HTTP while --client-cert-auth is enabled; ignoring client cert "
                         "auth for this URL");
@@ -273,6 +297,10 @@ static int open_listen(struct kvs_node *k,
                              "for %s secure url %s, or --auto-tls",
                              tag == SERVICE_METRICS_PORT ? "metrics" : "client",
                              net_addr_url(&addresses[i], url));
+        }
+        if (rpc == NULL) {
+            err = open_try_port(k, &addresses[i], tls, ret_error);
+            continue;
         }
         /* gRPC clients would send their share of writes to a stand-in, and not repeat them. */
         err = rpc_listen(rpc, &addresses[i], tls, rpc == k->rpc ? flags : RPC_LISTEN_HTTP1, tag,
@@ -393,7 +421,9 @@ static int open_running(struct kvs_node *k,
 {
     /* Nothing stored, and the log is empty or has only been reset: the cluster is (still) to be
      * made. */
-    bool new_cluster = mvcc_applied_index(k->store) == 0 && !k->options.initial_cluster_existing &&
+    bool has_founded = k->options.join_secret != NULL && log->found.last_index == 1;
+    bool new_cluster = mvcc_applied_index(k->store) == 0 &&
+                       (!k->options.initial_cluster_existing || has_founded) &&
                        log->found.last_index <= 1;
     int err = 0;
 
@@ -418,6 +448,9 @@ static int open_running(struct kvs_node *k,
     if (err == 0) {
         err = kvs_node_secret_check_members(k, ret_error);
     }
+    if (err == 0) {
+        err = kvs_node_locate_begin(k, ret_error);
+    }
     if (err == 0 && k->options.initial_corrupt_check && !new_cluster && k->cluster.n_members == 0) {
         err = kvs_node_compare_first(k, ret_error);
     }
@@ -440,6 +473,11 @@ static int open_options(struct kvs_node *k, struct kvs_error *ret_error)
     if (o->voters != 0 && o->voters != 3 && o->voters != 5) {
         return error_set(ret_error, KVS_E_INVALID, "--voters must be 3, 5, or 0 for all members");
     }
+    if (o->remove_absent_ms != 0 && o->remove_absent_ms < 3 * o->election_ms) {
+        return error_set(ret_error, KVS_E_INVALID,
+                         "--remove-absent-after must be at least three election timeouts (%ums)",
+                         3 * o->election_ms);
+    }
     if (o->in_memory && (o->data_dir != NULL || o->wal_dir != NULL)) {
         return error_set(ret_error, KVS_E_INVALID, "in_memory excludes data_dir and wal_dir");
     }
@@ -454,6 +492,25 @@ static int open_options(struct kvs_node *k, struct kvs_error *ret_error)
     return err;
 }
 
+/* A start that is bound to fail must not found a cluster or join one first. */
+static int open_rehearse(struct kvs_node *k, struct kvs_error *ret_error)
+{
+    struct net_addr peers[KVS_NODE_LISTENERS_MAX];
+    struct node_config config;
+    size_t n = 0;
+    int err = kvs_node_addresses(k->options.listen_peer_urls, peers, &n, ret_error);
+
+    open_share_ports(k, peers, n);
+    for (size_t i = 0; i < n && err == 0; i++) {
+        peers[i].tls = false;
+        err = open_try_port(k, &peers[i], NULL, ret_error);
+    }
+    if (err == 0) {
+        err = kvs_node_config(k, k->paths.store, &config, ret_error);
+    }
+    return err != 0 ? err : kvs_node_listen(k, NULL, ret_error);
+}
+
 /* What lasts as long as the handle. */
 static int open_once(struct kvs_node *k, struct kvs_error *ret_error)
 {
@@ -466,6 +523,12 @@ static int open_once(struct kvs_node *k, struct kvs_error *ret_error)
         err = open_paths_make(k, &k->paths, ret_error);
     }
     if (err == 0) {
+        err = open_lock(k, ret_error);
+    }
+    if (err == 0) {
+        err = kvs_node_forget_rest(k, ret_error);
+    }
+    if (err == 0) {
         err = kvs_node_load_tls(k, ret_error);
     }
     if (err == 0) {
@@ -474,10 +537,30 @@ static int open_once(struct kvs_node *k, struct kvs_error *ret_error)
     if (err == 0) {
         err = kvs_node_advertised(k, ret_error);
     }
-    if (err == 0) {
-        err = kvs_node_identify(k, k->paths.wal, ret_error);
+    if (err == 0 && !wal_exists(disk_posix(), k->paths.wal)) {
+        err = open_rehearse(k, ret_error);
     }
-    return err != 0 ? err : open_lock(k, ret_error);
+    return err != 0 ? err : kvs_node_identify(k, k->paths.wal, ret_error);
+}
+
+static int open_enter(struct kvs_node *k, struct kvs_node_log *log, struct kvs_error *ret_error)
+{
+    int err = kvs_node_enter(k, ret_error);
+
+    return err != 0 ? err : kvs_node_open_log(k, k->paths.wal, log, ret_error);
+}
+
+/* A newcomer that was killed before its first entry knows no member, and may be at another address
+ * than the members know. It has acknowledged nothing, so it starts again. */
+static int
+open_enter_again(struct kvs_node *k, struct kvs_node_log *log, struct kvs_error *ret_error)
+{
+    int err = wal_close(log->wal);
+
+    replica_state_fini(&log->state);
+    *log = (struct kvs_node_log){0};
+    err = err != 0 ? err : kvs_node_forget_log(k, ret_error);
+    return err != 0 ? err : open_enter(k, log, ret_error);
 }
 
 static int open_all(struct kvs_node *k, struct kvs_node_log *log, struct kvs_error *ret_error)
@@ -494,10 +577,11 @@ static int open_all(struct kvs_node *k, struct kvs_node_log *log, struct kvs_err
         err = open_store(k, k->paths.store, ret_error);
     }
     if (err == 0) {
-        err = kvs_node_enter(k, ret_error);
+        err = open_enter(k, log, ret_error);
     }
-    if (err == 0) {
-        err = kvs_node_open_log(k, k->paths.wal, log, ret_error);
+    if (err == 0 && k->options.join_urls != NULL && k->cluster.n_members == 0 &&
+        log->found.last_index == 0) {
+        err = open_enter_again(k, log, ret_error);
     }
     if (err == 0 && k->options.force_new_cluster && mvcc_stored_index(k->store) > 0) {
         err = kvs_node_go_alone(k, k->paths.wal, log, ret_error);

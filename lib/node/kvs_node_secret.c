@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/view.h"
 #include "node/kvs_node.h"
+#include "loop/resolve.h"
 
 static const char *secret_conflict(const struct kvs_node_options *o)
 {
@@ -54,17 +55,51 @@ secret_urls(struct arena *arena, const char **urls, const char *except, struct k
     return list.failed || (list.len > 0 && *urls == NULL) ? KVS_E_NOMEM : 0;
 }
 
+static bool secret_is_wildcard(const struct net_addr *addr)
+{
+    return addr->host[strspn(addr->host, "0.:")] == '\0';
+}
+
+/* For a node that listens on all addresses. If that fails, the address stays as it is. */
+static int secret_find_address(struct kvs_node_options *o, struct arena *arena)
+{
+    struct net_addr joins[KVS_NODE_LISTENERS_MAX];
+    char url[NET_TEXT_MAX];
+    struct net_addr own;
+    size_t n = 0;
+
+    if (net_addr_parse(o->listen_peer_urls, &own) != 0 || !secret_is_wildcard(&own) ||
+        kvs_node_addresses(o->join_urls, joins, &n, NULL) != 0 || n == 0 ||
+        net_source_address(&joins[0], own.host) != 0) {
+        o->initial_advertise_peer_urls = o->listen_peer_urls;
+        return 0;
+    }
+    (void)net_addr_url(&own, url);
+    o->initial_advertise_peer_urls = arena_strndup(arena, url, strlen(url));
+    return o->initial_advertise_peer_urls != NULL ? 0 : KVS_E_NOMEM;
+}
+
+/* The list stays whole unless it has only the node's own address. */
+static int
+secret_join_urls(struct kvs_node_options *o, struct arena *arena, struct kvs_error *ret_error)
+{
+    const char *others = o->join_urls;
+    int err = secret_urls(arena, &others, o->initial_advertise_peer_urls, ret_error);
+
+    o->join_urls = others != NULL ? o->join_urls : NULL;
+    return err != 0 ? err : secret_urls(arena, &o->join_urls, "", ret_error);
+}
+
 static int
 secret_own_address(struct kvs_node_options *o, struct arena *arena, struct kvs_error *ret_error)
 {
     const char **own = &o->initial_advertise_peer_urls;
     struct net_addr addr;
-    int err;
+    int err = *own != NULL ? 0 : secret_find_address(o, arena);
 
-    *own = *own != NULL ? *own : o->listen_peer_urls;
-    err = secret_urls(arena, own, "", ret_error);
-    if (err == 0 && (net_addr_parse(*own, &addr) != 0 || addr.port == 0 ||
-                     addr.host[strspn(addr.host, "0.:")] == '\0')) {
+    err = err != 0 ? err : secret_urls(arena, own, "", ret_error);
+    if (err == 0 &&
+        (net_addr_parse(*own, &addr) != 0 || addr.port == 0 || secret_is_wildcard(&addr))) {
         return error_set(ret_error, KVS_E_INVALID,
                          "other members cannot connect to \"%s\"; give this member's one address "
                          "in --initial-advertise-peer-urls",
@@ -80,6 +115,9 @@ int kvs_node_secret_options(struct kvs_node_options *o,
     const char *conflict = secret_conflict(o);
     int err;
 
+    if (o->leave_on_stop && o->join_urls == NULL) {
+        return error_set(ret_error, KVS_E_INVALID, "--leave-on-stop needs --join-urls");
+    }
     if (o->join_secret == NULL) {
         return o->join_urls == NULL
                    ? 0
@@ -97,7 +135,7 @@ int kvs_node_secret_options(struct kvs_node_options *o,
         err = secret_own_address(o, arena, ret_error);
     }
     if (err == 0) {
-        err = secret_urls(arena, &o->join_urls, o->initial_advertise_peer_urls, ret_error);
+        err = secret_join_urls(o, arena, ret_error);
     }
     if (err == 0 && strcmp(o->name, "default") == 0) {
         o->name = o->initial_advertise_peer_urls + strlen("https://");

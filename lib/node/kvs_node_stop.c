@@ -1,6 +1,7 @@
 /* The way down, one step after the other; each step's end starts the next:
  *
- *   hand over leadership -> clients: streams end, GOAWAY -> node: requests fail, store written
+ *   hand over leadership and vote -> clients: streams end, GOAWAY -> node: requests fail, store
+ * written
  *   -> log closed -> questions to members end -> transport closed -> loop stops -> memory freed
  * (tear_down) */
 #include "base/alloc.h"
@@ -29,7 +30,9 @@ static void stop_transport_closed(void *ctx)
 
 static void stop_transport(struct kvs_node *k)
 {
-    if (k->transport != NULL) {
+    if (k->locator != NULL) {
+        kvs_node_locate_end(k, stop_transport);
+    } else if (k->transport != NULL) {
         peer_transport_close(k->transport, stop_transport_closed, k);
     } else {
         stop_done(k);
@@ -58,7 +61,7 @@ static void stop_node_closed(void *ctx)
     struct kvs_node *k = ctx;
 
     k->node = NULL;
-    if (k->exit_code == 0) {
+    if (k->exit_code == 0 && !k->has_left) {
         k->exit_code = k->failed; /* on the way down: the store could not be written out */
     }
     if (k->closed_at_index != 0) {
@@ -103,10 +106,30 @@ static void stop_clients(struct kvs_node *k)
     kvs_node_standin_listen(k);
 }
 
+static void stop_if_resigned(struct kvs_node *k)
+{
+    if (k->resigning && node_has_resigned(k->node)) {
+        k->resigning = false;
+        k->has_left = node_has_left(k->node);
+        stop_clients(k);
+    }
+}
+
+static void stop_resign(struct kvs_node *k)
+{
+    k->resigning = true;
+    node_resign(k->node, k->options.leave_on_stop);
+    stop_if_resigned(k);
+}
+
 void kvs_node_stop_tick(struct kvs_node *k)
 {
     size_t writes = k->draining ? node_pending_writes(k->node) : 0;
 
+    if (k->resigning) {
+        stop_if_resigned(k);
+        return;
+    }
     if (writes == 0 || k->failed != 0 || clock_ms(loop_clock(k->loop)) >= k->drain_until_ms) {
         return;
     }
@@ -118,7 +141,7 @@ void kvs_node_stop_tick(struct kvs_node *k)
 
 static void stop_next_cb(struct loop_task *t)
 {
-    stop_clients(container_of(t, struct kvs_node, stop_next));
+    stop_resign(container_of(t, struct kvs_node, stop_next));
 }
 
 static void stop_transferred_cb(struct replica_transfer *transfer)
@@ -151,7 +174,7 @@ void kvs_node_begin_stop(struct kvs_node *k, int code)
     }
     k->stopping = true;
     k->exit_code = code;
-    if (k->damage.code == 0) {
+    if (k->damage.code == 0 && !kvs_node_may_rejoin(k, code)) {
         atomic_store(&k->ends, true);
     }
     if (code == 0) {
@@ -160,7 +183,7 @@ void kvs_node_begin_stop(struct kvs_node *k, int code)
         k->transferring = node_move_leader(k->node, 0, &k->transfer) == 0;
     }
     if (!k->transferring) {
-        stop_clients(k);
+        (code == 0 ? stop_resign : stop_clients)(k);
     }
 }
 
@@ -181,6 +204,9 @@ void kvs_node_reset(struct kvs_node *k)
 
 void kvs_node_tear_down(struct kvs_node *k)
 {
+    struct kvs_error error;
+
+    kvs_node_enter_end(k);
     kvs_node_reset(k);
     kvs_node_drop_repair(k);
     kvs_node_standin_close(k);
@@ -191,6 +217,10 @@ void kvs_node_tear_down(struct kvs_node *k)
         k->loop = NULL;
     }
     kvs_node_members_fini(k);
+    if (k->has_left && kvs_node_forget_member(k, &error) != 0) {
+        log_warn(k->log, "cannot set the data aside", LOG_STR("error", error.msg));
+    }
+    kvs_node_forget_start(k);
     if (k->lock != NULL) {
         disk_posix()->unlock(disk_posix()->ctx, k->lock);
         k->lock = NULL;

@@ -99,6 +99,7 @@ struct node_config {
     bool json_gateway;          /* HTTP requests under /v3/ */
     uint64_t shrink_free_bytes; /* at the start, rewrite a file with so much unused; 0: no */
     enum node_compaction compaction_mode;
+    uint64_t remove_absent_ms;     /* the leader removes who has been away so long; 0: nobody */
     uint64_t history_revisions;    /* 0: no bound */
     uint64_t compaction_retention; /* milliseconds, or revisions */
     size_t store_batch_bytes;      /* a store job starts at this size ... */
@@ -334,6 +335,17 @@ struct node_change {
 
 KVS_MUST_USE int node_change_members(struct node *n, struct node_change *c);
 void node_change_cancel(struct node *n, struct node_change *c);
+
+/* Before an orderly stop, once leadership is handed over: exchanges the vote with a standby if
+ * there is one, and if it `leaves`, has this member removed unless too few would stay. Poll
+ * node_has_resigned, which turns true within a few election timeouts whatever happens. */
+void node_resign(struct node *n, bool leaves);
+bool node_has_resigned(const struct node *n);
+bool node_has_left(const struct node *n);
+
+/* The member `id` was found at `url` (copied), which is dialled from now on before the addresses of
+ * the member table. It is ignored if it would be less protected than those. */
+void node_peer_hint(struct node *n, uint64_t id, struct kvs_view url);
 
 /* Leader only; see replica.h. `cb` is the transfer's own. */
 struct node_transfer {

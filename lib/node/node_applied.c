@@ -209,7 +209,7 @@ static void node_on_app_message(void *ctx, uint64_t from, struct kvs_view data, 
 
     (void)frame; /* nothing of it is kept */
     if (n->failed == 0 && n->started && !node_audit_message(n, from, data) &&
-        !node_clock_message(n, from, data)) {
+        !node_clock_message(n, from, data) && !node_voters_message(n, from, data)) {
         node_lease_message(n, from, data);
     }
 }

@@ -73,7 +73,29 @@ struct node_compactor {
 };
 
 /* The first byte of a message between nodes; 1 to 3 are those of node_lease.c. */
-enum { NODE_MSG_ASK_DIGEST = 4, NODE_MSG_DIGEST = 5, NODE_MSG_ASK_TIME = 6, NODE_MSG_TIME = 7 };
+enum {
+    NODE_MSG_ASK_DIGEST = 4,
+    NODE_MSG_DIGEST = 5,
+    NODE_MSG_ASK_TIME = 6,
+    NODE_MSG_TIME = 7,
+    NODE_MSG_RESIGN = 8,
+};
+
+enum node_resign_step { NODE_RESIGN_NONE, NODE_RESIGN_VOTE, NODE_RESIGN_LEAVE, NODE_RESIGN_DONE };
+
+struct node_resign {
+    enum node_resign_step step;
+    uint64_t deadline_ms;
+    bool leaves;
+    bool removing; /* `removal` is under way */
+    bool has_left;
+    struct node_change removal;
+};
+
+struct node_hint {
+    uint64_t id; /* 0: the place is free */
+    char *url;
+};
 
 /* Of a connected member. */
 struct node_clock {
@@ -142,6 +164,11 @@ struct node {
     uint64_t promotion_deadline_ms;
     struct voters_member observed[CORE_PEERS_MAX + 1]; /* at the last tick */
     size_t n_observed;
+    struct node_change eviction; /* of a member that stays away */
+    bool evicting;
+    uint64_t evict_at_ms; /* not before */
+    struct node_resign resign;
+    struct node_hint hints[APPLY_MEMBERS_MAX];
     uint64_t publish_due_ms;
     bool is_published;                  /* said so in the log */
     struct node_conf confs[NODE_CONFS]; /* newest first */
@@ -304,6 +331,11 @@ void node_changes_stop(struct node *n, int err);
 
 /* node_voters.c */
 void node_voters_tick(struct node *n, uint64_t now_ms);
+/* False: the message is of another kind. */
+bool node_voters_message(struct node *n, uint64_t from, struct kvs_view data);
+
+/* node_resign.c */
+void node_resign_tick(struct node *n, uint64_t now_ms);
 
 static inline bool node_has_standbys(const struct node *n)
 {

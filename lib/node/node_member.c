@@ -398,6 +398,7 @@ void node_member_tick(struct node *n, uint64_t now_ms)
     node_changes_expire(n, now_ms);
     node_changes_retry(n);
     node_voters_tick(n, now_ms);
+    node_resign_tick(n, now_ms);
     if (!n->is_published && self != NULL && replica_leader(n->replica) != 0 &&
         node_is_published(n, self)) {
         n->is_published = true;

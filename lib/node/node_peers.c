@@ -12,11 +12,14 @@
  * by then it knows all members that there were when that leader was elected, and later ones come
  * with the log. Removed members find no way in once their removal is applied here. Why this is
  * safe: docs/internals/decisions/009-guests.md. */
+#include <string.h>
+
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/sabotage.h"
 #include "base/view.h"
 #include "node/node_int.h"
+#include "node/ident.h"
 
 enum { NODE_PEERS_MAX = APPLY_MEMBERS_MAX + CORE_PEERS_MAX };
 
@@ -104,6 +107,30 @@ static int node_peers_log(struct node *n, struct node_peers *p)
     return err;
 }
 
+/* A hint goes first, until the member is gone or the table says the same. */
+static int node_peers_hinted(struct node_peers *p, struct node_hint *hint)
+{
+    struct transport_peer *peer = NULL;
+    const char **urls;
+
+    for (size_t i = 0; i < p->n; i++) {
+        peer = p->list[i].id == hint->id ? &p->list[i] : peer;
+    }
+    if (peer == NULL || (peer->n_urls > 0 && strcmp(peer->urls[0], hint->url) == 0)) {
+        kvs_free(hint->url);
+        *hint = (struct node_hint){0};
+        return 0;
+    }
+    urls = arena_calloc(&p->arena, peer->n_urls + 1, sizeof *urls);
+    if (urls == NULL) {
+        return KVS_E_NOMEM;
+    }
+    urls[0] = hint->url;
+    memcpy(urls + 1, peer->urls, peer->n_urls * sizeof *urls);
+    *peer = (struct transport_peer){peer->id, urls, peer->n_urls + 1};
+    return 0;
+}
+
 /* Who may be told that it was removed: not one that still has a vote. */
 static int node_peers_removed(struct node *n, struct arena *arena)
 {
@@ -138,6 +165,9 @@ void node_peers_update(struct node *n)
     if (err == 0) {
         err = node_peers_log(n, &peers);
     }
+    for (size_t i = 0; i < ARRAY_LEN(n->hints) && err == 0; i++) {
+        err = n->hints[i].id != 0 ? node_peers_hinted(&peers, &n->hints[i]) : 0;
+    }
     /* First: who is cut off by the second call asks again, and is told why. */
     if (err == 0) {
         err = node_peers_removed(n, &peers.arena);
@@ -149,6 +179,35 @@ void node_peers_update(struct node *n)
         node_fail(n, KVS_E_NOMEM, "out of memory while connecting to members");
     }
     arena_fini(&peers.arena);
+}
+
+static bool node_hint_is_allowed(const struct node *n, uint64_t id, struct kvs_view url)
+{
+    const struct kvs_member *m = apply_member_find(n->apply, id);
+
+    return m != NULL && m->n_peer_urls > 0 && id != n->config.member_id &&
+           ident_url_is_valid(url) &&
+           view_starts_with(url,
+                            view_starts_with(m->peer_urls[0], "https://") ? "https://" : "http");
+}
+
+void node_peer_hint(struct node *n, uint64_t id, struct kvs_view url)
+{
+    struct node_hint *hint = NULL;
+    char *copy;
+
+    if (!n->started || n->closing || n->failed != 0 || !node_hint_is_allowed(n, id, url)) {
+        return;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(n->hints); i++) {
+        hint = n->hints[i].id == id || (hint == NULL && n->hints[i].id == 0) ? &n->hints[i] : hint;
+    }
+    copy = hint != NULL ? kvs_calloc(1, url.len + 1) : NULL;
+    if (copy != NULL) { /* or it is hinted again */
+        kvs_free(hint->url);
+        *hint = (struct node_hint){id, memcpy(copy, url.data, url.len)};
+        node_peers_update(n);
+    }
 }
 
 void node_conf_appended(void *ctx, const struct core_conf *conf)

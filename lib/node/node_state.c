@@ -109,6 +109,9 @@ void node_free(struct node *n)
     }
     apply_free(n->apply);
     mvcc_close(n->mvcc);
+    for (size_t i = 0; i < ARRAY_LEN(n->hints); i++) {
+        kvs_free(n->hints[i].url);
+    }
     kvs_free(n->levels);
     kvs_free(n->audit);
     map_fini(&n->writes_by_id);

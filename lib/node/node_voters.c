@@ -10,8 +10,9 @@
 #include "node/voters.h"
 
 enum {
-    VOTERS_AWAY_TIMEOUTS = 10, /* election timeouts: a restart does not cost the vote */
-    VOTERS_TOLERANT = 3,       /* the fewest that outlast a failure */
+    VOTERS_AWAY_TIMEOUTS = 10,  /* election timeouts: a restart does not cost the vote */
+    VOTERS_RESIGN_TIMEOUTS = 3, /* a member that has said that it stops is silent by then */
+    VOTERS_TOLERANT = 3,        /* the fewest that outlast a failure */
 };
 
 bool node_serves(const struct node *n)
@@ -51,15 +52,40 @@ size_t node_list_members(const struct node *n, struct kvs_member ret_members[APP
     return n_members;
 }
 
-/* Counted in ticks, so that a pause of this process is nobody's absence. */
-static uint64_t node_away_ms(const struct node *n, uint64_t id)
+static struct voters_member *node_observed(struct node *n, uint64_t id)
 {
     for (size_t i = 0; i < n->n_observed; i++) {
         if (n->observed[i].id == id) {
-            return n->observed[i].away_ms + n->config.tick_ms;
+            return &n->observed[i];
         }
     }
-    return n->config.tick_ms;
+    return NULL;
+}
+
+bool node_voters_message(struct node *n, uint64_t from, struct kvs_view data)
+{
+    struct voters_member *m = node_observed(n, from);
+
+    if (data.len != 1 || *(const uint8_t *)data.data != NODE_MSG_RESIGN) {
+        return false;
+    }
+    if (m != NULL) {
+        m->resigns_ms = (uint64_t)VOTERS_RESIGN_TIMEOUTS * n->config.election_ms;
+    }
+    return true;
+}
+
+/* Counted in ticks, so that a pause of this process is nobody's absence. */
+static void node_observe_time(struct node *n, bool is_active, struct voters_member *m)
+{
+    const struct voters_member *before = node_observed(n, m->id);
+    uint64_t tick_ms = n->config.tick_ms;
+
+    m->away_ms = is_active ? 0 : tick_ms + (before != NULL ? before->away_ms : 0);
+    m->resigns_ms = before != NULL ? before->resigns_ms : 0;
+    if (is_active) {
+        m->resigns_ms -= m->resigns_ms < tick_ms ? m->resigns_ms : tick_ms;
+    }
 }
 
 static void node_observe(struct node *n)
@@ -79,12 +105,12 @@ static void node_observe(struct node *n)
             now[n_now++] = (struct voters_member){
                 .id = p->id,
                 .match = p->match,
-                .away_ms = p->active ? 0 : node_away_ms(n, p->id),
                 .votes = p->voter,
                 .may_vote = !p->voter && !m->is_learner &&
                             replica_learner_ready(n->replica, p->id) &&
                             node_level_may_vote(n, p->id),
             };
+            node_observe_time(n, p->active, &now[n_now - 1]);
         }
     }
     memcpy(n->observed, now, n_now * sizeof *now);
@@ -129,6 +155,30 @@ static int node_take_step(struct node *n, struct voters_step step)
     return err;
 }
 
+static void node_evicted_cb(struct node_change *change)
+{
+    struct node *n = container_of(change, struct node, eviction);
+
+    n->evicting = false;
+    if (change->status == 0) {
+        log_warn(n->env.log, "removed a member that has stayed away",
+                 LOG_HEX("peer-id", change->member_id));
+        n->evict_at_ms = 0;
+    }
+}
+
+static void node_evict(struct node *n, uint64_t now_ms)
+{
+    uint64_t id = voters_absent(n->observed, n->n_observed, n->config.remove_absent_ms);
+
+    if (id != 0 && !n->evicting && now_ms >= n->evict_at_ms) {
+        n->evict_at_ms = now_ms + n->config.election_ms;
+        n->eviction = (struct node_change){
+            .cb = node_evicted_cb, .type = NODE_CHANGE_REMOVE, .member_id = id};
+        n->evicting = node_change_members(n, &n->eviction) == 0;
+    }
+}
+
 void node_voters_tick(struct node *n, uint64_t now_ms)
 {
     struct voters_step step;
@@ -153,5 +203,7 @@ void node_voters_tick(struct node *n, uint64_t now_ms)
     if (step.promote != 0 || step.demote != 0) {
         n->promotion_deadline_ms = node_deadline_ms(n);
         n->promoting = node_take_step(n, step) == 0;
+    } else if (n->config.remove_absent_ms != 0) {
+        node_evict(n, now_ms);
     }
 }

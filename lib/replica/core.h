@@ -478,4 +478,7 @@ core_peer_status(const struct core *c, uint64_t id, struct core_peer_status *ret
 /* Stops the process if an invariant is broken. Tests call it after every event; O(entries). */
 void core_check(const struct core *c);
 
+/* "own" or "libraft": the engine that this program is linked with. Static. */
+const char *core_engine_name(void);
+
 #endif

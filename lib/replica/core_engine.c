@@ -212,3 +212,8 @@ void core_unreachable(struct core *c, uint64_t peer)
         core_peer_probe(p, p->match + 1);
     }
 }
+
+const char *core_engine_name(void)
+{
+    return "own";
+}

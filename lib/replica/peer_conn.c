@@ -112,6 +112,9 @@ static enum peer_refusal conn_check(struct peer_conn *c, const struct peer_hello
     if (peer_is_removed(t, h->from)) {
         return PEER_REFUSED_REMOVED;
     }
+    if (h->kind == PEER_STREAM_LOCATE) {
+        return PEER_REFUSED_COUNT;
+    }
     /* Who has lost its store may know only addresses. */
     if (h->to != t->member_id && !(h->kind == PEER_STREAM_COPY && h->to == 0)) {
         return PEER_REFUSED_TARGET;
@@ -160,10 +163,15 @@ static int conn_on_hello(struct peer_conn *c, enum peer_frame_type type, struct 
     if (h.kind == PEER_STREAM_INFO || h.kind == PEER_STREAM_JOIN) {
         return peer_question_ask(c, &h);
     }
+    if (c->t->cluster_id == 0) { /* a newcomer, whom the members will dial again in a moment */
+        peer_conn_close(c);
+        return 0;
+    }
     why = conn_check(c, &h);
     if (why != PEER_REFUSED_COUNT) {
         conn_refuse(c, why, &h);
-    } else if (h.kind == PEER_STREAM_HASH || h.kind == PEER_STREAM_COPY) {
+    } else if (h.kind == PEER_STREAM_HASH || h.kind == PEER_STREAM_COPY ||
+               h.kind == PEER_STREAM_LOCATE) {
         return peer_question_ask(c, &h);
     } else {
         conn_welcome(c, &h);

@@ -259,7 +259,7 @@ int peer_hello_decode(struct kvs_view payload, struct peer_hello *ret_hello)
         return KVS_E_MALFORMED;
     }
     kind = load_le32(from + 8);
-    if (kind < PEER_STREAM_RAFT || kind > PEER_STREAM_JOIN) {
+    if (kind < PEER_STREAM_RAFT || kind > PEER_STREAM_LOCATE) {
         return KVS_E_MALFORMED;
     }
     h.protocol = load_le32(from + 4);

@@ -72,10 +72,11 @@ void peer_frame_split(const struct rcbuf *frame,
 enum peer_stream_kind {
     PEER_STREAM_RAFT = 1,
     PEER_STREAM_SNAPSHOT,
-    PEER_STREAM_INFO, /* no member yet: asks for the cluster's description */
-    PEER_STREAM_HASH, /* a member: asks for the hash of the other's data */
-    PEER_STREAM_COPY, /* a member: asks for a copy of the other's store */
-    PEER_STREAM_JOIN, /* no member yet: introduces itself and asks to be added */
+    PEER_STREAM_INFO,   /* no member yet: asks for the cluster's description */
+    PEER_STREAM_HASH,   /* a member: asks for the hash of the other's data */
+    PEER_STREAM_COPY,   /* a member: asks for a copy of the other's store */
+    PEER_STREAM_JOIN,   /* no member yet: introduces itself and asks to be added */
+    PEER_STREAM_LOCATE, /* a member: asks who is there, and may introduce itself */
 };
 
 enum peer_refusal {

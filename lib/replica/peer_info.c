@@ -1,4 +1,4 @@
-/* Questions on connections of their own: HELLO with kind INFO, HASH or COPY, one INFO frame back.
+/* Questions on connections of their own: a HELLO of their kind, and one INFO frame back.
  *
  * INFO comes from a process that wants to join. It knows no ids yet, so none are checked; TLS says
  * whether the other side is to be believed. The member that is asked may have to ask others first.
@@ -34,6 +34,8 @@ int peer_question_ask(struct peer_conn *c, const struct peer_hello *h)
         t->copy(t->owner_ctx, q, h->from, h->index_min);
     } else if (h->kind == PEER_STREAM_JOIN) {
         t->join(t->owner_ctx, q, h->from, h->urls[0]);
+    } else if (h->kind == PEER_STREAM_LOCATE && t->locate != NULL) {
+        t->locate(t->owner_ctx, q, h->from, h->n_urls > 0 ? h->urls[0] : (struct kvs_view){0});
     } else if (h->kind == PEER_STREAM_INFO && t->describe != NULL) {
         t->describe(t->owner_ctx, q);
     } else {
@@ -289,6 +291,26 @@ int peer_join_fetch(struct loop *loop,
         .from = question->id,
         .urls = {view_str(question->url)},
         .n_urls = 1,
+    };
+
+    return info_ask(loop, addr, tls, timeout_ms, &hello, request);
+}
+
+int peer_locate_fetch(struct loop *loop,
+                      const struct net_addr *addr,
+                      struct tls_context *tls,
+                      unsigned timeout_ms,
+                      const struct peer_locate_question *question,
+                      struct peer_info_request *request)
+{
+    bool has_url = question->url.len > 0 && question->url.len <= PEER_HELLO_URL_BYTES_MAX;
+    const struct peer_hello hello = {
+        .protocol = has_url ? PEER_PROTOCOL_INTRODUCTION : PEER_PROTOCOL,
+        .kind = PEER_STREAM_LOCATE,
+        .cluster_id = question->cluster_id,
+        .from = question->from,
+        .urls = {question->url},
+        .n_urls = has_url ? 1 : 0,
     };
 
     return info_ask(loop, addr, tls, timeout_ms, &hello, request);

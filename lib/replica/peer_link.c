@@ -169,6 +169,14 @@ void peer_link_send(struct peer_link *l, struct rcbuf *frame)
     rcbuf_unref(frame);
 }
 
+const struct net_addr *peer_transport_linked(struct peer_transport *p, uint64_t id)
+{
+    const struct peer *peer = peer_find(p, id);
+    const struct peer_link *l = peer != NULL ? &peer->links[TRANSPORT_RAFT] : NULL;
+
+    return l != NULL && l->state == PEER_LINK_UP ? &peer->urls[l->url_at % peer->n_urls] : NULL;
+}
+
 void peer_link_up(struct peer_link *l)
 {
     struct peer *peer = l->peer;

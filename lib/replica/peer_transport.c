@@ -400,6 +400,7 @@ int peer_transport_new(const struct peer_transport_options *options,
     t->hash = options->hash;
     t->copy = options->copy;
     t->join = options->join;
+    t->locate = options->locate;
     t->link = options->link;
     t->owner_ctx = options->ctx;
     list_init(&t->peers);

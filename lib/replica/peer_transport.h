@@ -26,7 +26,7 @@ struct peer_transport;
 
 struct peer_transport_options {
     struct loop *loop;
-    uint64_t cluster_id;
+    uint64_t cluster_id; /* 0: none yet; only `join` is served */
     uint64_t member_id;
     struct log *log; /* may be NULL */
     uint64_t seed;
@@ -49,6 +49,9 @@ struct peer_transport_options {
     /* A process asks to become the member `id` at `url` (borrowed); likewise. To be set only if
      * all listeners authenticate. */
     void (*join)(void *ctx, struct peer_question *question, uint64_t id, struct kvs_view url);
+    /* A process of this cluster, whose id may be unknown here or our own, asks who is at this
+     * address; likewise. `url` (borrowed, may be empty) is where it says that it is. */
+    void (*locate)(void *ctx, struct peer_question *question, uint64_t from, struct kvs_view url);
     /* The outgoing Raft connection to `peer` is up at `addr` (borrowed), or down (NULL). May come
      * from inside a call into the transport, and must not make one. May be NULL. */
     void (*link)(void *ctx, uint64_t peer, const struct net_addr *addr);
@@ -66,6 +69,9 @@ struct transport *peer_transport_base(struct peer_transport *p);
 
 /* The port of the first listener: for tests that listen on port 0. */
 uint16_t peer_transport_port(const struct peer_transport *p);
+
+/* Where the outgoing Raft connection to `id` is up; NULL: it is not. Borrowed for this turn. */
+const struct net_addr *peer_transport_linked(struct peer_transport *p, uint64_t id);
 
 typedef void (*peer_transport_close_cb)(void *ctx);
 
@@ -132,6 +138,20 @@ KVS_MUST_USE int peer_join_fetch(struct loop *loop,
                                  unsigned timeout_ms,
                                  const struct peer_join_question *question,
                                  struct peer_info_request *request);
+
+struct peer_locate_question {
+    uint64_t cluster_id;
+    uint64_t from;
+    struct kvs_view url; /* may be empty; borrowed until `cb` */
+};
+
+/* As peer_info_fetch; asks which member of the cluster is at `addr`. */
+KVS_MUST_USE int peer_locate_fetch(struct loop *loop,
+                                   const struct net_addr *addr,
+                                   struct tls_context *tls,
+                                   unsigned timeout_ms,
+                                   const struct peer_locate_question *question,
+                                   struct peer_info_request *request);
 
 /* How long a member may take to hash its data. */
 enum { PEER_HASH_MS = 30000 };

@@ -120,6 +120,7 @@ struct peer_transport {
     void (*describe)(void *ctx, struct peer_question *question);
     void (*hash)(void *ctx, struct peer_question *question, uint64_t from, kvs_revision revision);
     void (*copy)(void *ctx, struct peer_question *question, uint64_t from, uint64_t index_min);
+    void (*locate)(void *ctx, struct peer_question *question, uint64_t from, struct kvs_view url);
     void (*join)(void *ctx, struct peer_question *question, uint64_t id, struct kvs_view url);
     void (*link)(void *ctx, uint64_t peer, const struct net_addr *addr);
     void *owner_ctx;

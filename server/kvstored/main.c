@@ -17,6 +17,7 @@
 #include "warnings.h"
 #include "flags/release.h"
 #include "loop/heap.h"
+#include "replica/core.h"
 
 /* The one global: what a signal stops. Set once, before the handlers are. */
 static struct kvs_node *main_node;
@@ -95,7 +96,8 @@ int main(int argc, char **argv)
         warnings_drop(&warnings);
     }
     if (config.version) {
-        (void)printf("kvstored Version: %s\nKeelson %s\n", kvs_version(), release_version());
+        (void)printf("kvstored Version: %s\nKeelson %s\nRaft engine: %s\n", kvs_version(),
+                     release_version(), core_engine_name());
         return 0;
     }
     if (config.help) {

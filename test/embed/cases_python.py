@@ -3,9 +3,14 @@ import asyncio
 import contextlib
 import ctypes
 import gc
+import multiprocessing
+import os
 import pathlib
 import re
 import select
+import signal
+import subprocess
+import sys
 import tempfile
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -14,7 +19,7 @@ from typing import Any
 from built import ROOT
 from harness.checks import equal, expect
 from harness.processes import READY_S, free_ports, wait_until
-from kvstore import Error, EventType, KeyValue, Store
+from kvstore import Error, EventType, If, KeyValue, Step, Store
 from kvstore._library import lib
 
 LONG_S = 600
@@ -140,6 +145,184 @@ def case_a_lock_is_lost_with_its_key(store: Store) -> None:
             equal((first.lost(READY_S), second.lost()), (True, False))
         with fails("LEASE_NOT_FOUND"):
             first.release()
+
+
+@embedded_and_remote
+def case_transactions(store: Store) -> None:
+    first = store.put("t/a", "1")
+    done = store.txn([If.value("t/a", "==", "1"), If.absent("t/b"), If.mod_revision("t/a", "<", first + 1)],
+                     [Step.put("t/b", "2"), Step.range("t/", prefix=True, limit=1), Step.delete("t/a")], [Step.put("else", "")])
+    equal((bool(done), done.revision, [(r.total, [row.key for row in r]) for r in done.results]),
+          (True, first + 1, [(0, []), (2, [b"t/a"]), (1, [])]))
+    done = store.txn([If.exists("t/a")], [Step.put("then", "")], [Step.range("t/b")])
+    equal((bool(done), done.results[0][0].value, store.range("", prefix=True).total), (False, b"2", 1))
+    with fails("DUPLICATE_KEY"):
+        store.txn(then=[Step.put("k", "1"), Step.put("k", "2")])
+    with fails("TypeError"):
+        store.txn([Step.put("k", "1")])
+
+
+@embedded_and_remote
+def case_fenced_writes(store: Store) -> None:
+    lock = store.lock("lock", LONG_S)
+    revision = store.put("k", "1", fence=lock)
+    equal([store.swap("k", "x", "2", fence=lock), store.swap_at("k", revision, "2", fence=lock), store.delete("none", fence=lock)],
+          [False, True, 0])
+    store.delete(lock.key)
+    with store.lock("lock", LONG_S):
+        for write in (lambda: store.put("k", "3", fence=lock), lambda: store.delete("k", fence=lock),
+                      lambda: store.swap("k", "2", "3", fence=lock),
+                      lambda: store.txn([If.absent("k")], otherwise=[Step.put("k", "3")], fence=lock)):
+            with fails("LEASE_NOT_FOUND: the lock is lost"):
+                write()
+    equal(store.get("k"), b"2")
+    with fails("KeyError"), lock:  # not the error of releasing a lost lock
+        raise KeyError
+
+
+@embedded_and_remote
+def case_try_lock(store: Store) -> None:
+    with store.lock("lock", LONG_S, timeout=0) as held:
+        equal(store.try_lock("lock"), None)
+        with fails("TimeoutError"):
+            store.lock("lock", timeout=0)
+        equal([row.key for row in store.range("lock/", prefix=True)], [held.key])
+    expect(store.try_lock("lock") is not None, "a free lock was refused")
+
+
+@embedded_and_remote
+def case_elections(store: Store) -> None:
+    equal(store.leader("e"), None)
+    with store.observe("e") as leaders:
+        with store.campaign("e", "first", LONG_S) as first:
+            second = store.start.campaign("e", "second", LONG_S)
+            equal((next(leaders).value, store.leader("e").key, second.done()), (b"first", first.key, False))
+            store.put(first.key, "changed", lease=first.id, fence=first)
+            equal(next(leaders).value, b"changed")
+        with second.result(READY_S):
+            equal(next(leaders).value, b"second")
+    equal(list(leaders), [])
+
+
+@embedded_and_remote
+def case_compaction_and_snapshots(store: Store) -> None:
+    old, new = store.put("k", "old"), store.put("k", "new")
+    store.compact(new)
+    with fails("COMPACTED"):
+        store.range("k", revision=old)
+    with tempfile.TemporaryDirectory() as folder:
+        store.snapshot(f"{folder}/backup")
+        with fails("No such file"):
+            store.snapshot(f"{folder}/none/backup")
+        equal(os.listdir(folder), ["backup"])
+        with Store(data_dir=f"{folder}/alone", restore_from=f"{folder}/backup") as restored:
+            equal(restored.range("k"), store.range("k"))
+        with fails("not empty"):
+            Store(data_dir=f"{folder}/alone", restore_from=f"{folder}/backup")
+        first, second = (f"127.0.0.1:{port}" for port in free_ports(2))
+        with Store(data_dir=f"{folder}/first", restore_from=f"{folder}/backup", listen_peer_urls=first, join_secret="x" * 16):
+            with memory(listen_peer_urls=second, join_urls=first, join_secret="x" * 16) as joined:
+                equal(joined.get("k"), b"new")
+
+
+def case_members() -> None:
+    addresses = [f"127.0.0.1:{port}" for port in free_ports(3)]
+    with contextlib.ExitStack() as stack:
+        first, _, last = (stack.enter_context(memory(listen_peer_urls=own, join_urls=addresses[0], join_secret="x" * 16))
+                          for own in addresses)
+        wait_until(lambda: {(m.name, m.peer_url, m.votes) for m in first.members()} ==
+                   {(own, f"https://{own}", True) for own in addresses}, READY_S, "three voters")
+        first.remove_member(last.status().member)
+        equal({m.name for m in first.members()}, set(addresses[:2]))
+        with fails("MEMBER_NOT_FOUND"):
+            first.remove_member(2**64 - 1)
+
+
+def case_bounded_history_keeps_a_small_quota() -> None:
+    with memory(history_revisions=8, quota_backend_bytes=8 << 20) as store:
+        last = [store.put("k", bytes(100_000)) for _ in range(400)][-1]
+        equal(len(store.range("k", revision=last - 8)), 1)
+        with fails("COMPACTED"):
+            store.range("k", revision=last - 100)
+
+
+def case_a_backlog_does_not_starve_the_event_loop() -> None:
+    async def main() -> None:
+        async with await store.start.watch("k", prefix=True) as changes:
+            await store.start.txn(then=[Step.put(f"k{i}", "") for i in range(128)])
+            await anext(changes)  # the others have come with it
+            other = asyncio.Event()
+            asyncio.get_running_loop().call_soon(other.set)
+            for _ in range(127):
+                await anext(changes)
+            expect(other.is_set(), "nothing else has run")
+
+    with memory() as store:
+        asyncio.run(main())
+
+
+def case_a_change_of_directory() -> None:
+    with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):
+        with Store(data_dir="data", wal_dir="log", call_timeout_ms=60000) as store:
+            os.chdir("/")
+            for _ in range(20):  # the log needs further segments
+                store.put("k", bytes(1_000_000))
+        with Store(data_dir=f"{folder}/data", wal_dir=f"{folder}/log") as store:
+            equal(store.range("k")[0].version, 20)
+
+
+def case_started_programs_inherit_nothing() -> None:
+    def descriptors() -> list[str]:
+        return subprocess.run(["ls", "/proc/self/fd"], close_fds=False, capture_output=True, text=True, check=True).stdout.split()
+
+    before = descriptors()
+    with memory(listen_peer_urls=f"127.0.0.1:{free_ports(1)[0]}", join_secret="x" * 16) as store:
+        store.put("k", "v")
+        equal(descriptors(), before)
+
+
+def case_a_forked_worker_outlives_a_killed_parent() -> None:
+    def parent() -> None:
+        store = Store(**options)
+        store.put("k", "v")
+        if os.fork() == 0:
+            with fails("CLOSED"):
+                store.get("k")
+            os.close(hold_end)
+            os.write(told_end, b"forked")
+            os.read(hold, 1)
+            os._exit(0)
+        signal.pause()
+
+    (hold, hold_end), (told, told_end) = os.pipe(), os.pipe()
+    with tempfile.TemporaryDirectory() as folder, open(hold_end, "wb"):
+        options = dict(data_dir=folder, listen_peer_urls=f"127.0.0.1:{free_ports(1)[0]}", join_secret="x" * 16)
+        process = multiprocessing.get_context("fork").Process(target=parent)
+        process.start()
+        try:
+            expect(select.select([told], [], [], READY_S)[0], "the worker has not started")
+        finally:
+            process.kill()
+            os.waitpid(process.pid, 0)
+        with Store(**options) as store:
+            equal(store.get("k"), b"v")
+
+
+def case_signals_stay_with_the_program() -> None:
+    """A thread of the library that took SIGUSR1 would end the process."""
+    program = """if True:
+        import os, signal, kvstore
+        signal.signal(signal.SIGPIPE, lambda *_: print("pipe"))
+        signal.signal(signal.SIGALRM, lambda *_: None)
+        signal.setitimer(signal.ITIMER_REAL, 0.001, 0.001)
+        with kvstore.Store(in_memory=True, call_timeout_ms=60000) as store:
+            signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+            os.kill(os.getpid(), signal.SIGUSR1)
+            store.put("k", "v")
+            print(signal.sigwait([signal.SIGUSR1]).name)
+            os.kill(os.getpid(), signal.SIGPIPE)
+        signal.setitimer(signal.ITIMER_REAL, 0)"""
+    equal(subprocess.check_output([sys.executable, "-c", program], text=True, timeout=READY_S).split(), ["SIGUSR1", "pipe"])
 
 
 @embedded_and_remote

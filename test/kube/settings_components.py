@@ -47,7 +47,7 @@ def case_version_and_help(b):
     forms = {"keelson": f"keelson, Kubernetes {kubernetes}\nKeelson {release}\n",
              "keelson-cni": f"keelson-cni {kubernetes}+keelson.{release}\n",
              "kvctl": f"kvctl version: {release}\nAPI version: 3.6\n",
-             "kvstored": f"kvstored Version: 3.6.0\nKeelson {release}\n"}
+             "kvstored": f"kvstored Version: 3.6.0\nKeelson {release}\nRaft engine: own\n"}
     for program in VERSIONED:
         done = run(b, program, "--version")
         assert done.returncode == 0 and done.stdout == forms.get(program, f"Kubernetes {kubernetes}+keelson.{release}\n"), done

@@ -173,9 +173,10 @@ struct kvs_node_options {
     uint32_t reserved2;         /* padding in older programs: never looked at */
 
     /* Peer addresses of one or more members, with commas between them, through which a node without
-     * data joins their cluster. NULL, or only its own address: it founds a cluster. A node with
-     * data ignores them, so the same options serve at every start. A member that has lost its data
-     * joins anew and replaces its former self; give the founder another member's address for that.
+     * data joins their cluster. A name stands for all its addresses. If they include its own, and
+     * `voters` (or three) nodes without data answer and nothing else is there, they found one
+     * together. NULL, or only its own address: it founds a cluster alone, also after losing its
+     * data. A node with data uses them only to find members that have moved.
      *
      * If the node cannot join at once, kvs_node_open succeeds, and the node keeps trying and is not
      * ready. A wrong secret is KVS_E_PERMISSION, from kvs_node_open or else from kvs_node_wait. */
@@ -184,7 +185,8 @@ struct kvs_node_options {
      * speak TLS with a key that is derived from it, and refuse everybody else. It needs
      * listen_peer_urls, and excludes initial_cluster and other peer certificates. With a secret,
      * peer addresses are "host:port" or "https://host:port", initial_advertise_peer_urls defaults
-     * to listen_peer_urls, and the name "default" becomes the member's address. */
+     * to listen_peer_urls (for 0.0.0.0 or [::], to the address on the route to join_urls), and the
+     * name "default" becomes the member's address. */
     const char *join_secret;
     /* 3 or 5, the same on all members: the leader keeps so many voters. Further members are
      * learners that serve reads and writes all the same, and one of them replaces a voter that has
@@ -199,6 +201,15 @@ struct kvs_node_options {
     /* The leader compacts continuously, so that the history has this many revisions, and at times a
      * quarter more. Give all members the same value. 0: only auto_compaction_* compacts. */
     uint64_t history_revisions;
+
+    /* The leader removes a member that has not answered for so long: at least three election
+     * timeouts, and the same on all members. 0: never. With this or leave_on_stop, a node that has
+     * join_urls and learns at its start that it was removed joins again, as a new member. */
+    uint32_t remove_absent_ms;
+    /* kvs_node_stop removes this member, unless fewer than `voters` (or three) would stay. Needs
+     * join_urls. */
+    bool leave_on_stop;
+    bool reserved3[3]; /* zero */
 };
 
 /* Fills in etcd's defaults. A program that was compiled with an older, shorter struct keeps it. */
@@ -220,8 +231,8 @@ KVS_API KVS_MUST_USE int kvs_node_open(const struct kvs_node_options *options,
  * it has stopped (KVS_E_STOPPED). Any thread but the node's own. */
 KVS_API KVS_MUST_USE int kvs_node_wait_ready(struct kvs_node *node, unsigned timeout_ms);
 
-/* Asks the node to stop: leadership is handed over, clients get GOAWAY, the store is written out.
- * Returns at once; async-signal-safe. */
+/* Asks the node to stop: leadership and vote are handed over, clients get GOAWAY, the store is
+ * written out. Returns at once; async-signal-safe. */
 KVS_API void kvs_node_stop(struct kvs_node *node);
 
 /* True while the calling thread runs code that trusts the pages of a store's file. If a fatal

@@ -112,3 +112,8 @@ void core_engine_check(const struct core *c)
     kvs_assert(engine_conf_equals(&r->configuration, core_conf_now(c)));
     kvs_assert(c->role == CORE_LEADER || c->engine->n_appends == 0);
 }
+
+const char *core_engine_name(void)
+{
+    return "libraft";
+}

@@ -130,6 +130,10 @@ static int on_append_reply(struct core *c, const struct core_msg *m)
         if (p->state == CORE_PEER_REPLICATE) {
             core_peer_probe(p, p->match + 1);
         }
+        if (p->state == CORE_PEER_PROBE) {
+            /* The owner reads `next` to decide between the log's files and a snapshot. */
+            p->next = r.append_entries_result.last_log_index + 1;
+        }
     }
     return engine_feed(c, m->from, &r, NULL);
 }

@@ -1,0 +1,113 @@
+/* A member that is about to stop gives up its vote, and then its membership if it is to leave.
+ *
+ *   none -> giving up the vote -> leaving -> done
+ *
+ * It tells the leader each tick; node_voters.c does the rest there. Each step has a deadline, since
+ * the member must stop whatever the others do. */
+#include "base/view.h"
+#include "node/node_int.h"
+
+enum {
+    RESIGN_TIMEOUTS = 3, /* election timeouts for each step */
+    RESIGN_STAY_MIN =
+        3, /* members that a leaving one leaves behind, unless config.voters says more */
+};
+
+static bool resign_has_successor(struct node *n)
+{
+    struct transport *t = n->env.transport;
+    size_t n_members;
+    const struct kvs_member *members = apply_members(n->apply, &n_members);
+
+    for (size_t i = 0; i < n_members; i++) {
+        struct transport_peer_stats stats;
+
+        if (!members[i].is_learner && members[i].id != n->config.member_id &&
+            !core_conf_is_voter(&n->confs[0].conf, members[i].id) &&
+            t->ops->peer_stats(t, members[i].id, &stats) && stats.connected) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void resign_enter(struct node *n, enum node_resign_step step)
+{
+    n->resign.step = step;
+    n->resign.deadline_ms = node_now_ms(n) + (uint64_t)RESIGN_TIMEOUTS * n->config.election_ms;
+}
+
+static bool resign_vote_is_settled(struct node *n)
+{
+    const struct core_conf *conf = &n->confs[0].conf;
+    uint64_t leader = replica_leader(n->replica);
+    const uint8_t message = NODE_MSG_RESIGN;
+    bool votes = core_conf_is_voter(conf, n->config.member_id);
+    bool waits = core_conf_is_joint(conf) || (votes && resign_has_successor(n));
+
+    if (!node_has_standbys(n) || leader == n->config.member_id) {
+        return true;
+    }
+    if (leader != 0 && (waits || !votes || n->config.voters != 0)) {
+        node_send(n, leader, view_make(&message, 1));
+    }
+    return !waits;
+}
+
+static void resign_left_cb(struct node_change *change)
+{
+    struct node *n = container_of(change, struct node, resign.removal);
+
+    n->resign.removing = false;
+    n->resign.has_left = n->resign.has_left || change->status == 0;
+}
+
+static bool resign_may_leave(const struct node *n)
+{
+    size_t n_members;
+
+    (void)apply_members(n->apply, &n_members);
+    return n->resign.leaves &&
+           n_members > (n->config.voters != 0 ? n->config.voters : RESIGN_STAY_MIN);
+}
+
+void node_resign_tick(struct node *n, uint64_t now_ms)
+{
+    struct node_resign *r = &n->resign;
+
+    if (r->step == NODE_RESIGN_VOTE && (now_ms >= r->deadline_ms || resign_vote_is_settled(n))) {
+        resign_enter(n, NODE_RESIGN_LEAVE);
+    }
+    if (r->step != NODE_RESIGN_LEAVE) {
+        return;
+    }
+    if (now_ms >= r->deadline_ms || r->has_left || (!r->removing && !resign_may_leave(n))) {
+        r->step = NODE_RESIGN_DONE;
+    } else if (!r->removing) {
+        r->removal = (struct node_change){
+            .cb = resign_left_cb, .type = NODE_CHANGE_REMOVE, .member_id = n->config.member_id};
+        r->removing = node_change_members(n, &r->removal) == 0;
+    }
+}
+
+void node_resign(struct node *n, bool leaves)
+{
+    n->resign.leaves = leaves;
+    if (!n->started || n->failed != 0 || n->n_confs == 0 || replica_leader(n->replica) == 0) {
+        n->resign.step = NODE_RESIGN_DONE;
+        return;
+    }
+    resign_enter(n, NODE_RESIGN_VOTE);
+    node_resign_tick(n, node_now_ms(n));
+    n->env.wake(n->env.ctx);
+}
+
+bool node_has_resigned(const struct node *n)
+{
+    return n->resign.step == NODE_RESIGN_DONE || n->failed != 0;
+}
+
+bool node_has_left(const struct node *n)
+{
+    return n->resign.has_left || (n->resign.leaves && n->failed == KVS_E_MEMBER_NOT_FOUND);
+}
