@@ -110,6 +110,9 @@ bool backend_has_sums(const struct backend_txn *txn);
  * KVS_E_TOO_LONG if readers_max are open, KVS_E_NOMEM, or a fatal code. Any thread. */
 KVS_MUST_USE int backend_read_begin(struct backend *b, struct backend_txn **ret_txn);
 
+/* Another reader of what the snapshot `of` sees, for another thread. Errors likewise. */
+KVS_MUST_USE int backend_read_again(const struct backend_txn *of, struct backend_txn **ret_txn);
+
 /* The write transaction; ends with backend_commit or backend_end. No other may be open.
  * One thread from begin to end. KVS_E_NOMEM or a fatal code. */
 KVS_MUST_USE int backend_write_begin(struct backend *b, struct backend_txn **ret_txn);
@@ -217,6 +220,13 @@ KVS_MUST_USE int backend_seek(struct backend_cursor *c,
 /* To the next key; in a table with duplicates to its first value. */
 KVS_MUST_USE int
 backend_next(struct backend_cursor *c, struct kvs_view *ret_key, struct kvs_view *ret_value);
+
+/* The key `n` places before the first that is >= `key` (an empty key: before the table's end).
+ * KVS_E_NOT_FOUND: there are fewer. Only in a snapshot; the cursor needs a seek afterwards. */
+KVS_MUST_USE int backend_key_before(struct backend_cursor *c,
+                                    struct kvs_view key,
+                                    uint64_t n,
+                                    struct kvs_view *ret_key);
 
 /* To the last record of the table. Only in the write transaction. */
 KVS_MUST_USE int

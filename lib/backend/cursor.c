@@ -77,6 +77,20 @@ int backend_next(struct backend_cursor *c, struct kvs_view *ret_key, struct kvs_
                : reader_next(&c->path, ret_key, ret_value);
 }
 
+int backend_key_before(struct backend_cursor *c,
+                       struct kvs_view key,
+                       uint64_t n,
+                       struct kvs_view *ret_key)
+{
+    uint8_t beyond[BACKEND_KEY_MAX + 1];
+
+    kvs_assert(!c->txn->writes && n > 0);
+    memset(beyond, 0xff, sizeof beyond);
+    backend_note_read(c->txn->backend);
+    return reader_key_before(&c->path, key.len > 0 ? key : view_make(beyond, sizeof beyond), n,
+                             ret_key);
+}
+
 int backend_last(struct backend_cursor *c, struct kvs_view *ret_key, struct kvs_view *ret_value)
 {
     uint8_t greatest[BACKEND_KEY_MAX];

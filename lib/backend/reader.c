@@ -177,3 +177,27 @@ int reader_next(struct btree_path *path, struct kvs_view *ret_key, struct kvs_vi
     btree_leaf(path)->at++;
     return read_on(path, ret_key, ret_value);
 }
+
+int reader_key_before(struct btree_path *path,
+                      struct kvs_view key,
+                      uint64_t n,
+                      struct kvs_view *ret_key)
+{
+    struct kvs_view unused;
+    const uint8_t *leaf;
+    bool equal;
+    int err = find(path, key, &leaf, &equal);
+
+    while (err == 0 && n > btree_leaf(path)->at) {
+        n -= btree_leaf(path)->at;
+        if ((err = btree_step(path, path->depth - 1, -1)) == 0 &&
+            (err = btree_read_leaf(path, &leaf)) == 0) {
+            btree_leaf(path)->at = btree_leaf(path)->n_nodes;
+        }
+    }
+    if (err != 0) {
+        return err;
+    }
+    btree_leaf(path)->at -= (uint32_t)n;
+    return record_read(path, leaf, any_value, ret_key, &unused);
+}

@@ -18,4 +18,10 @@ KVS_MUST_USE int reader_seek(struct btree_path *path,
 KVS_MUST_USE int
 reader_next(struct btree_path *path, struct kvs_view *ret_key, struct kvs_view *ret_value);
 
+/* As backend_key_before. */
+KVS_MUST_USE int reader_key_before(struct btree_path *path,
+                                   struct kvs_view key,
+                                   uint64_t n,
+                                   struct kvs_view *ret_key);
+
 #endif

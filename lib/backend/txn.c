@@ -25,7 +25,11 @@ static int begin_writing(struct backend_txn *t)
     return t->checked != NULL ? 0 : KVS_E_NOMEM;
 }
 
-static int backend_begin(struct backend *b, bool writes, struct backend_txn **ret_txn)
+/* `state` NULL: the latest. */
+static int backend_begin(struct backend *b,
+                         bool writes,
+                         struct backend_state *state,
+                         struct backend_txn **ret_txn)
 {
     struct backend_txn *t;
     int err = backend_failure(b);
@@ -38,7 +42,10 @@ static int backend_begin(struct backend *b, bool writes, struct backend_txn **re
         return KVS_E_NOMEM;
     }
     t->backend = b;
-    t->state = backend_state_ref(b);
+    t->state = state != NULL ? state : backend_state_ref(b);
+    if (state != NULL) {
+        state->refs++;
+    }
     t->writes = writes;
     for (unsigned i = 0; i < BACKEND_TABLE_COUNT; i++) {
         btree_begin(&t->tables[i].path, t, &t->state->trees[i], i);
@@ -56,14 +63,20 @@ static int backend_begin(struct backend *b, bool writes, struct backend_txn **re
     return 0;
 }
 
+int backend_read_again(const struct backend_txn *of, struct backend_txn **ret_txn)
+{
+    kvs_assert(!of->writes);
+    return backend_begin(of->backend, false, of->state, ret_txn);
+}
+
 int backend_read_begin(struct backend *b, struct backend_txn **ret_txn)
 {
-    return backend_begin(b, false, ret_txn);
+    return backend_begin(b, false, NULL, ret_txn);
 }
 
 int backend_write_begin(struct backend *b, struct backend_txn **ret_txn)
 {
-    return backend_begin(b, true, ret_txn);
+    return backend_begin(b, true, NULL, ret_txn);
 }
 
 bool backend_has_sums(const struct backend_txn *txn)

@@ -72,7 +72,7 @@ int call_read_later(struct node_call *c, struct node *n, void (*cb)(struct node_
 
 /* ---- there ---- */
 
-static void call_started(struct node_call *c, int err)
+void call_started(struct node_call *c, int err)
 {
     if (err != CALL_LATER) {
         call_return(c, err);
@@ -109,7 +109,9 @@ static void call_cancel_there(struct embedded_msg *m, struct node *n)
     void (*cancel)(struct node_call * c) = c->awaits_current ? call_read_cancel : c->type->cancel;
 
     (void)n;
-    if (c->pending && cancel != NULL) {
+    if (c->scanning) {
+        node_scan_abandon(&c->u.scan);
+    } else if (c->pending && cancel != NULL) {
         cancel(c);
         call_return(c, KVS_E_CANCELED);
     }

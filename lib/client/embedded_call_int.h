@@ -27,9 +27,11 @@ struct node_call {
     struct kvs_header header;
     bool pending;        /* a callback will come */
     bool awaits_current; /* with u.read, before its start */
+    bool scanning;       /* u.scan is the node's */
     union {
         struct node_write write;
         struct node_read read;
+        struct node_scan scan;
         struct node_lease_op lease;
         struct node_change change;
         struct node_transfer transfer;
@@ -54,6 +56,9 @@ extern const struct call_type embedded_auth_type; /* from CLIENT_AUTH on */
 
 /* The node's thread, once per call: the response is filled, or `status` is an error. */
 void call_return(struct node_call *c, int status);
+
+/* Returns the call unless `err`, the answer of a `start`, is CALL_LATER. */
+void call_started(struct node_call *c, int err);
 
 /* What a submit to the node answered, as a `start`'s answer. */
 int call_later(struct node_call *c, int err);

@@ -56,29 +56,56 @@ static int lease_revoke_start(struct node_call *c, struct node *n)
 
 /* ---- reads: each has an `answer`, now or when the read index is confirmed ---- */
 
-static int range_answer(struct node_call *c)
+static void read_end(struct node_call *c)
 {
-    struct kvs_range_resp *resp = c->resp;
-    struct mvcc_read read;
+    c->scanning = false;
+    mvcc_read_end(&c->u.scan.read);
+    *(struct kvs_header *)c->resp = c->header; /* every response begins with it */
+}
+
+static void read_scanned_cb(struct node_scan *scan)
+{
+    struct node_call *c = container_of(scan, struct node_call, u.scan);
+
+    read_end(c);
+    call_return(c, scan->status);
+}
+
+/* Answers as a `start` does. */
+static int read_scan(struct node_call *c, int (*run)(struct node_scan *s, struct mvcc_read *read))
+{
     int err;
 
-    node_stats(c->node)->ranges++;
-    mvcc_read_begin(node_mvcc(c->node), &read);
-    err = mvcc_range(&read, c->req, client_resp_arena(resp), resp);
-    if (err == 0) {
-        err = range_copy_bytes(client_resp_arena(resp), resp);
+    c->header = node_header(c->node);
+    c->u.scan = (struct node_scan){.run = run, .cb = read_scanned_cb};
+    err = node_scan(c->node, &c->u.scan);
+    c->scanning = err == KVS_E_AGAIN;
+    if (c->scanning) {
+        return call_later(c, 0);
     }
-    err = mvcc_confirm(node_mvcc(c->node), err);
-    mvcc_read_end(&read);
-    resp->header = node_header(c->node);
+    read_end(c);
     return err;
+}
+
+static int range_run(struct node_scan *scan, struct mvcc_read *read)
+{
+    struct node_call *c = container_of(scan, struct node_call, u.scan);
+    int err = mvcc_range(read, c->req, client_resp_arena(c->resp), c->resp);
+
+    return err != 0 ? err : range_copy_bytes(client_resp_arena(c->resp), c->resp);
+}
+
+static int range_answer(struct node_call *c)
+{
+    node_stats(c->node)->ranges++;
+    return read_scan(c, range_run);
 }
 
 static void range_read_cb(struct node_read *r)
 {
     struct node_call *c = container_of(r, struct node_call, u.read);
 
-    call_return(c, r->status != 0 ? r->status : range_answer(c));
+    call_started(c, r->status != 0 ? r->status : range_answer(c));
 }
 
 static int range_start(struct node_call *c, struct node *n)
@@ -95,31 +122,19 @@ static int range_start(struct node_call *c, struct node *n)
     return req->serializable ? range_answer(c) : call_read_later(c, n, range_read_cb);
 }
 
-static int txn_answer(struct node_call *c)
+static int txn_run(struct node_scan *scan, struct mvcc_read *read)
 {
-    struct kvs_txn_resp *resp = c->resp;
-    struct mvcc_read read;
-    kvs_revision revision;
-    int err;
+    struct node_call *c = container_of(scan, struct node_call, u.scan);
+    int err = mvcc_read_txn(read, c->req, client_resp_arena(c->resp), c->resp);
 
-    mvcc_read_begin(node_mvcc(c->node), &read);
-    err = mvcc_read_txn(&read, c->req, client_resp_arena(resp), resp);
-    if (err == 0) {
-        err = pb_own(client_resp_arena(resp), &etcd_pb_txn_resp, resp);
-    }
-    err = mvcc_confirm(node_mvcc(c->node), err);
-    mvcc_read_end(&read);
-    revision = resp->header.revision;
-    resp->header = node_header(c->node);
-    resp->header.revision = revision;
-    return err;
+    return err != 0 ? err : pb_own(client_resp_arena(c->resp), &etcd_pb_txn_resp, c->resp);
 }
 
 static void txn_read_cb(struct node_read *r)
 {
     struct node_call *c = container_of(r, struct node_call, u.read);
 
-    call_return(c, r->status != 0 ? r->status : txn_answer(c));
+    call_started(c, r->status != 0 ? r->status : read_scan(c, txn_run));
 }
 
 /* A transaction that cannot write is no proposal: it is answered like a range. */
@@ -134,7 +149,7 @@ static int txn_read_start(struct node_call *c, struct node *n)
     if (err != 0) {
         return err;
     }
-    return serializable ? txn_answer(c) : call_read_later(c, n, txn_read_cb);
+    return serializable ? read_scan(c, txn_run) : call_read_later(c, n, txn_read_cb);
 }
 
 static int txn_start(struct node_call *c, struct node *n)

@@ -115,3 +115,15 @@ void count_cache_put_after(struct count_cache *c,
 {
     count_cache_add(c, last, 1, end, rev, count);
 }
+
+void count_cache_merge(struct count_cache *c, const struct count_cache *from)
+{
+    for (unsigned i = 0; i < COUNT_CACHE_ENTRIES; i++) {
+        const struct count_entry *e = &from->entries[(from->next + i) % COUNT_CACHE_ENTRIES];
+
+        if (e->rev != 0) {
+            count_cache_put(c, view_make(e->bytes, e->key_len),
+                            view_make(e->bytes + e->key_len, e->end_len), e->rev, e->count);
+        }
+    }
+}

@@ -50,7 +50,10 @@ void count_cache_put(struct count_cache *c,
                      kvs_revision rev,
                      int64_t count);
 
-/* The same for the range that begins right after `last`. */
+/* Puts all that `from` has. */
+void count_cache_merge(struct count_cache *c, const struct count_cache *from);
+
+/* The same as count_cache_put for the range that begins right after `last`. */
 void count_cache_put_after(struct count_cache *c,
                            struct kvs_view last,
                            struct kvs_view end,

@@ -6,7 +6,8 @@
 #include "mvcc/index.h"
 #include "mvcc/mvcc_int.h"
 
-#define ITER_RELEASE_KEYS 65536
+#define ITER_RELEASE_KEYS    65536
+#define ITER_BYTES_AS_RECORD 512
 
 /* From `k` on, the first key inside the range with a version that the iterator may see. */
 static void iter_gen_settle(const struct mvcc_iter *it, struct iter_gen *g, struct gen_key *k)
@@ -55,6 +56,19 @@ int iter_init(struct mvcc_iter *it,
     return iter_init_until(it, view, begin,
                            view_is_open_end(range_end) ? (struct kvs_view){0} : range_end,
                            (struct rev){rev + 1, 0});
+}
+
+int iter_init_read(struct mvcc_iter *it,
+                   const struct mvcc_read *r,
+                   struct kvs_view begin,
+                   struct kvs_view range_end,
+                   kvs_revision rev)
+{
+    int err = iter_init(it, r->view, begin, range_end, rev);
+
+    it->scan.budget = r->budget;
+    it->releases_map = r->budget != NULL && r->budget->abandon != NULL;
+    return err;
 }
 
 int iter_init_swept(struct mvcc_iter *it,
@@ -152,6 +166,9 @@ static int iter_merge(struct mvcc_iter *it, struct record *ret_record)
             it->scan_valid = false;
             return 0;
         }
+        if ((err = budget_spend(it->scan.budget, 1)) != 0) {
+            return err;
+        }
         *ret_record = it->gens[least].version->record;
         iter_take_gen(it, least, scan_order);
         if (!ret_record->tombstone) {
@@ -201,7 +218,11 @@ int iter_next(struct mvcc_iter *it, struct record *ret_record)
         }
     }
     *ret_record = it->ahead[it->ahead_at++];
-    return fills ? record_fill_at(txn, ret_record, it->places[it->ahead_at - 1]) : 0;
+    if (!fills ||
+        (err = budget_spend(it->scan.budget, ret_record->value.len / ITER_BYTES_AS_RECORD)) != 0) {
+        return fills ? err : 0;
+    }
+    return record_fill_at(txn, ret_record, it->places[it->ahead_at - 1]);
 }
 
 int iter_count(struct mvcc_iter *it, int64_t *ret_count)
@@ -270,7 +291,7 @@ int mvcc_iter_open(struct mvcc_read *r,
     }
     err = iter_copy_range(&copied, key, range_end, &begin, &end);
     if (err == 0) {
-        err = iter_init(it, r->view, begin, end, at);
+        err = iter_init_read(it, r, begin, end, at);
     }
     if (err != 0) {
         kvs_free(copied.owned);

@@ -23,6 +23,7 @@
 #ifndef MVCC_MVCC_H
 #define MVCC_MVCC_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -181,12 +182,20 @@ bool mvcc_is_busy(const struct mvcc *m);
 
 /* ---- Reads -------------------------------------------------------------------------------- */
 
+/* Bounds the records that ranges and iterators look at; 512 bytes of a value count as one. */
+struct mvcc_budget {
+    int64_t left;               /* when it is used up, they fail with KVS_E_AGAIN ... */
+    const atomic_bool *abandon; /* ... or, if this is given, with KVS_E_CANCELED once it is set */
+};
+
 /* A consistent view: it pins an LMDB snapshot and the generations. Cheap to open; keep it for
  * less than seconds, since it keeps LMDB from reusing pages. All views (key, value) that come out
  * of it live until mvcc_read_end. It sees the revisions that existed when it was opened. */
 struct mvcc_read {
+    struct mvcc_budget *budget; /* the caller's; at first NULL, which is no bound */
     /* private */
     struct mvcc *store;
+    struct count_cache *counts;
     struct mvcc_view *view;
     kvs_revision revision;
     kvs_revision compact_revision;
@@ -195,6 +204,19 @@ struct mvcc_read {
 /* Never fails. Inside a transaction, only before its first change. */
 void mvcc_read_begin(struct mvcc *m, struct mvcc_read *ret_read);
 void mvcc_read_end(struct mvcc_read *r);
+
+/* The view of a read, for one other thread. */
+struct mvcc_detached;
+
+/* `r` stays open until mvcc_detached_end. KVS_E_NOMEM, or a fatal code. */
+KVS_MUST_USE int mvcc_detach(const struct mvcc_read *r, struct mvcc_detached **ret_detached);
+
+/* On that thread: a read for mvcc_get, mvcc_range, mvcc_read_txn and iterators. It is not ended;
+ * what comes out of it lives until mvcc_detached_end. KVS_E_NOMEM. */
+KVS_MUST_USE int mvcc_detached_read(struct mvcc_detached *d, struct mvcc_read **ret_read);
+
+/* On the loop's thread again. NULL is allowed. */
+void mvcc_detached_end(struct mvcc_detached *d);
 
 /* Keys and values read as zeros if the file loses their pages after they were checked. Call this
  * between copying them and using the copies: it returns KVS_E_DAMAGED then, and otherwise `err`. */

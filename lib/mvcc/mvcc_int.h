@@ -176,6 +176,14 @@ void view_unref(struct mvcc_view *v); /* NULL is allowed */
 /* A read of the store's current view that is not counted or pinned: for use within one call. */
 struct mvcc_read read_internal(struct mvcc *m, kvs_revision revision);
 
+KVS_MUST_USE int budget_refill(struct mvcc_budget *b);
+
+/* `b` may be NULL. */
+static inline int budget_spend(struct mvcc_budget *b, size_t records)
+{
+    return b == NULL || (b->left -= (int64_t)records) >= 0 ? 0 : budget_refill(b);
+}
+
 /* `rev` as a request gives it -> the revision to read at. KVS_E_COMPACTED, KVS_E_FUTURE_REV. */
 KVS_MUST_USE int
 read_revision(const struct mvcc_read *r, kvs_revision rev, kvs_revision *ret_revision);
@@ -215,8 +223,9 @@ KVS_MUST_USE int txn_decode_version(struct backend_txn *txn,
 
 struct scan {
     const struct snap *snap;
-    kvs_revision rev; /* the snapshot's or less */
-    bool indexed;     /* format 2: records may be bare */
+    struct mvcc_budget *budget; /* of the iterator that it is part of, too; may be NULL */
+    kvs_revision rev;           /* the snapshot's or less */
+    bool indexed;               /* format 2: records may be bare */
     bool past;        /* format 1 at a lesser revision: through idx instead of cur alone */
     bool count_only;  /* fill in nothing but the key, if it is cheap */
     bool with_values; /* format 1: they are verified */
@@ -248,6 +257,12 @@ KVS_MUST_USE int scan_open(struct scan *s,
 /* KVS_E_NOT_FOUND at the end. */
 KVS_MUST_USE int scan_next(struct scan *s, struct record *ret_record);
 void scan_close(struct scan *s);
+
+/* A key from which on the snapshot has at least `n` entries, live or not, before `end` (empty: the
+ * end of the key space). It lives as long as the snapshot. KVS_E_NOT_FOUND: there are fewer in all.
+ */
+KVS_MUST_USE int
+scan_step_back(const struct snap *snap, struct kvs_view end, uint64_t n, struct kvs_view *ret_key);
 
 /* ---- iter.c: all sources of a view in key order ------------------------------------------------
  */
@@ -285,6 +300,12 @@ KVS_MUST_USE int iter_init(struct mvcc_iter *it,
                            struct kvs_view begin,
                            struct kvs_view range_end,
                            kvs_revision rev);
+/* The same for a read, within its budget. */
+KVS_MUST_USE int iter_init_read(struct mvcc_iter *it,
+                                const struct mvcc_read *r,
+                                struct kvs_view begin,
+                                struct kvs_view range_end,
+                                kvs_revision rev);
 KVS_MUST_USE int iter_next(struct mvcc_iter *it, struct record *ret_record);
 
 /* The versions that a sweep of the view deletes, in its order; they may be bare. */

@@ -1,15 +1,14 @@
 /* etcd's Range on a view. The rules that surprise:
  * - count is that of the whole range, whatever limit and filters say;
- * - a limit is applied while fetching only if there is neither an order nor a filter, otherwise
- *   after both; an order by something else than the key that comes from the target alone
- *   (order NONE) sorts only what the limit let through. */
-#include <stdlib.h>
-
+ * - a limit is applied after order and filters; but without a filter, an order by something else
+ * than the key that comes from the target alone (order NONE) sorts only what the limit let through.
+ */
 #include "base/assert.h"
 #include "base/view.h"
 #include "mvcc/count_cache.h"
 #include "mvcc/mvcc_int.h"
 #include "mvcc/range.h"
+#include "mvcc/range_pick.h"
 
 int mvcc_range_check(const struct kvs_range_req *req)
 {
@@ -40,102 +39,10 @@ int mvcc_count(struct mvcc_read *r,
     return err;
 }
 
-static bool range_has_filter(const struct kvs_range_req *req)
-{
-    return req->min_mod_revision != 0 || req->max_mod_revision != 0 ||
-           req->min_create_revision != 0 || req->max_create_revision != 0;
-}
-
-static bool range_passes(const struct kvs_range_req *req, const struct record *r)
-{
-    return (req->max_mod_revision == 0 || r->mod.main <= req->max_mod_revision) &&
-           (req->min_mod_revision == 0 || r->mod.main >= req->min_mod_revision) &&
-           (req->max_create_revision == 0 || r->create <= req->max_create_revision) &&
-           (req->min_create_revision == 0 || r->create >= req->min_create_revision);
-}
-
-/* Grows by doubling inside the arena: what is left behind is less than the result. */
-struct range_result {
-    struct arena *arena;
-    struct kvs_kv *kvs;
-    size_t n;
-    size_t capacity;
-};
-
-static int range_add(struct range_result *out, const struct record *r)
-{
-    if (out->n == out->capacity) {
-        size_t capacity = out->capacity > 0 ? out->capacity * 2 : 16;
-        struct kvs_kv *kvs = arena_calloc(out->arena, capacity, sizeof *kvs);
-
-        if (kvs == NULL) {
-            return KVS_E_NOMEM;
-        }
-        if (out->n > 0) {
-            memcpy(kvs, out->kvs, out->n * sizeof *kvs);
-        }
-        out->kvs = kvs;
-        out->capacity = capacity;
-    }
-    record_to_kv(r, &out->kvs[out->n++]);
-    return 0;
-}
-
-static int range_compare_ints(int64_t a, int64_t b)
-{
-    return a < b ? -1 : a > b;
-}
-
-struct range_order {
-    int target;
-    bool descend;
-};
-
-static int range_compare(const void *a, const void *b, void *ctx)
-{
-    const struct range_order *order = ctx;
-    const struct kvs_kv *x = a;
-    const struct kvs_kv *y = b;
-    int result = 0;
-
-    switch (order->target) {
-    case KVS_SORT_VERSION:
-        result = range_compare_ints(x->version, y->version);
-        break;
-    case KVS_SORT_CREATE:
-        result = range_compare_ints(x->create_revision, y->create_revision);
-        break;
-    case KVS_SORT_MOD:
-        result = range_compare_ints(x->mod_revision, y->mod_revision);
-        break;
-    case KVS_SORT_VALUE:
-        result = view_compare(x->value, y->value);
-        break;
-    default:
-        result = view_compare(x->key, y->key);
-        break;
-    }
-    /* Equal ones stay in the order of their keys, as in etcd's answers when they are few. */
-    if (result == 0 && order->target != KVS_SORT_KEY) {
-        return view_compare(x->key, y->key);
-    }
-    return order->descend ? -result : result;
-}
-
-static void range_sort(const struct kvs_range_req *req, struct range_result *out)
-{
-    struct range_order order = {req->sort_target, req->sort_order == KVS_SORT_DESCEND};
-    bool in_order = req->sort_target == KVS_SORT_KEY && !order.descend;
-
-    if (out->n > 1 && !in_order) {
-        qsort_r(out->kvs, out->n, sizeof *out->kvs, range_compare, &order);
-    }
-}
-
 static int range_fetch_one(const struct mvcc_read *r,
                            const struct kvs_range_req *req,
                            kvs_revision rev,
-                           struct range_result *out,
+                           struct range_pick *out,
                            int64_t *ret_count)
 {
     struct record record;
@@ -150,17 +57,17 @@ static int range_fetch_one(const struct mvcc_read *r,
         return err;
     }
     *ret_count = 1;
-    if (req->count_only || !range_passes(req, &record)) {
+    if (req->count_only) {
         return 0;
     }
     err = arena_copy(out->arena, record.key, &record.key);
-    return err != 0 ? err : range_add(out, &record);
+    return err != 0 ? err : range_pick_offer(out, &record);
 }
 
 /* The revision of an open transaction is still changing: its counts are not kept. */
 static struct count_cache *range_cache(const struct mvcc_read *r, kvs_revision rev)
 {
-    return rev <= r->store->state.revision ? &r->store->counts : NULL;
+    return r->counts != &r->store->counts || rev <= r->store->state.revision ? r->counts : NULL;
 }
 
 /* A client may read its pages from the members in turn, so only the keys since the last page that
@@ -172,7 +79,7 @@ static int range_count_after(const struct mvcc_read *r,
 {
     struct mvcc_iter it;
     int64_t between = 0;
-    int err = iter_init(&it, r->view, view_make(before->bytes, before->key_len), key, before->rev);
+    int err = iter_init_read(&it, r, view_make(before->bytes, before->key_len), key, before->rev);
 
     if (err == 0) {
         err = iter_count(&it, &between);
@@ -215,40 +122,117 @@ static int range_count(const struct mvcc_read *r,
     return 0;
 }
 
-static int range_fetch_many(const struct mvcc_read *r,
-                            const struct kvs_range_req *req,
-                            kvs_revision rev,
-                            struct range_result *out,
-                            int64_t *ret_count)
+/* Where most keys are dropped again, only the values of the chosen ones are read. */
+static bool range_defers_values(const struct kvs_range_req *req)
 {
-    bool limited = req->limit > 0 && req->sort_order == KVS_SORT_NONE && !range_has_filter(req);
+    return req->sort_target != KVS_SORT_VALUE &&
+           (range_has_filter(req) || (req->limit > 0 && !range_is_in_key_order(req)));
+}
+
+static int range_fill_values(const struct mvcc_read *r, kvs_revision rev, struct range_pick *out)
+{
+    int err = 0;
+
+    for (struct kvs_kv *kv = out->kvs; err == 0 && kv != NULL && kv < out->kvs + out->n; kv++) {
+        struct record record;
+
+        if ((err = budget_spend(r->budget, 4 + kv->value.len / 512)) == 0 &&
+            (err = view_get(r->view, kv->key, view_hash(r->view, kv->key), rev, true, &record)) ==
+                0) {
+            kv->value = record.value;
+        }
+    }
+    return err == KVS_E_NOT_FOUND ? read_result(r->view->snap->txn, KVS_E_DAMAGED) : err;
+}
+
+/* No key that the walk has yet to offer can be part of the answer. Without an order and a filter,
+ * one more than the limit is fetched, to sort as etcd does. */
+static bool range_has_enough(const struct kvs_range_req *req, const struct range_pick *out)
+{
+    bool is_cut =
+        range_is_in_key_order(req) || (req->sort_order == KVS_SORT_NONE && !range_has_filter(req));
+
+    return req->count_only ||
+           (is_cut && req->limit > 0 && (out->more || out->n > (uint64_t)req->limit));
+}
+
+/* Offers the keys from `begin` on. `ret_count` may be NULL unless that is the whole range. */
+static int range_walk(const struct mvcc_read *r,
+                      struct kvs_view begin,
+                      kvs_revision rev,
+                      struct range_pick *out,
+                      int64_t *ret_count)
+{
+    const struct kvs_range_req *req = out->req;
     struct mvcc_iter it;
     struct record record;
     int64_t fetched = 0;
-    int err = iter_init(&it, r->view, req->key, req->range_end, rev);
+    int err = iter_init_read(&it, r, begin, req->range_end, rev);
 
     if (err != 0) {
         return err;
     }
-    if (req->keys_only && req->sort_target != KVS_SORT_VALUE) {
+    if (range_defers_values(req) || (req->keys_only && req->sort_target != KVS_SORT_VALUE)) {
         mvcc_iter_skip_values(&it);
     }
-    /* One more than the limit is fetched, to sort as etcd does. */
-    while (err == 0 && !req->count_only && (!limited || fetched <= req->limit) &&
-           (err = iter_next(&it, &record)) == 0) {
+    while (err == 0 && !range_has_enough(req, out) && (err = iter_next(&it, &record)) == 0) {
         fetched++;
-        if (range_passes(req, &record)) {
-            err = range_add(out, &record);
-        }
+        err = range_pick_offer(out, &record);
     }
-    if (err == 0) {
+    if (err == 0 && ret_count != NULL) {
         err = range_count(r, req, rev, &it, fetched, ret_count);
-    } else if (err == KVS_E_NOT_FOUND) {
+    } else if (err == KVS_E_NOT_FOUND && ret_count != NULL) {
         *ret_count = fetched;
-        err = 0;
     }
     iter_fini(&it);
-    return err;
+    return err == KVS_E_NOT_FOUND ? 0 : err;
+}
+
+/* For the last keys of a range: walks ever longer ends of it, until one has more than the limit. */
+static int range_walk_end(const struct mvcc_read *r,
+                          kvs_revision rev,
+                          struct range_pick *out,
+                          int64_t *ret_count)
+{
+    const struct kvs_range_req *req = out->req;
+    const struct kvs_range_req counting = {
+        .key = req->key, .range_end = req->range_end, .count_only = true};
+    struct kvs_view end = view_is_open_end(req->range_end) ? (struct kvs_view){0} : req->range_end;
+
+    for (uint64_t n = (uint64_t)req->limit + 1; !out->more;
+         n = n < UINT64_MAX / 8 ? 8 * n : UINT64_MAX) {
+        struct kvs_view begin = {0};
+        int err = budget_spend(r->budget, n < INT32_MAX ? n / 64 : INT32_MAX);
+
+        err = err != 0 ? err : scan_step_back(r->view->snap, end, n, &begin);
+        out->n = 0;
+        if (err == KVS_E_NOT_FOUND || (err == 0 && view_compare(begin, req->key) <= 0)) {
+            return range_walk(r, req->key, rev, out, ret_count);
+        }
+        if (err != 0 || (err = range_walk(r, begin, rev, out, NULL)) != 0) {
+            return err;
+        }
+        range_pick_settle(out);
+    }
+    return range_walk(r, req->key, rev, &(struct range_pick){.req = &counting}, ret_count);
+}
+
+static int range_fetch_many(const struct mvcc_read *r,
+                            const struct kvs_range_req *req,
+                            kvs_revision rev,
+                            struct range_pick *out,
+                            int64_t *ret_count)
+{
+    bool wants_last = req->sort_target == KVS_SORT_KEY && req->sort_order == KVS_SORT_DESCEND &&
+                      req->limit > 0 && !req->count_only;
+    int err = wants_last ? range_walk_end(r, rev, out, ret_count)
+                         : range_walk(r, req->key, rev, out, ret_count);
+
+    if (err == 0) {
+        range_pick_settle(out);
+    }
+    return err == 0 && range_defers_values(req) && !req->keys_only ? range_fill_values(r, rev, out)
+                                                                   : err;
 }
 
 /* What the request for the next page will want to know. */
@@ -288,14 +272,10 @@ int mvcc_count_page(struct mvcc_read *r,
 }
 
 static void range_finish(const struct kvs_range_req *req,
-                         struct range_result *out,
+                         struct range_pick *out,
                          struct kvs_range_resp *ret_resp)
 {
-    range_sort(req, out);
-    if (req->limit > 0 && out->n > (uint64_t)req->limit) {
-        out->n = (size_t)req->limit;
-        ret_resp->more = true;
-    }
+    ret_resp->more = out->more;
     for (size_t i = 0; req->keys_only && i < out->n; i++) {
         out->kvs[i].value = (struct kvs_view){0};
     }
@@ -308,7 +288,7 @@ int mvcc_range(struct mvcc_read *r,
                struct arena *arena,
                struct kvs_range_resp *ret_resp)
 {
-    struct range_result out = {.arena = arena};
+    struct range_pick out = {.req = req, .arena = arena};
     struct kvs_range_resp resp = {.header.revision = r->revision};
     kvs_revision rev;
     int err = read_revision(r, req->revision, &rev);

@@ -37,6 +37,24 @@ void scan_close(struct scan *s)
     *s = (struct scan){0};
 }
 
+int scan_step_back(const struct snap *snap,
+                   struct kvs_view end,
+                   uint64_t n,
+                   struct kvs_view *ret_key)
+{
+    struct backend_cursor *cursor = NULL;
+    int err = backend_cursor_open(snap->txn, BACKEND_CUR, &cursor);
+
+    if (err == 0) {
+        err = backend_key_before(cursor, dbkey_prefix(end), n, ret_key);
+    }
+    if (err == 0) {
+        *ret_key = dbkey_prefix(*ret_key);
+    }
+    backend_cursor_close(cursor);
+    return read_result(snap->txn, err);
+}
+
 /* Moves to the next entry of the leading table unless one is waiting. */
 static int scan_raw(struct scan *s)
 {
@@ -44,6 +62,9 @@ static int scan_raw(struct scan *s)
 
     if (s->pending) {
         return 0;
+    }
+    if ((err = budget_spend(s->budget, 1)) != 0) {
+        return err;
     }
     if (!s->started) {
         s->started = true;

@@ -121,7 +121,7 @@ static int compare_range(const struct txn_run *t, const struct kvs_compare *c, b
     struct record record;
     bool any = false;
     bool holds = true;
-    int err = iter_init(&it, t->read.view, c->key, c->range_end, t->read.revision);
+    int err = iter_init_read(&it, &t->read, c->key, c->range_end, t->read.revision);
 
     if (err != 0) {
         return err;

@@ -82,8 +82,20 @@ void mvcc_read_end(struct mvcc_read *r)
 
 struct mvcc_read read_internal(struct mvcc *m, kvs_revision revision)
 {
-    return (struct mvcc_read){
-        .store = m, .view = m->view, .revision = revision, .compact_revision = m->state.compact};
+    return (struct mvcc_read){.store = m,
+                              .counts = &m->counts,
+                              .view = m->view,
+                              .revision = revision,
+                              .compact_revision = m->state.compact};
+}
+
+int budget_refill(struct mvcc_budget *b)
+{
+    if (b->abandon == NULL) {
+        return KVS_E_AGAIN;
+    }
+    b->left = 4096;
+    return atomic_load(b->abandon) ? KVS_E_CANCELED : 0;
 }
 
 int read_revision(const struct mvcc_read *r, kvs_revision rev, kvs_revision *ret_revision)

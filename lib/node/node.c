@@ -62,6 +62,8 @@ static void node_init_lists(struct node *n)
     list_init(&n->refused);
     list_init(&n->reads);
     list_init(&n->reads_idle);
+    list_init(&n->scans_running);
+    list_init(&n->scans_waiting);
     list_init(&n->watches);
     list_init(&n->lease_ops);
     list_init(&n->changes);
@@ -156,6 +158,7 @@ static void node_stop_requests(struct node *n, int err)
 {
     node_writes_stop(n, err);
     node_reads_stop(n, err);
+    node_scans_stop(n);
     node_lease_ops_stop(n, err);
     node_changes_stop(n, err);
     node_copies_stop(n, err);

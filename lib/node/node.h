@@ -256,6 +256,28 @@ KVS_MUST_USE int node_read_check(const struct node *n, bool serializable);
 /* The same without KVS_E_CORRUPT, for requests that return no stored values. */
 KVS_MUST_USE int node_serve_check(const struct node *n, bool serializable);
 
+/* A read that may have to look at many keys. Caller's storage. */
+struct node_scan {
+    /* in: does the work, within the read's budget. If that fails with KVS_E_AGAIN, it runs once
+     * more, on a worker, so it may only touch what belongs to this scan. What it keeps must be
+     * copied. */
+    int (*run)(struct node_scan *s, struct mvcc_read *read);
+    void (*cb)(struct node_scan *s); /* in */
+    int status;                      /* out, for `cb` */
+    struct mvcc_read read;           /* out: the caller ends it, after any outcome */
+    struct list link;                /* the node's, from here on */
+    struct node *node;
+    struct mvcc_detached *detached;
+    struct node_work work;
+    atomic_bool abandon;
+};
+
+/* KVS_E_AGAIN: `cb` follows. Otherwise it is over: the result of `run`, KVS_E_DAMAGED,
+ * KVS_E_TOO_MANY_REQUESTS, KVS_E_STOPPED or KVS_E_NOMEM. */
+KVS_MUST_USE int node_scan(struct node *n, struct node_scan *s);
+/* Nobody needs the result: `cb` comes sooner, probably with KVS_E_CANCELED. */
+void node_scan_abandon(struct node_scan *s);
+
 /* --- watches -------------------------------------------------------------------------------- */
 
 /* One stream of watches; embedded in whoever carries its responses to the client. */

@@ -145,6 +145,11 @@ struct node {
     bool catching_up; /* `catch_up` is in the replica */
     struct replica_read catch_up;
 
+    struct list scans_running;
+    struct list scans_waiting; /* only while others run */
+    size_t n_scans_running;
+    size_t n_scans_waiting;
+
     struct list watches;
     struct watch_effects effects;
     struct watch_effects effects_spare; /* empty; its memory is used again */
@@ -303,6 +308,9 @@ void node_reads_retry(struct node *n);
 /* While there is a leader: asks for its commit index, unless the state is current. */
 void node_catch_up(struct node *n);
 void node_reads_stop(struct node *n, int err);
+
+/* node_scan.c */
+void node_scans_stop(struct node *n);
 
 /* node_watch.c */
 KVS_MUST_USE int node_watch_init(struct node *n);

@@ -1,6 +1,10 @@
 /* KV.RangeStream: a range in several messages, as etcd 3.7 has it. All show one revision; header,
  * count and `more` come with the last. Each is read for itself, so that a slow client keeps no view
  * of the store; if the revision is compacted meanwhile, the client begins again. */
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/view.h"
 #include "node/service.h"
 #include "node/service_unary.h"
 #include "rpc/etcd_pb.h"
@@ -38,9 +42,28 @@ struct list_call {
     int64_t count;            /* of the whole range; -1: not known yet */
     struct buf next;          /* the key to go on with */
     struct node_read read;
+    struct list_page *reading; /* on a worker */
     bool reads;
     bool ended;
 };
+
+/* One message. It has its own copy of what it needs, because the stream may end while it is read.
+ */
+struct list_page {
+    struct node_scan scan;
+    struct list_call *call; /* NULL: it has ended */
+    struct kvs_range_req req;
+    struct kvs_header header;
+    bool is_cut;   /* by the request's limit */
+    int64_t count; /* as in list_call */
+    bool is_last;
+    size_t n_kvs;
+    struct buf message;
+    struct buf next; /* behind its last key */
+    uint8_t keys[];
+};
+
+static void list_turn(struct rpc_call *rpc);
 
 static struct list_call *list_of(struct rpc_call *rpc)
 {
@@ -53,65 +76,100 @@ static void list_fail(struct list_call *l, int err)
     rpc_stream_finish(l->stream.call, (enum rpc_status)kvs_err_grpc_status(err), kvs_strerror(err));
 }
 
-/* Behind the last key that was sent. */
-static int list_go_on(struct list_call *l, const struct kvs_range_resp *resp, size_t bytes)
+static int page_run(struct node_scan *scan, struct mvcc_read *read)
 {
-    buf_clear(&l->next);
-    buf_append_view(&l->next, resp->kvs[resp->n_kvs - 1].key);
-    buf_append_u8(&l->next, 0);
+    struct list_page *p = container_of(scan, struct list_page, scan);
+    struct list_resp resp;
+    struct kvs_range_resp *r = &resp.range_response;
+    ARENA(arena);
+    int err = mvcc_range(read, &p->req, &arena, r);
+
+    if (err != 0) {
+        return err;
+    }
+    p->count = p->count < 0 ? r->count : p->count;
+    p->is_last = !r->more || p->is_cut || p->req.count_only;
+    p->n_kvs = r->n_kvs;
+    if (!p->is_last) {
+        buf_append_view(&p->next, r->kvs[r->n_kvs - 1].key);
+        buf_append_u8(&p->next, 0);
+    }
+    r->header = p->is_last ? p->header : (struct kvs_header){0};
+    r->count = p->is_last ? p->count : 0;
+    r->more = p->is_last && r->more;
+    pb_encode(&p->message, &list_resp_pb, &resp);
+    return p->message.failed || p->next.failed ? KVS_E_NOMEM : 0;
+}
+
+static void list_go_on(struct list_call *l, struct list_page *p)
+{
+    buf_fini(&l->next);
+    l->next = p->next;
+    buf_init(&p->next);
+    l->count = p->count;
     l->req.key = buf_view(&l->next);
-    l->req.limit -= l->req.limit > 0 ? (int64_t)resp->n_kvs : 0;
-    if (bytes < LIST_BYTES / 2 && l->page < LIST_KEYS_MAX) {
+    l->req.limit -= l->req.limit > 0 ? (int64_t)p->n_kvs : 0;
+    if (p->message.len < LIST_BYTES / 2 && l->page < LIST_KEYS_MAX) {
         l->page *= 2;
-    } else if (bytes > LIST_BYTES && l->page > 1) {
+    } else if (p->message.len > LIST_BYTES && l->page > 1) {
         l->page /= 2;
     }
-    return l->next.failed ? KVS_E_NOMEM : 0;
+    rpc_call_in_turn(l->stream.call, list_turn);
 }
 
-static int list_send(struct list_call *l, struct list_resp *resp)
+static void list_send(struct list_call *l, struct list_page *p, int err)
 {
-    bool is_cut = l->req.limit > 0 && l->req.limit <= l->page;
-    struct kvs_range_resp *r = &resp->range_response;
-    bool last = !r->more || is_cut || l->req.count_only;
-    BUF(b);
-    int err;
-
-    r->header = last ? l->header : (struct kvs_header){0};
-    r->count = last ? l->count : 0;
-    r->more = last && r->more;
-    pb_encode(&b, &list_resp_pb, resp);
-    err = mvcc_confirm(node_mvcc(l->service->node), b.failed ? KVS_E_NOMEM : 0);
-    if (err == 0) {
-        err = rpc_stream_send_copy(l->stream.call, buf_view(&b));
-    }
-    if (err == 0 && !last) {
-        err = list_go_on(l, r, b.len);
-    }
-    if (err == 0 && last) {
+    l->reading = NULL;
+    err = err != 0 ? err : rpc_stream_send_copy(l->stream.call, buf_view(&p->message));
+    if (err != 0) {
+        list_fail(l, err);
+    } else if (p->is_last) {
         l->ended = true;
         rpc_stream_finish(l->stream.call, RPC_OK, NULL);
+    } else {
+        list_go_on(l, p);
     }
-    return err;
 }
 
-static int list_step(struct list_call *l)
+static void page_end(struct list_page *p, int err)
 {
-    struct kvs_range_req req = l->req;
-    struct list_resp resp;
-    struct mvcc_read read;
-    ARENA(arena);
-    int err;
-
-    req.limit = l->req.limit > 0 && l->req.limit < l->page ? l->req.limit : l->page;
-    mvcc_read_begin(node_mvcc(l->service->node), &read);
-    err = mvcc_range(&read, &req, &arena, &resp.range_response);
-    if (err == 0) {
-        l->count = l->count < 0 ? resp.range_response.count : l->count;
-        err = list_send(l, &resp);
+    mvcc_read_end(&p->scan.read);
+    if (p->call != NULL) {
+        list_send(p->call, p, err);
     }
-    mvcc_read_end(&read);
-    return err;
+    buf_fini(&p->message);
+    buf_fini(&p->next);
+    kvs_free(p);
+}
+
+static void page_scanned_cb(struct node_scan *scan)
+{
+    page_end(container_of(scan, struct list_page, scan), scan->status);
+}
+
+static struct list_page *page_new(struct list_call *l)
+{
+    struct kvs_view key = l->req.key;
+    struct kvs_view end = l->req.range_end;
+    struct list_page *p = kvs_malloc(sizeof *p + key.len + end.len);
+
+    if (p == NULL) {
+        return NULL;
+    }
+    *p = (struct list_page){.scan = {.run = page_run, .cb = page_scanned_cb},
+                            .call = l,
+                            .req = l->req,
+                            .header = l->header,
+                            .is_cut = l->req.limit > 0 && l->req.limit <= l->page,
+                            .count = l->count};
+    buf_init(&p->message);
+    buf_init(&p->next);
+    p->req.limit = p->is_cut ? l->req.limit : l->page;
+    p->req.key.data = memcpy(p->keys, key.data, key.len);
+    if (end.len > 0) {
+        p->req.range_end.data = memcpy(p->keys + key.len, end.data, end.len);
+    }
+    return p;
 }
 
 /* One message a turn: others are served in between. */
@@ -120,14 +178,14 @@ static void list_turn(struct rpc_call *rpc)
     struct list_call *l = list_of(rpc);
     int err;
 
-    if (l->ended || l->reads || rpc_queue_is_full(rpc)) {
+    if (l->ended || l->reads || l->reading != NULL || rpc_queue_is_full(rpc)) {
         return; /* on_writable goes on */
     }
-    err = list_step(l);
-    if (err != 0) {
-        list_fail(l, err);
-    } else if (!l->ended) {
-        rpc_call_in_turn(rpc, list_turn);
+    l->reading = page_new(l);
+    if (l->reading == NULL) {
+        list_fail(l, KVS_E_NOMEM);
+    } else if ((err = node_scan(l->service->node, &l->reading->scan)) != KVS_E_AGAIN) {
+        page_end(l->reading, err);
     }
 }
 
@@ -162,6 +220,10 @@ static void list_on_closed(struct rpc_call *rpc, bool canceled)
     (void)canceled;
     if (l->reads) {
         node_read_cancel(l->service->node, &l->read);
+    }
+    if (l->reading != NULL) {
+        l->reading->call = NULL;
+        node_scan_abandon(&l->reading->scan);
     }
     buf_fini(&l->next);
     service_stream_end(&l->stream);

@@ -14,7 +14,7 @@ struct service_call {
     struct rpc_call *rpc;
     struct service_login login;
     struct auth_caller caller; /* service_write's */
-    uint64_t begun_ns;         /* of a defragmentation */
+    uint64_t begun_ns;         /* of a range or a defragmentation */
     union {
         struct node_write write;
         struct node_read read;

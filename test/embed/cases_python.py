@@ -225,6 +225,14 @@ def case_compaction_and_snapshots(store: Store) -> None:
                 equal(joined.get("k"), b"new")
 
 
+def case_a_long_range() -> None:
+    with memory(max_txn_ops=1000) as store:
+        for at in range(0, 10000, 1000):
+            store.txn(then=[Step.put(f"k{i:04}", "v") for i in range(at, at + 1000)])
+        first, counted = store.range("k", prefix=True, limit=1), store.txn(then=[Step.range("k", "k9", limit=1)])
+        equal(([row.key for row in first], first.total, first.revision, counted.results[0].total), ([b"k0000"], 10000, 11, 9000))
+
+
 def case_members() -> None:
     addresses = [f"127.0.0.1:{port}" for port in free_ports(3)]
     with contextlib.ExitStack() as stack:

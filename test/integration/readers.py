@@ -1,4 +1,6 @@
 """Clients that ask for much and read nothing: they cost a bounded amount, and hold nobody up."""
+import concurrent.futures
+import contextlib
 import os
 import re
 import signal
@@ -8,7 +10,8 @@ import urllib.request
 
 import grpc
 
-from harness.api import UNARY, Client
+from harness.api import UNARY, Client, RpcError
+from harness.load import Load
 from harness.processes import Cluster, is_etcd, wait_until
 
 from .scenario import SLOW, Skip, scenario
@@ -124,6 +127,41 @@ def a_range_in_messages_names_the_revision_of_its_keys(server):
         before = [client.call("Put", key=b"k/%02d" % i, value=bytes(1000000)).header.revision for i in range(50)][-1]
         messages = in_messages(client, lambda: writer.call("Put", key=b"k/late"), key=b"k/", range_end=b"k0")
         assert (messages[-1].header.revision, sum(len(m.kvs) for m in messages)) == (before, 50), messages[-1].header
+
+
+@scenario
+def long_reads_leave_the_loop(server):
+    """Each of these looks at more keys than the loop may, some of them stored and some not, while others are written."""
+    if is_etcd(server):
+        raise Skip("etcd has RangeStream from 3.7 on")
+    n = 30000
+    everything = {"key": b"k/", "range_end": b"k0"}
+    last = {**everything, "limit": 2, "sort_order": 2}
+    with Cluster(server, 1, ("--max-txn-ops=1000",)) as c, Client(c.nodes[0].endpoint) as client:
+        for at in range(0, n, 1000):
+            puts = [{"request_put": {"key": b"k/%05d" % i, "value": b"%05d" % (n - i)}} for i in range(at, at + 1000)]
+            revision = client.call("Txn", success=puts).header.revision
+            if at == n // 2:
+                client.call("Defragment", timeout_s=60)
+
+        def check(fields, numbers, more=True):
+            for answer in (client.call("Range", timeout_s=60, **fields),
+                           client.call("Txn", timeout_s=60, success=[{"request_range": fields}]).responses[0].response_range):
+                assert [(kv.key, kv.value) for kv in answer.kvs] == [(b"k/%05d" % i, b"%05d" % (n - i)) for i in numbers], fields
+                assert (answer.count, answer.more) == (n, more), (fields, answer.count)
+
+        with Load(c.endpoints, n=1, pause_s=0.005) as load, concurrent.futures.ThreadPoolExecutor(8) as pool:
+            list(pool.map(lambda case: check(*case), (
+                (last, [n - 1, n - 2]), ({**last, "revision": revision}, [n - 1, n - 2]), ({**everything, "limit": 1}, [0]),
+                ({**last, "sort_target": 3}, [n - 1000, n - 999]), ({**last, "sort_target": 4}, [0, 1]),
+                ({**everything, "limit": 1, "min_mod_revision": revision}, [n - 1000]),
+                ({**everything, "count_only": True}, [], False), (everything, range(n), False),
+                ({**everything, "sort_order": 2}, range(n - 1, -1, -1), False))))
+            assert sum(len(m.kvs) for m in in_messages(client, **everything)) == n
+            for _ in range(20):  # clients that leave meanwhile
+                with contextlib.suppress(RpcError):
+                    client.call("Range", timeout_s=0.005, **last, sort_target=4)
+            load.wait_acks(1)
 
 
 @scenario

@@ -103,6 +103,17 @@ static void nemesis_all_down(struct world *w)
     }
 }
 
+static void nemesis_stop(struct sim_node *n)
+{
+    if (n->sim->voters == 0) {
+        sim_end(n, SIM_END_CLEAN);
+    } else if (!n->resigns && sim_is_running(n)) {
+        sim_trace(n->sim, "node %u resigns", n->at);
+        n->resigns = true;
+        node_resign(n->node, rng_percent(&n->sim->rng, 50));
+    }
+}
+
 static void nemesis_machine(struct world *w, enum fault fault)
 {
     struct sim *s = &w->sim;
@@ -119,7 +130,7 @@ static void nemesis_machine(struct world *w, enum fault fault)
         sim_end(n, SIM_END_KILL);
         break;
     case FAULT_CLEAN_RESTART:
-        sim_end(n, SIM_END_CLEAN);
+        nemesis_stop(n);
         break;
     case FAULT_ALL_DOWN:
         if (rng_percent(&s->rng, 30)) {
@@ -321,6 +332,10 @@ void nemesis_start(struct world *w)
         nm->faults |= FAULT_MEMBERS;
     }
     nm->faults |= 1u << rng_below(rng, FAULT_COUNT);
+    if (w->sim.voters != 0) {
+        nm->faults =
+            (nm->faults | FAULT_CLEAN_RESTART | FAULT_MEMBERS) & ~(unsigned)FAULT_LOST_DISK;
+    }
     if ((nm->faults & FAULT_LOST_DISK) != 0 && w->sim.n_founders > 2 && rng_percent(rng, 50)) {
         nm->faults &= ~(unsigned)FAULT_MEMBERS;
     } else {
@@ -349,6 +364,13 @@ static void keeper_node(struct world *w, struct sim_node *n)
         /* After a disk failure only what was synced can be relied on. */
         sim_end(n, removed ? SIM_END_CLEAN : SIM_END_POWER);
         if (removed) {
+            sim_wipe(n);
+        }
+    } else if (n->resigns && sim_is_running(n) && node_has_resigned(n->node)) {
+        bool has_left = node_has_left(n->node);
+
+        sim_end(n, SIM_END_CLEAN);
+        if (has_left) {
             sim_wipe(n);
         }
     } else if (!n->up && n->member && !n->lost &&

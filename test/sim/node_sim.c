@@ -377,6 +377,8 @@ static void sim_new_node(struct sim_node *n, struct mvcc *mvcc)
         .max_txn_ops = 128,
         .progress_notify_ms = 5000,
         .strict_reconfig = s->strict_reconfig,
+        .voters = s->voters,
+        .remove_absent_ms = s->remove_absent_ms,
     };
     const struct node_env env = {
         .clock = &s->clock,
@@ -444,6 +446,7 @@ static void sim_start(struct sim_node *n)
     n->log_scheduled = n->backend_scheduled = n->works_scheduled = false;
     n->stopped = false;
     n->closed = false;
+    n->resigns = false;
     mvcc = sim_open_store(n);
     if (mvcc == NULL) {
         return;

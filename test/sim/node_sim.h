@@ -94,6 +94,7 @@ struct sim_node {
     bool stopped; /* said so itself: removed or failed */
     int stop_code;
     bool closed;
+    bool resigns; /* and ends once it has */
     uint64_t id;
     struct kvs_view peer_url;
     char dir[SIM_PATH_MAX + 16];
@@ -173,6 +174,8 @@ struct sim {
     struct ident_cluster cluster;
     struct sim_hooks hooks;
     bool strict_reconfig;
+    uint32_t voters; /* as in node_config */
+    uint64_t remove_absent_ms;
     uint64_t snapshot_count;
     size_t store_batch_bytes; /* of one transaction of the store */
     struct replica_limits limits;

@@ -102,6 +102,10 @@ static void world_init(struct world *w, const struct world_options *o)
              o->trace);
     w->sim.strict_reconfig = rng_percent(&dice, 70);
     world_limits(w, &dice);
+    if (o->seed % 5 == 3) { /* the cluster looks after its members */
+        w->sim.voters = 3;
+        w->sim.remove_absent_ms = rng_percent(&dice, 70) ? rng_between(&dice, 1000, 4000) : 0;
+    }
     w->sim.hooks = (struct sim_hooks){world_closing, world_started, w};
     for (unsigned i = 0; i < SIM_NODES_MAX; i++) {
         w->observers[i] = (struct observer){.world = w, .node = &w->sim.nodes[i]};

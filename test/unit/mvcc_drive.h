@@ -555,6 +555,33 @@ static inline void drive_check_get(struct drive *d, struct mvcc_read *r, kvs_rev
     CHECK(err != 0 || model_matches(&d->model, want, &kv, true));
 }
 
+/* A small budget either suffices or is reported, and the detached view gives the same answer. */
+static inline void drive_check_detached(struct drive *d,
+                                        struct mvcc_read *r,
+                                        const struct kvs_range_req *req,
+                                        kvs_revision now)
+{
+    struct mvcc_budget budget = {.left = now % 16};
+    struct mvcc_detached *detached;
+    struct mvcc_read *other;
+    struct kvs_range_resp resp;
+    ARENA(arena);
+    int err;
+
+    r->budget = &budget;
+    err = mvcc_range(r, req, &arena, &resp);
+    r->budget = NULL;
+    CHECK(err == 0 || err == KVS_E_AGAIN);
+    if (err == 0) {
+        drive_check_range_resp(d, req, now, &resp);
+    }
+    CHECK(mvcc_detach(r, &detached) == 0);
+    CHECK(mvcc_detached_read(detached, &other) == 0);
+    CHECK(mvcc_range(other, req, &arena, &resp) == 0);
+    drive_check_range_resp(d, req, now, &resp);
+    mvcc_detached_end(detached);
+}
+
 static inline void drive_check_range(struct drive *d, struct mvcc_read *r, kvs_revision now)
 {
     struct kvs_range_req req = drive_range_req(d);
@@ -572,6 +599,7 @@ static inline void drive_check_range(struct drive *d, struct mvcc_read *r, kvs_r
         drive_check_range_resp(d, &req, now, &resp);
         CHECK(mvcc_count(r, req.key, req.range_end, req.revision, &count) == 0);
         CHECK(count == want.count);
+        drive_check_detached(d, r, &req, now);
     }
     arena_fini(&arena);
 }
