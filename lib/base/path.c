@@ -63,7 +63,7 @@ char *path_absolute(const char *path)
     size = strlen(dir) + strlen(path) + 2;
     whole = kvs_malloc(size);
     if (whole != NULL) {
-        (void)snprintf(whole, size, "%s/%s", strcmp(dir, "/") == 0 ? "" : dir, path);
+        (void)path_format(whole, size, "%s/%s", strcmp(dir, "/") == 0 ? "" : dir, path);
     }
     return whole;
 }

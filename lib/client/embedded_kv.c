@@ -1,5 +1,5 @@
-/* Keys and leases on the node of this process: what service_kv.c and service_lease.c do between
- * decoding and encoding. */
+/* Keys and leases on the node of this process: what service_kv.c, service_range.c and
+ * service_lease.c do between decoding and encoding. */
 #include <string.h>
 
 #include "base/assert.h"

@@ -3,9 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
@@ -14,7 +12,6 @@
 #include "base/path.h"
 #include "client/flat_int.h"
 #include "node/snapshot_restore.h"
-#include "replica/disk.h"
 
 struct saving {
     struct kvs_call call;
@@ -47,21 +44,8 @@ static int saving_chunk(void *ctx, struct kvs_view blob, uint64_t remaining_byte
 static void saving_run(struct loop_work *w)
 {
     struct saving *s = container_of(w, struct saving, work);
-    char *slash = strrchr(s->path, '/');
 
-    if (snapshot_check_sum(s->part, &s->error) != 0) {
-        return;
-    }
-    if (fsync(s->fd) != 0 || rename(s->part, s->path) != 0) {
-        (void)error_errno(&s->error, s->path);
-        return;
-    }
-    if (slash != NULL) {
-        slash[1] = '\0';
-    }
-    if (disk_posix()->sync_dir(disk_posix()->ctx, slash != NULL ? s->path : ".") != 0) {
-        (void)error_errno(&s->error, s->path);
-    }
+    s->error.code = snapshot_publish(s->fd, s->part, s->path, &s->error);
 }
 
 static void saving_done(struct loop_work *w)

@@ -4,6 +4,8 @@
  *   node_state.c    what all of them need: what the node is made of, its failure, work elsewhere
  *   node_write.c    proposals and their answers
  *   node_read.c     read index
+ *   node_scan.c     reads of many keys
+ *   node_resign.c   before an orderly stop
  *   node_watch.c    watch streams and the hub's effects
  *   node_lease.c    keep-alive, time-to-live, expiry, checkpoints; messages between members
  *   node_member.c   membership: policy, publication of our attributes

@@ -6,6 +6,11 @@
 #include "kvstore/node.h"
 #include "node/node_int.h"
 
+const char *kvs_raft_engine(void)
+{
+    return core_engine_name();
+}
+
 const char *kvs_version(void)
 {
     return "3.6.0";

@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
@@ -207,12 +208,20 @@ out:
     return err;
 }
 
-int snapshot_check_sum(const char *path, struct kvs_error *ret_error)
+int snapshot_publish(int fd, const char *part, const char *path, struct kvs_error *ret_error)
 {
-    struct restore r = {.error = ret_error};
-    int err = restore_copy(&r, path, NULL);
+    struct restore r = {.error = ret_error, .disk = disk_posix()};
+    char copy[RESTORE_PATH_MAX];
+    int err = restore_copy(&r, part, NULL);
 
-    return err == KVS_E_NOMEM ? error_set(ret_error, err, "%s", kvs_strerror(err)) : err;
+    if (err != 0) {
+        return err == KVS_E_NOMEM ? error_set(ret_error, err, "%s", kvs_strerror(err)) : err;
+    }
+    if (!path_format(copy, sizeof copy, "%s", path) || fsync(fd) != 0 || rename(part, path) != 0 ||
+        r.disk->sync_dir(r.disk->ctx, dirname(copy)) != 0) {
+        return error_errno(ret_error, path);
+    }
+    return 0;
 }
 
 /* --- state and log --- */

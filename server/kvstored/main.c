@@ -17,7 +17,6 @@
 #include "warnings.h"
 #include "flags/release.h"
 #include "loop/heap.h"
-#include "replica/core.h"
 
 /* The one global: what a signal stops. Set once, before the handlers are. */
 static struct kvs_node *main_node;
@@ -97,7 +96,7 @@ int main(int argc, char **argv)
     }
     if (config.version) {
         (void)printf("kvstored Version: %s\nKeelson %s\nRaft engine: %s\n", kvs_version(),
-                     release_version(), core_engine_name());
+                     release_version(), kvs_raft_engine());
         return 0;
     }
     if (config.help) {

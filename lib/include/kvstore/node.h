@@ -342,6 +342,10 @@ KVS_API KVS_MUST_USE int kvs_snapshot_restore_as(const char *path,
 /* Version of this library, e.g. "3.6.0": clients of etcd choose features by it. Static storage. */
 KVS_API const char *kvs_version(void);
 
+/* The Raft engine that this library was built with: "own" or "libraft". Static storage; any thread.
+ */
+KVS_API const char *kvs_raft_engine(void);
+
 #ifdef __cplusplus
 }
 #endif
