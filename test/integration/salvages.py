@@ -118,6 +118,24 @@ def salvage_names_the_lost_key(server: str) -> None:
 
 
 @scenario
+def salvage_takes_a_damaged_backup(server: str) -> None:
+    with cluster_with_needle(server, 1) as c:
+        node, backup, new = c.nodes[0], f"{c.folder}/backup", f"{c.folder}/new"
+        kvctl = os.path.join(os.path.dirname(server), "kvctl")
+        try_call(node, "Put", key=b"other", value=b"v")
+        subprocess.run([kvctl, "--endpoints", node.endpoint, "snapshot", "save", backup], capture_output=True, check=True)
+        node.stop()
+        flip(NEEDLE, backup)
+        damaged = damage.read(backup)
+        refused = subprocess.run([kvctl, "snapshot", "restore", backup, "--data-dir", new], capture_output=True, text=True)
+        assert refused.returncode != 0 and "kvctl salvage" in refused.stderr, refused.stderr
+        report = subprocess.run([kvctl, "salvage", backup, "--data-dir", new], capture_output=True, text=True)
+        assert 'lost key "needle"' in report.stdout and damage.read(backup) == damaged, report
+        start_from(node, new)
+        assert contents(node)[2:] == (1000000003, {b"other": b"v"})
+
+
+@scenario
 def salvage_keeps_authentication_on_and_removes_other_members(server: str) -> None:
     with cluster_with_needle(server, 2, 0, "--bcrypt-cost=4") as c:
         node, closed, opened = c.nodes[0], f"{c.folder}/closed", f"{c.folder}/opened"
