@@ -2,7 +2,7 @@
 import collections
 from typing import NamedTuple
 
-from . import check_kv, check_leases, check_watches
+from . import check_kv, check_leases, check_members, check_watches
 from .history import Finding, History
 
 SHOWN_PER_KIND = 3
@@ -15,7 +15,7 @@ class Count(NamedTuple):
 
 
 def findings(history: History) -> list[Finding]:
-    return [*check_kv.check(history), *check_watches.check(history), *check_leases.check(history)]
+    return [*check_kv.check(history), *check_watches.check(history), *check_leases.check(history), *check_members.check(history)]
 
 
 def coverage(history: History) -> list[Count]:

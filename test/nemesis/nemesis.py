@@ -47,6 +47,8 @@ class Nemesis:
         return [member for member in self.cluster.members if self.is_old(member)]
 
     def announce(self) -> None:
+        for member in self.old_members():
+            self.note("earlier release", member=member.name)
         self.command(members=[{"name": m.name, "endpoint": m.endpoint, "old": self.is_old(m)} for m in self.cluster.members])
 
     def leader(self, among: list[Member] | None = None) -> Member:

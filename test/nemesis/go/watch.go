@@ -14,7 +14,8 @@ import (
 // revision of its last event, or 0.
 func (w *workload) openWatch(kind string, c *connection, prefix string, start int64) func(clientv3.WatchResponse) int64 {
 	id := w.lastID.Add(1)
-	w.history.add(record{"type": "watch", "watch": id, "kind": kind, "to": c.name, "prefix": prefix, "start": start})
+	w.history.add(record{"type": "watch", "watch": id, "kind": kind, "to": c.name, "prefix": prefix, "start": start,
+		"call": now()})
 	return func(response clientv3.WatchResponse) (last int64) {
 		if response.Canceled && response.CompactRevision == 0 {
 			return 0
@@ -87,8 +88,9 @@ func (w *workload) watchBriefly(random *rand.Rand) {
 		if stream, err := pb.NewWatchClient(c.ActiveConnection()).Watch(ctx); err == nil {
 			create := &pb.WatchCreateRequest{Key: []byte(prefix), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(prefix)),
 				StartRevision: start, PrevKv: true}
+			note := w.openWatch("brief", c, prefix, start)
 			go askForProgress(stream, create, between(random, 100, 1000))
-			receive(stream, w.openWatch("brief", c, prefix, start))
+			receive(stream, note)
 		}
 		cancel()
 	}
