@@ -281,6 +281,7 @@ bench: build ## benchmark the store against etcd 3.5, then the control plane and
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) $(BUILD)/bin
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) secure $(BUILD)/bin
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) store $(BUILD)/bin
+	@bench/reads --rounds $(ROUNDS) $(BUILD)/bin/kvstored $(BUILD)/etcd-3.5/etcd
 	@bench/kube --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(BENCH_REAL) $(BUILD)/bin
 	@bench/cores --rounds $(ROUNDS) $(BUILD)/bin
 	@bench/schedule --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(BENCH_REAL) $(BUILD)/bin
@@ -332,6 +333,10 @@ install: build ## install programs, library, headers and man pages in PREFIX (/u
 library: need-deps-library ## build only libkvstore, in build/library/lib
 	@$(call configure,library)
 	@cmake --build --preset library -j $(JOBS)
+
+wheel: need-deps library ## build the Python package with the library inside, in build/wheel, and try it
+	@rm -rf $(BUILD)/wheel && tools/wheel $(BUILD)/library/lib/libkvstore.so $(BUILD)/wheel
+	@test/embed/wheel $(BUILD)/wheel/*.whl
 
 install-library: library ## build and install only libkvstore, its headers and its man page in PREFIX (/usr/local)
 	@cmake --install $(BUILD)/library --prefix $${PREFIX:-/usr/local}

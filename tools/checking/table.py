@@ -41,7 +41,7 @@ NIGHTLY = (
     Check("memcheck", "memcheck", 30, "test/unit"),
     Check("libraft", "libraft", 20, "test/sim"),
     Check("oracle", "oracle", 20, "test/sim"),
-    Check("library", "library", 3),
+    Check("wheel", "library wheel", 4),
     Check("cluster-sim", "cluster-sim SEEDS=100000 FIRST=0", 60, "test/sim"),
     Check("cluster-sim-faults", "cluster-sim-faults", 15, "test/sim"),
     Check("nemesis", "nemesis SECONDS=3600", 65, "test/nemesis"),
