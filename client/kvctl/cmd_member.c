@@ -1,13 +1,15 @@
 /* member list, add, remove, update, promote. */
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/view.h"
 #include "commands.h"
 #include "output.h"
 #include "quote.h"
 
-enum { URLS_MAX = 32 };
+enum { URLS_MAX = 32, URL_BYTES_MAX = 320 };
 
 static const struct flag list_flags[] = {
     {NULL, "consistency", FLAG_STRING, NULL, "l", "Linearizable(l) or Serializable(s)"},
@@ -171,10 +173,47 @@ static int remove_run(struct ctl *ctl)
     return show_change(ctl, req.id, "removed from", err, resp, &error);
 }
 
+static bool is_host_and_port(struct kvs_view url)
+{
+    const char *colon = memrchr(url.data, ':', url.len);
+
+    return colon != NULL && memchr(url.data, '/', url.len) == NULL &&
+           isdigit((unsigned char)colon[1]);
+}
+
+/* HOST:PORT gets the scheme that the members use, which is https with a join secret. `texts` then
+ * holds the URL. */
+static int
+add_schemes(struct ctl *ctl, struct kvs_view *urls, size_t n, char texts[][URL_BYTES_MAX])
+{
+    const struct kvs_member_list_req req = {0};
+
+    for (size_t i = 0; i < n; i++) {
+        const struct kvs_member_list_resp *resp;
+        struct kvs_error error;
+        bool is_tls;
+
+        if (!is_host_and_port(urls[i]) || urls[i].len + sizeof "https://" > URL_BYTES_MAX) {
+            continue;
+        }
+        if (kvs_member_list_sync(ctl->client, &req, NULL, &resp, &error) != 0) {
+            return ctl_fail_kvs(&error);
+        }
+        is_tls = resp->n_members > 0 && resp->members[0].n_peer_urls > 0 &&
+                 view_starts_with(resp->members[0].peer_urls[0], "https://");
+        kvs_resp_free(resp);
+        (void)snprintf(texts[i], URL_BYTES_MAX, "%s://%.*s", is_tls ? "https" : "http",
+                       (int)urls[i].len, (const char *)urls[i].data);
+        urls[i] = ctl_view(texts[i]);
+    }
+    return 0;
+}
+
 static int update_run(struct ctl *ctl)
 {
     const struct kvs_member_list_resp *resp = NULL;
     struct kvs_view urls[URLS_MAX];
+    char texts[URLS_MAX][URL_BYTES_MAX];
     struct kvs_member_update_req req = {.peer_urls = urls};
     struct kvs_error error;
     int code = printer_check(ctl, ctl->printer->member_change != NULL);
@@ -192,6 +231,10 @@ static int update_run(struct ctl *ctl)
     }
     if (ctl_client(ctl) == NULL) {
         return EXIT_BAD_CONNECTION;
+    }
+    code = add_schemes(ctl, urls, req.n_peer_urls, texts);
+    if (code != 0) {
+        return code;
     }
     err = kvs_member_update_sync(ctl->client, &req, NULL, &resp, &error);
     return show_change(ctl, req.id, "updated in", err, resp, &error);

@@ -75,6 +75,7 @@ struct follower {
     struct ctl ctl; /* its own flags and arguments */
     struct kvs_watch_reader *reader;
     const char *const *exec;
+    uint32_t first_ms;
     char *line;
     struct kvs_view words[ARGS_MAX]; /* of the line */
 };
@@ -83,7 +84,7 @@ static void *follower_run(void *arg)
 {
     struct follower *f = arg;
 
-    (void)watching_follow(&f->ctl, f->reader, f->exec);
+    (void)watching_follow(&f->ctl, f->reader, f->first_ms, f->exec);
     ctl_free(f->line);
     ctl_free(f);
     return NULL;
@@ -117,6 +118,7 @@ static void session_line(struct session *s, const char *line)
     int n_words;
 
     f->line = ctl_strdup(line);
+    f->first_ms = ctl_duration_ms(s->ctl, "command-timeout");
     f->ctl = *s->ctl;
     f->ctl.flags.n = 0;
     flag_set_add(&f->ctl.flags, watch_flags);

@@ -70,14 +70,26 @@ static void show(struct ctl *ctl, const struct kvs_watch_resp *resp, const char 
     (void)pthread_mutex_unlock(&output_lock);
 }
 
-int watching_follow(struct ctl *ctl, struct kvs_watch_reader *reader, const char *const *exec)
+int watching_follow(struct ctl *ctl,
+                    struct kvs_watch_reader *reader,
+                    uint32_t first_ms,
+                    const char *const *exec)
 {
     const struct kvs_watch_resp *resp;
     struct kvs_error error;
+    int err =
+        kvs_watch_reader_next(reader, first_ms > 0 ? first_ms : KVS_NO_TIMEOUT, &resp, &error);
 
-    while (kvs_watch_reader_next(reader, KVS_NO_TIMEOUT, &resp, &error) == 0) {
+    if (err == KVS_E_TIMEOUT) { /* as etcdctl, it waits for a server that starts later */
+        (void)fprintf(
+            stderr,
+            "Warning: the watch has not started, because no endpoint serves it; still trying\n");
+        err = kvs_watch_reader_next(reader, KVS_NO_TIMEOUT, &resp, &error);
+    }
+    while (err == 0) {
         show(ctl, resp, exec);
         kvs_resp_free(resp);
+        err = kvs_watch_reader_next(reader, KVS_NO_TIMEOUT, &resp, &error);
     }
     if (error.code == KVS_E_CANCELED) {
         return EXIT_OK;
@@ -103,7 +115,7 @@ int watching_run(struct ctl *ctl, const struct kvs_watch_create_req *req, const 
     if (err != 0) {
         return ctl_fail(EXIT_ERROR, "%s", kvs_strerror(err));
     }
-    err = watching_follow(ctl, reader, exec);
+    err = watching_follow(ctl, reader, ctl_duration_ms(ctl, "command-timeout"), exec);
     kvs_watch_reader_close(reader);
     return err;
 }

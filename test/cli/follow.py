@@ -103,6 +103,26 @@ def test_watch_goes_on_after_a_restart(kvctl, server):
         assert seen == truth(kvctl, [node.endpoint], "r", 2, len(seen)), seen
 
 
+def test_watch_says_that_it_waits_for_a_server(kvctl, server):
+    with Cluster(server) as cluster:
+        node = cluster.nodes[0]
+        call(kvctl, cluster.endpoints, "put", "r", "0")
+        node.stop()
+        watch = Program([kvctl, "--command-timeout=100ms", "watch", "r", "--rev", "2"], cluster.endpoints)
+        wait_until(lambda: "the watch has not started" in open(watch.err.name).read(), WAIT_S, "the warning")
+        node.start()
+        watch.wait_output("r\n0\n", "the event")
+        watch.end()
+
+
+def test_member_update_takes_host_and_port(kvctl, server):
+    with Cluster(server) as cluster:
+        member = call(kvctl, cluster.endpoints, "member", "list").split(",")[0]
+        address = f"127.0.0.1:{free_ports(1)[0]}"
+        call(kvctl, cluster.endpoints, "member", "update", member, f"--peer-urls={address}")
+        assert f", http://{address}, " in call(kvctl, cluster.endpoints, "member", "list")
+
+
 def test_watch_ends_when_the_store_is_replaced(kvctl, server):
     """With the same token the new cluster has the old one's id, and only its revision tells."""
     for token, puts, words in (None, 0, "gone back"), ("another", 0, "another cluster"), ("another", 9, "another cluster"):
