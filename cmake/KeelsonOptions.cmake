@@ -11,6 +11,11 @@ option(KVS_LIBRARY_ONLY "Only libkvstore: no programs, no tests, and none of the
 option(KVS_WERROR "Warnings are errors" OFF)
 option(KVS_HARDEN "Stack protection, control flow protection, zeroed variables, fortify, RELRO" OFF)
 
+# A project that includes ours often names no build type, and CMake then does not optimise.
+if(NOT PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES AND NOT CMAKE_C_FLAGS MATCHES "(^| )-O")
+  add_compile_options(-O2)
+endif()
+
 add_library(kvs_options INTERFACE)
 target_compile_definitions(kvs_options INTERFACE _GNU_SOURCE $<$<CONFIG:Debug>:KVS_DEBUG>)
 if(KVS_QUICK)

@@ -101,6 +101,10 @@ configure_file(kvstore-config.cmake.in kvstore-config.cmake @ONLY)
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/kvstore-config-version.cmake
   COMPATIBILITY SameMajorVersion)
 install(TARGETS kvstore COMPONENT library)
+# The programs of a project that includes ours need only the shared library.
+if(NOT PROJECT_IS_TOP_LEVEL)
+  return()
+endif()
 install(FILES ${archive} DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library)
 install(FILES ${PROJECT_SOURCE_DIR}/man/libkvstore.3
   DESTINATION ${CMAKE_INSTALL_MANDIR}/man3 COMPONENT library)
