@@ -80,7 +80,7 @@ static const char *const stores[] = {"store", "etcd-1", "etcd-2", "etcd-3", "etc
 static const struct made made_in_store[] = {
     {"/store",
      {"data.mdb", "data.mdb.damaged", "lock.mdb", "levels", "levels.part", "verify", "migrate.part",
-      "repair.part", "shrink.part", "data.mdb.sums", "sums.part", "diverged"}},
+      "repair.part", "shrink.part", "data.mdb.sums", "sums.part", "diverged", "stopped"}},
     {"/wal/damaged", {SEGMENT}},
     {"/wal/repair.part", {"lock", "spare", SEGMENT}},
     {"/wal/repair.ready", {"lock", "spare", SEGMENT}},
