@@ -46,7 +46,6 @@ static void backend_thread_submit(struct backend_device *d, struct backend_job *
     mbox_post(t->todo, &job->link);
 }
 
-/* Signals are for the owner's thread, except those of a fault: blocked, they skip its handler. */
 int backend_thread_new(mbox_wake_fn wake, void *ctx, struct backend_thread **ret)
 {
     struct backend_thread *t = kvs_calloc(1, sizeof *t);

@@ -26,9 +26,14 @@ static const struct {
 };
 
 /* What we make or have taken over, and what file systems do. */
-static const char *const data_dir_own[] = {
-    "lock",      "store", "wal", KVS_NODE_RESTORE_PART, KVS_NODE_TAKEN_OVER, KVS_NODE_FORMER_STORE,
-    "lost+found"};
+static const char *const data_dir_own[] = {"lock",
+                                           "store",
+                                           "wal",
+                                           KVS_NODE_RESTORE_PART,
+                                           KVS_NODE_TAKEN_OVER,
+                                           KVS_NODE_FORMER_STORE,
+                                           KVS_NODE_LEAVING_STORE,
+                                           "lost+found"};
 
 static bool data_dir_has(const char *dir, const char *entry)
 {

@@ -50,7 +50,8 @@
 /* In the data directory: what snapshot_restore.c has not finished. */
 #define KVS_NODE_RESTORE_PART "restore.part"
 /* The store of the member that this directory had before it left or was removed. */
-#define KVS_NODE_FORMER_STORE "store.removed"
+#define KVS_NODE_FORMER_STORE  "store.removed"
+#define KVS_NODE_LEAVING_STORE "store.removing" /* until its log is gone too */
 /* What etcd's tools have restored, once it has been taken over. */
 #define KVS_NODE_TAKEN_OVER "member.restored"
 

@@ -49,25 +49,35 @@ int kvs_node_forget_member(struct kvs_node *k, struct kvs_error *ret_error)
 {
     char path[REPAIR_PATH_MAX];
 
-    errno = tree_remove(repair_path(path, k->options.data_dir, KVS_NODE_FORMER_STORE));
-    if (errno != 0 || rename(k->paths.store, path) != 0 ||
+    if (rename(k->paths.store, repair_path(path, k->options.data_dir, KVS_NODE_LEAVING_STORE)) !=
+            0 ||
         disk_posix()->sync_dir(disk_posix()->ctx, k->options.data_dir) != 0) {
         return error_errno(ret_error, path);
     }
-    log_info(k->log, "this member is no longer in the cluster; its store is set aside",
-             LOG_STR("path", path));
     return kvs_node_forget_rest(k, ret_error);
 }
 
 int kvs_node_forget_rest(struct kvs_node *k, struct kvs_error *ret_error)
 {
-    char path[REPAIR_PATH_MAX];
+    char leaving[REPAIR_PATH_MAX];
+    char former[REPAIR_PATH_MAX];
+    int err;
 
-    if (access(repair_path(path, k->options.data_dir, KVS_NODE_FORMER_STORE), F_OK) != 0 ||
-        access(k->paths.store, F_OK) == 0) {
+    if (access(repair_path(leaving, k->options.data_dir, KVS_NODE_LEAVING_STORE), F_OK) != 0) {
         return 0;
     }
-    return kvs_node_forget_log(k, ret_error);
+    err = kvs_node_forget_log(k, ret_error);
+    if (err != 0) {
+        return err;
+    }
+    errno = tree_remove(repair_path(former, k->options.data_dir, KVS_NODE_FORMER_STORE));
+    if (errno != 0 || rename(leaving, former) != 0 ||
+        disk_posix()->sync_dir(disk_posix()->ctx, k->options.data_dir) != 0) {
+        return error_errno(ret_error, former);
+    }
+    log_info(k->log, "this member is no longer in the cluster; its store is set aside",
+             LOG_STR("path", former));
+    return 0;
 }
 
 void kvs_node_forget_start(struct kvs_node *k)

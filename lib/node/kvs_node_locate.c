@@ -5,10 +5,11 @@
  * address, which the other side then dials too. The answer identifies the process, and says where
  * it is connected to the asker's id.
  *
- *   at the start   the table has another address than the options: ask both. Another process with
- * our id is the original. If only the options' address leads here, we have moved. while running
- * after a move, or without a leader: ask all members and options.join_urls. Once there is a leader,
- * put the new address into the table. */
+ * At the start, if the table has another address than the options, it asks at both. Another process
+ * with our id is the original. If only the options' address leads here, we have moved.
+ *
+ * After a move, or without a leader, it asks all members and options.join_urls. Once there is a
+ * leader, it puts the new address into the table. */
 #include <inttypes.h>
 #include <string.h>
 

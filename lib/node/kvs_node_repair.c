@@ -396,8 +396,11 @@ static int repair_until_done(struct repair *r)
         }
         if (sum != logged_sum || repair_now_ms(k) - logged_ms >= RETRY_LOG_MS) {
             buf_append_u8(&r->why, '\0');
-            log_warn(k->log, "cannot repair this member yet; retrying",
-                     LOG_STR("reason", r->why.failed ? "" : (const char *)r->why.data));
+            log_warn(
+                k->log, "cannot repair this member yet; retrying",
+                LOG_STR("reason", r->why.failed ? "" : (const char *)r->why.data),
+                LOG_STR("advice",
+                        "if every member is damaged, stop them all and run kvctl salvage on one"));
             logged_sum = sum;
             logged_ms = repair_now_ms(k);
         }

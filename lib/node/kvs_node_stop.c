@@ -1,9 +1,8 @@
 /* The way down, one step after the other; each step's end starts the next:
  *
- *   hand over leadership and vote -> clients: streams end, GOAWAY -> node: requests fail, store
- * written
- *   -> log closed -> questions to members end -> transport closed -> loop stops -> memory freed
- * (tear_down) */
+ *   hand over leadership and vote -> clients: streams end, GOAWAY
+ *   -> node: requests fail, store written -> log closed -> questions to members end
+ *   -> transport closed -> loop stops -> memory freed (tear_down) */
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "node/kvs_node.h"

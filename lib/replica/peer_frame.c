@@ -370,7 +370,8 @@ const char *peer_refusal_text(enum peer_refusal why)
     case PEER_REFUSED_CLUSTER:
         return "cluster ID mismatch: all members of a new cluster need the same --initial-cluster "
                "and --initial-cluster-token; to join a running one, use --initial-cluster-state "
-               "existing with its members";
+               "existing with its members; with a join secret, one of the two data directories "
+               "belongs to another cluster";
     case PEER_REFUSED_TARGET:
         return "a different member listens at this address";
     case PEER_REFUSED_UNKNOWN:

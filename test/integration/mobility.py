@@ -158,6 +158,20 @@ def a_member_that_left_or_was_removed_joins_again(server: str) -> None:
 
 
 @scenario
+def leaving_is_completed_after_a_crash(server: str) -> None:
+    with Cluster(server, 0) as c:
+        last = group_of(c, 4, "--voters=3")[-1]
+        try_call(last, "Put", key=b"k", value=b"v")
+        before = member_id(last)
+        last.kill()
+        os.rename(f"{last.data_dir}/store", f"{last.data_dir}/store.removing")
+        last.start()
+        last.wait_ready()
+        assert member_id(last) != before and os.path.exists(f"{last.data_dir}/store.removed/data.mdb")
+        equal(try_call(last, "Range", key=b"k").kvs[0].value, b"v")
+
+
+@scenario
 def all_members_move_at_once(server: str) -> None:
     with Cluster(server, 0) as c:
         group = group_of(c, 3, "--voters=3")

@@ -120,7 +120,7 @@ def repair_waits_for_a_member_and_keeps_the_vote(server: str) -> None:
         zero(store_file(node))
         node.start()
         wait_said(node, WAITING)
-        assert not node.health()
+        assert not node.health() and said(node, "kvctl salvage")
         stop_in_order(node)
         for member in (node, donor):
             member.flags += NO_ELECTION

@@ -1,4 +1,4 @@
-"""A member's store is written later than its log, so after a crash it has an older state than it has shown. No client may see that."""
+"""A member's store is written later than its log, so a crash leaves an older state than it has shown. No client may see that."""
 import concurrent.futures
 import contextlib
 

@@ -59,6 +59,7 @@ def single_member_survives_what_it_does_not_need(server: str) -> None:
         assert contents(node) == before and metric(node, "kvstore_repairs_total") == 1
         node.stop()
         shutil.rmtree(f"{node.data_dir}/store")
+        os.mkdir(f"{node.data_dir}/store.removed")  # of an earlier member; it must not cost this one its log
         with socket.create_server(("127.0.0.1", node.client_port)):  # a repair does not need the port for health probes
             node.start()
             ends(node, "in use")
