@@ -1,4 +1,4 @@
-"""No member shows an older state than it has shown before, also after a crash: not in a serializable read, and not as the start of a
+"""No member shows an older state than it has shown, also after a crash: not in a serializable read, and not as the start of a
 watch from now. Members of earlier releases did, so those that have run one are left out."""
 import collections
 from collections.abc import Iterator

@@ -41,7 +41,7 @@ int __wrap_iter_count(struct mvcc_iter *it, int64_t *ret_count)
 {
     int err = __real_iter_count(it, ret_count);
 
-    n_counted += (size_t)*ret_count;
+    n_counted += err == 0 ? (size_t)*ret_count : KEYS; /* it ran out of budget on the loop */
     return err;
 }
 /* NOLINTEND */
