@@ -108,7 +108,7 @@ def test_watch_says_that_it_waits_for_a_server(kvctl, server):
         node = cluster.nodes[0]
         call(kvctl, cluster.endpoints, "put", "r", "0")
         node.stop()
-        watch = Program([kvctl, "--command-timeout=100ms", "watch", "r", "--rev", "2"], cluster.endpoints)
+        watch = Program([kvctl, "--command-timeout=100ms", "watch", "r", "--rev", "2"], [node.endpoint])
         wait_until(lambda: "the watch has not started" in open(watch.err.name).read(), WAIT_S, "the warning")
         node.start()
         watch.wait_output("r\n0\n", "the event")
