@@ -15,6 +15,7 @@ struct mvcc_iter;
 
 static atomic_size_t n_fetched;
 static atomic_size_t n_counted;
+static atomic_size_t n_abandoned; /* counts that exceeded the loop's budget, and began again */
 static size_t n_yields;
 
 /* NOLINTBEGIN: the linker's names */
@@ -41,7 +42,11 @@ int __wrap_iter_count(struct mvcc_iter *it, int64_t *ret_count)
 {
     int err = __real_iter_count(it, ret_count);
 
-    n_counted += err == 0 ? (size_t)*ret_count : KEYS; /* it ran out of budget on the loop */
+    if (err == 0) {
+        n_counted += (size_t)*ret_count;
+    } else {
+        n_abandoned++;
+    }
     return err;
 }
 /* NOLINTEND */
@@ -70,6 +75,7 @@ static void fill(struct kvs_client *client, const char *plural)
 static void read_every_third_page(struct kvs_client *client)
 {
     n_counted = 0;
+    n_abandoned = 0;
     for (unsigned first = 0; first < KEYS; first += 30) {
         struct kvs_range_req req = {.range_end = view_str("/registry/events0"), .limit = 10};
         const struct kvs_range_resp *resp;
@@ -82,6 +88,7 @@ static void read_every_third_page(struct kvs_client *client)
         kvs_resp_free(resp);
     }
     assert_in_range(n_counted, 1, 2 * KEYS);
+    assert_in_range(n_abandoned, 0, 1);
 }
 
 static void stop(void *loop)
