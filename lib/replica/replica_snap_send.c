@@ -303,6 +303,14 @@ static bool send_timed_out(const struct snap_send *s)
     return replica_now_ms(s->r) - s->progress_ms >= patience_ms;
 }
 
+/* A receiver that has been removed may never answer, and would keep its slot for minutes. */
+static bool send_is_void(const struct snap_send *s)
+{
+    return s->state != SNAP_SEND_OVER && s->state != SNAP_SEND_OPENING &&
+           (s->r->status.role != CORE_LEADER ||
+            !core_conf_is_member(core_conf(s->r->core), s->peer));
+}
+
 void replica_sends_step(struct replica *r)
 {
     LIST_FOREACH_SAFE(it, after, &r->sends)
@@ -315,8 +323,7 @@ void replica_sends_step(struct replica *r)
         if (s->state == SNAP_SEND_WAITING && send_slot_free(r)) {
             send_open(s);
         }
-        if (send_timed_out(s) || (s->state != SNAP_SEND_OVER && s->state != SNAP_SEND_OPENING &&
-                                  r->status.role != CORE_LEADER)) {
+        if (send_timed_out(s) || send_is_void(s)) {
             send_over(s, false);
         }
         if (s->state == SNAP_SEND_RUNNING && !s->busy) {
