@@ -116,6 +116,22 @@ static void apply_end(struct apply *a, const struct apply_input *input, struct a
     kvs_assert(ret->n_events == 0 || ret->status == 0);
 }
 
+static int apply_dispatch(struct apply *a,
+                          const struct apply_input *input,
+                          const struct apply_entry *entry,
+                          struct apply_result *ret)
+{
+    int err = input->probes && entry->kind != APPLY_PUT ? apply_probe(a, input, entry, ret) : 0;
+
+    if (err != 0) {
+        return err;
+    }
+    mvcc_recall_walks(a->store, apply_rehearsal_walks(input->rehearsed));
+    err = apply_table[entry->kind](a, input, entry, ret);
+    mvcc_recall_walks(a->store, NULL);
+    return err;
+}
+
 int apply_entry(struct apply *a,
                 const struct apply_input *input,
                 struct kvs_view bytes,
@@ -142,7 +158,7 @@ int apply_entry(struct apply *a,
         }
         ret_result->status = err != 0 ? err : apply_alarm_check(a, &entry);
         if (ret_result->status == 0) {
-            err = apply_table[entry.kind](a, input, &entry, ret_result);
+            err = apply_dispatch(a, input, &entry, ret_result);
             if (err != 0) {
                 return err;
             }

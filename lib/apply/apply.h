@@ -24,6 +24,7 @@
 #include "mvcc/mvcc.h"
 
 struct apply;
+struct apply_rehearsal;
 
 /* Loads leases, members and alarms from `store`. Borrows `store`, which outlives the result.
  * KVS_E_NOMEM, KVS_E_IO, KVS_E_DAMAGED, KVS_E_VERSION. */
@@ -65,6 +66,10 @@ struct apply_input {
     uint64_t now_ms;     /* for deadlines of a leader's leases; never part of the state */
     struct arena *reply; /* receives the answer; NULL: nobody here waits, none is made */
     struct rcbuf *owner; /* what the entry's bytes lie in, so that values need no copy; or NULL */
+    /* See rehearsal.h. */
+    bool probes;                             /* an entry that walks many keys is put off */
+    bool answers_later;                      /* a rehearsal answers a deletion or transaction */
+    const struct apply_rehearsal *rehearsed; /* has run for this entry; or NULL */
 };
 
 enum apply_changed {
@@ -89,6 +94,11 @@ struct apply_result {
     const struct kvs_event *events;
     size_t n_events;
     bool swept; /* the revision has too many events to be here: the history has them */
+    struct kvs_view swept_key; /* they are all in this range */
+    struct kvs_view swept_end;
+    int64_t keys_added; /* less those that were deleted */
+
+    bool change_is_costly; /* with KVS_E_AGAIN; otherwise only the answer is */
 
     /* If status is 0 and input.reply was given. Headers carry revision and term only. Everything
      * they show is in input.reply. Of member changes: see apply_members. */
@@ -106,7 +116,8 @@ struct apply_result {
 };
 
 /* Applies one entry. Borrows `entry`. Empty bytes (a leader's first entry) only advance the index.
- * KVS_E_MALFORMED, KVS_E_VERSION: this program cannot apply the entry and has to stop. */
+ * KVS_E_MALFORMED, KVS_E_VERSION: this program cannot apply the entry and has to stop.
+ * KVS_E_AGAIN, only if input->probes: nothing has changed, and the entry should be rehearsed. */
 KVS_MUST_USE int apply_entry(struct apply *a,
                              const struct apply_input *input,
                              struct kvs_view entry,

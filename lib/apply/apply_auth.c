@@ -23,13 +23,14 @@ int apply_permit_lease(struct apply *a, const struct auth_caller *caller, kvs_le
     struct mvcc_read read;
     struct kvs_view *keys;
     size_t n_keys;
+    ARENA(arena); /* renewals come between entries, when nothing empties the scratch arena */
     int err;
 
     if (!auth_state(a->auth)->enabled || id == 0 || auth_check_root(a->auth, caller) == 0) {
         return 0;
     }
     mvcc_read_begin(a->store, &read);
-    err = mvcc_lease_keys(&read, id, &a->scratch, &keys, &n_keys);
+    err = mvcc_lease_keys(&read, id, &arena, &keys, &n_keys);
     for (size_t i = 0; err == 0 && i < n_keys; i++) {
         err = auth_check_write(a->auth, caller, keys[i], KEY_ALONE);
     }

@@ -7,6 +7,7 @@
 #include "apply/limits.h"
 #include "apply/members.h"
 #include "base/buf.h"
+#include "mvcc/rehearsal.h"
 
 struct apply {
     struct mvcc *store; /* borrowed */
@@ -34,6 +35,16 @@ static inline struct arena *apply_arena(struct apply *a, const struct apply_inpu
 {
     return input->reply != NULL ? input->reply : &a->scratch;
 }
+
+/* Takes the changes of the store's transaction into the result. */
+void apply_take_commit(const struct mvcc_commit *commit, struct apply_result *ret);
+
+/* rehearsal.c. KVS_E_AGAIN: the entry walks many keys. Other errors are fatal. */
+KVS_MUST_USE int apply_probe(struct apply *a,
+                             const struct apply_input *input,
+                             const struct apply_entry *entry,
+                             struct apply_result *ret);
+const struct mvcc_walks *apply_rehearsal_walks(const struct apply_rehearsal *r); /* NULL for NULL */
 
 /* persist.c: writing through mvcc, reading at start. Fatal errors only. */
 KVS_MUST_USE int persist_load(struct apply *a, uint64_t now_ms);

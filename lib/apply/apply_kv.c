@@ -15,6 +15,21 @@ static int put_is_within_limits(void *ctx, const struct kvs_put_req *put)
     return limit_watch_put(ctx, put);
 }
 
+void apply_take_commit(const struct mvcc_commit *commit, struct apply_result *ret)
+{
+    ret->events = commit->events;
+    ret->n_events = commit->n_events;
+    ret->swept = commit->swept;
+    ret->swept_key = commit->swept_key;
+    ret->swept_end = commit->swept_end;
+    ret->keys_added = commit->keys_added;
+}
+
+static bool kv_answers(const struct apply_input *input)
+{
+    return input->reply != NULL && !input->answers_later;
+}
+
 /* Ends the store's transaction and reports what it changed. `err` is that of the operation. */
 static int kv_end(struct apply *a, int err, struct apply_result *ret)
 {
@@ -26,9 +41,7 @@ static int kv_end(struct apply *a, int err, struct apply_result *ret)
     }
     kvs_assert(err == 0 || commit.n_events == 0);
     ret->status = err;
-    ret->events = commit.events;
-    ret->n_events = commit.n_events;
-    ret->swept = commit.swept;
+    apply_take_commit(&commit, ret);
     ret->outcome = commit.outcome;
     return commit.swept ? apply_limits_measure(a) : 0;
 }
@@ -70,7 +83,7 @@ int apply_delete(struct apply *a,
                  const struct apply_entry *entry,
                  struct apply_result *ret)
 {
-    struct kvs_delete_resp *resp = input->reply != NULL ? &ret->u.del : NULL;
+    struct kvs_delete_resp *resp = kv_answers(input) ? &ret->u.del : NULL;
     int err;
 
     ret->status = mvcc_delete_check(&entry->u.del);
@@ -92,7 +105,7 @@ int apply_txn(struct apply *a,
     const struct kvs_txn_req *txn = &entry->u.txn;
     struct limit_watch watch;
     struct mvcc_leases leases = {lease_exists, put_is_within_limits, &watch};
-    struct kvs_txn_resp *resp = input->reply != NULL ? &ret->u.txn : NULL;
+    struct kvs_txn_resp *resp = kv_answers(input) ? &ret->u.txn : NULL;
     int err = mvcc_txn_check(txn, APPLY_TXN_OPS_MAX);
 
     if (err != 0) {

@@ -92,9 +92,7 @@ int apply_lease_revoke(struct apply *a,
         return err;
     }
     ret->changed |= APPLY_CHANGED_LEASES;
-    ret->events = commit.events;
-    ret->n_events = commit.n_events;
-    ret->swept = commit.swept;
+    apply_take_commit(&commit, ret);
     ret->outcome = commit.n_changes; /* a member that sweeps the keys only counts them */
     ret->u.lease_revoke.header = apply_header(a, input);
     return 0;

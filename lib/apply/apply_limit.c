@@ -46,7 +46,7 @@ int limit_watch_put(struct limit_watch *w, const struct kvs_put_req *put)
 
 static int limit_measure(struct apply *a, struct limit *l)
 {
-    if (l->is.max_keys == 0 && l->is.max_bytes == 0) {
+    if (!limit_is_measured(&l->is)) {
         l->is.keys = l->is.bytes = 0;
         return 0;
     }

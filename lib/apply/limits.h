@@ -39,6 +39,12 @@ void limits_clear(struct limit_table *t);
 /* Whether such a limit can be: a user has a maximum of writes and nothing else. */
 bool limit_is_valid(const struct kvs_limit *limit);
 
+/* Whether it bounds the keys or bytes under its prefix. */
+static inline bool limit_is_measured(const struct kvs_limit *limit)
+{
+    return limit->max_keys != 0 || limit->max_bytes != 0;
+}
+
 /* Whether the limit's prefix is one of the key's. */
 bool limit_has_key(const struct kvs_limit *limit, struct kvs_view key);
 

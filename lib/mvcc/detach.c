@@ -70,23 +70,30 @@ int mvcc_detach(const struct mvcc_read *r, struct mvcc_detached **ret_detached)
     return 0;
 }
 
-int mvcc_detached_read(struct mvcc_detached *d, struct mvcc_read **ret_read)
+int view_share_versions(struct mvcc_view *v, struct gen_version *const *versions, size_t n_versions)
 {
-    for (size_t i = 0; i < d->n_versions; i++) {
-        struct record record = d->versions[i]->record;
+    for (size_t i = 0; i < n_versions; i++) {
+        struct record record = versions[i]->record;
         struct gen_version *added;
         int err;
 
         record.value = (struct kvs_view){0}; /* it is shared, not copied */
-        err = gen_add(d->own, &record, view_hash(&d->view, record.key), 0, NULL, &added);
+        err = gen_add(v->gens[0], &record, view_hash(v, record.key), 0, NULL, &added);
         if (err != 0) {
             return err;
         }
-        added->record.value = d->versions[i]->record.value;
+        added->record.value = versions[i]->record.value;
     }
+    return 0;
+}
+
+int mvcc_detached_read(struct mvcc_detached *d, struct mvcc_read **ret_read)
+{
+    int err = view_share_versions(&d->view, d->versions, d->n_versions);
+
     d->n_versions = 0;
     *ret_read = &d->read;
-    return 0;
+    return err;
 }
 
 void mvcc_detached_end(struct mvcc_detached *d)

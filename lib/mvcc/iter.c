@@ -88,6 +88,11 @@ void mvcc_iter_skip_values(struct mvcc_iter *it)
     it->scan.with_values = !it->scan.indexed; /* format 1 has one checksum for key and value */
 }
 
+uint64_t mvcc_iter_spent(const struct mvcc_iter *it)
+{
+    return it->scan.budget != NULL ? it->scan.budget->spent : 0;
+}
+
 void iter_fini(struct mvcc_iter *it)
 {
     scan_close(&it->scan);

@@ -9,6 +9,8 @@
 #include "mvcc/dbkey.h"
 #include "mvcc/mvcc_int.h"
 
+#define LEASE_KEY_AS_RECORDS 4 /* each is looked up, copied and sorted */
+
 struct lease_keys {
     const struct mvcc_read *read;
     kvs_lease_id lease;
@@ -24,8 +26,11 @@ static int lease_keys_add(struct lease_keys *l, struct kvs_view key, const struc
 {
     const struct mvcc_view *view = l->read->view;
     struct record record;
-    int err = view_get(view, key, view_hash(view, key), l->read->revision, false, &record);
+    int err = budget_spend(l->read->budget, LEASE_KEY_AS_RECORDS);
 
+    if (err == 0) {
+        err = view_get(view, key, view_hash(view, key), l->read->revision, false, &record);
+    }
     if (err != 0) {
         return err == KVS_E_NOT_FOUND ? 0 : err;
     }
@@ -163,7 +168,10 @@ int mvcc_lease_keys(struct mvcc_read *r,
     return read_result(r->view->snap->txn, err);
 }
 
-int lease_keys_estimate(const struct mvcc_view *v, kvs_lease_id lease, uint64_t *ret_n)
+int lease_keys_estimate(const struct mvcc_view *v,
+                        kvs_lease_id lease,
+                        struct mvcc_budget *budget,
+                        uint64_t *ret_n)
 {
     uint8_t prefix[8];
     struct backend_cursor *c;
@@ -180,7 +188,10 @@ int lease_keys_estimate(const struct mvcc_view *v, kvs_lease_id lease, uint64_t 
     while (err == 0 && entry.len > sizeof prefix &&
            memcmp(entry.data, prefix, sizeof prefix) == 0) {
         (*ret_n)++;
-        err = backend_next(c, &entry, &value);
+        err = budget_spend(budget, 1);
+        if (err == 0) {
+            err = backend_next(c, &entry, &value);
+        }
     }
     backend_cursor_close(c);
     return err == KVS_E_NOT_FOUND ? 0 : err;

@@ -5,13 +5,18 @@
 int mvcc_measure(struct mvcc *m, struct kvs_view prefix, int64_t *ret_keys, int64_t *ret_bytes)
 {
     struct mvcc_read read = read_internal(m, m->state.revision);
+    const struct mvcc_walk *known = walk_recall(m, WALK_MEASURE);
     struct mvcc_iter it;
     struct record record;
     int err;
 
-    *ret_keys = *ret_bytes = 0;
-    err = iter_init(&it, read.view, prefix.len > 0 ? prefix : view_make("", 1), view_make("", 1),
-                    read.revision);
+    *ret_keys = known != NULL ? (int64_t)known->count : 0;
+    *ret_bytes = known != NULL ? known->bytes : 0;
+    if (known != NULL) {
+        return 0;
+    }
+    err = iter_init_read(&it, &read, prefix.len > 0 ? prefix : view_make("", 1), view_make("", 1),
+                         read.revision);
     if (err != 0) {
         return mvcc_fail(m, err);
     }
@@ -22,7 +27,12 @@ int mvcc_measure(struct mvcc *m, struct kvs_view prefix, int64_t *ret_keys, int6
         *ret_bytes += (int64_t)(record.key.len + record.value.len);
     }
     iter_fini(&it);
-    return err == KVS_E_NOT_FOUND ? 0 : mvcc_fail(m, err);
+    if (err == 0 || err == KVS_E_NOT_FOUND) {
+        err = walk_record(m, &(struct mvcc_walk){.kind = WALK_MEASURE,
+                                                 .count = (uint64_t)*ret_keys,
+                                                 .bytes = *ret_bytes});
+    }
+    return mvcc_fail(m, err);
 }
 
 int mvcc_value_bytes(struct mvcc *m, struct kvs_view key, int64_t *ret_bytes)

@@ -186,6 +186,7 @@ bool mvcc_is_busy(const struct mvcc *m);
 struct mvcc_budget {
     int64_t left;               /* when it is used up, they fail with KVS_E_AGAIN ... */
     const atomic_bool *abandon; /* ... or, if this is given, with KVS_E_CANCELED once it is set */
+    uint64_t spent;             /* in all */
 };
 
 /* A consistent view: it pins an LMDB snapshot and the generations. Cheap to open; keep it for
@@ -272,11 +273,14 @@ KVS_MUST_USE int mvcc_count_page(struct mvcc_read *r,
                                  int64_t *ret_count);
 void mvcc_iter_close(struct mvcc_iter *it); /* NULL is allowed */
 
+/* What the iterator's budget has spent so far; 0 if it has none. */
+uint64_t mvcc_iter_spent(const struct mvcc_iter *it);
+
 /* From now on, values have their length, but their bytes must not be looked at. Much cheaper. */
 void mvcc_iter_skip_values(struct mvcc_iter *it);
 
 /* Keys attached to `lease` as of the view, sorted. The array and its keys are in `arena`.
- * KVS_E_NOMEM, KVS_E_DAMAGED. */
+ * KVS_E_NOMEM, KVS_E_DAMAGED, and those of the read's budget. */
 KVS_MUST_USE int mvcc_lease_keys(struct mvcc_read *r,
                                  kvs_lease_id lease,
                                  struct arena *arena,
@@ -383,6 +387,10 @@ struct mvcc_commit {
     bool swept; /* a large range was deleted: there are no events here, the history has them all */
     uint32_t n_changes; /* swept ones included */
     uint64_t outcome;   /* the branches taken and the records replaced or deleted (outcome.h) */
+    int64_t keys_added; /* less those that were deleted */
+    /* If `swept`: a range, as requests name one, that has all changed keys. */
+    struct kvs_view swept_key;
+    struct kvs_view swept_end;
 };
 
 /* Whether the prev_kv of events has the bytes of its value, or only their number. At first it has;

@@ -7,6 +7,7 @@
 #include "mvcc/count_cache.h"
 #include "mvcc/gen.h"
 #include "mvcc/mvcc.h"
+#include "mvcc/rehearsal.h"
 
 #define STORE_PATH_MAX     4096
 #define STORE_FILE         "data.mdb"
@@ -68,12 +69,26 @@ struct store_job {
     struct mvcc_view *view;   /* the next one */
 };
 
+enum walk_kind { WALK_COMPARE, WALK_DELETE, WALK_LEASE, WALK_MEASURE };
+
+/* What a rehearsal has found in one range. */
+struct mvcc_walk {
+    struct mvcc_walk *next;
+    enum walk_kind kind;
+    bool holds;            /* WALK_COMPARE */
+    uint64_t count;        /* of keys; WALK_LEASE: 0 if they are not swept */
+    int64_t bytes;         /* WALK_MEASURE */
+    uint64_t outcome;      /* WALK_DELETE: that of the entry, after these keys */
+    struct kvs_view *keys; /* WALK_DELETE; NULL if they are swept */
+};
+
 /* The transaction being applied. */
 struct apply {
     bool open;
     uint64_t index;
     uint64_t term;
     uint32_t n_changes;
+    int64_t keys_added;
     uint64_t outcome;
     bool swept;          /* n_changes is not the number of events, which are not kept any more */
     bool prev_values;    /* see mvcc_want_prev_values */
@@ -81,6 +96,9 @@ struct apply {
     struct arena scratch;
     struct kvs_event *events;
     size_t events_capacity;
+    const struct mvcc_walk *recalls; /* the next one; see mvcc_recall_walks */
+    struct mvcc_walks *records;      /* only in a stand-in ... */
+    struct mvcc_budget *budget;      /* ... like this */
 };
 
 struct mvcc {
@@ -181,12 +199,26 @@ KVS_MUST_USE int budget_refill(struct mvcc_budget *b);
 /* `b` may be NULL. */
 static inline int budget_spend(struct mvcc_budget *b, size_t records)
 {
-    return b == NULL || (b->left -= (int64_t)records) >= 0 ? 0 : budget_refill(b);
+    if (b == NULL) {
+        return 0;
+    }
+    b->spent += records;
+    b->left -= (int64_t)records;
+    return b->left >= 0 ? 0 : budget_refill(b);
 }
 
 /* `rev` as a request gives it -> the revision to read at. KVS_E_COMPACTED, KVS_E_FUTURE_REV. */
 KVS_MUST_USE int
 read_revision(const struct mvcc_read *r, kvs_revision rev, kvs_revision *ret_revision);
+
+/* detach.c: adds the versions to the view's first generation, without copying their values. */
+KVS_MUST_USE int
+view_share_versions(struct mvcc_view *v, struct gen_version *const *versions, size_t n_versions);
+
+/* rehearsal.c. A stand-in keeps a copy of `walk`; for a real store nothing happens. */
+KVS_MUST_USE int walk_record(struct mvcc *m, const struct mvcc_walk *walk);
+/* NULL: the walk has to be done. */
+const struct mvcc_walk *walk_recall(struct mvcc *m, enum walk_kind kind);
 
 /* ---- get.c --------------------------------------------------------------------------------- */
 
@@ -313,8 +345,10 @@ KVS_MUST_USE int
 iter_init_swept(struct mvcc_iter *it, const struct mvcc_view *view, const struct gen_sweep *sweep);
 
 /* lease_keys.c: how many keys the lease has in the snapshot. */
-KVS_MUST_USE int
-lease_keys_estimate(const struct mvcc_view *v, kvs_lease_id lease, uint64_t *ret_n);
+KVS_MUST_USE int lease_keys_estimate(const struct mvcc_view *v,
+                                     kvs_lease_id lease,
+                                     struct mvcc_budget *budget,
+                                     uint64_t *ret_n);
 
 /* history.c: as mvcc_history_next. */
 KVS_MUST_USE int history_next_record(struct mvcc_history *h, struct record *ret_record);

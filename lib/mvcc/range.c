@@ -7,7 +7,6 @@
 #include "base/view.h"
 #include "mvcc/count_cache.h"
 #include "mvcc/mvcc_int.h"
-#include "mvcc/range.h"
 #include "mvcc/range_pick.h"
 
 int mvcc_range_check(const struct kvs_range_req *req)
@@ -307,24 +306,5 @@ int mvcc_range(struct mvcc_read *r,
     range_finish(req, &out, &resp);
     range_expect_next_page(r, req, rev, &resp);
     *ret_resp = resp;
-    return 0;
-}
-
-int range_copy_kv(struct arena *arena, struct kvs_kv *kv)
-{
-    int err = arena_copy(arena, kv->key, &kv->key);
-
-    return err != 0 ? err : arena_copy(arena, kv->value, &kv->value);
-}
-
-int range_copy_bytes(struct arena *arena, struct kvs_range_resp *resp)
-{
-    for (size_t i = 0; i < resp->n_kvs; i++) {
-        int err = range_copy_kv(arena, &resp->kvs[i]);
-
-        if (err != 0) {
-            return err;
-        }
-    }
     return 0;
 }

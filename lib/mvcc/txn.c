@@ -141,6 +141,21 @@ static int compare_range(const struct txn_run *t, const struct kvs_compare *c, b
     return 0;
 }
 
+static int compare_range_once(const struct txn_run *t, const struct kvs_compare *c, bool *ret_holds)
+{
+    const struct mvcc_walk *known = walk_recall(t->m, WALK_COMPARE);
+    int err;
+
+    if (known != NULL) {
+        *ret_holds = known->holds;
+        return 0;
+    }
+    err = compare_range(t, c, ret_holds);
+    return err != 0
+               ? err
+               : walk_record(t->m, &(struct mvcc_walk){.kind = WALK_COMPARE, .holds = *ret_holds});
+}
+
 static int compare_one(const struct txn_run *t, const struct kvs_compare *c, bool *ret_holds)
 {
     const struct mvcc_view *v = t->read.view;
@@ -148,7 +163,7 @@ static int compare_one(const struct txn_run *t, const struct kvs_compare *c, boo
     int err;
 
     if (c->range_end.len > 0) {
-        return compare_range(t, c, ret_holds);
+        return t->m != NULL ? compare_range_once(t, c, ret_holds) : compare_range(t, c, ret_holds);
     }
     err = view_get(v, c->key, view_hash(v, c->key), t->read.revision,
                    c->target == KVS_COMPARE_VALUE, &record);
@@ -407,7 +422,8 @@ int mvcc_txn_execute(struct mvcc *m,
     }
     if (err == 0) {
         err = txn_run_path(&t, req, ret_resp);
-        kvs_assert(err == 0 || err == KVS_E_NOMEM || kvs_err_is_fatal(err));
+        kvs_assert(err == 0 || err == KVS_E_NOMEM || kvs_err_is_fatal(err) ||
+                   (err == KVS_E_CANCELED && m->apply.budget != NULL));
     }
     if (err == 0 && ret_resp != NULL) {
         ret_resp->header.revision = m->state.revision + (m->apply.n_changes > 0 ? 1 : 0);

@@ -82,7 +82,8 @@ void mvcc_read_end(struct mvcc_read *r)
 
 struct mvcc_read read_internal(struct mvcc *m, kvs_revision revision)
 {
-    return (struct mvcc_read){.store = m,
+    return (struct mvcc_read){.budget = m->apply.budget,
+                              .store = m,
                               .counts = &m->counts,
                               .view = m->view,
                               .revision = revision,

@@ -58,6 +58,7 @@ void mvcc_txn_begin(struct mvcc *m, uint64_t index, uint64_t term)
     m->apply.index = index;
     m->apply.term = term;
     m->apply.n_changes = 0;
+    m->apply.keys_added = 0;
     m->apply.outcome = 0;
     m->apply.swept = false;
     m->apply.owner = NULL;
@@ -75,6 +76,16 @@ void mvcc_want_prev_values(struct mvcc *m, bool wanted)
     m->apply.prev_values = wanted;
 }
 
+static void commit_bound_sweep(const struct mvcc *m, struct mvcc_commit *commit)
+{
+    const struct gen *g = mvcc_active(m);
+    const struct gen_sweep *last = &g->sweeps[g->n_sweeps - 1];
+    bool is_all = last->count == m->apply.n_changes;
+
+    commit->swept_key = is_all ? last->begin : view_make("", 1);
+    commit->swept_end = is_all && last->end.len > 0 ? last->end : view_make("", 1);
+}
+
 void mvcc_txn_end(struct mvcc *m, struct mvcc_commit *ret_commit)
 {
     kvs_assert(m->apply.open);
@@ -83,8 +94,17 @@ void mvcc_txn_end(struct mvcc *m, struct mvcc_commit *ret_commit)
         m->state.revision++;
     }
     *ret_commit = (struct mvcc_commit){
-        m->state.revision, m->apply.events,    m->apply.swept ? 0 : m->apply.n_changes,
-        m->apply.swept,    m->apply.n_changes, m->apply.outcome};
+        .revision = m->state.revision,
+        .events = m->apply.events,
+        .n_events = m->apply.swept ? 0 : m->apply.n_changes,
+        .swept = m->apply.swept,
+        .n_changes = m->apply.n_changes,
+        .outcome = m->apply.outcome,
+        .keys_added = m->apply.keys_added,
+    };
+    if (m->apply.swept) {
+        commit_bound_sweep(m, ret_commit);
+    }
     mvcc_set_applied(m, m->apply.index, m->apply.term);
 }
 
@@ -178,6 +198,7 @@ static int apply_change(struct mvcc *m, struct record *r, uint64_t hash, const s
         return err;
     }
     m->apply.n_changes++;
+    m->apply.keys_added += r->tombstone ? -1 : old == NULL;
     if (m->apply.swept) {
         return 0;
     }
@@ -309,13 +330,56 @@ static int victims_add(struct arena *arena, struct victims *v, const struct reco
     return 0;
 }
 
+static int victims_record(struct mvcc *m, const struct victims *v)
+{
+    struct mvcc_walk walk = {.kind = WALK_DELETE, .count = v->n_all, .outcome = m->apply.outcome};
+    struct arena *arena = &m->apply.records->arena;
+    int err = 0;
+
+    if (v->n == v->n_all) {
+        walk.keys = arena_calloc(arena, v->n, sizeof *walk.keys);
+        err = walk.keys == NULL ? KVS_E_NOMEM : 0;
+    }
+    for (size_t i = 0; walk.keys != NULL && i < v->n && err == 0; i++) {
+        err = arena_copy(arena, v->records[i].key, &walk.keys[i]);
+    }
+    return err != 0 ? err : walk_record(m, &walk);
+}
+
+static int victims_recall(struct mvcc *m, const struct mvcc_walk *walk, struct victims *v)
+{
+    int err = 0;
+
+    for (size_t i = 0; walk->keys != NULL && i < walk->count && err == 0; i++) {
+        struct kvs_view key;
+        struct record record;
+
+        /* Events may refer to it after the rehearsal is gone. */
+        err = arena_copy(&m->apply.scratch, walk->keys[i], &key);
+        if (err == 0) {
+            err =
+                view_get(m->view, key, view_hash(m->view, key), apply_revision(m), false, &record);
+        }
+        if (err == 0) {
+            err = victims_add(&m->apply.scratch, v, &record);
+        }
+    }
+    v->n_all = walk->count;
+    m->apply.outcome = walk->outcome;
+    return err == KVS_E_NOT_FOUND ? read_result(m->view->snap->txn, KVS_E_DAMAGED) : err;
+}
+
 static int apply_find_victims(struct mvcc *m, const struct kvs_delete_req *req, struct victims *v)
 {
+    const struct mvcc_walk *known = req->range_end.len > 0 ? walk_recall(m, WALK_DELETE) : NULL;
     size_t max = m->format == MVCC_FORMAT_FIRST ? SIZE_MAX : m->options.sweep_min_keys;
     struct mvcc_iter it;
     struct record record;
     int err;
 
+    if (known != NULL) {
+        return victims_recall(m, known, v);
+    }
     if (req->range_end.len == 0) {
         err = view_get(m->view, req->key, view_hash(m->view, req->key), apply_revision(m), false,
                        &record);
@@ -331,6 +395,7 @@ static int apply_find_victims(struct mvcc *m, const struct kvs_delete_req *req, 
     }
     mvcc_iter_skip_values(&it);
     it.releases_map = true;
+    it.scan.budget = m->apply.budget;
     while (err == 0 && (err = iter_next(&it, &record)) == 0) {
         apply_note_replaced(&m->apply, &record);
         if (v->n < max) {
@@ -340,7 +405,10 @@ static int apply_find_victims(struct mvcc *m, const struct kvs_delete_req *req, 
         }
     }
     iter_fini(&it);
-    return err == KVS_E_NOT_FOUND ? 0 : err;
+    if (err != KVS_E_NOT_FOUND) {
+        return err;
+    }
+    return m->apply.records != NULL ? victims_record(m, v) : 0;
 }
 
 static int write_apply_delete(struct mvcc *m, struct victims *v)
@@ -365,6 +433,7 @@ static int write_apply_sweep(struct mvcc *m, const struct gen_sweep *sweep)
 
     if (err == 0) {
         m->apply.n_changes += (uint32_t)sweep->count;
+        m->apply.keys_added -= (int64_t)sweep->count;
         m->apply.swept = true;
         m->flush = true; /* until it is stored, ranges walk over all of its keys */
     }
@@ -383,29 +452,43 @@ static int write_sweep_range(struct mvcc *m, const struct kvs_delete_req *req, u
     return write_apply_sweep(m, &sweep);
 }
 
-/* It walks over all keys, so the lease must have a good share of them. */
-static int write_sweep_lease(struct mvcc *m, kvs_lease_id lease)
+/* It walks over all keys, so the lease must have a good share of them. Otherwise the count stays 0.
+ */
+static int lease_count_swept(struct mvcc *m, struct gen_sweep *sweep)
 {
-    struct gen_sweep sweep = {.begin = view_make("", 1),
-                              .lease = lease,
-                              .first = {apply_revision(m), m->apply.n_changes}};
     struct mvcc_iter it;
     int64_t count = 0;
     uint64_t stored;
-    int err = lease_keys_estimate(m->view, lease, &stored);
+    int err = lease_keys_estimate(m->view, sweep->lease, m->apply.budget, &stored);
 
     if (err != 0 || stored <= m->options.sweep_min_keys ||
         stored < backend_count(m->view->snap->txn, BACKEND_CUR) / SWEEP_LEASE_SHARE) {
         return err;
     }
-    err = iter_init_swept(&it, m->view, &sweep);
+    err = iter_init_swept(&it, m->view, sweep);
     if (err != 0) {
         return err;
     }
+    it.scan.budget = m->apply.budget;
     err = iter_count(&it, &count);
     iter_fini(&it);
-    sweep.count = (uint64_t)count;
-    return err != 0 || count == 0 ? err : write_apply_sweep(m, &sweep);
+    sweep->count = (uint64_t)count;
+    return err;
+}
+
+static int write_sweep_lease(struct mvcc *m, kvs_lease_id lease)
+{
+    const struct mvcc_walk *known = walk_recall(m, WALK_LEASE);
+    struct gen_sweep sweep = {.begin = view_make("", 1),
+                              .lease = lease,
+                              .first = {apply_revision(m), m->apply.n_changes},
+                              .count = known != NULL ? known->count : 0};
+    int err = known != NULL ? 0 : lease_count_swept(m, &sweep);
+
+    if (err == 0) {
+        err = walk_record(m, &(struct mvcc_walk){.kind = WALK_LEASE, .count = sweep.count});
+    }
+    return err != 0 || sweep.count == 0 ? err : write_apply_sweep(m, &sweep);
 }
 
 int mvcc_txn_sweep_lease(struct mvcc *m, kvs_lease_id lease, bool *ret_swept)

@@ -443,6 +443,13 @@ void replica_tick(struct replica *r)
     replica_wake(r);
 }
 
+void replica_hold(struct replica *r, bool holds)
+{
+    kvs_assert(r->apply_is_held != holds && (!holds || r->in_effects));
+    r->apply_is_held = holds;
+    replica_wake(r);
+}
+
 void replica_stored(struct replica *r, uint64_t index)
 {
     /* Above what was applied here: a snapshot that is being installed, see recv_installed(). */

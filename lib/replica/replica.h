@@ -192,6 +192,10 @@ void replica_tick(struct replica *r);
  * may forget. */
 void replica_stored(struct replica *r, uint64_t index);
 
+/* From inside `apply` of a data entry: it does not count as applied, and nothing is applied until
+ * this is called with false. Then the same entry comes again, unless a snapshot has replaced it. */
+void replica_hold(struct replica *r, bool holds);
+
 /* Writes wait, or no longer wait, for a store that does not come forward: its disk stalls. */
 void replica_store_stalled(struct replica *r, bool stalled);
 

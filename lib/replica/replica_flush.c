@@ -234,7 +234,7 @@ static void flush_apply_conf(struct replica *r, uint64_t index, const struct cor
 
 static bool flush_may_apply(const struct replica *r)
 {
-    return !r->failed && r->applied < r->apply_to &&
+    return !r->failed && !r->apply_is_held && r->applied < r->apply_to &&
            (r->recv == NULL || r->recv->state != SNAP_RECV_FINISHING);
 }
 
@@ -257,7 +257,7 @@ static void flush_apply(struct replica *r)
         } else {
             r->owner.apply(r->ctx, index, e);
         }
-        if (r->failed) {
+        if (r->failed || r->apply_is_held) {
             break;
         }
         r->applied = index;

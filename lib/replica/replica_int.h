@@ -197,6 +197,7 @@ struct replica {
     uint64_t leader_seen_term;
     uint64_t apply_to;
     uint64_t applied;
+    bool apply_is_held;
     uint64_t stored;
     uint64_t next_id; /* of batches, rounds, changes: never 0 */
 

@@ -379,6 +379,34 @@ static void watcher_reset(struct watch_hub *h, struct watcher *w, kvs_revision s
     }
 }
 
+static bool range_overlaps(const struct watch_range *r, struct kvs_view key, struct kvs_view end)
+{
+    bool begins_inside = view_in_range(r->begin, key, end);
+
+    return begins_inside || (view_compare(r->begin, key) < 0 &&
+                             (r->open || (r->end.len > 0 && view_compare(key, r->end) < 0)));
+}
+
+void watch_on_sweep(struct watch_hub *h,
+                    kvs_revision revision,
+                    struct kvs_view key,
+                    struct kvs_view range_end)
+{
+    kvs_assert(revision == h->revision + 1);
+    h->revision = revision;
+    LIST_FOREACH(stream, &h->streams)
+    {
+        LIST_FOREACH(at, &list_entry(stream, struct watch_stream, in_hub)->watchers)
+        {
+            struct watcher *w = list_entry(at, struct watcher, in_stream);
+
+            if (w->state == WATCHER_SYNCED && range_overlaps(w->range, key, range_end)) {
+                watcher_reset(h, w, revision - 1);
+            }
+        }
+    }
+}
+
 void watch_hub_reset(struct watch_hub *h,
                      kvs_revision revision,
                      kvs_revision compacted,

@@ -193,8 +193,14 @@ bool watch_wants_prev(const struct watch_hub *h);
  * rest follows with the next catch-up. */
 void watch_on_compact(struct watch_hub *h, kvs_revision revision, struct watch_effects *effects);
 
-/* The store was replaced by a snapshot, or a revision comes without its events: everybody reads on
- * from its cursor. */
+/* The next revision comes without its events, which are all in the range (key, range_end). Those
+ * who watch a part of it read the history. */
+void watch_on_sweep(struct watch_hub *h,
+                    kvs_revision revision,
+                    struct kvs_view key,
+                    struct kvs_view range_end);
+
+/* The store was replaced by a snapshot: everybody reads on from its cursor. */
 void watch_hub_reset(struct watch_hub *h,
                      kvs_revision revision,
                      kvs_revision compacted,

@@ -12,6 +12,7 @@ set_tests_properties(unit.loop_stream unit.loop_tls unit.rpc_limits PROPERTIES P
 set_tests_properties(unit.loop_stream unit.replica_chaos PROPERTIES LABELS unit) # too slow for `make test`
 
 # The store.
+kvs_tests_need(apply_random DEPS rpc)
 kvs_tests_need(base_file WRAP write fsync)
 kvs_tests_need(client_earlier DEFINE LIBRARY="$<TARGET_FILE:kvstore>")
 add_dependencies(test_client_earlier kvstore)

@@ -9,10 +9,12 @@
 
 #include <cmocka.h>
 
+#include "apply/rehearsal.h"
 #include "apply_drive.h"
 #include "base/alloc.h"
 #include "base/checksum.h"
 #include "base/rand.h"
+#include "rpc/etcd_pb.h"
 
 #define STEPS     1500
 #define SEEDS     4
@@ -37,6 +39,7 @@ struct run {
     struct logged log[LOG_MAX]; /* of index i + 2: the first entry is the bootstrap */
     size_t n_log;
     uint64_t n_members;
+    unsigned n_rehearsed[2]; /* for the answer, and for the change */
 };
 
 /* --- Random entries --------------------------------------------------------------------------- */
@@ -120,6 +123,7 @@ static void any_txn(struct run *r, struct any_txn *t, struct kvs_txn_req *ret_tx
         .result = (int)rng_below(&r->rng, 4),
         .target = (int)rng_below(&r->rng, 5),
         .key = any_key(r),
+        .range_end = any_end(r),
         .number = (int64_t)rng_below(&r->rng, 5),
         .value = view_str(values[rng_below(&r->rng, 4)]),
     };
@@ -385,10 +389,93 @@ static void other_step(struct member *m, const struct logged *l, uint64_t outcom
     }
 }
 
+static void rehearse(struct apply_rehearsal *rehearsal, struct mvcc_read *read)
+{
+    struct mvcc_detached *detached;
+    struct mvcc_read *there;
+
+    assert_int_equal(mvcc_detach(read, &detached), 0);
+    assert_int_equal(mvcc_detached_read(detached, &there), 0);
+    assert_int_equal(apply_rehearsal_run(rehearsal, there), 0);
+    mvcc_detached_end(detached);
+    mvcc_read_end(read);
+}
+
+static void assert_same_answer(const struct apply_result *a, const struct apply_result *b)
+{
+    const struct apply_result *both[] = {a, b};
+    struct buf bytes[2];
+
+    for (size_t i = 0; i < 2; i++) {
+        buf_init(&bytes[i]);
+        if (a->status == 0 && a->kind == APPLY_TXN) {
+            etcd_pb_encode_txn_resp(&bytes[i], &both[i]->u.txn);
+        } else if (a->status == 0 && a->kind == APPLY_DELETE) {
+            etcd_pb_encode_delete_resp(&bytes[i], &both[i]->u.del);
+        }
+    }
+    assert_true(view_equal(buf_view(&bytes[0]), buf_view(&bytes[1])));
+    buf_fini(&bytes[0]);
+    buf_fini(&bytes[1]);
+}
+
+/* For this member, two keys are many. An answer is made after the entry has been applied, and
+ * sometimes stored. */
+static void rehearsing_step(struct run *r, struct member *m, const struct logged *l)
+{
+    struct kvs_view bytes = {l->bytes.data, l->bytes.len};
+    struct apply_input input = member_input(m);
+    struct apply_rehearsal *rehearsal;
+    struct mvcc_read read;
+    bool is_change;
+    int err;
+
+    input.term = l->term;
+    input.probes = true;
+    err = l->is_conf ? apply_conf(m->apply, &input, view_str(l->raft_conf), bytes, &m->result)
+                     : apply_entry(m->apply, &input, bytes, &m->result);
+    if (err != KVS_E_AGAIN) {
+        assert_int_equal(err, 0);
+        return;
+    }
+    is_change = m->result.change_is_costly;
+    r->n_rehearsed[is_change]++;
+    assert_int_equal(apply_rehearsal_new(m->apply, bytes, input.reply, &rehearsal), 0);
+    mvcc_read_begin(m->store, &read);
+    if (is_change) {
+        rehearse(rehearsal, &read);
+        input.rehearsed = rehearsal;
+    }
+    input.probes = false;
+    input.answers_later = true;
+    assert_int_equal(apply_entry(m->apply, &input, bytes, &m->result), 0);
+    if (m->index % 3 == 0) {
+        member_store(m);
+    }
+    if (!is_change) {
+        rehearse(rehearsal, &read);
+    }
+    assert_int_equal(apply_rehearsal_answer(rehearsal, input.reply, &m->result), 0);
+    apply_rehearsal_free(rehearsal);
+}
+
+static int64_t member_count(struct member *m)
+{
+    struct mvcc_read read;
+    int64_t count;
+
+    mvcc_read_begin(m->store, &read);
+    assert_int_equal(mvcc_count(&read, view_make("", 1), view_make("", 1), 0, &count), 0);
+    mvcc_read_end(&read);
+    return count;
+}
+
 static void run_seed(uint64_t seed)
 {
     struct run *r = calloc(1, sizeof *r);
     struct member other;
+    struct member rehearsing;
+    int64_t n_keys = 0;
 
     assert_non_null(r);
     printf("seed %llu\n", (unsigned long long)seed);
@@ -399,15 +486,23 @@ static void run_seed(uint64_t seed)
     bootstrap(&r->b);
     member_init_as(&other, true, seed % 2 == 0);
     bootstrap(&other);
+    member_init_as(&rehearsing, true, false);
+    bootstrap(&rehearsing);
     for (int i = 0; i < STEPS; i++) {
         struct logged *l = log_random(r);
 
         l->outcome = member_step(&r->b, l, false);
         assert_true(member_step(&r->a, l, true) == l->outcome);
         other_step(&other, l, r->b.result.outcome);
+        rehearsing_step(r, &rehearsing, l);
+        assert_true(rehearsing.result.outcome == r->b.result.outcome);
+        assert_same_answer(&r->a.result, &rehearsing.result);
+        n_keys += rehearsing.result.keys_added;
+        assert_int_equal(n_keys, member_count(&r->b));
         if (i % HASH_STEP == 0) {
             l->hash = member_hash(&r->b);
             assert_true(member_hash(&r->a) == l->hash);
+            assert_true(member_hash(&rehearsing) == l->hash);
         }
         trouble(r, &r->a);
     }
@@ -419,6 +514,8 @@ static void run_seed(uint64_t seed)
     member_fini(&r->a);
     member_fini(&r->b);
     member_fini(&other);
+    member_fini(&rehearsing);
+    assert_true(r->n_rehearsed[0] > 5 && r->n_rehearsed[1] > 50);
     for (size_t i = 0; i < r->n_log; i++) {
         kvs_free(r->log[i].bytes.data);
     }
