@@ -1,6 +1,9 @@
 #include "loop/resolve.h"
 
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <netdb.h>
+#include <netinet/in.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -68,13 +71,52 @@ static bool resolve_source(const char *host, char ret_host[NET_HOST_MAX])
     return has_route;
 }
 
+static bool resolve_is_routable(const struct ifaddrs *a)
+{
+    struct sockaddr_in6 six;
+
+    if (a->ifa_addr == NULL || (a->ifa_flags & (IFF_UP | IFF_LOOPBACK)) != IFF_UP) {
+        return false;
+    }
+    if (a->ifa_addr->sa_family != AF_INET6) {
+        return a->ifa_addr->sa_family == AF_INET;
+    }
+    memcpy(&six, a->ifa_addr, sizeof six);
+    return !IN6_IS_ADDR_LINKLOCAL(&six.sin6_addr);
+}
+
+static bool resolve_only_address(char ret_host[NET_HOST_MAX])
+{
+    const struct sockaddr *only = NULL;
+    struct ifaddrs *all;
+    size_t n = 0;
+    bool found;
+
+    if (getifaddrs(&all) != 0) {
+        return false;
+    }
+    for (const struct ifaddrs *a = all; a != NULL; a = a->ifa_next) {
+        if (resolve_is_routable(a)) {
+            only = a->ifa_addr;
+            n++;
+        }
+    }
+    found = n == 1 && getnameinfo(only,
+                                  only->sa_family == AF_INET ? sizeof(struct sockaddr_in)
+                                                             : sizeof(struct sockaddr_in6),
+                                  ret_host, NET_HOST_MAX, NULL, 0, NI_NUMERICHOST) == 0;
+    freeifaddrs(all);
+    return found;
+}
+
 int net_source_address(const struct net_addr *to, char ret_host[NET_HOST_MAX])
 {
     struct net_addr first;
 
     /* The last two are reserved for documentation, so only a default route leads there. */
     return (net_resolve(to, "", &first, 1) == 1 && resolve_source(first.host, ret_host)) ||
-                   resolve_source("192.0.2.1", ret_host) || resolve_source("2001:db8::1", ret_host)
+                   resolve_source("192.0.2.1", ret_host) ||
+                   resolve_source("2001:db8::1", ret_host) || resolve_only_address(ret_host)
                ? 0
                : KVS_E_ADDRESS;
 }

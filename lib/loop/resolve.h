@@ -15,8 +15,8 @@ size_t net_resolve(const struct net_addr *name,
                    struct net_addr *ret_addresses,
                    size_t max);
 
-/* The source address of the route to `to`, or of the default route if `to` has no address. Sends
- * nothing. Blocks; any thread. KVS_E_ADDRESS: there is no route. */
+/* The source address of the route to `to`, or of the default route if `to` has no address, or else
+ * the machine's only address. Sends nothing. Blocks; any thread. KVS_E_ADDRESS: there is none. */
 KVS_MUST_USE int net_source_address(const struct net_addr *to, char ret_host[NET_HOST_MAX]);
 
 #endif
