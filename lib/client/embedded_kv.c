@@ -176,16 +176,11 @@ static void lease_cancel(struct node_call *c)
     node_lease_op_cancel(c->node, &c->u.lease);
 }
 
-static int lease_ttl_keys(struct node_call *c, struct kvs_lease_ttl_resp *resp)
+static int lease_keys_run(struct node_scan *scan, struct mvcc_read *read)
 {
-    struct mvcc_read read;
-    int err;
+    struct kvs_lease_ttl_resp *resp = container_of(scan, struct node_call, u.scan)->resp;
 
-    mvcc_read_begin(node_mvcc(c->node), &read);
-    err = mvcc_lease_keys(&read, resp->id, client_resp_arena(resp), &resp->keys, &resp->n_keys);
-    err = mvcc_confirm(node_mvcc(c->node), err);
-    mvcc_read_end(&read);
-    return err;
+    return mvcc_lease_keys(read, resp->id, client_resp_arena(resp), &resp->keys, &resp->n_keys);
 }
 
 static void lease_ttl_cb(struct node_lease_op *op)
@@ -200,9 +195,9 @@ static void lease_ttl_cb(struct node_lease_op *op)
         resp->id = op->id;
         resp->ttl_s = err == 0 ? op->ttl_s : -1;
         resp->granted_ttl_s = err == 0 ? op->granted_ttl_s : 0;
-        err = err == 0 && req->keys ? lease_ttl_keys(c, resp) : 0;
+        err = err == 0 && req->keys ? read_scan(c, lease_keys_run) : 0;
     }
-    call_return(c, err);
+    call_started(c, err);
 }
 
 static int lease_ttl_start(struct node_call *c, struct node *n)

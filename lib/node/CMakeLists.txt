@@ -8,7 +8,7 @@ kvs_module(node
        snapshot_status.c salvage.c salvage_dir.c salvage_replay.c salvage_report.c salvage_tables.c kvs_node_salvage.c
        kvs_node_diverged.c kvs_node_standin.c kvs_node_stopped.c node_audit.c node_clock.c service_reader.c service_repair.c
        kvs_node_donor.c kvs_node_fetch.c kvs_node_members.c kvs_node_repair.c kvs_node_survey.c repair_files.c repair_format.c
-       founding.c join_list.c kvs_node_forget.c kvs_node_locate.c node_resign.c node_scan.c service_range.c
+       founding.c join_list.c kvs_node_forget.c kvs_node_locate.c node_admit.c node_locate.c node_rehearse.c node_resign.c node_scan.c service_range.c
        kvs_node_probe.c levels.c node_level.c
   DEPS base loop backend mvcc lease auth watch apply replica rpc etcd
   LIBS PkgConfig::OPENSSL)

@@ -16,18 +16,40 @@
 /* A grant binds for longer than a candidate may take from its own grant to the last one. */
 enum { FOUNDING_CLAIM_MS = 5000, FOUNDING_GRANT_MS = 15000 };
 
-struct founding_grant {
-    uint64_t to; /* 0: nobody yet */
-    uint64_t until_ms;
+enum { FOUNDING_ADDRESSES_MAX = 64 };
+
+enum founding_step {
+    FOUNDING_ASK,   /* the address `at`: who is there? */
+    FOUNDING_CLAIM, /* the address `at` */
+    FOUNDING_FOUND, /* the attempt is over, and this process founds the cluster */
+    FOUNDING_WAIT,  /* the attempt is over */
 };
 
-/* Whether `candidate`, which may be this process, gets the grant. */
-bool founding_grant(struct founding_grant *grant, uint64_t candidate, uint64_t now_ms);
+/* Of one process, for all its attempts. */
+struct founding {
+    uint64_t id;             /* in */
+    size_t n_needed;         /* in: processes */
+    enum founding_step step; /* out */
+    size_t at;               /* out */
+    size_t n_addresses;
+    bool is_whole;
+    uint64_t others[FOUNDING_ADDRESSES_MAX]; /* the newcomer at each address; 0: none */
+    uint64_t claim_began_ms;
+    uint64_t granted_to; /* 0: nobody yet */
+    uint64_t granted_until_ms;
+};
 
-/* How many different processes there are among `ids`. */
-size_t founding_count(const uint64_t *ids, size_t n_ids);
+/* An attempt begins. `is_whole`: the addresses are all that the list stands for. */
+void founding_begin(struct founding *f, size_t n_addresses, bool is_whole);
 
-/* `ids` has the answer of each address, with 0 for any that is not a newcomer. */
-bool founding_is_candidate(uint64_t own_id, const uint64_t *ids, size_t n_ids, size_t n_needed);
+/* Ends the step. `newcomer` is the id of the process there, or 0 if it has data, has not answered,
+ * or has refused the claim. */
+void founding_answered(struct founding *f, uint64_t newcomer, uint64_t now_ms);
+
+/* Whether `candidate` gets the grant of this process. */
+bool founding_grant(struct founding *f, uint64_t candidate, uint64_t now_ms);
+
+/* How many different newcomers the last attempt has found. */
+size_t founding_count(const struct founding *f);
 
 #endif

@@ -204,6 +204,7 @@ static int kvs_node_rejoin(struct kvs_node *k, struct kvs_error *ret_error)
     k->damage.code = 0;
     k->exit_code = 0;
     k->n_identities++;
+    k->has_moved = false;
     err = kvs_node_forget_member(k, ret_error);
     return err != 0 ? err : kvs_node_bring_up(k, ret_error);
 }

@@ -17,7 +17,7 @@
  *   kvs_node_donor.c     gives a copy of the store to a member that repairs itself
  *   kvs_node_repair.c    replaces a damaged store or log (kvs_node_repair.h)
  *   kvs_node_diverged.c  remembers that the store differs from the majority's
- *   kvs_node_locate.c    finds members that have moved, and the original of a copy
+ *   kvs_node_locate.c    carries the questions of node_locate.c
  *   kvs_node_forget.c    removes the files of a failed start, or of a former member
  *   kvs_node_stopped.c   remembers that the store was complete when the member stopped
  *   kvs_node_standin.c   answers health probes during a repair
@@ -145,6 +145,7 @@ struct kvs_node {
     uint16_t client_port;      /* of the first listener */
     uint64_t join_attempts;    /* that have failed; not 0: the node is down and will try again */
     struct newcomer *newcomer; /* meanwhile */
+    bool has_moved;            /* since its store was written */
     struct locator *locator;   /* NULL: the node is down, or has no peer port */
     uint64_t n_identities;     /* that this handle has given up */
     struct {

@@ -28,11 +28,12 @@ enum {
 
 struct newcomer {
     struct peer_transport *port; /* NULL: closed */
-    struct founding_grant grant;
+    struct founding founding;
     struct join_list list;
     bool is_resolved;
-    uint64_t others[JOIN_LIST_MAX]; /* the newcomer at each address; 0: none */
 };
+
+_Static_assert((int)JOIN_LIST_MAX <= (int)FOUNDING_ADDRESSES_MAX, "each address is asked");
 
 struct enter_question {
     struct kvs_node *k;
@@ -69,7 +70,7 @@ enter_on_question(void *ctx, struct peer_question *question, uint64_t id, struct
 {
     struct kvs_node *k = ctx;
     bool refuses = view_equal_str(url, ENTER_CLAIM) &&
-                   !founding_grant(&k->newcomer->grant, id, enter_now_ms(k));
+                   !founding_grant(&k->newcomer->founding, id, enter_now_ms(k));
     uint8_t answer[4];
 
     store_le32(answer, (uint32_t)(refuses ? KVS_E_BUSY : KVS_E_NOT_FOUND));
@@ -153,13 +154,14 @@ static uint64_t enter_fetch(struct enter_question *q, const struct net_addr *add
 }
 
 /* KVS_E_AGAIN: another attempt may succeed. */
-static int enter_ask(struct kvs_node *k, size_t at, struct kvs_error *ret_error)
+static int enter_ask(struct kvs_node *k, struct kvs_error *ret_error)
 {
-    const struct net_addr *addr = &k->newcomer->list.addresses[at];
+    const struct net_addr *addr = &k->newcomer->list.addresses[k->newcomer->founding.at];
     struct enter_question q = {.k = k};
+    uint64_t other = enter_fetch(&q, addr, k->options.initial_advertise_peer_urls);
     char text[NET_TEXT_MAX];
 
-    k->newcomer->others[at] = enter_fetch(&q, addr, k->options.initial_advertise_peer_urls);
+    founding_answered(&k->newcomer->founding, other, enter_now_ms(k));
     (void)net_addr_text(addr, text);
     switch (q.request.status) {
     case 0:
@@ -178,7 +180,7 @@ static int enter_ask(struct kvs_node *k, size_t at, struct kvs_error *ret_error)
     default:
         break;
     }
-    if (k->join_attempts % ENTER_LOG_EACH == 0 && k->newcomer->others[at] == 0) {
+    if (k->join_attempts % ENTER_LOG_EACH == 0 && other == 0) {
         log_warn(k->log, "cannot join the cluster yet; retrying", LOG_STR("address", text),
                  LOG_STR("reason", q.request.text[0] != '\0' ? q.request.text
                                                              : kvs_strerror(q.request.status)));
@@ -186,30 +188,26 @@ static int enter_ask(struct kvs_node *k, size_t at, struct kvs_error *ret_error)
     return KVS_E_AGAIN;
 }
 
-static bool enter_claim(struct kvs_node *k)
+static void enter_claim(struct kvs_node *k)
 {
     struct newcomer *n = k->newcomer;
-    uint64_t began_ms = enter_now_ms(k);
-    bool granted = founding_grant(&n->grant, k->member_id, began_ms);
+    struct enter_question q = {.k = k};
+    uint64_t other = enter_fetch(&q, &n->list.addresses[n->founding.at], ENTER_CLAIM);
 
-    for (size_t i = 0; granted && i < n->list.n_addresses; i++) {
-        struct enter_question q = {.k = k};
-
-        granted = enter_fetch(&q, &n->list.addresses[i], ENTER_CLAIM) == n->others[i];
-    }
-    return granted && enter_now_ms(k) - began_ms < FOUNDING_CLAIM_MS;
+    founding_answered(&n->founding, other, enter_now_ms(k));
 }
 
 /* After all addresses have been asked in vain. KVS_E_AGAIN: this process founds no cluster now. */
 static int enter_found(struct kvs_node *k, struct kvs_error *ret_error)
 {
     const struct newcomer *n = k->newcomer;
-    size_t n_needed = k->options.voters != 0 ? k->options.voters : ENTER_FOUNDERS;
-    size_t n_found = founding_count(n->others, n->list.n_addresses);
+    size_t n_needed = n->founding.n_needed;
+    size_t n_found = founding_count(&n->founding);
 
-    if (n->list.is_whole &&
-        founding_is_candidate(k->member_id, n->others, n->list.n_addresses, n_needed) &&
-        enter_claim(k)) {
+    while (n->founding.step == FOUNDING_CLAIM) {
+        enter_claim(k);
+    }
+    if (n->founding.step == FOUNDING_FOUND) {
         log_info(k->log, "no member has data; founding a new cluster", LOG_U64("members", n_found));
         k->options.initial_cluster_existing = false;
         return kvs_node_identify_new(k, ret_error);
@@ -243,15 +241,21 @@ static int enter_attempt(struct kvs_node *k, struct kvs_error *ret_error)
     while (err == 0 && !n->is_resolved) {
         (void)enter_turn(k);
     }
-    for (size_t i = 0; err == 0 && i < n->list.n_addresses; i++) {
-        if (enter_ask(k, i, &refusal) == 0) {
+    if (err != 0) {
+        return err;
+    }
+    n->founding.id = k->member_id;
+    n->founding.n_needed = k->options.voters != 0 ? k->options.voters : ENTER_FOUNDERS;
+    founding_begin(&n->founding, n->list.n_addresses, n->list.is_whole);
+    while (n->founding.step == FOUNDING_ASK) {
+        if (enter_ask(k, &refusal) == 0) {
             return 0;
         }
     }
-    if (err == 0 && refusal.code != KVS_E_AGAIN) {
+    if (refusal.code != KVS_E_AGAIN) {
         return error_set(ret_error, refusal.code, "%s", refusal.msg);
     }
-    return err != 0 ? err : enter_found(k, ret_error);
+    return enter_found(k, ret_error);
 }
 
 int kvs_node_enter(struct kvs_node *k, struct kvs_error *ret_error)

@@ -10,13 +10,14 @@
 #include "base/view.h"
 #include "node/repair_files.h"
 
-/* A member that is removed while it serves ends, since that may be an operator's wish. */
+/* A member that is removed while it serves ends, since that may be an operator's wish. One that has
+ * moved may have been replaced by a newcomer at its former address. */
 bool kvs_node_may_rejoin(const struct kvs_node *k, int code)
 {
     const struct kvs_node_options *o = &k->options;
 
     return code == KVS_E_MEMBER_NOT_FOUND && o->join_urls != NULL &&
-           (o->remove_absent_ms != 0 || o->leave_on_stop) &&
+           (o->remove_absent_ms != 0 || o->leave_on_stop || k->has_moved) &&
            atomic_load(&k->state) == KVS_NODE_STARTING && !atomic_load(&k->stop_requested);
 }
 

@@ -76,6 +76,15 @@ static void live_wake(void *ctx)
     }
 }
 
+static const char *live_remedy(const struct kvs_node *k, int code)
+{
+    if (code == KVS_E_MEMBER_NOT_FOUND && k->options.join_urls != NULL) {
+        return "; empty the data directory to join as a new member";
+    }
+    return code == KVS_E_FULL ? "; free some disk space and restart: no acknowledged write is lost"
+                              : "";
+}
+
 /* Comes from deep inside the node: the way down begins with the next tick. */
 static void live_stopped(void *ctx, int code, const char *text)
 {
@@ -95,9 +104,7 @@ static void live_stopped(void *ctx, int code, const char *text)
         atomic_store(&k->ends, true);
     }
     (void)snprintf(k->exit_text, sizeof k->exit_text, "%s: %s%s", text, kvs_strerror(code),
-                   code == KVS_E_FULL
-                       ? "; free some disk space and restart: no acknowledged write is lost"
-                       : "");
+                   live_remedy(k, code));
 }
 
 struct live_work {

@@ -121,7 +121,9 @@ static int open_lock(struct kvs_node *k, struct kvs_error *ret_error)
                                                    : KVS_E_INVALID;
 
     if (err == KVS_E_LOCKED) {
-        return error_set(ret_error, err, "%s is in use by another process", k->options.data_dir);
+        return error_set(ret_error, err,
+                         "%s is in use by another process, or by a store that is open in this one",
+                         k->options.data_dir);
     }
     return err == 0 ? 0 : error_set(ret_error, err, "cannot lock %s: %s", path, kvs_strerror(err));
 }

@@ -95,15 +95,17 @@ secret_own_address(struct kvs_node_options *o, struct arena *arena, struct kvs_e
 {
     const char **own = &o->initial_advertise_peer_urls;
     struct net_addr addr;
+    bool was_sought = *own == NULL && o->join_urls != NULL;
     int err = *own != NULL ? 0 : secret_find_address(o, arena);
 
     err = err != 0 ? err : secret_urls(arena, own, "", ret_error);
     if (err == 0 &&
         (net_addr_parse(*own, &addr) != 0 || addr.port == 0 || secret_is_wildcard(&addr))) {
         return error_set(ret_error, KVS_E_INVALID,
-                         "other members cannot connect to \"%s\"; give this member's one address "
+                         "other members cannot connect to \"%s\"%s; give this member's one address "
                          "in --initial-advertise-peer-urls",
-                         *own);
+                         *own,
+                         was_sought ? ", and --join-urls does not resolve or has no route" : "");
     }
     return err;
 }

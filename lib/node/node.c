@@ -58,6 +58,7 @@ static void node_init_lists(struct node *n)
     list_init(&n->flushing);
     list_init(&n->unsent);
     list_init(&n->physical);
+    list_init(&n->answering);
     list_init(&n->shrinks);
     list_init(&n->refused);
     list_init(&n->reads);

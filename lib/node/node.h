@@ -358,6 +358,20 @@ struct node_change {
 KVS_MUST_USE int node_change_members(struct node *n, struct node_change *c);
 void node_change_cancel(struct node *n, struct node_change *c);
 
+/* Adds a process without data as a member, in place of any former member at its address. */
+struct node_admission {
+    void (*cb)(struct node_admission *a);         /* in */
+    bool (*is_awaited)(struct node_admission *a); /* in: the process still waits for the answer */
+    uint64_t id;                                  /* in */
+    struct kvs_view url;                          /* in; outlives the callback */
+    int status;                                   /* out */
+    struct node *node;                            /* the node's, from here on */
+    struct node_read read;
+    struct node_change change;
+};
+
+KVS_MUST_USE int node_admit(struct node *n, struct node_admission *a);
+
 /* Before an orderly stop, once leadership is handed over: exchanges the vote with a standby if
  * there is one, and if it `leaves`, has this member removed unless too few would stay. Poll
  * node_has_resigned, which turns true within a few election timeouts whatever happens. */
@@ -366,7 +380,8 @@ bool node_has_resigned(const struct node *n);
 bool node_has_left(const struct node *n);
 
 /* The member `id` was found at `url` (copied), which is dialled from now on before the addresses of
- * the member table. It is ignored if it would be less protected than those. */
+ * the member table. It is ignored if it would be less protected than those. With this member's own
+ * id, it is what others are told who do not know it. */
 void node_peer_hint(struct node *n, uint64_t id, struct kvs_view url);
 
 /* Leader only; see replica.h. `cb` is the transfer's own. */
@@ -467,8 +482,20 @@ struct node_stats {
 };
 
 struct node_stats *node_stats(struct node *n);
-/* Keys in the store. The first call counts them, as a range with count_only does. */
-int64_t node_key_count(struct node *n);
+
+/* Counts the keys, unless their number is known. Caller's storage. */
+struct node_census {
+    void (*cb)(struct node_census *c); /* in */
+    struct node_scan scan;             /* the node's, from here on */
+    int64_t count;
+    int64_t before;
+    uint64_t n_snapshots;
+};
+
+/* True: it takes a while, and `cb` follows. */
+bool node_census(struct node *n, struct node_census *c);
+/* Keys in the store; -1 unless a census has succeeded since the start or the last snapshot. */
+int64_t node_key_count(const struct node *n);
 size_t node_pending_writes(const struct node *n);
 const struct log_stats *node_log_stats(const struct node *n);
 

@@ -47,13 +47,11 @@ static void node_applied(struct node *n, const struct apply_result *result)
 {
     node_count_applied(n, result);
     node_audit_applied(n, result);
+    n->n_keys += result->keys_added;
     if (result->swept) {
-        n->keys_known = false;
-        watch_hub_reset(n->hub, result->revision, mvcc_compact_revision(n->mvcc), &n->effects);
-        node_watch_drain(n);
+        watch_on_sweep(n->hub, result->revision, result->swept_key, result->swept_end);
         node_watch_catch_up(n); /* before a compaction can overtake them */
     } else if (result->n_events > 0) {
-        node_figures_events(n, result->events, result->n_events);
         watch_on_commit(n->hub, result->revision, result->events, result->n_events, &n->effects);
         node_watch_drain(n);
     }
@@ -78,25 +76,27 @@ static struct node_write *node_write_of(struct node *n, struct kvs_view entry)
 static void node_apply_data(struct node *n, uint64_t index, const struct core_entry *entry)
 {
     struct node_write *w = node_write_of(n, entry->data);
-    const struct apply_input input = {
+    struct apply_input input = {
         .index = index,
         .term = entry->term,
         .now_ms = node_now_ms(n),
         .reply = w != NULL ? w->arena : NULL,
         .owner = entry->owner,
     };
-    struct apply_result result;
+    struct node_applying applied;
     int err;
 
     mvcc_want_prev_values(n->mvcc, watch_wants_prev(n->hub));
-    err = apply_entry(n->apply, &input, entry->data, &result);
-    if (err != 0) {
+    err = node_apply_entry(n, &input, entry->data, &applied);
+    if (err == 0) {
+        node_applied(n, &applied.result);
+    } else if (err != KVS_E_AGAIN) {
         node_fail(n, err, "cannot apply a log entry");
-        return;
     }
-    node_applied(n, &result);
-    if (w != NULL) {
-        node_write_applied(n, w, &result);
+    if (applied.rehearsal != NULL) {
+        node_rehearsal_end(n, &applied, err == 0 ? w : NULL);
+    } else if (err == 0 && w != NULL) {
+        node_write_applied(n, w, &applied.result);
     }
 }
 

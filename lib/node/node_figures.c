@@ -6,17 +6,6 @@
 /* Etcd's measure of a slow disk or a busy machine (--warning-apply-duration). */
 #define FIGURES_SLOW_APPLY_MS 100
 
-void node_figures_events(struct node *n, const struct kvs_event *events, size_t n_events)
-{
-    for (size_t i = 0; i < n_events; i++) {
-        if (events[i].type == KVS_EVENT_DELETE) {
-            n->n_keys--;
-        } else if (events[i].kv.version == 1) {
-            n->n_keys++;
-        }
-    }
-}
-
 void node_figures_batch_begin(struct node *n)
 {
     if (n->batch_began_ms == 0) {
@@ -51,17 +40,49 @@ void node_figures_tick(struct node *n, uint64_t now_ms)
     }
 }
 
-/* Counted when somebody asks for the first time, then kept. */
-int64_t node_key_count(struct node *n)
+static int census_run(struct node_scan *scan, struct mvcc_read *read)
 {
-    struct mvcc_read read;
-    int64_t count;
+    struct node_census *c = container_of(scan, struct node_census, scan);
 
-    if (!n->keys_known) {
-        mvcc_read_begin(n->mvcc, &read);
-        n->keys_known = mvcc_count(&read, view_make("", 1), view_make("", 1), 0, &count) == 0;
-        mvcc_read_end(&read);
-        n->n_keys = n->keys_known ? count : 0;
+    return mvcc_count(read, view_make("", 1), view_make("", 1), 0, &c->count);
+}
+
+/* A snapshot replaces the keys without saying how many it adds. */
+static void census_take(struct node *n, struct node_census *c, int status)
+{
+    mvcc_read_end(&c->scan.read);
+    if (status == 0 && !n->keys_known && c->n_snapshots == n->stats.snapshots_installed) {
+        n->n_keys += c->count - c->before;
+        n->keys_known = true;
     }
-    return n->n_keys;
+}
+
+static void census_done_cb(struct node_scan *scan)
+{
+    struct node_census *c = container_of(scan, struct node_census, scan);
+
+    census_take(scan->node, c, scan->status);
+    c->cb(c);
+}
+
+bool node_census(struct node *n, struct node_census *c)
+{
+    int err;
+
+    if (n->keys_known) {
+        return false;
+    }
+    c->scan = (struct node_scan){.run = census_run, .cb = census_done_cb};
+    c->before = n->n_keys;
+    c->n_snapshots = n->stats.snapshots_installed;
+    err = node_scan(n, &c->scan);
+    if (err != KVS_E_AGAIN) {
+        census_take(n, c, err);
+    }
+    return err == KVS_E_AGAIN;
+}
+
+int64_t node_key_count(const struct node *n)
+{
+    return n->keys_known ? n->n_keys : -1;
 }

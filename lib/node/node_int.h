@@ -5,10 +5,13 @@
  *   node_write.c    proposals and their answers
  *   node_read.c     read index
  *   node_scan.c     reads of many keys
+ *   node_rehearse.c entries that walk many keys
  *   node_resign.c   before an orderly stop
  *   node_watch.c    watch streams and the hub's effects
  *   node_lease.c    keep-alive, time-to-live, expiry, checkpoints; messages between members
  *   node_member.c   membership: policy, publication of our attributes
+ *   node_admit.c    adds a process without data
+ *   node_locate.c   members that have moved
  *   node_voters.c   who votes
  *   node_auth.c     users and roles: passwords, logins
  *   node_peers.c    who can be reached, who may come in
@@ -81,6 +84,7 @@ enum {
     NODE_MSG_ASK_TIME = 6,
     NODE_MSG_TIME = 7,
     NODE_MSG_RESIGN = 8,
+    NODE_MSG_LEAVE = 9,
 };
 
 enum node_resign_step { NODE_RESIGN_NONE, NODE_RESIGN_VOTE, NODE_RESIGN_LEAVE, NODE_RESIGN_DONE };
@@ -89,9 +93,6 @@ struct node_resign {
     enum node_resign_step step;
     uint64_t deadline_ms;
     bool leaves;
-    bool removing; /* `removal` is under way */
-    bool has_left;
-    struct node_change removal;
 };
 
 struct node_hint {
@@ -132,11 +133,12 @@ struct node {
     struct map writes_by_id;
     size_t write_bytes; /* of their entries */
     struct list writes;
-    struct list fresh;    /* proposed in this turn */
-    struct list flushing; /* being handed to the core */
-    struct list unsent;   /* wait for a leader, or for the store */
-    struct list physical; /* compactions that wait for their space */
-    struct list refused;  /* for lack of space; wait for the alarm */
+    struct list fresh;     /* proposed in this turn */
+    struct list flushing;  /* being handed to the core */
+    struct list unsent;    /* wait for a leader, or for the store */
+    struct list physical;  /* compactions that wait for their space */
+    struct list answering; /* applied; a rehearsal makes their answer */
+    struct list refused;   /* for lack of space; wait for the alarm */
     uint64_t next_id;
     uint64_t applied_term; /* of the last entry */
     struct buf scratch;    /* encoding of one entry */
@@ -151,6 +153,7 @@ struct node {
     struct list scans_waiting; /* only while others run */
     size_t n_scans_running;
     size_t n_scans_waiting;
+    struct node_rehearsal *rehearsal; /* for which the log is held, or was until now */
 
     struct list watches;
     struct watch_effects effects;
@@ -171,7 +174,8 @@ struct node {
     uint64_t promotion_deadline_ms;
     struct voters_member observed[CORE_PEERS_MAX + 1]; /* at the last tick */
     size_t n_observed;
-    struct node_change eviction; /* of a member that stays away */
+    bool has_settled; /* once; a later failure of a voter does not make this member unready */
+    struct node_change eviction; /* of a member that leaves or stays away */
     bool evicting;
     uint64_t evict_at_ms; /* not before */
     struct node_resign resign;
@@ -208,7 +212,7 @@ struct node {
 
     struct node_compactor compactor;
     struct node_stats stats;
-    int64_t n_keys; /* if keys_known */
+    int64_t n_keys; /* unless keys_known, only its changes are right */
     bool keys_known;
     uint64_t batch_began_ms; /* of the entries that are being applied; 0: none */
     uint64_t ticked_ms;
@@ -242,7 +246,6 @@ node_limit_take(struct node *n, const struct apply_entry *entry, struct node_wri
 void node_stall_tick(struct node *n);
 
 /* node_figures.c */
-void node_figures_events(struct node *n, const struct kvs_event *events, size_t n_events);
 void node_figures_batch_begin(struct node *n);
 void node_figures_batch_end(struct node *n, uint64_t now_ms);
 void node_figures_tick(struct node *n, uint64_t now_ms);
@@ -278,6 +281,7 @@ extern const struct replica_owner node_owner;
 KVS_MUST_USE int node_submit(struct node *n, const struct apply_entry *entry, struct node_write *w);
 /* A write of the node's own: nobody waits for the answer. */
 KVS_MUST_USE int node_submit_quiet(struct node *n, struct apply_entry *entry);
+void node_write_finish(struct node *n, struct node_write *w, int status);
 void node_write_applied(struct node *n, struct node_write *w, const struct apply_result *result);
 void node_writes_flush_begin(struct node *n);
 void node_writes_flush_end(struct node *n);
@@ -313,6 +317,24 @@ void node_reads_stop(struct node *n, int err);
 
 /* node_scan.c */
 void node_scans_stop(struct node *n);
+/* For a scan whose read has begun: it runs only on a worker, in its turn or at once. Unless they
+ * fail, `cb` follows. KVS_E_STOPPED, KVS_E_NOMEM. */
+KVS_MUST_USE int node_scan_later(struct node *n, struct node_scan *s);
+KVS_MUST_USE int node_scan_urgently(struct node *n, struct node_scan *s);
+
+/* node_rehearse.c */
+struct node_applying {
+    struct apply_result result;
+    struct node_rehearsal *rehearsal; /* not NULL: node_rehearsal_end has to follow */
+};
+/* As apply_entry. KVS_E_AGAIN: the log is held, and the entry comes again. */
+KVS_MUST_USE int node_apply_entry(struct node *n,
+                                  struct apply_input *input,
+                                  struct kvs_view entry,
+                                  struct node_applying *ret);
+/* Answers `w`, which may be NULL, now or later. */
+void node_rehearsal_end(struct node *n, struct node_applying *applied, struct node_write *w);
+void node_rehearsal_free(struct node_rehearsal *r); /* NULL is allowed */
 
 /* node_watch.c */
 KVS_MUST_USE int node_watch_init(struct node *n);
@@ -340,6 +362,8 @@ void node_changes_applied(struct node *n);
 void node_changes_stop(struct node *n, int err);
 
 /* node_voters.c */
+/* Whether the cluster would keep enough members if one left. */
+bool node_can_spare_member(const struct node *n);
 void node_voters_tick(struct node *n, uint64_t now_ms);
 /* False: the message is of another kind. */
 bool node_voters_message(struct node *n, uint64_t from, struct kvs_view data);
@@ -353,6 +377,7 @@ static inline bool node_has_standbys(const struct node *n)
 }
 
 /* node_peers.c */
+bool node_peer_is_connected(const struct node *n, uint64_t id);
 /* Members or configuration have changed: tells the transport. */
 void node_peers_update(struct node *n);
 void node_conf_appended(void *ctx, const struct core_conf *conf);

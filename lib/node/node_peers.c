@@ -107,8 +107,9 @@ static int node_peers_log(struct node *n, struct node_peers *p)
     return err;
 }
 
-/* A hint goes first, until the member is gone or the table says the same. */
-static int node_peers_hinted(struct node_peers *p, struct node_hint *hint)
+/* A hint goes first, until the member is gone or the table says the same. A member that is behind
+ * may not know the other yet; it then takes the hint for as long as it would admit a guest. */
+static int node_peers_hinted(struct node *n, struct node_peers *p, struct node_hint *hint)
 {
     struct transport_peer *peer = NULL;
     const char **urls;
@@ -116,7 +117,14 @@ static int node_peers_hinted(struct node_peers *p, struct node_hint *hint)
     for (size_t i = 0; i < p->n; i++) {
         peer = p->list[i].id == hint->id ? &p->list[i] : peer;
     }
-    if (peer == NULL || (peer->n_urls > 0 && strcmp(peer->urls[0], hint->url) == 0)) {
+    if (peer == NULL && n->admits_guests && !apply_member_was_removed(n->apply, hint->id) &&
+        p->n < NODE_PEERS_MAX) {
+        peer = &p->list[p->n++];
+        *peer = (struct transport_peer){.id = hint->id};
+    }
+    /* What the table of such a member says may change again, as it applies older entries. */
+    if (peer == NULL ||
+        (!n->admits_guests && peer->n_urls > 0 && strcmp(peer->urls[0], hint->url) == 0)) {
         kvs_free(hint->url);
         *hint = (struct node_hint){0};
         return 0;
@@ -126,9 +134,21 @@ static int node_peers_hinted(struct node_peers *p, struct node_hint *hint)
         return KVS_E_NOMEM;
     }
     urls[0] = hint->url;
-    memcpy(urls + 1, peer->urls, peer->n_urls * sizeof *urls);
+    for (size_t i = 0; i < peer->n_urls; i++) {
+        urls[i + 1] = peer->urls[i];
+    }
     *peer = (struct transport_peer){peer->id, urls, peer->n_urls + 1};
     return 0;
+}
+
+static bool node_has_hints(const struct node *n)
+{
+    for (size_t i = 0; i < ARRAY_LEN(n->hints); i++) {
+        if (n->hints[i].id != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Who may be told that it was removed: not one that still has a vote. */
@@ -157,7 +177,7 @@ void node_peers_update(struct node *n)
     int err;
 
     (void)apply_members(n->apply, &n_members);
-    if (n_members == 0) {
+    if (n_members == 0 && !node_has_hints(n)) {
         return; /* joining: the transport knows the members that were asked */
     }
     arena_init(&peers.arena, 0);
@@ -166,7 +186,7 @@ void node_peers_update(struct node *n)
         err = node_peers_log(n, &peers);
     }
     for (size_t i = 0; i < ARRAY_LEN(n->hints) && err == 0; i++) {
-        err = n->hints[i].id != 0 ? node_peers_hinted(&peers, &n->hints[i]) : 0;
+        err = n->hints[i].id != 0 ? node_peers_hinted(n, &peers, &n->hints[i]) : 0;
     }
     /* First: who is cut off by the second call asks again, and is told why. */
     if (err == 0) {
@@ -181,13 +201,24 @@ void node_peers_update(struct node *n)
     arena_fini(&peers.arena);
 }
 
+bool node_peer_is_connected(const struct node *n, uint64_t id)
+{
+    struct transport_peer_stats stats;
+
+    return n->env.transport->ops->peer_stats(n->env.transport, id, &stats) && stats.connected;
+}
+
 static bool node_hint_is_allowed(const struct node *n, uint64_t id, struct kvs_view url)
 {
     const struct kvs_member *m = apply_member_find(n->apply, id);
 
-    return m != NULL && m->n_peer_urls > 0 && id != n->config.member_id &&
-           ident_url_is_valid(url) &&
-           view_starts_with(url,
+    if (id == 0 || !ident_url_is_valid(url)) {
+        return false;
+    }
+    if (m == NULL || m->n_peer_urls == 0) {
+        return n->config.has_secret && node_url_is_allowed(n, url);
+    }
+    return view_starts_with(url,
                             view_starts_with(m->peer_urls[0], "https://") ? "https://" : "http");
 }
 
@@ -223,5 +254,8 @@ void node_guests_update(struct node *n)
     if (admit != n->admits_guests) {
         n->admits_guests = admit;
         n->env.transport->ops->admit_guests(n->env.transport, admit);
+        if (node_has_hints(n)) {
+            node_peers_update(n);
+        }
     }
 }

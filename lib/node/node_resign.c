@@ -7,11 +7,7 @@
 #include "base/view.h"
 #include "node/node_int.h"
 
-enum {
-    RESIGN_TIMEOUTS = 3, /* election timeouts for each step */
-    RESIGN_STAY_MIN =
-        3, /* members that a leaving one leaves behind, unless config.voters says more */
-};
+enum { RESIGN_TIMEOUTS = 3 }; /* election timeouts for each step */
 
 static bool resign_has_successor(struct node *n)
 {
@@ -54,25 +50,10 @@ static bool resign_vote_is_settled(struct node *n)
     return !waits;
 }
 
-static void resign_left_cb(struct node_change *change)
-{
-    struct node *n = container_of(change, struct node, resign.removal);
-
-    n->resign.removing = false;
-    n->resign.has_left = n->resign.has_left || change->status == 0;
-}
-
-static bool resign_may_leave(const struct node *n)
-{
-    size_t n_members;
-
-    (void)apply_members(n->apply, &n_members);
-    return n->resign.leaves &&
-           n_members > (n->config.voters != 0 ? n->config.voters : RESIGN_STAY_MIN);
-}
-
 void node_resign_tick(struct node *n, uint64_t now_ms)
 {
+    const uint8_t message = NODE_MSG_LEAVE;
+    uint64_t leader = replica_leader(n->replica);
     struct node_resign *r = &n->resign;
 
     if (r->step == NODE_RESIGN_VOTE && (now_ms >= r->deadline_ms || resign_vote_is_settled(n))) {
@@ -81,12 +62,10 @@ void node_resign_tick(struct node *n, uint64_t now_ms)
     if (r->step != NODE_RESIGN_LEAVE) {
         return;
     }
-    if (now_ms >= r->deadline_ms || r->has_left || (!r->removing && !resign_may_leave(n))) {
+    if (now_ms >= r->deadline_ms || !r->leaves || node_has_left(n) || !node_can_spare_member(n)) {
         r->step = NODE_RESIGN_DONE;
-    } else if (!r->removing) {
-        r->removal = (struct node_change){
-            .cb = resign_left_cb, .type = NODE_CHANGE_REMOVE, .member_id = n->config.member_id};
-        r->removing = node_change_members(n, &r->removal) == 0;
+    } else if (leader != 0 && leader != n->config.member_id) {
+        node_send(n, leader, view_make(&message, 1));
     }
 }
 
@@ -109,5 +88,6 @@ bool node_has_resigned(const struct node *n)
 
 bool node_has_left(const struct node *n)
 {
-    return n->resign.has_left || (n->resign.leaves && n->failed == KVS_E_MEMBER_NOT_FOUND);
+    return n->resign.leaves && (n->failed == KVS_E_MEMBER_NOT_FOUND ||
+                                apply_member_was_removed(n->apply, n->config.member_id));
 }

@@ -71,6 +71,35 @@ static void scans_start(struct node *n)
     }
 }
 
+static int scan_queue(struct node *n, struct node_scan *s, bool waits)
+{
+    s->node = n;
+    s->detached = NULL;
+    atomic_init(&s->abandon, false);
+    list_init(&s->link);
+    if (n->closing) {
+        return KVS_E_STOPPED;
+    }
+    if (waits) {
+        n->n_scans_waiting++;
+        list_push_back(&n->scans_waiting, &s->link);
+    } else if (scan_submit(n, s) != 0) {
+        mvcc_detached_end(s->detached);
+        return KVS_E_NOMEM;
+    }
+    return 0;
+}
+
+int node_scan_later(struct node *n, struct node_scan *s)
+{
+    return scan_queue(n, s, n->n_scans_running >= SCAN_RUNNING_MAX || n->n_scans_waiting > 0);
+}
+
+int node_scan_urgently(struct node *n, struct node_scan *s)
+{
+    return scan_queue(n, s, false);
+}
+
 int node_scan(struct node *n, struct node_scan *s)
 {
     struct mvcc_budget budget = {.left = SCAN_LOOP_RECORDS};
@@ -83,23 +112,11 @@ int node_scan(struct node *n, struct node_scan *s)
     if (err != KVS_E_AGAIN) {
         return err;
     }
-    s->node = n;
-    s->detached = NULL;
-    atomic_init(&s->abandon, false);
-    list_init(&s->link);
-    if (n->closing || n->n_scans_waiting >= SCAN_WAITING_MAX) {
-        return n->closing ? KVS_E_STOPPED : KVS_E_TOO_MANY_REQUESTS;
+    if (!n->closing && n->n_scans_waiting >= SCAN_WAITING_MAX) {
+        return KVS_E_TOO_MANY_REQUESTS;
     }
-    if (n->n_scans_running == SCAN_RUNNING_MAX || n->n_scans_waiting > 0) {
-        n->n_scans_waiting++;
-        list_push_back(&n->scans_waiting, &s->link);
-        return KVS_E_AGAIN;
-    }
-    err = scan_submit(n, s);
-    if (err != 0) {
-        mvcc_detached_end(s->detached);
-    }
-    return err == 0 ? KVS_E_AGAIN : KVS_E_NOMEM;
+    err = node_scan_later(n, s);
+    return err == 0 ? KVS_E_AGAIN : err;
 }
 
 void node_scan_abandon(struct node_scan *s)

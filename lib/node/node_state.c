@@ -107,6 +107,7 @@ void node_free(struct node *n)
         watch_effects_fini(&n->effects_spare);
         watch_hub_free(n->hub);
     }
+    node_rehearsal_free(n->rehearsal);
     apply_free(n->apply);
     mvcc_close(n->mvcc);
     for (size_t i = 0; i < ARRAY_LEN(n->hints); i++) {

@@ -26,16 +26,26 @@ bool node_serves(const struct node *n)
     return node_has_standbys(n) && self != NULL && !self->is_learner;
 }
 
+static size_t node_count_reachable(const struct node *n, const struct core_set *voters)
+{
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < voters->n; i++) {
+        count += node_peer_is_connected(n, voters->ids[i]);
+    }
+    return count;
+}
+
 bool node_has_settled(const struct node *n)
 {
     const struct core_conf *conf = &n->confs[0].conf;
 
-    if (!node_has_standbys(n)) {
+    if (!node_has_standbys(n) || n->has_settled) {
         return true;
     }
     return core_conf_is_member(conf, n->config.member_id) && !core_conf_is_joint(conf) &&
-           (core_conf_is_voter(conf, n->config.member_id) || conf->voters.n >= VOTERS_TOLERANT ||
-            !node_serves(n));
+           (core_conf_is_voter(conf, n->config.member_id) ||
+            node_count_reachable(n, &conf->voters) >= VOTERS_TOLERANT || !node_serves(n));
 }
 
 size_t node_list_members(const struct node *n, struct kvs_member ret_members[APPLY_MEMBERS_MAX])
@@ -65,11 +75,13 @@ static struct voters_member *node_observed(struct node *n, uint64_t id)
 bool node_voters_message(struct node *n, uint64_t from, struct kvs_view data)
 {
     struct voters_member *m = node_observed(n, from);
+    uint8_t kind = data.len == 1 ? *(const uint8_t *)data.data : 0;
 
-    if (data.len != 1 || *(const uint8_t *)data.data != NODE_MSG_RESIGN) {
+    if (kind != NODE_MSG_RESIGN && kind != NODE_MSG_LEAVE) {
         return false;
     }
     if (m != NULL) {
+        m->leaves = kind == NODE_MSG_LEAVE;
         m->resigns_ms = (uint64_t)VOTERS_RESIGN_TIMEOUTS * n->config.election_ms;
     }
     return true;
@@ -83,6 +95,7 @@ static void node_observe_time(struct node *n, bool is_active, struct voters_memb
 
     m->away_ms = is_active ? 0 : tick_ms + (before != NULL ? before->away_ms : 0);
     m->resigns_ms = before != NULL ? before->resigns_ms : 0;
+    m->leaves = before != NULL && before->leaves;
     if (is_active) {
         m->resigns_ms -= m->resigns_ms < tick_ms ? m->resigns_ms : tick_ms;
     }
@@ -97,6 +110,10 @@ static void node_observe(struct node *n)
     replica_status(n->replica, &status);
     now[n_now++] =
         (struct voters_member){.id = status.core.id, .leads = true, .votes = status.is_voter};
+    if (n->resign.step == NODE_RESIGN_LEAVE) {
+        now[0].leaves = true;
+        now[0].resigns_ms = n->config.tick_ms;
+    }
     for (size_t i = 0; i < status.n_peers; i++) {
         const struct replica_peer_status *p = &status.peers[i];
         const struct kvs_member *m = apply_member_find(n->apply, p->id);
@@ -161,16 +178,34 @@ static void node_evicted_cb(struct node_change *change)
 
     n->evicting = false;
     if (change->status == 0) {
-        log_warn(n->env.log, "removed a member that has stayed away",
+        const struct voters_member *m = node_observed(n, change->member_id);
+
+        log_warn(n->env.log,
+                 m != NULL && m->leaves ? "removed a member that is leaving"
+                                        : "removed a member that has stayed away",
                  LOG_HEX("peer-id", change->member_id));
         n->evict_at_ms = 0;
     }
 }
 
+bool node_can_spare_member(const struct node *n)
+{
+    size_t n_members;
+
+    (void)apply_members(n->apply, &n_members);
+    return n_members > (n->config.voters != 0 ? n->config.voters : VOTERS_TOLERANT);
+}
+
+/* Only the leader can tell who may still leave if several ask at once. */
 static void node_evict(struct node *n, uint64_t now_ms)
 {
-    uint64_t id = voters_absent(n->observed, n->n_observed, n->config.remove_absent_ms);
+    uint64_t id = node_is_ready(n) && node_can_spare_member(n)
+                      ? voters_leaving(n->observed, n->n_observed)
+                      : 0;
 
+    if (id == 0 && n->config.remove_absent_ms != 0) {
+        id = voters_absent(n->observed, n->n_observed, n->config.remove_absent_ms);
+    }
     if (id != 0 && !n->evicting && now_ms >= n->evict_at_ms) {
         n->evict_at_ms = now_ms + n->config.election_ms;
         n->eviction = (struct node_change){
@@ -183,12 +218,18 @@ void node_voters_tick(struct node *n, uint64_t now_ms)
 {
     struct voters_step step;
 
+    n->has_settled =
+        n->has_settled || (node_is_ready(n) && node_is_current(n) && node_has_settled(n));
     if (n->promoting && n->promotion_deadline_ms <= now_ms) {
         replica_conf_cancel(n->replica, &n->promotion);
         n->promoting = false;
     }
     if (!replica_is_leader(n->replica)) {
         n->n_observed = 0;
+        if (n->evicting) { /* it must not be passed on to the next leader */
+            node_change_cancel(n, &n->eviction);
+            n->evicting = false;
+        }
         return;
     }
     node_observe(n);
@@ -203,7 +244,7 @@ void node_voters_tick(struct node *n, uint64_t now_ms)
     if (step.promote != 0 || step.demote != 0) {
         n->promotion_deadline_ms = node_deadline_ms(n);
         n->promoting = node_take_step(n, step) == 0;
-    } else if (n->config.remove_absent_ms != 0) {
+    } else {
         node_evict(n, now_ms);
     }
 }

@@ -35,7 +35,7 @@ static void node_write_forget(struct node *n, struct node_write *w)
     }
 }
 
-static void node_write_finish(struct node *n, struct node_write *w, int status)
+void node_write_finish(struct node *n, struct node_write *w, int status)
 {
     node_write_forget(n, w);
     w->status = status;
@@ -338,6 +338,7 @@ void node_writes_stop(struct node *n, int err)
     node_writes_finish_all(n, &n->fresh, err);
     node_writes_finish_all(n, &n->unsent, err);
     node_writes_finish_all(n, &n->physical, err);
+    node_writes_finish_all(n, &n->answering, err);
     node_writes_finish_all(n, &n->refused, err);
 }
 

@@ -195,7 +195,10 @@ static const char *probe_disk(struct service *s, int err)
 static const char *probe_learner(struct service *s, int err)
 {
     (void)err;
-    return !node_serves(s->node) ? "member is learner" : NULL;
+    if (!node_serves(s->node)) {
+        return "member is learner";
+    }
+    return node_has_settled(s->node) ? NULL : "the cluster still needs this member's vote";
 }
 
 /* What is wrong, or NULL. `err` is the outcome of a linearizable read, for whom it concerns. */
@@ -291,7 +294,7 @@ static void version_handle(struct service *s, struct rpc_call *rpc)
     http_reply_text(rpc, 200, "application/json", body);
 }
 
-static void metrics_handle(struct service *s, struct rpc_call *rpc)
+static void metrics_reply(struct service *s, struct rpc_call *rpc)
 {
     struct buf b;
 
@@ -303,6 +306,37 @@ static void metrics_handle(struct service *s, struct rpc_call *rpc)
         return;
     }
     rpc_http_reply(rpc, 200, "text/plain; version=0.0.4; charset=utf-8", NULL, 0, buf_take(&b));
+}
+
+struct metrics_request {
+    struct service *service;
+    struct rpc_call *rpc;
+    struct node_census census;
+};
+
+static void metrics_counted_cb(struct node_census *census)
+{
+    const struct metrics_request *r = container_of(census, struct metrics_request, census);
+
+    if (census->scan.status == KVS_E_STOPPED) {
+        http_reply_text(r->rpc, 503, "text/plain; charset=utf-8", "the member is stopping\n");
+    } else {
+        metrics_reply(r->service, r->rpc);
+    }
+}
+
+static void metrics_handle(struct service *s, struct rpc_call *rpc)
+{
+    struct metrics_request *r = arena_alloc(rpc_call_arena(rpc), sizeof *r);
+
+    if (r == NULL) {
+        rpc_fail_err(rpc, KVS_E_NOMEM);
+        return;
+    }
+    *r = (struct metrics_request){.service = s, .rpc = rpc, .census.cb = metrics_counted_cb};
+    if (!node_census(s->node, &r->census)) {
+        metrics_reply(s, rpc);
+    }
 }
 
 /* What etcd tells there of itself, but for Go's memory and the command line. */

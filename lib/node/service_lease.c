@@ -58,29 +58,71 @@ static void lease_revoke_handle(void *ctx, struct rpc_call *call)
 
 /* --- LeaseTimeToLive --- */
 
-/* Names of keys are only for those who may read them. */
-static int lease_ttl_keys(struct service_call *c, struct kvs_lease_ttl_resp *resp)
+/* In the call's arena. */
+struct lease_listing {
+    struct node_scan scan;
+    struct service_call *call;
+    struct kvs_lease_ttl_resp resp;
+    struct arena arena; /* of the keys */
+};
+
+static int lease_listing_run(struct node_scan *scan, struct mvcc_read *read)
 {
+    struct lease_listing *l = container_of(scan, struct lease_listing, scan);
+
+    arena_reset(&l->arena);
+    return mvcc_lease_keys(read, l->resp.id, &l->arena, &l->resp.keys, &l->resp.n_keys);
+}
+
+/* Names of keys are only for those who may read them. */
+static int lease_listing_permit(const struct lease_listing *l)
+{
+    struct service_call *c = l->call;
     struct auth_store *auth = apply_auth_store(node_apply(c->service->node));
     struct auth_caller caller;
-    struct mvcc_read read;
-    struct kvs_view *keys = NULL;
-    size_t n = 0;
-    int err;
+    int err = service_login_caller(c->service, &c->login, &caller);
 
-    mvcc_read_begin(node_mvcc(c->service->node), &read);
-    err = mvcc_lease_keys(&read, resp->id, rpc_call_arena(c->rpc), &keys, &n);
-    err = mvcc_confirm(node_mvcc(c->service->node), err);
-    mvcc_read_end(&read);
-    resp->keys = keys;
-    resp->n_keys = n;
-    if (err == 0) {
-        err = service_login_caller(c->service, &c->login, &caller);
-    }
-    for (size_t i = 0; i < n && err == 0; i++) {
-        err = auth_check_read(auth, &caller, keys[i], (struct kvs_view){0});
+    for (size_t i = 0; i < l->resp.n_keys && err == 0; i++) {
+        err = auth_check_read(auth, &caller, l->resp.keys[i], (struct kvs_view){0});
     }
     return err;
+}
+
+static void lease_listing_reply(struct lease_listing *l, int err)
+{
+    struct arena keys = l->arena; /* the answer frees `l` */
+
+    mvcc_read_end(&l->scan.read);
+    err = err != 0 ? err : lease_listing_permit(l);
+    if (err != 0) {
+        service_fail(l->call, err);
+    } else {
+        SERVICE_REPLY(l->call, lease_ttl_resp, &l->resp);
+    }
+    arena_fini(&keys);
+}
+
+static void lease_listed_cb(struct node_scan *scan)
+{
+    lease_listing_reply(container_of(scan, struct lease_listing, scan), scan->status);
+}
+
+static void lease_ttl_keys(struct service_call *c, const struct kvs_lease_ttl_resp *resp)
+{
+    struct arena *arena = rpc_call_arena(c->rpc);
+    struct lease_listing *l = arena_alloc(arena, sizeof *l);
+    int err;
+
+    if (l == NULL) {
+        service_fail(c, KVS_E_NOMEM);
+        return;
+    }
+    *l = (struct lease_listing){
+        .scan = {.run = lease_listing_run, .cb = lease_listed_cb}, .call = c, .resp = *resp};
+    arena_init(&l->arena, arena->max_bytes);
+    if (service_scan_is_over(c, &l->scan, &err)) {
+        lease_listing_reply(l, err);
+    }
 }
 
 static void lease_ttl_done(struct node_lease_op *op)
@@ -100,7 +142,8 @@ static void lease_ttl_done(struct node_lease_op *op)
         resp.granted_ttl_s = 0;
         err = 0;
     } else if (err == 0 && req->keys) {
-        err = lease_ttl_keys(c, &resp);
+        lease_ttl_keys(c, &resp);
+        return;
     }
     if (err != 0) {
         service_fail(c, err);

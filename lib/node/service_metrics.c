@@ -25,6 +25,10 @@ static void metrics_server(struct buf *b, struct node *n, const struct replica_s
     metrics_gauge(b, "etcd_server_is_learner", "1 if this member is a learner.", r->is_learner);
     metrics_counter(b, "etcd_server_leader_changes_seen_total", "Leader changes seen.",
                     r->leader_changes);
+    metrics_gauge(b, "kvstore_log_last_term", "Term of the last entry in the log.",
+                  r->core.last_term);
+    metrics_gauge(b, "kvstore_log_last_index", "Index of the last entry in the log.",
+                  r->core.last_index);
     metrics_gauge(b, "etcd_server_proposals_committed_total", "Index of the last committed entry.",
                   r->core.commit);
     metrics_gauge(b, "etcd_server_proposals_applied_total", "Index of the last applied entry.",
@@ -87,8 +91,10 @@ static void metrics_store(struct buf *b, struct node *n)
     metrics_counter(b, "kvstore_scrub_passes_total",
                     "Background checks of the whole database file that found no damage.",
                     mvcc_figures(node_mvcc(n))->n_scrubs);
-    metrics_gauge(b, "etcd_debugging_mvcc_keys_total", "Keys in the store.",
-                  (uint64_t)node_key_count(n));
+    if (node_key_count(n) >= 0) {
+        metrics_gauge(b, "etcd_debugging_mvcc_keys_total", "Keys in the store.",
+                      (uint64_t)node_key_count(n));
+    }
     metrics_counter(b, "etcd_debugging_mvcc_db_compaction_keys_total",
                     "Revisions removed by compactions.", mvcc_figures(node_mvcc(n))->n_compacted);
     metrics_gauge(b, "etcd_debugging_auth_revision", "Revision of users and roles.",

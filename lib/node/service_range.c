@@ -2,9 +2,11 @@
  *
  * A Range answer of ordinary size is encoded at once. A larger one is sent piece by piece straight
  * from the store's cursor: one pass adds up the size, since gRPC wants it first, a second one over
- * the same view writes as much as the stream takes. Memory is the send window, not the result. */
+ * the same view writes as much as the stream takes. Memory is the send window, not the result.
+ * The second pass runs on the loop, so it jumps over the deleted keys that the first has seen. */
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/view.h"
 #include "node/service_range.h"
 #include "node/service_unary.h"
@@ -12,6 +14,8 @@
 
 /* Up to here an answer is made in one piece. */
 #define KV_RANGE_WHOLE_BYTES (256 * 1024)
+/* Walking more records than this between two keys costs more than a new search. */
+#define KV_RANGE_GAP_RECORDS 32
 
 /* --- Range: streamed ------------------------------------------------------------------------- */
 
@@ -23,7 +27,9 @@ struct range_stream {
     struct node *node;
     struct service_call *call;
     struct node_scan scan; /* of pass one; pass two goes on with its read */
-    struct mvcc_iter *it;
+    struct buf parts; /* of the range, without the gaps: begin and end, each after its length */
+    size_t parts_at;
+    struct mvcc_iter *it;     /* in the part before that */
     struct kvs_range_req req; /* its bytes live in the call */
     struct kvs_header header;
     int64_t count; /* in the range */
@@ -39,6 +45,7 @@ static void range_stream_free(struct range_stream *s)
     list_remove(&s->link);
     mvcc_iter_close(s->it);
     mvcc_read_end(&s->scan.read);
+    buf_fini(&s->parts);
     buf_fini(&s->piece);
     kvs_free(s);
 }
@@ -50,11 +57,32 @@ static void range_stream_view(const struct range_stream *s, struct kvs_kv *kv)
     }
 }
 
-/* Pass one: how many, how large. */
+/* An end is the key followed by a zero byte. */
+static void range_stream_add_bound(struct range_stream *s, struct kvs_view key, bool is_end)
+{
+    buf_append_le32(&s->parts, (uint32_t)key.len + is_end);
+    buf_append_view(&s->parts, key);
+    if (is_end) {
+        buf_append_u8(&s->parts, 0);
+    }
+}
+
+static struct kvs_view range_stream_take_bound(struct range_stream *s)
+{
+    const uint8_t *at = (const uint8_t *)s->parts.data + s->parts_at;
+
+    kvs_assert(s->parts_at < s->parts.len);
+    s->parts_at += 4 + (size_t)load_le32(at);
+    return view_make(at + 4, load_le32(at));
+}
+
+/* Pass one: how many, how large, and where. */
 static int range_stream_measure(struct node_scan *scan, struct mvcc_read *read)
 {
     struct range_stream *s = container_of(scan, struct range_stream, scan);
     struct mvcc_iter *it;
+    struct kvs_view last = {0};
+    uint64_t spent = 0;
     struct kvs_kv kv;
     int err = mvcc_iter_open(read, s->req.key, s->req.range_end, s->req.revision, &it);
 
@@ -63,8 +91,19 @@ static int range_stream_measure(struct node_scan *scan, struct mvcc_read *read)
     }
     s->count = s->n_kvs = 0;
     s->bytes = etcd_pb_range_head_size(&s->header);
+    buf_clear(&s->parts);
     mvcc_iter_skip_values(it);
     while ((err = mvcc_iter_next(it, &kv)) == 0) {
+        bool is_far = s->n_kvs > 0 && mvcc_iter_spent(it) - spent > KV_RANGE_GAP_RECORDS;
+
+        if (is_far) {
+            range_stream_add_bound(s, last, true);
+        }
+        if (is_far || s->n_kvs == 0) {
+            range_stream_add_bound(s, kv.key, false);
+        }
+        last = kv.key;
+        spent = mvcc_iter_spent(it);
         range_stream_view(s, &kv);
         s->bytes += etcd_pb_range_kv_size(&kv);
         s->count = ++s->n_kvs;
@@ -73,9 +112,31 @@ static int range_stream_measure(struct node_scan *scan, struct mvcc_read *read)
             break;
         }
     }
+    range_stream_add_bound(s, last, true);
     mvcc_iter_close(it);
     s->bytes += etcd_pb_range_tail_size(s->n_kvs < s->count, s->count);
-    return err == KVS_E_NOT_FOUND ? 0 : err;
+    if (err == 0 || err == KVS_E_NOT_FOUND) {
+        return s->parts.failed ? KVS_E_NOMEM : 0;
+    }
+    return err;
+}
+
+static int range_stream_next(struct range_stream *s, struct kvs_kv *ret_kv)
+{
+    int err = s->it != NULL ? mvcc_iter_next(s->it, ret_kv) : KVS_E_NOT_FOUND;
+    struct kvs_view begin;
+
+    if (err != KVS_E_NOT_FOUND || s->parts_at == s->parts.len) {
+        return err;
+    }
+    mvcc_iter_close(s->it);
+    s->it = NULL;
+    begin = range_stream_take_bound(s);
+    err = mvcc_iter_open(&s->scan.read, begin, range_stream_take_bound(s), s->req.revision, &s->it);
+    if (err == 0 && s->req.keys_only) {
+        mvcc_iter_skip_values(s->it);
+    }
+    return err != 0 ? err : mvcc_iter_next(s->it, ret_kv);
 }
 
 static int range_stream_head(struct range_stream *s)
@@ -111,7 +172,7 @@ static int range_stream_kv(struct range_stream *s)
     struct kvs_kv kv;
     size_t size;
     uint8_t *at;
-    int err = mvcc_iter_next(s->it, &kv);
+    int err = range_stream_next(s, &kv);
 
     if (err != 0) {
         return err == KVS_E_NOT_FOUND ? KVS_E_INTERNAL : err; /* the view has not changed */
@@ -238,12 +299,6 @@ static void range_stream_begin(struct range_stream *s, int err)
     struct service_call *c = s->call;
     struct buf whole;
 
-    if (err == 0) {
-        err = mvcc_iter_open(&s->scan.read, s->req.key, s->req.range_end, s->req.revision, &s->it);
-    }
-    if (err == 0 && s->req.keys_only) {
-        mvcc_iter_skip_values(s->it);
-    }
     if (err == 0 && s->bytes > KV_RANGE_WHOLE_BYTES) {
         range_count_time(c, 0);
         s->progress_ms = loop_now_ms(s->service->loop);
@@ -260,22 +315,6 @@ static void range_stream_begin(struct range_stream *s, int err)
     } else {
         service_fail(c, err);
     }
-}
-
-static void scan_canceled(struct rpc_call *rpc)
-{
-    node_scan_abandon(rpc_call_user(rpc));
-}
-
-/* False: the scan goes on, and is abandoned if the client leaves. */
-static bool scan_is_over(struct service_call *c, struct node_scan *scan, int *ret_err)
-{
-    *ret_err = node_scan(c->service->node, scan);
-    if (*ret_err == KVS_E_AGAIN) {
-        rpc_call_set_user(c->rpc, scan);
-        rpc_call_on_cancel(c->rpc, scan_canceled);
-    }
-    return *ret_err != KVS_E_AGAIN;
 }
 
 static void range_stream_measured_cb(struct node_scan *scan)
@@ -304,8 +343,9 @@ static void range_answer_stream(struct service_call *c, const struct kvs_range_r
                               .req = *req,
                               .header = node_header(c->service->node)};
     list_init(&s->link);
+    buf_init(&s->parts);
     buf_init(&s->piece);
-    if (scan_is_over(c, &s->scan, &err)) {
+    if (service_scan_is_over(c, &s->scan, &err)) {
         range_stream_begin(s, err);
     }
 }
@@ -382,7 +422,7 @@ static void whole_answer(struct service_call *c,
                              .header = node_header(c->service->node),
                              .arena_bytes_max = arena->max_bytes};
     buf_init(&w->answer);
-    if (scan_is_over(c, &w->scan, &err)) {
+    if (service_scan_is_over(c, &w->scan, &err)) {
         whole_reply(w, err);
     }
 }

@@ -168,3 +168,18 @@ void service_reply_buf(struct service_call *c, struct buf *b)
     }
     rpc_reply(c->rpc, buf_take(b));
 }
+
+static void scan_canceled(struct rpc_call *rpc)
+{
+    node_scan_abandon(rpc_call_user(rpc));
+}
+
+bool service_scan_is_over(struct service_call *c, struct node_scan *scan, int *ret_err)
+{
+    *ret_err = node_scan(c->service->node, scan);
+    if (*ret_err == KVS_E_AGAIN) {
+        rpc_call_set_user(c->rpc, scan);
+        rpc_call_on_cancel(c->rpc, scan_canceled);
+    }
+    return *ret_err != KVS_E_AGAIN;
+}

@@ -58,6 +58,9 @@ void service_write_submit(struct service_call *c, void (*cb)(struct node_write *
 /* True if the write has a result to encode; else the call has been answered. */
 bool service_write_ok(struct service_call *c);
 
+/* Begins the scan. False: it goes on, and is abandoned if the client leaves. */
+bool service_scan_is_over(struct service_call *c, struct node_scan *scan, int *ret_err);
+
 /* Moves the encoding into the answer. */
 void service_reply_buf(struct service_call *c, struct buf *b);
 

@@ -11,6 +11,19 @@ static bool voters_is_worse(const struct voters_member *m, const struct voters_m
     return m->away_ms > than->away_ms;
 }
 
+uint64_t voters_leaving(const struct voters_member *members, size_t n)
+{
+    const struct voters_member *chosen = NULL;
+
+    for (const struct voters_member *m = members; m < members + n; m++) {
+        if (m->leaves && m->resigns_ms > 0 &&
+            (chosen == NULL || chosen->leads || (chosen->votes && !m->votes))) {
+            chosen = m;
+        }
+    }
+    return chosen != NULL ? chosen->id : 0;
+}
+
 uint64_t voters_absent(const struct voters_member *members, size_t n, uint64_t away_ms_max)
 {
     const struct voters_member *longest = NULL;

@@ -1,8 +1,12 @@
 """Members that share one command line come, go, move and are copied, without an operator."""
+import contextlib
 import os
 import random
+import re
 import shutil
+import signal
 import socket
+import urllib.request
 
 from harness.api import Client
 from harness.checks import equal
@@ -181,13 +185,111 @@ def all_members_move_at_once(server: str) -> None:
             for peer in moving:
                 peer.kill()
                 peer.move()
-            for peer in moving:
-                peer.start()
-            for peer in moving:
-                peer.wait_ready()
+            start_all(moving)
             wait_members(group)
             equal([member_id(peer) for peer in group], ids)
             equal(try_call(group[0], "Range", key=b"k").kvs[0].value, b"v")
+
+
+def is_ready(node: Node) -> bool:
+    with contextlib.suppress(OSError), urllib.request.urlopen(f"{node.client_url}/readyz", timeout=READY_S):
+        return True
+    return False
+
+
+def start_all(group: list[Peer]) -> None:
+    for peer in group:
+        peer.start()
+    for peer in group:
+        peer.wait_ready()
+
+
+@scenario
+def members_move_before_their_stores_know_each_other(server: str) -> None:
+    """Just after the founding, only the logs have the members."""
+    with Cluster(server, 0) as c:
+        group = group_of(c, 3, "--voters=3")
+        for peer in group:
+            peer.kill()
+            peer.move()
+        start_all(group)
+        wait_members(group)
+
+
+@scenario
+def members_exchange_their_addresses(server: str) -> None:
+    with Cluster(server, 0) as c:
+        group = group_of(c, 3, "--voters=3")
+        places = [(peer.peer_port, peer.address) for peer in group]
+        for peer, place in zip(group, places[1:] + places[:1]):
+            peer.kill()
+            peer.peer_port, peer.address = place
+        start_all(group)
+        wait_until(lambda: all(f"https://{peer.address}" in m.peerURLs for peer in group for m in members(peer)
+                               if m.ID == member_id(peer)), READY_S, "the new addresses", 0.2)
+
+
+@scenario
+def a_newcomer_joins_while_all_move(server: str) -> None:
+    """It is ready only once it has the vote of the member that it replaces."""
+    with Cluster(server, 0) as c:
+        group = group_of(c, 3, "--voters=3")
+        for peer in group:
+            equal(peer.stop(), 0)
+            peer.move()
+        shutil.rmtree(group[2].data_dir)
+        start_all(group)
+        wait_until(lambda: is_ready(group[2]), READY_S, "the newcomer's readiness")
+        group[0].kill()
+        try_call(group[2], "Put", key=b"k", value=b"v")
+
+
+@scenario
+def a_member_whose_address_was_taken_joins_again(server: str) -> None:
+    with Cluster(server, 0) as c:
+        group = group_of(c, 3, "--voters=3")
+        away, other = group[2], Peer(c, group, "--voters=3")
+        equal(away.stop(), 0)
+        other.peer_port, other.address = away.peer_port, away.address
+        away.move()
+        start_all([other])
+        start_all([away])
+        wait_members(group)
+
+
+@scenario
+def three_stay_if_all_leave_at_once(server: str) -> None:
+    for _ in range(rounds(2)):
+        with Cluster(server, 0) as c:
+            group = group_of(c, 6, "--voters=3", "--leave-on-stop")
+            for peer in group:
+                peer.wait_log("ready to serve client requests")
+            for peer in group:
+                peer.signal(signal.SIGTERM)
+            equal([peer.stop() for peer in group], [0] * 6)
+            start_all(group)
+            left = sum(os.path.exists(f"{peer.data_dir}/store.removed") for peer in group)
+            assert 1 <= left <= 3, f"{left} have left"
+
+
+@scenario
+def the_log_shows_who_is_newest_after_a_crash(server: str) -> None:
+    def newest(node: Node) -> list[int]:
+        node.start()
+        try_call(node, "Status")
+        with urllib.request.urlopen(f"{node.client_url}/metrics", timeout=READY_S) as page:
+            figures = re.findall(r"^kvstore_log_last_(?:term|index) (\d+)", page.read().decode(), re.M)
+        node.kill()
+        return [int(figure) for figure in figures]
+
+    with listed_cluster(server) as c:
+        behind, ahead, third = c.nodes
+        equal(behind.stop(), 0)
+        for number in range(20):
+            try_call(ahead, "Put", key=b"k%d" % number)
+        ahead.kill()
+        third.kill()
+        assert newest(ahead) > newest(behind)
 
 
 def listed_cluster(server: str) -> Cluster:

@@ -165,6 +165,55 @@ def long_reads_leave_the_loop(server):
 
 
 @scenario
+def long_walks_of_writes_leave_the_loop(server):
+    """Other requests are answered while a transaction, which also writes, looks at millions of keys."""
+    if is_etcd(server):
+        raise Skip("etcd holds its other requests up")
+    n, everything = 20000, {"key": b"k/", "range_end": b"k0"}
+    costly = [{"request_range": {**everything, "limit": 1, "sort_order": 2, "sort_target": 4}}] * 100
+    with Cluster(server, 1, ("--max-txn-ops=1000",)) as c, Client(c.nodes[0].endpoint) as client, \
+            concurrent.futures.ThreadPoolExecutor(1) as pool:
+        def key_count():
+            with urllib.request.urlopen(c.nodes[0].client_url + "/metrics", timeout=60) as reply:
+                return int(re.findall(rb"^etcd_debugging_mvcc_keys_total (\d+)", reply.read(), re.M)[0])
+
+        def applied_and_committed():
+            status = client.call("Status")
+            return status.raftAppliedIndex, status.raftIndex
+
+        lease = client.call("LeaseGrant", TTL=600).ID
+        for at in range(0, n, 1000):
+            client.call("Txn", success=[{"request_put": {"key": b"k/%05d" % i, "value": b"%05d" % i, "lease": lease}}
+                                        for i in range(at, at + 1000)])
+        assert key_count() == n == len(client.call("LeaseTimeToLive", timeout_s=60, ID=lease, keys=True).keys)
+
+        # The write is visible, and is overwritten, before its answer comes. That still shows the state of its own moment.
+        put = {"request_put": {"key": b"k/new", "value": b"z"}}
+        answer = pool.submit(client.call, "Txn", timeout_s=600, success=[costly[0], put, *costly])
+        wait_until(lambda: client.call("Range", key=b"k/new").kvs, 60, "the write", 0.001)
+        client.call("DeleteRange", key=b"k/new")
+        assert not answer.done(), "the other requests have waited for it"
+        keys = [each.response_range.kvs[0].key for each in answer.result().responses if each.HasField("response_range")]
+        assert keys == [b"k/%05d" % (n - 1)] + [b"k/new"] * 100, keys
+
+        # Comparisons decide the write, so the log waits, but the member answers.
+        compare = [{**everything, "target": 0, "result": 1, "version": 0}] * 300
+        answer = pool.submit(client.call, "Txn", timeout_s=600, compare=compare, success=[put])
+        wait_until(lambda: len(set(applied_and_committed())) == 2 and not client.call("Range", key=b"k/new", serializable=True).kvs,
+                   60, "an answer while the entry waits", 0.001)
+        assert answer.result().succeeded
+
+        # Long runs of deleted keys before, between and behind the others.
+        for begin, end, count in (0, 5000, 5000), (5003, 12000, 6997), (12002, n, n - 12002):
+            deleted = client.call("DeleteRange", timeout_s=60, key=b"k/%05d" % begin, range_end=b"k/%05d" % end, prev_kv=True)
+            assert deleted.deleted == len(deleted.prev_kvs) == count, deleted.deleted
+        left = [b"k/05000", b"k/05001", b"k/05002", b"k/12000", b"k/12001", b"k/new"]
+        for limit in range(len(left) + 1):
+            assert [kv.key for kv in client.call("Range", **everything, limit=limit).kvs] == left[:limit or None], limit
+        assert key_count() == len(left)
+
+
+@scenario
 def a_range_in_messages(server):
     """Put together they are what Range answers; only the last has header, count and `more`."""
     if is_etcd(server):

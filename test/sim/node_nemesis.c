@@ -114,11 +114,24 @@ static void nemesis_stop(struct sim_node *n)
     }
 }
 
+/* If it had been admitted, the cluster has a member that will never start. */
+static void nemesis_kill_newcomer(struct sim *s)
+{
+    struct sim_node *n = &s->nodes[rng_below(&s->rng, SIM_NODES_MAX)];
+
+    if (n->entry.active) {
+        sim_enter(n, rng_below(&s->rng, 200000));
+    }
+}
+
 static void nemesis_machine(struct world *w, enum fault fault)
 {
     struct sim *s = &w->sim;
     struct sim_node *n = nemesis_victim(w);
 
+    if (s->has_secret) {
+        nemesis_kill_newcomer(s);
+    }
     if (n == NULL) {
         return;
     }
@@ -245,7 +258,13 @@ static void nemesis_change(struct world *w)
         return;
     }
     nm->change_at = world_pick(w);
-    if (nemesis_learner(w) != NULL && rng_percent(rng, 60)) {
+    if (w->sim.has_secret && (members <= 1 || rng_percent(rng, 70))) {
+        if (sim_spare(&w->sim) != NULL) {
+            sim_enter(sim_spare(&w->sim), 0);
+        }
+    } else if (w->sim.has_secret) {
+        nemesis_ask(w, NODE_CHANGE_REMOVE, nemesis_victim(w));
+    } else if (nemesis_learner(w) != NULL && rng_percent(rng, 60)) {
         nemesis_ask(w, NODE_CHANGE_PROMOTE, nemesis_learner(w));
     } else if (members < SIM_NODES_MAX && (members == 1 || rng_percent(rng, 45))) {
         nemesis_ask(w, rng_percent(rng, 50) ? NODE_CHANGE_ADD : NODE_CHANGE_ADD_LEARNER,
@@ -336,6 +355,9 @@ void nemesis_start(struct world *w)
         nm->faults =
             (nm->faults | FAULT_CLEAN_RESTART | FAULT_MEMBERS) & ~(unsigned)FAULT_LOST_DISK;
     }
+    if (w->sim.has_secret) {
+        nm->faults |= FAULT_KILL;
+    }
     if ((nm->faults & FAULT_LOST_DISK) != 0 && w->sim.n_founders > 2 && rng_percent(rng, 50)) {
         nm->faults &= ~(unsigned)FAULT_MEMBERS;
     } else {
@@ -345,7 +367,7 @@ void nemesis_start(struct world *w)
     nm->period_ms = (unsigned)rng_between(rng, 100, 1200);
     nm->downtime_percent = (unsigned)rng_between(rng, 3, 40);
     nm->on = true;
-    sim_at(&w->sim, 1500000, nemesis_step, NULL, w, 0);
+    sim_at(&w->sim, w->sim.has_secret ? 0 : 1500000, nemesis_step, NULL, w, 0);
     if (w->sim.seed % 5 == 1 && (nm->faults & FAULT_LOST_DISK) == 0) {
         damage_start(w);
     }

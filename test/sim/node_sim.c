@@ -287,6 +287,9 @@ static void sim_tick(struct sim *s, struct sim_event *e)
     if (n->up && n->life == e->life) {
         sim_deliver_digests(n);
         node_tick(n->node);
+        if (s->has_secret) {
+            sim_locate_tick(n);
+        }
         sim_at(s, SIM_TICK_MS * 1000, sim_tick, n, NULL, 0);
     }
 }
@@ -306,6 +309,9 @@ static struct mvcc *sim_open_store(struct sim_node *n)
     options.freeze_bytes = n->sim->store_batch_bytes;
     options.freeze_ms = 1000;
     options.compact_step = 50;
+    if (n->sim->sweep_min_keys != 0) {
+        options.sweep_min_keys = n->sim->sweep_min_keys;
+    }
     options.hash_seed = n->sim->seed;
     options.progress = sim_progress;
     options.progress_ctx = n;
@@ -377,6 +383,7 @@ static void sim_new_node(struct sim_node *n, struct mvcc *mvcc)
         .max_txn_ops = 128,
         .progress_notify_ms = 5000,
         .strict_reconfig = s->strict_reconfig,
+        .has_secret = s->has_secret,
         .voters = s->voters,
         .remove_absent_ms = s->remove_absent_ms,
     };
@@ -462,6 +469,9 @@ static void sim_start(struct sim_node *n)
         sim_bootstrap_store(n);
     }
     n->up = true;
+    if (s->has_secret) {
+        sim_locate_begin(n);
+    }
     sim_must(s, node_start(n->node, &state), "start");
     replica_state_fini(&state);
     n->woken = true;
@@ -560,6 +570,9 @@ void sim_restart(struct sim_node *n)
     }
     sim_trace(n->sim, "node %u starts", n->at);
     sim_note(n->sim, 0xbeef0000 + n->at);
+    if (n->sim->has_secret) {
+        sim_take_place(n, n->sim->moves && rng_percent(&n->sim->rng, 50));
+    }
     sim_start(n);
 }
 
@@ -678,9 +691,35 @@ void sim_init(struct sim *s, uint64_t seed, unsigned n_founders, const char *scr
 
 void sim_start_founders(struct sim *s)
 {
-    for (unsigned i = 0; i < s->n_founders; i++) {
-        sim_start(&s->nodes[i]);
+    if (s->has_secret) {
+        s->cluster = (struct ident_cluster){0};
+        for (unsigned i = 0; i < s->n_founders; i++) {
+            sim_wipe(&s->nodes[i]);
+        }
     }
+    for (unsigned i = 0; i < s->n_founders; i++) {
+        if (s->has_secret) {
+            sim_enter(&s->nodes[i], rng_below(&s->rng, 500000));
+        } else {
+            sim_start(&s->nodes[i]);
+        }
+    }
+}
+
+void sim_found(struct sim_node *n)
+{
+    struct sim *s = n->sim;
+    struct kvs_error error;
+    char url[SIM_URL_MAX];
+    char text[SIM_URL_MAX + 8];
+
+    sim_trace(s, "node %u founds the cluster", n->at);
+    (void)sim_url_of(n->port, url);
+    (void)snprintf(text, sizeof text, "first=%s", url);
+    sim_must(s, ident_parse_cluster(text, "sim", &s->arena, &s->cluster, &error), "cluster");
+    n->id = s->cluster.members[0].id;
+    n->member = n->founder = true;
+    sim_start(n);
 }
 
 static void sim_free_events(struct sim *s)
@@ -791,7 +830,7 @@ struct sim_node *sim_leader(struct sim *s)
 struct sim_node *sim_spare(struct sim *s)
 {
     for (unsigned i = 0; i < SIM_NODES_MAX; i++) {
-        if (!s->nodes[i].member) {
+        if (!s->nodes[i].member && !s->nodes[i].entry.active) {
             return &s->nodes[i];
         }
     }

@@ -6,7 +6,7 @@ set(sim_lib ${CMAKE_SOURCE_DIR}/lib)
 # The node without sockets: what kvstored adds to it has tests of its own.
 file(GLOB node_pure_sources CONFIGURE_DEPENDS
   ${sim_lib}/node/node.c ${sim_lib}/node/node_*.c ${sim_lib}/node/ident*.c
-  ${sim_lib}/node/digest.c ${sim_lib}/node/levels.c ${sim_lib}/node/voters.c)
+  ${sim_lib}/node/digest.c ${sim_lib}/node/founding.c ${sim_lib}/node/levels.c ${sim_lib}/node/voters.c)
 add_executable(node_sim ${node_sim_sources} ${node_pure_sources})
 target_link_libraries(node_sim PRIVATE kvs_options kvs_base kvs_backend kvs_mvcc kvs_lease kvs_watch
   kvs_apply kvs_replica kvs_sim_disk PkgConfig::OPENSSL)
@@ -26,7 +26,8 @@ kvs_label_tests("sim;quick" 180 sim.node_random sim.node_repeatable sim.node_rep
 # test as well (test_node_peers, test_replica_guests).
 #   23638, 20270  restarted while only the log named the member whose vote was needed: no leader
 #   20004         slept while the others were replaced: refused its leader
-foreach(seed 23638 20270 20004)
+#   757           snapshots for members that had been removed kept all others waiting
+foreach(seed 23638 20270 20004 757)
   add_test(NAME sim.node_seed_${seed} COMMAND node_sim --seed ${seed})
   kvs_label_tests("sim;quick" 180 sim.node_seed_${seed})
 endforeach()

@@ -12,6 +12,8 @@
  *   node_nemesis.c      faults and changes of members
  *   node_losses.c       disks that forget
  *   node_damage.c       stores that are damaged, and their repair
+ *   node_entry.c        processes without data that found a cluster or join it
+ *   node_places.c       members that move, and copies
  *   node_sim_run.c      one life: chaos, healing, verdict
  *
  * The store's file is a real LMDB environment in a scratch folder; its jobs run whole or, at a
@@ -28,8 +30,10 @@
 #include "base/attr.h"
 #include "base/list.h"
 #include "base/rand.h"
+#include "node/founding.h"
 #include "node/ident.h"
 #include "node/node.h"
+#include "node/node_locate.h"
 #include "sim_disk.h"
 
 enum {
@@ -37,6 +41,7 @@ enum {
     SIM_TICK_MS = 50,
     SIM_ELECTION_MS = 500,
     SIM_PATH_MAX = 512,
+    SIM_URL_MAX = 32,
     SIM_REMOVED_MAX = 256,
     SIM_DIGESTS_MAX = 32,
     SIM_EVENTS_MAX = 1000000, /* of one life: some 30,000 are usual */
@@ -82,6 +87,32 @@ enum sim_damage {
     SIM_DAMAGE_FOUND,  /* it stays down until it is repaired */
 };
 
+/* Of a process without data. */
+struct sim_entry {
+    bool active;
+    struct founding founding;
+    unsigned ports[SIM_NODES_MAX]; /* of this attempt */
+    unsigned attempts;
+    uint64_t question; /* that is under way; 0: none */
+    int status;        /* of its answer */
+    uint64_t newcomer;
+};
+
+struct sim_question {
+    bool is_open;
+    unsigned port;
+    enum locate_target target;
+    struct locate_answer answer;
+    char our_url[SIM_URL_MAX];
+};
+
+struct sim_place {
+    struct locate locate;
+    struct kvs_view url;
+    char url_text[SIM_URL_MAX];
+    struct sim_question questions[8 * SIM_NODES_MAX];
+};
+
 struct sim_node {
     struct sim *sim;
     unsigned at; /* in sim->nodes */
@@ -97,6 +128,9 @@ struct sim_node {
     bool resigns; /* and ends once it has */
     uint64_t id;
     struct kvs_view peer_url;
+    unsigned port; /* instead, with a secret; 0: it has none at the moment */
+    struct sim_entry entry;
+    struct sim_place place;
     char dir[SIM_PATH_MAX + 16];
     struct sim_disk *disk;
     struct sim_disk *copy; /* an older state, with that of the store in `dir`.copy; or NULL */
@@ -110,10 +144,12 @@ struct sim_node {
     struct transport_events events;
     bool has_events;
     uint64_t peers[2 * CORE_PEERS_MAX]; /* whom it connects to and accepts */
+    unsigned peer_ports[2 * CORE_PEERS_MAX][2];
     size_t n_peers;
     bool knows_itself; /* its own address, for introductions */
     bool admits_guests;
     uint64_t guests[TRANSPORT_GUESTS_MAX];
+    unsigned guest_ports[TRANSPORT_GUESTS_MAX];
     size_t n_guests;
     uint64_t removed[SIM_REMOVED_MAX]; /* who gets an answer that says so */
     size_t n_removed;
@@ -176,6 +212,10 @@ struct sim {
     bool strict_reconfig;
     uint32_t voters; /* as in node_config */
     uint64_t remove_absent_ms;
+    bool has_secret; /* it is founded and joined without an operator, and addresses count */
+    bool moves;      /* members may restart at another address */
+    uint64_t n_questions;
+    uint32_t sweep_min_keys; /* as in mvcc_options; 0: the default */
     uint64_t snapshot_count;
     size_t store_batch_bytes; /* of one transaction of the store */
     struct replica_limits limits;
@@ -201,7 +241,7 @@ struct sim {
 /* A cluster of `n_founders` nodes that are up, with nothing written yet. Aborts the test program
  * when the machine fails it. */
 void sim_init(struct sim *s, uint64_t seed, unsigned n_founders, const char *scratch, bool trace);
-/* The nodes of the founders come up. */
+/* The nodes of the founders come up; with a secret, as processes without data. */
 void sim_start_founders(struct sim *s);
 void sim_fini(struct sim *s);
 
@@ -234,6 +274,29 @@ void sim_net_start(struct sim_node *n);
 void sim_deliver(struct sim *s, struct sim_event *e);
 /* Before each tick. */
 void sim_deliver_digests(struct sim_node *n);
+
+/* Whether a question gets through now, and how long it takes. */
+bool sim_passes(const struct sim_node *from, const struct sim_node *to);
+uint64_t sim_latency_us(struct sim *s);
+/* `n` reaches that member at an address that it has for it. */
+bool sim_is_connected(const struct sim_node *n, uint64_t id);
+bool sim_knows_removed(const struct sim_node *n, uint64_t id);
+
+/* node_entry.c. A process without data starts in a free slot, or takes the place of another. */
+void sim_enter(struct sim_node *n, uint64_t after_us);
+/* It starts a cluster of one. */
+void sim_found(struct sim_node *n);
+
+/* node_places.c */
+struct kvs_view sim_url_of(unsigned port, char text[SIM_URL_MAX]);
+unsigned sim_port_of(struct kvs_view url); /* 0: it leads nowhere */
+struct sim_node *sim_node_at(struct sim *s, unsigned port);
+size_t sim_list_ports(const struct sim *s, unsigned ports[SIM_NODES_MAX]);
+void sim_take_place(struct sim_node *n, bool moves); /* before a process starts */
+void sim_locate_begin(struct sim_node *n);
+void sim_locate_tick(struct sim_node *n);
+/* The table has the node's address, and a copy of the node would be refused. */
+void sim_check_copy(struct sim_node *n);
 
 void sim_remove_tree(const char *path);
 

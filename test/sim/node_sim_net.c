@@ -39,6 +39,59 @@ static bool sim_knows(const struct sim_node *n, uint64_t id)
     return sim_is_among(n->peers, n->n_peers, id) || sim_is_among(n->guests, n->n_guests, id);
 }
 
+/* Whether one of the addresses that `n` has for its peer leads there. */
+static bool sim_finds(const struct sim_node *n, const struct sim_node *peer)
+{
+    for (size_t i = 0; i < n->n_peers; i++) {
+        if (n->peers[i] == peer->id) {
+            return n->peer_ports[i][0] == peer->port || n->peer_ports[i][1] == peer->port;
+        }
+    }
+    for (size_t i = 0; i < n->n_guests; i++) {
+        if (n->guests[i] == peer->id) {
+            return n->guest_ports[i] == peer->port;
+        }
+    }
+    return false;
+}
+
+/* Where it says that it can be reached. */
+static unsigned sim_own_port(const struct sim_node *n)
+{
+    for (size_t i = 0; i < n->n_peers; i++) {
+        if (n->peers[i] == n->id) {
+            return n->peer_ports[i][0];
+        }
+    }
+    return 0;
+}
+
+bool sim_is_connected(const struct sim_node *n, uint64_t id)
+{
+    const struct sim_node *peer = sim_node_of(n->sim, id);
+
+    return peer != NULL && peer != n && peer->up && !n->sim->cut[n->at][peer->at] &&
+           sim_finds(n, peer);
+}
+
+bool sim_knows_removed(const struct sim_node *n, uint64_t id)
+{
+    return sim_is_among(n->removed, n->n_removed, id);
+}
+
+bool sim_passes(const struct sim_node *from, const struct sim_node *to)
+{
+    struct sim *s = from->sim;
+
+    return from == to ||
+           (!s->cut[from->at][to->at] && !rng_percent(&s->rng, s->faults.drop_percent / 4));
+}
+
+uint64_t sim_latency_us(struct sim *s)
+{
+    return 100 + rng_below(&s->rng, s->faults.delay_us_max + 1);
+}
+
 /* As the handshake does: an unknown sender that says where it can be reached is taken for a peer
  * while guests are admitted. */
 static bool sim_admits(struct sim_node *n, uint64_t from)
@@ -53,6 +106,7 @@ static bool sim_admits(struct sim_node *n, uint64_t from)
         return false;
     }
     sim_trace(n->sim, "node %u admits %" PRIx64 " as a guest", n->at, from);
+    n->guest_ports[n->n_guests] = sim_own_port(sender);
     n->guests[n->n_guests++] = from;
     return true;
 }
@@ -72,7 +126,7 @@ static bool sim_was_removed(struct sim *s, const struct sim_node *to, uint64_t f
 {
     struct sim_node *sender = sim_node_of(s, from);
 
-    if (!sim_is_among(to->removed, to->n_removed, from)) {
+    if (!sim_knows_removed(to, from)) {
         return false;
     }
     if (sender != NULL && sender->up && !s->cut[to->at][sender->at]) {
@@ -190,6 +244,9 @@ sim_send(struct transport *t, uint64_t to, enum transport_stream stream, struct 
         return;
     }
     s->frames_sent++;
+    if (s->has_secret && peer != NULL && !sim_finds(n, peer)) {
+        peer = NULL;
+    }
     if (!sim_knows(n, to)) {
         rcbuf_unref(frame);
         return; /* nobody knows where it is */
@@ -228,6 +285,9 @@ static int sim_set_peers(struct transport *t, const struct transport_peer *peers
     n->knows_itself = false;
     for (size_t i = 0; i < n_peers; i++) {
         n->peers[i] = peers[i].id;
+        for (size_t k = 0; k < ARRAY_LEN(n->peer_ports[i]); k++) {
+            n->peer_ports[i][k] = k < peers[i].n_urls ? sim_port_of(view_str(peers[i].urls[k])) : 0;
+        }
         n->knows_itself = n->knows_itself || peers[i].id == n->id;
     }
     return 0;
@@ -240,6 +300,7 @@ static void sim_forget_guests(struct sim_node *n, const uint64_t *gone, size_t n
 
     for (size_t i = 0; i < n->n_guests; i++) {
         if (!sim_is_among(gone, n_gone, n->guests[i])) {
+            n->guest_ports[kept] = n->guest_ports[i];
             n->guests[kept++] = n->guests[i];
         }
     }
@@ -282,9 +343,10 @@ static void sim_reset_stream(struct transport *t, uint64_t to, enum transport_st
 static bool
 sim_peer_stats(struct transport *t, uint64_t peer, struct transport_peer_stats *ret_stats)
 {
-    (void)t;
-    (void)peer;
-    *ret_stats = (struct transport_peer_stats){.connected = true};
+    const struct sim_node *n = container_of(t, struct sim_node, transport);
+
+    *ret_stats = (struct transport_peer_stats){.connected = !n->sim->has_secret ||
+                                                            sim_is_connected(n, peer)};
     return true;
 }
 
@@ -306,6 +368,7 @@ static void sim_ask_members(struct sim_node *n)
 
     for (unsigned i = 0; i < SIM_NODES_MAX; i++) {
         if (s->nodes[i].member) {
+            n->peer_ports[n->n_peers][0] = n->peer_ports[n->n_peers][1] = s->nodes[i].port;
             n->peers[n->n_peers++] = s->nodes[i].id;
         }
     }

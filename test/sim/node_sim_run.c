@@ -93,18 +93,28 @@ static void world_limits(struct world *w, struct rng *dice)
 static void world_init(struct world *w, const struct world_options *o)
 {
     static const unsigned founders[] = {1, 2, 3, 3, 3, 3, 4, 5, 5, 7};
+    bool has_secret = o->seed % 5 == 2;
     struct rng dice;
+    unsigned n_founders;
 
     rng_init(&dice, o->seed ^ 0x5eed);
     *w = (struct world){.n_ops = 0};
     arena_init(&w->truth.arena, 0);
-    sim_init(&w->sim, o->seed, founders[rng_below(&dice, ARRAY_LEN(founders))], o->scratch,
-             o->trace);
+    n_founders = founders[rng_below(&dice, ARRAY_LEN(founders))];
+    sim_init(&w->sim, o->seed, has_secret && n_founders < 3 ? 5 : n_founders, o->scratch, o->trace);
     w->sim.strict_reconfig = rng_percent(&dice, 70);
     world_limits(w, &dice);
     if (o->seed % 5 == 3) { /* the cluster looks after its members */
         w->sim.voters = 3;
         w->sim.remove_absent_ms = rng_percent(&dice, 70) ? rng_between(&dice, 1000, 4000) : 0;
+    }
+    if (has_secret) {
+        w->sim.has_secret = w->sim.moves = true;
+        w->sim.voters = 3;
+        w->sim.remove_absent_ms = rng_between(&dice, 3000, 8000);
+    }
+    if (o->seed % 7 == 2) { /* so that entries are rehearsed and swept, with so few keys */
+        w->sim.sweep_min_keys = 2;
     }
     w->sim.hooks = (struct sim_hooks){world_closing, world_started, w};
     for (unsigned i = 0; i < SIM_NODES_MAX; i++) {
@@ -137,9 +147,13 @@ static bool world_is_idle(struct sim *s, void *ctx)
 {
     struct world *w = ctx;
 
-    (void)s;
     for (unsigned i = 0; i < w->n_clients; i++) {
         if (w->clients[i].op != NULL) {
+            return false;
+        }
+    }
+    for (unsigned i = 0; i < SIM_NODES_MAX; i++) {
+        if (s->nodes[i].entry.active) {
             return false;
         }
     }
@@ -332,6 +346,7 @@ static bool world_is_confirmed(struct sim *s, void *ctx)
 static void world_heal(struct world *w)
 {
     w->nemesis.on = false;
+    w->sim.moves = false;
     sim_heal(&w->sim);
     world_await(w, world_has_leader, "there is a leader");
     (void)sim_run(&w->sim, 3000000, NULL, NULL); /* clients go on for a while */
@@ -357,6 +372,9 @@ static void world_check_nodes(struct world *w)
     for (unsigned i = 0; i < SIM_NODES_MAX; i++) {
         if (w->sim.nodes[i].up) {
             truth_compare_node(w, &w->sim.nodes[i]);
+        }
+        if (w->sim.nodes[i].up && w->sim.has_secret) {
+            sim_check_copy(&w->sim.nodes[i]);
         }
     }
 }

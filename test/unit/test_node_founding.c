@@ -6,47 +6,55 @@
 
 enum { PROCESSES = 5, NEEDED = 3 };
 
+static bool claims(uint64_t id, const uint64_t *answers, size_t n_answers, bool is_whole)
+{
+    struct founding f = {.id = id, .n_needed = NEEDED};
+
+    founding_begin(&f, n_answers, is_whole);
+    for (size_t i = 0; i < n_answers; i++) {
+        assert_int_equal(f.step, FOUNDING_ASK);
+        founding_answered(&f, answers[i], 1);
+    }
+    return f.step == FOUNDING_CLAIM;
+}
+
 static void test_who_is_a_candidate(void **state)
 {
     (void)state;
-    assert_true(founding_is_candidate(3, (uint64_t[]){7, 3, 5}, 3, NEEDED));
-    assert_false(founding_is_candidate(5, (uint64_t[]){7, 3, 5}, 3, NEEDED));
-    assert_false(founding_is_candidate(1, (uint64_t[]){7, 3, 5}, 3, NEEDED)); /* it is not listed */
-    assert_false(founding_is_candidate(3, (uint64_t[]){7, 3, 5, 0}, 4, NEEDED));
-    assert_false(founding_is_candidate(3, (uint64_t[]){7, 3, 7}, 3, NEEDED));
+    assert_true(claims(3, (uint64_t[]){7, 3, 5}, 3, true));
+    assert_false(claims(3, (uint64_t[]){7, 3, 5}, 3, false));
+    assert_false(claims(5, (uint64_t[]){7, 3, 5}, 3, true));
+    assert_false(claims(1, (uint64_t[]){7, 3, 5}, 3, true)); /* it is not listed */
+    assert_false(claims(3, (uint64_t[]){7, 3, 5, 0}, 4, true));
+    assert_false(claims(3, (uint64_t[]){7, 3, 7}, 3, true));
 }
 
 struct process {
-    struct founding_grant grant;
-    uint64_t view[NEEDED]; /* ids are places plus one */
-    size_t n_granted;      /* 0: it does not claim */
-    uint64_t began_ms;
+    struct founding founding; /* ids are places plus one */
     bool has_founded;
 };
 
 /* One question of a claim. A founder answers no more, so nobody who asks it can win. */
 static void process_step(struct process *all, uint64_t id, struct rng *rng, uint64_t now_ms)
 {
-    struct process *p = &all[id - 1];
+    struct founding *f = &all[id - 1].founding;
     struct process *asked;
+    uint64_t other;
 
-    if (p->n_granted == 0) {
-        p->view[0] = id;
-        for (size_t i = 1; i < NEEDED; i++) {
-            p->view[i] = 1 + rng_below(rng, PROCESSES);
+    if (f->step != FOUNDING_CLAIM) {
+        f->id = id;
+        f->n_needed = NEEDED;
+        founding_begin(f, NEEDED, true);
+        for (size_t i = 0; i < NEEDED; i++) {
+            founding_answered(f, i == 0 ? id : 1 + rng_below(rng, PROCESSES), now_ms);
         }
-        p->began_ms = now_ms;
-        if (!founding_is_candidate(id, p->view, NEEDED, NEEDED)) {
-            return;
-        }
+        return;
     }
-    asked = &all[p->view[p->n_granted] - 1];
-    p->n_granted =
-        !asked->has_founded && founding_grant(&asked->grant, id, now_ms) ? p->n_granted + 1 : 0;
-    if (p->n_granted == NEEDED) {
-        p->has_founded = now_ms - p->began_ms < FOUNDING_CLAIM_MS;
-        p->n_granted = 0;
-    }
+    other = f->others[f->at];
+    asked = &all[other - 1];
+    founding_answered(
+        f, !asked->has_founded && founding_grant(&asked->founding, id, now_ms) ? other : 0, now_ms);
+    all[id - 1].has_founded = f->step == FOUNDING_FOUND;
 }
 
 /* Any two views of three among five overlap. Whoever has granted a claim joins its winner before
@@ -69,8 +77,9 @@ static void test_overlapping_views_have_one_founder(void **state)
             if (!all[id - 1].has_founded) {
                 process_step(all, id, &rng, now_ms);
                 founders += all[id - 1].has_founded;
-                end_ms =
-                    all[id - 1].has_founded ? all[id - 1].began_ms + FOUNDING_GRANT_MS : end_ms;
+                end_ms = all[id - 1].has_founded
+                             ? all[id - 1].founding.claim_began_ms + FOUNDING_GRANT_MS
+                             : end_ms;
             }
         }
         assert_in_range(founders, 0, 1);

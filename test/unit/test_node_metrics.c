@@ -155,6 +155,7 @@ static void test_the_page_of_a_node(void **state)
     assert_int_equal(rpc_server_new(loop, NULL, NULL, &rpc), 0);
     assert_int_equal(service_init(&service, d.node, loop, rpc), 0);
     buf_init(&b);
+    assert_false(node_census(d.node, &(struct node_census){0}));
     service_metrics_write(&service, &b);
     read_page(&b, &page);
     assert_true(page.n_samples > 60);
