@@ -43,6 +43,7 @@ void flat_db_unref(struct kvs_db *db)
     if (atomic_fetch_sub(&db->refs, 1) == 1) {
         mbox_free(db->inbox);
         mbox_free(db->ready);
+        (void)sem_destroy(&db->has_left);
         arena_fini(&db->arena);
         kvs_free(db);
     }
@@ -60,6 +61,8 @@ struct kvs_db *kvs_db_new(void)
     arena_init(&db->arena, 0);
     list_init(&db->ready_taken);
     list_init(&db->listeners);
+    list_init(&db->holds);
+    (void)sem_init(&db->has_left, 0, 0); /* fails only for a value that is too large */
     kvs_node_options_init(&db->node_options);
     db->node_options.log_level = KVS_LOG_WARN;
     db->node_options.event_fn = flat_events_on_node;
@@ -209,6 +212,9 @@ void kvs_db_close(struct kvs_db *db)
 {
     if (db == NULL || flat_is_inherited(db)) {
         return;
+    }
+    if (db->client != NULL) {
+        flat_holds_leave(db);
     }
     mbox_stop(db->inbox);
     mbox_stop(db->ready);

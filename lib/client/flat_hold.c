@@ -5,35 +5,51 @@
  *
  * A failure ends the call at once, because another program may get the lock. A cancelled call ends
  * when the lease is revoked. */
+#include <errno.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/view.h"
 #include "client/flat_int.h"
 #include "client/lock_int.h"
 
 enum { HOLD_SUFFIX_MAX = 17 }; /* '/' and the lease in hex */
+enum { HOLD_LEAVE_S = 2 };
 
 enum hold_kind { HOLD_LEASE, HOLD_LOCK, HOLD_LOCK_IF_FREE };
 
 struct hold {
     struct kvs_call call;
+    struct list link;                /* in db->holds */
     kvs_lease_id lease;              /* 0: not granted yet */
     struct kvs_lease_keeper *keeper; /* NULL: none runs */
     struct lock_try *attempt;        /* likewise */
     enum hold_kind kind;
     struct kvs_view value; /* behind `key` */
     bool renewed;
+    bool is_owner;
     bool releasing;
     size_t name_len;
     char key[]; /* the lock's name, and then the owner's key */
 };
 
+static void holds_maybe_left(struct kvs_db *db)
+{
+    if (db->is_leaving && db->n_revoking == 0) {
+        (void)sem_post(&db->has_left);
+    }
+}
+
 static void
 hold_revoked_cb(void *ctx, const struct kvs_error *error, const struct kvs_lease_revoke_resp *resp)
 {
+    struct kvs_call *call = ctx;
+
     (void)resp;
-    flat_end(ctx, error->code, error->msg);
-    flat_unref(ctx);
+    call->db->n_revoking--;
+    holds_maybe_left(call->db);
+    flat_end(call, error->code, error->msg);
+    flat_unref(call);
 }
 
 static void hold_attend(struct kvs_call *call)
@@ -45,6 +61,7 @@ static void hold_attend(struct kvs_call *call)
         return;
     }
     h->releasing = true;
+    list_remove(&h->link);
     if (h->keeper != NULL) {
         kvs_lease_keeper_stop(h->keeper);
     }
@@ -52,7 +69,42 @@ static void hold_attend(struct kvs_call *call)
         lock_try_cancel(h->attempt);
     }
     if (flat_begin(call)) {
-        flat_begun(call, kvs_lease_revoke(call->db->client, &req, NULL, hold_revoked_cb, call));
+        int err = kvs_lease_revoke(call->db->client, &req, NULL, hold_revoked_cb, call);
+
+        call->db->n_revoking += err == 0;
+        flat_begun(call, err);
+    }
+}
+
+static void holds_leave_task(struct client_task *task)
+{
+    struct kvs_db *db = container_of(task, struct kvs_db, leave_task);
+    struct list all;
+
+    list_init(&all);
+    list_splice_back(&all, &db->holds);
+    while (!list_empty(&all)) {
+        struct hold *h = list_entry(list_pop_front(&all), struct hold, link);
+
+        list_push_back(&db->holds, &h->link);
+        if (h->kind != HOLD_LEASE && !h->is_owner) {
+            flat_end(&h->call, KVS_E_CANCELED, NULL);
+        }
+        hold_attend(&h->call);
+    }
+    db->is_leaving = true;
+    holds_maybe_left(db);
+}
+
+void flat_holds_leave(struct kvs_db *db)
+{
+    struct timespec until;
+
+    (void)clock_gettime(CLOCK_REALTIME, &until);
+    until.tv_sec += HOLD_LEAVE_S;
+    db->leave_task.run = holds_leave_task;
+    mbox_post(db->inbox, &db->leave_task.node);
+    while (sem_timedwait(&db->has_left, &until) != 0 && errno == EINTR) {
     }
 }
 
@@ -89,6 +141,7 @@ static void hold_locked_cb(void *ctx, const struct kvs_error *error, struct kvs_
         if (!h->releasing && flat_begin(&h->call)) {
             flat_begun(&h->call, kvs_lock_on_lost(lock, hold_lost_cb, h));
         }
+        h->is_owner = true;
         memcpy(h->key, lock->key.data, lock->key.len);
         flat_push(&h->call, &(struct flat_batch){.n_rows = 1, .kv = kv, .header = lock->header});
         kvs_lock_forget(lock);
@@ -129,11 +182,14 @@ hold_granted_cb(void *ctx, const struct kvs_error *error, const struct kvs_lease
 {
     struct hold *h = ctx;
 
-    if (resp != NULL && flat_begin(&h->call)) {
+    if (h->call.db->is_leaving) {
+        flat_end(&h->call, KVS_E_CANCELED, NULL); /* its lease has no key, and expires */
+    } else if (resp != NULL && flat_begin(&h->call)) {
         struct kvs_lease_keeper *keeper = NULL;
         int err = kvs_lease_keep(h->call.db->client, resp->id, hold_renewed_cb, h, &keeper);
 
         h->lease = resp->id;
+        list_push_back(&h->call.db->holds, &h->link);
         h->keeper = err == 0 ? keeper : NULL;
         flat_begun(&h->call, err);
     }

@@ -10,6 +10,8 @@
 #ifndef CLIENT_FLAT_INT_H
 #define CLIENT_FLAT_INT_H
 
+#include <semaphore.h>
+
 #include "base/mbox.h"
 #include "client/client_int.h"
 #include "kvstore/flat.h"
@@ -78,7 +80,12 @@ struct kvs_db {
     /* The node's thread posts each of these once: */
     struct client_task stopped_task;
     struct client_task lost_task;
+    struct client_task leave_task;
+    sem_t has_left; /* of flat_holds_leave */
     /* The client's thread: */
+    struct list holds; /* that have a lease and are not being released */
+    size_t n_revoking;
+    bool is_leaving;
     struct list listeners;
     struct flat_batch latest[FLAT_TOPICS];
     struct kvs_error events_end; /* code 0: events go on */
@@ -115,6 +122,10 @@ void flat_ask_attention(struct kvs_call *call);
 
 /* Turns an `end` of length KVS_PREFIX into a range. `*ret_memory` is for kvs_free. KVS_E_NOMEM. */
 int flat_range(struct kvs_view *key, struct kvs_view *end, void **ret_memory);
+
+/* Before the store closes: gives up every place in the line for a lock, and waits a moment until
+ * those leases and the ones of cancelled calls are revoked. The program's thread. */
+void flat_holds_leave(struct kvs_db *db);
 
 /* The node's event_fn; `ctx` is the store. */
 void flat_events_on_node(void *ctx, enum kvs_node_event event, uint64_t leader_id);

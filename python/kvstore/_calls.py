@@ -6,8 +6,8 @@ import math
 import os
 import threading
 import time
-from collections.abc import AsyncIterator, Callable, Generator, Iterator
-from typing import Any, Generic, Self, TypeVar
+from collections.abc import AsyncIterator, Callable, Coroutine, Generator, Iterator
+from typing import Any, Generic, NoReturn, Self, TypeVar
 
 from . import _library as c
 from ._library import Error, lib
@@ -19,8 +19,15 @@ SLICE_S = 0.1  # Python handles signals only between calls into C.
 ROWS_PER_TURN = 64  # of an event loop, which a backlog must not starve
 
 
-class Database:
+class Handle:
+    def __reduce__(self) -> NoReturn:
+        raise TypeError("a store and its calls cannot be copied or pickled; another process opens a store with `endpoints`")
+
+
+class Database(Handle):
     """Owns a struct kvs_db, and keeps threads from using it once it is closed."""
+    open: set["Database"] = set()
+    exiting = False
 
     def __init__(self) -> None:
         self._db = lib.kvs_db_new()
@@ -29,8 +36,8 @@ class Database:
         self._lock = threading.RLock()
         self._loops: set[asyncio.AbstractEventLoop] = set()
         self.waiters: dict[int, list[Callable[[], object]]] = {}  # by tag; each is called once
-        self.held: set["Lease"] = set()  # so that the garbage collector releases no lock
-        atexit.register(self.close)
+        self.held: set["Stream[KeyValue]"] = set()  # so that the garbage collector releases no lock
+        Database.open.add(self)
 
     @property
     def inherited(self) -> bool:
@@ -42,6 +49,7 @@ class Database:
             raise Error(c.E_CLOSED, b"the store belongs to the parent process")
         with self._lock:
             if self._closed:
+                end_daemon_at_exit()
                 raise Error(c.E_CLOSED, b"the store is closed")
             return function(self._db, *arguments)
 
@@ -70,26 +78,37 @@ class Database:
             for loop in self._loops:
                 loop.remove_reader(lib.kvs_db_fd(self._db))
             lib.kvs_db_close(self._db)
-        atexit.unregister(self.close)
+        Database.open.discard(self)
         self.held.clear()
         for tag in list(self.waiters):
             self._wake(tag)
 
 
-class Stream(Generic[T]):
+@atexit.register  # at the import, so that it runs after the handlers of the program
+def _close_all() -> None:
+    Database.exiting = True
+    for db in list(Database.open):
+        db.close()
+
+
+def end_daemon_at_exit() -> None:
+    """Without a traceback."""
+    if Database.exiting and threading.current_thread().daemon:
+        raise SystemExit
+
+
+class Stream(Handle, Generic[T]):
     """The rows of a call, for `for`, `async for` or `poll`. A failure raises Error."""
 
-    def __init__(self, db: Database, call: int, read: Callable[[int], T]) -> None:
+    def __init__(self, db: Database, call: c.Call, read: Callable[[int], T]) -> None:
+        call.pid = os.getpid()
         self._db = db
-        self._call = call
+        self._owner = call
+        self._call = call.value or 0
         self._read = read
         self._outcome = c.PENDING
         self._stepping = threading.Lock()
         self._rows_this_turn = 0
-
-    def __del__(self) -> None:
-        if not self._db.inherited:
-            lib.kvs_call_free(self._call)
 
     @property
     def ended(self) -> bool:
@@ -106,6 +125,7 @@ class Stream(Generic[T]):
         try:
             self._outcome = lib.kvs_call_step(self._call, math.ceil(seconds * 1000))
             if self._outcome < 0:
+                end_daemon_at_exit()
                 raise Error(self._outcome, lib.kvs_call_error(self._call))
             return self._read(self._call) if self._outcome == c.ROW else None
         finally:
@@ -140,7 +160,9 @@ class Stream(Generic[T]):
 
     def close(self) -> None:
         """Ends the stream after the rows that have arrived. Any thread."""
-        lib.kvs_call_cancel(self._call)
+        if not self._db.inherited:
+            lib.kvs_call_cancel(self._call)
+        self._db.held.discard(self)
 
     def __iter__(self) -> Iterator[T]:
         return self
@@ -176,7 +198,7 @@ class Stream(Generic[T]):
         self.close()
 
 
-class Pending(Generic[R]):
+class Pending(Handle, Coroutine[Any, Any, R]):
     """A call that has been started. Await it, or ask for its `result`."""
 
     def __init__(self, stream: Stream[T], finish: Callable[[list[T]], R], *, at_first_row: bool = False) -> None:
@@ -186,6 +208,7 @@ class Pending(Generic[R]):
         self._rows: list[Any] = []
         self._result: tuple[R] | None = None
         self._given_up = False
+        self._steps: Generator[Any, None, R] | None = None
 
     def done(self, timeout: float | None = 0) -> bool:
         """Whether the result is there within `timeout` seconds. Raises Error if the call has failed."""
@@ -210,11 +233,11 @@ class Pending(Generic[R]):
         try:
             if not self.done(timeout):
                 raise TimeoutError(f"no result within {timeout} s")
+            self._result = self._result or (self._finish(self._rows),)
+            return self._result[0]
         except BaseException:
             self._give_up()
             raise
-        self._result = self._result or (self._finish(self._rows),)
-        return self._result[0]
 
     def __await__(self) -> Generator[Any, None, R]:
         try:
@@ -225,21 +248,43 @@ class Pending(Generic[R]):
             raise
         return self.result()
 
+    # As a coroutine, it learns that its task is cancelled even before the first step.
+    def send(self, value: None, /) -> Any:
+        steps, self._steps = self._steps or self.__await__(), None
+        waited_for = steps.send(value)
+        self._steps = steps
+        return waited_for
 
-class Lease:
-    """A lease that is kept alive until it is released. `with` and `async with` release it."""
+    def throw(self, error: Any, *_: Any) -> NoReturn:
+        self.close()
+        raise error
+
+    def close(self) -> None:
+        """Gives the call up, unless its result has been taken; a write may still happen."""
+        if self._steps is not None:
+            self._steps.close()
+            self._steps = None
+        if self._result is None:
+            self._give_up()
+
+
+class Lease(Handle):
+    """A lease that is kept alive until it is released, even without a reference to it. `with` and `async with` release it.
+    `id` is for the argument `lease` of a write."""
 
     def __init__(self, stream: Stream[KeyValue], row: KeyValue) -> None:
         self._stream = stream
         self.id = row.lease
-        stream._db.held.add(self)
+        stream._db.held.add(stream)
 
     def lost(self, timeout: float | None = 0) -> bool:
-        """Waits up to `timeout` seconds. True if the lease is released, or may have expired."""
+        """Waits up to `timeout` seconds. True if the lease is released, or may have expired, and always after a fork."""
+        if self._stream._db.inherited:
+            return True
         try:
             self._stream.poll(timeout)
         except Error:
-            self._stream._db.held.discard(self)
+            self._stream._db.held.discard(self._stream)
         return self._stream.ended
 
     async def wait_lost(self) -> None:
@@ -247,7 +292,6 @@ class Lease:
             await self._stream._news()
 
     def start_release(self) -> Pending[None]:
-        self._stream._db.held.discard(self)
         self._stream.close()
         return Pending(self._stream, lambda _: None)
 
@@ -259,8 +303,13 @@ class Lease:
         return self
 
     def __exit__(self, raised: object, *_: object) -> None:
-        with contextlib.suppress(*([Error] if raised else [])):  # the body's own exception matters more
+        try:
             self.release()
+        except Error:
+            if not raised:  # the body's own exception matters more
+                raise
+        finally:
+            self._stream.close()  # after an interrupt
 
     async def __aenter__(self) -> Self:
         return self
@@ -271,7 +320,8 @@ class Lease:
 
 
 class Lock(Lease):
-    """A lease that holds a lock. `revision` is greater for each new owner, so it can serve as a fencing token."""
+    """A lease that holds a lock. `key` is the owner's key. `revision` is greater for each new owner, so it can serve as a
+    fencing token."""
 
     def __init__(self, stream: Stream[KeyValue], row: KeyValue) -> None:
         super().__init__(stream, row)

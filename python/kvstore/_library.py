@@ -1,5 +1,6 @@
 """kvstore/flat.h for ctypes."""
 import os
+from collections.abc import Callable
 from ctypes import CDLL, c_char_p, c_int, c_int64, c_size_t, c_uint64, c_void_p
 from typing import Any
 
@@ -8,6 +9,16 @@ REVISION, COUNT, TYPE, CREATE_REVISION, MOD_REVISION, VERSION, LEASE, MEMBER, LE
 TYPE_DELETE, TYPE_RESULT, TYPE_VOTER = 1, 3, 4
 PREFIX = ABSENT = c_size_t(-1).value
 E_CLOSED, E_CANCELED = -8, -139
+
+
+class Call(c_void_p):
+    """Owns a struct kvs_call. ctypes makes it before Python can handle a signal, so no interrupt leaves a call running."""
+    pid = 0  # of the process that started it; 0: this one
+
+    def __del__(self, getpid: Callable[[], int] = os.getpid) -> None:
+        if self.pid in (0, getpid()):
+            lib.kvs_call_free(self)
+
 
 _BYTES = c_char_p, c_size_t
 # The result, and then the arguments.
@@ -19,12 +30,12 @@ _FUNCTIONS: dict[str, tuple[Any, ...]] = {
     "kvs_db_restore": (c_int, c_void_p, c_char_p),
     "kvs_db_error": (c_char_p, c_void_p),
     "kvs_db_close": (None, c_void_p),
-    "kvs_db_get": (c_void_p, c_void_p, *_BYTES),
-    "kvs_db_range": (c_void_p, c_void_p, *_BYTES, *_BYTES, c_int64, c_int64),
-    "kvs_db_put": (c_void_p, c_void_p, *_BYTES, *_BYTES, c_int64),
-    "kvs_db_delete": (c_void_p, c_void_p, *_BYTES, *_BYTES),
-    "kvs_db_swap": (c_void_p, c_void_p, *_BYTES, *_BYTES, *_BYTES, c_int64),
-    "kvs_db_swap_at": (c_void_p, c_void_p, *_BYTES, c_int64, *_BYTES, c_int64),
+    "kvs_db_get": (Call, c_void_p, *_BYTES),
+    "kvs_db_range": (Call, c_void_p, *_BYTES, *_BYTES, c_int64, c_int64),
+    "kvs_db_put": (Call, c_void_p, *_BYTES, *_BYTES, c_int64),
+    "kvs_db_delete": (Call, c_void_p, *_BYTES, *_BYTES),
+    "kvs_db_swap": (Call, c_void_p, *_BYTES, *_BYTES, *_BYTES, c_int64),
+    "kvs_db_swap_at": (Call, c_void_p, *_BYTES, c_int64, *_BYTES, c_int64),
     "kvs_db_txn_new": (c_void_p,),
     "kvs_db_txn_free": (None, c_void_p),
     "kvs_db_txn_if_value": (None, c_void_p, *_BYTES, c_int, *_BYTES),
@@ -34,23 +45,23 @@ _FUNCTIONS: dict[str, tuple[Any, ...]] = {
     "kvs_db_txn_put": (None, c_void_p, *_BYTES, *_BYTES, c_int64),
     "kvs_db_txn_delete": (None, c_void_p, *_BYTES, *_BYTES),
     "kvs_db_txn_else": (None, c_void_p),
-    "kvs_db_commit": (c_void_p, c_void_p, c_void_p),
-    "kvs_db_compact": (c_void_p, c_void_p, c_int64),
-    "kvs_db_watch": (c_void_p, c_void_p, *_BYTES, *_BYTES, c_int64),
-    "kvs_db_lease_grant": (c_void_p, c_void_p, c_int64),
-    "kvs_db_lease_renew": (c_void_p, c_void_p, c_int64),
-    "kvs_db_lease_revoke": (c_void_p, c_void_p, c_int64),
-    "kvs_db_lease_keep": (c_void_p, c_void_p, c_int64),
-    "kvs_db_lock": (c_void_p, c_void_p, *_BYTES, c_int64),
-    "kvs_db_try_lock": (c_void_p, c_void_p, *_BYTES, c_int64),
-    "kvs_db_campaign": (c_void_p, c_void_p, *_BYTES, *_BYTES, c_int64),
-    "kvs_db_leader": (c_void_p, c_void_p, *_BYTES),
-    "kvs_db_observe": (c_void_p, c_void_p, *_BYTES),
-    "kvs_db_members": (c_void_p, c_void_p),
-    "kvs_db_member_remove": (c_void_p, c_void_p, c_uint64),
-    "kvs_db_snapshot": (c_void_p, c_void_p, c_char_p),
-    "kvs_db_status": (c_void_p, c_void_p),
-    "kvs_db_events": (c_void_p, c_void_p),
+    "kvs_db_commit": (Call, c_void_p, c_void_p),
+    "kvs_db_compact": (Call, c_void_p, c_int64),
+    "kvs_db_watch": (Call, c_void_p, *_BYTES, *_BYTES, c_int64),
+    "kvs_db_lease_grant": (Call, c_void_p, c_int64),
+    "kvs_db_lease_renew": (Call, c_void_p, c_int64),
+    "kvs_db_lease_revoke": (Call, c_void_p, c_int64),
+    "kvs_db_lease_keep": (Call, c_void_p, c_int64),
+    "kvs_db_lock": (Call, c_void_p, *_BYTES, c_int64),
+    "kvs_db_try_lock": (Call, c_void_p, *_BYTES, c_int64),
+    "kvs_db_campaign": (Call, c_void_p, *_BYTES, *_BYTES, c_int64),
+    "kvs_db_leader": (Call, c_void_p, *_BYTES),
+    "kvs_db_observe": (Call, c_void_p, *_BYTES),
+    "kvs_db_members": (Call, c_void_p),
+    "kvs_db_member_remove": (Call, c_void_p, c_uint64),
+    "kvs_db_snapshot": (Call, c_void_p, c_char_p),
+    "kvs_db_status": (Call, c_void_p),
+    "kvs_db_events": (Call, c_void_p),
     "kvs_db_fd": (c_int, c_void_p),
     "kvs_db_ready": (c_uint64, c_void_p),
     "kvs_call_step": (c_int, c_void_p, c_int),
@@ -82,7 +93,16 @@ lib = _load()
 
 
 class Error(Exception):
-    """A failure of the store. `code` and `name` are those of kvstore/err.h, such as -107 and "COMPACTED"."""
+    """A failure of the store. `code` and `name` are those of kvstore/err.h, such as -107 and "COMPACTED".
+
+    UNAVAILABLE, DEADLINE_EXCEEDED,  Try again; a write may have happened, so repeat it only behind a test.
+    TIMEOUT and TIMEOUT_...
+    NO_LEADER, TOO_MANY_REQUESTS     Try again; nothing has happened.
+    LEASE_NOT_FOUND                  The lease or the lock is lost.
+    COMPACTED                        The history is gone. Read the keys again, and watch from that revision.
+    NO_SPACE                         The quota is full; see the option history_revisions.
+    CLOSED, CANCELED, STOPPED        The store is closed, was closed during the call, or has failed.
+    """
 
     def __init__(self, code: int, message: bytes) -> None:
         super().__init__(code, message)

@@ -5,18 +5,21 @@ from typing import Any, Self, TypeVar
 
 from . import _library as c
 from . import _rows, _txn
-from ._arguments import Data, Path, data, int64, optional, span, text
+from ._arguments import Data, Path, data, int64, optional, seconds, span, text
 from ._calls import Database, Lease, Lock, Pending, Stream
 from ._library import Error, lib
 from ._rows import Change, Event, KeyValue, Member, Range, Status
-from ._txn import If, Step, TxnResult
+from ._txn import NO_FENCE, Fence, If, Step, TxnResult
 
 T = TypeVar("T")
 R = TypeVar("R")
 
 
 class Starter:
-    """The methods of Store that wait, in a form that returns at once."""
+    """The methods of Store that wait, in a form that returns at once. Await the result, or ask for it with `result(timeout)`.
+
+    Cancelling the task that awaits a lock gives the lock up, so use asyncio.timeout as its time limit.
+    """
 
     def __init__(self, db: Database) -> None:
         self._db = db
@@ -31,10 +34,10 @@ class Starter:
         return Pending(self._keys(lib.kvs_db_get, *data(key)), lambda rows: rows[0].value if rows else None)
 
     def range(self, key: Data, end: Data = b"", *, prefix: bool = False, limit: int = 0, revision: int = 0) -> Pending[Range]:
-        call = self._keys(lib.kvs_db_range, *span(key, end, prefix), int64(limit), int64(revision))
+        call = self._keys(lib.kvs_db_range, *span(key, end, prefix), int64("limit", limit), int64("revision", revision))
         return Pending(call, lambda rows: Range(rows, call._number(c.REVISION), call._number(c.COUNT)))
 
-    def _commit(self, finish: Callable[[TxnResult], R], fence: Lock | None, tests: Iterable[If], then: Iterable[Step],
+    def _commit(self, finish: Callable[[TxnResult], R], fence: Fence, tests: Iterable[If], then: Iterable[Step],
                 otherwise: Iterable[Step] = ()) -> Pending[R]:
         txn = _txn.build(tests, then, otherwise, fence)
         try:
@@ -44,67 +47,68 @@ class Starter:
         return Pending(call, lambda rows: finish(TxnResult(call._outcome == c.DONE, call._number(c.REVISION), _txn.results(rows))))
 
     def txn(self, tests: Iterable[If] = (), then: Iterable[Step] = (), otherwise: Iterable[Step] = (), *,
-            fence: Lock | None = None) -> Pending[TxnResult]:
+            fence: Fence = NO_FENCE) -> Pending[TxnResult]:
         return self._commit(lambda result: result, fence, tests, then, otherwise)
 
-    def put(self, key: Data, value: Data, *, lease: int = 0, fence: Lock | None = None) -> Pending[int]:
-        if fence is not None:
+    def put(self, key: Data, value: Data, *, lease: int = 0, fence: Fence = NO_FENCE) -> Pending[int]:
+        if fence is not NO_FENCE:
             return self._commit(lambda result: result.revision, fence, (), [Step.put(key, value, lease=lease)])
-        call = self._keys(lib.kvs_db_put, *data(key), *data(value), int64(lease))
+        call = self._keys(lib.kvs_db_put, *data(key), *data(value), int64("lease", lease))
         return Pending(call, lambda _: call._number(c.REVISION))
 
-    def delete(self, key: Data, end: Data = b"", *, prefix: bool = False, fence: Lock | None = None) -> Pending[int]:
-        if fence is not None:
+    def delete(self, key: Data, end: Data = b"", *, prefix: bool = False, fence: Fence = NO_FENCE) -> Pending[int]:
+        if fence is not NO_FENCE:
             return self._commit(lambda result: result.results[0].total, fence, (), [Step.delete(key, end, prefix=prefix)])
         call = self._keys(lib.kvs_db_delete, *span(key, end, prefix))
         return Pending(call, lambda _: call._number(c.COUNT))
 
-    def _fenced_swap(self, test: If, key: Data, value: Data | None, lease: int, fence: Lock) -> Pending[bool]:
+    def _fenced_swap(self, test: If, key: Data, value: Data | None, lease: int, fence: Fence) -> Pending[bool]:
         return self._commit(bool, fence, [test], [Step.delete(key) if value is None else Step.put(key, value, lease=lease)])
 
-    def swap(self, key: Data, old: Data | None, value: Data | None, *, lease: int = 0, fence: Lock | None = None) -> Pending[bool]:
-        if fence is not None:
+    def swap(self, key: Data, old: Data | None, value: Data | None, *, lease: int = 0, fence: Fence = NO_FENCE) -> Pending[bool]:
+        if fence is not NO_FENCE:
             return self._fenced_swap(If.absent(key) if old is None else If.value(key, "==", old), key, value, lease, fence)
-        call = self._keys(lib.kvs_db_swap, *data(key), *optional(old), *optional(value), int64(lease))
+        call = self._keys(lib.kvs_db_swap, *data(key), *optional(old), *optional(value), int64("lease", lease))
         return Pending(call, lambda _: call._outcome == c.DONE)
 
     def swap_at(self, key: Data, mod_revision: int, value: Data | None, *, lease: int = 0,
-                fence: Lock | None = None) -> Pending[bool]:
-        if fence is not None:
+                fence: Fence = NO_FENCE) -> Pending[bool]:
+        if fence is not NO_FENCE:
             return self._fenced_swap(If.mod_revision(key, "==", mod_revision), key, value, lease, fence)
-        call = self._keys(lib.kvs_db_swap_at, *data(key), int64(mod_revision), *optional(value), int64(lease))
+        revision = int64("mod_revision", mod_revision)
+        call = self._keys(lib.kvs_db_swap_at, *data(key), revision, *optional(value), int64("lease", lease))
         return Pending(call, lambda _: call._outcome == c.DONE)
 
     def compact(self, revision: int) -> Pending[None]:
-        return Pending(self._keys(lib.kvs_db_compact, int64(revision)), lambda _: None)
+        return Pending(self._keys(lib.kvs_db_compact, int64("revision", revision)), lambda _: None)
 
     def watch(self, key: Data, end: Data = b"", *, prefix: bool = False, revision: int = 0) -> Pending[Stream[Change]]:
-        call = self._stream(_rows.change, lib.kvs_db_watch, *span(key, end, prefix), int64(revision))
+        call = self._stream(_rows.change, lib.kvs_db_watch, *span(key, end, prefix), int64("revision", revision))
         return Pending(call, lambda _: call, at_first_row=True)
 
     def grant(self, ttl: int) -> Pending[int]:
-        return Pending(self._keys(lib.kvs_db_lease_grant, int64(ttl)), lambda rows: rows[0].lease)
+        return Pending(self._keys(lib.kvs_db_lease_grant, seconds(ttl)), lambda rows: rows[0].lease)
 
     def renew(self, lease: int) -> Pending[None]:
-        return Pending(self._keys(lib.kvs_db_lease_renew, int64(lease)), lambda _: None)
+        return Pending(self._keys(lib.kvs_db_lease_renew, int64("lease", lease)), lambda _: None)
 
     def revoke(self, lease: int) -> Pending[None]:
-        return Pending(self._keys(lib.kvs_db_lease_revoke, int64(lease)), lambda _: None)
+        return Pending(self._keys(lib.kvs_db_lease_revoke, int64("lease", lease)), lambda _: None)
 
     def lease(self, ttl: int) -> Pending[Lease]:
-        call = self._keys(lib.kvs_db_lease_keep, int64(ttl))
+        call = self._keys(lib.kvs_db_lease_keep, seconds(ttl))
         return Pending(call, lambda rows: Lease(call, rows[0]), at_first_row=True)
 
     def lock(self, name: Data, ttl: int = 10) -> Pending[Lock]:
-        call = self._keys(lib.kvs_db_lock, *data(name), int64(ttl))
+        call = self._keys(lib.kvs_db_lock, *data(name), seconds(ttl))
         return Pending(call, lambda rows: Lock(call, rows[0]), at_first_row=True)
 
     def try_lock(self, name: Data, ttl: int = 10) -> Pending[Lock | None]:
-        call = self._keys(lib.kvs_db_try_lock, *data(name), int64(ttl))
+        call = self._keys(lib.kvs_db_try_lock, *data(name), seconds(ttl))
         return Pending(call, lambda rows: Lock(call, rows[0]) if rows else None, at_first_row=True)
 
     def campaign(self, name: Data, value: Data, ttl: int = 10) -> Pending[Lock]:
-        call = self._keys(lib.kvs_db_campaign, *data(name), *data(value), int64(ttl))
+        call = self._keys(lib.kvs_db_campaign, *data(name), *data(value), seconds(ttl))
         return Pending(call, lambda rows: Lock(call, rows[0]), at_first_row=True)
 
     def leader(self, name: Data) -> Pending[KeyValue | None]:
@@ -128,11 +132,13 @@ class Starter:
 class Store:
     """An embedded store, or a remote one if `endpoints` is given. Threads may share it. Text is stored as UTF-8.
 
-    `options` are those of kvs_db_set in kvstore/flat.h, such as data_dir, in_memory or peer_tls_cert_file. With `wait` the
-    constructor returns when the store serves. `store.start` has the same operations for event loops.
+    `options` are those of kvs_db_set in kvstore/flat.h, such as data_dir, in_memory or log_level. With `wait` the constructor
+    returns when the store serves. `store.start`, a Starter, has the same operations for event loops. The store stays open until
+    `close`, or until the program has ended.
     `restore_from` fills an empty data_dir from a file of `snapshot` first.
 
     A write with a `fence` happens only while that lock is held, and raises Error with the name "LEASE_NOT_FOUND" otherwise.
+    The fence counts as one step of a transaction.
     """
 
     def __init__(self, *, wait: bool = True, restore_from: Path | None = None, **options: int | Path) -> None:
@@ -168,24 +174,24 @@ class Store:
         """One key, the keys in [key, end), or those with a prefix; at most `limit` of them, as of `revision`."""
         return self.start.range(key, end, prefix=prefix, limit=limit, revision=revision).result()
 
-    def put(self, key: Data, value: Data, *, lease: int = 0, fence: Lock | None = None) -> int:
+    def put(self, key: Data, value: Data, *, lease: int = 0, fence: Fence = NO_FENCE) -> int:
         """Returns the revision of the write."""
         return self.start.put(key, value, lease=lease, fence=fence).result()
 
-    def delete(self, key: Data, end: Data = b"", *, prefix: bool = False, fence: Lock | None = None) -> int:
+    def delete(self, key: Data, end: Data = b"", *, prefix: bool = False, fence: Fence = NO_FENCE) -> int:
         """Returns the number of deleted keys."""
         return self.start.delete(key, end, prefix=prefix, fence=fence).result()
 
-    def swap(self, key: Data, old: Data | None, value: Data | None, *, lease: int = 0, fence: Lock | None = None) -> bool:
+    def swap(self, key: Data, old: Data | None, value: Data | None, *, lease: int = 0, fence: Fence = NO_FENCE) -> bool:
         """Writes `value` if the key has the value `old`, and says whether it did. None stands for no key."""
         return self.start.swap(key, old, value, lease=lease, fence=fence).result()
 
-    def swap_at(self, key: Data, mod_revision: int, value: Data | None, *, lease: int = 0, fence: Lock | None = None) -> bool:
+    def swap_at(self, key: Data, mod_revision: int, value: Data | None, *, lease: int = 0, fence: Fence = NO_FENCE) -> bool:
         """The same if the key was last changed at `mod_revision`; 0 stands for no key."""
         return self.start.swap_at(key, mod_revision, value, lease=lease, fence=fence).result()
 
     def txn(self, tests: Iterable[If] = (), then: Iterable[Step] = (), otherwise: Iterable[Step] = (), *,
-            fence: Lock | None = None) -> TxnResult:
+            fence: Fence = NO_FENCE) -> TxnResult:
         """Runs `then` if all tests hold, and else `otherwise`, as one change."""
         return self.start.txn(tests, then, otherwise, fence=fence).result()
 
@@ -263,7 +269,8 @@ class Store:
         self._db.dispatch()
 
     def close(self) -> None:
-        """Calls in progress raise Error. While an asyncio loop uses the store, call this on its thread."""
+        """Calls in progress raise Error, and locks that were not released last until their ttl ends. While an asyncio loop uses
+        the store, call this on its thread."""
         self._db.close()
 
     def __enter__(self) -> Self:

@@ -1,7 +1,8 @@
 """Transactions: tests, and the steps that follow if all of them hold or if one does not."""
+import enum
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Any, Literal
+from typing import Any, Final, Literal
 
 from . import _library as c
 from . import _rows
@@ -12,6 +13,15 @@ from ._rows import KeyValue, Range
 
 Relation = Literal["==", ">", "<", "!="]
 _RELATIONS = "==", ">", "<", "!="
+
+
+class _NoFence(enum.Enum):
+    NO_FENCE = 0
+
+
+# It is not None, which try_lock returns if the lock is taken.
+NO_FENCE: Final = _NoFence.NO_FENCE
+Fence = Lock | _NoFence
 
 
 @dataclass(frozen=True)
@@ -25,7 +35,7 @@ class If:
 
     @staticmethod
     def _number(field: int, key: Data, relation: Relation, number: int) -> "If":
-        return If((lib.kvs_db_txn_if_int, *data(key), field, _RELATIONS.index(relation), int64(number)))
+        return If((lib.kvs_db_txn_if_int, *data(key), field, _RELATIONS.index(relation), int64("the number", number)))
 
     @staticmethod
     def create_revision(key: Data, relation: Relation, revision: int) -> "If":
@@ -59,11 +69,11 @@ class Step:
 
     @staticmethod
     def range(key: Data, end: Data = b"", *, prefix: bool = False, limit: int = 0) -> "Step":
-        return Step((lib.kvs_db_txn_range, *span(key, end, prefix), int64(limit)))
+        return Step((lib.kvs_db_txn_range, *span(key, end, prefix), int64("limit", limit)))
 
     @staticmethod
     def put(key: Data, value: Data, *, lease: int = 0) -> "Step":
-        return Step((lib.kvs_db_txn_put, *data(key), *data(value), int64(lease)))
+        return Step((lib.kvs_db_txn_put, *data(key), *data(value), int64("lease", lease)))
 
     @staticmethod
     def delete(key: Data, end: Data = b"", *, prefix: bool = False) -> "Step":
@@ -89,10 +99,12 @@ def _calls(kind: type[If] | type[Step], parts: Iterable[If | Step]) -> list[tupl
     return [part._call for part in parts]
 
 
-def build(tests: Iterable[If], then: Iterable[Step], otherwise: Iterable[Step], fence: Lock | None) -> int:
+def build(tests: Iterable[If], then: Iterable[Step], otherwise: Iterable[Step], fence: Fence) -> int:
     """A struct kvs_db_txn, which the caller frees."""
     calls = [*_calls(If, tests), *_calls(Step, then), (lib.kvs_db_txn_else,), *_calls(Step, otherwise)]
-    if fence is not None:
+    if fence is not NO_FENCE:
+        if not isinstance(fence, Lock):
+            raise TypeError(f"fence must be a Lock, not {type(fence).__name__}")
         calls.append((lib.kvs_db_txn_fence, *data(fence.key), fence.revision))
     txn: int = lib.kvs_db_txn_new()
     for function, *arguments in calls:

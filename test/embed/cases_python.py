@@ -1,17 +1,21 @@
 """Cases for the package kvstore."""
 import asyncio
 import contextlib
+import copy
 import ctypes
 import gc
 import multiprocessing
 import os
 import pathlib
+import pickle
+import random
 import re
 import select
 import signal
 import subprocess
 import sys
 import tempfile
+import traceback
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -373,6 +377,84 @@ def case_close_and_reopen() -> None:
             store.get("k")
         with Store(data_dir=pathlib.Path(folder), call_timeout_ms=60000) as store:
             equal(store.get("k"), b"v")
+
+
+def case_an_interrupted_wait_leaves_no_lock() -> None:
+    def interrupt(*_: object) -> None:
+        raise KeyboardInterrupt
+
+    before, times, inside = signal.signal(signal.SIGALRM, interrupt), random.Random(1), []
+    with memory() as store:
+        for number in range(300):
+            try:
+                signal.setitimer(signal.ITIMER_REAL, times.uniform(1e-5, 2e-3))
+                store.lock(f"lock{number}", LONG_S)
+                signal.setitimer(signal.ITIMER_REAL, 0)
+            except KeyboardInterrupt as error:
+                if len(traceback.extract_tb(error.__traceback__)) > 3:  # not after it has its result
+                    inside.append(f"lock{number}/")
+        signal.signal(signal.SIGALRM, before)
+        gc.collect()
+        expect(len(inside) > 20, f"only {len(inside)} interrupts")
+        store.lock("later", LONG_S)  # it takes as many steps as any of those
+        wait_until(lambda: not any(store.range(name, prefix=True) for name in inside), READY_S, "the end of those locks")
+
+
+def case_a_task_that_is_cancelled_at_once_leaves_no_lock() -> None:
+    async def cancel(store: Store) -> None:
+        request = store.start.lock("lock", LONG_S)
+        while not await store.start.range("lock/", prefix=True):
+            pass
+        task = asyncio.create_task(request)
+        task.cancel()
+        await asyncio.gather(task, return_exceptions=True)
+        async with await asyncio.wait_for(store.start.lock("lock", LONG_S), READY_S):
+            expect(task.cancelled(), "the task went on")
+
+    with memory() as store:
+        asyncio.run(cancel(store))
+
+
+def case_closing_leaves_the_line_for_a_lock() -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        with Store(data_dir=folder, call_timeout_ms=60000) as store:
+            held, waiting = store.lock("lock", LONG_S), [store.start.lock("lock", LONG_S) for _ in range(2)]
+            wait_until(lambda: store.range("lock/", prefix=True).total == 3, READY_S, "two waiters")
+            waiting[0].close()
+        with Store(data_dir=folder, call_timeout_ms=60000) as store:
+            equal([row.key for row in store.range("lock/", prefix=True)], [held.key])
+
+
+def case_a_forked_child_holds_no_lock() -> None:
+    with memory() as store, store.lock("lock", LONG_S) as lock:
+        if (child := os.fork()) == 0:
+            os._exit(0 if lock.lost() else 1)
+        equal([os.waitpid(child, 0)[1], lock.lost()], [0, False])
+
+
+def case_the_store_outlives_handlers_at_exit() -> None:
+    program = """if True:
+        import atexit, sys, threading, kvstore
+        atexit.register(lambda: store.put("last", "words"))
+        store = kvstore.Store(data_dir=sys.argv[1], call_timeout_ms=60000, log_level="error")
+        threading.Thread(target=list, args=[store.watch("k")], daemon=True).start()"""
+    with tempfile.TemporaryDirectory() as folder:
+        equal(subprocess.run([sys.executable, "-c", program, folder], capture_output=True, check=True).stderr, b"")
+        with Store(data_dir=folder, call_timeout_ms=60000) as store:
+            equal(store.get("last"), b"words")
+
+
+def case_mistakes_are_named() -> None:
+    with memory() as store, store.lock("lock", LONG_S) as lock, store.watch("k") as watch:
+        for words, mistake in (("fence must be a Lock, not NoneType", lambda: store.put("k", "", fence=store.try_lock("lock"))),
+                               ("lease must be an integer, not bytes", lambda: store.put("k", "", lease=lock.key)),
+                               ("ttl must be an integer, not float", lambda: store.lock("other", 0.5)),
+                               ("ttl must not be negative", lambda: store.lease(-1)),
+                               ("the option join_urls must be text, not list", lambda: memory(join_urls=["a:1"])),
+                               ("cannot be copied", lambda: copy.copy(watch)), ("cannot be copied", lambda: pickle.dumps(store))):
+            with fails(words):
+                mistake()
+        equal(store.get("k"), None)
 
 
 def case_events_and_a_wrong_secret() -> None:

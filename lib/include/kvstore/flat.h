@@ -74,7 +74,8 @@ KVS_API const char *kvs_db_error(const struct kvs_db *db);
 
 /* Ends all calls with KVS_E_CANCELED, stops the node and frees `db`. Calls stay valid until they
  * are freed, and other threads may be waiting in them. Leases and locks that are still held last
- * until they expire. NULL is allowed. */
+ * until they expire. It waits up to two seconds for the release of those that were cancelled, and
+ * for waiters to leave their line. NULL is allowed. */
 KVS_API void kvs_db_close(struct kvs_db *db);
 
 /* The client for kvstore/client.h, borrowed until kvs_db_close. NULL if the store is not open. */
