@@ -198,6 +198,12 @@ nemesis: need-deps ## run the store under partitions, kills and full disks, and 
 	@test/nemesis/run --server $(BUILD)/release/bin/kvstored --skew $(BUILD)/release/test/libskew.so --seconds $(SECONDS) \
 		$(addprefix --seed=,$(SEED)) $(addprefix --old=,$(OLD))
 
+robustness: need-deps ## have etcd's checker judge SECONDS (3600) of its traffic under faults: make robustness SUITE=FOLDER
+	@$(call configure,release)
+	@cmake --build --preset release --target kvstored kvstored_sabotaged -j $(JOBS)
+	@test/nemesis/robustness --suite $(SUITE) --server $(BUILD)/release/bin/kvstored --seconds $(SECONDS) \
+		--sabotaged $(BUILD)/release/test/kvstored_sabotaged $(addprefix --seed=,$(SEED))
+
 CASES ?= 3000
 
 damage: need-deps ## corrupt the store's files and backups, and check the result; CASES (3000), first SEED (0)

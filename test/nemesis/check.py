@@ -2,7 +2,7 @@
 import collections
 from typing import NamedTuple
 
-from . import check_kv, check_leases, check_members, check_watches
+from . import check_kv, check_leases, check_logins, check_members, check_watches
 from .history import Finding, History
 
 SHOWN_PER_KIND = 3
@@ -15,7 +15,7 @@ class Count(NamedTuple):
 
 
 def findings(history: History) -> list[Finding]:
-    return [*check_kv.check(history), *check_watches.check(history), *check_leases.check(history), *check_members.check(history)]
+    return [finding for part in (check_kv, check_watches, check_leases, check_members, check_logins) for finding in part.check(history)]
 
 
 def coverage(history: History) -> list[Count]:
@@ -36,6 +36,7 @@ def coverage(history: History) -> list[Count]:
         Count("revisions", history.last - 1, 300),
         Count("linearizable reads", sum(not read.get("serializable") for read in reads), 300),
         Count("serializable reads that were behind", len(stale), 1),
+        Count("reads in several messages", sum(read.get("messages", 0) > 1 for read in reads), 5),
         Count("writes without an answer", len(unanswered), 20),
         Count("of these applied", len(unanswered & applied), 1),
         Count("watch events", sum(len(response.get("events", ())) for response in responses), 500),
@@ -43,6 +44,8 @@ def coverage(history: History) -> list[Count]:
         Count("renewals", sum("error" not in request for request in records["renew"]), 10),
         Count("leases with keys that expired", len(ended - revoked), 2),
         Count("leases with keys that were revoked", len(ended & revoked), 1),
+        Count("reads before the end of an access", sum(attempt["allowed"] for attempt in records["access"]), 6),
+        Count("refused after it", sum(not attempt["allowed"] for attempt in records["access"]), 6),
         Count("faults", len(records["fault"]), 1),
         Count("terms with a leader", len({record["term"] for record in records["leader"]}), 3),
     ]

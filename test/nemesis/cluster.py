@@ -56,11 +56,12 @@ class Member(Node):
         with self.host.inside():
             super().start()
 
-    def ask(self, method: str, timeout_s: float = 2.0, **fields: Any) -> Any:
+    def ask(self, method: str, timeout_s: float = 2.0, token: str | None = None, **fields: Any) -> Any:
         """The response, or None after an error."""
         self.last_error = ""
         try:
             with Client(self.endpoint) as client:
+                client.metadata = (("token", token),) if token else None
                 return client.call(method, timeout_s=timeout_s, **fields)
         except RpcError as error:
             self.last_error = f"{method}: {error}"
@@ -108,7 +109,7 @@ class Member(Node):
 
 
 class Cluster:
-    def __init__(self, folder: str, skew_library: str) -> None:
+    def __init__(self, folder: str, skew_library: str = "") -> None:
         self.folder = folder
         self.skew_library = skew_library
         self.members: list[Member] = []

@@ -12,7 +12,7 @@ from typing import Any
 from harness.processes import READY_S
 
 from .cluster import Failure, Member
-from .nemesis import Nemesis, names
+from .nemesis import Nemesis, Steering, names
 
 FAULTS: dict[str, Callable[[Nemesis, Random], str]] = {}
 YEAR_S = 365 * 86400
@@ -23,14 +23,14 @@ def fault(function: Callable[[Nemesis, Random], str]) -> Callable[[Nemesis, Rand
     return function
 
 
-def victim(n: Nemesis, random: Random) -> Member:
+def victim(n: Steering, random: Random) -> Member:
     """The leader half of the time."""
     leader = n.leader()
     return random.choice([leader, random.choice(n.cluster.others(leader))])
 
 
 @fault
-def isolate_leader(n: Nemesis, random: Random) -> str:
+def isolate_leader(n: Steering, random: Random) -> str:
     """Sometimes its successor is killed just before it returns."""
     leader = n.leader()
     minority = [leader, *random.sample(n.cluster.others(leader), random.randrange(len(n.cluster.members) // 2))]
@@ -49,7 +49,7 @@ def isolate_leader(n: Nemesis, random: Random) -> str:
 
 
 @fault
-def partition(n: Nemesis, random: Random) -> str:
+def partition(n: Steering, random: Random) -> str:
     """Shapes in which members disagree about who can be reached, or no majority is left."""
     member = victim(n, random)
     others = n.cluster.others(member)
@@ -68,7 +68,7 @@ def partition(n: Nemesis, random: Random) -> str:
 
 
 @fault
-def kill(n: Nemesis, random: Random) -> str:
+def kill(n: Steering, random: Random) -> str:
     """Any number of members, up to all; one is killed again while it starts."""
     first = victim(n, random)
     killed = [first, *random.sample(n.cluster.others(first), random.randrange(len(n.cluster.members)))]
@@ -84,7 +84,7 @@ def kill(n: Nemesis, random: Random) -> str:
 
 
 @fault
-def pause_leader(n: Nemesis, random: Random) -> str:
+def pause_leader(n: Steering, random: Random) -> str:
     """It wakes up as a leader that has been replaced, with requests waiting and leases that look expired."""
     leader = n.leader()
     leader.pause()
@@ -96,7 +96,7 @@ def pause_leader(n: Nemesis, random: Random) -> str:
 
 
 @fault
-def pause_followers(n: Nemesis, random: Random) -> str:
+def pause_followers(n: Steering, random: Random) -> str:
     """Writes stay in the leader's log beyond their deadlines, and may be committed afterwards."""
     followers = n.cluster.others(n.leader())
     for _ in range(2):

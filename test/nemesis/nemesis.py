@@ -16,11 +16,37 @@ class Programs(NamedTuple):
     skew_library: str
 
 
-class Nemesis:
+class Steering:
+    """What kills, pauses and partitions need. It has no clients of its own, and no history."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+
+    def note(self, kind: str, **fields: Any) -> None:
+        pass
+
+    def wait_writes(self, more: int = 10) -> None:
+        pass
+
+    def leader(self, among: list[Member] | None = None) -> Member:
+        """Waits for a member that says it leads."""
+        def find() -> Member | None:
+            claims = [(status.raftTerm, member) for member in among or self.cluster.members
+                      if (status := member.ask("Status")) and status.leader == status.header.member_id]
+            if not claims:
+                return None
+            term, member = max(claims, key=lambda claim: claim[0])
+            self.note("leader", term=term, member=member.name)
+            return member
+
+        return self.cluster.wait(find, f"an election among {names(among or self.cluster.members)}")
+
+
+class Nemesis(Steering):
     def __init__(self, programs: Programs, seed: int, folder: str) -> None:
+        super().__init__(Cluster(folder, programs.skew_library))
         self.programs = programs
         self.history_path = f"{folder}/history.jsonl"
-        self.cluster = Cluster(folder, programs.skew_library)
         self.workload = subprocess.Popen([programs.workload, str(seed), self.history_path], stdin=subprocess.PIPE,
                                          stdout=subprocess.PIPE, text=True)
 
@@ -50,19 +76,6 @@ class Nemesis:
         for member in self.old_members():
             self.note("earlier release", member=member.name)
         self.command(members=[{"name": m.name, "endpoint": m.endpoint, "old": self.is_old(m)} for m in self.cluster.members])
-
-    def leader(self, among: list[Member] | None = None) -> Member:
-        """Waits for a member that says it leads."""
-        def find() -> Member | None:
-            claims = [(status.raftTerm, member) for member in among or self.cluster.members
-                      if (status := member.ask("Status")) and status.leader == status.header.member_id]
-            if not claims:
-                return None
-            term, member = max(claims, key=lambda claim: claim[0])
-            self.note("leader", term=term, member=member.name)
-            return member
-
-        return self.cluster.wait(find, f"an election among {names(among or self.cluster.members)}")
 
     def wait_writes(self, more: int = 10) -> None:
         goal = self.command() + more
@@ -106,8 +119,6 @@ class Nemesis:
         for member in self.cluster.members:
             self.cluster.wait(lambda: member.store_format() == 2, f"the migration of {member.name}")
         self.command(finish=READY_S)
-        for member in self.cluster.members:
-            self.stop(member)
 
     def stop_clients(self) -> None:
         assert self.workload.stdin

@@ -87,6 +87,7 @@ func (w *workload) start(random *rand.Rand) {
 	}
 	w.spawn(random, w.sendRequests)
 	w.spawn(random, w.compact)
+	w.spawn(random, w.streamAll)
 	for i := 0; i < 4; i++ {
 		w.spawn(random, w.useLeases)
 		w.spawn(random, w.watchBriefly)

@@ -81,6 +81,12 @@ func (p *pool) members() []*connection {
 	return p.single
 }
 
+func (p *pool) isOld(c *connection) bool {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	return p.known[c.Endpoints()[0]].Old
+}
+
 func (p *pool) pickMember(random *rand.Rand) *connection {
 	all := p.members()
 	return all[random.Intn(len(all))]
