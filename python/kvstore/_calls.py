@@ -36,7 +36,7 @@ class Database(Handle):
         self._lock = threading.RLock()
         self._loops: set[asyncio.AbstractEventLoop] = set()
         self.waiters: dict[int, list[Callable[[], object]]] = {}  # by tag; each is called once
-        self.held: set["Stream[KeyValue]"] = set()  # so that the garbage collector releases no lock
+        self.held: set["Stream[Any]"] = set()  # so that the garbage collector releases no lock
         Database.open.add(self)
 
     @property

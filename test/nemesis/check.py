@@ -15,7 +15,8 @@ class Count(NamedTuple):
 
 
 def findings(history: History) -> list[Finding]:
-    return [finding for part in (check_kv, check_watches, check_leases, check_members, check_logins) for finding in part.check(history)]
+    parts = check_kv, check_watches, check_leases, check_members, check_logins
+    return [finding for part in parts for finding in part.check(history)]
 
 
 def coverage(history: History) -> list[Count]:
