@@ -4,7 +4,7 @@ import json
 from access import APPLY, MERGE, Client, expect_none
 from cases_api import expect
 from cases_corners import APPS, CORE, WORKLOAD, named
-from cases_custom import WIDGETS, define, definition, widget
+from cases_custom import DEFINITIONS, WIDGETS, define, definition, widget
 
 STRATEGIC, JSON = "application/strategic-merge-patch+json", "application/json-patch+json"
 DEPLOYMENT, WIDGET = f"{APPS}/deployments/a", f"{WIDGETS}/a"
@@ -150,3 +150,31 @@ def case_upstream134_patch_forms(server):
     code, scale = api.call("PATCH", f"{DEPLOYMENT}/scale", whole, content_type=STRATEGIC)
     expect(code == 200 and 'unknown field "spec.template"' in api.warnings, (scale, api.warnings))
     expect(api.must("GET", DEPLOYMENT)["spec"]["replicas"] == 3, "the Deployment as a patch of its scale")
+
+
+def case_upstream134_scale_without_a_version(server):
+    api = prepare(server)
+    for path in DEPLOYMENT, WIDGET:
+        api.must("PUT", f"{path}/scale", named("a", **typed("autoscaling/v1", "Scale"), spec={"replicas": 4}))
+        expect(api.must("GET", path)["spec"]["replicas"] == 4, path)
+
+
+def case_upstream134_largest_counts(server):
+    api = Client(server)
+    for count, code in ("9223372036854775807", 201), ("10P", 201), ("1E", 201), ("1.5", 422):
+        found, answer = api.call("POST", f"{CORE}/resourcequotas?dryRun=All", named("q", spec={"hard": {"pods": count}}))
+        expect(found == code, (count, answer))
+
+
+def case_upstream134_dyn_keeps_sizes(server):
+    fields = {"a": {"type": "array", "maxItems": 8, "items": {"type": "integer"}}, "s": {"type": "string", "maxLength": 9},
+              "long": {"type": "string"}}
+    for rule, code in (("dyn([1, 2]).all(x, x > 0)", 201), ("dyn(1) == dyn(1.0)", 201), ("dyn(self.s) == dyn(oldSelf.s)", 201),
+                       ("dyn(self.s).matches('a')", 201), ("1 in dyn(self.a)", 201), ("dyn(self.a).all(x, x > 0)", 201),
+                       ("size(dyn(self.a) + dyn([1.0])) == 2", 201), ("dyn(self.long).contains(dyn(self.long))", 422)):
+        crd = definition()
+        spec = {"type": "object", "properties": fields, "x-kubernetes-validations": [{"rule": rule}]}
+        crd["spec"]["versions"] = [{"name": "v1", "served": True, "storage": True,
+                                    "schema": {"openAPIV3Schema": {"type": "object", "properties": {"spec": spec}}}}]
+        found, answer = Client(server).call("POST", f"{DEFINITIONS}?dryRun=All", crd)
+        expect(found == code, (rule, answer))

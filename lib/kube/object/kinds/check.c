@@ -436,7 +436,7 @@ void check_quantity(struct kube_errors *errors,
                     struct kvs_view name,
                     struct kvs_view text)
 {
-    enum { MILLI = 1000 };
+    enum { MILLI = 1000, NANO = 1000000000 };
     struct kube_quantity q;
 
     if (kube_quantity_parse(text, &q, NULL) != 0) {
@@ -445,7 +445,7 @@ void check_quantity(struct kube_errors *errors,
     if (q.nano < 0) {
         kube_errors_invalid(errors, path, kube_bad_string(text), CHECK_NOT_NEGATIVE);
     }
-    if (is_counted(name) && kube_quantity_milli(&q) % MILLI != 0) {
+    if (is_counted(name) && kube_quantity_milli(&q) % MILLI != 0 && q.nano % NANO != 0) {
         kube_errors_invalid(errors, path, kube_bad_string(text), "must be an integer");
     }
 }

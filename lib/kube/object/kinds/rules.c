@@ -334,6 +334,7 @@ static int rules_check_version(struct kube_rules *rules, struct kvs_view given, 
     }
     is_any = wanted == 0;
     if (is_any && rules->route->action != KUBE_ACTION_PATCH &&
+        rules->route->sub != KUBE_SUB_SCALE &&
         kube_resource_has(rules->route->resource, KUBE_TRAIT_NEEDS_VERSION)) {
         return rules_refuse_unconditional(rules);
     }
