@@ -552,6 +552,7 @@ void sim_end(struct sim_node *n, enum sim_end how)
         sim_disk_cut_at(n->disk, 1);
     }
     sim_close(n);
+    sim_net_end(n);
     if (left != NULL) {
         sim_disk_free(n->disk);
         n->disk = left;

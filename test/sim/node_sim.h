@@ -270,6 +270,8 @@ struct sim_node *sim_leader(struct sim *s);
 
 /* Before a node starts: it knows nobody yet, or, joining, whom it has asked. */
 void sim_net_start(struct sim_node *n);
+/* After it has ended: whoever sends it a snapshot finds that connection closed. */
+void sim_net_end(struct sim_node *n);
 /* The event of a frame's arrival; its `arg` is a struct sim_frame. */
 void sim_deliver(struct sim *s, struct sim_event *e);
 /* Before each tick. */

@@ -375,6 +375,24 @@ static void sim_ask_members(struct sim_node *n)
     n->knows_itself = true;
 }
 
+void sim_net_end(struct sim_node *n)
+{
+    for (unsigned i = 0; i < SIM_NODES_MAX; i++) {
+        struct sim_node *sender = &n->sim->nodes[i];
+        struct replica_status status;
+
+        if (!sender->up || n->sim->cut[n->at][i]) {
+            continue;
+        }
+        replica_status(node_replica(sender->node), &status);
+        for (size_t k = 0; k < status.n_peers; k++) {
+            if (status.peers[k].id == n->id && status.peers[k].snapshot_size_bytes > 0) {
+                sim_frame_at(n->sim, 1000, sender, n->id, TRANSPORT_SNAPSHOT, NULL);
+            }
+        }
+    }
+}
+
 void sim_net_start(struct sim_node *n)
 {
     n->transport.ops = &sim_transport_ops;
