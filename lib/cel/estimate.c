@@ -168,7 +168,8 @@ static struct estimate estimate_call(struct checker *c, struct node *node)
     for (size_t i = 0; i < n; i++) {
         e.cost = cel_range_add(e.cost, estimate_node(c, node->u.call.args[i])->cost);
     }
-    if (n == 1 && view_equal_str(node->u.call.name, "dyn")) {
+    if ((c->env->features & CEL_SCHEMA_ESTIMATES) != 0 && n == 1 &&
+        view_equal_str(node->u.call.name, "dyn")) {
         e.size = args[0].size;
     }
     if (node->u.call.is_index && view_equal_str(node->u.call.name, "_[_]")) {

@@ -1,3 +1,4 @@
+/* Copies of answers, which outlive the view or the arena that they came from. */
 #include "mvcc/range.h"
 
 #include <string.h>
