@@ -95,6 +95,10 @@ def is_etcd(binary):
     return os.path.basename(binary) == "etcd"
 
 
+def has_libraft(binary):
+    return "Raft engine: libraft" in subprocess.check_output([binary, "--version"], text=True)
+
+
 class Node:
     """One server process. The same object is started again after a kill, on the same data."""
 

@@ -5,7 +5,7 @@ import subprocess
 
 from harness.api import Client
 from harness.load import leader_of
-from harness.processes import Cluster, free_ports, is_etcd, wait_until
+from harness.processes import Cluster, free_ports, has_libraft, is_etcd, wait_until
 
 from .members import try_call
 from .scenario import SLOW, Skip, scenario
@@ -20,6 +20,11 @@ def put(node, prefix, n):
 def count(node, prefix):
     with Client(node.endpoint) as client:
         return client.call("Range", key=prefix + b"/", range_end=prefix + b"0", count_only=True).count
+
+
+def need_to_notice_older_copies(server):
+    if has_libraft(server):
+        raise Skip("libraft's heartbeats do not say what a follower has acknowledged")
 
 
 def ends(node, saying):
@@ -100,6 +105,7 @@ def older_data_directory_is_noticed(server):
     """As from a snapshot of a virtual machine."""
     if is_etcd(server):
         raise Skip("etcd goes on, or panics")
+    need_to_notice_older_copies(server)
     with Cluster(server, 3) as c:
         old = next(n for n in c.nodes if n is not leader_of(c.nodes))
         old.stop()

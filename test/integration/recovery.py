@@ -9,7 +9,7 @@ from harness.processes import READY_S, Node, wait_until
 from . import stalls
 from .disks import damage
 from .hashes import falsify
-from .losses import ends
+from .losses import ends, need_to_notice_older_copies
 from .manual import Operator, procedure
 from .scenario import SLOW, Skip
 
@@ -37,6 +37,7 @@ def members_with_lost_data_are_replaced(op: Operator) -> None:
     ends(b, "bad record")
     op.replace(b, by=c)
 
+    need_to_notice_older_copies(op.cluster.binary)
     c.stop()
     shutil.copytree(c.data_dir, c.data_dir + ".copy")
     c.start()

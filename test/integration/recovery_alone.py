@@ -4,9 +4,9 @@ import re
 import shutil
 
 from harness.api import Client, RpcError
-from harness.processes import READY_S, Node, wait_until
+from harness.processes import READY_S, Node, has_libraft, wait_until
 
-from .losses import ends
+from .losses import ends, need_to_notice_older_copies
 from .manual import Operator, procedure
 from .recovery import move_leader
 from .scenario import SLOW
@@ -49,7 +49,9 @@ def the_last_member_goes_on_after_a_change_of_members(op: Operator) -> None:
     op.cluster.start()
     op.begin()
     left, lost = op.cluster.nodes
-    for change in ("remove the other", "remove itself", "add"):
+    # With libraft, the leader alone is the majority for the removal of the only other member.
+    changes = ["remove itself", "add"] if has_libraft(op.cluster.binary) else ["remove the other", "remove itself", "add"]
+    for change in changes:
         if change == "add":
             leave_uncommitted(op, left, lost, "MemberAdd", peerURLs=["http://127.0.0.1:1"])
         else:
@@ -100,6 +102,7 @@ def last_term(node: Node) -> int:
 @procedure(3)
 def writes_that_the_cluster_lost_are_read_from_the_member_that_has_them(op: Operator) -> None:
     """a and c have acknowledged a write. Then c is reset to an older copy, and forms a majority with b."""
+    need_to_notice_older_copies(op.cluster.binary)
     op.cluster.start()
     op.begin()
     a, b, c = op.cluster.nodes
