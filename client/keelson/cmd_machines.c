@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <sys/file.h>
 
-#include "cluster/installed/drain.h"
-#include "cluster/installed/health.h"
+#include "cluster/installed/content/drain.h"
+#include "cluster/installed/services/health.h"
 #include "cluster/script/api.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"

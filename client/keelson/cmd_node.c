@@ -13,7 +13,7 @@
 #include "base/file.h"
 #include "base/path.h"
 #include "base/view.h"
-#include "cluster/installed/images.h"
+#include "cluster/installed/content/images.h"
 #include "cluster/local/rootless.h"
 #include "cluster/plan/node_paths.h"
 #include "cluster/script/run.h"

@@ -8,8 +8,8 @@
 #include "cluster/script/shell.h"
 #include "commands.h"
 #include "host/cmd.h"
-#include "cluster/installed/manager.h"
-#include "cluster/installed/supervised.h"
+#include "cluster/installed/services/manager.h"
+#include "cluster/installed/services/supervised.h"
 #include "subcommand.h"
 
 enum { FOLLOW_LINES = 20, SERVICE_WAIT_S = 20, NO_CLUSTER_NEEDED = -1 };

@@ -2,7 +2,7 @@ if(NOT TARGET kvs_kube_pki)
   return()
 endif()
 foreach(module script backup plan local installed doctor charts migrate preview)
-  file(GLOB ${module} CONFIGURE_DEPENDS ${module}/*.c)
+  file(GLOB_RECURSE ${module} CONFIGURE_DEPENDS ${module}/*.c)
 endforeach()
 
 file(GLOB templates CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/addons/*.yaml plan/templates/*)

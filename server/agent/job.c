@@ -6,7 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cluster/installed/state.h"
+#include "cluster/installed/state/state.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 

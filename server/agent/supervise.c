@@ -7,11 +7,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster/installed/boot.h"
-#include "cluster/installed/manager.h"
-#include "cluster/installed/programs.h"
-#include "cluster/installed/supervised.h"
-#include "cluster/installed/units.h"
+#include "cluster/installed/machine/boot.h"
+#include "cluster/installed/services/manager.h"
+#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/services/supervised.h"
+#include "cluster/installed/services/units.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 

@@ -1,4 +1,4 @@
-/* The supervisor of an installed machine without systemd. cluster/installed/supervised.h says how
+/* The supervisor of an installed machine without systemd. cluster/installed/services/supervised.h says how
  * commands control it. */
 #ifndef KEELSON_AGENT_SUPERVISE_H
 #define KEELSON_AGENT_SUPERVISE_H

@@ -5,7 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/confine.h"
-#include "cluster/installed/nat_device.h"
+#include "cluster/installed/network/nat_device.h"
 #include "loop/heap.h"
 #include "loop/ready.h"
 #include "tunnel_int.h"

@@ -1,4 +1,4 @@
-/* Carries the IP packets from and to nodes behind NAT (cluster/installed/nat.h). Every worker, also
+/* Carries the IP packets from and to nodes behind NAT (cluster/installed/network/nat.h). Every worker, also
  * one that is not behind NAT, keeps a TLS connection to every server:
  *
  *     device --- worker ---TLS---> server <---TLS--- worker --- device

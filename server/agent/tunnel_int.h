@@ -4,7 +4,7 @@
 #define KEELSON_HOST_TUNNEL_INT_H
 
 #include "base/log.h"
-#include "cluster/installed/state.h"
+#include "cluster/installed/state/state.h"
 #include "loop/stream.h"
 #include "tunnel_wire.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/checksum.h"
 #include "base/must.h"
-#include "cluster/installed/nat.h"
+#include "cluster/installed/network/nat.h"
 #include "cluster/plan/components.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"

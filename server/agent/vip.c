@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "cluster/installed/address.h"
-#include "cluster/installed/families.h"
-#include "cluster/installed/vip_link.h"
+#include "cluster/installed/machine/address.h"
+#include "cluster/installed/network/families.h"
+#include "cluster/installed/network/vip_link.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/api.h"
 #include "cluster/script/deadline.h"

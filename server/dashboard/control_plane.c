@@ -2,7 +2,7 @@
  * where site.h allows it. Otherwise their pods or leases tell their health. */
 #include <time.h>
 
-#include "cluster/installed/state.h"
+#include "cluster/installed/state/state.h"
 #include "cluster/plan/paths.h"
 #include "kube/object/text/timestamp.h"
 #include "site.h"

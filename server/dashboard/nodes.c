@@ -6,8 +6,8 @@
 #include "cluster/plan/node_paths.h"
 #include "cluster/script/files.h"
 #include "site.h"
-#include "cluster/installed/manager.h"
-#include "cluster/installed/state.h"
+#include "cluster/installed/services/manager.h"
+#include "cluster/installed/state/state.h"
 #include "tile.h"
 
 struct node_tiles {

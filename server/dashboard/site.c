@@ -2,7 +2,7 @@
 
 #include <unistd.h>
 
-#include "cluster/installed/state.h"
+#include "cluster/installed/state/state.h"
 #include "cluster/plan/paths.h"
 
 enum { RECENT_MS = 10000 };

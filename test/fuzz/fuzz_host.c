@@ -4,16 +4,16 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "archive.h"
+#include "cluster/installed/content/archive.h"
 #include "base/file.h"
 #include "cluster/backup/age.h"
 #include "cluster/backup/s3.h"
 #include "cluster/backup/volumes.h"
-#include "cluster/installed/manifest.h"
-#include "cluster/installed/packet_filter.h"
-#include "cluster/installed/spelling.h"
+#include "cluster/installed/content/manifest.h"
+#include "cluster/installed/network/packet_filter.h"
+#include "cluster/installed/state/spelling.h"
 #include "cluster/migrate/options.h"
-#include "token_text.h"
+#include "cluster/installed/state/token_text.h"
 
 /* The example of age's specification; the corpus has a backup for it. */
 #define SECRET "AGE-SECRET-KEY-1GFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPQ4EGAEX"

@@ -8,7 +8,7 @@
 #include <regex.h>
 
 #include "base/error.h"
-#include "cluster/installed/registries.h"
+#include "cluster/installed/services/registries.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "input.h"

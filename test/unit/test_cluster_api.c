@@ -1,5 +1,5 @@
 /* Which answers of an API server make the commands of keelson ask again. */
-#include "cluster/installed/lock.h"
+#include "cluster/installed/identity/lock.h"
 
 #include "rpc_fixture.h"
 #include "test_base.h"

@@ -5,7 +5,7 @@
 #include "cluster/backup/http.h"
 #include "cluster/backup/s3_text.h"
 #include "cluster/backup/volumes.h"
-#include "cluster/installed/spelling.h"
+#include "cluster/installed/state/spelling.h"
 #include "cluster/script/files.h"
 #include "temp_dir.h"
 #include "test_base.h"

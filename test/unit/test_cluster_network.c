@@ -1,6 +1,6 @@
 /* What an installed machine makes of its firewall's rules and of its proxy variables. */
-#include "cluster/installed/firewall_int.h"
-#include "cluster/installed/http_proxy.h"
+#include "cluster/installed/network/firewall_int.h"
+#include "cluster/installed/machine/http_proxy.h"
 
 #include "test_base.h" /* last, because cmocka has a macro `fail` */
 

@@ -2,8 +2,8 @@
 #ifndef KEELSON_HOST_CMD_H
 #define KEELSON_HOST_CMD_H
 
-#include "cluster/installed/settings.h"
-#include "cluster/installed/succession.h"
+#include "cluster/installed/procedures/settings.h"
+#include "cluster/installed/procedures/succession.h"
 #include "cmd_backup.h"
 
 /* For a machine that is already a node of the cluster, under k3s or kubeadm. */

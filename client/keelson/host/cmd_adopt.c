@@ -1,11 +1,11 @@
 /* keelson adopt: lets a member's disk go on with other hardware. */
 #include <stdio.h>
 
-#include "cluster/installed/enroll.h"
-#include "cluster/installed/manager.h"
-#include "cluster/installed/relocation.h"
-#include "cluster/installed/standing.h"
-#include "cluster/installed/sync.h"
+#include "cluster/installed/procedures/enroll.h"
+#include "cluster/installed/services/manager.h"
+#include "cluster/installed/procedures/relocation.h"
+#include "cluster/installed/machine/standing.h"
+#include "cluster/installed/procedures/sync.h"
 #include "cmd.h"
 
 bool cmd_adopt(const char *address)

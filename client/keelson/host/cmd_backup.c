@@ -1,10 +1,10 @@
 #include "cmd_backup.h"
 
 #include "cluster/backup/age.h"
-#include "cluster/installed/backup.h"
-#include "cluster/installed/backup_settings.h"
-#include "cluster/installed/settings.h"
-#include "cluster/installed/standing.h"
+#include "cluster/installed/content/backup.h"
+#include "cluster/installed/content/backup_settings.h"
+#include "cluster/installed/procedures/settings.h"
+#include "cluster/installed/machine/standing.h"
 #include "cluster/script/files.h"
 
 /* For this command only; `cluster` is not saved. */

@@ -3,7 +3,7 @@
 #define KEELSON_HOST_CMD_BACKUP_H
 
 #include "cluster/backup/place.h"
-#include "cluster/installed/archive.h"
+#include "cluster/installed/content/archive.h"
 #include "flags/flags.h"
 
 /* NULL: not given. */

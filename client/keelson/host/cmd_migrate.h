@@ -2,7 +2,7 @@
 #ifndef KEELSON_HOST_CMD_MIGRATE_H
 #define KEELSON_HOST_CMD_MIGRATE_H
 
-#include "cluster/installed/settings.h"
+#include "cluster/installed/procedures/settings.h"
 
 struct migrate_flags {
     const char *token; /* may be NULL */

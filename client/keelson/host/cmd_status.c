@@ -3,19 +3,19 @@
 #include <stdio.h>
 
 #include "cluster/doctor/doctor.h"
-#include "cluster/installed/addons.h"
-#include "cluster/installed/backup.h"
-#include "cluster/installed/fallback.h"
-#include "cluster/installed/health.h"
-#include "cluster/installed/programs.h"
-#include "cluster/installed/relocation.h"
-#include "cluster/installed/sync.h"
-#include "cluster/installed/units.h"
+#include "cluster/installed/content/addons.h"
+#include "cluster/installed/content/backup.h"
+#include "cluster/installed/services/fallback.h"
+#include "cluster/installed/services/health.h"
+#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/procedures/relocation.h"
+#include "cluster/installed/procedures/sync.h"
+#include "cluster/installed/services/units.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cmd.h"
 #include "confinement.h"
-#include "cluster/installed/manager.h"
+#include "cluster/installed/services/manager.h"
 #include "flags/release.h"
 
 /* `problem` NULL: `good` is printed. */

@@ -1,9 +1,9 @@
 /* keelson supervisor: runs, starts and stops the components of this machine. */
 #include "agent/supervise.h"
-#include "cluster/installed/manager.h"
-#include "cluster/installed/programs.h"
-#include "cluster/installed/unit_exec.h"
-#include "cluster/installed/units.h"
+#include "cluster/installed/services/manager.h"
+#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/services/unit_exec.h"
+#include "cluster/installed/services/units.h"
 #include "cluster/script/files.h"
 #include "cmd.h"
 #include "subcommand.h"

@@ -3,9 +3,9 @@
 
 #include "base/duration.h"
 #include "cluster/doctor/doctor.h"
-#include "cluster/installed/programs.h"
-#include "cluster/installed/spelling.h"
-#include "cluster/installed/token.h"
+#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/state/spelling.h"
+#include "cluster/installed/identity/token.h"
 #include "cluster/plan/user_flags.h"
 #include "cmd.h"
 #include "cmd_migrate.h"

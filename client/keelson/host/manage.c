@@ -3,19 +3,19 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "cluster/installed/addons.h"
-#include "cluster/installed/apply.h"
-#include "cluster/installed/certificates.h"
-#include "cluster/installed/fallback.h"
-#include "cluster/installed/health.h"
-#include "cluster/installed/keys.h"
-#include "cluster/installed/rotation.h"
-#include "cluster/installed/services.h"
-#include "cluster/installed/shared.h"
-#include "cluster/installed/standing.h"
-#include "cluster/installed/sync.h"
-#include "cluster/installed/token.h"
-#include "cluster/installed/manager.h"
+#include "cluster/installed/content/addons.h"
+#include "cluster/installed/content/apply.h"
+#include "cluster/installed/identity/certificates.h"
+#include "cluster/installed/services/fallback.h"
+#include "cluster/installed/services/health.h"
+#include "cluster/installed/state/keys.h"
+#include "cluster/installed/procedures/rotation.h"
+#include "cluster/installed/services/services.h"
+#include "cluster/installed/identity/shared.h"
+#include "cluster/installed/machine/standing.h"
+#include "cluster/installed/procedures/sync.h"
+#include "cluster/installed/identity/token.h"
+#include "cluster/installed/services/manager.h"
 #include "cluster/plan/paths.h"
 
 enum { DAY_S = 24 * 3600 };

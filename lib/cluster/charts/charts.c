@@ -1,8 +1,8 @@
 #include "cluster/charts/charts.h"
 
 #include "cluster/charts/job.h"
-#include "cluster/installed/http_proxy.h"
-#include "cluster/installed/sync.h"
+#include "cluster/installed/machine/http_proxy.h"
+#include "cluster/installed/procedures/sync.h"
 #include "kube/object/json/fields.h"
 
 #define FINALIZER "keelson.io/helm"

@@ -3,7 +3,7 @@
 #include <time.h>
 
 #include "cluster/doctor/doctor_int.h"
-#include "cluster/installed/certificates.h"
+#include "cluster/installed/identity/certificates.h"
 #include "cluster/script/run.h"
 
 #define LEASES "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"

@@ -1,6 +1,6 @@
 /* This machine's components: stopped, exiting again and again, or unhealthy. */
 #include "cluster/doctor/doctor_int.h"
-#include "cluster/installed/units.h"
+#include "cluster/installed/services/units.h"
 #include "cluster/script/deadline.h"
 
 enum { RESTART_MS = 1500, LOG_LINES = 3 }; /* the manager waits a second before a restart */

@@ -3,8 +3,8 @@
 #ifndef CLUSTER_DOCTOR_DOCTOR_H
 #define CLUSTER_DOCTOR_DOCTOR_H
 
-#include "cluster/installed/finding.h"
-#include "cluster/installed/state.h"
+#include "cluster/installed/state/finding.h"
+#include "cluster/installed/state/state.h"
 #include "cluster/plan/components.h"
 #include "cluster/script/api.h"
 #include "kube/object/json/fields.h"

@@ -4,7 +4,7 @@
 #define CLUSTER_DOCTOR_DOCTOR_INT_H
 
 #include "cluster/doctor/targets.h"
-#include "cluster/installed/manager.h"
+#include "cluster/installed/services/manager.h"
 #include "cluster/plan/paths.h"
 
 /* Takes the fields of a struct finding. */

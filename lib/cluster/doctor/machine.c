@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "cluster/doctor/doctor_int.h"
-#include "cluster/installed/address.h"
+#include "cluster/installed/machine/address.h"
 #include "cluster/script/deadline.h"
 
 enum { FULL_MB = 32, FULL_INODES = 100, LOW_MB = 1024, LOW_PERCENT = 10, WRITES = 5 };

@@ -1,7 +1,7 @@
 /* The conditions of the nodes, and the way from the API server to their kubelets. */
 #include "cluster/doctor/doctor_int.h"
-#include "cluster/installed/health.h"
-#include "cluster/installed/shared.h"
+#include "cluster/installed/services/health.h"
+#include "cluster/installed/identity/shared.h"
 #include "cluster/script/deadline.h"
 #include "kube/object/meta/condition.h"
 

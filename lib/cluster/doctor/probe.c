@@ -7,7 +7,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "cluster/installed/address.h"
+#include "cluster/installed/machine/address.h"
 #include "cluster/script/deadline.h"
 #include "kube/node/dns/message.h"
 

@@ -3,7 +3,7 @@
 #include <time.h>
 
 #include "cluster/doctor/doctor_int.h"
-#include "cluster/installed/health.h"
+#include "cluster/installed/services/health.h"
 #include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
 

@@ -5,8 +5,8 @@
 
 #include "base/timestamp.h"
 #include "cluster/doctor/doctor_int.h"
-#include "cluster/installed/health.h"
-#include "cluster/installed/sync.h"
+#include "cluster/installed/services/health.h"
+#include "cluster/installed/procedures/sync.h"
 #include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
 

@@ -7,9 +7,9 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "cluster/installed/programs.h"
-#include "cluster/installed/runtime.h"
-#include "cluster/installed/teardown.h"
+#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/machine/runtime.h"
+#include "cluster/installed/procedures/teardown.h"
 #include "cluster/migrate/options.h"
 #include "cluster/migrate/origin.h"
 #include "cluster/plan/paths.h"

@@ -2,7 +2,7 @@
 #ifndef CLUSTER_MIGRATE_HANDOVER_H
 #define CLUSTER_MIGRATE_HANDOVER_H
 
-#include "cluster/installed/state.h"
+#include "cluster/installed/state/state.h"
 
 /* Saves the images of k3s, while it still runs. */
 bool handover_prepare(yyjson_mut_val *origin);

@@ -5,7 +5,7 @@
 #include "cluster/migrate/options.h"
 #include "cluster/migrate/origin.h"
 #include "cluster/plan/plan.h"
-#include "cluster/installed/address.h"
+#include "cluster/installed/machine/address.h"
 #include "cluster/script/files.h"
 
 /* Options that concern only k3s itself, or whose effect is already in the cluster's objects. */

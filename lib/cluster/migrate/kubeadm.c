@@ -2,8 +2,8 @@
  * network plugin, kube-proxy and DNS stay, so no pod has to restart. */
 #include <unistd.h>
 
-#include "cluster/installed/programs.h"
-#include "cluster/installed/runtime.h"
+#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/machine/runtime.h"
 #include "cluster/migrate/old_keys.h"
 #include "cluster/migrate/options.h"
 #include "cluster/migrate/origin.h"

@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cluster/installed/address.h"
-#include "cluster/installed/direct.h"
-#include "cluster/installed/programs.h"
-#include "cluster/installed/shared.h"
+#include "cluster/installed/machine/address.h"
+#include "cluster/installed/network/direct.h"
+#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/identity/shared.h"
 #include "cluster/migrate/options.h"
 #include "cluster/migrate/origin.h"
 #include "cluster/plan/paths.h"

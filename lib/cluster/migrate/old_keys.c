@@ -1,6 +1,6 @@
 #include "cluster/migrate/old_keys.h"
 
-#include "cluster/installed/keys.h"
+#include "cluster/installed/state/keys.h"
 #include "cluster/migrate/origin.h"
 #include "kube/access/pki/authority.h"
 

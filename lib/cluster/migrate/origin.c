@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "base/text_file.h"
-#include "cluster/installed/manager.h"
+#include "cluster/installed/services/manager.h"
 #include "cluster/migrate/options.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"

@@ -1,5 +1,5 @@
 /* Which flags of the old components the new ones get. */
-#include "cluster/installed/settings.h"
+#include "cluster/installed/procedures/settings.h"
 #include "cluster/migrate/options.h"
 #include "cluster/migrate/origin.h"
 #include "cluster/plan/paths.h"

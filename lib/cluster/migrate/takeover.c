@@ -4,9 +4,9 @@
 #include <sys/stat.h>
 
 #include "cluster/charts/charts.h"
-#include "cluster/installed/enroll.h"
-#include "cluster/installed/families.h"
-#include "cluster/installed/settings.h"
+#include "cluster/installed/procedures/enroll.h"
+#include "cluster/installed/network/families.h"
+#include "cluster/installed/procedures/settings.h"
 #include "cluster/migrate/kine.h"
 #include "cluster/migrate/options.h"
 #include "cluster/migrate/origin.h"

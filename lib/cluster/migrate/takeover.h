@@ -2,7 +2,7 @@
 #ifndef CLUSTER_MIGRATE_TAKEOVER_H
 #define CLUSTER_MIGRATE_TAKEOVER_H
 
-#include "cluster/installed/state.h"
+#include "cluster/installed/state/state.h"
 #include "cluster/script/api.h"
 
 /* Whether this is a snapshot of etcd or an SQLite file. Prints nothing. */

@@ -2,7 +2,7 @@
 #ifndef CLUSTER_PREVIEW_OBJECTS_H
 #define CLUSTER_PREVIEW_OBJECTS_H
 
-#include "cluster/installed/manifest.h"
+#include "cluster/installed/content/manifest.h"
 #include "cluster/preview/source.h"
 
 /* A file, a directory, or "-" for standard input. */

@@ -6,7 +6,7 @@
 
 #include "cluster/backup/age.h"
 #include "cluster/backup/tar.h"
-#include "cluster/installed/archive.h"
+#include "cluster/installed/content/archive.h"
 #include "cluster/preview/snapshot.h"
 #include "cluster/preview/source.h"
 #include "cluster/script/printable.h"

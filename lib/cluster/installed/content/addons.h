@@ -1,0 +1,21 @@
+/* The add-ons that ship with an installed cluster. */
+#ifndef KEELSON_HOST_ADDONS_H
+#define KEELSON_HOST_ADDONS_H
+
+#include "cluster/installed/state/state.h"
+#include "cluster/script/api.h"
+
+/* Validates {NAME: bool}; NULL is allowed. */
+bool addons_check(yyjson_mut_val *addons);
+/* On servers: applies the enabled add-ons and removes the others. Also false while gateway lacks
+ * its CRDs, so call it after apply_folder, and again after a failure. With `may_wait`, that
+ * is only reported. */
+bool addons_sync(const struct host *h, struct api *api, bool may_wait);
+/* Enables helm, unless the user has disabled it or has installed another controller. */
+bool addons_offer_helm(struct host *h, struct api *api);
+/* Prints the table of `keelson addons list`. An add-on that is not ready is no error. */
+bool addons_print(const struct host *h, struct api *api);
+/* Prints a line of `keelson status` for each enabled add-on that is not ready. */
+void addons_print_problems(const struct host *h, struct api *api);
+
+#endif

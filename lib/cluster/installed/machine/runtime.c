@@ -1,0 +1,333 @@
+#include "cluster/installed/machine/runtime.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "base/must.h"
+#include "base/path.h"
+#include "cluster/installed/machine/http_proxy.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/files.h"
+#include "cluster/script/run.h"
+#include "kube/node/kubelet/cri/cri.h"
+#include "kube/object/text/names.h"
+
+/* A third name of the socket, by which we recognize the usual one after containerd has ended. */
+#define OFFERED HOST_RUN "/offered.sock"
+
+enum { ANSWER_MS = 5000, CALL_MS = 30000 };
+
+/* Not the PATH, which differs between the user's commands and the agent. */
+static const char *find_program(const char *name)
+{
+    static const char *const folders[] = {
+        "/usr/local/sbin",           "/usr/local/bin", "/usr/sbin", "/usr/bin",
+        "/usr/local/nvidia/toolkit", "/opt/kata/bin"};
+
+    for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
+        const char *path = textf("%s/%s", folders[i], name);
+
+        if (access(path, X_OK) == 0) {
+            return path;
+        }
+    }
+    return NULL;
+}
+
+yyjson_mut_val *runtime_handlers(yyjson_mut_val *machine)
+{
+    static const char *const known[][2] = {{"crun", "crun"},
+                                           {"kata", "containerd-shim-kata-v2"},
+                                           {"nvidia", "nvidia-container-runtime"},
+                                           {"nvidia-cdi", "nvidia-container-runtime.cdi"},
+                                           {"runsc", "containerd-shim-runsc-v1"}};
+    yyjson_mut_val *handlers = jsonf("{}");
+
+    for (size_t i = 0; i < ARRAY_LEN(known); i++) {
+        const char *program = find_program(known[i][1]);
+
+        if (program != NULL) {
+            json_set_str(handlers, known[i][0], program);
+        }
+    }
+    json_merge(handlers, json_find(machine, "runtimeHandlers"));
+    return handlers;
+}
+
+/* --- settings --------------------------------------------------------------------------------- */
+
+static bool is_plain_path(struct kvs_view path)
+{
+    for (size_t i = 0; i < path.len; i++) {
+        unsigned char c = ((const unsigned char *)path.data)[i];
+
+        if (c < ' ' || c == 0x7f) {
+            return false;
+        }
+    }
+    return view_starts_with(path, "/");
+}
+
+bool runtime_check_endpoint(const char *key, yyjson_mut_val *value)
+{
+    struct kvs_view path = kube_json_str(value);
+
+    (void)view_cut_prefix(path, "unix://", &path);
+    if (!is_plain_path(path) || path.len >= sizeof((struct sockaddr_un){0}).sun_path) {
+        return fail("%s: %s is not the path of a socket, such as " RUNTIME_USUAL_SOCKET, key,
+                    json_text(value));
+    }
+    return yyjson_mut_set_str(value, text_of(path));
+}
+
+bool runtime_check_default(const char *key, yyjson_mut_val *value)
+{
+    struct kube_name_messages messages;
+
+    return kube_name_dns1123_label(kube_json_str(value), &messages) ||
+           fail("%s: %s is not a name of lowercase letters, digits and '-'", key, json_text(value));
+}
+
+bool runtime_check_handlers(const char *key, yyjson_mut_val *value)
+{
+    JSON_EACH_KEY(name, value) {
+        yyjson_mut_val *program = yyjson_mut_obj_iter_get_val(name);
+
+        if (!runtime_check_default(key, name)) {
+            return false;
+        }
+        if (yyjson_mut_equals_str(name, "runc")) {
+            return fail("%s: runc is included; use another name, and set defaultRuntime", key);
+        }
+        if (!is_plain_path(kube_json_str(program)) || !run_exists(json_str(program, ""))) {
+            return fail("%s: %s is not the absolute path of a program", key, json_text(program));
+        }
+    }
+    return yyjson_mut_is_obj(value) || fail("%s must map names to programs", key);
+}
+
+static bool is_usable(yyjson_mut_val *machine)
+{
+    const char *name = runtime_name(&(struct host){.machine = machine});
+
+    return name != NULL &&
+           (!text_is(name, "docker") || find_program("ip") != NULL || run_exists("ip") ||
+            fail("runtimeEndpoint: cri-dockerd reads the addresses of pods with the program ip; "
+                 "install iproute2"));
+}
+
+bool runtime_place(yyjson_mut_val *machine, yyjson_mut_val *given)
+{
+    static const char *const keys[] = {"runtimeEndpoint", "runtimeHandlers", "defaultRuntime"};
+    const char *endpoint = json_str(given, "runtimeEndpoint");
+    const char *preferred;
+
+    if (*endpoint != '\0' && files_exists(HOST_MACHINE) &&
+        !text_is(endpoint, json_str(machine, "runtimeEndpoint"))) {
+        return fail("runtimeEndpoint: a member keeps its runtime; run keelson reset first");
+    }
+    if (*endpoint != '\0' && !runtime_answers(endpoint, ANSWER_MS)) {
+        return fail("runtimeEndpoint: no container runtime answers on %s", endpoint);
+    }
+    if (*endpoint != '\0' && !is_usable(given)) {
+        return false;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+        if (kube_json_get(given, keys[i]) != NULL) {
+            json_set(machine, keys[i], kube_json_get(given, keys[i]));
+        }
+    }
+    preferred = json_str(machine, "defaultRuntime");
+    if (json_find(machine, "runtimeEndpoint") != NULL &&
+        (*preferred != '\0' || json_find(machine, "runtimeHandlers") != NULL)) {
+        return fail("with runtimeEndpoint, handlers belong in that runtime's own configuration");
+    }
+    return *preferred == '\0' || text_is(preferred, "runc") ||
+           kube_json_get(runtime_handlers(machine), preferred) != NULL ||
+           fail("defaultRuntime: this machine has no handler %s; add it to runtimeHandlers",
+                preferred);
+}
+
+void runtime_warn_of_unused(const struct host *h)
+{
+    if (runtime_is_ours(h)) {
+        return;
+    }
+    if (!kube_json_is_empty(json_find(h->cluster, "registries")) ||
+        !kube_json_is_empty(json_find(h->cluster, "components.containerd")) ||
+        http_proxy_variables(h) != NULL || !files_is_empty(HOST_DROP_INS)) {
+        (void)fail("warning: the runtime at %s does not get Keelson's registries, proxy, flags or "
+                   "drop-in files; put them into its own configuration",
+                   runtime_socket(h));
+    }
+}
+
+/* --- the socket ------------------------------------------------------------------------------- */
+
+bool runtime_is_ours(const struct host *h)
+{
+    return json_find(h->machine, "runtimeEndpoint") == NULL;
+}
+
+const char *runtime_socket(const struct host *h)
+{
+    return runtime_is_ours(h) ? HOST_SOCKET : json_str(h->machine, "runtimeEndpoint");
+}
+
+/* A server of HTTP/2 answers the preface with its settings. Starting ctr takes much longer. */
+bool runtime_answers(const char *socket_path, unsigned timeout_ms)
+{
+    static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0";
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    char answer[64];
+    bool ok;
+
+    if (fd < 0) {
+        return false;
+    }
+    (void)path_format(address.sun_path, sizeof address.sun_path, "%s", socket_path);
+    ok = connect(fd, (const struct sockaddr *)&address, sizeof address) == 0 &&
+         send(fd, preface, sizeof preface - 1, MSG_NOSIGNAL) > 0 &&
+         poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, (int)timeout_ms) > 0 &&
+         read(fd, answer, sizeof answer) > 0;
+    (void)close(fd);
+    return ok;
+}
+
+bool runtime_is_current(void)
+{
+    const char *output;
+
+    return run_quietly(ARGS(host_program("ctr"), "--version"), &output) &&
+           strstr(output, "/containerd/v") != NULL;
+}
+
+static bool is_same_file(const char *one, const char *other)
+{
+    struct stat a;
+    struct stat b;
+
+    return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev &&
+           a.st_ino == b.st_ino;
+}
+
+void runtime_withdraw_socket(void)
+{
+    if (is_same_file(RUNTIME_USUAL_SOCKET, OFFERED) ||
+        text_is(files_link_target(RUNTIME_USUAL_SOCKET), HOST_SOCKET)) {
+        (void)unlink(RUNTIME_USUAL_SOCKET);
+    }
+    (void)unlink(OFFERED);
+}
+
+/* A hard link, because pods often mount only the socket's folder. */
+void runtime_offer_socket(void)
+{
+    if (is_same_file(RUNTIME_USUAL_SOCKET, HOST_SOCKET)) {
+        return;
+    }
+    runtime_withdraw_socket();
+    if (files_exists(RUNTIME_USUAL_SOCKET) || find_program("containerd") != NULL ||
+        files_exists("/snap/docker") || link(HOST_SOCKET, OFFERED) != 0) {
+        return;
+    }
+    (void)mkdir(files_parent(RUNTIME_USUAL_SOCKET), 0711);
+    if (link(OFFERED, RUNTIME_USUAL_SOCKET) != 0 && errno == EXDEV) {
+        (void)!symlink(HOST_SOCKET, RUNTIME_USUAL_SOCKET);
+    }
+}
+
+/* --- calls ------------------------------------------------------------------------------------ */
+
+struct call {
+    enum cri_method method;
+    yyjson_mut_val *names;
+    const char *error;
+    bool is_done;
+};
+
+static void call_done(void *ctx, const struct cri_result *result)
+{
+    struct call *c = ctx;
+
+    c->is_done = true;
+    if (result->answer == NULL) {
+        c->error = textf("%s", result->text);
+    } else if (c->method == CRI_VERSION) {
+        json_push(c->names, cri_text(((const Cri__VersionResponse *)result->answer)->runtime_name));
+    } else if (c->method == CRI_LIST_SANDBOXES) {
+        const Cri__ListPodSandboxResponse *list = result->answer;
+
+        for (size_t i = 0; i < list->n_items; i++) {
+            json_push(c->names, cri_text(list->items[i]->id));
+        }
+    } else if (c->method == CRI_LIST_IMAGES) {
+        const Cri__ListImagesResponse *list = result->answer;
+
+        for (size_t i = 0; i < list->n_images; i++) {
+            for (size_t j = 0; j < list->images[i]->n_repo_tags; j++) {
+                json_push(c->names, list->images[i]->repo_tags[j]);
+            }
+        }
+    }
+}
+
+/* Returns the names or IDs in the response, as a JSON list. */
+static yyjson_mut_val *call(const struct host *h, enum cri_method method, void *request)
+{
+    struct call c = {.method = method, .names = jsonf("[]")};
+    struct cri *cri = NULL;
+    struct loop *loop;
+
+    must(loop_new(&loop));
+    if (cri_open(loop, textf("unix://%s", runtime_socket(h)), &cri) != 0) {
+        c.error = "not the path of a socket";
+    } else {
+        cri_call(cri, method, request, CALL_MS, call_done, &c);
+        while (!c.is_done) {
+            (void)loop_turn(loop, true);
+        }
+    }
+    cri_free(cri);
+    loop_free(loop);
+    if (c.error != NULL) {
+        (void)fail("the container runtime at %s: %s: %s", runtime_socket(h),
+                   cri_methods[method].name, c.error);
+        return NULL;
+    }
+    return c.names;
+}
+
+const char *runtime_name(const struct host *h)
+{
+    Cri__VersionRequest request = {.version = "0.1.0"};
+
+    return runtime_is_ours(h)
+               ? "containerd"
+               : yyjson_mut_get_str(yyjson_mut_arr_get_first(call(h, CRI_VERSION, &request)));
+}
+
+yyjson_mut_val *runtime_images(const struct host *h)
+{
+    return call(h, CRI_LIST_IMAGES, NULL);
+}
+
+bool runtime_remove_pods(const struct host *h)
+{
+    yyjson_mut_val *pods = call(h, CRI_LIST_SANDBOXES, NULL);
+    bool ok = pods != NULL;
+
+    JSON_EACH(pod, pods) {
+        Cri__SandboxRequest *request = CRI_SANDBOX(json_str(pod, ""));
+
+        ok = call(h, CRI_STOP_SANDBOX, request) != NULL &&
+             call(h, CRI_REMOVE_SANDBOX, request) != NULL && ok;
+    }
+    return ok;
+}

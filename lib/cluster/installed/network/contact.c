@@ -1,0 +1,113 @@
+#include "cluster/installed/network/contact.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "cluster/installed/network/firewall.h"
+#include "cluster/plan/paths.h"
+#include "cluster/plan/plan.h"
+#include "kube/access/pki/pin.h"
+#include "cluster/installed/machine/address.h"
+
+enum { CONNECT_S = 10 };
+
+/* Of a name's addresses, the first IPv4 one to which there is a route; else the first of all. */
+static const char *best_address(const struct addrinfo *found)
+{
+    for (const struct addrinfo *a = found; a != NULL; a = a->ai_next) {
+        if (a->ai_family == AF_INET && address_towards(address_of_socket(a->ai_addr)) != NULL) {
+            return address_of_socket(a->ai_addr);
+        }
+    }
+    return address_of_socket(found->ai_addr);
+}
+
+const char *contact_resolve(const char *server)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct kvs_view rest = view_str(server);
+    struct addrinfo *found = NULL;
+    const char *host;
+    const char *port;
+    char *end;
+    long number;
+    int err;
+
+    (void)view_cut_prefix(rest, "https://", &rest);
+    rest = view_trim(rest, "/");
+    host = address_without_port(text_of(rest));
+    if (!view_cut_prefix(rest, host, &rest)) {
+        (void)view_cut_prefix(rest, address_host(host), &rest);
+    }
+    port = rest.len == 0 ? ":" HOST_API_PORT : text_of(rest);
+    number = strtol(port + 1, &end, 10);
+    if (*port != ':' || *end != '\0' || number < 1 || number > UINT16_MAX ||
+        (address_is_six(host) && !address_is_valid(host))) {
+        (void)fail("%s is not an address or a name, with an optional port, as in 192.0.2.1:6443 "
+                   "or [2001:db8::1]:6443",
+                   text_quoted(server));
+        return NULL;
+    }
+    err = getaddrinfo(host, NULL, &hints, &found);
+    if (err != 0) {
+        (void)fail("cannot resolve %s: %s", text_quoted(server), gai_strerror(err));
+        return NULL;
+    }
+    host = best_address(found);
+    freeaddrinfo(found);
+    return textf("%s:%ld", address_host(host), number);
+}
+
+/* `data` is NULL after an error. */
+static struct kvs_view fetch_ca(const char *contact, const struct token *token)
+{
+    const struct timeval limit = {.tv_sec = CONNECT_S};
+    const union address_socket address = address_to_socket(
+        address_without_port(contact), (unsigned)strtoul(strrchr(contact, ':') + 1, NULL, 10));
+    int fd = socket(address.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    struct kvs_error error;
+    struct kvs_view text;
+    BUF(ca);
+    bool ok = true;
+
+    (void)signal(SIGPIPE, SIG_IGN);
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+    (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
+    if (fd < 0 || connect(fd, &address.any, sizeof address) != 0) {
+        ok = fail("cannot connect to %s: %s; check the address, the firewall, and keelson doctor "
+                  "on that server, which also finds a lost quorum and prints the "
+                  "restore. " FIREWALL_ON_SERVER,
+                  contact,
+                  fd < 0 ? "this machine has no IPv6"
+                         : strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));
+    }
+    if (ok && kube_pki_fetch_pinned(fd, token->pin.data, &ca, &error) != 0) {
+        ok = fail("%s: %s; %s", contact, error.msg,
+                  error.code == KVS_E_TLS && errno == EAGAIN
+                      ? "the server accepts connections, but its answer does not "
+                        "arrive. " CONTACT_MTU_HINT
+                      : "use a current token of this cluster, from keelson token create");
+    }
+    (void)close(fd);
+    text = text_take(&ca);
+    return ok ? text : view_make(NULL, 0);
+}
+
+struct api *contact_open(const char *contact, const struct token *token)
+{
+    struct kvs_view ca = fetch_ca(contact, token);
+    const char *config;
+
+    if (ca.data == NULL) {
+        return NULL;
+    }
+    config = plan_kubeconfig(textf("server: \"https://%s\", tls-server-name: kubernetes, "
+                                   "certificate-authority-data: %s",
+                                   contact, text_base64(ca)),
+                             textf("token: \"%s.%s\"", token->id, token->secret));
+    return api_open_text(config);
+}

@@ -1,0 +1,18 @@
+/* The first contact of a joining machine with a server. */
+#ifndef KEELSON_HOST_CONTACT_H
+#define KEELSON_HOST_CONTACT_H
+
+#include "cluster/installed/identity/token.h"
+#include "cluster/script/api.h"
+
+/* For a connection that opens, and then stalls. */
+#define CONTACT_MTU_HINT                                                                           \
+    "If the network drops large packets, run keelson init --mtu 1280 on a server"
+
+/* Resolves "HOST", "HOST:PORT" or an https URL to "ADDRESS:PORT", with IPv6 in brackets. */
+const char *contact_resolve(const char *server);
+/* Finds the CA that the token pins, and opens a client that verifies the server with it and
+ * authenticates with the token. Writes no file. */
+struct api *contact_open(const char *contact, const struct token *token);
+
+#endif

@@ -1,0 +1,453 @@
+#include "cluster/installed/procedures/settings.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/nearest.h"
+#include "base/text_file.h"
+#include "cluster/installed/content/addons.h"
+#include "cluster/installed/machine/address.h"
+#include "cluster/installed/content/backup_settings.h"
+#include "cluster/installed/machine/data_dir.h"
+#include "cluster/installed/network/families.h"
+#include "cluster/installed/network/firewall.h"
+#include "cluster/installed/machine/http_proxy.h"
+#include "cluster/installed/network/network.h"
+#include "cluster/installed/network/nat.h"
+#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/services/registries.h"
+#include "cluster/installed/machine/runtime.h"
+#include "cluster/installed/state/spelling.h"
+#include "cluster/plan/paths.h"
+#include "cluster/plan/plan.h"
+#include "cluster/plan/user_flags.h"
+#include "cluster/script/files.h"
+#include "cluster/script/run.h"
+#include "kube/object/json/yaml.h"
+#include "kube/object/text/names.h"
+
+enum { FILE_BYTES_MAX = 1 << 20, NAMES_MAX = 100 };
+
+/* --- single settings -------------------------------------------------------------------------- */
+
+static bool check_name(const char *key, yyjson_mut_val *value)
+{
+    struct kube_name_messages messages;
+
+    return (kube_name_dns1123_subdomain(kube_json_str(value), &messages) &&
+            yyjson_mut_get_len(value) <= 63) ||
+           fail("%s: %s is not a DNS name of at most 63 lowercase letters, digits, '-' and '.'",
+                key, json_text(value));
+}
+
+static bool check_network(const char *key, yyjson_mut_val *value)
+{
+    return json_has(jsonf("[\"auto\",\"routes\",\"vxlan\",\"wireguard\",\"none\"]"),
+                    json_str(value, "")) ||
+           fail("%s: %s is not auto, routes, vxlan, wireguard or none", key, json_text(value));
+}
+
+static bool check_names(const char *key, yyjson_mut_val *value)
+{
+    struct kube_name_messages messages;
+
+    if (!yyjson_mut_is_arr(value) || yyjson_mut_arr_size(value) > NAMES_MAX) {
+        return fail("%s must be a list of at most %d names and addresses", key, NAMES_MAX);
+    }
+    JSON_EACH(item, value) {
+        struct kvs_view name = kube_json_str(item);
+
+        if (!kube_name_dns1123_subdomain(name, &messages) &&
+            !kube_name_wildcard_subdomain(name, &messages) && !kube_name_ip(name, &messages)) {
+            return fail("%s: %s is not a lowercase DNS name or an address", key, json_text(item));
+        }
+    }
+    return true;
+}
+
+static bool check_addons(const char *key, yyjson_mut_val *value)
+{
+    (void)key;
+    return addons_check(value);
+}
+
+static bool check_registries(const char *key, yyjson_mut_val *value)
+{
+    (void)key;
+    return registries_check(value);
+}
+
+/* Asks the program beside this one. Files that the flags name may be on other machines. */
+const char *settings_refusal(enum component_id id, yyjson_mut_val *flags)
+{
+    const char *program = programs_find(programs_own(), components[id].program);
+    yyjson_mut_val *command = jsonf("[]");
+    const char *output;
+
+    json_push(command, program != NULL ? program : components[id].program);
+    user_flags_push(command, "--", flags);
+    json_push(command, "--version");
+    return run_quietly(run_args(command), &output)
+               ? NULL
+               : textf("%.*s", (int)strcspn(output, "\n"), output);
+}
+
+static bool check_components(const char *key, yyjson_mut_val *value)
+{
+    bool ok = user_flags_check(value, false);
+
+    (void)key;
+    for (enum component_id id = 0; ok && id < COMPONENT_COUNT; id++) {
+        yyjson_mut_val *flags = kube_json_get(value, components[id].name);
+        const char *refusal = flags != NULL ? settings_refusal(id, flags) : NULL;
+
+        ok = refusal == NULL || fail("%s", refusal);
+    }
+    return ok;
+}
+
+enum scope { SCOPE_MACHINE, SCOPE_FIXED, SCOPE_CLUSTER, SCOPE_MERGED };
+
+static const struct setting {
+    const char *key;
+    enum scope scope;
+    bool (*check)(const char *key, yyjson_mut_val *value);
+} settings[] = {
+    {"name", SCOPE_MACHINE, check_name},
+    {"dataDir", SCOPE_MACHINE, data_dir_check_setting},
+    {"address", SCOPE_MACHINE, families_check_addresses},
+    {"behindNAT", SCOPE_MACHINE, nat_check_setting},
+    {"runtimeEndpoint", SCOPE_MACHINE, runtime_check_endpoint},
+    {"runtimeHandlers", SCOPE_MACHINE, runtime_check_handlers},
+    {"defaultRuntime", SCOPE_MACHINE, runtime_check_default},
+    {"podCIDR", SCOPE_FIXED, families_check_pods},
+    {"serviceCIDR", SCOPE_FIXED, families_check_services},
+    {"clusterDomain", SCOPE_FIXED, check_name},
+    {"podNetwork", SCOPE_CLUSTER, check_network},
+    {"mtu", SCOPE_CLUSTER, network_check_mtu},
+    {"openFirewall", SCOPE_MACHINE, firewall_check_setting},
+    {"httpProxy", SCOPE_MACHINE, http_proxy_check_url},
+    {"httpsProxy", SCOPE_MACHINE, http_proxy_check_url},
+    {"noProxy", SCOPE_MACHINE, http_proxy_check_list},
+    {"virtualAddress", SCOPE_CLUSTER, families_check_virtual_address},
+    {"tlsSANs", SCOPE_CLUSTER, check_names},
+    {"registries", SCOPE_CLUSTER, check_registries},
+    {"components", SCOPE_CLUSTER, check_components},
+    {"addons", SCOPE_MERGED, check_addons},
+    {"backup", SCOPE_MERGED, backup_settings_check},
+};
+
+static bool settings_check_one(const char *key, yyjson_mut_val *value)
+{
+    struct nearest nearest = {.word = key};
+
+    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
+        if (text_is(settings[i].key, key)) {
+            return settings[i].check(key, value);
+        }
+        nearest_try(&nearest, settings[i].key);
+    }
+    if (nearest_close(&nearest) != NULL) {
+        return fail("unknown setting %s; did you mean %s?", text_quoted(key),
+                    nearest_close(&nearest));
+    }
+    return fail("unknown setting %s; see man keelson", text_quoted(key));
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static yyjson_mut_val *settings_parse(const char *path, struct kvs_view stream)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    yyjson_mut_val *found = NULL;
+    const struct kvs_view whole = stream;
+    struct kvs_view document;
+
+    while (kube_yaml_next(&stream, &document)) {
+        struct kvs_error error = {0};
+        yyjson_mut_val *value = NULL;
+        BUF(duplicates);
+        const char *twice;
+        int err;
+
+        err = kube_yaml_read_into(json_doc(), document, &limits, &value, &duplicates, &error);
+        twice = text_of(view_trim_space(text_take(&duplicates)));
+        if (err != 0 || *twice != '\0') {
+            (void)fail("%s: %s%s", path, err != 0 ? error.msg : twice,
+                       err != 0 ? spelling_hint(whole, 1) : "");
+            return NULL;
+        }
+        if (kube_json_is_set(value) && (found != NULL || !yyjson_mut_is_obj(value))) {
+            (void)fail("%s must contain one YAML mapping", path);
+            return NULL;
+        }
+        if (kube_json_is_set(value)) {
+            spelling_normalize(value, document);
+            found = value;
+        }
+    }
+    return found != NULL ? found : jsonf("{}");
+}
+
+static yyjson_mut_val *settings_read_file(const char *given)
+{
+    const char *path = given != NULL ? given : HOST_CONFIG;
+    struct kvs_error error = {0};
+    BUF(text);
+
+    if (given == NULL && !files_exists(path)) {
+        return jsonf("{}");
+    }
+    if (text_file_read(path, FILE_BYTES_MAX, &text, &error) != 0) {
+        (void)fail("%s", error.msg);
+        return NULL;
+    }
+    if (given == NULL) {
+        (void)printf("Reading %s.\n", path);
+    }
+    return settings_parse(path, text_take(&text));
+}
+
+/* "NAME" adds a name, and "NAME-" removes it. */
+static bool settings_change_names(yyjson_mut_val *given, struct kvs_view change)
+{
+    bool removes = view_ends_with(change, "-");
+    const char *name = text_of(view_make(change.data, change.len - (removes ? 1 : 0)));
+    yyjson_mut_val *old = kube_json_get(given, "tlsSANs");
+    yyjson_mut_val *names = jsonf("[]");
+
+    if (old != NULL && !check_names("tlsSANs", old)) {
+        return false;
+    }
+    JSON_EACH(item, old) {
+        if (!removes || !yyjson_mut_equals_str(item, name)) {
+            json_push(names, json_str(item, ""));
+        }
+    }
+    if (!removes && !json_has(names, name)) {
+        json_push(names, name);
+    }
+    json_set(given, "tlsSANs", names);
+    return true;
+}
+
+static bool
+settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson_mut_val *so_far)
+{
+    const char *const texts[][2] = {{"name", f->name},
+                                    {"dataDir", f->data_dir},
+                                    {"address", f->address},
+                                    {"behindNAT", f->behind_nat},
+                                    {"runtimeEndpoint", f->runtime_endpoint},
+                                    {"virtualAddress", f->virtual_address},
+                                    {"podCIDR", f->pod_cidr},
+                                    {"serviceCIDR", f->service_cidr},
+                                    {"mtu", f->mtu},
+                                    {"openFirewall", f->open_firewall},
+                                    {"httpProxy", f->http_proxy},
+                                    {"httpsProxy", f->https_proxy},
+                                    {"noProxy", f->no_proxy},
+                                    {"clusterDomain", f->cluster_domain},
+                                    {"podNetwork", f->pod_network}};
+    struct kvs_view item;
+
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        if (texts[i][1] != NULL) {
+            json_set_str(given, texts[i][0], texts[i][1]);
+        }
+    }
+    if (f->tls_sans.n > 0 && kube_json_get(given, "tlsSANs") == NULL) {
+        json_set(given, "tlsSANs", kube_json_get(so_far, "tlsSANs"));
+    }
+    for (size_t i = 0; i < f->tls_sans.n; i++) {
+        for (const char *at = f->tls_sans.items[i]; view_next_item(&at, &item);) {
+            if (!settings_change_names(given, item)) {
+                return false;
+            }
+        }
+    }
+    for (size_t i = 0; i < f->disable.n; i++) {
+        for (const char *at = f->disable.items[i]; view_next_item(&at, &item);) {
+            json_set(json_object(given, "addons"), text_of(item), jsonf("false"));
+        }
+    }
+    if (f->extra_config.n > 0 && kube_json_get(given, "components") == NULL) {
+        json_set(given, "components", kube_json_get(so_far, "components"));
+    }
+    return f->extra_config.n == 0 ||
+           user_flags_change(json_object(given, "components"), &f->extra_config);
+}
+
+static void inherit(yyjson_mut_val *given, yyjson_mut_val *inherited)
+{
+    JSON_EACH_KEY(key, inherited) {
+        yyjson_mut_val *own = kube_json_get(given, json_str(key, ""));
+
+        if (own == NULL) {
+            json_set(given, json_str(key, ""), yyjson_mut_obj_iter_get_val(key));
+        } else if (yyjson_mut_is_obj(own)) {
+            inherit(own, yyjson_mut_obj_iter_get_val(key));
+        }
+    }
+}
+
+yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far)
+{
+    yyjson_mut_val *given = settings_read_file(flags->config);
+    bool ok = given != NULL;
+
+    /* A key without a value is what remains when its entries are commented out. */
+    for (size_t i = 0; ok && i < ARRAY_LEN(settings); i++) {
+        if (yyjson_mut_is_null(kube_json_get(given, settings[i].key))) {
+            json_set(given, settings[i].key, NULL);
+        }
+    }
+    inherit(given, ok ? flags->inherited : NULL);
+    if (!ok || !settings_add_flags(given, flags, so_far)) {
+        return NULL;
+    }
+    JSON_EACH_KEY(key, given) {
+        ok = settings_check_one(yyjson_mut_get_str(key), yyjson_mut_obj_iter_get_val(key)) && ok;
+    }
+    return ok ? given : NULL;
+}
+
+/* --- the cluster and the machine -------------------------------------------------------------- */
+
+yyjson_mut_val *settings_defaults(void)
+{
+    return jsonf("{\"clusterDomain\":\"" PLAN_DOMAIN "\",\"podNetwork\":\"vxlan\","
+                 "\"backup\":{\"interval\":\"12h\",\"keep\":5},\"generation\":0}");
+}
+
+bool settings_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new)
+{
+    if (!network_check_merge(cluster, given)) {
+        return false;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
+        const char *key = settings[i].key;
+        yyjson_mut_val *value = kube_json_get(given, key);
+
+        if (value == NULL || settings[i].scope == SCOPE_MACHINE) {
+            continue;
+        }
+        if (settings[i].scope == SCOPE_FIXED && !is_new &&
+            !kube_json_equal(value, kube_json_get(cluster, key))) {
+            return fail("%s is %s, and cannot be changed in an existing cluster", key,
+                        json_str(cluster, key));
+        }
+        if (settings[i].scope != SCOPE_MERGED) {
+            json_set(cluster, key, value);
+            continue;
+        }
+        JSON_EACH_KEY(name, value) {
+            json_set(json_object(cluster, key), yyjson_mut_get_str(name),
+                     yyjson_mut_obj_iter_get_val(name));
+        }
+    }
+    return backup_settings_are_complete(cluster) && families_check_cluster(cluster);
+}
+
+bool settings_match(yyjson_mut_val *cluster, yyjson_mut_val *given)
+{
+    yyjson_mut_val *merged = json_parse(view_str(json_text(cluster)));
+    bool ok = true;
+
+    if (!settings_merge(merged, given, true)) {
+        return false;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
+        const char *key = settings[i].key;
+        yyjson_mut_val *value = kube_json_get(merged, key);
+        yyjson_mut_val *old = kube_json_get(cluster, key);
+
+        if (value != NULL && !text_is(key, "components") &&
+            (old == NULL || !kube_json_equal(value, old))) {
+            ok = fail("%s differs from the cluster's setting; remove it from this machine's "
+                      "configuration file, or change it with keelson init on a server",
+                      key);
+        }
+    }
+    return ok;
+}
+
+bool settings_print_changes(yyjson_mut_val *before, yyjson_mut_val *after)
+{
+    bool has_changed = false;
+
+    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
+        const char *key = settings[i].key;
+        yyjson_mut_val *old = kube_json_get(before, key);
+        yyjson_mut_val *value = kube_json_get(after, key);
+
+        if (value == NULL || (old != NULL && kube_json_equal(old, value))) {
+            continue;
+        }
+        has_changed = true;
+        if (text_is(key, "registries")) {
+            (void)printf("Changed registries.\n"); /* they contain passwords */
+        } else if (*json_str(old, "ca") != '\0' || *json_str(value, "ca") != '\0') {
+            (void)printf("Changed %s.\n", key); /* a certificate would fill the screen */
+        } else {
+            (void)printf("Changed %s from %s to %s.\n", key, old == NULL ? "none" : json_text(old),
+                         json_text(value));
+        }
+    }
+    return has_changed;
+}
+
+static const char *settings_host_name(void)
+{
+    char name[256] = "";
+
+    (void)gethostname(name, sizeof name - 1);
+    for (char *c = name; *c != '\0'; c++) {
+        *c = (char)tolower((unsigned char)*c);
+    }
+    return textf("%s", name);
+}
+
+bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *peer)
+{
+    const char *name = json_str(given, "name");
+    const char *address = families_given_address(machine, given);
+
+    if (!nat_choose(machine, given) || !http_proxy_place(machine, given)) {
+        return false;
+    }
+    if (!data_dir_choose(machine, given) || !runtime_place(machine, given)) {
+        return false;
+    }
+    if (kube_json_get(given, "openFirewall") != NULL) {
+        json_set(machine, "openFirewall", kube_json_get(given, "openFirewall"));
+    }
+    if (*json_str(machine, "name") == '\0') {
+        json_set_str(machine, "name", *name != '\0' ? name : settings_host_name());
+        if (!check_name("host name (set another with --name)", kube_json_get(machine, "name"))) {
+            return false;
+        }
+    } else if (*name != '\0' && !text_is(name, json_str(machine, "name"))) {
+        return fail("this machine is the node %s, not %s; correct --name or the configuration file",
+                    json_str(machine, "name"), name);
+    }
+    if (*address != '\0') {
+        json_set(machine, "fixedAddress", jsonf("true"));
+    } else if (*json_str(machine, "address") != '\0') {
+        return true;
+    } else {
+        address = address_towards(peer);
+    }
+    if (address == NULL && (address = network_only_address()) == NULL) {
+        return false;
+    }
+    if (address_interface(address) == NULL) {
+        return fail("no interface of this machine has the address %s; correct --address or the "
+                    "configuration file",
+                    address);
+    }
+    json_set_str(machine, "address", address);
+    json_set_str(machine, "interface", address_interface(address));
+    return families_check_addresses("address", kube_json_get(machine, "address"));
+}

@@ -1,0 +1,58 @@
+/* The user's settings, from the configuration file and from flags. */
+#ifndef KEELSON_HOST_SETTINGS_H
+#define KEELSON_HOST_SETTINGS_H
+
+#include "cluster/installed/state/state.h"
+#include "cluster/plan/components.h"
+#include "flags/flags.h"
+
+/* NULL: not given. */
+struct settings_flags {
+    const char *config;
+    const char *name;
+    const char *data_dir;
+    const char *address;
+    const char *behind_nat;
+    const char *runtime_endpoint;
+    const char *virtual_address;
+    const char *pod_cidr;
+    const char *service_cidr;
+    const char *mtu;
+    const char *open_firewall;
+    const char *http_proxy;
+    const char *https_proxy;
+    const char *no_proxy;
+    const char *cluster_domain;
+    const char *pod_network;
+    struct flag_list tls_sans;
+    struct flag_list disable;
+    struct flag_list extra_config;
+    yyjson_mut_val *inherited; /* from a migration; the file and the flags override these */
+};
+
+/* The given settings, checked one by one, under the keys of the configuration file. Flags override
+ * the file. --extra-config and --tls-san change the file's lists, or else those in `so_far` (the
+ * cluster's or the machine's document; may be NULL). */
+yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far);
+
+/* Why the program refuses these flags; NULL if it accepts them. Prints nothing. */
+const char *settings_refusal(enum component_id id, yyjson_mut_val *flags);
+
+/* The settings of a new cluster, without its ranges (families.h). */
+yyjson_mut_val *settings_defaults(void);
+
+/* Copies the cluster-wide settings of `given` to `cluster`, and checks them together. Ranges
+ * and domain can only be set if `is_new`. */
+bool settings_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new);
+
+/* Whether the cluster-wide settings in `given`, except `components`, equal the cluster's. */
+bool settings_match(yyjson_mut_val *cluster, yyjson_mut_val *given);
+
+/* Prints the cluster-wide settings that differ. Whether there are any. */
+bool settings_print_changes(yyjson_mut_val *before, yyjson_mut_val *after);
+
+/* Sets name and address in `machine` from `given`, or to their defaults if it has none yet. `peer`
+ * (may be NULL) is an address that the machine has to reach. */
+bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *peer);
+
+#endif

@@ -1,0 +1,103 @@
+#include "cluster/installed/services/health.h"
+
+#include "cluster/installed/machine/runtime.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/deadline.h"
+#include "cluster/installed/services/manager.h"
+#include "kube/object/json/lists.h"
+
+enum { CHECK_MS = 3000, WAIT_MS = 60000, CRASH_CHECK_MS = 1000, CRASHES_MAX = 3 };
+
+/* The others answer over plain HTTP. */
+static const char *const kubeconfigs[COMPONENT_COUNT] = {
+    [COMPONENT_STORE] = HOST_STORE_CONF,      [COMPONENT_APISERVER] = HOST_MASTER_CONF,
+    [COMPONENT_AGENT] = HOST_NODE_CONF,       [COMPONENT_CONTROLLERS] = HOST_MASTER_CONF,
+    [COMPONENT_SCHEDULER] = HOST_MASTER_CONF,
+};
+
+const char *health_reason(struct api_response r)
+{
+    const char *message = *r.message != '\0' ? r.message : json_text(r.body);
+    const char *failure = strstr(message, "[-]");
+    const char *line = failure != NULL ? failure + strlen("[-]") : message;
+
+    return textf("%.*s", (int)strcspn(line, "\n"), line);
+}
+
+struct api_request health_request(enum component_id id)
+{
+    const char *scheme = kubeconfigs[id] != NULL ? "https" : "http";
+
+    return (struct api_request){.kubeconfig = kubeconfigs[id],
+                                .server = textf("%s://127.0.0.1:%u", scheme, components[id].port),
+                                .path = components[id].health_path};
+}
+
+const char *health_judge(enum component_id id, struct api_response r, unsigned timeout_ms)
+{
+    if (id == COMPONENT_CONTAINERD) {
+        return runtime_answers(HOST_SOCKET, timeout_ms) ? NULL
+                                                        : "it does not answer on " HOST_SOCKET;
+    }
+    if (components[id].health_path == NULL) {
+        return manager_pid(id) != 0 ? NULL : "it is not running";
+    }
+    return r.ok ? NULL : health_reason(r);
+}
+
+const char *health_problem(enum component_id id)
+{
+    struct api_request request = health_request(id);
+
+    api_get_all(NULL, &request, 1, CHECK_MS);
+    return health_judge(id, request.response, CHECK_MS);
+}
+
+bool health_wait(enum component_id id)
+{
+    struct deadline deadline = deadline_in(WAIT_MS);
+    uint64_t next_check_ms = deadline_now_ms() + CRASH_CHECK_MS;
+    long first_restarts = -1;
+    const char *problem;
+
+    while ((problem = health_problem(id)) != NULL && deadline_pause(&deadline)) {
+        if (deadline_now_ms() >= next_check_ms) {
+            long restarts = manager_restarts(id);
+
+            first_restarts = first_restarts < 0 ? restarts : first_restarts;
+            if (restarts - first_restarts >= CRASHES_MAX) {
+                problem = "it keeps exiting";
+                break;
+            }
+            next_check_ms = deadline_now_ms() + CRASH_CHECK_MS;
+        }
+    }
+    if (problem == NULL) {
+        return true;
+    }
+    return fail("the %s is not healthy: %s. The end of %s:\n%s", components[id].description,
+                problem, manager_log_command(id), manager_log(id, 4));
+}
+
+static yyjson_mut_val *ready_condition(yyjson_mut_val *node)
+{
+    return kube_json_list_find(json_find(node, "status.conditions"), "type", view_str("Ready"));
+}
+
+bool health_node_is_ready(yyjson_mut_val *node)
+{
+    return kube_json_is(ready_condition(node), "status", "True");
+}
+
+bool health_wait_node(const struct host *h, struct api *api)
+{
+    struct deadline deadline = deadline_in(WAIT_MS);
+    struct api_response r;
+
+    do {
+        r = api_get(api, textf("/api/v1/nodes/%s", h->name));
+    } while (!health_node_is_ready(r.body) && deadline_pause(&deadline));
+    return health_node_is_ready(r.body) ||
+           fail("the node %s is not Ready: %s", h->name,
+                r.ok ? json_str(ready_condition(r.body), "message") : r.message);
+}

@@ -1,0 +1,19 @@
+/* The membership of the store. Each server runs one member, which has the node's name. */
+#ifndef KEELSON_HOST_MEMBERS_H
+#define KEELSON_HOST_MEMBERS_H
+
+#include "cluster/installed/state/state.h"
+
+/* Adds this server as a learner, unless it is a member, and saves the flags for its first start. */
+bool members_add(struct host *h);
+/* Makes it a voter, once it has caught up. */
+bool members_promote(const struct host *h);
+bool members_wait_for_quorum(const struct host *h);
+/* Tells the store this server's new address, if it has changed. */
+bool members_follow_address(struct host *h);
+/* Removes the member of the server `name`, if there is one. */
+bool members_remove_server(const struct host *h, const char *name);
+/* Whether the member of the server `name` passes its health check. Prints nothing. */
+bool members_is_healthy(const struct host *h, const char *name);
+
+#endif
