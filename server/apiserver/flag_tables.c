@@ -301,6 +301,8 @@ static void add_history(struct flag_table *table, struct kube_apiserver_options 
          "how long to keep changes; 0s: no history"},
         {NULL, "history-max-size", FLAG_UINT, &o->history_megabytes, "64",
          "size in megabytes above which the oldest changes are dropped; 0: no history"},
+        {"Downloads", "download-dir", FLAG_STRING, &o->download_dir, "",
+         "directory whose files are served below /keelson/downloads/"},
     };
 
     flag_table_add(table, flags, ARRAY_LEN(flags));

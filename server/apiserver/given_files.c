@@ -1,5 +1,7 @@
 #include "given_files.h"
 
+#include <err.h>
+#include <errno.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
@@ -44,10 +46,16 @@ void given_files_settle(struct arguments *a)
         &o->manifests,
         &a->audit_path,
         &o->history_dir,
+        &o->download_dir,
         &o->kubeconfig,
     };
 
     named_files_drop_empty(paths, ARRAY_LEN(paths));
+    /* To read a directory that appears later, the server would need the right to its parent. */
+    if (o->download_dir != NULL && access(o->download_dir, F_OK) != 0 && errno == ENOENT) {
+        warn("warning: --download-dir is ignored: %s", o->download_dir);
+        o->download_dir = NULL;
+    }
 }
 
 /* A missing key pair for tokens is created, but only in --cert-dir: elsewhere it is a mistyped
@@ -144,6 +152,7 @@ static int check_configuration(struct arguments *a, struct kvs_error *error)
         {"--create-manifests", o->manifests, NAMED_DIRECTORY, NAMED_REQUIRED},
         {"--audit-log-path", a->audit_path, NAMED_OUTPUT, NAMED_OPTIONAL},
         {"--history-dir", o->history_dir, NAMED_DIRECTORY, NAMED_OPTIONAL},
+        {"--download-dir", o->download_dir, NAMED_DIRECTORY, NAMED_OPTIONAL},
         {"--write-kubeconfig", o->kubeconfig, NAMED_OUTPUT, NAMED_OPTIONAL},
         {"--cert-dir", a->own.all_given ? NULL : o->cert_dir, NAMED_DIRECTORY, NAMED_OPTIONAL},
     };

@@ -18,6 +18,7 @@ DIRECTORY = re.compile(r"(dir|manifests|node-kubeconfigs)$")
 WRITTEN = {"audit-log-path", "write-kubeconfig", "control-token-file"}
 CREATED = {"cert-dir", "root-dir", "pod-log-dir", "volume-plugin-dir", "cni-conf-dir", "cni-bin-dir", "wireguard-key-dir",
            "history-dir"}
+OPTIONAL = {"download-dir"}
 # These may appear while the program runs.
 LATER = {"resolv-conf", "pod-manifest-path", "pinned-images-file", "static-pods"}
 PAIRS = (("tls-cert-file", "tls-private-key-file"), ("client-certificate", "client-key"), ("certfile", "keyfile"),
@@ -43,7 +44,7 @@ def refused(b: Bench, program: str, flags: list[str], *words: str) -> None:
 def bad_files(b: Bench, flag: str) -> Iterator[tuple[str, str]]:
     """(path, a part of the cause)"""
     nonsense = b.write("nonsense", NONSENSE)
-    if flag not in WRITTEN | CREATED | LATER:
+    if flag not in WRITTEN | CREATED | OPTIONAL | LATER:
         yield f"{b.folder}/missing", "No such file or directory"
     if DIRECTORY.search(flag):
         yield nonsense, "Not a directory"

@@ -10,6 +10,7 @@
 #include "kube/api/api_audit.h"
 #include "kube/api/api_auth.h"
 #include "kube/api/api_body.h"
+#include "kube/api/api_downloads.h"
 #include "kube/api/browsers.h"
 #include "kube/api/hooks/convert.h"
 #include "kube/api/users/decide.h"
@@ -47,8 +48,9 @@ static void api_dispatch(struct api_call *c, struct kube_status *status)
 {
     const struct kube_resource *r = c->route.resource;
 
-    if (c->route.kind == KUBE_ROUTE_OTHER && (api_openapi(c) || api_metrics_page(c) ||
-                                              api_flow_page(c) || api_history(c) || api_index(c))) {
+    if (c->route.kind == KUBE_ROUTE_OTHER &&
+        (api_openapi(c) || api_metrics_page(c) || api_flow_page(c) || api_history(c) ||
+         api_download(c) || api_index(c))) {
         return;
     }
     if (c->route.kind != KUBE_ROUTE_RESOURCE) {
@@ -466,6 +468,7 @@ int kube_api_open(const struct kube_api_options *options,
     api->version = options->version;
     api->health_ports = options->health_ports;
     api->disabled_metrics = options->disabled_metrics;
+    api->download_dir = options->download_dir;
     api->watch_timeout_s = options->watch_timeout_s;
     api->request_timeout_ms = options->request_timeout_ms;
     if (!options->fairness) {
@@ -477,6 +480,7 @@ int kube_api_open(const struct kube_api_options *options,
     relay_set_init(&api->relays, api_relays_idle);
     api_metrics_init(&api->metrics);
     list_init(&api->asks);
+    list_init(&api->downloads);
     err = api_auth_new(options, &api->auth, error);
     if (err == 0) {
         err = api_login_new(api, options, &api->auth->login, error);

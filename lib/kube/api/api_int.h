@@ -68,6 +68,9 @@ struct kube_api {
     struct api_plugins *plugins;       /* api_plugins.h; NULL: none */
     const char *const *flags;          /* as in struct kube_zpages */
     const char *disabled_metrics;      /* with commas; NULL: none */
+    const char *download_dir;          /* api_downloads.h; NULL: none */
+    struct list downloads;             /* calls that wait to read from it */
+    bool reads_download;               /* a worker reads for one call */
     unsigned watch_timeout_s;          /* 0: the default */
     struct list asks;                  /* questions about users: struct http_fetch.node */
     unsigned n_waiting;                /* calls that wait for such an answer, or for a worker */

@@ -399,6 +399,7 @@ static int apiserver_serve(struct apiserver *s)
         .cors_origins = given->cors_origins,
         .hsts_directives = given->hsts_directives,
         .disabled_metrics = given->disabled_metrics,
+        .download_dir = given->download_dir,
         .admission = given->admission,
         .streams_max = given->streams_max,
         .watch_timeout_s = given->watch_timeout_s,

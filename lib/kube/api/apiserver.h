@@ -101,6 +101,7 @@ struct kube_apiserver_options {
     const char *history_dir;                    /* NULL: no history */
     uint64_t history_age_ms;                    /* 0: likewise */
     unsigned history_megabytes;                 /* 0: likewise */
+    const char *download_dir;                   /* NULL: no downloads */
     enum log_level log_level;
     enum log_format log_format;
     /* Runs on the server's thread once it serves; may be NULL. */
