@@ -25,6 +25,8 @@ struct arguments {
     struct named_files files;
     struct paths own; /* the files in --cert-dir */
     bool help;
+    bool check_files;
+    struct apiserver_pending pending; /* empty unless `check_files` */
 
     /* As given. */
     const char *etcd_servers;

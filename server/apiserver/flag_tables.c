@@ -313,6 +313,8 @@ void arguments_add_flags(struct flag_table *table, struct arguments *a)
     const struct flag last[] = {
         {"Other", "version", FLAG_OPTIONAL, &a->options.version, "",
          "print the version and exit; --version=vX.Y.Z-SUFFIX: report that version in /version"},
+        {NULL, "check-files", FLAG_BOOL, &a->check_files, "",
+         "check the flags and the files that they name, change nothing, and exit"},
         {NULL, "help", FLAG_BOOL, &a->help, "", "print this text and exit"},
     };
 

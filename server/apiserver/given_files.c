@@ -74,7 +74,7 @@ token_key_need(const struct kube_apiserver_options *o, const struct paths *own, 
 static int check_credentials(struct arguments *a, const struct paths *own, struct kvs_error *error)
 {
     const struct kube_apiserver_options *o = &a->options;
-    const struct named_file files[] = {
+    struct named_file files[] = {
         {"--etcd-cafile", o->store_tls.ca_file, NAMED_CERTS, NAMED_REQUIRED},
         {"--etcd-certfile", o->store_tls.cert_file, NAMED_CERTS, NAMED_REQUIRED},
         {"--etcd-keyfile", o->store_tls.key_file, NAMED_CERT_KEY, NAMED_REQUIRED},
@@ -108,6 +108,9 @@ static int check_credentials(struct arguments *a, const struct paths *own, struc
          NAMED_KUBECONFIG, NAMED_REQUIRED},
     };
 
+    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+        files[i].path = apiserver_is_pending(&a->pending, files[i].path) ? NULL : files[i].path;
+    }
     return named_files_check(&a->files, files, ARRAY_LEN(files), error);
 }
 

@@ -27,6 +27,9 @@ static int main_confine(void *ctx, struct kvs_error *error)
     struct audit_log *log = NULL;
     int err = given_files_check_later(a, error);
 
+    if (a->check_files) {
+        return err;
+    }
     given_files_allow(a);
     err = err != 0 ? err : confine_self("kube-apiserver", CONFINE_SERVER, error);
     if (err == 0 && a->audit_path != NULL) {
@@ -57,7 +60,8 @@ static int main_run(struct arguments *a, struct kvs_error *error)
     a->options.check_ctx = a;
     confine_prepare();
     if (err == 0) {
-        err = kube_apiserver_run(&a->options, error);
+        err = a->check_files ? kube_apiserver_check(&a->options, &a->pending, error)
+                             : kube_apiserver_run(&a->options, error);
     }
     audit_log_close(a->options.audit_ctx);
     return err;

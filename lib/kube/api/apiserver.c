@@ -15,6 +15,7 @@
 #include "base/cores.h"
 #include "base/log.h"
 #include "base/text_file.h"
+#include "client/trial.h"
 #include "kube/access/admission/config.h"
 #include "kube/api/api.h"
 #include "kube/api/upkeep/default_cidr.h"
@@ -22,6 +23,7 @@
 #include "kube/api/users/login.h"
 #include "kube/api/apiserver_files.h"
 #include "kube/api/apiserver_renewal.h"
+#include "kube/api/apiserver_trial.h"
 #include "kube/api/bootstrap.h"
 #include "kube/api/compactor.h"
 #include "kube/api/upkeep/flow_keeper.h"
@@ -39,6 +41,7 @@
 #include "kube/storage/history/history.h"
 #include "kube/storage/registry/repair.h"
 #include "loop/heap.h"
+#include "loop/isolated.h"
 #include "loop/workers.h"
 
 enum { GRACE_MS = 10000, STORE_READY_MS = 30000, COMPACTION_MS = 300000, START_RETRIES = 5 };
@@ -48,6 +51,8 @@ static const char embedded_prefix[] = "embedded:";
 struct apiserver {
     const struct kube_apiserver_options *options;
     struct kvs_error *error;
+    struct apiserver_trial *trial; /* NULL: a real start */
+
     struct loop *loop;
     struct log *log;
     struct kvs_node *node;      /* NULL: a store elsewhere */
@@ -156,8 +161,11 @@ static int apiserver_open_node(struct apiserver *s, const char *dir, struct kvs_
     struct kvs_node_options o;
     int err;
 
-    if (apiserver_make_dir(dir) != 0) {
+    if (s->trial != NULL ? !apiserver_is_dir_name(dir) : apiserver_make_dir(dir) != 0) {
         return apiserver_error(s->error, KVS_E_INVALID, dir, "not a writable directory");
+    }
+    if (s->trial != NULL) {
+        return 0;
     }
     kvs_node_options_init(&o);
     o.name = "keelson";
@@ -189,7 +197,7 @@ static int apiserver_open_store(struct apiserver *s)
 {
     const char *where = s->options->store;
     struct kvs_client_options o;
-    struct kvs_client *client;
+    struct kvs_client *client = NULL;
     int err;
 
     if (strncmp(where, embedded_prefix, sizeof embedded_prefix - 1) == 0) {
@@ -198,7 +206,11 @@ static int apiserver_open_store(struct apiserver *s)
         kvs_client_options_init(&o);
         o.endpoints = where;
         o.tls = s->options->store_tls;
-        err = kvs_client_open(&o, &client, s->error);
+        err = s->trial != NULL ? client_check_options(&o, s->error)
+                               : kvs_client_open(&o, &client, s->error);
+    }
+    if (err == 0 && s->trial != NULL) {
+        return kube_store_new(s->loop, apiserver_trial_client(s->trial, s->loop), &s->store);
     }
     if (err == 0) {
         err = kube_store_new(s->loop, client, &s->store);
@@ -370,7 +382,7 @@ static int apiserver_serve(struct apiserver *s)
     const struct kube_apiserver_options *given = s->options;
     bool own = given->kubelet_cert_file == NULL;
     bool own_proxy = given->proxy_cert_file == NULL;
-    const struct kube_api_options o = {
+    struct kube_api_options o = {
         .loop = s->loop,
         .registry = s->registry,
         .log = s->log,
@@ -418,8 +430,9 @@ static int apiserver_serve(struct apiserver *s)
         .issuer = s->options->issuer,
         .login = given->login,
         .decisions = given->decisions};
+    int err = s->trial != NULL ? apiserver_trial_adapt(s->trial, &o, s->error) : 0;
 
-    return kube_api_open(&o, &s->api, s->error);
+    return err != 0 ? err : kube_api_open(&o, &s->api, s->error);
 }
 
 /* All is there: whoever waits for this server may begin. */
@@ -601,6 +614,10 @@ static void apiserver_created(void *ctx, int status)
     if (status == 0) {
         status = apiserver_serve(s);
     }
+    if (s->trial != NULL) {
+        apiserver_stop(s, status);
+        return;
+    }
     if (status == 0 && s->history != NULL) {
         kube_history_start(s->history);
     }
@@ -691,6 +708,10 @@ static void apiserver_loaded(void *ctx)
     if (s->stopping) {
         return;
     }
+    if (s->trial != NULL) {
+        apiserver_created(s, kube_manifests_check(s->options->manifests, s->error));
+        return;
+    }
     err = kube_bootstrap_start(s->registry, apiserver_bootstrapped, s);
     s->creating = err == 0;
     if (err != 0) {
@@ -736,7 +757,7 @@ static int apiserver_open_registry(struct apiserver *s)
             .client_ca_file = apiserver_file(s->options->client_ca_file, s->paths.ca_cert),
             .proxies = &s->proxies};
         kube_registry_on_ready(s->registry, apiserver_loaded, s);
-        err = apiserver_open_history(s);
+        err = s->trial != NULL ? 0 : apiserver_open_history(s);
     }
     return err;
 }
@@ -815,10 +836,20 @@ static int apiserver_open(struct apiserver *s)
         char service_ip[KUBE_IP_TEXT_MAX];
 
         kube_address_of_api(&s->ranges, service_ip);
-        err = apiserver_certificates(s->options, &s->paths, service_ip, s->error);
+        err = apiserver_certificates(s->options, &s->paths, service_ip,
+                                     s->trial != NULL ? s->trial->pending : NULL, s->error);
     }
     if (err == 0 && s->options->check_files != NULL) {
         err = s->options->check_files(s->options->check_ctx, s->error);
+    }
+    if (err == 0 && s->trial != NULL) {
+        /* From here on, the log would only say that nobody can be reached. */
+        kube_sealer_free(s->sealer);
+        s->sealer = NULL;
+        log_free(s->log);
+        s->log = NULL;
+        err = apiserver_open_store(s);
+        return err != 0 ? err : apiserver_open_registry(s);
     }
     if (err == 0) {
         apiserver_check_names(s->options, &s->paths, s->log);
@@ -835,6 +866,44 @@ static int apiserver_open(struct apiserver *s)
     } else if (err == 0) {
         err = apiserver_open_registry(s);
     }
+    return err;
+}
+
+static int apiserver_end(struct apiserver *s, int err)
+{
+    kube_store_free(s->store);
+    kube_sealer_free(s->sealer);
+    kvs_node_close(s->node);
+    if (s->loop != NULL) {
+        loop_free(s->loop);
+    }
+    audit_policy_free(s->audit);
+    log_free(s->log);
+    if (err != 0 && s->error->code == 0) {
+        (void)apiserver_error(s->error, err, "kube-apiserver", kvs_strerror(err));
+    }
+    return err;
+}
+
+int kube_apiserver_check(const struct kube_apiserver_options *options,
+                         struct apiserver_pending *pending,
+                         struct kvs_error *error)
+{
+    struct apiserver_trial trial = {.pending = pending};
+    struct apiserver s = {.options = options, .error = error, .trial = &trial};
+    int err = loop_new(&s.loop);
+
+    if (err == 0) {
+        loop_isolate(s.loop, clock_system());
+        s.log = log_new(LOG_WARN, options->log_format, NULL, NULL);
+        err = apiserver_open(&s);
+    }
+    if (err == 0) {
+        loop_run(s.loop);
+        err = s.status;
+    }
+    err = apiserver_end(&s, err);
+    apiserver_trial_fini(&trial);
     return err;
 }
 
@@ -859,16 +928,5 @@ int kube_apiserver_run(const struct kube_apiserver_options *options, struct kvs_
         heap_care_stop(&heap);
         err = s.status;
     }
-    kube_store_free(s.store);
-    kube_sealer_free(s.sealer);
-    kvs_node_close(s.node);
-    if (s.loop != NULL) {
-        loop_free(s.loop);
-    }
-    audit_policy_free(s.audit);
-    log_free(s.log);
-    if (err != 0 && error->code == 0) {
-        (void)apiserver_error(error, err, "kube-apiserver", kvs_strerror(err));
-    }
-    return err;
+    return apiserver_end(&s, err);
 }

@@ -117,4 +117,13 @@ void kube_apiserver_options_init(struct kube_apiserver_options *options);
 KVS_MUST_USE int kube_apiserver_run(const struct kube_apiserver_options *options,
                                     struct kvs_error *error);
 
+struct apiserver_pending;
+
+/* Reads and validates what kube_apiserver_run does, with the same errors, but writes no file, opens
+ * no port or store and connects to nobody. While `check_files` runs, `pending` (apiserver_files.h)
+ * lists the certificates that a start would have written by then. */
+KVS_MUST_USE int kube_apiserver_check(const struct kube_apiserver_options *options,
+                                      struct apiserver_pending *pending,
+                                      struct kvs_error *error);
+
 #endif

@@ -1,5 +1,6 @@
 #include "kube/api/apiserver_files.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -53,11 +54,14 @@ void apiserver_paths(const struct kube_apiserver_options *o, struct paths *p)
     p->all_given = has_all_files(o, p);
 }
 
+bool apiserver_is_dir_name(const char *dir)
+{
+    return dir[0] != '\0' && strlen(dir) < PATH_LEN_MAX;
+}
+
 int apiserver_make_dir(const char *dir)
 {
-    size_t len = strlen(dir);
-
-    if (len == 0 || len >= PATH_LEN_MAX) {
+    if (!apiserver_is_dir_name(dir)) {
         return KVS_E_INVALID;
     }
     (void)file_make_dirs(dir, 0700); /* the next step reports a failure */
@@ -69,9 +73,66 @@ static bool uses_own(const char *given, const char *own)
     return given == NULL || strcmp(given, own) == 0;
 }
 
+bool apiserver_is_pending(const struct apiserver_pending *pending, const char *path)
+{
+    for (size_t i = 0; path != NULL && i < pending->n; i++) {
+        if (strcmp(pending->files[i], path) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int add_pending(struct apiserver_pending *pending,
+                       const char *cert_file,
+                       const char *key_file,
+                       struct kvs_error *error)
+{
+    if (access(cert_file, F_OK) != 0 && errno != ENOENT) {
+        return error_errno(error, cert_file);
+    }
+    pending->files[pending->n++] = cert_file;
+    pending->files[pending->n++] = key_file;
+    return 0;
+}
+
+static int ensure_ca(struct apiserver_pending *pending,
+                     const char *cert_file,
+                     const char *key_file,
+                     const char *name,
+                     struct kvs_error *error)
+{
+    if (pending == NULL) {
+        return kube_pki_ensure_ca(cert_file, key_file, name, error);
+    }
+    return access(cert_file, F_OK) == 0 ? 0 : add_pending(pending, cert_file, key_file, error);
+}
+
+static int ensure_pair(struct apiserver_pending *pending,
+                       const char *ca_cert_file,
+                       const char *ca_key_file,
+                       const char *cert_file,
+                       const char *key_file,
+                       const struct kube_pki_subject *subject,
+                       struct kvs_error *error)
+{
+    bool is_due = true;
+    int err = 0;
+
+    if (pending == NULL) {
+        return kube_pki_ensure(ca_cert_file, ca_key_file, cert_file, key_file, subject, error);
+    }
+    if (!apiserver_is_pending(pending, ca_cert_file) || access(cert_file, F_OK) == 0) {
+        err = kube_pki_foresee(ca_cert_file, ca_key_file, cert_file, key_file, subject, &is_due,
+                               error);
+    }
+    return err != 0 || !is_due ? err : add_pending(pending, cert_file, key_file, error);
+}
+
 static int ensure_serving(const struct kube_apiserver_options *o,
                           const struct paths *p,
                           const char *service_ip,
+                          struct apiserver_pending *pending,
                           struct kvs_error *error)
 {
     const char *const fixed[] = {"kubernetes",
@@ -98,13 +159,15 @@ static int ensure_serving(const struct kube_apiserver_options *o,
     for (size_t i = 0; i < n; i++) {
         names[i] = i < ARRAY_LEN(fixed) ? fixed[i] : o->tls_sans[i - ARRAY_LEN(fixed)];
     }
-    err = kube_pki_ensure(p->ca_cert, p->ca_key, p->server_cert, p->server_key, &subject, error);
+    err =
+        ensure_pair(pending, p->ca_cert, p->ca_key, p->server_cert, p->server_key, &subject, error);
     kvs_free(names);
     return err;
 }
 
 static int ensure_clients(const struct kube_apiserver_options *o,
                           const struct paths *p,
+                          struct apiserver_pending *pending,
                           struct kvs_error *error)
 {
     const struct kube_pki_subject admin = {.common_name = "kubernetes-admin",
@@ -120,18 +183,19 @@ static int ensure_clients(const struct kube_apiserver_options *o,
     int err = 0;
 
     if (o->kubeconfig != NULL || access(p->ca_key, F_OK) == 0) {
-        err = kube_pki_ensure(p->ca_cert, p->ca_key, p->admin_cert, p->admin_key, &admin, error);
+        err =
+            ensure_pair(pending, p->ca_cert, p->ca_key, p->admin_cert, p->admin_key, &admin, error);
     }
     if (err == 0 && uses_own(o->kubelet_cert_file, p->kubelet_cert)) {
-        err = kube_pki_ensure(p->ca_cert, p->ca_key, p->kubelet_cert, p->kubelet_key, &kubelets,
-                              error);
+        err = ensure_pair(pending, p->ca_cert, p->ca_key, p->kubelet_cert, p->kubelet_key,
+                          &kubelets, error);
     }
     if (err == 0) {
-        err = kube_pki_ensure_ca(p->proxy_ca_cert, p->proxy_ca_key, "front-proxy-ca", error);
+        err = ensure_ca(pending, p->proxy_ca_cert, p->proxy_ca_key, "front-proxy-ca", error);
     }
     if (err == 0 && uses_own(o->proxy_cert_file, p->proxy_cert)) {
-        err = kube_pki_ensure(p->proxy_ca_cert, p->proxy_ca_key, p->proxy_cert, p->proxy_key,
-                              &proxy, error);
+        err = ensure_pair(pending, p->proxy_ca_cert, p->proxy_ca_key, p->proxy_cert, p->proxy_key,
+                          &proxy, error);
     }
     return err;
 }
@@ -139,6 +203,7 @@ static int ensure_clients(const struct kube_apiserver_options *o,
 int apiserver_certificates(const struct kube_apiserver_options *o,
                            const struct paths *p,
                            const char *service_ip,
+                           struct apiserver_pending *pending,
                            struct kvs_error *error)
 {
     int err;
@@ -146,14 +211,15 @@ int apiserver_certificates(const struct kube_apiserver_options *o,
     if (p->all_given) {
         return 0;
     }
-    if (apiserver_make_dir(o->cert_dir) != 0) {
+    if (pending != NULL ? !apiserver_is_dir_name(o->cert_dir)
+                        : apiserver_make_dir(o->cert_dir) != 0) {
         return error_set(error, KVS_E_INVALID, "%s: not a writable directory", o->cert_dir);
     }
-    err = kube_pki_ensure_ca(p->ca_cert, p->ca_key, "kubernetes", error);
+    err = ensure_ca(pending, p->ca_cert, p->ca_key, "kubernetes", error);
     if (err == 0 && uses_own(o->tls_cert_file, p->server_cert)) {
-        err = ensure_serving(o, p, service_ip, error);
+        err = ensure_serving(o, p, service_ip, pending, error);
     }
-    return err != 0 ? err : ensure_clients(o, p, error);
+    return err != 0 ? err : ensure_clients(o, p, pending, error);
 }
 
 void apiserver_check_names(const struct kube_apiserver_options *o,

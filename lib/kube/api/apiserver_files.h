@@ -25,17 +25,31 @@ struct paths {
     bool all_given; /* flags name every file that the server needs, so it writes none */
 };
 
+/* Those of the paths that a start would write. All zero is empty. */
+struct apiserver_pending {
+    const char *files[sizeof(struct paths) / PATH_LEN_MAX];
+    size_t n;
+};
+
+/* `path` may be NULL. */
+bool apiserver_is_pending(const struct apiserver_pending *pending, const char *path);
+
 void apiserver_paths(const struct kube_apiserver_options *o, struct paths *p);
+
+/* False if the name is empty or too long. */
+bool apiserver_is_dir_name(const char *dir);
 
 /* Creates the directory and its parents with mode 0700. KVS_E_INVALID: the name is empty or too
  * long. */
 KVS_MUST_USE int apiserver_make_dir(const char *dir);
 
 /* Creates the CAs and certificates that are missing, and renews our own. `service_ip`: that of the
- * service `kubernetes`. Errors of kube/access/pki/pki.h, described in `error`. */
+ * service `kubernetes`. With `pending`, the files are only listed there. Errors of
+ * kube/access/pki/pki.h, described in `error`. */
 KVS_MUST_USE int apiserver_certificates(const struct kube_apiserver_options *o,
                                         const struct paths *p,
                                         const char *service_ip,
+                                        struct apiserver_pending *pending,
                                         struct kvs_error *error);
 
 /* Warns about each --tls-san that the serving certificate lacks. */

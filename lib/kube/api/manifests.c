@@ -131,6 +131,11 @@ static const struct kube_resource *manifests_resource(yyjson_mut_val *root)
                                  kube_json_get_str(root, "kind"));
 }
 
+static int manifests_unknown(struct manifests *m)
+{
+    return manifests_error(m, KVS_E_INVALID, "unknown apiVersion or kind");
+}
+
 static int manifests_submit(struct manifests *m);
 
 static void manifests_answered(struct kube_request *q)
@@ -196,7 +201,7 @@ static int manifests_create(struct manifests *m, yyjson_mut_val *root)
     int err;
 
     if (resource == NULL) {
-        return manifests_error(m, KVS_E_INVALID, "unknown apiVersion or kind");
+        return manifests_unknown(m);
     }
     buf_clear(&m->body);
     err = kube_json_write(&m->body, root);
@@ -249,7 +254,8 @@ static bool manifests_is_one(const char *name)
            (strcmp(dot, ".yaml") == 0 || strcmp(dot, ".yml") == 0 || strcmp(dot, ".json") == 0);
 }
 
-int kube_manifests_start(const struct kube_manifests_options *options)
+static int manifests_new(const struct kube_manifests_options *options,
+                         struct manifests **ret_manifests)
 {
     struct manifests *m = kvs_calloc(1, sizeof *m);
     int err = 0;
@@ -266,9 +272,44 @@ int kube_manifests_start(const struct kube_manifests_options *options)
     if (options->folder != NULL) {
         err = manifest_folder_list(&m->files, options->folder, manifests_is_one, options->error);
     }
-    err = err == 0 ? manifests_next(m) : err;
     if (err != 0) {
         manifests_free(m);
+        return err;
     }
+    *ret_manifests = m;
+    return 0;
+}
+
+int kube_manifests_start(const struct kube_manifests_options *options)
+{
+    struct manifests *m;
+    int err = manifests_new(options, &m);
+
+    if (err == 0 && (err = manifests_next(m)) != 0) {
+        manifests_free(m);
+    }
+    return err;
+}
+
+int kube_manifests_check(const char *folder, struct kvs_error *error)
+{
+    const struct kube_manifests_options options = {.folder = folder, .error = error};
+    struct manifests *m;
+    int err = manifests_new(&options, &m);
+
+    if (err != 0) {
+        return err;
+    }
+    for (m->at = -1; err == 0 && m->at < m->files.n; arena_reset(&m->arena)) {
+        const yyjson_alc alc = kube_json_arena(&m->arena);
+        yyjson_mut_doc *doc = kube_json_new(&alc);
+
+        err = doc == NULL ? KVS_E_NOMEM : manifests_read_next(m, doc);
+        if (err == 0 && m->at < m->files.n &&
+            manifests_resource(yyjson_mut_doc_get_root(doc)) == NULL) {
+            err = manifests_unknown(m);
+        }
+    }
+    manifests_free(m);
     return err;
 }

@@ -19,4 +19,8 @@ struct kube_manifests_options {
  * KVS_E_NOMEM; KVS_E_IO, in words in `error`. */
 KVS_MUST_USE int kube_manifests_start(const struct kube_manifests_options *options);
 
+/* Reads the folder as a start does, and creates nothing: finds bad syntax and unknown kinds, but
+ * not objects that the registry would refuse. `folder` may be NULL. Blocking. */
+KVS_MUST_USE int kube_manifests_check(const char *folder, struct kvs_error *error);
+
 #endif

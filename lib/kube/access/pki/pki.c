@@ -13,6 +13,7 @@
 #include "base/file.h"
 #include "base/text_file.h"
 #include "kube/access/pki/pki_int.h"
+#include "kube/access/pki/renewal.h"
 
 enum {
     CA_DAYS = 3650,
@@ -331,6 +332,7 @@ static int pki_issue(X509 *ca,
                      const char *cert_file,
                      const char *key_file,
                      const struct kube_pki_subject *subject,
+                     bool *ret_due,
                      struct kvs_error *error)
 {
     EVP_PKEY *ca_key = pki_read_key(ca_key_file);
@@ -342,6 +344,13 @@ static int pki_issue(X509 *ca,
         (void)error_set(error, err,
                         "cannot create %s: %s is missing, unreadable or not the CA's key",
                         cert_file, ca_key_file);
+    } else if (ret_due != NULL) {
+        *ret_due = true;
+        err = 0;
+        if (pki_exists(key_file)) { /* Then it is only read. */
+            key = pki_ensure_private(key_file, pki_make_ec, error);
+            err = key != NULL ? 0 : KVS_E_TLS;
+        }
     } else if ((key = pki_ensure_private(key_file, pki_make_ec, error)) != NULL) {
         cert = pki_new(key, subject->common_name, subject->organization, subject->days);
         err = cert != NULL && pki_extend_subject(cert, ca, subject) && pki_sign(cert, ca, ca_key)
@@ -354,12 +363,14 @@ static int pki_issue(X509 *ca,
     return err;
 }
 
-int kube_pki_ensure(const char *ca_cert_file,
-                    const char *ca_key_file,
-                    const char *cert_file,
-                    const char *key_file,
-                    const struct kube_pki_subject *subject,
-                    struct kvs_error *error)
+/* With `ret_due`, nothing is issued. */
+static int pki_ensure(const char *ca_cert_file,
+                      const char *ca_key_file,
+                      const char *cert_file,
+                      const char *key_file,
+                      const struct kube_pki_subject *subject,
+                      bool *ret_due,
+                      struct kvs_error *error)
 {
     bool exists = pki_exists(cert_file);
     X509 *cert = exists ? pki_read_cert(cert_file) : NULL;
@@ -373,11 +384,33 @@ int kube_pki_ensure(const char *ca_cert_file,
     } else if (!exists && ca == NULL) {
         err = error_set(error, KVS_E_TLS, "%s: cannot read the CA", ca_cert_file);
     } else if (!exists || (pki_exists(ca_key_file) && pki_is_stale(cert, ca, key_file, subject))) {
-        err = pki_issue(ca, ca_key_file, cert_file, key_file, subject, error);
+        err = pki_issue(ca, ca_key_file, cert_file, key_file, subject, ret_due, error);
     }
     X509_free(ca);
     X509_free(cert);
     return err;
+}
+
+int kube_pki_ensure(const char *ca_cert_file,
+                    const char *ca_key_file,
+                    const char *cert_file,
+                    const char *key_file,
+                    const struct kube_pki_subject *subject,
+                    struct kvs_error *error)
+{
+    return pki_ensure(ca_cert_file, ca_key_file, cert_file, key_file, subject, NULL, error);
+}
+
+int kube_pki_foresee(const char *ca_cert_file,
+                     const char *ca_key_file,
+                     const char *cert_file,
+                     const char *key_file,
+                     const struct kube_pki_subject *subject,
+                     bool *ret_due,
+                     struct kvs_error *error)
+{
+    *ret_due = false;
+    return pki_ensure(ca_cert_file, ca_key_file, cert_file, key_file, subject, ret_due, error);
 }
 
 bool pki_append_bio(BIO *bio, struct buf *to)

@@ -6,6 +6,18 @@
 #include <stdbool.h>
 
 #include "base/log.h"
+#include "kvstore/err.h"
+
+struct kube_pki_subject;
+
+/* Whether kube_pki_ensure would issue a certificate. Has its errors, but writes nothing. */
+KVS_MUST_USE int kube_pki_foresee(const char *ca_cert_file,
+                                  const char *ca_key_file,
+                                  const char *cert_file,
+                                  const char *key_file,
+                                  const struct kube_pki_subject *subject,
+                                  bool *ret_due,
+                                  struct kvs_error *error);
 
 /* Renews each of our DIR/NAME.crt that is due and whose CA is DIR/ca.crt or DIR/front-proxy-ca.crt,
  * and updates DIR/NAME.conf. Key, subject and names stay the same. Logs what it did; false if a
