@@ -172,6 +172,7 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
     component_flags_add(shared);
     flag_table_add(&shared->table, own, ARRAY_LEN(own));
     component_flags_add_help(shared);
+    component_flags_add_check(shared);
     process_flags_add_tls(&shared->table, &shared->process);
     process_flags_add(&shared->table, &shared->process);
     signers_add_flags(&shared->table, &a->signers);

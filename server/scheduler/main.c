@@ -112,6 +112,7 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
     component_flags_add(c);
     flag_table_add(&c->table, own, ARRAY_LEN(own));
     component_flags_add_help(c);
+    component_flags_add_check(c);
     process_flags_add_tls(&c->table, &c->process);
     process_flags_add(&c->table, &c->process);
     return component_flags_parse(c, "KEELSON_SCHEDULER_", argc, argv, error);

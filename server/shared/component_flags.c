@@ -180,6 +180,16 @@ void component_flags_add_help(struct component_flags *c)
     flag_table_add(&c->table, flags, ARRAY_LEN(flags));
 }
 
+void component_flags_add_check(struct component_flags *c)
+{
+    const struct flag flags[] = {
+        {NULL, "check-files", FLAG_BOOL, &c->check_files, "",
+         "check the flags and the files that they name, change nothing, and exit"},
+    };
+
+    flag_table_add(&c->table, flags, ARRAY_LEN(flags));
+}
+
 int component_flags_parse(struct component_flags *c,
                           const char *env_prefix,
                           int argc,
@@ -360,6 +370,9 @@ int component_main_run(struct component_flags *c, struct kvs_error *error)
     int err = check_files(c, error);
 
     err = err != 0 ? err : named_files_check_sni(&c->files, &c->process.tls, error);
+    if (c->check_files) {
+        return err != 0 ? err : kube_component_check(c->options, error);
+    }
     c->options->ready = notify_ready;
     (void)signal(SIGPIPE, SIG_IGN);
     limits_raise_files();

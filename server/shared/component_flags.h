@@ -30,6 +30,7 @@ struct component_flags {
     char default_port[8];
     const char *version;
     bool help;
+    bool check_files;
     bool done; /* the help or the version has been printed */
 };
 
@@ -43,6 +44,8 @@ void component_flags_add_election(struct component_flags *c);
 void component_flags_add_serving(struct component_flags *c);
 /* --version and --help. */
 void component_flags_add_help(struct component_flags *c);
+/* --check-files. */
+void component_flags_add_check(struct component_flags *c);
 
 /* Reads the environment and the command line, and prints the help or the version if requested.
  * KVS_E_INVALID with a message in `error`. */
@@ -57,7 +60,8 @@ bool component_flags_is_given(const struct component_flags *c, const char *name)
  * `error`; KVS_E_NOMEM. */
 KVS_MUST_USE int component_flags_settle(struct component_flags *c, struct kvs_error *error);
 
-/* Prepares the process and blocks in kube_component_run. Reports readiness to systemd. */
+/* Prepares the process and blocks in kube_component_run. Reports readiness to systemd. With
+ * --check-files, it only checks. */
 KVS_MUST_USE int component_main_run(struct component_flags *c, struct kvs_error *error);
 
 /* Prints `error` if `err` is not 0, and frees what `c` holds. */

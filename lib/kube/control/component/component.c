@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/metrics.h"
+#include "client/trial.h"
 #include "kube/storage/client/client_https.h"
 #include "kube/storage/client/client_store.h"
 #include "kube/control/component/serving.h"
@@ -17,6 +18,7 @@
 #include "kube/storage/registry/registry.h"
 #include "kube/object/schema/version.h"
 #include "loop/heap.h"
+#include "loop/isolated.h"
 #include "loop/requests.h"
 
 enum { HOST_MAX = 128, IDENTITY_MAX = 192, RESOURCES_MAX = 256, LEASE_LABEL_MAX = 272 };
@@ -40,6 +42,7 @@ struct component {
     struct kube_client *api; /* beside a store; closed with the client */
     enum component_work work;
     bool loaded; /* the caches */
+    bool is_trial;
     bool leading;
     bool stopping;
     int status;
@@ -285,6 +288,7 @@ static int component_serve(struct component *c)
                                                 .name = c->options->name,
                                                 .gates = &c->options->gates,
                                                 .checks = component_checks,
+                                                .is_trial = c->is_trial,
                                                 .metrics = component_metrics,
                                                 .failed = component_serving_failed,
                                                 .ctx = c};
@@ -356,7 +360,7 @@ static int component_open_store(struct component *c, const char *kubeconfig)
 {
     const struct kube_resource *all[RESOURCES_MAX];
     struct kvs_client_options o;
-    struct kvs_client *client;
+    struct kvs_client *client = NULL;
     struct kube_registry_options r = {.loop = c->shared.loop,
                                       .prefix = c->options->store_prefix,
                                       .clock = c->shared.clock,
@@ -367,8 +371,8 @@ static int component_open_store(struct component *c, const char *kubeconfig)
     kvs_client_options_init(&o);
     o.endpoints = c->options->store;
     o.tls = c->options->store_tls;
-    err = kvs_client_open(&o, &client, c->error);
-    if (err == 0) {
+    err = c->is_trial ? client_check_options(&o, c->error) : kvs_client_open(&o, &client, c->error);
+    if (err == 0 && !c->is_trial) {
         err = kube_store_new(c->shared.loop, client, &c->store);
     }
     if (err == 0 && (kubeconfig != NULL || c->options->server != NULL)) {
@@ -376,6 +380,9 @@ static int component_open_store(struct component *c, const char *kubeconfig)
         c->shared.client = c->api; /* to be closed, should a later step fail */
         r.fill_encrypted = component_fill_encrypted;
         r.fill_ctx = c;
+    }
+    if (c->is_trial) {
+        return err;
     }
     if (err == 0) {
         r.store = c->store;
@@ -424,7 +431,7 @@ static int component_begin(struct component *c)
     if (err == 0) {
         err = component_connect(c);
     }
-    if (err == 0) {
+    if (err == 0 && !c->is_trial) {
         kube_client_on_ready(c->shared.client, component_ready, c);
     }
     return err;
@@ -468,18 +475,23 @@ void kube_component_stop(struct kube_component *component)
     component_stop(container_of(component, struct component, shared), 0);
 }
 
-int kube_component_run(const struct kube_component_options *options, struct kvs_error *error)
+static int
+component_run(const struct kube_component_options *options, bool is_trial, struct kvs_error *error)
 {
-    struct component c = {.options = options, .error = error};
+    struct component c = {.options = options, .error = error, .is_trial = is_trial};
     struct heap_care heap;
     int err = loop_new(&c.shared.loop);
 
     if (err != 0) {
         return component_fail(&c, err, options->name, kvs_strerror(err));
     }
-    c.shared.log = log_new(options->log_level, options->log_format, NULL, NULL);
+    if (is_trial) {
+        loop_isolate(c.shared.loop, clock_system());
+    } else {
+        c.shared.log = log_new(options->log_level, options->log_format, NULL, NULL);
+    }
     err = component_open(&c);
-    if (err != 0) {
+    if (err != 0 || is_trial) {
         component_stop(&c, err);
     }
     if (!c.stopping || c.registry != NULL || c.shared.client != NULL) {
@@ -495,4 +507,14 @@ int kube_component_run(const struct kube_component_options *options, struct kvs_
         (void)component_fail(&c, c.status, options->name, kvs_strerror(c.status));
     }
     return c.status;
+}
+
+int kube_component_run(const struct kube_component_options *options, struct kvs_error *error)
+{
+    return component_run(options, false, error);
+}
+
+int kube_component_check(const struct kube_component_options *options, struct kvs_error *error)
+{
+    return component_run(options, true, error);
 }

@@ -97,6 +97,11 @@ struct kube_component_options {
 KVS_MUST_USE int kube_component_run(const struct kube_component_options *options,
                                     struct kvs_error *error);
 
+/* Reads and validates what kube_component_run does, with the same errors, but writes no file, opens
+ * no port and connects to nobody. */
+KVS_MUST_USE int kube_component_check(const struct kube_component_options *options,
+                                      struct kvs_error *error);
+
 /* For a simulator: starts the component with the loop, log, seed and host of `process`, and handles
  * no signals. Borrows these, `options` and `error` for good; the component is never freed. Errors
  * as above. */

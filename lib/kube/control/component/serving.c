@@ -101,7 +101,7 @@ static int serving_find_pair(const struct component_serving_options *o,
         return error_errno(error, ret_files->cert);
     }
     (void)path_format(ret_files->key, sizeof ret_files->key, "%s/%s.key", dir, o->name);
-    return access(ret_files->cert, F_OK) == 0
+    return access(ret_files->cert, F_OK) == 0 || o->is_trial
                ? 0
                : tls_self_signed(dir, hosts, ARRAY_LEN(hosts), 1, ret_files, error);
 }
@@ -121,8 +121,10 @@ static int serving_make_tls(struct component_serving *s, struct kvs_error *error
 
     if (where->cert_file == NULL && where->cert_dir != NULL) {
         err = serving_find_pair(&s->options, &files, error);
-        tls.cert_file = files.cert;
-        tls.key_file = files.key;
+        if (err == 0 && (!s->options.is_trial || access(files.cert, F_OK) == 0)) {
+            tls.cert_file = files.cert;
+            tls.key_file = files.key;
+        }
     }
     return err != 0
                ? err
@@ -174,7 +176,7 @@ int component_serving_open(const struct component_serving_options *options,
     if (err == 0) {
         err = rpc_server_new(options->loop, &rpc_limits_for_pages, options->log, &s->server);
     }
-    if (err == 0) {
+    if (err == 0 && !options->is_trial) {
         rpc_http(s->server, serving_handle, s);
         err = kube_pages_listen(s->server, options->where->address, options->where->port, s->tls, 0,
                                 error);

@@ -16,6 +16,7 @@ struct component_serving_options {
     const char *name;                           /* for a certificate that is made here */
     const struct kube_gates *gates;
     const struct kube_health_check *checks;
+    bool is_trial; /* it neither listens nor stores a certificate */
     void (*metrics)(void *ctx, struct buf *to);
     void (*failed)(void *ctx, const char *why); /* as in client_ca.h */
     void *ctx;                                  /* of all */
