@@ -103,9 +103,8 @@ static int check_cgroups(struct kvs_error *error)
     return error_set(error, KVS_E_INVALID, "failCgroupV1: this machine does not use cgroup v2");
 }
 
-int host_prepare(const struct kubelet_settings *s, struct kvs_error *error)
+int host_check(const struct kubelet_settings *s, struct kvs_error *error)
 {
-    const struct rlimit files = {s->max_open_files, s->max_open_files};
     int err = s->protect_kernel ? check_kernel(error) : 0;
 
     if (err == 0 && s->fail_swap_on) {
@@ -114,6 +113,14 @@ int host_prepare(const struct kubelet_settings *s, struct kvs_error *error)
     if (err == 0 && s->fail_cgroup_v1) {
         err = check_cgroups(error);
     }
+    return err;
+}
+
+int host_prepare(const struct kubelet_settings *s, struct kvs_error *error)
+{
+    const struct rlimit files = {s->max_open_files, s->max_open_files};
+    int err = host_check(s, error);
+
     if (err != 0) {
         return err;
     }

@@ -11,6 +11,7 @@
 #include "host.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/parser/parser.h"
+#include "kube/node/kubelet/driver/trial.h"
 #include "provider_files.h"
 #include "settings.h"
 #include "shared/named_files.h"
@@ -22,6 +23,7 @@
 static int parse(struct kubelet_options *o,
                  struct field_flags *fields,
                  bool *help,
+                 bool *check_files,
                  bool quiet,
                  int argc,
                  char **argv,
@@ -45,6 +47,8 @@ static int parse(struct kubelet_options *o,
          "directory whose *.conf files are merged into --config, in the order of their names"},
         {NULL, "check-config", FLAG_BOOL, &o->check, "",
          "check the --config file and the flags, and exit: status 2 if they are not valid"},
+        {NULL, "check-files", FLAG_BOOL, check_files, "",
+         "check the flags and the files that they name, change nothing, and exit"},
         {"Node", "hostname-override", FLAG_STRING, &o->hostname, "",
          "name of the node; default: the host name"},
         {NULL, "node-ip", FLAG_STRING, &o->node_ip, "",
@@ -252,13 +256,14 @@ check_node_files(const struct kubelet_options *o, struct named_files *all, struc
 static int configure(struct kubelet_options *o,
                      struct named_files *files,
                      bool *help,
+                     bool *check_files,
                      int argc,
                      char **argv,
                      struct kvs_error *e)
 {
     const struct flag swap = {.type = FLAG_BOOL, .target = &o->settings.fail_swap_on};
     struct field_flags fields;
-    int err = parse(o, &fields, help, true, argc, argv, e);
+    int err = parse(o, &fields, help, check_files, true, argc, argv, e);
 
     if (err != 0 || *help || o->version) {
         return err;
@@ -266,7 +271,7 @@ static int configure(struct kubelet_options *o,
     err = check_config_files(o, files, e);
     err = err != 0 ? err : settings_read(&o->settings, o->config, o->config_dir, &fields, e);
     if (err == 0) {
-        err = parse(o, &fields, help, false, argc, argv, e);
+        err = parse(o, &fields, help, check_files, false, argc, argv, e);
     }
     if (err == 0 && o->fail_swap_on != NULL && flag_assign(&swap, o->fail_swap_on) != 0) {
         err = error_set(e, KVS_E_INVALID, "--fail-swap-on: \"%s\" is neither true nor false",
@@ -291,10 +296,22 @@ static int configure(struct kubelet_options *o,
     if (err == 0) {
         err = kubelet_taints_check(o->taints, e);
     }
-    if (err == 0 && o->kubeconfig == NULL && !o->check) {
+    if (err == 0 && o->kubeconfig == NULL && (!o->check || *check_files)) {
         err = error_set(e, KVS_E_INVALID, "--kubeconfig is required");
     }
     return err;
+}
+
+/* Returns the exit status that a start would have. */
+static int check_node(struct kubelet_options *o, struct named_files *files, struct kvs_error *e)
+{
+    if (host_check(&o->settings, e) != 0) {
+        return 1;
+    }
+    if (provider_files_read(o, e) != 0) {
+        return 2;
+    }
+    return check_node_files(o, files, e) == 0 && kubelet_check(o, e) == 0 ? 0 : 1;
 }
 
 /* Returns the exit status. Only from here on are files read that may hold secrets. */
@@ -343,12 +360,15 @@ int main(int argc, char **argv)
     struct kvs_error error = {0};
     struct named_files files = {.n = 0};
     bool help = false;
+    bool check_files = false;
     int status = 0;
 
     kvs_alloc_exit_on_failure();
     settings_init(&options.settings);
-    if (configure(&options, &files, &help, argc, argv, &error) != 0) {
+    if (configure(&options, &files, &help, &check_files, argc, argv, &error) != 0) {
         status = 2;
+    } else if (!help && !options.version && check_files) {
+        status = check_node(&options, &files, &error);
     } else if (!help && !options.version && !options.check) {
         status = run_with_children(&options, &files, &error);
     }

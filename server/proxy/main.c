@@ -53,6 +53,7 @@ struct arguments {
     bool cleanup;
     bool cleanup_services;
     bool check;
+    bool check_files;
     const char *version;
     bool help;
 };
@@ -68,6 +69,8 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
         {NULL, "config", FLAG_STRING, &a->config_file, "", "file with a KubeProxyConfiguration"},
         {NULL, "check-config", FLAG_BOOL, &a->check, "",
          "check the --config file and the flags, and exit: status 1 if they are not valid"},
+        {NULL, "check-files", FLAG_BOOL, &a->check_files, "",
+         "check the flags and the files that they name, change nothing, and exit"},
         {NULL, "hostname-override", FLAG_STRING, &a->node, "",
          "name of this node; default: the host name"},
         {NULL, "cluster-cidr", FLAG_STRING, &a->pods, "",
@@ -475,15 +478,19 @@ static int main_run(struct arguments *a, struct kvs_error *error)
     if (err != 0 || printed) {
         return err;
     }
-    if (a->cleanup) {
+    if (a->cleanup && !a->check_files) {
         return proxy_driver_clean(error);
     }
-    if (a->cleanup_services) {
+    if (a->cleanup_services && !a->check_files) {
         proxy_driver_clean_services();
         return 0;
     }
     err = named_files_check(&a->files, &config, 1, error);
     err = err != 0 ? err : main_settle(a, error);
+    if (err == 0 && a->check_files) {
+        err = main_check_files(a, error);
+        return err != 0 ? err : proxy_process_check(&a->process, error);
+    }
     return err != 0 || a->check ? err : main_serve(a, error);
 }
 

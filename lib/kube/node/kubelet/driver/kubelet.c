@@ -26,6 +26,8 @@
 #include "kube/node/kubelet/driver/node/watchdog.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
 #include "kube/node/kubelet/driver/parser/parser.h"
+#include "kube/node/kubelet/driver/trial.h"
+#include "loop/isolated.h"
 
 enum { END_MAX_MS = 2000 };
 
@@ -312,11 +314,12 @@ static int check_length(const char *flag, const char *folder, struct kvs_error *
     return 0;
 }
 
-int kubelet_init(struct kubelet *k,
-                 const struct kubelet_options *options,
-                 struct loop *loop,
-                 struct log *log,
-                 struct kvs_error *error)
+static int kubelet_set_up(struct kubelet *k,
+                          const struct kubelet_options *options,
+                          struct loop *loop,
+                          struct log *log,
+                          bool is_trial,
+                          struct kvs_error *error)
 {
     int err;
 
@@ -342,7 +345,7 @@ int kubelet_init(struct kubelet *k,
     measures_open(k);
     err = check_length("--root-dir", k->options.root_dir, error);
     err = err != 0 ? err : check_length("--pod-log-dir", k->options.log_dir, error);
-    if (err == 0) {
+    if (err == 0 && !is_trial) {
         err = folder_make_all(k->options.root_dir, error); /* needed to measure the disk capacity */
     }
     kubelet_name(k);
@@ -352,6 +355,36 @@ int kubelet_init(struct kubelet *k,
                         k->options.node_ip);
     }
     return err;
+}
+
+int kubelet_init(struct kubelet *k,
+                 const struct kubelet_options *options,
+                 struct loop *loop,
+                 struct log *log,
+                 struct kvs_error *error)
+{
+    return kubelet_set_up(k, options, loop, log, false, error);
+}
+
+int kubelet_check(const struct kubelet_options *options, struct kvs_error *error)
+{
+    static struct kubelet k; /* too large for a stack */
+    struct loop *loop;
+    int err = loop_new(&loop);
+
+    if (err != 0) {
+        return error_set(error, err, "%s", kvs_strerror(err));
+    }
+    loop_isolate(loop, clock_system());
+    err = kubelet_set_up(&k, options, loop,
+                         log_new(LOG_WARN, options->settings.process.format, NULL, NULL), true,
+                         error);
+    if (err == 0) {
+        const char *file = join_is_due(&k) ? options->bootstrap_kubeconfig : options->kubeconfig;
+
+        err = kube_https_open(loop, k.log, file, KUBELET_AGENT, &k.https, error);
+    }
+    return err != 0 ? err : runtime_open(&k, error);
 }
 
 /* The ports come early, so that a second kubelet fails before it changes the first one's state. */

@@ -9,8 +9,10 @@
 #include "kube/node/proxy/driver/driver.h"
 #include "kube/node/proxy/driver/limits.h"
 #include "kube/node/proxy/driver/serving.h"
+#include "kube/storage/client/https.h"
 #include "loop/addr.h"
 #include "loop/heap.h"
+#include "loop/isolated.h"
 #include "rpc/front.h"
 
 enum { NODE_NAME_MAX = 254, PORT_HEALTH = 10256, PORT_METRICS = 10249 };
@@ -146,6 +148,29 @@ static int process_open(struct process *p, struct kvs_error *error)
         serving.driver = p->driver;
         err = proxy_serving_open(&serving, &p->serving, error);
     }
+    return err;
+}
+
+int proxy_process_check(const struct proxy_process_options *options, struct kvs_error *error)
+{
+    struct kube_https *https = NULL;
+    struct net_addr addr;
+    struct loop *loop;
+    int err = process_address(options->health_address, PORT_HEALTH, &addr, error);
+
+    err = err != 0 ? err : process_address(options->metrics_address, PORT_METRICS, &addr, error);
+    if (err != 0) {
+        return err;
+    }
+    err = loop_new(&loop);
+    if (err != 0) {
+        return error_set(error, err, "%s", kvs_strerror(err));
+    }
+    loop_isolate(loop, clock_system());
+    err = kube_https_open_at(loop, NULL, options->kubeconfig, options->server, "kube-proxy", &https,
+                             error);
+    kube_https_close(https);
+    loop_free(loop);
     return err;
 }
 

@@ -33,4 +33,8 @@ struct proxy_process_options {
 KVS_MUST_USE int proxy_process_run(const struct proxy_process_options *options,
                                    struct kvs_error *error);
 
+/* Validates the addresses and the kubeconfig as proxy_process_run does, without any effect. */
+KVS_MUST_USE int proxy_process_check(const struct proxy_process_options *options,
+                                     struct kvs_error *error);
+
 #endif

@@ -10,6 +10,8 @@
  * kubeconfig. Runs the loop until that is done or a signal sets k->stopping. KVS_E_*; sets
  * `error`. */
 KVS_MUST_USE int join_cluster(struct kubelet *k, struct kvs_error *error);
+/* Whether join_cluster would use the bootstrap kubeconfig. */
+bool join_is_due(struct kubelet *k);
 
 /* --- identity.c ------------------------------------------------------------------------------- */
 

@@ -181,13 +181,18 @@ static int join_get(struct kubelet *k, struct certificate *c, struct kvs_error *
     return err;
 }
 
+bool join_is_due(struct kubelet *k)
+{
+    return k->options.bootstrap_kubeconfig != NULL && !has_joined(k);
+}
+
 int join_cluster(struct kubelet *k, struct kvs_error *error)
 {
     static struct certificate certificate; /* too large for a stack */
     struct kubeconfig joins;
     int err;
 
-    if (k->options.bootstrap_kubeconfig == NULL || has_joined(k)) {
+    if (!join_is_due(k)) {
         return 0;
     }
     err = kubeconfig_read(k->options.bootstrap_kubeconfig, &joins, error);
