@@ -202,6 +202,7 @@ config_read(struct config *c, struct flags *f, int argc, char **argv, struct kvs
     first.quiet = true;
     err = flags_parse_command_line(&first, argc, argv, ret_error);
     const char *file = c->config_file;
+    bool check_files = c->check_files;
 
     if (err != 0 || c->version || c->help) {
         return err;
@@ -210,8 +211,10 @@ config_read(struct config *c, struct flags *f, int argc, char **argv, struct kvs
         file = getenv("ETCD_CONFIG_FILE");
     }
     config_init(c);
-    return file != NULL && *file != '\0' ? config_file_load(file, f, &c->texts, ret_error)
-                                         : flags_parse(f, argc, argv, ret_error);
+    err = file != NULL && *file != '\0' ? config_file_load(file, f, &c->texts, ret_error)
+                                        : flags_parse(f, argc, argv, ret_error);
+    c->check_files |= check_files; /* No file may turn a check into a start. */
+    return err;
 }
 
 int config_load(struct config *c,

@@ -12,6 +12,7 @@ struct config {
     struct kvs_node_options node;
     bool version;
     bool help;
+    bool check_files;
     /* As given; checked and turned into `node`'s fields by config_load. */
     const char *config_file;
     const char *initial_cluster_state;

@@ -183,6 +183,8 @@ static const struct config_row config_rows[] = {
     {NULL, "log-rotation-config-json", FLAG_STRING, AT(log_rotation_json),
      CONFIG_LOG_ROTATION_DEFAULT,
      "maxsize in MB, maxage in days and maxbackups (0: no limit), localtime, compress"},
+    {NULL, "check-files", FLAG_BOOL, AT(check_files), "false",
+     "check the flags and the files that they name, change nothing, and exit"},
     {NULL, "version", FLAG_BOOL, AT(version), "false", "print the version and exit"},
     {NULL, "help", FLAG_BOOL, AT(help), "false", "print this text and exit"},
     {NULL, "h", FLAG_BOOL, AT(help), "false", "print this text and exit"},

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <string.h>
@@ -25,6 +26,7 @@ struct log_file {
 struct log_output {
     struct log_file files[OUTPUTS_MAX];
     size_t n_files;
+    bool is_trial; /* no file is opened */
     /* With rotation there is one file. */
     bool rotates;
     struct log_rotation rotation;
@@ -45,6 +47,19 @@ static int file_open(struct log_file *f)
     f->fd = open(f->path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
     f->is_ours = f->fd >= 0;
     return f->fd >= 0 ? 0 : KVS_E_IO;
+}
+
+/* False, with errno, if file_open would fail. */
+static bool file_may_open(const struct log_file *f)
+{
+    struct log_file copy = *f;
+    struct stat st;
+
+    if (stat(f->path, &st) != 0) {
+        return errno == ENOENT && access(dirname(copy.path), W_OK) == 0;
+    }
+    errno = EISDIR;
+    return !S_ISDIR(st.st_mode) && access(f->path, W_OK) == 0;
 }
 
 /* --- rotation --------------------------------------------------------------------------------- */
@@ -126,6 +141,10 @@ static int output_add(struct log_output *o, struct kvs_view name, struct kvs_err
         f->fd = STDERR_FILENO;
     } else if (view_equal_str(name, "stdout")) {
         f->fd = STDOUT_FILENO;
+    } else if (o->is_trial) {
+        f->fd = -1;
+        f->is_ours = true;
+        return file_may_open(f) ? 0 : output_fail(ret_error, KVS_E_IO, f->path, strerror(errno));
     } else if (file_open(f) != 0) {
         return output_fail(ret_error, KVS_E_IO, f->path, strerror(errno));
     } else {
@@ -166,6 +185,7 @@ int log_output_open(struct config *c, struct log_output **ret_output, struct kvs
     if (o == NULL) {
         return KVS_E_NOMEM;
     }
+    o->is_trial = c->check_files;
     while (err == 0 && view_next_item(&rest, &name)) {
         err = output_add(o, name, ret_error);
     }
@@ -191,7 +211,7 @@ void log_output_close(struct log_output *o)
         (void)pthread_join(o->tidier, NULL);
     }
     for (size_t i = 0; i < o->n_files; i++) {
-        if (o->files[i].is_ours) {
+        if (o->files[i].is_ours && !o->is_trial) {
             (void)close(o->files[i].fd);
         }
     }

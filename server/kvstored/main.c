@@ -14,6 +14,7 @@
 #include "log_output.h"
 #include "shared/limits.h"
 #include "base/notify.h"
+#include "trial.h"
 #include "warnings.h"
 #include "flags/release.h"
 #include "loop/heap.h"
@@ -102,6 +103,14 @@ int main(int argc, char **argv)
     if (config.help) {
         config_usage(&config);
         return 0;
+    }
+    if (config.check_files) {
+        warnings_print(&warnings);
+        err = log_output_open(&config, &output, &error);
+        err = err != 0 ? err : trial_run(&config, &error);
+        log_output_close(output);
+        config_fini(&config);
+        return err != 0 ? main_fail(&error) : 0;
     }
     crash_guard_store(config.node.data_dir, argv);
     (void)signal(SIGPIPE, SIG_IGN);
