@@ -75,7 +75,7 @@ static bool await_node(const struct cluster *c, struct api *api, unsigned number
     do {
         (void)cluster_machine_pid(c, number, &has_started);
         if (has_started &&
-            health_node_is_ready(api_get(api, textf("/api/v1/nodes/%s", name)).body)) {
+            access_node_is_ready(api_get(api, textf("/api/v1/nodes/%s", name)).body)) {
             return true;
         }
     } while (cluster_pid(c) != 0 && deadline_pause(&deadline));

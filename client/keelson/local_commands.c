@@ -3,13 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/plan/user_flags.h"
+#include "cluster/installed/procedures/reset.h"
+#include "cluster/installed/services/manager.h"
+#include "cluster/installed/services/supervised.h"
 #include "cluster/plan/paths.h"
+#include "cluster/plan/user_flags.h"
 #include "cluster/script/shell.h"
 #include "commands.h"
 #include "host/cmd.h"
-#include "cluster/installed/services/manager.h"
-#include "cluster/installed/services/supervised.h"
 #include "subcommand.h"
 
 enum { FOLLOW_LINES = 20, SERVICE_WAIT_S = 20, NO_CLUSTER_NEEDED = -1 };
@@ -158,7 +159,7 @@ static bool find_cluster(int without, int *ret_status)
         shell_write(stderr, given.options.dir);
     }
     (void)fputc('\n', stderr);
-    if (cmd_host_is_member()) {
+    if (reset_finds_member()) {
         (void)fputs("keelson: this command is for local clusters; for the cluster of keelson init, "
                     "use kubectl, and copy images to " HOST_IMAGES "\n",
                     stderr);
@@ -223,7 +224,7 @@ static bool means_installed(void)
 {
     return given.options.dir == NULL && getenv("KEELSON_HOME") == NULL &&
            cluster_find(&cluster, &given.options) && !cluster_exists(&cluster) &&
-           cmd_host_is_member();
+           reset_finds_member();
 }
 
 static int run_status(const char *const *words, size_t n_words)
@@ -343,9 +344,9 @@ static int run_logs(const char *const *words, size_t n_words)
         if (!check_flags()) {
             return SUBCOMMAND_USAGE;
         }
-        if (manager_is_systemd()) {
+        if (system_has_systemd()) {
             (void)fail("the logs of this machine are in the journal: %s",
-                       manager_log_command(MANAGER_ALL));
+                       system_log_command(MANAGER_ALL));
             return 1;
         }
         if (!host_load(&(struct host){0})) {

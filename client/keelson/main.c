@@ -7,15 +7,16 @@
 #include "agent/tunnel.h"
 #include "agent/vip.h"
 #include "cluster/charts/charts.h"
-#include "cluster/installed/state/disks.h"
-#include "cluster/installed/services/grants.h"
-#include "cluster/installed/machine/standing.h"
+#include "cluster/installed/procedures/barring.h"
+#include "cluster/installed/procedures/rollout.h"
 #include "cluster/installed/procedures/succession.h"
+#include "cluster/installed/services/grants.h"
+#include "cluster/installed/state/disks.h"
+#include "host/cmd.h"
+#include "local-node/no_cgroups.h"
 #include "local-node/node.h"
 #include "local-node/node_config.h"
 #include "local-node/port_forward.h"
-#include "host/cmd.h"
-#include "local-node/no_cgroups.h"
 #include "subcommand.h"
 
 /* Ordinary users' PATH often lacks the folders of ip and iptables. */
@@ -53,7 +54,7 @@ int main(int argc, char **argv)
         return vip_run() ? 0 : 1;
     }
     if (strcmp(first, "run-gate") == 0) {
-        return argc == 3 && disks_allow(argv[2]) && standing_allows(argv[2]) &&
+        return argc == 3 && disks_allow(argv[2]) && barring_allows(argv[2]) &&
                        grants_before_start(argv[2])
                    ? 0
                    : 1;
@@ -63,6 +64,12 @@ int main(int argc, char **argv)
     }
     if (strcmp(first, "run-patrol") == 0) {
         return succession_patrol() ? 0 : 1;
+    }
+    if (strcmp(first, "run-upgrade") == 0) {
+        return rollout_serve() ? 0 : 1;
+    }
+    if (strcmp(first, "run-download") == 0) {
+        return rollout_download() ? 0 : 1;
     }
     if (strcmp(first, "run-unit") == 0 && argc == 3) {
         return cmd_run_unit(argv[2]);

@@ -11,16 +11,17 @@
 #include "base/checksum.h"
 #include "base/notify.h"
 #include "chart_watch.h"
-#include "cluster/installed/machine/address.h"
 #include "cluster/installed/content/backup.h"
 #include "cluster/installed/content/backup_settings.h"
-#include "cluster/installed/network/cni_folders.h"
-#include "cluster/installed/network/families.h"
-#include "cluster/installed/services/manager.h"
-#include "cluster/installed/network/nat.h"
-#include "cluster/installed/procedures/relocation.h"
+#include "cluster/installed/machine/address.h"
 #include "cluster/installed/machine/runtime.h"
 #include "cluster/installed/machine/standing.h"
+#include "cluster/installed/network/cni_folders.h"
+#include "cluster/installed/network/families.h"
+#include "cluster/installed/network/nat.h"
+#include "cluster/installed/procedures/barring.h"
+#include "cluster/installed/procedures/relocation.h"
+#include "cluster/installed/services/manager.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
@@ -78,9 +79,9 @@ static uint64_t hash_folder(const char *folder, uint64_t hash)
 static yyjson_mut_val *known_servers(const struct host *h)
 {
     yyjson_mut_val *list = jsonf("[]");
-    const char *virtual = json_str(h->cluster, "virtualAddress");
+    const char *virtual = h->cluster.virtual_address;
 
-    JSON_EACH_KEY(name, kube_json_get(h->cluster, "servers")) {
+    JSON_EACH_KEY(name, h->cluster.servers) {
         if (!h->is_server || !yyjson_mut_equals_str(name, h->name)) {
             json_push(list, textf("%s:" HOST_API_PORT,
                                   address_host(json_str(yyjson_mut_obj_iter_get_val(name), ""))));
@@ -92,8 +93,8 @@ static yyjson_mut_val *known_servers(const struct host *h)
     if (h->is_server) {
         (void)yyjson_mut_arr_prepend(list, jsonf("\"127.0.0.1:" HOST_API_PORT "\""));
     }
-    if (*json_str(h->machine, "contact") != '\0') {
-        json_push(list, json_str(h->machine, "contact"));
+    if (*h->contact != '\0') {
+        json_push(list, h->contact);
     }
     if (*virtual != '\0' && !h->is_server) {
         json_push(list, textf("%s:" HOST_API_PORT, address_host(virtual)));
@@ -108,7 +109,7 @@ static bool follow_servers(struct agent *a, const struct host *h)
 
     hash = hash_status(HOST_PKI "/node.pem", hash_status(HOST_PKI "/cluster-ca.crt", hash));
     hash = hash_status(HOST_NODE_CONF, hash);
-    a->failover.is_behind_nat = nat_is_behind(h);
+    a->failover.is_behind_nat = h->nat.is_behind;
     if (hash == a->servers_hash) {
         return true;
     }
@@ -120,7 +121,7 @@ static bool follow_servers(struct agent *a, const struct host *h)
 static void follow_inputs(struct agent *a, const struct host *h)
 {
     int64_t backups_s =
-        h->is_server || backup_is_sent(h->cluster, false) ? backup_interval_s(h->cluster) : 0;
+        h->is_server || backup_is_sent(&h->cluster, false) ? backup_interval_s(&h->cluster) : 0;
     int64_t period_s = backups_s > 0 && backups_s < PERIOD_S ? backups_s : PERIOD_S;
     yyjson_mut_val *choices = relocation_choices(h);
     const char *address = yyjson_mut_arr_size(choices) > 0 ? json_text(choices) : NULL;
@@ -134,10 +135,13 @@ static void follow_inputs(struct agent *a, const struct host *h)
     }
     hash = hash_text(families_current_second(h), hash);
     hash = hash_folder(HOST_IMAGES, hash_status("/etc/resolv.conf", hash));
-    hash = hash_folder(HOST_DROP_INS, hash_text(json_text(runtime_handlers(h->machine)), hash));
+    hash = hash_folder(HOST_DROP_INS, hash_text(json_text(runtime_handlers(h)), hash));
     hash = hash_status(BACKUP_CREDENTIALS, hash_status(cni_folders_own_file(h), hash));
     if (h->is_server) {
         hash = hash_folder(HOST_MANIFESTS, hash);
+    }
+    JSON_EACH_KEY(path, h->cluster.files) {
+        hash = hash_status(json_str(path, ""), hash);
     }
     if (hash == a->inputs_hash && a->inputs_changed) {
         a->sync.is_due = true;
@@ -153,8 +157,8 @@ static void patrol_if_due(struct agent *a, const struct host *h)
     if (a->patrol != 0 && waitpid(a->patrol, NULL, WNOHANG) == a->patrol) {
         a->patrol = 0;
     }
-    if (a->patrol == 0 && h->is_server && json_decimal(h->cluster, "restores") > 0 &&
-        *json_str(h->machine, "pending") == '\0' && loop_now_ms(a->loop) >= a->patrol_at_ms) {
+    if (a->patrol == 0 && h->is_server && h->cluster.restores > 0 && !host_is_pending(h) &&
+        loop_now_ms(a->loop) >= a->patrol_at_ms) {
         a->patrol_at_ms = loop_now_ms(a->loop) + PATROL_MS;
         (void)posix_spawn(&a->patrol, program, NULL, NULL, /* a sync reports a missing program */
                           (char *const *)ARGS(program, "run-patrol"), environ);
@@ -164,8 +168,7 @@ static void patrol_if_due(struct agent *a, const struct host *h)
 /* The Secrets that charts name are not watched, so they are read every minute. */
 static void follow_charts(struct agent *a, const struct host *h)
 {
-    bool is_on = h->is_server && *json_str(h->machine, "pending") == '\0' &&
-                 plan_has_addon(json_find(h->cluster, "addons"), "helm");
+    bool is_on = h->is_server && !host_is_pending(h) && plan_has_addon(h->cluster.addons, "helm");
     uint64_t now_ms = loop_now_ms(a->loop);
 
     (void)job_collect(&a->charts, now_ms);
@@ -186,7 +189,7 @@ static bool wait_while_barred(struct host *h)
     (void)unsetenv("NOTIFY_SOCKET");
     for (unsigned s = 0; *standing_reason(h) != '\0'; s += BARRED_CHECK_S) {
         if (s % BARRED_STOP_S == 0) {
-            standing_enforce(h);
+            barring_enforce(h);
         }
         (void)sleep(BARRED_CHECK_S);
         scratch_reset();
@@ -211,12 +214,12 @@ static void agent_tick(struct loop_timer *t)
         follow_charts(a, &h);
         runtime_offer_socket();
     }
-    if (a->sync.child == 0 && *json_str(h.machine, "barred") != '\0') {
+    if (a->sync.child == 0 && *h.barred != '\0') {
         loop_stop(a->loop);
         return;
     }
     /* Settings, credentials or the period may be new. A failing sync hurries no retry. */
-    if (has_synced && backup_is_sent(h.cluster, h.is_server) &&
+    if (has_synced && backup_is_sent(&h.cluster, h.is_server) &&
         (a->sync.retry_ms == 0 || a->backup.retry_ms == 0)) {
         a->backup.is_due = true;
     }

@@ -1,9 +1,9 @@
 #include "failover.h"
 
-#include "cluster/installed/network/nat.h"
-#include "cluster/installed/identity/removal.h"
 #include "cluster/installed/content/runtime_classes.h"
+#include "cluster/installed/identity/removal.h"
 #include "cluster/installed/identity/shared.h"
+#include "cluster/installed/network/nat.h"
 #include "cluster/plan/paths.h"
 #include "kube/object/schema/version.h"
 

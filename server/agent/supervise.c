@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "cluster/installed/machine/boot.h"
-#include "cluster/installed/services/manager.h"
 #include "cluster/installed/machine/programs.h"
+#include "cluster/installed/services/manager.h"
 #include "cluster/installed/services/supervised.h"
 #include "cluster/installed/services/units.h"
 #include "cluster/script/deadline.h"
@@ -123,7 +123,7 @@ static bool want_all(void)
     bool ok = true;
 
     for (enum component_id id = 0; ok && id < COMPONENT_COUNT; id++) {
-        ok = !files_exists(unit_path(id)) || supervised_want(id);
+        ok = !files_exists(system_unit_path(id)) || supervised_want(id);
     }
     return ok;
 }
@@ -141,7 +141,7 @@ bool supervise_run(void)
                                     .ctx = parts};
     struct kvs_error error = {0};
 
-    if (manager_is_systemd()) {
+    if (system_has_systemd()) {
         return fail("systemd runs the components of this machine");
     }
     if (!files_exists(SUPERVISED_UNITS)) {

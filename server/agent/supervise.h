@@ -1,5 +1,5 @@
-/* The supervisor of an installed machine without systemd. cluster/installed/services/supervised.h says how
- * commands control it. */
+/* The supervisor of an installed machine without systemd. cluster/installed/services/supervised.h
+ * says how commands control it. */
 #ifndef KEELSON_AGENT_SUPERVISE_H
 #define KEELSON_AGENT_SUPERVISE_H
 

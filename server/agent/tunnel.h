@@ -1,5 +1,5 @@
-/* Carries the IP packets from and to nodes behind NAT (cluster/installed/network/nat.h). Every worker, also
- * one that is not behind NAT, keeps a TLS connection to every server:
+/* Carries the IP packets from and to nodes behind NAT (cluster/installed/network/nat.h). Every
+ * worker, also one that is not behind NAT, keeps a TLS connection to every server:
  *
  *     device --- worker ---TLS---> server <---TLS--- worker --- device
  *                                    `--- device

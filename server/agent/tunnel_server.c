@@ -318,7 +318,7 @@ static const char *kubeconfig_in_memory(const struct host *h)
     text = plan_kubeconfig(textf("server: \"https://127.0.0.1:" HOST_BALANCER_PORT
                                  "\", tls-server-name: %s, "
                                  "certificate-authority-data: %s",
-                                 plan_server_name(json_decimal(h->cluster, "restores")),
+                                 plan_server_name(h->cluster.restores),
                                  text_base64(files_read(HOST_PKI "/cluster-ca.crt"))),
                            textf("client-certificate-data: %s, client-key-data: %s",
                                  text_base64(pair), text_base64(pair)));
@@ -346,7 +346,7 @@ bool tunnel_server_open(struct tunnel *t, const struct host *h)
     *hub = (struct hub){.tunnel = t,
                         .name = h->name,
                         .kubeconfig = kubeconfig_in_memory(h),
-                        .nodes.cluster_ranges = json_str(h->cluster, "podCIDR")};
+                        .nodes.cluster_ranges = h->cluster.pod_cidr};
     kube_keymap_init(&hub->nodes.by_name);
     list_init(&hub->guests);
     t->end = hub;

@@ -127,8 +127,8 @@ bool tunnel_worker_open(struct tunnel *t, const struct host *h)
 {
     const struct tls_options options = {.cert_file = HOST_PKI "/node.pem",
                                         .key_file = HOST_PKI "/node.pem",
-                                        .ca_text = json_str(h->cluster, "trust.kubelet")};
-    yyjson_mut_val *servers = kube_json_get(h->cluster, "servers");
+                                        .ca_text = h->cluster.trust.kubelet};
+    yyjson_mut_val *servers = h->cluster.servers;
     size_t n = yyjson_mut_obj_size(servers);
     struct uplinks *uplinks = scratch_alloc(sizeof *uplinks + n * sizeof *uplinks->all);
     /* Workers start at different servers, to spread the load. */

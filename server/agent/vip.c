@@ -108,7 +108,7 @@ static void vip_hold(struct vip *v, const char *interface, const char *address)
 
 static void vip_round(struct vip *v, const struct host *h)
 {
-    const char *address = json_str(h->cluster, "virtualAddress");
+    const char *address = h->cluster.virtual_address;
     const char *own = families_address(h, address);
     const char *interface = address_interface(own);
     bool is_lost = interface == NULL || !address_is_neighbor(own, address);

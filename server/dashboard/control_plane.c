@@ -67,7 +67,7 @@ static void add_local(struct report *r, yyjson_mut_val *list, const struct clust
 
 static void add_installed(struct report *r, yyjson_mut_val *list, const struct host *h)
 {
-    JSON_EACH_KEY(key, json_find(h->cluster, "servers")) {
+    JSON_EACH_KEY(key, h->cluster.servers) {
         const char *address = json_str(yyjson_mut_obj_iter_get_val(key), "");
         const char *name = json_str(key, "");
 

@@ -2,12 +2,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cluster/installed/services/manager.h"
+#include "cluster/installed/state/state.h"
 #include "cluster/local/probe.h"
 #include "cluster/plan/node_paths.h"
 #include "cluster/script/files.h"
 #include "site.h"
-#include "cluster/installed/services/manager.h"
-#include "cluster/installed/state/state.h"
 #include "tile.h"
 
 struct node_tiles {

@@ -81,7 +81,7 @@ static yyjson_mut_val *store_urls(const struct site *s)
         json_push(urls, textf("https://127.0.0.1:%u", s->cluster.saved.store_port + 2 * i));
     }
     if (s->kind == SITE_INSTALLED && host_load(&h)) {
-        JSON_EACH_KEY(name, json_find(h.cluster, "servers")) {
+        JSON_EACH_KEY(name, cluster_has_own_store(&h.cluster) ? h.cluster.servers : NULL) {
             json_push(urls, textf("https://%s:" HOST_STORE_PORT,
                                   json_str(yyjson_mut_obj_iter_get_val(name), "")));
         }

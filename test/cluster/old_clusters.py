@@ -39,7 +39,7 @@ imageRepository: lab.test
 controlPlaneEndpoint: %s:6443
 encryptionAlgorithm: ECDSA-P256
 networking: {podSubnet: 10.244.0.0/16}
-etcd: {local: {imageTag: 3.5.16-0}}
+etcd: %s
 apiServer:
   certSANs: [api.lab.test]
   extraArgs: [{name: encryption-provider-config, value: /mounted/keys.json}, {name: service-node-port-range, value: 80-32767}]
@@ -127,7 +127,7 @@ def write_programs(path: str, names: tuple[str, ...]) -> str:
     return path
 
 
-def make_kubeadm(c: Cluster, images: list[str]) -> None:
+def make_kubeadm(c: Cluster, images: list[str], etcd: object = None) -> None:
     """On `c.servers` and `c.workers`."""
     images = [*images, write_programs(f"{c.lab.folder}/proxy.tar", ("kube-proxy",))]
     control = write_programs(f"{c.lab.folder}/control.tar", ("etcd", *CONTROL_PLANE))
@@ -141,7 +141,7 @@ def make_kubeadm(c: Cluster, images: list[str]) -> None:
                     "--kubeconfig=/etc/kubernetes/kubelet.conf --config=/var/lib/kubelet/config.yaml $KUBELET_KUBEADM_ARGS",
                     "EnvironmentFile=-/var/lib/kubelet/kubeadm-flags.env")
         machine.write("/etc/kubernetes/keys/keys.json", ENCRYPTION)
-    c.server.write("/root/kubeadm.yaml", KUBEADM % c.server.address)
+    c.server.write("/root/kubeadm.yaml", KUBEADM % (c.server.address, json.dumps(etcd or {"local": {"imageTag": "3.5.16-0"}})))
     said = c.server.run("/opt/kubeadm", "init", "--config=/root/kubeadm.yaml", "--upload-certs",
                         "--skip-phases=preflight,addon/coredns")
     as_server, as_worker = (shlex.split(line)[1:] for line in said.replace("\\\n", "").splitlines() if "kubeadm join " in line)

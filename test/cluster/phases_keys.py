@@ -2,10 +2,11 @@
 import base64
 import functools
 import json
+import pathlib
 import re
 import ssl
 import uuid
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from cluster.cluster import DATA, eventually, keelson, until
 from cluster.machines import Machine, execute
@@ -180,3 +181,78 @@ def rotate_key(scene: Scene) -> None:
     for server in scene.servers:
         until(lambda: is_in_files(server, f"{control}-value"), "a ConfigMap to be visible in the store's files")
         assert not any(is_in_files(server, text) for text in (scene.secret, base64.b64encode(scene.secret.encode()).decode()))
+
+
+def _secrets_in(value: object) -> set[str]:
+    """Of a backup's `keys`: private keys, and the symmetric ones."""
+    if isinstance(value, dict):
+        return set().union(*({each} if name in ("key", "private", "secret", "sealKey") else _secrets_in(each)
+                             for name, each in value.items()))
+    return set().union(*map(_secrets_in, value)) if isinstance(value, list) else set()
+
+
+def _forge_token(scene: Scene, real: str, key: str) -> str:
+    """The claims of a real token, which lasts a year longer, signed with this key."""
+    def encode(data: bytes) -> str:
+        return base64.urlsafe_b64encode(data).decode().rstrip("=")
+
+    head, claims = real.split(".")[0], json.loads(base64.urlsafe_b64decode(real.split(".")[1] + "=="))
+    text, path = f"{head}.{encode(json.dumps({**claims, 'exp': claims['exp'] + 365 * DAY_S}).encode())}", f"{scene.lab.folder}/sa"
+    pathlib.Path(path).write_text(key, encoding="ascii")
+    execute(["openssl", "dgst", "-sha256", "-sign", path, "-out", f"{path}.sig"], text)
+    return f"{text}.{encode(pathlib.Path(f'{path}.sig').read_bytes())}"
+
+
+def _forge_administrator(scene: Scene, authority: dict[str, str]) -> ssl.SSLContext:
+    path, tls = f"{scene.lab.folder}/forged", ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    pathlib.Path(path).write_text(authority["cert"] + authority["key"], encoding="ascii")
+    execute(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-days", "900", "-CA", path,
+             "-subj", "/O=system:masters/CN=thief", "-addext", "basicConstraints=CA:FALSE", "-keyout", f"{path}.key", "-out",
+             f"{path}.crt"])
+    tls.load_cert_chain(f"{path}.crt", f"{path}.key")
+    tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
+    return tls
+
+
+def leak(scene: Scene) -> None:
+    """After `keelson keys rotate`, no key or token of an earlier backup works. Pods keep running, and their tokens stay valid."""
+    def saved_keys(name: str) -> Any:
+        keelson(scene.server, "backup", name)
+        return json.loads(scene.server.sh(f"tar -xOf {name} cluster.json; rm {name}"))["keys"]
+
+    def accepted(tls: ssl.SSLContext, token: str = "") -> list[bool]:
+        def status(server: Machine) -> int:
+            try:
+                return scene.request("/api", server.address, tls, token)[0]
+            except ssl.SSLError as error:
+                assert "ALERT" in str(error)
+                return 401
+        return [status(server) != 401 for server in scene.servers]
+
+    def pod_token(machine: Machine) -> str:
+        return scene.in_pod(machine, "cat /var/run/secrets/kubernetes.io/serviceaccount/token")
+
+    scene.apply("{apiVersion: v1, kind: Secret, type: kubernetes.io/service-account-token, metadata: {name: lasting, "
+                "annotations: {kubernetes.io/service-account.name: default}}}")
+    lasting = eventually(lambda: base64.b64decode(scene.kubectl("get", "secret/lasting", "--output=jsonpath={.data.token}")).decode())
+    invitation, running = scene.invitation(server=True), steady_containers(scene)
+    leaked, anybody = saved_keys("leaked.tar"), ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    anybody.check_hostname, anybody.verify_mode = False, ssl.CERT_NONE
+    stolen = {"a forged administrator": (_forge_administrator(scene, leaked["authorities"][0]["cluster"]), ""),
+              "a forged token": (anybody, _forge_token(scene, pod_token(scene.server), leaked["serviceAccount"]["private"])),
+              "the token in a Secret": (anybody, lasting),
+              "a join token": (anybody, ".".join(invitation[invitation.index("--token") + 1].split(".")[2:4]))}
+    for name, credentials in stolen.items():
+        assert all(accepted(*credentials)), f"{name} does not work even before the rotation"
+    done = execute([*scene.server.enter(), "keelson", "keys", "rotate"], timeout_s=1800)
+    assert "Replace all copies" in done.stdout, done
+    scene.settle()
+    for name, credentials in stolen.items():
+        assert not any(accepted(*credentials)), f"{name} still works"
+    assert len(_secrets_in(leaked)) >= 7 and not _secrets_in(leaked) & _secrets_in(saved_keys("new.tar"))
+    for machine in scene.members:
+        assert all(accepted(anybody, pod_token(machine))), f"the token of the pod on {machine} is refused"
+    check_secret(scene)
+    scene.check_pods_work()
+    check_not_restarted(scene, running)
+    _check_new_pod(scene)

@@ -1,6 +1,7 @@
 """Phases that upgrade, restore and remove the cluster."""
 import concurrent.futures
 import contextlib
+import re
 from collections.abc import Callable
 
 from cluster import residue, tokens
@@ -75,6 +76,20 @@ def upgrade_archive(scene: Scene) -> None:
         assert "this version is broken" in machine.journal(), "the broken version was never started"
         _check_version(scene, machine, 2)
         scene.settle()
+    scene.check_pods_work()
+    check_not_restarted(scene, running)
+
+
+def upgrade_cluster(scene: Scene) -> None:
+    """One command on a server upgrades all machines from an archive that only this server has."""
+    running = steady_containers(scene)
+    scene.server.copy_in(scene.versions.archive(4), "/root/keelson.tar.gz")
+    said = keelson(scene.server, "upgrade", "--cluster", "/root/keelson.tar.gz")
+    assert re.findall(r"^Upgraded (\w+)", said, re.M) == [machine.name for machine in scene.members], said
+    for machine in scene.members:
+        eventually(lambda: _check_version(scene, machine, 4))
+    assert "Upgraded" not in keelson(scene.server, "upgrade", "--cluster", "/root/keelson.tar.gz")
+    scene.settle()
     scene.check_pods_work()
     check_not_restarted(scene, running)
 

@@ -36,8 +36,10 @@ TEST(test_the_lock_is_taken_while_a_server_restarts)
 {
     static const unsigned passing[] = {429, 503, 504, 200, 504, 0};
     static const unsigned lasting[] = {403, 0};
+    struct host h = host_blank();
     struct api *api;
 
+    h.name = "w1";
     fixture_init(&fx, NULL, NULL);
     rpc_http(fx.server, handle, NULL);
     api = api_open_text(
@@ -47,10 +49,10 @@ TEST(test_the_lock_is_taken_while_a_server_restarts)
               fx.addr.port));
     assert_non_null(api);
     codes = passing;
-    assert_true(lock_take(api, "w1", "upgrade", 0, NULL));
+    assert_null(lock_take(&h, api, "upgrade", 0));
     assert_int_equal(*codes, 0);
     codes = lasting;
-    assert_false(lock_take(api, "w1", "upgrade", 0, NULL));
+    assert_non_null(lock_take(&h, api, "upgrade", 0));
     api_close(api);
     fixture_fini(&fx);
     scratch_reset();

@@ -110,17 +110,18 @@ TEST(test_proxy_urls)
     }
 }
 
-static const char *proxy_after(yyjson_mut_val *machine, const char *variable, const char *given)
+static const char *proxy_after(struct host *machine, const char *variable, const char *given)
 {
     assert_int_equal(clearenv(), 0);
     assert_true(variable == NULL || setenv("https_proxy", variable, 1) == 0);
-    assert_true(http_proxy_place(machine, jsonf("%s", given)));
-    return json_str(machine, "httpsProxy");
+    assert_true(http_proxy_place(machine, given_from_json(jsonf("%s", given))));
+    return machine->https_proxy;
 }
 
 TEST(test_proxy_is_kept_changed_and_removed)
 {
-    yyjson_mut_val *machine = jsonf("{}");
+    struct host h = host_blank();
+    struct host *machine = &h;
 
     assert_string_equal(proxy_after(machine, "a:1", "{}"), "a:1");
     assert_string_equal(proxy_after(machine, NULL, "{}"), "a:1");

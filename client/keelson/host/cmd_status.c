@@ -5,17 +5,17 @@
 #include "cluster/doctor/doctor.h"
 #include "cluster/installed/content/addons.h"
 #include "cluster/installed/content/backup.h"
-#include "cluster/installed/services/fallback.h"
-#include "cluster/installed/services/health.h"
 #include "cluster/installed/machine/programs.h"
 #include "cluster/installed/procedures/relocation.h"
 #include "cluster/installed/procedures/sync.h"
+#include "cluster/installed/services/fallback.h"
+#include "cluster/installed/services/health.h"
+#include "cluster/installed/services/manager.h"
 #include "cluster/installed/services/units.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cmd.h"
 #include "confinement.h"
-#include "cluster/installed/services/manager.h"
 #include "flags/release.h"
 
 /* `problem` NULL: `good` is printed. */
@@ -33,7 +33,7 @@ static void print_components(const struct doctor *d)
                 components[id].name, "Running",
                 d->problems[id] == NULL
                     ? NULL
-                    : textf("Unhealthy (%s); see %s", d->problems[id], manager_log_command(id)));
+                    : textf("Unhealthy (%s); see %s", d->problems[id], system_log_command(id)));
         }
     }
 }
@@ -56,7 +56,7 @@ static bool print_node(const struct doctor *d)
 
     if (d->node.json == NULL) {
         problem = textf("Unknown (%s)", d->nodes.ok ? "not found" : d->nodes.message);
-    } else if (!health_node_is_ready(d->node.json)) {
+    } else if (!access_node_is_ready(d->node.json)) {
         problem = "NotReady";
     }
     JSON_EACH(condition, json_find(d->node.json, "status.conditions")) {
@@ -71,7 +71,7 @@ static bool print_node(const struct doctor *d)
 static void print_servers(const struct doctor *d)
 {
     for (const struct doctor_server *s = d->servers; s < d->servers + d->n_servers; s++) {
-        if (!s->is_here) {
+        if (!s->is_here && host_runs_store(d->host)) {
             (void)print_line(textf("store on %s", s->name), "Running",
                              s->store.ok ? NULL : "Unreachable or unhealthy");
         }
@@ -81,7 +81,7 @@ static void print_servers(const struct doctor *d)
 /* These leave the exit status alone. */
 static void print_cluster(const struct doctor *d)
 {
-    struct api *api = d->nodes.ok ? sync_open_api(d->host) : NULL;
+    struct api *api = d->nodes.ok ? access_open(d->host) : NULL;
 
     FIELD_EACH(node, JSON_AS(corev1_node_list, d->nodes.body), items) {
         if (node.json != d->node.json &&
@@ -97,11 +97,6 @@ static void print_cluster(const struct doctor *d)
     }
 }
 
-bool cmd_host_is_member(void)
-{
-    return files_exists(HOST_MACHINE) || units_exist();
-}
-
 bool cmd_host_status(void)
 {
     struct kvs_view problems = view_trim_space(files_read(HOST_PROBLEMS));
@@ -115,10 +110,13 @@ bool cmd_host_status(void)
         return false;
     }
     (void)printf("%s %s at %s\n", h.is_server ? "server" : "worker", h.name, h.address);
-    if (*json_str(h.machine, "pending") != '\0') {
-        return fail("keelson %s has not finished", json_str(h.machine, "pending"));
+    if (host_is_pending(&h)) {
+        return fail("keelson %s has not finished", h.pending);
     }
     (void)printf("version: %s (%s)\n", release_version(), programs_current());
+    if (*h.previous == '\0' && *h.last_upgrade.problem != '\0') {
+        (void)printf("last upgrade: failed (%s)\n", h.last_upgrade.problem);
+    }
     d = doctor_examine(&h, DOCTOR_QUICK);
     print_components(&d);
     ok = print_node(&d);
@@ -126,7 +124,7 @@ bool cmd_host_status(void)
     print_confinement(&h);
     if (fallback_is_active(&h)) {
         ok = print_line("flags", NULL,
-                        textf("not applied; see %s", manager_log_command(COMPONENT_AGENT)));
+                        textf("not applied; see %s", system_log_command(COMPONENT_AGENT)));
     }
     if (h.is_server) {
         int64_t last_s = backup_last_scheduled_s(&h);

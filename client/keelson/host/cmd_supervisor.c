@@ -1,7 +1,7 @@
 /* keelson supervisor: runs, starts and stops the components of this machine. */
 #include "agent/supervise.h"
-#include "cluster/installed/services/manager.h"
 #include "cluster/installed/machine/programs.h"
+#include "cluster/installed/services/manager.h"
 #include "cluster/installed/services/unit_exec.h"
 #include "cluster/installed/services/units.h"
 #include "cluster/script/files.h"
@@ -13,7 +13,7 @@ static bool find_component(const char *name, enum component_id *ret_id)
     const char *known = "";
 
     for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
-        if (files_exists(unit_path(id))) {
+        if (files_exists(system_unit_path(id))) {
             if (text_is(name, components[id].name)) {
                 *ret_id = id;
                 return true;

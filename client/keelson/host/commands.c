@@ -3,14 +3,31 @@
 
 #include "base/duration.h"
 #include "cluster/doctor/doctor.h"
-#include "cluster/installed/machine/programs.h"
-#include "cluster/installed/state/spelling.h"
 #include "cluster/installed/identity/token.h"
+#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/procedures/adopt.h"
+#include "cluster/installed/procedures/init.h"
+#include "cluster/installed/procedures/join.h"
+#include "cluster/installed/procedures/recover.h"
+#include "cluster/installed/procedures/remove.h"
+#include "cluster/installed/procedures/reset.h"
+#include "cluster/installed/procedures/restore.h"
+#include "cluster/installed/procedures/rollout.h"
+#include "cluster/installed/procedures/rotation.h"
+#include "cluster/installed/procedures/sync.h"
+#include "cluster/installed/state/spelling.h"
+#include "cluster/migrate/migration.h"
+#include "cluster/migrate/snapshot.h"
+#include "cluster/migrate/takeover.h"
 #include "cluster/plan/user_flags.h"
 #include "cmd.h"
-#include "cmd_migrate.h"
+#include "cmd_backup.h"
 #include "manage.h"
 #include "subcommand.h"
+
+#define DAY_MS (24ULL * 3600 * 1000)
+
+enum { SERVERS_WAIT_MS = 30 * 60 * 1000 };
 
 static struct {
     struct settings_flags settings;
@@ -33,6 +50,11 @@ static struct {
     bool start;
     bool replace;
     bool separate;
+    bool dry_run;
+    bool yes;
+    bool cluster;
+    const char *servers;
+    const char *wait;
 } given;
 
 static int status_of(bool ok)
@@ -48,6 +70,40 @@ static bool is_word(const char *const *words, size_t n_words, const char *word)
     return n_words == 1 && text_is(words[0], word);
 }
 
+/* False after a usage error, which it prints. `text` may be NULL. */
+static bool read_duration(const char *flag, const char *text, uint64_t least_ms, uint64_t *ms)
+{
+    return text == NULL ||
+           (duration_parse_ms(spelling_duration(text), 365 * DAY_MS, ms) && *ms >= least_ms) ||
+           fail("--%s: %s is not a duration from %s to 8760h", flag, text_quoted(text),
+                least_ms > 0 ? "1s" : "0");
+}
+
+static bool read_format(bool *ret_is_json)
+{
+    const char *format = given.output != NULL ? given.output : "text";
+
+    *ret_is_json = text_is(format, "json");
+    return *ret_is_json || text_is(format, "text") ||
+           fail("--output: %s is neither text nor json", text_quoted(format));
+}
+
+static bool check_setup(void)
+{
+    struct host h;
+
+    return given.dry_run || (host_load(&h) && doctor_check_setup(&h));
+}
+
+#define FLAG_DRY_RUN                                                                               \
+    {                                                                                              \
+        NULL, "dry-run", FLAG_BOOL, &given.dry_run, "",                                            \
+            "only run the checks, and print the steps that would follow"                           \
+    }
+#define FLAG_YES                                                                                   \
+    {                                                                                              \
+        NULL, "yes", FLAG_BOOL, &given.yes, "", "do not ask for confirmation on a terminal"        \
+    }
 #define FLAG_CONFIG                                                                                \
     {                                                                                              \
         NULL, "config", FLAG_STRING, &given.settings.config, "FILE",                               \
@@ -85,6 +141,13 @@ static bool is_word(const char *const *words, size_t n_words, const char *word)
      "this machine's proxy for other registries ($HTTPS_PROXY); empty: none"},                     \
     {NULL, "no-proxy", FLAG_STRING, &given.settings.no_proxy, "LIST",                              \
      "registries that this machine reaches directly ($NO_PROXY)"}
+#define FLAGS_OF_STORE                                                                             \
+    {NULL, "store-endpoints", FLAG_STRING, &given.settings.store_endpoints, "URLS",                \
+     "use this etcd or kvstored, with commas between its members (the servers run a store)"},      \
+    {NULL, "store-ca", FLAG_STRING, &given.settings.store_ca, "FILE", "its CA (the system's)"},    \
+    {NULL, "store-cert", FLAG_STRING, &given.settings.store_cert, "FILE",                          \
+     "a client certificate for it"},                                                               \
+    {NULL, "store-key", FLAG_STRING, &given.settings.store_key, "FILE", "that certificate's key"}
 /* clang-format on */
 
 /* --- membership ------------------------------------------------------------------------------- */
@@ -112,19 +175,45 @@ static const struct flag init_flags[] = {
      "do not install this add-on; may be repeated"},
     {NULL, "extra-config", FLAG_LIST, &given.settings.extra_config, "COMPONENT.FLAG=VALUE",
      "a flag for a component on all machines; COMPONENT.FLAG- removes it; may be repeated"},
-    /* Keep this last: --e is short for --extra-config. */
+    /* The flags from here on are newer, and lose when an abbreviation is ambiguous. */
     {NULL, "emulated-version", FLAG_STRING, &given.emulated_version, "VERSION",
      "release of Kubernetes that all machines behave like, from 1.32 to 1.37 (1.36)"},
+    FLAGS_OF_STORE,
+    {NULL, "token", FLAG_STRING, &given.token, "TOKEN",
+     "the server's token from keelson token generate, with which other machines will join"},
+    {NULL, "token-ttl", FLAG_STRING, &given.ttl, "DURATION",
+     "how long it and the worker's are valid (24h)"},
+    {NULL, "servers", FLAG_STRING, &given.servers, "IPS",
+     "all servers, with commas: the first creates the cluster, the others wait and join it"},
+    {NULL, "wait", FLAG_STRING, &given.wait, "DURATION",
+     "with --servers: how long the others wait (30m)"},
+    FLAG_DRY_RUN,
 };
 
 static int run_init(const char *const *words, size_t n_words)
 {
+    struct init_options o = {given.token, .servers = given.servers, .wait_ms = SERVERS_WAIT_MS,
+                             .is_dry_run = given.dry_run, .settings = &given.settings};
+    uint64_t ttl_ms = DAY_MS;
+    bool has_changed;
+
     (void)words;
     (void)n_words;
-    if (!user_flags_emulate(&given.settings.extra_config, given.emulated_version)) {
-        return 2;
+    if (o.servers != NULL && o.token == NULL) {
+        o.token = getenv("KEELSON_TOKEN");
     }
-    return status_of(cmd_init(&given.settings));
+    if (!user_flags_emulate(&given.settings.extra_config, given.emulated_version) ||
+        !read_duration("token-ttl", given.ttl, 1000, &ttl_ms) ||
+        !read_duration("wait", given.wait, 0, &o.wait_ms)) {
+        return SUBCOMMAND_USAGE;
+    }
+    if ((o.token == NULL && (o.servers != NULL || given.ttl != NULL)) ||
+        (o.servers == NULL && given.wait != NULL)) {
+        (void)fail("--servers and --token-ttl need --token, and --wait needs --servers");
+        return SUBCOMMAND_USAGE;
+    }
+    o.token_ttl_s = (int64_t)(ttl_ms / 1000);
+    return status_of(init_run(&o, &has_changed) && (has_changed || check_setup()));
 }
 
 static const struct subcommand init_command = {
@@ -135,7 +224,7 @@ static const struct subcommand init_command = {
                    "cluster's settings, or after a failure.",
     .flags = init_flags,
     .n_flags = ARRAY_LEN(init_flags),
-    .n_first = ARRAY_LEN(init_flags) - 1,
+    .n_first = ARRAY_LEN(init_flags) - 10,
     .run = run_init};
 
 static const struct flag join_flags[] = {
@@ -151,28 +240,38 @@ static const struct flag join_flags[] = {
     {NULL, "extra-config", FLAG_LIST, &given.settings.extra_config, "COMPONENT.FLAG=VALUE",
      "a flag for a component on this machine; COMPONENT.FLAG- removes it; may be repeated"},
     FLAGS_OF_SITE,
+    {NULL, "wait", FLAG_STRING, &given.wait, "DURATION",
+     "how long to wait for a server that accepts the token (0)"},
+    FLAG_DRY_RUN,
 };
 
 static const struct subcommand join_command;
 
 static int run_join(const char *const *words, size_t n_words)
 {
+    struct join_options o = {words[0], given.token != NULL ? given.token : getenv("KEELSON_TOKEN"),
+                             given.control_plane, .is_dry_run = given.dry_run,
+                             .settings = &given.settings};
+
     if (n_words != 1) {
         return subcommand_usage(&join_command);
     }
-    return status_of(cmd_join(words[0], given.token != NULL ? given.token : getenv("KEELSON_TOKEN"),
-                              given.control_plane, &given.settings, NULL));
+    return read_duration("wait", given.wait, 0, &o.wait_ms)
+               ? status_of(join_run(&o) && check_setup())
+               : SUBCOMMAND_USAGE;
 }
 
 static const struct subcommand join_command = {
     .name = "join",
     .synopsis = "SERVER",
     .summary = "add this machine to a cluster",
-    .description = "SERVER is the address of any server. A member needs no token: repeat the "
+    .description = "SERVER is the address of any server, or several with commas. A member needs no "
+                   "token: repeat the "
                    "command there to change its flags, or if all servers have new addresses.",
     .max_words = 1,
     .flags = join_flags,
     .n_flags = ARRAY_LEN(join_flags),
+    .n_first = ARRAY_LEN(join_flags) - 2,
     .run = run_join};
 
 static const struct flag migrate_flags[] = {
@@ -200,7 +299,7 @@ static int run_migrate(const char *const *words, size_t n_words)
         return subcommand_usage(&migrate_command);
     }
     given.migrate.token = given.token != NULL ? given.token : getenv("KEELSON_TOKEN");
-    return status_of(cmd_migrate(words[0], &given.migrate, &given.settings));
+    return status_of(migration_run(words[0], &given.migrate, &given.settings));
 }
 
 static const struct subcommand migrate_command = {
@@ -221,6 +320,7 @@ static const struct flag token_flags[] = {
     {NULL, "ttl", FLAG_STRING, &given.ttl, "DURATION", "create: how long it is valid (24h)"},
     {NULL, "allow-node", FLAG_LIST, &given.allowed_nodes, "NAME",
      "create: it may also become this existing worker; may be repeated"},
+    {NULL, "output", FLAG_STRING, &given.output, "FORMAT", "create, generate: text or json (text)"},
 };
 
 static const struct subcommand token_command;
@@ -228,23 +328,25 @@ static const struct subcommand token_command;
 static int run_token(const char *const *words, size_t n_words)
 {
     uint64_t ttl_ms = (uint64_t)TOKEN_DEFAULT_S * 1000;
+    bool is_for_create = given.ttl != NULL || given.control_plane || given.allowed_nodes.n > 0;
+    bool as_json;
 
+    if (!read_format(&as_json) || !read_duration("ttl", given.ttl, 1000, &ttl_ms)) {
+        return SUBCOMMAND_USAGE;
+    }
+    if (is_word(words, n_words, "generate") && !is_for_create) {
+        return manage_generate_tokens(as_json) ? 0 : 1;
+    }
     programs_delegate();
     if (is_word(words, n_words, "create")) {
-        if (given.ttl != NULL &&
-            (!duration_parse_ms(spelling_duration(given.ttl), 365 * ttl_ms, &ttl_ms) ||
-             ttl_ms < 1000)) {
-            (void)fail("--ttl: %s is not a duration from 1s to 8760h", text_quoted(given.ttl));
-            return SUBCOMMAND_USAGE;
-        }
         if (given.control_plane && given.allowed_nodes.n > 0) {
             (void)fail("--allow-node is for a worker's token; a server's does not need it");
             return SUBCOMMAND_USAGE;
         }
         return status_of(manage_create_token(given.control_plane, (int64_t)(ttl_ms / 1000),
-                                             &given.allowed_nodes));
+                                             &given.allowed_nodes, as_json));
     }
-    if (given.ttl != NULL || given.control_plane || given.allowed_nodes.n > 0) {
+    if (is_for_create || given.output != NULL) {
         return subcommand_usage(&token_command);
     }
     if (n_words == 2 && text_is(words[0], "delete")) {
@@ -256,14 +358,17 @@ static int run_token(const char *const *words, size_t n_words)
 
 static const struct subcommand token_command = {
     .name = "token",
-    .synopsis = "create | list | delete ID",
+    .synopsis = "create | generate | list | delete ID",
     .summary = "manage the tokens with which machines join",
-    .description = "create prints a keelson join command. A token can be used several times until "
-                   "it expires. A server's token gives full control of the cluster.",
-    .words = ARGS("create", "list", "delete"),
+    .description =
+        "create prints a keelson join command. A token can be used several times until "
+        "it expires. A server's token gives full control of the cluster. generate works anywhere, "
+        "and prints tokens for a cluster that does not exist yet; see keelson init --token.",
+    .words = ARGS("create", "generate", "list", "delete"),
     .max_words = 2,
     .flags = token_flags,
     .n_flags = ARRAY_LEN(token_flags),
+    .letters = (const struct flag_letter[]){{'o', "output"}, {0, NULL}},
     .run = run_token};
 
 static const struct flag reset_flags[] = {
@@ -271,13 +376,16 @@ static const struct flag reset_flags[] = {
      "also delete the volumes of the default storage class"},
     {NULL, "force", FLAG_BOOL, &given.force, "",
      "continue if a server cannot leave cleanly, or other nodes still need it"},
+    FLAG_YES,
+    FLAG_DRY_RUN,
 };
 
 static int run_reset(const char *const *words, size_t n_words)
 {
     (void)words;
     (void)n_words;
-    return status_of(cmd_reset(given.delete_volumes, given.force));
+    return status_of(reset_run(
+        &(struct reset_options){given.delete_volumes, given.force, given.yes, given.dry_run}));
 }
 
 static const struct subcommand reset_command = {
@@ -288,14 +396,18 @@ static const struct subcommand reset_command = {
                    "deletes the cluster.",
     .flags = reset_flags,
     .n_flags = ARRAY_LEN(reset_flags),
+    .n_first = 2,
     .run = run_reset};
+
+static const struct flag dry_run_flags[] = {FLAG_DRY_RUN};
 
 static const struct subcommand remove_command;
 
 static int run_remove(const char *const *words, size_t n_words)
 {
     programs_delegate();
-    return n_words == 1 ? status_of(cmd_remove(words[0])) : subcommand_usage(&remove_command);
+    return n_words == 1 ? status_of(remove_run(words[0], given.dry_run))
+                        : subcommand_usage(&remove_command);
 }
 
 static const struct subcommand remove_command = {
@@ -306,7 +418,29 @@ static const struct subcommand remove_command = {
                    "store, and revokes its certificates. For a machine that still works, use "
                    "keelson reset there.",
     .max_words = 1,
+    .flags = dry_run_flags,
+    .n_flags = ARRAY_LEN(dry_run_flags),
     .run = run_remove};
+
+static const struct flag recover_flags[] = {FLAG_YES, FLAG_DRY_RUN};
+
+static int run_recover(const char *const *words, size_t n_words)
+{
+    (void)words;
+    (void)n_words;
+    programs_delegate();
+    return status_of(recover_run(given.yes, given.dry_run));
+}
+
+static const struct subcommand recover_command = {
+    .name = "recover",
+    .summary = "make this server the only one, after the others were lost",
+    .description = "Run this if the store has lost its quorum for good. It takes a backup, and "
+                   "goes on with this server's data. No pod is restarted. The other servers are "
+                   "removed, and are stopped if they return.",
+    .flags = recover_flags,
+    .n_flags = ARRAY_LEN(recover_flags),
+    .run = run_recover};
 
 static const struct flag adopt_flags[] = {FLAG_ADDRESS};
 
@@ -315,7 +449,7 @@ static int run_adopt(const char *const *words, size_t n_words)
     (void)words;
     (void)n_words;
     programs_delegate();
-    return status_of(cmd_adopt(given.settings.address));
+    return status_of(adopt_run(given.settings.address));
 }
 
 static const struct subcommand adopt_command = {
@@ -337,16 +471,15 @@ static const struct flag doctor_flags[] = {
 
 static int run_doctor(const char *const *words, size_t n_words)
 {
-    const char *format = given.output != NULL ? given.output : "text";
+    bool as_json;
 
     (void)words;
     (void)n_words;
-    if (!text_is(format, "text") && !text_is(format, "json")) {
-        (void)fail("--output: %s is neither text nor json", text_quoted(format));
+    if (!read_format(&as_json)) {
         return SUBCOMMAND_USAGE;
     }
     programs_delegate();
-    return cmd_doctor(text_is(format, "json"), given.report) ? 0 : 1;
+    return cmd_doctor(as_json, given.report) ? 0 : 1;
 }
 
 static const struct subcommand doctor_command = {
@@ -390,7 +523,7 @@ static int run_certs(const char *const *words, size_t n_words)
         return status_of(manage_renew_certificates());
     }
     if (is_word(words, n_words, "rotate-ca")) {
-        return status_of(manage_rotate_authorities());
+        return status_of(rotation_run(ROTATION_AUTHORITIES, false));
     }
     return n_words == 0 || is_word(words, n_words, "list") ? status_of(manage_list_certificates())
                                                            : subcommand_usage(&certs_command);
@@ -413,7 +546,7 @@ static int run_secrets(const char *const *words, size_t n_words)
 {
     programs_delegate();
     if (is_word(words, n_words, "rotate-key")) {
-        return status_of(manage_rotate_encryption());
+        return status_of(rotation_run(ROTATION_ENCRYPTION, false));
     }
     return n_words == 0 || is_word(words, n_words, "status") ? status_of(manage_list_encryption())
                                                              : subcommand_usage(&secrets_command);
@@ -428,6 +561,29 @@ static const struct subcommand secrets_command = {
     .words = ARGS("status", "rotate-key"),
     .max_words = 1,
     .run = run_secrets};
+
+static const struct subcommand keys_command;
+
+static int run_keys(const char *const *words, size_t n_words)
+{
+    programs_delegate();
+    return is_word(words, n_words, "rotate") ? status_of(rotation_run(ROTATION_ALL, given.dry_run))
+                                             : subcommand_usage(&keys_command);
+}
+
+static const struct subcommand keys_command = {
+    .name = "keys",
+    .synopsis = "rotate",
+    .summary = "replace all of the cluster's keys, as after a leaked backup",
+    .description =
+        "Run this on a server. It replaces the CAs, the key that signs the tokens of service "
+        "accounts, the key for Secrets and the one that protects these, and deletes the tokens for "
+        "joining. No pod is restarted. Repeat it after an interruption.",
+    .words = ARGS("rotate"),
+    .max_words = 1,
+    .flags = dry_run_flags,
+    .n_flags = ARRAY_LEN(dry_run_flags),
+    .run = run_keys};
 
 #define FLAG_KEY                                                                                   \
     {                                                                                              \
@@ -538,9 +694,33 @@ static const struct flag restore_flags[] = {
      "continue if the old cluster is running, and stop its servers for good"},
     {NULL, "separate", FLAG_BOOL, &given.separate, "",
      "create a copy for tests, which never stops the old cluster"},
+    FLAGS_OF_STORE,
+    FLAG_DRY_RUN,
 };
 
 static const struct subcommand restore_command;
+
+static bool restore(const char *file, enum succession_mode mode)
+{
+    const struct backup_flags *backup = &given.backup;
+    struct restore r = {.task.is_dry_run = given.dry_run, .flags = &given.settings, .mode = mode};
+
+    if (backup->from == NULL) {
+        return takeover_recognizes(file)
+                   ? fail("%s is not a backup of keelson, but a snapshot, which lacks the "
+                          "cluster's keys. For one of k3s or kubeadm, name a copy of the old "
+                          "server's files with --from",
+                          file)
+                   : restore_backup(&r, file, backup);
+    }
+    if (mode == SUCCESSION_REPLACE || backup->only != NULL || backup->key != NULL) {
+        return fail("--from cannot be used with --replace, --only or --key");
+    }
+    return takeover_recognizes(file)
+               ? snapshot_restore(file, backup->from, given.settings, given.dry_run)
+               : fail("%s is not a readable, uncompressed snapshot of etcd, or the state.db of k3s",
+                      file);
+}
 
 static int run_restore(const char *const *words, size_t n_words)
 {
@@ -556,8 +736,7 @@ static int run_restore(const char *const *words, size_t n_words)
         return SUBCOMMAND_USAGE;
     }
     mode = given.separate ? SUCCESSION_SEPARATE : mode;
-    return n_words == 1 ? status_of(cmd_restore(words[0], &given.settings, &given.backup, mode))
-                        : subcommand_usage(&restore_command);
+    return n_words == 1 ? status_of(restore(words[0], mode)) : subcommand_usage(&restore_command);
 }
 
 static const struct subcommand restore_command = {
@@ -571,6 +750,7 @@ static const struct subcommand restore_command = {
     .max_words = 1,
     .flags = restore_flags,
     .n_flags = ARRAY_LEN(restore_flags),
+    .n_first = ARRAY_LEN(restore_flags) - 5,
     .run = run_restore};
 
 static const struct flag upgrade_flags[] = {
@@ -578,19 +758,29 @@ static const struct flag upgrade_flags[] = {
      "continue if the cluster is not healthy, or no backup can be taken"},
     {NULL, "public-key", FLAG_STRING, &given.public_key, "FILE",
      "accept the archive only if this key has signed the SHA256SUMS beside it"},
+    {NULL, "cluster", FLAG_BOOL, &given.cluster, "",
+     "on a server: upgrade all machines from the archive, and stop at the first failure"},
+    FLAG_DRY_RUN,
 };
 
 static int run_upgrade(const char *const *words, size_t n_words)
 {
+    const struct upgrade_options o = {words[0], given.public_key, given.force, given.dry_run};
+
     (void)n_words;
-    return status_of(cmd_upgrade(words[0], given.public_key, given.force));
+    if (given.cluster && given.force) {
+        (void)fail("--force is for one machine; it cannot be used with --cluster");
+        return SUBCOMMAND_USAGE;
+    }
+    return status_of(given.cluster ? rollout_run(&o) : upgrade_run(&o));
 }
 
 static const struct subcommand upgrade_command = {
     .name = "upgrade",
     .synopsis = "[ARCHIVE | DIRECTORY]",
     .summary = "replace the programs on this machine",
-    .description = "Run this on each machine, servers first; they take turns. Without an argument, "
+    .description = "Run this on each machine, servers first; they take turns. Or run it once with "
+                   "--cluster. Without an argument, "
                    "it uses the programs that are installed with this command. A server takes a "
                    "backup first. No pod is restarted. If the new version is not healthy, the "
                    "machine goes back to the previous one.",
@@ -603,6 +793,7 @@ static const struct subcommand upgrade_command = {
 static const struct flag sync_flags[] = {
     {NULL, "start", FLAG_BOOL, &given.start, "",
      "start stopped components and wait until all are healthy; skip folders and backups"},
+    FLAG_DRY_RUN,
 };
 
 static int run_sync(const char *const *words, size_t n_words)
@@ -610,7 +801,8 @@ static int run_sync(const char *const *words, size_t n_words)
     (void)words;
     (void)n_words;
     programs_delegate();
-    return status_of(manage_sync(given.start));
+    return status_of(
+        sync_run(&(struct sync_options){.start = given.start, .is_dry_run = given.dry_run}));
 }
 
 static const struct subcommand sync_command = {
@@ -627,11 +819,13 @@ const struct subcommand *const host_commands[] = {&init_command,
                                                   &token_command,
                                                   &reset_command,
                                                   &remove_command,
+                                                  &recover_command,
                                                   &adopt_command,
                                                   &doctor_command,
                                                   &addons_command,
                                                   &certs_command,
                                                   &secrets_command,
+                                                  &keys_command,
                                                   &backup_command,
                                                   &restore_command,
                                                   &upgrade_command,

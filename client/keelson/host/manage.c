@@ -6,23 +6,20 @@
 #include "cluster/installed/content/addons.h"
 #include "cluster/installed/content/apply.h"
 #include "cluster/installed/identity/certificates.h"
-#include "cluster/installed/services/fallback.h"
-#include "cluster/installed/services/health.h"
-#include "cluster/installed/state/keys.h"
-#include "cluster/installed/procedures/rotation.h"
-#include "cluster/installed/services/services.h"
+#include "cluster/installed/identity/chosen_token.h"
 #include "cluster/installed/identity/shared.h"
+#include "cluster/installed/identity/token.h"
 #include "cluster/installed/machine/standing.h"
 #include "cluster/installed/procedures/sync.h"
-#include "cluster/installed/identity/token.h"
-#include "cluster/installed/services/manager.h"
+#include "cluster/installed/services/services.h"
+#include "cluster/installed/state/keys.h"
 #include "cluster/plan/paths.h"
 
 enum { DAY_S = 24 * 3600 };
 
 static struct api *open_as_server(struct host *h)
 {
-    return host_load(h) && host_require(h, true) ? sync_open_api(h) : NULL;
+    return host_load(h) && standing_require_ready(h, true) ? access_open(h) : NULL;
 }
 
 static bool close_with(struct api *api, bool ok)
@@ -31,19 +28,40 @@ static bool close_with(struct api *api, bool ok)
     return ok;
 }
 
-bool manage_create_token(bool for_server, int64_t ttl_s, const struct flag_list *nodes)
+bool manage_create_token(bool for_server,
+                         int64_t ttl_s,
+                         const struct flag_list *nodes,
+                         bool as_json)
 {
     struct host h;
     struct api *api = open_as_server(&h);
     yyjson_mut_val *claims = jsonf("[]");
     bool ok = api != NULL;
-    const char *command;
+    const char *token;
 
     for (size_t i = 0; ok && i < nodes->n; i++) {
         ok = token_claim_worker(&h, api, nodes->items[i], claims);
     }
-    command = ok ? token_create(&h, api, for_server, ttl_s, claims) : NULL;
-    return close_with(api, command != NULL && printf("%s\n", command) > 0);
+    token = ok ? token_create(api, for_server, ttl_s, claims) : NULL;
+    if (token != NULL && as_json) {
+        (void)printf("{\"token\":\"%s\",\"server\":\"%s\",\"role\":\"%s\",\"expires\":%s,"
+                     "\"command\":\"%s\"}\n",
+                     token, h.address, for_server ? "server" : "worker",
+                     text_quoted(token_expiry(api, token)), token_join_command(&h, token));
+    } else if (token != NULL) {
+        (void)printf("%s\n", token_join_command(&h, token));
+    }
+    return close_with(api, token != NULL && fflush(stdout) == 0);
+}
+
+bool manage_generate_tokens(bool as_json)
+{
+    struct chosen_tokens tokens;
+
+    return chosen_token_generate(&tokens) &&
+           printf(as_json ? "{\"server\":\"%s\",\"worker\":\"%s\"}\n" : "server: %s\nworker: %s\n",
+                  token_print(&tokens.server), token_print(&tokens.worker)) > 0 &&
+           fflush(stdout) == 0;
 }
 
 bool manage_list_tokens(void)
@@ -67,19 +85,22 @@ bool manage_list_addons(void)
     struct host h;
     struct api *api = open_as_server(&h);
 
-    h.cluster = api == NULL ? NULL : shared_get_cluster(api);
-    return close_with(api, h.cluster != NULL && addons_print(&h, api));
+    const struct cluster_state *cluster = api == NULL ? NULL : shared_get_cluster(api);
+
+    if (cluster != NULL) {
+        h.cluster = *cluster;
+    }
+    return close_with(api, cluster != NULL && addons_print(&h, api));
 }
 
 bool manage_set_addon(const char *name, bool is_enabled)
 {
     bool needs_definitions = is_enabled && text_is(name, "gateway");
-    yyjson_mut_val *given = jsonf("{}");
+
     struct api *api;
     struct host h;
 
-    json_set(json_object(given, "addons"), name, yyjson_mut_bool(json_doc(), is_enabled));
-    if (!addons_check(kube_json_get(given, "addons")) || !host_lock()) {
+    if (!addons_check(jsonf("{%s:true}", text_quoted(name))) || !host_lock()) {
         return false;
     }
     api = open_as_server(&h);
@@ -87,7 +108,7 @@ bool manage_set_addon(const char *name, bool is_enabled)
         (void)apply_folder(&h, api, HOST_MANIFESTS); /* the user may have just put them there */
     }
     return close_with(api,
-                      api != NULL && shared_merge(&h, api, given) &&
+                      api != NULL && addons_set(&h, api, name, is_enabled) &&
                           addons_sync(&h, api, !needs_definitions) &&
                           sync_local(&h, &(struct sync_options){0}) &&
                           printf("%s is %s.\n", name, is_enabled ? "enabled" : "disabled") > 0);
@@ -115,71 +136,31 @@ bool manage_renew_certificates(void)
 {
     struct host h;
 
-    return host_begin(&h, false) && sync_machine(&h, &(struct sync_options){.renew = true}) &&
+    return standing_open(&h, false) && sync_machine(&h, &(struct sync_options){.renew = true}) &&
            services_wait(&h) && printf("Renewed the certificates of %s.\n", h.name) > 0;
-}
-
-bool manage_rotate_authorities(void)
-{
-    struct host h;
-    struct api *api =
-        host_begin(&h, true) && rotation_replace_authorities(&h) ? sync_open_api(&h) : NULL;
-
-    /* A token names the old CA, but the API server would still accept its secret. */
-    return close_with(
-        api, api != NULL && token_delete_all(api) &&
-                 printf("Replace all copies of " HOST_ADMIN ", and take a new backup.\n") > 0);
 }
 
 bool manage_list_encryption(void)
 {
     struct host h;
-    yyjson_mut_val *keys = host_load(&h) && host_require(&h, true) ? keys_load() : NULL;
+    const struct keys *keys =
+        host_load(&h) && standing_require_ready(&h, true) ? keys_load() : NULL;
     const char *use = "encrypts Secrets (secretbox)";
 
-    if (json_find(keys, "inherited.encrypts") != NULL ||
-        json_find(keys, "inherited.whole") != NULL) {
+    if (keys == NULL) {
+        return false;
+    }
+    if (json_find(keys->inherited, "encrypts") != NULL ||
+        json_find(keys->inherited, "whole") != NULL) {
         return printf("The keys from before the migration encrypt Secrets.\n") > 0;
     }
-    if (json_find(keys, "inherited.providers") != NULL) {
+    if (json_find(keys->inherited, "providers") != NULL) {
         (void)printf("Secrets from before the migration stay as they are until keelson secrets "
                      "rotate-key.\n");
     }
-    JSON_EACH(key, kube_json_get(keys, "encryption")) {
+    JSON_EACH(key, keys->encryption) {
         (void)printf("%s %s\n", json_str(key, "name"), use);
         use = "only decrypts; run keelson secrets rotate-key to finish the rotation";
     }
-    return keys != NULL;
-}
-
-bool manage_rotate_encryption(void)
-{
-    struct host h;
-
-    return host_begin(&h, true) && rotation_replace_encryption(&h);
-}
-
-bool manage_sync(bool start)
-{
-    struct api *api;
-    struct host h;
-
-    if (!host_begin(&h, false)) {
-        return false;
-    }
-    if (!start) {
-        bool ok = sync_machine(&h, &(struct sync_options){0});
-
-        ok = *standing_reason(&h) == '\0' && sync_content(&h, ok) && ok;
-        return (!fallback_is_active(&h) ||
-                fail("this machine keeps its earlier flags, because a component was unhealthy with "
-                     "the cluster's; %s has the cause",
-                     manager_log_command(COMPONENT_AGENT))) &&
-               ok;
-    }
-    if (!sync_machine(&h, &(struct sync_options){.start = true}) || !services_wait(&h)) {
-        return false;
-    }
-    api = sync_open_api(&h);
-    return close_with(api, api != NULL && health_wait_node(&h, api));
+    return true;
 }

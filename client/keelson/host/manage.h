@@ -7,16 +7,18 @@
 
 #include "flags/flags.h"
 
-bool manage_create_token(bool for_server, int64_t ttl_s, const struct flag_list *nodes);
+bool manage_create_token(bool for_server,
+                         int64_t ttl_s,
+                         const struct flag_list *nodes,
+                         bool as_json);
+/* Works on any machine. */
+bool manage_generate_tokens(bool as_json);
 bool manage_list_tokens(void);
 bool manage_delete_token(const char *id);
 bool manage_list_addons(void);
 bool manage_set_addon(const char *name, bool is_enabled);
 bool manage_list_certificates(void);
 bool manage_renew_certificates(void);
-bool manage_rotate_authorities(void);
 bool manage_list_encryption(void);
-bool manage_rotate_encryption(void);
-bool manage_sync(bool start);
 
 #endif

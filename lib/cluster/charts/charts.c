@@ -212,7 +212,7 @@ static bool sync_chart(const struct host *h, struct api *api, yyjson_mut_val *ob
 bool charts_sync(void)
 {
     struct host h;
-    struct api *api = host_load(&h) ? sync_open_api(&h) : NULL;
+    struct api *api = host_load(&h) ? access_open(&h) : NULL;
     struct api_response r;
     bool ok;
 

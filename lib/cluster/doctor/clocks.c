@@ -21,7 +21,7 @@ static const char *clock_command(void)
     if (run_exists("chronyc")) {
         return "chronyc makestep";
     }
-    return manager_is_systemd() ? "timedatectl set-ntp true" : "ntpd -nq -p pool.ntp.org";
+    return system_has_systemd() ? "timedatectl set-ntp true" : "ntpd -nq -p pool.ntp.org";
 }
 
 static void report_future(struct doctor *d, const char *name, int64_t from_s)

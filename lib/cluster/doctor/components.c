@@ -8,7 +8,7 @@ enum { RESTART_MS = 1500, LOG_LINES = 3 }; /* the manager waits a second before 
 static void report_unhealthy(struct doctor *d, enum component_id id, bool keeps_exiting)
 {
     const char *log =
-        textf("The end of %s:\n%s", manager_log_command(id), manager_log(id, LOG_LINES));
+        textf("The end of %s:\n%s", system_log_command(id), system_log(id, LOG_LINES));
 
     if (keeps_exiting) {
         DOCTOR_FIND(d, "component-exits",
@@ -20,7 +20,7 @@ static void report_unhealthy(struct doctor *d, enum component_id id, bool keeps_
                     textf("The %s runs, but is not healthy (%s). %s", components[id].description,
                           d->problems[id], log),
                     "Unless it has just started, restart it; pods keep running:",
-                    manager_command("restart", id));
+                    system_command("restart", id));
     }
 }
 

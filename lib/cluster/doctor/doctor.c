@@ -1,16 +1,20 @@
 #include "cluster/doctor/doctor.h"
 
 #include "base/among.h"
-#include "cluster/installed/services/rights.h"
 #include "cluster/doctor/doctor_int.h"
 #include "cluster/installed/content/backup.h"
-#include "cluster/installed/state/disks.h"
+#include "cluster/installed/identity/lock.h"
+#include "cluster/installed/machine/standing.h"
 #include "cluster/installed/network/firewall.h"
 #include "cluster/installed/network/nat.h"
 #include "cluster/installed/procedures/relocation.h"
-#include "cluster/installed/machine/standing.h"
+#include "cluster/installed/procedures/rotation.h"
 #include "cluster/installed/procedures/succession.h"
+#include "cluster/installed/services/named_files.h"
+#include "cluster/installed/services/rights.h"
+#include "cluster/installed/services/services.h"
 #include "cluster/installed/services/supervised.h"
+#include "cluster/installed/state/disks.h"
 #include "cluster/script/files.h"
 
 /* Most other faults also make the sync fail. */
@@ -33,13 +37,43 @@ static void check_sync(struct doctor *d)
 
 static bool check_finished(struct doctor *d)
 {
-    const char *command = json_str(d->host->machine, "pending");
+    const struct host *h = d->host;
 
-    if (*command != '\0') {
-        DOCTOR_FIND(d, "unfinished", textf("keelson %s has not finished on this machine.", command),
-                    "Repeat it to see its error, or undo it with keelson reset.");
+    if (host_is_pending(h)) {
+        DOCTOR_FIND(d, "unfinished",
+                    textf("keelson %s has not finished on this machine.", h->pending),
+                    text_is(h->pending, "recover")
+                        ? "Repeat it."
+                        : "Repeat it to see its error, or undo it with keelson reset.");
+    } else if (*h->previous != '\0') {
+        DOCTOR_FIND(
+            d, "upgrade-unfinished",
+            "keelson upgrade is running on this machine, or was interrupted.",
+            "The agent ends an interrupted upgrade, or goes back. If it cannot, this goes back:",
+            textf(HOST_PROGRAMS "/%s/bin/keelson upgrade", h->previous));
+    } else if (*h->last_upgrade.problem != '\0') {
+        json_push(d->notes, textf("The last upgrade of this machine has failed: %s",
+                                  h->last_upgrade.problem));
     }
-    return *command == '\0';
+    rotation_diagnose(h, d->findings);
+    return !host_is_pending(h);
+}
+
+/* `init` and `join` have just done so. */
+static void check_next_start(struct doctor *d)
+{
+    for (enum component_id id = 0; d->depth != DOCTOR_SETUP && id < COMPONENT_COUNT; id++) {
+        const char *obstacle = services_obstacle(d->host, id);
+
+        if (obstacle != NULL) {
+            DOCTOR_FIND(
+                d, "would-not-start",
+                textf("The %s would not start again: %s", components[id].description, obstacle),
+                "Correct that before the next reboot. Until then Keelson does not restart it, and "
+                "so cannot renew its certificates.");
+        }
+    }
+    named_files_explain(d->host, d->notes);
 }
 
 /* `init` and `join` have read the rules before they began. */
@@ -67,7 +101,7 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
     bool ok = doctor_check_disk_space(&d);
 
     ok = check_firewall(&d) && ok;
-    disks_diagnose(h, d.findings);
+    disks_diagnose(d.findings);
     standing_diagnose(h, d.findings);
     if (*standing_reason(h) != '\0' || finding_exists(d.findings, "disk-missing") ||
         !check_finished(&d)) {
@@ -75,6 +109,7 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
         return d;
     }
     rights_explain(h, d.notes, d.findings);
+    check_next_start(&d);
     supervised_diagnose(h, d.findings);
     relocation_diagnose(h, d.findings);
     succession_diagnose(h, d.findings);
@@ -83,6 +118,7 @@ struct doctor doctor_examine(const struct host *h, enum doctor_depth depth)
     ok = ok && doctor_check_mtu_of_servers(&d) && doctor_check_servers(&d);
     ok = doctor_check_components(&d, !ok) && ok;
     if (ok && doctor_check_own_node(&d) && check_tunnel(&d)) {
+        lock_diagnose(h, d.api, d.findings);
         doctor_check_disk_speed(&d);
         doctor_check_other_nodes(&d);
         doctor_check_clocks(&d);
@@ -122,9 +158,7 @@ void doctor_explain_failure(void)
     struct host h;
 
     /* The command has reported a state that cannot be read. */
-    if (!yyjson_mut_is_obj(json_parse(files_read(HOST_MACHINE))) ||
-        !yyjson_mut_is_obj(json_parse(files_read(HOST_CLUSTER))) || !host_load(&h) ||
-        *json_str(h.machine, "pending") != '\0' || *standing_reason(&h) != '\0') {
+    if (!host_peek(&h) || host_is_pending(&h) || *standing_reason(&h) != '\0') {
         return;
     }
     d = doctor_survey(&h, DOCTOR_SETUP);

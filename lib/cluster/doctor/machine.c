@@ -5,7 +5,10 @@
 #include <unistd.h>
 
 #include "cluster/doctor/doctor_int.h"
+#include "cluster/installed/content/backup_settings.h"
 #include "cluster/installed/machine/address.h"
+#include "cluster/installed/services/flag_paths.h"
+#include "cluster/plan/user_flags.h"
 #include "cluster/script/deadline.h"
 
 enum { FULL_MB = 32, FULL_INODES = 100, LOW_MB = 1024, LOW_PERCENT = 10, WRITES = 5 };
@@ -13,7 +16,7 @@ enum { FULL_MB = 32, FULL_INODES = 100, LOW_MB = 1024, LOW_PERCENT = 10, WRITES 
 bool doctor_check_address(struct doctor *d)
 {
     const struct host *h = d->host;
-    const char *second = json_str(h->machine, "secondAddress");
+    const char *second = h->second_address;
     bool has_first = address_interface(h->address) != NULL;
 
     if (has_first && (*second == '\0' || address_interface(second) != NULL)) {
@@ -22,7 +25,7 @@ bool doctor_check_address(struct doctor *d)
     DOCTOR_FIND(d, "address-missing",
                 textf("This machine has lost its address %s on %s.",
                       has_first ? second : h->address,
-                      json_str(h->machine, has_first ? "secondInterface" : "interface")),
+                      has_first ? h->second_interface : h->interface),
                 textf("Bring that interface or VPN up again. To move to another address, run "
                       "keelson %s --address ADDRESS.",
                       h->is_server ? "init" : "join SERVER"));
@@ -54,21 +57,70 @@ static bool check_space(struct doctor *d, const char *path, const struct statvfs
     return !is_full;
 }
 
+struct folders {
+    struct flag_paths paths;
+    yyjson_mut_val *found;
+};
+
+static bool skip_input(struct flag_paths *paths, const char *path)
+{
+    (void)paths;
+    (void)path;
+    return false;
+}
+
+static void add_output(struct flag_paths *paths, const char *path, const char *folder)
+{
+    struct stat info;
+
+    if (stat(path, &info) != 0 || S_ISREG(info.st_mode) || S_ISDIR(info.st_mode)) {
+        json_push(container_of(paths, struct folders, paths)->found, folder);
+    }
+}
+
+/* Ours, and those that the servers' flags name. Any of them may be a disk of its own. */
+static yyjson_mut_val *written_folders(const struct host *h)
+{
+    static const char *const ours[] = {HOST_DATA,    HOST_STORE,      HOST_CONTAINERD,
+                                       HOST_KUBELET, HOST_VOLUMES,    HOST_RUN,
+                                       HOST_LOGS,    "/var/log/pods", "/var/log/containers",
+                                       HOST_PKI,     HOST_GENERATED,  HOST_PROGRAMS,
+                                       HOST_HISTORY, HOST_BACKUPS,    HOST_KUBELET "/pods"};
+    struct folders folders = {{.input = skip_input, .output = add_output}, jsonf("[]")};
+
+    for (size_t i = 0; i < ARRAY_LEN(ours); i++) {
+        json_push(folders.found, ours[i]);
+    }
+    if (*h->cluster.backup.to == '/' && backup_is_sent(&h->cluster, h->is_server)) {
+        json_push(folders.found, h->cluster.backup.to);
+    }
+    for (enum component_id id = 0; h->is_server && id < COMPONENT_COUNT; id++) {
+        yyjson_mut_val *args = jsonf("[]");
+
+        user_flags_push(args, "--",
+                        components[id].is_for_servers
+                            ? kube_json_get(host_flags(h), components[id].name)
+                            : NULL);
+        flag_paths_visit(&folders.paths, args);
+    }
+    return folders.found;
+}
+
 bool doctor_check_disk_space(struct doctor *d)
 {
-    static const char *const paths[] = {HOST_DATA,    HOST_STORE,   HOST_CONTAINERD,
-                                        HOST_KUBELET, HOST_VOLUMES, HOST_RUN};
+
     yyjson_mut_val *seen = jsonf("[]");
     bool ok = true;
 
-    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+    JSON_EACH(item, written_folders(d->host)) {
+        const char *path = json_str(item, "");
         struct statvfs disk;
         struct stat info;
 
-        if (stat(paths[i], &info) == 0 && statvfs(paths[i], &disk) == 0 && disk.f_blocks > 0) {
+        if (stat(path, &info) == 0 && statvfs(path, &disk) == 0 && disk.f_blocks > 0) {
             const char *device = textf("%ju %lu", (uintmax_t)info.st_dev, disk.f_flag & ST_RDONLY);
 
-            ok = (json_has(seen, device) || check_space(d, paths[i], &disk)) && ok;
+            ok = (json_has(seen, device) || check_space(d, path, &disk)) && ok;
             json_push(seen, device);
         }
     }
@@ -79,7 +131,8 @@ bool doctor_check_disk_space(struct doctor *d)
 void doctor_check_disk_speed(struct doctor *d)
 {
     static const char page[4096] = {1};
-    int fd = d->host->is_server ? open(HOST_STORE, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600) : -1;
+    int fd =
+        host_runs_store(d->host) ? open(HOST_STORE, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600) : -1;
     uint64_t limit_ms = d->patience_ms / 20;
     uint64_t best_ms = UINT64_MAX;
 
@@ -103,7 +156,7 @@ void doctor_check_disk_speed(struct doctor *d)
                           "change in the cluster waits for such a write.",
                           WRITES, (unsigned)best_ms),
                     "Stop what else keeps the disk busy, or put " HOST_STORE " on an SSD.");
-    } else if (d->host->is_server) {
+    } else if (host_runs_store(d->host)) {
         json_push(d->notes, "The store's disk was not timed: it takes no temporary file.");
     }
 }

@@ -20,9 +20,9 @@ void doctor_report_mtu(struct doctor *d, const char *to, const struct probe *p, 
 
 bool doctor_check_mtu(struct doctor *d, const char *name, const char *address)
 {
-    const char *path = textf("/sys/class/net/%s/mtu", json_str(d->host->machine, "interface"));
+    const char *path = textf("/sys/class/net/%s/mtu", d->host->interface);
     int64_t own = strtol(text_of(files_read(path)), NULL, 10);
-    int64_t limit = kube_json_get_int(d->host->cluster, "mtu", 0);
+    int64_t limit = d->host->cluster.mtu;
     struct probe p = {.kind = PROBE_SIZE,
                       .addresses = {address},
                       .size = (unsigned)(limit > 0 && limit < own ? limit : own),

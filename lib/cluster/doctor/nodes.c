@@ -1,7 +1,7 @@
 /* The conditions of the nodes, and the way from the API server to their kubelets. */
 #include "cluster/doctor/doctor_int.h"
-#include "cluster/installed/services/health.h"
 #include "cluster/installed/identity/shared.h"
+#include "cluster/installed/services/health.h"
 #include "cluster/script/deadline.h"
 #include "kube/object/meta/condition.h"
 
@@ -37,20 +37,19 @@ static void report_not_ready(struct doctor *d)
     const char *message = text_of(FIELD_TEXT(ready_condition(d->node), message));
     bool lacks_network = strstr(message, "NetworkPluginNotReady") != NULL;
 
-    if (text_is(json_str(d->host->cluster, "podNetwork"), "none") &&
+    if (text_is(d->host->cluster.pod_network, "none") &&
         (lacks_network || d->depth == DOCTOR_SETUP)) {
         json_push(d->notes, "This node is NotReady until you install a network plugin.");
     } else if (lacks_network && !FIELD_IS_SET(d->node, spec, podCIDR)) {
         DOCTOR_FIND(d, "pod-range-full",
                     textf("This node has got no part of the pod range %s. The range is used up, "
                           "or no controller manager runs.",
-                          json_str(d->host->cluster, "podCIDR")),
+                          d->host->cluster.pod_cidr),
                     "On a server, run keelson doctor, and keelson remove NAME for a node that is "
                     "gone.");
     } else {
-        DOCTOR_FIND(
-            d, "node-not-ready", textf("This node is NotReady: %s", message), NULL,
-            manager_command("restart", lacks_network ? COMPONENT_PROXY : COMPONENT_KUBELET));
+        DOCTOR_FIND(d, "node-not-ready", textf("This node is NotReady: %s", message), NULL,
+                    system_command("restart", lacks_network ? COMPONENT_PROXY : COMPONENT_KUBELET));
     }
 }
 
@@ -66,13 +65,13 @@ bool doctor_check_own_node(struct doctor *d)
         DOCTOR_FIND(d, "node-deleted", textf("The node %s was deleted.", d->host->name),
                     "The kubelet registers it when it starts. It may get another pod range, so "
                     "recreate its pods afterwards.",
-                    textf("%s\nkeelson sync", manager_command("restart", COMPONENT_KUBELET)));
-    } else if (!health_node_is_ready(d->node.json)) {
+                    textf("%s\nkeelson sync", system_command("restart", COMPONENT_KUBELET)));
+    } else if (!access_node_is_ready(d->node.json)) {
         report_not_ready(d);
     } else if (pressure_of(d->node) != NULL && !finding_exists(d->findings, "disk-low")) {
         report_pressure(d, pressure_of(d->node), false);
     }
-    return health_node_is_ready(d->node.json);
+    return access_node_is_ready(d->node.json);
 }
 
 /* Simulated nodes lack the annotation, and a restore empties it. */
@@ -92,7 +91,7 @@ static void choose_peers(struct doctor *d)
         FIELD_EACH(node, JSON_AS(corev1_node_list, d->nodes.body), items) {
             int order = strcmp(doctor_node_name(node), d->host->name);
 
-            if ((wraps ? order < 0 : order > 0) && health_node_is_ready(node.json) &&
+            if ((wraps ? order < 0 : order > 0) && access_node_is_ready(node.json) &&
                 !json_has(d->explained, doctor_node_name(node)) && n++ < most) {
                 (void)yyjson_mut_arr_append(d->peers.json, kube_json_copy(json_doc(), node.json));
             }
@@ -188,7 +187,7 @@ void doctor_check_other_nodes(struct doctor *d)
         if (node.json == d->node.json || json_has(d->explained, name)) {
             continue;
         }
-        if (!health_node_is_ready(node.json) &&
+        if (!access_node_is_ready(node.json) &&
             (is_silent || doctor_age_s(FIELD(node, metadata, creationTimestamp)) > JOINING_S)) {
             json_push(not_ready, textf("%s (%s)", name,
                                        is_silent ? "its kubelet has stopped reporting"

@@ -60,7 +60,7 @@ static void add_nodes(struct report *r, const struct doctor *d)
 
     FIELD_EACH(node, JSON_AS(corev1_node_list, d->nodes.body), items) {
         buf_printf(&text, "%s %s %s %s %s\n", doctor_node_name(node),
-                   health_node_is_ready(node.json) ? "Ready" : "NotReady",
+                   access_node_is_ready(node.json) ? "Ready" : "NotReady",
                    text_of(FIELD_TEXT(node, status, nodeInfo, kubeletVersion)),
                    json_text(FIELD(node, spec, podCIDRs).json),
                    json_text(FIELD(node, status, addresses).json));
@@ -88,11 +88,25 @@ static void add_system(struct report *r)
     }
 }
 
+/* Those that redact_settings would not recognize. */
+static struct host without_secrets(const struct host *h)
+{
+    struct host shown = *h;
+
+    shown.invitation.server = shown.invitation.worker = "";
+    shown.cluster.files = json_copy(h->cluster.files);
+    JSON_EACH_KEY(path, shown.cluster.files) {
+        json_set(yyjson_mut_obj_iter_get_val(path), "content", NULL);
+    }
+    return shown;
+}
+
 static struct kvs_view report_text(const struct doctor *d)
 {
     struct report r = {.secrets = jsonf("[]")};
-    yyjson_mut_val *cluster = redact_settings(d->host->cluster, r.secrets);
-    yyjson_mut_val *machine = redact_settings(d->host->machine, r.secrets);
+    const struct host shown = without_secrets(d->host);
+    yyjson_mut_val *cluster = redact_settings(cluster_to_json(&shown.cluster), r.secrets);
+    yyjson_mut_val *machine = redact_settings(host_to_json(&shown), r.secrets);
 
     (void)redact_settings(json_parse(files_read(HOST_KEYS)), r.secrets);
     buf_init(&r.text);
@@ -104,7 +118,7 @@ static struct kvs_view report_text(const struct doctor *d)
     add_system(&r);
     for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
         if (component_runs_on(id, d->host)) {
-            add_section(&r, textf("log of %s", components[id].name), manager_log(id, LOG_LINES));
+            add_section(&r, textf("log of %s", components[id].name), system_log(id, LOG_LINES));
         }
     }
     return text_take(&r.text);

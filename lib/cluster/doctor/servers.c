@@ -4,14 +4,18 @@
 
 #include "cluster/doctor/doctor_int.h"
 #include "cluster/installed/services/health.h"
+#include "cluster/installed/services/store_client.h"
 #include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
+#include "kube/access/pki/authority.h"
 
 #define KVCTL                                                                                      \
     HOST_CURRENT "/bin/kvctl --endpoints https://127.0.0.1:" HOST_STORE_PORT " --cacert " HOST_PKI \
                  "/store-ca.crt --cert " HOST_PKI "/store-client.pem --key " HOST_PKI              \
                  "/store-client.pem"
 #define STORE_PORTS "TCP ports " HOST_STORE_PORT " and " HOST_PEER_PORT
+
+enum { EXPIRY_WARNING_S = 30 * 24 * 3600 };
 
 static bool says(struct api_response r, const char *text)
 {
@@ -70,7 +74,7 @@ static void report_lost_data(struct doctor *d, const struct doctor_server *healt
         commands = rejoin_command(d, healthy);
     } else if (d->n_servers > 1) {
         fix = "the store has no quorum; keelson doctor on a server that has its data prints the "
-              "commands for a restore.";
+              "command that recovers it.";
     } else if (backup != NULL) {
         fix = "restore the newest backup; later changes are lost:";
         commands = restore_command(d->host, backup);
@@ -122,17 +126,15 @@ static bool check_alarms(struct doctor *d, struct api_response own)
 
 static void report_lost_quorum(struct doctor *d, yyjson_mut_val *silent)
 {
-    const char *file = textf(HOST_BACKUPS "/rescue-%lld.tar", (long long)time(NULL));
 
-    DOCTOR_FIND(
-        d, "quorum-lost",
-        textf("The store has lost its quorum: it needs %zu of the %zu servers, and gets no "
-              "answer from %s. Pods keep running, but nothing can be changed.",
-              d->n_servers / 2 + 1, d->n_servers, doctor_names(silent)),
-        "Start those servers, run keelson doctor there, and allow " STORE_PORTS
-        " between all servers. Only if they are lost for good, restore the cluster from "
-        "this server's data:",
-        textf("keelson backup --encrypt-to none %s && %s", file, restore_command(d->host, file)));
+    DOCTOR_FIND(d, "quorum-lost",
+                textf("The store has lost its quorum: it needs %zu of the %zu servers, and gets no "
+                      "answer from %s. Pods keep running, but nothing can be changed.",
+                      d->n_servers / 2 + 1, d->n_servers, doctor_names(silent)),
+                "Start those servers, run keelson doctor there, and allow " STORE_PORTS
+                " between all servers. Only if they are lost for good, make this the only server; "
+                "its pods keep running:",
+                "keelson recover");
 }
 
 static bool check_store(struct doctor *d)
@@ -160,7 +162,7 @@ static bool check_store(struct doctor *d)
     }
     /* The store names that command when it cannot open its files. */
     if (own.code == 0 && healthy != NULL &&
-        strstr(manager_log(COMPONENT_STORE, 3), "kvctl salvage") != NULL) {
+        strstr(system_log(COMPONENT_STORE, 3), "kvctl salvage") != NULL) {
         DOCTOR_FIND(d, "store-data-damaged", "The store's files in " HOST_STORE " are damaged.",
                     "Check the disk. Then leave the cluster and join it again; the other servers "
                     "have the data:",
@@ -185,6 +187,36 @@ static bool check_store(struct doctor *d)
     return true; /* it is a matter of this machine's components */
 }
 
+static bool check_external_store(struct doctor *d)
+{
+    yyjson_mut_val *problems = store_client_problems(d->host);
+    size_t n_endpoints = yyjson_mut_arr_size(address_split(d->host->cluster.external_store));
+    size_t n_problems = yyjson_mut_arr_size(problems);
+    struct kube_pki_life life;
+
+    json_push(d->notes, "The store is external. Its disks, defragmentation, certificates and "
+                        "upgrades were not checked; they are left to its operator.");
+    if (kube_pki_read_life(files_read(HOST_EXTERNAL_PAIR), &life) &&
+        life.until_s - time(NULL) < EXPIRY_WARNING_S) {
+        DOCTOR_FIND(d, "certificate-expiring",
+                    textf("The certificate for the external store is valid until %s.",
+                          text_time(life.until_s)),
+                    "Get a new one from its operator, and repeat keelson init with the settings of "
+                    "the store.");
+    }
+    if (n_problems == 0) {
+        json_push(d->passed, "All endpoints of the external store are healthy.");
+        return true;
+    }
+    DOCTOR_FIND(d, "external-store-down",
+                textf("%zu of the %zu endpoints of the external store are not healthy:\n%s",
+                      n_problems, n_endpoints, text_joined(problems, "\n")),
+                "Tell its operator. If it has new addresses or certificates, repeat keelson init "
+                "with them.",
+                NULL, n_problems < n_endpoints);
+    return n_problems < n_endpoints;
+}
+
 static bool check_reach(struct doctor *d)
 {
     yyjson_mut_val *reasons = jsonf("[]");
@@ -206,20 +238,21 @@ static bool check_reach(struct doctor *d)
         }
         json_push(reasons, textf("%s at %s (%s)", s->name, s->address, health_reason(s->api)));
     }
-    DOCTOR_FIND(d, "api-unreachable",
-                textf("No API server is ready: %s. The servers are off, TCP port " HOST_API_PORT
-                      " is blocked, or the store has lost its quorum.",
-                      doctor_names(reasons)),
-                "Run keelson doctor on a server. If half of them or more are lost for good, "
-                "keelson restore recreates the cluster from a backup. If they have new addresses, "
-                "run keelson join ADDRESS here.",
-                NULL, true);
+    DOCTOR_FIND(
+        d, "api-unreachable",
+        textf("No API server is ready: %s. The servers are off, TCP port " HOST_API_PORT
+              " is blocked, or the store has lost its quorum.",
+              doctor_names(reasons)),
+        "Run keelson doctor on a server. If half of them or more are lost for good, "
+        "keelson recover on one that remains makes it the only one. If they have new addresses, "
+        "run keelson join ADDRESS here.",
+        NULL, true);
     return false;
 }
 
 static void check_other_server(struct doctor *d, const struct doctor_server *s)
 {
-    bool lacks_store = d->host->is_server && !s->store.ok;
+    bool lacks_store = host_runs_store(d->host) && !s->store.ok;
 
     if (!lacks_store && s->api.ok) {
         return;
@@ -237,7 +270,11 @@ static void check_other_server(struct doctor *d, const struct doctor_server *s)
 
 bool doctor_check_servers(struct doctor *d)
 {
-    if (d->host->is_server ? !check_store(d) : !d->nodes.ok && !check_reach(d)) {
+    if (d->host->is_server &&
+        !(host_runs_store(d->host) ? check_store(d) : check_external_store(d))) {
+        return false;
+    }
+    if (!d->host->is_server && !d->nodes.ok && !check_reach(d)) {
         return false;
     }
     /* The others may lack their quorum because of this server. */

@@ -5,8 +5,8 @@
 
 #include "base/timestamp.h"
 #include "cluster/doctor/doctor_int.h"
-#include "cluster/installed/services/health.h"
 #include "cluster/installed/procedures/sync.h"
+#include "cluster/installed/services/health.h"
 #include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
 
@@ -63,19 +63,19 @@ static void add_server(struct doctor *d, yyjson_mut_val *name, struct api_reques
                                        .path = "/readyz"};
     requests[1] = (struct api_request){.kubeconfig = HOST_STORE_CONF,
                                        .server = textf("https://%s:" HOST_STORE_PORT, host),
-                                       .path = d->host->is_server ? "/health" : NULL};
+                                       .path = host_runs_store(d->host) ? "/health" : NULL};
 }
 
 struct doctor doctor_survey(const struct host *h, enum doctor_depth depth)
 {
-    yyjson_mut_val *servers = kube_json_get(h->cluster, "servers");
+    yyjson_mut_val *servers = h->cluster.servers;
     size_t n = COMPONENT_COUNT + 2 * yyjson_mut_obj_size(servers) + 1;
     struct api_request *requests = scratch_alloc(n * sizeof *requests);
     struct api_request *of_servers = requests + COMPONENT_COUNT;
     bool is_asked[COMPONENT_COUNT];
     struct doctor d = {.host = h,
                        .depth = depth,
-                       .api = sync_open_api(h),
+                       .api = access_open(h),
                        .has_store_data = yyjson_mut_arr_size(files_list(HOST_STORE "/store")) > 0,
                        .patience_ms = patience_ms(),
                        .findings = jsonf("[]"),

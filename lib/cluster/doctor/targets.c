@@ -67,7 +67,7 @@ static const char *address_in(const char *range, unsigned char n)
 static void
 add_peer(struct search *s, const char *name, const char *range, size_t list, unsigned mtu)
 {
-    bool has_address = !text_is(json_str(s->doctor->host->cluster, "podNetwork"), "routes");
+    bool has_address = !text_is(s->doctor->host->cluster.pod_network, "routes");
     struct probe probe = {.kind = PROBE_SIZE, .port = DISCARD_PORT, .size = mtu};
     size_t n = 0;
 
@@ -137,7 +137,7 @@ static void add_dns(struct search *s)
     struct corev1_service service = JSON_AS(
         corev1_service,
         yyjson_mut_arr_get_first(FIELD(JSON_AS(corev1_service_list, services), items).json));
-    const char *domain = json_str(s->doctor->host->cluster, "clusterDomain");
+    const char *domain = s->doctor->host->cluster.domain;
     struct probe probe = {
         .kind = PROBE_DNS, .port = DNS_PORT, .query = textf("kubernetes.default.svc.%s", domain)};
     const char *problem = doctor_age_s(FIELD(service, metadata, creationTimestamp)) > STARTING_S
@@ -182,7 +182,7 @@ static void add_api(struct search *s)
         probe.addresses[0] = d->servers[i].api.ok ? d->servers[i].address : NULL;
         add(s, TARGET_API, d->servers[i].name, probe);
     }
-    probe.addresses[0] = plan_service_address(json_str(d->host->cluster, "serviceCIDR"), 1);
+    probe.addresses[0] = plan_service_address(d->host->cluster.service_cidr, 1);
     probe.port = HTTPS_PORT;
     add(s, TARGET_SERVICE, "", probe);
 }
@@ -242,8 +242,8 @@ struct targets targets_find(const struct doctor *d, unsigned mtu)
         }
         list++;
     }
-    if (plan_has_addon(json_find(d->host->cluster, "addons"), "dns") &&
-        s.lists[LIST_DNS_SERVICE].response.ok && s.lists[LIST_DNS_PODS].response.ok) {
+    if (plan_has_addon(d->host->cluster.addons, "dns") && s.lists[LIST_DNS_SERVICE].response.ok &&
+        s.lists[LIST_DNS_PODS].response.ok) {
         add_dns(&s);
     }
     return s.targets;

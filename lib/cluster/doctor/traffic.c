@@ -46,14 +46,9 @@ static struct outcome outcome_of(const struct targets *targets, enum target_kind
     return o;
 }
 
-static const char *setting(const struct doctor *d, const char *name)
-{
-    return json_str(d->host->cluster, name);
-}
-
 static bool has_addon(const struct doctor *d, const char *name)
 {
-    return plan_has_addon(json_find(d->host->cluster, "addons"), name);
+    return plan_has_addon(d->host->cluster.addons, name);
 }
 
 /* Before the plugin runs, which would turn it on without a word. */
@@ -63,14 +58,14 @@ static bool check_forwarding(struct doctor *d)
                                         "/proc/sys/net/ipv6/conf/all/forwarding"};
 
     for (int six = 0; six < 2; six++) {
-        if (address_of_family(setting(d, "podCIDR"), six != 0) != NULL &&
+        if (address_of_family(d->host->cluster.pod_cidr, six != 0) != NULL &&
             view_starts_with(files_read(paths[six]), "0")) {
             DOCTOR_FIND(d, "forwarding-off",
                         textf("%s forwarding is turned off, so pods reach no other machine.",
                               address_family(six != 0)),
                         "Remove that setting from /etc/sysctl.conf and /etc/sysctl.d, and run:",
                         /* The proxy keeps the routes from router advertisements. */
-                        six != 0 ? manager_command("restart", COMPONENT_PROXY)
+                        six != 0 ? system_command("restart", COMPONENT_PROXY)
                                  : textf("echo 1 >%s", paths[six]));
             return false;
         }
@@ -82,12 +77,12 @@ static bool check_forwarding(struct doctor *d)
 static bool check_interfaces_forward(struct doctor *d)
 {
     const char *const names[] = {"cni0", "keelson-vxlan", "keelson-wg", "keelson-nat",
-                                 json_str(d->host->machine, "interface")};
+                                 d->host->interface};
 
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         const char *path = textf("/proc/sys/net/ipv4/conf/%s/forwarding", names[i]);
 
-        if (address_of_family(setting(d, "podCIDR"), false) != NULL &&
+        if (address_of_family(d->host->cluster.pod_cidr, false) != NULL &&
             view_starts_with(files_read(path), "0")) {
             DOCTOR_FIND(d, "forwarding-off",
                         textf("IPv4 forwarding is turned off on %s.", names[i]),
@@ -131,7 +126,7 @@ static bool find_overlap(struct doctor *d, const char *target)
             DOCTOR_FIND(d, "range-overlap",
                         textf("The network %s on %s overlaps the pod range %s, and gets the "
                               "packets for %s.",
-                              subnet, interface, setting(d, "podCIDR"), target),
+                              subnet, interface, d->host->cluster.pod_cidr, target),
                         "Give that network other addresses.");
             return true;
         }
@@ -163,13 +158,13 @@ static void report_firewall(struct doctor *d, const char *cause, const char *cha
     DOCTOR_FIND(d, "firewall", cause,
                 textf("Accept all packets from and to %s in its %s chain; nft list ruleset and "
                       "iptables-save show the rules.",
-                      setting(d, "podCIDR"), chain),
+                      d->host->cluster.pod_cidr, chain),
                 NULL, text_is(chain, "forward"));
 }
 
 static void report_peers(struct doctor *d, const struct outcome *o)
 {
-    const char *mode = setting(d, "podNetwork");
+    const char *mode = d->host->cluster.pod_network;
     const char *cause = textf("Pods here do not reach the pods on %s.", o->where);
 
     if (text_is(mode, "routes")) {
@@ -186,13 +181,13 @@ static void report_peers(struct doctor *d, const struct outcome *o)
                 textf("Run keelson doctor there. If it finds no other cause, a firewall drops the "
                       "packets: allow UDP port %s between the machines, also at the provider, and "
                       "let each forward %s.",
-                      text_is(mode, "wireguard") ? "51820" : "8472", setting(d, "podCIDR")),
+                      text_is(mode, "wireguard") ? "51820" : "8472", d->host->cluster.pod_cidr),
                 NULL, true);
 }
 
 static void report_size(struct doctor *d, const struct outcome *o)
 {
-    const char *mode = setting(d, "podNetwork");
+    const char *mode = d->host->cluster.pod_network;
     bool is_tunneled = text_is(mode, "vxlan") || text_is(mode, "wireguard");
 
     if (!finding_exists(d->findings, "mtu")) {
@@ -236,7 +231,8 @@ static bool judge_paths(struct doctor *d, const struct targets *t)
         report_firewall(d, "This machine's firewall blocks what pods send to the API server here.",
                         "input");
     } else if (peers.probe != NULL && api.probe != NULL &&
-               !text_is(setting(d, "podNetwork"), "routes") && machine_reaches(d, peers.probe)) {
+               !text_is(d->host->cluster.pod_network, "routes") &&
+               machine_reaches(d, peers.probe)) {
         report_firewall(
             d,
             textf("This machine's firewall seems not to forward the packets of pods: the "
@@ -251,8 +247,8 @@ static bool judge_paths(struct doctor *d, const struct targets *t)
             textf("This machine reaches the API server on %s, but its pods do not.", api.where),
             textf("That server's firewall must accept %s. If a reload of the firewall here "
                   "has removed the rules for pods, this restores them:",
-                  setting(d, "podCIDR")),
-            manager_command("restart", COMPONENT_PROXY), true);
+                  d->host->cluster.pod_cidr),
+            system_command("restart", COMPONENT_PROXY), true);
     }
     return false;
 }
@@ -284,7 +280,7 @@ static void judge_services(struct doctor *d, const struct targets *t)
                     textf("Pods reach the API servers, but not their service at %s (%s). The rules "
                           "for services are missing, as after the reload of a firewall.",
                           service.probe->addresses[0], service.probe->error),
-                    NULL, manager_command("restart", COMPONENT_PROXY),
+                    NULL, system_command("restart", COMPONENT_PROXY),
                     d->depth == DOCTOR_SETUP && yyjson_mut_arr_size(d->peers.json) > 0);
     } else if (t->is_dns_closed) {
         DOCTOR_FIND(d, "dns-policy",
@@ -398,7 +394,7 @@ void doctor_check_traffic(struct doctor *d)
     if (!check_plugins(d)) {
         return;
     }
-    if (text_is(setting(d, "podNetwork"), "none")) {
+    if (text_is(d->host->cluster.pod_network, "none")) {
         check_from(d, &pod);
         return;
     }
@@ -415,7 +411,7 @@ void doctor_check_traffic(struct doctor *d)
     } else {
         DOCTOR_FIND(d, "cni", textf("New pods get no network on this machine: %s.", error),
                     "This restores the network plugin and its configuration:",
-                    textf("keelson sync\n%s", manager_command("restart", COMPONENT_PROXY)));
+                    textf("keelson sync\n%s", system_command("restart", COMPONENT_PROXY)));
     }
     sandbox_close(&pod);
 }

@@ -189,10 +189,10 @@ static bool remove_flannel(const struct host *h)
             return false;
         }
     }
-    JSON_EACH(each, address_split(json_str(h->cluster, "podCIDR"))) {
+    JSON_EACH(each, address_split(h->cluster.pod_cidr)) {
         const char *range = json_str(each, "");
 
-        if (kube_json_is(h->cluster, "podNetwork", "routes") &&
+        if (text_is(h->cluster.pod_network, "routes") &&
             !run_checked(
                 ARGS("ip", address_is_six(range) ? "-6" : "-4", "route", "flush", "root", range))) {
             return false;
@@ -225,7 +225,7 @@ bool handover_clear(yyjson_mut_val *origin, const struct host *h)
         return false;
     }
     remove_namespaces();
-    return (kube_json_is(h->cluster, "podNetwork", "none") || remove_flannel(h)) &&
+    return (text_is(h->cluster.pod_network, "none") || remove_flannel(h)) &&
            remove_rules("iptables") && remove_rules("ip6tables") &&
            run_checked(ARGS(host_program("kube-proxy"), "--cleanup-services"));
 }

@@ -1,11 +1,11 @@
 /* Reads a machine of k3s. Keelson replaces what is inside k3s' process: runtime, Flannel,
  * kube-proxy, policies, ServiceLB and the Helm controller. What runs in pods stays. */
+#include "cluster/installed/machine/address.h"
 #include "cluster/migrate/k3s_options.h"
 #include "cluster/migrate/old_keys.h"
 #include "cluster/migrate/options.h"
 #include "cluster/migrate/origin.h"
 #include "cluster/plan/plan.h"
-#include "cluster/installed/machine/address.h"
 #include "cluster/script/files.h"
 
 /* Options that concern only k3s itself, or whose effect is already in the cluster's objects. */

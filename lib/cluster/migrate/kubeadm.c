@@ -71,13 +71,25 @@ static yyjson_mut_val *read_component(yyjson_mut_val *origin, enum component_id 
     return origin_take_flags(origin, id, options) ? options : NULL;
 }
 
+static void take_external_store(yyjson_mut_val *origin)
+{
+    static const char *const files[][2] = {
+        {"caFile", "etcd.cacert"}, {"certFile", "etcd.cert"}, {"keyFile", "etcd.key"}};
+    yyjson_mut_val *store = json_object(json_object(origin, "settings"), "store");
+
+    json_set(store, "endpoints", address_split(json_str(origin, "etcd.endpoints")));
+    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+        json_set(store, files[i][0], json_find(origin, files[i][1]));
+    }
+}
+
 static bool read_store(yyjson_mut_val *origin)
 {
     yyjson_mut_val *etcd;
 
     if (!files_exists(MANIFESTS "/etcd.yaml")) {
-        return fail("this cluster has an external etcd; take a snapshot, and use keelson restore "
-                    "--from on a new machine");
+        take_external_store(origin);
+        return true;
     }
     etcd = read_component(origin, COMPONENT_STORE);
     json_set_str(origin, "store", options_last(etcd, "data-dir", ""));
@@ -154,7 +166,7 @@ static bool read_server(yyjson_mut_val *origin)
     }
     origin_note(origin, "It keeps your network plugin, kube-proxy and DNS, and adds no add-on.");
     origin_warn(origin, "The commands of kubeadm, such as join and upgrade. Use those of keelson.");
-    return read_keys(origin, api) && (!origin_is_live(origin) || read_store(origin));
+    return (!origin_is_live(origin) || read_store(origin)) && read_keys(origin, api);
 }
 
 /* --- the kubelet ------------------------------------------------------------------------------ */

@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cluster/installed/machine/address.h"
-#include "cluster/installed/network/direct.h"
-#include "cluster/installed/machine/programs.h"
 #include "cluster/installed/identity/shared.h"
+#include "cluster/installed/machine/address.h"
+#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/network/direct.h"
 #include "cluster/migrate/options.h"
 #include "cluster/migrate/origin.h"
 #include "cluster/plan/paths.h"
@@ -146,8 +146,13 @@ static bool examine_version(yyjson_mut_val *origin, struct api *api)
             r.message);
     }
     (void)printf("Its cluster runs Kubernetes %s, and has:\n", json_str(r.body, "gitVersion"));
-    origin_note(origin, "It copies the store, and serves it as Kubernetes " KUBE_VERSION
-                        ". The old data is not changed.");
+    origin_note(
+        origin,
+        json_find(origin, "settings.store") != NULL
+            ? "It goes on with your etcd, as Kubernetes " KUBE_VERSION
+              ", beside the servers that are not migrated yet. Take a snapshot of etcd first."
+            : "It copies the store, and serves it as Kubernetes " KUBE_VERSION
+              ". The old data is not changed.");
     return (minor >= OLDEST_MINOR && minor <= strtoll(strchr(KUBE_VERSION, '.') + 1, NULL, 10)) ||
            fail("Keelson takes over Kubernetes from v1.%d to " KUBE_VERSION, OLDEST_MINOR);
 }

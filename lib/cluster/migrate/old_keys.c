@@ -119,7 +119,13 @@ static bool take_encryption(yyjson_mut_val *origin, const char *path, yyjson_mut
         }
     }
     split_entries(entries, to);
-    if (json_find(yyjson_mut_arr_get_first(json_find(to, "providers")), "identity") == NULL) {
+    /* The old API servers read the same external store until they are migrated too. */
+    if (json_find(origin, "settings.store") != NULL) {
+        json_set(to, "encrypts", jsonf("true"));
+        origin_note(origin, "It encrypts Secrets as before. Once all servers are migrated, keelson "
+                            "secrets rotate-key changes to its own key.");
+    } else if (json_find(yyjson_mut_arr_get_first(json_find(to, "providers")), "identity") ==
+               NULL) {
         json_set(to, "encrypts", jsonf("true"));
     } else {
         origin_note(origin, "It encrypts Secrets from now on; keelson secrets rotate-key also "
@@ -136,7 +142,7 @@ bool old_keys_take(yyjson_mut_val *origin, const struct old_keys *old)
     if (authorities == NULL) {
         return false;
     }
-    json_set(origin, "keys", keys_around(authorities));
+    json_set(origin, "keys", keys_to_json(keys_around(authorities)));
     keys = json_find(origin, "keys");
     origin_note(origin, "It keeps the CAs and keys, so kubeconfigs and tokens stay valid.");
     return take_token_keys(origin, old, json_object(keys, "serviceAccount")) &&

@@ -146,7 +146,7 @@ yyjson_mut_val *origin_read(const char *root)
                    is_k3s ? "and" : "nor");
         return NULL;
     }
-    if (root == NULL && !manager_is_systemd()) {
+    if (root == NULL && !system_has_systemd()) {
         (void)fail("only machines with systemd can be migrated; use keelson restore --from");
         return NULL;
     }

@@ -4,8 +4,8 @@
 #include <sys/stat.h>
 
 #include "cluster/charts/charts.h"
-#include "cluster/installed/procedures/enroll.h"
 #include "cluster/installed/network/families.h"
+#include "cluster/installed/procedures/enroll.h"
 #include "cluster/installed/procedures/settings.h"
 #include "cluster/migrate/kine.h"
 #include "cluster/migrate/options.h"
@@ -24,15 +24,15 @@
 
 enum { HEAD_BYTES = 1 << 17 };
 
-bool takeover_settings(struct host *h, yyjson_mut_val *origin, yyjson_mut_val *given)
+bool takeover_settings(struct host *h, yyjson_mut_val *origin, const struct given *given)
 {
     h->cluster = settings_defaults();
     families_set_ranges(h, given);
-    json_set_str(h->cluster, "id", text_hex(keys_random(16)));
+
     if (origin_is_k3s(origin)) {
-        json_set_str(h->cluster, "serverLabel", "true");
+        h->cluster.server_label = "true";
     }
-    return settings_merge(h->cluster, given, true);
+    return settings_merge(&h->cluster, given, true);
 }
 
 /* --- the store -------------------------------------------------------------------------------- */
@@ -184,7 +184,7 @@ static bool inherit_charts(yyjson_mut_val *origin, struct api *api)
 
 static bool check_fit(const struct host *h, struct api *api)
 {
-    const char *range = json_str(h->cluster, "serviceCIDR");
+    const char *range = h->cluster.service_cidr;
     struct api_response r = api_get(api, "/api/v1/namespaces/default/services/kubernetes");
     const char *address = text_of(FIELD_TEXT(JSON_AS(corev1_service, r.body), spec, clusterIP));
 
@@ -199,7 +199,7 @@ static bool check_fit(const struct host *h, struct api *api)
 
 bool takeover_objects(const struct host *h, yyjson_mut_val *origin, struct api *api)
 {
-    yyjson_mut_val *addons = json_find(h->cluster, "addons");
+    yyjson_mut_val *addons = h->cluster.addons;
 
     if (!check_fit(h, api)) {
         return false;

@@ -56,7 +56,8 @@ static void add_target(const struct plan_settings *s, yyjson_mut_val *addons, en
     const char *name = is_store ? "etcd" : components[id].program;
     yyjson_mut_val *addresses = jsonf("[]");
 
-    JSON_EACH_KEY(server, s->installed.servers) {
+    JSON_EACH_KEY(server,
+                  is_store && s->installed.external_store.is_used ? NULL : s->installed.servers) {
         json_extend(addresses, jsonf("[{\"nodeName\":%s,\"ip\":%s}]", json_text(server),
                                      json_text(yyjson_mut_obj_iter_get_val(server))));
     }

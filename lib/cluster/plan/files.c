@@ -225,6 +225,11 @@ static void add_server(const struct plan_settings *s, yyjson_mut_val *files)
     }
 }
 
+bool plan_ends_pods_at_shutdown(const struct plan_settings *s)
+{
+    return s->installed.has_logind && !plan_user_sets(s, COMPONENT_KUBELET, "config");
+}
+
 static void add_node(const struct plan_settings *s, yyjson_mut_val *files)
 {
     if (s->is_local) {
@@ -237,6 +242,9 @@ static void add_node(const struct plan_settings *s, yyjson_mut_val *files)
     if (!s->is_local && plan_count(s, COMPONENT_CONTAINERD) > 0) {
         json_set_str(files, HOST_RUNTIME_CONF,
                      textf("%s%s", containerd_config(s), s->installed.registry_tables));
+    }
+    if (plan_ends_pods_at_shutdown(s)) {
+        json_set_str(files, GENERATED("kubelet.yaml"), template_fill("shutdown.yaml", ARGS(NULL)));
     }
     if (s->installed.proxy_variables != NULL) {
         json_set_str(files, HOST_PROXY_ENV, s->installed.proxy_variables);

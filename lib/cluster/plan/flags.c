@@ -124,6 +124,17 @@ static void store_client_flags(const struct line *l, const char *urls_flag)
         "etcd-keyfile", plan_path(l->s, "pki/store/client.key", pair)));
 }
 
+static void external_store_flags(const struct line *l)
+{
+    set(l, ARGS("etcd-servers", plan_store_urls(l->s)));
+    if (l->s->installed.external_store.has_ca) {
+        set(l, ARGS("etcd-cafile", (HOST_EXTERNAL_CA)));
+    }
+    if (l->s->installed.external_store.has_pair) {
+        set(l, ARGS("etcd-certfile", (HOST_EXTERNAL_PAIR), "etcd-keyfile", (HOST_EXTERNAL_PAIR)));
+    }
+}
+
 static void local_apiserver_flags(const struct line *l)
 {
     const struct plan_settings *s = l->s;
@@ -142,6 +153,7 @@ static void installed_apiserver_flags(const struct line *l)
 {
     set(l, ARGS(
         "shutdown-on-store-loss", "10s",
+        "download-dir", (HOST_DOWNLOADS),
         "tls-cert-file", PKI("apiserver.pem"),
         "tls-private-key-file", PKI("apiserver.pem"),
         "client-ca-file", cluster_ca(l->s),
@@ -169,9 +181,10 @@ static void apiserver_flags(const struct line *l)
 {
     const struct plan_settings *s = l->s;
 
-    if (plan_count(s, COMPONENT_STORE) == 0) {
-        set(l, ARGS(
-            "store", textf("embedded:%s", plan_local_path(s, "store")),
+    if (s->installed.external_store.is_used) {
+        external_store_flags(l);
+    } else if (s->is_local && plan_count(s, COMPONENT_STORE) == 0) {
+        set(l, ARGS("store", textf("embedded:%s", plan_local_path(s, "store")),
             "store-listen", plan_store_urls(s)));
     } else {
         store_client_flags(l, "etcd-servers");
@@ -205,7 +218,11 @@ static void control_flags(const struct line *l)
     const char *kubeconfig =
         textf("%s/%s.conf", plan_path(s, "pki", HOST_GENERATED), components[l->id].name);
 
-    store_client_flags(l, "store");
+    /* Only our own store has certificates that can read but not write. With another one, these two
+     * read through the API server. */
+    if (!s->installed.external_store.is_used) {
+        store_client_flags(l, "store");
+    }
     set(l, ARGS(
         "kubeconfig", kubeconfig,
         "secure-port", port_of(s, l->id),
@@ -357,6 +374,9 @@ static void kubelet_flags(const struct line *l)
         "anonymous-auth", "false",
         "authorization-mode", "Webhook"));
     small_machine_flags(l);
+    if (plan_ends_pods_at_shutdown(s)) {
+        set(l, ARGS("config", GENERATED("kubelet.yaml")));
+    }
     if (plan_count(s, COMPONENT_CONTAINERD) > 0) {
         set(l, ARGS("pods-per-shim", "32"));
     }

@@ -34,6 +34,9 @@ unsigned plan_count(const struct plan_settings *s, enum component_id id)
     if (id == COMPONENT_TUNNEL) {
         return s->installed.has_tunnel;
     }
+    if (!s->is_local && id == COMPONENT_STORE) {
+        return !s->installed.lacks_store;
+    }
     if (!s->is_local) {
         return id != COMPONENT_VIP || *s->installed.virtual_address != '\0';
     }
@@ -59,6 +62,9 @@ const char *plan_store_urls(const struct plan_settings *s)
 {
     const char *urls = textf("https://127.0.0.1:%u", plan_port(s, COMPONENT_STORE, 0));
 
+    if (s->installed.store_urls != NULL) {
+        return s->installed.store_urls;
+    }
     for (unsigned i = 1; i < plan_count(s, COMPONENT_STORE); i++) {
         urls = textf("%s,https://127.0.0.1:%u", urls, plan_port(s, COMPONENT_STORE, i));
     }
@@ -109,6 +115,16 @@ const char *plan_process_name(enum component_id id, unsigned member)
     return id == COMPONENT_STORE ? textf("etcd-%u", member + 1) : components[id].program;
 }
 
+struct plan_process
+plan_process_of(const struct plan_settings *s, enum component_id id, unsigned member)
+{
+    return (struct plan_process){.id = id,
+                                 .name = plan_process_name(id, member),
+                                 .args = plan_args(s, id, member),
+                                 .uses_proxy = id == COMPONENT_CONTAINERD &&
+                                               s->installed.proxy_variables != NULL};
+}
+
 struct plan plan_make(const struct plan_settings *s)
 {
     struct plan plan = {.files = plan_files(s), .addons = plan_addons(s)};
@@ -116,11 +132,7 @@ struct plan plan_make(const struct plan_settings *s)
     for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
         for (unsigned i = 0; i < plan_count(s, id); i++) {
             kvs_assert(plan.n_processes < PLAN_PROCESSES_MAX);
-            plan.processes[plan.n_processes++] = (struct plan_process){
-                .id = id,
-                .name = plan_process_name(id, i),
-                .args = plan_args(s, id, i),
-                .uses_proxy = id == COMPONENT_CONTAINERD && s->installed.proxy_variables != NULL};
+            plan.processes[plan.n_processes++] = plan_process_of(s, id, i);
         }
     }
     return plan;

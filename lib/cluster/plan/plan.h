@@ -57,6 +57,14 @@ struct plan_installed {
      * for `others`; or else `whole`, all entries. May be NULL. */
     yyjson_mut_val *inherited;
     yyjson_mut_val *servers; /* {NAME: ADDRESS} */
+    const char *store_urls;  /* with commas between them; NULL: the store on this machine */
+    bool lacks_store;        /* although it is a server */
+    struct {
+        bool is_used;
+        bool has_ca;
+        bool has_pair;
+    } external_store;
+    bool has_logind; /* which can delay a shutdown while the pods end */
     bool has_run_proxy;
     bool has_kubelet_certificate;
     bool has_proxy_certificate;
@@ -109,12 +117,14 @@ const struct plan_process *plan_find(const struct plan *plan, enum component_id 
 
 /* How many processes the component has. A store inside the API server has none. */
 unsigned plan_count(const struct plan_settings *s, enum component_id id);
+struct plan_process
+plan_process_of(const struct plan_settings *s, enum component_id id, unsigned member);
 /* Where a component answers. `member` counts the stores of a local cluster from 0. */
 unsigned plan_port(const struct plan_settings *s, enum component_id id, unsigned member);
 const char *plan_process_name(enum component_id id, unsigned member);
 /* Our encryption configuration. It is not among the files if the user has another. */
 const char *plan_encryption_path(const struct plan_settings *s);
-/* The store's URLs for clients on this machine, with commas between them. */
+/* The store's URLs for the components on this machine, with commas between them. */
 const char *plan_store_urls(const struct plan_settings *s);
 /* The address number `n` of the first service range: 1 is the API server, 10 is DNS. */
 const char *plan_service_address(const char *range, unsigned n);

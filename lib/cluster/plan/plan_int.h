@@ -27,5 +27,7 @@ yyjson_mut_val *plan_addons(const struct plan_settings *s);
 const char *plan_path(const struct plan_settings *s, const char *local, const char *installed);
 /* The same for a file that only local clusters have. */
 const char *plan_local_path(const struct plan_settings *s, const char *name);
+/* files.c: whether our configuration file for the kubelet is used. The user's replaces it. */
+bool plan_ends_pods_at_shutdown(const struct plan_settings *s);
 
 #endif

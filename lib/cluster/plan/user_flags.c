@@ -20,7 +20,8 @@ static const struct reserved {
     [COMPONENT_APISERVER] =
         {STORE_CLIENT "secure-port bind-address advertise-address service-cluster-ip-range ",
          " store-listen cert-dir write-kubeconfig create-manifests ",
-         " tls-cert-file tls-san tls-private-key-file client-ca-file encryption-provider-config "},
+         " tls-cert-file tls-san tls-private-key-file client-ca-file encryption-provider-config "
+         "download-dir "},
     [COMPONENT_CONTROLLERS] = {" kubeconfig secure-port cluster-cidr ", STORE_CLIENT,
                                " service-cluster-ip-range "},
     [COMPONENT_SCHEDULER] = {" kubeconfig secure-port ", STORE_CLIENT, ""},
@@ -228,7 +229,7 @@ static bool flag_is_valid(const char *component, const char *ours, yyjson_mut_va
         return fail("%s: %s is not a valid flag name; write it without dashes in front", component,
                     text_quoted(name));
     }
-    if (strstr(" h help version check-config ", textf(" %s ", name)) != NULL) {
+    if (strstr(" h help version check-config check-files ", textf(" %s ", name)) != NULL) {
         return fail("%s: it would not run with --%s", component, name);
     }
     if (strstr(ours, textf(" %s ", name)) != NULL) {

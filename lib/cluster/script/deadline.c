@@ -2,9 +2,10 @@
 
 #include <poll.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <time.h>
 
-enum { PAUSE_MIN_MS = 10, PAUSE_MAX_MS = 500 };
+enum { PAUSE_MIN_MS = 10, PAUSE_MAX_MS = 500, FIRST_NOTICE_MS = 5000, NOTICE_MS = 15000 };
 
 uint64_t deadline_now_ms(void)
 {
@@ -16,13 +17,27 @@ uint64_t deadline_now_ms(void)
 
 struct deadline deadline_in(uint64_t ms)
 {
-    return (struct deadline){deadline_now_ms() + ms, PAUSE_MIN_MS};
+    return deadline_for(ms, NULL);
+}
+
+struct deadline deadline_for(uint64_t ms, const char *what)
+{
+    uint64_t now_ms = deadline_now_ms();
+
+    return (struct deadline){now_ms + ms, PAUSE_MIN_MS, what, now_ms + FIRST_NOTICE_MS};
 }
 
 bool deadline_pause(struct deadline *d)
 {
-    if (deadline_now_ms() >= d->until_ms) {
+    uint64_t now_ms = deadline_now_ms();
+
+    if (now_ms >= d->until_ms) {
         return false;
+    }
+    if (d->what != NULL && now_ms >= d->notice_ms) {
+        (void)fflush(stdout);
+        (void)fprintf(stderr, "Waiting for: %s\n", d->what);
+        d->notice_ms = now_ms + NOTICE_MS;
     }
     (void)poll(NULL, 0, (int)d->pause_ms);
     if (d->pause_ms < PAUSE_MAX_MS) {

@@ -13,7 +13,7 @@
 #include "base/file.h"
 #include "base/tree.h"
 
-enum { CHUNK_BYTES = 64 * 1024 };
+enum { CHUNK_BYTES = 16 * 1024 };
 
 bool files_exists(const char *path)
 {
@@ -34,13 +34,14 @@ struct kvs_view files_read(const char *path)
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t got = fd < 0 ? -1 : 1;
     int saved = errno;
+    char chunk[CHUNK_BYTES];
     struct buf content;
 
     buf_init(&content);
-    while (got > 0 && buf_reserve(&content, CHUNK_BYTES) != NULL) {
-        got = read(fd, content.data + content.len, CHUNK_BYTES);
+    while (got > 0 && !content.failed) {
+        got = read(fd, chunk, sizeof chunk);
         saved = errno;
-        content.len += got > 0 ? (size_t)got : 0;
+        buf_append(&content, chunk, got > 0 ? (size_t)got : 0);
     }
     if (fd >= 0) {
         (void)close(fd);
@@ -58,6 +59,11 @@ const char *files_parent(const char *path)
     const char *slash = strrchr(path, '/');
 
     return slash == NULL ? "." : text_of(view_between(path, slash == path ? slash + 1 : slash));
+}
+
+const char *files_join(const char *folder, const char *name)
+{
+    return *name == '/' ? name : textf("%s/%s", folder, name);
 }
 
 const char *files_resolve(const char *path)

@@ -9,6 +9,8 @@
 bool files_exists(const char *path); /* also true for a dangling link */
 bool files_is_dir(const char *path); /* or a link to one */
 const char *files_parent(const char *path);
+/* `name` itself if it is absolute. */
+const char *files_join(const char *folder, const char *name);
 /* The absolute path without links. Its end need not exist. */
 const char *files_resolve(const char *path);
 /* Whether `path` is `dir` or below it, by their text. */

@@ -88,12 +88,16 @@ bool run_checked(const char *const args[])
     return run_quietly(args, &output) || fail("%s failed: %s", args[0], output);
 }
 
+bool run_bare_quietly(const char *const args[], const char **ret_output)
+{
+    return run((struct program_options){.argv = args, .environment = ARGS(NULL)}, ret_output);
+}
+
 bool run_without_variables(const char *const args[])
 {
     const char *output;
 
-    return run((struct program_options){.argv = args, .environment = ARGS(NULL)}, &output) ||
-           fail("%s failed: %s", args[0], output);
+    return run_bare_quietly(args, &output) || fail("%s failed: %s", args[0], output);
 }
 
 yyjson_mut_val *run_command_of(const char *pid)

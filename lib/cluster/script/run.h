@@ -7,6 +7,8 @@
 /* Prints nothing. `ret_output` (may be NULL) gets its output and errors, without the last line end.
  */
 bool run_quietly(const char *const args[], const char **ret_output);
+/* The same with an empty environment. */
+bool run_bare_quietly(const char *const args[], const char **ret_output);
 /* Prints its output if it fails. */
 bool run_checked(const char *const args[]);
 /* The same with an empty environment. */

@@ -12,26 +12,56 @@
 #include "kube/object/json/lists.h"
 #include "kube/object/json/yaml.h"
 
+struct held {
+    struct held *outer;
+    const char *messages;
+};
+
 static struct arena arena;
 static bool arena_is_ready;
 static yyjson_mut_doc *doc;
+static struct held *held;
 
 bool fail(const char *format, ...)
 {
     va_list args;
 
-    (void)fflush(stdout);
-    (void)fputs("keelson: ", stderr);
     va_start(args, format);
-    (void)vfprintf(stderr, format, args);
+    if (held != NULL) {
+        held->messages = textf("%s%s%s", held->messages, *held->messages == '\0' ? "" : "\n",
+                               text_vprintf(format, args));
+    } else {
+        (void)fflush(stdout);
+        (void)fputs("keelson: ", stderr);
+        (void)vfprintf(stderr, format, args);
+        (void)fputc('\n', stderr);
+    }
     va_end(args);
-    (void)fputc('\n', stderr);
     return false;
+}
+
+void fail_hold(void)
+{
+    struct held *inner = scratch_alloc(sizeof *inner);
+
+    *inner = (struct held){held, ""};
+    held = inner;
+}
+
+const char *fail_release(void)
+{
+    const char *messages;
+
+    kvs_assert(held != NULL);
+    messages = held->messages;
+    held = held->outer;
+    return messages;
 }
 
 static void need(bool has_memory)
 {
     if (!has_memory) {
+        held = NULL;
         (void)fail("out of memory");
         exit(1);
     }
@@ -232,6 +262,26 @@ struct kvs_view json_to_yaml(yyjson_mut_val *value)
 
     need(kube_yaml_write(&text, value) == 0);
     return text_take(&text);
+}
+
+const char *text_joined(yyjson_mut_val *list, const char *separator)
+{
+    const char *between = "";
+    BUF(text);
+
+    JSON_EACH(item, list) {
+        buf_printf(&text, "%s%s", between, json_str(item, ""));
+        between = separator;
+    }
+    return text_take(&text).data;
+}
+
+yyjson_mut_val *json_copy(yyjson_mut_val *value)
+{
+    yyjson_mut_val *copy = value == NULL ? NULL : kube_json_copy(json_doc(), value);
+
+    need(value == NULL || copy != NULL);
+    return copy;
 }
 
 yyjson_mut_val *json_find(yyjson_mut_val *value, const char *path)

@@ -14,6 +14,10 @@
  * function that returns false or NULL for an error has printed it, unless its header says
  * otherwise. */
 bool fail(const char *format, ...) KVS_PRINTF(1, 2);
+/* Until the matching fail_release, `fail` prints nothing. That returns the messages instead, one a
+ * line. Such pairs can be nested. */
+void fail_hold(void);
+const char *fail_release(void);
 
 void scratch_reset(void);
 void *scratch_alloc(size_t size); /* zeroed */
@@ -47,6 +51,7 @@ yyjson_mut_val *json_parse(struct kvs_view text);
 /* Parses the formatted text, which must be JSON. */
 yyjson_mut_val *jsonf(const char *format, ...) KVS_PRINTF(1, 2);
 const char *json_text(yyjson_mut_val *value);
+yyjson_mut_val *json_copy(yyjson_mut_val *value); /* NULL is allowed */
 /* NULL, with the reason in `error` (may be NULL), unless the text is a YAML mapping or empty. */
 yyjson_mut_val *json_from_yaml(struct kvs_view text, struct kvs_error *error);
 struct kvs_view json_to_yaml(yyjson_mut_val *value);
@@ -63,6 +68,8 @@ void json_set_str(yyjson_mut_val *object, const char *name, const char *text);
 void json_merge(yyjson_mut_val *object, yyjson_mut_val *from);
 /* Appends a string to a list. */
 void json_push(yyjson_mut_val *list, const char *text);
+/* The strings of a list, with `separator` between them. */
+const char *text_joined(yyjson_mut_val *list, const char *separator);
 /* Appends copies of the items of `more`, which may be NULL. */
 void json_extend(yyjson_mut_val *list, yyjson_mut_val *more);
 /* Whether a list has this string. */

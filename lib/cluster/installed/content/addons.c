@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
-#include "cluster/installed/content/apply_set.h"
-#include "cluster/installed/services/host_plan.h"
+#include "cluster/installed/content/apply_run.h"
 #include "cluster/installed/identity/shared.h"
+#include "cluster/installed/services/host_plan.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "kube/object/json/lists.h"
@@ -55,7 +55,7 @@ static const struct {
 
 static bool is_enabled(const struct host *h, enum addon addon)
 {
-    return plan_has_addon(json_find(h->cluster, "addons"), addons[addon].name);
+    return plan_has_addon(h->cluster.addons, addons[addon].name);
 }
 
 bool addons_check(yyjson_mut_val *settings)
@@ -210,16 +210,27 @@ bool addons_sync(const struct host *h, struct api *api, bool may_wait)
     return ok && (*obstacle == '\0' || may_wait);
 }
 
+static bool merge_addons(struct cluster_state *cluster, const void *changes)
+{
+    json_merge(cluster->addons, json_parse(view_str(changes)));
+    return true;
+}
+
+bool addons_set(struct host *h, struct api *api, const char *name, bool is_on)
+{
+    return shared_change(h, api, merge_addons,
+                         textf("{%s:%s}", text_quoted(name), is_on ? "true" : "false"));
+}
+
 bool addons_offer_helm(struct host *h, struct api *api)
 {
     struct deadline deadline;
 
-    if (yyjson_mut_is_false(json_find(h->cluster, "addons.helm")) ||
+    if (yyjson_mut_is_false(kube_json_get(h->cluster.addons, "helm")) ||
         api_get(api, CHARTS "?limit=1").code != 404) {
         return true;
     }
-    if (!shared_merge(h, api, jsonf("{\"addons\":{\"helm\":true}}")) ||
-        !addons_sync(h, api, true)) {
+    if (!addons_set(h, api, "helm", true) || !addons_sync(h, api, true)) {
         return false;
     }
     deadline = deadline_in(DEFINITION_MS);

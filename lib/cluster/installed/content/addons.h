@@ -11,6 +11,8 @@ bool addons_check(yyjson_mut_val *addons);
  * its CRDs, so call it after apply_folder, and again after a failure. With `may_wait`, that
  * is only reported. */
 bool addons_sync(const struct host *h, struct api *api, bool may_wait);
+/* Changes the cluster's setting for one add-on, whose name addons_check has accepted. */
+bool addons_set(struct host *h, struct api *api, const char *name, bool is_on);
 /* Enables helm, unless the user has disabled it or has installed another controller. */
 bool addons_offer_helm(struct host *h, struct api *api);
 /* Prints the table of `keelson addons list`. An add-on that is not ready is no error. */

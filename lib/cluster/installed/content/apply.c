@@ -6,7 +6,7 @@
 
 #include "base/text_file.h"
 #include "cluster/installed/content/addons.h"
-#include "cluster/installed/content/apply_set.h"
+#include "cluster/installed/content/apply_run.h"
 #include "cluster/installed/content/manifest.h"
 #include "cluster/script/files.h"
 
@@ -96,8 +96,8 @@ bool apply_folder(struct host *h, struct api *api, const char *folder)
 {
     struct apply_set set = {.name = "manifests",
                             .holder = h->name,
-                            .holder_id = json_str(h->machine, "id"),
-                            .members = json_find(h->cluster, "servers"),
+                            .holder_id = h->id,
+                            .members = h->cluster.servers,
                             .has_user_data = true};
     struct ancestor top = {0};
     bool ok;

@@ -32,7 +32,4 @@ struct apply_set {
 /* Adds the objects of a YAML or JSON text. Prints errors and sets `is_incomplete`. */
 void apply_parse(struct apply_set *set, const char *source, struct kvs_view text);
 
-/* Applies and prunes. Continues after an error; false if there was one or the set is incomplete. */
-bool apply_run(struct apply_set *set, struct api *api);
-
 #endif

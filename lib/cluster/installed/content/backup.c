@@ -8,12 +8,13 @@
 
 #include "cluster/installed/content/archive.h"
 #include "cluster/installed/content/backup_settings.h"
+#include "cluster/installed/services/manager.h"
+#include "cluster/installed/services/store_client.h"
 #include "cluster/installed/state/disks.h"
 #include "cluster/installed/state/finding.h"
-#include "cluster/installed/services/health.h"
 #include "cluster/installed/state/keys.h"
-#include "cluster/installed/services/manager.h"
 #include "cluster/plan/paths.h"
+#include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 
@@ -22,7 +23,7 @@
 #define JOURNAL    HOST_GENERATED "/backup-upload"
 #define TIME_STAMP "%Y%m%dT%H%M%SZ"
 
-enum { FILES_BYTES_MAX = ARCHIVE_STATE_BYTES_MAX / 2, RESERVE_MB = 100 };
+enum { FILES_BYTES_MAX = ARCHIVE_STATE_BYTES_MAX / 2, RESERVE_MB = 100, STORE_MS = 20000 };
 
 static yyjson_mut_val *user_files(void)
 {
@@ -67,23 +68,14 @@ static bool has_room(void)
            fail("no backup was taken: it needs %llu MB of free space in " HOST_DATA, needed_mb);
 }
 
-/* Settings for etcdctl in the user's shell would conflict with the flags. */
-static bool ask_store(const char *group, const char *verb, const char *argument)
-{
-    return run_without_variables(
-        ARGS(host_program("kvctl"), ("--endpoints=https://127.0.0.1:" HOST_STORE_PORT),
-             ("--cacert=" HOST_PKI "/store-ca.crt"), ("--cert=" HOST_PKI "/store-client.pem"),
-             ("--key=" HOST_PKI "/store-client.pem"), group, verb, argument));
-}
-
 struct content {
     struct archive archive;
     yyjson_mut_val *state;
 };
 
-static bool add_cluster(struct content *c)
+static bool add_cluster(const struct host *h, struct content *c)
 {
-    yyjson_mut_val *keys = keys_load();
+    struct keys *keys = keys_load();
     yyjson_mut_val *files = keys == NULL ? NULL : user_files();
     struct host saved;
     bool ok;
@@ -91,14 +83,15 @@ static bool add_cluster(struct content *c)
     if (files == NULL || !host_load(&saved)) {
         return false;
     }
-    json_set(c->state, "cluster", saved.cluster);
-    json_set(c->state, "keys", keys);
+    json_set(c->state, "cluster", cluster_to_json(&saved.cluster));
+    json_set(c->state, "keys", keys_to_json(keys));
     json_set(c->state, "files", files);
     if (text_is(json_text(c->state), "null")) {
         return fail("a file in " HOST_ETC " has a name that is not UTF-8; rename it");
     }
     ok = files_remove(WORK) && files_make_dir(WORK, 0700) && has_room() &&
-         ask_store("snapshot", "save", SNAPSHOT) && ask_store("snapshot", "status", SNAPSHOT);
+         store_client_run(h, ARGS("snapshot", "save", (SNAPSHOT))) &&
+         store_client_run(h, ARGS("snapshot", "status", (SNAPSHOT)));
     if (ok) {
         c->archive.snapshot = fopen(SNAPSHOT, "re");
         ok = c->archive.snapshot != NULL || fail("cannot read " SNAPSHOT ": %s", strerror(errno));
@@ -115,17 +108,19 @@ static bool write_content(FILE *to, const void *argument)
 }
 
 /* `options` is the setting `backup`; NULL for a plain backup, whose caller holds the lock. */
-static bool
-write_backup(const struct host *h, const struct s3 *s3, const char *path, yyjson_mut_val *options)
+static bool write_backup(const struct host *h,
+                         const struct s3 *s3,
+                         const char *path,
+                         const struct backup_settings *options)
 {
     struct content c = {
-        {path, json_find(options, "encryptTo"),
-         .volumes = yyjson_mut_is_true(json_find(options, "volumes")) ? HOST_VOLUMES : NULL},
+        {path, options != NULL ? options->encrypt_to : NULL,
+         .volumes = options != NULL && options->volumes ? HOST_VOLUMES : NULL},
         jsonf("{\"created\":\"%s\",\"node\":\"%s\"}", text_time(time(NULL)), h->name)};
     int lock = options == NULL ? -1 : files_lock(HOST_LOCK);
     bool ok = (options == NULL || lock >= 0) &&
               (c.archive.volumes == NULL || disks_check(COMPONENT_KUBELET)) &&
-              (!h->is_server || add_cluster(&c));
+              (!h->is_server || add_cluster(h, &c));
 
     if (lock >= 0) {
         (void)close(lock);
@@ -155,7 +150,7 @@ struct series {
  * another machine or cluster. Elsewhere, the node's name tells people whose they are. */
 static struct series series_of(const struct host *h, const char *folder, const char *purpose)
 {
-    const char *start = textf("%s-%.8s-", purpose, json_str(h->machine, "id"));
+    const char *start = textf("%s-%.8s-", purpose, h->id);
 
     return (struct series){
         .folder = folder,
@@ -164,11 +159,11 @@ static struct series series_of(const struct host *h, const char *folder, const c
 
 static bool series_list(struct series *s, const struct host *h)
 {
-    if (!backup_open_place(h->cluster, s->folder, &s->s3) ||
+    if (!backup_open_place(h, s->folder, &s->s3) ||
         (text_is(s->folder, HOST_BACKUPS "/") && !files_make_dir(HOST_BACKUPS, 0700))) {
         return false;
     }
-    if (s->s3 == NULL && text_is(s->folder, place_folder(json_str(h->cluster, "backup.to"))) &&
+    if (s->s3 == NULL && text_is(s->folder, place_folder(h->cluster.backup.to)) &&
         !disks_check_backups(s->folder)) {
         return false;
     }
@@ -210,14 +205,16 @@ static int64_t series_last_s(const struct series *s)
 }
 
 /* The new name goes last, whatever the clock says. */
-static const char *series_add(struct series *s, const struct host *h, yyjson_mut_val *options)
+static const char *
+series_add(struct series *s, const struct host *h, const struct backup_settings *options)
 {
     time_t at = time(NULL);
     const char *name;
     const char *path;
 
     do {
-        name = series_name(s, at++, yyjson_mut_arr_size(json_find(options, "encryptTo")) > 0);
+        name =
+            series_name(s, at++, options != NULL && yyjson_mut_arr_size(options->encrypt_to) > 0);
     } while (json_has(s->names, name));
     json_push(s->names, name);
     path = textf("%s%s", s->folder, name);
@@ -227,7 +224,7 @@ static const char *series_add(struct series *s, const struct host *h, yyjson_mut
 /* Also removes what a killed process has left. Empties `names`. */
 static bool series_prune(struct series *s, const struct host *h)
 {
-    int64_t keep = kube_json_get_int(kube_json_get(h->cluster, "backup"), "keep", 1);
+    int64_t keep = h->cluster.backup.keep > 0 ? h->cluster.backup.keep : 1;
     int64_t newest_s = series_last_s(s);
     yyjson_mut_val *last;
     bool ok = true;
@@ -246,7 +243,7 @@ static bool series_prune(struct series *s, const struct host *h)
 
 static bool is_due(const struct host *h, int64_t last_s)
 {
-    int64_t interval_s = backup_interval_s(h->cluster);
+    int64_t interval_s = backup_interval_s(&h->cluster);
 
     return interval_s > 0 && last_s / interval_s != time(NULL) / interval_s;
 }
@@ -264,14 +261,27 @@ const char *backup_write_kind(const struct host *h, const char *purpose, bool pr
     return path;
 }
 
-/* A snapshot has no time limit, so the store must answer first. */
-const char *backup_write_last(const struct host *h)
+/* A snapshot has no time limit, so the store must answer first. It needs no quorum. */
+static bool wait_for_store(const struct host *h)
 {
-    bool ok = (manager_pid(COMPONENT_STORE) != 0 ||
-               (manager_start(COMPONENT_STORE) && health_wait(COMPONENT_STORE))) &&
-              ask_store("endpoint", "status", NULL);
+    struct deadline deadline = deadline_for(STORE_MS, "the store");
+    const char *output;
 
-    return ok ? backup_write_kind(h, "reset", false) : NULL;
+    while (!store_client_ask(h, ARGS("endpoint", "status"), &output)) {
+        if (!deadline_pause(&deadline)) {
+            return fail("the store does not answer: %s", output);
+        }
+    }
+    return true;
+}
+
+const char *backup_write_last(const struct host *h, const char *purpose)
+{
+    bool ok = (!host_runs_store(h) || manager_pid(COMPONENT_STORE) != 0 ||
+               manager_start(COMPONENT_STORE)) &&
+              wait_for_store(h);
+
+    return ok ? backup_write_kind(h, purpose, false) : NULL;
 }
 
 int64_t backup_last_scheduled_s(const struct host *h)
@@ -292,21 +302,20 @@ bool backup_if_due(const struct host *h)
 
 const char *backup_send(const struct host *h, const char *to)
 {
-    yyjson_mut_val *options = json_object(h->cluster, "backup");
+    const struct backup_settings *options = &h->cluster.backup;
     struct series s = series_of(h, place_folder(to), "manual");
 
     if (place_is_folder(to) || (place_is_s3(to) && !place_names_backup(to))) {
         return series_list(&s, h) ? series_add(&s, h, options) : NULL;
     }
-    return backup_open_place(h->cluster, to, &s.s3) && write_backup(h, s.s3, to, options) ? to
-                                                                                          : NULL;
+    return backup_open_place(h, to, &s.s3) && write_backup(h, s.s3, to, options) ? to : NULL;
 }
 
 bool backup_send_if_due(const struct host *h)
 {
-    struct series s = series_of(h, place_folder(json_str(h->cluster, "backup.to")), "scheduled");
+    struct series s = series_of(h, place_folder(h->cluster.backup.to), "scheduled");
 
-    if (!backup_is_sent(h->cluster, h->is_server) ||
+    if (!backup_is_sent(&h->cluster, h->is_server) ||
         (!h->is_server && files_is_empty(HOST_VOLUMES))) {
         return true;
     }
@@ -317,7 +326,7 @@ bool backup_send_if_due(const struct host *h)
         s.s3->journal = JOURNAL;
     }
     if (is_due(h, series_last_s(&s))) {
-        const char *path = series_add(&s, h, json_find(h->cluster, "backup"));
+        const char *path = series_add(&s, h, &h->cluster.backup);
 
         if (path == NULL) {
             return false;
@@ -330,7 +339,7 @@ bool backup_send_if_due(const struct host *h)
 void backup_diagnose(const struct host *h, yyjson_mut_val *findings)
 {
     struct kvs_view errors = view_trim_space(files_read(BACKUP_PROBLEMS));
-    const char *to = json_str(h->cluster, "backup.to");
+    const char *to = h->cluster.backup.to;
     struct finding f = {.id = "backup-not-sent"};
     struct stat running;
 
@@ -341,12 +350,12 @@ void backup_diagnose(const struct host *h, yyjson_mut_val *findings)
         f.fix = "The agent keeps trying. To try at once, when the cause is fixed:";
         f.commands = "keelson backup --scheduled";
     } else if (stat(BACKUP_OUTPUT, &running) == 0 &&
-               time(NULL) - running.st_mtime > backup_interval_s(h->cluster)) {
+               time(NULL) - running.st_mtime > backup_interval_s(&h->cluster)) {
         f.cause = textf("The backup to %s that began at %s has not finished within the interval.",
                         to, text_time(running.st_mtime));
         f.fix = "Check that place and the connection to it, or set a longer backup.interval.";
     }
-    if (f.cause != NULL && backup_is_sent(h->cluster, h->is_server)) {
+    if (f.cause != NULL && backup_is_sent(&h->cluster, h->is_server)) {
         finding_add(findings, f);
     }
 }

@@ -15,7 +15,7 @@
  * beyond the retention are removed. */
 const char *backup_write_kind(const struct host *h, const char *purpose, bool prunes);
 /* The same before the store is deleted. Starts it if it is stopped. */
-const char *backup_write_last(const struct host *h);
+const char *backup_write_last(const struct host *h, const char *purpose);
 bool backup_if_due(const struct host *h);
 
 /* These follow the setting `backup`, and take the lock only for the snapshot. */

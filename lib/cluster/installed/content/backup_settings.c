@@ -140,30 +140,30 @@ bool backup_settings_check(const char *key, yyjson_mut_val *backup)
     return ok && (json_find(backup, "caFile") == NULL || inline_ca(backup));
 }
 
-bool backup_settings_are_complete(yyjson_mut_val *cluster)
+bool backup_settings_are_complete(const struct cluster_state *cluster)
 {
-    const char *to = json_str(cluster, "backup.to");
+    const char *to = cluster->backup.to;
 
-    if (*to == '\0' && (yyjson_mut_is_true(json_find(cluster, "backup.volumes")) ||
-                        yyjson_mut_arr_size(json_find(cluster, "backup.encryptTo")) > 0)) {
+    if (*to == '\0' &&
+        (cluster->backup.volumes || yyjson_mut_arr_size(cluster->backup.encrypt_to) > 0)) {
         return fail("backup.volumes and backup.encryptTo are for backups that leave the machine; "
                     "set backup.to, or set them to false and []");
     }
-    return !place_is_s3(to) || *json_str(cluster, "backup.endpoint") != '\0' ||
+    return !place_is_s3(to) || *cluster->backup.endpoint != '\0' ||
            fail("backup.to is a bucket, so backup.endpoint must be the URL of its store");
 }
 
-int64_t backup_interval_s(yyjson_mut_val *cluster)
+int64_t backup_interval_s(const struct cluster_state *cluster)
 {
     uint64_t ms;
 
-    return interval_ms(json_find(cluster, "backup.interval"), &ms) ? (int64_t)(ms / 1000) : 0;
+    return interval_ms(cluster->backup.interval, &ms) ? (int64_t)(ms / 1000) : 0;
 }
 
-bool backup_is_sent(yyjson_mut_val *cluster, bool is_server)
+bool backup_is_sent(const struct cluster_state *cluster, bool is_server)
 {
-    return *json_str(cluster, "backup.to") != '\0' && backup_interval_s(cluster) > 0 &&
-           (is_server || yyjson_mut_is_true(json_find(cluster, "backup.volumes")));
+    return *cluster->backup.to != '\0' && backup_interval_s(cluster) > 0 &&
+           (is_server || cluster->backup.volumes);
 }
 
 /* --- reaching the place ----------------------------------------------------------------------- */
@@ -195,24 +195,14 @@ static bool find_credentials(struct s3_credentials *c)
                 ", readable only by root");
 }
 
-/* The machine's setting, or the configuration file's on a machine that is no member. */
-static const char *
-proxy_setting(yyjson_mut_val *settings, const char *key, const char *upper, const char *lower)
-{
-    yyjson_mut_val *machine = json_parse(files_read(HOST_MACHINE));
-
-    return or_variable(or_variable(json_str(machine != NULL ? machine : settings, key), upper),
-                       lower);
-}
-
-static bool find_proxy(yyjson_mut_val *settings, struct s3 *s)
+static bool find_proxy(const struct host *h, struct s3 *s)
 {
     const char *url = s->server->address.tls
-                          ? proxy_setting(settings, "httpsProxy", "HTTPS_PROXY", "https_proxy")
-                          : proxy_setting(settings, "httpProxy", "HTTP_PROXY", "http_proxy");
+                          ? or_variable(or_variable(h->https_proxy, "HTTPS_PROXY"), "https_proxy")
+                          : or_variable(or_variable(h->http_proxy, "HTTP_PROXY"), "http_proxy");
 
     if (*url == '\0' ||
-        http_is_direct(s->server, proxy_setting(settings, "noProxy", "NO_PROXY", "no_proxy"))) {
+        http_is_direct(s->server, or_variable(or_variable(h->no_proxy, "NO_PROXY"), "no_proxy"))) {
         return true;
     }
     s->proxy = http_server_parse(strstr(url, "://") != NULL ? url : textf("http://%s", url));
@@ -220,9 +210,10 @@ static bool find_proxy(yyjson_mut_val *settings, struct s3 *s)
            fail("backups need a proxy of the form http[s]://[USER:PASSWORD@]HOST[:PORT]");
 }
 
-bool backup_open_place(yyjson_mut_val *cluster, const char *path, struct s3 **ret_s3)
+bool backup_open_place(const struct host *h, const char *path, struct s3 **ret_s3)
 {
-    const char *region = or_variable(json_str(cluster, "backup.region"), "AWS_REGION");
+    const struct cluster_state *cluster = &h->cluster;
+    const char *region = or_variable(cluster->backup.region, "AWS_REGION");
     struct s3 *s = place_is_s3(path) ? scratch_alloc(sizeof *s) : NULL;
 
     *ret_s3 = s;
@@ -233,11 +224,10 @@ bool backup_open_place(yyjson_mut_val *cluster, const char *path, struct s3 **re
         return fail("the URL of a backup must start with s3://BUCKET");
     }
     s->region = *region != '\0' ? s3_escape(region, "") : "us-east-1";
-    s->ca = json_str(cluster, "backup.ca");
-    s->server =
-        http_server_parse(or_variable(json_str(cluster, "backup.endpoint"), "AWS_ENDPOINT_URL"));
+    s->ca = cluster->backup.ca;
+    s->server = http_server_parse(or_variable(cluster->backup.endpoint, "AWS_ENDPOINT_URL"));
     if (s->server == NULL) {
         return fail("name the store of %s with --s3-endpoint https://HOST[:PORT]", path);
     }
-    return find_credentials(&s->credentials) && find_proxy(cluster, s);
+    return find_credentials(&s->credentials) && find_proxy(h, s);
 }

@@ -4,19 +4,18 @@
 #define CLUSTER_INSTALLED_BACKUP_SETTINGS_H
 
 #include "cluster/backup/place.h"
+#include "cluster/installed/state/state.h"
 #include "cluster/plan/paths.h"
-
-#define BACKUP_CREDENTIALS HOST_ETC "/s3-credentials"
 
 /* Also replaces `caFile` with `ca`, its content. */
 bool backup_settings_check(const char *key, yyjson_mut_val *backup);
-/* Whether the members fit together. `cluster` has the setting, here and below. */
-bool backup_settings_are_complete(yyjson_mut_val *cluster);
+/* Whether the members fit together. */
+bool backup_settings_are_complete(const struct cluster_state *cluster);
 /* 0: no scheduled backups. */
-int64_t backup_interval_s(yyjson_mut_val *cluster);
+int64_t backup_interval_s(const struct cluster_state *cluster);
 /* Whether scheduled backups leave a machine of this role. */
-bool backup_is_sent(yyjson_mut_val *cluster, bool is_server);
+bool backup_is_sent(const struct cluster_state *cluster, bool is_server);
 /* Gives the first argument of the functions in place.h for this path or URL. */
-bool backup_open_place(yyjson_mut_val *cluster, const char *path, struct s3 **ret_s3);
+bool backup_open_place(const struct host *h, const char *path, struct s3 **ret_s3);
 
 #endif

@@ -19,7 +19,7 @@ static bool ask_for_missing(const struct host *h, struct api *api)
 {
     const char *missing = "";
 
-    JSON_EACH_KEY(name, runtime_handlers(h->machine)) {
+    JSON_EACH_KEY(name, runtime_handlers(h)) {
         if (api_get(api, textf(CLASSES "/%s", class_of(json_str(name, "")))).code == 404) {
             missing = textf("%s,%s", missing, json_str(name, ""));
         }

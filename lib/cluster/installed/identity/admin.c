@@ -66,7 +66,7 @@ static bool admin_replace(struct kvs_view text)
 
 bool admin_write(const struct host *h)
 {
-    const char *virtual = json_str(h->cluster, "virtualAddress");
+    const char *virtual = h->cluster.virtual_address;
     const char *pair = text_of(files_read(HOST_PKI "/admin.pem"));
     const char *cert = strstr(pair, "-----BEGIN CERTIFICATE");
     const char *key = strstr(pair, "-----BEGIN PRIVATE KEY");

@@ -6,7 +6,6 @@
 
 #include "base/checksum.h"
 #include "cluster/installed/state/keys.h"
-#include "cluster/installed/network/nat.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/deadline.h"
@@ -15,8 +14,8 @@
 #include "kube/access/auth/removed.h"
 #include "kube/access/pki/authority.h"
 #include "kube/access/pki/request.h"
-#include "kube/object/rest/proxy_user.h"
 #include "kube/object/json/lists.h"
+#include "kube/object/rest/proxy_user.h"
 
 #define REQUESTS "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 
@@ -95,20 +94,20 @@ static bool leaf_is_used(const struct host *h, const struct leaf *leaf)
 
 static void add_api_names(const struct host *h, yyjson_mut_val *names)
 {
-    for (long long n = 0; n <= json_decimal(h->cluster, "restores"); n++) {
+    for (long long n = 0; n <= h->cluster.restores; n++) {
         json_push(names, plan_server_name(n));
     }
     json_push(names, "kubernetes.default");
     json_push(names, "kubernetes.default.svc");
-    json_push(names, textf("kubernetes.default.svc.%s", json_str(h->cluster, "clusterDomain")));
-    json_push(names, plan_service_address(json_str(h->cluster, "serviceCIDR"), 1));
-    if (*json_str(h->machine, "secondAddress") != '\0') {
-        json_push(names, json_str(h->machine, "secondAddress"));
+    json_push(names, textf("kubernetes.default.svc.%s", h->cluster.domain));
+    json_push(names, plan_service_address(h->cluster.service_cidr, 1));
+    if (*h->second_address != '\0') {
+        json_push(names, h->second_address);
     }
-    if (*json_str(h->cluster, "virtualAddress") != '\0') {
-        json_push(names, json_str(h->cluster, "virtualAddress"));
+    if (*h->cluster.virtual_address != '\0') {
+        json_push(names, h->cluster.virtual_address);
     }
-    JSON_EACH(name, kube_json_get(h->cluster, "tlsSANs")) {
+    JSON_EACH(name, h->cluster.tls_sans) {
         json_push(names, json_str(name, ""));
     }
 }
@@ -119,8 +118,7 @@ static const char *leaf_uid(const struct host *h, const struct leaf *leaf)
     if (text_is(leaf->name, "admin") || leaf->names == NAMES_API || leaf->names == NAMES_LOOPBACK) {
         return NULL;
     }
-    return textf(KUBE_REMOVED_UID "%s",
-                 json_str(h->machine, leaf->user == NULL ? "nodeTag" : "id"));
+    return textf(KUBE_REMOVED_UID "%s", leaf->user == NULL ? h->node_tag : h->id);
 }
 
 /* An empty tag is not needed, and a signer of release 0.3.0 drops it. */
@@ -141,7 +139,7 @@ static struct kube_pki_subject leaf_subject(const struct host *h, const struct l
     }
     if (leaf->names != NAMES_NONE && leaf->names != NAMES_LOOPBACK) {
         json_push(names, h->name);
-        json_push(names, nat_node_address(h));
+        json_push(names, host_node_address(h));
     }
     if (leaf->names == NAMES_API) {
         add_api_names(h, names);
@@ -233,13 +231,18 @@ static bool leaf_is_current(const struct host *h,
 
 /* --- on servers ------------------------------------------------------------------------------- */
 
+static const char *introducer_chain(const struct keys *keys)
+{
+    return keys->introducer.expires_s > time(NULL) ? keys->introducer.chain : "";
+}
+
 /* Cross-signed CAs are for clients that still trust an earlier CA. The CA itself comes last, for
  * `keelson join`. */
-static const char *api_chain(yyjson_mut_val *keys)
+static const char *api_chain(const struct keys *keys)
 {
-    const char *chain = "";
+    const char *chain = introducer_chain(keys);
 
-    JSON_EACH(cert, kube_json_get(keys, "crossSigned")) {
+    JSON_EACH(cert, keys->cross_signed) {
         chain = textf("%s%s", chain, json_str(cert, ""));
     }
     return textf("%s%s", chain, json_str(keys_signer(keys, "cluster"), "cert"));
@@ -270,22 +273,32 @@ new_pair(yyjson_mut_val *signer, const struct kube_pki_subject *subject, const c
     return textf("%s%s%s", text_of(buf_view(&cert)), chain, key);
 }
 
+static bool has_current_introducer(const struct leaf *leaf, const struct keys *keys)
+{
+    const char *chain = keys->introducer.chain;
+    bool has_it = *chain != '\0' && strstr(text_of(files_read(leaf_path(leaf))), chain) != NULL;
+
+    return has_it == (*introducer_chain(keys) != '\0');
+}
+
 static bool
-leaf_issue(const struct host *h, yyjson_mut_val *keys, const struct leaf *leaf, bool renew)
+leaf_issue(const struct host *h, const struct keys *keys, const struct leaf *leaf, bool renew)
 {
     yyjson_mut_val *signer = keys_signer(keys, leaf->authority);
     const struct kube_pki_subject subject = leaf_subject(h, leaf);
+    bool is_api = leaf->names == NAMES_API;
     const char *pair;
 
-    if (!renew && leaf_is_current(h, leaf, &subject, json_str(signer, "cert"))) {
+    if (!renew && leaf_is_current(h, leaf, &subject, json_str(signer, "cert")) &&
+        (!is_api || has_current_introducer(leaf, keys))) {
         return true;
     }
-    pair = new_pair(signer, &subject, leaf->names == NAMES_API ? api_chain(keys) : "");
+    pair = new_pair(signer, &subject, is_api ? api_chain(keys) : "");
     return pair != NULL && files_write(leaf_path(leaf),
                                        view_str(textf("%s%s", leaf_heading(&subject), pair)), 0600);
 }
 
-const char *certificates_for_successor(yyjson_mut_val *keys)
+const char *certificates_for_successor(const struct keys *keys)
 {
     const struct kube_pki_subject subject = {.common_name = "keelson-restore",
                                              .organization = "system:masters",
@@ -296,9 +309,9 @@ const char *certificates_for_successor(yyjson_mut_val *keys)
 }
 
 /* The store reads the file again by itself. Its first line stands for the inputs. */
-static bool write_revocations(const struct host *h, yyjson_mut_val *keys)
+static bool write_revocations(const struct host *h, const struct keys *keys)
 {
-    yyjson_mut_val *removed = json_find(h->cluster, "removedServers");
+    yyjson_mut_val *removed = h->cluster.removed_servers;
     const char *inputs =
         textf("%zu%s%s", ARRAY_LEN(leaves), json_text(removed), keys_bundle(keys, "store"));
     const char *heading =
@@ -321,7 +334,7 @@ static bool write_revocations(const struct host *h, yyjson_mut_val *keys)
         }
     }
     buf_append_str(&text, heading);
-    JSON_EACH(all, kube_json_get(keys, "authorities")) {
+    JSON_EACH(all, keys->authorities) {
         const struct kube_pki_authority ca = authority_of(kube_json_get(all, "store"));
 
         if (kube_pki_revoke(&ca, subjects, n, &text, &error) != 0) {
@@ -331,7 +344,7 @@ static bool write_revocations(const struct host *h, yyjson_mut_val *keys)
     return files_write(HOST_STORE_CRL, text_take(&text), 0600);
 }
 
-bool certificates_need_backdating(yyjson_mut_val *keys)
+bool certificates_need_backdating(const struct keys *keys)
 {
     struct kube_pki_life life;
 
@@ -339,10 +352,10 @@ bool certificates_need_backdating(yyjson_mut_val *keys)
            is_from_future(life, false);
 }
 
-bool certificates_backdate(yyjson_mut_val *keys, const void *unused)
+bool certificates_backdate(struct keys *keys, const void *unused)
 {
     (void)unused;
-    JSON_EACH_KEY(name, yyjson_mut_arr_get_first(kube_json_get(keys, "authorities"))) {
+    JSON_EACH_KEY(name, yyjson_mut_arr_get_first(keys->authorities)) {
         yyjson_mut_val *signer = yyjson_mut_obj_iter_get_val(name);
         const struct kube_pki_authority ca = authority_of(signer);
         struct kvs_error error;
@@ -361,7 +374,7 @@ static bool write_text(const char *name, const char *text)
     return files_write(textf(HOST_PKI "/%s", name), view_str(text), 0600);
 }
 
-static bool write_signer(yyjson_mut_val *keys, const char *name)
+static bool write_signer(const struct keys *keys, const char *name)
 {
     yyjson_mut_val *signer = keys_signer(keys, name);
 
@@ -369,17 +382,23 @@ static bool write_signer(yyjson_mut_val *keys, const char *name)
                       textf("%s%s", json_str(signer, "cert"), json_str(signer, "key")));
 }
 
+static bool write_if_any(const char *path, const char *text)
+{
+    return *text == '\0' ? files_remove(path) : files_write(path, view_str(text), 0600);
+}
+
 static bool write_server(const struct host *h, bool renew)
 {
     static const char *const authorities[] = {KEYS_AUTHORITIES};
-    yyjson_mut_val *keys = keys_load();
+    struct keys *keys = keys_load();
     bool ok = keys != NULL &&
               (!certificates_need_backdating(keys) ||
                (certificates_backdate(keys, NULL) && keys_save(keys))) &&
               write_revocations(h, keys) && write_signer(keys, "cluster") &&
-              write_signer(keys, "kubelet") &&
-              write_text("sa.key", json_str(keys, "serviceAccount.private")) &&
-              write_text("sa.pub", json_str(keys, "serviceAccount.public"));
+              write_signer(keys, "kubelet") && write_text("sa.key", keys->tokens.private_key) &&
+              write_text("sa.pub", keys->tokens.public_keys) &&
+              write_if_any(HOST_EXTERNAL_CA, keys->store.ca) &&
+              write_if_any(HOST_EXTERNAL_PAIR, keys->store.pair);
 
     (void)chmod(HOST_PKI "/sa.pub", 0600); /* the CIS benchmark wants this of all files here */
     for (size_t i = 0; ok && i < ARRAY_LEN(authorities); i++) {
@@ -393,7 +412,7 @@ static bool write_server(const struct host *h, bool renew)
 
 bool certificates_add_proxy(const struct host *h)
 {
-    yyjson_mut_val *keys = keys_load();
+    struct keys *keys = keys_load();
 
     return keys != NULL && leaf_issue(h, keys, leaf_named("proxy"), false);
 }
@@ -403,7 +422,7 @@ bool certificates_write(const struct host *h, bool renew)
     if (h->is_server) {
         return write_server(h, renew);
     }
-    return write_text("cluster-ca.crt", json_str(h->cluster, "trust.cluster"));
+    return write_text("cluster-ca.crt", h->cluster.trust.cluster);
 }
 
 /* --- on workers ------------------------------------------------------------------------------- */
@@ -430,7 +449,7 @@ static const char *request_wait(struct api *api, const char *body)
 {
     struct api_response r = api_call(api, "POST", REQUESTS, NULL, body);
     const char *name = json_str(r.body, "metadata.name");
-    struct deadline deadline = deadline_in(SIGNING_MS);
+    struct deadline deadline = deadline_for(SIGNING_MS, "the cluster to sign a certificate");
 
     while (r.ok && *json_str(r.body, "status.certificate") == '\0' && deadline_pause(&deadline)) {
         yyjson_mut_val *denial;
@@ -458,7 +477,8 @@ static const char *request_wait(struct api *api, const char *body)
 bool certificates_request(const struct host *h, struct api *api, const char *name, bool renew)
 {
     const struct leaf *leaf = leaf_named(name);
-    const char *ca = json_str(kube_json_get(h->cluster, "trust"), leaf->authority);
+    const char *ca =
+        text_is(leaf->authority, "kubelet") ? h->cluster.trust.kubelet : h->cluster.trust.cluster;
     const struct kube_pki_subject subject = leaf_subject(h, leaf);
     const char *key;
     const char *body;

@@ -4,6 +4,7 @@
 #ifndef KEELSON_HOST_CERTIFICATES_H
 #define KEELSON_HOST_CERTIFICATES_H
 
+#include "cluster/installed/state/keys.h"
 #include "cluster/installed/state/state.h"
 #include "cluster/script/api.h"
 
@@ -14,12 +15,12 @@
 bool certificates_write(const struct host *h, bool renew);
 
 /* Whether the CAs are not valid yet: release 0.3.0 made them while the clock was ahead. */
-bool certificates_need_backdating(yyjson_mut_val *keys);
-/* Repairs that; a shared_change_fn. Their keys stay, and so does what they have signed. */
-bool certificates_backdate(yyjson_mut_val *keys, const void *unused);
+bool certificates_need_backdating(const struct keys *keys);
+/* Repairs that; a shared_keys_fn. Their keys stay, and so does what they have signed. */
+bool certificates_backdate(struct keys *keys, const void *unused);
 
 /* An administrator's certificate and key that last as long as the CA. */
-const char *certificates_for_successor(yyjson_mut_val *keys);
+const char *certificates_for_successor(const struct keys *keys);
 
 /* For servers: issues kube-proxy's certificate, which is then renewed with the others. */
 bool certificates_add_proxy(const struct host *h);

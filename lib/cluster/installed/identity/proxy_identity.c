@@ -10,7 +10,7 @@
 
 bool proxy_identity_sync(const struct host *h, struct api *api, bool renew)
 {
-    JSON_EACH_KEY(name, json_find(h->cluster, "servers")) {
+    JSON_EACH_KEY(name, h->cluster.servers) {
         struct api_response r;
 
         if (yyjson_mut_equals_str(name, h->name)) {

@@ -19,10 +19,10 @@ bool removal_admit(struct host *h, struct api *api)
     if (!r.ok && r.code != 403 && r.code != 404) { /* servers of 0.3.0 have no such Secret */
         return fail("cannot read the list of removed machines: %s", r.message);
     }
-    json_set(h->machine, "nodeTag", kube_json_get(data_of(r), json_str(h->machine, "name")));
+    h->node_tag = text_of(kube_json_get_str(data_of(r), h->name));
     /* An earlier attempt to join has failed, and was removed. */
-    if (json_has(json_find(h->cluster, "removedServers"), json_str(h->machine, "id"))) {
-        json_set_str(h->machine, "id", text_hex(keys_random(16)));
+    if (json_has(h->cluster.removed_servers, h->id)) {
+        h->id = text_hex(keys_random(16));
     }
     return true;
 }
@@ -50,7 +50,7 @@ static bool write_tags(const struct host *h, struct api *api, const char *name, 
             (*uid == '\0' || !view_starts_with(kube_json_get_str(data_of(r), name), start))) {
             json_set_str(json_object(r.body, "data"), name, tag);
         }
-        JSON_EACH(id, json_find(h->cluster, "removedServers")) {
+        JSON_EACH(id, h->cluster.removed_servers) {
             json_set_str(json_object(r.body, "data"), textf("_%s", json_str(id, "")), "");
         }
         r = api_call(api, "PUT", REMOVAL_SECRET, NULL, json_text(r.body));
@@ -91,7 +91,7 @@ bool removal_serve(const struct host *h, struct api *api)
         const char *uid = text_of(FIELD_TEXT(JSON_AS(corev1_node, node), metadata, uid));
         struct api_response r;
 
-        if (kube_json_get(json_find(h->cluster, "servers"), name) != NULL) {
+        if (cluster_has_server(&h->cluster, name)) {
             continue;
         }
         if (!write_tags(h, api, name, uid)) {

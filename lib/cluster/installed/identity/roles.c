@@ -2,8 +2,8 @@
 
 #include "cluster/installed/identity/certificates.h"
 #include "cluster/installed/identity/lock.h"
-#include "cluster/installed/network/nat.h"
 #include "cluster/installed/identity/removal.h"
+#include "kube/object/meta/behind_nat.h"
 #include "kube/object/rest/proxy_user.h"
 
 #define RBAC   "/apis/rbac.authorization.k8s.io/v1"
@@ -47,6 +47,8 @@ static const struct role {
      "{apiGroups: [\"\"], resources: [nodes], verbs: [get, list]}", false},
     {"keelson:client-address", NODES ", " JOINER, NULL,
      "{nonResourceURLs: [" NAT_ECHO_PATH "], verbs: [get]}", false},
+    {"keelson:downloads", NODES, NULL,
+     "{nonResourceURLs: [\"" ROLES_DOWNLOADS "/*\"], verbs: [get]}", false},
     /* For `keelson reset`. NodeRestriction limits a node to its own object. */
     {"keelson:leave", NODES, NULL, "{apiGroups: [\"\"], resources: [nodes], verbs: [delete]}",
      false},

@@ -1,28 +1,30 @@
 #include "cluster/installed/identity/shared.h"
 
 #include "cluster/installed/state/keys.h"
-#include "cluster/installed/procedures/settings.h"
 #include "cluster/script/deadline.h"
 
 #define KEYS SHARED_SECRETS "/keelson-keys"
 
 enum { CONFLICTS_MS = 15000 };
 
-yyjson_mut_val *shared_decode_cluster(struct api_response r)
+struct cluster_state *shared_decode_cluster(struct api_response r)
 {
-    return json_parse(text_from_base64(json_str(r.body, "data.cluster")));
+    yyjson_mut_val *json = json_parse(text_from_base64(json_str(r.body, "data.cluster")));
+    struct cluster_state *cluster = scratch_alloc(sizeof *cluster);
+
+    return json != NULL && cluster_from_json(cluster, json) == NULL ? cluster : NULL;
 }
 
-static yyjson_mut_val *cluster_of(struct api_response r)
+static struct cluster_state *cluster_of(struct api_response r)
 {
-    yyjson_mut_val *cluster = shared_decode_cluster(r);
+    struct cluster_state *cluster = shared_decode_cluster(r);
 
     if (r.code == 401) {
         (void)fail("the API server rejects this machine's credentials; if they have expired, run "
                    "keelson join with a token from keelson token create --allow-node NAME");
     } else if (!r.ok) {
         (void)fail("cannot read the cluster's settings: %s", r.message);
-    } else if (*json_str(cluster, "trust.cluster") == '\0') {
+    } else if (cluster == NULL || *cluster->trust.cluster == '\0') {
         (void)fail("the Secret kube-system/keelson-cluster is damaged; delete it, and a server "
                    "writes it again");
     } else {
@@ -31,36 +33,53 @@ static yyjson_mut_val *cluster_of(struct api_response r)
     return NULL;
 }
 
-static yyjson_mut_val *keys_of(struct api_response r, const char *seal_key)
+/* During a rotation of the seal, either key may be in use. */
+static struct keys *keys_of(struct api_response r, const char *seal_key, const char *next_key)
 {
-    const char *text = keys_unseal(seal_key, json_str(r.body, "data.keys"));
+    const char *sealed = json_str(r.body, "data.keys");
+    const char *text = keys_unseal(seal_key, sealed);
 
     if (!r.ok) {
         (void)fail("cannot read the cluster's keys: %s", r.message);
         return NULL;
     }
-    if (text == NULL) {
+    if (text == NULL && (text = keys_unseal(next_key, sealed)) == NULL) {
         (void)fail("cannot decrypt the Secret kube-system/keelson-keys; delete it, and a server "
                    "writes it again");
         return NULL;
     }
-    return json_parse(view_str(text));
+    return keys_from_json(json_parse(view_str(text)), "the Secret kube-system/keelson-keys");
 }
 
-yyjson_mut_val *shared_get_cluster(struct api *api)
+struct cluster_state *shared_get_cluster(struct api *api)
 {
     return cluster_of(api_get(api, SHARED_CLUSTER));
 }
 
-yyjson_mut_val *shared_get_keys(struct api *api, const char *seal_key)
+struct keys *shared_get_keys(struct api *api, const char *seal_key)
 {
-    return keys_of(api_get(api, KEYS), seal_key);
+    return keys_of(api_get(api, KEYS), seal_key, "");
 }
 
-void shared_set_trust(yyjson_mut_val *cluster, yyjson_mut_val *keys)
+struct keys *shared_read_keys(struct api *api, const struct keys *own)
 {
-    json_set_str(json_object(cluster, "trust"), "cluster", keys_bundle(keys, "cluster"));
-    json_set_str(json_object(cluster, "trust"), "kubelet", keys_bundle(keys, "kubelet"));
+    return keys_of(api_get(api, KEYS), own->seal_key, own->next_seal_key);
+}
+
+void shared_set_trust(struct cluster_state *cluster, const struct keys *keys)
+{
+    cluster->trust.cluster = keys_bundle(keys, "cluster");
+    cluster->trust.kubelet = keys_bundle(keys, "kubelet");
+}
+
+static const char *encode_keys(const struct keys *keys)
+{
+    return keys_seal(keys->seal_key, json_text(keys_to_json(keys)));
+}
+
+static const char *encode_cluster(const struct cluster_state *cluster)
+{
+    return text_base64(view_str(json_text(cluster_to_json(cluster))));
 }
 
 static bool publish(struct api *api, const char *name, const char *base64)
@@ -72,52 +91,51 @@ static bool publish(struct api *api, const char *name, const char *base64)
                            name, name, base64));
 }
 
-static bool publish_keys(struct api *api, yyjson_mut_val *keys)
+bool shared_publish_cluster(struct api *api, const struct cluster_state *cluster)
 {
-    return publish(api, "keys", keys_seal(json_str(keys, "sealKey"), json_text(keys)));
+    return publish(api, "cluster", encode_cluster(cluster));
 }
 
-bool shared_publish_cluster(struct api *api, yyjson_mut_val *cluster)
+bool shared_publish(const struct host *h, struct api *api)
 {
-    return publish(api, "cluster", text_base64(view_str(json_text(cluster))));
-}
+    struct keys *keys = keys_load();
 
-bool shared_publish(struct host *h, struct api *api)
-{
-    yyjson_mut_val *keys = keys_load();
-
-    return keys != NULL && publish_keys(api, keys) && shared_publish_cluster(api, h->cluster);
+    return keys != NULL && publish(api, "keys", encode_keys(keys)) &&
+           shared_publish_cluster(api, &h->cluster);
 }
 
 static bool fetch_keys(struct api *api)
 {
-    yyjson_mut_val *keys = keys_load();
-    struct api_response r = api_get(api, KEYS);
+    struct keys *keys = keys_load();
+    struct api_response r;
 
-    if (keys != NULL && r.code == 404) {
-        return publish_keys(api, keys);
+    if (keys == NULL) {
+        return false;
     }
-    keys = keys == NULL ? NULL : keys_of(r, json_str(keys, "sealKey"));
+    r = api_get(api, KEYS);
+    if (r.code == 404) {
+        return publish(api, "keys", encode_keys(keys));
+    }
+    keys = keys_of(r, keys->seal_key, keys->next_seal_key);
     return keys != NULL && keys_save(keys);
 }
 
 bool shared_fetch(struct host *h, struct api *api)
 {
     struct api_response r = api_get(api, SHARED_CLUSTER);
-    yyjson_mut_val *cluster = h->cluster;
+    const struct cluster_state *cluster;
 
     if (r.code == 404 && h->is_server) {
-        cluster = shared_publish_cluster(api, cluster) ? cluster : NULL;
-    } else {
-        cluster = cluster_of(r);
+        return shared_publish_cluster(api, &h->cluster) && fetch_keys(api) && host_save(h);
     }
-    if (cluster != NULL && !text_is(json_str(cluster, "id"), json_str(h->cluster, "id"))) {
+    cluster = cluster_of(r);
+    if (cluster != NULL && !text_is(cluster->id, h->cluster.id)) {
         return fail("the API server belongs to another cluster");
     }
     if (cluster == NULL || (h->is_server && !fetch_keys(api))) {
         return false;
     }
-    h->cluster = cluster;
+    h->cluster = *cluster;
     return host_save(h);
 }
 
@@ -129,17 +147,11 @@ static struct api_response replace(
     return api_call(api, "PUT", path, NULL, json_text(r.body));
 }
 
-static void next_generation(yyjson_mut_val *cluster)
-{
-    json_set(cluster, "generation",
-             jsonf("%lld", (long long)kube_json_get_int(cluster, "generation", 0) + 1));
-}
-
-bool shared_change(struct host *h, struct api *api, shared_change_fn *change, const void *argument)
+bool shared_change(struct host *h, struct api *api, shared_cluster_fn *change, const void *argument)
 {
     struct deadline deadline = deadline_in(CONFLICTS_MS);
+    struct cluster_state *cluster;
     struct api_response r;
-    yyjson_mut_val *cluster;
 
     do {
         r = api_get(api, SHARED_CLUSTER);
@@ -147,46 +159,44 @@ bool shared_change(struct host *h, struct api *api, shared_change_fn *change, co
         if (cluster == NULL || !change(cluster, argument)) {
             return false;
         }
-        if (!kube_json_equal(cluster, cluster_of(r))) {
-            next_generation(cluster);
-            r = replace(api, SHARED_CLUSTER, r, "cluster",
-                        text_base64(view_str(json_text(cluster))));
+        if (!kube_json_equal(cluster_to_json(cluster), cluster->stored)) {
+            cluster->generation++;
+            r = replace(api, SHARED_CLUSTER, r, "cluster", encode_cluster(cluster));
         }
     } while (r.code == 409 && deadline_pause(&deadline));
     if (!r.ok) {
         return fail("cannot change the cluster's settings: %s", r.message);
     }
-    h->cluster = cluster;
+    h->cluster = *cluster;
     return host_save(h);
 }
 
-static bool announce_keys(yyjson_mut_val *cluster, const void *keys)
+static bool announce_keys(struct cluster_state *cluster, const void *keys)
 {
-    shared_set_trust(cluster, json_parse(view_str(keys)));
-    next_generation(cluster);
+    shared_set_trust(cluster, keys);
+    cluster->generation++;
     return true;
 }
 
 bool shared_change_keys(struct host *h,
                         struct api *api,
-                        shared_change_fn *change,
+                        shared_keys_fn *change,
                         const void *argument)
 {
     struct deadline deadline = deadline_in(CONFLICTS_MS);
-    yyjson_mut_val *keys = keys_load();
-    const char *seal_key = json_str(keys, "sealKey");
+    const struct keys *own = keys_load();
     struct api_response r;
+    struct keys *keys;
 
+    if (own == NULL) {
+        return false;
+    }
     do {
         const char *sealed;
 
         r = api_get(api, KEYS);
-        keys = keys == NULL ? NULL : keys_of(r, seal_key);
-        if (keys == NULL || !change(keys, argument)) {
-            return false;
-        }
-        sealed = keys_seal(seal_key, json_text(keys));
-        if (sealed == NULL) {
+        keys = keys_of(r, own->seal_key, own->next_seal_key);
+        if (keys == NULL || !change(keys, argument) || (sealed = encode_keys(keys)) == NULL) {
             return false;
         }
         r = replace(api, KEYS, r, "keys", sealed);
@@ -194,40 +204,46 @@ bool shared_change_keys(struct host *h,
     if (!r.ok) {
         return fail("cannot change the cluster's keys: %s", r.message);
     }
-    return keys_save(keys) && shared_change(h, api, announce_keys, json_text(keys));
+    return keys_save(keys) && shared_change(h, api, announce_keys, keys);
 }
 
-static bool merge(yyjson_mut_val *cluster, const void *given)
+static bool add_server(struct cluster_state *cluster, const void *host)
 {
-    return settings_merge(cluster, json_parse(view_str(given)), false);
-}
+    const struct host *h = host;
 
-bool shared_merge(struct host *h, struct api *api, yyjson_mut_val *given)
-{
-    return shared_change(h, api, merge, json_text(given));
-}
-
-static bool set_server(yyjson_mut_val *cluster, const void *argument)
-{
-    const char *const *entry = argument;
-    yyjson_mut_val *ids = json_object(cluster, "serverIDs");
-    yyjson_mut_val *id = kube_json_get(ids, entry[0]);
-
-    if (entry[1] == NULL) {
-        if (id != NULL) {
-            json_push(json_list(cluster, "removedServers"), json_str(id, ""));
-        }
-        json_set(json_object(cluster, "servers"), entry[0], NULL);
-        json_set(ids, entry[0], NULL);
-    } else {
-        json_set_str(json_object(cluster, "servers"), entry[0], entry[1]);
-        json_set_str(ids, entry[0], entry[2]);
-    }
+    json_set_str(cluster->servers, h->name, h->address);
+    json_set_str(cluster->server_ids, h->name, h->id);
     return true;
 }
 
-bool shared_set_server(struct host *h, struct api *api, const char *name, const char *address)
+static bool withdraw_server(struct cluster_state *cluster, const void *name)
 {
-    return shared_change(h, api, set_server,
-                         (const char *const[]){name, address, json_str(h->machine, "id")});
+    json_set(cluster->servers, name, NULL);
+    json_set(cluster->server_ids, name, NULL);
+    return true;
+}
+
+static bool remove_server(struct cluster_state *cluster, const void *name)
+{
+    yyjson_mut_val *id = kube_json_get(cluster->server_ids, name);
+
+    if (id != NULL) {
+        json_push(cluster->removed_servers, json_str(id, ""));
+    }
+    return withdraw_server(cluster, name);
+}
+
+bool shared_add_server(struct host *h, struct api *api)
+{
+    return shared_change(h, api, add_server, h);
+}
+
+bool shared_withdraw_server(struct host *h, struct api *api)
+{
+    return shared_change(h, api, withdraw_server, h->name);
+}
+
+bool shared_remove_server(struct host *h, struct api *api, const char *name)
+{
+    return shared_change(h, api, remove_server, name);
 }

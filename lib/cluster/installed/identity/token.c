@@ -3,9 +3,10 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "cluster/installed/state/keys.h"
 #include "cluster/installed/identity/roles.h"
 #include "cluster/installed/identity/shared.h"
+#include "cluster/installed/state/keys.h"
+#include "cluster/script/printable.h"
 #include "kube/access/pki/pin.h"
 #include "kube/object/json/fields.h"
 #include "kube/object/text/names.h"
@@ -86,7 +87,7 @@ bool token_claim_worker(const struct host *h,
     if (!kube_name_dns1123_subdomain(view_str(name), &messages)) {
         return fail("%s is not the name of a node", text_quoted(name));
     }
-    if (kube_json_get(json_find(h->cluster, "servers"), name) != NULL) {
+    if (cluster_has_server(&h->cluster, name)) {
         return fail("%s is a server; if that machine is gone, run keelson remove %s", name, name);
     }
     r = api_get(api, textf("/api/v1/nodes/%s", name));
@@ -128,21 +129,30 @@ bool token_may_become(struct api *api, yyjson_mut_val *node)
            fail(KUBE_JOINING_REFUSAL, name, name, name);
 }
 
-const char *token_create(
-    const struct host *h, struct api *api, bool for_server, int64_t ttl_s, yyjson_mut_val *claims)
+static const char *secret_field(yyjson_mut_val *secret, const char *name)
 {
-    yyjson_mut_val *keys = keys_load();
-    const char *id = random_word(TOKEN_ID_LEN);
-    const char *secret = random_word(TOKEN_SECRET_LEN);
-    struct kvs_view key = keys_random(KEYS_KEY_BYTES);
-    const char *sealed = for_server ? keys_seal(text_base64(key), json_str(keys, "sealKey")) : "";
-    uint8_t pin[KUBE_PKI_PIN_BYTES];
+    return text_of(text_from_base64(json_str(kube_json_get(secret, "data"), name)));
+}
+
+struct token token_make(struct kvs_view pin, bool for_server)
+{
+    return (struct token){pin, random_word(TOKEN_ID_LEN), random_word(TOKEN_SECRET_LEN),
+                          for_server ? text_base64(keys_random(KEYS_KEY_BYTES)) : NULL};
+}
+
+bool token_register(struct api *api,
+                    const struct token *token,
+                    int64_t ttl_s,
+                    yyjson_mut_val *claims)
+{
+    const struct keys *keys = keys_load();
+    bool for_server = token->key != NULL;
+    const char *sealed = keys != NULL && for_server ? keys_seal(token->key, keys->seal_key) : "";
     struct api_response r;
     const char *uid;
 
-    if (keys == NULL || sealed == NULL ||
-        !kube_pki_pin(view_str(json_str(keys_signer(keys, "cluster"), "cert")), pin)) {
-        return NULL;
+    if (keys == NULL || sealed == NULL) {
+        return false;
     }
     r = api_call(
         api, "POST", SHARED_SECRETS, NULL,
@@ -151,27 +161,57 @@ const char *token_create(
               "\"token-secret\":\"%s\",\"expiration\":\"%s\",\"description\":\"%s\","
               "\"usage-bootstrap-authentication\":\"true\","
               "\"auth-extra-groups\":\"" ROLES_JOINERS "\",\"keelson-key\":\"%s\"}}",
-              id, id, secret, text_time(time(NULL) + ttl_s), for_server ? "server" : "worker",
-              sealed));
+              token->id, token->id, token->secret, text_time(time(NULL) + ttl_s),
+              for_server ? "server" : "worker", sealed));
+    if (r.code == 409) {
+        r = api_get(api, textf(SECRET, token->id));
+        if (r.ok && !text_is(secret_field(r.body, "token-secret"), token->secret)) {
+            return fail("the cluster has another token with the ID %s", token->id);
+        }
+    }
     if (!r.ok) {
-        (void)fail("cannot create a token: %s", r.message);
-        return NULL;
+        return fail("cannot create a token: %s", r.message);
     }
     uid = json_str(r.body, "metadata.uid");
-    if (!(for_server ? allow_keys(api, id, uid) : allow_claims(api, id, uid, claims))) {
+    return for_server ? allow_keys(api, token->id, uid) : allow_claims(api, token->id, uid, claims);
+}
+
+const char *token_create(struct api *api, bool for_server, int64_t ttl_s, yyjson_mut_val *claims)
+{
+    const struct keys *keys = keys_load();
+    uint8_t pin[KUBE_PKI_PIN_BYTES];
+    struct token token;
+
+    if (keys == NULL ||
+        !kube_pki_pin(view_str(json_str(keys_signer(keys, "cluster"), "cert")), pin)) {
         return NULL;
     }
-    return textf("keelson join %s%s --token %s", h->address, for_server ? " --control-plane" : "",
-                 token_print(&(struct token){view_make(pin, sizeof pin), id, secret,
-                                             for_server ? text_base64(key) : NULL}));
+    token = token_make(view_make(pin, sizeof pin), for_server);
+    return token_register(api, &token, ttl_s, claims) ? token_print(&token) : NULL;
 }
 
-static const char *secret_field(yyjson_mut_val *secret, const char *name)
+const char *token_join_command(const struct host *h, const char *token)
 {
-    return text_of(text_from_base64(json_str(kube_json_get(secret, "data"), name)));
+    struct token parsed;
+    bool for_server = token_parse(token, &parsed) && parsed.key != NULL;
+
+    return textf("keelson join %s%s --token %s", h->address, for_server ? " --control-plane" : "",
+                 token);
 }
 
-yyjson_mut_val *token_get_keys(struct api *api, const struct token *token)
+const char *token_expiry(struct api *api, const char *token)
+{
+    struct token parsed;
+    const char *expires;
+
+    if (*token == '\0' || !token_parse(token, &parsed)) {
+        return "";
+    }
+    expires = secret_field(api_get(api, textf(SECRET, parsed.id)).body, "expiration");
+    return strcmp(expires, text_time(time(NULL))) > 0 ? text_printable(expires) : "";
+}
+
+struct keys *token_get_keys(struct api *api, const struct token *token)
 {
     struct api_response r = api_get(api, textf(SECRET, token->id));
     const char *seal_key = keys_unseal(token->key, secret_field(r.body, "keelson-key"));

@@ -54,9 +54,9 @@ static bool check_target(const char *dir)
     return !files_exists(dir) || files_is_dir(dir) || fail("dataDir: %s is not a folder", dir);
 }
 
-bool data_dir_choose(yyjson_mut_val *machine, yyjson_mut_val *given)
+bool data_dir_choose(struct host *h, const struct given *given)
 {
-    const char *named = json_str(given, "dataDir");
+    const char *named = given->data_dir;
     const char *dir = files_resolve(named);
     bool is_there = leads_to(HOST_DATA, dir);
 
@@ -69,13 +69,13 @@ bool data_dir_choose(yyjson_mut_val *machine, yyjson_mut_val *given)
                     "join, or on the only server restore, with the new dataDir",
                     files_resolve(HOST_DATA));
     }
-    json_set_str(machine, "dataDir", dir);
+    h->data_dir = dir;
     return disks_check_path(named) && (is_there || check_target(dir));
 }
 
-const char *data_dir_of(yyjson_mut_val *machine)
+const char *data_dir_of(const struct host *h)
 {
-    return *json_str(machine, "dataDir") != '\0' ? json_str(machine, "dataDir") : HOST_DATA;
+    return *h->data_dir != '\0' ? h->data_dir : HOST_DATA;
 }
 
 static bool redirect(const char *path, const char *target)
@@ -106,17 +106,17 @@ static bool redirect(const char *path, const char *target)
            files_make_dir(files_parent(path), 0755) && files_link(target, path);
 }
 
-bool data_dir_link(yyjson_mut_val *machine)
+bool data_dir_link(const struct host *h)
 {
-    const char *dir = json_str(machine, "dataDir");
+    const char *dir = h->data_dir;
 
     return *dir == '\0' ||
            (redirect(HOST_DATA, dir) && redirect(HOST_VOLUMES, textf("%s/volumes", dir)));
 }
 
-void data_dir_unlink(yyjson_mut_val *machine)
+void data_dir_unlink(const struct host *h)
 {
-    const char *dir = json_str(machine, "dataDir");
+    const char *dir = h->data_dir;
     const char *volumes = textf("%s/volumes", dir);
 
     if (*dir != '\0' && leads_to(HOST_VOLUMES, volumes) && rmdir(volumes) == 0) {

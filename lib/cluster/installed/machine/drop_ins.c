@@ -5,9 +5,9 @@
 #include <stdio.h>
 
 #include "base/checksum.h"
-#include "cluster/installed/services/generated.h"
 #include "cluster/installed/machine/programs.h"
 #include "cluster/installed/machine/runtime.h"
+#include "cluster/installed/state/system.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"

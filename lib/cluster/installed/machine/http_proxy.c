@@ -84,17 +84,18 @@ bool http_proxy_check_list(const char *key, yyjson_mut_val *value)
            fail("%s is not a list of names, addresses and ranges", key);
 }
 
-static bool has_proxy(yyjson_mut_val *settings)
+static bool has_proxy(const struct host *h)
 {
-    return *json_str(settings, "httpProxy") != '\0' || *json_str(settings, "httpsProxy") != '\0';
+    return *h->http_proxy != '\0' || *h->https_proxy != '\0';
 }
 
-static const char *describe(yyjson_mut_val *machine)
+static const char *describe(const struct host *h)
 {
+    const char *const values[ARRAY_LEN(variables)] = {h->http_proxy, h->https_proxy, h->no_proxy};
     const char *text = "";
 
     for (size_t i = 0; i < ARRAY_LEN(variables); i++) {
-        const char *value = json_str(machine, variables[i].key);
+        const char *value = values[i];
 
         if (*value != '\0') {
             text = textf("%s %s=%.*s%s%s", text, variables[i].upper,
@@ -121,32 +122,36 @@ static yyjson_mut_val *read_environment(void)
     return found;
 }
 
-bool http_proxy_place(yyjson_mut_val *machine, yyjson_mut_val *given)
+bool http_proxy_place(struct host *h, const struct given *given)
 {
+    yyjson_mut_val *const wanted[ARRAY_LEN(variables)] = {given->http_proxy, given->https_proxy,
+                                                          given->no_proxy};
+    const char **const saved[ARRAY_LEN(variables)] = {&h->http_proxy, &h->https_proxy,
+                                                      &h->no_proxy};
     yyjson_mut_val *environment = read_environment();
     const char *text = json_text(environment);
     const char *hash = textf("%08x", (unsigned)checksum64(text, strlen(text), 0));
-    bool is_news = !text_is(hash, json_str(machine, "proxyEnvironment"));
-    bool had_proxy = has_proxy(machine);
+    bool is_news = !text_is(hash, h->proxy_environment);
+    bool had_proxy = has_proxy(h);
     bool has_changed = false;
 
     for (const struct variable *v = variables; v < variables + ARRAY_LEN(variables); v++) {
-        yyjson_mut_val *value = kube_json_get(given, v->key);
+        yyjson_mut_val *value = wanted[v - variables];
 
         if (value == NULL && is_news && (value = kube_json_get(environment, v->key)) != NULL &&
             !v->check(textf("the variable %s or %s", v->upper, v->lower), value)) {
             return false;
         }
-        if (value != NULL && !text_is(json_str(value, ""), json_str(machine, v->key))) {
-            json_set(machine, v->key, value);
+        if (value != NULL && !text_is(json_str(value, ""), *saved[v - variables])) {
+            *saved[v - variables] = json_str(value, "");
             has_changed = true;
         }
     }
-    json_set_str(machine, "proxyEnvironment", hash);
-    if (has_changed && has_proxy(machine)) {
+    h->proxy_environment = hash;
+    if (has_changed && has_proxy(h)) {
         (void)printf("This machine pulls images through a proxy:%s\n"
                      "For kubectl, add the servers' addresses to NO_PROXY in your shell.\n",
-                     describe(machine));
+                     describe(h));
     } else if (has_changed && had_proxy) {
         (void)printf("This machine no longer uses a proxy.\n");
     }
@@ -158,14 +163,12 @@ const char *http_proxy_variables(const struct host *h)
 {
     const char *direct;
 
-    if (!has_proxy(h->machine)) {
+    if (!has_proxy(h)) {
         return NULL;
     }
-    direct =
-        textf("localhost,127.0.0.0/8,::1,.svc,.%s,%s,%s,%s,%s,%s,%s,%s",
-              json_str(h->cluster, "clusterDomain"), json_str(h->cluster, "podCIDR"),
-              json_str(h->cluster, "serviceCIDR"), json_str(h->cluster, "virtualAddress"), h->name,
-              h->address, json_str(h->machine, "secondAddress"), json_str(h->machine, "noProxy"));
-    return textf("HTTP_PROXY=%s\nHTTPS_PROXY=%s\nNO_PROXY=%s\n", json_str(h->machine, "httpProxy"),
-                 json_str(h->machine, "httpsProxy"), list_text(yyjson_mut_str(json_doc(), direct)));
+    direct = textf("localhost,127.0.0.0/8,::1,.svc,.%s,%s,%s,%s,%s,%s,%s,%s", h->cluster.domain,
+                   h->cluster.pod_cidr, h->cluster.service_cidr, h->cluster.virtual_address,
+                   h->name, h->address, h->second_address, h->no_proxy);
+    return textf("HTTP_PROXY=%s\nHTTPS_PROXY=%s\nNO_PROXY=%s\n", h->http_proxy, h->https_proxy,
+                 list_text(yyjson_mut_str(json_doc(), direct)));
 }

@@ -4,7 +4,6 @@
 #include <limits.h>
 #include <stdlib.h>
 
-#include "cluster/installed/machine/programs.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
@@ -78,7 +77,7 @@ static bool relabel(void)
                             files_resolve(HOST_GENERATED), files_resolve(HOST_PKI)));
 }
 
-bool labels_write(void)
+bool labels_write(const char *programs)
 {
     struct kvs_view attempt;
     const char *text;
@@ -89,7 +88,7 @@ bool labels_write(void)
     }
     text = module_text();
     is_enforcing = view_starts_with(files_read(ENFORCE), "1");
-    attempt = view_str(textf("%s %d\n%s", programs_current(), is_enforcing, text));
+    attempt = view_str(textf("%s %d\n%s", programs, is_enforcing, text));
     if (!view_equal(files_read(TRIED), attempt) && !(load(text) && relabel())) {
         (void)fail("cannot label the programs, and SELinux does not start them without labels in "
                    "enforcing mode. Install the policy for containers:\n"

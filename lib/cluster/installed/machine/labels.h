@@ -9,8 +9,8 @@
 /* Whether this machine has SELinux with a policy. */
 bool labels_are_used(void);
 /* Loads the module and labels the files, if the programs or the places of the folders have changed.
- * While SELinux is permissive, a failure is only printed. */
-bool labels_write(void);
+ * While SELinux is permissive, a failure is only printed. `programs` is their ID. */
+bool labels_write(const char *programs);
 /* Removes the module. Call it before HOST_GENERATED is removed. */
 void labels_remove(void);
 

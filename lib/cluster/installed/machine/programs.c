@@ -157,29 +157,37 @@ static bool stage_file(const char *from, const char *to)
     return copy_file(from, to, &info);
 }
 
+const char *programs_id(const char *prefix)
+{
+    uint64_t hash = 0;
+
+    JSON_EACH_KEY(path, programs_files(prefix)) {
+        hash = checksum64(yyjson_mut_get_str(path), yyjson_mut_get_len(path), hash);
+        if (!hash_file(yyjson_mut_get_str(yyjson_mut_obj_iter_get_val(path)), &hash)) {
+            return NULL;
+        }
+    }
+    return textf("%016llx", (unsigned long long)hash);
+}
+
 const char *programs_stage(const char *prefix)
 {
-    yyjson_mut_val *files = programs_files(prefix);
-    uint64_t hash = 0;
-    const char *place;
-    bool ok = true;
+    const char *id = programs_id(prefix);
+    const char *place = id == NULL ? NULL : textf(HOST_PROGRAMS "/%s", id);
+    bool ok;
 
-    JSON_EACH_KEY(path, files) {
-        hash = checksum64(yyjson_mut_get_str(path), yyjson_mut_get_len(path), hash);
-        ok = ok && hash_file(yyjson_mut_get_str(yyjson_mut_obj_iter_get_val(path)), &hash);
+    if (place == NULL || files_exists(place)) {
+        return id;
     }
-    place = textf(HOST_PROGRAMS "/%016llx", (unsigned long long)hash);
-    if (ok && !files_exists(place)) {
-        ok = files_remove(STAGING);
-        JSON_EACH_KEY(path, files) {
-            ok = ok && stage_file(yyjson_mut_get_str(yyjson_mut_obj_iter_get_val(path)),
-                                  textf(STAGING "/%s", yyjson_mut_get_str(path)));
-        }
-        ok = ok &&
-             (rename(STAGING, place) == 0 || fail("cannot create %s: %s", place, strerror(errno)));
-        (void)files_remove(STAGING);
+    ok = files_remove(STAGING);
+    JSON_EACH_KEY(path, programs_files(prefix)) {
+        ok = ok && stage_file(yyjson_mut_get_str(yyjson_mut_obj_iter_get_val(path)),
+                              textf(STAGING "/%s", yyjson_mut_get_str(path)));
     }
-    return ok ? strrchr(place, '/') + 1 : NULL;
+    ok =
+        ok && (rename(STAGING, place) == 0 || fail("cannot create %s: %s", place, strerror(errno)));
+    (void)files_remove(STAGING);
+    return ok ? id : NULL;
 }
 
 static bool has_same_content(const char *a, const char *b)

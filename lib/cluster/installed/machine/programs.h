@@ -13,6 +13,8 @@ const char *programs_own(void);
 const char *programs_find(const char *prefix, const char *name);
 /* Whether `prefix` has all that a member needs. */
 bool programs_check(const char *prefix);
+/* The ID that programs_stage would give it. */
+const char *programs_id(const char *prefix);
 /* Copies `prefix` unless that version is there already. Returns its ID, a hash of the content. */
 const char *programs_stage(const char *prefix);
 /* Whether that version has the same files as `prefix`, and no runtime from the PATH. Its ID does

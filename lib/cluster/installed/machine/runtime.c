@@ -39,7 +39,7 @@ static const char *find_program(const char *name)
     return NULL;
 }
 
-yyjson_mut_val *runtime_handlers(yyjson_mut_val *machine)
+yyjson_mut_val *runtime_handlers(const struct host *h)
 {
     static const char *const known[][2] = {{"crun", "crun"},
                                            {"kata", "containerd-shim-kata-v2"},
@@ -55,7 +55,7 @@ yyjson_mut_val *runtime_handlers(yyjson_mut_val *machine)
             json_set_str(handlers, known[i][0], program);
         }
     }
-    json_merge(handlers, json_find(machine, "runtimeHandlers"));
+    json_merge(handlers, h->runtime_handlers);
     return handlers;
 }
 
@@ -111,9 +111,9 @@ bool runtime_check_handlers(const char *key, yyjson_mut_val *value)
     return yyjson_mut_is_obj(value) || fail("%s must map names to programs", key);
 }
 
-static bool is_usable(yyjson_mut_val *machine)
+static bool is_usable(const struct host *h)
 {
-    const char *name = runtime_name(&(struct host){.machine = machine});
+    const char *name = runtime_name(h);
 
     return name != NULL &&
            (!text_is(name, "docker") || find_program("ip") != NULL || run_exists("ip") ||
@@ -121,34 +121,37 @@ static bool is_usable(yyjson_mut_val *machine)
                  "install iproute2"));
 }
 
-bool runtime_place(yyjson_mut_val *machine, yyjson_mut_val *given)
+static bool place_endpoint(struct host *h, const char *endpoint)
 {
-    static const char *const keys[] = {"runtimeEndpoint", "runtimeHandlers", "defaultRuntime"};
-    const char *endpoint = json_str(given, "runtimeEndpoint");
-    const char *preferred;
-
-    if (*endpoint != '\0' && files_exists(HOST_MACHINE) &&
-        !text_is(endpoint, json_str(machine, "runtimeEndpoint"))) {
+    if (files_exists(HOST_MACHINE) && !text_is(endpoint, h->runtime_endpoint)) {
         return fail("runtimeEndpoint: a member keeps its runtime; run keelson reset first");
     }
-    if (*endpoint != '\0' && !runtime_answers(endpoint, ANSWER_MS)) {
+    if (!runtime_answers(endpoint, ANSWER_MS)) {
         return fail("runtimeEndpoint: no container runtime answers on %s", endpoint);
     }
-    if (*endpoint != '\0' && !is_usable(given)) {
+    h->runtime_endpoint = endpoint;
+    return is_usable(h);
+}
+
+bool runtime_place(struct host *h, const struct given *given)
+{
+    const char *preferred;
+
+    if (*given->runtime_endpoint != '\0' && !place_endpoint(h, given->runtime_endpoint)) {
         return false;
     }
-    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
-        if (kube_json_get(given, keys[i]) != NULL) {
-            json_set(machine, keys[i], kube_json_get(given, keys[i]));
-        }
+    if (given->runtime_handlers != NULL) {
+        h->runtime_handlers = given->runtime_handlers;
     }
-    preferred = json_str(machine, "defaultRuntime");
-    if (json_find(machine, "runtimeEndpoint") != NULL &&
-        (*preferred != '\0' || json_find(machine, "runtimeHandlers") != NULL)) {
+    if (*given->default_runtime != '\0') {
+        h->default_runtime = given->default_runtime;
+    }
+    preferred = h->default_runtime;
+    if (!runtime_is_ours(h) && (*preferred != '\0' || !kube_json_is_empty(h->runtime_handlers))) {
         return fail("with runtimeEndpoint, handlers belong in that runtime's own configuration");
     }
     return *preferred == '\0' || text_is(preferred, "runc") ||
-           kube_json_get(runtime_handlers(machine), preferred) != NULL ||
+           kube_json_get(runtime_handlers(h), preferred) != NULL ||
            fail("defaultRuntime: this machine has no handler %s; add it to runtimeHandlers",
                 preferred);
 }
@@ -158,8 +161,8 @@ void runtime_warn_of_unused(const struct host *h)
     if (runtime_is_ours(h)) {
         return;
     }
-    if (!kube_json_is_empty(json_find(h->cluster, "registries")) ||
-        !kube_json_is_empty(json_find(h->cluster, "components.containerd")) ||
+    if (!kube_json_is_empty(h->cluster.registries) ||
+        !kube_json_is_empty(kube_json_get(h->cluster.components, "containerd")) ||
         http_proxy_variables(h) != NULL || !files_is_empty(HOST_DROP_INS)) {
         (void)fail("warning: the runtime at %s does not get Keelson's registries, proxy, flags or "
                    "drop-in files; put them into its own configuration",
@@ -171,12 +174,12 @@ void runtime_warn_of_unused(const struct host *h)
 
 bool runtime_is_ours(const struct host *h)
 {
-    return json_find(h->machine, "runtimeEndpoint") == NULL;
+    return *h->runtime_endpoint == '\0';
 }
 
 const char *runtime_socket(const struct host *h)
 {
-    return runtime_is_ours(h) ? HOST_SOCKET : json_str(h->machine, "runtimeEndpoint");
+    return runtime_is_ours(h) ? HOST_SOCKET : h->runtime_endpoint;
 }
 
 /* A server of HTTP/2 answers the preface with its settings. Starting ctr takes much longer. */

@@ -2,6 +2,7 @@
 #ifndef CLUSTER_INSTALLED_RUNTIME_H
 #define CLUSTER_INSTALLED_RUNTIME_H
 
+#include "cluster/installed/state/given.h"
 #include "cluster/installed/state/state.h"
 
 #define RUNTIME_USUAL_SOCKET "/run/containerd/containerd.sock"
@@ -10,7 +11,7 @@ bool runtime_check_endpoint(const char *key, yyjson_mut_val *value);
 bool runtime_check_handlers(const char *key, yyjson_mut_val *value);
 bool runtime_check_default(const char *key, yyjson_mut_val *value);
 /* Copies these settings to `machine`, and checks them together. */
-bool runtime_place(yyjson_mut_val *machine, yyjson_mut_val *given);
+bool runtime_place(struct host *h, const struct given *given);
 /* Names the settings that the machine's own runtime does not get. */
 void runtime_warn_of_unused(const struct host *h);
 
@@ -20,7 +21,7 @@ bool runtime_answers(const char *socket_path, unsigned timeout_ms);
 /* Whether our containerd and ctr are of version 2. A build from source may have the machine's. */
 bool runtime_is_current(void);
 /* {HANDLER: PROGRAM}: the known runtimes that are installed, and those in `runtimeHandlers`. */
-yyjson_mut_val *runtime_handlers(yyjson_mut_val *machine);
+yyjson_mut_val *runtime_handlers(const struct host *h);
 
 /* What the runtime calls itself: "containerd", "cri-o", "docker". */
 const char *runtime_name(const struct host *h);

@@ -129,7 +129,7 @@ static const char *copy_archive(int from, const char *archive, const char *copy)
     return sum;
 }
 
-static bool verify(int from, const char *archive, const char *key, const char *copy)
+static const char *verify(int from, const char *archive, const char *key, const char *copy)
 {
     const char *slash = strrchr(archive, '/');
     const char *name = slash == NULL ? archive : slash + 1;
@@ -139,28 +139,36 @@ static bool verify(int from, const char *archive, const char *key, const char *c
     const char *sum;
 
     if (sums == NULL) {
-        return false;
+        return NULL;
     }
     listed = listed_sum(sums, name);
     if (listed == NULL) {
-        return fail("%s is not listed in %s", name, list);
+        (void)fail("%s is not listed in %s", name, list);
+        return NULL;
     }
     sum = copy_archive(from, archive, copy);
-    return sum != NULL && (text_is(sum, listed) || fail("%s does not match %s", archive, list));
+    if (sum != NULL && !text_is(sum, listed)) {
+        (void)fail("%s does not match %s", archive, list);
+        return NULL;
+    }
+    return sum;
 }
 
-bool signature_copy_verified(const char *archive, const char *key, const char *copy)
+const char *signature_copy_verified(const char *archive, const char *key, const char *copy)
 {
     int from = open(archive, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* a pipe must not block */
+    const char *sum = NULL;
     struct stat info;
-    bool ok;
 
     if (from < 0) {
-        return fail("cannot read %s: %s", archive, strerror(errno));
+        (void)fail("cannot read %s: %s", archive, strerror(errno));
+        return NULL;
     }
-    ok = fstat(from, &info) == 0 && S_ISREG(info.st_mode)
-             ? verify(from, archive, key, copy)
-             : fail("%s is not a file; only an archive can be verified", archive);
+    if (fstat(from, &info) != 0 || !S_ISREG(info.st_mode)) {
+        (void)fail("%s is not a file; only an archive can be verified", archive);
+    } else {
+        sum = key == NULL ? copy_archive(from, archive, copy) : verify(from, archive, key, copy);
+    }
     (void)close(from);
-    return ok;
+    return sum;
 }

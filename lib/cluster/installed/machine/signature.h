@@ -5,9 +5,10 @@
 
 #include "cluster/script/scratch.h"
 
-/* Copies the archive to the new file `copy`, which only its owner can open. True if the public key
- * in the file `key` has signed the checksum of the bytes that were copied. Use only the copy, since
- * the archive may change afterwards. The caller removes it, also after a failure. */
-bool signature_copy_verified(const char *archive, const char *key, const char *copy);
+/* Copies the archive to the new file `copy`, which only its owner can open. Returns the checksum of
+ * the bytes that were copied, if `key` is NULL or the public key in that file has signed it. Use
+ * only the copy, since the archive may change afterwards. The caller removes it, also after a
+ * failure. */
+const char *signature_copy_verified(const char *archive, const char *key, const char *copy);
 
 #endif

@@ -16,22 +16,14 @@
 /* An annotation of a Node: how often its disk has moved to other hardware. */
 #define STANDING_ADOPTIONS "keelson.io/adoptions"
 
-/* The reason, or "" if it is not barred. These three ask no other machine. */
+/* The reason, or "" if it is not barred. These functions ask no other machine. */
 const char *standing_reason(const struct host *h);
 void standing_diagnose(const struct host *h, yyjson_mut_val *findings);
 /* Prints the finding if it is barred. */
 bool standing_require(const struct host *h);
-/* For the service manager, before it starts the component of this name. */
-bool standing_allows(const char *component);
-
-/* Bars the machine if the cluster says so, and stops its components and pods. A cluster that does
- * not answer is no error. Also updates the description of the hardware. */
-bool standing_verify(struct host *h);
-/* Bars the machine if the node's kubelet answers at its saved address, which this machine lacks. */
-bool standing_verify_alone(struct host *h);
-/* Stops what may not run on a barred machine. */
-void standing_enforce(const struct host *h);
-/* Makes this hardware the member's, unless the original runs. The caller saves the state. */
-bool standing_adopt(struct host *h);
+/* Also whether it has finished joining, and with `needs_server` runs the control plane. */
+bool standing_require_ready(const struct host *h, bool needs_server);
+/* For a command on a member: host_lock, disks_check, host_load and standing_require_ready. */
+bool standing_open(struct host *h, bool needs_server);
 
 #endif

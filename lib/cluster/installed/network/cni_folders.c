@@ -4,13 +4,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster/installed/services/host_plan.h"
-#include "cluster/plan/user_flags.h"
-#include "cluster/script/run.h"
 #include "cluster/installed/machine/runtime.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
+#include "cluster/plan/user_flags.h"
 #include "cluster/script/files.h"
+#include "cluster/script/run.h"
 
 #define PRIVATE_FILE HOST_CNI "/net.d" HOST_CNI_FILE
 #define USUAL_FILE   USUAL_CNI_CONF HOST_CNI_FILE
@@ -25,7 +24,7 @@ static const char *const folders[] = {"/opt", "/opt/cni", USUAL_CNI_BIN, "/etc/c
 
 static bool has_own_network(const struct host *h)
 {
-    return !text_is(json_str(h->cluster, "podNetwork"), "none");
+    return !text_is(h->cluster.pod_network, "none");
 }
 
 bool cni_folders_are_private(const struct host *h)
@@ -142,7 +141,7 @@ static bool share(void)
 
 bool cni_folders_write(const struct host *h)
 {
-    const char *pending = json_str(h->machine, "pending");
+    const char *pending = h->pending;
     const char *obstacle;
 
     if (!files_make_dir(HOST_CNI "/net.d", 0700) ||
@@ -177,7 +176,7 @@ const char *cni_folders_own_file(const struct host *h)
 
 bool cni_folders_apply_mtu(const struct host *h)
 {
-    yyjson_mut_val *flags = host_plan_settings(h).flags;
+    yyjson_mut_val *flags = host_flags(h);
     const char *wish = user_flags_get(flags, COMPONENT_PROXY, "pod-network-mtu");
     const char *folder = user_flags_get(flags, COMPONENT_PROXY, "cni-conf-dir");
     yyjson_mut_val *config = json_parse(

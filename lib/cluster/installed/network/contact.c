@@ -7,11 +7,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cluster/installed/machine/address.h"
+#include "cluster/installed/network/direct.h"
 #include "cluster/installed/network/firewall.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "kube/access/pki/pin.h"
-#include "cluster/installed/machine/address.h"
 
 enum { CONNECT_S = 10 };
 
@@ -110,4 +111,39 @@ struct api *contact_open(const char *contact, const struct token *token)
                                    contact, text_base64(ca)),
                              textf("token: \"%s.%s\"", token->id, token->secret));
     return api_open_text(config);
+}
+
+/* Another cluster, or this machine itself, may have the same address. */
+static bool is_our_server(const struct host *h, const char *endpoint)
+{
+    struct api *api = direct_open(endpoint, "kubernetes", h->cluster.trust.cluster, NULL);
+    bool answers = api != NULL && api_once(api, "GET", "/version", NULL).code != 0;
+
+    api_close(api);
+    return answers;
+}
+
+bool contact_check_lasting(const struct host *h)
+{
+    yyjson_mut_val *known = direct_servers(&h->cluster, h->name, HOST_API_PORT);
+
+    if (h->is_server && !host_is_pending(h)) {
+        return true; /* it uses its own API server */
+    }
+    if (!h->is_server && *h->cluster.virtual_address != '\0') {
+        json_push(known, textf("%s:" HOST_API_PORT, address_host(h->cluster.virtual_address)));
+    }
+    if (json_has(known, h->contact)) {
+        return true;
+    }
+    JSON_EACH(endpoint, direct_reachable(known, NULL)) {
+        if (is_our_server(h, json_str(endpoint, ""))) {
+            return true;
+        }
+    }
+    return fail("this machine reaches the cluster at %s, but no server at its own address (%s), so "
+                "it would lose the cluster at its next restart. Connect the networks, for example "
+                "with a VPN, or run keelson init --address on each server with an address that "
+                "this machine reaches",
+                h->contact, text_joined(known, ", "));
 }

@@ -2,7 +2,8 @@
 #ifndef KEELSON_HOST_CONTACT_H
 #define KEELSON_HOST_CONTACT_H
 
-#include "cluster/installed/identity/token.h"
+#include "cluster/installed/state/state.h"
+#include "cluster/installed/state/token_text.h"
 #include "cluster/script/api.h"
 
 /* For a connection that opens, and then stalls. */
@@ -14,5 +15,9 @@ const char *contact_resolve(const char *server);
 /* Finds the CA that the token pins, and opens a client that verifies the server with it and
  * authenticates with the token. Writes no file. */
 struct api *contact_open(const char *contact, const struct token *token);
+
+/* Whether the machine will find the cluster again once it has forgotten its contact, and knows only
+ * the addresses in the cluster's settings. */
+bool contact_check_lasting(const struct host *h);
 
 #endif

@@ -13,14 +13,15 @@
 
 enum { CONNECT_MS = 2000 };
 
-yyjson_mut_val *direct_servers(const struct host *h, const char *port)
+yyjson_mut_val *
+direct_servers(const struct cluster_state *cluster, const char *skipped, const char *port)
 {
     yyjson_mut_val *endpoints = jsonf("[]");
 
-    JSON_EACH_KEY(name, kube_json_get(h->cluster, "servers")) {
+    JSON_EACH_KEY(name, cluster->servers) {
         const char *address = json_str(yyjson_mut_obj_iter_get_val(name), "");
 
-        if (!yyjson_mut_equals_str(name, h->name)) {
+        if (!yyjson_mut_equals_str(name, skipped)) {
             json_push(endpoints, textf("%s:%s", address_host(address), port));
         }
     }
@@ -106,7 +107,8 @@ struct api_response direct_get(const struct host *h, const char *path)
         get_at(NULL, path, &r)) {
         return r;
     }
-    JSON_EACH(endpoint, direct_reachable(direct_servers(h, HOST_API_PORT), NULL)) {
+    JSON_EACH(endpoint,
+              direct_reachable(direct_servers(&h->cluster, h->name, HOST_API_PORT), NULL)) {
         if (get_at(textf("https://%s", json_str(endpoint, "")), path, &r)) {
             break;
         }

@@ -8,8 +8,9 @@
 
 enum { DIRECT_CALL_MS = 5000 };
 
-/* The endpoints of the other servers at this port, as a JSON list. */
-yyjson_mut_val *direct_servers(const struct host *h, const char *port);
+/* The endpoints of the servers other than `skipped` at this port, as a JSON list. */
+yyjson_mut_val *
+direct_servers(const struct cluster_state *cluster, const char *skipped, const char *port);
 /* Those of `endpoints` that accept a connection from the address `source` (NULL: any). Tries all at
  * once, for up to two seconds. */
 yyjson_mut_val *direct_reachable(yyjson_mut_val *endpoints, const char *source);

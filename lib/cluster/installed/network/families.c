@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "cluster/installed/machine/address.h"
-#include "cluster/installed/network/nat.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
 #include "cluster/script/resolvers.h"
@@ -30,9 +29,9 @@ static bool is_dual(const char *list)
     return strchr(list, ',') != NULL;
 }
 
-static bool cluster_has(yyjson_mut_val *cluster, bool is_six)
+static bool cluster_has(const struct cluster_state *cluster, bool is_six)
 {
-    return address_of_family(json_str(cluster, "serviceCIDR"), is_six) != NULL;
+    return address_of_family(cluster->service_cidr, is_six) != NULL;
 }
 
 /* --- settings --------------------------------------------------------------------------------- */
@@ -125,9 +124,10 @@ bool families_check_virtual_address(const char *key, yyjson_mut_val *value)
              fail("%s: give only one address, of either family", key)));
 }
 
-static bool check_in_family(yyjson_mut_val *cluster, const char *key, const char *addresses)
+static bool
+check_in_family(const struct cluster_state *cluster, const char *key, const char *addresses)
 {
-    const char *ranges = json_str(cluster, "serviceCIDR");
+    const char *ranges = cluster->service_cidr;
     const char *other = address_of_family(addresses, !address_is_six(ranges));
 
     return other == NULL || is_dual(ranges) ||
@@ -135,10 +135,10 @@ static bool check_in_family(yyjson_mut_val *cluster, const char *key, const char
                 address_family(address_is_six(other)), address_family(address_is_six(ranges)));
 }
 
-bool families_check_cluster(yyjson_mut_val *cluster)
+bool families_check_cluster(const struct cluster_state *cluster)
 {
-    const char *of_pods = json_str(cluster, "podCIDR");
-    const char *of_services = json_str(cluster, "serviceCIDR");
+    const char *of_pods = cluster->pod_cidr;
+    const char *of_services = cluster->service_cidr;
 
     if (address_is_six(of_pods) != address_is_six(of_services) ||
         is_dual(of_pods) != is_dual(of_services)) {
@@ -149,7 +149,7 @@ bool families_check_cluster(yyjson_mut_val *cluster)
     if (address_ranges_overlap(of_pods, of_services)) {
         return fail("podCIDR %s and serviceCIDR %s overlap", of_pods, of_services);
     }
-    return check_in_family(cluster, "virtualAddress", json_str(cluster, "virtualAddress"));
+    return check_in_family(cluster, "virtualAddress", cluster->virtual_address);
 }
 
 static const char *defaults_like(const struct range_kind *kind, const char *list)
@@ -160,24 +160,24 @@ static const char *defaults_like(const struct range_kind *kind, const char *list
                          : kind->defaults[six];
 }
 
-void families_set_ranges(struct host *h, yyjson_mut_val *given)
+void families_set_ranges(struct host *h, const struct given *given)
 {
-    static const char *const keys[] = {"address", "serviceCIDR", "podCIDR"};
-    const char *model = json_str(h->machine, "address");
+    const char *const models[] = {given->address, given->service_cidr, given->pod_cidr};
+    const char *model = h->address;
 
-    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
-        model = *json_str(given, keys[i]) != '\0' ? json_str(given, keys[i]) : model;
+    for (size_t i = 0; i < ARRAY_LEN(models); i++) {
+        model = *models[i] != '\0' ? models[i] : model;
     }
-    json_set_str(h->cluster, "podCIDR", defaults_like(&pods, model));
-    json_set_str(h->cluster, "serviceCIDR", defaults_like(&services, model));
+    h->cluster.pod_cidr = defaults_like(&pods, model);
+    h->cluster.service_cidr = defaults_like(&services, model);
 }
 
 /* --- the node's addresses --------------------------------------------------------------------- */
 
-const char *families_given_address(yyjson_mut_val *machine, yyjson_mut_val *given)
+const char *families_given_address(const struct host *h, const struct given *given)
 {
-    const char *saved = json_str(machine, "address");
-    const char *list = json_str(given, "address");
+    const char *saved = h->address;
+    const char *list = given->address;
     const char *address = address_of_family(list, address_is_six(*saved != '\0' ? saved : list));
 
     return address != NULL ? address : "";
@@ -190,7 +190,7 @@ static const char *choose_on(const struct host *h, const char *interface, bool i
     const char *best = NULL;
 
     JSON_EACH(item, address_candidates(interface, is_six)) {
-        if (!yyjson_mut_equals_str(item, json_str(h->cluster, "virtualAddress")) &&
+        if (!yyjson_mut_equals_str(item, h->cluster.virtual_address) &&
             (best == NULL || yyjson_mut_equals_str(item, usual))) {
             best = json_str(item, "");
         }
@@ -198,11 +198,10 @@ static const char *choose_on(const struct host *h, const char *interface, bool i
     return best;
 }
 
-static const char *choose(const struct host *h, yyjson_mut_val *given, bool is_six)
+static const char *choose(const struct host *h, const struct given *given, bool is_six)
 {
-    const char *address = address_of_family(json_str(given, "address"), is_six);
-    const char *saved =
-        textf("%s,%s", json_str(h->machine, "address"), json_str(h->machine, "secondAddress"));
+    const char *address = address_of_family(given->address, is_six);
+    const char *saved = textf("%s,%s", h->address, h->second_address);
 
     if (address != NULL && address_interface(address) == NULL) {
         (void)fail("no interface of this machine has the address %s; correct --address or the "
@@ -215,78 +214,73 @@ static const char *choose(const struct host *h, yyjson_mut_val *given, bool is_s
         return NULL;
     }
     address = address != NULL ? address : address_of_family(saved, is_six);
-    address = address != NULL ? address : choose_on(h, json_str(h->machine, "interface"), is_six);
+    address = address != NULL ? address : choose_on(h, h->interface, is_six);
     address = address != NULL ? address : address_default(is_six);
     if (address == NULL) {
         (void)fail("the cluster has the range %s, but this machine has no lasting %s address on "
                    "%s; add one, or choose one of another interface with --address",
-                   address_of_family(json_str(h->cluster, "podCIDR"), is_six),
-                   address_family(is_six), json_str(h->machine, "interface"));
+                   address_of_family(h->cluster.pod_cidr, is_six), address_family(is_six),
+                   h->interface);
     }
     return address;
 }
 
-static void set_address(struct host *h, const char *key, const char *interface_key, const char *to)
+static void set_address(const char **address, const char **its_interface, const char *to)
 {
     const char *interface = address_interface(to);
 
-    if (interface != NULL && !text_is(to, json_str(h->machine, key))) {
-        json_set_str(h->machine, key, to);
-        json_set_str(h->machine, interface_key, interface);
+    if (interface != NULL && !text_is(to, *address)) {
+        *address = to;
+        *its_interface = interface;
     }
 }
 
-bool families_place(struct host *h, yyjson_mut_val *given)
+bool families_place(struct host *h, const struct given *given)
 {
-    const char *ranges = json_str(h->cluster, "serviceCIDR");
+    const char *ranges = h->cluster.service_cidr;
     bool six = address_is_six(ranges);
-    const char *first = check_in_family(h->cluster, "address", json_str(given, "address"))
-                            ? choose(h, given, six)
-                            : NULL;
+    const char *first =
+        check_in_family(&h->cluster, "address", given->address) ? choose(h, given, six) : NULL;
     const char *second = first != NULL && is_dual(ranges) ? choose(h, given, !six) : "";
 
     if (first == NULL || second == NULL) {
         return false;
     }
-    set_address(h, "address", "interface", first);
-    h->address = json_str(h->machine, "address");
+    set_address(&h->address, &h->interface, first);
     if (*second == '\0') {
-        json_set(h->machine, "secondAddress", NULL);
+        h->second_address = "";
         return true;
     }
-    set_address(h, "secondAddress", "secondInterface", second);
-    return !text_is(second, json_str(h->cluster, "virtualAddress")) ||
+    set_address(&h->second_address, &h->second_interface, second);
+    return !text_is(second, h->cluster.virtual_address) ||
            fail("%s is the virtual address; the machine needs another one", second);
 }
 
 const char *families_address(const struct host *h, const char *other)
 {
-    return address_is_six(other) == address_is_six(h->address)
-               ? h->address
-               : json_str(h->machine, "secondAddress");
+    return address_is_six(other) == address_is_six(h->address) ? h->address : h->second_address;
 }
 
 const char *families_current_second(const struct host *h)
 {
-    const char *saved = json_str(h->machine, "secondAddress");
-    const char *successor =
-        *saved == '\0' || address_interface(saved) != NULL
-            ? NULL
-            : choose_on(h, json_str(h->machine, "secondInterface"), address_is_six(saved));
+    const char *saved = h->second_address;
+    const char *successor = *saved == '\0' || address_interface(saved) != NULL
+                                ? NULL
+                                : choose_on(h, h->second_interface, address_is_six(saved));
 
     return successor != NULL ? successor : saved;
 }
 
 bool families_follow_second(struct host *h)
 {
-    const char *saved = json_str(h->machine, "secondAddress");
+    const char *saved = h->second_address;
     const char *address = families_current_second(h);
 
     if (text_is(address, saved)) {
         return true;
     }
     (void)printf("The address has changed from %s to %s.\n", saved, address);
-    json_set_str(h->machine, "secondAddress", address);
+    h->second_address = address;
     return host_save(h);
 }
 
@@ -311,14 +305,14 @@ static bool has_name_server_of_six(void)
 /* Linux fragments the packets of VXLAN over IPv4, but not over IPv6. */
 bool families_check_mtu(const struct host *h)
 {
-    const char *interface = json_str(h->machine, "interface");
+    const char *interface = h->interface;
     const char *path = textf("/proc/sys/net/ipv6/conf/%s/mtu", interface);
     long own = strtol(text_of(files_read(path)), NULL, 10);
-    long limit = (long)kube_json_get_int(h->cluster, "mtu", 0);
+    long limit = (long)h->cluster.mtu;
     long mtu = limit > 0 && limit < own ? limit : own;
 
-    return !address_is_six(h->address) || !text_is(json_str(h->cluster, "podNetwork"), "vxlan") ||
-           nat_is_behind(h) || mtu == 0 || mtu >= FAMILIES_VXLAN_MTU_MIN ||
+    return !address_is_six(h->address) || !text_is(h->cluster.pod_network, "vxlan") ||
+           h->nat.is_behind || mtu == 0 || mtu >= FAMILIES_VXLAN_MTU_MIN ||
            fail("VXLAN over IPv6 needs an MTU of %d, but that of %s is %ld; raise it, choose "
                 "keelson init --pod-network routes or wireguard, or put IPv4 ranges first",
                 FAMILIES_VXLAN_MTU_MIN, mtu == own ? interface : "the setting mtu", mtu);
@@ -329,11 +323,11 @@ bool families_check_machine(const struct host *h)
     if (!families_check_mtu(h)) {
         return false;
     }
-    if (h->is_server && !cluster_has(h->cluster, false) && !has_name_server_of_six()) {
+    if (h->is_server && !cluster_has(&h->cluster, false) && !has_name_server_of_six()) {
         (void)fail("warning: pods will resolve only the cluster's names, because they cannot reach "
                    "IPv4 or link-local name servers; add another to /etc/resolv.conf");
     }
-    return !cluster_has(h->cluster, true) ||
+    return !cluster_has(&h->cluster, true) ||
            !view_starts_with(files_read("/proc/sys/net/ipv6/conf/default/disable_ipv6"), "1") ||
            fail("IPv6 is disabled for new interfaces, and the pod network needs it. Enable it:\n"
                 "  $ echo net.ipv6.conf.default.disable_ipv6=0 >/etc/sysctl.d/zz-ipv6.conf\n"

@@ -3,6 +3,7 @@
 #ifndef KEELSON_HOST_FAMILIES_H
 #define KEELSON_HOST_FAMILIES_H
 
+#include "cluster/installed/state/given.h"
 #include "cluster/installed/state/state.h"
 
 /* The least MTU of IPv6, and what VXLAN over IPv6 adds to it. */
@@ -15,15 +16,15 @@ bool families_check_services(const char *key, yyjson_mut_val *value);
 bool families_check_addresses(const char *key, yyjson_mut_val *value);
 bool families_check_virtual_address(const char *key, yyjson_mut_val *value);
 /* Whether the ranges and the virtual address fit together. */
-bool families_check_cluster(yyjson_mut_val *cluster);
+bool families_check_cluster(const struct cluster_state *cluster);
 
 /* Gives a new cluster default ranges, in the families of a given range or else of the address. */
-void families_set_ranges(struct host *h, yyjson_mut_val *given);
-/* Of the given addresses, the one for `machine.address`; "" if there is none. */
-const char *families_given_address(yyjson_mut_val *machine, yyjson_mut_val *given);
+void families_set_ranges(struct host *h, const struct given *given);
+/* Of the given addresses, the one for `h->address`; "" if there is none. */
+const char *families_given_address(const struct host *h, const struct given *given);
 /* Completes settings_place once the ranges are known: `address` becomes one of the primary family,
- * and `secondAddress` one of the other. */
-bool families_place(struct host *h, yyjson_mut_val *given);
+ * and `second_address` one of the other. */
+bool families_place(struct host *h, const struct given *given);
 /* Whether the network carries the smallest packets that IPv6 allows for pods. */
 bool families_check_mtu(const struct host *h);
 /* The same, and whether this machine can run pods of the cluster's families. */

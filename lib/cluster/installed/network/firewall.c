@@ -53,22 +53,24 @@ struct survey {
     bool is_temporary;
 };
 
-static bool need_applies(const struct need *n, yyjson_mut_val *cluster, bool is_server)
+static bool need_applies(const struct need *n, const struct cluster_state *cluster, bool is_server)
 {
-    return (is_server || !n->is_for_servers) &&
-           (n->modes == NULL || strstr(n->modes, json_str(cluster, "podNetwork")) != NULL);
+    bool is_for_store = n->port == 2379 || n->port == 2380;
+
+    return (is_server || !n->is_for_servers) && (!is_for_store || cluster_has_own_store(cluster)) &&
+           (n->modes == NULL || strstr(n->modes, cluster->pod_network) != NULL);
 }
 
 static bool need_applies_here(const struct need *n, const struct host *h)
 {
     if (n->modes != NULL && text_is(n->modes, WITH_NAT)) {
-        return (nat_has_tunnel(h) || nat_is_behind(h)) && (h->is_server || !n->is_for_servers);
+        return (h->nat.has_tunnel || h->nat.is_behind) && (h->is_server || !n->is_for_servers);
     }
     if (n->modes != NULL && text_is(n->modes, BEHIND_NAT)) {
-        return nat_is_behind(h);
+        return h->nat.is_behind;
     }
-    return need_applies(n, h->cluster, h->is_server) &&
-           (n->way != MACHINE_TO_HERE || !nat_is_behind(h));
+    return need_applies(n, &h->cluster, h->is_server) &&
+           (n->way != MACHINE_TO_HERE || !h->nat.is_behind);
 }
 
 static void push_once(yyjson_mut_val *list, const char *text)
@@ -76,16 +78,6 @@ static void push_once(yyjson_mut_val *list, const char *text)
     if (!json_has(list, text)) {
         json_push(list, text);
     }
-}
-
-static const char *joined(yyjson_mut_val *list, const char *between)
-{
-    const char *text = "";
-
-    JSON_EACH(item, list) {
-        text = textf("%s%s%s", text, *text != '\0' ? between : "", json_str(item, ""));
-    }
-    return text;
 }
 
 static void survey_need(struct survey *s,
@@ -107,7 +99,7 @@ static void survey_need(struct survey *s,
                              .from = n->in != NULL ? pods : NULL,
                              .to = is_forwarded ? pods : address,
                              .pods = pods,
-                             .in = n->in != NULL ? n->in : json_str(h->machine, "interface"),
+                             .in = n->in != NULL ? n->in : h->interface,
                              .out = is_forwarded ? "cni0" : ""};
     const char *traffic =
         n->way == MACHINE_TO_HERE
@@ -142,7 +134,7 @@ static struct survey survey(const struct host *h, enum packet_doubt doubt)
 {
     struct survey s = {jsonf("[]"), jsonf("[]"), jsonf("[]"), jsonf("[]"),
                        jsonf("{}"), ADVISED,     false};
-    const char *ranges = json_str(h->cluster, "podCIDR");
+    const char *ranges = h->cluster.pod_cidr;
     struct wall *walls = walls_find(address_of_family(ranges, true) != NULL);
     struct kvs_view pods;
 
@@ -158,7 +150,7 @@ static struct survey survey(const struct host *h, enum packet_doubt doubt)
 
 static bool is_urgent(const struct survey *s, const struct host *h, bool has_peers)
 {
-    yyjson_mut_val *servers = kube_json_get(h->cluster, "servers");
+    yyjson_mut_val *servers = h->cluster.servers;
 
     if (yyjson_mut_obj_size(servers) > (kube_json_get(servers, h->name) != NULL ? 1U : 0U)) {
         return s->urgency <= WITH_SERVERS;
@@ -171,12 +163,12 @@ static void report(const struct survey *s, const char *verb, const char *fix, yy
     const char *note =
         s->is_temporary ? ", and add the rules to the file that loads yours at boot" : "";
 
-    finding_add(
-        to, (struct finding){.id = "firewall",
-                             .cause = textf("The firewall of this machine (%s) %s %s.",
-                                            joined(s->names, ", "), verb, joined(s->blocked, ", ")),
-                             .fix = textf("%s%s:", fix, note),
-                             .commands = joined(s->commands, "")});
+    finding_add(to, (struct finding){.id = "firewall",
+                                     .cause = textf("The firewall of this machine (%s) %s %s.",
+                                                    text_joined(s->names, ", "), verb,
+                                                    text_joined(s->blocked, ", ")),
+                                     .fix = textf("%s%s:", fix, note),
+                                     .commands = text_joined(s->commands, "")});
 }
 
 void firewall_diagnose(const struct host *h, bool has_peers, yyjson_mut_val *findings)
@@ -212,7 +204,7 @@ bool firewall_check(const struct host *h, bool has_peers, bool may_refuse)
 {
     struct survey s = survey(h, PACKET_CERTAIN);
     size_t n_automatic = yyjson_mut_obj_size(s.automatic);
-    bool opens = kube_json_get_bool(h->machine, "openFirewall");
+    bool opens = h->opens_firewall;
     bool is_needed = is_urgent(&s, h, has_peers);
     yyjson_mut_val *findings = jsonf("[]");
 
@@ -251,11 +243,11 @@ bool firewall_open(struct host *h)
     yyjson_mut_val *kept = jsonf("{}");
     struct survey s;
 
-    if (!kube_json_get_bool(h->machine, "openFirewall")) {
+    if (!h->opens_firewall) {
         return true;
     }
     s = survey(h, PACKET_LIKELY);
-    JSON_EACH_KEY(commands, kube_json_get(h->machine, "firewallRules")) {
+    JSON_EACH_KEY(commands, h->firewall_rules) {
         yyjson_mut_val *rule = yyjson_mut_obj_iter_get_val(commands);
 
         if (json_has(s.needed, json_str(rule, "traffic")) || !run_lines(json_str(rule, "remove"))) {
@@ -263,7 +255,7 @@ bool firewall_open(struct host *h)
         }
     }
     json_merge(kept, s.automatic);
-    json_set(h->machine, "firewallRules", kept);
+    h->firewall_rules = kept;
     if (!host_save(h)) {
         return false;
     }
@@ -277,7 +269,7 @@ bool firewall_open(struct host *h)
 
 void firewall_close(const struct host *h)
 {
-    JSON_EACH_KEY(commands, kube_json_get(h->machine, "firewallRules")) {
+    JSON_EACH_KEY(commands, h->firewall_rules) {
         (void)run_lines(json_str(yyjson_mut_obj_iter_get_val(commands), "remove"));
     }
 }

@@ -22,6 +22,8 @@ bool firewall_suspect(const struct host *h, yyjson_mut_val *findings);
 /* Before a machine is changed. Prints the commands that the firewall lacks. False if `may_refuse`,
  * the cluster cannot work without them, and they are those of ufw or firewalld. */
 bool firewall_check(const struct host *h, bool has_peers, bool may_refuse);
+/* Whether the kernel has nftables, which kube-proxy needs. */
+bool firewall_has_nftables(void);
 /* Checks openFirewall, and turns a text into a boolean. */
 bool firewall_check_setting(const char *key, yyjson_mut_val *value);
 /* With the setting openFirewall: adds the rules that ufw or firewalld lacks, removes those of ours

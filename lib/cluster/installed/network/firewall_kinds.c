@@ -1,5 +1,12 @@
 /* Finds the firewalls of this machine, and words a rule for each kind. */
 #include "cluster/installed/network/firewall_int.h"
+
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/netlink.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "cluster/installed/network/firewall.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 #include "cluster/script/shell.h"
@@ -196,4 +203,23 @@ struct wall_commands wall_allow(struct wall *w, const struct packet *p)
            : w->kind == WALL_FIREWALLD ? allow_in_firewalld(w, p)
            : w->kind == WALL_NFTABLES  ? allow_in_nftables(w, p)
                                        : allow_in_iptables(w, p);
+}
+
+/* The request also makes the kernel load the module. */
+bool firewall_has_nftables(void)
+{
+    const struct {
+        struct nlmsghdr header;
+        struct nfgenmsg message;
+    } request = {.header = {.nlmsg_len = sizeof request,
+                            .nlmsg_type = NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETGEN,
+                            .nlmsg_flags = NLM_F_REQUEST}};
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
+    struct nlmsghdr answer;
+    bool has = send(fd, &request, sizeof request, 0) > 0 &&
+               recv(fd, &answer, sizeof answer, 0) == (ssize_t)sizeof answer &&
+               answer.nlmsg_type != NLMSG_ERROR;
+
+    (void)close(fd);
+    return has;
 }

@@ -1,8 +1,7 @@
 #include "cluster/installed/network/nat.h"
 
+#include "cluster/installed/identity/access.h"
 #include "cluster/installed/state/finding.h"
-#include "cluster/installed/services/health.h"
-#include "cluster/installed/procedures/sync.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/address_text.h"
 #include "cluster/script/deadline.h"
@@ -11,30 +10,13 @@
 
 enum { WAIT_MS = 60000, RECONNECT_MS = 3000 };
 
-bool nat_is_behind(const struct host *h)
-{
-    return yyjson_mut_is_true(json_find(h->machine, "nat.behind"));
-}
-
-bool nat_has_tunnel(const struct host *h)
-{
-    return yyjson_mut_is_true(json_find(h->machine, "nat.tunnel"));
-}
-
-const char *nat_node_address(const struct host *h)
-{
-    const char *addresses = json_str(h->machine, "nat.addresses");
-
-    return *addresses == '\0' ? h->address : text_of(view_make(addresses, strcspn(addresses, ",")));
-}
-
 const char *nat_tunnel_inputs(const struct host *h)
 {
     if (h->is_server) {
         return HOST_PKI "/node.pem " HOST_PKI "/kubelet.pem " HOST_PKI "/cluster-ca.crt";
     }
-    return textf(HOST_PKI "/node.pem %s %s", json_text(kube_json_get(h->cluster, "servers")),
-                 json_str(h->cluster, "trust.kubelet"));
+    return textf(HOST_PKI "/node.pem %s %s", json_text(h->cluster.servers),
+                 h->cluster.trust.kubelet);
 }
 
 static const char *node_path(const char *name)
@@ -45,7 +27,7 @@ static const char *node_path(const char *name)
 /* NULL after an error. */
 static const char *wait_addresses(const struct host *h, struct api *api)
 {
-    struct deadline deadline = deadline_in(WAIT_MS);
+    struct deadline deadline = deadline_for(WAIT_MS, "the node's range of pods");
     const char *list = "";
     struct api_response r;
 
@@ -77,8 +59,8 @@ static bool sync_behind(struct host *h, struct api *api)
     if (addresses == NULL) {
         return false;
     }
-    json_set_str(json_object(h->machine, "nat"), "addresses", addresses);
-    json_set(json_object(h->machine, "nat"), "tunnel", jsonf("true"));
+    h->nat.addresses = addresses;
+    h->nat.has_tunnel = true;
     return api_patch(api, node_path(h->name), mark_text("\"true\"", text_quoted(h->address)));
 }
 
@@ -97,16 +79,16 @@ static bool sync_reachable(struct host *h, struct api *api)
         }
     }
     if (ok) {
-        json_set(json_object(h->machine, "nat"), "addresses", NULL);
-        json_set(json_object(h->machine, "nat"), "tunnel", has_others ? jsonf("true") : NULL);
+        h->nat.addresses = "";
+        h->nat.has_tunnel = has_others;
     }
     return ok;
 }
 
 bool nat_sync(struct host *h)
 {
-    struct api *api = sync_open_api(h);
-    bool ok = api != NULL && (nat_is_behind(h) ? sync_behind(h, api) : sync_reachable(h, api));
+    struct api *api = access_open(h);
+    bool ok = api != NULL && (h->nat.is_behind ? sync_behind(h, api) : sync_reachable(h, api));
 
     api_close(api);
     return ok && host_save(h);
@@ -116,13 +98,13 @@ bool nat_sync(struct host *h)
 static void
 find_broken(const struct host *h, struct api *api, unsigned wait_ms, yyjson_mut_val *findings)
 {
-    struct deadline deadline = deadline_in(wait_ms);
+    struct deadline deadline = deadline_for(wait_ms, "the tunnel to the servers");
     unsigned port = components[COMPONENT_TUNNEL].port;
 
-    if (h->is_server || !nat_has_tunnel(h)) {
+    if (h->is_server || !h->nat.has_tunnel) {
         return;
     }
-    JSON_EACH_KEY(key, kube_json_get(h->cluster, "servers")) {
+    JSON_EACH_KEY(key, h->cluster.servers) {
         const char *name = json_str(key, "");
         const char *state;
         bool is_broken;
@@ -130,7 +112,7 @@ find_broken(const struct host *h, struct api *api, unsigned wait_ms, yyjson_mut_
         do {
             state = text_of(files_read(textf(NAT_STATES "/%s", name)));
             is_broken = !text_is(state, NAT_CONNECTED) &&
-                        (api == NULL || health_node_is_ready(api_get(api, node_path(name)).body));
+                        (api == NULL || access_node_is_ready(api_get(api, node_path(name)).body));
         } while (is_broken && deadline_pause(&deadline));
         if (is_broken) {
             const struct finding finding = {

@@ -1,5 +1,5 @@
-/* Whether a joining machine is behind NAT: it is if a server sees it at an address that it lacks.
- */
+#include "cluster/installed/network/nat_detect.h"
+
 #include <stdio.h>
 
 #include "cluster/installed/machine/address.h"
@@ -18,14 +18,14 @@ bool nat_check_setting(const char *key, yyjson_mut_val *value)
            fail("%s: %s is not auto, true or false", key, json_text(value));
 }
 
-bool nat_choose(yyjson_mut_val *machine, yyjson_mut_val *given)
+bool nat_choose(struct host *h, const struct given *given)
 {
-    const char *choice = choice_text(kube_json_get(given, "behindNAT"));
+    const char *choice = choice_text(given->behind_nat);
 
     if (*choice != '\0') {
-        json_set_str(json_object(machine, "nat"), "choice", choice);
+        h->nat.choice = choice;
     }
-    return !text_is(choice, "true") || !kube_json_get_bool(machine, "controlPlane") ||
+    return !text_is(choice, "true") || !h->is_server ||
            fail("behindNAT: only a worker can be behind NAT, because all machines must reach the "
                 "servers");
 }
@@ -53,11 +53,11 @@ static bool is_foreign(const char *source)
 /* A load balancer in front of the servers hides the source too, but members do not use it. */
 static const char *find_source(const struct host *h, struct api *api, const struct token *token)
 {
-    const char *contact = json_str(h->machine, "contact");
+    const char *contact = h->contact;
     const char *source = ask_source(api);
     yyjson_mut_val *servers = jsonf("[]");
 
-    JSON_EACH_KEY(name, kube_json_get(h->cluster, "servers")) {
+    JSON_EACH_KEY(name, h->cluster.servers) {
         json_push(servers, textf("%s:" HOST_API_PORT,
                                  address_host(json_str(yyjson_mut_obj_iter_get_val(name), ""))));
     }
@@ -75,10 +75,7 @@ static const char *find_source(const struct host *h, struct api *api, const stru
             return source;
         }
     }
-    (void)fail("this machine reaches the cluster at %s, but no server at its own address. Connect "
-               "the networks, for example with a VPN, or run keelson init --address on each server "
-               "with an address that this machine reaches",
-               contact);
+    (void)fail("no server accepts this machine at its own address");
     return NULL;
 }
 
@@ -88,13 +85,13 @@ static bool may_be_behind(const struct host *h, const char *source)
         return fail("this machine is behind NAT: it has the address %s, but the cluster sees it at "
                     "%s. All machines must reach a server, so join it as a worker, or through a "
                     "VPN. If they do reach it at its own address, add --behind-nat=false",
-                    json_str(h->machine, "address"), source);
+                    h->address, source);
     }
     if (*source == '\0') {
         return fail("a worker behind NAT needs servers of release 0.4.0 or later; run keelson "
                     "upgrade on them");
     }
-    if (text_is(json_str(h->cluster, "podNetwork"), "none")) {
+    if (text_is(h->cluster.pod_network, "none")) {
         return fail("a worker behind NAT needs Keelson's pod network, and this cluster has "
                     "another. If that one crosses NAT, add --behind-nat=false");
     }
@@ -103,9 +100,8 @@ static bool may_be_behind(const struct host *h, const char *source)
 
 bool nat_detect(struct host *h, struct api *api, const struct token *token)
 {
-    const char *choice = json_str(h->machine, "nat.choice");
-    bool is_exempt =
-        text_is(choice, "false") || (h->is_server && *json_str(h->machine, "pending") == '\0');
+    const char *choice = h->nat.choice;
+    bool is_exempt = text_is(choice, "false") || (h->is_server && !host_is_pending(h));
     const char *source = is_exempt ? "" : find_source(h, api, token);
     bool is_behind = text_is(choice, "true") || is_foreign(source);
 
@@ -117,6 +113,6 @@ bool nat_detect(struct host *h, struct api *api, const struct token *token)
                      "through a tunnel.\n",
                      source);
     }
-    json_set(json_object(h->machine, "nat"), "behind", is_behind ? jsonf("true") : NULL);
+    h->nat.is_behind = is_behind;
     return true;
 }

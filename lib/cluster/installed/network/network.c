@@ -2,11 +2,10 @@
 
 #include <stdlib.h>
 
+#include "cluster/installed/identity/access.h"
 #include "cluster/installed/machine/address.h"
 #include "cluster/installed/network/families.h"
 #include "cluster/installed/network/firewall.h"
-#include "cluster/installed/network/nat.h"
-#include "cluster/installed/procedures/sync.h"
 #include "cluster/plan/user_flags.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
@@ -14,9 +13,9 @@
 
 enum { MTU_MIN = 576, MTU_MAX = 65535, NODE_BITS_MAX = 16 };
 
-static bool has_mode(yyjson_mut_val *settings, const char *mode)
+static bool has_mode(const struct host *h, const char *mode)
 {
-    return text_is(json_str(settings, "podNetwork"), mode);
+    return text_is(h->cluster.pod_network, mode);
 }
 
 bool network_check_mtu(const char *key, yyjson_mut_val *value)
@@ -32,11 +31,12 @@ bool network_check_mtu(const char *key, yyjson_mut_val *value)
     return yyjson_mut_set_uint(value, mtu);
 }
 
-bool network_check_merge(yyjson_mut_val *cluster, yyjson_mut_val *given)
+bool network_check_merge(const struct cluster_state *cluster, const struct given *given)
 {
-    bool has_plugin = has_mode(has_mode(given, "") ? cluster : given, "none");
+    bool has_plugin =
+        text_is(*given->pod_network != '\0' ? given->pod_network : cluster->pod_network, "none");
 
-    return !has_plugin || kube_json_get_int(given, "mtu", 0) == 0 ||
+    return !has_plugin || given->mtu == 0 ||
            fail("mtu has no effect with podNetwork none; set it in your network plugin");
 }
 
@@ -47,11 +47,11 @@ static bool has_module(const char *name)
 
 bool network_check_kernel(const struct host *h)
 {
-    if (has_mode(h->cluster, "wireguard") && !has_module("wireguard")) {
+    if (has_mode(h, "wireguard") && !has_module("wireguard")) {
         return fail("the kernel has no WireGuard; install its module \"wireguard\"");
     }
     /* A container has no modules, but its host loads this one on demand. */
-    return !has_mode(h->cluster, "vxlan") || has_module("vxlan") ||
+    return !has_mode(h, "vxlan") || has_module("vxlan") ||
            yyjson_mut_arr_size(files_list("/lib/modules")) == 0 ||
            fail("the kernel has no VXLAN; install its module \"vxlan\", or choose keelson init "
                 "--pod-network routes");
@@ -66,7 +66,7 @@ static struct corev1_node_items list_nodes(struct api *api, size_t limit)
 
 static bool nodes_carry_mode(const struct host *h, struct corev1_node_items nodes)
 {
-    if (!address_is_six(h->address) || !has_mode(h->cluster, "vxlan")) {
+    if (!address_is_six(h->address) || !has_mode(h, "vxlan")) {
         return true;
     }
     ITEMS_EACH(node, nodes) {
@@ -81,22 +81,22 @@ static bool nodes_carry_mode(const struct host *h, struct corev1_node_items node
     return true;
 }
 
-bool network_check_change(const struct host *h, yyjson_mut_val *before)
+bool network_check_change(const struct host *h, const struct cluster_state *before)
 {
     struct corev1_node_items nodes = {0};
     struct api *api;
 
-    if (has_mode(before, json_str(h->cluster, "podNetwork"))) {
+    if (has_mode(h, before->pod_network)) {
         return firewall_check(h, false, false);
     }
-    if (has_mode(h->cluster, "none") && nat_has_tunnel(h)) {
+    if (has_mode(h, "none") && h->nat.has_tunnel) {
         return fail("workers behind NAT need Keelson's pod network; remove them first");
     }
-    if (has_mode(h->cluster, "none") || has_mode(before, "none")) {
+    if (has_mode(h, "none") || text_is(before->pod_network, "none")) {
         (void)printf("Running pods stay on the old network. Once all nodes are Ready again, drain "
                      "and reboot each machine.\n");
     }
-    api = sync_open_api(h);
+    api = access_open(h);
     if (api != NULL) {
         nodes = list_nodes(api, 0);
     }
@@ -106,9 +106,9 @@ bool network_check_change(const struct host *h, yyjson_mut_val *before)
 }
 
 /* The prefix length of each node's part. */
-static long node_bits(yyjson_mut_val *cluster, bool is_six)
+static long node_bits(const struct cluster_state *cluster, bool is_six)
 {
-    yyjson_mut_val *flags = kube_json_get(cluster, "components");
+    yyjson_mut_val *flags = cluster->components;
     const char *size = user_flags_get(flags, COMPONENT_CONTROLLERS,
                                       textf("node-cidr-mask-size-ipv%d", is_six ? 6 : 4));
     long bits;
@@ -120,11 +120,11 @@ static long node_bits(yyjson_mut_val *cluster, bool is_six)
     return bits > 0 ? bits : is_six ? 64 : 24;
 }
 
-static size_t capacity(yyjson_mut_val *cluster)
+static size_t capacity(const struct cluster_state *cluster)
 {
     long least = NODE_BITS_MAX;
 
-    JSON_EACH(item, address_split(json_str(cluster, "podCIDR"))) {
+    JSON_EACH(item, address_split(cluster->pod_cidr)) {
         const char *range = json_str(item, "");
         long bits = node_bits(cluster, address_is_six(range)) -
                     strtol(range + strcspn(range, "/") + 1, NULL, 10);
@@ -136,31 +136,31 @@ static size_t capacity(yyjson_mut_val *cluster)
 
 void network_print_capacity(const struct host *h)
 {
-    size_t n = capacity(h->cluster);
+    size_t n = capacity(&h->cluster);
 
-    if (!has_mode(h->cluster, "none")) {
+    if (!has_mode(h, "none")) {
         (void)printf("The pod range %s serves %zu node%s, and cannot be changed later.\n",
-                     json_str(h->cluster, "podCIDR"), n, n == 1 ? "" : "s");
+                     h->cluster.pod_cidr, n, n == 1 ? "" : "s");
     }
 }
 
 /* Servers before 0.4.0 refuse the list, so that the check passes. */
 bool network_check_room(const struct host *h, struct api *api)
 {
-    size_t n = capacity(h->cluster);
+    size_t n = capacity(&h->cluster);
     size_t taken = 0;
 
-    if (has_mode(h->cluster, "none")) {
+    if (has_mode(h, "none")) {
         return true;
     }
     ITEMS_EACH(node, list_nodes(api, 2 * n)) {
         taken += FIELD_TEXT(node, spec, podCIDR).len > 0 &&
-                 !field_is(FIELD(node, metadata, name), json_str(h->machine, "name"));
+                 !field_is(FIELD(node, metadata, name), h->name);
     }
     return taken < n ||
            fail("the pod range %s is full: it serves %zu node%s. Free a part with keelson remove "
                 "NODE on a server, or create the cluster again with a wider --pod-cidr",
-                json_str(h->cluster, "podCIDR"), n, n == 1 ? "" : "s");
+                h->cluster.pod_cidr, n, n == 1 ? "" : "s");
 }
 
 const char *network_only_address(void)

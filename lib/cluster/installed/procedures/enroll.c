@@ -3,85 +3,125 @@
 #include <stdio.h>
 
 #include "cluster/installed/content/addons.h"
-#include "cluster/installed/network/firewall.h"
-#include "cluster/installed/machine/address.h"
-#include "cluster/installed/machine/data_dir.h"
-#include "cluster/installed/state/disks.h"
-#include "cluster/installed/services/health.h"
 #include "cluster/installed/content/images.h"
-#include "cluster/installed/state/keys.h"
-#include "cluster/installed/network/nat.h"
-#include "cluster/installed/procedures/preflight.h"
-#include "cluster/installed/machine/programs.h"
 #include "cluster/installed/identity/removal.h"
 #include "cluster/installed/identity/roles.h"
-#include "cluster/installed/machine/runtime.h"
-#include "cluster/installed/services/services.h"
 #include "cluster/installed/identity/shared.h"
+#include "cluster/installed/machine/data_dir.h"
+#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/machine/runtime.h"
 #include "cluster/installed/machine/standing.h"
+#include "cluster/installed/network/firewall.h"
+#include "cluster/installed/network/nat.h"
+#include "cluster/installed/procedures/preflight.h"
 #include "cluster/installed/procedures/sync.h"
 #include "cluster/installed/procedures/teardown.h"
-#include "cluster/installed/identity/token.h"
-#include "cluster/plan/paths.h"
+#include "cluster/installed/services/health.h"
 #include "cluster/installed/services/manager.h"
+#include "cluster/installed/services/services.h"
+#include "cluster/installed/state/disks.h"
+#include "cluster/installed/state/keys.h"
+#include "cluster/plan/paths.h"
+#include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
-#include "kube/object/schema/version.h"
-
-bool enroll_is_pending(const struct host *h)
-{
-    return *json_str(h->machine, "pending") != '\0';
-}
 
 bool enroll_open(struct host *h, const char *command, bool is_server)
 {
     /* An unfinished attempt is repeated with the programs of this command, which may be newer. */
-    if (*json_str(json_parse(files_read(HOST_MACHINE)), "pending") == '\0') {
+    (void)host_peek(h);
+    if (!host_is_pending(h)) {
         programs_delegate();
     }
     if (!host_lock() || !disks_check(COMPONENT_COUNT)) {
         return false;
     }
     if (!files_exists(HOST_MACHINE)) {
-        *h = (struct host){.is_server = is_server};
-        h->machine = jsonf("{\"id\":\"%s\",\"controlPlane\":%s,\"pending\":\"%s\"}",
-                           text_hex(keys_random(16)), is_server ? "true" : "false", command);
-        json_set(h->machine, "keptInterface", jsonf("true"));
+        *h = host_blank();
+        h->id = text_hex(keys_random(16));
+        h->is_server = is_server;
+        h->pending = command;
+        h->has_kept_interface = true;
         return true;
     }
     if (!host_load(h) || !standing_require(h)) {
         return false;
     }
-    return !enroll_is_pending(h) || text_is(json_str(h->machine, "pending"), command) ||
-           fail("keelson %s has not finished on this machine; repeat it, or run keelson reset",
-                json_str(h->machine, "pending"));
+    return !host_is_pending(h) || text_is(h->pending, command) || standing_require_ready(h, false);
 }
 
-bool enroll_begin(struct host *h)
-{
-    const char *id;
+/* --- the beginning ---------------------------------------------------------------------------- */
 
-    h->name = json_str(h->machine, "name");
-    h->address = json_str(h->machine, "address");
-    if (text_is(h->address, json_str(h->cluster, "virtualAddress"))) {
+static bool check_machine(struct task *t)
+{
+    const struct host *h = t->host;
+
+    if (text_is(h->address, h->cluster.virtual_address)) {
         return fail("%s is the virtual address; the machine needs another one", h->address);
     }
+    return files_exists(HOST_MACHINE) ? programs_check(programs_own()) : preflight_check(h);
+}
+
+static bool check_firewall(struct task *t)
+{
+    return firewall_check(t->host, false, true);
+}
+
+const struct step enroll_checks[] = {
+    {"Check this machine's kernel, disks, ports and files", .run = check_machine, .is_check = true},
+    {"Check the firewall", .run = check_firewall, .is_check = true},
+    {0},
+};
+
+static bool record(struct task *t)
+{
+    struct host *h = t->host;
+
     if (!files_exists(HOST_MACHINE)) {
-        if (!preflight_check(h)) {
-            return false;
-        }
-        json_set(h->machine, "found", teardown_find_existing());
-        if (!data_dir_link(h->machine)) {
+        h->found = teardown_find_existing();
+        if (!data_dir_link(h)) {
             return false;
         }
     }
-    if (!firewall_check(h, false, true) || !host_save(h) || !firewall_open(h) ||
-        !programs_check(programs_own())) {
-        return false;
-    }
-    id = programs_stage(programs_own());
+    return host_save(h);
+}
+
+static bool opens_firewall(const struct task *t)
+{
+    return t->host->opens_firewall;
+}
+
+static bool open_firewall(struct task *t)
+{
+    return firewall_open(t->host);
+}
+
+static bool copy_programs(struct task *t)
+{
+    const char *id = programs_stage(programs_own());
+
+    (void)t;
     return id != NULL && programs_switch(id);
 }
+
+const struct step enroll_begin[] = {
+    {"Save this machine's settings", .run = record},
+    {"Open the firewall", .run = open_firewall, .applies = opens_firewall},
+    {"Copy the programs", .run = copy_programs},
+    {0},
+};
+
+static bool configure(struct task *t)
+{
+    return host_save(t->host) && services_write(t->host, false) && services_check(t->host);
+}
+
+const struct step enroll_configure[] = {
+    {"Write the certificates and the configuration, and check them", .run = configure},
+    {0},
+};
+
+/* --- the first server ------------------------------------------------------------------------- */
 
 bool enroll_restore_files(yyjson_mut_val *files)
 {
@@ -119,111 +159,117 @@ bool enroll_restore_store(const struct host *h, const char *source, const char *
     json_push(command, textf("--name=%s", h->name));
     json_push(command, textf("--initial-cluster=%s=%s", h->name, url));
     json_push(command, textf("--initial-advertise-peer-urls=%s", url));
-    json_push(command, textf("--initial-cluster-token=%s", json_str(h->machine, "id")));
+    json_push(command, textf("--initial-cluster-token=%s", h->id));
     for (size_t i = 0; flags[i] != NULL; i++) {
         json_push(command, flags[i]);
     }
-    manager_stop(MANAGER_ALL); /* an earlier attempt may have started them */
+    /* An earlier attempt may have started them. Pods keep running. */
+    manager_stop(MANAGER_ALL);
     return files_clear(HOST_STORE) && run_without_variables(run_args(command));
 }
 
-bool enroll_first_server(struct host *h)
+static bool found_cluster(struct task *t)
 {
-    yyjson_mut_val *keys = keys_load();
-    struct api *api;
-    bool ok;
+    const struct keys *keys = keys_load();
+    struct host *h = t->host;
 
     if (keys == NULL) {
         return false;
     }
-    shared_set_trust(h->cluster, keys);
-    json_set(h->cluster, "servers", jsonf("{\"%s\":\"%s\"}", h->name, h->address));
-    if (*json_str(h->machine, "peerAddress") == '\0') {
-        json_set_str(h->machine, "peerAddress", h->address);
-        json_set(h->machine, "initialStore", jsonf("{\"state\":\"new\"}"));
+    shared_set_trust(&h->cluster, keys);
+    h->cluster.servers = jsonf("{\"%s\":\"%s\"}", h->name, h->address);
+    if (*h->peer_address == '\0') {
+        h->peer_address = h->address;
+        h->initial_store.state = "new";
     }
-    if (!host_save(h) || !services_write(h, false) ||
-        !services_update(h, COMPONENT_APISERVER, true)) {
-        return false;
-    }
-    api = api_open(HOST_MASTER_CONF, HOST_LOCAL_API);
-    ok = api != NULL && roles_apply(api) && shared_publish(h, api) && removal_admit(h, api) &&
-         removal_revoke(h, api, NULL);
+    return host_save(h);
+}
+
+static bool start_control_plane(struct task *t)
+{
+    return services_update(t->host, COMPONENT_APISERVER, true);
+}
+
+/* The agent does not run yet. */
+static bool publish(struct task *t)
+{
+    struct api *api = api_open(HOST_MASTER_CONF, HOST_LOCAL_API);
+    struct host *h = t->host;
+    bool ok = api != NULL && roles_apply(api) && shared_publish(h, api) && removal_admit(h, api) &&
+              removal_revoke(h, api, NULL);
+
     api_close(api);
     return ok;
 }
 
-bool enroll_finish(struct host *h)
-{
-    const struct sync_options options = {.start = true};
-    struct api *api;
-    bool ok;
+const struct step enroll_first_server[] = {
+    {"Make this machine the only server", .run = found_cluster},
+    {.parts = enroll_configure},
+    {"Start the store and the API server", .run = start_control_plane},
+    {"Publish the cluster's settings", .run = publish},
+    {0},
+};
 
-    json_set(h->machine, "initialStore", NULL);
-    /* The sandbox image is in no registry, so it must be there before the kubelet starts. */
-    if (!host_save(h) || !services_write(h, false) || !services_update(h, COMPONENT_AGENT, true) ||
-        !images_sync_own(h) || !sync_machine(h, &options)) {
-        return false;
+/* --- the node --------------------------------------------------------------------------------- */
+
+static bool start_agent(struct task *t)
+{
+    struct host *h = t->host;
+
+    if (!h->borrows_store) { /* its store has had its first start */
+        h->initial_store.members = h->initial_store.state = "";
     }
-    api = sync_open_api(h);
-    /* Without a pod network, the node is not Ready until the user has installed one. */
-    ok = api != NULL && (!h->is_server || addons_sync(h, api, true)) && services_wait(h) &&
-         nat_wait(h, api) &&
-         (text_is(json_str(h->cluster, "podNetwork"), "none") || health_wait_node(h, api));
-    api_close(api);
-    if (ok) {
-        json_set(h->machine, "pending", NULL);
-        manager_print_boot_command();
-        runtime_warn_of_unused(h);
-    }
-    return ok && host_save(h);
+    return host_save(h) && services_write(h, false) && services_update(h, COMPONENT_AGENT, true);
 }
 
-/* The default route may lead through a card that other machines cannot reach, as with Vagrant. */
-static void print_other_addresses(const struct host *h)
+/* The sandbox image is in no registry, so it must be there before the kubelet starts. */
+static bool import_images(struct task *t)
 {
-    JSON_EACH(item, address_candidates(NULL, address_is_six(h->address))) {
-        const char *address = json_str(item, "");
-        const char *interface = address_interface(address);
-
-        if (interface != NULL && !text_is(interface, json_str(h->machine, "interface")) &&
-            !address_ranges_overlap(json_str(h->cluster, "podCIDR"), address) &&
-            !address_ranges_overlap(json_str(h->cluster, "serviceCIDR"), address) &&
-            !files_exists(textf("/sys/class/net/%s/bridge", interface))) {
-            (void)printf("\nIf other machines should reach this one through %s, first run:\n"
-                         "  $ keelson init --address %s\n",
-                         interface, address);
-        }
-    }
+    return images_sync_own(t->host);
 }
 
-bool enroll_print_welcome(const struct host *h, yyjson_mut_val *claims)
+static bool start_node(struct task *t)
 {
-    struct api *api = sync_open_api(h);
-    const char *server = api == NULL ? NULL : token_create(h, api, true, TOKEN_DEFAULT_S, NULL);
-    const char *worker =
-        server == NULL ? NULL : token_create(h, api, false, TOKEN_DEFAULT_S, claims);
-
-    api_close(api);
-    if (worker == NULL) {
-        return false;
-    }
-    (void)printf("The server %s is running at %s. To use the cluster:\n\n"
-                 "  export KUBECONFIG=" HOST_ADMIN "\n\n"
-                 "To add a server (three tolerate the loss of one), run on that machine:\n\n"
-                 "  %s\n\n"
-                 "To add a worker:\n\n"
-                 "  %s\n\n"
-                 "These tokens are secret and expire in 24 hours. keelson token create prints "
-                 "new ones.\n",
-                 h->name, h->address, server, worker);
-    if (!kube_json_get_bool(h->machine, "fixedAddress")) {
-        print_other_addresses(h);
-    }
-    if (!run_exists("kubectl")) {
-        (void)printf("\nTo get kubectl: curl -fLO https://dl.k8s.io/release/" KUBE_VERSION
-                     "/bin/linux/" KUBE_ARCHITECTURE
-                     "/kubectl && install kubectl /usr/local/bin\n");
-    }
-    return true;
+    return sync_machine(t->host, &(struct sync_options){.start = true});
 }
+
+static bool is_server(const struct task *t)
+{
+    return t->host->is_server;
+}
+
+static bool install_addons(struct task *t, struct api *api)
+{
+    return addons_sync(t->host, api, true);
+}
+
+/* Without a pod network, the node is not Ready until the user has installed one. */
+static bool wait_healthy(struct task *t, struct api *api)
+{
+    const struct host *h = t->host;
+
+    return services_wait(h) && nat_wait(h, api) &&
+           (text_is(h->cluster.pod_network, "none") || health_wait_node(h, api));
+}
+
+const struct step enroll_node[] = {
+    {"Start the container runtime and the agent", .run = start_agent},
+    {"Import Keelson's images", .run = import_images},
+    {"Start the other components", .run = start_node},
+    {"Install the add-ons", .call = install_addons, .applies = is_server},
+    {"Wait until this machine is healthy", .call = wait_healthy},
+    {0},
+};
+
+static bool end(struct task *t)
+{
+    t->host->pending = "";
+    manager_print_boot_command();
+    runtime_warn_of_unused(t->host);
+    return host_save(t->host);
+}
+
+const struct step enroll_end[] = {
+    {"Record the success", .run = end},
+    {0},
+};

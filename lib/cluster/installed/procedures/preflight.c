@@ -9,21 +9,19 @@
 #include <unistd.h>
 
 #include <linux/magic.h>
-#include <linux/netfilter/nf_tables.h>
-#include <linux/netfilter/nfnetlink.h>
-#include <linux/netlink.h>
 
-#include "cluster/installed/machine/address.h"
 #include "cluster/installed/identity/admin.h"
+#include "cluster/installed/machine/address.h"
 #include "cluster/installed/machine/data_dir.h"
-#include "cluster/installed/state/disks.h"
-#include "cluster/installed/network/families.h"
-#include "cluster/installed/services/generated.h"
-#include "cluster/installed/network/network.h"
 #include "cluster/installed/machine/programs.h"
-#include "cluster/installed/procedures/teardown.h"
-#include "cluster/installed/services/units.h"
+#include "cluster/installed/network/families.h"
+#include "cluster/installed/network/firewall.h"
+#include "cluster/installed/network/network.h"
 #include "cluster/installed/network/vip_link.h"
+#include "cluster/installed/procedures/teardown.h"
+#include "cluster/installed/services/generated.h"
+#include "cluster/installed/services/units.h"
+#include "cluster/installed/state/disks.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
@@ -40,25 +38,6 @@ static bool has_word(const char *file, const char *word)
         }
     }
     return false;
-}
-
-/* The request also makes the kernel load the module. */
-static bool has_nftables(void)
-{
-    const struct {
-        struct nlmsghdr header;
-        struct nfgenmsg message;
-    } request = {.header = {.nlmsg_len = sizeof request,
-                            .nlmsg_type = NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETGEN,
-                            .nlmsg_flags = NLM_F_REQUEST}};
-    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
-    struct nlmsghdr answer;
-    bool has = send(fd, &request, sizeof request, 0) > 0 &&
-               recv(fd, &answer, sizeof answer, 0) == (ssize_t)sizeof answer &&
-               answer.nlmsg_type != NLMSG_ERROR;
-
-    (void)close(fd);
-    return has;
 }
 
 static bool check_kernel(void)
@@ -78,7 +57,7 @@ static bool check_kernel(void)
         !run_quietly(ARGS("modprobe", "overlay"), NULL)) {
         ok = fail("the kernel has no overlay file system; install its module \"overlay\"");
     }
-    if (!has_nftables()) {
+    if (!firewall_has_nftables()) {
         ok = fail("the kernel has no nftables; install its module \"nf_tables\"");
     }
     if (!files_exists("/proc/sys/net/bridge") &&
@@ -145,7 +124,9 @@ static bool check_ports(const struct host *h)
     bool ok = true;
 
     for (size_t i = 0; i < ARRAY_LEN(ports); i++) {
-        if (component_runs_on(ports[i].user, h)) {
+        /* A joining server starts its store last. */
+        if (ports[i].user == COMPONENT_STORE ? h->is_server && cluster_has_own_store(&h->cluster)
+                                             : component_runs_on(ports[i].user, h)) {
             ok = check_port(ports[i].port, components[ports[i].user].description) && ok;
         }
     }
@@ -175,9 +156,9 @@ static const char *find_clash(const struct host *h, const char *range)
     return NULL;
 }
 
-static bool check_range(const struct host *h, const char *key, const char *flag)
+static bool check_range(const struct host *h, const char *ranges, const char *flag)
 {
-    JSON_EACH(range, address_split(json_str(h->cluster, key))) {
+    JSON_EACH(range, address_split(ranges)) {
         const char *clash = find_clash(h, json_str(range, ""));
 
         if (clash != NULL) {
@@ -201,11 +182,11 @@ static bool check_files(const struct host *h)
         }
     }
     for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
-        if (!generated_is_ours(unit_path(id))) {
-            ok = fail("%s was not written by keelson; move it away", unit_path(id));
+        if (!system_file_is_ours(system_unit_path(id))) {
+            ok = fail("%s was not written by keelson; move it away", system_unit_path(id));
         }
     }
-    if (!generated_is_ours(UNITS_TARGET)) {
+    if (!system_file_is_ours(UNITS_TARGET)) {
         ok = fail(UNITS_TARGET " was not written by keelson; move it away");
     }
     if (h->is_server && !admin_is_ours()) {
@@ -216,11 +197,11 @@ static bool check_files(const struct host *h)
 
 bool preflight_check_virtual_address(const struct host *h)
 {
-    const char *virtual = json_str(h->cluster, "virtualAddress");
+    const char *virtual = h->cluster.virtual_address;
     const char *own = families_address(h, virtual);
     int err;
 
-    JSON_EACH_KEY(name, kube_json_get(h->cluster, "servers")) {
+    JSON_EACH_KEY(name, h->cluster.servers) {
         if (yyjson_mut_equals_str(yyjson_mut_obj_iter_get_val(name), virtual)) {
             return fail("the virtual address %s belongs to %s; choose an unused one", virtual,
                         yyjson_mut_get_str(name));
@@ -245,8 +226,8 @@ static bool check_vacancy(const struct host *h)
 {
     bool ok = check_ports(h);
 
-    ok = check_range(h, "podCIDR", "--pod-cidr") && ok;
-    ok = check_range(h, "serviceCIDR", "--service-cidr") && ok;
+    ok = check_range(h, h->cluster.pod_cidr, "--pod-cidr") && ok;
+    ok = check_range(h, h->cluster.service_cidr, "--service-cidr") && ok;
     if (yyjson_mut_arr_size(files_list(HOST_KUBELET "/pods")) > 0) {
         ok = fail(HOST_KUBELET
                   "/pods has the pods of another kubelet; remove that installation "
@@ -261,11 +242,11 @@ bool preflight_check(const struct host *h)
 
     ok = check_kernel() && ok;
     ok = network_check_kernel(h) && ok;
-    ok = check_disk(data_dir_of(h->machine)) && ok;
-    ok = (!h->is_server || (disks_check_access(data_dir_of(h->machine)) &&
-                            disks_check_access(HOST_STORE) && disks_check_path(HOST_LOGS))) &&
+    ok = check_disk(data_dir_of(h)) && ok;
+    ok = (!h->is_server || (disks_check_access(data_dir_of(h)) && disks_check_access(HOST_STORE) &&
+                            disks_check_path(HOST_LOGS))) &&
          ok;
     ok = families_check_machine(h) && ok;
-    ok = (kube_json_is(h->machine, "pending", "migrate") || check_vacancy(h)) && ok;
+    ok = (text_is(h->pending, "migrate") || check_vacancy(h)) && ok;
     return check_files(h) && ok;
 }

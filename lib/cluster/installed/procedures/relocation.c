@@ -2,12 +2,12 @@
 
 #include "cluster/installed/machine/address.h"
 #include "cluster/installed/network/direct.h"
-#include "cluster/installed/state/finding.h"
+#include "cluster/installed/procedures/barring.h"
 #include "cluster/installed/services/health.h"
 #include "cluster/installed/services/manager.h"
 #include "cluster/installed/services/members.h"
 #include "cluster/installed/services/services.h"
-#include "cluster/installed/machine/standing.h"
+#include "cluster/installed/state/finding.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
@@ -16,7 +16,7 @@ enum { FORMER_MAX = 8, ROUTES_MS = 3000 };
 
 static void add_choice(const struct host *h, yyjson_mut_val *choices, const char *address)
 {
-    if (!json_has(choices, address) && !text_is(address, json_str(h->cluster, "virtualAddress")) &&
+    if (!json_has(choices, address) && !text_is(address, h->cluster.virtual_address) &&
         address_interface(address) != NULL) {
         json_push(choices, address);
     }
@@ -24,20 +24,20 @@ static void add_choice(const struct host *h, yyjson_mut_val *choices, const char
 
 static yyjson_mut_val *on_interface(const struct host *h)
 {
-    return address_candidates(json_str(h->machine, "interface"), address_is_six(h->address));
+    return address_candidates(h->interface, address_is_six(h->address));
 }
 
 yyjson_mut_val *relocation_choices(const struct host *h)
 {
     yyjson_mut_val *choices = jsonf("[]");
 
-    JSON_EACH(former, json_find(h->machine, "formerAddresses")) {
+    JSON_EACH(former, h->former_addresses) {
         if (json_has(on_interface(h), json_str(former, ""))) {
             add_choice(h, choices, json_str(former, ""));
         }
     }
-    if (h->is_server) { /* it differs if the store has never accepted the move */
-        add_choice(h, choices, json_str(h->machine, "peerAddress"));
+    if (host_runs_store(h)) { /* it differs if the store has never accepted the move */
+        add_choice(h, choices, h->peer_address);
     }
     add_choice(h, choices, h->address);
     if (!json_has(choices, h->address)) {
@@ -51,8 +51,9 @@ yyjson_mut_val *relocation_choices(const struct host *h)
 /* Routes may arrive a moment after the address. */
 static bool reaches_cluster(const struct host *h, const char *address)
 {
-    yyjson_mut_val *servers = direct_servers(h, h->is_server ? HOST_PEER_PORT : HOST_API_PORT);
-    const char *contact = json_str(h->machine, "contact");
+    yyjson_mut_val *servers =
+        direct_servers(&h->cluster, h->name, host_runs_store(h) ? HOST_PEER_PORT : HOST_API_PORT);
+    const char *contact = h->contact;
     struct deadline deadline = deadline_in(ROUTES_MS);
 
     if (yyjson_mut_arr_size(servers) == 0) {
@@ -71,8 +72,8 @@ static bool reaches_cluster(const struct host *h, const char *address)
 
 static bool set_address(struct host *h, const char *address, const char *interface)
 {
-    json_set_str(h->machine, "address", address);
-    json_set_str(h->machine, "interface", interface);
+    h->address = address;
+    h->interface = interface;
     return host_save(h);
 }
 
@@ -84,10 +85,10 @@ static bool tell_store(struct host *h)
 static bool move(struct host *h, const char *address)
 {
     const char *interface = address_interface(address);
-    const char *old_interface = json_str(h->machine, "interface");
+    const char *old_interface = h->interface;
     const char *old = h->address;
-    bool is_known = h->is_server && text_is(address, json_str(h->machine, "peerAddress"));
-    bool has_peers = h->is_server && yyjson_mut_obj_size(json_find(h->cluster, "servers")) > 1;
+    bool is_known = host_runs_store(h) && text_is(address, h->peer_address);
+    bool has_peers = host_runs_store(h) && cluster_count_servers(&h->cluster) > 1;
 
     if (interface == NULL || (!is_known && !reaches_cluster(h, address))) {
         return false;
@@ -100,15 +101,15 @@ static bool move(struct host *h, const char *address)
         }
         if (!set_address(h, address, interface) || !tell_store(h) ||
             !services_update(h, COMPONENT_STORE, true)) {
-            if (json_has(json_find(h->machine, "formerAddresses"), address)) {
-                json_set(h->machine, "formerAddresses", NULL); /* each try disturbs the member */
+            if (json_has(h->former_addresses, address)) {
+                h->former_addresses = jsonf("[]"); /* each try disturbs the member */
             }
             (void)(set_address(h, old, old_interface) && tell_store(h));
             return fail("the address %s is not used, because the store fails with it", address);
         }
-    } else if (h->is_server && !is_known) {
+    } else if (host_runs_store(h) && !is_known) {
         /* The next sync tells the store, and must not take the old address for the better one. */
-        json_set_str(h->machine, "peerAddress", "unknown");
+        h->peer_address = "unknown";
     }
     (void)printf("The address has changed from %s to %s.\n", old, address);
     return set_address(h, address, interface);
@@ -117,7 +118,7 @@ static bool move(struct host *h, const char *address)
 /* After a return to a former address, those that stood in for it are forgotten. */
 static bool remember(struct host *h, const char *old)
 {
-    yyjson_mut_val *former = json_list(h->machine, "formerAddresses");
+    yyjson_mut_val *former = h->former_addresses;
 
     json_push(former, old);
     while (json_has(former, h->address)) {
@@ -131,7 +132,8 @@ static bool remember(struct host *h, const char *old)
 
 static const char *choosing_command(const struct host *h)
 {
-    const char *server = json_str(yyjson_mut_arr_get_first(direct_servers(h, HOST_API_PORT)), "");
+    const char *server =
+        json_str(yyjson_mut_arr_get_first(direct_servers(&h->cluster, h->name, HOST_API_PORT)), "");
 
     return h->is_server ? "keelson init --address"
                         : textf("keelson join %s --address", address_without_port(server));
@@ -143,7 +145,7 @@ bool relocation_follow(struct host *h)
     const char *interface = address_interface(h->address);
     const char *old = h->address;
 
-    if (yyjson_mut_arr_size(choices) > 0 && !standing_verify_alone(h)) {
+    if (yyjson_mut_arr_size(choices) > 0 && !barring_verify_alone(h)) {
         return false;
     }
     JSON_EACH(choice, choices) {
@@ -156,12 +158,12 @@ bool relocation_follow(struct host *h)
     }
     return fail("this machine no longer has the address %s, nor another one on %s that works. It "
                 "waits for it; to use another interface, run %s ADDRESS",
-                old, json_str(h->machine, "interface"), choosing_command(h));
+                old, h->interface, choosing_command(h));
 }
 
 bool relocation_apply_given(struct host *h)
 {
-    const char *given = json_str(h->machine, "address");
+    const char *given = h->address;
     struct host saved;
 
     if (!host_load(&saved)) {
@@ -170,25 +172,25 @@ bool relocation_apply_given(struct host *h)
     if (text_is(given, saved.address)) {
         return true;
     }
-    json_set(h->machine, "formerAddresses", NULL);
-    return set_address(h, saved.address, json_str(saved.machine, "interface")) &&
-           standing_verify_alone(h) && move(h, given);
+    h->former_addresses = jsonf("[]");
+    return set_address(h, saved.address, saved.interface) && barring_verify_alone(h) &&
+           move(h, given);
 }
 
 /* The address that the machine has probably joined with; NULL if it still has that. */
 static const char *address_left(const struct host *h)
 {
-    const char *known = json_str(h->machine, "peerAddress");
+    const char *known = h->peer_address;
 
-    if (h->is_server && !text_is(known, h->address) && address_interface(known) != NULL) {
+    if (host_runs_store(h) && !text_is(known, h->address) && address_interface(known) != NULL) {
         return known;
     }
-    JSON_EACH(endpoint, direct_servers(h, HOST_API_PORT)) {
+    JSON_EACH(endpoint, direct_servers(&h->cluster, h->name, HOST_API_PORT)) {
         const char *server = address_without_port(json_str(endpoint, ""));
         const char *own = address_towards(server);
         const char *interface = own == NULL ? NULL : address_interface(own);
 
-        if (interface != NULL && !text_is(interface, json_str(h->machine, "interface")) &&
+        if (interface != NULL && !text_is(interface, h->interface) &&
             !address_is_neighbor(h->address, server)) {
             return own;
         }
@@ -199,9 +201,8 @@ static const char *address_left(const struct host *h)
 void relocation_diagnose(const struct host *h, yyjson_mut_val *findings)
 {
     const char *fallback = address_default(address_is_six(h->address));
-    bool is_suspect = !yyjson_mut_is_true(json_find(h->machine, "fixedAddress")) &&
-                      !yyjson_mut_is_true(json_find(h->machine, "keptInterface")) &&
-                      fallback != NULL && text_is(h->address, fallback);
+    bool is_suspect = !h->has_fixed_address && !h->has_kept_interface && fallback != NULL &&
+                      text_is(h->address, fallback);
     const char *left = is_suspect ? address_left(h) : NULL;
 
     if (left != NULL) {
@@ -222,8 +223,7 @@ void relocation_warn(void)
     yyjson_mut_val *findings = jsonf("[]");
     struct host h;
 
-    if (files_read(HOST_MACHINE).data != NULL && host_load(&h) &&
-        json_find(h.machine, "hardware") == NULL) {
+    if (files_read(HOST_MACHINE).data != NULL && host_load(&h) && h.hardware == NULL) {
         relocation_diagnose(&h, findings);
         finding_print_all(stderr, findings);
     }

@@ -7,22 +7,24 @@
 #include "base/nearest.h"
 #include "base/text_file.h"
 #include "cluster/installed/content/addons.h"
-#include "cluster/installed/machine/address.h"
 #include "cluster/installed/content/backup_settings.h"
+#include "cluster/installed/machine/address.h"
 #include "cluster/installed/machine/data_dir.h"
+#include "cluster/installed/machine/http_proxy.h"
+#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/machine/runtime.h"
 #include "cluster/installed/network/families.h"
 #include "cluster/installed/network/firewall.h"
-#include "cluster/installed/machine/http_proxy.h"
+#include "cluster/installed/network/nat_detect.h"
 #include "cluster/installed/network/network.h"
-#include "cluster/installed/network/nat.h"
-#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/procedures/external_store.h"
 #include "cluster/installed/services/registries.h"
-#include "cluster/installed/machine/runtime.h"
 #include "cluster/installed/state/spelling.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "cluster/plan/user_flags.h"
 #include "cluster/script/files.h"
+#include "cluster/script/random.h"
 #include "cluster/script/run.h"
 #include "kube/object/json/yaml.h"
 #include "kube/object/text/names.h"
@@ -107,7 +109,7 @@ static bool check_components(const char *key, yyjson_mut_val *value)
     return ok;
 }
 
-enum scope { SCOPE_MACHINE, SCOPE_FIXED, SCOPE_CLUSTER, SCOPE_MERGED };
+enum scope { SCOPE_MACHINE, SCOPE_FIXED, SCOPE_CLUSTER, SCOPE_MERGED, SCOPE_STORE };
 
 static const struct setting {
     const char *key;
@@ -134,6 +136,7 @@ static const struct setting {
     {"tlsSANs", SCOPE_CLUSTER, check_names},
     {"registries", SCOPE_CLUSTER, check_registries},
     {"components", SCOPE_CLUSTER, check_components},
+    {"store", SCOPE_STORE, external_store_check_setting},
     {"addons", SCOPE_MERGED, check_addons},
     {"backup", SCOPE_MERGED, backup_settings_check},
 };
@@ -250,8 +253,18 @@ settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson
                                     {"noProxy", f->no_proxy},
                                     {"clusterDomain", f->cluster_domain},
                                     {"podNetwork", f->pod_network}};
+    const char *const files[][2] = {
+        {"caFile", f->store_ca}, {"certFile", f->store_cert}, {"keyFile", f->store_key}};
     struct kvs_view item;
 
+    if (f->store_endpoints != NULL) {
+        json_set(json_object(given, "store"), "endpoints", address_split(f->store_endpoints));
+    }
+    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+        if (files[i][1] != NULL) {
+            json_set_str(json_object(given, "store"), files[i][0], files_resolve(files[i][1]));
+        }
+    }
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         if (texts[i][1] != NULL) {
             json_set_str(given, texts[i][0], texts[i][1]);
@@ -292,7 +305,7 @@ static void inherit(yyjson_mut_val *given, yyjson_mut_val *inherited)
     }
 }
 
-yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far)
+const struct given *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far)
 {
     yyjson_mut_val *given = settings_read_file(flags->config);
     bool ok = given != NULL;
@@ -310,89 +323,126 @@ yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_v
     JSON_EACH_KEY(key, given) {
         ok = settings_check_one(yyjson_mut_get_str(key), yyjson_mut_obj_iter_get_val(key)) && ok;
     }
-    return ok ? given : NULL;
+    return ok ? given_from_json(given) : NULL;
 }
 
 /* --- the cluster and the machine -------------------------------------------------------------- */
 
-yyjson_mut_val *settings_defaults(void)
+struct cluster_state settings_defaults(void)
 {
-    return jsonf("{\"clusterDomain\":\"" PLAN_DOMAIN "\",\"podNetwork\":\"vxlan\","
-                 "\"backup\":{\"interval\":\"12h\",\"keep\":5},\"generation\":0}");
+    struct cluster_state cluster = host_blank().cluster;
+
+    cluster.id = text_hex(keys_random(16));
+    cluster.domain = PLAN_DOMAIN;
+    cluster.pod_network = "vxlan";
+    cluster.backup.interval = jsonf("\"12h\"");
+    cluster.backup.keep = 5;
+    return cluster;
 }
 
-bool settings_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new)
+static bool
+merge_one(yyjson_mut_val *json, const struct setting *s, yyjson_mut_val *value, bool is_new)
 {
+    if (s->scope == SCOPE_FIXED && !is_new &&
+        !kube_json_equal(value, kube_json_get(json, s->key))) {
+        return fail("%s is %s, and cannot be changed in an existing cluster", s->key,
+                    json_str(json, s->key));
+    }
+    if (s->scope == SCOPE_MERGED) {
+        json_merge(json_object(json, s->key), value);
+    } else if (s->scope == SCOPE_FIXED || s->scope == SCOPE_CLUSTER) {
+        json_set(json, s->key, value);
+    }
+    return true;
+}
+
+bool settings_merge(struct cluster_state *cluster, const struct given *given, bool is_new)
+{
+    yyjson_mut_val *json = cluster_to_json(cluster);
+    yyjson_mut_val *stored = cluster->stored;
+
     if (!network_check_merge(cluster, given)) {
         return false;
     }
-    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
-        const char *key = settings[i].key;
-        yyjson_mut_val *value = kube_json_get(given, key);
+    for (const struct setting *s = settings; s < settings + ARRAY_LEN(settings); s++) {
+        yyjson_mut_val *value = kube_json_get(given->all, s->key);
 
-        if (value == NULL || settings[i].scope == SCOPE_MACHINE) {
-            continue;
-        }
-        if (settings[i].scope == SCOPE_FIXED && !is_new &&
-            !kube_json_equal(value, kube_json_get(cluster, key))) {
-            return fail("%s is %s, and cannot be changed in an existing cluster", key,
-                        json_str(cluster, key));
-        }
-        if (settings[i].scope != SCOPE_MERGED) {
-            json_set(cluster, key, value);
-            continue;
-        }
-        JSON_EACH_KEY(name, value) {
-            json_set(json_object(cluster, key), yyjson_mut_get_str(name),
-                     yyjson_mut_obj_iter_get_val(name));
+        if (value != NULL && !merge_one(json, s, value, is_new)) {
+            return false;
         }
     }
-    return backup_settings_are_complete(cluster) && families_check_cluster(cluster);
+    (void)cluster_from_json(cluster, json); /* the checks have seen to the types */
+    cluster->stored = stored;               /* so that an empty value is no change */
+    return external_store_merge(cluster, given, is_new) && backup_settings_are_complete(cluster) &&
+           families_check_cluster(cluster);
 }
 
-bool settings_match(yyjson_mut_val *cluster, yyjson_mut_val *given)
+/* NULL for a setting of the machine. */
+static yyjson_mut_val *value_in(const struct cluster_state *cluster, const struct setting *s)
 {
-    yyjson_mut_val *merged = json_parse(view_str(json_text(cluster)));
+    if (s->scope == SCOPE_STORE) {
+        return jsonf("%s", text_quoted(cluster->external_store));
+    }
+    return s->scope == SCOPE_MACHINE ? NULL : cluster_setting(cluster, s->key);
+}
+
+static bool
+differs(const struct cluster_state *a, const struct cluster_state *b, const struct setting *s)
+{
+    return s->scope != SCOPE_MACHINE && !kube_json_equal(value_in(a, s), value_in(b, s));
+}
+
+bool settings_match(const struct cluster_state *cluster, const struct given *given)
+{
+    struct cluster_state merged = cluster_copy(cluster);
     bool ok = true;
 
-    if (!settings_merge(merged, given, true)) {
+    if (!settings_merge(&merged, given, true)) {
         return false;
     }
-    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
-        const char *key = settings[i].key;
-        yyjson_mut_val *value = kube_json_get(merged, key);
-        yyjson_mut_val *old = kube_json_get(cluster, key);
-
-        if (value != NULL && !text_is(key, "components") &&
-            (old == NULL || !kube_json_equal(value, old))) {
+    for (const struct setting *s = settings; s < settings + ARRAY_LEN(settings); s++) {
+        if (!text_is(s->key, "components") && differs(cluster, &merged, s)) {
             ok = fail("%s differs from the cluster's setting; remove it from this machine's "
                       "configuration file, or change it with keelson init on a server",
-                      key);
+                      s->key);
         }
     }
     return ok;
 }
 
-bool settings_print_changes(yyjson_mut_val *before, yyjson_mut_val *after)
+static void print_change(const struct cluster_state *before,
+                         const struct cluster_state *after,
+                         const struct setting *s)
+{
+    yyjson_mut_val *old = kube_json_get(cluster_to_json(before), s->key);
+    yyjson_mut_val *value = value_in(after, s);
+
+    /* The former contain passwords, and a certificate would fill the screen. */
+    if (text_is(s->key, "registries") || *json_str(old, "ca") != '\0' ||
+        *json_str(value, "ca") != '\0') {
+        (void)printf("Changed %s.\n", s->key);
+    } else {
+        old = s->scope == SCOPE_STORE ? value_in(before, s) : old;
+        (void)printf("Changed %s from %s to %s.\n", s->key, old == NULL ? "none" : json_text(old),
+                     json_text(value));
+    }
+}
+
+bool settings_print_changes(const struct cluster_state *before, const struct cluster_state *after)
 {
     bool has_changed = false;
 
-    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
-        const char *key = settings[i].key;
-        yyjson_mut_val *old = kube_json_get(before, key);
-        yyjson_mut_val *value = kube_json_get(after, key);
-
-        if (value == NULL || (old != NULL && kube_json_equal(old, value))) {
-            continue;
+    for (const struct setting *s = settings; s < settings + ARRAY_LEN(settings); s++) {
+        if (differs(before, after, s)) {
+            print_change(before, after, s);
+            has_changed = true;
         }
-        has_changed = true;
-        if (text_is(key, "registries")) {
-            (void)printf("Changed registries.\n"); /* they contain passwords */
-        } else if (*json_str(old, "ca") != '\0' || *json_str(value, "ca") != '\0') {
-            (void)printf("Changed %s.\n", key); /* a certificate would fill the screen */
-        } else {
-            (void)printf("Changed %s from %s to %s.\n", key, old == NULL ? "none" : json_text(old),
-                         json_text(value));
+    }
+    JSON_EACH_KEY(path, after->files) {
+        if (!kube_json_equal(yyjson_mut_obj_iter_get_val(path),
+                             kube_json_get(before->files, json_str(path, "")))) {
+            (void)printf("Distributed %s.\n", json_str(path, ""));
+            has_changed = true;
         }
     }
     return has_changed;
@@ -409,37 +459,28 @@ static const char *settings_host_name(void)
     return textf("%s", name);
 }
 
-bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *peer)
+static bool place_name(struct host *h, const char *name)
 {
-    const char *name = json_str(given, "name");
-    const char *address = families_given_address(machine, given);
+    if (*h->name == '\0') {
+        h->name = *name != '\0' ? name : settings_host_name();
+        return check_name("host name (set another with --name)",
+                          yyjson_mut_strcpy(json_doc(), h->name));
+    }
+    return *name == '\0' || text_is(name, h->name) ||
+           fail("this machine is the node %s, not %s; correct --name or the configuration file",
+                h->name, name);
+}
 
-    if (!nat_choose(machine, given) || !http_proxy_place(machine, given)) {
-        return false;
-    }
-    if (!data_dir_choose(machine, given) || !runtime_place(machine, given)) {
-        return false;
-    }
-    if (kube_json_get(given, "openFirewall") != NULL) {
-        json_set(machine, "openFirewall", kube_json_get(given, "openFirewall"));
-    }
-    if (*json_str(machine, "name") == '\0') {
-        json_set_str(machine, "name", *name != '\0' ? name : settings_host_name());
-        if (!check_name("host name (set another with --name)", kube_json_get(machine, "name"))) {
-            return false;
-        }
-    } else if (*name != '\0' && !text_is(name, json_str(machine, "name"))) {
-        return fail("this machine is the node %s, not %s; correct --name or the configuration file",
-                    json_str(machine, "name"), name);
-    }
+static bool place_address(struct host *h, const char *address, const char *peer)
+{
+    yyjson_mut_val *spelled;
+
     if (*address != '\0') {
-        json_set(machine, "fixedAddress", jsonf("true"));
-    } else if (*json_str(machine, "address") != '\0') {
+        h->has_fixed_address = true;
+    } else if (*h->address != '\0') {
         return true;
-    } else {
-        address = address_towards(peer);
-    }
-    if (address == NULL && (address = network_only_address()) == NULL) {
+    } else if ((address = address_towards(peer)) == NULL &&
+               (address = network_only_address()) == NULL) {
         return false;
     }
     if (address_interface(address) == NULL) {
@@ -447,7 +488,21 @@ bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *
                     "configuration file",
                     address);
     }
-    json_set_str(machine, "address", address);
-    json_set_str(machine, "interface", address_interface(address));
-    return families_check_addresses("address", kube_json_get(machine, "address"));
+    spelled = yyjson_mut_strcpy(json_doc(), address);
+    if (!families_check_addresses("address", spelled)) {
+        return false;
+    }
+    h->address = json_str(spelled, "");
+    h->interface = address_interface(address);
+    return true;
+}
+
+bool settings_place(struct host *h, const struct given *given, const char *peer)
+{
+    if (given->opens_firewall != NULL) {
+        h->opens_firewall = yyjson_mut_is_true(given->opens_firewall);
+    }
+    return nat_choose(h, given) && http_proxy_place(h, given) && data_dir_choose(h, given) &&
+           runtime_place(h, given) && place_name(h, given->name) &&
+           place_address(h, families_given_address(h, given), peer);
 }

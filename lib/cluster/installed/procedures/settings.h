@@ -2,6 +2,7 @@
 #ifndef KEELSON_HOST_SETTINGS_H
 #define KEELSON_HOST_SETTINGS_H
 
+#include "cluster/installed/state/given.h"
 #include "cluster/installed/state/state.h"
 #include "cluster/plan/components.h"
 #include "flags/flags.h"
@@ -24,35 +25,39 @@ struct settings_flags {
     const char *no_proxy;
     const char *cluster_domain;
     const char *pod_network;
+    const char *store_endpoints;
+    const char *store_ca;
+    const char *store_cert;
+    const char *store_key;
     struct flag_list tls_sans;
     struct flag_list disable;
     struct flag_list extra_config;
     yyjson_mut_val *inherited; /* from a migration; the file and the flags override these */
 };
 
-/* The given settings, checked one by one, under the keys of the configuration file. Flags override
+/* The given settings, checked one by one. Flags override
  * the file. --extra-config and --tls-san change the file's lists, or else those in `so_far` (the
  * cluster's or the machine's document; may be NULL). */
-yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far);
+const struct given *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far);
 
 /* Why the program refuses these flags; NULL if it accepts them. Prints nothing. */
 const char *settings_refusal(enum component_id id, yyjson_mut_val *flags);
 
 /* The settings of a new cluster, without its ranges (families.h). */
-yyjson_mut_val *settings_defaults(void);
+struct cluster_state settings_defaults(void);
 
 /* Copies the cluster-wide settings of `given` to `cluster`, and checks them together. Ranges
  * and domain can only be set if `is_new`. */
-bool settings_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new);
+bool settings_merge(struct cluster_state *cluster, const struct given *given, bool is_new);
 
 /* Whether the cluster-wide settings in `given`, except `components`, equal the cluster's. */
-bool settings_match(yyjson_mut_val *cluster, yyjson_mut_val *given);
+bool settings_match(const struct cluster_state *cluster, const struct given *given);
 
 /* Prints the cluster-wide settings that differ. Whether there are any. */
-bool settings_print_changes(yyjson_mut_val *before, yyjson_mut_val *after);
+bool settings_print_changes(const struct cluster_state *before, const struct cluster_state *after);
 
-/* Sets name and address in `machine` from `given`, or to their defaults if it has none yet. `peer`
+/* Sets name and address in `h` from `given`, or to their defaults if it has none yet. `peer`
  * (may be NULL) is an address that the machine has to reach. */
-bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *peer);
+bool settings_place(struct host *h, const struct given *given, const char *peer);
 
 #endif

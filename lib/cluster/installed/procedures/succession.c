@@ -2,12 +2,12 @@
 
 #include <time.h>
 
-#include "cluster/installed/machine/address.h"
 #include "cluster/installed/identity/certificates.h"
+#include "cluster/installed/identity/shared.h"
+#include "cluster/installed/machine/address.h"
 #include "cluster/installed/network/direct.h"
 #include "cluster/installed/state/finding.h"
 #include "cluster/installed/state/keys.h"
-#include "cluster/installed/identity/shared.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
@@ -17,50 +17,50 @@
 
 enum { STOP_MS = 60000 };
 
-bool succession_is_replaced(yyjson_mut_val *cluster)
+bool succession_is_replaced(const struct cluster_state *cluster)
 {
-    return *json_str(cluster, "replacedBy") != '\0';
+    return *cluster->replaced_by != '\0';
 }
 
-bool succession_is_older(yyjson_mut_val *cluster, yyjson_mut_val *other)
+bool succession_is_older(const struct cluster_state *cluster, const struct cluster_state *other)
 {
-    return json_decimal(cluster, "restoredAt") < json_decimal(other, "restoredAt");
+    return cluster->restored_at_s < other->restored_at_s;
 }
 
-bool succession_may_follow(const struct host *h, yyjson_mut_val *cluster)
+bool succession_may_follow(const struct host *h, const struct cluster_state *cluster)
 {
     if (succession_is_replaced(cluster)) {
         return fail("the cluster was replaced by one that was restored from a backup; run keelson "
                     "join %s",
-                    json_str(cluster, "replacedBy"));
+                    cluster->replaced_by);
     }
-    return !succession_is_older(cluster, h->cluster) ||
+    return !succession_is_older(cluster, &h->cluster) ||
            fail("that server is from before the cluster was restored; run keelson reset there");
 }
 
 /* With `successor`, also tells it to stop. After a rotation of its CA it refuses the request. */
-static bool is_old_server(yyjson_mut_val *cluster, struct api *api, const char *successor)
+static bool
+is_old_server(const struct cluster_state *cluster, struct api *api, const char *successor)
 {
     struct api_response r = api_once(api, "GET", SHARED_CLUSTER, NULL);
-    yyjson_mut_val *old = shared_decode_cluster(r);
-    bool is_old =
-        text_is(json_str(old, "id"), json_str(cluster, "id")) && succession_is_older(old, cluster);
+    struct cluster_state *old = shared_decode_cluster(r);
+    bool is_old = old != NULL && text_is(old->id, cluster->id) && succession_is_older(old, cluster);
 
     if (is_old && successor != NULL && !succession_is_replaced(old)) {
-        json_set_str(old, "replacedBy", successor);
+        old->replaced_by = successor;
         (void)shared_publish_cluster(api, old); /* the next attempt repeats it */
     }
     return is_old || r.code == 401;
 }
 
 /* The address of an old server that answers; "" if none does. */
-static const char *visit(yyjson_mut_val *cluster, yyjson_mut_val *keys, const char *successor)
+static const char *
+visit(const struct cluster_state *cluster, const struct keys *keys, const char *successor)
 {
-    const struct host all = {.cluster = cluster, .name = ""};
-    yyjson_mut_val *current = direct_servers(&all, HOST_API_PORT);
+    yyjson_mut_val *current = direct_servers(cluster, "", HOST_API_PORT);
     const char *found = "";
 
-    JSON_EACH(old, json_find(keys, "predecessors")) {
+    JSON_EACH(old, keys != NULL ? keys->predecessors : NULL) {
         yyjson_mut_val *endpoints = jsonf("[]");
 
         JSON_EACH(each, json_find(old, "endpoints")) {
@@ -85,51 +85,50 @@ static const char *visit(yyjson_mut_val *cluster, yyjson_mut_val *keys, const ch
 }
 
 /* With credentials of its own, since the restored cluster may replace its CA. */
-static bool add_predecessor(yyjson_mut_val *cluster, yyjson_mut_val *keys)
+static bool add_predecessor(const struct cluster_state *cluster, struct keys *keys)
 {
-    const struct host all = {.cluster = cluster, .name = ""};
     const char *pair = certificates_for_successor(keys);
 
     return pair != NULL && yyjson_mut_arr_append(
-                               json_list(keys, "predecessors"),
+                               keys->predecessors,
                                jsonf("{\"endpoints\":%s,\"ca\":%s,\"pair\":%s}",
-                                     json_text(direct_servers(&all, HOST_API_PORT)),
+                                     json_text(direct_servers(cluster, "", HOST_API_PORT)),
                                      text_quoted(keys_bundle(keys, "cluster")), text_quoted(pair)));
 }
 
 /* A copy's backups would be the newest ones in the original's place. */
-static void keep_backups_here(yyjson_mut_val *backup)
+static void keep_backups_here(struct backup_settings *backup)
 {
-    if (*json_str(backup, "to") != '\0') {
-        (void)printf("This copy sends no backups to %s.\n", json_str(backup, "to"));
+    if (*backup->to != '\0') {
+        (void)printf("This copy sends no backups to %s.\n", backup->to);
     }
-    json_set(backup, "to", NULL);
-    json_set(backup, "encryptTo", NULL);
-    json_set(backup, "volumes", NULL);
+    backup->to = "";
+    backup->encrypt_to = jsonf("[]");
+    backup->volumes = false;
 }
 
-bool succession_prepare(yyjson_mut_val *cluster, yyjson_mut_val *keys, enum succession_mode mode)
+bool succession_prepare(struct cluster_state *cluster, struct keys *keys, enum succession_mode mode)
 {
-    long long before_s = json_decimal(cluster, "restoredAt");
+    long long before_s = cluster->restored_at_s;
     long long now_s = time(NULL);
     const char *running;
 
     if (mode == SUCCESSION_SEPARATE) {
-        json_set_str(cluster, "id", text_hex(keys_random(16)));
-        json_set(keys, "predecessors", NULL);
-        keep_backups_here(json_object(cluster, "backup"));
+        cluster->id = text_hex(keys_random(16));
+        keys->predecessors = jsonf("[]");
+        keep_backups_here(&cluster->backup);
     } else if (!add_predecessor(cluster, keys)) {
         return false;
     }
-    JSON_EACH_KEY(name, json_find(cluster, "serverIDs")) {
-        json_push(json_list(cluster, "removedServers"),
-                  json_str(yyjson_mut_obj_iter_get_val(name), ""));
+    JSON_EACH_KEY(name, cluster->server_ids) {
+        json_push(cluster->removed_servers, json_str(yyjson_mut_obj_iter_get_val(name), ""));
     }
-    json_set(cluster, "servers", NULL);
-    json_set(cluster, "serverIDs", NULL);
-    json_set(cluster, "replacedBy", NULL);
-    json_set_str(cluster, "restores", textf("%lld", json_decimal(cluster, "restores") + 1));
-    json_set_str(cluster, "restoredAt", textf("%lld", now_s > before_s ? now_s : before_s + 1));
+    cluster->servers = jsonf("{}");
+    cluster->server_ids = jsonf("{}");
+    cluster->replaced_by = "";
+    cluster->upgrade = host_blank().cluster.upgrade;
+    cluster->restores++;
+    cluster->restored_at_s = now_s > before_s ? now_s : before_s + 1;
     running = mode == SUCCESSION_IF_GONE ? visit(cluster, keys, NULL) : "";
     return *running == '\0' ||
            fail("the cluster of this backup is still running at %s. Add --separate to restore a "
@@ -139,12 +138,12 @@ bool succession_prepare(yyjson_mut_val *cluster, yyjson_mut_val *keys, enum succ
 
 bool succession_finish(const struct host *h, enum succession_mode mode)
 {
-    struct deadline deadline = deadline_in(STOP_MS);
-    yyjson_mut_val *keys = keys_load();
+    struct deadline deadline = deadline_for(STOP_MS, "the old servers to stop");
+    struct keys *keys = keys_load();
     const char *running = "";
 
-    while (mode == SUCCESSION_REPLACE && *(running = visit(h->cluster, keys, h->address)) != '\0' &&
-           deadline_pause(&deadline)) {
+    while (mode == SUCCESSION_REPLACE &&
+           *(running = visit(&h->cluster, keys, h->address)) != '\0' && deadline_pause(&deadline)) {
     }
     (void)printf(
         mode == SUCCESSION_SEPARATE
@@ -163,7 +162,7 @@ bool succession_patrol(void)
     if (!host_load(&h)) {
         return false;
     }
-    running = visit(h.cluster, keys_load(), h.address);
+    running = visit(&h.cluster, keys_load(), h.address);
     return *running == '\0' ? files_remove(RUNNING) : files_write(RUNNING, view_str(running), 0600);
 }
 

@@ -4,12 +4,14 @@
 #ifndef KEELSON_HOST_SYNC_H
 #define KEELSON_HOST_SYNC_H
 
+#include "cluster/installed/identity/access.h"
 #include "cluster/installed/state/state.h"
 #include "cluster/script/api.h"
 
 struct sync_options {
     bool start; /* also starts components that are stopped */
     bool renew; /* replaces all certificates of this machine */
+    bool is_dry_run;
 };
 
 /* Address, certificates, configuration and components, from the saved state. Needs no API server,
@@ -17,10 +19,8 @@ struct sync_options {
 bool sync_local(struct host *h, const struct sync_options *options);
 /* The same with the cluster's current settings, and the Node object. */
 bool sync_machine(struct host *h, const struct sync_options *options);
-/* Images, and on servers add-ons, manifests and scheduled backups. Continues after errors.
- * Add-ons and manifests are skipped unless the settings are known to be current. */
-bool sync_content(struct host *h, bool is_current);
-/* The API through the agent, with this machine's credentials: the administrator's on a server. */
-struct api *sync_open_api(const struct host *h);
+
+/* `keelson sync`. It also starts an upgrade that is unfinished, or that a server has asked for. */
+bool sync_run(const struct sync_options *options);
 
 #endif

@@ -12,21 +12,22 @@
 
 #include "base/path.h"
 #include "base/tree.h"
-#include "cluster/installed/services/grants.h"
 #include "cluster/installed/identity/admin.h"
-#include "cluster/installed/network/cni_folders.h"
+#include "cluster/installed/machine/boot.h"
 #include "cluster/installed/machine/data_dir.h"
-#include "cluster/installed/state/disks.h"
-#include "cluster/installed/network/firewall.h"
 #include "cluster/installed/machine/labels.h"
-#include "cluster/installed/network/nat_device.h"
 #include "cluster/installed/machine/programs.h"
 #include "cluster/installed/machine/runtime.h"
+#include "cluster/installed/network/cni_folders.h"
+#include "cluster/installed/network/firewall.h"
+#include "cluster/installed/network/nat_device.h"
+#include "cluster/installed/services/grants.h"
+#include "cluster/installed/services/named_files.h"
 #include "cluster/installed/services/units.h"
+#include "cluster/installed/state/disks.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
-#include "cluster/installed/machine/boot.h"
 #include "cluster/script/run.h"
 
 #define POD_CGROUPS     "/sys/fs/cgroup/{,*/}kubepods{,.slice}"
@@ -34,12 +35,14 @@
 #define OWN_CGROUPS     "/sys/fs/cgroup/{,*/}" BOOT_CGROUP
 #define SHIM_SOCKETS    "/run/containerd/s"
 #define CNI_RESULTS     "/var/lib/cni/results"
+#define LOGIND_DROP_INS "/etc/systemd/logind.conf.d"
+#define SHUTDOWN_DELAY  LOGIND_DROP_INS "/99-kubelet.conf"
 
 enum { TERMINATE_MS = 2000, GRACE_MS = 30000, KILL_MS = 20000 };
 
-const char *const teardown_own_paths[] = {
-    HOST_STORE,    HOST_CONTAINERD, HOST_LOGS,    HOST_GENERATED,
-    HOST_PROGRAMS, HOST_PKI,        HOST_HISTORY, NULL};
+const char *const teardown_own_paths[] = {HOST_STORE,     HOST_CONTAINERD, HOST_LOGS,
+                                          HOST_GENERATED, HOST_PROGRAMS,   HOST_PKI,
+                                          HOST_HISTORY,   HOST_DOWNLOADS,  NULL};
 
 /* New entries in these are the kubelet's, except for volumes and the two that users provide. */
 static const char *const kubelet_dirs[] = {HOST_KUBELET, "/var/log/pods", "/var/log/containers"};
@@ -50,7 +53,7 @@ static const char *const created_dirs[] = {
     "/var/log/containers", CNI_RESULTS,  "/var/lib/cni/networks",
     "/var/lib/cni",        SHIM_SOCKETS, "/run/containerd",
     HOST_MANIFESTS,        HOST_ETC,     HOST_IMAGES,
-    HOST_BACKUPS,          HOST_DATA};
+    HOST_BACKUPS,          HOST_DATA,    LOGIND_DROP_INS};
 
 yyjson_mut_val *teardown_find_existing(void)
 {
@@ -60,6 +63,9 @@ yyjson_mut_val *teardown_find_existing(void)
         if (files_exists(created_dirs[i])) {
             json_push(found, created_dirs[i]);
         }
+    }
+    if (files_exists(SHUTDOWN_DELAY)) {
+        json_push(found, SHUTDOWN_DELAY);
     }
     for (size_t i = 0; i < ARRAY_LEN(kubelet_dirs); i++) {
         JSON_EACH(name, files_list(kubelet_dirs[i])) {
@@ -258,6 +264,14 @@ static bool remove_kubelet_files(yyjson_mut_val *found, bool delete_volumes)
            (!delete_volumes || files_clear(HOST_VOLUMES));
 }
 
+/* The kubelet writes this file. logind keeps the longer delay until its next start. */
+static void remove_shutdown_delay(yyjson_mut_val *found)
+{
+    if (!json_has(found, SHUTDOWN_DELAY)) {
+        (void)unlink(SHUTDOWN_DELAY);
+    }
+}
+
 static bool remove_network(bool has_proxy)
 {
     const char *proxy = has_proxy ? programs_find(HOST_CURRENT, "kube-proxy") : NULL;
@@ -275,7 +289,7 @@ bool teardown_run(const struct host *h, enum teardown_mode mode)
 {
     bool has_run = mode != TEARDOWN_UNSTARTED;
     bool hands_back = mode == TEARDOWN_HAND_BACK || !has_run;
-    yyjson_mut_val *found = kube_json_get(h->machine, "found");
+    yyjson_mut_val *found = h->found;
     bool ok = units_remove() &&
               (hands_back ? !has_run || teardown_end_pods() : teardown_stop_pods()) &&
               end_cgroups(RUNTIME_CGROUPS, 0) && end_cgroups(OWN_CGROUPS, 0) && units_reload();
@@ -289,6 +303,8 @@ bool teardown_run(const struct host *h, enum teardown_mode mode)
             "warning: stopped pods may remain in that runtime; crictl rmp --all removes them");
     }
     firewall_close(h);
+    named_files_remove();
+    remove_shutdown_delay(found);
     grants_withdraw();
     labels_remove();
     remove_runtime_traces();
@@ -306,7 +322,7 @@ bool teardown_run(const struct host *h, enum teardown_mode mode)
         return false;
     }
     for (size_t i = 0; i < ARRAY_LEN(created_dirs); i++) {
-        data_dir_unlink(h->machine); /* each may make room for the other */
+        data_dir_unlink(h); /* each may make room for the other */
         if (!json_has(found, created_dirs[i])) {
             (void)rmdir(created_dirs[i]);
         }

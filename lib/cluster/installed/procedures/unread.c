@@ -19,10 +19,11 @@ static bool matches(const char *name, const char *patterns)
 }
 
 /* The settings, and the files that they name, which may name further ones. */
-static const char *references(const struct host *h, yyjson_mut_val *given, const char *config)
+static const char *references(const struct host *h, const struct given *given, const char *config)
 {
-    const char *all = textf("%s %s %s %s", json_text(given), json_text(h->cluster),
-                            json_text(h->machine), files_resolve(config));
+    const char *all =
+        textf("%s %s %s %s", json_text(given->all), json_text(cluster_to_json(&h->cluster)),
+              json_text(host_to_json(h)), files_resolve(config));
     const char *named = "";
 
     JSON_EACH(name, files_list(HOST_ETC)) {
@@ -61,9 +62,9 @@ static const char *advice(const char *name, const char *config)
     return matches(name, "images") ? "image archives belong in " HOST_IMAGES : NULL;
 }
 
-bool unread_check(const struct host *h, yyjson_mut_val *given, const char *config)
+bool unread_check(const struct host *h, const struct given *given, const char *config)
 {
-    bool lacks_config = h->cluster == NULL && config == NULL && !files_exists(HOST_CONFIG);
+    bool lacks_config = !host_has_cluster(h) && config == NULL && !files_exists(HOST_CONFIG);
     const char *used;
     bool ok = true;
 

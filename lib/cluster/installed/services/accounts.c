@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "cluster/installed/services/manager.h"
+#include "cluster/installed/state/system.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 
@@ -39,7 +39,7 @@ struct account account_of(enum component_id id)
     if (numbers != NULL) {
         account.uid = (uid_t)strtoul(numbers + 1, &end, 10);
         account.gid = (gid_t)strtoul(end + (*end == ':'), NULL, 10);
-    } else if (!manager_is_systemd()) {
+    } else if (!system_has_systemd()) {
         account.uid = account.gid = free_number(id);
     }
     return account;

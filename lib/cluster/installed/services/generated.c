@@ -4,12 +4,12 @@
 #include <sys/stat.h>
 
 #include "cluster/installed/identity/admin.h"
-#include "cluster/installed/network/cni_folders.h"
 #include "cluster/installed/machine/drop_ins.h"
-#include "cluster/installed/services/host_plan.h"
-#include "cluster/installed/state/keys.h"
-#include "cluster/installed/services/registries.h"
 #include "cluster/installed/machine/runtime.h"
+#include "cluster/installed/network/cni_folders.h"
+#include "cluster/installed/services/host_plan.h"
+#include "cluster/installed/services/registries.h"
+#include "cluster/installed/state/keys.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cluster/script/resolvers.h"
@@ -17,11 +17,6 @@
 static bool write_file(const char *path, const char *text)
 {
     return files_write(path, view_str(textf(GENERATED_MARK "%s", text)), 0600);
-}
-
-bool generated_is_ours(const char *path)
-{
-    return !files_exists(path) || view_starts_with(files_read(path), GENERATED_MARK);
 }
 
 static bool remove_unused_secrets(const struct plan_installed *s)
@@ -33,7 +28,7 @@ static bool remove_unused_secrets(const struct plan_installed *s)
 static bool write_planned(const struct host *h)
 {
     struct plan_settings settings = host_plan_settings(h);
-    yyjson_mut_val *keys = h->is_server ? keys_load() : jsonf("{}");
+    const struct keys *keys = h->is_server ? keys_load() : &(struct keys){0};
     BUF(tables);
     bool ok;
 
@@ -42,9 +37,9 @@ static bool write_planned(const struct host *h)
     }
     ok = registries_write(h, &tables);
     settings.installed.registry_tables = text_take(&tables).data;
-    settings.installed.handlers = runtime_handlers(h->machine);
-    settings.installed.inherited = json_find(keys, "inherited");
-    settings.encryption_keys = kube_json_get(keys, "encryption");
+    settings.installed.handlers = runtime_handlers(h);
+    settings.installed.inherited = keys->inherited;
+    settings.encryption_keys = keys->encryption;
     JSON_EACH_KEY(path, plan_make(&settings).files) {
         const char *text = json_str(yyjson_mut_obj_iter_get_val(path), "");
 
@@ -61,8 +56,9 @@ static bool write_planned(const struct host *h)
 static bool write_server(const struct host *h)
 {
     return admin_write(h) && files_make_dir(HOST_MANIFESTS, 0700) &&
-           files_make_dir(HOST_LOGS, 0700) && files_make_dir(HOST_STORE, 0700) &&
-           files_make_dir(HOST_HISTORY, 0700);
+           files_make_dir(HOST_LOGS, 0700) &&
+           (!host_runs_store(h) || files_make_dir(HOST_STORE, 0700)) &&
+           files_make_dir(HOST_HISTORY, 0700) && files_make_dir(HOST_DOWNLOADS, 0755);
 }
 
 /* A link, so that it follows the machine's file. Pods cannot reach name servers on loopback. */

@@ -11,6 +11,8 @@
 #include "cluster/installed/services/manager.h"
 #include "cluster/installed/services/rights.h"
 #include "cluster/installed/services/supervised.h"
+#include "cluster/installed/state/disks.h"
+#include "cluster/plan/user_flags.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 
@@ -109,7 +111,7 @@ static bool give_network(const char *folder, struct account to)
 /* The sticky bit keeps the supervisor's logs from the API server. */
 static bool give_logs(struct account to)
 {
-    return files_make_dir(manager_is_systemd() ? HOST_LOGS : SUPERVISED_LOGS, 0700) &&
+    return files_make_dir(system_has_systemd() ? HOST_LOGS : SUPERVISED_LOGS, 0700) &&
            share_with_group(HOST_LOGS, to, S_ISVTX | S_IRWXG) && give_tree(HOST_LOGS, to, false);
 }
 
@@ -156,6 +158,24 @@ static bool grant(const struct plan_process *process, bool is_starting)
            (!is_starting || process->id != COMPONENT_PROXY || share_iptables_lock(to));
 }
 
+/* A folder that we create for the audit log is the API server's, so that it need not be root. */
+static bool make_audit_folder(const struct host *h)
+{
+    const char *log = user_flags_get(host_flags(h), COMPONENT_APISERVER, "audit-log-path");
+    const char *folder = log != NULL && *log == '/' ? files_parent(log) : "/";
+    const struct account to = account_of(COMPONENT_APISERVER);
+    mode_t mask;
+    bool ok;
+
+    if (files_exists(folder) || to.uid == 0 || !disks_check_path(folder)) {
+        return true;
+    }
+    mask = umask(S_IWGRP | S_IWOTH);
+    ok = files_make_dir(files_parent(folder), 0755) && files_make_dir(folder, 0700);
+    (void)umask(mask);
+    return ok && changed(chown(folder, to.uid, to.gid), folder);
+}
+
 bool grants_write(const struct host *h)
 {
     const struct plan_settings settings = host_plan_settings(h);
@@ -165,7 +185,9 @@ bool grants_write(const struct host *h)
         open_passage(HOST_DATA) && open_passage(HOST_GENERATED) && open_passage(HOST_CNI) &&
         open_passage(HOST_CNI "/bin") && open_programs();
 
-    accounts_create(h);
+    /* The API server opens this folder when it starts. What is in it is no secret. */
+    ok = ok && change_mode(HOST_DOWNLOADS, S_IROTH | S_IXOTH, 0) &&
+         (!h->is_server || make_audit_folder(h));
     for (size_t i = 0; ok && i < plan.n_processes; i++) {
         ok = grant(&plan.processes[i], false);
     }

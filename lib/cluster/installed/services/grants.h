@@ -4,7 +4,7 @@
 
 #include "cluster/installed/state/state.h"
 
-/* In a sync, before the units are written: the users, the way to the programs, and current keys. */
+/* In a sync, before the units are written: the way to the programs, and current keys. */
 bool grants_write(const struct host *h);
 /* For the service manager, before it starts the component of this name. Data changes its owner
  * only now, when no process of an earlier release uses it, and whoever has put it there. */

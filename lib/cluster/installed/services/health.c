@@ -1,9 +1,9 @@
 #include "cluster/installed/services/health.h"
 
 #include "cluster/installed/machine/runtime.h"
+#include "cluster/installed/services/manager.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
-#include "cluster/installed/services/manager.h"
 #include "kube/object/json/lists.h"
 
 enum { CHECK_MS = 3000, WAIT_MS = 60000, CRASH_CHECK_MS = 1000, CRASHES_MAX = 3 };
@@ -55,7 +55,7 @@ const char *health_problem(enum component_id id)
 
 bool health_wait(enum component_id id)
 {
-    struct deadline deadline = deadline_in(WAIT_MS);
+    struct deadline deadline = deadline_for(WAIT_MS, textf("the %s", components[id].description));
     uint64_t next_check_ms = deadline_now_ms() + CRASH_CHECK_MS;
     long first_restarts = -1;
     const char *problem;
@@ -76,28 +76,18 @@ bool health_wait(enum component_id id)
         return true;
     }
     return fail("the %s is not healthy: %s. The end of %s:\n%s", components[id].description,
-                problem, manager_log_command(id), manager_log(id, 4));
-}
-
-static yyjson_mut_val *ready_condition(yyjson_mut_val *node)
-{
-    return kube_json_list_find(json_find(node, "status.conditions"), "type", view_str("Ready"));
-}
-
-bool health_node_is_ready(yyjson_mut_val *node)
-{
-    return kube_json_is(ready_condition(node), "status", "True");
+                problem, system_log_command(id), system_log(id, 4));
 }
 
 bool health_wait_node(const struct host *h, struct api *api)
 {
-    struct deadline deadline = deadline_in(WAIT_MS);
+    struct deadline deadline = deadline_for(WAIT_MS, "the node to become Ready");
     struct api_response r;
 
     do {
         r = api_get(api, textf("/api/v1/nodes/%s", h->name));
-    } while (!health_node_is_ready(r.body) && deadline_pause(&deadline));
-    return health_node_is_ready(r.body) ||
+    } while (!access_node_is_ready(r.body) && deadline_pause(&deadline));
+    return access_node_is_ready(r.body) ||
            fail("the node %s is not Ready: %s", h->name,
-                r.ok ? json_str(ready_condition(r.body), "message") : r.message);
+                r.ok ? json_str(access_ready_condition(r.body), "message") : r.message);
 }

@@ -2,6 +2,7 @@
 #ifndef KEELSON_HOST_HEALTH_H
 #define KEELSON_HOST_HEALTH_H
 
+#include "cluster/installed/identity/access.h"
 #include "cluster/installed/services/host_plan.h"
 #include "cluster/script/api.h"
 
@@ -15,8 +16,6 @@ const char *health_judge(enum component_id id, struct api_response r, unsigned t
 const char *health_reason(struct api_response r);
 /* Waits for up to a minute, or until it has crashed three times. Prints the end of its log. */
 bool health_wait(enum component_id id);
-/* Whether a Node object has the condition Ready. */
-bool health_node_is_ready(yyjson_mut_val *node);
 /* Waits until this machine's node is Ready. */
 bool health_wait_node(const struct host *h, struct api *api);
 

@@ -7,6 +7,7 @@
 
 /* Without the keys and the registries' passwords, which only generated_write needs. */
 struct plan_settings host_plan_settings(const struct host *h);
+struct plan_process host_plan_process(const struct host *h, enum component_id id);
 bool component_runs_on(enum component_id id, const struct host *h);
 
 #endif

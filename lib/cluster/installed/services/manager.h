@@ -5,12 +5,7 @@
 
 #include <sys/types.h>
 
-#include "cluster/plan/components.h"
-
-/* In place of a component, where a function allows it. */
-#define MANAGER_ALL COMPONENT_COUNT
-
-bool manager_is_systemd(void);
+#include "cluster/installed/state/system.h"
 
 /* Allows MANAGER_ALL. */
 bool manager_start(enum component_id id);
@@ -24,13 +19,9 @@ void manager_stop(enum component_id id);
 pid_t manager_pid(enum component_id id);
 /* Grows each time that it exits and is started again. */
 long manager_restarts(enum component_id id);
-/* The last lines that it has printed. */
-const char *manager_log(enum component_id id, unsigned n_lines);
 
-/* Commands for the user's shell. Both allow MANAGER_ALL. */
-const char *manager_log_command(enum component_id id);
-/* `verb` is "start", "stop" or "restart". */
-const char *manager_command(const char *verb, enum component_id id);
+/* Runs `keelson COMMAND` in the background, where no restart of a component ends it. */
+bool manager_run_apart(const char *command);
 /* Says what the init system must run at boot, unless we have arranged that. */
 void manager_print_boot_command(void);
 

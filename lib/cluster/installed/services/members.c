@@ -1,11 +1,18 @@
 #include "cluster/installed/services/members.h"
 
+#include "cluster/installed/identity/access.h"
+#include "cluster/installed/network/direct.h"
+#include "cluster/installed/services/manager.h"
 #include "cluster/plan/paths.h"
+#include "cluster/script/address_text.h"
 #include "cluster/script/api.h"
 #include "cluster/script/deadline.h"
-#include "cluster/installed/services/manager.h"
 #include "cluster/script/files.h"
-#include "cluster/script/address_text.h"
+
+#define PORTS_ADVICE                                                                               \
+    "Ports " HOST_STORE_PORT " and " HOST_PEER_PORT                                                \
+    " must be open between servers; keelson init on a server prints the commands that its "        \
+    "firewall lacks"
 
 enum { CALL_MS = 3000, CHANGE_MS = 60000, MOVE_MS = 20000 };
 
@@ -37,7 +44,7 @@ static struct api_response call(const struct host *h, const char *verb, const ch
 {
     struct api_response best = {.message = "no other server is known"};
 
-    JSON_EACH_KEY(name, kube_json_get(h->cluster, "servers")) {
+    JSON_EACH_KEY(name, h->cluster.servers) {
         if (!best.ok && !yyjson_mut_equals_str(name, h->name)) {
             struct api_response r =
                 call_at(json_str(yyjson_mut_obj_iter_get_val(name), ""), verb, body);
@@ -91,15 +98,23 @@ static bool save_initial(struct host *h, struct api_response r)
                     *name != '\0' ? name : json_str(member, "ID"),
                     json_str(yyjson_mut_arr_get_first(kube_json_get(member, "peerURLs")), ""));
     }
-    json_set(h->machine, "initialStore",
-             jsonf("{\"cluster\":%s,\"state\":\"existing\"}", text_quoted(all)));
-    json_set_str(h->machine, "peerAddress", h->address);
+    h->initial_store.members = all;
+    h->initial_store.state = "existing";
+    h->peer_address = h->address;
     return host_save(h);
+}
+
+bool members_check_reach(const struct host *h)
+{
+    yyjson_mut_val *stores = direct_servers(&h->cluster, h->name, HOST_STORE_PORT);
+
+    return yyjson_mut_arr_size(direct_reachable(stores, NULL)) > 0 ||
+           fail("cannot reach the store at %s. " PORTS_ADVICE, text_joined(stores, " or "));
 }
 
 bool members_add(struct host *h)
 {
-    struct deadline deadline = deadline_in(CHANGE_MS);
+    struct deadline deadline = deadline_for(CHANGE_MS, "the store to admit this server");
     struct api_response r;
 
     /* The store admits one learner at a time, so this waits for other joining servers. */
@@ -124,16 +139,30 @@ bool members_add(struct host *h)
                      textf("{\"peerURLs\":[\"%s\"],\"isLearner\":true}", peer_url(h->address)));
         }
     } while (r.ok || deadline_pause(&deadline));
-    return fail("cannot add this server to the store: %s. Ports " HOST_STORE_PORT
-                " and " HOST_PEER_PORT " must be open between servers; remove a server that is "
-                "lost or failed to join with keelson remove. keelson init on a server prints the "
-                "commands that its firewall lacks",
+    return fail("cannot add this server to the store: %s. Remove a server that is lost or has "
+                "failed to join with keelson remove. " PORTS_ADVICE,
                 r.message);
+}
+
+bool members_withdraw(struct host *h)
+{
+    struct api_response r = list(h);
+    yyjson_mut_val *own = find(r, h->name, h->address);
+
+    if (!r.ok || (own != NULL && !kube_json_get_bool(own, "isLearner"))) {
+        return false;
+    }
+    manager_stop(COMPONENT_STORE);
+    if (own != NULL && !members_remove_server(h, h->name)) {
+        return false;
+    }
+    h->peer_address = h->initial_store.members = h->initial_store.state = "";
+    return host_save(h) && files_clear(HOST_STORE);
 }
 
 bool members_promote(const struct host *h)
 {
-    struct deadline deadline = deadline_in(CHANGE_MS);
+    struct deadline deadline = deadline_for(CHANGE_MS, "this server's store to catch up");
     struct api_response r;
 
     do {
@@ -150,7 +179,13 @@ bool members_promote(const struct host *h)
     } while (deadline_pause(&deadline));
     return fail("this server's store did not catch up: %s. See %s; port " HOST_PEER_PORT
                 " must be open between servers",
-                r.message, manager_log_command(COMPONENT_STORE));
+                r.message, system_log_command(COMPONENT_STORE));
+}
+
+bool members_may_vote(const struct host *h)
+{
+    return host_runs_store(h) && cluster_count_servers(&h->cluster) > 1 &&
+           !files_is_empty(HOST_STORE);
 }
 
 bool members_wait_for_quorum(const struct host *h)
@@ -170,15 +205,15 @@ bool members_follow_address(struct host *h)
     struct api_response r;
     yyjson_mut_val *own;
 
-    if (text_is(json_str(h->machine, "peerAddress"), h->address)) {
+    if (text_is(h->peer_address, h->address)) {
         return true;
     }
     do {
         r = list(h);
-        own = find(r, h->name, json_str(h->machine, "peerAddress"));
+        own = find(r, h->name, h->peer_address);
         if (own != NULL) {
             /* A request that seems to fail may still take effect. */
-            json_set_str(h->machine, "peerAddress", "unknown");
+            h->peer_address = "unknown";
             if (!host_save(h)) {
                 return false;
             }
@@ -190,13 +225,8 @@ bool members_follow_address(struct host *h)
         return fail("cannot give the store this server's new address: %s",
                     r.ok ? "it is not a member" : r.message);
     }
-    json_set_str(h->machine, "peerAddress", h->address);
+    h->peer_address = h->address;
     return host_save(h);
-}
-
-static const char *server_address(const struct host *h, const char *name)
-{
-    return json_str(kube_json_get(kube_json_get(h->cluster, "servers"), name), "");
 }
 
 bool members_remove_server(const struct host *h, const char *name)
@@ -204,11 +234,16 @@ bool members_remove_server(const struct host *h, const char *name)
     struct deadline deadline = deadline_in(MOVE_MS);
     struct api_response r;
 
+    if (!cluster_has_own_store(&h->cluster)) {
+        return true;
+    }
     do {
         yyjson_mut_val *member;
 
         r = list(h);
-        member = find(r, name, server_address(h, name));
+        member =
+            find(r, name,
+                 text_is(name, h->name) ? h->address : cluster_server_address(&h->cluster, name));
         if (member != NULL) {
             r = call(h, "remove", textf("{%s}", id_of(member)));
         }
@@ -218,8 +253,14 @@ bool members_remove_server(const struct host *h, const char *name)
 
 bool members_is_healthy(const struct host *h, const char *name)
 {
-    struct api *api = store_open(server_address(h, name));
-    bool ok = api != NULL && api_once(api, "GET", "/health", NULL).ok;
+    struct api *api;
+    bool ok;
+
+    if (!cluster_has_own_store(&h->cluster)) {
+        return access_server_is_ready(h, name);
+    }
+    api = store_open(cluster_server_address(&h->cluster, name));
+    ok = api != NULL && api_once(api, "GET", "/health", NULL).ok;
 
     api_close(api);
     return ok;

@@ -1,48 +1,41 @@
 #include "cluster/installed/services/openrc.h"
 
-#include "cluster/installed/services/generated.h"
-#include "cluster/installed/services/supervised.h"
+#include "cluster/installed/state/system.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 
-#define SCRIPT    "/etc/init.d/keelson"
+#define SCRIPT    SYSTEM_OPENRC_SCRIPT
 #define RUNLEVELS "/etc/runlevels"
-#define HEAD      "#!/sbin/openrc-run\n" GENERATED_MARK
 
 /* Distributions name their services differently, and `after` ignores those that are absent. */
 static const char script[] =
-    HEAD "description=Keelson\n"
-         "supervisor=supervise-daemon\n"
-         "command=" SUPERVISED_PROGRAM "\n"
-         "command_args='supervisor run'\n"
-         "respawn_delay=1\n"
-         "respawn_max=0\n"
-         "retry=TERM/150/KILL/5\n"
-         "\n"
-         "depend() {\n"
-         "    after localmount netmount cgroups net networking firewall ntp-client\n"
-         "}\n";
+    SYSTEM_OPENRC_HEAD "description=Keelson\n"
+                       "supervisor=supervise-daemon\n"
+                       "command=" SUPERVISED_PROGRAM "\n"
+                       "command_args='supervisor run'\n"
+                       "respawn_delay=1\n"
+                       "respawn_max=0\n"
+                       "retry=TERM/150/KILL/5\n"
+                       "\n"
+                       "depend() {\n"
+                       "    after localmount netmount cgroups net networking firewall ntp-client\n"
+                       "}\n";
 
 bool openrc_is_running(void)
 {
     return files_exists("/run/openrc/softlevel");
 }
 
-bool openrc_is_installed(void)
-{
-    return view_starts_with(files_read(SCRIPT), HEAD);
-}
-
 bool openrc_check(void)
 {
-    return !files_exists(SCRIPT) || openrc_is_installed() ||
+    return !files_exists(SCRIPT) || system_has_openrc_service() ||
            fail(SCRIPT " was not written by keelson; move it away");
 }
 
 bool openrc_install(void)
 {
     return openrc_check() &&
-           (openrc_is_installed() || files_link(SCRIPT, RUNLEVELS "/default/keelson")) &&
+           (system_has_openrc_service() || files_link(SCRIPT, RUNLEVELS "/default/keelson")) &&
            files_write(SCRIPT, view_str(script), 0755);
 }
 
@@ -57,7 +50,7 @@ bool openrc_remove(void)
 {
     bool ok = true;
 
-    if (!openrc_is_installed()) {
+    if (!system_has_openrc_service()) {
         return true;
     }
     (void)run_quietly(ARGS("rc-service", "keelson", "stop"), NULL);

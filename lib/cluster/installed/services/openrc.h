@@ -5,7 +5,6 @@
 #include <stdbool.h>
 
 bool openrc_is_running(void);
-bool openrc_is_installed(void);
 /* Fails if somebody else's script has our name. */
 bool openrc_check(void);
 /* Writes the script. Enables it only the first time, so that `rc-update del` lasts. */

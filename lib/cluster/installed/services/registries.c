@@ -99,7 +99,7 @@ static void append_auth(struct buf *toml, const char *host, yyjson_mut_val *auth
 
 bool registries_write(const struct host *h, struct buf *toml)
 {
-    yyjson_mut_val *registries = json_find(h->cluster, "registries");
+    yyjson_mut_val *registries = h->cluster.registries;
     yyjson_mut_val *current = jsonf("{}");
     bool ok = true;
 

@@ -8,32 +8,21 @@
 #include <unistd.h>
 
 #include "cluster/installed/services/accounts.h"
-#include "cluster/installed/content/backup_settings.h"
-#include "cluster/installed/state/finding.h"
+#include "cluster/installed/services/flag_paths.h"
 #include "cluster/installed/services/key_copies.h"
 #include "cluster/installed/services/manager.h"
-#include "cluster/installed/services/units.h"
+#include "cluster/installed/state/finding.h"
+#include "cluster/installed/state/system.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cluster/script/shell.h"
 
-#define OUTPUT_FILES   " audit-log-path log-output log-outputs write-kubeconfig "
-#define OUTPUT_FOLDERS " cert-dir cni-conf-dir data-dir history-dir wireguard-key-dir "
-#define SOCKETS        " service-account-signing-endpoint udsName "
-
-enum { CONFIG_BYTES_MAX = 1 << 20 };
-
 struct study {
+    struct flag_paths paths;
     enum component_id id;
     struct account account;
     struct rights rights;
-    yyjson_mut_val *configs; /* files that may name further ones */
 };
-
-static bool is_among(const char *word, const char *words)
-{
-    return strstr(words, textf(" %s ", word)) != NULL;
-}
 
 static bool is_within_any(const char *path, yyjson_mut_val *folders)
 {
@@ -92,28 +81,17 @@ static void study_way(struct study *s, const char *path, enum plan_level otherwi
     }
 }
 
-static void add_config(struct study *s, const char *path)
+static bool study_input(struct flag_paths *paths, const char *path)
 {
-    struct stat info;
-
-    if (stat(path, &info) == 0 && S_ISREG(info.st_mode) && info.st_size <= CONFIG_BYTES_MAX) {
-        path = textf("%s/%s", files_resolve(files_parent(path)), basename(path));
-        if (!json_has(s->configs, path)) {
-            json_push(s->configs, path);
-        }
-    }
-}
-
-static void study_input(struct study *s, const char *path)
-{
+    struct study *s = container_of(paths, struct study, paths);
     const char *owned = owned_part(s, path);
 
     if (owned != NULL) {
         study_way(s, owned, PLAN_READS_ALL);
-        return;
+        return false;
     }
     if (!files_exists(path)) {
-        return;
+        return false;
     }
     JSON_EACH(hidden, s->rights.unit.hidden) {
         if (files_is_within(files_resolve(path), files_resolve(json_str(hidden, "")))) {
@@ -127,14 +105,14 @@ static void study_input(struct study *s, const char *path)
              textf("chgrp %u %s; chmod g+rX %s; keelson sync", s->account.gid, shell_word(path),
                    shell_word(path)));
     }
-    add_config(s, path);
+    return true;
 }
 
 /* A folder in /run is missing after a boot, until its service has started. If the unit says that it
  * was the server's, that is no reason to make the server root. */
 static const char *formerly_owned_part(const struct study *s, const char *folder)
 {
-    const char *unit = files_exists(folder) ? "" : text_of(files_read(unit_path(s->id)));
+    const char *unit = files_exists(folder) ? "" : text_of(files_read(system_unit_path(s->id)));
 
     for (; strlen(folder) > 1; folder = files_parent(folder)) {
         if (!files_exists(folder) &&
@@ -146,8 +124,9 @@ static const char *formerly_owned_part(const struct study *s, const char *folder
 }
 
 /* Files and sockets come and go, so their folder decides. */
-static void study_output(struct study *s, const char *path, const char *folder)
+static void study_output(struct flag_paths *paths, const char *path, const char *folder)
 {
+    struct study *s = container_of(paths, struct study, paths);
     const char *owned = owned_part(s, folder);
 
     if (is_within_any(folder, s->rights.folders) || files_is_within(path, "/dev/fd") ||
@@ -166,106 +145,6 @@ static void study_output(struct study *s, const char *path, const char *folder)
     }
 }
 
-static const char *path_from(const char *folder, const char *name)
-{
-    return *name == '/' ? name : textf("%s/%s", folder, name);
-}
-
-static void study_manifests(struct study *s, const char *folder)
-{
-    study_input(s, folder);
-    JSON_EACH(name, files_list(folder)) {
-        study_input(s, path_from(folder, json_str(name, "")));
-    }
-}
-
-/* False if the setting is no socket. An abstract one has no permissions. */
-static bool study_socket(struct study *s, const char *name, const char *value)
-{
-    struct kvs_view rest = view_str(value);
-    bool is_socket = view_cut_prefix(rest, "unix:", &rest) ||
-                     view_cut_prefix(rest, "unixs:", &rest) || is_among(name, SOCKETS);
-    const char *path = textf("/%s", text_of(view_trim(rest, "/")));
-
-    if (is_socket && path[1] != '@' && path[1] != '\0') {
-        study_output(s, path, files_parent(path));
-    }
-    return is_socket;
-}
-
-/* Each format has its own fields for files, so any value that is a file's name counts. */
-static void study_config(struct study *s, const char *config)
-{
-    yyjson_mut_val *pending = jsonf("[]");
-    yyjson_mut_val *next = json_from_yaml(files_read(config), NULL);
-
-    for (; next != NULL; next = yyjson_mut_arr_remove_first(pending)) {
-        JSON_EACH_KEY(key, next) {
-            yyjson_mut_val *value = yyjson_mut_obj_iter_get_val(key);
-            const char *path = path_from(files_parent(config), json_str(value, ""));
-
-            if (yyjson_mut_is_arr(value)) {
-                json_extend(pending, value);
-            } else if (yyjson_mut_is_obj(value)) {
-                (void)yyjson_mut_arr_append(pending, yyjson_mut_val_mut_copy(json_doc(), value));
-            } else if (text_is(json_str(key, ""), "staticManifestsDir") &&
-                       *json_str(value, "") == '/') {
-                study_manifests(s, path);
-            } else if (!study_socket(s, json_str(key, ""), json_str(value, "")) &&
-                       !files_is_dir(path)) {
-                study_input(s, path);
-            }
-        }
-    }
-}
-
-/* A server's working directory is "/". */
-static void study_item(struct study *s, const char *flag, const char *value)
-{
-    const char *path = path_from("", value);
-
-    if (*value == '\0' || study_socket(s, flag, value)) {
-        return;
-    }
-    if (is_among(flag, OUTPUT_FILES)) {
-        if (!is_among(value, " - default stdout stderr systemd/journal ")) {
-            study_output(s, path, files_parent(path));
-        }
-    } else if (is_among(flag, OUTPUT_FOLDERS)) {
-        study_output(s, path, path);
-    } else if (text_is(flag, "cni-bin-dir")) {
-        study_way(s, textf("%s/keelson-cni", path), PLAN_ROOT);
-    } else if (key_copies_cover(path)) {
-        /* Of our own files, only the one for encryption can name a file of the user's. */
-        if (strstr(flag, "config") != NULL &&
-            !(files_is_within(path, HOST_GENERATED) && view_ends_with(view_str(path), ".conf"))) {
-            add_config(s, path);
-        }
-    } else if (text_is(flag, "create-manifests")) {
-        study_manifests(s, path);
-    } else if (!files_is_dir(path)) {
-        study_input(s, path);
-    }
-}
-
-/* Lists have such forms as "CERT,KEY:NAME" and "jwt,pub-key=FILE". */
-static void study_flag(struct study *s, const char *flag, const char *value)
-{
-    bool has_pairs = is_among(flag, " auth-token tls-sni-cert-key ");
-
-    if (!has_pairs && !view_starts_with(view_str(flag), "log-output") &&
-        !view_ends_with(view_str(flag), "-urls") && !text_is(flag, "service-account-key-file")) {
-        study_item(s, flag, value);
-        return;
-    }
-    while (*value != '\0') {
-        size_t len = strcspn(value, has_pairs ? ",:=" : ",");
-
-        study_item(s, flag, text_of(view_make(value, len)));
-        value += len + (value[len] != '\0');
-    }
-}
-
 /* Operators move parts of the store to other disks. The store could make such a link too. */
 static void add_linked_part(yyjson_mut_val *folders, const char *path)
 {
@@ -279,8 +158,8 @@ static void add_linked_part(yyjson_mut_val *folders, const char *path)
     if (fstat(fd, &info) == 0 && info.st_uid == 0 &&
         readlinkat(fd, "", target, sizeof target - 1) > 0 &&
         (view_starts_with(view_str(target), "../") ||
-         !files_is_within(path_from(HOST_STORE, target), HOST_STORE))) {
-        json_push(folders, files_resolve(path_from(HOST_STORE, target)));
+         !files_is_within(files_join(HOST_STORE, target), HOST_STORE))) {
+        json_push(folders, files_resolve(files_join(HOST_STORE, target)));
     }
     (void)close(fd);
 }
@@ -331,7 +210,8 @@ static yyjson_mut_val *secrets_of_others(enum component_id own)
 
 struct rights rights_of(const struct plan_process *process)
 {
-    struct study s = {.id = process->id, .configs = jsonf("[]")};
+    struct study s = {{.input = study_input, .output = study_output}, .id = process->id};
+    const char *plugins = flag_paths_value(process->args, "cni-bin-dir");
 
     if (!component_has_account(s.id)) {
         return (struct rights){.unit.level = PLAN_UNLIMITED};
@@ -349,17 +229,10 @@ struct rights rights_of(const struct plan_process *process)
     JSON_EACH(folder, s.rights.folders) {
         study_way(&s, json_str(folder, ""), PLAN_ROOT);
     }
-    JSON_EACH(item, process->args) {
-        const char *flag = json_str(item, "") + strlen("--");
-        const char *value = strchr(flag, '=');
-
-        if (value != NULL) {
-            study_flag(&s, text_of(view_between(flag, value)), value + 1);
-        }
+    if (*plugins != '\0') {
+        study_way(&s, textf("%s/keelson-cni", files_join("", plugins)), PLAN_ROOT);
     }
-    for (size_t i = 0; i < yyjson_mut_arr_size(s.configs); i++) {
-        study_config(&s, json_str(yyjson_mut_arr_get(s.configs, i), ""));
-    }
+    flag_paths_visit(&s.paths, process->args);
     return s.rights;
 }
 
@@ -378,7 +251,7 @@ const char *rights_obstacle(enum component_id id, const struct rights *rights)
 
 const char *rights_exposed(enum component_id id)
 {
-    bool hides = strstr(text_of(files_read(unit_path(id))), "\nInaccessiblePaths=") != NULL;
+    bool hides = strstr(text_of(files_read(system_unit_path(id))), "\nInaccessiblePaths=") != NULL;
     pid_t pid = hides ? manager_pid(id) : 0;
 
     JSON_EACH(item, pid != 0 ? secrets_of_others(id) : NULL) {

@@ -1,27 +1,27 @@
 #include "cluster/installed/services/services.h"
 
 #include "base/checksum.h"
-#include "cluster/installed/services/accounts.h"
-#include "cluster/installed/services/grants.h"
 #include "cluster/installed/identity/certificates.h"
-#include "cluster/installed/network/cni_folders.h"
-#include "cluster/installed/state/disks.h"
-#include "cluster/installed/services/generated.h"
 #include "cluster/installed/machine/labels.h"
-#include "cluster/installed/services/health.h"
-#include "cluster/installed/identity/lock.h"
+#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/network/cni_folders.h"
 #include "cluster/installed/network/nat.h"
 #include "cluster/installed/network/nat_device.h"
-#include "cluster/installed/machine/programs.h"
+#include "cluster/installed/services/accounts.h"
+#include "cluster/installed/services/generated.h"
+#include "cluster/installed/services/grants.h"
+#include "cluster/installed/services/health.h"
+#include "cluster/installed/services/manager.h"
+#include "cluster/installed/services/named_files.h"
 #include "cluster/installed/services/rights.h"
+#include "cluster/installed/services/turn.h"
 #include "cluster/installed/services/units.h"
+#include "cluster/installed/state/disks.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
+#include "cluster/plan/user_flags.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
-#include "cluster/installed/services/manager.h"
-
-enum { LOCK_WAIT_MS = 90000, LOCK_API_MS = 3000 };
 
 static uint64_t hash_text(struct kvs_view text, uint64_t hash)
 {
@@ -56,7 +56,15 @@ static const char *stamp_of(enum component_id id, const struct host *h)
     }
     /* Its rights follow the owners of files, which may have changed since its unit was written. */
     if (component_has_account(id)) {
-        hash = hash_text(files_read(unit_path(id)), hash);
+        hash = hash_text(files_read(system_unit_path(id)), hash);
+    }
+    if (!kube_json_is_empty(h->cluster.files)) {
+        hash = hash_text(view_str(named_files_versions(h, id)), hash);
+    }
+    /* These two get new tokens for pods and controllers when they start. */
+    if ((id == COMPONENT_KUBELET || id == COMPONENT_CONTROLLERS) &&
+        !kube_json_is_empty(h->cluster.retired_token_keys)) {
+        hash = hash_text(view_str(json_text(h->cluster.retired_token_keys)), hash);
     }
     if (id == COMPONENT_VIP) {
         hash = hash_pki_files(text_of(files_read(HOST_MASTER_CONF)), hash);
@@ -85,8 +93,46 @@ static bool is_outdated(enum component_id id, const struct host *h)
 
 bool services_write(const struct host *h, bool renew)
 {
-    return disks_record() && certificates_write(h, renew) && generated_write(h) &&
-           grants_write(h) && labels_write() && units_write(h);
+    if (!disks_record() || !certificates_write(h, renew) || !generated_write(h)) {
+        return false;
+    }
+    accounts_create(h);
+    return named_files_write(h) && grants_write(h) && labels_write(programs_current()) &&
+           units_write(h);
+}
+
+/* Without flags of the user's it reads only files of ours, which services_write repairs. */
+const char *services_obstacle(const struct host *h, enum component_id id)
+{
+    yyjson_mut_val *command = jsonf("[]");
+    const char *output;
+
+    if (id == COMPONENT_CONTAINERD || !component_runs_on(id, h) ||
+        kube_json_is_empty(kube_json_get(host_flags(h), components[id].name))) {
+        return NULL;
+    }
+    json_push(command, host_program(components[id].program));
+    json_extend(command, host_plan_process(h, id).args);
+    json_push(command, "--check-files");
+    return run_bare_quietly(run_args(command), &output) ? NULL : output;
+}
+
+static bool check_component(const struct host *h, enum component_id id)
+{
+    const char *obstacle = services_obstacle(h, id);
+
+    return obstacle == NULL || fail("the %s would not start, so it is left as it is: %s",
+                                    components[id].description, obstacle);
+}
+
+bool services_check(const struct host *h)
+{
+    bool ok = true;
+
+    for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
+        ok = check_component(h, id) && ok;
+    }
+    return ok;
 }
 
 bool services_restart(enum component_id id, const struct host *h)
@@ -104,6 +150,12 @@ bool services_restart(enum component_id id, const struct host *h)
     return manager_restart(id, true) && files_write(stamp_path(id), stamp, 0600);
 }
 
+/* A store that is still a learner is never healthy. */
+static bool wait_for(const struct host *h, enum component_id id)
+{
+    return (id == COMPONENT_STORE && h->borrows_store) || health_wait(id);
+}
+
 static bool service_update(enum component_id id, const struct host *h, bool start)
 {
     bool ok;
@@ -112,13 +164,13 @@ static bool service_update(enum component_id id, const struct host *h, bool star
         return files_remove(stamp_path(id)) && (id != COMPONENT_TUNNEL || nat_device_remove());
     }
     if (is_outdated(id, h)) {
-        ok = services_restart(id, h);
+        ok = check_component(h, id) && services_restart(id, h);
     } else if (start) {
         ok = manager_start(id);
     } else {
         return true;
     }
-    return ok && ((id != COMPONENT_STORE && id != COMPONENT_APISERVER) || health_wait(id));
+    return ok && ((id != COMPONENT_STORE && id != COMPONENT_APISERVER) || wait_for(h, id));
 }
 
 /* Only once: the rules of Kubernetes' own kube-proxy have the same names as ours. */
@@ -126,7 +178,7 @@ static bool remove_service_rules(const struct host *h)
 {
     const char *done = HOST_GENERATED "/stamps/services-removed";
 
-    if (plan_has_addon(json_find(h->cluster, "addons"), "kube-proxy")) {
+    if (plan_has_addon(h->cluster.addons, "kube-proxy")) {
         return files_remove(done);
     }
     return files_exists(done) ||
@@ -135,43 +187,46 @@ static bool remove_service_rules(const struct host *h)
             files_write(done, view_str("yes\n"), 0600));
 }
 
-/* Servers take turns, so that the store keeps its quorum and an API server stays up. */
-static bool needs_turn(const struct host *h)
+static bool will_restart(enum component_id id, const struct host *h)
 {
-    return h->is_server && yyjson_mut_obj_size(kube_json_get(h->cluster, "servers")) > 1 &&
-           files_exists(stamp_path(COMPONENT_APISERVER)) &&
-           (is_outdated(COMPONENT_STORE, h) || is_outdated(COMPONENT_APISERVER, h));
+    return component_runs_on(id, h) && files_exists(stamp_path(id)) && is_outdated(id, h);
 }
 
 bool services_update(const struct host *h, enum component_id last, bool start)
 {
-    struct api *api = needs_turn(h) ? api_open(HOST_MASTER_CONF, NULL) : NULL;
-    bool has_lock = false;
-    bool ok = true;
+    bool needs_turn = will_restart(COMPONENT_STORE, h) || will_restart(COMPONENT_APISERVER, h);
+    bool has_turn = needs_turn && turn_take(h, "restart");
+    bool ok = has_turn || !needs_turn;
 
-    /* Without the lock the restart goes ahead: it may be what makes the API available again. */
-    if (api != NULL) {
-        api_set_timeout(api, LOCK_API_MS);
-        has_lock = lock_take(api, h->name, "restart", LOCK_WAIT_MS, NULL);
-    }
-    for (enum component_id id = 0; id <= last; id++) {
-        ok = service_update(id, h, start) &&
-             (id != COMPONENT_PROXY || (remove_service_rules(h) && cni_folders_give_way(h))) && ok;
-        if (!ok && start) {
-            break;
+    for (enum component_id id = 0; id <= last && (ok || !start); id++) {
+        if (has_turn || !needs_turn || (id != COMPONENT_STORE && id != COMPONENT_APISERVER)) {
+            ok = service_update(id, h, start) &&
+                 (id != COMPONENT_PROXY || (remove_service_rules(h) && cni_folders_give_way(h))) &&
+                 ok;
         }
     }
-    if (has_lock) {
-        lock_release(api, h->name, "restart");
+    if (has_turn) {
+        turn_end(h, "restart");
     }
-    api_close(api);
     return ok;
+}
+
+const char *services_describe(const struct host *h)
+{
+    const char *ids = "";
+
+    for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
+        if (component_runs_on(id, h)) {
+            ids = textf("%s %d", ids, (int)manager_pid(id));
+        }
+    }
+    return ids;
 }
 
 bool services_wait(const struct host *h)
 {
     for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
-        if (component_runs_on(id, h) && !health_wait(id)) {
+        if (component_runs_on(id, h) && !wait_for(h, id)) {
             return false;
         }
     }

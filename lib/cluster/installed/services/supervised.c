@@ -6,12 +6,11 @@
 #include <unistd.h>
 
 #include "cluster/installed/machine/boot.h"
-#include "cluster/installed/services/manager.h"
 #include "cluster/installed/services/openrc.h"
 #include "cluster/installed/services/unit_exec.h"
-#include "cluster/installed/services/units.h"
-#include "cluster/script/deadline.h"
 #include "cluster/installed/state/finding.h"
+#include "cluster/installed/state/system.h"
+#include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 
 enum { START_MS = 90000, STOP_MS = 30000, ATTEMPTS = 3 };
@@ -47,7 +46,7 @@ static const char *wanted_path(enum component_id id)
 
 bool supervised_is_wanted(enum component_id id)
 {
-    return files_exists(wanted_path(id)) && files_exists(unit_path(id));
+    return files_exists(wanted_path(id)) && files_exists(system_unit_path(id));
 }
 
 bool supervised_want(enum component_id id)
@@ -111,7 +110,7 @@ static void end_process(enum component_id id, pid_t pid, int first)
 
 static bool wait_started(enum component_id id, unsigned earlier_starts)
 {
-    bool notifies = strstr(text_of(files_read(unit_path(id))), "\nType=notify\n") != NULL;
+    bool notifies = strstr(text_of(files_read(system_unit_path(id))), "\nType=notify\n") != NULL;
     struct deadline deadline = deadline_in(START_MS);
     struct part_record now;
 
@@ -122,7 +121,7 @@ static bool wait_started(enum component_id id, unsigned earlier_starts)
         }
     } while (now.starts < earlier_starts + ATTEMPTS && deadline_pause(&deadline));
     return fail("the %s does not start. The end of %s:\n%s", components[id].description,
-                manager_log_command(id), manager_log(id, 4));
+                system_log_command(id), system_log(id, 4));
 }
 
 bool supervised_start(enum component_id id, bool anew, bool waits)
@@ -168,11 +167,11 @@ bool supervised_remove(void)
 void supervised_diagnose(const struct host *h, yyjson_mut_val *findings)
 {
     (void)h;
-    if (!manager_is_systemd() && supervised_supervisor() == 0) {
+    if (!system_has_systemd() && supervised_supervisor() == 0) {
         finding_add(findings,
                     (struct finding){
                         .id = "supervisor-stopped",
                         .cause = "The supervisor is not running, so nothing restarts a component.",
-                        .commands = manager_command("start", MANAGER_ALL)});
+                        .commands = system_command("start", MANAGER_ALL)});
     }
 }

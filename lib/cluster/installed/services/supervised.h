@@ -7,17 +7,15 @@
 #ifndef CLUSTER_INSTALLED_SUPERVISED_H
 #define CLUSTER_INSTALLED_SUPERVISED_H
 
+#include "cluster/installed/state/state.h"
+#include "cluster/installed/state/system.h"
 #include "cluster/plan/components.h"
 #include "cluster/plan/paths.h"
-#include "cluster/installed/state/state.h"
 #include "cluster/script/supervisor.h"
 
-#define SUPERVISED_PROGRAM HOST_CURRENT "/bin/keelson"
-#define SUPERVISED_UNITS   HOST_GENERATED "/units"
-#define SUPERVISED_LOGS    HOST_LOGS "/components"
-#define SUPERVISED_STATE   HOST_RUN "/supervisor"
-#define SUPERVISED_WANTED  SUPERVISED_STATE "/wanted"
-#define SUPERVISED_LOCK    "/run/keelson-supervisor.lock"
+#define SUPERVISED_STATE  HOST_RUN "/supervisor"
+#define SUPERVISED_WANTED SUPERVISED_STATE "/wanted"
+#define SUPERVISED_LOCK   "/run/keelson-supervisor.lock"
 
 /* The process that holds the lock; 0 if none does. The holder would lose it by this call. */
 pid_t supervised_supervisor(void);

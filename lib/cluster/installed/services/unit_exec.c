@@ -15,9 +15,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "cluster/installed/services/accounts.h"
 #include "cluster/installed/machine/boot.h"
-#include "cluster/installed/services/units.h"
+#include "cluster/installed/services/accounts.h"
+#include "cluster/installed/state/system.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 
@@ -311,7 +311,7 @@ bool unit_reset_environment(void)
 void unit_exec(enum component_id id)
 {
     const char *socket = getenv("NOTIFY_SOCKET");
-    const char *text = text_of(files_read(unit_path(id)));
+    const char *text = text_of(files_read(system_unit_path(id)));
     const char *command = NULL;
     bool has_user = false;
     uint32_t ambient = 0;

@@ -2,37 +2,23 @@
 
 #include <unistd.h>
 
-#include "cluster/installed/services/key_copies.h"
-#include "cluster/installed/services/rights.h"
-#include "cluster/installed/state/disks.h"
+#include "cluster/installed/machine/boot.h"
 #include "cluster/installed/services/generated.h"
+#include "cluster/installed/services/key_copies.h"
+#include "cluster/installed/services/manager.h"
+#include "cluster/installed/services/openrc.h"
+#include "cluster/installed/services/rights.h"
+#include "cluster/installed/services/supervised.h"
+#include "cluster/installed/state/disks.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/units.h"
-#include "cluster/script/files.h"
-#include "cluster/installed/services/manager.h"
-#include "cluster/installed/services/supervised.h"
-#include "cluster/installed/services/openrc.h"
-#include "cluster/installed/machine/boot.h"
 #include "cluster/plan/user_flags.h"
+#include "cluster/script/files.h"
 #include "cluster/script/run.h"
 
 #define WANTED HOST_UNITS "/multi-user.target.wants/keelson.target"
 /* Exists while systemd has not read the changed files. */
 #define RELOAD HOST_RUN "/reload-units"
-
-const char *unit_path(enum component_id id)
-{
-    return textf("%s/%s.service", manager_is_systemd() ? HOST_UNITS : SUPERVISED_UNITS,
-                 components[id].unit);
-}
-
-static struct plan_process process_of(enum component_id id, const struct host *h)
-{
-    const struct plan_settings settings = host_plan_settings(h);
-    const struct plan plan = plan_make(&settings);
-
-    return *plan_find(&plan, id);
-}
 
 static const char *text_with(const struct plan_process *process, struct plan_rights rights)
 {
@@ -43,25 +29,26 @@ static const char *text_with(const struct plan_process *process, struct plan_rig
 
 const char *unit_text(enum component_id id, const struct host *h)
 {
-    const struct plan_process process = process_of(id, h);
+    const struct plan_process process = host_plan_process(h, id);
 
     return text_with(&process, rights_of(&process).unit);
 }
 
 bool units_check(void)
 {
-    return manager_is_systemd() ||
+    return system_has_systemd() ||
            (boot_mount_cgroups() && (!openrc_is_running() || openrc_check()));
 }
 
 bool units_are_disabled(void)
 {
-    return manager_is_systemd() && !files_exists(WANTED);
+    return system_has_systemd() && !files_exists(WANTED);
 }
 
 bool units_exist(void)
 {
-    return files_exists(UNITS_TARGET) || files_exists(SUPERVISED_LOCK) || openrc_is_installed();
+    return files_exists(UNITS_TARGET) || files_exists(SUPERVISED_LOCK) ||
+           system_has_openrc_service();
 }
 
 static bool unit_write(const char *path, const char *text)
@@ -69,7 +56,7 @@ static bool unit_write(const char *path, const char *text)
     if (view_equal_str(files_read(path), text)) {
         return true;
     }
-    if (!generated_is_ours(path)) {
+    if (!system_file_is_ours(path)) {
         return fail("%s was not written by keelson; move it away, or unmask it", path);
     }
     return files_write(RELOAD, VIEW_LITERAL("\n"), 0600) && files_write(path, view_str(text), 0600);
@@ -79,7 +66,7 @@ static bool unit_remove(const char *path)
 {
     const char *name = strrchr(path, '/') + 1;
 
-    if (!files_exists(path) || !generated_is_ours(path)) {
+    if (!files_exists(path) || !system_file_is_ours(path)) {
         return true;
     }
     /* Both fail for a unit that systemd has never loaded. */
@@ -90,12 +77,12 @@ static bool unit_remove(const char *path)
 
 static const char *way_back_path(enum component_id id)
 {
-    return textf("%s.d/keelson-way-back.conf", unit_path(id));
+    return textf("%s.d/keelson-way-back.conf", system_unit_path(id));
 }
 
 static bool component_write(enum component_id id, const struct host *h)
 {
-    struct plan_process process = process_of(id, h);
+    struct plan_process process = host_plan_process(h, id);
     const struct rights rights = rights_of(&process);
     const char *text;
 
@@ -103,13 +90,13 @@ static bool component_write(enum component_id id, const struct host *h)
         process.args = key_copies_args(&process);
     }
     text = text_with(&process, rights.unit);
-    if (rights.cause != NULL && !view_equal_str(files_read(unit_path(id)), text)) {
+    if (rights.cause != NULL && !view_equal_str(files_read(system_unit_path(id)), text)) {
         (void)fail("warning: %s", rights_obstacle(id, &rights));
     }
-    if (!manager_is_systemd()) {
-        return files_write(unit_path(id), view_str(text), 0600);
+    if (!system_has_systemd()) {
+        return files_write(system_unit_path(id), view_str(text), 0600);
     }
-    return unit_write(unit_path(id), text) &&
+    return unit_write(system_unit_path(id), text) &&
            (!components[id].is_for_servers || yyjson_mut_arr_size(rights.unit.writable) == 0 ||
             unit_write(way_back_path(id),
                        textf(GENERATED_MARK "%s",
@@ -124,8 +111,7 @@ bool units_reload(void)
 
 static bool write_supervised(const struct host *h)
 {
-    const char *driver =
-        user_flags_get(host_plan_settings(h).flags, COMPONENT_KUBELET, "cgroup-driver");
+    const char *driver = user_flags_get(host_flags(h), COMPONENT_KUBELET, "cgroup-driver");
     bool ok = driver == NULL || !text_is(driver, "systemd") ||
               fail("the cgroup driver systemd needs systemd; use --extra-config "
                    "kubelet.cgroup-driver=cgroupfs on this machine");
@@ -133,9 +119,9 @@ static bool write_supervised(const struct host *h)
     for (enum component_id id = 0; ok && id < COMPONENT_COUNT; id++) {
         if (component_runs_on(id, h)) {
             ok = component_write(id, h);
-        } else if (files_exists(unit_path(id))) {
+        } else if (files_exists(system_unit_path(id))) {
             supervised_stop(id);
-            ok = files_remove(unit_path(id));
+            ok = files_remove(system_unit_path(id));
         }
     }
     return ok && (!openrc_is_running() || openrc_install());
@@ -146,7 +132,7 @@ bool units_write(const struct host *h)
     const char *wants = "";
     bool ok = true;
 
-    if (!manager_is_systemd()) {
+    if (!system_has_systemd()) {
         return write_supervised(h);
     }
     for (enum component_id id = 0; ok && id < COMPONENT_COUNT; id++) {
@@ -154,7 +140,7 @@ bool units_write(const struct host *h)
             wants = textf("%sWants=%s.service\n", wants, components[id].unit);
             ok = component_write(id, h);
         } else {
-            ok = unit_remove(unit_path(id));
+            ok = unit_remove(system_unit_path(id));
         }
     }
     /* Enabled once, so that `systemctl disable` lasts. */
@@ -176,12 +162,12 @@ bool units_remove(void)
 {
     bool ok = files_remove(WANTED);
 
-    if (!manager_is_systemd()) {
+    if (!system_has_systemd()) {
         manager_stop(MANAGER_ALL);
         return supervised_remove();
     }
     for (enum component_id id = COMPONENT_COUNT; id > 0; id--) {
-        ok = unit_remove(unit_path(id - 1)) && ok;
+        ok = unit_remove(system_unit_path(id - 1)) && ok;
         if (unlink(way_back_path(id - 1)) == 0) {
             (void)rmdir(files_parent(way_back_path(id - 1)));
         }

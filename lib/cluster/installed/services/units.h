@@ -4,10 +4,8 @@
 #define KEELSON_HOST_UNITS_H
 
 #include "cluster/installed/services/host_plan.h"
+#include "cluster/installed/state/system.h"
 
-#define UNITS_TARGET HOST_UNITS "/keelson.target"
-
-const char *unit_path(enum component_id id);
 /* With the paths of the original keys in place of their copies (key_copies.h). */
 const char *unit_text(enum component_id id, const struct host *h);
 /* Before a machine becomes a member: whether the service manager can run them. */

@@ -7,9 +7,7 @@
 #include <unistd.h>
 
 #include "cluster/installed/state/finding.h"
-#include "cluster/installed/services/generated.h"
-#include "cluster/installed/services/openrc.h"
-#include "cluster/installed/services/units.h"
+#include "cluster/installed/state/system.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "cluster/script/shell.h"
@@ -103,7 +101,8 @@ static struct finding examine_folders(enum component_id id)
         }
     }
     if (f.cause == NULL && !is_member &&
-        (view_starts_with(files_read(UNITS_TARGET), GENERATED_MARK) || openrc_is_installed())) {
+        (view_starts_with(files_read(UNITS_TARGET), GENERATED_MARK) ||
+         system_has_openrc_service())) {
         f.cause = textf("%s has no machine.json, although this machine is a member of a cluster.",
                         files_resolve(HOST_DATA));
         f.fix = "Mount its disk. If the data is lost, run keelson reset --force.";
@@ -127,11 +126,10 @@ bool disks_check_path(const char *path)
     return report(examine(path, FSTAB, mount_points(MOUNTS)));
 }
 
-void disks_diagnose(const struct host *h, yyjson_mut_val *findings)
+void disks_diagnose(yyjson_mut_val *findings)
 {
     struct finding f = examine_folders(COMPONENT_COUNT);
 
-    (void)h;
     if (f.cause != NULL) {
         finding_add(findings, f);
     }

@@ -3,8 +3,8 @@
 #ifndef CLUSTER_INSTALLED_DISKS_H
 #define CLUSTER_INSTALLED_DISKS_H
 
-#include "cluster/installed/state/state.h"
 #include "cluster/plan/components.h"
+#include "cluster/script/scratch.h"
 
 #define DISKS_RECORD HOST_DATA "/disks" /* a mount point a line */
 
@@ -14,7 +14,7 @@ bool disks_check(enum component_id id);
 bool disks_check_path(const char *path);
 /* For the setting backup.to: whether the mount that the folder was on last time is still there. */
 bool disks_check_backups(const char *folder);
-void disks_diagnose(const struct host *h, yyjson_mut_val *findings);
+void disks_diagnose(yyjson_mut_val *findings);
 
 /* Whether the store, which has no privileges, can reach a folder. */
 bool disks_check_access(const char *folder);

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 
+#include "cluster/installed/state/record.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 #include "kube/access/pki/authority.h"
@@ -9,6 +10,34 @@
 #include "kube/storage/encryption/cipher.h"
 
 #define SEAL_CONTEXT VIEW_LITERAL("keelson keys 1")
+#define NEW_PAIR     HOST_PKI "/new-pair"
+
+#define ROW(member, type, path) RECORD_FIELD(struct keys, member, RECORD_##type, path)
+
+static const struct record_field fields[] = {
+    ROW(authorities, LIST, "authorities"),
+    ROW(cross_signed, LIST, "crossSigned"),
+    ROW(tokens.private_key, TEXT, "serviceAccount.private"),
+    ROW(tokens.public_keys, TEXT, "serviceAccount.public"),
+    ROW(tokens.next_private, TEXT, "serviceAccount.nextPrivate"),
+    ROW(tokens.next_public, TEXT, "serviceAccount.nextPublic"),
+    ROW(encryption, LIST, "encryption"),
+    ROW(inherited, ANY, "inherited"),
+    ROW(seal_key, TEXT, "sealKey"),
+    ROW(next_seal_key, TEXT, "nextSealKey"),
+    ROW(predecessors, LIST, "predecessors"),
+    ROW(introducer.chain, TEXT, "introducer.chain"),
+    ROW(introducer.expires_s, NUMBER, "introducer.expires"),
+    ROW(files, MAP, "files"),
+    ROW(store.ca, TEXT, "externalStore.ca"),
+    ROW(store.pair, TEXT, "externalStore.pair"),
+    ROW(rotating.authorities, NUMBER, "rotating.authorities"),
+    ROW(rotating.tokens, NUMBER, "rotating.serviceAccount"),
+    ROW(rotating.encryption, NUMBER, "rotating.encryption"),
+    ROW(rotating.seal, NUMBER, "rotating.seal"),
+    ROW(rotating.remaining, LIST, "rotating.remaining"),
+    {0},
+};
 
 const char *keys_new_private(void)
 {
@@ -48,64 +77,93 @@ yyjson_mut_val *keys_new_authorities(void)
     return all;
 }
 
-yyjson_mut_val *keys_around(yyjson_mut_val *authorities)
+struct keys *keys_around(yyjson_mut_val *authorities)
 {
-    return jsonf("{\"authorities\":[%s],\"encryption\":[%s],\"sealKey\":\"%s\"}",
-                 json_text(authorities), json_text(keys_new_encryption()),
-                 text_base64(keys_random(KEYS_KEY_BYTES)));
-}
+    struct keys *keys = scratch_alloc(sizeof *keys);
 
-yyjson_mut_val *keys_create(void)
-{
-    yyjson_mut_val *authorities = keys_new_authorities();
-    yyjson_mut_val *keys = keys_around(authorities);
-    yyjson_mut_val *tokens = json_object(keys, "serviceAccount");
-    struct kvs_error error;
-
-    if (authorities == NULL || !files_make_dir(HOST_PKI, 0700)) {
-        return NULL;
-    }
-    if (kube_pki_ensure_key(HOST_PKI "/sa.key", HOST_PKI "/sa.pub", &error) != 0) {
-        (void)fail("%s", error.msg);
-        return NULL;
-    }
-    json_set_str(tokens, "private", text_of(files_read(HOST_PKI "/sa.key")));
-    json_set_str(tokens, "public", text_of(files_read(HOST_PKI "/sa.pub")));
+    (void)record_read(fields, NULL, keys);
+    (void)yyjson_mut_arr_append(keys->authorities, json_copy(authorities));
+    (void)yyjson_mut_arr_append(keys->encryption, keys_new_encryption());
+    keys->seal_key = text_base64(keys_random(KEYS_KEY_BYTES));
     return keys;
 }
 
-yyjson_mut_val *keys_load(void)
+bool keys_new_token_pair(const char **ret_private, const char **ret_public)
+{
+    struct kvs_error error;
+    bool ok = files_remove(NEW_PAIR) && files_make_dir(NEW_PAIR, 0700) &&
+              (kube_pki_ensure_key(NEW_PAIR "/private", NEW_PAIR "/public", &error) == 0 ||
+               fail("%s", error.msg));
+
+    *ret_private = text_of(files_read(NEW_PAIR "/private"));
+    *ret_public = text_of(files_read(NEW_PAIR "/public"));
+    ok = ok && ((**ret_private != '\0' && **ret_public != '\0') ||
+                fail("cannot read the new key in " NEW_PAIR));
+    return files_remove(NEW_PAIR) && ok;
+}
+
+struct keys *keys_create(void)
+{
+    yyjson_mut_val *authorities = keys_new_authorities();
+    struct keys *keys;
+
+    if (authorities == NULL) {
+        return NULL;
+    }
+    keys = keys_around(authorities);
+    return keys_new_token_pair(&keys->tokens.private_key, &keys->tokens.public_keys) ? keys : NULL;
+}
+
+struct keys *keys_from_json(yyjson_mut_val *json, const char *source)
+{
+    struct keys *keys = scratch_alloc(sizeof *keys);
+
+    keys->stored = json;
+    if (record_read(fields, json, keys) != NULL || keys_signer(keys, "cluster") == NULL) {
+        (void)fail("the cluster's keys in %s are missing or damaged", source);
+        return NULL;
+    }
+    return keys;
+}
+
+struct keys *keys_load(void)
 {
     struct kvs_view text = files_read(HOST_KEYS);
-    yyjson_mut_val *keys;
+    struct keys *keys;
 
     if (text.data == NULL) {
         (void)fail("cannot read " HOST_KEYS ": %s", strerror(errno));
         return NULL;
     }
-    keys = json_parse(text);
-    if (keys_signer(keys, "cluster") == NULL) {
+    fail_hold();
+    keys = keys_from_json(json_parse(text), HOST_KEYS);
+    (void)fail_release();
+    if (keys == NULL) {
         (void)fail(HOST_KEYS " is damaged; copy it from another server");
-        return NULL;
     }
     return keys;
 }
 
-bool keys_save(yyjson_mut_val *keys)
+yyjson_mut_val *keys_to_json(const struct keys *keys)
 {
-    return files_write(HOST_KEYS, view_str(json_text(keys)), 0600);
+    return record_write(fields, keys->stored, keys);
 }
 
-yyjson_mut_val *keys_signer(yyjson_mut_val *keys, const char *name)
+bool keys_save(const struct keys *keys)
 {
-    return kube_json_get(yyjson_mut_arr_get_first(kube_json_get(keys, "authorities")), name);
+    return files_write(HOST_KEYS, view_str(json_text(keys_to_json(keys))), 0600);
 }
 
-const char *keys_bundle(yyjson_mut_val *keys, const char *name)
+yyjson_mut_val *keys_signer(const struct keys *keys, const char *name)
+{
+    return kube_json_get(yyjson_mut_arr_get_first(keys->authorities), name);
+}
+
+const char *keys_bundle(const struct keys *keys, const char *name)
 {
     const char *bundle = "";
 
-    JSON_EACH(all, kube_json_get(keys, "authorities")) {
+    JSON_EACH(all, keys->authorities) {
         bundle = textf("%s%s%s", bundle, json_str(kube_json_get(all, name), "cert"),
                        json_str(kube_json_get(all, name), "also"));
     }

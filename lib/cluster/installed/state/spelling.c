@@ -31,6 +31,7 @@ static const struct rule {
              {"/backup/encryptTo", LIST},
              {"/backup/volumes", TYPED},
              {"/components/*/*", FLAG},
+             {"/store/endpoints", LIST},
              {"/registries/mirrors/*/endpoint", LIST},
              {"/registries/configs/*/auth/*", TEXT},
              {"/registries/configs/*/tls/insecure_skip_verify", TYPED}};
@@ -59,6 +60,11 @@ static yyjson_mut_val *convert(enum form form, yyjson_mut_val *value, const char
     yyjson_mut_val *result;
     struct kvs_view item;
 
+    /* YAML would read 01400 as an octal number. */
+    if (form == TYPED && *text != '\0' && text[strspn(text, "0123456789")] == '\0') {
+        text += strspn(text, "0");
+        text = *text == '\0' ? "0" : text;
+    }
     if (form == TYPED) {
         result = json_find(json_from_yaml(view_str(textf("value: %s", text)), NULL), "value");
         return yyjson_mut_is_num(result) || yyjson_mut_is_bool(result) ? result : value;

@@ -1,0 +1,10 @@
+/* Applies a set of objects, and prunes those that have left it. */
+#ifndef CLUSTER_INSTALLED_APPLY_RUN_H
+#define CLUSTER_INSTALLED_APPLY_RUN_H
+
+#include "cluster/installed/content/apply_set.h"
+
+/* Continues after an error; false if there was one or the set is incomplete. */
+bool apply_run(struct apply_set *set, struct api *api);
+
+#endif

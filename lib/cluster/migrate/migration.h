@@ -1,0 +1,21 @@
+/* `keelson migrate`: takes over this machine from k3s or kubeadm, or gives it back. */
+#ifndef CLUSTER_MIGRATE_MIGRATION_H
+#define CLUSTER_MIGRATE_MIGRATION_H
+
+#include "cluster/installed/procedures/settings.h"
+
+struct migrate_flags {
+    const char *token; /* may be NULL */
+    struct flag_list stopped;
+    bool yes;
+    bool dry_run;
+    bool stop;
+    bool undo;
+};
+
+/* `server` is NULL on the first server. */
+bool migration_run(const char *server,
+                   const struct migrate_flags *flags,
+                   const struct settings_flags *settings);
+
+#endif

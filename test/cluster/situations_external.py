@@ -1,0 +1,75 @@
+"""Clusters on an etcd that somebody else runs."""
+import json
+
+from cluster import old_clusters
+from cluster.cluster import DATA, Cluster, eventually, join_line, keelson, refused, try_keelson, until
+from cluster.external_etcd import ExternalEtcd
+from cluster.situations_migrate import Application, add_machines, migrate_all
+from cluster.situations_parts import run_pod
+
+INIT = ("init", "--disable=ingress")
+
+
+def has_config_map(c: Cluster, name: str) -> bool:
+    return c.request(f"/api/v1/namespaces/default/configmaps/{name}")[0] == 200
+
+
+def loses_members(c: Cluster, etcd: ExternalEtcd) -> None:
+    for i, member in enumerate(etcd.members):
+        member.run("systemctl", "stop", "site-etcd")
+        eventually(lambda: c.kubectl("create", "configmap", f"without-{i}"))
+        assert "[external-store-down]" in try_keelson(c.server, "doctor").stdout
+        member.run("systemctl", "start", "site-etcd")
+        eventually(lambda: keelson(c.server, "doctor"))
+
+
+def restores(c: Cluster, etcd: ExternalEtcd) -> None:
+    """Onto the same etcd, and then from the backup's snapshot into a store of its own."""
+    machine = c.server
+    keelson(machine, "backup", "/root/backup")
+    c.kubectl("create", "configmap", "later")
+    keelson(machine, "reset", "--force")
+    refused(machine, "already has a cluster's objects", *INIT, *etcd.flags)
+    c.found(machine, "restore", "/root/backup", *etcd.flags)
+    assert has_config_map(c, "later")
+    keelson(machine, "reset", "--force")
+    c.found(machine, "restore", "/root/backup")
+    assert has_config_map(c, "without-0") and not has_config_map(c, "later")
+    assert c.kvctl(machine, "get", "/registry/configmaps/default/without-0")
+
+
+def case_short_external_etcd(c: Cluster) -> None:
+    first, second, third = (c.new_machine(name) for name in ("s1", "s2", "e3"))
+    etcd = ExternalEtcd([first, second, third])
+    refused(first, "192.168.81.11:12379", *INIT, *etcd.flags[:2])
+    assert first.ask("test", "-e", f"{DATA}/machine.json").returncode == 1
+    first.write("/etc/keelson/config.yaml", json.dumps({"store": etcd.setting}))
+    printed = c.found(first, *INIT)
+    first.run("rm", "/etc/keelson/config.yaml")
+    c.join(second, join_line(printed, server=True))
+    run_pod(c, "web")
+    assert etcd.has("/registry/pods/default/web") and not first.ask("ls", f"{DATA}/store").stdout
+    assert "The store is external" in keelson(first, "doctor")
+    refused(first, "store is external", "recover")
+    loses_members(c, etcd)
+    keelson(second, "reset")
+    c.forget(second)
+    until(lambda: list(c.nodes()) == ["s1"], "the end of the node")
+    restores(c, etcd)
+
+
+def case_migrate_external_etcd(c: Cluster) -> str:
+    images = add_machines(c, 2, 0)
+    etcd = ExternalEtcd(c.servers)
+    old_clusters.make_kubeadm(c, images, {"external": etcd.setting})
+    application = Application(c, "/srv/db")
+    migrate_all(c, "/etc/kubernetes", is_killed=False)
+    application.check(restarts=0)
+    assert etcd.has("/registry/deployments/kube-public/later-0")
+    eventually(lambda: keelson(c.server, "doctor"), 60)
+    for machine in c.members:
+        keelson(machine, "migrate", "--undo", "--yes")
+    until(lambda: c.get("/version")["minor"] == "34", "the old API server")
+    eventually(lambda: c.kubectl("get", "deployment/later-0", "--namespace=kube-public"))
+    application.check_rows()
+    return f"{len(application.rows())} rows"
