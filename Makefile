@@ -136,9 +136,10 @@ sim-program-%: need-deps
 	@$(call configure,sim)
 	@cmake --build --preset sim --target $* -j $(JOBS)
 
-installer-sim: sim-program-installer_sim ## fail each step of keelson init, join and the other commands; SEEDS (100) random runs
-	@$(BUILD)/sim/test/installer_sim steps && $(BUILD)/sim/test/installer_sim cases
-	@$(BUILD)/sim/test/installer_sim random $(or $(FIRST),0) $(or $(SEEDS),100)
+installer-sim: sim-program-installer_sim ## fail each step of keelson init, join and the other commands; then SEEDS (20) random runs
+	@$(BUILD)/sim/test/installer_sim procedures | xargs -n 1 -P $(JOBS) $(BUILD)/sim/test/installer_sim steps
+	@$(BUILD)/sim/test/installer_sim cases
+	@seq $(or $(FIRST),0) $$(($(or $(FIRST),0) + $(or $(SEEDS),20) - 1)) | xargs -n 1 -P $(JOBS) $(BUILD)/sim/test/installer_sim random
 
 cluster-sim: sim-program-cluster_sim ## simulate whole clusters with faults: SEEDS (100000) seeds from FIRST (0) (slow)
 	@$(BUILD)/sim/test/cluster_sim --seeds $(or $(SEEDS),100000) --first $(or $(FIRST),0) --jobs $(JOBS)

@@ -1,4 +1,4 @@
-/* installer_sim steps [PROCEDURE] | cases [CASE] | random FIRST_SEED N_SEEDS; see README.md. */
+/* Runs the tests of the program keelson on simulated machines; see README.md. */
 #include <errno.h>
 #include <openssl/crypto.h>
 #include <stdio.h>
@@ -36,11 +36,14 @@ int main(int argc, char **argv)
 {
     const char *test = argc > 1 ? argv[1] : "";
 
+    if (text_is(test, "procedures")) {
+        test_print_procedures();
+        return 0;
+    }
     if (!text_is(test, "steps") && !text_is(test, "cases") &&
-        !(text_is(test, "random") && argc == 4)) {
-        (void)fprintf(
-            stderr,
-            "usage: installer_sim steps [PROCEDURE] | cases [CASE] | random FIRST_SEED N_SEEDS\n");
+        !(text_is(test, "random") && argc > 2)) {
+        (void)fprintf(stderr, "usage: installer_sim procedures | steps [PROCEDURE] | cases [CASE] "
+                              "| random SEED...\n");
         return 2;
     }
     (void)CRYPTO_set_mem_functions(plain_malloc, plain_realloc, plain_free);
@@ -48,15 +51,15 @@ int main(int argc, char **argv)
         (void)printf("skipped: this machine allows no user namespace: %s\n", strerror(errno));
         return 77;
     }
-    if (text_is(argv[1], "steps")) {
+    if (text_is(test, "steps")) {
         test_steps(argv[2]);
-    } else if (text_is(argv[1], "cases")) {
+    } else if (text_is(test, "cases")) {
         test_cases(argv[2]);
     } else {
-        for (unsigned long long i = 0; i < strtoull(argv[3], NULL, 10); i++) {
-            test_random(strtoull(argv[2], NULL, 10) + i);
+        for (int i = 2; i < argc; i++) {
+            test_random(strtoull(argv[i], NULL, 10));
+            (void)printf("ok seed %s\n", argv[i]);
         }
-        (void)printf("ok %s seeds\n", argv[3]);
     }
     world_close();
     return 0;

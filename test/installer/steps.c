@@ -180,9 +180,11 @@ static const struct procedure {
     void (*expect)(void);
     const char *done; /* in the error of a repetition that finds nothing to do */
 } procedures[] = {
+    /* The longest come first, for parallel runs. */
+    {"keys", "one", prepare_keys, S1, BIT(S1), expect_new_keys, NULL},
+    {"join-server", "one", prepare_server, S2, BIT(S1) | BIT(S2), NULL, NULL},
     {"init", "empty", prepare_init, S1, BIT(S1), NULL, NULL},
     {"change", "two", prepare_change, S1, BIT(S1) | BIT(S2), expect_changed, NULL},
-    {"join-server", "one", prepare_server, S2, BIT(S1) | BIT(S2), NULL, NULL},
     {"join-worker", "one", prepare_worker, W1, BIT(S1) | BIT(W1), NULL, NULL},
     {"sync-server", "two", prepare_renewal, S2, BIT(S1) | BIT(S2), NULL, NULL},
     {"sync-worker", "four", prepare_worker_sync, W1, ALL_FOUR, NULL, NULL},
@@ -194,7 +196,6 @@ static const struct procedure {
     {"remove", "three", prepare_remove, S1, BIT(S1) | BIT(S2), NULL, "it has now lost its access"},
     {"restore", "one", prepare_restore, S1, BIT(S1), expect_restored, "is part of a cluster"},
     {"recover", "two", prepare_recover, S1, BIT(S1), expect_recovered, NULL},
-    {"keys", "one", prepare_keys, S1, BIT(S1), expect_new_keys, NULL},
     {"migrate", "one", prepare_migrate, S1, BIT(S1), expect_migrated, NULL},
     {"migrate-undo", "one", prepare_undo, S1, 0, expect_undone, "was not migrated"},
 };
@@ -245,6 +246,26 @@ static void expect_dry_run(const struct procedure *p, const char *command)
                                  json_text(files_tree(machine_path(p->machine, "/var"))))));
 }
 
+/* The steps of a sync within another command have their turn in the procedure sync. `keys rotate`
+ * runs one table for four keys, so each of its steps is tried with one of them. */
+static bool has_turn(yyjson_mut_val *step, yyjson_mut_val *steps)
+{
+    const char *name = json_str(step, "name");
+    yyjson_mut_val *same[8];
+    size_t n = 0;
+
+    if (kube_json_get_int(step, "depth", 0) != 0) {
+        return false;
+    }
+    JSON_EACH(other, steps) {
+        if (kube_json_is(other, "name", name) && kube_json_get_int(other, "depth", 0) == 0) {
+            EXPECT(n < ARRAY_LEN(same));
+            same[n++] = other;
+        }
+    }
+    return n > 0 && same[strlen(name) % n] == step;
+}
+
 static void test_procedure(const struct procedure *p)
 {
     enum { STEPS_MAX = 64 };
@@ -259,9 +280,8 @@ static void test_procedure(const struct procedure *p)
     result = command_run(p->machine, command, (struct fault){0});
     EXPECT(result.ok);
     expect_result(p);
-    /* The steps of a sync within another command have their turn in the procedure sync. */
     JSON_EACH(step, result.steps) {
-        if (kube_json_get_int(step, "depth", 0) == 0) {
+        if (has_turn(step, result.steps)) {
             EXPECT(n < STEPS_MAX);
             faults[n++] =
                 (struct fault){(int)kube_json_get_int(step, "number", 0),
@@ -278,6 +298,13 @@ static void test_procedure(const struct procedure *p)
         try_fault(p, command, faults[i]);
     }
     (void)printf("ok %s: %zu steps\n", p->name, n);
+}
+
+void test_print_procedures(void)
+{
+    for (size_t i = 0; i < ARRAY_LEN(procedures); i++) {
+        (void)puts(procedures[i].name);
+    }
 }
 
 void test_steps(const char *only)

@@ -169,6 +169,7 @@ void scene_expect_whole(unsigned members);
 bool scene_has_users_data(enum machine_id m);
 bool scene_has_users_image(void);
 
+void test_print_procedures(void);
 void test_steps(const char *only);
 void test_cases(const char *only);
 void test_random(unsigned long long seed);
