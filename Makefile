@@ -442,8 +442,8 @@ cluster-bench: cluster-packages ## time keelson init and join, and measure idle 
 slow-disk: cluster-packages ## check that an installed cluster keeps working while its disks stall; SERVERS (3) (root)
 	@bench/slow-disk $(addprefix --servers=,$(SERVERS)) $(DIST)
 
-cluster-conformance: cluster-packages ## make conformance on four installed machines (root; slow)
-	@test/conformance/run --dist $(DIST) --suite $(SUITE) --set $(SET) --report $(BUILD)/cluster-conformance-$(SET)
+cluster-conformance: cluster-packages ## make conformance on four installed machines; ETCD=1: on an external etcd (root; slow)
+	@PEERS="$(PEERS)" test/conformance/run $(if $(ETCD),--etcd) --dist $(DIST) --suite $(SUITE) --set $(SET) --report $(BUILD)/cluster-conformance-$(SET)
 
 million: build ## migrate a million keys from etcd, online and offline (ten minutes)
 	@KEELSON_KEYS=1000000 KEELSON_SLOW=40 test/migrate/run --server $(BUILD)/release/bin/kvstored an_etcd_moves_over_under_load many_keys_move_over_cold

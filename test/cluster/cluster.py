@@ -231,9 +231,10 @@ class Cluster:
         addresses = sorted(machine.address for machine in self.servers)
         endpoints = self.get("/api/v1/namespaces/default/endpoints/kubernetes").get("subsets", [])
         assert sorted(each["ip"] for subset in endpoints for each in subset["addresses"]) == addresses, f"endpoints: {endpoints}"
-        members = json.loads(self.kvctl(self.server, "member", "list", "--write-out=json"))["members"]
-        assert sorted(url for member in members if not member.get("isLearner") for url in member["peerURLs"]) == [
-            f"https://{in_url(address)}:2380" for address in addresses] and len(members) == len(addresses), f"store: {members}"
+        if "externalStore" not in json.loads(self.server.run("cat", f"{DATA}/cluster.json")):
+            members = json.loads(self.kvctl(self.server, "member", "list", "--write-out=json"))["members"]
+            assert sorted(url for member in members if not member.get("isLearner") for url in member["peerURLs"]) == [
+                f"https://{in_url(address)}:2380" for address in addresses] and len(members) == len(addresses), f"store: {members}"
         for machine in self.members:
             keelson(machine, "status")
 

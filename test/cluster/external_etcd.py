@@ -50,15 +50,14 @@ class ExternalEtcd:
             machine.copy_in(f"{self._keys}/{file}", f"{FOLDER}/{file}")
 
     @property
-    def setting(self) -> dict[str, object]:
-        """For `store` in Keelson's configuration, and for `etcd.external` in kubeadm's."""
-        return {"endpoints": [f"https://{m.address}:{CLIENT_PORT}" for m in self.members], "caFile": f"{FOLDER}/ca.crt",
-                "certFile": f"{FOLDER}/client.crt", "keyFile": f"{FOLDER}/client.key"}
+    def endpoints(self) -> list[str]:
+        return [f"https://{machine.address}:{CLIENT_PORT}" for machine in self.members]
 
     @property
-    def flags(self) -> list[str]:
-        return [f"--store-endpoints={','.join(f'https://{m.address}:{CLIENT_PORT}' for m in self.members)}",
-                f"--store-ca={FOLDER}/ca.crt", f"--store-cert={FOLDER}/client.crt", f"--store-key={FOLDER}/client.key"]
+    def setting(self) -> dict[str, object]:
+        """For `store` in Keelson's configuration, and for `etcd.external` in kubeadm's."""
+        return {"endpoints": self.endpoints, "caFile": f"{FOLDER}/ca.crt", "certFile": f"{FOLDER}/client.crt",
+                "keyFile": f"{FOLDER}/client.key"}
 
     def etcdctl(self, *words: str) -> str:
         machine = self.members[0]

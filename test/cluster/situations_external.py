@@ -3,11 +3,16 @@ import json
 
 from cluster import old_clusters
 from cluster.cluster import DATA, Cluster, eventually, join_line, keelson, refused, try_keelson, until
-from cluster.external_etcd import ExternalEtcd
+from cluster.external_etcd import FOLDER, ExternalEtcd
 from cluster.situations_migrate import Application, add_machines, migrate_all
 from cluster.situations_parts import run_pod
 
 INIT = ("init", "--disable=ingress")
+
+
+def flags_for(etcd: ExternalEtcd) -> list[str]:
+    return [f"--store-endpoints={','.join(etcd.endpoints)}", f"--store-ca={FOLDER}/ca.crt", f"--store-cert={FOLDER}/client.crt",
+            f"--store-key={FOLDER}/client.key"]
 
 
 def has_config_map(c: Cluster, name: str) -> bool:
@@ -29,8 +34,8 @@ def restores(c: Cluster, etcd: ExternalEtcd) -> None:
     keelson(machine, "backup", "/root/backup")
     c.kubectl("create", "configmap", "later")
     keelson(machine, "reset", "--force")
-    refused(machine, "already has a cluster's objects", *INIT, *etcd.flags)
-    c.found(machine, "restore", "/root/backup", *etcd.flags)
+    refused(machine, "already has a cluster's objects", *INIT, *flags_for(etcd))
+    c.found(machine, "restore", "/root/backup", *flags_for(etcd))
     assert has_config_map(c, "later")
     keelson(machine, "reset", "--force")
     c.found(machine, "restore", "/root/backup")
@@ -41,7 +46,7 @@ def restores(c: Cluster, etcd: ExternalEtcd) -> None:
 def case_short_external_etcd(c: Cluster) -> None:
     first, second, third = (c.new_machine(name) for name in ("s1", "s2", "e3"))
     etcd = ExternalEtcd([first, second, third])
-    refused(first, "192.168.81.11:12379", *INIT, *etcd.flags[:2])
+    refused(first, etcd.endpoints[0], *INIT, *flags_for(etcd)[:2])
     assert first.ask("test", "-e", f"{DATA}/machine.json").returncode == 1
     first.write("/etc/keelson/config.yaml", json.dumps({"store": etcd.setting}))
     printed = c.found(first, *INIT)

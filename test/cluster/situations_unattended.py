@@ -1,6 +1,8 @@
 """Machines that install themselves with cloud-init, and a reboot that nobody has prepared."""
+import datetime
 import json
 import random
+import time
 
 from cluster.cluster import DATA, Cluster, eventually, keelson, refused, until
 from cluster.machines import Machine
@@ -23,11 +25,13 @@ def commands(c: Cluster) -> dict[Machine, list[str]]:
             else ["join", addresses, "--token", tokens["worker"], "--wait", "30m"] for machine in c.members}
 
 
-def state(c: Cluster) -> object:
-    secrets = c.get("/api/v1/namespaces/kube-system/secrets")["items"]
-    return ({each["metadata"]["name"]: each["metadata"]["resourceVersion"] for each in secrets},
-            [machine.sh(f"systemctl show -p MainPID 'keelson-*'; find {DATA}/pki {DATA}/*.json /etc/keelson -type f "
-                        "-printf '%p %T@\\n' | sort") for machine in c.members])
+def state(c: Cluster) -> set[str]:
+    found = {f"{each['metadata']['name']} {each['metadata']['resourceVersion']}"
+             for each in c.get("/api/v1/namespaces/kube-system/secrets")["items"]}
+    for machine in c.members:
+        said = machine.sh(f"systemctl show -p MainPID 'keelson-*'; find {DATA}/pki {DATA}/*.json /etc/keelson -type f | xargs cksum")
+        found |= {f"{machine}: {line}" for line in said.splitlines()}
+    return found
 
 
 def check_repetition(c: Cluster, words: dict[Machine, list[str]]) -> None:
@@ -37,7 +41,7 @@ def check_repetition(c: Cluster, words: dict[Machine, list[str]]) -> None:
     for machine in c.members:
         said = keelson(machine, *words[machine])
         assert "Nothing has changed." in said, said
-    assert state(c) == before
+    assert state(c) == before, sorted(state(c) ^ before)
 
 
 def case_cloud_init(c: Cluster, seed: int = 0) -> str:
@@ -64,14 +68,16 @@ def case_short_unattended(c: Cluster) -> None:
     """The same commands, without cloud-init. Then the tokens are gone, and the worker reboots."""
     c.servers, c.workers = [c.new_machine("s1")], [c.new_machine("w1")]
     words, server, worker = commands(c), c.servers[0], c.workers[0]
-    refused(server, "token generate", "init", "--token", words[worker][3])
+    refused(server, "for workers", "init", "--token", words[worker][3])
     worker.run("systemd-run", "--unit=provision", "--remain-after-exit", "keelson", *words[worker])
     until(lambda: "Waiting for" in worker.journal("--unit=provision"), "the worker to say that it waits")
     keelson(server, *words[server], "--token-ttl=1h")
     until(lambda: "is running at" in worker.journal("--unit=provision"), "the worker to join")
     eventually(c.check_healthy)
     for line in keelson(server, "token", "list").splitlines()[1:]:
-        keelson(server, "token", "delete", line.split()[0])
+        name, *_, expiry = line.split()
+        assert 0 < datetime.datetime.fromisoformat(expiry).timestamp() - time.time() < 3600, line
+        keelson(server, "token", "delete", name)
     check_repetition(c, words)
 
     c.kubectl("cordon", server.name)
