@@ -219,18 +219,22 @@ static void copy_ask(struct locate *l, struct kvs_view url, enum locate_target t
     locate_answered(l, url, target, &answer);
 }
 
+bool sim_is_listed(const struct sim_node *n)
+{
+    const struct kvs_member *self = apply_member_find(node_apply(n->node), n->id);
+
+    return self != NULL && sim_port_of(self->peer_urls[0]) == n->port;
+}
+
 void sim_check_copy(struct sim_node *n)
 {
     static const struct locate_ops ops = {.ask = copy_ask};
-    const struct kvs_member *self = apply_member_find(node_apply(n->node), n->id);
     char text[SIM_URL_MAX];
     struct kvs_view url = sim_url_of(PLACES_FIRST + PLACES, text);
     struct copy copy = {
         {.ops = &ops, .node = n->node, .urls = &url, .n_urls = 1, .data_dir = n->dir}, n};
 
-    if (self == NULL || sim_port_of(self->peer_urls[0]) != n->port) {
-        sim_fail(n->sim, "the table lacks the address of node %u", n->at);
-    }
+    
     locate_begin(&copy.locate);
     if (copy.locate.verdict.code != KVS_E_MEMBER_EXISTS) {
         sim_fail(n->sim, "a copy of node %u would start beside it", n->at);

@@ -297,8 +297,10 @@ size_t sim_list_ports(const struct sim *s, unsigned ports[SIM_NODES_MAX]);
 void sim_take_place(struct sim_node *n, bool moves); /* before a process starts */
 void sim_locate_begin(struct sim_node *n);
 void sim_locate_tick(struct sim_node *n);
-/* The table has the node's address, and a copy of the node would be refused. */
+/* A copy of the node would be refused. */
 void sim_check_copy(struct sim_node *n);
+/* Whether the node's table has its current address. */
+bool sim_is_listed(const struct sim_node *n);
 
 void sim_remove_tree(const char *path);
 

@@ -343,6 +343,18 @@ static bool world_is_confirmed(struct sim *s, void *ctx)
     return world_is_level(s, ctx);
 }
 
+/* A member that has moved repeats a lost request for that only when the request has timed out. */
+static bool world_lists_addresses(struct sim *s, void *ctx)
+{
+    (void)ctx;
+    for (unsigned i = 0; s->has_secret && i < SIM_NODES_MAX; i++) {
+        if (s->nodes[i].up && !sim_is_listed(&s->nodes[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void world_heal(struct world *w)
 {
     w->nemesis.on = false;
@@ -362,6 +374,7 @@ static void world_heal(struct world *w)
     world_write_everywhere(w);
     world_await(w, world_is_level, "all members are level");
     (void)sim_run(&w->sim, 3000000, NULL, NULL); /* whatever nobody waits for */
+    world_await(w, world_lists_addresses, "the table has the address of each member");
     world_await(w, world_watchers_are_level, "all watchers have caught up");
     world_await(w, world_is_confirmed, "all members are level, and their digests confirmed");
 }
