@@ -206,9 +206,9 @@ def _forge_token(scene: Scene, real: str, key: str) -> str:
 def _forge_administrator(scene: Scene, authority: dict[str, str]) -> ssl.SSLContext:
     path, tls = f"{scene.lab.folder}/forged", ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     pathlib.Path(path).write_text(authority["cert"] + authority["key"], encoding="ascii")
-    execute(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-days", "900", "-CA", path,
-             "-subj", "/O=system:masters/CN=thief", "-addext", "basicConstraints=CA:FALSE", "-keyout", f"{path}.key", "-out",
-             f"{path}.crt"])
+    execute(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-days", "900",
+             "-CA", path, "-subj", "/O=system:masters/CN=thief", "-addext", "basicConstraints=CA:FALSE",
+             "-keyout", f"{path}.key", "-out", f"{path}.crt"])
     tls.load_cert_chain(f"{path}.crt", f"{path}.key")
     tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
     return tls
@@ -232,9 +232,9 @@ def leak(scene: Scene) -> None:
     def pod_token(machine: Machine) -> str:
         return scene.in_pod(machine, "cat /var/run/secrets/kubernetes.io/serviceaccount/token")
 
-    scene.apply("{apiVersion: v1, kind: Secret, type: kubernetes.io/service-account-token, metadata: {name: lasting, "
+    scene.apply("---\n{apiVersion: v1, kind: Secret, type: kubernetes.io/service-account-token, metadata: {name: lasting, "
                 "annotations: {kubernetes.io/service-account.name: default}}}")
-    lasting = eventually(lambda: base64.b64decode(scene.kubectl("get", "secret/lasting", "--output=jsonpath={.data.token}")).decode())
+    lasting = base64.b64decode(scene.kubectl("get", "secret/lasting", "--output=jsonpath={.data.token}")).decode()
     invitation, running = scene.invitation(server=True), steady_containers(scene)
     leaked, anybody = saved_keys("leaked.tar"), ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     anybody.check_hostname, anybody.verify_mode = False, ssl.CERT_NONE

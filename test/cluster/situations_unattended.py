@@ -8,10 +8,12 @@ from cluster.cluster import DATA, Cluster, eventually, keelson, refused, until
 from cluster.machines import Machine
 from cluster.scene import IMAGE
 
+PACKAGES = "cloud-init,python3-cffi-backend"  # debootstrap does not resolve the virtual package that the second one provides
 SEED = "/var/lib/cloud/seed/nocloud"
-# It reads only the seed folder, and leaves the lab's network alone.
-CLOUD_CONFIG = "datasource_list: [NoCloud]\nnetwork: {config: disabled}\n"
-SLOW_POD = """{apiVersion: v1, kind: Pod, metadata: {name: slow}, spec: {volumes: [{name: v, hostPath: {path: /root}}],
+# It reads only the seed folder, and leaves the network alone. The machines have no locales.
+CLOUD_CONFIG = "datasource_list: [NoCloud]\nnetwork: {config: disabled}\nlocale: false\n"
+SLOW_POD = """---
+{apiVersion: v1, kind: Pod, metadata: {name: slow}, spec: {volumes: [{name: v, hostPath: {path: /root}}],
  containers: [{name: c, image: "%s", volumeMounts: [{name: v, mountPath: /v}],
   command: [sh, -c, 'trap "sleep 3; echo term >>/v/ended; exit" TERM; sleep 1d & wait'],
   lifecycle: {preStop: {exec: {command: [sh, -c, 'echo hook >>/v/ended']}}}}]}}"""
@@ -29,7 +31,8 @@ def state(c: Cluster) -> set[str]:
     found = {f"{each['metadata']['name']} {each['metadata']['resourceVersion']}"
              for each in c.get("/api/v1/namespaces/kube-system/secrets")["items"]}
     for machine in c.members:
-        said = machine.sh(f"systemctl show -p MainPID 'keelson-*'; find {DATA}/pki {DATA}/*.json /etc/keelson -type f | xargs cksum")
+        said = machine.sh("systemctl show -p MainPID 'keelson-*'; "
+                          f"find {DATA}/pki {DATA}/*.json /etc/keelson -type f | xargs cksum")
         found |= {f"{machine}: {line}" for line in said.splitlines()}
     return found
 
@@ -45,8 +48,8 @@ def check_repetition(c: Cluster, words: dict[Machine, list[str]]) -> None:
 
 
 def case_cloud_init(c: Cluster, seed: int = 0) -> str:
-    c.servers = [c.new_machine(name, packages="cloud-init") for name in ("s1", "s2", "s3")]
-    c.workers = [c.new_machine(name, 1, packages="cloud-init") for name in ("w1", "w2")]
+    c.servers = [c.new_machine(name, packages=PACKAGES) for name in ("s1", "s2", "s3")]
+    c.workers = [c.new_machine(name, 1, packages=PACKAGES) for name in ("w1", "w2")]
     words = commands(c)
     for machine in c.members:
         machine.write("/etc/cloud/cloud.cfg.d/99-lab.cfg", CLOUD_CONFIG)
@@ -58,7 +61,7 @@ def case_cloud_init(c: Cluster, seed: int = 0) -> str:
         machine.boot()
     for machine in order:
         done = machine.ask("cloud-init", "status", "--wait")
-        assert "status: done" in done.stdout, f"{machine}: {done.stdout}{machine.run('tail', '-30', '/var/log/cloud-init-output.log')}"
+        assert "status: done" in done.stdout, f"{machine}: {machine.run('tail', '-30', '/var/log/cloud-init-output.log')}"
     eventually(c.check_healthy)
     check_repetition(c, words)
     return f"booted in the order {order}"
