@@ -224,7 +224,9 @@ def _give_folder_during_a_sync(c: Cluster, user: str) -> None:
 
 def check_files_of_root(c: Cluster) -> None:
     """They keep working, and the printed remedies end the extra rights."""
-    c.server.sh(f"umask 077; mkdir /srv/closed; echo '{SCHEDULER_CONFIG}' >/srv/closed/scheduler.yaml")
+    keelson(c.server, "init", "--extra-config=apiserver.audit-log-path=/var/log/kubernetes/audit/log")
+    assert _rights(c.server, "kube-apiserver")[0] != 0, "a folder that Keelson creates needs no further rights"
+    c.server.sh(f"mkdir /srv/audit; umask 077; mkdir /srv/closed; echo '{SCHEDULER_CONFIG}' >/srv/closed/scheduler.yaml")
     done = try_keelson(c.server, "init", "--extra-config=scheduler.config=/srv/closed/scheduler.yaml",
                        "--extra-config=apiserver.audit-log-path=/srv/audit/log")
     assert done.returncode == 0 and "scheduler may read other users' files" in done.stderr, done

@@ -234,7 +234,6 @@ void sim_check_copy(struct sim_node *n)
     struct copy copy = {
         {.ops = &ops, .node = n->node, .urls = &url, .n_urls = 1, .data_dir = n->dir}, n};
 
-    
     locate_begin(&copy.locate);
     if (copy.locate.verdict.code != KVS_E_MEMBER_EXISTS) {
         sim_fail(n->sim, "a copy of node %u would start beside it", n->at);
