@@ -354,12 +354,11 @@ def lost_quorum(c: Cluster) -> None:
     for machine in lost:
         machine.power_off()
     with ThreadPoolExecutor() as pool:
-        other = pool.submit(refused, c.server, r"lost its quorum[\s\S]*keelson restore", "token", "create")
+        other = pool.submit(refused, c.server, r"lost its quorum[\s\S]*keelson recover", "token", "create")
         fix = expect(c.server, "quorum-lost", "2 of the 3 servers.*s2, s3")
         other.result()
     c.server.sh(fix)
-    for machine in lost:
-        keelson(c.server, "remove", machine.name)
+    assert not set(c.nodes()) & {machine.name for machine in lost}
     c.get("/apis/apps/v1/namespaces/default/daemonsets/web")
 
 

@@ -10,7 +10,12 @@ from cluster.processes import SERVERS_LIBRARY
 from harness.network import run
 
 # It passes any check before the switch, and fails as a service.
-BROKEN = '#!/bin/sh\n[ -z "$INVOCATION_ID" ] && exec "$0.real" "$@"\necho "this version is broken" >&2\nexit 1\n'
+BROKEN = """#!/bin/sh
+case "$*" in *--check-files) exit 0;; esac
+[ -z "$INVOCATION_ID" ] && exec "$0.real" "$@"
+echo "this version is broken" >&2
+exit 1
+"""
 SUMS = "share/doc/keelson/SHA256SUMS"
 
 

@@ -27,16 +27,13 @@ static const char *best_address(const struct addrinfo *found)
     return address_of_socket(found->ai_addr);
 }
 
-const char *contact_resolve(const char *server)
+/* Returns the host; NULL after an error. */
+static const char *parse(const char *server, long *ret_port)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     struct kvs_view rest = view_str(server);
-    struct addrinfo *found = NULL;
     const char *host;
     const char *port;
     char *end;
-    long number;
-    int err;
 
     (void)view_cut_prefix(rest, "https://", &rest);
     rest = view_trim(rest, "/");
@@ -45,12 +42,33 @@ const char *contact_resolve(const char *server)
         (void)view_cut_prefix(rest, address_host(host), &rest);
     }
     port = rest.len == 0 ? ":" HOST_API_PORT : text_of(rest);
-    number = strtol(port + 1, &end, 10);
-    if (*port != ':' || *end != '\0' || number < 1 || number > UINT16_MAX ||
+    *ret_port = strtol(port + 1, &end, 10);
+    if (*port != ':' || *end != '\0' || *ret_port < 1 || *ret_port > UINT16_MAX ||
         (address_is_six(host) && !address_is_valid(host))) {
         (void)fail("%s is not an address or a name, with an optional port, as in 192.0.2.1:6443 "
                    "or [2001:db8::1]:6443",
                    text_quoted(server));
+        return NULL;
+    }
+    return host;
+}
+
+bool contact_check_syntax(const char *server)
+{
+    long port;
+
+    return parse(server, &port) != NULL;
+}
+
+const char *contact_resolve(const char *server)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *found = NULL;
+    long number;
+    const char *host = parse(server, &number);
+    int err;
+
+    if (host == NULL) {
         return NULL;
     }
     err = getaddrinfo(host, NULL, &hints, &found);

@@ -12,6 +12,8 @@
 
 /* Resolves "HOST", "HOST:PORT" or an https URL to "ADDRESS:PORT", with IPv6 in brackets. */
 const char *contact_resolve(const char *server);
+/* Whether it has one of those forms. Asks no name server. */
+bool contact_check_syntax(const char *server);
 /* Finds the CA that the token pins, and opens a client that verifies the server with it and
  * authenticates with the token. Writes no file. */
 struct api *contact_open(const char *contact, const struct token *token);

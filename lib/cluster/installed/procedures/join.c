@@ -94,6 +94,12 @@ static bool check_command(struct task *t)
 {
     struct join *j = join_of(t);
 
+    /* No wait would mend these. */
+    JSON_EACH(server, address_split(j->options.servers)) {
+        if (!contact_check_syntax(json_str(server, ""))) {
+            return false;
+        }
+    }
     if ((j->options.token != NULL && !token_parse(j->options.token, &j->token)) || !check_role(j)) {
         return false;
     }

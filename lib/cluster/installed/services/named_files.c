@@ -27,9 +27,9 @@ struct search {
 /* These belong to the operating system or to us, and differ between machines. */
 static bool may_distribute(const char *path)
 {
-    static const char *const excluded[] = {"/bin",     "/dev",     "/etc/pki", "/etc/ssl", "/lib",
-                                           "/proc",    "/run",     "/sbin",    "/sys",     "/usr",
-                                           "/var/run", HOST_ADMIN, HOST_DATA};
+    static const char *const excluded[] = {"/bin",     "/dev",       "/etc/pki", "/etc/ssl", "/lib",
+                                           "/proc",    "/run",       "/sbin",    "/sys",     "/usr",
+                                           "/var/run", (HOST_ADMIN), HOST_DATA};
 
     for (size_t i = 0; i < ARRAY_LEN(excluded); i++) {
         if (files_is_within(path, excluded[i])) {
