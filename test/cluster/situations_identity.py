@@ -234,10 +234,10 @@ def case_identity_removed_machines(c: Cluster) -> None:
     for machine in server, worker:
         machine.power_off()
         c.forget(machine)
-    assert "rotate-ca" in keelson(c.server, "remove", "s3")
+    assert "keys rotate" in keelson(c.server, "remove", "s3")
     c.kubectl("delete", "node", "w1")
     refused(c.server, "lost its access", "remove", "w1")
-    assert "rotate-ca" in keelson(leaver, "reset")
+    assert "keys rotate" in keelson(leaver, "reset")
     keelson(leaver, *c.invitation(server=False), "--name=w1")
     keelson(leaver, "certs", "renew")
     assert all(c.request("/version", tls=each)[0] == 401 for each in at_api)

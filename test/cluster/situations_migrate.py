@@ -62,7 +62,7 @@ OF_K3S = """---
  template: {metadata: {labels: {a: b}}, spec: {nodeSelector: {a: b}, containers: [{name: c, image: lab.test/none}]}}}}
 """
 KINDS = "pods,replicasets,controllerrevisions,deployments,statefulsets,services,secrets,pv,pvc,helmcharts,nodes"
-STEPS = ("Stopping", "Copying", "Starting the control plane", "Starting the node")
+STEPS = ("Stopping", "Copying", "-> Start the store", "-> Start the container runtime")
 
 
 class Application:
@@ -138,7 +138,7 @@ def migrate_all(c: Cluster, old_files: str, is_killed: bool) -> str:
     sums = checksums(c.server, old_files)
     commands = [shlex.split(line)[2:] for line in said.splitlines() if line.startswith("  keelson migrate ")]
     for machine in c.members[1:]:
-        migrate(machine, ("Stopping", "Joining") * is_killed, *commands[machine in c.workers])
+        migrate(machine, ("Stopping", "-> Write the certificates") * is_killed, *commands[machine in c.workers])
     return sums
 
 
