@@ -157,9 +157,23 @@ static bool unless_forced(const struct task *t, bool ok)
            fail("nothing was changed; keelson upgrade --force continues anyway");
 }
 
+/* This command may be of another version than the programs that run, and only theirs knows their
+ * flags. Releases before 0.5.0 have no such check. */
+static bool check_next_start(void)
+{
+    const char *keelson = host_program("keelson");
+    const char *help;
+
+    if (!run_quietly(ARGS(keelson, "sync", "--help"), &help)) {
+        return fail("cannot run %s: %s", keelson, help);
+    }
+    (void)setenv(HOST_LOCK_HELD, "1", 1);
+    return strstr(help, "--dry-run") == NULL || run_checked(ARGS(keelson, "sync", "--dry-run"));
+}
+
 static bool check_health(struct task *t)
 {
-    return unless_forced(t, services_wait(t->host) && services_check(t->host));
+    return unless_forced(t, services_wait(t->host) && check_next_start());
 }
 
 static bool wait_for_peers(struct task *t)
