@@ -8,7 +8,10 @@ static struct doctor doctor_on(const char *name)
 {
     struct host *h = scratch_alloc(sizeof *h);
 
-    *h = (struct host){.name = name, .address = "192.0.2.1", .is_server = *name == 's'};
+    *h = host_blank();
+    h->name = name;
+    h->address = "192.0.2.1";
+    h->is_server = *name == 's';
     return (struct doctor){.host = h,
                            .depth = DOCTOR_QUICK,
                            .has_store_data = true,
