@@ -54,7 +54,7 @@ struct fault {
 
 /* --- machines.c ------------------------------------------------------------------------------- */
 
-/* Enters namespaces of its own. False if the machine does not allow that. */
+/* Enters new user, mount and network namespaces. False if the machine does not allow that. */
 bool world_open(void);
 void world_close(void);
 /* Starts over with new machines. Resets the scratch memory, as world_restore does. */

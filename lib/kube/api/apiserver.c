@@ -843,7 +843,7 @@ static int apiserver_open(struct apiserver *s)
         err = s->options->check_files(s->options->check_ctx, s->error);
     }
     if (err == 0 && s->trial != NULL) {
-        /* From here on, the log would only say that nobody can be reached. */
+        /* A check makes no connections, so later log lines would only report that. */
         kube_sealer_free(s->sealer);
         s->sealer = NULL;
         log_free(s->log);

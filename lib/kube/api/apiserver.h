@@ -120,7 +120,7 @@ KVS_MUST_USE int kube_apiserver_run(const struct kube_apiserver_options *options
 struct apiserver_pending;
 
 /* Reads and validates what kube_apiserver_run does, with the same errors, but writes no file, opens
- * no port or store and connects to nobody. While `check_files` runs, `pending` (apiserver_files.h)
+ * no port or store and makes no connection. While `check_files` runs, `pending` (apiserver_files.h)
  * lists the certificates that a start would have written by then. */
 KVS_MUST_USE int kube_apiserver_check(const struct kube_apiserver_options *options,
                                       struct apiserver_pending *pending,

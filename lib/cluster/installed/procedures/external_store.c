@@ -131,7 +131,7 @@ bool external_store_check_content(const struct given *given, bool expects_data)
     }
     if (view_starts_with(view_str(given->store.endpoints), "http://")) {
         (void)fail(
-            "warning: whoever can reach the store without TLS has full control of the cluster");
+            "warning: the store has no TLS, so any client of it has full control of the cluster");
     }
     if (has_data && !expects_data) {
         return fail("the store at %s already has a cluster's objects below /registry/. Join that "

@@ -26,7 +26,7 @@ bool join_run(const struct join_options *options);
  * nothing. */
 bool join_finds_cluster(const struct join_options *options);
 
-/* The rest is for `keelson migrate`, which puts steps of its own between these. */
+/* The declarations below are for `keelson migrate`, which adds steps between these tables. */
 
 struct join {
     struct task task;

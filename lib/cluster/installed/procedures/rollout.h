@@ -12,7 +12,7 @@ bool rollout_run(const struct upgrade_options *options);
 
 /* `keelson run-upgrade`: ends an interrupted upgrade, or carries out a request for this machine. */
 bool rollout_serve(void);
-/* `keelson run-download`: fetches the requested archive. It is a process of its own, because it
+/* `keelson run-download`: fetches the requested archive. It runs as a separate process, because it
  * resets the scratch memory after each piece. */
 bool rollout_download(void);
 
