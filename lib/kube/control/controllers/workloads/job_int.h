@@ -22,7 +22,7 @@ enum job_part {
     JOB_POD_COUNTED, /* has, and is in the counts or in the lists of what is about to be */
     JOB_POD_SUCCEEDED,
     JOB_POD_FAILED,
-    JOB_POD_IGNORED, /* failed, and the policy or its index says that this does not count */
+    JOB_POD_IGNORED, /* failed, but does not count: by the policy, its index or the job's success */
 };
 
 struct job_pod {

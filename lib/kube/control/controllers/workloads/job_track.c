@@ -67,6 +67,13 @@ static bool pod_has_failed(const struct job *j, const struct pod *pod)
            (!j->waits_for_end && pod->item->is_deleting && pod->phase != POD_SUCCEEDED);
 }
 
+/* A job that has succeeded deletes the pods that still run. When calls are slow, such a deletion
+ * can overtake the removal of the finalizer, and that must not make the pod a failure. */
+static bool pod_is_no_longer_needed(const struct job *j, const struct pod *pod)
+{
+    return pod->item->is_deleting && condition_is(j->status, "SuccessCriteriaMet", "True");
+}
+
 static void job_classify(struct job *j,
                          struct job_pod *p,
                          const struct uids *succeeded,
@@ -81,6 +88,8 @@ static void job_classify(struct job *j,
         p->part = JOB_POD_COUNTED;
     } else if (pod->phase == POD_SUCCEEDED) {
         p->part = has_place ? JOB_POD_SUCCEEDED : JOB_POD_IGNORED;
+    } else if (pod_is_no_longer_needed(j, pod)) {
+        p->part = JOB_POD_IGNORED;
     } else if (pod_has_failed(j, pod)) {
         p->part = has_place ? JOB_POD_FAILED : JOB_POD_IGNORED;
         if (has_place) {
