@@ -113,7 +113,10 @@ def _folders() -> tuple[str, ...]:
 
 
 def _is_emulated() -> bool:
-    return bool(os.environ.get("KEELSON_EMULATE")) or not os.access("/dev/kvm", os.W_OK)
+    """Some machines offer KVM without the processor's support. An ordinary kernel does not boot there in any useful time."""
+    with open("/proc/cpuinfo", encoding="ascii", errors="replace") as file:
+        has_support = re.search(r"^flags\s*:.* (vmx|svm)\b", file.read(), re.M)
+    return bool(os.environ.get("KEELSON_EMULATE")) or not has_support or not os.access("/dev/kvm", os.W_OK)
 
 
 def missing() -> str:
