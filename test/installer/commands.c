@@ -14,15 +14,10 @@
 
 enum { STATUS_KILLED = 99, ROUNDS_MAX = 6 };
 
-/* It is defined in builds for coverage. */
-int __llvm_profile_write_file(void)
-    __attribute__((weak)); /* NOLINT(bugprone-reserved-identifier) */
-
 static int depth; /* of commands */
 
 static _Noreturn void be_child(enum machine_id m, yyjson_mut_val *args, bool holds_lock, int output)
 {
-    int real_root = open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
     int status;
 
@@ -33,9 +28,6 @@ static _Noreturn void be_child(enum machine_id m, yyjson_mut_val *args, bool hol
     }
     status = keelson_main((int)yyjson_mut_arr_size(args), (char **)run_args(args));
     (void)fflush(stdout);
-    if (__llvm_profile_write_file != NULL && fchdir(real_root) == 0 && chroot(".") == 0) {
-        (void)__llvm_profile_write_file();
-    }
     _exit(status);
 }
 
