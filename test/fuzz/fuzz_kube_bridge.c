@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/api/relay/bridge.h"
+#include "kube/api/relay/resets.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -38,6 +39,29 @@ static struct heard feed(unsigned channels, bool from_client, struct kvs_view da
     return heard;
 }
 
+/* The kubelet's filter of the same frames. */
+static void filter(struct kvs_view data, size_t step, struct buf *to)
+{
+    struct relay_resets *r = relay_resets_new("");
+
+    for (size_t at = 0; at < data.len; at += step) {
+        size_t len = data.len - at < step ? data.len - at : step;
+
+        relay_resets_feed(r, view_make((const uint8_t *)data.data + at, len), to);
+    }
+    relay_resets_free(r);
+}
+
+static void check_filter(struct kvs_view data, size_t step)
+{
+    BUF(whole);
+    BUF(pieces);
+
+    filter(data, data.len, &whole);
+    filter(data, step, &pieces);
+    kvs_assert(whole.len <= data.len && view_equal(buf_view(&whole), buf_view(&pieces)));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     unsigned channels;
@@ -56,5 +80,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     pieces = feed(channels, from_client, input, 1 + (data[0] >> 5 & 3));
     kvs_assert(whole.goes_on == pieces.goes_on);
     kvs_assert(channels != 0 || whole.to_server == pieces.to_server);
+    check_filter(input, 1 + (data[0] >> 5 & 3));
     return 0;
 }

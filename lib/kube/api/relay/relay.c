@@ -39,6 +39,7 @@ static void relay_free_if_over(struct relay *r)
     buf_fini(&r->explanation);
     bridge_free(r->options.bridge);
     relay_links_free(r->options.links);
+    relay_resets_free(r->options.resets);
     kvs_free(r);
     if (list_empty(&set->relays)) {
         set->idle(set);
@@ -186,6 +187,21 @@ static int relay_write_page(struct relay *r, struct kvs_view data, bool ends)
     if (ends) {
         relay_links_end(r->options.links, &out);
     }
+    return out.failed ? KVS_E_NOMEM : out.len > 0 ? rpc_http_write(r->call, buf_view(&out)) : 0;
+}
+
+/* KVS_E_NOMEM. */
+static int relay_write(struct relay *r, struct kvs_view data)
+{
+    BUF(out);
+
+    if (r->rewrites) {
+        return relay_write_page(r, data, false);
+    }
+    if (!r->upgraded || r->options.resets == NULL) {
+        return rpc_http_write(r->call, data);
+    }
+    relay_resets_feed(r->options.resets, data, &out);
     return out.failed ? KVS_E_NOMEM : out.len > 0 ? rpc_http_write(r->call, buf_view(&out)) : 0;
 }
 
@@ -368,8 +384,7 @@ static void relay_on_data(void *ctx, struct kvs_view data)
     }
     if (r->upgraded && r->options.bridge != NULL) {
         relay_translate(r, data, false);
-    } else if ((r->rewrites ? relay_write_page(r, data, false) : rpc_http_write(r->call, data)) ==
-               KVS_E_NOMEM) {
+    } else if (relay_write(r, data) == KVS_E_NOMEM) {
         relay_fail(r);
     }
     relay_pace(r);

@@ -11,6 +11,7 @@
 #include "base/buf.h"
 #include "kube/api/relay/bridge.h"
 #include "kube/api/relay/links.h"
+#include "kube/api/relay/resets.h"
 #include "rpc/http_request.h"
 #include "rpc/rpc_exchange.h"
 #include "rpc/rpc_server.h"
@@ -57,7 +58,8 @@ struct relay_options {
     bool reads;                  /* the bridge is a reader: it starts on a successful response */
     /* Rewrites the response's Location; the text lives as long as the call. NULL: unchanged. */
     const char *(*locate)(void *ctx, const char *location);
-    struct relay_links *links; /* rewrites HTML pages; moved. NULL: unchanged */
+    struct relay_links *links;   /* rewrites HTML pages; moved. NULL: unchanged */
+    struct relay_resets *resets; /* filters an upgraded response; moved. NULL: unchanged */
 };
 
 /* Takes over `call`, an unanswered RPC_HTTP call, until one of the owner's callbacks runs. That may

@@ -34,9 +34,17 @@ static void put_word(struct buf *to, uint32_t word)
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
+struct spdy_head spdy_head_of(const uint8_t bytes[SPDY_HEAD_BYTES])
+{
+    return (struct spdy_head){.is_control = (bytes[0] & 0x80) != 0,
+                              .len = word_at(bytes + 4) & LENGTH_MAX,
+                              .stream = word_at(bytes),
+                              .ends = (bytes[4] & FLAG_FIN) != 0};
+}
+
 static bool frame_is_control(const struct spdy *s)
 {
-    return (s->head[0] & 0x80) != 0;
+    return spdy_head_of(s->head).is_control;
 }
 
 /* Reads the header of a frame byte by byte, and the first words of a control frame. False: they are
@@ -51,7 +59,7 @@ static bool frame_head(struct spdy *s, struct kvs_view *data)
             (frame_is_control(s) && s->left > 0 && s->n_head < sizeof s->head))) {
         s->head[s->n_head++] = at[used++];
         if (s->n_head == SPDY_HEAD_BYTES) {
-            s->left = word_at(s->head + 4) & LENGTH_MAX;
+            s->left = spdy_head_of(s->head).len;
         } else if (s->n_head > SPDY_HEAD_BYTES) {
             s->left--;
         }
@@ -98,9 +106,9 @@ frame_data(struct spdy *s, struct kvs_view *data, struct spdy_event *ret_event)
         return SPDY_MORE;
     }
     s->left -= (uint32_t)len;
-    ret_event->stream = word_at(s->head);
+    ret_event->stream = spdy_head_of(s->head).stream;
     ret_event->data = view_make(at, len);
-    ret_event->ends = s->left == 0 && (s->head[4] & FLAG_FIN) != 0;
+    ret_event->ends = s->left == 0 && spdy_head_of(s->head).ends;
     *data = view_make(at + len, data->len - len);
     s->n_head = s->left == 0 ? 0 : s->n_head;
     return SPDY_DATA;

@@ -38,6 +38,15 @@ struct spdy_event {
     bool ends;            /* the other side sends no more on the stream */
 };
 
+struct spdy_head {
+    bool is_control;
+    uint32_t len;    /* of what follows the head */
+    uint32_t stream; /* these two only of a data frame */
+    bool ends;
+};
+
+struct spdy_head spdy_head_of(const uint8_t bytes[SPDY_HEAD_BYTES]);
+
 /* `s` is zeroed at first. Consumes bytes from the front of `*data`. */
 enum spdy_kind spdy_next(struct spdy *s, struct kvs_view *data, struct spdy_event *ret_event);
 

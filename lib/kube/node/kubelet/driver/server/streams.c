@@ -1,5 +1,5 @@
 /* exec, attach and port-forward. The runtime returns a streaming URL, and the connection is relayed
- * to it unchanged. */
+ * to it. */
 #include <stdio.h>
 #include <string.h>
 
@@ -18,6 +18,7 @@ struct forward {
     struct rpc_call *call;
     const char *url;       /* the streaming URL; in the call's arena */
     const char *container; /* of an exec with input, in the call's arena; else NULL */
+    const char *sandbox;   /* of a port-forward over SPDY, in the call's arena; else NULL */
     struct pipes *pipes;
 };
 
@@ -84,7 +85,11 @@ static int pass_on(struct forward *p)
         relay_request_end(&request, p->call);
         options.target = &target;
         options.request = buf_view(&request);
+        options.resets = p->sandbox != NULL ? relay_resets_new(p->sandbox) : NULL;
         err = relay_start(p->call, &options, &owner);
+        if (err != 0) {
+            relay_resets_free(options.resets);
+        }
     } else {
         err = KVS_E_ADDRESS;
     }
@@ -142,15 +147,19 @@ static void forward_answered(void *ctx, const struct cri_result *result)
     }
 }
 
-/* `container`: as in struct forward. */
-static void
-pass(const struct serve_request *r, enum cri_method method, void *request, const char *container)
+/* `container` and `sandbox`: as in struct forward. */
+static void pass(const struct serve_request *r,
+                 enum cri_method method,
+                 void *request,
+                 const char *container,
+                 const char *sandbox)
 {
     struct forward *p = kvs_calloc(1, sizeof *p);
 
     p->kubelet = r->kubelet;
     p->call = r->call;
     p->container = container != NULL ? copy_text(r->call, container) : NULL;
+    p->sandbox = sandbox != NULL ? copy_text(r->call, sandbox) : NULL;
     runtime_call(r->kubelet, method, request, forward_answered, p);
 }
 
@@ -259,7 +268,7 @@ void serve_exec(const struct serve_request *r)
         serve_text(r->call, 400, "invalid command");
         return;
     }
-    pass(r, CRI_EXEC, &request, request.stdin && !request.tty ? request.container_id : NULL);
+    pass(r, CRI_EXEC, &request, request.stdin && !request.tty ? request.container_id : NULL, NULL);
 }
 
 void serve_attach(const struct serve_request *r)
@@ -271,7 +280,7 @@ void serve_attach(const struct serve_request *r)
                                   .stderr = wants_stderr(r)};
 
     if (request.container_id != NULL && asked_streams(r)) {
-        pass(r, CRI_ATTACH, &request, NULL);
+        pass(r, CRI_ATTACH, &request, NULL, NULL);
     }
 }
 
@@ -320,5 +329,6 @@ void serve_port_forward(const struct serve_request *r)
         return;
     }
     request.pod_sandbox_id = p->worker->sandbox_id;
-    pass(r, CRI_PORT_FORWARD, &request, NULL);
+    pass(r, CRI_PORT_FORWARD, &request, NULL,
+         rpc_http_wants_websocket(r->call) ? NULL : request.pod_sandbox_id);
 }
