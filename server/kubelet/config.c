@@ -125,6 +125,7 @@ const struct field kubelet_fields[] = {
     {"podsPerCore", USED, INT, AT(COUNT, pods_per_core)},
     {"providerID", USED, TEXT, AT(STRING, provider_id)},
     {"registerWithTaints", GUARD, LIST, AT(TAINTS, taints)},
+    {"singleProcessOOMKill", USED, BOOL, AT(BOOL, single_process_oom_kill)},
     /* Not supported. */
     {"apiVersion", IGNORED, TEXT, .values = "\"kubelet.config.k8s.io/v1beta1\""},
     {"configMapAndSecretChangeDetectionStrategy", IGNORED, TEXT, .values = "\"Get\"",
@@ -165,7 +166,6 @@ const struct field kubelet_fields[] = {
     {"serializeImagePulls", IGNORED, BOOL, .values = "false"},
     {"showHiddenMetricsForVersion", IGNORED, TEXT, .values = ""},
     {"shutdownGracePeriodByPodPriority", REFUSED, LIST, .values = ""},
-    {"singleProcessOOMKill", REFUSED, BOOL, .values = ""},
     {"staticPodURL", REFUSED, TEXT, .values = ""},
     {"staticPodURLHeader", REFUSED, MAP, .values = ""},
     {"streamingConnectionIdleTimeout", IGNORED, TEXT, .values = ""},

@@ -2,16 +2,15 @@
 
 #include <err.h>
 #include <errno.h>
-#include <linux/magic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <sys/vfs.h>
 
 #include "base/attr.h"
 #include "base/error.h"
 #include "base/path.h"
 #include "shared/limits.h"
+#include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
 #include "kube/node/kubelet/driver/node/util_chains.h"
 
 enum { LINE_MAX_BYTES = 64 };
@@ -88,19 +87,12 @@ static int check_swap(struct kvs_error *error)
     return 0;
 }
 
-static bool has_cgroup_v2(void)
+static int check_cgroups(const char *setting, struct kvs_error *error)
 {
-    struct statfs fs;
-
-    return statfs("/sys/fs/cgroup", &fs) == 0 && fs.f_type == CGROUP2_SUPER_MAGIC;
-}
-
-static int check_cgroups(struct kvs_error *error)
-{
-    if (has_cgroup_v2()) {
+    if (cgroup_tree_version() == 2) {
         return 0;
     }
-    return error_set(error, KVS_E_INVALID, "failCgroupV1: this machine does not use cgroup v2");
+    return error_set(error, KVS_E_INVALID, "%s: this machine does not use cgroup v2", setting);
 }
 
 int host_check(const struct kubelet_settings *s, struct kvs_error *error)
@@ -111,7 +103,10 @@ int host_check(const struct kubelet_settings *s, struct kvs_error *error)
         err = check_swap(error);
     }
     if (err == 0 && s->fail_cgroup_v1) {
-        err = check_cgroups(error);
+        err = check_cgroups("failCgroupV1", error);
+    }
+    if (err == 0 && !s->single_process_oom_kill) {
+        err = check_cgroups("singleProcessOOMKill cannot be false", error);
     }
     return err;
 }
@@ -124,7 +119,7 @@ int host_prepare(const struct kubelet_settings *s, struct kvs_error *error)
     if (err != 0) {
         return err;
     }
-    if (s->limited_swap && !has_cgroup_v2()) {
+    if (s->limited_swap && cgroup_tree_version() == 1) {
         warnx("warning: LimitedSwap has no effect: this machine does not use cgroup v2");
     }
     if (s->util_chains) {

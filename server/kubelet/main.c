@@ -9,6 +9,7 @@
 #include "field_flags.h"
 #include "flags/flags.h"
 #include "host.h"
+#include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/parser/parser.h"
 #include "kube/node/kubelet/driver/trial.h"
@@ -365,6 +366,7 @@ int main(int argc, char **argv)
 
     kvs_alloc_exit_on_failure();
     settings_init(&options.settings);
+    options.settings.single_process_oom_kill = cgroup_tree_version() == 1;
     if (configure(&options, &files, &help, &check_files, argc, argv, &error) != 0) {
         status = 2;
     } else if (!help && !options.version && check_files) {

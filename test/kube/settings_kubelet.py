@@ -288,6 +288,15 @@ def case_fail_cgroup_v1(b):
         assert b.ended(kubelet) == 1 and "failCgroupV1: this machine does not use cgroup v2" in b.logs()
 
 
+def case_single_process_oom_kill(b):
+    """resources.child_out_of_memory of test/pods shows the effect."""
+    kubelet = start(b, {"singleProcessOOMKill": False})
+    if os.path.exists("/sys/fs/cgroup/cgroup.controllers"):
+        node_of(b)
+    else:
+        assert b.ended(kubelet) == 1 and "singleProcessOOMKill cannot be false" in b.logs()
+
+
 def case_feature_gates(b):
     """The request for a serving certificate is made before the node is registered."""
     def requests():

@@ -6,7 +6,7 @@ import subprocess
 import sys
 import threading
 
-from cases_takeover import kubernetes_kubelet, use_kubelet
+from cases_takeover import find, kubernetes_kubelet, use_kubelet
 from cases_volumes import CRASHES, EMPTY, SLEEP, at, crash
 from harness.processes import wait_until
 from space import STEP_S, Skip, alone, container, equal, slow
@@ -228,7 +228,7 @@ def case_plugin_returns_after_kubelet(s):
 
 @alone
 def case_devices_pass_between_kubelets(s):
-    theirs = kubernetes_kubelet(s)
+    theirs = kubernetes_kubelet(find(s, "KEELSON_UPSTREAM", "kubelet"))
     with Plugin(s, "a", "b-1") as plugin:
         try:
             keeps_devices(s, plugin, [lambda: use_kubelet(s, NODE, theirs), lambda: use_kubelet(s, NODE, None)])
@@ -294,7 +294,7 @@ def case_exclusive_cpus(s):
 
 @alone
 def case_cpus_pass_between_kubelets(s):
-    theirs = kubernetes_kubelet(s)
+    theirs = kubernetes_kubelet(find(s, "KEELSON_UPSTREAM", "kubelet"))
     with static_policy(s) as (reserved, free):
         pinned_pod(s)
         try:

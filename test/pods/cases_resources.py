@@ -62,6 +62,24 @@ def case_limits_of_all_pods(s):
         s.cluster.configure_kubelet(kubeReserved=None, systemReserved=None, podPidsLimit=None, enforceNodeAllocatable=None)
 
 
+def child_runs_out_of_memory(s, name):
+    """Returns the exit code of the container."""
+    s.pod(name, container("dd if=/dev/zero of=/dev/null bs=100M count=1; sleep 1", resources=wants(500, 32)), restartPolicy="Never")
+    s.wait_phase(name, "Succeeded", "Failed")
+    return s.container_status(name)["state"]["terminated"]["exitCode"]
+
+
+@alone
+def case_child_out_of_memory(s):
+    """With cgroup v2, the kernel kills the whole container."""
+    equal(child_runs_out_of_memory(s, "usual"), 137 if cgroups.UNIFIED else 0)
+    try:
+        s.cluster.configure_kubelet(singleProcessOOMKill=True)
+        equal(child_runs_out_of_memory(s, "single"), 0)
+    finally:
+        s.cluster.configure_kubelet(singleProcessOOMKill=None)
+
+
 def case_ephemeral_storage_limit(s):
     def writes(path, name="c", **fields):
         return container(f"head -c 5000000 /dev/zero >>{path}; {SLEEP}", name, **fields)

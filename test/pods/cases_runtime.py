@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import json
 import re
+import socket
 import struct
 import subprocess
 import urllib.request
@@ -11,7 +12,7 @@ import zlib
 
 from harness import spdy
 from harness.websocket import WebSocket
-from space import IMAGE, STEP_S, container, equal, slow
+from space import IMAGE, STEP_S, Skip, container, equal, slow
 
 WEB = "echo reached >/tmp/index.html; exec httpd -f -p 80 -h /tmp"
 
@@ -51,17 +52,61 @@ def case_overtaken_exec(s):
             equal(next(data for number, data in iter(receive, None) if number == 5), b"!")
 
 
-def case_port_forward(s):
-    s.pod("p", container(WEB, readinessProbe={"tcpSocket": {"port": 80}, "periodSeconds": 1}))
+@contextlib.contextmanager
+def forwarding(s, script):
+    """Yields kubectl and its local port, for port 80 of a new pod."""
+    s.pod("p", container(script, readinessProbe={"tcpSocket": {"port": 80}, "periodSeconds": 1}))
     s.wait_ready("p")
     command = [*s.cluster.kubectl.command, f"--namespace={s.name}", "port-forward", "--address=127.0.0.1", "p", ":80"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as forward:
         try:
-            address = re.search(r"127\.0\.0\.1:\d+", forward.stdout.readline())[0]
-            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{address}/", timeout=60) as answer:
-                equal(answer.read(), b"reached\n")
+            yield forward, int(re.search(r"127\.0\.0\.1:(\d+)", forward.stdout.readline())[1])
         finally:
             forward.kill()
+
+
+def case_port_forward(s):
+    with forwarding(s, WEB) as (_, port):
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://127.0.0.1:{port}/", timeout=60) as answer:
+            equal(answer.read(), b"reached\n")
+
+
+def case_port_forward_after_reset(s):
+    """The server closes each connection with unread data, which resets it. Once the pod is gone, kubectl still has to end."""
+    def ask(port):
+        with socket.create_connection(("127.0.0.1", port), STEP_S) as link:
+            link.sendall(b"ab")
+            return b"".join(iter(lambda: link.recv(9), b""))
+
+    if s.is_upstream:
+        raise Skip("with Kubernetes' kubelet, one reset ends the session")
+    with forwarding(s, "exec nc -ll -p 80 -e dd bs=1 count=1 status=none") as (forward, port):
+        equal([ask(port) for _ in range(3)], [b"a"] * 3)
+        s.delete("pods/p")
+        s.wait_gone("pods/p")
+        with contextlib.suppress(OSError):
+            ask(port)
+        equal(forward.wait(STEP_S), 1)
+
+
+def case_tail_of_busy_log(s):
+    s.pod("p", container("while :; do echo a line; done", resources={"limits": {"cpu": "100m"}}))
+    s.wait_ready("p")
+    s.wait(lambda: s.api.must("GET", f"{s.path}/pods/p/log?limitBytes=70").count("\n") == 10, "ten lines")
+    for lines in [0, 1, 3] * 10:
+        assert len(s.api.must("GET", f"{s.path}/pods/p/log?tailLines={lines}").splitlines()) <= lines
+    s.delete("pods/p")
+
+
+def case_binary_value_of_variable(s):
+    if s.is_upstream:
+        raise Skip("Kubernetes' kubelet does not name the variable")
+    s.create("secrets", {"metadata": {"name": "s"}, "data": {name: base64.b64encode(value).decode() for name, value in (
+        ("TEXT", "gr\u00fc\u00df \ufffd\t\x7f".encode()), ("BINARY", b"a\xff\xfeb"))}})
+    shown = s.output("p", container('printf %s "$TEXT" | base64', envFrom=[{"secretRef": {"name": "s"}}]))
+    equal(shown.strip(), s.get("secrets/s")["data"]["TEXT"])
+    s.wait_event("p", "InvalidEnvironmentVariableValue", "variable BINARY is not valid UTF-8")
+    assert not any("TEXT" in event["message"] for event in s.events("p"))
 
 
 @contextlib.contextmanager

@@ -22,8 +22,8 @@ def script(text):
     return path
 
 
-def kubernetes_kubelet(s, manifests=""):
-    text = OTHER_KUBELET.format(settings=" ".join(real_node.SETTINGS), program=find(s, "KEELSON_UPSTREAM", "kubelet"))
+def kubernetes_kubelet(program, manifests=""):
+    text = OTHER_KUBELET.format(settings=" ".join(real_node.SETTINGS), program=program)
     return script(text.replace("--pod-manifest-path=", f"--pod-manifest-path={manifests}"))
 
 
@@ -84,13 +84,13 @@ def find(s, variable, path):
 
 @alone
 def case_from_kubernetes(s):
-    take_over(s, kubernetes_kubelet(s), hand_back=True)
+    take_over(s, kubernetes_kubelet(find(s, "KEELSON_UPSTREAM", "kubelet")), hand_back=True)
 
 
 @alone
 def case_static_pod_from_kubernetes(s):
     node, manifests = len(s.cluster.nodes) - 1, tempfile.mkdtemp()
-    theirs = kubernetes_kubelet(s, manifests)
+    theirs = kubernetes_kubelet(find(s, "KEELSON_UPSTREAM", "kubelet"), manifests)
     copy = shutil.copy(f"{s.cluster.bindir}/kubelet", tempfile.mkdtemp())
     ours = script(f'#!/bin/sh\nexec {copy} "$@" --pod-manifest-path={manifests}\n')
     pod = f"p-{s.cluster.nodes[node]}"

@@ -31,6 +31,7 @@ static const struct kubelet_node_usage node = {
     .memory_bytes = 1000,
     .began_ms = 1500000000000,
     .usage = {1600000101000, 5000000000, 600, 400, 300, 0, false},
+    .cgroup.values[KUBELET_MEMORY_LIMIT_BYTES] = 1000,
     .pods = pods,
     .n_pods = 1};
 
@@ -125,7 +126,7 @@ TEST(disks)
         "'volume':[{" AT DISK("300", "10") ",'name':'v'},{" AT DISK("300", "10") ",'name':'m'}]",
         "'ephemeral-storage':{" AT DISK("312", "13") "}",
         "'fs':{'time':'1970-01-01T00:00:00Z'," DISK("300", "10") "}",
-        "'runtime':{'imageFs':{'time':'1970-01-01T00:00:00Z'," DISK("300", "10") "}}",
+        "'runtime':{'imageFs':{'time':'1970-01-01T00:00:00Z'," DISK("300", "10") "},'containerFs'",
     };
     BUF(got);
 
@@ -267,7 +268,8 @@ TEST(cadvisor)
 /* `ctx`: names and contents of files, ended by NULL. */
 static void read_file(void *ctx, const char *controller, const char *name, struct buf *to)
 {
-    assert_int_equal(strncmp(name, controller, strlen(controller)), 0);
+    assert_true(strncmp(name, controller, strlen(controller)) == 0 ||
+                strcmp(name, "cgroup.procs") == 0);
     for (const char **at = ctx; *at != NULL; at += 2) {
         buf_append_str(to, strcmp(at[0], name) == 0 ? at[1] : "");
     }
@@ -281,7 +283,7 @@ TEST(cgroup_files)
     struct {
         int version;
         const char *files[21];
-        int64_t expected[KUBELET_CGROUP_VALUES]; /* -1: not known */
+        int64_t expected[KUBELET_CPU_NS]; /* -1: not known */
     } cases[] = {
         {1,
          {"cpu.cfs_quota_us", "10000\n", "cpu.stat", cpu1, "memory.stat",
@@ -308,10 +310,35 @@ TEST(cgroup_files)
         struct kubelet_cgroup_usage got;
 
         kubelet_usage_cgroup(cases[i].version, read_file, cases[i].files, &got);
-        for (size_t v = 0; v < KUBELET_CGROUP_VALUES; v++) {
+        for (size_t v = 0; v < KUBELET_CPU_NS; v++) {
             assert_int_equal(got.is_known[v] ? (int64_t)got.values[v] : -1, cases[i].expected[v]);
         }
     }
+}
+
+TEST(usage_of_cgroup)
+{
+    const char *files[2][9] = {
+        {"cpuacct.usage", "9000\n", "memory.usage_in_bytes", "500\n", "memory.stat",
+         "rss 1\ninactive_file 2\npgfault 7\ntotal_rss 100\ntotal_inactive_file 300\n",
+         "cgroup.procs", "4\n15\n"},
+        {"cpu.stat", "usage_usec 9\n", "memory.current", "500\n", "memory.stat",
+         "anon 100\ninactive_anon 1\ninactive_file 300\npgfault 7\n", "cgroup.procs", "4\n15\n"}};
+    const char *empty[] = {"cpu.stat", "usage_usec 0\n", "memory.current", "0\n", NULL};
+    struct kubelet_cgroup_usage cgroup;
+    struct kubelet_usage usage;
+
+    for (int version = 1; version <= 2; version++) {
+        kubelet_usage_cgroup(version, read_file, files[version - 1], &cgroup);
+        assert_true(kubelet_usage_of_cgroup(&cgroup, 1, &usage));
+        assert_int_equal(usage.cpu_ns, 9000);
+        assert_int_equal(usage.working_bytes, 200);
+        assert_int_equal(usage.rss_bytes, 100);
+        assert_int_equal(cgroup.values[KUBELET_PAGE_FAULTS], 7);
+        assert_int_equal(cgroup.values[KUBELET_PROCESSES], 2);
+    }
+    kubelet_usage_cgroup(2, read_file, empty, &cgroup);
+    assert_false(kubelet_usage_of_cgroup(&cgroup, 1, &usage));
 }
 
 TEST(io_files)

@@ -20,6 +20,9 @@
 /* For CRI_SANDBOX_STATUS. With `with_info`, containerd and CRI-O add the entry "info", in JSON. */
 #define CRI_SANDBOX_QUERY(id, with_info)                                                           \
     (&(Cri__PodSandboxStatusRequest){.pod_sandbox_id = (id), .verbose = (with_info)})
+#define CRI_STATS_OF(sandbox)                                                                      \
+    (&(Cri__ListContainerStatsRequest){                                                            \
+        .filter = &(Cri__ContainerStatsFilter){.pod_sandbox_id = (sandbox)}})
 #define CRI_STOP_IN(id, seconds)                                                                   \
     (&(Cri__StopContainerRequest){.container_id = (id), .timeout = (seconds)})
 

@@ -18,6 +18,7 @@
 #include "base/path.h"
 #include "loop/heap.h"
 #include "kube/node/kubelet/driver/child.h"
+#include "kube/node/kubelet/driver/runtime/hangs.h"
 #include "kube/node/kubelet/driver/runtime/providers.h"
 #include "kube/node/kubelet/driver/cpus/cpus.h"
 #include "kube/node/kubelet/driver/cpus/numa.h"
@@ -134,6 +135,7 @@ static void kubelet_stop(struct kubelet *k)
     rotation_close(k);
     images_close(k);
     eviction_close(k);
+    hangs_close(k);
     cgroups_close(k);
     cpus_close(k);
     devices_close(k);
@@ -236,6 +238,7 @@ int kubelet_start(struct kubelet *k, struct kvs_error *error)
     rotation_open(k);
     images_open(k);
     eviction_open(k);
+    hangs_open(k);
     shutdown_open(k);
     return err;
 }

@@ -132,6 +132,7 @@ struct pod {
     bool checking_sandbox;
     bool doubts_sandbox; /* a failed call may have created one; the next poll tells */
     bool keeps_sandbox;  /* the sandbox runs, but the runtime cannot use it */
+    bool hangs;          /* the runtime does not answer for it; hangs.h */
     bool is_shown;       /* the watchers of pods_api.h have its latest object */
     uint64_t shown_hash; /* of what they got last; 0: nothing */
 };
@@ -363,8 +364,10 @@ void cgroups_resize(struct pod *p,
                     void *ctx);
 /* The working set of a container, or of the pod if `id` is NULL; 0 if unknown. */
 uint64_t cgroups_working_bytes(const struct pod *p, const char *id);
+/* The cgroup that holds all pods. False if there is none. */
+bool cgroups_path_of_all(const struct kubelet *k, char ret_path[PATH_BYTES]);
 void cgroups_clean(struct kubelet *k, const char *uid);
-/* Ends what is left of a container that the runtime reports as exited. */
+/* Ends the processes of a container without the runtime. */
 void cgroups_kill_container(const struct pod *p, const char *id);
 /* The memory left under the limit of all pods together; INT64_MAX if there is no limit. */
 int64_t cgroups_available_bytes(const struct kubelet *k);
@@ -466,8 +469,8 @@ void shutdown_close(struct kubelet *k);
 
 typedef void stats_done_fn(struct kubelet *k, const struct kubelet_node_usage *node);
 
-/* Collects the usage of the node and its pods. `done` is called once, later; with NULL after a
- * failure. */
+/* Collects the usage of the node and its pods. `done` is called once; with NULL if the
+ * kubelet is stopping. */
 void stats_collect(struct kubelet *k, bool with_disks, stats_done_fn *done);
 
 /* --- node.c: the Node object and its lease ---------------------------------------------------- */
@@ -553,6 +556,7 @@ struct runtime_state {
     struct list calls; /* calls.c */
     struct list turns; /* shims.c */
     struct list waiting_turns;
+    struct loop_timer hangs_timer;
     struct loop_timer timer;
     bool driver_known; /* the runtime has been asked for its cgroup driver */
     bool looking;

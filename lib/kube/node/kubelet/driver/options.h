@@ -115,6 +115,7 @@ struct kubelet_settings {
     bool protect_kernel; /* these three: server/kubelet/host.h */
     bool fail_swap_on;
     bool fail_cgroup_v1;
+    bool single_process_oom_kill; /* always true with cgroup v1 */
     bool util_chains;
     unsigned event_qps;                       /* 0: no limit */
     unsigned event_burst;                     /* 0: the default */

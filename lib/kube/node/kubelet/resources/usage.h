@@ -53,11 +53,12 @@ struct kubelet_links {
 struct kubelet_volume_usage {
     const char *name;
     const char *path;  /* on the node */
+    const char *claim; /* its name; NULL: it is not claimed */
     bool is_elsewhere; /* not in the node's ephemeral storage: in memory, claimed or CSI */
     struct kubelet_disk disk;
 };
 
-/* Values that come from a container's cgroup, not from the runtime. */
+/* Values from the files of a cgroup. */
 enum kubelet_cgroup_value {
     KUBELET_CFS_PERIODS, /* these three only with a CPU limit */
     KUBELET_CFS_THROTTLED,
@@ -71,6 +72,20 @@ enum kubelet_cgroup_value {
     KUBELET_MEMORY_LIMIT_BYTES, /* these three are 0 without a limit */
     KUBELET_SWAP_LIMIT_BYTES,
     KUBELET_RESERVATION_BYTES,
+    KUBELET_CPU_NS,
+    KUBELET_CPU_USER_NS,
+    KUBELET_CPU_SYSTEM_NS,
+    KUBELET_USED_BYTES,
+    KUBELET_PEAK_BYTES,
+    KUBELET_LIMIT_HITS,
+    KUBELET_RSS_BYTES,
+    KUBELET_MAPPED_BYTES,
+    KUBELET_ACTIVE_FILE_BYTES,
+    KUBELET_INACTIVE_FILE_BYTES,
+    KUBELET_PAGE_FAULTS,
+    KUBELET_MAJOR_PAGE_FAULTS,
+    KUBELET_PROCESSES,
+    KUBELET_THREADS,
     KUBELET_CGROUP_VALUES,
 };
 
@@ -114,7 +129,7 @@ struct kubelet_container_usage {
     const char *id;
     const char *image;
     int64_t began_ms;
-    struct kubelet_usage usage;
+    struct kubelet_usage usage;  /* at_ms is 0 until it is known */
     struct kubelet_disk written; /* its writable layer */
     const char *log_path;        /* the directory; NULL: do not measure disks */
     struct kubelet_disk logs;
@@ -130,7 +145,8 @@ struct kubelet_pod_usage {
     int64_t began_ms;
     struct kubelet_container_usage *containers; /* those that run */
     size_t n_containers;
-    struct kubelet_usage usage; /* of all of them: kubelet_usage_add */
+    struct kubelet_usage usage; /* of its cgroup, or else of all of them: kubelet_usage_add */
+    struct kubelet_cgroup_usage cgroup;
     const char *sandbox_id;
     struct kubelet_links links; /* of its own network */
     struct kubelet_volume_usage *volumes;
@@ -145,12 +161,16 @@ struct kubelet_node_usage {
     const char *name;
     unsigned cpus;
     int64_t memory_bytes;
-    int64_t swap_bytes; /* these two only for /metrics/resource */
-    int64_t swap_free_bytes;
     int64_t began_ms;
     struct kubelet_usage usage;
-    struct kubelet_disk disk;   /* holds the kubelet's directory */
-    struct kubelet_disk images; /* the runtime's; usage is that of the images */
+    struct kubelet_cgroup_usage cgroup; /* machine_paging */
+    int64_t max_pids;                   /* 0: unknown */
+    int64_t used_pids;
+    struct kubelet_container_usage system[2]; /* the cgroups of the kubelet and of all pods */
+    bool is_incomplete;                       /* a running container could not be measured */
+    bool runtime_is_silent;                   /* it was asked, and answered for no pod */
+    struct kubelet_disk disk;                 /* holds the kubelet's directory */
+    struct kubelet_disk images;               /* the runtime's; usage is that of the images */
     struct kubelet_links links;
     struct kubelet_pod_usage *pods;
     size_t n_pods;
@@ -178,6 +198,12 @@ void kubelet_usage_cgroup(int version,
                           kubelet_cgroup_read_fn *read_file,
                           void *ctx,
                           struct kubelet_cgroup_usage *ret_usage);
+
+/* Sets the CPU time and the memory in `ret_usage`. False if the cgroup has none, as when a runtime
+ * keeps the container in a virtual machine. */
+bool kubelet_usage_of_cgroup(const struct kubelet_cgroup_usage *cgroup,
+                             int64_t at_ms,
+                             struct kubelet_usage *ret_usage);
 
 /* The devices that a cgroup has used, by their numbers. The list is in `arena`. */
 struct kubelet_io *

@@ -101,12 +101,19 @@ static void write_containers(struct buf *to,
             if (is_cadvisor && s->value == CPU) {
                 (void)snprintf(labels + n, sizeof labels - n, ",cpu=\"total\"");
             }
-            write_value(to, s, labels, &c->usage, &c->written, c->began_ms);
+            if (s->value != WRITTEN || c->written.is_known) {
+                write_value(to, s, labels, &c->usage, &c->written, c->began_ms);
+            }
         }
     }
 }
 
-/* Without swap on the node, no cgroup is read and all values are 0. */
+/* Without swap on the node, all values are 0, even if the kernel does not account it. */
+static bool has_swap(const struct kubelet_node_usage *node)
+{
+    return node->cgroup.values[KUBELET_SWAP_LIMIT_BYTES] > 0;
+}
+
 static void
 write_container_swap(struct buf *to, const struct kubelet_node_usage *node, bool is_limit)
 {
@@ -121,10 +128,10 @@ write_container_swap(struct buf *to, const struct kubelet_node_usage *node, bool
             const struct kubelet_container_usage *c = &node->pods[i].containers[j];
             bool is_known = is_limit ? c->cgroup.limits_swap : c->cgroup.is_known[which];
 
-            if (is_known || node->swap_bytes == 0) {
+            if (is_known || !has_swap(node)) {
                 (void)container_labels(&node->pods[i], c, false, labels);
                 buf_printf(to, "%s{%s} %" PRIu64 " %" PRId64 "\n", name, labels,
-                           c->cgroup.values[which], c->usage.at_ms);
+                           has_swap(node) ? c->cgroup.values[which] : 0, c->usage.at_ms);
             }
         }
     }
@@ -135,22 +142,17 @@ static void write_swap(struct buf *to, const struct kubelet_node_usage *node)
     write_container_swap(to, node, true);
     write_container_swap(to, node, false);
     metrics_head(to, "node_swap_usage_bytes", "gauge", "Swap that the node uses.");
-    buf_printf(to, "node_swap_usage_bytes %" PRId64 " %" PRId64 "\n",
-               node->swap_bytes - node->swap_free_bytes, node->usage.at_ms);
+    buf_printf(to, "node_swap_usage_bytes %" PRIu64 " %" PRId64 "\n",
+               node->cgroup.values[KUBELET_SWAP_BYTES], node->usage.at_ms);
     metrics_head(to, "pod_swap_usage_bytes", "gauge", "Swap that the pod's containers use.");
     for (size_t i = 0; i < node->n_pods; i++) {
         const struct kubelet_pod_usage *pod = &node->pods[i];
-        bool is_known = node->swap_bytes == 0;
-        uint64_t sum = 0;
 
-        for (size_t j = 0; j < pod->n_containers; j++) {
-            is_known = is_known || pod->containers[j].cgroup.is_known[KUBELET_SWAP_BYTES];
-            sum += pod->containers[j].cgroup.values[KUBELET_SWAP_BYTES];
-        }
-        if (is_known) {
+        if (pod->cgroup.is_known[KUBELET_SWAP_BYTES] || !has_swap(node)) {
             buf_printf(
                 to, "pod_swap_usage_bytes{namespace=\"%s\",pod=\"%s\"} %" PRIu64 " %" PRId64 "\n",
-                pod->namespace, pod->name, sum, pod->usage.at_ms);
+                pod->namespace, pod->name, pod->cgroup.values[KUBELET_SWAP_BYTES],
+                pod->usage.at_ms);
         }
     }
 }
@@ -270,7 +272,8 @@ static void write_cgroup_value(struct buf *to,
 
     (void)container_labels(pod, c, true, labels);
     buf_printf(to, "%s{%s} ", name, labels);
-    if (which == KUBELET_CFS_THROTTLED_NS) {
+    if (which == KUBELET_CFS_THROTTLED_NS || which == KUBELET_CPU_USER_NS ||
+        which == KUBELET_CPU_SYSTEM_NS) {
         buf_printf(to, "%" PRIu64 ".%09" PRIu64, value / second_ns, value % second_ns);
     } else {
         buf_printf(to, "%" PRIu64, value);
@@ -308,9 +311,28 @@ static void write_cgroups(struct buf *to, const struct kubelet_node_usage *node)
              "Its limit of swap; with cgroup v1, of memory and swap together."},
         [KUBELET_RESERVATION_BYTES] = {"container_spec_memory_reservation_limit_bytes", "gauge",
                                        "Bytes of memory that it keeps when memory is scarce."},
+        [KUBELET_CPU_USER_NS] = {"container_cpu_user_seconds_total", "counter",
+                                 "Seconds of CPU outside the kernel."},
+        [KUBELET_CPU_SYSTEM_NS] = {"container_cpu_system_seconds_total", "counter",
+                                   "Seconds of CPU in the kernel."},
+        [KUBELET_PEAK_BYTES] = {"container_memory_max_usage_bytes", "gauge",
+                                "The most bytes of memory that it has used."},
+        [KUBELET_LIMIT_HITS] = {"container_memory_failcnt", "counter",
+                                "How often its memory has reached the limit."},
+        [KUBELET_MAPPED_BYTES] = {"container_memory_mapped_file", "gauge",
+                                  "Bytes of files that are mapped."},
+        [KUBELET_ACTIVE_FILE_BYTES] = {"container_memory_total_active_file_bytes", "gauge",
+                                       "Bytes in the page cache that were used recently."},
+        [KUBELET_INACTIVE_FILE_BYTES] = {"container_memory_total_inactive_file_bytes", "gauge",
+                                         "Bytes in the page cache that the kernel drops first."},
+        [KUBELET_PROCESSES] = {"container_processes", "gauge", "Its processes."},
+        [KUBELET_THREADS] = {"container_threads", "gauge", "The threads of all its processes."},
     };
 
     for (int v = 0; v < KUBELET_CGROUP_VALUES; v++) {
+        if (series[v].name == NULL) {
+            continue;
+        }
         metrics_head(to, series[v].name, series[v].type, series[v].help);
         for (size_t i = 0; i < node->n_pods; i++) {
             const struct kubelet_pod_usage *pod = &node->pods[i];

@@ -1,6 +1,7 @@
 /* /stats/summary. */
 #include <string.h>
 
+#include "base/attr.h"
 #include "kube/object/json/edit.h"
 #include "kube/node/kubelet/resources/usage.h"
 
@@ -14,9 +15,43 @@ summary_part(struct kube_edit *e, yyjson_mut_val *to, const char *name, int64_t 
     return part;
 }
 
-static void
-summary_usage(struct kube_edit *e, yyjson_mut_val *to, const struct kubelet_usage *usage)
+static void summary_value(struct kube_edit *e,
+                          yyjson_mut_val *to,
+                          const char *name,
+                          const struct kubelet_cgroup_usage *cgroup,
+                          enum kubelet_cgroup_value which)
 {
+    if (cgroup->is_known[which]) {
+        edit_int(e, to, name, (int64_t)cgroup->values[which]);
+    }
+}
+
+static void summary_room(
+    struct kube_edit *e, yyjson_mut_val *to, const char *name, uint64_t limit, uint64_t used)
+{
+    edit_int(e, to, name, limit > used ? (int64_t)(limit - used) : 0);
+}
+
+static void summary_swap(struct kube_edit *e,
+                         yyjson_mut_val *to,
+                         int64_t at_ms,
+                         const struct kubelet_cgroup_usage *cgroup)
+{
+    yyjson_mut_val *swap = summary_part(e, to, "swap", at_ms);
+    uint64_t used = cgroup->values[KUBELET_SWAP_BYTES];
+
+    if (cgroup->limits_swap) {
+        summary_room(e, swap, "swapAvailableBytes", cgroup->values[KUBELET_SWAP_LIMIT_BYTES], used);
+    }
+    edit_int(e, swap, "swapUsageBytes", (int64_t)used);
+}
+
+static void summary_usage(struct kube_edit *e,
+                          yyjson_mut_val *to,
+                          const struct kubelet_usage *usage,
+                          const struct kubelet_cgroup_usage *cgroup)
+{
+    uint64_t limit = cgroup->values[KUBELET_MEMORY_LIMIT_BYTES];
     yyjson_mut_val *cpu = summary_part(e, to, "cpu", usage->at_ms);
     yyjson_mut_val *memory;
 
@@ -28,6 +63,14 @@ summary_usage(struct kube_edit *e, yyjson_mut_val *to, const struct kubelet_usag
     edit_int(e, memory, "usageBytes", (int64_t)usage->used_bytes);
     edit_int(e, memory, "workingSetBytes", (int64_t)usage->working_bytes);
     edit_int(e, memory, "rssBytes", (int64_t)usage->rss_bytes);
+    if (limit > 0) {
+        summary_room(e, memory, "availableBytes", limit, usage->working_bytes);
+    }
+    summary_value(e, memory, "pageFaults", cgroup, KUBELET_PAGE_FAULTS);
+    summary_value(e, memory, "majorPageFaults", cgroup, KUBELET_MAJOR_PAGE_FAULTS);
+    if (cgroup->is_known[KUBELET_MEMORY_LIMIT_BYTES]) {
+        summary_swap(e, to, usage->at_ms, cgroup);
+    }
 }
 
 static void
@@ -149,6 +192,12 @@ summary_volumes(struct kube_edit *e, yyjson_mut_val *to, const struct kubelet_po
             edit_time(e, volume, "time", pod->usage.at_ms / 1000);
             summary_disk_of(e, volume, &v->disk);
             edit_text(e, volume, "name", view_str(v->name));
+            if (v->claim != NULL) {
+                yyjson_mut_val *claim = edit_object(e, volume, "pvcRef");
+
+                edit_text(e, claim, "name", view_str(v->claim));
+                edit_text(e, claim, "namespace", view_str(pod->namespace));
+            }
             edit_append(e, to, "volume", volume);
         }
     }
@@ -163,12 +212,38 @@ static void summary_container_disks(struct kube_edit *e,
     struct kubelet_disk written = node->images;
     struct kubelet_disk logs = node->disk;
 
+    written.is_known = written.is_known && c->written.is_known;
     written.used_bytes = c->written.used_bytes;
     written.inodes_used = c->written.inodes_used;
     logs.used_bytes = c->logs.used_bytes;
     logs.inodes_used = c->logs.inodes_used;
     summary_disk(e, to, "rootfs", c->usage.at_ms, &written);
     summary_disk(e, to, "logs", c->usage.at_ms, &logs);
+}
+
+static yyjson_mut_val *summary_container(struct kube_edit *e,
+                                         const struct kubelet_container_usage *c)
+{
+    yyjson_mut_val *to = edit_new(e);
+
+    edit_text(e, to, "name", view_str(c->name));
+    edit_time(e, to, "startTime", c->began_ms / 1000);
+    summary_usage(e, to, &c->usage, &c->cgroup);
+    summary_pressure(e, to, c->usage.at_ms, c->pressure);
+    return to;
+}
+
+static void
+summary_processes(struct kube_edit *e, yyjson_mut_val *to, const struct kubelet_pod_usage *pod)
+{
+    uint64_t n = 0;
+
+    for (size_t i = 0; i < pod->n_containers; i++) {
+        n += pod->containers[i].cgroup.values[KUBELET_PROCESSES];
+    }
+    if (n > 0) {
+        edit_int(e, edit_object(e, to, "process_stats"), "process_count", (int64_t)n);
+    }
 }
 
 static yyjson_mut_val *summary_pod(struct kube_edit *e,
@@ -185,44 +260,55 @@ static yyjson_mut_val *summary_pod(struct kube_edit *e,
     (void)edit_list(e, to, "containers");
     for (size_t i = 0; i < pod->n_containers; i++) {
         const struct kubelet_container_usage *c = &pod->containers[i];
-        yyjson_mut_val *container = edit_new(e);
+        yyjson_mut_val *container = summary_container(e, c);
 
-        edit_text(e, container, "name", view_str(c->name));
-        edit_time(e, container, "startTime", c->began_ms / 1000);
-        summary_usage(e, container, &c->usage);
-        summary_pressure(e, container, c->usage.at_ms, c->pressure);
         summary_container_disks(e, container, c, node);
         edit_append(e, to, "containers", container);
     }
-    summary_usage(e, to, &pod->usage);
+    summary_usage(e, to, &pod->usage, &pod->cgroup);
     summary_pressure(e, to, pod->usage.at_ms, pod->pressure);
     summary_links(e, to, pod->usage.at_ms, &pod->links);
     summary_volumes(e, to, pod);
     summary_ephemeral(e, to, pod, &node->disk);
+    summary_processes(e, to, pod);
     return to;
+}
+
+static void
+summary_node(struct kube_edit *e, yyjson_mut_val *to, const struct kubelet_node_usage *node)
+{
+    int64_t at_ms = node->usage.at_ms;
+
+    edit_text(e, to, "nodeName", view_str(node->name));
+    for (size_t i = 0; i < ARRAY_LEN(node->system); i++) {
+        if (node->system[i].usage.at_ms > 0) {
+            edit_append(e, to, "systemContainers", summary_container(e, &node->system[i]));
+        }
+    }
+    edit_time(e, to, "startTime", node->began_ms / 1000);
+    summary_usage(e, to, &node->usage, &node->cgroup);
+    summary_pressure(e, to, at_ms, node->pressure);
+    summary_links(e, to, at_ms, &node->links);
+    summary_disk(e, to, "fs", at_ms, &node->disk);
+    if (node->images.is_known) {
+        summary_disk(e, edit_object(e, to, "runtime"), "imageFs", at_ms, &node->images);
+        summary_disk(e, edit_object(e, to, "runtime"), "containerFs", at_ms, &node->images);
+    }
+    if (node->max_pids > 0) {
+        yyjson_mut_val *pids = summary_part(e, to, "rlimit", at_ms);
+
+        edit_int(e, pids, "maxpid", node->max_pids);
+        edit_int(e, pids, "curproc", node->used_pids);
+    }
 }
 
 int kubelet_usage_summary(struct buf *to, const struct kubelet_node_usage *node)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
-    yyjson_mut_val *summary;
-    yyjson_mut_val *own;
-    int64_t available = node->memory_bytes - (int64_t)node->usage.working_bytes;
+    yyjson_mut_val *summary = edit_new(&e);
     int err;
 
-    summary = edit_new(&e);
-    own = edit_object(&e, summary, "node");
-    edit_text(&e, own, "nodeName", view_str(node->name));
-    edit_time(&e, own, "startTime", node->began_ms / 1000);
-    summary_usage(&e, own, &node->usage);
-    summary_pressure(&e, own, node->usage.at_ms, node->pressure);
-    edit_int(&e, edit_object(&e, own, "memory"), "availableBytes", available > 0 ? available : 0);
-    summary_links(&e, own, node->usage.at_ms, &node->links);
-    summary_disk(&e, own, "fs", node->usage.at_ms, &node->disk);
-    if (node->images.is_known) {
-        summary_disk(&e, edit_object(&e, own, "runtime"), "imageFs", node->usage.at_ms,
-                     &node->images);
-    }
+    summary_node(&e, edit_object(&e, summary, "node"), node);
     (void)edit_list(&e, summary, "pods");
     for (size_t i = 0; i < node->n_pods; i++) {
         edit_append(&e, summary, "pods", summary_pod(&e, node, &node->pods[i]));

@@ -18,9 +18,9 @@
 
 #define CGROUPS "/sys/fs/cgroup"
 
-enum { FILE_PATH_BYTES = PATH_BYTES + 384, STAT_BYTES = 8192 };
+enum { FILE_PATH_BYTES = PATH_BYTES + 384, STAT_BYTES = 8192, PROCS_BYTES = 1 << 20 };
 
-static int version(void)
+int cgroup_tree_version(void)
 {
     return access(CGROUPS "/cgroup.controllers", F_OK) == 0 ? 2 : 1;
 }
@@ -29,8 +29,9 @@ static int version(void)
 static void
 locate(const char *controller, const char *path, const char *name, char to[FILE_PATH_BYTES])
 {
-    (void)path_format(to, FILE_PATH_BYTES, CGROUPS "%s%s%s/%s", version() == 1 ? "/" : "",
-                      version() == 1 ? controller : "", path, name);
+    (void)path_format(to, FILE_PATH_BYTES, CGROUPS "%s%s%s/%s",
+                      cgroup_tree_version() == 1 ? "/" : "",
+                      cgroup_tree_version() == 1 ? controller : "", path, name);
 }
 
 bool cgroup_tree_is_writable(void)
@@ -54,26 +55,27 @@ bool cgroup_tree_has_controller(const char *name)
     char file[FILE_PATH_BYTES];
     BUF(names);
 
-    locate(name, "", version() == 1 ? "cgroup.procs" : "cgroup.controllers", file);
-    if (version() == 1) {
+    locate(name, "", cgroup_tree_version() == 1 ? "cgroup.procs" : "cgroup.controllers", file);
+    if (cgroup_tree_version() == 1) {
         return access(file, F_OK) == 0;
     }
     return folder_read(file, STAT_BYTES, &names) &&
            memmem(names.data, names.len, name, strlen(name)) != NULL;
 }
 
-bool cgroup_tree_has_memory_qos(void)
+bool cgroup_tree_has_unified_memory(void)
 {
-    return version() == 2 && cgroup_tree_has_controller("memory") && cgroup_tree_is_writable();
+    return cgroup_tree_version() == 2 && cgroup_tree_has_controller("memory") &&
+           cgroup_tree_is_writable();
 }
 
 int cgroup_tree_swap_version(const char *path)
 {
     char file[FILE_PATH_BYTES];
 
-    locate("memory", path, version() == 1 ? "memory.memsw.limit_in_bytes" : "memory.swap.max",
-           file);
-    return access(file, F_OK) == 0 ? version() : 0;
+    locate("memory", path,
+           cgroup_tree_version() == 1 ? "memory.memsw.limit_in_bytes" : "memory.swap.max", file);
+    return access(file, F_OK) == 0 ? cgroup_tree_version() : 0;
 }
 
 /* --- limits ----------------------------------------------------------------------------------- */
@@ -105,7 +107,7 @@ static int make_all(const char *controller, const char *path, struct kvs_error *
     }
     (void)snprintf(enable, sizeof enable, "+%s", controller);
     for (size_t len = 0; path[len] != '\0';) {
-        if (version() == 2) {
+        if (cgroup_tree_version() == 2) {
             locate(controller, part, "cgroup.subtree_control", file);
             (void)write_value(file, enable);
         }
@@ -160,8 +162,9 @@ int cgroup_tree_apply(const char *path,
                       struct kvs_error *error)
 {
     struct kubelet_cgroup_file files[KUBELET_CGROUP_FILES_MAX];
-    size_t n = kubelet_cgroup_files(machine, limits, version(), files);
-    int err = systemd ? slices_apply(strrchr(path, '/') + 1, limits, version(), error) : 0;
+    size_t n = kubelet_cgroup_files(machine, limits, cgroup_tree_version(), files);
+    int err =
+        systemd ? slices_apply(strrchr(path, '/') + 1, limits, cgroup_tree_version(), error) : 0;
     bool lacking = false;
 
     for (size_t i = 0; i < n && err == 0; i++) {
@@ -250,7 +253,8 @@ int cgroup_tree_remove(const char *path, bool systemd, struct kvs_error *error)
         err = slices_stop(strrchr(path, '/') + 1, error);
     }
     for (int i = 0; i < TRIES; i++) {
-        if (version() == 1 ? remove_in_each(CGROUPS "/", path) : remove_folder(folder)) {
+        if (cgroup_tree_version() == 1 ? remove_in_each(CGROUPS "/", path)
+                                       : remove_folder(folder)) {
             return err;
         }
         (void)usleep(PAUSE_US);
@@ -316,7 +320,7 @@ uint64_t cgroup_tree_processes(const char *path)
 
 uint64_t cgroup_tree_working_bytes(const char *path)
 {
-    bool v1 = version() == 1;
+    bool v1 = cgroup_tree_version() == 1;
     uint64_t used =
         read_number("memory", path, v1 ? "memory.usage_in_bytes" : "memory.current", "");
     uint64_t cache = read_number("memory", path, "memory.stat",
@@ -335,7 +339,7 @@ uint64_t cgroup_tree_container_bytes(const char *pod_path, const char *id)
 /* No limit reads as 0 in version 2 ("max"), and as a huge number in version 1. */
 void cgroup_tree_drop_lower(const char *path, struct kubelet_resources *limits)
 {
-    bool v1 = version() == 1;
+    bool v1 = cgroup_tree_version() == 1;
     uint64_t quota = read_number("cpu", path, v1 ? "cpu.cfs_quota_us" : "cpu.max", "");
     uint64_t memory = read_number("memory", path, v1 ? "memory.limit_in_bytes" : "memory.max", "");
 
@@ -353,12 +357,12 @@ static void read_file(void *path, const char *controller, const char *name, stru
     char file[FILE_PATH_BYTES];
 
     locate(controller, path, name, file);
-    (void)folder_read(file, STAT_BYTES, to);
+    (void)folder_read(file, strcmp(name, "cgroup.procs") == 0 ? PROCS_BYTES : STAT_BYTES, to);
 }
 
 void cgroup_tree_pressure(const char *path, struct kubelet_psi ret[KUBELET_PSI_COUNT])
 {
-    if (version() == 2) {
+    if (cgroup_tree_version() == 2) {
         kubelet_usage_pressure(read_file, (void *)(uintptr_t)path, ret);
     }
 }
@@ -377,39 +381,55 @@ static struct kubelet_io *name_devices(struct kubelet_io *first)
     return first;
 }
 
-/* Runtimes name container cgroups differently, so this searches the pod's cgroup for them. */
-void cgroup_tree_measure(struct kubelet_pod_usage *pod,
-                         bool with_values,
+void cgroup_tree_measure(const char *path,
+                         int64_t at_ms,
                          bool with_pressure,
-                         struct arena *arena)
+                         struct kubelet_container_usage *to)
 {
-    char folder[FILE_PATH_BYTES];
-    char path[PATH_BYTES];
-    const struct dirent *entry;
-    DIR *dir;
-
+    kubelet_usage_cgroup(cgroup_tree_version(), read_file, (void *)(uintptr_t)path, &to->cgroup);
+    (void)kubelet_usage_of_cgroup(&to->cgroup, at_ms, &to->usage);
     if (with_pressure) {
-        cgroup_tree_pressure(pod->cgroup_path, pod->pressure);
+        cgroup_tree_pressure(path, to->pressure);
     }
-    locate("memory", pod->cgroup_path, "", folder);
-    dir = opendir(folder);
-    if (dir == NULL) {
-        return;
-    }
-    while ((entry = readdir(dir)) != NULL) {
-        for (size_t i = 0; i < pod->n_containers; i++) {
-            if (kubelet_usage_is_cgroup_of(entry->d_name, pod->containers[i].id)) {
-                (void)path_format(path, sizeof path, "%s/%s", pod->cgroup_path, entry->d_name);
-                if (with_values) {
-                    kubelet_usage_cgroup(version(), read_file, path, &pod->containers[i].cgroup);
-                    pod->containers[i].io =
-                        name_devices(kubelet_usage_io(version(), read_file, path, arena));
-                }
-                if (with_pressure) {
-                    cgroup_tree_pressure(path, pod->containers[i].pressure);
-                }
-            }
+}
+
+/* Runtimes name container cgroups differently, so this searches the pod's cgroup for them. */
+void cgroup_tree_measure_pod(struct kubelet_pod_usage *pod,
+                             int64_t at_ms,
+                             bool with_io,
+                             bool with_pressure,
+                             struct arena *arena)
+{
+    struct kubelet_container_usage whole = {0};
+    char path[PATH_BYTES];
+
+    cgroup_tree_measure(pod->cgroup_path, at_ms, with_pressure, &whole);
+    pod->usage = whole.usage;
+    pod->cgroup = whole.cgroup;
+    memcpy(pod->pressure, whole.pressure, sizeof pod->pressure);
+    for (size_t i = 0; i < pod->n_containers; i++) {
+        struct kubelet_container_usage *c = &pod->containers[i];
+
+        if (find_container(pod->cgroup_path, c->id, path)) {
+            cgroup_tree_measure(path, at_ms, with_pressure, c);
+            c->io =
+                with_io
+                    ? name_devices(kubelet_usage_io(cgroup_tree_version(), read_file, path, arena))
+                    : NULL;
         }
     }
-    (void)closedir(dir);
+}
+
+bool cgroup_tree_own_path(char ret_path[PATH_BYTES])
+{
+    const char *prefix = cgroup_tree_version() == 2 ? "\n0::" : ":memory:";
+    const char *at;
+    BUF(text);
+
+    buf_append_u8(&text, '\n');
+    (void)folder_read("/proc/self/cgroup", STAT_BYTES, &text);
+    buf_append_u8(&text, 0);
+    at = strstr((const char *)text.data, prefix);
+    at = at != NULL ? at + strlen(prefix) : "";
+    return at[0] == '/' && path_format(ret_path, PATH_BYTES, "%.*s", (int)strcspn(at, "\n"), at);
 }

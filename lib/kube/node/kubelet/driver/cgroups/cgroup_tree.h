@@ -3,8 +3,12 @@
 #ifndef KUBELET_CGROUP_TREE_H
 #define KUBELET_CGROUP_TREE_H
 
+#include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/resources/resources.h"
 #include "kube/node/kubelet/resources/usage.h"
+
+/* 1 or 2. */
+int cgroup_tree_version(void);
 
 /* False if this process may not create cgroups. Then the runtime may not either. */
 bool cgroup_tree_is_writable(void);
@@ -12,8 +16,8 @@ bool cgroup_tree_exists(const char *path);
 
 bool cgroup_tree_has_controller(const char *name);
 
-/* True if struct kubelet_memory_qos can be applied. */
-bool cgroup_tree_has_memory_qos(void);
+/* True if the memory files of version 2 can be set, such as those of struct kubelet_memory_qos. */
+bool cgroup_tree_has_unified_memory(void);
 /* True if the cgroup has a memory.min. */
 bool cgroup_tree_is_protected(const char *path);
 
@@ -43,11 +47,19 @@ uint64_t cgroup_tree_working_bytes(const char *path);
 uint64_t cgroup_tree_container_bytes(const char *pod_path, const char *id);
 /* Unsets the CPU and memory limits that are lower than the cgroup's present ones. */
 void cgroup_tree_drop_lower(const char *path, struct kubelet_resources *limits);
-/* Sets `cgroup` and `pressure`, as requested, from the cgroups at and below `cgroup_path`. */
-void cgroup_tree_measure(struct kubelet_pod_usage *pod,
-                         bool with_values,
+/* Sets `cgroup`, `pressure` if that is requested, and `usage` if the cgroup has any. */
+void cgroup_tree_measure(const char *path,
+                         int64_t at_ms,
                          bool with_pressure,
-                         struct arena *arena);
+                         struct kubelet_container_usage *to);
+/* The same for a pod and its containers, from the cgroups at and below `cgroup_path`. */
+void cgroup_tree_measure_pod(struct kubelet_pod_usage *pod,
+                             int64_t at_ms,
+                             bool with_io,
+                             bool with_pressure,
+                             struct arena *arena);
+/* The cgroup of this process. False if it is not known. */
+bool cgroup_tree_own_path(char ret_path[PATH_BYTES]);
 /* Leaves `ret` unchanged with cgroup v1. */
 void cgroup_tree_pressure(const char *path, struct kubelet_psi ret[KUBELET_PSI_COUNT]);
 

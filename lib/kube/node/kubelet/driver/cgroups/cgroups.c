@@ -219,7 +219,7 @@ static void choose_memory_policy(struct kubelet *k)
     path_of(k, KUBELET_GUARANTEED, "", path);
     if ((is_beta || kube_gates_is_on(&s->gates, KUBE_GATE_MemoryQoS) ||
          (s->cgroups_per_qos && cgroup_tree_is_protected(path))) &&
-        cgroup_tree_has_memory_qos()) {
+        cgroup_tree_has_unified_memory()) {
         k->cgroups.memory_policy =
             (struct kubelet_memory_policy){.is_applied = true,
                                            .protects = s->protects_memory,
@@ -428,12 +428,17 @@ uint64_t cgroups_working_bytes(const struct pod *p, const char *id)
     return id != NULL ? cgroup_tree_container_bytes(path, id) : cgroup_tree_working_bytes(path);
 }
 
+bool cgroups_path_of_all(const struct kubelet *k, char ret_path[PATH_BYTES])
+{
+    path_of(k, KUBELET_GUARANTEED, "", ret_path);
+    return k->settings.cgroups_per_qos && ret_path[0] != '\0';
+}
+
 int64_t cgroups_available_bytes(const struct kubelet *k)
 {
     char path[PATH_BYTES];
 
-    path_of(k, KUBELET_GUARANTEED, "", path);
-    if (!k->settings.cgroups_per_qos || path[0] == '\0') {
+    if (!cgroups_path_of_all(k, path)) {
         return INT64_MAX;
     }
     return k->cgroups.all.memory_bytes - (int64_t)cgroup_tree_working_bytes(path);

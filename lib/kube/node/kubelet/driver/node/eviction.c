@@ -5,8 +5,8 @@
  *   disk threshold   --> remove unused images, check again
  *   any threshold    --> measure the pods --> evict one --> check again
  *
- * One shim that hangs keeps the runtime from measuring any pod. For memory and process IDs, the
- * pods' cgroups then decide.
+ * Memory and process IDs are measured in the pods' cgroups. If the runtime does not stop an evicted
+ * pod, its processes are killed there too, so neither needs a runtime that answers.
  *
  * lib/kube/node/kubelet/resources/eviction.h makes the decisions. */
 #include "kube/node/kubelet/resources/eviction.h"
@@ -20,7 +20,13 @@
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 
-enum { LOOK_EVERY_MS = 10 * 1000, GONE_MS = 1000, GONE_WAIT_MS = 30 * 1000, AT_ONCE_S = 1 };
+enum {
+    LOOK_EVERY_MS = 10 * 1000,
+    GONE_MS = 1000,
+    GONE_WAIT_MS = 30 * 1000,
+    OVERDUE_MS = 15 * 1000,
+    AT_ONCE_S = 1
+};
 
 static void look_again(struct kubelet *k, uint64_t after_ms)
 {
@@ -53,6 +59,9 @@ static struct kubelet_observation observe_memory(const struct kubelet *k)
 
     machine_usage(&usage);
     of_node = capacity - (int64_t)usage.working_bytes;
+    for (size_t i = 0; i < k->node.machine.n_pools; i++) {
+        of_node -= k->node.machine.pools[i].total_bytes;
+    }
     return (struct kubelet_observation){of_pods < of_node ? of_pods : of_node, capacity};
 }
 
@@ -115,16 +124,9 @@ static bool is_active(const struct pod *p)
            !kubelet_is_critical(pod_object(p));
 }
 
-/* Without `node`, only the memory of the pod's cgroup is known. */
-static const struct kubelet_pod_usage *
-usage_of(const struct kubelet_node_usage *node, const struct pod *p, struct arena *arena)
+static const struct kubelet_pod_usage *usage_of(const struct kubelet_node_usage *node,
+                                                const struct pod *p)
 {
-    if (node == NULL) {
-        struct kubelet_pod_usage *pod = arena_calloc(arena, 1, sizeof *pod);
-
-        pod->usage.working_bytes = cgroups_working_bytes(p, NULL);
-        return pod;
-    }
     for (size_t i = 0; i < node->n_pods; i++) {
         if (strcmp(node->pods[i].uid, p->worker->uid) == 0) {
             return &node->pods[i];
@@ -157,7 +159,7 @@ static struct kubelet_candidate *candidates_of(struct kubelet *k,
         if (is_active(p)) {
             (*ret_pods)[n] = p;
             all[n] = (struct kubelet_candidate){.pod = pod_object(p),
-                                                .usage = usage_of(node, p, arena),
+                                                .usage = usage_of(node, p),
                                                 .processes = cgroups_processes(p),
                                                 .at = n};
             n++;
@@ -247,43 +249,48 @@ static bool is_of_disk(const struct kubelet_threshold *t)
     return t->signal != KUBELET_MEMORY_AVAILABLE && t->signal != KUBELET_PID_AVAILABLE;
 }
 
+static bool is_being_evicted(const struct pod *p)
+{
+    return p->worker->failure != NULL && p->worker->failure->grace_s >= 0 &&
+           !kubelet_worker_is_stopped(p->worker);
+}
+
 /* An evicted pod frees resources only after it has stopped and its files are deleted. No other pod
  * is evicted until then. */
 static bool is_evicting(const struct kubelet *k)
 {
     LIST_FOREACH(it, &k->pods)
     {
-        const struct pod *p = list_entry(it, struct pod, node);
-
-        if (p->worker->failure != NULL && p->worker->failure->grace_s >= 0 &&
-            !kubelet_worker_is_stopped(p->worker)) {
+        if (is_being_evicted(list_entry(it, struct pod, node))) {
             return true;
         }
     }
     return k->n_removing > 0 && k->eviction.threshold != NULL && is_of_disk(k->eviction.threshold);
 }
 
-/* A runtime that measures nothing may not stop pods either. The wait for the last eviction
- * therefore has no limit here, or all pods would be evicted in vain. */
-static void evict_unmeasured(struct kubelet *k)
+/* Kills the containers of evicted pods that have outlived their grace period. */
+static void kill_overdue(struct kubelet *k, int64_t now_ms)
 {
-    struct eviction_state *e = &k->eviction;
-    const struct kubelet_threshold *t;
-    struct kubelet_candidate *candidates;
-    ARENA(arena);
-    struct pod **pods;
-    size_t n;
+    LIST_FOREACH(it, &k->pods)
+    {
+        const struct pod *p = list_entry(it, struct pod, node);
 
-    if (k->stopping || !k->settings.cgroups_per_qos || is_evicting(k)) {
-        return;
+        for (size_t i = 0; is_being_evicted(p) && i < p->worker->n_containers; i++) {
+            const struct kubelet_container *c = &p->worker->containers[i];
+
+            if (c->state == KUBELET_RUNNING && c->run.id != NULL && c->stopping &&
+                now_ms - OVERDUE_MS > c->stop_by_ms) {
+                cgroups_kill_container(p, c->run.id);
+            }
+        }
     }
-    candidates = candidates_of(k, NULL, &arena, &pods, &n);
-    t = met_threshold(k);
-    if (t != NULL && !is_of_disk(t)) {
-        e->threshold = t;
-        (void)evict_first(k, candidates, n, pods);
-        e->threshold = NULL; /* or a late answer would evict another pod */
-    }
+}
+
+/* Without the runtime, an eviction frees only what the killing of processes frees. */
+static bool can_help(const struct kubelet *k, const struct kubelet_node_usage *node)
+{
+    return !node->runtime_is_silent ||
+           (k->settings.cgroups_per_qos && !is_of_disk(k->eviction.threshold));
 }
 
 static void pods_measured(struct kubelet *k, const struct kubelet_node_usage *node)
@@ -295,14 +302,12 @@ static void pods_measured(struct kubelet *k, const struct kubelet_node_usage *no
     size_t n;
 
     k->eviction.measuring = false;
-    if (node == NULL || k->stopping) {
-        evict_unmeasured(k);
-        look_again(k, LOOK_EVERY_MS);
+    if (node == NULL) {
         return;
     }
     candidates = candidates_of(k, node, &arena, &pods, &n);
     any = evict_limited(k, candidates, n, pods) ||
-          (is_still_met(k) && evict_first(k, candidates, n, pods));
+          (is_still_met(k) && can_help(k, node) && evict_first(k, candidates, n, pods));
     look_again(k, any ? GONE_MS : LOOK_EVERY_MS);
 }
 
@@ -330,6 +335,7 @@ static bool waits_for_eviction(struct kubelet *k, int64_t now_ms)
         e->waiting_ms = 0;
         return false;
     }
+    kill_overdue(k, now_ms);
     e->waiting_ms = e->waiting_ms == 0 ? now_ms : e->waiting_ms;
     return now_ms - e->waiting_ms < GONE_WAIT_MS;
 }
@@ -404,9 +410,6 @@ static void eviction_due(struct loop_timer *t)
 
     if (k->eviction.image_path[0] == '\0' && !runtime_is_pending(k, CRI_IMAGE_FS, "")) {
         runtime_call(k, CRI_IMAGE_FS, NULL, image_disk_known, k);
-    }
-    if (k->eviction.measuring) {
-        evict_unmeasured(k);
     }
     look(k);
 }

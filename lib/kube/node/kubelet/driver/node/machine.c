@@ -93,12 +93,6 @@ void machine_processes(int64_t *ret_available, int64_t *ret_most)
     *ret_available = slash != NULL ? *ret_most - strtoll(slash + 1, NULL, 10) : *ret_most;
 }
 
-void machine_swap(int64_t *ret_bytes, int64_t *ret_free_bytes)
-{
-    *ret_bytes = memory_line("SwapTotal:");
-    *ret_free_bytes = *ret_bytes > 0 ? memory_line("SwapFree:") : 0;
-}
-
 int64_t machine_began_ms(void)
 {
     char value[MACHINE_TEXT_MAX];
@@ -106,28 +100,57 @@ int64_t machine_began_ms(void)
     return find_line("/proc/stat", "btime ", value) ? strtoll(value, NULL, 10) * 1000 : 0;
 }
 
-/* Kubernetes counts the inactive page cache. On a very small machine, starting a few pods can make
- * nearly all of the cache active, until the kernel balances the two halves again. */
-static int64_t reclaimable_bytes(int64_t total)
+/* On a very small machine the kernel's own memory is too large a part to leave out. And starting a
+ * few pods can make nearly all of the page cache active, until the kernel balances it again. */
+static void small_machine_usage(int64_t total, int64_t *ret_used, int64_t *dropped)
 {
-    enum { SMALL_BYTES = 384 << 20 };
-    int64_t inactive = memory_line("Inactive(file):");
-    int64_t active = total < SMALL_BYTES ? memory_line("Active(file):") : 0;
+    int64_t active = memory_line("Active(file):");
 
-    return active > inactive ? (active + inactive) / 2 : inactive;
+    *ret_used = total - memory_line("MemFree:") - memory_line("SReclaimable:");
+    *dropped = active > *dropped ? (active + *dropped) / 2 : *dropped;
 }
 
+/* As for Kubernetes, the memory in use is the anonymous memory and the page cache. What else is not
+ * free consists mostly of caches that the kernel gives back, such as inodes and that of ZFS. */
 void machine_usage(struct kubelet_usage *ret_usage)
 {
+    enum { SMALL_BYTES = 384 << 20 };
     int64_t total = memory_line("MemTotal:");
-    int64_t used = total - memory_line("MemFree:");
-    int64_t dropped = reclaimable_bytes(total);
+    int64_t anonymous = memory_line("AnonPages:");
+    int64_t used = anonymous + memory_line("Cached:") + memory_line("Buffers:");
+    int64_t dropped = memory_line("Inactive(file):");
 
+    if (total < SMALL_BYTES) {
+        small_machine_usage(total, &used, &dropped);
+    }
     *ret_usage =
         (struct kubelet_usage){.cpu_ns = cpu_ns(),
                                .used_bytes = (uint64_t)used,
                                .working_bytes = (uint64_t)(used > dropped ? used - dropped : 0),
-                               .rss_bytes = (uint64_t)memory_line("AnonPages:")};
+                               .rss_bytes = (uint64_t)anonymous};
+}
+
+static void set_value(struct kubelet_cgroup_usage *to, enum kubelet_cgroup_value which, int64_t n)
+{
+    to->values[which] = (uint64_t)n;
+    to->is_known[which] = true;
+}
+
+void machine_paging(struct kubelet_cgroup_usage *ret_usage)
+{
+    int64_t swap_bytes = memory_line("SwapTotal:");
+    char value[MACHINE_TEXT_MAX];
+
+    *ret_usage = (struct kubelet_cgroup_usage){.limits_swap = true};
+    set_value(ret_usage, KUBELET_MEMORY_LIMIT_BYTES, memory_line("MemTotal:"));
+    set_value(ret_usage, KUBELET_SWAP_LIMIT_BYTES, swap_bytes);
+    set_value(ret_usage, KUBELET_SWAP_BYTES, swap_bytes - memory_line("SwapFree:"));
+    if (find_line("/proc/vmstat", "pgfault ", value)) {
+        set_value(ret_usage, KUBELET_PAGE_FAULTS, strtoll(value, NULL, 10));
+    }
+    if (find_line("/proc/vmstat", "pgmajfault ", value)) {
+        set_value(ret_usage, KUBELET_MAJOR_PAGE_FAULTS, strtoll(value, NULL, 10));
+    }
 }
 
 static void read_os(char text[MACHINE_TEXT_MAX])

@@ -48,7 +48,8 @@ bool machine_numa_memory(const struct machine *m,
 /* The number of free process IDs, and their total. */
 void machine_processes(int64_t *ret_available, int64_t *ret_most);
 
-void machine_swap(int64_t *ret_bytes, int64_t *ret_free_bytes);
+/* The machine's page faults and swap, with its memory and swap space as the limits. */
+void machine_paging(struct kubelet_cgroup_usage *ret_usage);
 
 /* The boot time, in milliseconds since 1970. */
 int64_t machine_began_ms(void);

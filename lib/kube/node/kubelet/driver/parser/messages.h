@@ -22,6 +22,7 @@ enum parse_question {
 struct parse_log {
     struct kubelet_log_lines lines;
     int64_t last_lines; /* negative: all */
+    bool follows;       /* else the log ends where the file ends now */
 };
 
 enum parsed_answer {

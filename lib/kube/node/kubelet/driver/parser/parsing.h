@@ -28,7 +28,8 @@ struct parsing {
     struct kubelet_http_get get;
     struct rpc_client *client;
     struct rpc_client_call call;
-    int file; /* -1: it is no log */
+    int file;           /* -1: it is no log */
+    off_t unread_bytes; /* of the log, up to its end; negative if it is followed */
     struct kubelet_log_lines lines;
 };
 

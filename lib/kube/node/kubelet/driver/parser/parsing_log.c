@@ -6,10 +6,9 @@
 
 enum { END_LINES = 80 };
 
-/* Seeks to the start of the last `lines` lines. */
-static void seek_lines(int fd, int64_t lines, uint8_t *piece)
+/* The offset of the last `lines` lines before `end`. */
+static off_t find_lines(int fd, off_t end, int64_t lines, uint8_t *piece)
 {
-    off_t end = lseek(fd, 0, SEEK_END);
     off_t at = end;
     int64_t from = -1;
 
@@ -23,26 +22,31 @@ static void seek_lines(int fd, int64_t lines, uint8_t *piece)
         }
         from = kubelet_log_lines_from_end(view_make(piece, len), is_last, &lines);
     }
-    (void)lseek(fd, at + (from > 0 ? from : 0), SEEK_SET);
+    return at + (from > 0 ? from : 0);
 }
 
 void parsing_log(struct parsing *p, const struct channel_message *m)
 {
+    off_t end = lseek(p->file, 0, SEEK_END);
     struct parse_log wanted;
+    off_t begin;
 
     memcpy(&wanted, m->bytes.data, sizeof wanted);
     p->lines = wanted.lines;
-    if (wanted.last_lines >= 0) {
-        seek_lines(p->file, wanted.last_lines, p->child->piece);
-    }
+    begin =
+        wanted.last_lines >= 0 ? find_lines(p->file, end, wanted.last_lines, p->child->piece) : 0;
+    (void)lseek(p->file, begin, SEEK_SET);
+    p->unread_bytes = wanted.follows || end < 0 ? -1 : end - begin;
     parsing_log_more(p);
 }
 
 void parsing_log_more(struct parsing *p)
 {
     uint8_t *piece = p->child->piece;
-    ssize_t n = read(p->file, piece, PIECE_BYTES);
+    bool is_last = p->unread_bytes >= 0 && p->unread_bytes < PIECE_BYTES;
+    ssize_t n = read(p->file, piece, is_last ? (size_t)p->unread_bytes : PIECE_BYTES);
 
+    p->unread_bytes -= p->unread_bytes >= 0 && n > 0 ? n : 0;
     if (n <= 0) {
         p->rest = PARSED_FILE_ENDS;
     } else if (kubelet_log_lines_feed(&p->lines, view_make(piece, (size_t)n), &p->output)) {

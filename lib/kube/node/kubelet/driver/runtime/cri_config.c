@@ -9,6 +9,7 @@
 
 #include "base/attr.h"
 #include "base/path.h"
+#include "base/utf8.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/resources/cgroup.h"
@@ -342,7 +343,7 @@ static void config_pages(const struct kubelet_machine *machine,
     }
 }
 
-/* Leaves room in `unified` for config_swap. */
+/* Leaves room in `unified` for config_swap and config_oom_group. */
 static void config_memory_qos(const struct kubelet_resources *r,
                               struct arena *arena,
                               Cri__LinuxContainerResources *to)
@@ -351,7 +352,7 @@ static void config_memory_qos(const struct kubelet_resources *r,
     struct kubelet_cgroup_file files[KUBELET_CGROUP_FILES_MAX];
 
     to->n_unified = kubelet_cgroup_files(&(struct kubelet_machine){0}, &only, 2, files);
-    to->unified = pbc_list(arena, to->n_unified + 1, sizeof **to->unified);
+    to->unified = pbc_list(arena, to->n_unified + 2, sizeof **to->unified);
     for (size_t i = 0; i < to->n_unified; i++) {
         *to->unified[i] = (Cri__KeyValue){.key = copy(arena, view_str(files[i].name)),
                                           .value = copy(arena, view_str(files[i].value))};
@@ -372,6 +373,14 @@ static void config_swap(const char *pod_cgroup,
     }
     *to->unified[to->n_unified++] = (Cri__KeyValue){
         .key = "memory.swap.max", .value = arena_printf(arena, "%" PRId64, bytes).data};
+}
+
+/* The kernel then kills all processes of a container that runs out of memory, and not just one. */
+static void config_oom_group(const struct kubelet *k, Cri__LinuxContainerResources *to)
+{
+    if (!k->settings.single_process_oom_kill && cgroup_tree_has_unified_memory()) {
+        *to->unified[to->n_unified++] = (Cri__KeyValue){.key = "memory.oom.group", .value = "1"};
+    }
 }
 
 int config_resources(const struct pod *p,
@@ -397,6 +406,7 @@ int config_resources(const struct pod *p,
         return err;
     }
     config_swap(parent, kubelet_container_swap(&machine, pod_object(p), container), arena, to);
+    config_oom_group(p->kubelet, to);
     cpus_configure(p, p->worker->containers[at].name, arena, to);
     to->cpuset_mems = memory_cpuset(p, p->worker->containers[at].name, arena);
     return 0;
@@ -463,6 +473,24 @@ static void warn_of_selinux(struct pod *p, int at, const Cri__SELinuxOption *o)
     }
 }
 
+/* Runtimes write a container's configuration as JSON, which has no form for other bytes. Kubernetes
+ * starts such a container too, and envFrom often brings along a binary key that it does not use. */
+static void warn_of_binary_values(struct pod *p, int at, const struct kubelet_variables *variables)
+{
+    char text[400];
+
+    for (size_t i = 0; i < variables->n; i++) {
+        if (!utf8_is_valid(variables->items[i].value)) {
+            (void)snprintf(text, sizeof text,
+                           "The value of the environment variable %.*s is not valid UTF-8, so the "
+                           "container runtime cannot pass it on unchanged. Mount it as a file, or "
+                           "store it in base64.",
+                           PRINT_VIEW(variables->items[i].name));
+            pod_event(p, at, true, "InvalidEnvironmentVariableValue", text);
+        }
+    }
+}
+
 /* Of the runtimes, only containerd creates this directory itself. */
 static int make_log_folder(const Cri__CreateContainerRequest *request, struct kvs_error *error)
 {
@@ -505,6 +533,7 @@ int config_container(struct pod *p,
                          error);
     }
     if (err == 0) {
+        warn_of_binary_values(p, at, &environment.variables);
         warn_of_selinux(p, at, ret->config->linux->security_context->selinux_options);
         err = config_resources(p, at, arena, ret->config->linux->resources);
     }

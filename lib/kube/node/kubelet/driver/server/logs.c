@@ -221,6 +221,7 @@ reader_configure(struct reader *r, const struct serve_request *request, struct p
     bool ok;
 
     r->follows = is_on(serve_option(request, "follow"));
+    wanted->follows = r->follows;
     wanted->lines.timestamps = is_on(serve_option(request, "timestamps"));
     wanted->lines.left_bytes = -1;
     ok = option_number(request, "tailLines", &wanted->last_lines) &&

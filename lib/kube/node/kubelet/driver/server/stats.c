@@ -1,5 +1,5 @@
 /* Resource usage of the node, its pods and their containers. It is collected on demand from the
- * runtime and the system. */
+ * system, and from the runtime where only that knows it. */
 #include <stdio.h>
 #include <string.h>
 
@@ -21,7 +21,7 @@
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 
 enum {
-    PID_MS = 10 * 1000, /* one stuck sandbox must not hold back the usage of all pods */
+    PATIENCE_MS = 8 * 1000, /* one stuck sandbox must not hold back the usage of all pods */
     NS_PER_MS = 1000000,
     TREE_KEPT_MS = 60 * 1000,
     PID_KEPT_MS = 3600 * 1000,
@@ -29,9 +29,10 @@ enum {
 
 typedef int stats_write_fn(struct buf *to, const struct kubelet_node_usage *node);
 
-/* One collection. Without disks and networks, only the cgroups may follow the first step:
+/* One collection. CPU and memory usually need only the first step.
  *
- *   container CPU and memory -> sandbox pids -> image file system -> disks, on a worker thread */
+ *   cgroups, on a worker thread -> the runtime, for each pod -> image file system -> disks, on a
+ * worker thread */
 struct measuring {
     struct kubelet *kubelet;
     struct rpc_call *call;
@@ -39,19 +40,26 @@ struct measuring {
     stats_write_fn *write;
     stats_done_fn *done; /* set instead of `call` */
     bool with_disks;
-    bool with_cgroups;
+    bool with_io;
     bool with_pressure; /* only with disks */
     struct arena arena;
     struct kubelet_node_usage node;
+    const char *system_paths[2]; /* the cgroups of node.system; NULL: none */
     const char *image_path;
-    int *pids; /* of the pods' sandboxes; 0: unknown, or on the host network */
+    struct sandbox *sandboxes; /* one for each pod */
+    uint64_t began_ns;
     unsigned n_asked;
+    unsigned n_answered; /* of the requests for statistics */
+    unsigned n_failed;
     struct loop_work work;
 };
 
-struct asked_sandbox {
+struct sandbox {
     struct measuring *measuring;
-    size_t pod;
+    struct kubelet_pod_usage *pod;
+    const char *id;
+    bool hangs;
+    int pid; /* 0: unknown, or on the host network */
 };
 
 static const char *keep(struct measuring *m, const char *text)
@@ -61,45 +69,18 @@ static const char *keep(struct measuring *m, const char *text)
 
 /* --- gathering -------------------------------------------------------------------------------- */
 
-static const Cri__ContainerStats *find_stats(const Cri__ListContainerStatsResponse *all,
-                                             const char *id)
-{
-    for (size_t i = 0; i < all->n_stats; i++) {
-        if (strcmp(all->stats[i]->attributes->id, id) == 0) {
-            return all->stats[i];
-        }
-    }
-    return NULL;
-}
-
-static struct kubelet_usage usage_of(const Cri__ContainerStats *stats)
-{
-    return (struct kubelet_usage){.at_ms = stats->cpu->timestamp / NS_PER_MS,
-                                  .cpu_ns = stats->cpu->usage_core_nano_seconds->value,
-                                  .used_bytes = stats->memory->usage_bytes->value,
-                                  .working_bytes = stats->memory->working_set_bytes->value,
-                                  .rss_bytes = stats->memory->rss_bytes->value};
-}
-
 /* Copies strings, because the pod may be gone when the result is written. */
 static void gather_container(struct measuring *m,
                              const struct pod *p,
                              const struct kubelet_container *c,
-                             const Cri__ContainerStats *stats,
                              struct kubelet_container_usage *to)
 {
     char logs[PATH_BYTES];
 
-    *to = (struct kubelet_container_usage){
-        .name = keep(m, c->name),
-        .id = keep(m, c->run.id),
-        .image = keep(m, c->image),
-        .began_ms = c->run.started_ms,
-        .usage = usage_of(stats),
-        .written = {.used_bytes = stats->writable_layer->used_bytes->value,
-                    .inodes_used = stats->writable_layer->inodes_used->value,
-                    .is_known = true}};
-    kubelet_usage_rate(&p->kubelet->measured, to->id, &to->usage);
+    *to = (struct kubelet_container_usage){.name = keep(m, c->name),
+                                           .id = keep(m, c->run.id),
+                                           .image = keep(m, c->image),
+                                           .began_ms = c->run.started_ms};
     if (m->with_disks) {
         (void)path_format(logs, sizeof logs, "%s/%s_%s_%s/%s", p->kubelet->options.log_dir,
                           p->worker->namespace, p->worker->name, p->worker->uid, c->name);
@@ -123,15 +104,15 @@ static void gather_volumes(struct measuring *m, const struct pod *p, struct kube
             to->volumes[to->n_volumes++] = (struct kubelet_volume_usage){
                 .name = keep(m, name.data),
                 .path = keep(m, path),
+                .claim = claims_is(volume)
+                             ? keep(m, kubelet_claim_name(pod_object(p), volume, &m->arena).data)
+                             : NULL,
                 .is_elsewhere = own_volume_is_in_memory(volume) || claims_is(volume)};
         }
     }
 }
 
-static void gather_pod(struct measuring *m,
-                       const struct pod *p,
-                       const Cri__ListContainerStatsResponse *all,
-                       struct kubelet_pod_usage *to)
+static void gather_pod(struct measuring *m, const struct pod *p, struct kubelet_pod_usage *to)
 {
     const struct kubelet_worker *w = p->worker;
 
@@ -143,14 +124,9 @@ static void gather_pod(struct measuring *m,
     to->containers = arena_calloc(&m->arena, w->n_containers, sizeof *to->containers);
     for (size_t i = 0; i < w->n_containers; i++) {
         const struct kubelet_container *c = &w->containers[i];
-        const Cri__ContainerStats *stats =
-            c->state == KUBELET_RUNNING && c->run.id != NULL ? find_stats(all, c->run.id) : NULL;
 
-        if (stats != NULL && stats->cpu->timestamp > 0) {
-            struct kubelet_container_usage *found = &to->containers[to->n_containers++];
-
-            gather_container(m, p, c, stats, found);
-            kubelet_usage_add(&to->usage, &found->usage);
+        if (c->state == KUBELET_RUNNING && c->run.id != NULL) {
+            gather_container(m, p, c, &to->containers[to->n_containers++]);
         }
     }
     if (m->with_disks && to->n_containers > 0) {
@@ -160,14 +136,27 @@ static void gather_pod(struct measuring *m,
         folder_path(p, hosts, "/etc-hosts");
         to->hosts_path = keep(m, hosts);
     }
-    if ((m->with_cgroups || m->with_pressure) &&
-        config_cgroup_path(p, &m->arena, &to->cgroup_path) != 0) {
+    if (config_cgroup_path(p, &m->arena, &to->cgroup_path) != 0) {
         to->cgroup_path = NULL;
     }
 }
 
-/* Skips pods without a running container. */
-static void gather(struct measuring *m, const Cri__ListContainerStatsResponse *all)
+static void gather_system(struct measuring *m)
+{
+    char path[PATH_BYTES];
+
+    m->system_paths[0] = cgroup_tree_own_path(path) ? keep(m, path) : NULL;
+    m->system_paths[1] = cgroups_path_of_all(m->kubelet, path) ? keep(m, path) : NULL;
+    m->node.system[0] =
+        (struct kubelet_container_usage){.name = "kubelet", .began_ms = m->node.began_ms};
+    m->node.system[1] =
+        (struct kubelet_container_usage){.name = "pods", .began_ms = m->node.began_ms};
+    machine_processes(&m->node.used_pids, &m->node.max_pids);
+    m->node.used_pids = m->node.max_pids - m->node.used_pids;
+}
+
+/* Skips pods without a running container. The runtime does not know supervised ones. */
+static void gather(struct measuring *m)
 {
     struct kubelet *k = m->kubelet;
     struct kubelet_node_usage *to = &m->node;
@@ -177,29 +166,82 @@ static void gather(struct measuring *m, const Cri__ListContainerStatsResponse *a
                                       .cpus = k->node.machine.cpus,
                                       .memory_bytes = k->node.machine.memory_bytes,
                                       .began_ms = machine_began_ms()};
-    if (!m->with_disks) {
-        machine_swap(&to->swap_bytes, &to->swap_free_bytes);
-        m->with_cgroups = to->swap_bytes > 0;
-    }
+    machine_paging(&to->cgroup);
     machine_usage(&to->usage);
     to->usage.at_ms = kubelet_now_ms(k);
-    kubelet_usage_rate(&k->measured, "", &to->usage);
+    m->began_ns = clock_ns(clock_system());
+    if (m->with_disks) {
+        gather_system(m);
+    }
     LIST_FOREACH(it, &k->pods)
     {
         n++;
     }
     to->pods = arena_calloc(&m->arena, n, sizeof *to->pods);
-    m->pids = arena_calloc(&m->arena, n, sizeof *m->pids);
+    m->sandboxes = arena_calloc(&m->arena, n, sizeof *m->sandboxes);
     LIST_FOREACH(it, &k->pods)
     {
+        const struct pod *p = list_entry(it, struct pod, node);
         struct kubelet_pod_usage *pod = &to->pods[to->n_pods];
 
-        gather_pod(m, list_entry(it, struct pod, node), all, pod);
-        to->n_pods += pod->n_containers > 0;
+        if (p->process == NULL) {
+            gather_pod(m, p, pod);
+            m->sandboxes[to->n_pods] = (struct sandbox){.measuring = m,
+                                                        .pod = pod,
+                                                        .id = keep(m, p->worker->sandbox_id),
+                                                        .hangs = p->hangs};
+            to->n_pods += pod->n_containers > 0;
+        }
     }
 }
 
 /* --- responses -------------------------------------------------------------------------------- */
+
+/* Drops the containers that could not be measured. A pod's own cgroup also counts its sandbox, and
+ * what its earlier containers have used or left in memory. */
+static void finish_pod(struct measuring *m, struct kubelet_pod_usage *pod)
+{
+    bool has_own = pod->usage.at_ms > 0;
+    size_t n = 0;
+
+    for (size_t i = 0; i < pod->n_containers; i++) {
+        struct kubelet_container_usage c = pod->containers[i];
+
+        if (c.usage.at_ms > 0) {
+            kubelet_usage_rate(&m->kubelet->measured, c.id, &c.usage);
+            pod->containers[n++] = c;
+        }
+    }
+    pod->n_containers = n;
+    if (has_own) {
+        kubelet_usage_rate(&m->kubelet->measured, pod->uid, &pod->usage);
+    }
+    for (size_t i = 0; i < n && !has_own; i++) {
+        kubelet_usage_add(&pod->usage, &pod->containers[i].usage);
+    }
+}
+
+static void finish(struct measuring *m)
+{
+    struct kubelet_node_usage *node = &m->node;
+    size_t n = 0;
+
+    kubelet_usage_rate(&m->kubelet->measured, "", &node->usage);
+    for (size_t i = 0; i < ARRAY_LEN(node->system); i++) {
+        if (node->system[i].usage.at_ms > 0) {
+            kubelet_usage_rate(&m->kubelet->measured, node->system[i].name, &node->system[i].usage);
+        }
+    }
+    for (size_t i = 0; i < node->n_pods; i++) {
+        finish_pod(m, &node->pods[i]);
+        if (node->pods[i].usage.at_ms > 0) {
+            node->pods[n++] = node->pods[i];
+        }
+    }
+    node->n_pods = n;
+    node->is_incomplete = m->n_failed > 0;
+    node->runtime_is_silent = m->n_failed > 0 && m->n_answered == 0;
+}
 
 static void measuring_free(struct measuring *m)
 {
@@ -207,22 +249,13 @@ static void measuring_free(struct measuring *m)
     kvs_free(m);
 }
 
-static void measuring_fail(struct measuring *m, enum rpc_status status, const char *text)
-{
-    if (m->done != NULL) {
-        m->done(m->kubelet, NULL);
-    } else {
-        rpc_fail(m->call, status, text);
-    }
-    measuring_free(m);
-}
-
 static void reply(struct measuring *m)
 {
     BUF(body);
 
+    finish(m);
     if (m->done != NULL) {
-        m->done(m->kubelet, &m->node);
+        m->done(m->kubelet, m->kubelet->stopping ? NULL : &m->node);
         measuring_free(m);
         return;
     }
@@ -291,8 +324,18 @@ static void read_cgroups(struct loop_work *work)
     struct measuring *m = container_of(work, struct measuring, work);
 
     for (size_t i = 0; i < m->node.n_pods; i++) {
+        int64_t at_ms =
+            m->node.usage.at_ms + (int64_t)((clock_ns(clock_system()) - m->began_ns) / NS_PER_MS);
+
         if (m->node.pods[i].cgroup_path != NULL) {
-            cgroup_tree_measure(&m->node.pods[i], m->with_cgroups, m->with_pressure, &m->arena);
+            cgroup_tree_measure_pod(&m->node.pods[i], at_ms, m->with_io, m->with_pressure,
+                                    &m->arena);
+        }
+    }
+    for (size_t i = 0; i < ARRAY_LEN(m->system_paths); i++) {
+        if (m->system_paths[i] != NULL) {
+            cgroup_tree_measure(m->system_paths[i], m->node.usage.at_ms, m->with_pressure,
+                                &m->node.system[i]);
         }
     }
 }
@@ -313,30 +356,26 @@ static void read_disks(struct loop_work *work)
     }
     for (size_t i = 0; i < m->node.n_pods; i++) {
         disks_tree(m->node.pods[i].hosts_path, &m->node.pods[i].hosts);
-        if (m->pids[i] > 0) {
-            disks_links(m->pids[i], &m->arena, &m->node.pods[i].links);
+        if (m->sandboxes[i].pid > 0) {
+            disks_links(m->sandboxes[i].pid, &m->arena, &m->node.pods[i].links);
         }
     }
-    read_cgroups(work);
     each_tree(m, read_tree);
 }
 
-static void files_read(struct loop_work *work)
+static void disks_read(struct loop_work *work)
 {
     struct measuring *m = container_of(work, struct measuring, work);
     struct kubelet *k = m->kubelet;
 
-    if (m->with_disks) {
-        each_tree(m, remember_tree);
-    }
+    each_tree(m, remember_tree);
     reply(m);
     kubelet_end_work(k);
 }
 
-static void read_files(struct measuring *m)
+static void submit(struct measuring *m, struct loop_work work)
 {
-    m->work =
-        (struct loop_work){.run = m->with_disks ? read_disks : read_cgroups, .done = files_read};
+    m->work = work;
     if (m->kubelet->stopping || loop_work_submit(m->kubelet->loop, &m->work) != 0) {
         reply(m);
     } else {
@@ -355,7 +394,7 @@ static void images_known(void *ctx, const struct cri_result *result)
         m->node.images.is_known = true;
     }
     each_tree(m, recall_tree);
-    read_files(m);
+    submit(m, (struct loop_work){.run = read_disks, .done = disks_read});
 }
 
 static void sandbox_done(struct measuring *m)
@@ -364,7 +403,9 @@ static void sandbox_done(struct measuring *m)
     if (--m->n_asked > 0) {
         return;
     }
-    if (m->done != NULL) { /* eviction measures the image file system itself */
+    if (!m->with_disks || m->kubelet->stopping) {
+        reply(m);
+    } else if (m->done != NULL) { /* eviction measures the image file system itself */
         images_known(m, &(struct cri_result){0});
     } else {
         runtime_call(m->kubelet, CRI_IMAGE_FS, NULL, images_known, m);
@@ -389,39 +430,88 @@ static int pid_in(const Cri__PodSandboxStatusResponse *info)
 
 static void sandbox_told(void *ctx, const struct cri_result *result)
 {
-    const struct asked_sandbox *asked = ctx;
-    struct measuring *m = asked->measuring;
-    int pid = pid_in(result->answer);
+    struct sandbox *s = ctx;
+    struct measuring *m = s->measuring;
 
-    m->pids[asked->pod] = pid;
-    if (pid > 0) {
-        kube_answer_cache_put(&m->kubelet->measured, view_str(m->node.pods[asked->pod].sandbox_id),
-                              view_make(&pid, sizeof pid),
+    s->pid = pid_in(result->answer);
+    if (s->pid > 0) {
+        kube_answer_cache_put(&m->kubelet->measured, view_str(s->id),
+                              view_make(&s->pid, sizeof s->pid),
                               (uint64_t)m->node.usage.at_ms + PID_KEPT_MS);
     }
     sandbox_done(m);
 }
 
 /* A sandbox's pid does not change, so it is cached. */
-static void find_sandbox(struct measuring *m, size_t pod)
+static void find_sandbox(struct measuring *m, struct sandbox *s)
 {
-    const char *id = m->node.pods[pod].sandbox_id;
-    struct asked_sandbox *asked;
     struct kvs_view known;
 
-    if (id[0] == '\0' || m->done != NULL) { /* eviction needs no network usage */
+    if (s->pod->sandbox_id[0] == '\0' || m->done != NULL) { /* eviction needs no network usage */
         return;
     }
-    if (kube_answer_cache_get(&m->kubelet->measured, view_str(id), (uint64_t)m->node.usage.at_ms,
+    if (kube_answer_cache_get(&m->kubelet->measured, view_str(s->id), (uint64_t)m->node.usage.at_ms,
                               &known)) {
-        memcpy(&m->pids[pod], known.data, sizeof m->pids[pod]);
-        return;
+        memcpy(&s->pid, known.data, sizeof s->pid);
+    } else if (!s->hangs) {
+        m->n_asked++;
+        cri_call(m->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(s->id, true), PATIENCE_MS,
+                 sandbox_told, s);
     }
-    asked = arena_calloc(&m->arena, 1, sizeof *asked);
-    *asked = (struct asked_sandbox){m, pod};
-    m->n_asked++;
-    cri_call(m->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(id, true), PID_MS, sandbox_told,
-             asked);
+}
+
+static void take_stats(const Cri__ContainerStats *stats, struct kubelet_container_usage *to)
+{
+    to->written = (struct kubelet_disk){.used_bytes = stats->writable_layer->used_bytes->value,
+                                        .inodes_used = stats->writable_layer->inodes_used->value,
+                                        .is_known = true};
+    if (to->usage.at_ms == 0) {
+        to->usage = (struct kubelet_usage){.at_ms = stats->cpu->timestamp / NS_PER_MS,
+                                           .cpu_ns = stats->cpu->usage_core_nano_seconds->value,
+                                           .used_bytes = stats->memory->usage_bytes->value,
+                                           .working_bytes = stats->memory->working_set_bytes->value,
+                                           .rss_bytes = stats->memory->rss_bytes->value};
+    }
+}
+
+static void stats_told(void *ctx, const struct cri_result *result)
+{
+    const struct sandbox *s = ctx;
+    struct measuring *m = s->measuring;
+    const Cri__ListContainerStatsResponse *all = result->answer;
+
+    for (size_t i = 0; all != NULL && i < all->n_stats; i++) {
+        for (size_t j = 0; j < s->pod->n_containers; j++) {
+            if (strcmp(all->stats[i]->attributes->id, s->pod->containers[j].id) == 0) {
+                take_stats(all->stats[i], &s->pod->containers[j]);
+            }
+        }
+    }
+    if (all == NULL) {
+        failure_note(m->kubelet, "FailedRuntimeCall", "ListContainerStats", result->text);
+    }
+    m->n_answered += all != NULL;
+    m->n_failed += all == NULL;
+    sandbox_done(m);
+}
+
+/* Only the runtime knows the writable layers, and containers that have no cgroup on the node. It is
+ * asked about each pod, because one shim that hangs would hold back a list of all. */
+static void find_stats(struct measuring *m, struct sandbox *s)
+{
+    uint32_t limit_ms = m->kubelet->settings.runtime_request_ms;
+    bool is_needed = m->with_disks;
+
+    for (size_t i = 0; i < s->pod->n_containers; i++) {
+        is_needed = is_needed || s->pod->containers[i].usage.at_ms == 0;
+    }
+    if (is_needed && s->hangs) {
+        m->n_failed++;
+    } else if (is_needed) {
+        m->n_asked++;
+        cri_call(m->kubelet->cri, CRI_LIST_STATS, CRI_STATS_OF(s->id),
+                 limit_ms < PATIENCE_MS ? limit_ms : PATIENCE_MS, stats_told, s);
+    }
 }
 
 static void volume_told(void *ctx)
@@ -446,35 +536,30 @@ static void find_volumes(struct measuring *m, struct kubelet_pod_usage *pod)
 
 /* --- requests --------------------------------------------------------------------------------- */
 
-static void measured(void *ctx, const struct cri_result *result)
+static void cgroups_read(struct loop_work *work)
 {
-    struct measuring *m = ctx;
+    struct measuring *m = container_of(work, struct measuring, work);
+    struct kubelet *k = m->kubelet;
 
-    if (m->kubelet->stopping) {
-        measuring_fail(m, RPC_UNAVAILABLE, "the kubelet is stopping");
-    } else if (result->answer == NULL && m->done != NULL) {
-        measuring_fail(m, RPC_UNAVAILABLE, "");
-    } else if (result->answer == NULL) {
-        serve_text(m->call, 500, "cannot get container stats from the runtime: %s", result->text);
-        measuring_free(m);
-    } else {
-        gather(m, result->answer);
-        if (!m->with_disks && !m->with_cgroups) {
-            reply(m);
-        } else if (!m->with_disks) {
-            read_files(m);
-        } else {
-            m->n_asked = 1; /* held until the loop has ended */
-            for (size_t i = 0; i < m->node.n_pods; i++) {
-                find_sandbox(m, i);
-                find_volumes(m, &m->node.pods[i]);
-            }
-            sandbox_done(m);
+    m->n_asked = 1; /* held until the loop has ended */
+    for (size_t i = 0; i < m->node.n_pods && !k->stopping; i++) {
+        find_stats(m, &m->sandboxes[i]);
+        if (m->with_disks) {
+            find_sandbox(m, &m->sandboxes[i]);
+            find_volumes(m, &m->node.pods[i]);
         }
     }
+    sandbox_done(m);
+    kubelet_end_work(k);
 }
 
-enum depth { CPU_AND_MEMORY, WITH_DISKS, WITH_CGROUPS };
+static void begin(struct measuring *m)
+{
+    gather(m);
+    submit(m, (struct loop_work){.run = read_cgroups, .done = cgroups_read});
+}
+
+enum depth { CPU_AND_MEMORY, WITH_DISKS, WITH_IO };
 
 static void
 measure(const struct serve_request *r, const char *type, enum depth depth, stats_write_fn *write)
@@ -485,11 +570,11 @@ measure(const struct serve_request *r, const char *type, enum depth depth, stats
     m->call = r->call;
     m->type = type;
     m->with_disks = depth >= WITH_DISKS;
-    m->with_cgroups = depth == WITH_CGROUPS;
+    m->with_io = depth == WITH_IO;
     m->with_pressure =
         m->with_disks && kube_gates_is_on(&r->kubelet->settings.gates, KUBE_GATE_KubeletPSI);
     m->write = write;
-    runtime_call(r->kubelet, CRI_LIST_STATS, NULL, measured, m);
+    begin(m);
 }
 
 void stats_collect(struct kubelet *k, bool with_disks, stats_done_fn *done)
@@ -499,14 +584,15 @@ void stats_collect(struct kubelet *k, bool with_disks, stats_done_fn *done)
     m->kubelet = k;
     m->with_disks = with_disks;
     m->done = done;
-    runtime_call(k, CRI_LIST_STATS, NULL, measured, m);
+    begin(m);
 }
 
 static int write_resource(struct buf *to, const struct kubelet_node_usage *node)
 {
     kubelet_usage_resource(to, node);
     metrics_gauge(to, "scrape_error",
-                  "1 if there was an error while getting container metrics, 0 otherwise", 0);
+                  "1 if there was an error while getting container metrics, 0 otherwise",
+                  node->is_incomplete);
     return 0;
 }
 
@@ -554,7 +640,7 @@ void serve_metrics(const struct serve_request *r)
     } else if (strcmp(which, "resource") == 0) {
         measure(r, METRICS_TYPE, CPU_AND_MEMORY, write_resource);
     } else if (strcmp(which, "cadvisor") == 0) {
-        measure(r, METRICS_TYPE, WITH_CGROUPS, write_cadvisor);
+        measure(r, METRICS_TYPE, WITH_IO, write_cadvisor);
     } else if (strcmp(which, "probes") == 0) {
         serve_page(r, probes_metrics);
     } else if (strcmp(which, "slis") == 0) {

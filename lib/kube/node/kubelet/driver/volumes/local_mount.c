@@ -4,34 +4,13 @@
 #include <sys/mount.h>
 #include <sys/statvfs.h>
 
-#include "base/attr.h"
+#include "base/mount_flags.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/volumes/local_device.h"
 
 #define LOCAL_VOLUMES "/volumes/kubernetes.io~local-volume/"
-#define ACCESS_TIMES  (MS_NOATIME | MS_RELATIME | MS_STRICTATIME)
-
-static const struct {
-    const char *name;
-    unsigned long set;
-    unsigned long clear;
-} options[] = {
-    {"defaults", 0, 0},
-    {"ro", MS_RDONLY, 0},
-    {"rw", 0, MS_RDONLY},
-    {"noexec", MS_NOEXEC, 0},
-    {"exec", 0, MS_NOEXEC},
-    {"nosuid", MS_NOSUID, 0},
-    {"suid", 0, MS_NOSUID},
-    {"nodev", MS_NODEV, 0},
-    {"dev", 0, MS_NODEV},
-    {"noatime", MS_NOATIME, ACCESS_TIMES},
-    {"relatime", MS_RELATIME, ACCESS_TIMES},
-    {"strictatime", MS_STRICTATIME, ACCESS_TIMES},
-    {"nodiratime", MS_NODIRATIME, 0},
-};
 
 static void report(struct pod *p, struct kvs_view option, const char *what)
 {
@@ -47,17 +26,14 @@ static void take_options(struct pod *p, const char *list, unsigned long *flags)
     struct kvs_view name;
 
     while (view_next_item(&list, &name)) {
-        size_t i = 0;
+        unsigned long alone = 0;
 
-        while (i < ARRAY_LEN(options) && !view_equal_str(name, options[i].name)) {
-            i++;
-        }
-        if (i == ARRAY_LEN(options)) {
+        if (!mount_flags_apply(name, &alone)) {
             report(p, name, "has no effect on a local directory");
             continue;
         }
-        *flags = (*flags & ~options[i].clear) | options[i].set;
-        if ((options[i].set & (MS_NOEXEC | MS_NOSUID | MS_NODEV)) != 0) {
+        (void)mount_flags_apply(name, flags);
+        if ((alone & (MS_NOEXEC | MS_NOSUID | MS_NODEV)) != 0) {
             report(p, name,
                    "is set on the node, but a runtime such as crun clears it in containers");
         }
