@@ -163,6 +163,9 @@ SET ?= conformance
 conformance: build ## run Kubernetes' end-to-end tests on keelson start: make conformance SUITE=FOLDER (root; slow)
 	@test/conformance/run --bin $(BUILD)/bin --suite $(SUITE) --set $(SET) --report $(BUILD)/conformance-$(SET)
 
+shim-suites: build ## run critest and containerd's tests with its shim and with ours: make shim-suites SUITE=FOLDER (root)
+	@test/shim/suites --shim $(BUILD)/bin/containerd-shim-keelson-v1 --suite $(SUITE) --report $(BUILD)/shim-suites
+
 envtest: build ## run controller-runtime's tests on our programs: make envtest SUITE=FOLDER (root)
 	@test/envtest/run --bin $(BUILD)/bin --suite $(SUITE) --report $(BUILD)/envtest
 
@@ -281,7 +284,7 @@ need-deps-%:
 	@tools/deps --check $* >$(BUILD)/deps-$*.log || { cat $(BUILD)/deps-$*.log; tools/deps $*; }
 
 # `build` alone does not install what tests need.
-conformance envtest kubectl-tests manifests etcd-tests vm ipvs wireguard mixed compare kubeadm sidebyside previews bench million imports: need-deps
+conformance shim-suites envtest kubectl-tests manifests etcd-tests vm ipvs wireguard mixed compare kubeadm sidebyside previews bench million imports: need-deps
 
 ROUNDS ?= 3
 

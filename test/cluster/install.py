@@ -12,6 +12,7 @@ from oci_archive import libraries
 
 PROGRAMS = ("keelson", "keelson-cni", "kube-apiserver", "kube-controller-manager", "kube-dns", "kube-proxy", "kube-scheduler",
             "kubelet", "kvctl", "kvstored")
+SHIM = "containerd-shim-keelson-v1"
 PACKAGES = ("keelson", "kvstored", "kvctl")
 
 
@@ -19,6 +20,8 @@ def from_build(machine: Machine, build: str) -> None:
     """For development: copies a build directory's programs and data, and the included runtime, to /usr/local."""
     files = {f"bin/{name}": f"{build}/bin/{name}" for name in PROGRAMS if os.path.exists(f"{build}/bin/{name}")}
     files |= {f"libexec/keelson/{name}": f"{RUNTIME_FOLDER}/programs/{name}" for name in RUNTIME}
+    if os.path.exists(f"{build}/bin/{SHIM}"):
+        files[f"libexec/keelson/{SHIM}"] = f"{build}/bin/{SHIM}"
     for library in {library for program in files.values() for library in libraries(program)}:
         if machine.init_system == "busybox":
             machine.copy_in(library, library)

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from bundle import RUNTIME, RUNTIME_FOLDER
 from cluster.caller import PAGE
 from cluster.cluster import DATA, Cluster, eventually, keelson, refused, until
+from cluster.install import SHIM
 from cluster.machines import Machine
 from cluster.processes import process, processes
 from cluster.scene import IMAGE, SERVE
@@ -95,7 +96,8 @@ def case_short_runtime(c: Cluster) -> None:
     server = c.new_machine("s1")
     add_runtime(server, "/opt/mine")
     for text, cause in (("runtimeHandlers: {a: /absent}", "not the absolute path"), ("runtimeHandlers: {A: /opt/mine}", "lower"),
-                        ("defaultRuntime: kata", "no handler kata"), ("runtimeEndpoint: unix:///absent", "no container runtime")):
+                        ("defaultRuntime: kata", "no handler kata"), ("runtimeEndpoint: unix:///absent", "no container runtime"),
+                        ("shim: conmon", "neither containerd nor keelson")):
         server.write("/root/bad.yaml", text)
         refused(server, cause, "init", "--config=/root/bad.yaml")
     server.write("/etc/keelson/config.yaml", "runtimeHandlers: {mine: /opt/mine}\ndefaultRuntime: mine\n")
@@ -130,7 +132,10 @@ def add_pods(c: Cluster, *names: str, metadata: dict | None = None, container: d
 def case_shared_shims(c: Cluster) -> None:
     server = c.new_machine("s1")
     c.found(server, "init", "--disable=ingress", "--disable=dns")
-    assert "--pods-per-shim=32" in process(server, "kubelet").arguments
+    assert len(add_pods(c, "one", "other")) == 2
+    c.kubectl("delete", "pods", "one", "other")
+    until(lambda: not [each for each in processes(server) if "containerd-shim" in each.name], "the end of their shims")
+    keelson(server, "init", "--extra-config=kubelet.pods-per-shim=32")
     shared = add_pods(c, "first")
     arguments = process(server, "containerd-shim-runc-v2").arguments
     wish = {"annotations": {"io.containerd.runc.v2.group": arguments[arguments.index("-id") + 1]}}
@@ -160,6 +165,35 @@ def case_shared_shims(c: Cluster) -> None:
     assert not [each for each in processes(server) if each.in_pod or "containerd" in each.name]
 
 
+def case_changing_the_shim(c: Cluster) -> None:
+    """Running pods keep the shim that they have."""
+    def choose(shim: str, pod: str) -> str:
+        server.write("/etc/keelson/config.yaml", f"shim: {shim}\n")
+        keelson(server, "init")
+        pids = add_pods(c, pod)
+        return next(each.name for each in processes(server) if each.pid in pids)
+
+    server = c.new_machine("s1")
+    c.found(server, "init", "--disable=ingress", "--disable=dns")
+    assert choose("containerd", "theirs") == "containerd-shim-runc-v2"
+    assert choose("keelson", "ours") == SHIM
+    before = shims_of(server)
+    server.sh(f"cp -RL {DATA}/programs/current /root/older && rm /root/older/libexec/keelson/{SHIM}")
+    refused(server, "lacks Keelson's shim", "upgrade", "/root/older")
+    assert choose("containerd", "again") == "containerd-shim-runc-v2"
+    refused(server, "lacks Keelson's shim", "upgrade", "/root/older")
+    assert shims_of(server).items() > before.items()
+    for pod in before:
+        assert c.kubectl("exec", pod, "--", "cat", "/pages/index.html") == PAGE.decode()
+
+    assert choose("keelson", "last") == SHIM
+    server.reboot()
+    until(lambda: len(shims_of(server)) == 4, "the containers")
+    assert {each.name for each in processes(server) if each.pid in shims_of(server).values()} == {SHIM}
+    keelson(server, "reset", "--force")
+    assert not [each for each in processes(server) if each.in_pod or "containerd" in each.name]
+
+
 def case_runtime_of_the_machine(c: Cluster) -> None:
     """The worker has ours, with a runtime that the server lacks."""
     server, worker = c.new_machine("s1"), c.new_machine("w1")
@@ -169,6 +203,8 @@ def case_runtime_of_the_machine(c: Cluster) -> None:
     assert IMAGE in server.run("ctr", "--namespace=k8s.io", "containers", "list")
     assert server.ask("test", "-e", "/run/keelson/containerd.sock").returncode == 1
     refused(server, "keeps its runtime", "init", "--runtime-endpoint=/run/other.sock")
+    server.write("/root/bad.yaml", "shim: keelson")
+    refused(server, "that runtime's own configuration", "init", "--config=/root/bad.yaml")
     c.join(worker, c.invitation(server=False))
     add_runtime(worker, "/usr/local/bin/containerd-shim-runsc-v1")
     assert eventually(lambda: c.get("/apis/node.k8s.io/v1/runtimeclasses/gvisor"))["handler"] == "runsc"

@@ -6,6 +6,8 @@
 
 Nodes start `containerd` and load images with `ctr`. For the other runtimes this file stands in for both: it starts the runtime on
 containerd's socket, with the folders and the pause image of containerd's configuration.
+
+With KEELSON_SHIM, the path of our shim, nodes get the containerd of our packages and that shim instead.
 """
 import json
 import os
@@ -20,6 +22,7 @@ import tomllib
 from typing import Any, NoReturn
 
 SOCKET = "/run/containerd/containerd.sock"
+INCLUDED = "/usr/local/share/keelson/runtime/programs"  # from tools/deps
 DOCKER = "unix:///run/docker.sock"
 STORAGE = "/run/crio-storage"  # a file with the folder of CRI-O's images
 ANY_IMAGE = {"default": [{"type": "insecureAcceptAnything"}]}
@@ -33,8 +36,19 @@ def name_of(folder: str) -> str:
     raise SystemExit(f"{folder} has none of crio, cri-dockerd and containerd")
 
 
+def with_shim(folder: str, shim: str) -> str:
+    """Makes a folder in which the included containerd finds `shim` under the name of its own."""
+    os.makedirs(folder)
+    for program in ("containerd", "ctr", "runc"):
+        os.symlink(f"{INCLUDED}/{program}", f"{folder}/{program}")
+    os.symlink(os.path.abspath(shim), f"{folder}/containerd-shim-runc-v2")
+    return folder
+
+
 def search_path(scratch: str) -> str:
     """The PATH on which nodes find the runtime in the folder KEELSON_RUNTIME, if that is set. `scratch` is the test's folder."""
+    if shim := os.environ.get("KEELSON_SHIM"):
+        return f"{with_shim(f'{scratch}/runtime', shim)}:{os.environ['PATH']}"
     if not os.environ.get("KEELSON_RUNTIME"):
         return os.environ["PATH"]
     folder = os.path.abspath(os.environ["KEELSON_RUNTIME"])

@@ -82,17 +82,24 @@ def _isolate(network: int) -> None:
         subprocess.run(["mount", "--bind", resolvers, "/etc/resolv.conf"], check=True)
 
 
-def with_kubelet(bindir: str, kubelet: str) -> str:
-    """A folder of programs in which `keelson` finds that kubelet."""
+def _without_runtime(bindir: str) -> str:
+    """A folder of the same programs, in which `keelson` looks for the container runtime in the PATH."""
     folder = tempfile.mkdtemp()
     os.mkdir(f"{folder}/bin")
     os.symlink(f"{os.path.realpath(bindir)}/../share", f"{folder}/share")
-    for name in set(os.listdir(bindir)) - {"keelson", "kubelet"}:
+    for name in set(os.listdir(bindir)) - {"keelson"}:
         os.symlink(f"{bindir}/{name}", f"{folder}/bin/{name}")
     shutil.copy(f"{bindir}/keelson", f"{folder}/bin")
-    write_file(f"{folder}/bin/kubelet", OTHER_KUBELET.format(settings=" ".join(real_node.SETTINGS), program=kubelet))
-    os.chmod(f"{folder}/bin/kubelet", 0o755)
     return f"{folder}/bin"
+
+
+def with_kubelet(bindir: str, kubelet: str) -> str:
+    """A folder of programs in which `keelson` finds that kubelet."""
+    folder = _without_runtime(bindir)
+    os.unlink(f"{folder}/kubelet")
+    write_file(f"{folder}/kubelet", OTHER_KUBELET.format(settings=" ".join(real_node.SETTINGS), program=kubelet))
+    os.chmod(f"{folder}/kubelet", 0o755)
+    return folder
 
 
 def run(command: Sequence[str], stdin: str | None = None, check: bool = True) -> str:
@@ -109,7 +116,7 @@ class Started:
 
     def __init__(self, bindir: str, machines: int = 1, images: Sequence[str] = (), flags: Sequence[str] = (),
                  hollow: int = 0) -> None:
-        self.bindir = bindir
+        self.bindir = _without_runtime(bindir) if os.environ.get("KEELSON_SHIM") else bindir
         self.flags = flags
         self.machines = machines
         self.hollow = hollow

@@ -15,9 +15,9 @@ def _below(parent: str, names: str) -> tuple[str, ...]:
 
 KUBERNETES = (*_below("", "addons client/keelson console lib/cluster lib/kube lib/preview packaging proto/kube"),
               *_below("server/", "agent apiserver cloud-controller-manager cni combined controller-manager dashboard dns "
-                      "hollow-nodes images kubelet local-node proxy scheduler"))
+                      "hollow-nodes images kubelet local-node proxy scheduler shim"))
 KUBERNETES_SUITES = _below("test/", "cluster cni conformance console ecosystem envtest growth install installer keelson kube "
-                           "kubectl mixed node peers plan pods preview proxy python-client sidebyside")
+                           "kubectl mixed node peers plan pods preview proxy python-client shim sidebyside")
 STORE_SUITES = _below("test/", "cli clients compat damage embed etcd integration migrate nemesis")
 C_TESTS = _below("test/", "codec fault fuzz sim unit")
 # Only checks that always run read these.

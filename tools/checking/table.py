@@ -74,6 +74,7 @@ NIGHTLY = (
 RELEASE = (
     Check("conformance", "conformance SUITE=$SUITES/e2e", 30, "test/conformance"),
     Check("cluster-conformance", "cluster-conformance SUITE=$SUITES/e2e", 60, "test/conformance"),
+    Check("shim-suites", "shim-suites SUITE=$SUITES/shim", 20, "test/shim"),
     Check("envtest", "envtest SUITE=$SUITES/controller-runtime", 5, "test/envtest"),
     Check("kubectl-tests", "kubectl-tests SUITE=$SUITES/kubectl", 30, "test/kubectl"),
     Check("python-client", "python-client SUITE=$SUITES/python-client", 10, "test/python-client"),

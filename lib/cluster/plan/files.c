@@ -91,7 +91,7 @@ static bool kubelet_chooses_shims(const struct plan_settings *s)
 {
     const char *most = user_flags_get(s->flags, COMPONENT_KUBELET, "pods-per-shim");
 
-    return most != NULL ? strtoul(most, NULL, 10) > 1 : !s->is_local;
+    return most != NULL && strtoul(most, NULL, 10) > 1;
 }
 
 /* clang-format off */
@@ -146,6 +146,8 @@ handler_config(const struct plan_settings *s, const char *name, const char *prog
         "name", name,
         "type", text_quoted(type != NULL ? type : "io.containerd.runc.v2"),
         "is_shim", template_bool(type != NULL),
+        "has_our_shim", template_bool(type == NULL && s->installed.shim != NULL),
+        "shim", s->installed.shim != NULL ? text_quoted(s->installed.shim) : NULL,
         "shares_shims", template_bool(text_is(name, "runc") && kubelet_chooses_shims(s)),
         "program", text_quoted(program),
         "has_slices", template_bool(driver != NULL && text_is(driver, "systemd")),

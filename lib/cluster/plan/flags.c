@@ -377,9 +377,6 @@ static void kubelet_flags(const struct line *l)
     if (plan_ends_pods_at_shutdown(s)) {
         set(l, ARGS("config", GENERATED("kubelet.yaml")));
     }
-    if (plan_count(s, COMPONENT_CONTAINERD) > 0) {
-        set(l, ARGS("pods-per-shim", "32"));
-    }
     /* A worker gets this certificate once its kubelet has registered the node's address. */
     if (s->installed.has_kubelet_certificate) {
         set(l, ARGS(

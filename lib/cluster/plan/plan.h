@@ -10,6 +10,7 @@
 
 #define PLAN_SERVICE_CIDR "10.96.0.0/16"
 #define PLAN_DOMAIN       "cluster.local"
+#define PLAN_SHIM         "containerd-shim-keelson-v1"
 #define PLAN_PAUSE_IMAGE  "docker.io/keelson/pause:1"
 #define PLAN_DNS_IMAGE    "docker.io/keelson/kube-dns:1"
 #define PLAN_COREFILE     "coredns.yaml" /* among the add-ons */
@@ -50,6 +51,7 @@ struct plan_installed {
     const char *proxy_variables; /* for containerd, as lines of NAME=VALUE; NULL: none */
     const char *runtime_socket;  /* of the machine's own runtime; NULL: we run containerd */
     const char *default_handler; /* NULL: runc */
+    const char *shim;            /* the program for handlers like runc; NULL: containerd's own */
     yyjson_mut_val *handlers;    /* {NAME: PROGRAM}, besides runc */
     const char *dns_memory;      /* the request of a DNS pod; NULL or "": 70Mi */
     const char *server_label;    /* the value of the servers' label; NULL: "" */

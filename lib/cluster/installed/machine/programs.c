@@ -11,6 +11,7 @@
 #include "base/checksum.h"
 #include "cluster/installed/machine/labels.h"
 #include "cluster/plan/paths.h"
+#include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 
@@ -57,6 +58,9 @@ const char *programs_find(const char *prefix, const char *name)
             return access(path, X_OK) == 0 ? path : find_in_path(name);
         }
     }
+    if (text_is(name, PLAN_SHIM) && access(path, X_OK) != 0) { /* only a build has it in bin */
+        path = textf("%s/libexec/keelson/%s", prefix, name);
+    }
     return access(path, X_OK) == 0 ? path : NULL;
 }
 
@@ -100,6 +104,9 @@ static yyjson_mut_val *programs_files(const char *prefix)
     for (size_t i = 0; i < ARRAY_LEN(runtime); i++) {
         json_set_str(files, textf("libexec/keelson/%s", runtime[i]),
                      programs_find(prefix, runtime[i]));
+    }
+    if (programs_find(prefix, PLAN_SHIM) != NULL) {
+        json_set_str(files, "libexec/keelson/" PLAN_SHIM, programs_find(prefix, PLAN_SHIM));
     }
     return files;
 }

@@ -123,6 +123,7 @@ static const struct setting {
     {"runtimeEndpoint", SCOPE_MACHINE, runtime_check_endpoint},
     {"runtimeHandlers", SCOPE_MACHINE, runtime_check_handlers},
     {"defaultRuntime", SCOPE_MACHINE, runtime_check_default},
+    {"shim", SCOPE_MACHINE, runtime_check_shim},
     {"podCIDR", SCOPE_FIXED, families_check_pods},
     {"serviceCIDR", SCOPE_FIXED, families_check_services},
     {"clusterDomain", SCOPE_FIXED, check_name},

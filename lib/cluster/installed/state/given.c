@@ -12,6 +12,7 @@ static const struct record_field fields[] = {
     ROW(runtime_endpoint, TEXT, "runtimeEndpoint"),
     ROW(runtime_handlers, ANY, "runtimeHandlers"),
     ROW(default_runtime, TEXT, "defaultRuntime"),
+    ROW(shim, TEXT, "shim"),
     ROW(pod_cidr, TEXT, "podCIDR"),
     ROW(service_cidr, TEXT, "serviceCIDR"),
     ROW(pod_network, TEXT, "podNetwork"),

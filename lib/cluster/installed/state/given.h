@@ -13,6 +13,7 @@ struct given {
     const char *runtime_endpoint;
     yyjson_mut_val *runtime_handlers;
     const char *default_runtime;
+    const char *shim;
     yyjson_mut_val *opens_firewall;
     yyjson_mut_val *http_proxy; /* these three may be given as "" */
     yyjson_mut_val *https_proxy;

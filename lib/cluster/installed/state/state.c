@@ -44,6 +44,7 @@ static const struct record_field fields[] = {
     ROW(runtime_endpoint, TEXT, "runtimeEndpoint"),
     ROW(runtime_handlers, MAP, "runtimeHandlers"),
     ROW(default_runtime, TEXT, "defaultRuntime"),
+    ROW(shim, TEXT, "shim"),
     ROW(opens_firewall, BOOL, "openFirewall"),
     ROW(firewall_rules, MAP, "firewallRules"),
     ROW(data_dir, TEXT, "dataDir"),

@@ -1,0 +1,135 @@
+#include "copy.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "files.h"
+
+enum { PIECE_BYTES = 16 * 1024, PIECES_AT_ONCE = 8, PAUSE_MAX_MS = 1000 };
+
+static void pump(struct copy *c);
+
+void copy_init(struct copy *c, void (*ended)(struct copy *c), void *owner)
+{
+    *c = (struct copy){.own_reader = -1, .ended = ended, .owner = owner};
+}
+
+void copy_stop(struct copy *c)
+{
+    watch_close(&c->from);
+    watch_close(&c->to);
+    files_close(&c->own_reader);
+    timer_stop(&c->timer);
+    buf_fini(&c->unwritten);
+    buf_init(&c->unwritten);
+}
+
+/* The number of bytes that need not be written again. */
+static size_t write_some(const struct copy *c, const void *data, size_t len)
+{
+    ssize_t n = watch_is_open(&c->to) ? write(c->to.fd, data, len) : (ssize_t)len;
+
+    return n >= 0 ? (size_t)n : errno == EAGAIN ? 0 : len;
+}
+
+static bool flush(struct copy *c)
+{
+    size_t n = 1;
+
+    while (c->unwritten.len > 0 && n > 0) {
+        n = write_some(c, c->unwritten.data, c->unwritten.len);
+        buf_consume(&c->unwritten, n);
+    }
+    if (n > 0) {
+        buf_fini(&c->unwritten);
+        buf_init(&c->unwritten);
+    }
+    return n > 0;
+}
+
+static void pump_due(struct timer *t)
+{
+    pump(container_of(t, struct copy, timer));
+}
+
+/* A terminal answers EIO while no process has it open, but one may open it again. */
+static void pump(struct copy *c)
+{
+    static uint8_t piece[PIECE_BYTES];
+
+    for (int i = 0; i < PIECES_AT_ONCE; i++) {
+        ssize_t n;
+        size_t written;
+
+        if (c->fifo != NULL || !flush(c)) {
+            return;
+        }
+        n = read(c->from.fd, piece, sizeof piece);
+        if (n < 0 && (errno == EAGAIN || errno == EIO) && !c->ends_when_empty) {
+            return;
+        }
+        if (n <= 0) {
+            copy_stop(c);
+            c->ended(c);
+            return;
+        }
+        written = write_some(c, piece, (size_t)n);
+        if (written < (size_t)n) {
+            buf_append(&c->unwritten, piece + written, (size_t)n - written);
+        }
+    }
+    timer_start(&c->timer, 0, pump_due); /* other streams and calls get their turn first */
+}
+
+static void from_ready(struct watch *w)
+{
+    pump(container_of(w, struct copy, from));
+}
+
+static void to_ready(struct watch *w)
+{
+    pump(container_of(w, struct copy, to));
+}
+
+void copy_start(struct copy *c, int from, int to)
+{
+    watch_open(&c->from, from, from_ready);
+    watch_open(&c->to, to, to_ready);
+    timer_start(&c->timer, 0, pump_due);
+}
+
+/* containerd opens its end at its own pace. Data would be lost if the FIFO were written and closed
+ * before that. If it has been removed, the output is dropped. */
+static void open_fifo(struct timer *t)
+{
+    struct copy *c = container_of(t, struct copy, timer);
+    int fd = open(c->fifo, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+
+    if (fd < 0 && errno != ENOENT) {
+        c->pause_ms = c->pause_ms < PAUSE_MAX_MS ? 2 * c->pause_ms + 1 : c->pause_ms;
+        timer_start(t, c->pause_ms, open_fifo);
+        return;
+    }
+    if (fd >= 0) {
+        watch_open(&c->to, fd, to_ready);
+        c->own_reader = open(c->fifo, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    }
+    c->fifo = NULL;
+    timer_start(t, 0, pump_due);
+}
+
+void copy_start_to_fifo(struct copy *c, int from, const char *fifo)
+{
+    c->fifo = fifo;
+    watch_open(&c->from, from, from_ready);
+    open_fifo(&c->timer);
+}
+
+void copy_finish(struct copy *c)
+{
+    c->ends_when_empty = true;
+    if (copy_runs(c) && c->fifo == NULL) {
+        timer_start(&c->timer, 0, pump_due);
+    }
+}
