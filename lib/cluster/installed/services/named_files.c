@@ -6,16 +6,63 @@
 
 #include "cluster/installed/services/accounts.h"
 #include "cluster/installed/services/flag_paths.h"
+#include "cluster/installed/state/record.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/user_flags.h"
 #include "cluster/script/files.h"
 #include "kube/access/pki/pin.h"
 
-/* {PATH: {sum, created}}: what this machine last had in common with the cluster. */
+/* A struct receipt for each path. */
 #define RECEIVED HOST_GENERATED "/received-files"
 
 /* Twice in base64, this fits into a Secret. */
 enum { BYTES_MAX = 400 << 10 };
+
+/* An entry of the cluster's `files`. */
+struct named_file {
+    const char *version;
+    const char *component;
+    yyjson_mut_val *content; /* in base64; that of a server's file is among the keys instead */
+    bool is_public;
+    bool is_on_trial;
+};
+
+/* What this machine last had in common with the cluster. */
+struct receipt {
+    const char *sum;
+    bool was_created;
+};
+
+static const struct record_field file_fields[] = {
+    RECORD_FIELD(struct named_file, version, RECORD_TEXT, "version"),
+    RECORD_FIELD(struct named_file, component, RECORD_TEXT, "component"),
+    RECORD_FIELD(struct named_file, content, RECORD_ANY, "content"),
+    RECORD_FIELD(struct named_file, is_public, RECORD_BOOL, "public"),
+    RECORD_FIELD(struct named_file, is_on_trial, RECORD_BOOL, "onTrial"),
+    {0},
+};
+
+static const struct record_field receipt_fields[] = {
+    RECORD_FIELD(struct receipt, sum, RECORD_TEXT, "sum"),
+    RECORD_FIELD(struct receipt, was_created, RECORD_BOOL, "created"),
+    {0},
+};
+
+static struct named_file file_at(yyjson_mut_val *files, const char *path)
+{
+    struct named_file file;
+
+    (void)record_read(file_fields, kube_json_get(files, path), &file);
+    return file;
+}
+
+static struct receipt receipt_at(yyjson_mut_val *received, const char *path)
+{
+    struct receipt receipt;
+
+    (void)record_read(receipt_fields, kube_json_get(received, path), &receipt);
+    return receipt;
+}
 
 struct search {
     struct flag_paths paths;
@@ -97,15 +144,14 @@ static bool is_as_received(yyjson_mut_val *received, const char *path)
 {
     struct kvs_view content = files_read(path);
 
-    return content.data != NULL &&
-           kube_json_is(kube_json_get(received, path), "sum", sum_of(content));
+    return content.data != NULL && text_is(receipt_at(received, path).sum, sum_of(content));
 }
 
 /* In base64; NULL if it is not known. `keys` is NULL on a worker. */
 static const char *
 content_of(const struct cluster_state *cluster, const struct keys *keys, const char *path)
 {
-    yyjson_mut_val *content = kube_json_get(kube_json_get(cluster->files, path), "content");
+    yyjson_mut_val *content = file_at(cluster->files, path).content;
 
     return yyjson_mut_get_str(content != NULL || keys == NULL ? content
                                                               : kube_json_get(keys->files, path));
@@ -121,8 +167,9 @@ struct collection {
 
 static bool collect_file(struct collection *c, enum component_id id, const char *path)
 {
-    yyjson_mut_val *entry = json_copy(kube_json_get(c->cluster->files, path));
-    const char *known = entry == NULL ? NULL : content_of(c->cluster, c->keys, path);
+    yyjson_mut_val *stored = kube_json_get(c->cluster->files, path);
+    struct named_file file = file_at(c->cluster->files, path);
+    const char *known = stored == NULL ? NULL : content_of(c->cluster, c->keys, path);
     const char *content = known;
     struct stat info = {0};
 
@@ -145,18 +192,16 @@ static bool collect_file(struct collection *c, enum component_id id, const char 
     }
     c->n_bytes += strlen(content) / 4 * 3;
     if (known == NULL || !text_is(content, known)) {
-        entry = jsonf("{\"version\":\"%s\",\"public\":%s}", text_hex(keys_random(8)),
-                      (info.st_mode & S_IROTH) != 0 ? "true" : "false");
+        file.version = text_hex(keys_random(8));
+        file.is_public = (info.st_mode & S_IROTH) != 0;
     }
-    json_set(entry, "onTrial", NULL);
-    json_set_str(entry, "component", components[id].name);
+    file.is_on_trial = false;
+    file.component = components[id].name;
+    file.content = components[id].is_for_servers ? NULL : jsonf("%s", text_quoted(content));
     if (components[id].is_for_servers) {
-        json_set(entry, "content", NULL);
         json_set_str(c->secrets, path, content);
-    } else {
-        json_set_str(entry, "content", content);
     }
-    json_set(c->files, path, entry);
+    json_set(c->files, path, record_write(file_fields, stored, &file));
     return true;
 }
 
@@ -187,13 +232,12 @@ static gid_t group_of(const char *component)
 }
 
 /* Its server can read it without further rights. */
-static bool write_file(const char *path, struct kvs_view content, yyjson_mut_val *entry)
+static bool write_file(const char *path, struct kvs_view content, struct named_file file)
 {
-    bool is_public = kube_json_get_bool(entry, "public");
-    gid_t group = is_public ? 0 : group_of(json_str(entry, "component"));
+    gid_t group = file.is_public ? 0 : group_of(file.component);
     mode_t mask = umask(S_IWGRP | S_IWOTH);
     bool ok = files_make_dir(files_parent(path), 0755) &&
-              files_write(path, content, is_public ? 0644 : 0600);
+              files_write(path, content, file.is_public ? 0644 : 0600);
 
     (void)umask(mask);
     return ok && (group == 0 || (chown(path, 0, group) == 0 && chmod(path, 0640) == 0) ||
@@ -210,6 +254,8 @@ bool named_files_write(const struct host *h)
         const char *path = json_str(key, "");
         const char *base64 = may_distribute(path) ? content_of(&h->cluster, keys, path) : NULL;
         struct kvs_view content = text_from_base64(base64 != NULL ? base64 : "");
+        struct named_file file = file_at(h->cluster.files, path);
+        struct receipt receipt = receipt_at(received, path);
         bool is_new = !files_exists(path);
 
         if (base64 == NULL || content.data == NULL) {
@@ -219,18 +265,18 @@ bool named_files_write(const struct host *h)
             if (!is_new && (!is_as_received(received, path) || *files_link_target(path) != '\0')) {
                 continue;
             }
-            if (!write_file(path, content, yyjson_mut_obj_iter_get_val(key))) {
+            if (!write_file(path, content, file)) {
                 ok = false;
                 continue;
             }
         }
-        if (!is_new && kube_json_get_bool(yyjson_mut_obj_iter_get_val(key), "onTrial")) {
+        if (!is_new && file.is_on_trial) {
             continue; /* it remains an edit, which the cluster's earlier file must not replace */
         }
-        json_set_str(json_object(received, path), "sum", sum_of(content));
-        if (is_new) {
-            json_set(json_object(received, path), "created", jsonf("true"));
-        }
+        receipt.sum = sum_of(content);
+        receipt.was_created = receipt.was_created || is_new;
+        json_set(received, path,
+                 record_write(receipt_fields, kube_json_get(received, path), &receipt));
     }
     return (kube_json_is_empty(received) ||
             files_write(RECEIVED, view_str(json_text(received)), 0600)) &&
@@ -239,14 +285,16 @@ bool named_files_write(const struct host *h)
 
 yyjson_mut_val *named_files_on_trial(yyjson_mut_val *files, yyjson_mut_val *before)
 {
-    yyjson_mut_val *marked = json_copy(files);
+    yyjson_mut_val *marked = jsonf("{}");
 
-    JSON_EACH_KEY(key, marked) {
-        yyjson_mut_val *entry = yyjson_mut_obj_iter_get_val(key);
+    JSON_EACH_KEY(key, files) {
+        const char *path = json_str(key, "");
+        yyjson_mut_val *stored = yyjson_mut_obj_iter_get_val(key);
+        struct named_file file = file_at(files, path);
 
-        if (!kube_json_equal(entry, kube_json_get(before, json_str(key, "")))) {
-            json_set(entry, "onTrial", jsonf("true"));
-        }
+        file.is_on_trial =
+            file.is_on_trial || !kube_json_equal(stored, kube_json_get(before, path));
+        json_set(marked, path, record_write(file_fields, stored, &file));
     }
     return marked;
 }
@@ -260,13 +308,13 @@ bool named_files_revert(yyjson_mut_val *tried,
         const char *earlier = content_of(before, keys, path);
         struct kvs_view edit = files_read(path);
 
-        if (!kube_json_get_bool(yyjson_mut_obj_iter_get_val(key), "onTrial") || earlier == NULL ||
-            edit.data == NULL || text_is(earlier, text_base64(edit))) {
+        if (!file_at(tried, path).is_on_trial || earlier == NULL || edit.data == NULL ||
+            text_is(earlier, text_base64(edit))) {
             continue;
         }
         if (!files_write(textf("%s.rejected", path), edit, 0600) ||
             !write_file(files_resolve(path), text_from_base64(earlier),
-                        kube_json_get(before->files, path))) {
+                        file_at(before->files, path))) {
             return false;
         }
         (void)fail("%s has its earlier content again; yours is in %s.rejected", path, path);
@@ -315,7 +363,7 @@ void named_files_remove(void)
     yyjson_mut_val *received = read_received();
 
     JSON_EACH_KEY(key, received) {
-        if (kube_json_get_bool(yyjson_mut_obj_iter_get_val(key), "created") &&
+        if (receipt_at(received, json_str(key, "")).was_created &&
             is_as_received(received, json_str(key, ""))) {
             (void)unlink(json_str(key, ""));
         }
