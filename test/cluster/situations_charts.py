@@ -7,6 +7,7 @@ import os
 import shutil
 import tarfile
 import threading
+import time
 
 from cluster.cluster import Cluster, condition, eventually, keelson, until
 from cluster.machines import CLIENT
@@ -22,6 +23,10 @@ FILES = {"Chart.yaml": "{apiVersion: v2, name: demo, version: 1.0.0}", "values.y
          "templates/hook.yaml": "{{ if .Values.hangs }}\napiVersion: v1\nkind: Pod\n"
                                 "metadata: {name: hook, annotations: {helm.sh/hook: post-install}}\n"
                                 "spec: {nodeSelector: {a: b}, containers: [{name: c, image: lab.test/none}]}\n{{ end }}\n",
+         "templates/claim.yaml": "{{ if .Values.claims }}\n{apiVersion: v1, 'kind': PersistentVolumeClaim,\n"
+                                 " metadata: {name: data},\n"
+                                 " spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}\n{{ end }}\n",
+         "templates/bad.yaml": "{{ if .Values.fails }}\n{apiVersion: v1, kind: ConfigMap, metadata: {name: Bad}}\n{{ end }}\n",
          "templates/map.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {{ .Release.Name }}\ndata:\n"
                                "  values: {{ toJson .Values | quote }}\n  revision: {{ quote .Release.Revision }}\n"}
 INDEX = b"{apiVersion: v1, entries: {demo: [{apiVersion: v2, name: demo, version: 1.0.0, urls: [demo.tgz]}]}}"
@@ -65,8 +70,8 @@ def start(c: Cluster) -> None:
     c.found(c.new_machine("s1"), "init", "--disable=ingress", "--disable=dns")
 
 
-def chart(name: str, kind: str = "HelmChart", **spec: object) -> str:
-    return json.dumps({"apiVersion": "helm.cattle.io/v1", "kind": kind, "metadata": {"name": name, "namespace": "kube-system"},
+def chart(name: str, kind: str = "HelmChart", space: str = "kube-system", /, **spec: object) -> str:
+    return json.dumps({"apiVersion": "helm.cattle.io/v1", "kind": kind, "metadata": {"name": name, "namespace": space},
                        "spec": {**({"jobImage": IMAGE} if kind == "HelmChart" else {}), **spec}})
 
 
@@ -104,6 +109,62 @@ def case_short_charts(c: Cluster) -> None:
     await_release(c, "kube-system", "two", 2, a="secret", b="config")
     until(lambda: c.request(f"{CHARTS}/one")[0] == 404, "the end of the chart")
     assert c.request("/api/v1/namespaces/new/configmaps/one")[0] == 404
+
+
+def uid_of(c: Cluster, name: str) -> str:
+    return c.kubectl("get", name, "--namespace=kube-system", "--output=jsonpath={.metadata.uid}")
+
+
+def case_charts_keep_their_data(c: Cluster) -> None:
+    start(c)
+    keelson(c.server, "addons", "enable", "helm")
+    source = {"chartContent": base64.b64encode(packed()).decode(), "failurePolicy": "reinstall"}
+    c.apply(chart("db", **source, serverSide="false", values={"claims": True}) + chart("web", **source, values={"a": "mine"}))
+    await_release(c, "kube-system", "db", 1, a="chart", b="chart", claims=True)
+    await_release(c, "kube-system", "web", 1, a="mine", b="chart")
+    claim = uid_of(c, "pvc/data")
+    c.apply(chart("db", **source, forceConflicts=True, values={"claims": True, "a": "new"}) + chart("web", **source))
+    await_release(c, "kube-system", "db", 2, a="new", b="chart", claims=True)
+    await_release(c, "kube-system", "web", 2, a="chart", b="chart")
+
+    # After a failed upgrade, only the release without a claim is reinstalled.
+    stateless = uid_of(c, "configmap/web")
+    c.apply(chart("db", **source, values={"claims": True, "fails": True}) + chart("web", **source, values={"fails": True}))
+    until(lambda: "may hold data" in keelson(c.server, "addons", "list"), "the second attempt")
+    c.apply(chart("db", **source, values={"claims": True}) + chart("web", **source))
+    for name in "db", "web":
+        await_state(c, name, "Installed")
+    assert uid_of(c, "pvc/data") == claim and uid_of(c, "configmap/web") != stateless
+
+    c.apply(chart("db", "HelmChart", "default", **source, targetNamespace="kube-system", values={"claims": True}))
+    c.kubectl("wait", "helmchart/db", "--for=condition=Ready", "--timeout=2m")
+    c.kubectl("delete", "helmchart/db", "--namespace=kube-system")
+    assert uid_of(c, "pvc/data") == claim and "helm-delete" not in c.kubectl("get", "events", "--namespace=kube-system")
+    c.kubectl("delete", "secrets", "--namespace=kube-system", "--selector=owner=helm,name=web")
+    c.kubectl("label", "helmchart/web", "--namespace=kube-system", "a=b")  # or it takes a minute
+    await_state(c, "web", "Missing")
+
+
+def case_stuck_charts_say_why(c: Cluster) -> None:
+    def await_reason(space: str, name: str, cause: str) -> None:
+        def check() -> None:
+            c.kubectl("annotate", "--overwrite", f"--namespace={space}", f"helmchart/{name}", f"at={time.time()}")
+            said = c.kubectl("get", f"--namespace={space}", f"helmchart/{name}", "--output=jsonpath={..message}")
+            assert cause in said, said
+        eventually(check)
+
+    start(c)
+    keelson(c.server, "addons", "enable", "helm")
+    source = {"chartContent": base64.b64encode(packed()).decode()}
+    c.kubectl("create", "quota", "memory", "--hard=limits.memory=1Gi")
+    c.apply(chart("refused", "HelmChart", "default", **source) + chart("unpulled", **source, jobImage="lab.test/none:1"))
+    await_reason("default", "refused", "quota")
+    await_reason("kube-system", "unpulled", "lab.test/none:1")
+    c.kubectl("taint", "node", "s1", "CriticalAddonsOnly=true:NoExecute")
+    c.apply(chart("unscheduled", **source) + chart("network", **source, bootstrap=True))
+    await_reason("kube-system", "unscheduled", "taint")
+    await_state(c, "network", "Installed")
+    c.kubectl("delete", "helmchart/refused")
 
 
 def case_charts_that_fail(c: Cluster) -> None:

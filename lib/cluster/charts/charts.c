@@ -1,6 +1,7 @@
 #include "cluster/charts/charts.h"
 
 #include "cluster/charts/job.h"
+#include "cluster/charts/release.h"
 #include "cluster/installed/machine/http_proxy.h"
 #include "cluster/installed/procedures/sync.h"
 #include "kube/object/json/fields.h"
@@ -120,7 +121,7 @@ static bool is_done(yyjson_mut_val *job, const struct chart_input *input)
 static bool advance(struct chart *c, yyjson_mut_val *job, const struct chart_input *input)
 {
     const char *state = c->is_deleted ? "Uninstalling" : "Installing";
-    const char *failure;
+    struct chart_job_trouble trouble;
 
     if (job != NULL &&
         (!text_is(input_of(job), input->hash) || FIELD_IS_SET(meta_of(job), deletionTimestamp))) {
@@ -130,14 +131,49 @@ static bool advance(struct chart *c, yyjson_mut_val *job, const struct chart_inp
         return succeeds(c, chart_job_revoke(c)) &&
                set_state(c, "Failed", "its Job has reached backOffLimit; delete it to try again");
     }
-    failure = chart_job_failure(c, job);
+    trouble = chart_job_examine(c, job);
     return succeeds(c, chart_job_start(c, input, job)) &&
-           set_state(c, failure != NULL ? "Retrying" : state, failure);
+           (trouble.failure != NULL ? set_state(c, "Retrying", trouble.failure)
+                                    : set_state(c, state, trouble.obstacle));
+}
+
+/* Another chart of the same release: one that stays, or else one that may be uninstalling it. */
+static yyjson_mut_val *find_twin(const struct chart *c, bool stays)
+{
+    JSON_EACH(other, c->all) {
+        struct metav1_object_meta meta = meta_of(other);
+
+        if (!field_is(FIELD(meta, namespace), c->space) &&
+            chart_release_is_same(c->object, other) &&
+            (stays ? !FIELD_IS_SET(meta, deletionTimestamp)
+                   : FIELD_IS_SET(meta, deletionTimestamp) &&
+                         json_has(FIELD(meta, finalizers).json, FINALIZER))) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+/* Somebody may have uninstalled the release on purpose, so it is not installed again. */
+static bool report_release(struct chart *c)
+{
+    struct chart_release release = chart_release_of(c->object);
+    bool is_deployed;
+
+    if (!succeeds(c, chart_release_exists(c->api, release, "deployed", &is_deployed))) {
+        return false;
+    }
+    return is_deployed ? set_state(c, "Installed", "")
+                       : set_state(c, "Missing",
+                                   textf("Helm has no deployed release %s in the namespace %s any "
+                                         "more; change the chart to install it again",
+                                         release.name, release.space));
 }
 
 static bool install(struct chart *c, const struct chart_input *input)
 {
     const char *installed = input_of(c->object);
+    yyjson_mut_val *leaving = find_twin(c, false);
     yyjson_mut_val *job;
 
     if (input->problem != NULL) {
@@ -149,7 +185,13 @@ static bool install(struct chart *c, const struct chart_input *input)
     if (text_is(installed, CHARTS_INHERITED) || text_is(installed, input->hash) ||
         is_done(job, input)) {
         return set_installed(c, input->hash) && succeeds(c, chart_job_revoke(c)) &&
-               set_state(c, "Installed", "");
+               report_release(c);
+    }
+    if (job == NULL && leaving != NULL) {
+        return set_state(
+            c, "Installing",
+            textf("it waits for the deletion of the chart of this release in the namespace %s",
+                  text_of(FIELD_TEXT(meta_of(leaving), namespace))));
     }
     return set_installed(c, "") && advance(c, job, input);
 }
@@ -166,6 +208,7 @@ static bool uninstall(struct chart *c, const struct chart_input *input)
 {
     yyjson_mut_val *earlier;
     yyjson_mut_val *job;
+    bool exists = true;
 
     if (!json_has(FIELD(meta_of(c->object), finalizers).json, FINALIZER)) {
         return true;
@@ -176,14 +219,21 @@ static bool uninstall(struct chart *c, const struct chart_input *input)
     if (earlier != NULL) {
         return advance(c, earlier, input);
     }
-    if (!is_done(job, input) && !is_space_ending(c)) {
+    /* An uninstallation that has begun goes on, and a chart that never ran needs no Job. */
+    if (job == NULL &&
+        !succeeds(c, chart_release_exists(c->api, chart_release_of(c->object), NULL, &exists))) {
+        return false;
+    }
+    if (exists && (job != NULL || find_twin(c, true) == NULL) && !is_done(job, input) &&
+        !is_space_ending(c)) {
         return advance(c, job, input);
     }
     return succeeds(c, chart_job_revoke(c)) && set_finalizer(c, false) &&
            (job == NULL || chart_job_delete(c, job).ok);
 }
 
-static bool sync_chart(const struct host *h, struct api *api, yyjson_mut_val *object)
+static bool
+sync_chart(const struct host *h, struct api *api, yyjson_mut_val *all, yyjson_mut_val *object)
 {
     yyjson_mut_val *notes = FIELD(meta_of(object), annotations).json;
     struct chart c = {.api = api,
@@ -191,6 +241,7 @@ static bool sync_chart(const struct host *h, struct api *api, yyjson_mut_val *ob
                       .name = text_of(FIELD_TEXT(meta_of(object), name)),
                       .object = object,
                       .spec = json_find(object, "spec"),
+                      .all = all,
                       .is_deleted = FIELD_IS_SET(meta_of(object), deletionTimestamp),
                       .proxy = http_proxy_variables(h)};
     struct chart_input input;
@@ -222,7 +273,7 @@ bool charts_sync(void)
     r = api_get(api, CHARTS_API "/helmcharts");
     ok = r.ok || fail("cannot list the charts: %s", r.message);
     JSON_EACH(object, json_find(r.body, "items")) {
-        ok = sync_chart(&h, api, object) && ok;
+        ok = sync_chart(&h, api, json_find(r.body, "items"), object) && ok;
     }
     api_close(api);
     return ok;

@@ -1,6 +1,7 @@
 #include "cluster/charts/input.h"
 
 #include "base/checksum.h"
+#include "cluster/charts/release.h"
 #include "cluster/plan/template.h"
 #include "cluster/script/shell.h"
 #include "kube/object/json/fields.h"
@@ -19,9 +20,14 @@ static void hash_text(struct reader *r, const char *text)
     r->hash = checksum64(text, strlen(text) + 1, r->hash);
 }
 
-static void set_variable(struct reader *r, const char *name, const char *value)
+static void export(struct reader *r, const char *name, const char *value)
 {
     buf_printf(&r->settings, "export %s=%s\n", name, shell_word(value));
+}
+
+static void set_variable(struct reader *r, const char *name, const char *value)
+{
+    export(r, name, value);
     hash_text(r, value);
 }
 
@@ -216,14 +222,20 @@ static void read_installation(struct reader *r)
 {
     static const char *const switches[][2] = {{"createNamespace", "create-namespace"},
                                               {"takeOwnership", "take-ownership"},
-                                              {"plainHTTP", "plain-http"},
-                                              {"forceConflicts", "force-conflicts"}};
+                                              {"plainHTTP", "plain-http"}};
     const struct chart *c = r->chart;
+    bool forces_conflicts = yyjson_mut_is_true(overridden(c, "forceConflicts"));
 
     for (size_t i = 0; i < ARRAY_LEN(switches); i++) {
         add_option(r, switches[i][1],
                    yyjson_mut_is_true(overridden(c, switches[i][0])) ? "true" : "");
     }
+    /* The script decides on this flag. The hash is as if it were an option. */
+    if (forces_conflicts) {
+        hash_text(r, "force-conflicts=true");
+    }
+    export(r, "FORCES_CONFLICTS", forces_conflicts ? "true" : "");
+    export(r, "SERVER_SIDE", json_str(overridden(c, "serverSide"), ""));
     add_option(r, "server-side", json_str(overridden(c, "serverSide"), ""));
     read_source(r, c->spec);
     read_values(r, c->spec);
@@ -244,8 +256,8 @@ struct chart_input chart_input_read(const struct chart *c)
     set_variable(&r, "ACTION", c->is_deleted ? "delete" : "install");
     set_variable(&r, "RELEASE", c->name);
     set_variable(&r, "TIMEOUT", text_or(json_find(c->spec, "timeout"), "5m"));
-    set_variable(&r, "HELM_NAMESPACE", text_or(json_find(c->spec, "targetNamespace"), c->space));
-    set_variable(&r, "HELM_DRIVER", text_or(json_find(c->spec, "driver"), "secret"));
+    set_variable(&r, "HELM_NAMESPACE", chart_release_of(c->object).space);
+    set_variable(&r, "HELM_DRIVER", chart_release_of(c->object).driver);
     if (!c->is_deleted) {
         read_installation(&r);
     }

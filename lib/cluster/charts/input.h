@@ -11,6 +11,7 @@ struct chart {
     yyjson_mut_val *object;
     yyjson_mut_val *spec;
     yyjson_mut_val *config; /* the spec of its HelmChartConfig; may be NULL */
+    yyjson_mut_val *all;    /* the list of all charts */
     bool is_deleted;
     const char *proxy; /* lines of NAME=VALUE; may be NULL */
 };

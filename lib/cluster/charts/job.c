@@ -118,26 +118,61 @@ chart_job_start(const struct chart *c, const struct chart_input *input, yyjson_m
                         json_text(input->files)));
 }
 
-const char *chart_job_failure(const struct chart *c, yyjson_mut_val *job)
+static void examine_pod(struct corev1_pod pod, struct chart_job_trouble *t)
 {
-    struct api_response r = {0};
-
-    if (job != NULL) {
-        r = api_get(
-            c->api,
-            textf(
-                "/api/v1/namespaces/%s/pods?labelSelector=batch.kubernetes.io/controller-uid%%3D%s",
-                c->space, text_of(FIELD_TEXT(JSON_AS(batchv1_job, job), metadata, uid))));
-    }
-    FIELD_EACH(pod, JSON_AS(corev1_pod_list, r.body), items) {
-        FIELD_EACH(container, pod, status, containerStatuses) {
-            if (FIELD_IS_SET(container, lastState, terminated, message)) {
-                return text_of(
-                    view_trim_space(FIELD_TEXT(container, lastState, terminated, message)));
-            }
+    FIELD_EACH(condition, pod, status, conditions) {
+        if (field_is(FIELD(condition, type), "PodScheduled") &&
+            field_is(FIELD(condition, status), "False")) {
+            t->obstacle =
+                textf("its pod is not scheduled: %s", text_of(FIELD_TEXT(condition, message)));
         }
     }
-    return NULL;
+    FIELD_EACH(container, pod, status, containerStatuses) {
+        if (FIELD_IS_SET(container, lastState, terminated, message)) {
+            t->failure =
+                text_of(view_trim_space(FIELD_TEXT(container, lastState, terminated, message)));
+        }
+        if (FIELD_IS_SET(container, state, waiting, message)) {
+            t->obstacle = textf("its pod does not start: %s",
+                                text_of(FIELD_TEXT(container, state, waiting, message)));
+        }
+    }
+}
+
+/* Only an event says why a pod was refused. */
+static const char *refusal_of(const struct chart *c, const char *uid)
+{
+    struct api_response r = api_get(
+        c->api, textf("/api/v1/namespaces/%s/"
+                      "events?fieldSelector=reason%%3DFailedCreate,involvedObject.uid%%3D%s",
+                      c->space, uid));
+    struct corev1_event last =
+        JSON_AS(corev1_event, yyjson_mut_arr_get_last(json_find(r.body, "items")));
+
+    return last.json == NULL ? NULL
+                             : textf("its pod is refused: %s", text_of(FIELD_TEXT(last, message)));
+}
+
+struct chart_job_trouble chart_job_examine(const struct chart *c, yyjson_mut_val *job)
+{
+    const char *uid = text_of(FIELD_TEXT(JSON_AS(batchv1_job, job), metadata, uid));
+    struct chart_job_trouble t = {0};
+    struct api_response r;
+
+    if (job == NULL) {
+        return t;
+    }
+    r = api_get(
+        c->api,
+        textf("/api/v1/namespaces/%s/pods?labelSelector=batch.kubernetes.io/controller-uid%%3D%s",
+              c->space, uid));
+    FIELD_EACH(pod, JSON_AS(corev1_pod_list, r.body), items) {
+        examine_pod(pod, &t);
+    }
+    if (r.ok && kube_json_is_empty(json_find(r.body, "items"))) {
+        t.obstacle = refusal_of(c, uid);
+    }
+    return t;
 }
 
 static struct api_response unless_absent(struct api_response r)

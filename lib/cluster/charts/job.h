@@ -11,8 +11,14 @@ struct api_response chart_job_get(const struct chart *c, const char *action);
  */
 struct api_response
 chart_job_start(const struct chart *c, const struct chart_input *input, yyjson_mut_val *job);
-/* The last output of an attempt that has failed; NULL if none has. `job` may be NULL. */
-const char *chart_job_failure(const struct chart *c, yyjson_mut_val *job);
+/* Each is NULL if there is none. */
+struct chart_job_trouble {
+    const char *failure;  /* the last output of an attempt that has failed */
+    const char *obstacle; /* why its pod is not created, scheduled or started */
+};
+
+/* `job` may be NULL. */
+struct chart_job_trouble chart_job_examine(const struct chart *c, yyjson_mut_val *job);
 /* The Job stays until its pods have ended, so that two never run Helm at once. */
 struct api_response chart_job_delete(const struct chart *c, yyjson_mut_val *job);
 /* Removes the Job's account and permissions, which any pod of the namespace could use. */

@@ -13,7 +13,10 @@ spec:
 #if bootstrap
       # The chart may be what makes nodes ready, such as a network plugin.
       hostNetwork: true
-      tolerations: [{operator: Exists, effect: NoSchedule}]
+      tolerations:
+      - {operator: Exists, effect: NoSchedule}
+      - {operator: Exists, key: CriticalAddonsOnly}
+      - {operator: Exists, key: node-role.kubernetes.io/etcd}
       affinity:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
