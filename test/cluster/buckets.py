@@ -48,7 +48,7 @@ class Mock(ThreadingServer):
         self.tls.load_cert_chain(*authority.issue("store", f"IP:{CLIENT}"))
         self.objects: dict[str, bytes] = {}
         self.uploads: dict[str, dict[str, bytes]] = {}
-        self.part_errors: list[int] = []  # the statuses for the next parts
+        self.part_errors: list[tuple[int, str]] = []  # the statuses and codes for the next parts
         self.hangs_on = ""  # a part of a request line
         self.is_hanging, self.released = threading.Event(), threading.Event()
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -64,7 +64,8 @@ class Mock(ThreadingServer):
             return xml("InitiateMultipartUploadResult", ("UploadId", key))
         if "partNumber" in query:
             if self.part_errors:
-                return xml("Error", ("Code", "QuotaExceeded"), code=self.part_errors.pop(0))
+                status, code = self.part_errors.pop(0)
+                return xml("Error", ("Code", code), code=status)
             tag = f'"{hashlib.sha256(body).hexdigest()}"'
             self.uploads[query["uploadId"]][tag] = body
             return 200, b"", {"ETag": tag}

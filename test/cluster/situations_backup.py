@@ -91,10 +91,10 @@ def case_short_backup_leaves_and_returns(c: Cluster) -> None:
     server.sh(TREE)
     before = tree(server)
     with buckets.mock(c.lab, authority) as store:
-        store.part_errors = [403] * 1000
+        store.part_errors = [(403, "QuotaExceeded")] * 1000
         init_with_users_files(server)
         expect_problem(server, "scheduled backup .* has failed.*403 QuotaExceeded")
-        store.part_errors = [503]
+        store.part_errors = [(400, "RequestTimeout"), (500, "InternalError"), (503, "SlowDown"), (503, "SlowDown")]
         keelson(server, "backup", "--scheduled")
         url = check_retention(server, store)
         assert not store.uploads and SECRET_KEY not in server.run("cat", f"{DATA}/cluster.json") + server.journal()

@@ -58,8 +58,12 @@ static void read_backup(const char *path, FILE *quiet)
 {
     const struct archive a = {path, jsonf("[\"" SECRET "\"]"), .snapshot = quiet};
     struct tar t = tar_open(fopen(path, "re"));
+    char name[TAR_ATTRIBUTE_BYTES];
 
-    (void)volumes_unpack(&t, NULL);
+    (void)volumes_unpack(&t, &(struct volumes){0});
+    for (struct kvs_view records = buf_view(&t.extended), value;
+         tar_next_attribute(&records, name, &value);) {
+    }
     (void)fseek(t.file, 0, SEEK_SET);
     (void)archive_read(t.file, &a);
     tar_close(&t);

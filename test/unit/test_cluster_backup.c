@@ -3,7 +3,7 @@
 
 #include "cluster/backup/age.h"
 #include "cluster/backup/http.h"
-#include "cluster/backup/s3_text.h"
+#include "cluster/backup/s3.h"
 #include "cluster/backup/volumes.h"
 #include "cluster/installed/state/spelling.h"
 #include "cluster/script/files.h"
@@ -75,7 +75,7 @@ static bool unpacks(const char *dir, const char *name, char type, const char *li
         assert_true(tar_put_entry(&t, &e));
     }
     assert_true(tar_put(&t, tar_sum(&t), VOLUMES_SUM_LEN) && fseek(t.file, 0, SEEK_SET) == 0);
-    ok = volumes_unpack(&t, textf("%s/volumes", dir));
+    ok = volumes_unpack(&t, &(struct volumes){.folder = textf("%s/volumes", dir)});
     (void)fclose(t.file);
     tar_close(&t);
     assert_false(files_exists(textf("%s/new", dir)));
@@ -106,12 +106,66 @@ TEST(a_volume_that_cannot_be_read_fails_the_backup)
 
     assert_true(temp_dir_create(dir, sizeof dir, "volumes"));
     assert_true(files_write(textf("%s/b", dir), view_str("b"), 0600));
-    assert_true(volumes_pack(&t, dir));
+    assert_true(volumes_pack(&t, &(struct volumes){.folder = dir}));
     assert_int_equal(symlink("unmounted/a", textf("%s/a", dir)), 0);
-    assert_false(volumes_pack(&t, dir));
+    assert_false(volumes_pack(&t, &(struct volumes){.folder = dir}));
     (void)fclose(t.file);
     tar_close(&t);
     assert_true(files_remove(dir));
+}
+
+TEST(extended_attributes_return_unchanged)
+{
+    static const char *const names[] = {"user.a", "user.=%3D%", "system.posix_acl_access"};
+    static const char value[1200] = "a\n=\0b";
+    struct tar_entry e = {.name = "a", .type = TAR_FILE};
+    char name[TAR_ATTRIBUTE_BYTES];
+
+    /* The length of a record includes its own digits, so all lengths are tried. */
+    for (size_t len = 0; len < sizeof value; len++) {
+        struct tar t = tar_open(tmpfile());
+        struct kvs_view records;
+        struct kvs_view read;
+
+        for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+            assert_true(tar_add_attribute(&t, names[i], view_make(value, len)));
+        }
+        assert_true(tar_put_entry(&t, &e) && tar_put_entry(&t, &e));
+        assert_true(fseek(t.file, 0, SEEK_SET) == 0 && tar_get_entry(&t, &e));
+        records = buf_view(&t.extended);
+        for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+            assert_true(tar_next_attribute(&records, name, &read));
+            assert_string_equal(name, names[i]);
+            assert_true(view_equal(read, view_make(value, len)));
+        }
+        assert_false(tar_next_attribute(&records, name, &read));
+        assert_true(tar_get_entry(&t, &e) && t.extended.len == 0);
+        (void)fclose(t.file);
+        tar_close(&t);
+    }
+}
+
+TEST(a_volume_is_never_a_folder_of_the_system)
+{
+    static const char *const refused[] = {"",      "/",           "data",  "/etc", "/etc/cron.d",
+                                          "//etc", "/srv/../etc", "/./usr"};
+
+    for (size_t i = 0; i < ARRAY_LEN(refused); i++) {
+        assert_false(volumes_may_be_at(refused[i]));
+    }
+    assert_true(volumes_may_be_at("/var/lib/rancher/k3s/storage/pvc-1") &&
+                volumes_may_be_at("/etcetera"));
+}
+
+TEST(an_upload_has_few_parts_that_fit_into_memory)
+{
+    const uint64_t mib = 1 << 20;
+    const uint64_t gib = 1 << 30;
+
+    assert_int_equal(s3_part_bytes(0, 256 * mib), 8 * mib);
+    assert_true(s3_part_bytes(45 * gib, 256 * mib) * 1000 > 50 * gib);
+    assert_true(s3_part_bytes(350 * gib, 8 * gib) * 1000 > 400 * gib);
+    assert_int_equal(s3_part_bytes(350 * gib, 256 * mib), 64 * mib);
 }
 
 TEST(credentials_are_read_as_other_tools_write_them)

@@ -4,6 +4,7 @@
 #include "cluster/installed/content/backup.h"
 #include "cluster/installed/content/backup_settings.h"
 #include "cluster/installed/machine/standing.h"
+#include "cluster/installed/procedures/drill.h"
 #include "cluster/script/files.h"
 
 static const char *or_default(const char *place, const struct host *h)
@@ -18,6 +19,7 @@ static const char *or_default(const char *place, const struct host *h)
 
 bool cmd_backup(const char *place, const struct backup_flags *flags)
 {
+    struct claims claims;
     const char *path;
     struct host h;
 
@@ -26,7 +28,10 @@ bool cmd_backup(const char *place, const struct backup_flags *flags)
           standing_require_ready(&h, !h.cluster.backup.volumes))) {
         return false;
     }
-    path = backup_send(&h, or_default(place, &h));
+    path = backup_send(&h, or_default(place, &h), &claims);
+    if (path != NULL) {
+        claims_print(&claims, stderr); /* scripts take the path from the standard output */
+    }
     return path != NULL && printf("Wrote and verified %s.\n", path) > 0;
 }
 
@@ -52,6 +57,35 @@ bool cmd_backup_list(const char *place, const struct backup_flags *flags)
     return names != NULL;
 }
 
+static void print_content(const char *path, yyjson_mut_val *state)
+{
+    struct claims claims = claims_recorded(state);
+    bool has_volumes = yyjson_mut_is_true(json_find(state, "volumes"));
+
+    (void)printf("%s is intact; it was taken at %s.\n", path, json_str(state, "created"));
+    if (has_volumes) {
+        (void)printf("It has %s the volumes of %s%s.\n",
+                     json_find(state, "keys") != NULL ? "the cluster and" : "only",
+                     json_str(state, "node"),
+                     claims.list != NULL ? "" : " in the class standard, and no others");
+    } else {
+        (void)printf("It has no volumes.\n");
+    }
+    claims_print(&claims, stdout);
+}
+
+bool cmd_backup_drill(const char *path, const struct backup_flags *flags)
+{
+    struct drill drill = {0};
+    bool ok = backup_source_open(&drill.source, path, flags, NULL) && drill_unpack(&drill);
+
+    if (ok) {
+        print_content(path, drill.state);
+    }
+    ok = ok && drill_compare(&drill);
+    return drill_end(&drill) && ok;
+}
+
 bool cmd_backup_verify(const char *path, const struct backup_flags *flags)
 {
     struct backup_source source;
@@ -59,12 +93,7 @@ bool cmd_backup_verify(const char *path, const struct backup_flags *flags)
         backup_source_open(&source, path, flags, NULL) ? backup_source_read(&source) : NULL;
 
     if (state != NULL) {
-        (void)printf("%s is intact; it was taken at %s.\n", path, json_str(state, "created"));
-    }
-    if (yyjson_mut_is_true(json_find(state, "volumes"))) {
-        (void)printf("It has %s the volumes of %s.\n",
-                     json_find(state, "keys") != NULL ? "the cluster and" : "only",
-                     json_str(state, "node"));
+        print_content(path, state);
     }
     return state != NULL;
 }

@@ -8,6 +8,7 @@
 bool cmd_backup(const char *place, const struct backup_flags *flags);
 bool cmd_backup_list(const char *place, const struct backup_flags *flags);
 bool cmd_backup_verify(const char *path, const struct backup_flags *flags);
+bool cmd_backup_drill(const char *path, const struct backup_flags *flags);
 bool cmd_backup_new_key(const char *path);
 bool cmd_backup_scheduled(void);
 

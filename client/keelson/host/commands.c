@@ -40,6 +40,7 @@ static struct {
     const char *output;
     const char *report;
     const char *verify;
+    const char *drill;
     const char *new_key;
     const char *public_key;
     bool list;
@@ -616,6 +617,8 @@ static const struct flag backup_flags[] = {
     {NULL, "list", FLAG_BOOL, &given.list, "", "name the backups in the folder or bucket instead"},
     {NULL, "verify", FLAG_STRING, &given.verify, "FILE",
      "check an existing backup instead; works on any machine"},
+    {NULL, "drill", FLAG_STRING, &given.drill, "FILE",
+     "restore it into a private control plane instead, and compare that with the cluster"},
     {NULL, "scheduled", FLAG_BOOL, &given.scheduled, "",
      "as the agent does: send a backup to backup.to if one is due, and delete old ones"},
     FLAG_KEY,
@@ -632,10 +635,10 @@ static bool backup_flags_conflict(size_t n_words)
     bool writes = f->volumes || f->encrypt_to.n > 0 || (n_words > 0 && !given.list);
     bool names_store = f->endpoint != NULL || f->region != NULL || f->ca != NULL;
 
-    return writes + given.list + given.scheduled + (given.verify != NULL) +
+    return writes + given.list + given.scheduled + (given.verify != NULL) + (given.drill != NULL) +
                    (given.new_key != NULL) >
                1 ||
-           (f->key != NULL && given.verify == NULL) ||
+           (f->key != NULL && given.verify == NULL && given.drill == NULL) ||
            (names_store && (given.scheduled || given.new_key != NULL));
 }
 
@@ -658,6 +661,9 @@ static int run_backup(const char *const *words, size_t n_words)
         return SUBCOMMAND_USAGE;
     }
     programs_delegate();
+    if (given.drill != NULL) {
+        return status_of(cmd_backup_drill(given.drill, &given.backup));
+    }
     return status_of(given.scheduled ? cmd_backup_scheduled()
                                      : cmd_backup(words[0], &given.backup));
 }

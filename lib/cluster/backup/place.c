@@ -115,6 +115,7 @@ static bool write_file(const char *path, s3_content_fn *content, const void *arg
 
 bool place_write(const struct s3 *s3,
                  const char *path,
+                 uint64_t expected_bytes,
                  s3_content_fn *content,
                  const void *argument)
 {
@@ -126,7 +127,7 @@ bool place_write(const struct s3 *s3,
         return fail("%s exists already; name a new file", path);
     }
     return s3 == NULL ? write_file(path, content, argument)
-                      : names != NULL && s3_write(s3, path, content, argument);
+                      : names != NULL && s3_write(s3, path, expected_bytes, content, argument);
 }
 
 FILE *place_read(const struct s3 *s3, const char *path)

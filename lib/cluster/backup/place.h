@@ -24,6 +24,7 @@ yyjson_mut_val *place_list(const struct s3 *s3, const char *folder, const char *
  * verifies the checksum of each part. */
 bool place_write(const struct s3 *s3,
                  const char *path,
+                 uint64_t expected_bytes, /* as for s3_write */
                  s3_content_fn *content,
                  const void *argument);
 /* NULL sets errno. */

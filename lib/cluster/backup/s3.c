@@ -5,16 +5,22 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/backoff.h"
 #include "cluster/script/files.h"
+#include "cluster/script/random.h"
 
 enum {
     PART_BYTES = 8 << 20,
-    /* The size of an upload is not known in advance, so later parts are larger. */
-    SMALL_PARTS = 5000,
     LARGE_PART_BYTES = 64 << 20,
+    PART_BYTES_MAX = 1 << 30,
+    MEMORY_SHARE = 16,
+    PARTS_WANTED = 800, /* some stores allow only 1,000, and volumes grow meanwhile */
     PARTS_MAX = 10000,
     PAGES_MAX = 100,
     ATTEMPTS = 3,
+    PATIENT_ATTEMPTS = 10,
+    PAUSE_FIRST_MS = 400,
+    PAUSE_MAX_MS = 20000,
     ANSWER_S = 20,
     COMPLETE_S = 600,
     BYTES_PER_S_MIN = 32 << 10,
@@ -29,7 +35,8 @@ struct session {
     struct buf response;
     bool has_failed;
 
-    struct buf part; /* writing */
+    size_t part_bytes; /* writing */
+    struct buf part;
     struct buf part_list;
     unsigned n_parts;
     const char *upload; /* "uploadId=..." */
@@ -63,6 +70,38 @@ static bool session_fail(struct session *x, const char *cause)
                 cause);
 }
 
+/* The errors that AWS' SDKs repeat. A store that asks for patience gets more attempts, and so does
+ * a transfer that would otherwise begin again. */
+static unsigned attempts_for(const struct session *x, size_t n_bytes)
+{
+    const struct http_call *c = &x->call;
+    const char *code = c->code == 0 ? "" : s3_element(session_xml(x), "Code");
+
+    if (c->code == 429 ||
+        json_has(
+            jsonf(
+                "[\"SlowDown\",\"Throttling\",\"ThrottlingException\",\"RequestThrottled\","
+                "\"RequestLimitExceeded\",\"BandwidthLimitExceeded\",\"PriorRequestNotComplete\"]"),
+            code)) {
+        return PATIENT_ATTEMPTS;
+    }
+    if ((c->code >= 300 && c->code < 500 && c->code != 408 &&
+         !view_starts_with(view_str(code), "RequestTimeout")) ||
+        (c->is_late && n_bytes < PART_BYTES)) {
+        return 1;
+    }
+    return (x->n_parts > 1 || x->offset > 0) && !c->is_late ? PATIENT_ATTEMPTS : ATTEMPTS;
+}
+
+/* Between half and all of the delay, so that several machines do not return together. */
+static void pause_after(unsigned attempt)
+{
+    uint32_t most_ms = backoff_after(attempt, PAUSE_FIRST_MS, PAUSE_MAX_MS);
+    uint32_t ms = most_ms / 2 + most_ms / 2 * *(const uint8_t *)keys_random(1).data / UINT8_MAX;
+
+    (void)nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000L}, NULL);
+}
+
 static bool session_send(struct session *x, struct s3_request r)
 {
     const struct s3 *s = x->s3;
@@ -82,8 +121,7 @@ static bool session_send(struct session *x, struct s3_request r)
         .response_bytes_max = PART_BYTES,
         .timeout_s = is_completion ? COMPLETE_S : ANSWER_S + (unsigned)(n_bytes / BYTES_PER_S_MIN),
         .response = &x->response};
-    for (unsigned attempt = 0; attempt < ATTEMPTS; attempt++) {
-        (void)usleep(attempt * attempt * 200000);
+    for (unsigned attempt = 0;; attempt++) {
         c->fields = s3_sign(&r, &s->credentials, s->server->host, s->region, time(NULL));
         http_perform(c);
         /* The status of a completion is sent before its result is known. */
@@ -91,10 +129,10 @@ static bool session_send(struct session *x, struct s3_request r)
             (!is_completion || strstr(session_xml(x), "<CompleteMultipartUploadResult") != NULL)) {
             return true;
         }
-        if ((c->code >= 300 && c->code < 500 && c->code != 429) ||
-            (c->is_late && n_bytes < PART_BYTES)) {
+        if (attempt + 1 >= attempts_for(x, n_bytes)) {
             break;
         }
+        pause_after(attempt);
     }
     return session_fail(x, c->code == 0 ? c->failure
                                         : textf("HTTP status %u %.60s %.300s", c->code,
@@ -175,7 +213,7 @@ static bool upload_part(struct session *x)
     struct s3_request r = {.method = "PUT", .body = buf_view(&x->part)};
 
     if (x->n_parts == PARTS_MAX) {
-        return session_fail(x, "it is larger than 350 GiB");
+        return session_fail(x, "it needs more than 10,000 parts");
     }
     if (x->upload == NULL && !upload_begin(x)) {
         return false;
@@ -195,7 +233,7 @@ static ssize_t upload_write(void *cookie, const char *data, size_t len)
     struct session *x = cookie;
 
     for (size_t done = 0, n; done < len && !x->has_failed; done += n) {
-        n = (x->n_parts < SMALL_PARTS ? PART_BYTES : LARGE_PART_BYTES) - x->part.len;
+        n = x->part_bytes - x->part.len;
         n = n < len - done ? n : len - done;
         buf_append(&x->part, data + done, n);
         if (x->part.failed) {
@@ -222,9 +260,28 @@ static bool upload_finish(struct session *x)
         (struct s3_request){.method = "POST", .query = x->upload, .body = buf_view(&x->part_list)});
 }
 
-bool s3_write(const struct s3 *s, const char *url, s3_content_fn *content, const void *argument)
+size_t s3_part_bytes(uint64_t expected_bytes, uint64_t memory_bytes)
 {
-    struct session x = {.s3 = s, .url = url, .verb = "write"};
+    uint64_t wanted = (expected_bytes / PARTS_WANTED / PART_BYTES + 1) * PART_BYTES;
+    uint64_t most = memory_bytes / MEMORY_SHARE / PART_BYTES * PART_BYTES;
+
+    most = most < LARGE_PART_BYTES ? LARGE_PART_BYTES
+           : most < PART_BYTES_MAX ? most
+                                   : PART_BYTES_MAX;
+    return (size_t)(wanted < most ? wanted : most);
+}
+
+bool s3_write(const struct s3 *s,
+              const char *url,
+              uint64_t expected_bytes,
+              s3_content_fn *content,
+              const void *argument)
+{
+    uint64_t memory_bytes = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+    struct session x = {.s3 = s,
+                        .url = url,
+                        .verb = "write",
+                        .part_bytes = s3_part_bytes(expected_bytes, memory_bytes)};
     FILE *to = fopencookie(&x, "w", (cookie_io_functions_t){.write = upload_write});
     const char *earlier = s->journal == NULL ? "" : text_of(files_read(s->journal));
     const char *upload;

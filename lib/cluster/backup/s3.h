@@ -26,7 +26,14 @@ typedef bool s3_content_fn(FILE *to, const void *argument);
 
 /* `folder` ends with a slash. The names directly in it that begin with `start`. */
 yyjson_mut_val *s3_list(const struct s3 *s, const char *folder, const char *start);
-bool s3_write(const struct s3 *s, const char *url, s3_content_fn *content, const void *argument);
+/* `expected_bytes` is an estimate, which decides the size of the parts. */
+bool s3_write(const struct s3 *s,
+              const char *url,
+              uint64_t expected_bytes,
+              s3_content_fn *content,
+              const void *argument);
+/* All parts of an upload but the last have this size, and one of them is in memory. */
+size_t s3_part_bytes(uint64_t expected_bytes, uint64_t memory_bytes);
 FILE *s3_read(const struct s3 *s, const char *url);
 bool s3_remove(const struct s3 *s, const char *url);
 

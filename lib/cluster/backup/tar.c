@@ -7,7 +7,10 @@
 
 #include "base/assert.h"
 
-enum { BLOCK = 512, LONG_NAME = 'L', LONG_LINK = 'K', BINARY = 0x80 };
+#define ATTRIBUTE "SCHILY.xattr."
+
+enum { BLOCK = 512, LONG_NAME = 'L', LONG_LINK = 'K', EXTENDED = 'x', BINARY = 0x80 };
+enum { EXTENDED_BYTES_MAX = 1 << 20 };
 
 struct header {
     char name[100];
@@ -27,16 +30,18 @@ static const char zeros[2 * BLOCK];
 
 struct tar tar_open(FILE *file)
 {
-    struct tar t = {file, EVP_MD_CTX_new()};
+    struct tar t = {.file = file, .hash = EVP_MD_CTX_new()};
     bool ok = t.hash != NULL && EVP_DigestInit_ex(t.hash, EVP_sha256(), NULL) == 1;
 
     kvs_assert(ok);
+    buf_init(&t.extended);
     return t;
 }
 
 void tar_close(struct tar *t)
 {
     EVP_MD_CTX_free(t->hash);
+    buf_fini(&t->extended);
 }
 
 const char *tar_sum(struct tar *t)
@@ -125,10 +130,43 @@ static bool put_if_long(struct tar *t, const struct tar_entry *e, char type, con
            (put_header(t, e, type, size) && tar_put(t, text, size) && tar_put_padding(t, size));
 }
 
+/* A record is "LENGTH KEY=VALUE\n", whose length includes its own digits. Names are escaped as by
+ * GNU tar. */
+bool tar_add_attribute(struct tar *t, const char *name, struct kvs_view value)
+{
+    size_t rest;
+    size_t len;
+    BUF(key);
+
+    buf_append_str(&key, " " ATTRIBUTE);
+    for (; *name != '\0'; name++) {
+        buf_printf(&key, *name == '=' || *name == '%' ? "%%%02X" : "%c", *name);
+    }
+    len = rest = key.len + value.len + strlen("=\n");
+    while (len != rest + (size_t)snprintf(NULL, 0, "%zu", len)) {
+        len++;
+    }
+    buf_printf(&t->extended, "%zu%.*s=", len, PRINT_VIEW(buf_view(&key)));
+    buf_append(&t->extended, value.data, value.len);
+    buf_append_str(&t->extended, "\n");
+    errno = key.failed || t->extended.failed ? ENOMEM : E2BIG;
+    return errno == E2BIG && t->extended.len <= EXTENDED_BYTES_MAX;
+}
+
+static bool put_extended(struct tar *t, const struct tar_entry *e)
+{
+    size_t size = t->extended.len;
+    bool ok = size == 0 || (put_header(t, e, EXTENDED, size) &&
+                            tar_put(t, t->extended.data, size) && tar_put_padding(t, size));
+
+    buf_clear(&t->extended);
+    return ok;
+}
+
 bool tar_put_entry(struct tar *t, const struct tar_entry *e)
 {
-    return put_if_long(t, e, LONG_LINK, e->link) && put_if_long(t, e, LONG_NAME, e->name) &&
-           put_header(t, e, e->type, e->size);
+    return put_extended(t, e) && put_if_long(t, e, LONG_LINK, e->link) &&
+           put_if_long(t, e, LONG_NAME, e->name) && put_header(t, e, e->type, e->size);
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -188,11 +226,62 @@ static bool get_if_long(struct tar *t, struct header *h, char type, char text[PA
                                tar_get_padding(t, size) && get_header(t, h));
 }
 
+static bool get_extended(struct tar *t, struct header *h)
+{
+    uint64_t size = number_of(h->size, sizeof h->size);
+    char block[BLOCK];
+
+    buf_clear(&t->extended);
+    if (h->type != EXTENDED || size > EXTENDED_BYTES_MAX) {
+        return h->type != EXTENDED || tar_damaged();
+    }
+    for (uint64_t at = 0; at < size; at += BLOCK) {
+        if (!tar_get(t, block, BLOCK)) {
+            return false;
+        }
+        buf_append(&t->extended, block, size - at < BLOCK ? size - at : BLOCK);
+    }
+    errno = ENOMEM;
+    return !t->extended.failed && get_header(t, h);
+}
+
+bool tar_next_attribute(struct kvs_view *records,
+                        char ret_name[TAR_ATTRIBUTE_BYTES],
+                        struct kvs_view *ret_value)
+{
+    const char *start = records->data;
+    const char *equals;
+    struct kvs_view rest;
+    size_t digits = 0;
+    size_t len = 0;
+    size_t n = 0;
+
+    while (digits < records->len && len <= records->len && start[digits] >= '0' &&
+           start[digits] <= '9') {
+        len = 10 * len + (size_t)(start[digits++] - '0');
+    }
+    if (len <= digits || len > records->len ||
+        !view_cut_prefix(view_make(start + digits, len - digits - 1), " " ATTRIBUTE, &rest) ||
+        (equals = memchr(rest.data, '=', rest.len)) == NULL) {
+        return false;
+    }
+    for (const char *at = rest.data; at < equals && n < TAR_ATTRIBUTE_BYTES - 1; at++) {
+        bool is_escaped = *at == '%' && equals - at > 2;
+
+        ret_name[n++] = (char)(is_escaped && at[1] == '3' ? '=' : *at);
+        at += is_escaped ? 2 : 0;
+    }
+    ret_name[n] = '\0';
+    *ret_value = view_between(equals + 1, start + len - 1);
+    *records = view_make(start + len, records->len - len);
+    return true;
+}
+
 bool tar_get_entry(struct tar *t, struct tar_entry *e)
 {
     struct header h;
 
-    if (!get_header(t, &h) || !get_if_long(t, &h, LONG_LINK, e->link) ||
+    if (!get_header(t, &h) || !get_extended(t, &h) || !get_if_long(t, &h, LONG_LINK, e->link) ||
         !get_if_long(t, &h, LONG_NAME, e->name)) {
         return false;
     }

@@ -3,7 +3,9 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fts.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/map.h"
@@ -11,13 +13,14 @@
 #include "cluster/backup/volumes.h"
 #include "cluster/script/files.h"
 
-enum { DEPTH_MAX = 256 };
+enum { DEPTH_MAX = 256, ENTRY_BYTES = 2048 };
 
 struct packing {
     struct tar *tar;
     struct tar_entry entry;
     struct map linked; /* by inode: the first name of each file of this volume that has several */
     uint8_t chunk[TAR_CHUNK_BYTES];
+    char names[XATTR_LIST_MAX];
 };
 
 struct first_name {
@@ -49,6 +52,30 @@ static bool is_further_name(struct packing *p, const struct stat *info)
     return false;
 }
 
+/* ACLs are extended attributes too. SELinux' label belongs to the machine, and is left out. */
+static bool put_entry(struct packing *p, int pinned)
+{
+    char path[32];
+    ssize_t len;
+
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", pinned);
+    len = listxattr(path, p->names, sizeof p->names);
+    if (len < 0 && errno != ENOTSUP) {
+        return unreadable(p);
+    }
+    for (ssize_t at = 0; at < len; at += (ssize_t)strlen(p->names + at) + 1) {
+        const char *name = p->names + at;
+        ssize_t size = getxattr(path, name, p->chunk, sizeof p->chunk);
+
+        if (!text_is(name, "security.selinux") &&
+            (size < 0 ? errno != ENODATA
+                      : !tar_add_attribute(p->tar, name, view_make(p->chunk, (size_t)size)))) {
+            return unreadable(p);
+        }
+    }
+    return tar_put_entry(p->tar, &p->entry);
+}
+
 /* A file that shrinks meanwhile is filled up with zeros. */
 static bool pack_file(struct packing *p, int pinned)
 {
@@ -61,7 +88,7 @@ static bool pack_file(struct packing *p, int pinned)
     if (fd < 0) {
         return unreadable(p);
     }
-    ok = tar_put_entry(p->tar, &p->entry);
+    ok = put_entry(p, pinned);
     for (uint64_t left = p->entry.size; ok && left > 0;) {
         size_t len = left < sizeof p->chunk ? left : sizeof p->chunk;
         ssize_t got = read(fd, p->chunk, len);
@@ -90,7 +117,7 @@ static bool pack_folder(struct packing *p, int pinned, unsigned depth)
     if (dir == NULL) {
         return errno == ENOENT || unreadable(p);
     }
-    ok = tar_put_entry(p->tar, &p->entry);
+    ok = put_entry(p, pinned);
     while (ok) {
         const struct dirent *next;
 
@@ -130,11 +157,11 @@ static bool pack_pinned(struct packing *p, int pinned, const struct stat *info, 
         return pack_folder(p, pinned, depth);
     case S_IFLNK:
         e->type = TAR_LINK;
-        return readlinkat(pinned, "", e->link, PATH_MAX - 1) > 0 ? tar_put_entry(p->tar, e)
+        return readlinkat(pinned, "", e->link, PATH_MAX - 1) > 0 ? put_entry(p, pinned)
                                                                  : unreadable(p);
     case S_IFIFO:
         e->type = TAR_PIPE;
-        return tar_put_entry(p->tar, e);
+        return put_entry(p, pinned);
     case S_IFREG:
         if (info->st_nlink > 1 && is_further_name(p, info)) {
             e->type = TAR_HARD_LINK;
@@ -163,19 +190,53 @@ static bool pack(struct packing *p, int at, const char *name, unsigned depth)
     return ok;
 }
 
-bool volumes_pack(struct tar *t, const char *folder)
+/* {NAME: PATH} */
+static yyjson_mut_val *all_of(const struct volumes *v)
+{
+    yyjson_mut_val *all = jsonf("{}");
+
+    JSON_EACH(item, files_list(v->folder)) {
+        const char *name = json_str(item, "");
+
+        if (*name != '.') {
+            json_set_str(all, name, textf("%s/%s", v->folder, name));
+        }
+    }
+    json_merge(all, v->others);
+    return all;
+}
+
+uint64_t volumes_size(const struct volumes *v)
+{
+    uint64_t size = 0;
+
+    JSON_EACH_KEY(name, all_of(v)) {
+        char *const paths[] = {(char *)(uintptr_t)json_str(yyjson_mut_obj_iter_get_val(name), ""),
+                               NULL};
+        FTS *walk = fts_open(paths, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
+
+        for (const FTSENT *entry; walk != NULL && (entry = fts_read(walk)) != NULL;) {
+            size +=
+                ENTRY_BYTES + (entry->fts_info == FTS_F ? (uint64_t)entry->fts_statp->st_size : 0);
+        }
+        if (walk != NULL) {
+            (void)fts_close(walk);
+        }
+    }
+    return size;
+}
+
+bool volumes_pack(struct tar *t, const struct volumes *v)
 {
     struct packing p = {.tar = t};
     bool ok = true;
 
     (void)tar_sum(t);
-    JSON_EACH(item, files_list(folder)) {
-        const char *name = json_str(item, "");
-
-        if (ok && *name != '.') {
-            (void)path_format(p.entry.name, PATH_MAX, VOLUMES_PREFIX "%s", name);
+    JSON_EACH_KEY(name, all_of(v)) {
+        if (ok) {
+            (void)path_format(p.entry.name, PATH_MAX, VOLUMES_PREFIX "%s", json_str(name, ""));
             map_init(&p.linked);
-            ok = pack(&p, AT_FDCWD, textf("%s/%s", folder, name), 0);
+            ok = pack(&p, AT_FDCWD, json_str(yyjson_mut_obj_iter_get_val(name), ""), 0);
             map_fini(&p.linked);
         }
     }

@@ -1,5 +1,5 @@
 /* The k3s or kubeadm installation that a machine comes from, in Keelson's terms. Reading it changes
- * nothing. As JSON in scratch memory; docs/internals/format.md lists the members. */
+ * nothing. As JSON in scratch memory; docs/internals/backup-format.md lists the members. */
 #ifndef CLUSTER_MIGRATE_ORIGIN_H
 #define CLUSTER_MIGRATE_ORIGIN_H
 

@@ -64,13 +64,15 @@ bool takeover_store(const struct host *h, const char *path)
     bool ok;
 
     if (!view_starts_with(head_of(path), SQLITE_MAGIC)) {
-        return enroll_restore_store(h, path, files_is_dir(path) ? ARGS(NULL) : ARGS(ENROLL_JUMP));
+        return enroll_restore_store(h, path,
+                                    files_is_dir(path) ? ARGS(NULL) : ARGS(ENROLL_JUMP(path)));
     }
     ok = files_remove(WORK) && files_make_dir(WORK, 0700) &&
          run_checked(ARGS("cp", "--", path, (WORK "/db"))) &&
          (!files_exists(log) || run_checked(ARGS("cp", log, (WORK "/db-wal")))) &&
          kine_convert(WORK "/db", WORK "/snapshot") &&
-         enroll_restore_store(h, WORK "/snapshot", ARGS(ENROLL_JUMP, "--skip-hash-check"));
+         enroll_restore_store(h, WORK "/snapshot",
+                              ARGS(ENROLL_JUMP(WORK "/snapshot"), "--skip-hash-check"));
     return files_remove(WORK) && ok;
 }
 
@@ -110,6 +112,24 @@ static bool remove_finalizers(struct api *api, const char *list, const char *pat
     return ok;
 }
 
+/* Our controller leaves a service alone while it has addresses that another has written. */
+static bool clear_addresses(struct api *api)
+{
+    yyjson_mut_val *services = api_get_items(api, "/api/v1/services");
+    bool ok = services != NULL;
+
+    JSON_EACH(object, services) {
+        struct corev1_service service = JSON_AS(corev1_service, object);
+
+        if (FIELD_IS_SET(service, status, loadBalancer, ingress) &&
+            !FIELD_IS_SET(service, spec, loadBalancerClass)) {
+            ok = ok && api_patch(api, textf("%s/status", path_of("/api/v1/services", object)),
+                                 "{\"status\":{\"loadBalancer\":{\"ingress\":null}}}");
+        }
+    }
+    return ok;
+}
+
 static bool replace_balancer(struct api *api)
 {
     yyjson_mut_val *sets = api_get_items(
@@ -119,7 +139,7 @@ static bool replace_balancer(struct api *api)
     JSON_EACH(set, sets) {
         ok = ok && api_delete(api, path_of("/apis/apps/v1/daemonsets", set));
     }
-    return ok &&
+    return ok && clear_addresses(api) &&
            remove_finalizers(api, "/api/v1/services",
                              "service.kubernetes.io/load-balancer-cleanup, svccontroller.k3s.*");
 }

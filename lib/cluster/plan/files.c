@@ -192,7 +192,7 @@ static void add_static_pods(const struct plan_settings *s, yyjson_mut_val *files
     add_static_pod(s, files, COMPONENT_SCHEDULER, "100m", NULL);
 }
 
-static const char *encryption_config(const struct plan_settings *s)
+const char *plan_encryption_config(const struct plan_settings *s)
 {
     const char *own = template_fill("encryption.yaml", ARGS("keys", json_text(s->encryption_keys),
                                                             "local", template_bool(s->is_local)));
@@ -218,7 +218,7 @@ static const char *encryption_config(const struct plan_settings *s)
 static void add_server(const struct plan_settings *s, yyjson_mut_val *files)
 {
     if (!plan_user_sets(s, COMPONENT_APISERVER, "encryption-provider-config")) {
-        json_set_str(files, plan_encryption_path(s), encryption_config(s));
+        json_set_str(files, plan_encryption_path(s), plan_encryption_config(s));
     }
     if (s->is_local) {
         add_static_pods(s, files);

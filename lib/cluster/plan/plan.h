@@ -126,6 +126,7 @@ unsigned plan_port(const struct plan_settings *s, enum component_id id, unsigned
 const char *plan_process_name(enum component_id id, unsigned member);
 /* Our encryption configuration. It is not among the files if the user has another. */
 const char *plan_encryption_path(const struct plan_settings *s);
+const char *plan_encryption_config(const struct plan_settings *s);
 /* The store's URLs for the components on this machine, with commas between them. */
 const char *plan_store_urls(const struct plan_settings *s);
 /* The address number `n` of the first service range: 1 is the API server, 10 is DNS. */

@@ -5,7 +5,6 @@
 #include <time.h>
 
 #include "cluster/backup/age.h"
-#include "cluster/backup/volumes.h"
 #include "gzip/stream.h"
 
 #define NOT_OURS "it is not a file of keelson backup, or its beginning is damaged"
@@ -44,6 +43,7 @@ static bool cannot_write(const struct archive *a)
 bool archive_write(FILE *to, const struct archive *a, yyjson_mut_val *state)
 {
     FILE *plain = yyjson_mut_arr_size(a->keys) > 0 ? age_encrypt(to, a->keys) : to;
+    bool has_others = yyjson_mut_obj_size(a->volumes.others) > 0;
     const char *sums = "";
     struct tar t;
     bool ok;
@@ -51,13 +51,15 @@ bool archive_write(FILE *to, const struct archive *a, yyjson_mut_val *state)
     if (plain == NULL) {
         return cannot_write(a);
     }
-    json_set(state, "format", jsonf("1"));
-    json_set(state, "volumes", a->volumes != NULL ? jsonf("true") : NULL);
+    /* An earlier release would restore such volumes to the wrong place. */
+    json_set(state, "format", jsonf("%d", has_others ? 2 : 1));
+    json_set(state, "volumes", a->volumes.folder != NULL ? jsonf("true") : NULL);
+    json_set(state, "elsewhere", has_others ? a->volumes.others : NULL);
     t = tar_open(plain);
     ok = (write_member(&t, "cluster.json", json_text(state), NULL, &sums) &&
           write_member(&t, "store.db", NULL, a->snapshot, &sums) &&
           write_member(&t, "SHA256SUMS", sums, NULL, &sums) &&
-          (a->volumes == NULL || volumes_pack(&t, a->volumes)) && tar_put_end(&t)) ||
+          (a->volumes.folder == NULL || volumes_pack(&t, &a->volumes)) && tar_put_end(&t)) ||
          cannot_write(a);
     tar_close(&t);
     return plain == to || fclose(plain) == 0 ? ok : ok && cannot_write(a);
@@ -110,7 +112,9 @@ static bool read_members(struct tar *t, const struct archive *a, yyjson_mut_val 
 {
     const char *sums = "";
     const char *ignored = "";
+    struct volumes volumes = a->volumes;
     bool has_volumes;
+    int64_t format;
     BUF(stated_sums);
     BUF(state);
 
@@ -125,14 +129,16 @@ static bool read_members(struct tar *t, const struct archive *a, yyjson_mut_val 
         return refuse(a, "it is damaged: the checksums do not match");
     }
     *ret_state = json_parse(text_take(&state));
-    if (kube_json_get_int(*ret_state, "format", 0) != 1) {
+    format = kube_json_get_int(*ret_state, "format", 0);
+    if (format != 1 && format != 2) {
         return refuse(a, "it has the format of a later version");
     }
     has_volumes = kube_json_get_bool(*ret_state, "volumes");
     if (has_volumes && a->skips_volumes) {
         return true;
     }
-    if (has_volumes && !volumes_unpack(t, a->volumes)) {
+    volumes.others = json_find(*ret_state, "elsewhere");
+    if (has_volumes && !volumes_unpack(t, &volumes)) {
         return cannot_read(a, "its volumes are truncated or damaged; keelson restore --only "
                               "cluster restores the rest");
     }

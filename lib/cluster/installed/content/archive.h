@@ -1,20 +1,20 @@
-/* The file of a backup; docs/internals/format.md describes it. */
+/* The file of a backup; docs/internals/backup-format.md describes it. */
 #ifndef KEELSON_HOST_ARCHIVE_H
 #define KEELSON_HOST_ARCHIVE_H
 
 #include <stdio.h>
 
-#include "cluster/script/scratch.h"
+#include "cluster/backup/volumes.h"
 
 enum { ARCHIVE_STATE_BYTES_MAX = 128 << 20 };
 
 /* Where the parts come from, or go to. */
 struct archive {
-    const char *name;     /* for messages */
-    yyjson_mut_val *keys; /* age.h: public ones to write, secret ones to read; may be NULL */
-    FILE *snapshot;       /* NULL: a worker has none; reading only verifies it */
-    const char *volumes;  /* their folder; NULL likewise */
-    bool skips_volumes;   /* reading stops before them */
+    const char *name;       /* for messages */
+    yyjson_mut_val *keys;   /* age.h: public ones to write, secret ones to read; may be NULL */
+    FILE *snapshot;         /* NULL: a worker has none; reading only verifies it */
+    struct volumes volumes; /* its folder is NULL likewise; reading finds the others itself */
+    bool skips_volumes;     /* reading stops before them */
 };
 
 /* `state` becomes cluster.json. */

@@ -8,6 +8,7 @@
 
 #include "cluster/installed/content/archive.h"
 #include "cluster/installed/content/backup_settings.h"
+#include "cluster/installed/identity/access.h"
 #include "cluster/installed/services/manager.h"
 #include "cluster/installed/services/store_client.h"
 #include "cluster/installed/state/disks.h"
@@ -18,10 +19,11 @@
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 
-#define WORK       HOST_GENERATED "/backup"
-#define SNAPSHOT   WORK "/store.db"
-#define JOURNAL    HOST_GENERATED "/backup-upload"
-#define TIME_STAMP "%Y%m%dT%H%M%SZ"
+#define WORK          HOST_GENERATED "/backup"
+#define SNAPSHOT      WORK "/store.db"
+#define JOURNAL       HOST_GENERATED "/backup-upload"
+#define KNOWN_VOLUMES HOST_GENERATED "/known-volumes"
+#define TIME_STAMP    "%Y%m%dT%H%M%SZ"
 
 enum { FILES_BYTES_MAX = ARCHIVE_STATE_BYTES_MAX / 2, RESERVE_MB = 100, STORE_MS = 20000 };
 
@@ -107,29 +109,66 @@ static bool write_content(FILE *to, const void *argument)
     return archive_write(to, &c->archive, c->state);
 }
 
-/* `options` is the setting `backup`; NULL for a plain backup, whose caller holds the lock. */
+static struct claims find_claims(const struct host *h)
+{
+    struct claims_search search = {.api = access_open(h),
+                                   .node = h->name,
+                                   .folder = HOST_VOLUMES,
+                                   .own_data = HOST_DATA,
+                                   .saves_volumes = h->cluster.backup.volumes,
+                                   .memory = h->is_server ? NULL : KNOWN_VOLUMES};
+    struct claims claims = claims_find(&search);
+
+    api_close(search.api);
+    return claims;
+}
+
+static bool is_outside(const char *path, const struct volumes *v)
+{
+    bool is = v->folder == NULL || !files_is_within(files_resolve(path), files_resolve(v->folder));
+
+    JSON_EACH_KEY(name, v->others) {
+        is = is && !files_is_within(files_resolve(path),
+                                    files_resolve(json_str(yyjson_mut_obj_iter_get_val(name), "")));
+    }
+    return is || fail("%s would be inside the volumes that it contains", path);
+}
+
+static uint64_t expected_bytes(const struct archive *a)
+{
+    struct stat info;
+
+    return (a->snapshot != NULL && fstat(fileno(a->snapshot), &info) == 0 ? (uint64_t)info.st_size
+                                                                          : 0) +
+           (a->volumes.folder != NULL ? volumes_size(&a->volumes) : 0);
+}
+
+/* `claims` is NULL for a plain backup, which ignores the setting `backup`, and whose caller holds
+ * the lock. */
 static bool write_backup(const struct host *h,
                          const struct s3 *s3,
                          const char *path,
-                         const struct backup_settings *options)
+                         const struct claims *claims)
 {
     struct content c = {
-        {path, options != NULL ? options->encrypt_to : NULL,
-         .volumes = options != NULL && options->volumes ? HOST_VOLUMES : NULL},
+        {.name = path},
         jsonf("{\"created\":\"%s\",\"node\":\"%s\"}", text_time(time(NULL)), h->name)};
-    int lock = options == NULL ? -1 : files_lock(HOST_LOCK);
-    bool ok = (options == NULL || lock >= 0) &&
-              (c.archive.volumes == NULL || disks_check(COMPONENT_KUBELET)) &&
-              (!h->is_server || add_cluster(h, &c));
+    int lock = claims == NULL ? -1 : files_lock(HOST_LOCK);
+    bool ok;
 
+    if (claims != NULL) {
+        c.archive.keys = h->cluster.backup.encrypt_to;
+        c.archive.volumes = claims->volumes;
+        claims_record(claims, c.state);
+    }
+    ok = (claims == NULL || lock >= 0) &&
+         (c.archive.volumes.folder == NULL || disks_check(COMPONENT_KUBELET)) &&
+         (!h->is_server || add_cluster(h, &c));
     if (lock >= 0) {
         (void)close(lock);
     }
-    if (c.archive.volumes != NULL && s3 == NULL &&
-        files_is_within(files_resolve(path), files_resolve(HOST_VOLUMES))) {
-        ok = fail("%s would be inside the volumes that it contains", path);
-    }
-    ok = ok && place_write(s3, path, write_content, &c);
+    ok = ok && (s3 != NULL || is_outside(path, &c.archive.volumes)) &&
+         place_write(s3, path, s3 != NULL ? expected_bytes(&c.archive) : 0, write_content, &c);
     if (c.archive.snapshot != NULL) {
         (void)fclose(c.archive.snapshot);
     }
@@ -205,20 +244,19 @@ static int64_t series_last_s(const struct series *s)
 }
 
 /* The new name goes last, whatever the clock says. */
-static const char *
-series_add(struct series *s, const struct host *h, const struct backup_settings *options)
+static const char *series_add(struct series *s, const struct host *h, const struct claims *claims)
 {
     time_t at = time(NULL);
     const char *name;
     const char *path;
 
     do {
-        name =
-            series_name(s, at++, options != NULL && yyjson_mut_arr_size(options->encrypt_to) > 0);
+        name = series_name(s, at++,
+                           claims != NULL && yyjson_mut_arr_size(h->cluster.backup.encrypt_to) > 0);
     } while (json_has(s->names, name));
     json_push(s->names, name);
     path = textf("%s%s", s->folder, name);
-    return write_backup(h, s->s3, path, options) ? path : NULL;
+    return write_backup(h, s->s3, path, claims) ? path : NULL;
 }
 
 /* Also removes what a killed process has left. Empties `names`. */
@@ -300,24 +338,30 @@ bool backup_if_due(const struct host *h)
 
 /* --- elsewhere -------------------------------------------------------------------------------- */
 
-const char *backup_send(const struct host *h, const char *to)
+const char *backup_send(const struct host *h, const char *to, struct claims *ret_claims)
 {
-    const struct backup_settings *options = &h->cluster.backup;
     struct series s = series_of(h, place_folder(to), "manual");
 
+    *ret_claims = find_claims(h);
     if (place_is_folder(to) || (place_is_s3(to) && !place_names_backup(to))) {
-        return series_list(&s, h) ? series_add(&s, h, options) : NULL;
+        return series_list(&s, h) ? series_add(&s, h, ret_claims) : NULL;
     }
-    return backup_open_place(h, to, &s.s3) && write_backup(h, s.s3, to, options) ? to : NULL;
+    return backup_open_place(h, to, &s.s3) && write_backup(h, s.s3, to, ret_claims) ? to : NULL;
 }
 
 bool backup_send_if_due(const struct host *h)
 {
     struct series s = series_of(h, place_folder(h->cluster.backup.to), "scheduled");
+    struct claims claims = {0};
 
-    if (!backup_is_sent(&h->cluster, h->is_server) ||
-        (!h->is_server && files_is_empty(HOST_VOLUMES))) {
+    if (!backup_is_sent(&h->cluster, h->is_server)) {
         return true;
+    }
+    if (!h->is_server) {
+        claims = find_claims(h);
+        if (files_is_empty(HOST_VOLUMES) && kube_json_is_empty(claims.volumes.others)) {
+            return true;
+        }
     }
     if (files_lock(HOST_RUN "/backup.lock") < 0 || !series_list(&s, h)) {
         return false;
@@ -326,8 +370,10 @@ bool backup_send_if_due(const struct host *h)
         s.s3->journal = JOURNAL;
     }
     if (is_due(h, series_last_s(&s))) {
-        const char *path = series_add(&s, h, &h->cluster.backup);
+        const char *path;
 
+        claims = h->is_server ? find_claims(h) : claims;
+        path = series_add(&s, h, &claims);
         if (path == NULL) {
             return false;
         }

@@ -1,6 +1,7 @@
 #include "cluster/installed/procedures/enroll.h"
 
 #include <stdio.h>
+#include <time.h>
 
 #include "cluster/installed/content/addons.h"
 #include "cluster/installed/content/images.h"
@@ -147,6 +148,21 @@ bool enroll_restore_files(yyjson_mut_val *files)
         }
     }
     return true;
+}
+
+/* The revision follows the clock, far faster than a store can. It is then also beyond those of a
+ * cluster that was restored from the same backup earlier, whose workers may still run. */
+const char *enroll_jump_flag(const char *snapshot)
+{
+    enum { START_S = 1767225600, REVISIONS_PER_S = 100000, JUMP_MIN = 1000000000 };
+    long long jump = ((long long)time(NULL) - START_S) * REVISIONS_PER_S;
+    const char *status;
+
+    (void)run_bare_quietly(ARGS(host_program("kvctl"), "snapshot", "status", "--write-out=json",
+                                files_resolve(snapshot)),
+                           &status);
+    jump -= kube_json_get_int(json_parse(view_str(status)), "revision", 0);
+    return textf("--bump-revision=%lld", jump > 0 ? jump : JUMP_MIN);
 }
 
 bool enroll_restore_store(const struct host *h, const char *source, const char *const flags[])

@@ -21,8 +21,10 @@ extern const struct step enroll_node[];
 /* Records that the command has succeeded. */
 extern const struct step enroll_end[];
 
-/* The revision jumps ahead, so that clients that have seen later changes list everything again. */
-#define ENROLL_JUMP "--bump-revision=1000000000", "--mark-compacted"
+/* Flags that make the revision of this snapshot jump ahead, so that clients that have seen later
+ * changes list everything again. */
+#define ENROLL_JUMP(snapshot) enroll_jump_flag(snapshot), "--mark-compacted"
+const char *enroll_jump_flag(const char *snapshot);
 /* Replaces this machine's store. `source` and `flags` are for `kvctl snapshot restore`. */
 bool enroll_restore_store(const struct host *h, const char *source, const char *const flags[]);
 /* Writes {NAME: BASE64} to HOST_ETC, except files that exist. */

@@ -14,6 +14,9 @@
 #include "cluster/installed/procedures/preflight.h"
 #include "cluster/installed/procedures/unread.h"
 #include "cluster/installed/procedures/welcome.h"
+#include "cluster/installed/services/accounts.h"
+#include "cluster/installed/services/manager.h"
+#include "cluster/installed/services/named_files.h"
 #include "cluster/installed/state/disks.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
@@ -46,7 +49,7 @@ bool restore_store(const struct host *h, struct backup_source *source, yyjson_mu
     ok = again != NULL && (kube_json_equal(again, state) ||
                            fail("%s has changed while it was read", source->archive.name));
     (void)fclose(snapshot);
-    ok = ok && enroll_restore_store(h, SNAPSHOT, ARGS(ENROLL_JUMP));
+    ok = ok && enroll_restore_store(h, SNAPSHOT, ARGS(ENROLL_JUMP(SNAPSHOT)));
     return files_remove(WORK) && ok;
 }
 
@@ -141,7 +144,10 @@ static bool write_keys(struct task *t)
 {
     const struct restore *r = restore_of(t);
 
-    return keys_save(r->keys) && enroll_restore_files(kube_json_get(r->state, "files"));
+    /* First those that flags name, which get the owner and mode that their components need. */
+    accounts_create(t->host);
+    return keys_save(r->keys) && named_files_write(t->host) &&
+           enroll_restore_files(kube_json_get(r->state, "files"));
 }
 
 static bool write_store(struct task *t)
@@ -293,6 +299,13 @@ static bool restore_volumes(struct restore *r)
             printf("Now join this machine with --name %s.\n", json_str(r->state, "node")) > 0);
 }
 
+static bool has_no_pods(void)
+{
+    struct host h;
+
+    return !host_peek(&h) || (host_is_pending(&h) && manager_pid(COMPONENT_KUBELET) == 0);
+}
+
 bool restore_backup(struct restore *r, const char *file, const struct backup_flags *backup)
 {
     const char *only = backup->only != NULL ? backup->only : "";
@@ -309,7 +322,7 @@ bool restore_backup(struct restore *r, const char *file, const struct backup_fla
     }
     has_volumes = kube_json_get_bool(r->state, "volumes") && !text_is(only, "cluster");
     r->source.archive.skips_volumes = !has_volumes;
-    r->source.archive.volumes = HOST_VOLUMES;
+    r->source.archive.volumes = (struct volumes){HOST_VOLUMES, .has_no_pods = has_no_pods()};
     if (text_is(only, "volumes") || (has_volumes && json_find(r->state, "keys") == NULL)) {
         return has_volumes ? restore_volumes(r) : fail("%s has no volumes", file);
     }

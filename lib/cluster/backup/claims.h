@@ -1,0 +1,40 @@
+/* Which of a cluster's volumes a backup of this machine has, and why it lacks the others. Scratch
+ * memory. */
+#ifndef CLUSTER_BACKUP_CLAIMS_H
+#define CLUSTER_BACKUP_CLAIMS_H
+
+#include <stdio.h>
+
+#include "cluster/backup/volumes.h"
+#include "cluster/script/api.h"
+
+/* A claim or a volume with the value "false" is not saved. */
+#define CLAIMS_WANTED "keelson.io/backup"
+
+struct claims_search {
+    struct api *api; /* NULL: it cannot be reached */
+    const char *node;
+    const char *folder;   /* of the volumes that are always saved */
+    const char *own_data; /* Keelson's folder, which no volume may include */
+    bool saves_volumes;
+    /* NULL on a server. A worker may read only the volumes that its pods use, so it remembers them
+     * in this file. */
+    const char *memory;
+};
+
+struct claims {
+    struct volumes volumes;
+    yyjson_mut_val *list; /* of {name, path} if it is saved, and else {name, reason} */
+    const char *unseen;   /* why the list may be incomplete; NULL if it is complete */
+};
+
+/* Prints nothing. */
+struct claims claims_find(const struct claims_search *s);
+/* Stores them in a backup's cluster.json, and reads them from there. `list` is NULL if the backup
+ * has none. */
+void claims_record(const struct claims *c, yyjson_mut_val *state);
+struct claims claims_recorded(yyjson_mut_val *state);
+/* One line for each claim. */
+void claims_print(const struct claims *c, FILE *to);
+
+#endif
