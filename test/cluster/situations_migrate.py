@@ -55,6 +55,10 @@ DEFINITION = """---
  annotations: {helmcharts.cattle.io/managed-by: helm-controller}}, spec: {chart: "https://%{KUBERNETES_API}%/static/charts/a.tgz"}}
 """
 OF_K3S = """---
+{apiVersion: v1, kind: Secret, metadata: {name: traefik.v1, labels: {owner: helm, name: traefik, status: deployed}}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: balanced, namespace: kube-public}, spec: {type: LoadBalancer, ports: [{port: 80}]}}
+---
 {apiVersion: v1, kind: Node, metadata: {name: s1, finalizers: [wrangler.cattle.io/node]}}
 ---
 {apiVersion: apps/v1, kind: DaemonSet, metadata: {name: svclb-a, namespace: kube-system,
@@ -211,6 +215,8 @@ def check_objects_of_k3s(c: Cluster) -> None:
     node = c.nodes()["s1"]["metadata"]
     assert "finalizers" not in node and node["labels"]["node-role.kubernetes.io/control-plane"] == "true", node
     assert "svclb" not in c.kubectl("get", "daemonsets", "--namespace=kube-system")
+    addresses = c.kubectl("get", "service/balanced", "--namespace=kube-public", "--output=jsonpath={..ingress[*].ip}")
+    assert set(addresses.split()) == {machine.address for machine in c.members}, addresses
     c.kubectl("wait", "helmchart/traefik", "--for=condition=Ready", "--timeout=2m")
     assert c.kubectl("get", "helmchart/traefik", "--output=jsonpath={..chartContent} {..finalizers}") == 'YQ== ["keelson.io/helm"]'
     assert not c.get("/apis/batch/v1/jobs")["items"]
@@ -224,6 +230,9 @@ def case_migrate_k3s(c: Cluster, n_workers: int = 2) -> str:
     old_clusters.make_k3s(c, add_machines(c, 1, n_workers), has_etcd=False)
     application, files = Application(c, VOLUME), f"{K3S}/server /etc/rancher"
     c.apply(OF_K3S)
+    c.kubectl("patch", "service/balanced", "--namespace=kube-public", "--subresource=status",
+              "--patch={status: {loadBalancer: {ingress: [{ip: 203.0.113.7}]}}}")
+    application.objects = application.list_objects()
     for name, resource, policy in ("blocks", "secrets", "Fail"), ("ignores", "secrets", "Ignore"), ("other", "jobs", "Fail"):
         c.apply(WEBHOOK % (name, policy, resource))
     c.server.write(f"{K3S}/server/static/charts/a.tgz", "a")

@@ -7,6 +7,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "cluster/installed/content/images.h"
 #include "cluster/installed/machine/programs.h"
 #include "cluster/installed/machine/runtime.h"
 #include "cluster/installed/procedures/teardown.h"
@@ -51,6 +52,7 @@ static double free_percent(void)
 static bool export_images(void)
 {
     yyjson_mut_val *by_digest = jsonf("{}");
+    yyjson_mut_val *pinned = jsonf("[]");
     double at_first = free_percent();
     const char *output;
 
@@ -64,17 +66,24 @@ static bool export_images(void)
         if (options_match("sha*:*", digest) && !options_match("sha256:*, time=*", line)) {
             json_push(json_list(by_digest, digest), json_str(yyjson_mut_arr_get(columns, 0), ""));
         }
+        /* k3s marks the images of its folder agent/images so, which may be in no registry. */
+        if (options_match("*io.cattle.k3s.pinned=pinned*", line)) {
+            json_push(pinned, digest);
+        }
     }
     JSON_EACH_KEY(digest, by_digest) {
         yyjson_mut_val *command = k3s_images_command("export");
         yyjson_mut_val *names = yyjson_mut_obj_iter_get_val(digest);
+        const char *hash = strchr(json_str(digest, ""), ':') + 1;
+        bool is_pinned = json_has(pinned, json_str(digest, ""));
 
         json_extend(command, jsonf("[\"--local\",\"" PARTIAL "\"]"));
         json_extend(command, names);
         output = "the disk is too full";
         if (at_first - IMPORT_FACTOR * (at_first - free_percent()) < FREE_PERCENT_MIN ||
             !run_quietly(run_args(command), &output) ||
-            rename(PARTIAL, textf(HOST_OLD_IMAGES "/%s", json_str(digest, ""))) != 0) {
+            rename(PARTIAL, textf(HOST_OLD_IMAGES "/%s%s.tar", is_pinned ? IMAGES_OLD_PINNED : "",
+                                  hash)) != 0) {
             (void)fail("warning: %s must be pulled again: %s", json_text(names), output);
         }
     }

@@ -99,15 +99,39 @@ static bool read_network(struct k3s *k)
     return *mode != '\0' || fail("flannel-backend: Keelson has nothing like %s", backend);
 }
 
+/* ServiceLB uses host ports, which every address of a machine has. */
+static void warn_of_balancer(struct k3s *k)
+{
+    const char *external = options_joined(k->options, "node-external-ip", "");
+
+    origin_warn(k->origin,
+                "LoadBalancer services on other addresses than a node's own, such as 127.0.0.1 or "
+                "those of a second card or a VPN. Add such addresses to the controller manager's "
+                "flag load-balancer-extra-addresses.");
+    origin_warn(
+        k->origin,
+        "The labels enablelb and lbpool of ServiceLB. All nodes serve LoadBalancer services.");
+    if (*external != '\0') {
+        origin_warn(
+            k->origin,
+            textf("The address %s in the status of LoadBalancer services, which will have the "
+                  "nodes' own. Traffic that is translated to those still arrives.",
+                  text_quoted(external)));
+    }
+}
+
 static void read_addons(struct k3s *k)
 {
     static const char *const in_pods[] = {"dns", "storage", "ingress", "metrics"};
+    bool has_balancer = !options_match(all(k, "disable", ""), "servicelb");
 
     for (size_t i = 0; i < ARRAY_LEN(in_pods); i++) {
         origin_set_addon(k->origin, in_pods[i], false);
     }
-    origin_set_addon(k->origin, "load-balancer",
-                     !options_match(all(k, "disable", ""), "servicelb"));
+    origin_set_addon(k->origin, "load-balancer", has_balancer);
+    if (has_balancer) {
+        warn_of_balancer(k);
+    }
     origin_set_addon(k->origin, "kube-proxy", !is_on(k, "disable-kube-proxy"));
     origin_set_addon(k->origin, "network-policy", !is_on(k, "disable-network-policy"));
     origin_set_addon(k->origin, "helm", !is_on(k, "disable-helm-controller"));

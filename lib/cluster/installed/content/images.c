@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -17,6 +18,12 @@
 #define OWN_ARCHIVE HOST_CURRENT "/share/keelson/images.tar"
 #define RECORDS     HOST_GENERATED "/imported"
 #define CTR_SPACE   "--namespace=k8s.io"
+/* Without it, ctr on amd64 also wants the variant for 386 that an index lists. */
+#ifdef __aarch64__
+#define CTR_PLATFORM "--platform=linux/arm64"
+#else
+#define CTR_PLATFORM "--platform=linux/amd64"
+#endif
 
 enum { SOCKET_MS = 15000, SHELL_WORDS = 5 };
 
@@ -154,7 +161,7 @@ static const char *runtime_import(struct runtime *runtime, const char *archive)
                               loader->program, loader->flag, "load")
                        : ARGS("/bin/sh", "-c", script, first, archive, host_program("ctr"),
                               runtime->address, CTR_SPACE, "images", "import",
-                              runtime_is_current() ? "--local" : "--no-unpack=false",
+                              runtime_is_current() ? "--local" : "--no-unpack=false", CTR_PLATFORM,
                               needs_shell ? "-" : archive);
     const char *output;
     struct kvs_view images;
@@ -237,16 +244,30 @@ static bool sync_archive(struct runtime *runtime, const char *archive)
            write_pinned();
 }
 
-/* One that fails is reported, and pulled like any other. */
+static void import_old_archive(struct runtime *runtime, const char *name)
+{
+    const char *archive = textf(HOST_OLD_IMAGES "/%s", name);
+    const char *kept = textf(HOST_IMAGES "/%s", name);
+
+    if (view_starts_with(view_str(name), IMAGES_OLD_PINNED)) {
+        if (!files_make_dir(HOST_IMAGES, 0755) || rename(archive, kept) != 0) {
+            (void)fail("warning: cannot move %s to " HOST_IMAGES ": %s", archive, strerror(errno));
+        } else {
+            (void)sync_archive(runtime, kept);
+        }
+    } else if (runtime_import(runtime, archive) != NULL) {
+        (void)unlink(archive);
+    } else {
+        (void)fail("warning: its images must be pulled again; the file is kept");
+    }
+}
+
 static bool import_old(struct runtime *runtime)
 {
     JSON_EACH(name, files_list(HOST_OLD_IMAGES)) {
-        const char *archive = textf(HOST_OLD_IMAGES "/%s", json_str(name, ""));
-
-        (void)runtime_import(runtime, archive);
-        (void)unlink(archive);
+        import_old_archive(runtime, json_str(name, ""));
     }
-    return files_remove(HOST_OLD_IMAGES);
+    return !files_is_empty(HOST_OLD_IMAGES) || files_remove(HOST_OLD_IMAGES);
 }
 
 bool images_sync_own(const struct host *h)

@@ -5,6 +5,10 @@
 
 #include "cluster/installed/state/state.h"
 
+/* An archive in HOST_OLD_IMAGES whose name starts so moves to HOST_IMAGES, which pins its images.
+ */
+#define IMAGES_OLD_PINNED "pinned-"
+
 /* Our own archive, then the files in HOST_IMAGES. Skips those that are unchanged and whose images
  * the runtime has. Continues after an error. */
 bool images_sync(const struct host *h);
