@@ -63,6 +63,19 @@ def case_short_external_etcd(c: Cluster) -> None:
     restores(c, etcd)
 
 
+def case_endpoints_of_two_stores(c: Cluster) -> None:
+    first, other = c.new_machine("s1"), c.new_machine("e2")
+    urls = [f"http://{machine.address}:12379" for machine in (first, other)]
+    for machine, url in zip((first, other), urls):
+        machine.copy_in(old_clusters.ETCD, "/opt/etcd")
+        machine.run("systemd-run", "--service-type=notify", "/opt/etcd", "--data-dir=/srv/etcd", f"--listen-client-urls={url}",
+                    f"--advertise-client-urls={url}", "--listen-peer-urls=http://127.0.0.1:12380")
+    c.found(first, *INIT, f"--store-endpoints={urls[0]}")
+    refused(first, "not members of the same store", "init", f"--store-endpoints={','.join(urls)}")
+    other.power_off()
+    assert "cannot check" in try_keelson(first, "init", "--dry-run", f"--store-endpoints={','.join(urls)}").stderr
+
+
 def case_migrate_external_etcd(c: Cluster) -> str:
     images = add_machines(c, 2, 0)
     etcd = ExternalEtcd(c.servers)

@@ -64,6 +64,37 @@ def case_short_recovery(c: Cluster) -> None:
     recovers(c)
 
 
+def case_same_backup_restored_twice(c: Cluster) -> None:
+    """A client of the first restored cluster must list again. The policy needs no further rights after a restore."""
+    def revision() -> int:
+        return int(c.get("/api/v1/namespaces")["metadata"]["resourceVersion"])
+
+    server, policy = c.new_machine("s1"), "/etc/keelson/audit.yaml"
+    server.write(policy, RULES % "None, resource: []")
+    c.found(server, "init", "--disable=ingress")
+    server.run("cp", policy, "/root/relative.yaml")
+    refused(server, "would not start", "init", "--dry-run", "--extra-config=apiserver.audit-policy-file=relative.yaml")
+    assert "rules[0].resource" in try_keelson(server, "init", f"--extra-config=apiserver.audit-policy-file={policy}").stderr
+    keelson(server, "backup", "/root/b.tar")
+    seen = revision()
+    for _ in range(2):
+        keelson(server, "reset", "--force")
+        server.run("rm", "-f", policy)
+        c.found(server, "restore", "/root/b.tar")
+        assert "too old resource version" in eventually(
+            lambda: c.kubectl("get", f"--raw=/api/v1/namespaces?watch=1&timeoutSeconds=1&resourceVersion={seen}"))
+        seen = revision()
+    assert server.run("stat", "--format=%a", policy) != "600\n"
+
+
+def case_rotation_with_a_server_off(c: Cluster) -> None:
+    c.found(c.new_machine("s1"), "init", "--disable=ingress")
+    for name in "s2", "s3":
+        c.join(c.new_machine(name), c.invitation(server=True))
+    c.servers[2].power_off()
+    eventually(lambda: refused(c.server, "does not answer, and would be locked out", "keys", "rotate", "--dry-run"))
+
+
 def case_full_log_disk(c: Cluster) -> None:
     server = c.new_machine("s1")
     server.sh("mkdir /var/log/keelson; mount -t tmpfs -o size=64m,mode=755 log /var/log/keelson")

@@ -136,6 +136,7 @@ def case_shared_shims(c: Cluster) -> None:
     c.kubectl("delete", "pods", "one", "other")
     until(lambda: not [each for each in processes(server) if "containerd-shim" in each.name], "the end of their shims")
     keelson(server, "init", "--extra-config=kubelet.pods-per-shim=32")
+    assert "--pods-per-shim=32" in process(server, "kubelet").arguments
     shared = add_pods(c, "first")
     arguments = process(server, "containerd-shim-runc-v2").arguments
     wish = {"annotations": {"io.containerd.runc.v2.group": arguments[arguments.index("-id") + 1]}}
@@ -187,7 +188,8 @@ def case_changing_the_shim(c: Cluster) -> None:
         assert c.kubectl("exec", pod, "--", "cat", "/pages/index.html") == PAGE.decode()
 
     assert choose("keelson", "last") == SHIM
-    server.reboot()
+    server.power_off()
+    server.boot()
     until(lambda: len(shims_of(server)) == 4, "the containers")
     assert {each.name for each in processes(server) if each.pid in shims_of(server).values()} == {SHIM}
     keelson(server, "reset", "--force")

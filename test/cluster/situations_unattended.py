@@ -67,6 +67,20 @@ def case_cloud_init(c: Cluster, seed: int = 0) -> str:
     return f"booted in the order {order}"
 
 
+def case_reinstalled_first_server(c: Cluster) -> None:
+    """It founds no second cluster, also when its token no longer fits the first."""
+    c.servers = first, second = [c.new_machine("s1"), c.new_machine("s2")]
+    words = commands(c)[first]
+    refused(second, "cannot connect", *words, "--dry-run")
+    for machine in first, second:
+        keelson(machine, *words)
+    keelson(first, "reset", "--yes")
+    c.forget(first)
+    keelson(second, "certs", "rotate-ca")
+    refused(first, second.address, *words, "--wait=2s")
+    assert first.ask("test", "-e", f"{DATA}/machine.json").returncode == 1
+
+
 def case_short_unattended(c: Cluster) -> None:
     """The same commands, without cloud-init. Then the tokens are gone, and the worker reboots."""
     c.servers, c.workers = [c.new_machine("s1")], [c.new_machine("w1")]

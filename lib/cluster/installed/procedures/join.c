@@ -8,6 +8,7 @@
 #include "cluster/installed/identity/token.h"
 #include "cluster/installed/machine/address.h"
 #include "cluster/installed/network/contact.h"
+#include "cluster/installed/network/direct.h"
 #include "cluster/installed/network/families.h"
 #include "cluster/installed/network/firewall.h"
 #include "cluster/installed/network/nat_detect.h"
@@ -26,8 +27,6 @@
 #include "cluster/plan/user_flags.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
-
-#define TOKEN_REFUSED "the token has expired or was deleted"
 
 enum { SERVERS_MAX = 7 };
 
@@ -130,7 +129,7 @@ static bool try_client(struct join *j, const char *contact, struct api *api)
     if (r.code == 401) {
         return fail(
             j->uses_token
-                ? TOKEN_REFUSED "; run keelson token create on a server"
+                ? "the token has expired or was deleted; run keelson token create on a server"
                 : "the API server rejects this machine's credentials; if they have expired, run "
                   "keelson join with a token from keelson token create --allow-node NAME");
     }
@@ -193,25 +192,27 @@ static bool try_servers(struct join *j)
     return yyjson_mut_arr_size(servers) == 0 && fail("name the address of a server");
 }
 
+/* After a rotation of the CA, the token no longer identifies its cluster, so any server counts. */
 bool join_finds_cluster(const struct join_options *options)
 {
-    struct host h = host_blank();
-    struct join j = {.task.host = &h, .options = *options};
-    const char *errors;
-    bool ok;
+    yyjson_mut_val *others = jsonf("[]");
 
-    h.pending = "join";
     fail_hold();
-    ok = token_parse(options->token, &j.token) && try_servers(&j);
-    errors = fail_release();
-    api_close(j.api);
-    return ok || strstr(errors, TOKEN_REFUSED) != NULL;
+    JSON_EACH(server, address_split(options->servers)) {
+        const char *contact = contact_resolve(json_str(server, ""));
+
+        if (contact != NULL && address_interface(address_without_port(contact)) == NULL) {
+            json_push(others, contact);
+        }
+    }
+    (void)fail_release();
+    return yyjson_mut_arr_size(direct_reachable(others, NULL)) > 0;
 }
 
 static bool reach_cluster(struct task *t)
 {
     struct join *j = join_of(t);
-    struct deadline deadline = deadline_in(j->options.wait_ms);
+    struct deadline deadline = deadline_in(t->is_dry_run ? 0 : j->options.wait_ms);
     const char *errors;
     bool ok;
 

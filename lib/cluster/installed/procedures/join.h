@@ -22,8 +22,7 @@ struct join_options {
 };
 
 bool join_run(const struct join_options *options);
-/* Whether one of the servers other than this machine shows that it has this token's cluster. Prints
- * nothing. */
+/* Whether one of the servers other than this machine accepts connections. Prints nothing. */
 bool join_finds_cluster(const struct join_options *options);
 
 /* The declarations below are for `keelson migrate`, which adds steps between these tables. */

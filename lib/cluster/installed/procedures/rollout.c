@@ -21,6 +21,7 @@
 #include "cluster/script/files.h"
 #include "cluster/script/random.h"
 #include "cluster/script/run.h"
+#include "kube/object/json/lists.h"
 
 #define OFFERED    HOST_DOWNLOADS "/new"
 #define DOWNLOADED HOST_PROGRAMS "/downloaded"
@@ -74,6 +75,11 @@ static bool check_machine(yyjson_mut_val *node, const char *architecture)
 
     if (!access_node_is_ready(node)) {
         return fail("the node %s is not Ready; start it, or run keelson remove %s", name, name);
+    }
+    if (kube_json_is(kube_json_list_find(json_find(node, "status.conditions"), "type",
+                                         view_str("DiskPressure")),
+                     "status", "True")) {
+        return fail("the disk of %s is too full; free some space there", name);
     }
     if (!report_read(node).is_current) {
         return fail(

@@ -6,6 +6,7 @@
 #include "cluster/installed/identity/shared.h"
 #include "cluster/installed/identity/token.h"
 #include "cluster/installed/machine/standing.h"
+#include "cluster/installed/network/direct.h"
 #include "cluster/installed/procedures/report.h"
 #include "cluster/installed/procedures/steps.h"
 #include "cluster/installed/procedures/sync.h"
@@ -241,6 +242,14 @@ static bool check_machines(struct task *t, struct api *api)
         return fail("these machines are not Ready and would be locked out: %s. Start them, or run "
                     "keelson remove",
                     names);
+    }
+    /* A node stays Ready for almost a minute after it has stopped. */
+    JSON_EACH(endpoint, direct_servers(cluster, t->host->name, HOST_API_PORT)) {
+        if (yyjson_mut_arr_size(direct_reachable(jsonf("[%s]", json_text(endpoint)), NULL)) == 0) {
+            return fail("the server at %s does not answer, and would be locked out. Start it, or "
+                        "run keelson remove",
+                        json_str(endpoint, ""));
+        }
     }
     names = laggards(r, api, NEED_RELEASE, with_workers);
     return *names == '\0' ||

@@ -1,5 +1,8 @@
 #include "cluster/installed/services/services.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include "base/checksum.h"
 #include "cluster/installed/identity/certificates.h"
 #include "cluster/installed/machine/labels.h"
@@ -102,27 +105,62 @@ bool services_write(const struct host *h, bool renew)
 }
 
 /* Without flags of the user's it reads only files of ours, which services_write repairs. */
-const char *services_obstacle(const struct host *h, enum component_id id)
+static bool would_start(const struct host *h, enum component_id id, const char **ret_output)
 {
     yyjson_mut_val *command = jsonf("[]");
-    const char *output;
+    int here;
+    bool ok;
 
+    *ret_output = "";
     if (id == COMPONENT_CONTAINERD || !component_runs_on(id, h) ||
         kube_json_is_empty(kube_json_get(host_flags(h), components[id].name))) {
-        return NULL;
+        return true;
     }
     json_push(command, host_program(components[id].program));
     json_extend(command, host_plan_process(h, id).args);
     json_push(command, "--check-files");
-    return run_bare_quietly(run_args(command), &output) ? NULL : output;
+    /* A relative path has to mean the same as it does for the service. */
+    here = open(".", O_PATH | O_CLOEXEC);
+    ok = chdir("/") == 0 && run_bare_quietly(run_args(command), ret_output);
+    if (here >= 0) {
+        (void)!fchdir(here);
+        (void)close(here);
+    }
+    return ok;
+}
+
+const char *services_obstacle(const struct host *h, enum component_id id)
+{
+    const char *output;
+
+    return would_start(h, id, &output) ? NULL : output;
+}
+
+/* As in Kubernetes, some files may have unknown fields. Most are typing errors. */
+static void warn_of_unknown(enum component_id id, const char *output)
+{
+    for (const char *line; text_next_line(&output, &line);) {
+        yyjson_mut_val *entry = json_parse(view_str(line));
+
+        if (strstr(line, "unknown") != NULL) {
+            (void)fail("warning: the %s says: %s", components[id].description,
+                       json_find(entry, "members") == NULL
+                           ? line
+                           : textf("%s: %s", json_str(entry, "msg"), json_str(entry, "members")));
+        }
+    }
 }
 
 static bool check_component(const struct host *h, enum component_id id)
 {
-    const char *obstacle = services_obstacle(h, id);
+    const char *output;
 
-    return obstacle == NULL || fail("the %s would not start, so it is left as it is: %s",
-                                    components[id].description, obstacle);
+    if (!would_start(h, id, &output)) {
+        return fail("the %s would not start, so it is left as it is: %s",
+                    components[id].description, output);
+    }
+    warn_of_unknown(id, output);
+    return true;
 }
 
 bool services_check(const struct host *h)

@@ -104,21 +104,57 @@ static const char *in_memory(const char *text, int *ret_fd)
     return *text == '\0' ? NULL : textf("/proc/%ld/fd/%d", (long)getpid(), *ret_fd);
 }
 
+/* Stores that were started with the same defaults have the same ID, so their contents count too. */
+static bool probe_all(const struct client *c, bool *ret_is_used)
+{
+    yyjson_mut_val *silent = jsonf("[]");
+    const char *problem = "it has no endpoints";
+    const char *first = NULL;
+    const char *identity = "";
+
+    JSON_EACH(item, address_split(c->endpoints)) {
+        const char *endpoint = json_str(item, "");
+        yyjson_mut_val *answer;
+        const char *output;
+        const char *own;
+
+        if (!ask_at(c, endpoint,
+                    ARGS("get", "/registry/", "--prefix", "--keys-only", "--limit=1",
+                         "--write-out=json"),
+                    &output)) {
+            json_push(silent, endpoint);
+            problem = output;
+            continue;
+        }
+        answer = json_parse(view_str(output));
+        *ret_is_used = json_find(answer, "kvs") != NULL;
+        own = textf("%s %s", json_text(json_find(answer, "header.cluster_id")),
+                    *ret_is_used ? "used" : "empty");
+        if (first != NULL && !text_is(own, identity)) {
+            return fail("%s and %s are not members of the same store", first, endpoint);
+        }
+        first = endpoint;
+        identity = own;
+    }
+    if (first != NULL && yyjson_mut_arr_size(silent) > 0) {
+        (void)fail("warning: cannot check that %s belongs to the same store: %s",
+                   text_joined(silent, " and "), problem);
+    }
+    return first != NULL || fail("cannot read from the store at %s: %s", c->endpoints, problem);
+}
+
 bool store_client_probe(const struct given *given, bool *ret_is_used)
 {
     int fds[2];
     const struct client client = {textf("%s/bin/kvctl", programs_own()), given->store.endpoints,
                                   in_memory(given->store.ca, &fds[0]),
                                   in_memory(given->store.pair, &fds[1])};
-    const char *output;
-    bool ok =
-        ask(&client, ARGS("get", "/registry/", "--prefix", "--keys-only", "--limit=1"), &output);
+    bool ok = probe_all(&client, ret_is_used);
 
     for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
         if (fds[i] >= 0) {
             (void)close(fds[i]);
         }
     }
-    *ret_is_used = ok && strstr(output, "/registry/") != NULL;
-    return ok || fail("cannot read from the store at %s: %s", given->store.endpoints, output);
+    return ok;
 }
