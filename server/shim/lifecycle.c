@@ -268,7 +268,7 @@ static KVS_NORETURN void exec_create(const struct process *p)
     child_keep(p->streams.theirs, STREAM_COUNT);
     (void)each_mount(p->call->payload, c->bundle, mounts_apply);
     process_exec_runc(p, RUNC_ARGUMENTS("create", "--bundle", c->bundle, "--pid-file",
-                                        RUNC_INIT_FILES ".pid", console_flag(p, console),
+                                        (RUNC_INIT_FILES ".pid"), console_flag(p, console),
                                         c->runc.no_pivot_root ? "--no-pivot" : "",
                                         c->runc.no_new_keyring ? "--no-new-keyring" : "", p->id));
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "link.h"
 
@@ -133,7 +134,7 @@ write_request(const char *topic, const char *type, const struct buf *event, stru
     (void)clock_gettime(CLOCK_REALTIME, &now);
     wire_put_time(&envelope, 1, now);
     wire_put_text(&envelope, 2, publisher.namespace);
-    (void)snprintf(name, sizeof name, "/tasks/%s", topic);
+    (void)path_format(name, sizeof name, "/tasks/%s", topic);
     wire_put_text(&envelope, 3, name);
     (void)snprintf(name, sizeof name, "containerd.events.%s", type);
     wire_put_any(&envelope, 4, name, buf_view(event));

@@ -53,7 +53,8 @@ def settings_of(s, pod):
     ids = {status["containerID"].split("//")[1]: status["name"] for status in found["status"]["containerStatuses"]}
     top = ".." if name == "guaranteed" else "../.."
     patterns = " ".join(f"{folder}/{file}" for folder in (".", "*", top) for file in SETTINGS)
-    text = pod_files(s, pod)(f"for d in $({cgroups.find(found['metadata']['uid'])}); do cd $d; grep -sH '' {patterns} || true; done")
+    folders = cgroups.find(found["metadata"]["uid"])
+    text = pod_files(s, pod)(f"for d in $({folders}); do cd $d; grep -sH '' {patterns} || true; done")
     values = {}
     for folder, file, value in re.findall(r"^(.*)/([^/:]+):(.*)$", text, re.M):
         part = {".": "pod", top: "all"}.get(folder) or next((ids[key] for key in ids if key in folder), "sandbox")
