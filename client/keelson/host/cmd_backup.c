@@ -19,7 +19,7 @@ static const char *or_default(const char *place, const struct host *h)
 
 bool cmd_backup(const char *place, const struct backup_flags *flags)
 {
-    struct claims claims;
+    struct backup_claims claims;
     const char *path;
     struct host h;
 
@@ -30,7 +30,7 @@ bool cmd_backup(const char *place, const struct backup_flags *flags)
     }
     path = backup_send(&h, or_default(place, &h), &claims);
     if (path != NULL) {
-        claims_print(&claims, stderr); /* scripts take the path from the standard output */
+        backup_claims_print(&claims, stderr); /* scripts take the path from the standard output */
     }
     return path != NULL && printf("Wrote and verified %s.\n", path) > 0;
 }
@@ -59,7 +59,7 @@ bool cmd_backup_list(const char *place, const struct backup_flags *flags)
 
 static void print_content(const char *path, yyjson_mut_val *state)
 {
-    struct claims claims = claims_recorded(state);
+    struct backup_claims claims = backup_claims_recorded(state);
     bool has_volumes = yyjson_mut_is_true(json_find(state, "volumes"));
 
     (void)printf("%s is intact; it was taken at %s.\n", path, json_str(state, "created"));
@@ -71,7 +71,7 @@ static void print_content(const char *path, yyjson_mut_val *state)
     } else {
         (void)printf("It has no volumes.\n");
     }
-    claims_print(&claims, stdout);
+    backup_claims_print(&claims, stdout);
 }
 
 bool cmd_backup_drill(const char *path, const struct backup_flags *flags)

@@ -14,9 +14,9 @@
 
 enum { ANSWER_MS = 5000 };
 
-struct finding {
-    const struct claims_search *search;
-    struct claims result;
+struct survey {
+    const struct backup_claims_search *search;
+    struct backup_claims result;
     yyjson_mut_val *claims;  /* by NAMESPACE/NAME */
     yyjson_mut_val *volumes; /* by name */
     yyjson_mut_val *node;    /* NULL on a worker, all of whose volumes are its own */
@@ -44,7 +44,7 @@ static const char *key_of(yyjson_mut_val *object)
 
 /* --- reading the objects ---------------------------------------------------------------------- */
 
-static bool read_all(struct finding *f)
+static bool read_all(struct survey *f)
 {
     struct api *api = f->search->api;
     yyjson_mut_val *volumes = api_get_items(api, VOLUMES);
@@ -70,8 +70,7 @@ static bool read_all(struct finding *f)
 }
 
 /* A node may not read a claim or a volume that does not exist, or that is not bound yet. */
-static bool
-read_one(struct finding *f, yyjson_mut_val *map, const char *path, const char **ret_next)
+static bool read_one(struct survey *f, yyjson_mut_val *map, const char *path, const char **ret_next)
 {
     struct api_response r = api_get(f->search->api, path);
 
@@ -85,7 +84,7 @@ read_one(struct finding *f, yyjson_mut_val *map, const char *path, const char **
     return r.ok || r.code == 404 || fail("%s", r.message);
 }
 
-static bool read_those_of_pod(struct finding *f, struct corev1_pod pod)
+static bool read_those_of_pod(struct survey *f, struct corev1_pod pod)
 {
     FIELD_EACH(volume, pod, spec, volumes) {
         const char *name = FIELD_IS_SET(volume, ephemeral)
@@ -105,7 +104,7 @@ static bool read_those_of_pod(struct finding *f, struct corev1_pod pod)
     return true;
 }
 
-static bool read_those_of_node(struct finding *f)
+static bool read_those_of_node(struct survey *f)
 {
     yyjson_mut_val *pods = api_get_items(
         f->search->api, textf("/api/v1/pods?fieldSelector=spec.nodeName%%3D%s", f->search->node));
@@ -140,7 +139,7 @@ static const char *claim_of(yyjson_mut_val *volume)
 }
 
 /* A volume stays in the backups while no pod uses it, until its folder is gone. */
-static void recall(struct finding *f)
+static void recall(struct survey *f)
 {
     yyjson_mut_val *known = json_parse(files_read(f->search->memory));
     yyjson_mut_val *kept = jsonf("{}");
@@ -165,9 +164,9 @@ static void recall(struct finding *f)
     }
 }
 
-static void read_objects(struct finding *f)
+static void read_objects(struct survey *f)
 {
-    const struct claims_search *s = f->search;
+    const struct backup_claims_search *s = f->search;
     const char *errors;
     bool ok = s->api != NULL;
 
@@ -191,7 +190,7 @@ static void read_objects(struct finding *f)
 
 /* --- judging a volume ------------------------------------------------------------------------- */
 
-static bool is_on_node(const struct finding *f, yyjson_mut_val *required)
+static bool is_on_node(const struct survey *f, yyjson_mut_val *required)
 {
     struct kube_node_view view = {.name = view_str(f->search->node)};
     struct kube_label *labels;
@@ -236,7 +235,7 @@ static bool is_remote(const char *path)
 }
 
 /* Why the folder of a volume on this node is not saved; NULL if it is. */
-static const char *judge_folder(const struct claims_search *s, const char *path)
+static const char *judge_folder(const struct backup_claims_search *s, const char *path)
 {
     const char *real = files_resolve(path);
 
@@ -256,7 +255,7 @@ static const char *judge_folder(const struct claims_search *s, const char *path)
 }
 
 /* `claim` may be NULL. */
-static const char *judge(const struct finding *f, yyjson_mut_val *volume, yyjson_mut_val *claim)
+static const char *judge(const struct survey *f, yyjson_mut_val *volume, yyjson_mut_val *claim)
 {
     struct corev1_persistent_volume_spec spec =
         FIELD(JSON_AS(corev1_persistent_volume, volume), spec);
@@ -283,7 +282,7 @@ static const char *judge(const struct finding *f, yyjson_mut_val *volume, yyjson
 
 /* --- the list --------------------------------------------------------------------------------- */
 
-static yyjson_mut_val *add_entry(struct finding *f, const char *name, const char *reason)
+static yyjson_mut_val *add_entry(struct survey *f, const char *name, const char *reason)
 {
     yyjson_mut_val *entry = jsonf("{\"name\":%s}", text_quoted(name));
 
@@ -305,7 +304,7 @@ static int local_compare(const void *a, const void *b)
 
 /* A volume inside another one is saved with that. Its pods could replace a part of its path with a
  * link, so it is never opened by itself. */
-static void choose_folders(struct finding *f, struct local *all, size_t n)
+static void choose_folders(struct survey *f, struct local *all, size_t n)
 {
     const char *own = f->search->folder;
     const char *outer = NULL;
@@ -351,9 +350,9 @@ static const char *tidy_path(const char *path)
     return text_take(&tidy).data;
 }
 
-struct claims claims_find(const struct claims_search *s)
+struct backup_claims backup_claims_find(const struct backup_claims_search *s)
 {
-    struct finding f = {
+    struct survey f = {
         s,
         {{.folder = s->saves_volumes ? s->folder : NULL, .others = jsonf("{}")}, jsonf("[]"), NULL},
         jsonf("{}"),
@@ -390,7 +389,7 @@ struct claims claims_find(const struct claims_search *s)
     return f.result;
 }
 
-void claims_record(const struct claims *c, yyjson_mut_val *state)
+void backup_claims_record(const struct backup_claims *c, yyjson_mut_val *state)
 {
     json_set(state, "claims", c->list);
     if (c->unseen != NULL) {
@@ -398,13 +397,13 @@ void claims_record(const struct claims *c, yyjson_mut_val *state)
     }
 }
 
-struct claims claims_recorded(yyjson_mut_val *state)
+struct backup_claims backup_claims_recorded(yyjson_mut_val *state)
 {
-    return (struct claims){.list = json_find(state, "claims"),
-                           .unseen = yyjson_mut_get_str(json_find(state, "unseen"))};
+    return (struct backup_claims){.list = json_find(state, "claims"),
+                                  .unseen = yyjson_mut_get_str(json_find(state, "unseen"))};
 }
 
-void claims_print(const struct claims *c, FILE *to)
+void backup_claims_print(const struct backup_claims *c, FILE *to)
 {
     JSON_EACH(entry, c->list) {
         bool is_saved = json_find(entry, "path") != NULL;

@@ -11,7 +11,7 @@
 /* A claim or a volume with the value "false" is not saved. */
 #define CLAIMS_WANTED "keelson.io/backup"
 
-struct claims_search {
+struct backup_claims_search {
     struct api *api; /* NULL: it cannot be reached */
     const char *node;
     const char *folder;   /* of the volumes that are always saved */
@@ -22,19 +22,19 @@ struct claims_search {
     const char *memory;
 };
 
-struct claims {
+struct backup_claims {
     struct volumes volumes;
     yyjson_mut_val *list; /* of {name, path} if it is saved, and else {name, reason} */
     const char *unseen;   /* why the list may be incomplete; NULL if it is complete */
 };
 
 /* Prints nothing. */
-struct claims claims_find(const struct claims_search *s);
+struct backup_claims backup_claims_find(const struct backup_claims_search *s);
 /* Stores them in a backup's cluster.json, and reads them from there. `list` is NULL if the backup
  * has none. */
-void claims_record(const struct claims *c, yyjson_mut_val *state);
-struct claims claims_recorded(yyjson_mut_val *state);
+void backup_claims_record(const struct backup_claims *c, yyjson_mut_val *state);
+struct backup_claims backup_claims_recorded(yyjson_mut_val *state);
 /* One line for each claim. */
-void claims_print(const struct claims *c, FILE *to);
+void backup_claims_print(const struct backup_claims *c, FILE *to);
 
 #endif

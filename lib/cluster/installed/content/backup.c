@@ -109,15 +109,15 @@ static bool write_content(FILE *to, const void *argument)
     return archive_write(to, &c->archive, c->state);
 }
 
-static struct claims find_claims(const struct host *h)
+static struct backup_claims find_claims(const struct host *h)
 {
-    struct claims_search search = {.api = access_open(h),
-                                   .node = h->name,
-                                   .folder = HOST_VOLUMES,
-                                   .own_data = HOST_DATA,
-                                   .saves_volumes = h->cluster.backup.volumes,
-                                   .memory = h->is_server ? NULL : KNOWN_VOLUMES};
-    struct claims claims = claims_find(&search);
+    struct backup_claims_search search = {.api = access_open(h),
+                                          .node = h->name,
+                                          .folder = HOST_VOLUMES,
+                                          .own_data = HOST_DATA,
+                                          .saves_volumes = h->cluster.backup.volumes,
+                                          .memory = h->is_server ? NULL : KNOWN_VOLUMES};
+    struct backup_claims claims = backup_claims_find(&search);
 
     api_close(search.api);
     return claims;
@@ -148,7 +148,7 @@ static uint64_t expected_bytes(const struct archive *a)
 static bool write_backup(const struct host *h,
                          const struct s3 *s3,
                          const char *path,
-                         const struct claims *claims)
+                         const struct backup_claims *claims)
 {
     struct content c = {
         {.name = path},
@@ -159,7 +159,7 @@ static bool write_backup(const struct host *h,
     if (claims != NULL) {
         c.archive.keys = h->cluster.backup.encrypt_to;
         c.archive.volumes = claims->volumes;
-        claims_record(claims, c.state);
+        backup_claims_record(claims, c.state);
     }
     ok = (claims == NULL || lock >= 0) &&
          (c.archive.volumes.folder == NULL || disks_check(COMPONENT_KUBELET)) &&
@@ -244,7 +244,8 @@ static int64_t series_last_s(const struct series *s)
 }
 
 /* The new name goes last, whatever the clock says. */
-static const char *series_add(struct series *s, const struct host *h, const struct claims *claims)
+static const char *
+series_add(struct series *s, const struct host *h, const struct backup_claims *claims)
 {
     time_t at = time(NULL);
     const char *name;
@@ -338,7 +339,7 @@ bool backup_if_due(const struct host *h)
 
 /* --- elsewhere -------------------------------------------------------------------------------- */
 
-const char *backup_send(const struct host *h, const char *to, struct claims *ret_claims)
+const char *backup_send(const struct host *h, const char *to, struct backup_claims *ret_claims)
 {
     struct series s = series_of(h, place_folder(to), "manual");
 
@@ -352,7 +353,7 @@ const char *backup_send(const struct host *h, const char *to, struct claims *ret
 bool backup_send_if_due(const struct host *h)
 {
     struct series s = series_of(h, place_folder(h->cluster.backup.to), "scheduled");
-    struct claims claims = {0};
+    struct backup_claims claims = {0};
 
     if (!backup_is_sent(&h->cluster, h->is_server)) {
         return true;

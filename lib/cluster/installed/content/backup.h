@@ -22,7 +22,7 @@ bool backup_if_due(const struct host *h);
 /* These follow the setting `backup`, and take the lock only for the snapshot. */
 
 /* `to` is a new file or a folder, also in a bucket. Returns the path. */
-const char *backup_send(const struct host *h, const char *to, struct claims *ret_claims);
+const char *backup_send(const struct host *h, const char *to, struct backup_claims *ret_claims);
 bool backup_send_if_due(const struct host *h);
 
 /* Seconds since 1970 of the newest scheduled backup; 0 if there is none. */

@@ -12,8 +12,7 @@
 #include "cluster/script/files.h"
 #include "cluster/script/shell.h"
 
-#define MOUNTS "/proc/self/mounts"
-#define FSTAB  "/etc/fstab"
+#define FSTAB "/etc/fstab"
 
 /* Backups and logs are left out: a machine should run without them. */
 static const struct folder {
@@ -47,6 +46,12 @@ static yyjson_mut_val *mount_points(const char *table)
         (void)endmntent(file);
     }
     return points;
+}
+
+/* In the mount namespace of a confined service, every folder that it may write is a mount point. */
+static yyjson_mut_val *mounted_points(void)
+{
+    return mount_points(getppid() == 1 ? "/proc/1/mounts" : "/proc/self/mounts");
 }
 
 static yyjson_mut_val *recorded_points(const char *record)
@@ -92,7 +97,7 @@ static struct finding examine(const char *path, const char *table, yyjson_mut_va
 static struct finding examine_folders(enum component_id id)
 {
     bool is_member = files_exists(HOST_MACHINE) || errno == EACCES;
-    yyjson_mut_val *mounted = mount_points(MOUNTS);
+    yyjson_mut_val *mounted = mounted_points();
     struct finding f = {0};
 
     for (size_t i = 0; f.cause == NULL && i < ARRAY_LEN(folders); i++) {
@@ -123,7 +128,7 @@ bool disks_check(enum component_id id)
 
 bool disks_check_path(const char *path)
 {
-    return report(examine(path, FSTAB, mount_points(MOUNTS)));
+    return report(examine(path, FSTAB, mounted_points()));
 }
 
 void disks_diagnose(yyjson_mut_val *findings)
@@ -164,7 +169,7 @@ static const char *separate_disk(const char *folder, yyjson_mut_val *mounted)
 
 bool disks_record(void)
 {
-    yyjson_mut_val *mounted = mount_points(MOUNTS);
+    yyjson_mut_val *mounted = mounted_points();
     yyjson_mut_val *points = jsonf("[\"\"]");
     const char *text = "";
 
@@ -184,7 +189,7 @@ bool disks_record(void)
 bool disks_check_backups(const char *folder)
 {
     static const char record[] = HOST_GENERATED "/backup-disk";
-    yyjson_mut_val *mounted = mount_points(MOUNTS);
+    yyjson_mut_val *mounted = mounted_points();
 
     return report(examine(folder, record, mounted)) &&
            files_write(record, view_str(textf("%s\n", separate_disk(folder, mounted))), 0600);
