@@ -231,7 +231,7 @@ def case_migrate_k3s(c: Cluster, n_workers: int = 2) -> str:
     application, files = Application(c, VOLUME), f"{K3S}/server /etc/rancher"
     c.apply(OF_K3S)
     c.kubectl("patch", "service/balanced", "--namespace=kube-public", "--subresource=status",
-              "--patch={status: {loadBalancer: {ingress: [{ip: 203.0.113.7}]}}}")
+              '--patch={"status": {"loadBalancer": {"ingress": [{"ip": "203.0.113.7"}]}}}')
     application.objects = application.list_objects()
     for name, resource, policy in ("blocks", "secrets", "Fail"), ("ignores", "secrets", "Ignore"), ("other", "jobs", "Fail"):
         c.apply(WEBHOOK % (name, policy, resource))

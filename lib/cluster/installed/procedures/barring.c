@@ -13,6 +13,7 @@
 #include "cluster/installed/services/health.h"
 #include "cluster/installed/services/manager.h"
 #include "cluster/installed/state/finding.h"
+#include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "kube/object/json/fields.h"
 
@@ -119,15 +120,27 @@ static bool original_answers(const struct host *h)
     return answers;
 }
 
-/* A copy's kubelet would overwrite the status of the original's node and pods before the agent has
- * barred it. */
+/* It would overwrite the status of the other machine's node and pods before the agent has barred
+ * this one. */
+static bool kubelet_may_start(const struct host *h)
+{
+    const struct cluster_state *cluster;
+
+    if (original_answers(h)) {
+        return fail("the kubelet of %s is running on another machine, at %s", h->name, h->address);
+    }
+    return host_is_pending(h) ||
+           yyjson_mut_arr_size(direct_servers(&h->cluster, h->name, HOST_API_PORT)) == 0 ||
+           !text_is(ask_cluster(h, &cluster), STANDING_DISPLACED) ||
+           fail("another machine has become the node %s", h->name);
+}
+
 bool barring_allows(const char *component)
 {
     struct host h;
 
     return host_load(&h) && (is_exempt(&h, component) || standing_require(&h)) &&
-           (!text_is(component, components[COMPONENT_KUBELET].name) || !original_answers(&h) ||
-            fail("the kubelet of %s is running on another machine, at %s", h.name, h.address));
+           (!text_is(component, components[COMPONENT_KUBELET].name) || kubelet_may_start(&h));
 }
 
 const char *barring_find_reason(const struct host *h)
