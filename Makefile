@@ -136,8 +136,9 @@ sim-program-%: need-deps
 	@$(call configure,sim)
 	@cmake --build --preset sim --target $* -j $(JOBS)
 
-installer-sim: sim-program-installer_sim ## fail each step of keelson init, join and the other commands; then SEEDS (20) random runs
+installer-sim: sim-program-installer_sim ## fail each step of keelson init, join and the other commands; then SEEDS (20) random runs; EFFECTS=1
 	@$(BUILD)/sim/test/installer_sim procedures | xargs -n 1 -P $(JOBS) $(BUILD)/sim/test/installer_sim steps
+	@$(if $(EFFECTS),$(BUILD)/sim/test/installer_sim procedures | xargs -n 1 -P $(JOBS) $(BUILD)/sim/test/installer_sim effects)
 	@$(BUILD)/sim/test/installer_sim cases
 	@seq $(or $(FIRST),0) $$(($(or $(FIRST),0) + $(or $(SEEDS),20) - 1)) | xargs -n 1 -P $(JOBS) $(BUILD)/sim/test/installer_sim random
 

@@ -270,7 +270,8 @@ def case_migrate_k3s_etcd(c: Cluster) -> None:
     refused(new, "neither kubeadm", "restore", "old/snapshot", "--from=/root")
     keelson(new, "restore", "old/snapshot", "--from=old", "--name=s1")
     keelson(old, "migrate", "--yes")
-    old.reboot()
+    old.power_off()  # a reboot would end the pod, which has no controller
+    old.boot()
     for c.servers in [old], [new]:
         assert eventually(lambda: c.get("/api/v1/namespaces/default/secrets/kept")) == secret
         assert address_of(c, "web").startswith("10.42.")

@@ -35,15 +35,15 @@ static void plain_free(void *memory, const char *file, int line)
 int main(int argc, char **argv)
 {
     const char *test = argc > 1 ? argv[1] : "";
+    bool tries_steps = text_is(test, "steps") || text_is(test, "effects");
 
     if (text_is(test, "procedures")) {
         test_print_procedures();
         return 0;
     }
-    if (!text_is(test, "steps") && !text_is(test, "cases") &&
-        !(text_is(test, "random") && argc > 2)) {
-        (void)fprintf(stderr, "usage: installer_sim procedures | steps [PROCEDURE] | cases [CASE] "
-                              "| random SEED...\n");
+    if (!tries_steps && !text_is(test, "cases") && !(text_is(test, "random") && argc > 2)) {
+        (void)fprintf(stderr, "usage: installer_sim procedures | steps [PROCEDURE] | "
+                              "effects [PROCEDURE] | cases [CASE] | random SEED...\n");
         return 2;
     }
     (void)CRYPTO_set_mem_functions(plain_malloc, plain_realloc, plain_free);
@@ -51,8 +51,8 @@ int main(int argc, char **argv)
         (void)printf("skipped: this machine allows no user namespace: %s\n", strerror(errno));
         return 77;
     }
-    if (text_is(test, "steps")) {
-        test_steps(argv[2]);
+    if (tries_steps) {
+        test_steps(argv[2], text_is(test, "effects"));
     } else if (text_is(test, "cases")) {
         test_cases(argv[2]);
     } else {

@@ -31,7 +31,8 @@ static void build(size_t n_machines)
         (void)object_put(api_model_serving(S1), MARKER, jsonf("{}"));
         machine_write(S1, IMAGE, "image");
     } else {
-        (void)command_must(n_machines - 1, scene_join_command(S1, n_machines - 1 != W1));
+        (void)command_must((enum machine_id)(n_machines - 1),
+                           scene_join_command(S1, n_machines - 1 != W1));
     }
     command_settle();
 }

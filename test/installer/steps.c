@@ -266,7 +266,7 @@ static bool has_turn(yyjson_mut_val *step, yyjson_mut_val *steps)
     return n > 0 && same[strlen(name) % n] == step;
 }
 
-static void test_procedure(const struct procedure *p)
+static void test_procedure(const struct procedure *p, bool tries_all)
 {
     enum { STEPS_MAX = 64 };
     struct fault faults[STEPS_MAX];
@@ -283,19 +283,20 @@ static void test_procedure(const struct procedure *p)
     JSON_EACH(step, result.steps) {
         if (has_turn(step, result.steps)) {
             EXPECT(n < STEPS_MAX);
-            faults[n++] =
-                (struct fault){(int)kube_json_get_int(step, "number", 0),
-                               ((int)kube_json_get_int(step, "effects", 0) + 1) / 2, false};
+            faults[n++] = (struct fault){(int)kube_json_get_int(step, "number", 0),
+                                         (int)kube_json_get_int(step, "effects", 0), false};
         }
     }
     expect_dry_run(p, command);
     for (size_t i = 0; i < n; i++) {
-        /* A step without effects has nothing that could fail. */
-        if (faults[i].effect > 0) {
-            try_fault(p, command, faults[i]);
+        int middle = (faults[i].effect + 1) / 2;
+
+        for (int effect = 1; effect <= faults[i].effect; effect++) {
+            if (tries_all || effect == middle) {
+                try_fault(p, command, (struct fault){faults[i].step, effect, false});
+            }
         }
-        faults[i].kills = true;
-        try_fault(p, command, faults[i]);
+        try_fault(p, command, (struct fault){faults[i].step, middle, true});
     }
     (void)printf("ok %s: %zu steps\n", p->name, n);
 }
@@ -307,13 +308,13 @@ void test_print_procedures(void)
     }
 }
 
-void test_steps(const char *only)
+void test_steps(const char *only, bool tries_all)
 {
     size_t n = 0;
 
     for (const struct procedure *p = procedures; p < procedures + ARRAY_LEN(procedures); p++) {
         if (only == NULL || text_is(only, p->name)) {
-            test_procedure(p);
+            test_procedure(p, tries_all);
             n++;
         }
     }

@@ -170,7 +170,8 @@ bool scene_has_users_data(enum machine_id m);
 bool scene_has_users_image(void);
 
 void test_print_procedures(void);
-void test_steps(const char *only);
+/* `tries_all`: each effect of a step fails in turn, and not only the one in the middle. */
+void test_steps(const char *only, bool tries_all);
 void test_cases(const char *only);
 void test_random(unsigned long long seed);
 

@@ -43,7 +43,7 @@ NIGHTLY = (
     Check("oracle", "oracle", 20, "test/sim"),
     Check("wheel", "library wheel", 4),
     Check("cluster-sim", "cluster-sim SEEDS=100000 FIRST=0", 60, "test/sim"),
-    Check("installer-sim", "installer-sim SEEDS=200 FIRST=0", 20, "test/installer"),
+    Check("installer-sim", "installer-sim SEEDS=200 FIRST=0 EFFECTS=1", 30, "test/installer"),
     Check("cluster-sim-faults", "cluster-sim-faults", 15, "test/sim"),
     Check("nemesis", "nemesis SECONDS=3600", 65, "test/nemesis"),
     Check("damage", "damage CASES=3000", 30, "test/damage"),
