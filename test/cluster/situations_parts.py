@@ -108,15 +108,16 @@ def case_parts_pod_network(c: Cluster) -> None:
     assert c.server.run("ls", NETWORKS) == ""
     c.server.write(f"{NETWORKS}/20-other.conflist", OTHER)
     assert run_pod(c, "new").startswith("10.88.")
-    c.server.power_off()  # a reboot would end these pods, which have no controller
-    c.server.boot()
+    server = c.server
+    server.power_off()  # a reboot would end these pods, which have no controller
+    server.boot()
     until(lambda: address_of(c, "web").startswith("10.88."), "the old pod on the new network")
     left = c.server.sh("ls /sys/class/net; nft list tables")
     assert not any(name in left for name in ("cni0", "keelson", "pod-network")), left
     c.server.run("rm", f"{NETWORKS}/20-other.conflist")
     keelson(c.server, "init", "--pod-network=vxlan")
-    c.server.power_off()
-    c.server.boot()
+    server.power_off()
+    server.boot()
     until(lambda: address_of(c, "new").startswith("10.244."), "the pod on our network")
     eventually(c.check_healthy)
 
