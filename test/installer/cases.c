@@ -266,6 +266,7 @@ void test_cases(const char *only)
         const char *name;
         void (*run)(void);
     } cases[] = {
+        CASE(bad_settings_change_nothing),
         CASE(a_typo_restarts_nothing),
         CASE(restarts_stop_at_the_first_server_that_does_not_return),
         CASE(the_last_api_server_does_not_restart_or_leave),

@@ -173,6 +173,7 @@ void test_print_procedures(void);
 /* `tries_all`: each effect of a step fails in turn, and not only the one in the middle. */
 void test_steps(const char *only, bool tries_all);
 void test_cases(const char *only);
+void bad_settings_change_nothing(void); /* a case, in settings.c */
 void test_random(unsigned long long seed);
 
 #endif
