@@ -101,6 +101,8 @@ def is_near(path, ours, theirs):
 
 
 def unlisted(ours, theirs):
+    """In the virtual machine, Kubernetes' kubelet has lacked the figures of a network for good. Ours may have them then."""
+    ours = {path: value for path, value in ours.items() if path in theirs or ".network." not in path}
     differing = {path: (ours.get(path, "none"), theirs.get(path, "none")) for path in ours | theirs
                  if path not in ours or path not in theirs or not is_near(path, ours[path], theirs[path])}
     return {path: pair for path, pair in sorted(differing.items()) if not any(re.fullmatch(known, path) for known in DIFFERENCES)}
