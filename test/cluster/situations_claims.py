@@ -41,8 +41,8 @@ def attributes_of(machine: Machine, folder: str) -> dict[tuple[str, str], bytes]
 def add_volumes(c: Cluster) -> dict[str, tuple[bool, str]]:
     """Returns what a backup has to say of them."""
     add_disk(c.server, "/mnt/disk")
-    c.server.sh(f"for d in {K3S} {K3S}/inner /mnt/disk /srv/large {VOLUMES}/own; do mkdir -p $d; echo $d >$d/file; : >$d/plain; done; "
-                f"chown 5:6 /mnt/disk; chmod 770 /mnt/disk; ln -s /root {K3S}/link")
+    c.server.sh(f"for d in {K3S} {K3S}/inner /mnt/disk /srv/large {VOLUMES}/own; do mkdir -p $d; echo $d >$d/file; "
+                f": >$d/plain; done; chown 5:6 /mnt/disk; chmod 770 /mnt/disk; ln -s /root {K3S}/link")
     for folder in K3S, "/mnt/disk":
         for (name, key), value in ATTRIBUTES.items():
             os.setxattr(inside(c.server, f"{folder}/{name}"), key, value)
@@ -110,7 +110,8 @@ def case_short_backup_names_its_claims(c: Cluster) -> None:
         assert not is_saved or server.run("cat", f"{path}/file") == f"{path}\n"
     for folder in K3S, "/mnt/disk":
         assert attributes_of(server, folder) == ATTRIBUTES
-    assert server.sh("stat -c '%u:%g %a' /mnt/disk; ls -A /mnt/disk /srv") == "5:6 770\n/mnt/disk:\nfile\nlost+found\nplain\n\n/srv:\n"
+    found = server.sh("stat -c '%u:%g %a' /mnt/disk; ls -A /mnt/disk /srv")
+    assert found == "5:6 770\n/mnt/disk:\nfile\nlost+found\nplain\n\n/srv:\n"
 
 
 def case_worker_saves_other_provisioners_volumes(c: Cluster) -> None:
