@@ -41,6 +41,7 @@ def with_shim(folder: str, shim: str) -> str:
     os.makedirs(folder)
     for program in ("containerd", "ctr", "runc"):
         os.symlink(f"{INCLUDED}/{program}", f"{folder}/{program}")
+    os.symlink(f"{INCLUDED}/runc", f"{folder}/crun")  # a node would prefer the machine's, which may be too old for this containerd
     os.symlink(os.path.abspath(shim), f"{folder}/containerd-shim-runc-v2")
     return folder
 
