@@ -5,9 +5,11 @@ import threading
 import urllib.error
 import urllib.request
 
+from harness.clock import Clock
 from harness.cloud import Cloud
 from harness.kube import STEP_S, ApiServer
 from harness.processes import free_ports
+from harness.runner import Skip
 from settings_components import components
 
 NODES = "/api/v1/nodes"
@@ -30,9 +32,9 @@ def own_server(b, *flags):
         b.server = shared
 
 
-def manage(b, *flags, program="kube-controller-manager"):
+def manage(b, *flags, program="kube-controller-manager", **options):
     b.stop_all()
-    b.start(program, f"--kubeconfig={b.server.kubeconfig}", "--leader-elect=false", "--secure-port=0", *flags)
+    b.start(program, f"--kubeconfig={b.server.kubeconfig}", "--leader-elect=false", "--secure-port=0", *flags, **options)
 
 
 def manage_cloud(b, *flags, **config):
@@ -126,6 +128,25 @@ def case_managers_evict_at_a_rate(b):
                 make_node(b, f"n{number}", number < 5)
             manage(b, "--controllers=node-lifecycle", "--node-monitor-grace-period=1h", *flags)
             b.until(lambda: tainted() == 5, "five taints")
+
+
+def case_nodes_outlive_a_jump_of_the_clock(b):
+    def told(reason):
+        return {event["involvedObject"]["name"] for event in b.get("/api/v1/events")["items"] if event["reason"] == reason}
+
+    clock = Clock(b.binaries, b.folder)
+    if not clock.is_usable():
+        raise Skip("the clock cannot be set in this build")
+    with own_server(b) as server:
+        for name in "abc":
+            make_node(b, name, True)
+        manage(b, "--controllers=node-lifecycle", "--node-monitor-grace-period=1h", wrapper=clock.wrapper)
+        b.until(lambda: told("RegisteredNode") == set("abc"), "the first look at the nodes")
+        clock.set(1)
+        for name in "bc":  # only a pass over all nodes notices that one is gone
+            server.call("DELETE", f"{NODES}/{name}")
+            b.until(lambda name=name: name in told("RemovingNode"), "another pass")
+        assert [c["status"] for c in b.get(f"{NODES}/a")["status"]["conditions"] if c["type"] == "Ready"] == ["True"]
 
 
 def calls(cloud, method):

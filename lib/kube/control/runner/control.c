@@ -388,6 +388,7 @@ int control_open(const struct control_options *options,
     c->options = *options;
     c->options.syncs_max = options->syncs_max == 0 ? SYNCS_MAX : options->syncs_max;
     c->options.calls_max = options->calls_max == 0 ? CALLS_MAX : options->calls_max;
+    c->origin_ns = options->clock->wall_ns(options->clock->ctx) - clock_ns(options->clock);
     rng_init(&c->rng, options->seed);
     list_init(&c->starved);
     list_init(&c->timed);

@@ -110,8 +110,11 @@ struct control_sync {
     /* For new values; all trees of this sync are of its document. Once it has failed, nothing will
      * happen, and the key comes again. */
     struct kube_edit edit;
-    uint64_t now_ns; /* since 1970 */
-    uint64_t epoch;  /* kube_client_epoch */
+    uint64_t now_ns; /* since 1970; for the times in objects */
+    /* For durations that a controller measures in memory. It starts at `now_ns`, and does not
+     * follow when the machine's clock is set. */
+    uint64_t steady_ns;
+    uint64_t epoch; /* kube_client_epoch */
     struct rng *rng;
     void *state;
     const void *config; /* the controller's */

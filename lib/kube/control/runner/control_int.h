@@ -98,6 +98,7 @@ struct control {
     struct loop_hook hook;
     struct loop_timer timer;
     struct rng rng;
+    uint64_t origin_ns; /* the wall clock minus the monotonic one, at the start */
     size_t n_ready;
     size_t n_busy;
     size_t n_resting;    /* of these, until the caches show what was written */

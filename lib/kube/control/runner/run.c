@@ -59,6 +59,8 @@ void control_run_init(struct control_run *r,
                       uint64_t now_ns,
                       struct rng *rng)
 {
+    const struct clock *clock = w->control->options.clock; /* control_explain has none */
+    uint64_t steady_ns = clock != NULL ? w->control->origin_ns + clock_ns(clock) : now_ns;
     yyjson_alc alc;
 
     r->worker = w;
@@ -77,6 +79,7 @@ void control_run_init(struct control_run *r,
                                     .arena = &r->arena,
                                     .edit = {.doc = kube_json_new(&alc)},
                                     .now_ns = now_ns,
+                                    .steady_ns = steady_ns,
                                     .epoch = kube_client_epoch(w->control->options.client),
                                     .rng = rng,
                                     .state = w->state,

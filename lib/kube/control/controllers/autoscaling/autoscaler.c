@@ -520,7 +520,7 @@ static void autoscaler_sync(struct control_sync *s, struct kvs_view key)
 {
     struct autoscaler_state *all = s->state;
     int64_t period_ms = (int64_t)controllers_config(s)->autoscaler_period_ms;
-    struct autoscaler a = {.s = s, .all = all, .now_ms = (int64_t)(s->now_ns / NS_PER_MS)};
+    struct autoscaler a = {.s = s, .all = all, .now_ms = (int64_t)(s->steady_ns / NS_PER_MS)};
     struct kvs_view namespace;
     struct kvs_view name;
     yyjson_mut_val *spec;

@@ -422,7 +422,7 @@ struct namespace_state {
 static bool namespace_may_report(struct control_sync *s, const struct content *content)
 {
     struct namespace_state *state = s->state;
-    uint64_t now_ms = s->now_ns / 1000000;
+    uint64_t now_ms = s->steady_ns / 1000000;
 
     if (content->is_changing && s->refusal.len == 0 && !control_is_stuck(s)) {
         return false; /* the next look comes when it has been done */
@@ -467,7 +467,7 @@ static void namespace_sync(struct control_sync *s, struct kvs_view name)
     if (namespace_may_report(s, &content) && namespace_report(s, status, &content)) {
         changed = true;
         if (state != NULL) {
-            state->reported_ms = s->now_ns / 1000000;
+            state->reported_ms = s->steady_ns / 1000000;
         }
     }
     if (changed) {

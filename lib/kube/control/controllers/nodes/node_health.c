@@ -145,10 +145,10 @@ struct node_health *node_health_look(struct control_sync *s,
         return NULL;
     }
     if (!*ret_is_new) {
-        health_allow_for_outage(health, epoch, s->now_ns);
+        health_allow_for_outage(health, epoch, s->steady_ns);
     }
     health->epoch = epoch;
-    health->checked_ns = s->now_ns;
+    health->checked_ns = s->steady_ns;
     if (health->node_revision != node->revision) {
         is_alive = health_read_node(s, health, node);
     }
@@ -157,10 +157,12 @@ struct node_health *node_health_look(struct control_sync *s,
         is_alive = health_read_lease(health, control_read(s, lease)) || is_alive;
     }
     if (is_alive) {
-        health->heard_ns = s->now_ns;
+        health->heard_ns = s->steady_ns;
         health->is_extended = false;
     } else if (health->heard_ns == 0) {
-        health->heard_ns = health->created_ns;
+        uint64_t age_ns = s->now_ns > health->created_ns ? s->now_ns - health->created_ns : 0;
+
+        health->heard_ns = s->steady_ns > age_ns ? s->steady_ns - age_ns : 0;
     }
     return health;
 }
@@ -175,8 +177,8 @@ static uint64_t health_grace_ns(const struct control_sync *s, const struct node_
 
 bool node_health_is_over(const struct control_sync *s, const struct node_health *health)
 {
-    return s->now_ns > health->heard_ns &&
-           s->now_ns - health->heard_ns > health_grace_ns(s, health);
+    return s->steady_ns > health->heard_ns &&
+           s->steady_ns - health->heard_ns > health_grace_ns(s, health);
 }
 
 bool node_health_confirm(struct control_sync *s, struct node_health *health)
@@ -193,13 +195,13 @@ bool node_health_confirm(struct control_sync *s, struct node_health *health)
     if (!health_read_lease(health, lease)) {
         return true;
     }
-    health->heard_ns = s->now_ns;
+    health->heard_ns = s->steady_ns;
     health->is_extended = false;
     return false;
 }
 
 bool node_health_is_late(const struct control_sync *s, const struct node_health *health)
 {
-    return s->now_ns > health->heard_ns + health_grace_ns(s, health) / 2 &&
+    return s->steady_ns > health->heard_ns + health_grace_ns(s, health) / 2 &&
            !node_health_is_over(s, health);
 }

@@ -14,8 +14,8 @@
 #include "kube/control/runner/control.h"
 
 struct node_health {
-    uint64_t heard_ns;       /* the last sign of life */
-    uint64_t created_ns;     /* the node */
+    uint64_t heard_ns;       /* the last sign of life, as control_sync's `steady_ns` */
+    uint64_t created_ns;     /* the node, since 1970 */
     uint64_t node_revision;  /* as far as it has been read */
     uint64_t lease_revision; /* likewise */
     uint64_t heartbeat;      /* hash of the text */

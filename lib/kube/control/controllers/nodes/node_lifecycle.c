@@ -104,7 +104,7 @@ static void pass_queue_down(struct control_sync *s, struct lifecycle *l, bool he
 
     while ((health = map_next(&l->healths.by_name, &at)) != NULL) {
         if (heard) {
-            health->heard_ns = s->now_ns;
+            health->heard_ns = s->steady_ns;
         }
         if (health->is_down) {
             control_queue(s, node_health_name(health));

@@ -7,7 +7,7 @@
 
 static bool probe_is_slow(const struct control_sync *s, const struct outage *o)
 {
-    return o->probed_ns != 0 && s->now_ns > o->probed_ns + SLOW_NS;
+    return o->probed_ns != 0 && s->steady_ns > o->probed_ns + SLOW_NS;
 }
 
 void outage_update(const struct control_sync *s, struct outage *o)
@@ -23,7 +23,7 @@ void outage_probe(struct control_sync *s, struct outage *o, bool is_suspected)
 {
     if ((is_suspected || o->has_failed) && s->answer == NULL && s->epoch != 0) {
         control_ask(s, PROBE_PATH);
-        o->probed_ns = s->now_ns;
+        o->probed_ns = s->steady_ns;
     }
 }
 

@@ -85,7 +85,7 @@ static void zone_set_rate(struct control_sync *s, struct zone *zone, double rate
 {
     if (zone->rate != rate) {
         zone->rate = rate;
-        zone->next_ns = s->now_ns;
+        zone->next_ns = s->steady_ns;
     }
 }
 
@@ -130,10 +130,10 @@ bool zones_may_evict(struct control_sync *s,
     if (zone == NULL || zone->rate <= 0) {
         return false;
     }
-    if (s->now_ns < zone->next_ns) {
-        *ret_wait_ms = (zone->next_ns - s->now_ns + 999999) / 1000000;
+    if (s->steady_ns < zone->next_ns) {
+        *ret_wait_ms = (zone->next_ns - s->steady_ns + 999999) / 1000000;
         return false;
     }
-    zone->next_ns = s->now_ns + (uint64_t)(1e9 / zone->rate);
+    zone->next_ns = s->steady_ns + (uint64_t)(1e9 / zone->rate);
     return true;
 }

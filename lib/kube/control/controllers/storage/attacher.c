@@ -187,7 +187,7 @@ bool attacher_is_shareable(const struct attach_wanted *w)
 static bool exists(struct control_sync *s, const struct attachment *a)
 {
     return a->revision == 0
-               ? s->now_ns - a->ordered_ns < ORDERED_NS
+               ? s->steady_ns - a->ordered_ns < ORDERED_NS
                : control_item(s->control, "volumeattachments", view_make("", 0), a->name) != NULL;
 }
 
@@ -251,7 +251,7 @@ static void attach(struct control_sync *s, const struct attach_wanted *w, struct
         "FailedAttachVolume",
         sync_print(s, "AttachVolume.Attach failed for volume \"%.*s\" : %%M", PRINT_VIEW(w->name))
             .data);
-    attacher_order(s->state, w->id, node, w->name, s->now_ns);
+    attacher_order(s->state, w->id, node, w->name, s->steady_ns);
 }
 
 /* --- the node's status ------------------------------------------------------------------------ */

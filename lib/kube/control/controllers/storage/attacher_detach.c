@@ -68,8 +68,8 @@ bool attacher_may_detach(struct control_sync *s,
     bool silent = node == NULL || !node->is_ready;
     uint64_t waited_ns;
 
-    *unwanted_ns = *unwanted_ns != 0 ? *unwanted_ns : s->now_ns;
-    waited_ns = s->now_ns - *unwanted_ns;
+    *unwanted_ns = *unwanted_ns != 0 ? *unwanted_ns : s->steady_ns;
+    waited_ns = s->steady_ns - *unwanted_ns;
     if (!in_use || is_out_of_service(object) || (silent && waited_ns >= PATIENCE_NS)) {
         return true;
     }

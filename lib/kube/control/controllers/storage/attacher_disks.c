@@ -116,7 +116,7 @@ static void grant(struct control_sync *s, const struct attach_wanted *w, struct 
         control_again(s, RETRY_MS);
     } else if (!s->edit.failed) {
         h->is_granted = true;
-        h->ordered_ns = s->now_ns;
+        h->ordered_ns = s->steady_ns;
         attacher_tell_success(s, w);
     }
 }
@@ -130,7 +130,7 @@ static bool is_kept(struct control_sync *s,
         h->unwanted_ns = 0;
         return h->is_wanted;
     }
-    if (h->ordered_ns != 0 && s->now_ns - h->ordered_ns < ORDERED_NS) {
+    if (h->ordered_ns != 0 && s->steady_ns - h->ordered_ns < ORDERED_NS) {
         control_again(s, RETRY_MS); /* a write without an answer may still take effect */
         return true;
     }

@@ -111,7 +111,8 @@ binder_choose(struct control_sync *s, const struct claim_face *claim, bool only_
         if (volume_holds(v->face, claim)) {
             return item;
         }
-        if (!only_own && volume_suits(v->face, claim) && !volume_is_promised(v, uid, s->now_ns) &&
+        if (!only_own && volume_suits(v->face, claim) &&
+            !volume_is_promised(v, uid, s->steady_ns) &&
             (chosen == NULL || volume_is_better(v->face, chosen->face))) {
             chosen = v;
             best = item;
@@ -119,7 +120,7 @@ binder_choose(struct control_sync *s, const struct claim_face *claim, bool only_
     }
     if (chosen != NULL) {
         chosen->chosen_for = uid;
-        chosen->chosen_ns = s->now_ns;
+        chosen->chosen_ns = s->steady_ns;
     }
     return best;
 }
