@@ -67,11 +67,12 @@ def case_swap_is_measured(b: Bench) -> None:
         run(b, calls, "p", "burstable", RANGE)
         cgroup = f"seen/sys/fs/cgroup/kubepods/burstable/pod{b.get(f'{PODS}/p')['metadata']['uid']}/0"
         b.write(f"{cgroup}/memory.swap.current", "1024\n")
+        b.write(f"{cgroup}/../memory.swap.current", "1536\n")
         for limit in "2048", "0", "max":
             b.write(f"{cgroup}/memory.swap.max", limit)
             got = dict(re.findall(r"(?m)^(\w+_swap_\w+)_bytes\S* (\d+)", fetch(b, "/metrics/resource")[2]))
             assert got.pop("container_swap_limit", "max") == limit
-            assert got == {"node_swap_usage": "3072", "pod_swap_usage": "1024", "container_swap_usage": "1024"}, got
+            assert got == {"node_swap_usage": "3072", "pod_swap_usage": "1536", "container_swap_usage": "1024"}, got
 
 
 def case_exclusive_cpus_have_no_quota(b: Bench) -> None:

@@ -43,7 +43,8 @@ def case_kubelet_version_restarts_nothing(b: Bench) -> None:
 def case_huge_pages_are_not_available(b: Bench) -> None:
     """Of 1000 MiB, 800 are unused huge pages and 100 are in use."""
     b.write("seen/sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages", "400\n")
-    wrapper = seeing(b, {"/sys/kernel/mm": None, "/proc/meminfo": "MemTotal: 1024000 kB\nMemFree: 102400 kB\nHugetlb: 819200 kB\n"})
+    meminfo = "MemTotal: 1024000 kB\nMemFree: 102400 kB\nAnonPages: 102400 kB\nHugetlb: 819200 kB\n"
+    wrapper = seeing(b, {"/sys/kernel/mm": None, "/proc/meminfo": meminfo})
     with node(b, Runtime(), [NEXT], wrapper, evictionHard={"memory.available": "101Mi"}):
         assert json.loads(fetch(b, "/stats/summary")[2])["node"]["memory"]["availableBytes"] == 100 << 20
         b.until(lambda: condition(b, "MemoryPressure")["status"] == "True", "the pressure")

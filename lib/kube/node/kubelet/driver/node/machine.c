@@ -110,14 +110,16 @@ static void small_machine_usage(int64_t total, int64_t *ret_used, int64_t *dropp
     *dropped = active > *dropped ? (active + *dropped) / 2 : *dropped;
 }
 
-/* As for Kubernetes, the memory in use is the anonymous memory and the page cache. What else is not
- * free consists mostly of caches that the kernel gives back, such as inodes and that of ZFS. */
+/* As for Kubernetes, the memory in use is the anonymous memory and the page cache. Huge pages count
+ * too, because nothing else can use them. What else is not free consists mostly of caches that the
+ * kernel gives back, such as inodes and that of ZFS. */
 void machine_usage(struct kubelet_usage *ret_usage)
 {
     enum { SMALL_BYTES = 384 << 20 };
     int64_t total = memory_line("MemTotal:");
     int64_t anonymous = memory_line("AnonPages:");
-    int64_t used = anonymous + memory_line("Cached:") + memory_line("Buffers:");
+    int64_t used =
+        anonymous + memory_line("Cached:") + memory_line("Buffers:") + memory_line("Hugetlb:");
     int64_t dropped = memory_line("Inactive(file):");
 
     if (total < SMALL_BYTES) {
