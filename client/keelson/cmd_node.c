@@ -187,8 +187,10 @@ static int image_open(const char *path)
 
 int cmd_image_load(struct cluster *c, const char *path)
 {
-    static const char *const args[] = {"ctr", "--namespace=k8s.io", "images", "import", "-", NULL};
-    static const char pipeline[] = "\"$1\" -dc | ctr --namespace=k8s.io images import -";
+    static const char *const args[] = {
+        "ctr", "--namespace=k8s.io", "images", "import", IMAGES_CTR_PLATFORM, "-", NULL};
+    static const char pipeline[] =
+        "\"$1\" -dc | ctr --namespace=k8s.io images import " IMAGES_CTR_PLATFORM " -";
     const char *piped[] = {"/bin/sh", "-c", pipeline, "sh", NULL, NULL};
     int input;
     int status;

@@ -18,12 +18,6 @@
 #define OWN_ARCHIVE HOST_CURRENT "/share/keelson/images.tar"
 #define RECORDS     HOST_GENERATED "/imported"
 #define CTR_SPACE   "--namespace=k8s.io"
-/* Without it, ctr on amd64 also wants the variant for 386 that an index lists. */
-#ifdef __aarch64__
-#define CTR_PLATFORM "--platform=linux/arm64"
-#else
-#define CTR_PLATFORM "--platform=linux/amd64"
-#endif
 
 enum { SOCKET_MS = 15000, SHELL_WORDS = 5 };
 
@@ -161,8 +155,8 @@ static const char *runtime_import(struct runtime *runtime, const char *archive)
                               loader->program, loader->flag, "load")
                        : ARGS("/bin/sh", "-c", script, first, archive, host_program("ctr"),
                               runtime->address, CTR_SPACE, "images", "import",
-                              runtime_is_current() ? "--local" : "--no-unpack=false", CTR_PLATFORM,
-                              needs_shell ? "-" : archive);
+                              runtime_is_current() ? "--local" : "--no-unpack=false",
+                              IMAGES_CTR_PLATFORM, needs_shell ? "-" : archive);
     const char *output;
     struct kvs_view images;
     struct kvs_view rest;

@@ -5,6 +5,13 @@
 
 #include "cluster/installed/state/state.h"
 
+/* Without it, ctr on amd64 also wants the variant for 386 that an index lists. */
+#ifdef __aarch64__
+#define IMAGES_CTR_PLATFORM "--platform=linux/arm64"
+#else
+#define IMAGES_CTR_PLATFORM "--platform=linux/amd64"
+#endif
+
 /* An archive in HOST_OLD_IMAGES whose name starts so moves to HOST_IMAGES, which pins its images.
  */
 #define IMAGES_OLD_PINNED "pinned-"
