@@ -104,6 +104,8 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
          "leave services to another program"},
         {NULL, "ignore-network-policies", FLAG_BOOL, &a->settings.no_policies, "false",
          "leave NetworkPolicies to another program, and remove their rules"},
+        {NULL, "load-balancer-host-ports", FLAG_BOOL, &a->settings.has_host_ports, "false",
+         "serve LoadBalancer services that have the nodes' addresses on all of this node's"},
         {NULL, "masquerade-all", FLAG_BOOL, &c->masquerade_all, "false",
          "masquerade all traffic to cluster IPs"},
         {NULL, "iptables-masquerade-bit", FLAG_UINT, &c->masquerade_bit, "14",

@@ -4,8 +4,8 @@
 #include "base/must.h"
 #include "kube/control/cloud/objects.h"
 #include "kube/control/controllers/text_id.h"
+#include "kube/object/meta/balanced.h"
 
-#define EXCLUDED  "node.kubernetes.io/exclude-from-external-load-balancers"
 #define SOON_GONE "ToBeDeletedByClusterAutoscaler"
 
 struct cloud_target {
@@ -31,7 +31,7 @@ static yyjson_mut_val *read_target(struct control_sync *s, const struct kube_ite
     struct kvs_view value;
 
     if (item == NULL || item->is_deleting ||
-        kube_item_label(item, VIEW_LITERAL(EXCLUDED), &value)) {
+        kube_item_label(item, VIEW_LITERAL(KUBE_NOT_BALANCED_LABEL), &value)) {
         return NULL;
     }
     node = control_read(s, item);

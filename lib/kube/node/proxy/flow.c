@@ -41,7 +41,7 @@ static void flows_push(struct proxy_flows *f, const struct proxy_flow *flow)
 static void flows_outside(struct proxy_flows *f,
                           const struct proxy_service *s,
                           bool is_six,
-                          uint16_t node_port,
+                          const uint16_t node_ports[PROXY_NODE_PORTS],
                           struct proxy_flow flow)
 {
     for (size_t i = 0; i < s->n_external_ips + s->n_balancer_ips; i++) {
@@ -51,11 +51,13 @@ static void flows_outside(struct proxy_flows *f,
             flows_push(f, &flow);
         }
     }
-    if (node_port != 0) {
+    for (size_t i = 0; i < PROXY_NODE_PORTS; i++) {
         flow.ip = (struct kube_ip){.is_four = !is_six};
-        flow.port = node_port;
+        flow.port = node_ports[i];
         flow.is_node_port = true;
-        flows_push(f, &flow);
+        if (flow.port != 0) {
+            flows_push(f, &flow);
+        }
     }
 }
 
@@ -74,7 +76,7 @@ void proxy_flows_add(struct proxy_flows *f, const struct proxy_port *port)
     flow.n_targets = port->serving.n;
     flow.targets = targets;
     flows_push(f, &flow);
-    flows_outside(f, port->service, port->is_six, port->node_port, flow);
+    flows_outside(f, port->service, port->is_six, port->node_ports, flow);
 }
 
 void proxy_flows_add_former(struct proxy_flows *f, const struct proxy_service *service)
@@ -86,7 +88,8 @@ void proxy_flows_add_former(struct proxy_flows *f, const struct proxy_service *s
 
         if (port->protocol == PROXY_UDP) {
             flows_push(f, &flow);
-            flows_outside(f, service, !ip->is_four, port->node_port, flow);
+            flows_outside(f, service, !ip->is_four, (uint16_t[PROXY_NODE_PORTS]){port->node_port},
+                          flow);
         }
     }
 }

@@ -50,6 +50,7 @@ struct ipt_port {
     const struct proxy_settings *settings;
     struct proxy_draft *to;
     const char *protocol;
+    uint16_t node_port;      /* the one whose rules are being written */
     char name[IPT_TEXT_MAX]; /* "namespace/name:port" */
     char cluster_ip[KUBE_IP_TEXT_MAX];
     char hash[CHAIN_HASH_MAX + 1]; /* suffix of KUBE-SVC- and similar chains; empty without them */

@@ -68,7 +68,7 @@ void ipt_at(
     if (ip != NULL) {
         buf_printf(rule, " -d %s", ip);
     }
-    buf_printf(rule, " --dport %u -j %s", ip == NULL ? p->port->node_port : p->port->port, target);
+    buf_printf(rule, " --dport %u -j %s", ip == NULL ? p->node_port : p->port->port, target);
     proxy_draft_add(p->to, kind, p->port->is_six);
 }
 

@@ -197,7 +197,7 @@ static void ipt_external_local(struct ipt_port *p)
 
 static void ipt_external_chain(struct ipt_port *p)
 {
-    if (p->settings->counts_localhost && p->port->node_port != 0 && !p->port->is_six) {
+    if (p->settings->counts_localhost && proxy_port_is_on_node(p->port) && !p->port->is_six) {
         buf_append_str(&p->to->text, IPT_COUNT_LOCALHOST "\n");
     }
     if (p->port->service->external_local) {
@@ -254,9 +254,11 @@ static void ipt_all_outside(struct ipt_port *p)
             n_balancers++;
         }
     }
-    if (p->port->node_port != 0) {
-        ipt_outside(p, NULL, "", "EXT");
-        n++;
+    for (size_t i = 0; i < PROXY_NODE_PORTS; i++) {
+        if ((p->node_port = p->port->node_ports[i]) != 0) {
+            ipt_outside(p, NULL, "", "EXT");
+            n++;
+        }
     }
     if (n_balancers > 0 && s->has_source_ranges) {
         ipt_firewall(p);

@@ -184,13 +184,13 @@ static void vs_node_port(struct ipt_port *p)
         unsigned kind = (local != 0 ? VS_NODE_PORT_LOCAL : VS_NODE_PORT) + protocol;
 
         if (protocol == PROXY_SCTP) {
-            vs_entry(p, kind, node_text, port->node_port, "");
+            vs_entry(p, kind, node_text, p->node_port, "");
         } else {
-            buf_printf(&p->to->name, "%u", port->node_port);
+            buf_printf(&p->to->name, "%u", p->node_port);
             proxy_draft_add(p->to, kind, port->is_six);
         }
     }
-    vs_serve(p, node_text, port->node_port, vs_outside(port));
+    vs_serve(p, node_text, p->node_port, vs_outside(port));
 }
 
 static void vs_describe(const struct proxy_port *port,
@@ -222,8 +222,10 @@ static void vs_describe(const struct proxy_port *port,
             vs_bind(&p, ip);
         }
     }
-    if (port->node_port != 0) {
-        vs_node_port(&p);
+    for (size_t i = 0; i < PROXY_NODE_PORTS; i++) {
+        if ((p.node_port = port->node_ports[i]) != 0) {
+            vs_node_port(&p);
+        }
     }
     if (s->health_port != 0) {
         buf_printf(&to->name, "%u", s->health_port);

@@ -300,12 +300,11 @@ static void nft_external_chain(struct nft_port *p)
     nft_add(p, NFT_CHAIN);
 }
 
-/* An external address, or (NULL) the node port. */
-static void nft_outside(struct nft_port *p, const struct kube_ip *ip)
+/* An external address, or (NULL) a node port. */
+static void nft_outside(struct nft_port *p, const struct kube_ip *ip, uint16_t number)
 {
     const struct proxy_port *port = p->port;
     bool is_local = port->service->external_local;
-    uint16_t number = ip == NULL ? port->node_port : port->port;
 
     if (port->cluster.n > 0 || (is_local && port->local.n > 0)) {
         nft_at(p, ip == NULL ? NFT_SERVICE_NODEPORTS : NFT_SERVICE_IPS, ip, number,
@@ -337,27 +336,29 @@ static void nft_firewall(struct nft_port *p)
 static void nft_all_outside(struct nft_port *p)
 {
     const struct proxy_service *s = p->port->service;
-    bool has_chain = p->port->node_port != 0;
+    bool has_chain = proxy_port_is_on_node(p->port);
     bool has_balancer = false;
 
     for (size_t i = 0; i < s->n_external_ips; i++) {
         if (s->external_ips[i].is_four != p->port->is_six) {
             has_chain = true;
-            nft_outside(p, &s->external_ips[i]);
+            nft_outside(p, &s->external_ips[i], p->port->port);
         }
     }
     for (size_t i = 0; i < s->n_balancer_ips; i++) {
         if (s->balancer_ips[i].is_four != p->port->is_six) {
             has_balancer = true;
-            nft_outside(p, &s->balancer_ips[i]);
+            nft_outside(p, &s->balancer_ips[i], p->port->port);
             if (s->has_source_ranges) {
                 nft_at(p, NFT_FIREWALL_IPS, &s->balancer_ips[i], p->port->port, "goto firewall-",
                        p->suffix);
             }
         }
     }
-    if (p->port->node_port != 0) {
-        nft_outside(p, NULL);
+    for (size_t i = 0; i < PROXY_NODE_PORTS; i++) {
+        if (p->port->node_ports[i] != 0) {
+            nft_outside(p, NULL, p->port->node_ports[i]);
+        }
     }
     if (has_balancer && s->has_source_ranges) {
         nft_firewall(p);
@@ -554,6 +555,10 @@ static void nft_node_ports(const struct proxy_settings *s, bool is_six, struct b
     char range[KUBE_IP_TEXT_MAX];
     size_t n = 0;
 
+    if (!is_six && proxy_nftables_has_loopback(s)) {
+        buf_append_str(to, "fib daddr type local");
+        return;
+    }
     buf_printf(to, "fib daddr type local %s daddr ", nft_family(is_six));
     for (size_t i = 0; i < s->n_node_ports; i++) {
         if (s->node_ports[i].ip.is_four != is_six) {
@@ -664,6 +669,17 @@ static void nft_begin(const struct proxy_settings *s,
         buf_clear(&rules);
         nft_expand(nft_commons[i].rules, s, is_six, &rules);
         nft_rules(to, is_six, view_str(nft_commons[i].chain), buf_view(&rules));
+    }
+    /* With route_localnet, other hosts could reach this node's loopback (CVE-2020-8558). The chain
+     * stays as long as the table, even without the setting. */
+    if (!is_six && proxy_nftables_has_loopback(s)) {
+        buf_append_str(
+            to, "add chain ip kube-proxy loopback-guard { type filter hook input priority 0; }\n"
+                "flush chain ip kube-proxy loopback-guard\n"
+                "add rule ip kube-proxy loopback-guard iif != lo ip daddr 127.0.0.0/8 "
+                "ct state & (established | related) == 0 ct status & dnat == 0 drop\n"
+                "add rule ip kube-proxy loopback-guard iif != lo ip daddr 127.0.0.0/8 "
+                "ct state { invalid, untracked } drop\n");
     }
 }
 

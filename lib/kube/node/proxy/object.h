@@ -69,7 +69,8 @@ struct proxy_slice {
 
 struct proxy_node {
     char name[254];
-    char zone[64]; /* empty: unknown */
+    char zone[64];       /* empty: unknown */
+    bool has_host_ports; /* by the settings and its labels */
 };
 
 /* Reads a node's pod CIDRs. */

@@ -223,6 +223,17 @@ static void port_choose(struct proxy_port *p,
     }
 }
 
+/* Node ports do not pass the rules for source ranges, so a service that has them gets none. */
+static uint16_t host_port(const struct proxy_service *s,
+                          const struct proxy_service_port *port,
+                          const struct proxy_node *node)
+{
+    return node->has_host_ports && s->is_at_nodes && s->n_balancer_ips > 0 &&
+                   !s->has_source_ranges && port->port != port->node_port
+               ? port->port
+               : 0;
+}
+
 void proxy_plan(struct kvs_view service_name,
                 const struct proxy_service *service,
                 const struct proxy_slice *const *slices,
@@ -253,7 +264,7 @@ void proxy_plan(struct kvs_view service_name,
                                  .is_six = !ip->is_four,
                                  .cluster_ip = *ip,
                                  .port = from->port,
-                                 .node_port = from->node_port};
+                                 .node_ports = {from->node_port, host_port(service, from, node)}};
         candidates_find(slices, n_slices, from, p->is_six, arena, &c);
         port_choose(p, &c, node, arena);
         n_here = candidates_ready_here(&c);

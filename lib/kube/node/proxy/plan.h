@@ -20,6 +20,9 @@ struct proxy_targets {
     size_t n;
 };
 
+/* Its node port, and the port itself where that is served like a host port. */
+enum { PROXY_NODE_PORTS = 2 };
+
 /* A port of a service in one address family. */
 struct proxy_port {
     const struct proxy_service *service;
@@ -29,7 +32,7 @@ struct proxy_port {
     bool is_six;
     struct kube_ip cluster_ip;
     uint16_t port;
-    uint16_t node_port;
+    uint16_t node_ports[PROXY_NODE_PORTS]; /* served at all addresses of the node; 0: unused */
     struct proxy_targets cluster; /* of the whole cluster, or of this zone where there are hints */
     struct proxy_targets local;   /* of this node; only set with a Local traffic policy */
     struct proxy_targets serving; /* for UDP: all that may keep their flows, by any policy */
@@ -51,6 +54,11 @@ void proxy_plan(struct kvs_view service_name,
                 const struct proxy_node *node,
                 struct arena *arena,
                 struct proxy_plan *ret_plan);
+
+static inline bool proxy_port_is_on_node(const struct proxy_port *port)
+{
+    return port->node_ports[0] != 0 || port->node_ports[1] != 0;
+}
 
 /* The targets of the cluster IP, by the internal traffic policy. */
 const struct proxy_targets *proxy_port_inside(const struct proxy_port *port);

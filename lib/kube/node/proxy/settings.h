@@ -67,6 +67,7 @@ struct proxy_settings {
     struct kube_ip_range node_ports[PROXY_RANGES_MAX]; /* addresses that serve node ports */
     size_t n_node_ports;                               /* 0: all of the node's */
     bool no_localhost_node_ports;                      /* mode iptables: none at 127.0.0.0/8 */
+    bool has_host_ports;   /* services at the nodes' addresses are served at all of a node's */
     bool counts_localhost; /* ... or count their use; set by the driver if supported */
     /* Userspace mode: the range of local ports (0: the kernel chooses), and the idle timeout of UDP
      * clients. */
@@ -76,5 +77,11 @@ struct proxy_settings {
     struct proxy_ipvs_settings ipvs;
     struct proxy_network_settings network;
 };
+
+/* Whether the mode nftables serves node ports at 127.0.0.0/8, which Kubernetes' does not. */
+static inline bool proxy_nftables_has_loopback(const struct proxy_settings *s)
+{
+    return s->has_host_ports && !s->no_localhost_node_ports && s->n_node_ports == 0;
+}
 
 #endif

@@ -74,7 +74,7 @@ static void us_redirect(struct ipt_port *p,
         buf_printf(rule, " -d %s", ip);
     }
     buf_printf(rule, " --dport %u%s -j REDIRECT --to-ports %s",
-               ip == NULL ? p->port->node_port : p->port->port, who, us_key(p, targets, key));
+               ip == NULL ? p->node_port : p->port->port, who, us_key(p, targets, key));
     proxy_draft_add(p->to, kind, p->port->is_six);
 }
 
@@ -160,10 +160,12 @@ static bool us_all_outside(struct ipt_port *p)
     if (s->has_source_ranges) {
         ipt_at_balancers(p, " traffic not accepted by loadBalancerSourceRanges");
     }
-    if (p->port->node_port != 0) {
-        us_outside(p, NULL);
+    for (size_t i = 0; i < PROXY_NODE_PORTS; i++) {
+        if ((p->node_port = p->port->node_ports[i]) != 0) {
+            us_outside(p, NULL);
+        }
     }
-    return n > 0 || p->port->node_port != 0;
+    return n > 0 || proxy_port_is_on_node(p->port);
 }
 
 /* SCTP is not proxied: its connections have several streams and addresses. */

@@ -255,6 +255,14 @@ void proxy_world_set_zone(struct proxy_world *w, struct kvs_view zone)
     }
 }
 
+void proxy_world_set_host_ports(struct proxy_world *w, bool has_host_ports)
+{
+    if (has_host_ports != w->node.has_host_ports) {
+        w->node.has_host_ports = has_host_ports;
+        world_touch_all(w);
+    }
+}
+
 /* --- writing ---------------------------------------------------------------------------------- */
 
 static void service_plan(struct proxy_world *w, struct world_service *s, struct arena *arena)

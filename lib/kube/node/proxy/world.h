@@ -49,6 +49,7 @@ void proxy_world_listed(struct proxy_world *w, enum proxy_kind kind);
 
 /* The zone of this node, by its labels. */
 void proxy_world_set_zone(struct proxy_world *w, struct kvs_view zone);
+void proxy_world_set_host_ports(struct proxy_world *w, bool has_host_ports);
 
 /* Appends the changes to the script of each family (0: IPv4), which stays empty if there are none.
  * `found` (NULL, or one for each family) as in mode.h. Until proxy_world_written the world may

@@ -18,10 +18,9 @@
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/control/controllers/text_id.h"
+#include "kube/object/meta/balanced.h"
 #include "kube/object/meta/behind_nat.h"
 #include "kube/object/meta/object_meta.h"
-
-#define NOT_THIS "node.kubernetes.io/exclude-from-external-load-balancers"
 
 /* No node has this name. */
 static const struct kvs_view all_services = VIEW_LITERAL("*");
@@ -67,7 +66,7 @@ static bool node_can_announce(const struct kube_item *item, yyjson_mut_val *node
     struct kvs_view value;
 
     return item != NULL && !item->is_deleting &&
-           !kube_item_label(item, VIEW_LITERAL(NOT_THIS), &value) &&
+           !kube_item_label(item, VIEW_LITERAL(KUBE_NOT_BALANCED_LABEL), &value) &&
            !kube_item_label(item, VIEW_LITERAL(NAT_LABEL), &value) &&
            condition_is(kube_json_get(node, "status"), "Ready", "True");
 }

@@ -11,6 +11,7 @@
 #include "kube/node/proxy/driver/driver_int.h"
 #include "kube/node/proxy/driver/localhost_counter.h"
 #include "kube/object/json/source.h"
+#include "kube/object/meta/balanced.h"
 
 enum { PAUSE_LEAST_MS = 500, PAUSE_MOST_MS = 30000 };
 
@@ -366,6 +367,9 @@ static int node_put(void *ctx, const struct kube_reflect_object *o)
     if (f->driver->policies != NULL) {
         proxy_policies_set_node(f->driver->policies, o->root);
     }
+    proxy_world_set_host_ports(&f->driver->world,
+                               f->driver->settings.has_host_ports &&
+                                   yyjson_obj_get(labels, KUBE_NOT_BALANCED_LABEL) == NULL);
     proxy_world_set_zone(&f->driver->world,
                          view_make(yyjson_is_str(zone) ? yyjson_get_str(zone) : "",
                                    yyjson_is_str(zone) ? yyjson_get_len(zone) : 0));

@@ -5,16 +5,30 @@
 #include "base/view.h"
 #include "kube/node/proxy/driver/kernel.h"
 #include "kube/node/proxy/driver/nft.h"
+#include "kube/node/proxy/driver/sysctl.h"
 
 struct proxy_kernel {
     bool has_six;
+    bool wants_loopback;
 };
+
+/* Only while the chain loopback-guard exists. The mode iptables turns it off when it cleans up. */
+static void kernel_route_loopback(bool routes)
+{
+    struct kvs_error error;
+
+    (void)sysctl_set("net/ipv4/conf/all/route_localnet", routes, &error);
+}
 
 static int
 kernel_run(struct proxy_kernel *k, bool is_six, const char *script, struct kvs_error *error)
 {
-    (void)k;
-    return nft_run(is_six, false, script, NULL, error);
+    int err = nft_run(is_six, false, script, NULL, error);
+
+    if (err == 0 && !is_six && k->wants_loopback) {
+        kernel_route_loopback(true);
+    }
+    return err;
 }
 
 /* Dry-runs the common rules and one service. */
@@ -52,6 +66,7 @@ static int kernel_open(const struct proxy_kernel_options *options,
         return err;
     }
     k->has_six = kernel_try(true, options->settings, &of_six) == 0;
+    k->wants_loopback = proxy_nftables_has_loopback(options->settings);
     *ret_kernel = k;
     return 0;
 }
@@ -160,6 +175,12 @@ kernel_find(struct proxy_kernel *k, bool is_six, struct arena *arena, struct pro
 static bool kernel_stands(struct proxy_kernel *k, struct kvs_error *why)
 {
     (void)why;
+    if (k->wants_loopback) {
+        if (!nft_has_rules(false, "kube-proxy", "loopback-guard")) {
+            return false;
+        }
+        kernel_route_loopback(true);
+    }
     return nft_has_rules(false, "kube-proxy", "nat-prerouting") &&
            (!k->has_six || nft_has_rules(true, "kube-proxy", "nat-prerouting"));
 }
@@ -170,6 +191,10 @@ static void kernel_clean(const struct proxy_mode *now)
                                           "add table ip6 kube-proxy\ndelete table ip6 kube-proxy"};
     struct kvs_error error;
 
+    if (now != &proxy_nftables && now != &proxy_iptables &&
+        nft_run(false, true, "flush chain ip kube-proxy loopback-guard", NULL, &error) == 0) {
+        kernel_route_loopback(false);
+    }
     for (int six = 0; six < 2 && now != &proxy_nftables; six++) {
         if (nft_run(six != 0, false, scripts[six], NULL, &error) != 0) {
             return; /* without nftables there is nothing of ours */
