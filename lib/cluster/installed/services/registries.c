@@ -21,9 +21,9 @@ static void append_tls(struct buf *to, yyjson_mut_val *configs, const char *serv
 {
     JSON_EACH_KEY(key, configs) {
         yyjson_mut_val *tls = json_find(yyjson_mut_obj_iter_get_val(key), "tls");
-        const char *host = json_str(key, "");
+        const char *host = directory_of(json_str(key, ""));
 
-        if (!text_is(server_of(host), server)) {
+        if (!text_is(server_of(json_str(key, "")), server)) {
             continue;
         }
         if (json_find(tls, "ca") != NULL) {
@@ -48,7 +48,7 @@ static bool write_hosts(yyjson_mut_val *registries, const char *host)
     BUF(b);
 
     append_tls(&b, configs, server_of(host));
-    if (b.len > 0) {
+    if (b.len > 0 && !text_is(host, "*")) {
         /* Without this, containerd would not verify a registry on localhost. */
         buf_printf(&b, "server = \"https://%s\"\n", server_of(host));
     }
@@ -112,8 +112,8 @@ bool registries_write(const struct host *h, struct buf *toml)
         const char *host = json_str(key, "");
 
         append_auth(toml, host, json_find(config, "auth"));
-        ok = write_pem_files(host, json_find(config, "tls")) && ok;
-        json_set_str(current, host, host);
+        ok = write_pem_files(directory_of(host), json_find(config, "tls")) && ok;
+        json_set_str(current, directory_of(host), host);
     }
     JSON_EACH_KEY(key, json_find(registries, "mirrors")) {
         json_set(current, directory_of(json_str(key, "")), key);

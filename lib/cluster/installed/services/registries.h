@@ -3,6 +3,7 @@
  *     mirrors   {HOST or "*": {endpoint: [URL]}}
  *     configs   {HOST: {auth: {username, password, auth, identity_token},
  *                       tls: {ca_file, cert_file, key_file, ca, cert, key, insecure_skip_verify}}}
+ *               and {"*": {tls}}, for the registries without an entry
  */
 #ifndef KEELSON_HOST_REGISTRIES_H
 #define KEELSON_HOST_REGISTRIES_H

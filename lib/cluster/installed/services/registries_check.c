@@ -211,9 +211,10 @@ bool registries_check(yyjson_mut_val *registries)
     JSON_EACH_KEY(key, configs) {
         yyjson_mut_val *config = yyjson_mut_obj_iter_get_val(key);
         const char *at = textf("registries.configs.%s", json_str(key, ""));
+        bool is_for_all = yyjson_mut_equals_str(key, "*");
 
-        ok = check_host(json_str(key, ""), "registries.configs") &&
-             check_map(config, at, "auth, tls") &&
+        ok = (is_for_all || check_host(json_str(key, ""), "registries.configs")) &&
+             check_map(config, at, is_for_all ? "tls" : "auth, tls") &&
              check_auth(json_find(config, "auth"), textf("%s.auth", at)) &&
              check_tls(json_find(config, "tls"), textf("%s.tls", at)) && ok;
     }
