@@ -436,6 +436,7 @@ cluster-upgrade: cluster-packages build ## upgrade a local and an installed clus
 	@tools/earlier-release --packages $(FROM) $(BUILD)/releases/keelson-$(FROM)
 	@test/keelson/upgrade $(BUILD)/releases/keelson-$(FROM)/dist/*/bin $(BUILD)/bin
 	@PEERS="$(PEERS)" test/cluster/upgrade $(BUILD)/releases/keelson-$(FROM)/dist $(DIST)
+	@PEERS="$(PEERS)" test/cluster/upgrade-migration $(BUILD)/releases/keelson-$(FROM)/dist $(DIST)
 
 vm-small: cluster-packages ## take 20 pods through a rollout, a backup and a reboot in a virtual machine with 256 MB (root; slow without KVM)
 	@test/install/small $(DIST)

@@ -22,7 +22,7 @@ class Archive:
         self.images: list[dict[str, object]] = []
         self.for_docker: list[dict[str, object]] = []
 
-    def _add(self, data: bytes, kind: str) -> dict[str, object]:
+    def add_blob(self, data: bytes, kind: str) -> dict[str, object]:
         digest = hashlib.sha256(data).hexdigest()
         self.blobs[digest] = data
         return {"mediaType": f"application/vnd.oci.image.{kind}", "digest": f"sha256:{digest}", "size": len(data)}
@@ -32,12 +32,12 @@ class Archive:
         contents = [f"sha256:{hashlib.sha256(layer).hexdigest()}" for layer in layers]
         described = {"architecture": self.architecture, "os": "linux", "config": config,
                      "rootfs": {"type": "layers", "diff_ids": contents}}
-        packed = [self._add(gzip.compress(layer, 1, mtime=0), "layer.v1.tar+gzip") if compress else
-                  self._add(layer, "layer.v1.tar") for layer in layers]
-        settings = self._add(json.dumps(described).encode(), "config.v1+json")
+        packed = [self.add_blob(gzip.compress(layer, 1, mtime=0), "layer.v1.tar+gzip") if compress else
+                  self.add_blob(layer, "layer.v1.tar") for layer in layers]
+        settings = self.add_blob(json.dumps(described).encode(), "config.v1+json")
         manifest = {"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
                     "config": settings, "layers": packed}
-        self.images.append({**self._add(json.dumps(manifest).encode(), "manifest.v1+json"),
+        self.images.append({**self.add_blob(json.dumps(manifest).encode(), "manifest.v1+json"),
                             "annotations": {"io.containerd.image.name": name}})
         paths = [f"blobs/{blob['digest']}".replace(":", "/") for blob in (settings, *packed)]
         self.for_docker.append({"RepoTags": [name], "Config": paths[0], "Layers": paths[1:]})

@@ -5,7 +5,7 @@ foreach(module script backup plan local installed doctor charts migrate preview)
   file(GLOB_RECURSE ${module} CONFIGURE_DEPENDS ${module}/*.c)
 endforeach()
 
-file(GLOB templates CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/addons/*.yaml plan/templates/*)
+file(GLOB templates CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/addons/*.yaml plan/templates/* migrate/ledgers/*)
 add_custom_command(OUTPUT template_files.c
   COMMAND ${CMAKE_COMMAND} "-Dtemplates=${templates}" -Doutput=template_files.c -P ${CMAKE_CURRENT_SOURCE_DIR}/plan/embed.cmake
   DEPENDS ${templates} plan/embed.cmake
@@ -18,5 +18,5 @@ kvs_module(cluster_local SRCS ${local} DEPS cluster_plan kube_pki)
 kvs_module(cluster_installed SRCS ${installed} DEPS cluster_backup gzip cluster_plan kube_cri kube_pki LIBS PkgConfig::OPENSSL)
 kvs_module(cluster_doctor SRCS ${doctor} DEPS cluster_installed kube_dns)
 kvs_module(cluster_charts SRCS ${charts} DEPS cluster_installed)
-kvs_module(cluster_migrate SRCS ${migrate} DEPS cluster_installed etcd LIBS PkgConfig::SQLITE)
+kvs_module(cluster_migrate SRCS ${migrate} DEPS cluster_doctor etcd LIBS PkgConfig::SQLITE)
 kvs_module(cluster_preview SRCS ${preview} DEPS cluster_installed etcd preview)

@@ -54,7 +54,7 @@ class Repository(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def start(c: Cluster) -> None:
+def write_image(target: str) -> str:
     if not (helm := shutil.which("helm", path=f"{os.environ.get('PEERS', '')}/helm/bin:{os.environ['PATH']}")):
         raise Skip("this machine lacks helm in $PEERS/helm/bin or in the PATH")
     layer, archive = Layer(), Archive()
@@ -62,8 +62,12 @@ def start(c: Cluster) -> None:
     for path, source in ("/bin/helm", helm), *((each, each) for each in libraries(helm)):
         layer.add_copy(path[1:], source)
     archive.add_image(IMAGE, [layer.finish()], {"Env": ["PATH=/bin"]}, compress=False)
-    c.images = [f"{c.lab.folder}/helm.tar"]
-    archive.write(c.images[0])
+    archive.write(target)
+    return target
+
+
+def start(c: Cluster) -> None:
+    c.images = [write_image(f"{c.lab.folder}/helm.tar")]
     with c.lab.as_client():
         server = http.server.ThreadingHTTPServer((CLIENT, 8080), Repository)
     threading.Thread(target=server.serve_forever, daemon=True).start()

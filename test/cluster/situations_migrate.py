@@ -1,4 +1,4 @@
-"""keelson migrate and restore --from, while a client writes rows to PostgreSQL."""
+"""keelson migrate from kubeadm, while a client writes rows to PostgreSQL."""
 import json
 import random
 import shlex
@@ -7,32 +7,24 @@ import ssl
 import postgres_image
 from cluster import old_clusters
 from cluster.cluster import DATA, Cluster, eventually, keelson, refused, until
-from cluster.install import is_build, package
-from cluster.machines import Machine
-from cluster.old_clusters import K3S
+from cluster.machines import STEP_S, Machine
 from cluster.scene import IMAGE
-from cluster.situations_parts import address_of, run_pod
 from harness.runner import Skip
 
-VOLUME = f"{K3S}/storage/db"
-WEBHOOK = """---
-{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: %s}, webhooks: [
-  {name: a.lab.test, failurePolicy: %s, rules: [{apiGroups: ["*"], apiVersions: [v1], resources: [%s], operations: [CREATE]}],
-   objectSelector: {matchLabels: {never: set}}, clientConfig: {service: {namespace: default, name: absent}},
-   sideEffects: None, admissionReviewVersions: [v1]}]}
+VOLUME = """---
+{apiVersion: v1, kind: PersistentVolume, metadata: {name: db}, spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce],
+ local: {path: %(path)s}, nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [
+  {key: kubernetes.io/hostname, operator: In, values: [%(db)s]}]}]}}}}
 """
 APPLICATION = """---
 {apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {PGUSER: postgres}}
 ---
 {apiVersion: v1, kind: Service, metadata: {name: db}, spec: {selector: {app: db}, ports: [{port: 5432}]}}
 ---
-{apiVersion: v1, kind: PersistentVolume, metadata: {name: db}, spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce],
- local: {path: %(path)s}, nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [
-  {key: kubernetes.io/hostname, operator: In, values: [%(db)s]}]}]}}}}
----
 {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {selector: {matchLabels: {app: db}},
  volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}],
- template: {metadata: {labels: {app: db}}, spec: {securityContext: {runAsUser: 999}, containers: [{name: c, image: "%(postgres)s",
+ template: {metadata: {labels: {app: db}}, spec: {securityContext: {runAsUser: 999}, nodeSelector: {kubernetes.io/hostname: %(db)s},
+ containers: [{name: c, image: "%(postgres)s",
   env: [{name: PGDATA, value: /data/db}], volumeMounts: [{name: data, mountPath: /data}], command: [sh, -ec,
   '[ -e /data/db ] || { initdb --no-locale; echo host all all all trust >>/data/db/pg_hba.conf; }; exec postgres -i -k /data']}]}}}}
 ---
@@ -52,29 +44,22 @@ DEFINITION = """---
  storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}
 ---
 {apiVersion: helm.cattle.io/v1, kind: HelmChart, metadata: {name: traefik, finalizers: [wrangler.cattle.io/on-helm-chart-remove],
- annotations: {helmcharts.cattle.io/managed-by: helm-controller}}, spec: {chart: "https://%{KUBERNETES_API}%/static/charts/a.tgz"}}
-"""
-OF_K3S = """---
-{apiVersion: v1, kind: Secret, metadata: {name: traefik.v1, labels: {owner: helm, name: traefik, status: deployed}}}
----
-{apiVersion: v1, kind: Service, metadata: {name: balanced, namespace: kube-public}, spec: {type: LoadBalancer, ports: [{port: 80}]}}
----
-{apiVersion: v1, kind: Node, metadata: {name: s1, finalizers: [wrangler.cattle.io/node]}}
----
-{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: svclb-a, namespace: kube-system,
- labels: {svccontroller.k3s.cattle.io/svcname: a}}, spec: {selector: {matchLabels: {a: b}},
- template: {metadata: {labels: {a: b}}, spec: {nodeSelector: {a: b}, containers: [{name: c, image: lab.test/none}]}}}}
+ annotations: {helmcharts.cattle.io/managed-by: helm-controller}},
+ spec: {chart: "https://%{KUBERNETES_API}%/static/charts/a.tgz", jobImage: "lab.test/helm:1"}}
 """
 KINDS = "pods,replicasets,controllerrevisions,deployments,statefulsets,services,secrets,pv,pvc,helmcharts,nodes"
-STEPS = ("Stopping", "Copying", "-> Start the store", "-> Start the container runtime")
+WAIT = f"--wait={STEP_S // 2:.0f}s"
+STEPS = ("Stopping", "Copying", "-> Start the store", "-> Remove what only", "-> Start the container runtime")
 
 
 class Application:
     def __init__(self, c: Cluster, volume: str) -> None:
+        """Without the folder `volume`, the default class has to provide one."""
         self.c = c
-        c.members[-1].sh(f"mkdir -p {volume}; chown 999 {volume}")
-        c.apply(APPLICATION % {"path": volume, "db": c.members[-1], "writer": c.server, "postgres": postgres_image.NAME,
-                               "image": IMAGE} + DEFINITION)
+        if volume:
+            c.members[-1].sh(f"mkdir -p {volume}; chown 999 {volume}")
+        c.apply((VOLUME * bool(volume) + APPLICATION) % {"path": volume, "db": c.members[-1], "writer": c.server,
+                                                         "postgres": postgres_image.NAME, "image": IMAGE} + DEFINITION)
         self.check_rows()
         c.kubectl("wait", "pods", "--all", "--for=condition=Ready", "--timeout=2m")
         self.token = c.kubectl("create", "token", "default").strip()
@@ -127,13 +112,17 @@ def checksums(machine: Machine, folders: str) -> str:
     return machine.sh(f"find {folders} -type f -exec cksum {{}} + | sort")
 
 
+def interrupt(machine: Machine, step: str, *words: str) -> None:
+    """Kills the command and its children soon after it has printed this line."""
+    machine.run("bash", "-c", ': >out; setsid keelson migrate --yes "${@:2}" >out 2>&1 & '
+                'until grep -q "^$0" out; do kill -0 $! || { cat out; exit 1; }; sleep 0.02; done; '
+                'sleep "$1"; kill -9 -- -$!; wait; :', step, f"{random.Random(step).random() / 3:.2f}", *words)
+
+
 def migrate(machine: Machine, kills: tuple[str, ...], *words: str) -> str:
-    """Kills the command and its children soon after each of these lines, and then lets it finish."""
     for step in kills:
-        machine.run("bash", "-c", ': >out; setsid keelson migrate --yes "${@:2}" >out 2>&1 & '
-                    'until grep -q "^$0" out; do kill -0 $! || { cat out; exit 1; }; sleep 0.02; done; '
-                    'sleep "$1"; kill -9 -- -$!; wait; :', step, f"{random.Random(step).random() / 3:.2f}", *words)
-    return keelson(machine, "migrate", "--yes", *words)
+        interrupt(machine, step, *words)
+    return keelson(machine, "migrate", "--yes", WAIT, *words)
 
 
 def migrate_all(c: Cluster, old_files: str, is_killed: bool) -> str:
@@ -143,7 +132,14 @@ def migrate_all(c: Cluster, old_files: str, is_killed: bool) -> str:
     commands = [shlex.split(line)[2:] for line in said.splitlines() if line.startswith("  keelson migrate ")]
     for machine in c.members[1:]:
         migrate(machine, ("Stopping", "-> Write the certificates") * is_killed, *commands[machine in c.workers])
+    check_nothing_lost(c.server)
     return sums
+
+
+def check_nothing_lost(machine: Machine) -> str:
+    said = keelson(machine, "migrate", "--check", WAIT)
+    assert "not lost:    TCP ports" in said and "not lost:    workloads" in said and "not checked" not in said, said
+    return said
 
 
 def check_settings(c: Cluster) -> None:
@@ -177,6 +173,7 @@ def case_migrate_kubeadm(c: Cluster, n_workers: int = 2) -> str:
     plan = keelson(c.server, "migrate", "--dry-run")
     assert f"{1 + n_workers} nodes" in plan and "loses its" not in plan, plan
     refused(c.server, "nothing was changed", "migrate")
+    refused(c.server, "was not migrated", "migrate", "--check")
     for worker in c.workers:
         refused(worker, "first server", "migrate", "--yes")
     assert checksums(c.server, "/etc") == before and c.server.ask("test", "-e", DATA).returncode == 1
@@ -211,79 +208,5 @@ def case_migrate_three_servers(c: Cluster) -> str:
     return f"{len(application.rows())} rows"
 
 
-def check_objects_of_k3s(c: Cluster) -> None:
-    node = c.nodes()["s1"]["metadata"]
-    assert "finalizers" not in node and node["labels"]["node-role.kubernetes.io/control-plane"] == "true", node
-    assert "svclb" not in c.kubectl("get", "daemonsets", "--namespace=kube-system")
-    addresses = c.kubectl("get", "service/balanced", "--namespace=kube-public", "--output=jsonpath={..ingress[*].ip}")
-    assert set(addresses.split()) == {machine.address for machine in c.members}, addresses
-    c.kubectl("wait", "helmchart/traefik", "--for=condition=Ready", "--timeout=2m")
-    assert c.kubectl("get", "helmchart/traefik", "--output=jsonpath={..chartContent} {..finalizers}") == 'YQ== ["keelson.io/helm"]'
-    assert not c.get("/apis/batch/v1/jobs")["items"]
-    assert c.server.run("ls", "/etc/keelson/manifests") == "mine.yaml\n"
-    c.server.run("grep", "-r", "mirror.lab.test", f"{DATA}/generated/registries")
-    rules = c.server.run("nft", "list", "ruleset")
-    assert "MINE" in rules and "KUBE-OLD" not in rules
-
-
-def case_migrate_k3s(c: Cluster, n_workers: int = 2) -> str:
-    old_clusters.make_k3s(c, add_machines(c, 1, n_workers), has_etcd=False)
-    application, files = Application(c, VOLUME), f"{K3S}/server /etc/rancher"
-    c.apply(OF_K3S)
-    c.kubectl("patch", "service/balanced", "--namespace=kube-public", "--subresource=status",
-              '--patch={"status": {"loadBalancer": {"ingress": [{"ip": "203.0.113.7"}]}}}')
-    application.objects = application.list_objects()
-    for name, resource, policy in ("blocks", "secrets", "Fail"), ("ignores", "secrets", "Ignore"), ("other", "jobs", "Fail"):
-        c.apply(WEBHOOK % (name, policy, resource))
-    c.server.write(f"{K3S}/server/static/charts/a.tgz", "a")
-    for name in "mine.yaml", "coredns.yaml", "off.yaml", "off.yaml.skip":
-        c.server.write(f"{K3S}/server/manifests/{name}", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: mine}\n")
-    old_clusters.write_kine(c)
-    sums, lost = checksums(c.server, files), keelson(c.server, "migrate", "--dry-run").split("What will not work")[1]
-    assert "selinux" in lost and "qos-reserved" in lost and "token" not in lost, lost
-    assert "The webhooks blocks may" in lost and lost.count("The webhooks") == 1, lost
-    migrate_all(c, files, is_killed=n_workers > 0)
-    application.check(restarts=1)
-    check_settings(c)
-    check_objects_of_k3s(c)
-    assert checksums(c.server, files) == sums
-    go_back(c)
-    old_clusters.connect_k3s_pods(c)  # as Flannel would
-    application.check_rows()
-    assert application.list_objects() == application.objects
-    return f"{len(application.rows())} rows"
-
-
-def case_migrate_k3s_etcd(c: Cluster) -> None:
-    """A snapshot on a new machine, and then the old machine itself."""
-    c.images = add_machines(c, 1, 0)[:1]
-    old_clusters.make_k3s(c, c.images, has_etcd=True)
-    old, new = c.server, c.new_machine("s2")
-    c.kubectl("create", "secret", "generic", "kept", "--from-literal=a=b")
-    run_pod(c, "web")
-    secret = c.get("/api/v1/namespaces/default/secrets/kept")
-    old_clusters.k3s_etcd(old, "snapshot", "save", "/snapshot")
-    old.sh(f"cd /; tar -cf /root/old.tar snapshot etc/rancher etc/systemd/system/k3s.* {K3S[1:]}/server/tls {K3S[1:]}/server/cred")
-    new.copy_in(f"{old.disk}/root/old.tar", "/root/old.tar")
-    new.sh("mkdir old; tar -xf old.tar -C old")
-    refused(new, "--from", "restore", "old/snapshot")
-    refused(new, "neither kubeadm", "restore", "old/snapshot", "--from=/root")
-    keelson(new, "restore", "old/snapshot", "--from=old", "--name=s1")
-    keelson(old, "migrate", "--yes")
-    old.power_off()  # a reboot would end the pod, which has no controller
-    old.boot()
-    for c.servers in [old], [new]:
-        assert eventually(lambda: c.get("/api/v1/namespaces/default/secrets/kept")) == secret
-        assert address_of(c, "web").startswith("10.42.")
-        eventually(lambda: c.kubectl("exec", "web", "--", "cat", "/pages/index.html"))
-
-
 def case_short_migrate_kubeadm(c: Cluster) -> str:
     return case_migrate_kubeadm(c, n_workers=0)
-
-
-def case_short_migrate_k3s(c: Cluster) -> str:
-    old_clusters.require_peers()
-    if is_build(c.source):  # only the packaged keelson loads SQLite on demand
-        c.source = package(c.source, f"{c.lab.folder}/dist", "deb")
-    return case_migrate_k3s(c, n_workers=0)

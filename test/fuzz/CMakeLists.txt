@@ -62,7 +62,8 @@ if(KVS_FUZZ)
   target_sources(fuzz_host PRIVATE ${host}/content/archive.c ${host}/../script/scratch.c ${host}/state/token_text.c)
   file(GLOB backup CONFIGURE_DEPENDS ${host}/../backup/*.c)
   target_sources(fuzz_host PRIVATE ${backup} ${host}/../script/files.c ${host}/state/spelling.c
-    ${host}/network/packet_filter.c ${host}/network/packet_filter_read.c ${host}/content/manifest.c ${host}/../migrate/options.c)
+    ${host}/network/packet_filter.c ${host}/network/packet_filter_read.c ${host}/content/manifest.c ${host}/../migrate/options.c
+    ${host}/../migrate/served_mounts.c ${host}/../script/apart.c ${host}/../script/deadline.c ${host}/../script/printable.c)
   target_link_libraries(fuzz_host PRIVATE kvs_gzip PkgConfig::SODIUM PkgConfig::OPENSSL)
   target_sources(fuzz_dashboard PRIVATE ${host}/../script/scratch.c ${PROJECT_SOURCE_DIR}/server/dashboard/changes.c
     ${PROJECT_SOURCE_DIR}/server/dashboard/samples.c)

@@ -1,5 +1,5 @@
 /* What `keelson join` and `keelson restore` read: a token, settings, a backup, an S3 store's texts,
- * manifests, the listings of firewalls, and the unit of k3s. */
+ * manifests, the listings of firewalls, the unit of k3s, and the list of mounts. */
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -13,6 +13,7 @@
 #include "cluster/installed/network/packet_filter.h"
 #include "cluster/installed/state/spelling.h"
 #include "cluster/migrate/options.h"
+#include "cluster/migrate/served_mounts.h"
 #include "cluster/installed/state/token_text.h"
 
 /* The example of age's specification; the corpus has a backup for it. */
@@ -32,6 +33,7 @@ static void read_texts(const char *text)
     options_add_mapping(jsonf("{}"), settings);
     options_add_words(jsonf("{}"), options_split(text));
     (void)options_of_unit(text, "A");
+    (void)served_mounts_find(text, "/k");
     (void)manifest_parse(&manifest, "a", view_str(text));
     if (manifest.last != NULL && manifest_line(manifest.last, "kind") == 0) {
         abort();

@@ -530,4 +530,21 @@ bool __wrap_old_cluster_examine(yyjson_mut_val *origin)
     return true;
 }
 
+struct api *__wrap_old_cluster_open(yyjson_mut_val *origin, const char *contact)
+{
+    (void)origin;
+    (void)contact;
+    return api_open(NULL, NULL);
+}
+
+/* The model has no pods, images or packets to measure. */
+bool __wrap_baseline_take(yyjson_mut_val *origin, struct api *api, const char *node, bool is_first)
+{
+    (void)origin;
+    (void)api;
+    (void)node;
+    (void)is_first;
+    return true;
+}
+
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

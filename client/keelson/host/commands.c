@@ -27,7 +27,7 @@
 
 #define DAY_MS (24ULL * 3600 * 1000)
 
-enum { SERVERS_WAIT_MS = 30 * 60 * 1000 };
+enum { SERVERS_WAIT_MS = 30 * 60 * 1000, MIGRATION_WAIT_MS = 10 * 60 * 1000 };
 
 static struct {
     struct settings_flags settings;
@@ -56,6 +56,7 @@ static struct {
     bool cluster;
     const char *servers;
     const char *wait;
+    struct flag_list ignored;
 } given;
 
 static int status_of(bool ok)
@@ -275,6 +276,23 @@ static const struct subcommand join_command = {
     .n_first = ARRAY_LEN(join_flags) - 2,
     .run = run_join};
 
+#define FLAG_IGNORE                                                                                \
+    {                                                                                              \
+        NULL, "ignore", FLAG_LIST, &given.ignored, "NAME",                                         \
+            "of the old cluster: continue without this, as an error has suggested; may be "        \
+            "repeated"                                                                             \
+    }
+
+static yyjson_mut_val *ignored_names(void)
+{
+    yyjson_mut_val *names = jsonf("[]");
+
+    for (size_t i = 0; i < given.ignored.n; i++) {
+        json_push(names, given.ignored.items[i]);
+    }
+    return names;
+}
+
 static const struct flag migrate_flags[] = {
     {NULL, "dry-run", FLAG_BOOL, &given.migrate.dry_run, "", "only print what would be done"},
     {NULL, "yes", FLAG_BOOL, &given.migrate.yes, "", "do not ask for confirmation"},
@@ -283,6 +301,10 @@ static const struct flag migrate_flags[] = {
     {NULL, "stopped", FLAG_LIST, &given.migrate.stopped, "ADDRESS",
      "a server on which you ran --stop, or which is gone for good; may be repeated"},
     {NULL, "undo", FLAG_BOOL, &given.migrate.undo, "", "give this machine back to k3s or kubeadm"},
+    {NULL, "check", FLAG_BOOL, &given.migrate.check, "",
+     "only check that all that worked before the migration still does"},
+    {NULL, "wait", FLAG_STRING, &given.wait, "DURATION", "how long the check waits for that (10m)"},
+    FLAG_IGNORE,
     {NULL, "token", FLAG_STRING, &given.token, "TOKEN", "from the first server ($KEELSON_TOKEN)"},
     FLAG_CONFIG,
     FLAG_NAME,
@@ -295,10 +317,15 @@ static const struct subcommand migrate_command;
 
 static int run_migrate(const char *const *words, size_t n_words)
 {
-    if (n_words + given.migrate.stop + given.migrate.undo > 1 ||
+    if (n_words + given.migrate.stop + given.migrate.undo + given.migrate.check > 1 ||
         (n_words == 0 && given.token != NULL)) {
         return subcommand_usage(&migrate_command);
     }
+    given.migrate.wait_ms = MIGRATION_WAIT_MS;
+    if (!read_duration("wait", given.wait, 0, &given.migrate.wait_ms)) {
+        return SUBCOMMAND_USAGE;
+    }
+    given.migrate.ignored = ignored_names();
     given.migrate.token = given.token != NULL ? given.token : getenv("KEELSON_TOKEN");
     return status_of(migration_run(words[0], &given.migrate, &given.settings));
 }
@@ -309,7 +336,8 @@ static const struct subcommand migrate_command = {
     .summary = "take over this machine from k3s or kubeadm",
     .description = "Run this first on one server, without SERVER. It prints what it will do and "
                    "what will not work, and asks before it "
-                   "changes anything. At the end it prints the commands for the other machines. "
+                   "changes anything. At the end it prints the commands for the other machines, "
+                   "and fails if something that worked before is lost. "
                    "Repeat it after an interruption.",
     .max_words = 1,
     .flags = migrate_flags,
@@ -690,6 +718,7 @@ static const struct flag restore_flags[] = {
     FLAG_DATA_DIR,
     {NULL, "from", FLAG_STRING, &given.backup.from, "FOLDER",
      "FILE is a snapshot of k3s or kubeadm, and this is a copy of its server's files"},
+    FLAG_IGNORE,
     {NULL, "only", FLAG_STRING, &given.backup.only, "PART",
      "cluster, or volumes, which also works on a member (all that the backup has)"},
     FLAG_KEY,
@@ -723,7 +752,8 @@ static bool restore(const char *file, enum succession_mode mode)
         return fail("--from cannot be used with --replace, --only or --key");
     }
     return takeover_recognizes(file)
-               ? snapshot_restore(file, backup->from, given.settings, given.dry_run)
+               ? snapshot_restore(file, backup->from, given.settings, ignored_names(),
+                                  given.dry_run)
                : fail("%s is not a readable, uncompressed snapshot of etcd, or the state.db of k3s",
                       file);
 }

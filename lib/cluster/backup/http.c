@@ -162,7 +162,8 @@ static int start(struct transfer *t, struct tls_context *tls, struct tls_context
 
 void http_perform(struct http_call *c)
 {
-    const struct tls_options options = {.ca_text = *c->ca != '\0' ? c->ca : NULL};
+    const struct tls_options options = {.ca_text = *c->ca != '\0' ? c->ca : NULL,
+                                        .insecure_skip_verify = c->accepts_any_server};
     struct kvs_error error = {KVS_E_NOMEM, "out of memory"};
     bool proxy_has_tls = c->proxy != NULL && c->proxy->address.tls;
     struct transfer t = {.call = c};

@@ -15,6 +15,7 @@ struct http_call {
     const struct http_server *server;
     const struct http_server *proxy; /* NULL: none */
     const char *ca;                  /* PEM; "": the system's */
+    bool accepts_any_server;         /* verifies no certificate */
     const char *method;
     const char *target;
     const char *fields; /* with Host, and line ends */

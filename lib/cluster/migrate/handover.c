@@ -1,94 +1,22 @@
 #include "cluster/migrate/handover.h"
 
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/mount.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "cluster/installed/content/images.h"
-#include "cluster/installed/machine/programs.h"
-#include "cluster/installed/machine/runtime.h"
 #include "cluster/installed/procedures/teardown.h"
+#include "cluster/migrate/old_runtime.h"
 #include "cluster/migrate/options.h"
 #include "cluster/migrate/origin.h"
+#include "cluster/migrate/pod_stop.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/address_text.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 
-#define K3S_SOCKET "/run/k3s/containerd/containerd.sock"
-#define PARTIAL    HOST_OLD_IMAGES "/.partial"
-
-enum {
-    ANSWER_MS = 5000,
-    TERMINATE_MS = 5000,
-    KILL_MS = 30000,
-    FREE_PERCENT_MIN = 20,
-    IMPORT_FACTOR = 3
-};
-
-/* --- images ----------------------------------------------------------------------------------- */
-
-static yyjson_mut_val *k3s_images_command(const char *verb)
-{
-    return jsonf("[%s,\"--address=" K3S_SOCKET "\",\"--namespace=k8s.io\",\"images\",\"%s\"]",
-                 text_quoted(programs_find(programs_own(), "ctr")), verb);
-}
-
-/* The share of the disk that is free, in percent. */
-static double free_percent(void)
-{
-    struct statvfs info;
-
-    return statvfs(HOST_DATA, &info) == 0 && info.f_blocks > 0
-               ? 100.0 * (double)info.f_bavail / (double)info.f_blocks
-               : 0;
-}
-
-/* Some may be in no registry. Unpacked, they take several times the room of their archives. */
-static bool export_images(void)
-{
-    yyjson_mut_val *by_digest = jsonf("{}");
-    yyjson_mut_val *pinned = jsonf("[]");
-    double at_first = free_percent();
-    const char *output;
-
-    if (!run_quietly(run_args(k3s_images_command("list")), &output)) {
-        return fail("cannot list the images of k3s: %s", output);
-    }
-    for (const char *line; text_next_line(&output, &line);) {
-        yyjson_mut_val *columns = options_split(line);
-        const char *digest = json_str(yyjson_mut_arr_get(columns, 2), "");
-
-        if (options_match("sha*:*", digest) && !options_match("sha256:*, time=*", line)) {
-            json_push(json_list(by_digest, digest), json_str(yyjson_mut_arr_get(columns, 0), ""));
-        }
-        /* k3s marks the images of its folder agent/images so, which may be in no registry. */
-        if (options_match("*io.cattle.k3s.pinned=pinned*", line)) {
-            json_push(pinned, digest);
-        }
-    }
-    JSON_EACH_KEY(digest, by_digest) {
-        yyjson_mut_val *command = k3s_images_command("export");
-        yyjson_mut_val *names = yyjson_mut_obj_iter_get_val(digest);
-        const char *hash = strchr(json_str(digest, ""), ':') + 1;
-        bool is_pinned = json_has(pinned, json_str(digest, ""));
-
-        json_extend(command, jsonf("[\"--local\",\"" PARTIAL "\"]"));
-        json_extend(command, names);
-        output = "the disk is too full";
-        if (at_first - IMPORT_FACTOR * (at_first - free_percent()) < FREE_PERCENT_MIN ||
-            !run_quietly(run_args(command), &output) ||
-            rename(PARTIAL, textf(HOST_OLD_IMAGES "/%s%s.tar", is_pinned ? IMAGES_OLD_PINNED : "",
-                                  hash)) != 0) {
-            (void)fail("warning: %s must be pulled again: %s", json_text(names), output);
-        }
-    }
-    return files_remove(PARTIAL);
-}
+enum { TERMINATE_MS = 5000, KILL_MS = 30000 };
 
 /* --- processes -------------------------------------------------------------------------------- */
 
@@ -136,12 +64,6 @@ bool handover_has_begun(yyjson_mut_val *origin)
     return files_exists(block_path(origin));
 }
 
-bool handover_prepare(yyjson_mut_val *origin)
-{
-    return !origin_is_k3s(origin) || !runtime_answers(K3S_SOCKET, ANSWER_MS) ||
-           (files_make_dir(HOST_OLD_IMAGES, 0700) && export_images());
-}
-
 /* A condition, because an upgrade of the old package may enable and start its unit again. */
 bool handover_stop(yyjson_mut_val *origin)
 {
@@ -157,6 +79,7 @@ bool handover_stop(yyjson_mut_val *origin)
 
 bool handover_resume(yyjson_mut_val *origin)
 {
+    old_runtime_stop();
     if (!files_remove(HOST_OLD_IMAGES) || !files_remove(block_path(origin))) {
         return false;
     }
@@ -164,6 +87,14 @@ bool handover_resume(yyjson_mut_val *origin)
     /* k3s is not ready until most of its servers are back. */
     return run_checked(ARGS("systemctl", "daemon-reload")) &&
            run_checked(ARGS("systemctl", "start", "--no-block", json_str(origin, "unit")));
+}
+
+bool handover_stop_pods(yyjson_mut_val *origin)
+{
+    return !teardown_has_pods() ||
+           (old_runtime_start(origin) &&
+            pod_stop_all(old_runtime_socket(origin), json_find(origin, "pods"))) ||
+           origin_may_skip(origin, "pods", "that, and signals all remaining pods at once");
 }
 
 /* --- the network of k3s ----------------------------------------------------------------------- */
@@ -230,6 +161,7 @@ bool handover_clear(yyjson_mut_val *origin, const struct host *h)
     }
     /* k3s brings ip and iptables along, for machines that lack them. */
     (void)setenv("PATH", textf("%s:%s:%s/aux", getenv("PATH"), bin, bin), 1);
+    old_runtime_stop();
     if (!teardown_end_pods() || !teardown_end_service(json_str(origin, "unit"), "/run/k3s")) {
         return false;
     }

@@ -1,9 +1,7 @@
-#include "cluster/migrate/k3s_options.h"
-
-#include "cluster/migrate/options.h"
-#include "cluster/migrate/origin.h"
+/* The options with which k3s runs: from its variables, its files and its command line. */
+#include "cluster/migrate/k3s_int.h"
+#include "cluster/migrate/ledger.h"
 #include "cluster/plan/paths.h"
-#include "cluster/script/files.h"
 #include "cluster/script/run.h"
 
 static const char *read_unit(yyjson_mut_val *origin)
@@ -49,6 +47,9 @@ static void add_variables(yyjson_mut_val *origin, yyjson_mut_val *options, const
             name += options_match("containerd-*", name) ? strlen("containerd-") : 0;
             origin_set(origin, "machine", textf("%.*sProxy", (int)strcspn(name, "-"), name),
                        value + 1);
+        } else if (value != NULL) {
+            ledger_meet(origin, "variable", name,
+                        textf("The variable %s of k3s", text_of(view_between(word, value))));
         }
     }
 }
@@ -84,8 +85,36 @@ static bool add_file(yyjson_mut_val *origin, yyjson_mut_val *options, const char
     return mapping != NULL;
 }
 
-yyjson_mut_val *k3s_options_read(yyjson_mut_val *origin)
+static void resolve_aliases(yyjson_mut_val *options)
 {
+    static const char *const aliases[][2] = {
+        {"c", "config"},
+        {"config-file", "config"},
+        {"d", "data-dir"},
+        {"i", "node-ip"},
+        {"l", "log"},
+        {"o", "write-kubeconfig"},
+        {"s", "server"},
+        {"t", "token"},
+        {"url", "server"},
+        {"kubeconfig-output", "write-kubeconfig"},
+        {"kubeconfig-mode", "write-kubeconfig-mode"},
+        {"kubeconfig-group", "write-kubeconfig-group"},
+        {"kubeconfig-name", "write-kubeconfig-name"},
+        {"kube-controller-arg", "kube-controller-manager-arg"},
+        {"kube-cloud-controller-arg", "kube-cloud-controller-manager-arg"}};
+
+    for (size_t i = 0; i < ARRAY_LEN(aliases); i++) {
+        if (kube_json_get(options, aliases[i][0]) != NULL) {
+            json_extend(json_list(options, aliases[i][1]), kube_json_get(options, aliases[i][0]));
+            json_set(options, aliases[i][0], NULL);
+        }
+    }
+}
+
+bool k3s_read_options(struct k3s *k)
+{
+    yyjson_mut_val *origin = k->origin;
     const char *unit = read_unit(origin);
     yyjson_mut_val *flags = jsonf("{}");
     yyjson_mut_val *options;
@@ -94,13 +123,12 @@ yyjson_mut_val *k3s_options_read(yyjson_mut_val *origin)
     bool ok;
 
     if (unit == NULL) {
-        return NULL;
+        return false;
     }
     words =
         options_split(json_str(yyjson_mut_arr_get_last(options_of_unit(unit, "ExecStart")), ""));
     if (strchr(json_text(words), '$') != NULL) {
-        (void)fail("the command line of k3s has variables; move those options to its config.yaml");
-        return NULL;
+        return fail("the command line of k3s has variables; move those options to its config.yaml");
     }
     json_set(
         origin, "controlPlane",
@@ -116,5 +144,30 @@ yyjson_mut_val *k3s_options_read(yyjson_mut_val *origin)
         }
     }
     options_add_words(options, words);
-    return ok ? options : NULL;
+    resolve_aliases(options);
+    k->options = options;
+    return ok;
+}
+
+yyjson_mut_val *k3s_flags_in(const struct k3s *k, const char *name, yyjson_mut_val *own)
+{
+    yyjson_mut_val *flags = jsonf("{}");
+
+    JSON_EACH(each, kube_json_get(k->options, name)) {
+        const char *word = json_str(each, "") + strspn(json_str(each, ""), "-");
+        const char *end = word + strcspn(word, "=");
+        const char *flag = text_of(view_trim(view_between(word, end), "+-"));
+        const char *sign = word + strlen(flag);
+        yyjson_mut_val *values;
+
+        if (sign < end && kube_json_get(flags, flag) == NULL) {
+            json_set(flags, flag, kube_json_get(own, flag));
+        }
+        options_add(flags, textf("%s%s", flag, end));
+        values = kube_json_get(flags, flag);
+        if (*sign == '-') {
+            (void)yyjson_mut_arr_prepend(values, yyjson_mut_arr_remove_last(values));
+        }
+    }
+    return flags;
 }

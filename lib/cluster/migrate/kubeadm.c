@@ -4,6 +4,7 @@
 
 #include "cluster/installed/machine/programs.h"
 #include "cluster/installed/machine/runtime.h"
+#include "cluster/migrate/ledger.h"
 #include "cluster/migrate/old_keys.h"
 #include "cluster/migrate/options.h"
 #include "cluster/migrate/origin.h"
@@ -42,6 +43,16 @@ host_path(struct corev1_pod_spec pod, struct corev1_container c, const char *pat
     return found;
 }
 
+static void
+meet_fields(yyjson_mut_val *origin, const char *pod, const char *prefix, yyjson_mut_val *object)
+{
+    JSON_EACH_KEY(key, object) {
+        const char *field = textf("%s%s", prefix, json_str(key, ""));
+
+        ledger_meet(origin, "field", field, textf("The field %s of %s", field, pod));
+    }
+}
+
 /* The options of a static pod, with the machine's paths. NULL after an error. */
 static yyjson_mut_val *read_component(yyjson_mut_val *origin, enum component_id id)
 {
@@ -65,8 +76,10 @@ static yyjson_mut_val *read_component(yyjson_mut_val *origin, enum component_id 
             (void)yyjson_mut_set_str(value, host_path(pod, c, json_str(value, "")));
         }
     }
-    if (FIELD_IS_SET(c, env) || yyjson_mut_arr_size(FIELD(pod, containers).json) > 1) {
-        origin_warn(origin, textf("%s loses its variables and further containers.", name));
+    meet_fields(origin, name, "", pod.json);
+    meet_fields(origin, name, "containers.", c.json);
+    if (yyjson_mut_arr_size(FIELD(pod, containers).json) > 1) {
+        ledger_meet(origin, "field", "containers.1", textf("The further containers of %s", name));
     }
     return origin_take_flags(origin, id, options) ? options : NULL;
 }
@@ -165,7 +178,7 @@ static bool read_server(yyjson_mut_val *origin)
         origin_set_addon(origin, unused[i], false);
     }
     origin_note(origin, "It keeps your network plugin, kube-proxy and DNS, and adds no add-on.");
-    origin_warn(origin, "The commands of kubeadm, such as join and upgrade. Use those of keelson.");
+    ledger_meet_defaults(origin);
     return (!origin_is_live(origin) || read_store(origin)) && read_keys(origin, api);
 }
 
@@ -230,6 +243,7 @@ static bool read_kubelet(yyjson_mut_val *origin)
     }
     json_set(options, "config", NULL);
     json_set_str(origin, "unit", "kubelet.service");
+    json_set_str(origin, "nodeKubeconfig", options_last(options, "kubeconfig", ""));
     json_set_str(origin, "ca", json_str(config, "authentication.x509.clientCAFile"));
     endpoint = options_last(options, "container-runtime-endpoint",
                             json_str(config, "containerRuntimeEndpoint"));

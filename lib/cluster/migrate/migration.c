@@ -1,5 +1,6 @@
 #include "cluster/migrate/migration.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -8,14 +9,21 @@
 #include "cluster/installed/identity/access.h"
 #include "cluster/installed/identity/token.h"
 #include "cluster/installed/machine/programs.h"
+#include "cluster/installed/machine/runtime.h"
 #include "cluster/installed/network/families.h"
 #include "cluster/installed/procedures/enroll.h"
 #include "cluster/installed/procedures/external_store.h"
 #include "cluster/installed/procedures/join.h"
 #include "cluster/installed/procedures/teardown.h"
+#include "cluster/installed/services/manager.h"
+#include "cluster/migrate/baseline.h"
 #include "cluster/migrate/handover.h"
+#include "cluster/migrate/ledger.h"
 #include "cluster/migrate/old_cluster.h"
+#include "cluster/migrate/old_runtime.h"
+#include "cluster/migrate/options.h"
 #include "cluster/migrate/origin.h"
+#include "cluster/migrate/pod_stop.h"
 #include "cluster/migrate/takeover.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/address_text.h"
@@ -29,6 +37,7 @@ struct migration {
     const struct migrate_flags *flags;
     struct settings_flags settings;
     yyjson_mut_val *origin;
+    int lock;
     bool was_stopped; /* for --undo: the old installation was */
 };
 
@@ -39,7 +48,9 @@ static struct migration *migration_of(const struct task *t)
 
 static bool save(const struct migration *m, const char *step)
 {
-    json_push(json_list(m->origin, "steps"), step);
+    if (!json_has(json_find(m->origin, "steps"), step)) {
+        json_push(json_list(m->origin, "steps"), step);
+    }
     return files_write(RECORD, view_str(json_text(m->origin)), 0600);
 }
 
@@ -59,6 +70,11 @@ static bool is_first_attempt(const struct task *t)
 {
     (void)t;
     return !files_exists(HOST_MACHINE);
+}
+
+static bool check_ledger(struct task *t)
+{
+    return ledger_check(migration_of(t)->origin);
 }
 
 static bool confirm(struct task *t)
@@ -82,13 +98,49 @@ static bool is_not_cleared(const struct task *t)
     return !is_past(migration_of(t), "cleared");
 }
 
-/* Much time may have passed since the plan, so the first server checks the others again. */
-static bool prepare_stop(struct task *t)
+static bool save_images(struct task *t)
+{
+    yyjson_mut_val *origin = migration_of(t)->origin;
+
+    return old_runtime_save_images(origin) || origin_may_skip(origin, "images", "them");
+}
+
+/* With --stop, the machine has no name of ours yet. */
+static const char *node_name(const struct migration *m)
+{
+    const char *given = *m->host.name != '\0' ? m->host.name : json_str(m->origin, "machine.name");
+    char name[HOST_NAME_MAX + 1] = "";
+
+    (void)gethostname(name, sizeof name - 1);
+    return *given != '\0' ? given : options_lower(name);
+}
+
+static bool measure(struct task *t)
+{
+    const struct migration *m = migration_of(t);
+    struct api *api = old_cluster_open(m->origin, t->host->contact);
+    bool ok;
+
+    if (*t->host->cluster.domain != '\0') {
+        origin_set(m->origin, "settings", "clusterDomain", t->host->cluster.domain);
+    }
+    ok = api != NULL && baseline_take(m->origin, api, node_name(m), !is_past(m, "joining"));
+    api_close(api);
+    return (ok || origin_may_skip(m->origin, "measurement", "a check of the result")) &&
+           save(m, "measured");
+}
+
+static bool could_be_outvoted(const struct task *t)
 {
     const struct migration *m = migration_of(t);
 
-    return handover_prepare(m->origin) && (is_past(m, "joining") || has_external_store(m->origin) ||
-                                           old_cluster_depends_on_us(m->origin));
+    return !is_past(m, "joining") && !has_external_store(m->origin);
+}
+
+/* Much time may have passed since the plan. */
+static bool check_others(struct task *t)
+{
+    return old_cluster_depends_on_us(migration_of(t)->origin);
 }
 
 static bool stop_old(struct task *t)
@@ -98,30 +150,57 @@ static bool stop_old(struct task *t)
     return printf("Stopping %s.\n", json_str(m->origin, "unit")) > 0 && handover_stop(m->origin);
 }
 
+static bool copy_files(struct task *t)
+{
+    return enroll_restore_files(json_find(migration_of(t)->origin, "files"));
+}
+
+static bool restarts_pods(const struct task *t)
+{
+    return origin_is_k3s(migration_of(t)->origin);
+}
+
+static bool stop_pods(struct task *t)
+{
+    return handover_stop_pods(migration_of(t)->origin);
+}
+
 static bool clear_old(struct task *t)
 {
     const struct migration *m = migration_of(t);
 
-    return handover_clear(m->origin, t->host) &&
-           enroll_restore_files(json_find(m->origin, "files")) && save(m, "cleared");
+    return handover_clear(m->origin, t->host) && save(m, "cleared");
 }
 
+static const struct step last_look_steps[] = {
+    {"Save the old images", .run = save_images, .applies = restarts_pods},
+    {"Measure what works", .run = measure},
+    {"Check the other servers again", .run = check_others, .applies = could_be_outvoted},
+    {0},
+};
+
+static const struct step clear_steps[] = {
+    {"Stop the pods, and unmount the volumes that pods may serve", .run = stop_pods,
+     .applies = restarts_pods},
+    {"Remove what would be in the way", .run = clear_old},
+    {0},
+};
+
 static const struct step stop_steps[] = {
-    {"Save the old images, and check the other servers again", .run = prepare_stop,
-     .applies = still_runs},
+    {.parts = last_look_steps, .applies = still_runs},
     {"Stop the old kubelet and control plane", .run = stop_old},
     {0},
 };
 
 /* Everything that could refuse the machine comes before the old programs stop. */
 static const struct step takeover_steps[] = {
+    {"Check that Keelson knows all that was found", .run = check_ledger, .is_check = true},
     {.parts = enroll_checks},
     {"Ask for confirmation", .run = confirm, .is_check = true, .applies = is_first_attempt},
     {"Record the plan", .run = record_plan, .applies = is_first_attempt},
     {.parts = enroll_begin},
     {.parts = stop_steps, .applies = is_not_cleared},
-    {"Remove what would be in the way, and copy the old files", .run = clear_old,
-     .applies = is_not_cleared},
+    {"Copy the old files", .run = copy_files, .applies = is_not_cleared},
     {0},
 };
 
@@ -147,8 +226,12 @@ static bool plan_first(struct task *t)
 {
     const struct migration *m = migration_of(t);
     struct host *h = t->host;
+    const char *store = json_str(m->origin, "store");
     const struct given *given;
 
+    if (!has_external_store(m->origin) && !files_exists(store)) {
+        return fail("this server has no store in %s; begin with one that has", store);
+    }
     if (!old_cluster_examine(m->origin)) {
         return false;
     }
@@ -206,6 +289,18 @@ static bool copy_store(struct task *t)
     return host_save(t->host);
 }
 
+static bool can_verify_copy(const struct task *t)
+{
+    return is_not_cleared(t) && json_find(migration_of(t)->origin, "baseline") != NULL;
+}
+
+static bool verify_copy(struct task *t)
+{
+    yyjson_mut_val *origin = migration_of(t)->origin;
+
+    return baseline_check_copy(origin) || origin_may_skip(origin, "objects", "them");
+}
+
 /* The agent does not run yet. */
 static bool adapt_objects(struct task *t)
 {
@@ -223,7 +318,9 @@ static const struct step first_steps[] = {
     {"Copy the keys", .run = copy_keys, .applies = lacks_store},
     {"Copy the store", .run = copy_store, .applies = lacks_own_store},
     {.parts = enroll_first_server},
+    {"Verify the copy of the store", .run = verify_copy, .applies = can_verify_copy},
     {"Remove what only the old controllers would act on", .run = adapt_objects},
+    {.parts = clear_steps, .applies = is_not_cleared},
     {.parts = enroll_node},
     {.parts = enroll_end},
     {0},
@@ -233,7 +330,7 @@ static bool migrate_first(struct migration *m)
 {
     if (!kube_json_get_bool(m->origin, "controlPlane") || is_past(m, "joining")) {
         origin_print(m->origin, false);
-        return m->flags->dry_run ? printf("Nothing was changed.\n") > 0
+        return m->flags->dry_run ? ledger_check(m->origin) && printf("Nothing was changed.\n") > 0
                                  : fail("this machine needs the command that keelson migrate "
                                         "prints on the first server");
     }
@@ -281,10 +378,32 @@ static bool check_same_cluster(struct task *t)
     return true;
 }
 
+static bool has_unchecked_manifests(const struct task *t)
+{
+    return is_first_attempt(t) && t->host->is_server && restarts_pods(t);
+}
+
+static bool check_manifests(struct task *t)
+{
+    yyjson_mut_val *origin = migration_of(t)->origin;
+    struct api *api = old_cluster_open(origin, t->host->contact);
+    size_t n_known = yyjson_mut_arr_size(json_find(origin, "warnings"));
+    bool ok = api != NULL && old_cluster_try_manifests(origin, api);
+
+    api_close(api);
+    JSON_EACH(text, json_find(origin, "warnings")) {
+        (void)(JSON_INDEX(text) < n_known || fail("warning: %s", json_str(text, "")));
+    }
+    return ok;
+}
+
 static const struct step other_steps[] = {
     {.parts = join_checks},
     {"Check that it is the cluster of this machine", .run = check_same_cluster, .is_check = true},
+    {"Try the manifests", .run = check_manifests, .is_check = true,
+     .applies = has_unchecked_manifests},
     {.parts = takeover_steps},
+    {.parts = clear_steps, .applies = is_not_cleared},
     {.parts = join_changes},
     {0},
 };
@@ -322,7 +441,7 @@ static bool check_stop(struct task *t)
     }
     (void)printf("This stops its control plane and kubelet. Its pods keep running, but leave their "
                  "services after a minute, and are replaced after five more.\n");
-    return programs_check(programs_own()) &&
+    return ledger_check(m->origin) && programs_check(programs_own()) &&
            (is_past(m, "joining") || old_cluster_find_peers(m->origin));
 }
 
@@ -404,6 +523,33 @@ static bool record_undo(struct task *t)
     return true;
 }
 
+static bool runs_pods(const struct task *t)
+{
+    return runs_keelson(t) && migration_of(t)->was_stopped && teardown_has_pods();
+}
+
+/* What this cannot stop, the next step signals. */
+static bool stop_own_pods(struct task *t)
+{
+    const struct migration *m = migration_of(t);
+    struct api *api = access_open(t->host);
+    yyjson_mut_val *pods =
+        api == NULL ? NULL
+                    : api_get_items(api, textf("/api/v1/pods?fieldSelector=spec.nodeName%%3D%s",
+                                               t->host->name));
+    bool are_old = !is_past(m, "cleared");
+
+    api_close(api);
+    manager_stop(COMPONENT_AGENT);
+    manager_stop(COMPONENT_KUBELET);
+    if ((are_old && !old_runtime_start(m->origin)) ||
+        !pod_stop_all(are_old ? old_runtime_socket(m->origin) : runtime_socket(t->host),
+                      pods != NULL ? pod_stop_plan(pods) : json_find(m->origin, "pods"))) {
+        (void)fail("warning: the remaining pods are signalled all at once");
+    }
+    return true;
+}
+
 static bool leave(struct task *t)
 {
     const struct migration *m = migration_of(t);
@@ -422,7 +568,7 @@ static bool leave(struct task *t)
 /* A pod that has seen our revisions would wait for the old store to reach them. */
 static bool end_pods(struct task *t)
 {
-    (void)t;
+    (void)handover_stop_pods(migration_of(t)->origin);
     return teardown_end_pods();
 }
 
@@ -439,6 +585,7 @@ static const struct step undo_steps[] = {
     {"Ask for confirmation", .run = confirm, .is_check = true},
     {"Record that, and take a backup on a server", .run = record_undo},
     {"Stop the pods", .run = end_pods, .applies = was_only_stopped},
+    {"Stop the pods in order", .run = stop_own_pods, .applies = runs_pods},
     {"Stop the pods, and remove Keelson's components", .run = leave, .applies = runs_keelson},
     {"Start the old installation", .run = start_old},
     {0},
@@ -453,16 +600,54 @@ static bool load(struct migration *m)
         return kube_json_get_int(m->origin, "format", 0) == 1 ||
                fail(RECORD " is damaged, or from a later release");
     }
-    if (m->flags->undo || files_exists(HOST_MACHINE)) {
+    if (m->flags->undo || m->flags->check || files_exists(HOST_MACHINE)) {
         return fail("this machine %s",
                     m->flags->undo ? "was not migrated; if it has joined later, use keelson reset"
-                                   : "already runs Keelson");
+                    : m->flags->check ? "was not migrated"
+                                      : "already runs Keelson");
     }
     m->origin = origin_read(NULL);
     return m->origin != NULL &&
            printf("This machine is a %s of %s.\n",
                   kube_json_get_bool(m->origin, "controlPlane") ? "server" : "worker",
                   json_str(m->origin, "kind")) > 0;
+}
+
+/* Only the first server has seen the cluster intact, so only its check covers all of it. */
+static bool check_result(struct migration *m, const struct host *h)
+{
+    enum baseline_result result;
+
+    if (json_find(m->origin, "baseline") == NULL) {
+        (void)fail("%snothing was measured before this migration, so its result is not checked",
+                   m->flags->check ? "" : "warning: ");
+        return !m->flags->check;
+    }
+    result = baseline_check(m->origin, h, m->flags->wait_ms, m->flags->check);
+    if (result == BASELINE_LOST) {
+        return fail("%s runs Keelson, but what is marked LOST worked before. keelson migrate "
+                    "--check compares again, and keelson migrate --undo goes back",
+                    h->name);
+    }
+    if (result == BASELINE_INCOMPLETE || is_past(m, "joining")) {
+        (void)printf("The check is not complete. Once all machines are migrated, run keelson "
+                     "migrate --check on %s.\n",
+                     !is_past(m, "joining")     ? "this machine"
+                     : result == BASELINE_WHOLE ? "the first server"
+                                                : "the first server and on this machine");
+    }
+    return result != BASELINE_WHOLE || save(m, "checked");
+}
+
+static bool check(struct migration *m)
+{
+    struct host h;
+
+    if (is_past(m, "undoing") || !files_exists(HOST_MACHINE) || !host_peek(&h) ||
+        host_is_pending(&h)) {
+        return fail("the migration of this machine is not finished");
+    }
+    return host_load(&h) && check_result(m, &h);
 }
 
 static bool migrate(struct migration *m, const char *server)
@@ -487,7 +672,14 @@ static bool migrate(struct migration *m, const char *server)
          yyjson_mut_arr_size(json_find(m->origin, "nodes")) > 1 && !print_invitations(&h))) {
         return false;
     }
-    (void)printf("%s runs Keelson. Check the cluster with keelson doctor once all machines do.\n"
+    if (!m->flags->dry_run) {
+        backup_remember_volumes(&h);
+    }
+    (void)close(m->lock); /* the agent has work to do while the check waits */
+    if (!m->flags->dry_run && !is_past(m, "checked") && !check_result(m, &h)) {
+        return false;
+    }
+    (void)printf("%s runs Keelson.\n"
                  "keelson migrate --undo goes back. Do not run %s, which would delete data that is "
                  "in use.\n",
                  h.name, origin_is_k3s(m->origin) ? "k3s' uninstall script" : "kubeadm reset");
@@ -502,8 +694,16 @@ bool migration_run(const char *server,
 
     m.join.task = (struct task){&m.host, .is_dry_run = flags->dry_run};
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
-    if (!host_lock() || !load(&m)) {
+    if ((!flags->check && !host_lock_until_closed(&m.lock)) || !load(&m)) {
         return false;
+    }
+    if (flags->check) {
+        return check(&m);
+    }
+    JSON_EACH(name, flags->ignored) {
+        if (!origin_ignores(m.origin, json_str(name, ""))) {
+            json_push(json_list(m.origin, "ignored"), json_str(name, ""));
+        }
     }
     (void)setenv(HOST_LOCK_HELD, "1", 1);
     if (flags->undo) {

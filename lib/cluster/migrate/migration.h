@@ -7,10 +7,13 @@
 struct migrate_flags {
     const char *token; /* may be NULL */
     struct flag_list stopped;
+    yyjson_mut_val *ignored; /* the values of --ignore */
+    uint64_t wait_ms;        /* for what has worked before */
     bool yes;
     bool dry_run;
     bool stop;
     bool undo;
+    bool check;
 };
 
 /* `server` is NULL on the first server. */

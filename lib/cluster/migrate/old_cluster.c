@@ -3,16 +3,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "cluster/installed/content/apply_run.h"
+#include "cluster/installed/identity/access.h"
 #include "cluster/installed/identity/shared.h"
-#include "cluster/installed/machine/address.h"
-#include "cluster/installed/machine/programs.h"
-#include "cluster/installed/network/direct.h"
+#include "cluster/migrate/facts.h"
+#include "cluster/migrate/ledger.h"
 #include "cluster/migrate/options.h"
 #include "cluster/migrate/origin.h"
 #include "cluster/plan/paths.h"
-#include "cluster/plan/user_flags.h"
-#include "cluster/script/api.h"
-#include "cluster/script/run.h"
+#include "cluster/script/address_text.h"
+#include "cluster/script/printable.h"
 #include "kube/object/json/fields.h"
 #include "kube/object/schema/version.h"
 
@@ -26,12 +26,29 @@ enum { OLDEST_MINOR = 31 }; /* earlier kubelets hash containers differently */
 
 typedef void examine_fn(yyjson_mut_val *origin, yyjson_mut_val *object);
 
-static const char *name_of(yyjson_mut_val *object)
+static void meet_mark(yyjson_mut_val *origin, const char *mark)
+{
+    ledger_meet(origin, "mark", mark, textf("The label or annotation %s", mark));
+}
+
+static void examine_marks(yyjson_mut_val *origin, yyjson_mut_val *object)
 {
     struct metav1_object_meta meta = FIELD(JSON_AS(corev1_pod, object), metadata);
 
-    return textf("%s%s%s", text_of(FIELD_TEXT(meta, namespace)),
-                 FIELD_IS_SET(meta, namespace) ? "/" : "", text_of(FIELD_TEXT(meta, name)));
+    JSON_EACH_KEY(key, FIELD(meta, labels).json) {
+        meet_mark(origin, json_str(key, ""));
+    }
+    JSON_EACH_KEY(key, FIELD(meta, annotations).json) {
+        meet_mark(origin, json_str(key, ""));
+    }
+    FIELD_EACH(name, meta, finalizers) {
+        meet_mark(origin, text_of(field_text(name)));
+    }
+}
+
+static bool replaces_balancer(yyjson_mut_val *origin)
+{
+    return kube_json_get_bool(json_find(origin, "settings.addons"), "load-balancer");
 }
 
 static void examine_source(yyjson_mut_val *origin, const char *owner, yyjson_mut_val *source)
@@ -46,37 +63,90 @@ static void examine_source(yyjson_mut_val *origin, const char *owner, yyjson_mut
                    (text_is(type, "csi") && kube_json_is(source, "volumeMode", "Block"))) {
             origin_warn(origin, textf("%s is a disk that must not be in use; drain its node first.",
                                       owner));
+        } else if (text_is(type, "csi") && origin_is_k3s(origin)) {
+            origin_warn(origin,
+                        textf("Volumes of the driver %s, while the pods that serve them restart. A "
+                              "machine unmounts its own first, but not those on other machines.",
+                              text_printable(text_of(FIELD_TEXT(
+                                  JSON_AS(corev1_persistent_volume_spec, source), csi, driver)))));
         }
     }
 }
 
 static void examine_pod(yyjson_mut_val *origin, yyjson_mut_val *pod)
 {
+    struct corev1_pod typed = JSON_AS(corev1_pod, pod);
+
+    examine_marks(origin, pod);
+    if (origin_is_k3s(origin) && field_is(FIELD(typed, status, phase), "Running") &&
+        !field_is(FIELD(typed, spec, restartPolicy), "Always")) {
+        origin_warn(origin, textf("The pod %s is stopped, and its restartPolicy may keep it so.",
+                                  facts_name_of(pod)));
+    }
     FIELD_EACH(volume, JSON_AS(corev1_pod, pod), spec, volumes) {
-        examine_source(origin, textf("A volume of the pod %s", name_of(pod)), volume.json);
-        if (options_match("*/run/k3s*, */k3s/data/*, */k3s/agent/*",
+        examine_source(origin, textf("A volume of the pod %s", facts_name_of(pod)), volume.json);
+        if (origin_is_k3s(origin) &&
+            options_match("*/run/k3s*, */k3s/data/*, */k3s/agent/*, */run/nri*",
                           text_of(FIELD_TEXT(volume, hostPath, path)))) {
             origin_warn(origin, textf("The pod %s uses the runtime or the CNI folders of k3s.",
-                                      name_of(pod)));
+                                      facts_name_of(pod)));
         }
     }
     if (FIELD_IS_SET(JSON_AS(corev1_pod, pod), spec, resourceClaims)) {
-        origin_warn(origin,
-                    textf("The pod %s has resource claims; drain its node first.", name_of(pod)));
+        origin_warn(origin, textf("The pod %s has resource claims; drain its node first.",
+                                  facts_name_of(pod)));
     }
 }
 
 static void examine_volume(yyjson_mut_val *origin, yyjson_mut_val *volume)
 {
-    examine_source(origin, textf("The volume %s", name_of(volume)),
+    examine_source(origin, textf("The volume %s", facts_name_of(volume)),
                    FIELD(JSON_AS(corev1_persistent_volume, volume), spec).json);
+}
+
+/* ServiceLB lists a node's external address in the status of services. */
+static void keep_external_address(yyjson_mut_val *origin, const char *address)
+{
+    static const char flag[] = "load-balancer-extra-addresses";
+    yyjson_mut_val *flags = origin_flags(origin, COMPONENT_CONTROLLERS);
+    yyjson_mut_val *all = address_split(json_str(flags, flag));
+
+    if (replaces_balancer(origin) && address_is_valid(address) && !json_has(all, address)) {
+        json_push(all, address);
+        json_set_str(flags, flag, text_joined(all, ","));
+    }
+}
+
+static void examine_service(yyjson_mut_val *origin, yyjson_mut_val *object)
+{
+    struct corev1_service_spec spec = FIELD(JSON_AS(corev1_service, object), spec);
+
+    examine_marks(origin, object);
+    if (!replaces_balancer(origin) || !field_is(FIELD(spec, type), "LoadBalancer") ||
+        FIELD_IS_SET(spec, loadBalancerClass)) {
+        return;
+    }
+    if (FIELD_IS_SET(spec, loadBalancerIP)) {
+        origin_warn(origin, textf("The service %s, unless its loadBalancerIP is a node's address. "
+                                  "ServiceLB ignores that field; remove it.",
+                                  facts_name_of(object)));
+    }
+    if (FIELD_IS_SET(spec, loadBalancerSourceRanges)) {
+        origin_warn(origin, textf("The service %s on other addresses than those in its status, "
+                                  "because it has loadBalancerSourceRanges.",
+                                  facts_name_of(object)));
+    }
 }
 
 static void examine_node(yyjson_mut_val *origin, yyjson_mut_val *node)
 {
-    json_push(json_list(origin, "nodes"), name_of(node));
+    examine_marks(origin, node);
+    JSON_EACH(address, address_split(access_annotation(node, "k3s.io/external-ip"))) {
+        keep_external_address(origin, json_str(address, ""));
+    }
+    json_push(json_list(origin, "nodes"), facts_name_of(node));
     if (field_is(FIELD(JSON_AS(corev1_node, node), status, nodeInfo, operatingSystem), "windows")) {
-        origin_warn(origin, textf("The Windows node %s cannot be migrated.", name_of(node)));
+        origin_warn(origin, textf("The Windows node %s cannot be migrated.", facts_name_of(node)));
     }
 }
 
@@ -85,9 +155,9 @@ static void examine_api(yyjson_mut_val *origin, yyjson_mut_val *service)
     yyjson_mut_val *labels = FIELD(JSON_AS(corev1_pod, service), metadata, labels).json;
 
     if (kube_json_is(labels, "kube-aggregator.kubernetes.io/automanaged", "onstart") &&
-        options_match("v?alpha*, v?beta*", name_of(service)) &&
-        !options_match("*.metrics.k8s.io", name_of(service))) {
-        origin_warn(origin, textf("The API %s is not served.", name_of(service)));
+        options_match("v?alpha*, v?beta*", facts_name_of(service)) &&
+        !options_match("*.metrics.k8s.io", facts_name_of(service))) {
+        origin_warn(origin, textf("The API %s is not served.", facts_name_of(service)));
     }
 }
 
@@ -103,7 +173,7 @@ static void examine_webhooks(yyjson_mut_val *origin, yyjson_mut_val *set)
             origin_warn(origin,
                         textf("The webhooks %s may block the migration while their pods restart; "
                               "set their failurePolicy to Ignore until it is done.",
-                              name_of(set)));
+                              facts_name_of(set)));
         }
     }
 }
@@ -115,6 +185,7 @@ static bool examine_lists(yyjson_mut_val *origin, struct api *api)
         examine_fn *examine;
     } lists[] = {{"/api/v1/nodes", examine_node},
                  {"/api/v1/pods", examine_pod},
+                 {"/api/v1/services", examine_service},
                  {"/api/v1/persistentvolumes", examine_volume},
                  {"/apis/apiregistration.k8s.io/v1/apiservices", examine_api},
                  {WEBHOOKS "mutatingwebhookconfigurations", examine_webhooks},
@@ -166,7 +237,12 @@ static bool try_writing(struct api *api)
            fail("the cluster would refuse Keelson's Secrets in kube-system: %s", r.message);
 }
 
-static void take_names(yyjson_mut_val *origin, struct api *api)
+static void meet_setting(yyjson_mut_val *origin, const char *name)
+{
+    ledger_meet(origin, "setting", name, textf("The setting %s of kubeadm", name));
+}
+
+static void examine_kubeadm_config(yyjson_mut_val *origin, struct api *api)
 {
     struct api_response r =
         api_get(api, "/api/v1/namespaces/kube-system/configmaps/kubeadm-config");
@@ -177,108 +253,65 @@ static void take_names(yyjson_mut_val *origin, struct api *api)
     JSON_EACH(name, json_find(config, "apiServer.certSANs")) {
         origin_add_name(origin, json_str(name, ""));
     }
+    JSON_EACH_KEY(key, config) {
+        meet_setting(origin, json_str(key, ""));
+    }
+    JSON_EACH_KEY(key, json_find(config, "featureGates")) {
+        meet_setting(origin, textf("featureGates.%s", json_str(key, "")));
+    }
+}
+
+/* k3s ignores unknown fields, and takes an object that two files have from the later one. */
+bool old_cluster_try_manifests(yyjson_mut_val *origin, struct api *api)
+{
+    struct api_response r = api_get(api, "/api");
+    yyjson_mut_val *files = json_find(origin, "files");
+    yyjson_mut_val *seen = jsonf("{}");
+
+    JSON_EACH_KEY(key, r.ok ? json_copy(files) : NULL) {
+        const char *name = json_str(key, "");
+        yyjson_mut_val *content = yyjson_mut_obj_iter_get_val(key);
+        struct apply_set set = {.name = "manifests"};
+        const char *problem;
+        bool ok;
+
+        if (!options_match("manifests/*", name) || options_match("*.refused", name)) {
+            continue;
+        }
+        fail_hold();
+        apply_parse(&set, name, text_from_base64(json_str(content, "")));
+        ok = apply_try(&set, api, seen);
+        problem = text_of(view_trim_space(view_str(fail_release())));
+        if (!ok) {
+            json_set(files, name, NULL);
+            json_set(files, textf("%s.refused", name), content);
+            origin_warn(origin,
+                        textf("Applying " HOST_ETC "/%s, until you correct it and remove the "
+                              "suffix .refused. Its objects stay. %s",
+                              name, text_printable(problem)));
+        }
+    }
+    return r.ok || fail("cannot try the manifests: %s", r.message);
+}
+
+struct api *old_cluster_open(yyjson_mut_val *origin, const char *contact)
+{
+    const char *admin = json_str(origin, "api.kubeconfig");
+
+    return api_open(*admin != '\0' ? admin : json_str(origin, "nodeKubeconfig"),
+                    *contact != '\0' ? textf("https://%s", contact)
+                                     : yyjson_mut_get_str(json_find(origin, "api.server")));
 }
 
 bool old_cluster_examine(yyjson_mut_val *origin)
 {
-    struct api *api = api_open(json_str(origin, "api.kubeconfig"),
-                               yyjson_mut_get_str(json_find(origin, "api.server")));
+    struct api *api = old_cluster_open(origin, "");
     bool ok = api != NULL && examine_version(origin, api) && examine_lists(origin, api) &&
-              try_writing(api);
+              try_writing(api) && old_cluster_try_manifests(origin, api);
 
-    if (ok) {
-        take_names(origin, api);
+    if (ok && !origin_is_k3s(origin)) {
+        examine_kubeadm_config(origin, api);
     }
     api_close(api);
     return ok;
-}
-
-/* --- the other members of etcd ---------------------------------------------------------------- */
-
-static yyjson_mut_val *ask_etcd(yyjson_mut_val *origin, const char *verb, const char *object)
-{
-    yyjson_mut_val *command =
-        jsonf("[%s,\"--write-out=json\",\"%s\",\"%s\"]",
-              text_quoted(textf("%s/bin/kvctl", programs_own())), verb, object);
-    yyjson_mut_val *answer = NULL;
-    const char *output;
-
-    user_flags_push(command, "--", json_find(origin, "etcd"));
-    if (!run_quietly(run_args(command), &output) ||
-        (answer = json_parse(view_str(output))) == NULL) {
-        (void)fail("etcd must be running, with most of its members: %s", output);
-    }
-    return answer;
-}
-
-bool old_cluster_find_peers(yyjson_mut_val *origin)
-{
-    yyjson_mut_val *answer =
-        json_find(origin, "etcd") != NULL ? ask_etcd(origin, "member", "list") : jsonf("{}");
-    yyjson_mut_val *members = json_find(answer, "members");
-
-    json_set(origin, "peers", jsonf("[]"));
-    JSON_EACH(member, yyjson_mut_arr_size(members) > 1 ? members : NULL) {
-        const char *url = options_last(member, "peerURLs", "");
-        const char *address =
-            address_without_port(strstr(url, "//") != NULL ? strstr(url, "//") + 2 : url);
-
-        if (!kube_json_get_bool(member, "isLearner") && address_interface(address) == NULL) {
-            json_push(json_list(origin, "peers"), address);
-        }
-    }
-    return answer != NULL;
-}
-
-static bool listens(const char *address, const char *port)
-{
-    const char *endpoint = textf("%s:%s", address_host(address), port);
-
-    return !kube_json_is_empty(direct_reachable(jsonf("[%s]", text_quoted(endpoint)), NULL));
-}
-
-bool old_cluster_depends_on_us(yyjson_mut_val *origin)
-{
-    const char *running = "";
-    size_t n_running = 0;
-    size_t n_allowed;
-
-    if (!old_cluster_find_peers(origin)) {
-        return false;
-    }
-    n_allowed = (yyjson_mut_arr_size(json_find(origin, "peers")) + 1) / 2;
-    /* Silence alone is no proof: that server may be booting. */
-    JSON_EACH(peer, json_find(origin, "peers")) {
-        const char *address = json_str(peer, "");
-
-        if (!json_has(json_find(origin, "stopped"), address) || listens(address, HOST_PEER_PORT)) {
-            running = textf("%s %s", running, address);
-            n_running++;
-        }
-    }
-    if (n_running > n_allowed) {
-        return fail("the other servers could go on without this one. Run keelson migrate --stop on "
-                    "exactly %zu of them, "
-                    "and name each here with --stopped ADDRESS:%s",
-                    n_running - n_allowed, running);
-    }
-    /* After a linearizable read this member has caught up, and each later write needs its vote. */
-    return n_allowed == 0 || ask_etcd(origin, "get", "health") != NULL;
-}
-
-bool old_cluster_may_return(yyjson_mut_val *origin)
-{
-    JSON_EACH(peer, json_find(origin, "api") != NULL ? json_find(origin, "peers") : NULL) {
-        const char *address = json_str(peer, "");
-        struct api *api = api_open(json_str(origin, "api.kubeconfig"),
-                                   textf("https://%s:" HOST_API_PORT, address_host(address)));
-        bool is_migrated = api != NULL && api_once(api, "GET", SHARED_CLUSTER, NULL).ok;
-
-        api_close(api);
-        if (is_migrated) {
-            return fail("the server %s still runs Keelson; run keelson migrate --undo there first",
-                        address);
-        }
-    }
-    return true;
 }

@@ -15,6 +15,16 @@ bool origin_is_k3s(yyjson_mut_val *origin)
     return kube_json_is(origin, "kind", "k3s");
 }
 
+bool origin_ignores(yyjson_mut_val *origin, const char *name)
+{
+    return json_has(json_find(origin, "ignored"), name);
+}
+
+bool origin_may_skip(yyjson_mut_val *origin, const char *name, const char *without)
+{
+    return origin_ignores(origin, name) || fail("--ignore=%s continues without %s", name, without);
+}
+
 bool origin_is_live(yyjson_mut_val *origin)
 {
     return json_find(origin, "root") == NULL;
@@ -87,7 +97,6 @@ void origin_add_name(yyjson_mut_val *origin, const char *name)
 void origin_add_file(yyjson_mut_val *origin, const char *name, struct kvs_view content)
 {
     json_set_str(json_object(origin, "files"), name, text_base64(content));
-    origin_note(origin, textf("It writes " HOST_ETC "/%s.", name));
 }
 
 bool origin_take_static_pods(yyjson_mut_val *origin, const char *folder)
@@ -174,7 +183,7 @@ static void print_settings(const char *title, yyjson_mut_val *settings)
 
 static void print_list(const char *title, yyjson_mut_val *list)
 {
-    (void)printf("\n%s:\n%s", title, list == NULL ? "  Nothing was found.\n" : "");
+    (void)printf("\n%s:\n%s", title, kube_json_is_empty(list) ? "  Nothing was found.\n" : "");
     JSON_EACH(text, list) {
         (void)printf("  - %s\n", json_str(text, ""));
     }
@@ -182,14 +191,27 @@ static void print_list(const char *title, yyjson_mut_val *list)
 
 void origin_print(yyjson_mut_val *origin, bool with_cluster)
 {
+    yyjson_mut_val *notes = jsonf("[]");
+    yyjson_mut_val *warnings = jsonf("[]");
+
     if (with_cluster) {
         print_settings("The cluster's settings", json_find(origin, "settings"));
     }
     if (origin_is_live(origin)) {
         print_settings("This machine's settings", json_find(origin, "machine"));
     }
-    print_list("What Keelson does", json_find(origin, "notes"));
-    print_list("What will not work", json_find(origin, "warnings"));
+    json_extend(notes, json_find(origin, "notes"));
+    JSON_EACH_KEY(name, json_find(origin, "files")) {
+        add_once(notes, textf("It writes " HOST_ETC "/%s.", json_str(name, "")));
+    }
+    json_extend(warnings, json_find(origin, "warnings"));
+    JSON_EACH_KEY(name, json_find(origin, "unknown")) {
+        json_push(warnings, textf("%s, which Keelson does not know.",
+                                  json_str(yyjson_mut_obj_iter_get_val(name), "")));
+    }
+    json_extend(warnings, json_find(origin, "refused"));
+    print_list("What Keelson does", notes);
+    print_list("What will not work", warnings);
     (void)printf("\n");
     (void)fflush(stdout);
 }

@@ -1,6 +1,7 @@
 #include "cluster/migrate/snapshot.h"
 
 #include "cluster/installed/procedures/restore.h"
+#include "cluster/migrate/ledger.h"
 #include "cluster/migrate/origin.h"
 #include "cluster/migrate/takeover.h"
 
@@ -19,6 +20,7 @@ static bool adapt_objects(struct restore *r, struct api *api)
 bool snapshot_restore(const char *file,
                       const char *root,
                       struct settings_flags flags,
+                      yyjson_mut_val *ignored,
                       bool is_dry_run)
 {
     struct restore r = {.task.is_dry_run = is_dry_run,
@@ -35,7 +37,11 @@ bool snapshot_restore(const char *file,
     }
     origin_warn(r.state, "Volumes on the old machines, until you copy them to the same paths on "
                          "nodes of the same names.");
+    json_set(r.state, "ignored", ignored);
     origin_print(r.state, true);
+    if (!ledger_check(r.state)) {
+        return false;
+    }
     flags.inherited = json_find(r.state, "settings");
     r.given = settings_gather(&flags, NULL);
     if (r.given == NULL || !takeover_settings(&planned, r.state, r.given)) {

@@ -4,10 +4,11 @@
 
 #include "cluster/installed/procedures/settings.h"
 
-/* `root` is a copy of the old server's files. */
+/* `root` is a copy of the old server's files. `ignored` lists the values of --ignore. */
 bool snapshot_restore(const char *file,
                       const char *root,
                       struct settings_flags flags,
+                      yyjson_mut_val *ignored,
                       bool is_dry_run);
 
 #endif

@@ -17,10 +17,12 @@
 #include "cluster/script/run.h"
 #include "etcd/bolt.h"
 #include "kube/object/json/fields.h"
+#include "kube/object/meta/balanced.h"
 
-#define WORK         HOST_GENERATED "/kine"
-#define STATIC_FILES "https://%{KUBERNETES_API}%/static/"
-#define SQLITE_MAGIC "SQLite format 3"
+#define WORK           HOST_GENERATED "/kine"
+#define STATIC_FILES   "https://%{KUBERNETES_API}%/static/"
+#define BALANCER_LABEL "svccontroller.k3s.cattle.io/enablelb"
+#define SQLITE_MAGIC   "SQLite format 3"
 
 enum { HEAD_BYTES = 1 << 17 };
 
@@ -130,6 +132,23 @@ static bool clear_addresses(struct api *api)
     return ok;
 }
 
+/* Once any node has ServiceLB's label, only those where it is true serve. */
+static bool exclude_nodes(struct api *api)
+{
+    yyjson_mut_val *labelled = api_get_items(api, "/api/v1/nodes?labelSelector=" BALANCER_LABEL);
+    yyjson_mut_val *others =
+        kube_json_is_empty(labelled)
+            ? labelled
+            : api_get_items(api, "/api/v1/nodes?labelSelector=" BALANCER_LABEL "!%3Dtrue");
+    bool ok = others != NULL;
+
+    JSON_EACH(node, others) {
+        ok = ok && api_patch(api, path_of("/api/v1/nodes", node),
+                             "{\"metadata\":{\"labels\":{\"" KUBE_NOT_BALANCED_LABEL "\":\"\"}}}");
+    }
+    return ok;
+}
+
 static bool replace_balancer(struct api *api)
 {
     yyjson_mut_val *sets = api_get_items(
@@ -139,7 +158,7 @@ static bool replace_balancer(struct api *api)
     JSON_EACH(set, sets) {
         ok = ok && api_delete(api, path_of("/apis/apps/v1/daemonsets", set));
     }
-    return ok && clear_addresses(api) &&
+    return ok && exclude_nodes(api) && clear_addresses(api) &&
            remove_finalizers(api, "/api/v1/services",
                              "service.kubernetes.io/load-balancer-cleanup, svccontroller.k3s.*");
 }

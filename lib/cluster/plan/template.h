@@ -1,4 +1,4 @@
-/* The files of addons/ and templates/, which the build embeds.
+/* The files of addons/, templates/ and ../migrate/ledgers/, which the build embeds.
  *
  * `$name` stands for a value. Lines between "#if name", an optional "#else" and "#end" depend on
  * whether the value is "true"; such blocks do not nest. Other lines that begin with '#' are

@@ -196,6 +196,14 @@ static void note_definition(struct run *run, yyjson_mut_val *spec)
     }
 }
 
+static struct api_response send_item(struct run *run, struct apply_item *item, const char *query)
+{
+    return api_call(run->inventory.api, "PATCH",
+                    textf("%s?fieldManager=keelson-%s&force=true&fieldValidation=Strict%s",
+                          item->path, run->inventory.set->name, query),
+                    API_APPLY_PATCH, json_text(item->object));
+}
+
 /* False if the API server does not respond, which would make each further object wait. */
 static bool apply_item(struct run *run, struct apply_item *item)
 {
@@ -205,10 +213,7 @@ static bool apply_item(struct run *run, struct apply_item *item)
 
     json_set_str(json_object(json_find(item->object, "metadata"), "annotations"),
                  INVENTORY_ANNOTATION, textf("%s/%lld", inv->set->name, (long long)claims));
-    r = api_call(inv->api, "PATCH",
-                 textf("%s?fieldManager=keelson-%s&force=true&fieldValidation=Strict", item->path,
-                       inv->set->name),
-                 API_APPLY_PATCH, json_text(item->object));
+    r = send_item(run, item, "");
     if (!r.ok) {
         run->ok = fail("%s: %s", item->source, r.message);
     } else if (json_find(r.body, "metadata.deletionTimestamp") != NULL) {
@@ -249,6 +254,25 @@ static bool apply_stage(struct run *run, struct stage stage)
         }
     }
     return !has_created || inventory_update(&run->inventory, claim, run);
+}
+
+bool apply_try(struct apply_set *set, struct api *api, yyjson_mut_val *seen)
+{
+    struct run run = {.inventory = {.set = set, .api = api, .wanted = seen},
+                      .resources = jsonf("{}"),
+                      .defined = jsonf("{}")};
+
+    for (struct apply_item *item = set->first; item != NULL; item = item->next) {
+        struct api_response r;
+
+        if (!resolve(&run, item)) {
+            return false;
+        }
+        if (!(r = send_item(&run, item, "&dryRun=All")).ok) {
+            return fail("%s: %s", item->source, r.message);
+        }
+    }
+    return !set->is_incomplete;
 }
 
 bool apply_run(struct apply_set *set, struct api *api)

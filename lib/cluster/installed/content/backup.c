@@ -123,6 +123,16 @@ static struct backup_claims find_claims(const struct host *h)
     return claims;
 }
 
+void backup_remember_volumes(const struct host *h)
+{
+    struct host saving = *h;
+
+    saving.cluster.backup.volumes = true;
+    if (!h->is_server) {
+        (void)find_claims(&saving);
+    }
+}
+
 static bool is_outside(const char *path, const struct volumes *v)
 {
     bool is = v->folder == NULL || !files_is_within(files_resolve(path), files_resolve(v->folder));

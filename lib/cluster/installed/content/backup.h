@@ -25,6 +25,9 @@ bool backup_if_due(const struct host *h);
 const char *backup_send(const struct host *h, const char *to, struct backup_claims *ret_claims);
 bool backup_send_if_due(const struct host *h);
 
+/* Has a worker note the volumes that its pods use now, so that later backups save them too. */
+void backup_remember_volumes(const struct host *h);
+
 /* Seconds since 1970 of the newest scheduled backup; 0 if there is none. */
 int64_t backup_last_scheduled_s(const struct host *h);
 void backup_diagnose(const struct host *h, yyjson_mut_val *findings);

@@ -242,6 +242,7 @@ static void import_old_archive(struct runtime *runtime, const char *name)
 {
     const char *archive = textf(HOST_OLD_IMAGES "/%s", name);
     const char *kept = textf(HOST_IMAGES "/%s", name);
+    const char *images;
 
     if (view_starts_with(view_str(name), IMAGES_OLD_PINNED)) {
         if (!files_make_dir(HOST_IMAGES, 0755) || rename(archive, kept) != 0) {
@@ -249,7 +250,8 @@ static void import_old_archive(struct runtime *runtime, const char *name)
         } else {
             (void)sync_archive(runtime, kept);
         }
-    } else if (runtime_import(runtime, archive) != NULL) {
+    } else if ((images = runtime_import(runtime, archive)) != NULL &&
+               runtime_has(runtime, images)) {
         (void)unlink(archive);
     } else {
         (void)fail("warning: its images must be pulled again; the file is kept");

@@ -8,22 +8,21 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "base/must.h"
 #include "base/path.h"
 #include "cluster/installed/machine/http_proxy.h"
 #include "cluster/installed/machine/programs.h"
+#include "cluster/installed/machine/runtime_ask.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
-#include "kube/node/kubelet/cri/cri.h"
 #include "kube/object/text/names.h"
 
 /* A third name of the socket, by which we recognize the usual one after containerd has ended. */
 #define OFFERED HOST_RUN "/offered.sock"
 #define TASKS   HOST_RUN "/containerd/io.containerd.runtime.v2.task/k8s.io"
 
-enum { ANSWER_MS = 5000, CALL_MS = 30000 };
+enum { ANSWER_MS = 5000 };
 
 /* Not the PATH, which differs between the user's commands and the agent. */
 static const char *find_program(const char *name)
@@ -301,89 +300,66 @@ void runtime_offer_socket(void)
 
 /* --- calls ------------------------------------------------------------------------------------ */
 
-struct call {
-    enum cri_method method;
-    yyjson_mut_val *names;
-    const char *error;
-    bool is_done;
-};
-
-static void call_done(void *ctx, const struct cri_result *result)
+static void take_runtime_name(void *ctx, const void *answer)
 {
-    struct call *c = ctx;
+    json_push(ctx, cri_text(((const Cri__VersionResponse *)answer)->runtime_name));
+}
 
-    c->is_done = true;
-    if (result->answer == NULL) {
-        c->error = textf("%s", result->text);
-    } else if (c->method == CRI_VERSION) {
-        json_push(c->names, cri_text(((const Cri__VersionResponse *)result->answer)->runtime_name));
-    } else if (c->method == CRI_LIST_SANDBOXES) {
-        const Cri__ListPodSandboxResponse *list = result->answer;
+static void take_sandboxes(void *ctx, const void *answer)
+{
+    const Cri__ListPodSandboxResponse *list = answer;
 
-        for (size_t i = 0; i < list->n_items; i++) {
-            json_push(c->names, cri_text(list->items[i]->id));
-        }
-    } else if (c->method == CRI_LIST_IMAGES) {
-        const Cri__ListImagesResponse *list = result->answer;
+    for (size_t i = 0; i < list->n_items; i++) {
+        json_push(ctx, cri_text(list->items[i]->id));
+    }
+}
 
-        for (size_t i = 0; i < list->n_images; i++) {
-            for (size_t j = 0; j < list->images[i]->n_repo_tags; j++) {
-                json_push(c->names, list->images[i]->repo_tags[j]);
-            }
+static void take_tags(void *ctx, const void *answer)
+{
+    const Cri__ListImagesResponse *list = answer;
+
+    for (size_t i = 0; i < list->n_images; i++) {
+        for (size_t j = 0; j < list->images[i]->n_repo_tags; j++) {
+            json_push(ctx, list->images[i]->repo_tags[j]);
         }
     }
 }
 
-/* Returns the names or IDs in the response, as a JSON list. */
-static yyjson_mut_val *call(const struct host *h, enum cri_method method, void *request)
+/* Returns the JSON list that `take` (may be NULL) has filled. */
+static yyjson_mut_val *call(const struct host *h,
+                            enum cri_method method,
+                            void *message,
+                            void (*take)(void *ctx, const void *answer))
 {
-    struct call c = {.method = method, .names = jsonf("[]")};
-    struct cri *cri = NULL;
-    struct loop *loop;
+    const struct runtime_request request = {method, message, .take = take, .ctx = jsonf("[]")};
 
-    must(loop_new(&loop));
-    if (cri_open(loop, textf("unix://%s", runtime_socket(h)), &cri) != 0) {
-        c.error = "not the path of a socket";
-    } else {
-        cri_call(cri, method, request, CALL_MS, call_done, &c);
-        while (!c.is_done) {
-            (void)loop_turn(loop, true);
-        }
-    }
-    cri_free(cri);
-    loop_free(loop);
-    if (c.error != NULL) {
-        (void)fail("the container runtime at %s: %s: %s", runtime_socket(h),
-                   cri_methods[method].name, c.error);
-        return NULL;
-    }
-    return c.names;
+    return runtime_ask(runtime_socket(h), &request) ? request.ctx : NULL;
 }
 
 const char *runtime_name(const struct host *h)
 {
     Cri__VersionRequest request = {.version = "0.1.0"};
 
-    return runtime_is_ours(h)
-               ? "containerd"
-               : yyjson_mut_get_str(yyjson_mut_arr_get_first(call(h, CRI_VERSION, &request)));
+    return runtime_is_ours(h) ? "containerd"
+                              : yyjson_mut_get_str(yyjson_mut_arr_get_first(
+                                    call(h, CRI_VERSION, &request, take_runtime_name)));
 }
 
 yyjson_mut_val *runtime_images(const struct host *h)
 {
-    return call(h, CRI_LIST_IMAGES, NULL);
+    return call(h, CRI_LIST_IMAGES, NULL, take_tags);
 }
 
 bool runtime_remove_pods(const struct host *h)
 {
-    yyjson_mut_val *pods = call(h, CRI_LIST_SANDBOXES, NULL);
+    yyjson_mut_val *pods = call(h, CRI_LIST_SANDBOXES, NULL, take_sandboxes);
     bool ok = pods != NULL;
 
     JSON_EACH(pod, pods) {
         Cri__SandboxRequest *request = CRI_SANDBOX(json_str(pod, ""));
 
-        ok = call(h, CRI_STOP_SANDBOX, request) != NULL &&
-             call(h, CRI_REMOVE_SANDBOX, request) != NULL && ok;
+        ok = call(h, CRI_STOP_SANDBOX, request, NULL) != NULL &&
+             call(h, CRI_REMOVE_SANDBOX, request, NULL) != NULL && ok;
     }
     return ok;
 }

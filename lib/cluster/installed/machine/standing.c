@@ -55,8 +55,8 @@ bool standing_require(const struct host *h)
 bool standing_require_ready(const struct host *h, bool needs_server)
 {
     if (host_is_pending(h)) {
-        return fail("keelson %s has not finished on this machine; repeat it, or run keelson reset",
-                    h->pending);
+        return fail("keelson %s has not finished on this machine; repeat it, or run keelson %s",
+                    h->pending, strstr(h->pending, "migrate") != NULL ? "migrate --undo" : "reset");
     }
     return standing_require(h) && (h->is_server || !needs_server ||
                                    fail("run this command on a machine of the control plane"));

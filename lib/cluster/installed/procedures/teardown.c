@@ -146,6 +146,11 @@ static bool end_cgroups(const char *pattern, unsigned grace_ms)
     return true;
 }
 
+bool teardown_has_pods(void)
+{
+    return signal_cgroups(POD_CGROUPS, 0);
+}
+
 bool teardown_stop_pods(void)
 {
     return end_cgroups(POD_CGROUPS, TERMINATE_MS);

@@ -11,6 +11,8 @@ extern const char *const teardown_own_paths[];
  * list of paths, for `found` in its state. */
 yyjson_mut_val *teardown_find_existing(void);
 
+/* Whether any pod has a process. */
+bool teardown_has_pods(void);
 /* Ends the processes of all pods. The kubelet must have stopped. */
 bool teardown_stop_pods(void);
 

@@ -111,6 +111,11 @@ void spelling_normalize(yyjson_mut_val *settings, struct kvs_view document)
     normalize("", settings, kube_yaml_read_spelled(json_doc(), document));
 }
 
+void spelling_normalize_part(const char *key, yyjson_mut_val *value, struct kvs_view document)
+{
+    normalize(textf("/%s", key), value, kube_yaml_read_spelled(json_doc(), document));
+}
+
 const char *spelling_hint(struct kvs_view yaml, size_t first_line)
 {
     const char *text = text_of(yaml);

@@ -130,12 +130,20 @@ bool host_save(const struct host *h)
            files_write(HOST_MACHINE, view_str(json_text(host_to_json(h))), 0600);
 }
 
-bool host_lock(void)
+bool host_lock_until_closed(int *ret_fd)
 {
+    *ret_fd = -1;
     if (geteuid() != 0) {
         return fail("this command needs root; run it with sudo");
     }
-    return getenv(HOST_LOCK_HELD) != NULL || files_lock(HOST_LOCK) >= 0;
+    return getenv(HOST_LOCK_HELD) != NULL || (*ret_fd = files_lock(HOST_LOCK)) >= 0;
+}
+
+bool host_lock(void)
+{
+    int fd;
+
+    return host_lock_until_closed(&fd);
 }
 
 bool host_has_cluster(const struct host *h)

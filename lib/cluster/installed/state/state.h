@@ -97,6 +97,9 @@ yyjson_mut_val *host_to_json(const struct host *h);
 /* Takes the lock that serializes commands and syncs on this machine, until the process ends.
  * Requires root. */
 bool host_lock(void);
+/* The same. Closing `*ret_fd` releases it earlier; that is -1 if a parent process holds the lock.
+ */
+bool host_lock_until_closed(int *ret_fd);
 
 bool host_has_cluster(const struct host *h);
 bool host_is_pending(const struct host *h);
