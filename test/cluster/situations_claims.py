@@ -4,7 +4,7 @@ import os
 import re
 import struct
 
-from cluster.cluster import Cluster, eventually, keelson, refused, try_keelson
+from cluster.cluster import Cluster, eventually, keelson, refused, try_keelson, until
 from cluster.machines import Machine
 from cluster.scene import IMAGE
 from cluster.situations_backup import INIT, VOLUMES, add_disk
@@ -49,6 +49,10 @@ def add_volumes(c: Cluster) -> dict[str, tuple[bool, str]]:
     saved = {"k3s": K3S, "inner": f"{K3S}/inner", "disk": "/mnt/disk", "own": f"{VOLUMES}/own"}
     for name, path in saved.items():
         add_claim(c, name, "s1", local={"path": f"{path}/"})
+    add_disk(c.server, "/mnt/away")
+    c.server.sh("umount /mnt/away; mkdir /srv/empty /srv/free; : >/srv/free/file")
+    for name, path in ("away", "/mnt/away"), ("empty", "/srv/./empty/."), ("free", "/srv/free"):
+        add_claim(c, name, hostPath={"path": path})
     add_claim(c, "far", "w9", local={"path": "/srv/large"})
     add_claim(c, "large", notes={"keelson.io/backup": "false"}, hostPath={"path": "/srv/large"})
     add_claim(c, "csi", csi={"driver": "lab.test", "volumeHandle": "a"})
@@ -61,7 +65,8 @@ def add_volumes(c: Cluster) -> dict[str, tuple[bool, str]]:
                "csi": "it belongs to the CSI driver lab.test", "nfs": "it is not a folder of a node",
                "system": "/etc is a folder of the system", "all": "/var is a folder of the system",
                "absent": "/srv/absent is missing on s1", "link": f"{K3S}/link is hidden, or leads out of {K3S}",
-               "pending": "it has no volume"}
+               "pending": "it has no volume", "away": "/mnt/away is on the disk at /mnt/away, which is not mounted"}
+    saved |= {"empty": "/srv/empty (the folder is empty on s1)", "free": "/srv/free (as it is on s1; it is bound to no node)"}
     return {name: (name in saved, text) for name, text in (saved | lacking).items()}
 
 
@@ -105,13 +110,39 @@ def case_short_backup_names_its_claims(c: Cluster) -> None:
     server.copy_in(f"{c.lab.folder}/all.tar", "/root/all.tar")
     assert "They were not compared" in keelson(server, "backup", "--drill", "all.tar")
     add_disk(server, "/mnt/disk")
+    server.run("umount", "/mnt/disk")
+    refused(server, "/mnt/disk, which is not mounted", "restore", "all.tar")
+    server.run("mount", "/mnt/disk")
     c.found(server, "restore", "all.tar")
     for is_saved, path in expected.values():
-        assert not is_saved or server.run("cat", f"{path}/file") == f"{path}\n"
+        assert not is_saved or "(" in path or server.run("cat", f"{path}/file") == f"{path}\n"
     for folder in K3S, "/mnt/disk":
         assert attributes_of(server, folder) == ATTRIBUTES
     found = server.sh("stat -c '%u:%g %a' /mnt/disk; ls -A /mnt/disk /srv")
-    assert found == "5:6 770\n/mnt/disk:\nfile\nlost+found\nplain\n\n/srv:\n"
+    assert found == "5:6 770\n/mnt/disk:\nfile\nlost+found\nplain\n\n/srv:\nempty\nfree\n"
+    server.run("rm", "-r", f"{K3S}/inner")
+    refused(server, f"{K3S}/inner is missing", "restore", "all.tar", "--only=volumes")
+
+
+def case_backups_outlive_an_unmounted_volume(c: Cluster) -> None:
+    def files() -> list[str]:
+        return server.sh("cd /nas; ls *.tar 2>/dev/null || :").split()
+
+    server = c.new_machine("s1")
+    add_disk(server, "/mnt/disk")
+    server.sh("mkdir /nas; echo precious >/mnt/disk/file")
+    server.write("/etc/keelson/config.yaml", "backup: {to: /nas, volumes: true, keep: 1, interval: 1m}\n")
+    c.found(server, *INIT)
+    add_claim(c, "data", "s1", local={"path": "/mnt/disk"})
+    until(lambda: any("saved:     claim default/data" in try_keelson(server, "backup", "--verify", f"/nas/{name}").stdout
+                      for name in files()), "a backup with the volume")
+    server.run("umount", "/mnt/disk")
+    good = files()[-1]
+    until(lambda: files()[-1] != good and "backup-lacks-volume" in try_keelson(server, "status").stdout, "the next backup")
+    keelson(server, "backup", "--scheduled")
+    assert good in files()
+    server.run("mount", "/mnt/disk")
+    until(lambda: good not in files() and try_keelson(server, "status").returncode == 0, "the pruning")
 
 
 def case_worker_saves_other_provisioners_volumes(c: Cluster) -> None:

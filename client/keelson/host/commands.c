@@ -637,7 +637,7 @@ static const struct subcommand keys_command = {
 
 static const struct flag backup_flags[] = {
     {NULL, "volumes", FLAG_BOOL, &given.backup.volumes, "",
-     "add this machine's volumes of the default storage class (backup.volumes)"},
+     "add this machine's local volumes (backup.volumes)"},
     {NULL, "encrypt-to", FLAG_LIST, &given.backup.encrypt_to, "KEY",
      "encrypt for this public key, or for none; may be repeated (backup.encryptTo)"},
     {NULL, "new-key", FLAG_STRING, &given.new_key, "FILE",

@@ -116,13 +116,29 @@ static bool read_those_of_node(struct survey *f)
     return ok;
 }
 
+/* Without ".", and without doubled or final slashes. */
+static const char *tidy_path(const char *path)
+{
+    BUF(tidy);
+
+    for (; *path != '\0'; path++) {
+        if (view_starts_with(view_str(path), "/./") || text_is(path, "/.")) {
+            path++;
+        } else if (*path != '/' || (path[1] != '/' && path[1] != '\0')) {
+            buf_append(&tidy, path, 1);
+        }
+    }
+    return text_take(&tidy).data;
+}
+
 static const char *path_of(yyjson_mut_val *object)
 {
     struct corev1_persistent_volume_spec spec =
         FIELD(JSON_AS(corev1_persistent_volume, object), spec);
+    const char *path = text_of(FIELD_IS_SET(spec, local) ? FIELD_TEXT(spec, local, path)
+                                                         : FIELD_TEXT(spec, hostPath, path));
 
-    return text_of(FIELD_IS_SET(spec, local) ? FIELD_TEXT(spec, local, path)
-                                             : FIELD_TEXT(spec, hostPath, path));
+    return *path != '\0' && *tidy_path(path) == '\0' ? "/" : tidy_path(path);
 }
 
 static bool is_declined(yyjson_mut_val *object)
@@ -148,7 +164,7 @@ static void recall(struct survey *f)
         yyjson_mut_val *volume = yyjson_mut_obj_iter_get_val(name);
 
         if (kube_json_get(f->volumes, json_str(name, "")) == NULL &&
-            files_exists(path_of(volume))) {
+            (files_exists(path_of(volume)) || f->search->missing_disk(path_of(volume)) != NULL)) {
             json_set(f->volumes, json_str(name, ""), volume);
         }
     }
@@ -234,14 +250,26 @@ static bool is_remote(const char *path)
     return is;
 }
 
+/* The empty mount point of a disk is not the volume. */
+static const char *absence_of(const struct backup_claims_search *s, const char *path)
+{
+    const char *missing = s->missing_disk(path);
+
+    if (missing != NULL) {
+        return text_of(view_trim(view_str(missing), "."));
+    }
+    return files_is_dir(path) ? NULL
+                              : textf("%s is %s on %s", path,
+                                      files_exists(path) ? "not a folder" : "missing", s->node);
+}
+
 /* Why the folder of a volume on this node is not saved; NULL if it is. */
 static const char *judge_folder(const struct backup_claims_search *s, const char *path)
 {
     const char *real = files_resolve(path);
 
-    if (!files_is_dir(path)) {
-        return textf("%s is %s on %s", path, files_exists(path) ? "not a folder" : "missing",
-                     s->node);
+    if (absence_of(s, path) != NULL) {
+        return absence_of(s, path);
     }
     if (files_is_within(path, s->folder)) {
         return NULL;
@@ -293,6 +321,24 @@ static yyjson_mut_val *add_entry(struct survey *f, const char *name, const char 
     return entry;
 }
 
+/* What a reader should know before relying on the copy. */
+static void add_details(const struct survey *f, yyjson_mut_val *volume, yyjson_mut_val *entry)
+{
+    const char *path = path_of(volume);
+    const char *reason = json_str(entry, "reason");
+    const char *absence = *path != '\0' ? absence_of(f->search, path) : NULL;
+
+    if (absence != NULL && text_is(absence, reason)) {
+        json_set(entry, "isAbsent", jsonf("true"));
+    } else if (*reason == '\0' && files_is_empty(path)) {
+        json_set_str(entry, "note", textf("the folder is empty on %s", f->search->node));
+    } else if (*reason == '\0' &&
+               !FIELD_IS_SET(JSON_AS(corev1_persistent_volume, volume), spec, nodeAffinity)) {
+        json_set_str(entry, "note",
+                     textf("as it is on %s; it is bound to no node", f->search->node));
+    }
+}
+
 static int local_compare(const void *a, const void *b)
 {
     const struct local *left = a;
@@ -337,19 +383,6 @@ static void choose_folders(struct survey *f, struct local *all, size_t n)
     }
 }
 
-/* Without doubled or final slashes. */
-static const char *tidy_path(const char *path)
-{
-    BUF(tidy);
-
-    for (; *path != '\0'; path++) {
-        if (*path != '/' || (path[1] != '/' && path[1] != '\0')) {
-            buf_append(&tidy, path, 1);
-        }
-    }
-    return text_take(&tidy).data;
-}
-
 struct backup_claims backup_claims_find(const struct backup_claims_search *s)
 {
     struct survey f = {
@@ -375,11 +408,12 @@ struct backup_claims backup_claims_find(const struct backup_claims_search *s)
                                                    : textf("volume %s", json_str(key, "")),
                                           reason);
 
+        add_details(&f, volume, entry);
         if (is_bound) {
             json_set(f.claims, claim_of(volume), NULL);
         }
         if (reason == NULL) {
-            locals[n++] = (struct local){json_str(key, ""), tidy_path(path_of(volume)), entry};
+            locals[n++] = (struct local){json_str(key, ""), path_of(volume), entry};
         }
     }
     JSON_EACH_KEY(key, f.claims) {
@@ -407,11 +441,13 @@ void backup_claims_print(const struct backup_claims *c, FILE *to)
 {
     JSON_EACH(entry, c->list) {
         bool is_saved = json_find(entry, "path") != NULL;
+        const char *note = json_str(entry, "note");
 
         (void)fprintf(to, "%s\n",
-                      text_printable(textf("%s %s: %s", is_saved ? "saved:    " : "NOT saved:",
+                      text_printable(textf("%s %s: %s%s", is_saved ? "saved:    " : "NOT saved:",
                                            json_str(entry, "name"),
-                                           json_str(entry, is_saved ? "path" : "reason"))));
+                                           json_str(entry, is_saved ? "path" : "reason"),
+                                           is_saved && *note != '\0' ? textf(" (%s)", note) : "")));
     }
     if (c->unseen != NULL) {
         (void)fprintf(to, "Further volumes may be missing, because %s.\n",

@@ -17,6 +17,7 @@ struct backup_claims_search {
     const char *folder;   /* of the volumes that are always saved */
     const char *own_data; /* Keelson's folder, which no volume may include */
     bool saves_volumes;
+    const char *(*missing_disk)(const char *path); /* as in volumes.h */
     /* NULL on a server. A worker may read only the volumes that its pods use, so it remembers them
      * in this file. */
     const char *memory;
@@ -24,8 +25,10 @@ struct backup_claims_search {
 
 struct backup_claims {
     struct volumes volumes;
-    yyjson_mut_val *list; /* of {name, path} if it is saved, and else {name, reason} */
-    const char *unseen;   /* why the list may be incomplete; NULL if it is complete */
+    /* Of {name, path, note} if it is saved, and else {name, reason, isAbsent}. The last is true if
+     * its folder should be here. */
+    yyjson_mut_val *list;
+    const char *unseen; /* why the list may be incomplete; NULL if it is complete */
 };
 
 /* Prints nothing. */

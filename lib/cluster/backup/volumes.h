@@ -11,6 +11,10 @@ struct volumes {
     /* Unpacking may write into a volume's empty folder. A pod that has mounted it could redirect
      * those writes. */
     bool has_no_pods;
+    /* For unpacking; each may be NULL. */
+    const char *(*missing_disk)(const char *path); /* a sentence, or NULL if none is missing */
+    yyjson_mut_val *claims;                        /* as claims.h lists them */
+    size_t *n_kept;                                /* counts those that exist already */
 };
 
 /* False for a folder of the system, and for a path that is not absolute or has "." or "..". */

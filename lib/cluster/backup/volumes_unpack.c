@@ -30,6 +30,7 @@ struct unpacking {
     struct staged *staged; /* the latest first */
     int staging;           /* of the current volume; -1: nothing is written */
     size_t n_lost;         /* extended attributes */
+    bool lacks_inner;      /* a volume inside one that was kept */
     struct tar_entry entry;
     uint8_t chunk[TAR_CHUNK_BYTES];
 };
@@ -211,6 +212,25 @@ static bool is_staging_in_use(const struct unpacking *u, const char *staging)
     return s != NULL;
 }
 
+static void keep_volume(struct unpacking *u, const char *path)
+{
+    (void)printf("Kept the volume %s. To get the backup's, stop its pods, move it away, and use "
+                 "keelson restore --only volumes.\n",
+                 text_printable(path));
+    if (u->volumes->n_kept != NULL) {
+        ++*u->volumes->n_kept;
+    }
+    JSON_EACH(claim, u->volumes->claims) {
+        const char *inner = json_str(claim, "path");
+
+        if (files_is_within(inner, path) && !files_exists(inner)) {
+            u->lacks_inner = true;
+            (void)fail("%s is missing, and can only be restored together with %s",
+                       text_printable(inner), text_printable(path));
+        }
+    }
+}
+
 /* The current entry is the top of a volume. */
 static bool begin_volume(struct unpacking *u)
 {
@@ -219,25 +239,27 @@ static bool begin_volume(struct unpacking *u)
     const char *path = other != NULL ? other : textf("%s/%s", u->volumes->folder, name);
     bool fills = u->volumes->has_no_pods && files_is_dir(path) && u->entry.type == TAR_FOLDER;
     const char *staging = textf("%s/" STAGING, fills ? path : files_parent(path));
+    const char *missing = u->volumes->missing_disk != NULL ? u->volumes->missing_disk(path) : NULL;
     struct staged *s;
 
     if (*name == '.' ||
         (other != NULL && (!volumes_may_be_at(other) || u->entry.type != TAR_FOLDER))) {
         return tar_damaged();
     }
+    if (missing != NULL) {
+        return fail("cannot restore a volume: %s", text_printable(missing)) || canceled();
+    }
     if (!is_staging_in_use(u, staging) && !files_remove(staging)) {
         return canceled();
     }
     if (files_exists(path) && !(fills && files_is_empty(path))) {
-        (void)printf(
-            "Kept the volume %s. To get the backup's, stop its pods, move it away, and use "
-            "keelson restore --only volumes.\n",
-            text_printable(path));
+        keep_volume(u, path);
         return true;
     }
-    /* The folder of other provisioners' volumes is closed, because those are open to all users. */
+    /* local-path-provisioner opens its volumes to all users, and closes the folder above them. */
     if (!files_make_dir(files_parent(files_parent(path)), 0755) ||
-        !files_make_dir(files_parent(path), other != NULL ? 0700 : 0755) ||
+        !files_make_dir(files_parent(path),
+                        other != NULL && (u->entry.mode & S_IWOTH) != 0 ? 0700 : 0755) ||
         !files_make_dir(staging, 0700)) {
         return canceled();
     }
@@ -309,7 +331,7 @@ static bool publish(struct unpacking *u)
     if (u->n_lost > 0) {
         (void)fail("warning: %zu extended attributes or ACLs were not restored", u->n_lost);
     }
-    return true;
+    return !u->lacks_inner || canceled();
 }
 
 bool volumes_unpack(struct tar *t, const struct volumes *v)

@@ -138,6 +138,7 @@ static bool read_members(struct tar *t, const struct archive *a, yyjson_mut_val 
         return true;
     }
     volumes.others = json_find(*ret_state, "elsewhere");
+    volumes.claims = json_find(*ret_state, "claims");
     if (has_volumes && !volumes_unpack(t, &volumes)) {
         return cannot_read(a, "its volumes are truncated or damaged; keelson restore --only "
                               "cluster restores the rest");

@@ -17,12 +17,14 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
+#include "cluster/script/printable.h"
 #include "cluster/script/run.h"
 
 #define WORK          HOST_GENERATED "/backup"
 #define SNAPSHOT      WORK "/store.db"
 #define JOURNAL       HOST_GENERATED "/backup-upload"
 #define KNOWN_VOLUMES HOST_GENERATED "/known-volumes"
+#define SAVED_VOLUMES HOST_GENERATED "/saved-volumes.json" /* {NAME: "" or why it is lacking} */
 #define TIME_STAMP    "%Y%m%dT%H%M%SZ"
 
 enum { FILES_BYTES_MAX = ARCHIVE_STATE_BYTES_MAX / 2, RESERVE_MB = 100, STORE_MS = 20000 };
@@ -115,6 +117,7 @@ static struct backup_claims find_claims(const struct host *h)
                                           .node = h->name,
                                           .folder = HOST_VOLUMES,
                                           .own_data = HOST_DATA,
+                                          .missing_disk = disks_missing_for,
                                           .saves_volumes = h->cluster.backup.volumes,
                                           .memory = h->is_server ? NULL : KNOWN_VOLUMES};
     struct backup_claims claims = backup_claims_find(&search);
@@ -360,6 +363,42 @@ const char *backup_send(const struct host *h, const char *to, struct backup_clai
     return backup_open_place(h, to, &s.s3) && write_backup(h, s.s3, to, ret_claims) ? to : NULL;
 }
 
+/* A volume that an earlier scheduled backup has saved, and whose folder is now absent or cannot be
+ * seen, is only in those earlier files. */
+static bool note_dropped(const struct backup_claims *claims, bool saves_volumes)
+{
+    yyjson_mut_val *before = json_parse(files_read(SAVED_VOLUMES));
+    yyjson_mut_val *now = jsonf("{}");
+    bool is_blind = saves_volumes && claims->unseen != NULL && kube_json_is_empty(claims->list);
+
+    JSON_EACH(entry, claims->list) {
+        const char *name = json_str(entry, "name");
+
+        if (json_find(entry, "path") != NULL ||
+            (kube_json_get_bool(entry, "isAbsent") && kube_json_get(before, name) != NULL)) {
+            json_set_str(now, name, json_str(entry, "reason"));
+        }
+    }
+    JSON_EACH_KEY(name, is_blind ? before : NULL) {
+        json_set_str(now, json_str(name, ""), claims->unseen);
+    }
+    return (before == NULL && kube_json_is_empty(now)) ||
+           files_write(SAVED_VOLUMES, view_str(json_text(now)), 0600);
+}
+
+/* The first such volume and the reason; NULL if there is none. */
+static const char *dropped_volume(void)
+{
+    JSON_EACH_KEY(name, json_parse(files_read(SAVED_VOLUMES))) {
+        const char *reason = json_str(yyjson_mut_obj_iter_get_val(name), "");
+
+        if (*reason != '\0') {
+            return text_printable(textf("%s: %s", json_str(name, ""), reason));
+        }
+    }
+    return NULL;
+}
+
 bool backup_send_if_due(const struct host *h)
 {
     struct series s = series_of(h, place_folder(h->cluster.backup.to), "scheduled");
@@ -371,7 +410,7 @@ bool backup_send_if_due(const struct host *h)
     if (!h->is_server) {
         claims = find_claims(h);
         if (files_is_empty(HOST_VOLUMES) && kube_json_is_empty(claims.volumes.others)) {
-            return true;
+            return note_dropped(&claims, false);
         }
     }
     if (files_lock(HOST_RUN "/backup.lock") < 0 || !series_list(&s, h)) {
@@ -384,13 +423,15 @@ bool backup_send_if_due(const struct host *h)
         const char *path;
 
         claims = h->is_server ? find_claims(h) : claims;
-        path = series_add(&s, h, &claims);
+        path = note_dropped(&claims, h->is_server && h->cluster.backup.volumes)
+                   ? series_add(&s, h, &claims)
+                   : NULL;
         if (path == NULL) {
             return false;
         }
         (void)printf("Wrote and verified %s.\n", path);
     }
-    return series_prune(&s, h);
+    return dropped_volume() != NULL || series_prune(&s, h);
 }
 
 void backup_diagnose(const struct host *h, yyjson_mut_val *findings)
@@ -411,6 +452,13 @@ void backup_diagnose(const struct host *h, yyjson_mut_val *findings)
         f.cause = textf("The backup to %s that began at %s has not finished within the interval.",
                         to, text_time(running.st_mtime));
         f.fix = "Check that place and the connection to it, or set a longer backup.interval.";
+    } else if (dropped_volume() != NULL) {
+        f.id = "backup-lacks-volume";
+        f.cause =
+            textf("The last backup to %s lacks the %s. No earlier backup is deleted meanwhile.", to,
+                  dropped_volume());
+        f.fix = "Bring its folder back, delete the volume, or give it the annotation " CLAIMS_WANTED
+                "=false. The next scheduled backup ends this.";
     }
     if (f.cause != NULL && backup_is_sent(&h->cluster, h->is_server)) {
         finding_add(findings, f);

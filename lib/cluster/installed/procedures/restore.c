@@ -229,6 +229,16 @@ static const struct step cluster_steps[] = {
     {0},
 };
 
+static void warn_of_kept_volumes(const struct restore *r)
+{
+    const size_t *n_kept = r->source.archive.volumes.n_kept;
+
+    if (n_kept != NULL && *n_kept > 0) {
+        (void)fail("warning: the volumes that are named as kept above (%zu) were not restored",
+                   *n_kept);
+    }
+}
+
 bool restore_cluster(struct restore *r, const char *description)
 {
     struct host *h = r->task.host = scratch_alloc(sizeof *h);
@@ -240,6 +250,7 @@ bool restore_cluster(struct restore *r, const char *description)
         return true;
     }
     (void)printf("Restored the backup of %s.\n", description);
+    warn_of_kept_volumes(r);
     if (uses_external_store(&r->task)) {
         (void)printf(
             "The objects are those in the external store; the backup's snapshot was not used.\n");
@@ -294,9 +305,12 @@ static bool restore_volumes(struct restore *r)
         return false;
     }
     is_member = host_peek(r->task.host);
-    return steps_run(&r->task, volume_steps) &&
-           (is_member || r->task.is_dry_run ||
-            printf("Now join this machine with --name %s.\n", json_str(r->state, "node")) > 0);
+    if (!steps_run(&r->task, volume_steps)) {
+        return false;
+    }
+    warn_of_kept_volumes(r);
+    return is_member || r->task.is_dry_run ||
+           printf("Now join this machine with --name %s.\n", json_str(r->state, "node")) > 0;
 }
 
 static bool has_no_pods(void)
@@ -322,7 +336,9 @@ bool restore_backup(struct restore *r, const char *file, const struct backup_fla
     }
     has_volumes = kube_json_get_bool(r->state, "volumes") && !text_is(only, "cluster");
     r->source.archive.skips_volumes = !has_volumes;
-    r->source.archive.volumes = (struct volumes){HOST_VOLUMES, .has_no_pods = has_no_pods()};
+    r->source.archive.volumes = (struct volumes){HOST_VOLUMES, .has_no_pods = has_no_pods(),
+                                                 .missing_disk = disks_missing_for,
+                                                 .n_kept = scratch_alloc(sizeof(size_t))};
     if (text_is(only, "volumes") || (has_volumes && json_find(r->state, "keys") == NULL)) {
         return has_volumes ? restore_volumes(r) : fail("%s has no volumes", file);
     }

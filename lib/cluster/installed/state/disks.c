@@ -126,6 +126,11 @@ bool disks_check(enum component_id id)
     return report(examine_folders(id));
 }
 
+const char *disks_missing_for(const char *path)
+{
+    return examine(path, FSTAB, mounted_points()).cause;
+}
+
 bool disks_check_path(const char *path)
 {
     return report(examine(path, FSTAB, mounted_points()));

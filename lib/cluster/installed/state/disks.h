@@ -12,6 +12,8 @@
 bool disks_check(enum component_id id);
 /* Whether any other path has no dangling link, and is on no disk of /etc/fstab that is missing. */
 bool disks_check_path(const char *path);
+/* The same, but it prints nothing: a sentence that says what is missing, or NULL. */
+const char *disks_missing_for(const char *path);
 /* For the setting backup.to: whether the mount that the folder was on last time is still there. */
 bool disks_check_backups(const char *folder);
 void disks_diagnose(yyjson_mut_val *findings);
