@@ -4,7 +4,9 @@ import http.server
 import io
 import json
 import os
+import pathlib
 import shutil
+import subprocess
 import tarfile
 import threading
 import time
@@ -21,11 +23,14 @@ FILE = "/etc/keelson/manifests/chart.yaml"
 CHARTS = "/apis/helm.cattle.io/v1/namespaces/kube-system/helmcharts"
 FILES = {"Chart.yaml": "{apiVersion: v2, name: demo, version: 1.0.0}", "values.yaml": "{a: chart, b: chart}",
          "templates/hook.yaml": "{{ if .Values.hangs }}\napiVersion: v1\nkind: Pod\n"
-                                "metadata: {name: hook, annotations: {helm.sh/hook: post-install}}\n"
+                                "metadata: {name: hook, annotations: {helm.sh/hook: {{ .Values.at | default `post-install` }} }}\n"
                                 "spec: {nodeSelector: {a: b}, containers: [{name: c, image: lab.test/none}]}\n{{ end }}\n",
          "templates/claim.yaml": "{{ if .Values.claims }}\n{apiVersion: v1, 'kind': PersistentVolumeClaim,\n"
                                  " metadata: {name: data},\n"
                                  " spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}\n{{ end }}\n",
+         "templates/early.yaml": "{{ if .Values.early }}\napiVersion: v1\nkind: PersistentVolumeClaim\n"
+                                 "metadata: {name: early, annotations: {helm.sh/hook: pre-install}}\n"
+                                 "spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}\n{{ end }}\n",
          "templates/bad.yaml": "{{ if .Values.fails }}\n{apiVersion: v1, kind: ConfigMap, metadata: {name: Bad}}\n{{ end }}\n",
          "templates/map.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {{ .Release.Name }}\ndata:\n"
                                "  values: {{ toJson .Values | quote }}\n  revision: {{ quote .Release.Revision }}\n"}
@@ -147,6 +152,46 @@ def case_charts_keep_their_data(c: Cluster) -> None:
     c.kubectl("delete", "secrets", "--namespace=kube-system", "--selector=owner=helm,name=web")
     c.kubectl("label", "helmchart/web", "--namespace=kube-system", "a=b")  # or it takes a minute
     await_state(c, "web", "Missing")
+
+
+def case_charts_leave_what_they_do_not_own(c: Cluster) -> None:
+    def helm(*words: str) -> int:
+        program = f"{os.environ['PEERS']}/helm/bin/helm"
+        return subprocess.run([*c.lab.on_client(), program, *words, f"{c.lab.folder}/demo.tgz", "--namespace=kube-system",
+                               f"--kubeconfig={c.kubeconfig}", f"--kube-apiserver=https://{c.server.address}:6443"],
+                              check=False, capture_output=True, env={"HOME": c.lab.folder, "PATH": os.environ["PATH"]}).returncode
+
+    start(c)
+    keelson(c.server, "addons", "enable", "helm")
+    source = {"chartContent": base64.b64encode(packed()).decode()}
+    pathlib.Path(c.lab.folder, "demo.tgz").write_bytes(packed())
+
+    # An upgrade adds a claim, and is killed.
+    c.apply(chart("grown", **source) + chart("hooked", **source, failurePolicy="reinstall", values={"early": True}))
+    await_state(c, "grown", "Installed")
+    await_state(c, "hooked", "Installed")
+    c.apply(chart("grown", **source, values={"claims": True, "hangs": True, "at": "post-upgrade"}))
+    eventually(lambda: c.get("/api/v1/namespaces/kube-system/pods/hook"))
+    claims = uid_of(c, "pvc/data"), uid_of(c, "pvc/early")
+    c.server.sh(f"kill -9 {process(c.server, 'helm').pid}")
+    c.apply(chart("grown", **source, values={"claims": True}))
+    c.apply(chart("hooked", **source, failurePolicy="reinstall", values={"early": True, "fails": True}))
+    until(lambda: "may hold data" in keelson(c.server, "addons", "list"), "the second attempt")
+    await_state(c, "grown", "Installed")
+    assert (uid_of(c, "pvc/data"), uid_of(c, "pvc/early")) == claims
+
+    for values in "fails=true", "a=other":
+        assert bool(helm("upgrade", "grown", f"--set=claims=true,{values}")) == (values == "fails=true")
+        c.kubectl("annotate", "--overwrite", "helmchart/grown", "--namespace=kube-system", f"at={values}")
+        state = "which is failed" if values == "fails=true" else "which is deployed"
+        until(lambda state=state: state in condition(c.get(f"{CHARTS}/grown"), "Ready")["message"], "the state Diverged")
+
+    assert helm("install", "manual") == 0
+    c.apply(chart("manual", repo="http://127.0.0.1:9", chart="other", backOffLimit=0))
+    await_state(c, "manual", "Failed")
+    assert "127.0.0.1:9" in condition(c.get(f"{CHARTS}/manual"), "Ready")["message"]
+    c.kubectl("delete", "helmchart/manual", "--namespace=kube-system")
+    c.get("/api/v1/namespaces/kube-system/configmaps/manual")
 
 
 def case_stuck_charts_say_why(c: Cluster) -> None:

@@ -7,6 +7,10 @@
 #include "kube/object/json/fields.h"
 
 #define FINALIZER "keelson.io/helm"
+/* The revision of the release that its last Job has left. */
+#define REVISION "keelson.io/helm-revision"
+/* The release was there before the chart, and no Job has succeeded on it yet. */
+#define FOREIGN   "keelson.io/helm-foreign"
 #define UNMANAGED "helmcharts.helm.cattle.io/unmanaged"
 
 static struct metav1_object_meta meta_of(yyjson_mut_val *object)
@@ -62,11 +66,18 @@ static bool set_finalizer(struct chart *c, bool is_wanted)
            patch(c, "", jsonf("{\"metadata\":{\"finalizers\":%s}}", json_text(list)));
 }
 
-static bool set_installed(struct chart *c, const char *hash)
+static const char *note_of(const struct chart *c, const char *key)
 {
-    return text_is(input_of(c->object), hash) ||
+    return text_of(kube_json_get_str(FIELD(meta_of(c->object), annotations).json, key));
+}
+
+/* "" removes it. */
+static bool set_note(struct chart *c, const char *key, const char *value)
+{
+    return text_is(note_of(c, key), value) ||
            patch(c, "",
-                 jsonf("{\"metadata\":{\"annotations\":{\"" CHARTS_INPUT "\":\"%s\"}}}", hash));
+                 jsonf("{\"metadata\":{\"annotations\":{\"%s\":%s}}}", key,
+                       *value != '\0' ? text_quoted(value) : "null"));
 }
 
 static const char *condition(const char *type, bool holds, const char *details)
@@ -127,11 +138,14 @@ static bool advance(struct chart *c, yyjson_mut_val *job, const struct chart_inp
         (!text_is(input_of(job), input->hash) || FIELD_IS_SET(meta_of(job), deletionTimestamp))) {
         return set_state(c, state, NULL) && succeeds(c, chart_job_delete(c, job));
     }
+    trouble = chart_job_examine(c, job);
     if (job_is(job, "Failed")) {
         return succeeds(c, chart_job_revoke(c)) &&
-               set_state(c, "Failed", "its Job has reached backOffLimit; delete it to try again");
+               set_state(c, "Failed",
+                         textf("its Job has reached backOffLimit; delete that Job to try again%s%s",
+                               trouble.failure != NULL ? ": " : "",
+                               trouble.failure != NULL ? trouble.failure : ""));
     }
-    trouble = chart_job_examine(c, job);
     return succeeds(c, chart_job_start(c, input, job)) &&
            (trouble.failure != NULL ? set_state(c, "Retrying", trouble.failure)
                                     : set_state(c, state, trouble.obstacle));
@@ -154,20 +168,47 @@ static yyjson_mut_val *find_twin(const struct chart *c, bool stays)
     return NULL;
 }
 
-/* Somebody may have uninstalled the release on purpose, so it is not installed again. */
+/* Somebody may have uninstalled the release on purpose, or changed it, so it is not installed
+ * again. */
 static bool report_release(struct chart *c)
 {
     struct chart_release release = chart_release_of(c->object);
-    bool is_deployed;
+    struct chart_revision deployed;
+    struct chart_revision later;
+    const char *own;
 
-    if (!succeeds(c, chart_release_exists(c->api, release, "deployed", &is_deployed))) {
+    if (!succeeds(c, chart_release_find(c->api, release, "status=deployed", &deployed))) {
         return false;
     }
-    return is_deployed ? set_state(c, "Installed", "")
-                       : set_state(c, "Missing",
-                                   textf("Helm has no deployed release %s in the namespace %s any "
-                                         "more; change the chart to install it again",
-                                         release.name, release.space));
+    if (!deployed.exists) {
+        return set_state(c, "Missing",
+                         textf("Helm has no deployed release %s in the namespace %s any more; "
+                               "change the chart to install it again",
+                               release.name, release.space));
+    }
+    own = *note_of(c, REVISION) != '\0' ? note_of(c, REVISION) : textf("%lld", deployed.number);
+    if (!set_note(c, REVISION, own) ||
+        !succeeds(c, chart_release_find(c->api, release, textf("version=%lld", deployed.number + 1),
+                                        &later))) {
+        return false;
+    }
+    later = later.exists ? later : deployed;
+    return text_is(own, textf("%lld", later.number))
+               ? set_state(c, "Installed", "")
+               : set_state(c, "Diverged",
+                           textf("this chart has made revision %s of the release, but somebody "
+                                 "else revision %lld, which is %s; change the chart to apply it "
+                                 "again",
+                                 own, later.number, later.status));
+}
+
+static bool take_on(struct chart *c)
+{
+    struct chart_revision found;
+
+    return json_has(FIELD(meta_of(c->object), finalizers).json, FINALIZER) ||
+           (succeeds(c, chart_release_find(c->api, chart_release_of(c->object), NULL, &found)) &&
+            set_note(c, FOREIGN, found.exists ? "true" : "") && set_finalizer(c, true));
 }
 
 static bool install(struct chart *c, const struct chart_input *input)
@@ -179,13 +220,13 @@ static bool install(struct chart *c, const struct chart_input *input)
     if (input->problem != NULL) {
         return set_state(c, "Refused", input->problem);
     }
-    if (!set_finalizer(c, true) || !get_job(c, "install", &job)) {
+    if (!take_on(c) || !get_job(c, "install", &job)) {
         return false;
     }
     if (text_is(installed, CHARTS_INHERITED) || text_is(installed, input->hash) ||
         is_done(job, input)) {
-        return set_installed(c, input->hash) && succeeds(c, chart_job_revoke(c)) &&
-               report_release(c);
+        return set_note(c, FOREIGN, "") && set_note(c, CHARTS_INPUT, input->hash) &&
+               succeeds(c, chart_job_revoke(c)) && report_release(c);
     }
     if (job == NULL && leaving != NULL) {
         return set_state(
@@ -193,7 +234,7 @@ static bool install(struct chart *c, const struct chart_input *input)
             textf("it waits for the deletion of the chart of this release in the namespace %s",
                   text_of(FIELD_TEXT(meta_of(leaving), namespace))));
     }
-    return set_installed(c, "") && advance(c, job, input);
+    return set_note(c, CHARTS_INPUT, "") && set_note(c, REVISION, "") && advance(c, job, input);
 }
 
 /* No Job can be created in a namespace that is being deleted. */
@@ -208,7 +249,7 @@ static bool uninstall(struct chart *c, const struct chart_input *input)
 {
     yyjson_mut_val *earlier;
     yyjson_mut_val *job;
-    bool exists = true;
+    struct chart_revision found = {.exists = true};
 
     if (!json_has(FIELD(meta_of(c->object), finalizers).json, FINALIZER)) {
         return true;
@@ -221,10 +262,11 @@ static bool uninstall(struct chart *c, const struct chart_input *input)
     }
     /* An uninstallation that has begun goes on, and a chart that never ran needs no Job. */
     if (job == NULL &&
-        !succeeds(c, chart_release_exists(c->api, chart_release_of(c->object), NULL, &exists))) {
+        !succeeds(c, chart_release_find(c->api, chart_release_of(c->object), NULL, &found))) {
         return false;
     }
-    if (exists && (job != NULL || find_twin(c, true) == NULL) && !is_done(job, input) &&
+    if (found.exists && *note_of(c, FOREIGN) == '\0' &&
+        (job != NULL || find_twin(c, true) == NULL) && !is_done(job, input) &&
         !is_space_ending(c)) {
         return advance(c, job, input);
     }

@@ -15,7 +15,9 @@
 #define SECURITY                                                                                   \
     "{allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}, readOnlyRootFilesystem: true}"
 
-enum { JOB_NAME_MAX = 63 };
+/* A Job that restarts its container deletes the pod when it gives up, and Helm's error with it. One
+ * with few attempts gets a pod for each, which stays. */
+enum { JOB_NAME_MAX = 63, FEW_ATTEMPTS = 10 };
 
 const char *chart_job_name(const struct chart *c, const char *action)
 {
@@ -51,6 +53,7 @@ static const char *spec_or(const struct chart *c, const char *field, const char 
 /* clang-format off */
 static const char *job_text(const struct chart *c, const char *name, const struct chart_input *in)
 {
+    int64_t attempts = kube_json_get_int(c->spec, "backOffLimit", 1000);
     return template_fill("helm-job.yaml", ARGS(
         "job", name,
         "name", text_quoted(c->name),
@@ -60,6 +63,7 @@ static const char *job_text(const struct chart *c, const char *name, const struc
         "account", account_name(c),
         "secret", secret_name(c, in),
         "bootstrap", spec_or(c, "bootstrap", "false"),
+        "restarts", attempts > FEW_ATTEMPTS ? "OnFailure" : "Never",
         "retries", spec_or(c, "backOffLimit", "1000"),
         "image", spec_or(c, "jobImage", IMAGE),
         "pod_security", spec_or(c, "podSecurityContext", POD_SECURITY),
@@ -131,6 +135,10 @@ static void examine_pod(struct corev1_pod pod, struct chart_job_trouble *t)
         if (FIELD_IS_SET(container, lastState, terminated, message)) {
             t->failure =
                 text_of(view_trim_space(FIELD_TEXT(container, lastState, terminated, message)));
+        }
+        if (FIELD_IS_SET(container, state, terminated, message)) {
+            t->failure =
+                text_of(view_trim_space(FIELD_TEXT(container, state, terminated, message)));
         }
         if (FIELD_IS_SET(container, state, waiting, message)) {
             t->obstacle = textf("its pod does not start: %s",

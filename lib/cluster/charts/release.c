@@ -25,20 +25,25 @@ bool chart_release_is_same(yyjson_mut_val *chart, yyjson_mut_val *other)
     return text_is(a.space, b.space) && text_is(a.name, b.name);
 }
 
-struct api_response
-chart_release_exists(struct api *api, struct chart_release r, const char *status, bool *ret_exists)
+struct api_response chart_release_find(struct api *api,
+                                       struct chart_release r,
+                                       const char *label,
+                                       struct chart_revision *ret)
 {
     struct api_response found = {.ok = true, .message = ""};
     struct kube_name_messages messages;
+    yyjson_mut_val *labels;
 
     if (kube_name_dns1123_subdomain(view_str(r.space), &messages) &&
         strlen(r.name) <= LABEL_BYTES_MAX) {
-        found = api_get(
-            api, textf("/api/v1/namespaces/%s/%s?limit=1&labelSelector=owner%%3Dhelm,name%%3D%s%s",
-                       r.space, text_is(r.driver, "configmap") ? "configmaps" : "secrets", r.name,
-                       status != NULL ? textf(",status%%3D%s", status) : ""));
+        found =
+            api_get(api, textf("/api/v1/namespaces/%s/%s?labelSelector=owner%%3Dhelm,name%%3D%s%s",
+                               r.space, text_is(r.driver, "configmap") ? "configmaps" : "secrets",
+                               r.name, label != NULL ? textf(",%s", label) : "&limit=1"));
     }
-    *ret_exists = yyjson_mut_arr_size(json_find(found.body, "items")) > 0 ||
-                  *json_str(found.body, "metadata.continue") != '\0';
+    labels = json_find(yyjson_mut_arr_get_first(json_find(found.body, "items")), "metadata.labels");
+    *ret = (struct chart_revision){labels != NULL ||
+                                       *json_str(found.body, "metadata.continue") != '\0',
+                                   json_decimal(labels, "version"), json_str(labels, "status")};
     return found;
 }

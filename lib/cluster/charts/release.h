@@ -10,12 +10,19 @@ struct chart_release {
     const char *driver; /* "secret" or "configmap" */
 };
 
+struct chart_revision {
+    bool exists;
+    long long number;
+    const char *status;
+};
+
 struct chart_release chart_release_of(yyjson_mut_val *chart);
 bool chart_release_is_same(yyjson_mut_val *chart, yyjson_mut_val *other);
-/* Asks for one of Helm's records of it. `status` is one that Helm gives a revision, or NULL for
- * any.
+/* Asks for one of Helm's records of it. `label` is "status=deployed", "version=2" or NULL for any.
  */
-struct api_response
-chart_release_exists(struct api *api, struct chart_release r, const char *status, bool *ret_exists);
+struct api_response chart_release_find(struct api *api,
+                                       struct chart_release r,
+                                       const char *label,
+                                       struct chart_revision *ret);
 
 #endif

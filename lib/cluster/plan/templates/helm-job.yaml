@@ -7,7 +7,7 @@ spec:
   template:
     metadata: {labels: {$label: $name}}
     spec:
-      restartPolicy: OnFailure
+      restartPolicy: $restarts
       serviceAccountName: $account
       securityContext: $pod_security
 #if bootstrap

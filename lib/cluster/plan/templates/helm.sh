@@ -14,11 +14,36 @@ uninstall() {
     helm uninstall "$RELEASE" --ignore-not-found --wait --timeout="$TIMEOUT"
 }
 
+# All that any revision has created, with its hooks.
+all_objects() {
+    history=$(helm history "$RELEASE") || return 1
+    for revision in $(printf '%s\n' "$history" | sed -n 's/^\([0-9][0-9]*\).*/\1/p'); do
+        helm get manifest "$RELEASE" --revision="$revision" && helm get hooks "$RELEASE" --revision="$revision" || return 1
+    done
+}
+
+# Two revisions for which this prints the same have the same objects.
+names_in() {
+    manifest=$(helm get manifest "$RELEASE" --revision="$1") && printf '%s\n' "$manifest" | sed -n '/kind/p;/name/p'
+}
+
+# A rollback ends a pending state. One to the revision before deletes what the pending one has added, so then it goes to the
+# pending revision itself.
+end_pending() {
+    pending=$(status REVISION)
+    if added=$(names_in "$pending") && before=$(names_in $((pending - 1))) && [ "$added" = "$before" ]; then
+        helm rollback "$RELEASE" --timeout="$TIMEOUT"
+    else
+        helm rollback "$RELEASE" "$pending" --no-hooks --timeout="$TIMEOUT"
+    fi
+}
+
 # Whether uninstalling can delete data is not known for claims, namespaces, definitions or custom objects. So this lists the
 # kinds that are harmless, and looks at every key `kind`, also in lists and references.
 is_stateless() {
-    manifest=$(helm get manifest "$RELEASE") || return 1
-    kinds=$(printf '%s\n' "$manifest" | sed 's/kind["'\'']\{0,1\} *:/\n=/g' | sed -n 's/^=[ "'\'']*\([A-Za-z0-9]*\).*/=\1/p')
+    manifest=$(all_objects) || return 1
+    kinds=$(printf '%s\n' "$manifest" | sed 's/volumeClaimTemplate/kind: PersistentVolumeClaim /g' |
+        sed 's/kind["'\'']\{0,1\} *:/\n=/g' | sed -n 's/^=[ "'\'']*\([A-Za-z0-9]*\).*/=\1/p')
     for kind in $kinds; do
         case ${kind#=} in
         APIService | ClusterRole | ClusterRoleBinding | ConfigMap | CronJob | DaemonSet | Deployment | Group | Ingress) ;;
@@ -56,9 +81,9 @@ abort:*)
     echo "The failurePolicy is abort, so roll back or uninstall this $state release: $(status DESCRIPTION)" >&2
     exit 1
     ;;
-*:pending-upgrade | *:pending-rollback) helm rollback "$RELEASE" --timeout="$TIMEOUT" ;;
+*:pending-upgrade | *:pending-rollback) end_pending ;;
 *:uninstalling | reinstall:pending-install | reinstall:failed) uninstall ;;
-# A rollback to the same revision ends that state. Uninstalling would also delete objects that the chart has taken over.
+# Uninstalling would also delete objects that the chart has taken over.
 *:pending-install) helm rollback "$RELEASE" "$(status REVISION)" --no-hooks --timeout="$TIMEOUT" ;;
 esac
 if [ -n "$FORCES_CONFLICTS" ] && applies_on_server; then
