@@ -28,6 +28,7 @@ SERVER = f"""
 etcd --data-dir=%(store)s --log-level=warn --advertise-client-urls=https://127.0.0.1:2379 --client-cert-auth \\
     --name=%(name)s --initial-cluster=%(members)s --listen-peer-urls=%(peer)s --initial-advertise-peer-urls=%(peer)s \\
     --listen-client-urls=https://127.0.0.1:2379 --cert-file=serving.crt --key-file=serving.key --trusted-ca-file=client-ca.crt &
+etcd=$!
 again kube-apiserver --etcd-servers=https://127.0.0.1:2379 --etcd-cafile=server-ca.crt --etcd-certfile=admin.crt \\
     --etcd-keyfile=admin.key --tls-cert-file=serving.crt --tls-private-key-file=serving.key --client-ca-file=client-ca.crt \\
     --service-account-key-file=service.key --service-account-signing-key-file=service.key --authorization-mode=Node,RBAC \\
@@ -47,7 +48,7 @@ NODE_NAME=%s again flanneld --kube-subnet-mgr --ip-masq --kubeconfig-file={K3S}/
 PROGRAM = f"""#!/bin/sh
 PATH={BIN}:$PATH:{BIN}/aux
 again() {{ until "$@"; do sleep 1; done; }}
-trap 'kill -9 0' TERM
+trap '[ -z "$etcd" ] || {{ kill -9 $etcd; wait $etcd; }}; kill -9 0' TERM
 cd {TLS}
 %s
 containerd --config={K3S}/agent/etc/containerd/config.toml --root={K3S}/agent/containerd --state=/run/k3s/containerd \\
@@ -211,6 +212,8 @@ def make(c: Cluster, images: list[str], has_etcd: bool, settings: dict[str, str]
     c.fetch_credentials(f"{K3S}/server/cred/admin.kubeconfig")
     for machine in c.members:
         import_images(machine, images, *CTR[:2])
+        digest = machine.run(*CTR, "images", "list", f"name=={PAUSE}").splitlines()[-1].split()[2]
+        machine.run(*CTR, "images", "tag", PAUSE, f"{PAUSE.split(':')[0]}@{digest}")  # as after a pull
     connect_pods(c)
     for machine in c.members:
         mark_node(c, machine)

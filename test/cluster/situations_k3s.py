@@ -6,21 +6,25 @@ from cluster import k3s_stand_in, old_clusters
 from cluster.cluster import DATA, Cluster, eventually, keelson, refused, try_keelson
 from cluster.install import is_build, package
 from cluster.k3s_stand_in import K3S
+from cluster.processes import process
 from cluster.situations_migrate import (Application, add_machines, check_nothing_lost, check_settings, checksums, go_back, migrate,
                                         migrate_all)
 from cluster.situations_parts import address_of, run_pod
 
-VOLUME = f"{K3S}/storage/db"
-SETTINGS = {"config.yaml": "tls-san: api.lab.test\nwrite-kubeconfig-mode: 644\nkubelet-arg: [max-pods=77]\nselinux: true\n"
+VOLUME, UNITS = f"{K3S}/storage/db", "/etc/systemd/system"
+SETTINGS = {"config.yaml": "tls-san: [api.lab.test., a_b]\nwrite-kubeconfig-mode: 644\n"
+                           "kubelet-arg: [max-pods=77, root-dir=/var/lib/kubelet/]\nselinux: true\n"
                            "etcd-snapshot-retention: 9\nsnapshotter: overlayfs\nnonroot-devices: true\n"
-                           "kube-apiserver-arg: [api-audiences+=mine]\n",
+                           "kube-apiserver-arg: [api-audiences+=mine, 'oidc-issuer-url=https://127.0.0.1:9', oidc-client-id=k,\n"
+                           "                     kubelet-preferred-address-types=Hostname]\n",
             "config.yaml.d/a.yaml": "kubelet-arg+: [qos-reserved=memory=50%]\nservice-node-port-range: 80-32767\n",
             "registries.yaml": "mirrors: {docker.io: {endpoint: [mirror.lab.test, 'localhost:5000']}, quay.io: }\n"
                                "configs:\n  '*': {tls: {insecure_skip_verify: true}}\n"
                                "  mirror.lab.test: {auth: {username: me, password: 0123}, tls: {cert_file: '', key_file: }}\n"}
 CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s}\n"
 FILES = {"server/static/charts/a.tgz": "a", "server/manifests/odd.yaml": CONFIG_MAP % "odd" + "unheardOf: 1\n",
-         **{f"server/manifests/{name}": CONFIG_MAP % "mine" for name in ("mine.yaml", "coredns.yaml", "off.yaml", "off.yaml.skip")},
+         **{f"server/manifests/{name}": CONFIG_MAP % "mine"
+            for name in (".d/mine.yaml", "coredns.yaml", "a/off.yaml", "off.yaml.skip")},
          "agent/etc/kubelet.conf.d/50-mine.conf": "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
                                                   "containerLogMaxFiles: 7\n",
          "agent/etc/containerd/config-v3.toml.d/mine.toml": "[plugins.'io.containerd.cri.v1.images']\n"
@@ -46,9 +50,10 @@ OF_K3S = """---
 
 def check_plan(c: Cluster) -> None:
     lost = keelson(c.server, "migrate", "--dry-run").split("What will not work")[1]
-    for named in '"selinux"', "qos-reserved", "certs.d/hand.test", "odd.yaml", "unheardOf", "The webhooks blocks may":
+    for named in '"selinux"', "qos-reserved", "certs.d/hand.test", "odd.yaml", "unheardOf", "The webhooks blocks may", \
+            "kubelet-preferred-address-types", '"a_b"', "ExecStopPost of k3s", "The unit tail.service":
         assert named in lost, (named, lost)
-    assert lost.count("The webhooks") == 1 and not any(word in lost for word in ("token", "docker.io", "snapshotter")), lost
+    assert lost.count("The webhooks") == 1 and not any(word in lost for word in ("token", "docker.io", "snapshotter", "oidc")), lost
 
 
 def check_unknown_stops(c: Cluster) -> None:
@@ -65,6 +70,10 @@ def check_unknown_stops(c: Cluster) -> None:
     keelson(c.server, "migrate", "--dry-run", *(f"--ignore={name}" for name in unknown))
     c.server.write("/etc/rancher/k3s/config.yaml.d/z.yaml", "docker: true\n")
     refused(c.server, '"docker" of k3s cannot be taken over', "migrate", "--yes", "--ignore=docker")
+    c.server.write(f"{UNITS}/kill.service", "[Service]\nExecStop=/bin/k3s-killall.sh\n[Install]\nWantedBy=default.target\n")
+    c.server.run("systemctl", "enable", "kill")
+    refused(c.server, "kill.service runs k3s-killall.sh", "migrate", "--yes")
+    c.server.run("systemctl", "disable", "kill")
     c.server.run("rm", "/etc/rancher/k3s/config.yaml.d/z.yaml", "/etc/default/k3s", f"{K3S}/server/later-file")
     c.kubectl("annotate", "node/s1", "k3s.io/later-mark-")
 
@@ -85,7 +94,8 @@ def check_objects(c: Cluster) -> None:
     c.kubectl("wait", "helmchart/traefik", "--for=condition=Ready", "--timeout=2m")
     assert c.kubectl("get", "helmchart/traefik", "--output=jsonpath={..chartContent} {..finalizers}") == 'YQ== ["keelson.io/helm"]'
     assert not c.get("/apis/batch/v1/jobs")["items"]
-    assert c.server.run("ls", "/etc/keelson/manifests") == "mine.yaml\nodd.yaml.refused\n"
+    assert c.server.run("ls", "/etc/keelson/manifests") == "_d\nodd.yaml.refused\n"
+    eventually(lambda: c.kubectl("get", "configmap/mine"))
     rules = c.server.run("nft", "list", "ruleset")
     assert "MINE" in rules and "KUBE-OLD" not in rules
 
@@ -101,6 +111,8 @@ def check_carried(c: Cluster) -> None:
     thresholds = {name: value for name, value in kubelet["evictionHard"].items() if value != "0%"}
     assert thresholds == {"imagefs.available": "5%", "nodefs.available": "5%"}, kubelet
     assert json.loads(c.server.run("cat", f"{DATA}/cluster.json"))["backup"]["keep"] == 9
+    assert "/srv" in c.server.run("systemctl", "show", "--property=RequiresMountsFor", "keelson-kubelet")
+    assert process(c.server, "kube-apiserver").flag("oidc-client-id") == "k"
     for audience in "k3s", "mine":
         token = c.kubectl("create", "token", "default", f"--audience={audience}").strip()
         c.kubectl("get", "--raw=/api", f"--token={token}", "--kubeconfig=/dev/null", "--insecure-skip-tls-verify")
@@ -118,6 +130,9 @@ def case_migrate_k3s(c: Cluster, n_workers: int = 2) -> str:
         c.apply(WEBHOOK % (name, policy, resource))
     for name, text in FILES.items():
         c.server.write(f"{K3S}/{name}", text)
+    c.server.write(f"{UNITS}/k3s.service.d/mine.conf", "[Unit]\nRequiresMountsFor=/srv\n[Service]\nExecStopPost=/bin/true\n")
+    c.server.write(f"{UNITS}/tail.service", "[Unit]\nRequires=k3s.service\n[Service]\nExecStart=sleep 1d\n")
+    c.server.sh("systemctl daemon-reload; systemctl start tail")
     refused(c.server, "no store in .*state.db", "migrate", "--dry-run")
     k3s_stand_in.write_kine(c)
     sums = checksums(c.server, files)
@@ -180,8 +195,7 @@ def case_migrate_k3s_etcd(c: Cluster) -> None:
     refused(new, "--ignore=later", "restore", "old/snapshot", "--from=old")
     keelson(new, "restore", "old/snapshot", "--from=old", "--name=s1", "--ignore=later")
     keelson(old, "migrate", "--yes")
-    old.power_off()  # a reboot would end the pod, which has no controller
-    old.boot()
+    old.reboot()  # as with k3s, this does not end a pod that has no controller
     for c.servers in [old], [new]:
         assert eventually(lambda: c.get("/api/v1/namespaces/default/secrets/kept")) == secret
         assert address_of(c, "web").startswith("10.42.")

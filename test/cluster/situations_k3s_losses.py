@@ -32,14 +32,16 @@ def add_ordered_pods(c: Cluster) -> str:
 
     log = {"hostPath": {"path": "/root/order"}}
     c.server.write("/root/order/cgi-bin/hook", "#!/bin/sh\necho request >>/v/log; echo; echo\n")
-    c.server.run("chmod", "+x", "/root/order/cgi-bin/hook")
+    c.server.write("/root/order/cgi-bin/first", "#!/bin/sh\nprintf 'HTTP/1.0 302 Found\\r\\nLocation: hook\\r\\n\\r\\n'\n")
+    c.server.sh("chmod +x /root/order/cgi-bin/*")
     add_pod(c, "user", log, noting("user", 2, lifecycle=hook("sleep 1; echo command >>/v/log")),
             initContainers=[container(name, f"trap 'echo {name} >>/v/log; exit' TERM; sleep 1d & wait", restartPolicy="Always")
                             for name in ("first", "second")])
     add_pod(c, "server", log, noting("server", lifecycle=hook(
         'case $(cat /proc/1/mountinfo) in *~csi*) echo mounted;; *) echo unmounted;; esac >>/v/log')), hostPID=True)
     add_pod(c, "critical", log, noting("critical", ports=[{"name": "web", "containerPort": 80}],
-                                       lifecycle={"preStop": {"httpGet": {"port": "web", "path": "/cgi-bin/hook"}}}),
+                                       lifecycle={"preStop": {"httpGet": {"port": "web", "path": "/cgi-bin/first",
+                                                                          "scheme": "HTTPS"}}}),
             priorityClassName="system-node-critical")
     add_pod(c, "deaf", log, container("c", "sleep 1d"), terminationGracePeriodSeconds=3)
     uid = c.get("/api/v1/namespaces/default/pods/user")["metadata"]["uid"]
@@ -104,6 +106,10 @@ def case_migrate_k3s_reports_losses(c: Cluster) -> str:
         lost = re.findall(r"(?m)^LOST: +(.*)", said.stdout.split("Compared with")[1])
         assert said.returncode == 1 and not [text for text in expected if not any(re.match(text, line) for line in lost)], said
         assert not [line for line in lost if re.search("coredns|kube-dns|default/(user|server|critical|deaf)", line)], lost
+
+    # The machine has the old folder at its path again, but the running container does not.
+    c.server.run("mount", "--bind", "/srv/real", "/srv/moved")
+    assert "default/moved is another folder" in try_keelson(c.server, "migrate", "--check", "--wait=0").stdout
 
     c.server.run("rm", LOG)
     keelson(c.server, "migrate", "--undo", "--yes")

@@ -96,6 +96,8 @@ static void on_head(void *ctx, unsigned code, const struct rpc_http_field *field
             c->etag = textf("%.200s", fields[i].value);
         } else if (text_is(fields[i].name, "content-range")) {
             c->content_range = textf("%.200s", fields[i].value);
+        } else if (text_is(fields[i].name, "location")) {
+            c->location = textf("%s", fields[i].value);
         }
     }
 }
@@ -172,7 +174,7 @@ void http_perform(struct http_call *c)
     buf_clear(c->response);
     c->code = 0;
     c->is_late = false;
-    c->etag = c->content_range = "";
+    c->etag = c->content_range = c->location = "";
     if (((c->server->address.tls || proxy_has_tls) &&
          tls_context_new_client(&options, &tls, &error) != 0) ||
         loop_new(&t.loop) != 0 ||

@@ -30,6 +30,7 @@ struct http_call {
     bool is_late;
     const char *etag;
     const char *content_range;
+    const char *location;
 };
 
 /* Parses http[s]://[USER@]HOST[:PORT][/]. NULL, silently, for anything else. */

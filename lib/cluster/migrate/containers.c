@@ -1,6 +1,7 @@
 #include "cluster/migrate/containers.h"
 
 #include "cluster/installed/machine/runtime_ask.h"
+#include "cluster/script/files.h"
 
 static void take_list(void *ctx, const void *answer)
 {
@@ -30,6 +31,20 @@ bool containers_list(const char *socket_path, struct node_container **ret_first)
     *ret_first = NULL;
     return runtime_ask(socket_path, &(struct runtime_request){CRI_LIST_CONTAINERS,
                                                               .take = take_list, .ctx = ret_first});
+}
+
+void containers_find_processes(struct node_container *first)
+{
+    JSON_EACH(name, files_list("/proc")) {
+        long pid = (long)json_decimal(name, "");
+        const char *cgroups = pid > 1 ? text_of(files_read(textf("/proc/%ld/cgroup", pid))) : "";
+
+        for (struct node_container *c = first; c != NULL; c = c->next) {
+            if (c->is_running && c->pid == 0 && strstr(cgroups, c->id) != NULL) {
+                c->pid = pid;
+            }
+        }
+    }
 }
 
 static void take_mounts(void *ctx, const void *answer)

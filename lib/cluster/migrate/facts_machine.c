@@ -1,7 +1,10 @@
 /* The facts of this machine: its images, and the folders that its containers have as volumes. */
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/openat2.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include "cluster/installed/machine/runtime_ask.h"
 #include "cluster/migrate/containers.h"
@@ -65,11 +68,32 @@ const struct fact_kind facts_images = {"images", "images", record_images, compar
 
 /* --- volumes ---------------------------------------------------------------------------------- */
 
+struct mounted_folder {
+    long pid;
+    const char *inside;
+    const char *outside;
+};
+
+/* A disk that was mounted after the container began hides the folder that the container has. So
+ * this prefers the container's own view, where the kernel and the runtime allow that. */
+static const char *path_to(const struct mounted_folder *m)
+{
+    struct open_how how = {.flags = O_PATH, .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS};
+    int root = m->pid != 0 ? open(textf("/proc/%ld/root", m->pid), O_PATH | O_CLOEXEC) : -1;
+    int fd = root >= 0 ? (int)syscall(SYS_openat2, root, m->inside, &how, sizeof how) : -1;
+    struct statx info;
+
+    return fd >= 0 && statx(fd, "", AT_EMPTY_PATH, 0, &info) == 0 &&
+                   (info.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0
+               ? textf("/proc/self/fd/%d", fd)
+               : m->outside;
+}
+
 /* The device's number may differ once a disk is attached again. The time of birth tells a new file
  * system from the old one, and a new folder that has got the old one's inode. */
 static const char *look_at(void *ctx)
 {
-    const char *path = ctx;
+    const char *path = path_to(ctx); /* its files close with this process */
     const struct dirent *entry = NULL;
     struct statx info = {0};
     DIR *folder;
@@ -92,6 +116,13 @@ static const char *look_at(void *ctx)
                                 : textf("%llu %lld.%u", (unsigned long long)info.stx_ino,
                                         (long long)info.stx_btime.tv_sec, info.stx_btime.tv_nsec),
                  entry != NULL ? "true" : "false");
+}
+
+static void add_look(yyjson_mut_val *fact, struct mounted_folder folder)
+{
+    const char *look = apart_call(look_at, &folder, LOOK_MS);
+
+    json_merge(fact, look != NULL ? json_parse(view_str(look)) : NULL);
 }
 
 /* NULL for what the kubelet writes anew, such as a Secret. */
@@ -147,6 +178,7 @@ static bool list_volumes(struct observer *o, yyjson_mut_val *facts)
     if (!facts_read_pods(o) || !containers_list(o->socket, &containers)) {
         return false;
     }
+    containers_find_processes(containers);
     ITEMS_EACH(pod, o->pods) {
         bool has_ended =
             options_match("Succeeded, Failed", text_of(FIELD_TEXT(pod, status, phase)));
@@ -161,12 +193,11 @@ static bool list_volumes(struct observer *o, yyjson_mut_val *facts)
                 const char *name = name_of_mount(pod, mount);
                 yyjson_mut_val *fact = name != NULL ? facts_add(facts, &index, name) : NULL;
                 yyjson_mut_val *path = kube_json_get_view(mounts, FIELD_TEXT(mount, mountPath));
-                const char *look;
 
-                if (fact != NULL && path != NULL && json_find(fact, "identity") == NULL &&
-                    (look = apart_call(look_at, (void *)textf("%s", json_str(path, "")),
-                                       LOOK_MS)) != NULL) {
-                    json_merge(fact, json_parse(view_str(look)));
+                if (fact != NULL && path != NULL && json_find(fact, "identity") == NULL) {
+                    add_look(fact,
+                             (struct mounted_folder){c->pid, text_of(FIELD_TEXT(mount, mountPath)),
+                                                     json_str(path, "")});
                 }
             }
         }

@@ -1,5 +1,6 @@
 /* Reads a machine of k3s. Keelson replaces what is inside k3s' process: runtime, Flannel,
  * kube-proxy, policies, ServiceLB and the Helm controller. What runs in pods stays. */
+#include "cluster/installed/machine/address.h"
 #include "cluster/migrate/k3s_int.h"
 #include "cluster/migrate/ledger.h"
 #include "cluster/migrate/old_keys.h"
@@ -154,11 +155,17 @@ static bool read_server(const struct k3s *k)
 /* An entry of the ledger may be for one value of an option. */
 static void meet_options(const struct k3s *k)
 {
+    const char *own = address_default(false);
+
     JSON_EACH_KEY(key, k->options) {
         const char *name = json_str(key, "");
         const char *value = one(k, name, "false");
         const char *exact = textf("%s=%s", name, value);
 
+        if (text_is(name, "advertise-address") &&
+            text_is(value, all(k, "node-ip", own != NULL ? own : ""))) {
+            continue;
+        }
         if (!ledger_knows(k->origin, "option", name) || !text_is(value, "false")) {
             ledger_meet(k->origin, "option",
                         ledger_knows(k->origin, "option", exact) ? exact : name,

@@ -13,14 +13,17 @@
 
 /* --- the kubelet ------------------------------------------------------------------------------ */
 
-/* Kubernetes' own thresholds would evict pods sooner. */
+/* Kubernetes' own thresholds would evict pods sooner. And a kubelet that stops pods at a shutdown
+ * ends those without a controller for good. */
 static const char kubelet_defaults[] =
     "# Where the kubelet of k3s differs from Kubernetes'.\n"
     "apiVersion: kubelet.config.k8s.io/v1beta1\n"
     "kind: KubeletConfiguration\n"
     "evictionHard: {imagefs.available: 5%, nodefs.available: 5%, memory.available: 0%,\n"
     "               imagefs.inodesFree: 0%, nodefs.inodesFree: 0%}\n"
-    "evictionMinimumReclaim: {imagefs.available: 10%, nodefs.available: 10%}\n";
+    "evictionMinimumReclaim: {imagefs.available: 10%, nodefs.available: 10%}\n"
+    "shutdownGracePeriod: 0s\n"
+    "shutdownGracePeriodCriticalPods: 0s\n";
 static const char balancer_sysctls[] =
     "allowedUnsafeSysctls: [net.ipv4.ip_forward, net.ipv6.conf.all.forwarding]\n";
 
@@ -53,16 +56,23 @@ add_kubelet_folder(const struct k3s *k, yyjson_mut_val *to, const char *prefix, 
     return true;
 }
 
+/* Removes a flag that becomes something else, and returns its value. */
+static const char *take_flag(yyjson_mut_val *flags, const char *name, const char *otherwise)
+{
+    const char *value = options_last(flags, name, otherwise);
+
+    json_set(flags, name, NULL);
+    return value;
+}
+
 /* {NAME: TEXT}, with the names that k3s gives to its copies of the files in these two flags. */
 static yyjson_mut_val *read_kubelet_files(const struct k3s *k, yyjson_mut_val *flags)
 {
-    const char *config = options_last(flags, "config", NULL);
-    const char *folder = options_last(flags, "config-dir", NULL);
+    const char *config = take_flag(flags, "config", NULL);
+    const char *folder = take_flag(flags, "config-dir", NULL);
     bool has_balancer = !options_match(options_joined(k->options, "disable", ""), "servicelb");
     yyjson_mut_val *files = jsonf("{}");
 
-    json_set(flags, "config", NULL);
-    json_set(flags, "config-dir", NULL);
     json_set_str(files, "00-k3s-defaults.conf",
                  textf("%s%s", kubelet_defaults, has_balancer ? balancer_sysctls : ""));
     return (config == NULL || add_kubelet_file(k, files, "10-cli-config.conf", config)) &&
@@ -82,6 +92,7 @@ static void keep_fields(yyjson_mut_val *flags)
     }
     k3s_suggest(flags, "cluster-dns", options_joined(config, "clusterDNS", ""));
     k3s_suggest(flags, "resolv-conf", json_str(config, "resolvConf"));
+    k3s_suggest(flags, "pod-manifest-path", json_str(config, "staticPodPath"));
 }
 
 static bool take_kubelet_files(const struct k3s *k, yyjson_mut_val *flags)
@@ -128,7 +139,12 @@ static bool read_kubelet(const struct k3s *k)
         k3s_suggest(flags, "image-credential-provider-config", config);
         k3s_suggest(flags, "image-credential-provider-bin-dir", bin);
     }
-    return origin_take_static_pods(k->origin, textf("%s/agent/pod-manifests", k->data)) &&
+    origin_set(k->origin, "machine", "address", take_flag(flags, "node-ip", ""));
+    origin_set(k->origin, "machine", "name",
+               options_lower(take_flag(flags, "hostname-override", "")));
+    return origin_take_static_pods(
+               k->origin,
+               take_flag(flags, "pod-manifest-path", textf("%s/agent/pod-manifests", k->data))) &&
            origin_take_flags(k->origin, COMPONENT_KUBELET, flags);
 }
 

@@ -1,5 +1,4 @@
-#include "cluster/migrate/migration.h"
-
+/* The steps that take over a machine, and the command. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,59 +8,39 @@
 #include "cluster/installed/identity/access.h"
 #include "cluster/installed/identity/token.h"
 #include "cluster/installed/machine/programs.h"
-#include "cluster/installed/machine/runtime.h"
 #include "cluster/installed/network/families.h"
 #include "cluster/installed/procedures/enroll.h"
 #include "cluster/installed/procedures/external_store.h"
-#include "cluster/installed/procedures/join.h"
-#include "cluster/installed/procedures/teardown.h"
-#include "cluster/installed/services/manager.h"
 #include "cluster/migrate/baseline.h"
 #include "cluster/migrate/handover.h"
 #include "cluster/migrate/ledger.h"
+#include "cluster/migrate/migration_int.h"
 #include "cluster/migrate/old_cluster.h"
 #include "cluster/migrate/old_runtime.h"
+#include "cluster/migrate/old_unit.h"
 #include "cluster/migrate/options.h"
 #include "cluster/migrate/origin.h"
-#include "cluster/migrate/pod_stop.h"
 #include "cluster/migrate/takeover.h"
-#include "cluster/plan/paths.h"
 #include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
 
-#define RECORD HOST_DATA "/migration.json"
-
-struct migration {
-    struct join join; /* the first server uses only its task */
-    struct host host;
-    const struct migrate_flags *flags;
-    struct settings_flags settings;
-    yyjson_mut_val *origin;
-    int lock;
-    bool was_stopped; /* for --undo: the old installation was */
-};
-
-static struct migration *migration_of(const struct task *t)
-{
-    return container_of(t, struct migration, join.task);
-}
-
-static bool save(const struct migration *m, const char *step)
-{
-    if (!json_has(json_find(m->origin, "steps"), step)) {
-        json_push(json_list(m->origin, "steps"), step);
-    }
-    return files_write(RECORD, view_str(json_text(m->origin)), 0600);
-}
-
-static bool is_past(const struct migration *m, const char *step)
+bool migration_is_past(const struct migration *m, const char *step)
 {
     return json_has(json_find(m->origin, "steps"), step);
 }
 
-static bool has_external_store(yyjson_mut_val *origin)
+bool migration_save(const struct migration *m, const char *step)
 {
-    return json_find(origin, "settings.store") != NULL;
+    if (!migration_is_past(m, step)) {
+        json_push(json_list(m->origin, "steps"), step);
+    }
+    return files_write(MIGRATION_RECORD, view_str(json_text(m->origin)), 0600);
+}
+
+bool migration_confirm(struct task *t)
+{
+    return t->is_dry_run || migration_of(t)->flags->yes || steps_ask() ||
+           fail("nothing was changed; --yes continues without asking");
 }
 
 /* --- on every machine ------------------------------------------------------------------------- */
@@ -77,15 +56,9 @@ static bool check_ledger(struct task *t)
     return ledger_check(migration_of(t)->origin);
 }
 
-static bool confirm(struct task *t)
-{
-    return t->is_dry_run || migration_of(t)->flags->yes || steps_ask() ||
-           fail("nothing was changed; --yes continues without asking");
-}
-
 static bool record_plan(struct task *t)
 {
-    return save(migration_of(t), "confirmed");
+    return migration_save(migration_of(t), "confirmed");
 }
 
 static bool still_runs(const struct task *t)
@@ -95,7 +68,7 @@ static bool still_runs(const struct task *t)
 
 static bool is_not_cleared(const struct task *t)
 {
-    return !is_past(migration_of(t), "cleared");
+    return !migration_is_past(migration_of(t), "cleared");
 }
 
 static bool save_images(struct task *t)
@@ -124,17 +97,18 @@ static bool measure(struct task *t)
     if (*t->host->cluster.domain != '\0') {
         origin_set(m->origin, "settings", "clusterDomain", t->host->cluster.domain);
     }
-    ok = api != NULL && baseline_take(m->origin, api, node_name(m), !is_past(m, "joining"));
+    ok = api != NULL &&
+         baseline_take(m->origin, api, node_name(m), !migration_is_past(m, "joining"));
     api_close(api);
     return (ok || origin_may_skip(m->origin, "measurement", "a check of the result")) &&
-           save(m, "measured");
+           migration_save(m, "measured");
 }
 
 static bool could_be_outvoted(const struct task *t)
 {
     const struct migration *m = migration_of(t);
 
-    return !is_past(m, "joining") && !has_external_store(m->origin);
+    return !migration_is_past(m, "joining") && !origin_has_external_store(m->origin);
 }
 
 /* Much time may have passed since the plan. */
@@ -152,7 +126,9 @@ static bool stop_old(struct task *t)
 
 static bool copy_files(struct task *t)
 {
-    return enroll_restore_files(json_find(migration_of(t)->origin, "files"));
+    yyjson_mut_val *origin = migration_of(t)->origin;
+
+    return enroll_restore_files(json_find(origin, "files")) && old_unit_write_dependencies(origin);
 }
 
 static bool restarts_pods(const struct task *t)
@@ -169,7 +145,7 @@ static bool clear_old(struct task *t)
 {
     const struct migration *m = migration_of(t);
 
-    return handover_clear(m->origin, t->host) && save(m, "cleared");
+    return handover_clear(m->origin, t->host) && migration_save(m, "cleared");
 }
 
 static const struct step last_look_steps[] = {
@@ -196,7 +172,8 @@ static const struct step stop_steps[] = {
 static const struct step takeover_steps[] = {
     {"Check that Keelson knows all that was found", .run = check_ledger, .is_check = true},
     {.parts = enroll_checks},
-    {"Ask for confirmation", .run = confirm, .is_check = true, .applies = is_first_attempt},
+    {"Ask for confirmation", .run = migration_confirm, .is_check = true,
+     .applies = is_first_attempt},
     {"Record the plan", .run = record_plan, .applies = is_first_attempt},
     {.parts = enroll_begin},
     {.parts = stop_steps, .applies = is_not_cleared},
@@ -229,7 +206,7 @@ static bool plan_first(struct task *t)
     const char *store = json_str(m->origin, "store");
     const struct given *given;
 
-    if (!has_external_store(m->origin) && !files_exists(store)) {
+    if (!origin_has_external_store(m->origin) && !files_exists(store)) {
         return fail("this server has no store in %s; begin with one that has", store);
     }
     if (!old_cluster_examine(m->origin)) {
@@ -245,11 +222,11 @@ static bool plan_first(struct task *t)
     if (!json_has(json_find(m->origin, "nodes"), h->name)) {
         return fail("the cluster has no node %s; give its name with --name", h->name);
     }
-    if (has_external_store(m->origin) != !cluster_has_own_store(&h->cluster)) {
+    if (origin_has_external_store(m->origin) != !cluster_has_own_store(&h->cluster)) {
         return fail("store: a migration cannot move the cluster to another store");
     }
-    return has_external_store(m->origin) ? external_store_check_content(given, true)
-                                         : old_cluster_depends_on_us(m->origin);
+    return origin_has_external_store(m->origin) ? external_store_check_content(given, true)
+                                                : old_cluster_depends_on_us(m->origin);
 }
 
 /* `peer_address` records that the copy is complete. */
@@ -266,9 +243,9 @@ static bool lacks_own_store(const struct task *t)
 static bool copy_keys(struct task *t)
 {
     const struct migration *m = migration_of(t);
-    struct keys *keys = keys_from_json(json_find(m->origin, "keys"), RECORD);
+    struct keys *keys = keys_from_json(json_find(m->origin, "keys"), MIGRATION_RECORD);
     const struct given *given =
-        has_external_store(m->origin) ? gather_first(m) : given_from_json(NULL);
+        origin_has_external_store(m->origin) ? gather_first(m) : given_from_json(NULL);
 
     if (keys == NULL || given == NULL) {
         return false;
@@ -291,7 +268,10 @@ static bool copy_store(struct task *t)
 
 static bool can_verify_copy(const struct task *t)
 {
-    return is_not_cleared(t) && json_find(migration_of(t)->origin, "baseline") != NULL;
+    yyjson_mut_val *origin = migration_of(t)->origin;
+
+    return is_not_cleared(t) && !origin_has_external_store(origin) &&
+           json_find(origin, "baseline") != NULL;
 }
 
 static bool verify_copy(struct task *t)
@@ -328,7 +308,7 @@ static const struct step first_steps[] = {
 
 static bool migrate_first(struct migration *m)
 {
-    if (!kube_json_get_bool(m->origin, "controlPlane") || is_past(m, "joining")) {
+    if (!kube_json_get_bool(m->origin, "controlPlane") || migration_is_past(m, "joining")) {
         origin_print(m->origin, false);
         return m->flags->dry_run ? ledger_check(m->origin) && printf("Nothing was changed.\n") > 0
                                  : fail("this machine needs the command that keelson migrate "
@@ -373,8 +353,9 @@ static bool check_same_cluster(struct task *t)
     json_push(json_list(m->origin, "steps"), "joining");
     /* Servers that share an external store can go back in any order. */
     json_set(m->origin, "peers",
-             has_external_store(m->origin) ? jsonf("[]")
-                                           : address_split(address_without_port(t->host->contact)));
+             origin_has_external_store(m->origin)
+                 ? jsonf("[]")
+                 : address_split(address_without_port(t->host->contact)));
     return true;
 }
 
@@ -415,7 +396,7 @@ static bool migrate_other(struct migration *m, const char *server)
 
     if (!files_exists(HOST_MACHINE)) {
         origin_print(m->origin, false);
-    } else if (!is_past(m, "joining")) {
+    } else if (!migration_is_past(m, "joining")) {
         return fail("this is the first server; repeat keelson migrate without an address");
     }
     m->settings.inherited = json_find(m->origin, "machine");
@@ -436,25 +417,25 @@ static bool check_stop(struct task *t)
     if (files_exists(HOST_MACHINE) || !kube_json_get_bool(m->origin, "controlPlane")) {
         return fail("--stop is for a server that is not migrated yet");
     }
-    if (has_external_store(m->origin)) {
+    if (origin_has_external_store(m->origin)) {
         return fail("with an external etcd, no server needs to be stopped beforehand");
     }
     (void)printf("This stops its control plane and kubelet. Its pods keep running, but leave their "
                  "services after a minute, and are replaced after five more.\n");
     return ledger_check(m->origin) && programs_check(programs_own()) &&
-           (is_past(m, "joining") || old_cluster_find_peers(m->origin));
+           (migration_is_past(m, "joining") || old_cluster_find_peers(m->origin));
 }
 
 static bool record_stop(struct task *t)
 {
-    return save(migration_of(t), "joining");
+    return migration_save(migration_of(t), "joining");
 }
 
 static bool stop(struct migration *m)
 {
     static const struct step steps[] = {
         {"Check that this is an old server", .run = check_stop, .is_check = true},
-        {"Ask for confirmation", .run = confirm, .is_check = true},
+        {"Ask for confirmation", .run = migration_confirm, .is_check = true},
         {"Record that this server will join", .run = record_stop},
         {.parts = stop_steps},
         {0},
@@ -465,140 +446,14 @@ static bool stop(struct migration *m)
                                         "--stopped and this machine's address.\n") > 0);
 }
 
-/* --- going back ------------------------------------------------------------------------------- */
-
-static bool check_undo(struct task *t)
-{
-    struct migration *m = migration_of(t);
-    const char *store = json_str(m->origin, "store");
-
-    m->was_stopped = handover_has_begun(m->origin);
-    if (is_past(m, "joining") && m->was_stopped && !old_cluster_may_return(m->origin)) {
-        return false;
-    }
-    if (*store != '\0' && (files_is_dir(store) ? files_is_empty(store) : !files_exists(store))) {
-        return fail("the old data in %s is gone, so this server cannot go back", store);
-    }
-    (void)printf("This gives the machine back to %s, and restarts its pods. %s Begin with the "
-                 "first server, and end with the workers.\n",
-                 json_str(m->origin, "kind"),
-                 has_external_store(m->origin) ? "The objects in etcd and the data in volumes stay."
-                                               : "Changes to the cluster's objects since the "
-                                                 "migration are lost; the data in volumes stays.");
-    (void)host_peek(t->host);
-    return true;
-}
-
-static bool runs_keelson(const struct task *t)
-{
-    return !is_first_attempt(t);
-}
-
-static bool has_working_cluster(const struct task *t)
-{
-    return t->host->is_server && host_has_cluster(t->host) && !host_is_pending(t->host);
-}
-
-static bool was_only_stopped(const struct task *t)
-{
-    return migration_of(t)->was_stopped && !host_has_cluster(t->host) && !runs_keelson(t);
-}
-
-/* Neither a broken cluster nor a full disk may prevent the way back. */
-static bool record_undo(struct task *t)
-{
-    struct host *h = t->host;
-
-    (void)save(migration_of(t), "undoing");
-    if (has_working_cluster(t)) {
-        const char *path = backup_write_last(h, "reset");
-
-        (void)printf("The present state is %s%s.\n", path != NULL ? "in " : "not saved",
-                     path != NULL ? path : "");
-    }
-    if (host_has_cluster(h)) {
-        h->pending = "migrate --undo";
-        (void)host_save(h);
-    }
-    return true;
-}
-
-static bool runs_pods(const struct task *t)
-{
-    return runs_keelson(t) && migration_of(t)->was_stopped && teardown_has_pods();
-}
-
-/* What this cannot stop, the next step signals. */
-static bool stop_own_pods(struct task *t)
-{
-    const struct migration *m = migration_of(t);
-    struct api *api = access_open(t->host);
-    yyjson_mut_val *pods =
-        api == NULL ? NULL
-                    : api_get_items(api, textf("/api/v1/pods?fieldSelector=spec.nodeName%%3D%s",
-                                               t->host->name));
-    bool are_old = !is_past(m, "cleared");
-
-    api_close(api);
-    manager_stop(COMPONENT_AGENT);
-    manager_stop(COMPONENT_KUBELET);
-    if ((are_old && !old_runtime_start(m->origin)) ||
-        !pod_stop_all(are_old ? old_runtime_socket(m->origin) : runtime_socket(t->host),
-                      pods != NULL ? pod_stop_plan(pods) : json_find(m->origin, "pods"))) {
-        (void)fail("warning: the remaining pods are signalled all at once");
-    }
-    return true;
-}
-
-static bool leave(struct task *t)
-{
-    const struct migration *m = migration_of(t);
-
-    JSON_EACH_KEY(name, json_find(m->origin, "files")) {
-        const char *path = textf(HOST_ETC "/%s", json_str(name, ""));
-
-        if (yyjson_mut_equals_str(yyjson_mut_obj_iter_get_val(name),
-                                  text_base64(files_read(path)))) {
-            (void)unlink(path);
-        }
-    }
-    return teardown_run(t->host, m->was_stopped ? TEARDOWN_HAND_BACK : TEARDOWN_UNSTARTED);
-}
-
-/* A pod that has seen our revisions would wait for the old store to reach them. */
-static bool end_pods(struct task *t)
-{
-    (void)handover_stop_pods(migration_of(t)->origin);
-    return teardown_end_pods();
-}
-
-static bool start_old(struct task *t)
-{
-    const struct migration *m = migration_of(t);
-
-    return handover_resume(m->origin) && files_remove(RECORD) &&
-           printf("%s is starting.\n", json_str(m->origin, "unit")) > 0;
-}
-
-static const struct step undo_steps[] = {
-    {"Check that the old installation can return", .run = check_undo, .is_check = true},
-    {"Ask for confirmation", .run = confirm, .is_check = true},
-    {"Record that, and take a backup on a server", .run = record_undo},
-    {"Stop the pods", .run = end_pods, .applies = was_only_stopped},
-    {"Stop the pods in order", .run = stop_own_pods, .applies = runs_pods},
-    {"Stop the pods, and remove Keelson's components", .run = leave, .applies = runs_keelson},
-    {"Start the old installation", .run = start_old},
-    {0},
-};
-
 /* --- the command ------------------------------------------------------------------------------ */
 
 static bool load(struct migration *m)
 {
-    if (files_exists(RECORD)) {
-        m->origin = json_parse(files_read(RECORD));
+    if (files_exists(MIGRATION_RECORD)) {
+        m->origin = json_parse(files_read(MIGRATION_RECORD));
         return kube_json_get_int(m->origin, "format", 0) == 1 ||
-               fail(RECORD " is damaged, or from a later release");
+               fail(MIGRATION_RECORD " is damaged, or from a later release");
     }
     if (m->flags->undo || m->flags->check || files_exists(HOST_MACHINE)) {
         return fail("this machine %s",
@@ -629,21 +484,21 @@ static bool check_result(struct migration *m, const struct host *h)
                     "--check compares again, and keelson migrate --undo goes back",
                     h->name);
     }
-    if (result == BASELINE_INCOMPLETE || is_past(m, "joining")) {
+    if (result == BASELINE_INCOMPLETE || migration_is_past(m, "joining")) {
         (void)printf("The check is not complete. Once all machines are migrated, run keelson "
                      "migrate --check on %s.\n",
-                     !is_past(m, "joining")     ? "this machine"
-                     : result == BASELINE_WHOLE ? "the first server"
-                                                : "the first server and on this machine");
+                     !migration_is_past(m, "joining") ? "this machine"
+                     : result == BASELINE_WHOLE       ? "the first server"
+                                                      : "the first server and on this machine");
     }
-    return result != BASELINE_WHOLE || save(m, "checked");
+    return result != BASELINE_WHOLE || migration_save(m, "checked");
 }
 
 static bool check(struct migration *m)
 {
     struct host h;
 
-    if (is_past(m, "undoing") || !files_exists(HOST_MACHINE) || !host_peek(&h) ||
+    if (migration_is_past(m, "undoing") || !files_exists(HOST_MACHINE) || !host_peek(&h) ||
         host_is_pending(&h)) {
         return fail("the migration of this machine is not finished");
     }
@@ -655,12 +510,12 @@ static bool migrate(struct migration *m, const char *server)
     bool is_member = files_exists(HOST_MACHINE);
     struct host h;
 
-    if (is_past(m, "undoing") || (!is_member && is_past(m, "cleared"))) {
+    if (migration_is_past(m, "undoing") || (!is_member && migration_is_past(m, "cleared"))) {
         return fail("this machine is between two installations; run keelson migrate --undo");
     }
     if (!is_member || !host_peek(&h) || host_is_pending(&h)) {
         if (!(server == NULL ? migrate_first(m) : migrate_other(m, server))) {
-            return files_exists(RECORD) && !m->flags->dry_run &&
+            return files_exists(MIGRATION_RECORD) && !m->flags->dry_run &&
                    fail("repeat this command to continue, or go back with keelson migrate --undo");
         }
         if (m->flags->dry_run) {
@@ -676,7 +531,7 @@ static bool migrate(struct migration *m, const char *server)
         backup_remember_volumes(&h);
     }
     (void)close(m->lock); /* the agent has work to do while the check waits */
-    if (!m->flags->dry_run && !is_past(m, "checked") && !check_result(m, &h)) {
+    if (!m->flags->dry_run && !migration_is_past(m, "checked") && !check_result(m, &h)) {
         return false;
     }
     (void)printf("%s runs Keelson.\n"
@@ -694,10 +549,11 @@ bool migration_run(const char *server,
 
     m.join.task = (struct task){&m.host, .is_dry_run = flags->dry_run};
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
-    if ((!flags->check && !host_lock_until_closed(&m.lock)) || !load(&m)) {
+    if (!host_lock_until_closed(&m.lock) || !load(&m)) {
         return false;
     }
     if (flags->check) {
+        (void)close(m.lock);
         return check(&m);
     }
     JSON_EACH(name, flags->ignored) {
@@ -707,7 +563,7 @@ bool migration_run(const char *server,
     }
     (void)setenv(HOST_LOCK_HELD, "1", 1);
     if (flags->undo) {
-        return steps_run(&m.join.task, undo_steps);
+        return steps_run(&m.join.task, migration_undo_steps);
     }
     return flags->stop ? stop(&m) : migrate(&m, server);
 }

@@ -219,7 +219,7 @@ static bool examine_version(yyjson_mut_val *origin, struct api *api)
     (void)printf("Its cluster runs Kubernetes %s, and has:\n", json_str(r.body, "gitVersion"));
     origin_note(
         origin,
-        json_find(origin, "settings.store") != NULL
+        origin_has_external_store(origin)
             ? "It goes on with your etcd, as Kubernetes " KUBE_VERSION
               ", beside the servers that are not migrated yet. Take a snapshot of etcd first."
             : "It copies the store, and serves it as Kubernetes " KUBE_VERSION

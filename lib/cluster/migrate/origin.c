@@ -1,18 +1,26 @@
 #include "cluster/migrate/origin.h"
 
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "base/text_file.h"
 #include "cluster/installed/services/manager.h"
+#include "cluster/migrate/old_unit.h"
 #include "cluster/migrate/options.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
+#include "kube/object/text/names.h"
 
 enum { FILE_BYTES_MAX = 64 << 20 };
 
 bool origin_is_k3s(yyjson_mut_val *origin)
 {
     return kube_json_is(origin, "kind", "k3s");
+}
+
+bool origin_has_external_store(yyjson_mut_val *origin)
+{
+    return json_find(origin, "settings.store") != NULL;
 }
 
 bool origin_ignores(yyjson_mut_val *origin, const char *name)
@@ -91,7 +99,17 @@ void origin_set_addon(yyjson_mut_val *origin, const char *name, bool is_on)
 
 void origin_add_name(yyjson_mut_val *origin, const char *name)
 {
-    add_once(json_list(json_object(origin, "settings"), "tlsSANs"), options_lower(name));
+    struct kvs_view plain = view_trim(view_str(options_lower(name)), ".");
+    struct kube_name_messages messages;
+
+    if (kube_name_dns1123_subdomain(plain, &messages) ||
+        kube_name_wildcard_subdomain(plain, &messages) || kube_name_ip(plain, &messages)) {
+        add_once(json_list(json_object(origin, "settings"), "tlsSANs"), text_of(plain));
+    } else if (plain.len > 0) {
+        origin_warn(origin,
+                    textf("The name %s in the API server's certificate, which is not valid.",
+                          text_quoted(name)));
+    }
 }
 
 void origin_add_file(yyjson_mut_val *origin, const char *name, struct kvs_view content)
@@ -135,6 +153,20 @@ static bool has(yyjson_mut_val *origin, const char *path)
     return files_exists(origin_path(origin, path));
 }
 
+static void warn_of_other_disk(yyjson_mut_val *origin, const char *folder)
+{
+    struct stat old;
+    struct stat ours;
+
+    if (stat(folder, &old) == 0 &&
+        stat(files_exists(HOST_DATA) ? HOST_DATA : files_parent(HOST_DATA), &ours) == 0 &&
+        old.st_dev != ours.st_dev) {
+        origin_warn(origin, textf("Keeping the data on the disk of %s. It goes to " HOST_DATA
+                                  ", unless you give --data-dir.",
+                                  folder));
+    }
+}
+
 yyjson_mut_val *origin_read(const char *root)
 {
     yyjson_mut_val *origin = jsonf("{\"format\":1,\"settings\":{},\"machine\":{}}");
@@ -160,7 +192,14 @@ yyjson_mut_val *origin_read(const char *root)
         return NULL;
     }
     json_set_str(origin, "kind", is_k3s ? "k3s" : "kubeadm");
-    return (is_k3s ? k3s_read(origin) : kubeadm_read(origin)) ? origin : NULL;
+    if (!(is_k3s ? k3s_read(origin) : kubeadm_read(origin)) ||
+        (root == NULL && !old_unit_read(origin))) {
+        return NULL;
+    }
+    if (root == NULL) {
+        warn_of_other_disk(origin, json_str(origin, is_k3s ? "dataDir" : "store"));
+    }
+    return origin;
 }
 
 static void print_settings(const char *title, yyjson_mut_val *settings)

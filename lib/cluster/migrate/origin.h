@@ -9,6 +9,7 @@
 /* `root` is a copy of a server's files; NULL: this machine, which is running it. */
 yyjson_mut_val *origin_read(const char *root);
 bool origin_is_k3s(yyjson_mut_val *origin);
+bool origin_has_external_store(yyjson_mut_val *origin);
 /* Whether the user has accepted this loss with --ignore. */
 bool origin_ignores(yyjson_mut_val *origin, const char *name);
 /* For a precaution that has failed: true if it is ignored. Otherwise says how to go on `without`.

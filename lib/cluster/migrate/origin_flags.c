@@ -33,13 +33,23 @@ static const char *const replaced[COMPONENT_COUNT] = {
                    "service-cluster-ip-range=*, use-service-account-credentials=true",
     [COMPONENT_SCHEDULER] = OF_CONTROL,
     [COMPONENT_PROXY] = "",
-    [COMPONENT_KUBELET] = "*kubeconfig=*, container-runtime-endpoint=*, hostname-override=*, "
-                          "node-ip=*, rotate-*certificates=*, client-ca-file=*, "
-                          "pod-manifest-path=*, cgroup-root=/, root-dir=" HOST_KUBELET,
+    [COMPONENT_KUBELET] =
+        "*kubeconfig=*, container-runtime-endpoint=*, hostname-override=*, "
+        "node-ip=*, rotate-*certificates=*, client-ca-file=*, "
+        "pod-manifest-path=*, cgroup-root=/, root-dir=" HOST_KUBELET ", root-dir=" HOST_KUBELET "/",
 };
 
+/* kubeadm writes the flags above itself. With k3s a user has added them, so only these go unnamed.
+ */
+#define SAME_AS_OURS                                                                               \
+    "allow-privileged=*, authorization-mode=*, client-ca-file=*, enable-admission-plugins=*, "     \
+    "enable-bootstrap-token-auth=true, etcd-prefix=*, secure-port=*, bind-address=*, "             \
+    "service-account-*key-file=*, encryption-provider-config*, leader-elect=*, "                   \
+    "allocate-node-cidrs=*, use-service-account-credentials=true, cgroup-root=*, root-dir=*, "     \
+    "snapshot-count=*"
+
 /* Without these, objects or the data of pods would be missing. */
-#define ESSENTIAL "etcd-prefix=*, etcd-servers-overrides=*, wal-dir=*, root-dir=*, cgroup-root=*"
+#define ESSENTIAL "etcd-prefix=*, etcd-servers*, wal-dir=*, root-dir=*, cgroup-root=*"
 
 /* Names whose other values would not fit the certificates that Keelson issues. */
 #define OF_OUR_CERTIFICATES                                                                        \
@@ -53,42 +63,93 @@ yyjson_mut_val *origin_flags(yyjson_mut_val *origin, enum component_id id)
     return json_object(json_object(part, "components"), components[id].name);
 }
 
-static void
-take_flag(yyjson_mut_val *origin, enum component_id id, const char *name, yyjson_mut_val *values)
+static void warn_of_flag(yyjson_mut_val *origin,
+                         enum component_id id,
+                         yyjson_mut_val *options,
+                         const char *name,
+                         const char *problem)
 {
-    yyjson_mut_val *last = yyjson_mut_arr_get_last(values);
-    yyjson_mut_val *flag = jsonf("{}");
+    origin_warn(origin, textf("The %s loses its flag --%s=%s (%s).", components[id].description,
+                              name, options_last(options, name, ""), problem));
+}
+
+/* The flag that the program's complaint is about; NULL if that cannot be told. */
+static const char *find_culprit(enum component_id id, yyjson_mut_val *flags, const char *problem)
+{
+    const char *culprit = NULL;
+
+    JSON_EACH_KEY(key, flags) {
+        const char *name = json_str(key, "");
+
+        if (options_match(textf("*[- ]%s[!a-z-]*", name), textf(" %s ", problem)) &&
+            (culprit == NULL || strlen(name) > strlen(culprit))) {
+            culprit = name;
+        }
+    }
+    JSON_EACH_KEY(key, culprit == NULL ? flags : NULL) {
+        yyjson_mut_val *alone = jsonf("{}");
+
+        json_set(alone, json_str(key, ""), yyjson_mut_obj_iter_get_val(key));
+        if (settings_refusal(id, alone) != NULL) {
+            return json_str(key, "");
+        }
+    }
+    return culprit;
+}
+
+/* They are tried together, because some are only valid with others. */
+static bool take_accepted(yyjson_mut_val *origin,
+                          enum component_id id,
+                          yyjson_mut_val *options,
+                          yyjson_mut_val *flags)
+{
     const char *problem;
 
-    json_set(flag, name, yyjson_mut_arr_size(values) == 1 ? last : values);
-    problem = user_flags_is_reserved(id, name) || options_match(OF_OUR_CERTIFICATES, name)
-                  ? "Keelson sets it itself"
-                  : settings_refusal(id, flag);
-    if (problem != NULL) {
-        origin_warn(origin, textf("The %s loses its flag --%s=%s (%s).", components[id].description,
-                                  name, json_str(last, ""), problem));
-        return;
+    while (!kube_json_is_empty(flags) && (problem = settings_refusal(id, flags)) != NULL) {
+        const char *name = find_culprit(id, flags, problem);
+
+        if (name == NULL) {
+            return fail("our %s refuses the old flags: %s", components[id].description, problem);
+        }
+        warn_of_flag(origin, id, options, name, problem);
+        json_set(flags, name, NULL);
     }
-    json_merge(origin_flags(origin, id), flag);
-    if (*json_str(last, "") == '/') {
-        origin_note(origin, textf("It uses %s for --%s, so keep that.", json_str(last, ""), name));
+    JSON_EACH_KEY(key, flags) {
+        const char *name = json_str(key, "");
+        const char *value = options_last(options, name, "");
+
+        json_set(origin_flags(origin, id), name, yyjson_mut_obj_iter_get_val(key));
+        if (*value == '/') {
+            origin_note(origin, textf("It uses %s for --%s, so keep that.", value, name));
+        }
     }
+    return true;
 }
 
 bool origin_take_flags(yyjson_mut_val *origin, enum component_id id, yyjson_mut_val *options)
 {
-    JSON_EACH_KEY(key, options) {
-        const char *name = json_str(key, "");
-        const char *flag = textf("%s=%s", name, options_last(options, name, ""));
+    yyjson_mut_val *flags = jsonf("{}");
 
-        if (options_match(replaced[id], flag)) {
+    JSON_EACH_KEY(key, options) {
+        yyjson_mut_val *values = yyjson_mut_obj_iter_get_val(key);
+        const char *name = json_str(key, "");
+        const char *flag = textf("%s=%s", name, options_joined(options, name, ""));
+        bool is_replaced = options_match(replaced[id], flag);
+
+        if (is_replaced && (!origin_is_k3s(origin) || options_match(SAME_AS_OURS, flag))) {
             continue;
         }
         if (options_match(ESSENTIAL, flag)) {
             return fail("the %s runs with --%s, which cannot be taken over",
                         components[id].description, flag);
         }
-        take_flag(origin, id, name, yyjson_mut_obj_iter_get_val(key));
+        if (is_replaced || user_flags_is_reserved(id, name) ||
+            options_match(OF_OUR_CERTIFICATES, name)) {
+            warn_of_flag(origin, id, options, name, "Keelson sets it itself");
+        } else {
+            json_set(flags, name,
+                     yyjson_mut_arr_size(values) == 1 ? yyjson_mut_arr_get_last(values) : values);
+        }
     }
-    return true;
+    return take_accepted(origin, id, options, flags);
 }

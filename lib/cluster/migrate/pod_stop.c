@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <strings.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -23,6 +24,7 @@ enum {
     GRACE_MOST_S = 7 * 24 * 3600,
     CRITICAL_PRIORITY = 1000000000, /* the highest that a user can give, as Longhorn does */
     RESPONSE_BYTES_MAX = 1 << 20,
+    REDIRECTS_MAX = 10,
 };
 
 enum wave { WAVE_REMOTE, WAVE_DISKS, WAVE_ORDINARY, WAVE_CRITICAL, WAVE_COUNT };
@@ -112,40 +114,75 @@ run_command(const struct stopping *s, const struct node_container *c, struct fie
            (code == 0 || fail("it ended with status %d", code));
 }
 
-/* As for the kubelet, any response will do, and no certificate is verified. */
+static bool send_request(struct http_call *call, const char *url, const char *fields)
+{
+    call->server = http_server_parse(url);
+    if (call->server == NULL || *call->target != '/' || strpbrk(call->target, " \r\n") != NULL) {
+        return fail("its request is not valid");
+    }
+    call->fields = strcasestr(textf("\n%s", fields), "\nHost:") != NULL
+                       ? fields
+                       : textf("Host: %s\r\n%s", call->server->host, fields);
+    http_perform(call);
+    return true;
+}
+
+/* As for the kubelet, any response will do, no certificate is verified, and a server that does not
+ * speak TLS is asked again without it. Only redirects to the same server are followed. */
 static bool run_request(struct corev1_http_get_action get, unsigned timeout_s)
 {
     const char *path = text_of(FIELD_TEXT(get, path));
+    const char *server = textf("%s:%s", address_host(text_of(FIELD_TEXT(get, host))),
+                               json_text(FIELD(get, port).json));
+    const char *url =
+        textf("http%s://%s", field_is(FIELD(get, scheme), "HTTPS") ? "s" : "", server);
+    const char *fields = "";
+    const char *harmless = "";
     BUF(response);
-    struct http_call call = {
-        .server = http_server_parse(
-            textf("http%s://%s:%s", field_is(FIELD(get, scheme), "HTTPS") ? "s" : "",
-                  address_host(text_of(FIELD_TEXT(get, host))), json_text(FIELD(get, port).json))),
-        .ca = "",
-        .accepts_any_server = true,
-        .method = "GET",
-        .target = textf("%s%s", *path == '/' ? "" : "/", path),
-        .fields = "",
-        .response_bytes_max = RESPONSE_BYTES_MAX,
-        .timeout_s = timeout_s,
-        .response = &response};
-    bool is_valid = call.server != NULL && strpbrk(path, " \r\n") == NULL;
+    struct http_call call = {.ca = "",
+                             .accepts_any_server = true,
+                             .method = "GET",
+                             .target = textf("%s%s", *path == '/' ? "" : "/", path),
+                             .response_bytes_max = RESPONSE_BYTES_MAX,
+                             .timeout_s = timeout_s,
+                             .response = &response};
 
     FIELD_EACH(header, get, httpHeaders) {
-        const char *field =
-            textf("%s: %s", text_of(FIELD_TEXT(header, name)), text_of(FIELD_TEXT(header, value)));
+        const char *name = text_of(FIELD_TEXT(header, name));
+        const char *field = textf("%s: %s", name, text_of(FIELD_TEXT(header, value)));
 
-        is_valid = is_valid && strpbrk(field, "\r\n") == NULL;
-        call.fields = textf("%s%s\r\n", call.fields, field);
+        if (strpbrk(field, "\r\n") != NULL) {
+            return fail("its request is not valid");
+        }
+        fields = textf("%s%s\r\n", fields, field);
+        harmless =
+            strcasecmp(name, "Authorization") == 0 ? harmless : textf("%s%s\r\n", harmless, field);
     }
-    if (!is_valid) {
-        return fail("its request is not valid");
+    for (int i = 0; i <= REDIRECTS_MAX; i++) {
+        struct kvs_view next;
+
+        if (!send_request(&call, url, fields)) {
+            return false;
+        }
+        if (call.code == 0 && !call.is_late && i == 0 && call.server->address.tls) {
+            url = textf("http://%s", server);
+            fields = harmless;
+            continue;
+        }
+        if (call.code / 100 != 3 || *call.location == '\0') {
+            return call.code != 0 || fail("%s", call.failure);
+        }
+        next = view_str(call.location);
+        (void)view_cut_prefix(next, textf("%s/", url), &next);
+        if (strstr(text_of(next), "//") != NULL) {
+            return fail("it redirects to another server");
+        }
+        call.target = next.data != call.location || *call.location == '/'
+                          ? textf("/%s", text_of(next) + strspn(text_of(next), "/"))
+                          : textf("%.*s%s", (int)(strrchr(call.target, '/') + 1 - call.target),
+                                  call.target, call.location);
     }
-    if (strcasestr(textf("\n%s", call.fields), "\nHost:") == NULL) {
-        call.fields = textf("Host: %s\r\n%s", call.server->host, call.fields);
-    }
-    http_perform(&call);
-    return call.code != 0 || fail("%s", call.failure);
+    return fail("it has too many redirects");
 }
 
 static void run_hook(const struct stopping *s, const struct node_container *c)
@@ -207,6 +244,7 @@ static int begin_stage(struct stopping *s, const char *pod, const char *sidecar,
         }
         c->is_running = false;
         if ((child = fork()) == 0) {
+            (void)setvbuf(stderr, NULL, _IOLBF, 0); /* or the children mix their messages */
             _exit(stop_container(s, c, turn) ? 0 : 1);
         }
         s->ok = child > 0 || fail("cannot start a process: %s", strerror(errno));
