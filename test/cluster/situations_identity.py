@@ -67,7 +67,7 @@ def check_barred(machine: Machine, reason: str, *exempt: str) -> str:
 
     def status() -> str:
         done = try_keelson(machine, "status")
-        assert done.returncode == 1 and f"[{reason}]" in done.stdout + done.stderr, done
+        assert done.returncode == 1 and (done.stdout + done.stderr).count(f"[{reason}]") == 1, done
         return done.stdout + done.stderr
     return eventually(status)
 

@@ -6,6 +6,7 @@
 #include "cluster/installed/content/addons.h"
 #include "cluster/installed/content/backup.h"
 #include "cluster/installed/machine/programs.h"
+#include "cluster/installed/machine/standing.h"
 #include "cluster/installed/procedures/relocation.h"
 #include "cluster/installed/procedures/sync.h"
 #include "cluster/installed/services/fallback.h"
@@ -132,6 +133,9 @@ bool cmd_host_status(void)
         print_servers(&d);
         print_cluster(&d);
         (void)print_line("last scheduled backup", last_s == 0 ? "none" : text_time(last_s), NULL);
+    }
+    if (problems.len > 0 && *standing_reason(&h) != '\0') {
+        problems = view_str("See the finding below."); /* which the error would repeat */
     }
     ok = print_line("sync", "no errors",
                     problems.len == 0 ? NULL : textf("failed\n%s", text_of(problems))) &&
