@@ -1,5 +1,6 @@
 """S3-compatible stores on a lab's client: a small one of our own, and SeaweedFS."""
 import base64
+import calendar
 import contextlib
 import hashlib
 import hmac
@@ -12,6 +13,7 @@ import shutil
 import ssl
 import subprocess
 import threading
+import time
 import urllib.parse
 from collections.abc import Iterator
 
@@ -49,6 +51,7 @@ class Mock(ThreadingServer):
         self.objects: dict[str, bytes] = {}
         self.uploads: dict[str, dict[str, bytes]] = {}
         self.part_errors: list[tuple[int, str]] = []  # the statuses and codes for the next parts
+        self.clock_ahead_s = 0
         self.hangs_on = ""  # a part of a request line
         self.is_hanging, self.released = threading.Event(), threading.Event()
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -98,6 +101,9 @@ class Handler(QuietHandler):
         with contextlib.suppress(OSError), self.server.tls.wrap_socket(self.connection, server_side=True) as inner:
             Handler(inner, self.client_address, self.server)
 
+    def date_time_string(self, timestamp: float | None = None) -> str:
+        return super().date_time_string(time.time() + self.server.clock_ahead_s)
+
     def is_signed(self, path: str, query: dict[str, str], body: bytes) -> bool:
         given, now = dict(re.findall(r"(\w+)=([^,]+)", self.headers["Authorization"])), self.headers["x-amz-date"]
         scope = f"{now[:8]}/{REGION}/s3/aws4_request"
@@ -118,7 +124,10 @@ class Handler(QuietHandler):
             self.server.released.wait()
             return
         code, data, fields = xml("Error", ("Code", "SignatureDoesNotMatch"), code=403)
-        if self.is_signed(path, query, body):
+        signed_at = calendar.timegm(time.strptime(self.headers["x-amz-date"], "%Y%m%dT%H%M%SZ"))
+        if abs(time.time() + self.server.clock_ahead_s - signed_at) > 15 * 60:
+            code, data, fields = xml("Error", ("Code", "RequestTimeTooSkewed"), code=403)
+        elif self.is_signed(path, query, body):
             code, data, fields = self.server.answer(self.command, path.removeprefix("/bucket/"), query, body, self.headers["Range"])
         self.send_response(code)
         for name, value in {**fields, "Content-Length": str(len(data))}.items():

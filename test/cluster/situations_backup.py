@@ -95,6 +95,7 @@ def case_short_backup_leaves_and_returns(c: Cluster) -> None:
         init_with_users_files(server)
         expect_problem(server, "scheduled backup .* has failed.*403 QuotaExceeded")
         store.part_errors = [(400, "RequestTimeout"), (500, "InternalError"), (503, "SlowDown"), (503, "SlowDown")]
+        store.clock_ahead_s = 2 * 3600  # for the rest of the case
         keelson(server, "backup", "--scheduled")
         url = check_retention(server, store)
         assert not store.uploads and SECRET_KEY not in server.run("cat", f"{DATA}/cluster.json") + server.journal()

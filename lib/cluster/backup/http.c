@@ -98,6 +98,8 @@ static void on_head(void *ctx, unsigned code, const struct rpc_http_field *field
             c->content_range = textf("%.200s", fields[i].value);
         } else if (text_is(fields[i].name, "location")) {
             c->location = textf("%s", fields[i].value);
+        } else if (text_is(fields[i].name, "date")) {
+            c->clock_ahead_s = text_date_ahead_s(fields[i].value);
         }
     }
 }
@@ -174,6 +176,7 @@ void http_perform(struct http_call *c)
     buf_clear(c->response);
     c->code = 0;
     c->is_late = false;
+    c->clock_ahead_s = 0;
     c->etag = c->content_range = c->location = "";
     if (((c->server->address.tls || proxy_has_tls) &&
          tls_context_new_client(&options, &tls, &error) != 0) ||

@@ -31,6 +31,7 @@ struct http_call {
     const char *etag;
     const char *content_range;
     const char *location;
+    int64_t clock_ahead_s; /* of the server; 0 if it does not say */
 };
 
 /* Parses http[s]://[USER@]HOST[:PORT][/]. NULL, silently, for anything else. */

@@ -34,6 +34,7 @@ struct session {
     struct http_call call;
     struct buf response;
     bool has_failed;
+    int64_t clock_ahead_s; /* of the store, once it has refused our time */
 
     size_t part_bytes; /* writing */
     struct buf part;
@@ -70,6 +71,12 @@ static bool session_fail(struct session *x, const char *cause)
                 cause);
 }
 
+static bool is_time_refused(const struct session *x)
+{
+    return x->call.code != 0 && x->call.clock_ahead_s != 0 &&
+           text_is(s3_element(session_xml(x), "Code"), "RequestTimeTooSkewed");
+}
+
 /* The errors that AWS' SDKs repeat. A store that asks for patience gets more attempts, and so does
  * a transfer that would otherwise begin again. */
 static unsigned attempts_for(const struct session *x, size_t n_bytes)
@@ -85,7 +92,7 @@ static unsigned attempts_for(const struct session *x, size_t n_bytes)
             code)) {
         return PATIENT_ATTEMPTS;
     }
-    if ((c->code >= 300 && c->code < 500 && c->code != 408 &&
+    if ((c->code >= 300 && c->code < 500 && c->code != 408 && !is_time_refused(x) &&
          !view_starts_with(view_str(code), "RequestTimeout")) ||
         (c->is_late && n_bytes < PART_BYTES)) {
         return 1;
@@ -122,7 +129,8 @@ static bool session_send(struct session *x, struct s3_request r)
         .timeout_s = is_completion ? COMPLETE_S : ANSWER_S + (unsigned)(n_bytes / BYTES_PER_S_MIN),
         .response = &x->response};
     for (unsigned attempt = 0;; attempt++) {
-        c->fields = s3_sign(&r, &s->credentials, s->server->host, s->region, time(NULL));
+        c->fields =
+            s3_sign(&r, &s->credentials, s->server->host, s->region, time(NULL) + x->clock_ahead_s);
         http_perform(c);
         /* The status of a completion is sent before its result is known. */
         if (c->code / 100 == 2 &&
@@ -132,7 +140,11 @@ static bool session_send(struct session *x, struct s3_request r)
         if (attempt + 1 >= attempts_for(x, n_bytes)) {
             break;
         }
-        pause_after(attempt);
+        if (is_time_refused(x)) {
+            x->clock_ahead_s = c->clock_ahead_s;
+        } else {
+            pause_after(attempt);
+        }
     }
     return session_fail(x, c->code == 0 ? c->failure
                                         : textf("HTTP status %u %.60s %.300s", c->code,

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <sys/mman.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
@@ -86,12 +85,8 @@ unsigned api_timeout(const struct api *api)
 static int64_t clock_ahead_s(const struct rpc_client_http *http)
 {
     struct kvs_view date;
-    struct tm parts = {0};
 
-    return rpc_client_http_field(http, "date", &date) &&
-                   strptime(text_of(date), "%a, %d %b %Y %T GMT", &parts) != NULL
-               ? timegm(&parts) - time(NULL)
-               : 0;
+    return rpc_client_http_field(http, "date", &date) ? text_date_ahead_s(text_of(date)) : 0;
 }
 
 static void api_on_done(struct rpc_client_call *call,

@@ -198,6 +198,13 @@ const char *text_time(int64_t seconds)
     return textf("%s", text);
 }
 
+int64_t text_date_ahead_s(const char *date)
+{
+    struct tm parts = {0};
+
+    return strptime(date, "%a, %d %b %Y %T GMT", &parts) != NULL ? timegm(&parts) - time(NULL) : 0;
+}
+
 yyjson_mut_doc *json_doc(void)
 {
     if (doc == NULL) {

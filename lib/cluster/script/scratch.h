@@ -39,6 +39,8 @@ struct kvs_view text_from_base64(const char *text);
 const char *text_quoted(const char *text);
 /* "2026-12-26T23:52:08Z" */
 const char *text_time(int64_t seconds);
+/* How far the value of HTTP's field Date is ahead of this machine's clock; 0 if it is no date. */
+int64_t text_date_ahead_s(const char *date);
 
 static inline bool text_is(const char *a, const char *b)
 {
