@@ -3,11 +3,11 @@ import json
 import re
 
 from cluster import k3s_addons, k3s_stand_in
-from cluster.cluster import DATA, Cluster, eventually, keelson, try_keelson, until
+from cluster.cluster import DATA, Cluster, eventually, keelson, refused, try_keelson, until
 from cluster.k3s_stand_in import CTR
 from cluster.scene import IMAGE, SERVE
 from cluster.situations_claims import add_claim
-from cluster.situations_migrate import add_machines
+from cluster.situations_migrate import WAIT, add_machines
 
 LOG, SECOND = "/root/order/log", "192.168.81.99"
 
@@ -117,3 +117,18 @@ def case_migrate_k3s_reports_losses(c: Cluster) -> str:
     assert [word for word in order if word in ("command", "user", "first", "critical")] == ["command", "user", "first", "critical"]
     until(lambda: c.get("/api/v1/namespaces/default/secrets/precious"), "the old cluster")
     return f"{len(expected)} losses"
+
+
+def case_migrate_k3s_on_a_full_disk(c: Cluster) -> None:
+    """Images that are in no registry stop a migration only if they really lack room."""
+    k3s_stand_in.make(c, add_machines(c, 1, 0), has_etcd=True)
+    k3s_stand_in.pin_images(c.server)
+    add_pod(c, "pod", {"emptyDir": {}})
+    c.kubectl("wait", "pod/pod", "--for=condition=Ready", "--timeout=2m")
+    c.server.sh(f"mkdir -p /disk {DATA}; mount -t tmpfs -o size=6g disk /disk; mkdir /disk/data; mount --bind /disk/data {DATA}; "
+                "fallocate -l 5580M /disk/filler")
+    refused(c.server, r"may be in no registry: the disk of \S+ has \d+ MiB free, and needs", "migrate", "--yes")
+    c.server.run("systemctl", "is-active", "k3s")
+
+    c.server.run("truncate", "--size=4950M", "/disk/filler")  # less than a fifth is free
+    assert "not lost:    images" in keelson(c.server, "migrate", "--yes", WAIT)

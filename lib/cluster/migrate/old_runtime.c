@@ -1,6 +1,9 @@
 #include "cluster/migrate/old_runtime.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 
 #include "cluster/installed/content/images.h"
@@ -18,7 +21,7 @@
 #define UNIT       "keelson-old-runtime"
 #define PARTIAL    HOST_OLD_IMAGES "/.partial"
 
-enum { ANSWER_MS = 5000, START_MS = 60000, FREE_PERCENT_MIN = 20, IMPORT_FACTOR = 3 };
+enum { ANSWER_MS = 5000, START_MS = 60000, FREE_PERCENT_MIN = 10, IMPORT_FACTOR = 2 };
 
 static bool is_part_of_k3s(yyjson_mut_val *origin)
 {
@@ -84,24 +87,83 @@ static yyjson_mut_val *k3s_images_command(const char *verb)
                  text_quoted(programs_find(programs_own(), "ctr")), verb);
 }
 
-/* The share of the disk that is free, in percent. */
-static double free_percent(void)
+/* Unpacked, images take several times the room of their archives, and the kubelet evicts pods if
+ * the disk is nearly full. Returns NULL if there is room, and else the reason. */
+static const char *lack_of_room(uint64_t archive_bytes)
 {
-    struct statvfs info;
+    struct statvfs disk;
+    uint64_t available;
+    uint64_t needed;
 
-    return statvfs(HOST_DATA, &info) == 0 && info.f_blocks > 0
-               ? 100.0 * (double)info.f_bavail / (double)info.f_blocks
-               : 0;
+    if (statvfs(HOST_DATA, &disk) != 0) {
+        return textf("cannot measure the disk of " HOST_DATA ": %s", strerror(errno));
+    }
+    available = (uint64_t)disk.f_bavail * disk.f_frsize;
+    needed = (uint64_t)disk.f_blocks * disk.f_frsize / 100 * FREE_PERCENT_MIN +
+             IMPORT_FACTOR * archive_bytes;
+    return available >= needed ? NULL
+                               : textf("the disk of " HOST_DATA " has %llu MiB free, and needs at "
+                                       "least %llu MiB",
+                                       (unsigned long long)(available >> 20),
+                                       (unsigned long long)(needed >> 20) + 1);
 }
 
-/* Some may be in no registry. Unpacked, they take several times the room of their archives. */
+/* Adds the archive's size to `saved_bytes`. Returns NULL, or the reason why it was not saved. */
+static const char *export_image(yyjson_mut_val *names, const char *path, uint64_t *saved_bytes)
+{
+    yyjson_mut_val *command = k3s_images_command("export");
+    const char *reason = lack_of_room(*saved_bytes);
+    struct stat archive;
+
+    json_extend(command, jsonf("[\"--local\",\"" PARTIAL "\"]"));
+    json_extend(command, names);
+    if (reason != NULL || !run_quietly(run_args(command), &reason)) {
+        return reason;
+    }
+    if (stat(PARTIAL, &archive) != 0) {
+        return strerror(errno);
+    }
+    reason = lack_of_room(*saved_bytes + (uint64_t)archive.st_size);
+    if (reason != NULL) {
+        return reason;
+    }
+    if (rename(PARTIAL, path) != 0) {
+        return strerror(errno);
+    }
+    *saved_bytes += (uint64_t)archive.st_size;
+    return NULL;
+}
+
+static bool export_each(yyjson_mut_val *by_digest, bool is_pinned, uint64_t *saved_bytes)
+{
+    bool ok = true;
+
+    JSON_EACH_KEY(digest, by_digest) {
+        yyjson_mut_val *names = yyjson_mut_obj_iter_get_val(digest);
+        const char *path = textf(HOST_OLD_IMAGES "/%s%s.tar", is_pinned ? IMAGES_OLD_PINNED : "",
+                                 strchr(json_str(digest, ""), ':') + 1);
+        const char *reason = export_image(names, path, saved_bytes);
+
+        if (reason != NULL) {
+            ok = ok && !is_pinned;
+            (void)fail(is_pinned ? "cannot save %s, which may be in no registry: %s"
+                                 : "warning: %s must be pulled again: %s",
+                       json_text(names), reason);
+            ok = files_remove(PARTIAL) && ok;
+        }
+    }
+    return ok;
+}
+
+/* Those that may be in no registry come first, so that the others do not take their room. */
 static bool export_images(void)
 {
     yyjson_mut_val *by_digest = jsonf("{}");
-    yyjson_mut_val *pinned = jsonf("[]");
-    double at_first = free_percent();
+    yyjson_mut_val *pinned_digests = jsonf("[]");
+    yyjson_mut_val *pinned = jsonf("{}");
+    yyjson_mut_val *others = jsonf("{}");
+    uint64_t saved_bytes = 0;
     const char *output;
-    bool ok = true;
 
     if (!run_quietly(run_args(k3s_images_command("list")), &output)) {
         return fail("cannot list the images of k3s: %s", output);
@@ -115,29 +177,16 @@ static bool export_images(void)
         }
         /* k3s marks the images of its folder agent/images so, which may be in no registry. */
         if (options_match("*io.cattle.k3s.pinned=pinned*", line)) {
-            json_push(pinned, digest);
+            json_push(pinned_digests, digest);
         }
     }
     JSON_EACH_KEY(digest, by_digest) {
-        yyjson_mut_val *command = k3s_images_command("export");
-        yyjson_mut_val *names = yyjson_mut_obj_iter_get_val(digest);
-        const char *hash = strchr(json_str(digest, ""), ':') + 1;
-        bool is_pinned = json_has(pinned, json_str(digest, ""));
+        const char *key = json_str(digest, "");
 
-        json_extend(command, jsonf("[\"--local\",\"" PARTIAL "\"]"));
-        json_extend(command, names);
-        output = "the disk is too full";
-        if (at_first - IMPORT_FACTOR * (at_first - free_percent()) < FREE_PERCENT_MIN ||
-            !run_quietly(run_args(command), &output) ||
-            rename(PARTIAL, textf(HOST_OLD_IMAGES "/%s%s.tar", is_pinned ? IMAGES_OLD_PINNED : "",
-                                  hash)) != 0) {
-            ok = ok && !is_pinned;
-            (void)fail(is_pinned ? "cannot save %s, which may be in no registry: %s"
-                                 : "warning: %s must be pulled again: %s",
-                       json_text(names), output);
-        }
+        json_extend(json_list(json_has(pinned_digests, key) ? pinned : others, key),
+                    yyjson_mut_obj_iter_get_val(digest));
     }
-    return files_remove(PARTIAL) && ok;
+    return export_each(pinned, true, &saved_bytes) && export_each(others, false, &saved_bytes);
 }
 
 bool old_runtime_save_images(yyjson_mut_val *origin)
