@@ -243,8 +243,12 @@ int config_pattern(struct config_reader *r,
                    const struct dns_pattern **ret_pattern)
 {
     struct dns_pattern *p = arena_alloc(r->arena, sizeof *p);
+    int status = dns_pattern_init(p, w->text);
 
-    if (dns_pattern_init(p, w->text) != 0) {
+    if (status == KVS_E_TOO_LONG) {
+        return corefile_fail(r->error, w, "the regular expression '%s' repeats too much", w->text);
+    }
+    if (status != 0) {
         return corefile_fail(r->error, w, "'%s' is not a valid regular expression", w->text);
     }
     p->next = r->config->patterns;

@@ -1,8 +1,9 @@
 #include "kube/node/dns/pattern.h"
 
+#include <stdlib.h>
 #include <string.h>
 
-enum { TEXT_MAX = 1024, MATCHES_MAX = 32 };
+enum { TEXT_MAX = 1024, MATCHES_MAX = 32, EXPANDED_MAX = 2000 };
 
 /* A pattern translated to POSIX syntax. This fails if it is too long, or has too many groups. */
 struct translation {
@@ -77,14 +78,74 @@ static bool translate(struct translation *t, const char *at)
     return true;
 }
 
+/* Returns the last byte of the POSIX bracket expression at `at`, or of the text if it has no end.
+ */
+static const char *end_of_set(const char *at)
+{
+    at += at[1] == '^';
+    at += at[1] == ']';
+    while (at[1] != '\0' && *++at != ']') {
+        if (*at == '[' && at[1] != '\0' && strchr(":.=", at[1]) != NULL) {
+            const char *end = strstr(at + 2, (char[]){at[1], ']', '\0'});
+
+            at = end != NULL ? end + 1 : at;
+        }
+    }
+    return at;
+}
+
+/* How often the C library copies the operand of the operator `+` or `{n,m}` at `at`. */
+static size_t count_copies(const char *at)
+{
+    char *end;
+    unsigned long n;
+
+    if (*at == '+') {
+        return 1;
+    }
+    n = strtoul(at + 1, &end, 10);
+    if (*end == ',' && end[1] != '}') {
+        n = strtoul(end + 1, NULL, 10);
+    }
+    return n < EXPANDED_MAX ? n : EXPANDED_MAX;
+}
+
+/* The C library writes out repetitions, so nested ones take exponential time and memory. */
+static bool is_small_when_expanded(const char *at)
+{
+    size_t group_starts[TEXT_MAX];
+    size_t depth = 0;
+    size_t size = 0;
+    size_t operand_start = 0;
+
+    for (; *at != '\0' && size <= EXPANDED_MAX; at++, size++) {
+        if (*at == '+' || *at == '{') {
+            size += (size - operand_start) * count_copies(at);
+            at = *at == '{' && strchr(at, '}') != NULL ? strchr(at, '}') : at;
+        } else if (*at == '(') {
+            group_starts[depth++] = size;
+        } else if (*at == ')' && depth > 0) {
+            operand_start = group_starts[--depth];
+        } else if (*at != '*' && *at != '?') {
+            operand_start = size;
+            at = *at == '[' ? end_of_set(at) : at + (*at == '\\' && at[1] != '\0');
+        }
+    }
+    return size <= EXPANDED_MAX;
+}
+
 int dns_pattern_init(struct dns_pattern *p, const char *text)
 {
     struct translation t = {.p = p};
 
     *p = (struct dns_pattern){.n_groups = 1};
-    return translate(&t, text) && regcomp(&p->regex, t.text, REG_EXTENDED | REG_ICASE) == 0
-               ? 0
-               : KVS_E_INVALID;
+    if (!translate(&t, text)) {
+        return KVS_E_INVALID;
+    }
+    if (!is_small_when_expanded(t.text)) {
+        return KVS_E_TOO_LONG;
+    }
+    return regcomp(&p->regex, t.text, REG_EXTENDED | REG_ICASE) == 0 ? 0 : KVS_E_INVALID;
 }
 
 void dns_pattern_fini(struct dns_pattern *p)

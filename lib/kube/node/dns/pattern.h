@@ -20,7 +20,8 @@ struct dns_pattern {
 };
 
 /* Supports named groups (?P<a>...), non-capturing groups (?:...) and \d. KVS_E_INVALID for other
- * syntax that the matcher lacks. */
+ * syntax that the matcher lacks. KVS_E_TOO_LONG above 2,000 items, with repetitions written out.
+ */
 KVS_MUST_USE int dns_pattern_init(struct dns_pattern *p, const char *text);
 void dns_pattern_fini(struct dns_pattern *p);
 
