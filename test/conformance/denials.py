@@ -45,17 +45,25 @@ def _collect(log: int, found: list[str]) -> None:
 
 
 @contextlib.contextmanager
-def denials() -> Iterator[list[str]]:
-    """The list is complete after the block. A denial of our own marks the end, and shows that the log would have any others."""
-    found: list[str] = []
-    log = os.open("/dev/kmsg", os.O_RDONLY)
-    os.lseek(log, 0, os.SEEK_END)
+def _until_mark(log: int, found: list[str]) -> Iterator[None]:
+    """A denial of our own marks the end, and shows that the log would have any others."""
     reader = threading.Thread(target=_collect, args=(log, found), daemon=True)
     reader.start()
-    yield found
+    yield
     _cause_denial()
     reader.join(WAIT_S)
     if reader.is_alive():
-        found.append("the kernel's log does not show denied system calls; stop auditd, which takes them")
-    else:
-        os.close(log)
+        raise RuntimeError("the kernel's log does not show denied system calls; stop auditd, which takes them")
+
+
+@contextlib.contextmanager
+def denials() -> Iterator[list[str]]:
+    """The list is complete after the block."""
+    found: list[str] = []
+    log = os.open("/dev/kmsg", os.O_RDONLY)
+    os.lseek(log, 0, os.SEEK_END)
+    with _until_mark(log, []):
+        pass  # the kernel reports records that it has left out only with the next one, however much later that comes
+    with _until_mark(log, found):
+        yield found
+    os.close(log)
