@@ -1,5 +1,6 @@
 #include "ports.h"
 
+#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -158,6 +159,13 @@ int ports_restore(const struct cni_records *r, const struct cni_call *call, stru
     return code;
 }
 
+static uint8_t protocol_number(const char *name)
+{
+    return strcmp(name, "udp") == 0   ? IPPROTO_UDP
+           : strcmp(name, "tcp") == 0 ? IPPROTO_TCP
+                                      : IPPROTO_SCTP;
+}
+
 void ports_forget(const struct cni_call *call, const struct kube_ip ips[2])
 {
     size_t n;
@@ -173,8 +181,8 @@ void ports_forget(const struct cni_call *call, const struct kube_ip ips[2])
                                   .n_targets = 1};
         const struct proxy_flows flows = {.all = &flow, .n = 1};
 
-        if (call->has_subnet[is_six] && strcmp(port->protocol, "udp") == 0 &&
-            conntrack_clean(&flows, &n) != 0) {
+        if (call->has_subnet[is_six] &&
+            conntrack_clean(&flows, protocol_number(port->protocol), &n) != 0) {
             return; /* what the kernel remembers ends when the clients pause */
         }
     }

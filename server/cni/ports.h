@@ -19,7 +19,8 @@ ports_apply(const struct cni_records *r, const struct cni_call *call, struct cni
 KVS_MUST_USE int
 ports_restore(const struct cni_records *r, const struct cni_call *call, struct cni_fault *fault);
 
-/* Has the kernel forget where UDP clients of the pod's ports were sent before. */
+/* Has the kernel forget where UDP clients and unanswered connections of the pod's ports were sent
+ * before. */
 void ports_forget(const struct cni_call *call, const struct kube_ip ips[2]);
 
 #endif

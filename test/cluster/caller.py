@@ -62,13 +62,15 @@ class Caller:
             self._pending = [*filter(threading.Thread.is_alive, self._pending), thread]
 
     def _call(self, turn: int) -> None:
-        began, fault, addresses = time.monotonic(), "no address accepts a connection", self._addresses()
+        began, fault, addresses = time.monotonic(), "no address", self._addresses()
         for n in range(len(addresses)):
             address = addresses[(turn + n) % len(addresses)]
-            with contextlib.suppress(OSError):
+            try:
                 fault = fetch(socket.create_connection((address, 80), CONNECT_S))
                 fault = fault and f"{fault} from {address}"
                 break
+            except OSError as error:
+                fault = f"no connection from any address; the last was {address}: {error!r}"
         self._calls.append(Call(began, time.monotonic(), fault))
 
     def stop(self) -> None:

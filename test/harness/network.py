@@ -156,13 +156,16 @@ class Answers:
         connection.close()
 
 
-def ask(place: Namespace | None, address: str, port: int, udp: bool = False, timeout_s: float = 1.0) -> list[str] | str:
+def ask(place: Namespace | None, address: str, port: int, udp: bool = False, timeout_s: float = 1.0,
+        from_port: int = 0) -> list[str] | str:
     """[who answers, whom it saw], or why not: "refused", "silence". `place` None: from here."""
     with place.inside() if place else contextlib.nullcontext():
         s = socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET,
                           socket.SOCK_DGRAM if udp else socket.SOCK_STREAM)
     with s:
         s.settimeout(timeout_s)
+        if from_port:
+            s.bind(("", from_port))
         try:
             s.connect((address, port))
             if udp:

@@ -162,7 +162,7 @@ def run_cases(make: Callable[[argparse.Namespace], Any], script: dict[str, Any])
     suite.add_argument("--plugin")
     suite.add_argument("--manager")
     options = suite.parse(cases_in(script))
-    skip_if_lacking(network.missing("nft"), network.missing_plugins())
+    skip_if_lacking(network.missing("nft", "conntrack"), network.missing_plugins())
     network.run_apart()
     world = make(options)
     try:

@@ -2,6 +2,7 @@
 
 #include <ifaddrs.h>
 #include <libmnl/libmnl.h>
+#include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
 #include <netinet/in.h>
@@ -21,11 +22,23 @@ struct tuple {
     uint8_t protocol;
 };
 
+/* A conntrack entry: its original and reply tuples. */
+struct entry {
+    const struct nlattr *original;
+    struct tuple sent;
+    struct tuple answered;
+    uint32_t status; /* IPS_* */
+};
+
 /* A dump of the conntrack table. Stale entries are collected first, because the table should not
  * change during a dump. */
 struct walk {
+    bool (*is_stale)(const struct walk *w, const struct entry *e);
     const struct proxy_flows *flows;
+    uint8_t protocol;
     struct ifaddrs *here;
+    const struct kube_ip_range *ranges;
+    size_t n_ranges;
     struct buf stale; /* their raw CTA_TUPLE_ORIG attributes, concatenated */
 };
 
@@ -93,18 +106,13 @@ static bool walk_is_here(const struct walk *w, const struct kube_ip *ip)
     return false;
 }
 
-/* A conntrack entry: its original and reply tuples. */
-struct entry {
-    const struct nlattr *original;
-    struct tuple sent;
-    struct tuple answered;
-};
-
 static int entry_read(const struct nlattr *a, void *ctx)
 {
     struct entry *e = ctx;
 
-    if (mnl_attr_get_type(a) == CTA_TUPLE_ORIG) {
+    if (mnl_attr_get_type(a) == CTA_STATUS) {
+        e->status = ntohl(mnl_attr_get_u32(a));
+    } else if (mnl_attr_get_type(a) == CTA_TUPLE_ORIG) {
         e->original = a;
         return mnl_attr_parse_nested(a, tuple_read, &e->sent);
     }
@@ -119,10 +127,7 @@ static int walk_entry(const struct nlmsghdr *message, void *ctx)
     struct entry e = {0};
 
     if (mnl_attr_parse(message, sizeof(struct nfgenmsg), entry_read, &e) == MNL_CB_OK &&
-        e.original != NULL && e.sent.protocol == IPPROTO_UDP &&
-        proxy_flows_is_stale(
-            w->flows, &e.sent.to, e.sent.to_port, walk_is_here(w, &e.sent.to),
-            &(struct proxy_target){.ip = e.answered.from, .port = e.answered.from_port})) {
+        e.original != NULL && w->is_stale(w, &e)) {
         buf_append(&w->stale, e.original, attribute_size(e.original));
     }
     return MNL_CB_OK;
@@ -180,27 +185,62 @@ static size_t socket_forget(struct mnl_socket *s, const struct buf *stale, char 
     return n;
 }
 
-int conntrack_clean(const struct proxy_flows *flows, size_t *ret_n)
+static int walk_run(struct walk *w, size_t *ret_n)
 {
-    struct walk w = {.flows = flows};
     struct mnl_socket *s = mnl_socket_open(NETLINK_NETFILTER);
     char *answer = kvs_malloc(ANSWER_BYTES);
     int err = s == NULL || mnl_socket_bind(s, 0, MNL_SOCKET_AUTOPID) < 0 ? KVS_E_UNAVAILABLE : 0;
 
-    if (err == 0 && getifaddrs(&w.here) != 0) {
-        w.here = NULL;
-    }
     if (err == 0) {
-        err = socket_walk(s, &w, answer);
+        err = socket_walk(s, w, answer);
     }
-    *ret_n = err == 0 ? socket_forget(s, &w.stale, answer) : 0;
-    if (w.here != NULL) {
-        freeifaddrs(w.here);
-    }
-    buf_fini(&w.stale);
+    *ret_n = err == 0 ? socket_forget(s, &w->stale, answer) : 0;
+    buf_fini(&w->stale);
     kvs_free(answer);
     if (s != NULL) {
         (void)mnl_socket_close(s);
     }
     return err;
+}
+
+static bool misses_its_flow(const struct walk *w, const struct entry *e)
+{
+    return e->sent.protocol == w->protocol &&
+           (w->protocol == IPPROTO_UDP || (e->status & IPS_SEEN_REPLY) == 0) &&
+           proxy_flows_is_stale(
+               w->flows, &e->sent.to, e->sent.to_port, walk_is_here(w, &e->sent.to),
+               &(struct proxy_target){.ip = e->answered.from, .port = e->answered.from_port});
+}
+
+int conntrack_clean(const struct proxy_flows *flows, uint8_t protocol, size_t *ret_n)
+{
+    struct walk w = {.is_stale = misses_its_flow, .flows = flows, .protocol = protocol};
+    int err;
+
+    if (getifaddrs(&w.here) != 0) {
+        w.here = NULL;
+    }
+    err = walk_run(&w, ret_n);
+    if (w.here != NULL) {
+        freeifaddrs(w.here);
+    }
+    return err;
+}
+
+static bool leads_into_ranges(const struct walk *w, const struct entry *e)
+{
+    for (size_t i = 0; i < w->n_ranges && (e->status & IPS_DST_NAT) != 0; i++) {
+        if (kube_ip_range_has(&w->ranges[i], &e->answered.from)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int conntrack_clean_ranges(const struct kube_ip_range *ranges, size_t n_ranges)
+{
+    struct walk w = {.is_stale = leads_into_ranges, .ranges = ranges, .n_ranges = n_ranges};
+    size_t n;
+
+    return n_ranges == 0 ? 0 : walk_run(&w, &n);
 }

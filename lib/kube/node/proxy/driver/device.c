@@ -57,6 +57,7 @@ int device_remove(struct device *d)
 
 struct listing {
     unsigned index;
+    bool has_prefixes;
     struct buf *to;
 };
 
@@ -82,18 +83,30 @@ static int listed_address(const struct nlmsghdr *message, void *ctx)
     }
     if (head->ifa_index == l->index && head->ifa_scope != RT_SCOPE_LINK &&
         mnl_attr_parse(message, sizeof *head, listed_attribute, &ip) == MNL_CB_OK) {
-        buf_append(l->to, &ip, sizeof ip);
+        const struct kube_ip_range range = {ip, head->ifa_prefixlen};
+
+        buf_append(l->to, &range, l->has_prefixes ? sizeof range : sizeof range.ip);
     }
     return MNL_CB_OK;
 }
 
-int device_list(struct device *d, bool is_six, struct buf *to)
+static int addresses_list(struct device *d, bool is_six, struct listing *l)
 {
     const struct ifaddrmsg head = {.ifa_family = is_six ? AF_INET6 : AF_INET};
     char room[NETLINK_MESSAGE_BYTES];
     struct nlmsghdr *message =
         netlink_message(&d->netlink, room, RTM_GETADDR, NLM_F_DUMP, &head, sizeof head);
-    return netlink_ask(&d->netlink, message, listed_address, &(struct listing){d->index, to});
+    return netlink_ask(&d->netlink, message, listed_address, l);
+}
+
+int device_list(struct device *d, bool is_six, struct buf *to)
+{
+    return addresses_list(d, is_six, &(struct listing){d->index, false, to});
+}
+
+int device_list_subnets(struct device *d, bool is_six, struct buf *to)
+{
+    return addresses_list(d, is_six, &(struct listing){d->index, true, to});
 }
 
 static int address_change(struct device *d, const struct kube_ip *ip, uint16_t type, unsigned flags)

@@ -24,6 +24,8 @@ int device_remove(struct device *d);
 
 /* Appends the addresses of one family (struct kube_ip). */
 KVS_MUST_USE int device_list(struct device *d, bool is_six, struct buf *to);
+/* The same with the lengths of their prefixes (struct kube_ip_range). */
+KVS_MUST_USE int device_list_subnets(struct device *d, bool is_six, struct buf *to);
 KVS_MUST_USE int device_add(struct device *d, const struct kube_ip *ip);
 KVS_MUST_USE int device_drop(struct device *d, const struct kube_ip *ip);
 

@@ -1,5 +1,6 @@
 #include "kube/node/proxy/driver/driver.h"
 
+#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -40,7 +41,7 @@ static void job_run(struct proxy_errand *errand)
     job->took_ns = clock_ns(clock_system()) - began_ns;
     job->n_forgotten = 0;
     if (job->status == 0 && job->flows->n > 0 && !job->looks) {
-        job->flows_status = conntrack_clean(job->flows, &job->n_forgotten);
+        job->flows_status = conntrack_clean(job->flows, IPPROTO_UDP, &job->n_forgotten);
     }
     for (size_t i = 0; job->is_first && job->status == 0 && i < ARRAY_LEN(driver_modes); i++) {
         driver_modes[i]->clean(job->ops->mode); /* the node may have used another mode before */
@@ -605,9 +606,10 @@ void proxy_driver_clean_services(void)
 
 int proxy_driver_clean(struct kvs_error *error)
 {
-    int err = proxy_network_clean(error);
+    int err;
 
-    proxy_driver_clean_services();
+    proxy_driver_clean_services(); /* first, so that nothing more is redirected to pods */
+    err = proxy_network_clean(error);
     proxy_policies_clean();
     return err;
 }

@@ -34,8 +34,8 @@ KVS_MUST_USE int proxy_network_open(const struct proxy_network_options *options,
 /* Call after the worker has ended, or before the loop runs. NULL is allowed. */
 void proxy_network_close(struct proxy_network *n);
 
-/* Removes the routes, rules and devices, also those of keelson-cni. Blocking. KVS_E_UNAVAILABLE,
- * KVS_E_INTERNAL, with a message in `error`. */
+/* Removes the routes, rules and devices, also those of keelson-cni, and the conntrack entries that
+ * lead to pods. Blocking. KVS_E_UNAVAILABLE, KVS_E_INTERNAL, with a message in `error`. */
 KVS_MUST_USE int proxy_network_clean(struct kvs_error *error);
 
 #endif

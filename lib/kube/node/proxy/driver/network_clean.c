@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "kube/node/proxy/driver/conntrack.h"
 #include "kube/node/proxy/driver/device.h"
 #include "kube/node/proxy/driver/forward.h"
 #include "kube/node/proxy/driver/network.h"
@@ -65,11 +66,19 @@ static int link_remove(struct device *d, const struct link *link)
     return why == ENODEV ? 0 : why;
 }
 
-static int
-bridge_remove(struct device *d, const struct link *bridge, const struct link *all, size_t n)
+static int bridge_remove(struct device *d,
+                         const struct link *bridge,
+                         const struct link *all,
+                         size_t n,
+                         struct buf *pod_ranges)
 {
     int why = 0;
 
+    d->index = bridge->index;
+    for (int six = 0; six < 2 && why == 0; six++) {
+        why = device_list_subnets(d, six != 0, pod_ranges);
+        why = why == EOPNOTSUPP ? 0 : why;
+    }
     for (size_t i = 0; i < n && why == 0; i++) {
         if (all[i].master == bridge->index && strncmp(all[i].name, "veth", 4) == 0) {
             why = link_remove(d, &all[i]);
@@ -79,8 +88,8 @@ bridge_remove(struct device *d, const struct link *bridge, const struct link *al
 }
 
 /* Other network add-ons have a cni0 too. It is ours if keelson-cni made it, or if kube-proxy has
- * configured the plugins (`is_configured`). */
-static int bridges_remove(bool is_configured)
+ * configured the plugins (`is_configured`). Their subnets are appended to `pod_ranges`. */
+static int bridges_remove(bool is_configured, struct buf *pod_ranges)
 {
     const struct ifinfomsg head = {.ifi_family = AF_UNSPEC};
     char room[NETLINK_MESSAGE_BYTES];
@@ -99,7 +108,7 @@ static int bridges_remove(bool is_configured)
     for (size_t i = 0, n = links.len / sizeof *all; i < n && why == 0; i++) {
         if (all[i].is_bridge &&
             (all[i].has_our_mac || (is_configured && strcmp(all[i].name, "cni0") == 0))) {
-            why = bridge_remove(&d, &all[i], all, n);
+            why = bridge_remove(&d, &all[i], all, n, pod_ranges);
         }
     }
     device_close(&d);
@@ -113,7 +122,8 @@ int proxy_network_clean(struct kvs_error *error)
                                          "ip6 host-ports", "ip loopback-guard"};
     bool is_there[ARRAY_LEN(tables)];
     char script[64];
-    int why;
+    BUF(pod_ranges);
+    int why = routes_destinations(&pod_ranges);
 
     for (size_t i = 0; i < ARRAY_LEN(tables); i++) {
         (void)snprintf(script, sizeof script, "list table %s", tables[i]);
@@ -123,8 +133,8 @@ int proxy_network_clean(struct kvs_error *error)
     if (routes_apply(NULL, 0, 0, error) != 0 || service_routes_apply(NULL, 0, 0, error) != 0) {
         return error->code;
     }
-    why = tunnel_remove(NULL);
-    why = why != 0 ? why : bridges_remove(is_there[0] || is_there[1]);
+    why = why != 0 ? why : tunnel_remove(NULL);
+    why = why != 0 ? why : bridges_remove(is_there[0] || is_there[1], &pod_ranges);
     if (why != 0) {
         error_set(error, KVS_E_UNAVAILABLE, "failed to remove the devices of the pod network: %s",
                   strerror(why));
@@ -132,6 +142,14 @@ int proxy_network_clean(struct kvs_error *error)
     for (size_t i = 0; i < ARRAY_LEN(tables) && error->code == 0; i++) {
         (void)snprintf(script, sizeof script, "delete table %s", tables[i]);
         error->code = is_there[i] ? nft_run(false, false, script, NULL, error) : 0;
+    }
+    /* Otherwise a client that repeats a port reaches the pod that has the address in the next
+     * cluster, or nobody. */
+    if (error->code == 0 &&
+        conntrack_clean_ranges((const void *)pod_ranges.data,
+                               pod_ranges.len / sizeof(struct kube_ip_range)) != 0) {
+        error_set(error, KVS_E_UNAVAILABLE,
+                  "the pod network is removed, but the conntrack entries of its pods are not");
     }
     return error->code;
 }

@@ -112,6 +112,15 @@ static int routes_list(struct netlink *s, unsigned char family, struct there *th
     return err == EOPNOTSUPP ? 0 : err;
 }
 
+/* `s` must be closed even after a failure. */
+static int routes_open(struct netlink *s, struct there *there)
+{
+    int why = netlink_open(s, NETLINK_ROUTE);
+
+    why = why != 0 ? why : routes_list(s, AF_INET, there);
+    return why != 0 ? why : routes_list(s, AF_INET6, there);
+}
+
 /* Records the first failure. */
 static void refused(const struct pod_route *route, int why, struct kvs_error *error)
 {
@@ -173,11 +182,9 @@ int routes_apply(const struct pod_route *routes,
 {
     struct netlink s;
     struct there there = {0};
-    int why = netlink_open(&s, NETLINK_ROUTE);
+    int why = routes_open(&s, &there);
 
     *error = (struct kvs_error){0};
-    why = why != 0 ? why : routes_list(&s, AF_INET, &there);
-    why = why != 0 ? why : routes_list(&s, AF_INET6, &there);
     if (why == 0) {
         routes_settle(&s, &there, routes, n_routes, tunnel, error);
     } else {
@@ -189,13 +196,27 @@ int routes_apply(const struct pod_route *routes,
     return error->code;
 }
 
+int routes_destinations(struct buf *to)
+{
+    struct netlink s;
+    struct there there = {0};
+    int why = routes_open(&s, &there);
+    const struct pod_route *all = (const void *)there.routes.data;
+
+    for (size_t i = 0; i < there.n; i++) {
+        buf_append(to, &all[i].to, sizeof all[i].to);
+    }
+    buf_fini(&there.routes);
+    netlink_close(&s);
+    return why;
+}
+
 void routes_block(void)
 {
     struct netlink s;
     struct there there = {0};
 
-    if (netlink_open(&s, NETLINK_ROUTE) == 0 && routes_list(&s, AF_INET, &there) == 0 &&
-        routes_list(&s, AF_INET6, &there) == 0) {
+    if (routes_open(&s, &there) == 0) {
         for (size_t i = 0; i < there.n; i++) {
             (void)routes_change(&s, (struct pod_route *)(void *)there.routes.data + i, ROUTE_BLOCK,
                                 0);

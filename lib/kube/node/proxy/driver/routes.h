@@ -3,6 +3,7 @@
 #ifndef KUBE_PROXY_ROUTES_H
 #define KUBE_PROXY_ROUTES_H
 
+#include "base/buf.h"
 #include "kube/node/proxy/pod_network.h"
 #include "kvstore/err.h"
 
@@ -15,6 +16,9 @@ int routes_apply(const struct pod_route *routes,
                  size_t n_routes,
                  unsigned tunnel,
                  struct kvs_error *error);
+
+/* Appends the destinations of our routes to `to`, as struct kube_ip_range. 0 or an errno. */
+KVS_MUST_USE int routes_destinations(struct buf *to);
 
 /* Makes the destinations of our routes unreachable, until the next routes_apply. */
 void routes_block(void);
