@@ -231,7 +231,10 @@ static void an_unfinished_rotation_is_named(void)
     EXPECT(command_run(S1, "certs rotate-ca", (struct fault){USE_STEP, 0, true}).was_struck);
     command_settle();
     (void)command_refuses(S2, "status", "$ keelson certs rotate-ca");
+    machine_add_release(S1, "next", "");
+    EXPECT(strstr(command_must(S1, "upgrade --cluster --dry-run /opt/next.tar"), "waits") != NULL);
     (void)command_must(S2, "certs rotate-ca");
+    EXPECT(strstr(command_must(S1, "upgrade --cluster --dry-run /opt/next.tar"), "waits") == NULL);
     (void)command_must(S3, "keys rotate");
     scene_expect_whole(ALL_FOUR);
 }

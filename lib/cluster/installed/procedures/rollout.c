@@ -15,6 +15,7 @@
 #include "cluster/installed/machine/signature.h"
 #include "cluster/installed/machine/standing.h"
 #include "cluster/installed/procedures/report.h"
+#include "cluster/installed/procedures/rotation.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/address_text.h"
 #include "cluster/script/deadline.h"
@@ -90,6 +91,18 @@ static bool check_machine(yyjson_mut_val *node, const char *architecture)
                 architecture_of(node));
 }
 
+/* The command that replaces keys holds its machine's lock, which the upgrade needs too. */
+static void announce_rotation(const struct host *h)
+{
+    yyjson_mut_val *findings = jsonf("[]");
+
+    rotation_diagnose(h, findings);
+    if (!kube_json_is_empty(findings)) {
+        (void)printf("A replacement of keys has not finished. If its command is still running on a "
+                     "server, the upgrade of that server waits for its end.\n");
+    }
+}
+
 static bool find_machines(struct task *t, struct api *api)
 {
     yyjson_mut_val *nodes = api_get_items(api, "/api/v1/nodes");
@@ -117,6 +130,7 @@ static bool find_machines(struct task *t, struct api *api)
     if (ok && yyjson_mut_arr_size(r->machines) > 0) {
         (void)printf("The other machines follow in this order: %s.\n",
                      text_joined(r->machines, ", "));
+        announce_rotation(h);
     }
     return ok;
 }
