@@ -258,6 +258,31 @@ static void damaged_state_is_named_and_unknown_keys_are_kept(void)
     scene_expect_whole(0);
 }
 
+static void the_record_of_a_migration_is_checked_and_unknown_keys_are_kept(void)
+{
+    static const char path[] = HOST_DATA "/migration.json";
+    yyjson_mut_val *record;
+
+    scene_enter("one");
+    scene_make_old_cluster();
+    (void)command_must(S1, "migrate --yes");
+    record = json_parse(view_str(machine_read(S1, path)));
+    json_set(record, "steps", jsonf("\"cleared\""));
+    machine_write(S1, path, json_text(record));
+    (void)command_refuses(S1, "migrate --undo --yes", "steps has a value of the wrong type");
+    json_set(record, "steps", jsonf("[\"confirmed\",\"cleared\"]"));
+    json_set(record, "format", jsonf("2"));
+    machine_write(S1, path, json_text(record));
+    (void)command_refuses(S1, "migrate --undo --yes", "from a later release");
+    json_set(record, "format", jsonf("1"));
+    json_set(record, "fromLaterRelease", jsonf("[1]"));
+    machine_write(S1, path, json_text(record));
+    for (int step = 1; strstr(machine_read(S1, path), "undoing") == NULL; step++) {
+        EXPECT(command_run(S1, "migrate --undo --yes", (struct fault){step, 0, true}).was_struck);
+    }
+    EXPECT(strstr(machine_read(S1, path), "\"fromLaterRelease\":[1]") != NULL);
+}
+
 #define CASE(name)                                                                                 \
     {                                                                                              \
 #name, name                                                                                \
@@ -283,6 +308,7 @@ void test_cases(const char *only)
         CASE(recover_needs_a_lost_quorum),
         CASE(an_unfinished_rotation_is_named),
         CASE(damaged_state_is_named_and_unknown_keys_are_kept),
+        CASE(the_record_of_a_migration_is_checked_and_unknown_keys_are_kept),
     };
     size_t n = 0;
 

@@ -16,6 +16,7 @@
 #include "cluster/installed/machine/address.h"
 #include "cluster/installed/procedures/progress.h"
 #include "cluster/installed/state/keys.h"
+#include "cluster/migrate/origin.h"
 #include "cluster/script/api_wire.h"
 #include "cluster/script/files.h"
 #include "world.h"
@@ -513,24 +514,27 @@ void __wrap_doctor_check_traffic(void *doctor)
 }
 
 /* A server of kubeadm, whose etcd is the snapshot /old/etcd. test/cluster reads real files. */
-yyjson_mut_val *__wrap_origin_read(const char *root)
+struct origin *__wrap_origin_read(const char *root)
 {
-    yyjson_mut_val *origin = jsonf(
-        "{\"format\":1,\"kind\":\"kubeadm\",\"unit\":\"kubelet.service\",\"controlPlane\":true,"
-        "\"store\":\"/old/etcd\",\"nodes\":[\"s1\"],\"settings\":{},\"machine\":{}}");
+    struct origin *origin = origin_blank();
 
     (void)root;
-    json_set(origin, "keys", json_parse(files_read("/old/keys.json")));
+    origin->kind = "kubeadm";
+    origin->unit = "kubelet.service";
+    origin->is_server = true;
+    origin->store = "/old/etcd";
+    json_push(origin->nodes, "s1");
+    origin->keys = json_parse(files_read("/old/keys.json"));
     return origin;
 }
 
-bool __wrap_old_cluster_examine(yyjson_mut_val *origin)
+bool __wrap_old_cluster_examine(struct origin *origin)
 {
     (void)origin;
     return true;
 }
 
-struct api *__wrap_old_cluster_open(yyjson_mut_val *origin, const char *contact)
+struct api *__wrap_old_cluster_open(struct origin *origin, const char *contact)
 {
     (void)origin;
     (void)contact;
@@ -538,7 +542,7 @@ struct api *__wrap_old_cluster_open(yyjson_mut_val *origin, const char *contact)
 }
 
 /* The model has no pods, images or packets to measure. */
-bool __wrap_baseline_take(yyjson_mut_val *origin, struct api *api, const char *node, bool is_first)
+bool __wrap_baseline_take(struct origin *origin, struct api *api, const char *node, bool is_first)
 {
     (void)origin;
     (void)api;

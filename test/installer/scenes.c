@@ -58,6 +58,16 @@ void scene_enter(const char *name)
     world_restore(name);
 }
 
+void scene_make_old_cluster(void)
+{
+    const char *keys = machine_read(S1, HOST_KEYS);
+    const char *data = json_text(api_model_serving(S1));
+
+    machine_replace(S1);
+    machine_write(S1, "/old/keys.json", keys);
+    machine_write(S1, "/old/etcd", data);
+}
+
 bool scene_has_api(void)
 {
     return api_model_serving(S1) != NULL || api_model_serving(S2) != NULL ||

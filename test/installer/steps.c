@@ -145,12 +145,7 @@ static void expect_new_keys(void)
 
 static const char *prepare_migrate(void)
 {
-    const char *keys = machine_read(S1, HOST_KEYS);
-    const char *data = json_text(api_model_serving(S1));
-
-    machine_replace(S1);
-    machine_write(S1, "/old/keys.json", keys);
-    machine_write(S1, "/old/etcd", data);
+    scene_make_old_cluster();
     return "migrate --yes";
 }
 

@@ -161,6 +161,8 @@ yyjson_mut_val *wire_receive(int socket); /* NULL at the end */
 void scene_enter(const char *name);
 const char *scene_join_command(enum machine_id through, bool for_server);
 void scene_write_policy(enum machine_id m, const char *level);
+/* Turns S1 into a server of kubeadm that has the same keys and objects. */
+void scene_make_old_cluster(void);
 /* Whether any API server answers. */
 bool scene_has_api(void);
 /* That exactly these machines are healthy members, and that no procedure has left a trace. */

@@ -24,7 +24,7 @@ static const char *count_facts(yyjson_mut_val *baseline, const struct fact_kind 
     return textf("%s: %zu", kind->title, yyjson_mut_arr_size(kube_json_get(baseline, kind->key)));
 }
 
-bool baseline_take(yyjson_mut_val *origin, struct api *api, const char *node, bool is_first)
+bool baseline_take(struct origin *origin, struct api *api, const char *node, bool is_first)
 {
     struct observer o = {origin, jsonf("{}"),         api, old_runtime_socket(origin),
                          node,   .is_first = is_first};
@@ -37,7 +37,7 @@ bool baseline_take(yyjson_mut_val *origin, struct api *api, const char *node, bo
     ITEMS_EACH(pod, o.pods) {
         (void)(facts_is_own_pod(&o, pod) && yyjson_mut_arr_append(own, json_copy(pod.json)));
     }
-    json_set(origin, "pods", pod_stop_plan(own));
+    origin->pods = pod_stop_plan(own);
     if (!old_runtime_start(origin)) {
         return false;
     }
@@ -48,7 +48,7 @@ bool baseline_take(yyjson_mut_val *origin, struct api *api, const char *node, bo
         json_push(counts, count_facts(o.baseline, kinds[i]));
     }
     json_set(o.baseline, "wholeCluster", yyjson_mut_bool(json_doc(), is_first));
-    json_set(origin, "baseline", o.baseline);
+    origin->baseline = o.baseline;
     return printf("This works now: %s.\n", text_joined(counts, "; ")) > 0;
 }
 
@@ -110,15 +110,15 @@ static void print_sentences(const char *label, yyjson_mut_val *list)
     }
 }
 
-static struct observer observer_of(yyjson_mut_val *origin)
+static struct observer observer_of(struct origin *origin)
 {
-    yyjson_mut_val *baseline = json_find(origin, "baseline");
+    yyjson_mut_val *baseline = origin->baseline;
 
     return (struct observer){origin, baseline,
                              .is_first = kube_json_get_bool(baseline, "wholeCluster")};
 }
 
-bool baseline_check_copy(yyjson_mut_val *origin)
+bool baseline_check_copy(struct origin *origin)
 {
     struct comparison_round r = {observer_of(origin), .kind = &facts_objects};
     yyjson_mut_val *lost = json_find(compare_kind(&r, NULL), "lost");
@@ -150,7 +150,7 @@ static yyjson_mut_val *find_unmigrated(struct observer o, const struct host *h)
 }
 
 enum baseline_result
-baseline_check(yyjson_mut_val *origin, const struct host *h, uint64_t wait_ms, bool insists)
+baseline_check(struct origin *origin, const struct host *h, uint64_t wait_ms, bool insists)
 {
     struct comparison_round r = {observer_of(origin), .host = h};
     yyjson_mut_val *unmigrated = insists ? NULL : find_unmigrated(r.observer, h);

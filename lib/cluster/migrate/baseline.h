@@ -6,19 +6,20 @@
 #define CLUSTER_MIGRATE_BASELINE_H
 
 #include "cluster/installed/state/state.h"
+#include "cluster/migrate/origin.h"
 #include "cluster/script/api.h"
 
 /* `node` is this machine's name. Also sets `pods` in the origin, for pod_stop_all. */
-bool baseline_take(yyjson_mut_val *origin, struct api *api, const char *node, bool is_first);
+bool baseline_take(struct origin *origin, struct api *api, const char *node, bool is_first);
 
 /* Whether the API server on this machine has the objects. No controller may have run yet. */
-bool baseline_check_copy(yyjson_mut_val *origin);
+bool baseline_check_copy(struct origin *origin);
 
 enum baseline_result { BASELINE_LOST, BASELINE_INCOMPLETE, BASELINE_WHOLE };
 
 /* Prints each difference. Waits up to `wait_ms` for what may still come. While other machines are
  * not migrated, it leaves out what depends on them, unless it `insists`. */
 enum baseline_result
-baseline_check(yyjson_mut_val *origin, const struct host *h, uint64_t wait_ms, bool insists);
+baseline_check(struct origin *origin, const struct host *h, uint64_t wait_ms, bool insists);
 
 #endif

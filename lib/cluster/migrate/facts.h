@@ -3,13 +3,14 @@
 #ifndef CLUSTER_MIGRATE_FACTS_H
 #define CLUSTER_MIGRATE_FACTS_H
 
+#include "cluster/migrate/origin.h"
 #include "cluster/script/api.h"
 #include "kube/object/json/fields.h"
 #include "kube/object/cache/keymap.h"
 
 /* One look at the cluster, from this machine. */
 struct observer {
-    yyjson_mut_val *origin;
+    struct origin *origin;
     yyjson_mut_val *baseline;
     struct api *api;
     const char *socket; /* of the runtime */

@@ -175,7 +175,7 @@ const struct fact_kind facts_addresses = {
 static bool record_names(struct observer *o, yyjson_mut_val *facts)
 {
     struct corev1_service_items services = {.json = api_get_items(o->api, "/api/v1/services")};
-    const char *domain = json_str(o->origin, "settings.clusterDomain");
+    const char *domain = json_str(o->origin->settings, "clusterDomain");
     yyjson_mut_val *tried = jsonf("[]");
     const char *server = "";
 

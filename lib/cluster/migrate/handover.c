@@ -54,18 +54,18 @@ static bool end_commands(yyjson_mut_val *commands)
     return true;
 }
 
-static const char *block_path(yyjson_mut_val *origin)
+static const char *block_path(struct origin *origin)
 {
-    return textf(HOST_UNITS "/%s.d/keelson-migrated.conf", json_str(origin, "unit"));
+    return textf(HOST_UNITS "/%s.d/keelson-migrated.conf", origin->unit);
 }
 
-bool handover_has_begun(yyjson_mut_val *origin)
+bool handover_has_begun(struct origin *origin)
 {
     return files_exists(block_path(origin));
 }
 
 /* A condition, because an upgrade of the old package may enable and start its unit again. */
-bool handover_stop(yyjson_mut_val *origin)
+bool handover_stop(struct origin *origin)
 {
     const char *block =
         textf("# keelson migrate --undo removes this file.\n[Unit]\nConditionPathExists=!%s\n",
@@ -73,11 +73,10 @@ bool handover_stop(yyjson_mut_val *origin)
 
     return files_write(block_path(origin), view_str(block), 0644) &&
            run_checked(ARGS("systemctl", "daemon-reload")) &&
-           run_checked(ARGS("systemctl", "stop", json_str(origin, "unit"))) &&
-           end_commands(json_find(origin, "commands"));
+           run_checked(ARGS("systemctl", "stop", origin->unit)) && end_commands(origin->commands);
 }
 
-bool handover_resume(yyjson_mut_val *origin)
+bool handover_resume(struct origin *origin)
 {
     old_runtime_stop();
     if (!files_remove(HOST_OLD_IMAGES) || !files_remove(block_path(origin))) {
@@ -86,14 +85,13 @@ bool handover_resume(yyjson_mut_val *origin)
     (void)rmdir(files_parent(block_path(origin)));
     /* k3s is not ready until most of its servers are back. */
     return run_checked(ARGS("systemctl", "daemon-reload")) &&
-           run_checked(ARGS("systemctl", "start", "--no-block", json_str(origin, "unit")));
+           run_checked(ARGS("systemctl", "start", "--no-block", origin->unit));
 }
 
-bool handover_stop_pods(yyjson_mut_val *origin)
+bool handover_stop_pods(struct origin *origin)
 {
     return !teardown_has_pods() ||
-           (old_runtime_start(origin) &&
-            pod_stop_all(old_runtime_socket(origin), json_find(origin, "pods"))) ||
+           (old_runtime_start(origin) && pod_stop_all(old_runtime_socket(origin), origin->pods)) ||
            origin_may_skip(origin, "pods", "that, and signals all remaining pods at once");
 }
 
@@ -152,9 +150,9 @@ static void remove_namespaces(void)
     }
 }
 
-bool handover_clear(yyjson_mut_val *origin, const struct host *h)
+bool handover_clear(struct origin *origin, const struct host *h)
 {
-    const char *bin = textf("%s/data/current/bin", json_str(origin, "dataDir"));
+    const char *bin = textf("%s/data/current/bin", origin->data_dir);
 
     if (!origin_is_k3s(origin)) {
         return true;
@@ -162,7 +160,7 @@ bool handover_clear(yyjson_mut_val *origin, const struct host *h)
     /* k3s brings ip and iptables along, for machines that lack them. */
     (void)setenv("PATH", textf("%s:%s:%s/aux", getenv("PATH"), bin, bin), 1);
     old_runtime_stop();
-    if (!teardown_end_pods() || !teardown_end_service(json_str(origin, "unit"), "/run/k3s")) {
+    if (!teardown_end_pods() || !teardown_end_service(origin->unit, "/run/k3s")) {
         return false;
     }
     remove_namespaces();

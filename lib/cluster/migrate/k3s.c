@@ -19,8 +19,7 @@ static const char *all(const struct k3s *k, const char *name, const char *otherw
 
 static yyjson_mut_val *cluster_flags(const struct k3s *k, enum component_id id)
 {
-    return json_object(json_object(json_find(k->origin, "settings"), "components"),
-                       components[id].name);
+    return json_object(json_object(k->origin->settings, "components"), components[id].name);
 }
 
 static bool read_network(const struct k3s *k)
@@ -33,12 +32,12 @@ static bool read_network(const struct k3s *k)
     bool is_six = address_is_six(all(k, "node-ip", ""));
     const char *dns = all(k, "cluster-dns", "");
 
-    origin_set(k->origin, "settings", "podNetwork", mode);
-    origin_set(k->origin, "settings", "podCIDR",
+    origin_set(k->origin->settings, "podNetwork", mode);
+    origin_set(k->origin->settings, "podCIDR",
                all(k, "cluster-cidr", is_six ? "fd00:42::/56" : "10.42.0.0/16"));
-    origin_set(k->origin, "settings", "serviceCIDR",
+    origin_set(k->origin->settings, "serviceCIDR",
                all(k, "service-cidr", is_six ? "fd00:43::/112" : "10.43.0.0/16"));
-    origin_set(k->origin, "settings", "clusterDomain", one(k, "cluster-domain", PLAN_DOMAIN));
+    origin_set(k->origin->settings, "clusterDomain", one(k, "cluster-domain", PLAN_DOMAIN));
     if (*dns != '\0') {
         json_set_str(cluster_flags(k, COMPONENT_KUBELET), "cluster-dns", dns);
     }
@@ -93,20 +92,20 @@ static void read_store(const struct k3s *k)
     const char *etcd = textf("%s/server/db/etcd", k->data);
     bool has_etcd = k3s_has(k, textf("%s/member", etcd));
 
-    json_set_str(k->origin, "store", has_etcd ? etcd : textf("%s/server/db/state.db", k->data));
-    origin_set(k->origin, "api", "kubeconfig", textf("%s/server/cred/admin.kubeconfig", k->data));
+    k->origin->store = has_etcd ? etcd : textf("%s/server/db/state.db", k->data);
+    k->origin->api.kubeconfig = textf("%s/server/cred/admin.kubeconfig", k->data);
     if (has_etcd) {
-        origin_set(k->origin, "etcd", "endpoints", "https://127.0.0.1:2379");
-        origin_set(k->origin, "etcd", "cacert", textf("%s/server/tls/etcd/server-ca.crt", k->data));
-        origin_set(k->origin, "etcd", "cert", textf("%s/server/tls/etcd/client.crt", k->data));
-        origin_set(k->origin, "etcd", "key", textf("%s/server/tls/etcd/client.key", k->data));
+        k->origin->etcd.endpoints = "https://127.0.0.1:2379";
+        k->origin->etcd.ca_file = textf("%s/server/tls/etcd/server-ca.crt", k->data);
+        k->origin->etcd.cert_file = textf("%s/server/tls/etcd/client.crt", k->data);
+        k->origin->etcd.key_file = textf("%s/server/tls/etcd/client.key", k->data);
     }
 }
 
 static void read_snapshots(const struct k3s *k)
 {
     const char *kept = one(k, "etcd-snapshot-retention", "");
-    yyjson_mut_val *settings = json_find(k->origin, "settings");
+    yyjson_mut_val *settings = k->origin->settings;
 
     if (k3s_is_on(k, "etcd-disable-snapshots")) {
         json_set_str(json_object(settings, "backup"), "interval", "0");
@@ -174,7 +173,7 @@ static void meet_options(const struct k3s *k)
     }
 }
 
-bool k3s_read(yyjson_mut_val *origin)
+bool k3s_read(struct origin *origin)
 {
     struct k3s k = {.origin = origin};
 
@@ -182,10 +181,9 @@ bool k3s_read(yyjson_mut_val *origin)
         return false;
     }
     k.data = one(&k, "data-dir", "/var/lib/rancher/k3s");
-    json_set_str(origin, "dataDir", k.data);
+    origin->data_dir = k.data;
     meet_options(&k);
     k3s_read_folders(&k);
-    return k3s_read_registries(&k) &&
-           (!kube_json_get_bool(origin, "controlPlane") || read_server(&k)) &&
+    return k3s_read_registries(&k) && (!origin->is_server || read_server(&k)) &&
            (!origin_is_live(origin) || k3s_read_node(&k));
 }

@@ -7,7 +7,7 @@
 #include "cluster/script/files.h"
 
 struct k3s {
-    yyjson_mut_val *origin;
+    struct origin *origin;
     yyjson_mut_val *options; /* options.h */
     const char *data;        /* its folder */
 };
@@ -31,7 +31,7 @@ static inline void k3s_suggest(yyjson_mut_val *flags, const char *name, const ch
 }
 
 /* Sets `options` from its variables, its files and its command line. Also sets `unit`,
- * `controlPlane` and the proxy in the origin. */
+ * `is_server` and the proxy in the origin. */
 bool k3s_read_options(struct k3s *k);
 /* The flags in an option such as kubelet-arg. `own` has k3s' values, to which NAME+= and NAME-=
  * add; it may be NULL. */

@@ -139,8 +139,8 @@ static bool read_kubelet(const struct k3s *k)
         k3s_suggest(flags, "image-credential-provider-config", config);
         k3s_suggest(flags, "image-credential-provider-bin-dir", bin);
     }
-    origin_set(k->origin, "machine", "address", take_flag(flags, "node-ip", ""));
-    origin_set(k->origin, "machine", "name",
+    origin_set(k->origin->machine, "address", take_flag(flags, "node-ip", ""));
+    origin_set(k->origin->machine, "name",
                options_lower(take_flag(flags, "hostname-override", "")));
     return origin_take_static_pods(
                k->origin,
@@ -171,8 +171,8 @@ static void find_handlers(const struct k3s *k)
             const char *path = files_join(folders[j], handlers[i][1]);
 
             if (access(path, X_OK) == 0) {
-                json_set_str(json_object(json_object(k->origin, "machine"), "runtimeHandlers"),
-                             handlers[i][0], path);
+                json_set_str(json_object(k->origin->machine, "runtimeHandlers"), handlers[i][0],
+                             path);
                 break;
             }
         }
@@ -206,11 +206,11 @@ static bool read_runtime(const struct k3s *k)
 {
     const char *endpoint = options_last(k->options, "container-runtime-endpoint", "");
 
-    origin_set(k->origin, "machine", "runtimeEndpoint", endpoint);
+    origin_set(k->origin->machine, "runtimeEndpoint", endpoint);
     if (*endpoint != '\0') {
         return true;
     }
-    origin_set(k->origin, "machine", "defaultRuntime",
+    origin_set(k->origin->machine, "defaultRuntime",
                options_last(k->options, "default-runtime", ""));
     find_handlers(k);
     if (k3s_is_on(k, "nonroot-devices")) {
@@ -228,11 +228,11 @@ bool k3s_read_node(const struct k3s *k)
     const char *address =
         options_joined(k->options, "node-ip", json_str(yyjson_mut_arr_get_first(on_card), ""));
 
-    json_set_str(k->origin, "ca", textf("%s/agent/server-ca.crt", k->data));
-    json_set_str(k->origin, "nodeKubeconfig", textf("%s/agent/kubelet.kubeconfig", k->data));
-    origin_set(k->origin, "machine", "name",
+    k->origin->ca = textf("%s/agent/server-ca.crt", k->data);
+    k->origin->node_kubeconfig = textf("%s/agent/kubelet.kubeconfig", k->data);
+    origin_set(k->origin->machine, "name",
                options_lower(options_last(k->options, "node-name", "")));
-    origin_set(k->origin, "machine", "address", address);
+    origin_set(k->origin->machine, "address", address);
     origin_note(k->origin,
                 "It stops k3s on this machine, and copies its images. The pods restart "
                 "once, after their hooks and grace periods. Volumes stay where they are.");

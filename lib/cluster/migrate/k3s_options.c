@@ -4,7 +4,7 @@
 #include "cluster/plan/paths.h"
 #include "cluster/script/run.h"
 
-static const char *read_unit(yyjson_mut_val *origin)
+static const char *read_unit(struct origin *origin)
 {
     static const char *const units[] = {"k3s.service", "k3s-agent.service", "k3s-node.service"};
     const char *text;
@@ -22,7 +22,7 @@ static const char *read_unit(yyjson_mut_val *origin)
         (void)run_quietly(ARGS("systemctl", "is-active", units[i]), &text);
         if (options_match("active, activating", text) &&
             run_quietly(ARGS("systemctl", "cat", units[i]), &text)) {
-            json_set_str(origin, "unit", units[i]);
+            origin->unit = units[i];
             return text;
         }
     }
@@ -31,7 +31,7 @@ static const char *read_unit(yyjson_mut_val *origin)
 }
 
 /* K3S_NODE_NAME becomes the option node-name. */
-static void add_variables(yyjson_mut_val *origin, yyjson_mut_val *options, const char *line)
+static void add_variables(struct origin *origin, yyjson_mut_val *options, const char *line)
 {
     JSON_EACH(each, options_split(*line == '#' ? "" : line)) {
         const char *word = json_str(each, "");
@@ -45,7 +45,7 @@ static void add_variables(yyjson_mut_val *origin, yyjson_mut_val *options, const
             options_add(options, textf("%s%s", name + strlen("k3s-"), value));
         } else if (value != NULL && options_match("*http-proxy, *https-proxy, *no-proxy", name)) {
             name += options_match("containerd-*", name) ? strlen("containerd-") : 0;
-            origin_set(origin, "machine", textf("%.*sProxy", (int)strcspn(name, "-"), name),
+            origin_set(origin->machine, textf("%.*sProxy", (int)strcspn(name, "-"), name),
                        value + 1);
         } else if (value != NULL) {
             ledger_meet(origin, "variable", name,
@@ -54,9 +54,9 @@ static void add_variables(yyjson_mut_val *origin, yyjson_mut_val *options, const
     }
 }
 
-static yyjson_mut_val *read_variables(yyjson_mut_val *origin, const char *unit)
+static yyjson_mut_val *read_variables(struct origin *origin, const char *unit)
 {
-    const char *service = origin_is_live(origin) ? json_str(origin, "unit") : "k3s";
+    const char *service = origin_is_live(origin) ? origin->unit : "k3s";
     yyjson_mut_val *options = jsonf("{}");
 
     JSON_EACH(line, options_of_unit(unit, "Environment")) {
@@ -77,7 +77,7 @@ static yyjson_mut_val *read_variables(yyjson_mut_val *origin, const char *unit)
     return options;
 }
 
-static bool add_file(yyjson_mut_val *origin, yyjson_mut_val *options, const char *path)
+static bool add_file(struct origin *origin, yyjson_mut_val *options, const char *path)
 {
     yyjson_mut_val *mapping = origin_yaml(origin, path);
 
@@ -114,7 +114,7 @@ static void resolve_aliases(yyjson_mut_val *options)
 
 bool k3s_read_options(struct k3s *k)
 {
-    yyjson_mut_val *origin = k->origin;
+    struct origin *origin = k->origin;
     const char *unit = read_unit(origin);
     yyjson_mut_val *flags = jsonf("{}");
     yyjson_mut_val *options;
@@ -130,9 +130,7 @@ bool k3s_read_options(struct k3s *k)
     if (strchr(json_text(words), '$') != NULL) {
         return fail("the command line of k3s has variables; move those options to its config.yaml");
     }
-    json_set(
-        origin, "controlPlane",
-        yyjson_mut_bool(json_doc(), !yyjson_mut_equals_str(yyjson_mut_arr_get(words, 1), "agent")));
+    origin->is_server = !yyjson_mut_equals_str(yyjson_mut_arr_get(words, 1), "agent");
     options = read_variables(origin, unit);
     options_add_words(flags, words);
     path = options_last(flags, "config", options_last(flags, "c", "/etc/rancher/k3s/config.yaml"));

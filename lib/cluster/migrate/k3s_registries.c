@@ -117,7 +117,7 @@ bool k3s_read_registries(const struct k3s *k)
     take_mirrors(k, json_find(old, "mirrors"), registries);
     take_configs(k, json_find(old, "configs"), registries);
     if (!kube_json_is_empty(registries)) {
-        json_set(json_find(k->origin, "settings"), "registries", registries);
+        json_set(k->origin->settings, "registries", registries);
         origin_note(k->origin, "It gives all machines the registries.yaml of the first server.");
     }
     return old != NULL;

@@ -44,7 +44,7 @@ host_path(struct corev1_pod_spec pod, struct corev1_container c, const char *pat
 }
 
 static void
-meet_fields(yyjson_mut_val *origin, const char *pod, const char *prefix, yyjson_mut_val *object)
+meet_fields(struct origin *origin, const char *pod, const char *prefix, yyjson_mut_val *object)
 {
     JSON_EACH_KEY(key, object) {
         const char *field = textf("%s%s", prefix, json_str(key, ""));
@@ -54,7 +54,7 @@ meet_fields(yyjson_mut_val *origin, const char *pod, const char *prefix, yyjson_
 }
 
 /* The options of a static pod, with the machine's paths. NULL after an error. */
-static yyjson_mut_val *read_component(yyjson_mut_val *origin, enum component_id id)
+static yyjson_mut_val *read_component(struct origin *origin, enum component_id id)
 {
     const char *name = id == COMPONENT_STORE ? "etcd" : components[id].program;
     yyjson_mut_val *manifest = origin_yaml(origin, textf(MANIFESTS "/%s.yaml", name));
@@ -70,7 +70,7 @@ static yyjson_mut_val *read_component(yyjson_mut_val *origin, enum component_id 
         (kube_json_is_empty(options) && !fail(MANIFESTS "/%s.yaml has no flags", name))) {
         return NULL;
     }
-    json_set(json_object(origin, "commands"), name, words);
+    json_set(origin->commands, name, words);
     JSON_EACH_KEY(key, options) {
         JSON_EACH(value, yyjson_mut_obj_iter_get_val(key)) {
             (void)yyjson_mut_set_str(value, host_path(pod, c, json_str(value, "")));
@@ -84,19 +84,17 @@ static yyjson_mut_val *read_component(yyjson_mut_val *origin, enum component_id 
     return origin_take_flags(origin, id, options) ? options : NULL;
 }
 
-static void take_external_store(yyjson_mut_val *origin)
+static void take_external_store(struct origin *origin)
 {
-    static const char *const files[][2] = {
-        {"caFile", "etcd.cacert"}, {"certFile", "etcd.cert"}, {"keyFile", "etcd.key"}};
-    yyjson_mut_val *store = json_object(json_object(origin, "settings"), "store");
+    yyjson_mut_val *store = json_object(origin->settings, "store");
 
-    json_set(store, "endpoints", address_split(json_str(origin, "etcd.endpoints")));
-    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
-        json_set(store, files[i][0], json_find(origin, files[i][1]));
-    }
+    json_set(store, "endpoints", address_split(origin->etcd.endpoints));
+    origin_set(store, "caFile", origin->etcd.ca_file);
+    origin_set(store, "certFile", origin->etcd.cert_file);
+    origin_set(store, "keyFile", origin->etcd.key_file);
 }
 
-static bool read_store(yyjson_mut_val *origin)
+static bool read_store(struct origin *origin)
 {
     yyjson_mut_val *etcd;
 
@@ -105,11 +103,11 @@ static bool read_store(yyjson_mut_val *origin)
         return true;
     }
     etcd = read_component(origin, COMPONENT_STORE);
-    json_set_str(origin, "store", options_last(etcd, "data-dir", ""));
+    origin->store = options_last(etcd, "data-dir", "");
     return etcd != NULL;
 }
 
-static bool read_keys(yyjson_mut_val *origin, yyjson_mut_val *api)
+static bool read_keys(struct origin *origin, yyjson_mut_val *api)
 {
     const char *pki = files_parent(options_last(api, "tls-cert-file", OLD_PKI "/apiserver.crt"));
     const struct old_keys old = {
@@ -128,7 +126,7 @@ static yyjson_mut_val *cluster_of(yyjson_mut_val *kubeconfig)
     return json_find(yyjson_mut_arr_get_first(json_find(kubeconfig, "clusters")), "cluster");
 }
 
-static void read_addresses(yyjson_mut_val *origin, yyjson_mut_val *api)
+static void read_addresses(struct origin *origin, yyjson_mut_val *api)
 {
     yyjson_mut_val *admin = json_from_yaml(files_read(origin_path(origin, ADMIN)), NULL);
     const char *address = options_last(api, "advertise-address", "127.0.0.1");
@@ -139,22 +137,20 @@ static void read_addresses(yyjson_mut_val *origin, yyjson_mut_val *api)
     }
     if (view_cut_prefix(view_str(options_last(api, "service-account-issuer", "")),
                         "https://kubernetes.default.svc.", &rest)) {
-        origin_set(origin, "settings", "clusterDomain", text_of(rest));
+        origin_set(origin->settings, "clusterDomain", text_of(rest));
     }
-    origin_set(origin, "settings", "serviceCIDR",
-               options_last(api, "service-cluster-ip-range", ""));
-    origin_set(origin, "machine", "address", options_last(api, "advertise-address", ""));
-    origin_set(origin, "api", "kubeconfig", ADMIN);
-    origin_set(
-        origin, "api", "server",
-        textf("https://%s:%s", address_host(address), options_last(api, "secure-port", "6443")));
-    origin_set(origin, "etcd", "endpoints", options_last(api, "etcd-servers", ""));
-    origin_set(origin, "etcd", "cacert", options_last(api, "etcd-cafile", ""));
-    origin_set(origin, "etcd", "cert", options_last(api, "etcd-certfile", ""));
-    origin_set(origin, "etcd", "key", options_last(api, "etcd-keyfile", ""));
+    origin_set(origin->settings, "serviceCIDR", options_last(api, "service-cluster-ip-range", ""));
+    origin_set(origin->machine, "address", options_last(api, "advertise-address", ""));
+    origin->api.kubeconfig = ADMIN;
+    origin->api.server =
+        textf("https://%s:%s", address_host(address), options_last(api, "secure-port", "6443"));
+    origin->etcd.endpoints = options_last(api, "etcd-servers", "");
+    origin->etcd.ca_file = options_last(api, "etcd-cafile", "");
+    origin->etcd.cert_file = options_last(api, "etcd-certfile", "");
+    origin->etcd.key_file = options_last(api, "etcd-keyfile", "");
 }
 
-static bool read_server(yyjson_mut_val *origin)
+static bool read_server(struct origin *origin)
 {
     static const char *const unused[] = {"dns",        "storage",        "ingress", "load-balancer",
                                          "kube-proxy", "network-policy", "metrics"};
@@ -164,10 +160,10 @@ static bool read_server(yyjson_mut_val *origin)
     if (api == NULL || controllers == NULL || read_component(origin, COMPONENT_SCHEDULER) == NULL) {
         return false;
     }
-    json_set(origin, "controlPlane", jsonf("true"));
+    origin->is_server = true;
     read_addresses(origin, api);
-    origin_set(origin, "settings", "podNetwork", "none");
-    origin_set(origin, "settings", "podCIDR", options_last(controllers, "cluster-cidr", ""));
+    origin_set(origin->settings, "podNetwork", "none");
+    origin_set(origin->settings, "podCIDR", options_last(controllers, "cluster-cidr", ""));
     if (json_find(controllers, "allocate-node-cidrs") == NULL) {
         json_set_str(origin_flags(origin, COMPONENT_CONTROLLERS), "allocate-node-cidrs", "false");
     }
@@ -184,7 +180,7 @@ static bool read_server(yyjson_mut_val *origin)
 
 /* --- the kubelet ------------------------------------------------------------------------------ */
 
-static bool take_config(yyjson_mut_val *origin, yyjson_mut_val *config)
+static bool take_config(struct origin *origin, yyjson_mut_val *config)
 {
     static const char *const replaced[] = {
         "rotateCertificates", "serverTLSBootstrap", "staticPodPath",     "tlsCertFile",
@@ -210,23 +206,23 @@ static bool take_config(yyjson_mut_val *origin, yyjson_mut_val *config)
 }
 
 /* Keelson's own flags would override these fields of the file. */
-static void keep_fields(yyjson_mut_val *origin, yyjson_mut_val *config)
+static void keep_fields(struct origin *origin, yyjson_mut_val *config)
 {
     yyjson_mut_val *flags = origin_flags(origin, COMPONENT_KUBELET);
-    const char *range = json_str(origin, "settings.serviceCIDR");
+    const char *range = json_str(origin->settings, "serviceCIDR");
     const char *dns = options_joined(config, "clusterDNS", "");
 
     json_set(flags, "resolv-conf", json_find(config, "resolvConf"));
     json_set(flags, "cgroup-driver", json_find(config, "cgroupDriver"));
     json_set_str(flags, "cluster-dns", dns);
-    origin_set(origin, "settings", "clusterDomain", json_str(config, "clusterDomain"));
+    origin_set(origin->settings, "clusterDomain", json_str(config, "clusterDomain"));
     if (*range != '\0' && !text_is(dns, plan_service_address(range, 10))) {
-        json_set_str(json_object(json_find(origin, "settings.components"), "kubelet"),
+        json_set_str(json_object(json_find(origin->settings, "components"), "kubelet"),
                      "cluster-dns", dns);
     }
 }
 
-static bool read_kubelet(yyjson_mut_val *origin)
+static bool read_kubelet(struct origin *origin)
 {
     yyjson_mut_val *options = jsonf("{}");
     yyjson_mut_val *config;
@@ -242,16 +238,16 @@ static bool read_kubelet(yyjson_mut_val *origin)
         return false;
     }
     json_set(options, "config", NULL);
-    json_set_str(origin, "unit", "kubelet.service");
-    json_set_str(origin, "nodeKubeconfig", options_last(options, "kubeconfig", ""));
-    json_set_str(origin, "ca", json_str(config, "authentication.x509.clientCAFile"));
+    origin->unit = "kubelet.service";
+    origin->node_kubeconfig = options_last(options, "kubeconfig", "");
+    origin->ca = json_str(config, "authentication.x509.clientCAFile");
     endpoint = options_last(options, "container-runtime-endpoint",
                             json_str(config, "containerRuntimeEndpoint"));
-    origin_set(origin, "machine", "runtimeEndpoint",
+    origin_set(origin->machine, "runtimeEndpoint",
                *endpoint != '\0' ? endpoint : RUNTIME_USUAL_SOCKET);
-    origin_set(origin, "machine", "name",
+    origin_set(origin->machine, "name",
                options_lower(options_last(options, "hostname-override", "")));
-    origin_set(origin, "machine", "address", options_last(options, "node-ip", ""));
+    origin_set(origin->machine, "address", options_last(options, "node-ip", ""));
     origin_note(origin, "It stops Kubernetes' programs on this machine. The pods keep running.");
     keep_fields(origin, config);
     return origin_take_static_pods(origin, options_last(options, "pod-manifest-path",
@@ -259,7 +255,7 @@ static bool read_kubelet(yyjson_mut_val *origin)
            take_config(origin, config) && origin_take_flags(origin, COMPONENT_KUBELET, options);
 }
 
-bool kubeadm_read(yyjson_mut_val *origin)
+bool kubeadm_read(struct origin *origin)
 {
     if (!origin_is_live(origin)) {
         origin_warn(origin, "Add-ons that have the old server's address, until you change it: "

@@ -49,18 +49,17 @@ static const struct ledger_entry *parse(const char *text)
 }
 
 /* A command reads one installation, and does not reset its scratch memory. */
-static const struct ledger_entry *entries_of(yyjson_mut_val *origin)
+static const struct ledger_entry *entries_of(struct origin *origin)
 {
     static const struct ledger_entry *first;
 
     if (first == NULL) {
-        first = parse(template_text(textf("%s.ledger", json_str(origin, "kind"))));
+        first = parse(template_text(textf("%s.ledger", origin->kind)));
     }
     return first;
 }
 
-static const struct ledger_entry *
-find(yyjson_mut_val *origin, const char *section, const char *name)
+static const struct ledger_entry *find(struct origin *origin, const char *section, const char *name)
 {
     for (const struct ledger_entry *e = entries_of(origin); e != NULL; e = e->next) {
         if (text_is(e->section, section) && options_match(e->patterns, name)) {
@@ -70,26 +69,26 @@ find(yyjson_mut_val *origin, const char *section, const char *name)
     return NULL;
 }
 
-bool ledger_knows(yyjson_mut_val *origin, const char *section, const char *name)
+bool ledger_knows(struct origin *origin, const char *section, const char *name)
 {
     return find(origin, section, name) != NULL;
 }
 
-void ledger_meet(yyjson_mut_val *origin, const char *section, const char *name, const char *subject)
+void ledger_meet(struct origin *origin, const char *section, const char *name, const char *subject)
 {
     const struct ledger_entry *e = find(origin, section, name);
 
     if (e == NULL) {
-        json_set_str(json_object(origin, "unknown"), text_printable(name), text_printable(subject));
+        json_set_str(origin->unknown, text_printable(name), text_printable(subject));
     } else if (text_is(e->verdict, "lost")) {
         origin_warn(origin, textf("%s. %s", text_printable(subject), e->text));
     } else if (text_is(e->verdict, "refused") && origin_is_live(origin)) {
-        json_push(json_list(origin, "refused"),
+        json_push(origin->refused,
                   textf("%s cannot be taken over. %s", text_printable(subject), e->text));
     }
 }
 
-void ledger_meet_defaults(yyjson_mut_val *origin)
+void ledger_meet_defaults(struct origin *origin)
 {
     for (const struct ledger_entry *e = entries_of(origin); e != NULL; e = e->next) {
         if (text_is(e->section, "default") && text_is(e->verdict, "lost")) {
@@ -98,14 +97,14 @@ void ledger_meet_defaults(yyjson_mut_val *origin)
     }
 }
 
-bool ledger_check(yyjson_mut_val *origin)
+bool ledger_check(struct origin *origin)
 {
     bool ok = true;
 
-    JSON_EACH(text, json_find(origin, "refused")) {
+    JSON_EACH(text, origin->refused) {
         ok = fail("%s", json_str(text, ""));
     }
-    JSON_EACH_KEY(name, json_find(origin, "unknown")) {
+    JSON_EACH_KEY(name, origin->unknown) {
         if (!origin_ignores(origin, json_str(name, ""))) {
             ok = fail("%s is unknown to Keelson, so its effect would be lost; --ignore=%s accepts "
                       "that",

@@ -12,17 +12,14 @@
 #ifndef CLUSTER_MIGRATE_LEDGER_H
 #define CLUSTER_MIGRATE_LEDGER_H
 
-#include "cluster/script/scratch.h"
+#include "cluster/migrate/origin.h"
 
-bool ledger_knows(yyjson_mut_val *origin, const char *section, const char *name);
+bool ledger_knows(struct origin *origin, const char *section, const char *name);
 /* Records the verdict in the origin. `subject` begins a sentence: "The option x of k3s". */
-void ledger_meet(yyjson_mut_val *origin,
-                 const char *section,
-                 const char *name,
-                 const char *subject);
+void ledger_meet(struct origin *origin, const char *section, const char *name, const char *subject);
 /* Warns of the lost entries of the section "default". */
-void ledger_meet_defaults(yyjson_mut_val *origin);
+void ledger_meet_defaults(struct origin *origin);
 /* Fails if anything was refused, or is unknown and not ignored. */
-bool ledger_check(yyjson_mut_val *origin);
+bool ledger_check(struct origin *origin);
 
 #endif

@@ -26,15 +26,15 @@
 
 bool migration_is_past(const struct migration *m, const char *step)
 {
-    return json_has(json_find(m->origin, "steps"), step);
+    return json_has(m->origin->steps, step);
 }
 
 bool migration_save(const struct migration *m, const char *step)
 {
     if (!migration_is_past(m, step)) {
-        json_push(json_list(m->origin, "steps"), step);
+        json_push(m->origin->steps, step);
     }
-    return files_write(MIGRATION_RECORD, view_str(json_text(m->origin)), 0600);
+    return files_write(MIGRATION_RECORD, view_str(json_text(origin_to_json(m->origin))), 0600);
 }
 
 bool migration_confirm(struct task *t)
@@ -73,7 +73,7 @@ static bool is_not_cleared(const struct task *t)
 
 static bool save_images(struct task *t)
 {
-    yyjson_mut_val *origin = migration_of(t)->origin;
+    struct origin *origin = migration_of(t)->origin;
 
     return old_runtime_save_images(origin) || origin_may_skip(origin, "images", "them");
 }
@@ -81,7 +81,7 @@ static bool save_images(struct task *t)
 /* With --stop, the machine has no name of ours yet. */
 static const char *node_name(const struct migration *m)
 {
-    const char *given = *m->host.name != '\0' ? m->host.name : json_str(m->origin, "machine.name");
+    const char *given = *m->host.name != '\0' ? m->host.name : json_str(m->origin->machine, "name");
     char name[HOST_NAME_MAX + 1] = "";
 
     (void)gethostname(name, sizeof name - 1);
@@ -95,7 +95,7 @@ static bool measure(struct task *t)
     bool ok;
 
     if (*t->host->cluster.domain != '\0') {
-        origin_set(m->origin, "settings", "clusterDomain", t->host->cluster.domain);
+        origin_set(m->origin->settings, "clusterDomain", t->host->cluster.domain);
     }
     ok = api != NULL &&
          baseline_take(m->origin, api, node_name(m), !migration_is_past(m, "joining"));
@@ -121,14 +121,14 @@ static bool stop_old(struct task *t)
 {
     const struct migration *m = migration_of(t);
 
-    return printf("Stopping %s.\n", json_str(m->origin, "unit")) > 0 && handover_stop(m->origin);
+    return printf("Stopping %s.\n", m->origin->unit) > 0 && handover_stop(m->origin);
 }
 
 static bool copy_files(struct task *t)
 {
-    yyjson_mut_val *origin = migration_of(t)->origin;
+    struct origin *origin = migration_of(t)->origin;
 
-    return enroll_restore_files(json_find(origin, "files")) && old_unit_write_dependencies(origin);
+    return enroll_restore_files(origin->files) && old_unit_write_dependencies(origin);
 }
 
 static bool restarts_pods(const struct task *t)
@@ -193,9 +193,9 @@ static const struct given *gather_first(const struct migration *m)
     struct settings_flags settings = m->settings;
 
     settings.inherited = jsonf("{}");
-    json_merge(settings.inherited, json_find(m->origin, "machine"));
+    json_merge(settings.inherited, m->origin->machine);
     json_set(settings.inherited, "components", NULL);
-    json_merge(settings.inherited, json_find(m->origin, "settings"));
+    json_merge(settings.inherited, m->origin->settings);
     return settings_gather(&settings, NULL);
 }
 
@@ -203,7 +203,7 @@ static bool plan_first(struct task *t)
 {
     const struct migration *m = migration_of(t);
     struct host *h = t->host;
-    const char *store = json_str(m->origin, "store");
+    const char *store = m->origin->store;
     const struct given *given;
 
     if (!origin_has_external_store(m->origin) && !files_exists(store)) {
@@ -213,13 +213,13 @@ static bool plan_first(struct task *t)
         return false;
     }
     origin_print(m->origin, true);
-    json_merge(h->components, json_find(m->origin, "machine.components"));
+    json_merge(h->components, json_find(m->origin->machine, "components"));
     given = gather_first(m);
     if (given == NULL || !settings_place(h, given, NULL) ||
         !takeover_settings(h, m->origin, given) || !families_place(h, given)) {
         return false;
     }
-    if (!json_has(json_find(m->origin, "nodes"), h->name)) {
+    if (!json_has(m->origin->nodes, h->name)) {
         return fail("the cluster has no node %s; give its name with --name", h->name);
     }
     if (origin_has_external_store(m->origin) != !cluster_has_own_store(&h->cluster)) {
@@ -243,7 +243,7 @@ static bool lacks_own_store(const struct task *t)
 static bool copy_keys(struct task *t)
 {
     const struct migration *m = migration_of(t);
-    struct keys *keys = keys_from_json(json_find(m->origin, "keys"), MIGRATION_RECORD);
+    struct keys *keys = keys_from_json(m->origin->keys, MIGRATION_RECORD);
     const struct given *given =
         origin_has_external_store(m->origin) ? gather_first(m) : given_from_json(NULL);
 
@@ -256,7 +256,7 @@ static bool copy_keys(struct task *t)
 
 static bool copy_store(struct task *t)
 {
-    const char *store = json_str(migration_of(t)->origin, "store");
+    const char *store = migration_of(t)->origin->store;
 
     (void)printf("Copying %s.\n", store);
     if (!takeover_store(t->host, store)) {
@@ -268,15 +268,14 @@ static bool copy_store(struct task *t)
 
 static bool can_verify_copy(const struct task *t)
 {
-    yyjson_mut_val *origin = migration_of(t)->origin;
+    struct origin *origin = migration_of(t)->origin;
 
-    return is_not_cleared(t) && !origin_has_external_store(origin) &&
-           json_find(origin, "baseline") != NULL;
+    return is_not_cleared(t) && !origin_has_external_store(origin) && origin->baseline != NULL;
 }
 
 static bool verify_copy(struct task *t)
 {
-    yyjson_mut_val *origin = migration_of(t)->origin;
+    struct origin *origin = migration_of(t)->origin;
 
     return baseline_check_copy(origin) || origin_may_skip(origin, "objects", "them");
 }
@@ -308,14 +307,14 @@ static const struct step first_steps[] = {
 
 static bool migrate_first(struct migration *m)
 {
-    if (!kube_json_get_bool(m->origin, "controlPlane") || migration_is_past(m, "joining")) {
+    if (!m->origin->is_server || migration_is_past(m, "joining")) {
         origin_print(m->origin, false);
         return m->flags->dry_run ? ledger_check(m->origin) && printf("Nothing was changed.\n") > 0
                                  : fail("this machine needs the command that keelson migrate "
                                         "prints on the first server");
     }
     for (size_t i = 0; i < m->flags->stopped.n; i++) {
-        json_extend(json_list(m->origin, "stopped"), address_split(m->flags->stopped.items[i]));
+        json_extend(m->origin->stopped, address_split(m->flags->stopped.items[i]));
     }
     return enroll_open(&m->host, "migrate", true) && steps_run(&m->join.task, first_steps);
 }
@@ -345,17 +344,16 @@ static bool check_same_cluster(struct task *t)
     const char *ours = t->host->cluster.trust.cluster;
     const char *end = strstr(ours, "-----END");
 
-    if (end == NULL || strstr(text_of(files_read(json_str(m->origin, "ca"))),
-                              text_of(view_between(ours, end))) == NULL) {
+    if (end == NULL ||
+        strstr(text_of(files_read(m->origin->ca)), text_of(view_between(ours, end))) == NULL) {
         return fail("that server has another CA than %s, so it belongs to another cluster",
-                    json_str(m->origin, "ca"));
+                    m->origin->ca);
     }
-    json_push(json_list(m->origin, "steps"), "joining");
+    json_push(m->origin->steps, "joining");
     /* Servers that share an external store can go back in any order. */
-    json_set(m->origin, "peers",
-             origin_has_external_store(m->origin)
-                 ? jsonf("[]")
-                 : address_split(address_without_port(t->host->contact)));
+    m->origin->peers = origin_has_external_store(m->origin)
+                           ? jsonf("[]")
+                           : address_split(address_without_port(t->host->contact));
     return true;
 }
 
@@ -366,13 +364,13 @@ static bool has_unchecked_manifests(const struct task *t)
 
 static bool check_manifests(struct task *t)
 {
-    yyjson_mut_val *origin = migration_of(t)->origin;
+    struct origin *origin = migration_of(t)->origin;
     struct api *api = old_cluster_open(origin, t->host->contact);
-    size_t n_known = yyjson_mut_arr_size(json_find(origin, "warnings"));
+    size_t n_known = yyjson_mut_arr_size(origin->warnings);
     bool ok = api != NULL && old_cluster_try_manifests(origin, api);
 
     api_close(api);
-    JSON_EACH(text, json_find(origin, "warnings")) {
+    JSON_EACH(text, origin->warnings) {
         (void)(JSON_INDEX(text) < n_known || fail("warning: %s", json_str(text, "")));
     }
     return ok;
@@ -391,7 +389,7 @@ static const struct step other_steps[] = {
 
 static bool migrate_other(struct migration *m, const char *server)
 {
-    bool is_server = kube_json_get_bool(m->origin, "controlPlane");
+    bool is_server = m->origin->is_server;
     bool ok;
 
     if (!files_exists(HOST_MACHINE)) {
@@ -399,7 +397,7 @@ static bool migrate_other(struct migration *m, const char *server)
     } else if (!migration_is_past(m, "joining")) {
         return fail("this is the first server; repeat keelson migrate without an address");
     }
-    m->settings.inherited = json_find(m->origin, "machine");
+    m->settings.inherited = m->origin->machine;
     m->join.options =
         (struct join_options){server, m->flags->token, is_server, .settings = &m->settings};
     m->join.takes_over = true;
@@ -414,7 +412,7 @@ static bool check_stop(struct task *t)
 {
     const struct migration *m = migration_of(t);
 
-    if (files_exists(HOST_MACHINE) || !kube_json_get_bool(m->origin, "controlPlane")) {
+    if (files_exists(HOST_MACHINE) || !m->origin->is_server) {
         return fail("--stop is for a server that is not migrated yet");
     }
     if (origin_has_external_store(m->origin)) {
@@ -451,9 +449,8 @@ static bool stop(struct migration *m)
 static bool load(struct migration *m)
 {
     if (files_exists(MIGRATION_RECORD)) {
-        m->origin = json_parse(files_read(MIGRATION_RECORD));
-        return kube_json_get_int(m->origin, "format", 0) == 1 ||
-               fail(MIGRATION_RECORD " is damaged, or from a later release");
+        m->origin = origin_from_json(json_parse(files_read(MIGRATION_RECORD)), MIGRATION_RECORD);
+        return m->origin != NULL;
     }
     if (m->flags->undo || m->flags->check || files_exists(HOST_MACHINE)) {
         return fail("this machine %s",
@@ -463,9 +460,8 @@ static bool load(struct migration *m)
     }
     m->origin = origin_read(NULL);
     return m->origin != NULL &&
-           printf("This machine is a %s of %s.\n",
-                  kube_json_get_bool(m->origin, "controlPlane") ? "server" : "worker",
-                  json_str(m->origin, "kind")) > 0;
+           printf("This machine is a %s of %s.\n", m->origin->is_server ? "server" : "worker",
+                  m->origin->kind) > 0;
 }
 
 /* Only the first server has seen the cluster intact, so only its check covers all of it. */
@@ -473,7 +469,7 @@ static bool check_result(struct migration *m, const struct host *h)
 {
     enum baseline_result result;
 
-    if (json_find(m->origin, "baseline") == NULL) {
+    if (m->origin->baseline == NULL) {
         (void)fail("%snothing was measured before this migration, so its result is not checked",
                    m->flags->check ? "" : "warning: ");
         return !m->flags->check;
@@ -522,9 +518,8 @@ static bool migrate(struct migration *m, const char *server)
             return true;
         }
     }
-    if (!host_load(&h) ||
-        (server == NULL && !m->flags->dry_run &&
-         yyjson_mut_arr_size(json_find(m->origin, "nodes")) > 1 && !print_invitations(&h))) {
+    if (!host_load(&h) || (server == NULL && !m->flags->dry_run &&
+                           yyjson_mut_arr_size(m->origin->nodes) > 1 && !print_invitations(&h))) {
         return false;
     }
     if (!m->flags->dry_run) {
@@ -558,7 +553,7 @@ bool migration_run(const char *server,
     }
     JSON_EACH(name, flags->ignored) {
         if (!origin_ignores(m.origin, json_str(name, ""))) {
-            json_push(json_list(m.origin, "ignored"), json_str(name, ""));
+            json_push(m.origin->ignored, json_str(name, ""));
         }
     }
     (void)setenv(HOST_LOCK_HELD, "1", 1);

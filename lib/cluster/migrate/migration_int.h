@@ -4,6 +4,7 @@
 
 #include "cluster/installed/procedures/join.h"
 #include "cluster/migrate/migration.h"
+#include "cluster/migrate/origin.h"
 #include "cluster/plan/paths.h"
 
 #define MIGRATION_RECORD HOST_DATA "/migration.json"
@@ -13,7 +14,7 @@ struct migration {
     struct host host;
     const struct migrate_flags *flags;
     struct settings_flags settings;
-    yyjson_mut_val *origin;
+    struct origin *origin;
     int lock;
     bool was_stopped; /* for --undo: the old installation was */
 };

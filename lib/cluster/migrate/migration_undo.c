@@ -19,7 +19,7 @@
 static bool check_undo(struct task *t)
 {
     struct migration *m = migration_of(t);
-    const char *store = json_str(m->origin, "store");
+    const char *store = m->origin->store;
 
     m->was_stopped = handover_has_begun(m->origin);
     if (migration_is_past(m, "joining") && m->was_stopped && !old_cluster_may_return(m->origin)) {
@@ -30,7 +30,7 @@ static bool check_undo(struct task *t)
     }
     (void)printf("This gives the machine back to %s, and restarts its pods. %s Begin with the "
                  "first server, and end with the workers.\n",
-                 json_str(m->origin, "kind"),
+                 m->origin->kind,
                  origin_has_external_store(m->origin)
                      ? "The objects in etcd and the data in volumes stay."
                      : "Changes to the cluster's objects since the "
@@ -95,7 +95,7 @@ static bool stop_own_pods(struct task *t)
     manager_stop(COMPONENT_KUBELET);
     if ((are_old && !old_runtime_start(m->origin)) ||
         !pod_stop_all(are_old ? old_runtime_socket(m->origin) : runtime_socket(t->host),
-                      pods != NULL ? pod_stop_plan(pods) : json_find(m->origin, "pods"))) {
+                      pods != NULL ? pod_stop_plan(pods) : m->origin->pods)) {
         (void)fail("warning: the remaining pods are signalled all at once");
     }
     return true;
@@ -105,7 +105,7 @@ static bool leave(struct task *t)
 {
     const struct migration *m = migration_of(t);
 
-    JSON_EACH_KEY(name, json_find(m->origin, "files")) {
+    JSON_EACH_KEY(name, m->origin->files) {
         const char *path = textf(HOST_ETC "/%s", json_str(name, ""));
 
         if (yyjson_mut_equals_str(yyjson_mut_obj_iter_get_val(name),
@@ -129,7 +129,7 @@ static bool start_old(struct task *t)
     const struct migration *m = migration_of(t);
 
     return handover_resume(m->origin) && files_remove(MIGRATION_RECORD) &&
-           printf("%s is starting.\n", json_str(m->origin, "unit")) > 0;
+           printf("%s is starting.\n", m->origin->unit) > 0;
 }
 
 const struct step migration_undo_steps[] = {

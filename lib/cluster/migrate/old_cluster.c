@@ -24,14 +24,14 @@
 
 enum { OLDEST_MINOR = 31 }; /* earlier kubelets hash containers differently */
 
-typedef void examine_fn(yyjson_mut_val *origin, yyjson_mut_val *object);
+typedef void examine_fn(struct origin *origin, yyjson_mut_val *object);
 
-static void meet_mark(yyjson_mut_val *origin, const char *mark)
+static void meet_mark(struct origin *origin, const char *mark)
 {
     ledger_meet(origin, "mark", mark, textf("The label or annotation %s", mark));
 }
 
-static void examine_marks(yyjson_mut_val *origin, yyjson_mut_val *object)
+static void examine_marks(struct origin *origin, yyjson_mut_val *object)
 {
     struct metav1_object_meta meta = FIELD(JSON_AS(corev1_pod, object), metadata);
 
@@ -46,12 +46,12 @@ static void examine_marks(yyjson_mut_val *origin, yyjson_mut_val *object)
     }
 }
 
-static bool replaces_balancer(yyjson_mut_val *origin)
+static bool replaces_balancer(struct origin *origin)
 {
-    return kube_json_get_bool(json_find(origin, "settings.addons"), "load-balancer");
+    return kube_json_get_bool(json_find(origin->settings, "addons"), "load-balancer");
 }
 
-static void examine_source(yyjson_mut_val *origin, const char *owner, yyjson_mut_val *source)
+static void examine_source(struct origin *origin, const char *owner, yyjson_mut_val *source)
 {
     JSON_EACH_KEY(key, source) {
         const char *type = json_str(key, "");
@@ -73,7 +73,7 @@ static void examine_source(yyjson_mut_val *origin, const char *owner, yyjson_mut
     }
 }
 
-static void examine_pod(yyjson_mut_val *origin, yyjson_mut_val *pod)
+static void examine_pod(struct origin *origin, yyjson_mut_val *pod)
 {
     struct corev1_pod typed = JSON_AS(corev1_pod, pod);
 
@@ -98,14 +98,14 @@ static void examine_pod(yyjson_mut_val *origin, yyjson_mut_val *pod)
     }
 }
 
-static void examine_volume(yyjson_mut_val *origin, yyjson_mut_val *volume)
+static void examine_volume(struct origin *origin, yyjson_mut_val *volume)
 {
     examine_source(origin, textf("The volume %s", facts_name_of(volume)),
                    FIELD(JSON_AS(corev1_persistent_volume, volume), spec).json);
 }
 
 /* ServiceLB lists a node's external address in the status of services. */
-static void keep_external_address(yyjson_mut_val *origin, const char *address)
+static void keep_external_address(struct origin *origin, const char *address)
 {
     static const char flag[] = "load-balancer-extra-addresses";
     yyjson_mut_val *flags = origin_flags(origin, COMPONENT_CONTROLLERS);
@@ -117,7 +117,7 @@ static void keep_external_address(yyjson_mut_val *origin, const char *address)
     }
 }
 
-static void examine_service(yyjson_mut_val *origin, yyjson_mut_val *object)
+static void examine_service(struct origin *origin, yyjson_mut_val *object)
 {
     struct corev1_service_spec spec = FIELD(JSON_AS(corev1_service, object), spec);
 
@@ -138,19 +138,19 @@ static void examine_service(yyjson_mut_val *origin, yyjson_mut_val *object)
     }
 }
 
-static void examine_node(yyjson_mut_val *origin, yyjson_mut_val *node)
+static void examine_node(struct origin *origin, yyjson_mut_val *node)
 {
     examine_marks(origin, node);
     JSON_EACH(address, address_split(access_annotation(node, "k3s.io/external-ip"))) {
         keep_external_address(origin, json_str(address, ""));
     }
-    json_push(json_list(origin, "nodes"), facts_name_of(node));
+    json_push(origin->nodes, facts_name_of(node));
     if (field_is(FIELD(JSON_AS(corev1_node, node), status, nodeInfo, operatingSystem), "windows")) {
         origin_warn(origin, textf("The Windows node %s cannot be migrated.", facts_name_of(node)));
     }
 }
 
-static void examine_api(yyjson_mut_val *origin, yyjson_mut_val *service)
+static void examine_api(struct origin *origin, yyjson_mut_val *service)
 {
     yyjson_mut_val *labels = FIELD(JSON_AS(corev1_pod, service), metadata, labels).json;
 
@@ -162,7 +162,7 @@ static void examine_api(yyjson_mut_val *origin, yyjson_mut_val *service)
 }
 
 /* The pods of k3s are down while Keelson writes its first objects. */
-static void examine_webhooks(yyjson_mut_val *origin, yyjson_mut_val *set)
+static void examine_webhooks(struct origin *origin, yyjson_mut_val *set)
 {
     FIELD_EACH(hook, JSON_AS(admissionregistrationv1_mutating_webhook_configuration, set),
                webhooks) {
@@ -178,7 +178,7 @@ static void examine_webhooks(yyjson_mut_val *origin, yyjson_mut_val *set)
     }
 }
 
-static bool examine_lists(yyjson_mut_val *origin, struct api *api)
+static bool examine_lists(struct origin *origin, struct api *api)
 {
     static const struct {
         const char *path;
@@ -205,7 +205,7 @@ static bool examine_lists(yyjson_mut_val *origin, struct api *api)
     return true;
 }
 
-static bool examine_version(yyjson_mut_val *origin, struct api *api)
+static bool examine_version(struct origin *origin, struct api *api)
 {
     struct api_response r = api_get(api, "/version");
     long long minor = json_decimal(r.body, "minor");
@@ -237,12 +237,12 @@ static bool try_writing(struct api *api)
            fail("the cluster would refuse Keelson's Secrets in kube-system: %s", r.message);
 }
 
-static void meet_setting(yyjson_mut_val *origin, const char *name)
+static void meet_setting(struct origin *origin, const char *name)
 {
     ledger_meet(origin, "setting", name, textf("The setting %s of kubeadm", name));
 }
 
-static void examine_kubeadm_config(yyjson_mut_val *origin, struct api *api)
+static void examine_kubeadm_config(struct origin *origin, struct api *api)
 {
     struct api_response r =
         api_get(api, "/api/v1/namespaces/kube-system/configmaps/kubeadm-config");
@@ -262,10 +262,10 @@ static void examine_kubeadm_config(yyjson_mut_val *origin, struct api *api)
 }
 
 /* k3s ignores unknown fields, and takes an object that two files have from the later one. */
-bool old_cluster_try_manifests(yyjson_mut_val *origin, struct api *api)
+bool old_cluster_try_manifests(struct origin *origin, struct api *api)
 {
     struct api_response r = api_get(api, "/api");
-    yyjson_mut_val *files = json_find(origin, "files");
+    yyjson_mut_val *files = origin->files;
     yyjson_mut_val *seen = jsonf("{}");
 
     JSON_EACH_KEY(key, r.ok ? json_copy(files) : NULL) {
@@ -294,16 +294,16 @@ bool old_cluster_try_manifests(yyjson_mut_val *origin, struct api *api)
     return r.ok || fail("cannot try the manifests: %s", r.message);
 }
 
-struct api *old_cluster_open(yyjson_mut_val *origin, const char *contact)
+struct api *old_cluster_open(struct origin *origin, const char *contact)
 {
-    const char *admin = json_str(origin, "api.kubeconfig");
+    const char *admin = origin->api.kubeconfig;
+    const char *own = *origin->api.server != '\0' ? origin->api.server : NULL;
 
-    return api_open(*admin != '\0' ? admin : json_str(origin, "nodeKubeconfig"),
-                    *contact != '\0' ? textf("https://%s", contact)
-                                     : yyjson_mut_get_str(json_find(origin, "api.server")));
+    return api_open(*admin != '\0' ? admin : origin->node_kubeconfig,
+                    *contact != '\0' ? textf("https://%s", contact) : own);
 }
 
-bool old_cluster_examine(yyjson_mut_val *origin)
+bool old_cluster_examine(struct origin *origin)
 {
     struct api *api = old_cluster_open(origin, "");
     bool ok = api != NULL && examine_version(origin, api) && examine_lists(origin, api) &&

@@ -15,7 +15,7 @@ static void accept_also(yyjson_mut_val *signer, const char *certs)
     }
 }
 
-static bool take_authority(yyjson_mut_val *origin, const char *path, yyjson_mut_val *signer)
+static bool take_authority(struct origin *origin, const char *path, yyjson_mut_val *signer)
 {
     const char *certs = origin_text(origin, textf("%s.crt", path));
     const char *key = certs == NULL ? NULL : origin_text(origin, textf("%s.key", path));
@@ -38,7 +38,7 @@ static bool take_authority(yyjson_mut_val *origin, const char *path, yyjson_mut_
     return true;
 }
 
-static yyjson_mut_val *take_authorities(yyjson_mut_val *origin, const struct old_keys *old)
+static yyjson_mut_val *take_authorities(struct origin *origin, const struct old_keys *old)
 {
     yyjson_mut_val *all = keys_new_authorities();
     const char *clients = origin_text(origin, old->client_ca);
@@ -56,7 +56,7 @@ static yyjson_mut_val *take_authorities(yyjson_mut_val *origin, const struct old
     return all;
 }
 
-static bool take_token_keys(yyjson_mut_val *origin, const struct old_keys *old, yyjson_mut_val *to)
+static bool take_token_keys(struct origin *origin, const struct old_keys *old, yyjson_mut_val *to)
 {
     const char *text = origin_text(origin, old->token_key);
 
@@ -103,7 +103,7 @@ static void split_entries(yyjson_mut_val *entries, yyjson_mut_val *to)
     }
 }
 
-static bool take_encryption(yyjson_mut_val *origin, const char *path, yyjson_mut_val *to)
+static bool take_encryption(struct origin *origin, const char *path, yyjson_mut_val *to)
 {
     yyjson_mut_val *config = path != NULL ? origin_yaml(origin, path) : jsonf("{}");
     yyjson_mut_val *entries = json_find(config, "resources");
@@ -120,7 +120,7 @@ static bool take_encryption(yyjson_mut_val *origin, const char *path, yyjson_mut
     }
     split_entries(entries, to);
     /* The old API servers read the same external store until they are migrated too. */
-    if (json_find(origin, "settings.store") != NULL) {
+    if (origin_has_external_store(origin)) {
         json_set(to, "encrypts", jsonf("true"));
         origin_note(origin, "It encrypts Secrets as before. Once all servers are migrated, keelson "
                             "secrets rotate-key changes to its own key.");
@@ -134,7 +134,7 @@ static bool take_encryption(yyjson_mut_val *origin, const char *path, yyjson_mut
     return config != NULL;
 }
 
-bool old_keys_take(yyjson_mut_val *origin, const struct old_keys *old)
+bool old_keys_take(struct origin *origin, const struct old_keys *old)
 {
     yyjson_mut_val *authorities = take_authorities(origin, old);
     yyjson_mut_val *keys;
@@ -142,8 +142,8 @@ bool old_keys_take(yyjson_mut_val *origin, const struct old_keys *old)
     if (authorities == NULL) {
         return false;
     }
-    json_set(origin, "keys", keys_to_json(keys_around(authorities)));
-    keys = json_find(origin, "keys");
+    keys = keys_to_json(keys_around(authorities));
+    origin->keys = keys;
     origin_note(origin, "It keeps the CAs and keys, so kubeconfigs and tokens stay valid.");
     return take_token_keys(origin, old, json_object(keys, "serviceAccount")) &&
            take_encryption(origin, old->encryption, json_object(keys, "inherited"));

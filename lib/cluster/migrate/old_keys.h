@@ -2,7 +2,7 @@
 #ifndef CLUSTER_MIGRATE_OLD_KEYS_H
 #define CLUSTER_MIGRATE_OLD_KEYS_H
 
-#include "cluster/script/scratch.h"
+#include "cluster/migrate/origin.h"
 
 /* Paths on the old machine. A CA is named without ".crt" and ".key". */
 struct old_keys {
@@ -16,6 +16,6 @@ struct old_keys {
 };
 
 /* Sets `keys` in the origin. */
-bool old_keys_take(yyjson_mut_val *origin, const struct old_keys *old);
+bool old_keys_take(struct origin *origin, const struct old_keys *old);
 
 #endif

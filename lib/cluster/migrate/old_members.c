@@ -9,15 +9,20 @@
 #include "cluster/plan/user_flags.h"
 #include "cluster/script/run.h"
 
-static yyjson_mut_val *ask_etcd(yyjson_mut_val *origin, const char *verb, const char *object)
+static yyjson_mut_val *ask_etcd(struct origin *origin, const char *verb, const char *object)
 {
     yyjson_mut_val *command =
         jsonf("[%s,\"--write-out=json\",\"%s\",\"%s\"]",
               text_quoted(textf("%s/bin/kvctl", programs_own())), verb, object);
+    yyjson_mut_val *flags = jsonf("{}");
     yyjson_mut_val *answer = NULL;
     const char *output;
 
-    user_flags_push(command, "--", json_find(origin, "etcd"));
+    origin_set(flags, "endpoints", origin->etcd.endpoints);
+    origin_set(flags, "cacert", origin->etcd.ca_file);
+    origin_set(flags, "cert", origin->etcd.cert_file);
+    origin_set(flags, "key", origin->etcd.key_file);
+    user_flags_push(command, "--", flags);
     if (!run_quietly(run_args(command), &output) ||
         (answer = json_parse(view_str(output))) == NULL) {
         (void)fail("etcd must be running, with most of its members: %s", output);
@@ -25,20 +30,20 @@ static yyjson_mut_val *ask_etcd(yyjson_mut_val *origin, const char *verb, const 
     return answer;
 }
 
-bool old_cluster_find_peers(yyjson_mut_val *origin)
+bool old_cluster_find_peers(struct origin *origin)
 {
     yyjson_mut_val *answer =
-        json_find(origin, "etcd") != NULL ? ask_etcd(origin, "member", "list") : jsonf("{}");
+        *origin->etcd.endpoints != '\0' ? ask_etcd(origin, "member", "list") : jsonf("{}");
     yyjson_mut_val *members = json_find(answer, "members");
 
-    json_set(origin, "peers", jsonf("[]"));
+    origin->peers = jsonf("[]");
     JSON_EACH(member, yyjson_mut_arr_size(members) > 1 ? members : NULL) {
         const char *url = options_last(member, "peerURLs", "");
         const char *address =
             address_without_port(strstr(url, "//") != NULL ? strstr(url, "//") + 2 : url);
 
         if (!kube_json_get_bool(member, "isLearner") && address_interface(address) == NULL) {
-            json_push(json_list(origin, "peers"), address);
+            json_push(origin->peers, address);
         }
     }
     return answer != NULL;
@@ -51,7 +56,7 @@ static bool listens(const char *address, const char *port)
     return !kube_json_is_empty(direct_reachable(jsonf("[%s]", text_quoted(endpoint)), NULL));
 }
 
-bool old_cluster_depends_on_us(yyjson_mut_val *origin)
+bool old_cluster_depends_on_us(struct origin *origin)
 {
     const char *running = "";
     size_t n_running = 0;
@@ -60,12 +65,12 @@ bool old_cluster_depends_on_us(yyjson_mut_val *origin)
     if (!old_cluster_find_peers(origin)) {
         return false;
     }
-    n_allowed = (yyjson_mut_arr_size(json_find(origin, "peers")) + 1) / 2;
+    n_allowed = (yyjson_mut_arr_size(origin->peers) + 1) / 2;
     /* Silence alone is no proof: that server may be booting. */
-    JSON_EACH(peer, json_find(origin, "peers")) {
+    JSON_EACH(peer, origin->peers) {
         const char *address = json_str(peer, "");
 
-        if (!json_has(json_find(origin, "stopped"), address) || listens(address, HOST_PEER_PORT)) {
+        if (!json_has(origin->stopped, address) || listens(address, HOST_PEER_PORT)) {
             running = textf("%s %s", running, address);
             n_running++;
         }
@@ -80,11 +85,11 @@ bool old_cluster_depends_on_us(yyjson_mut_val *origin)
     return n_allowed == 0 || ask_etcd(origin, "get", "health") != NULL;
 }
 
-bool old_cluster_may_return(yyjson_mut_val *origin)
+bool old_cluster_may_return(struct origin *origin)
 {
-    JSON_EACH(peer, json_find(origin, "api") != NULL ? json_find(origin, "peers") : NULL) {
+    JSON_EACH(peer, *origin->api.kubeconfig != '\0' ? origin->peers : NULL) {
         const char *address = json_str(peer, "");
-        struct api *api = api_open(json_str(origin, "api.kubeconfig"),
+        struct api *api = api_open(origin->api.kubeconfig,
                                    textf("https://%s:" HOST_API_PORT, address_host(address)));
         bool is_migrated = api != NULL && api_once(api, "GET", SHARED_CLUSTER, NULL).ok;
 

@@ -23,14 +23,14 @@
 
 enum { ANSWER_MS = 5000, START_MS = 60000, FREE_PERCENT_MIN = 10, IMPORT_FACTOR = 2 };
 
-static bool is_part_of_k3s(yyjson_mut_val *origin)
+static bool is_part_of_k3s(struct origin *origin)
 {
-    return origin_is_k3s(origin) && *json_str(origin, "machine.runtimeEndpoint") == '\0';
+    return origin_is_k3s(origin) && *json_str(origin->machine, "runtimeEndpoint") == '\0';
 }
 
-const char *old_runtime_socket(yyjson_mut_val *origin)
+const char *old_runtime_socket(struct origin *origin)
 {
-    struct kvs_view path = view_str(json_str(origin, "machine.runtimeEndpoint"));
+    struct kvs_view path = view_str(json_str(origin->machine, "runtimeEndpoint"));
 
     (void)view_cut_prefix(path, "unix://", &path);
     return path.len > 0 ? text_of(path) : K3S_SOCKET;
@@ -47,9 +47,9 @@ static bool is_ready(void)
     return ok;
 }
 
-bool old_runtime_start(yyjson_mut_val *origin)
+bool old_runtime_start(struct origin *origin)
 {
-    const char *data = json_str(origin, "dataDir");
+    const char *data = origin->data_dir;
     const char *bin = textf("%s/data/current/bin", data);
     struct deadline deadline = deadline_for(START_MS, "the containerd of k3s");
 
@@ -189,7 +189,7 @@ static bool export_images(void)
     return export_each(pinned, true, &saved_bytes) && export_each(others, false, &saved_bytes);
 }
 
-bool old_runtime_save_images(yyjson_mut_val *origin)
+bool old_runtime_save_images(struct origin *origin)
 {
     return !is_part_of_k3s(origin) ||
            (old_runtime_start(origin) && files_make_dir(HOST_OLD_IMAGES, 0700) && export_images());

@@ -13,25 +13,24 @@
 #define DROP_IN      HOST_UNITS "/keelson-kubelet.service.d/migrated.conf"
 #define DEPENDENCIES "After, Wants, Requires, Requisite, BindsTo, RequiresMountsFor, WantsMountsFor"
 
-static void take_setting(yyjson_mut_val *origin, const char *text, const char *key)
+static void take_setting(struct origin *origin, const char *text, const char *key)
 {
     JSON_EACH(each, options_of_unit(text, key)) {
         const char *line = textf("%s=%s", key, json_str(each, ""));
 
         if (!options_match(DEPENDENCIES, key)) {
             /* A value may have a password, so only the key is shown. */
-            ledger_meet(origin, "unit", line,
-                        textf("The setting %s of %s", key, json_str(origin, "unit")));
+            ledger_meet(origin, "unit", line, textf("The setting %s of %s", key, origin->unit));
         } else if (!options_match("*=network-online.target, *=network.target", line)) {
-            json_push(json_list(origin, "dependencies"), line);
+            json_push(origin->dependencies, line);
             origin_note(origin, textf("It gives Keelson's kubelet %s.", text_printable(line)));
         }
     }
 }
 
-static void warn_of_dependents(yyjson_mut_val *origin)
+static void warn_of_dependents(struct origin *origin)
 {
-    const char *unit = json_str(origin, "unit");
+    const char *unit = origin->unit;
     const char *output;
 
     if (!run_quietly(
@@ -49,16 +48,16 @@ static void warn_of_dependents(yyjson_mut_val *origin)
 }
 
 /* That script would unmount the volumes of our pods, and delete their network. */
-static void refuse_killers(yyjson_mut_val *origin)
+static void refuse_killers(struct origin *origin)
 {
     JSON_EACH(entry, files_list(HOST_UNITS)) {
         const char *name = json_str(entry, "");
 
-        if (!text_is(name, json_str(origin, "unit")) &&
+        if (!text_is(name, origin->unit) &&
             options_match("*\nExec*k3s-killall*",
                           text_of(files_read(files_join(HOST_UNITS, name)))) &&
             run_quietly(ARGS("systemctl", "is-enabled", "--", name), NULL)) {
-            json_push(json_list(origin, "refused"),
+            json_push(origin->refused,
                       textf("The unit %s runs k3s-killall.sh, which would also hit Keelson's pods. "
                             "Disable it first.",
                             text_printable(name)));
@@ -66,14 +65,14 @@ static void refuse_killers(yyjson_mut_val *origin)
     }
 }
 
-bool old_unit_read(yyjson_mut_val *origin)
+bool old_unit_read(struct origin *origin)
 {
     yyjson_mut_val *keys = jsonf("[]");
     const char *text;
     const char *rest;
 
-    if (!run_quietly(ARGS("systemctl", "cat", json_str(origin, "unit")), &text)) {
-        return fail("cannot read the unit %s: %s", json_str(origin, "unit"), text);
+    if (!run_quietly(ARGS("systemctl", "cat", origin->unit), &text)) {
+        return fail("cannot read the unit %s: %s", origin->unit, text);
     }
     rest = text;
     for (const char *line; text_next_line(&rest, &line);) {
@@ -90,15 +89,15 @@ bool old_unit_read(yyjson_mut_val *origin)
     return true;
 }
 
-bool old_unit_write_dependencies(yyjson_mut_val *origin)
+bool old_unit_write_dependencies(struct origin *origin)
 {
-    yyjson_mut_val *lines = json_find(origin, "dependencies");
+    yyjson_mut_val *lines = origin->dependencies;
 
     return lines == NULL ||
            files_write(
                DROP_IN,
                view_str(textf("# From %s. keelson migrate --undo removes this file.\n[Unit]\n%s\n",
-                              json_str(origin, "unit"), text_joined(lines, "\n"))),
+                              origin->unit, text_joined(lines, "\n"))),
                0644);
 }
 

@@ -13,37 +13,37 @@
 
 enum { FILE_BYTES_MAX = 64 << 20 };
 
-bool origin_is_k3s(yyjson_mut_val *origin)
+bool origin_is_k3s(struct origin *origin)
 {
-    return kube_json_is(origin, "kind", "k3s");
+    return text_is(origin->kind, "k3s");
 }
 
-bool origin_has_external_store(yyjson_mut_val *origin)
+bool origin_has_external_store(struct origin *origin)
 {
-    return json_find(origin, "settings.store") != NULL;
+    return json_find(origin->settings, "store") != NULL;
 }
 
-bool origin_ignores(yyjson_mut_val *origin, const char *name)
+bool origin_ignores(struct origin *origin, const char *name)
 {
-    return json_has(json_find(origin, "ignored"), name);
+    return json_has(origin->ignored, name);
 }
 
-bool origin_may_skip(yyjson_mut_val *origin, const char *name, const char *without)
+bool origin_may_skip(struct origin *origin, const char *name, const char *without)
 {
     return origin_ignores(origin, name) || fail("--ignore=%s continues without %s", name, without);
 }
 
-bool origin_is_live(yyjson_mut_val *origin)
+bool origin_is_live(struct origin *origin)
 {
-    return json_find(origin, "root") == NULL;
+    return *origin->root == '\0';
 }
 
-const char *origin_path(yyjson_mut_val *origin, const char *path)
+const char *origin_path(struct origin *origin, const char *path)
 {
-    return textf("%s%s", json_str(origin, "root"), path);
+    return textf("%s%s", origin->root, path);
 }
 
-const char *origin_text(yyjson_mut_val *origin, const char *path)
+const char *origin_text(struct origin *origin, const char *path)
 {
     struct kvs_error error = {0};
     BUF(text);
@@ -55,7 +55,7 @@ const char *origin_text(yyjson_mut_val *origin, const char *path)
     return text_take(&text).data;
 }
 
-yyjson_mut_val *origin_yaml(yyjson_mut_val *origin, const char *path)
+yyjson_mut_val *origin_yaml(struct origin *origin, const char *path)
 {
     const char *text = origin_text(origin, path);
     struct kvs_error error = {0};
@@ -74,37 +74,36 @@ static void add_once(yyjson_mut_val *list, const char *text)
     }
 }
 
-void origin_note(yyjson_mut_val *origin, const char *text)
+void origin_note(struct origin *origin, const char *text)
 {
-    add_once(json_list(origin, "notes"), text);
+    add_once(origin->notes, text);
 }
 
-void origin_warn(yyjson_mut_val *origin, const char *text)
+void origin_warn(struct origin *origin, const char *text)
 {
-    add_once(json_list(origin, "warnings"), text);
+    add_once(origin->warnings, text);
 }
 
-void origin_set(yyjson_mut_val *origin, const char *part, const char *key, const char *value)
+void origin_set(yyjson_mut_val *part, const char *key, const char *value)
 {
     if (*value != '\0') {
-        json_set_str(json_object(origin, part), key, value);
+        json_set_str(part, key, value);
     }
 }
 
-void origin_set_addon(yyjson_mut_val *origin, const char *name, bool is_on)
+void origin_set_addon(struct origin *origin, const char *name, bool is_on)
 {
-    json_set(json_object(json_object(origin, "settings"), "addons"), name,
-             yyjson_mut_bool(json_doc(), is_on));
+    json_set(json_object(origin->settings, "addons"), name, yyjson_mut_bool(json_doc(), is_on));
 }
 
-void origin_add_name(yyjson_mut_val *origin, const char *name)
+void origin_add_name(struct origin *origin, const char *name)
 {
     struct kvs_view plain = view_trim(view_str(options_lower(name)), ".");
     struct kube_name_messages messages;
 
     if (kube_name_dns1123_subdomain(plain, &messages) ||
         kube_name_wildcard_subdomain(plain, &messages) || kube_name_ip(plain, &messages)) {
-        add_once(json_list(json_object(origin, "settings"), "tlsSANs"), text_of(plain));
+        add_once(json_list(origin->settings, "tlsSANs"), text_of(plain));
     } else if (plain.len > 0) {
         origin_warn(origin,
                     textf("The name %s in the API server's certificate, which is not valid.",
@@ -112,12 +111,12 @@ void origin_add_name(yyjson_mut_val *origin, const char *name)
     }
 }
 
-void origin_add_file(yyjson_mut_val *origin, const char *name, struct kvs_view content)
+void origin_add_file(struct origin *origin, const char *name, struct kvs_view content)
 {
-    json_set_str(json_object(origin, "files"), name, text_base64(content));
+    json_set_str(origin->files, name, text_base64(content));
 }
 
-bool origin_take_static_pods(yyjson_mut_val *origin, const char *folder)
+bool origin_take_static_pods(struct origin *origin, const char *folder)
 {
     JSON_EACH(entry, files_list(origin_path(origin, folder))) {
         const char *name = json_str(entry, "");
@@ -148,12 +147,12 @@ bool origin_take_static_pods(yyjson_mut_val *origin, const char *folder)
     return true;
 }
 
-static bool has(yyjson_mut_val *origin, const char *path)
+static bool has(struct origin *origin, const char *path)
 {
     return files_exists(origin_path(origin, path));
 }
 
-static void warn_of_other_disk(yyjson_mut_val *origin, const char *folder)
+static void warn_of_other_disk(struct origin *origin, const char *folder)
 {
     struct stat old;
     struct stat ours;
@@ -167,14 +166,14 @@ static void warn_of_other_disk(yyjson_mut_val *origin, const char *folder)
     }
 }
 
-yyjson_mut_val *origin_read(const char *root)
+struct origin *origin_read(const char *root)
 {
-    yyjson_mut_val *origin = jsonf("{\"format\":1,\"settings\":{},\"machine\":{}}");
+    struct origin *origin = origin_blank();
     bool is_kubeadm;
     bool is_k3s;
 
     if (root != NULL) {
-        json_set_str(origin, "root", files_resolve(root));
+        origin->root = files_resolve(root);
     }
     is_kubeadm = has(origin, root != NULL ? "/etc/kubernetes/manifests/kube-apiserver.yaml"
                                           : "/etc/kubernetes/kubelet.conf");
@@ -191,13 +190,13 @@ yyjson_mut_val *origin_read(const char *root)
         (void)fail("only machines with systemd can be migrated; use keelson restore --from");
         return NULL;
     }
-    json_set_str(origin, "kind", is_k3s ? "k3s" : "kubeadm");
+    origin->kind = is_k3s ? "k3s" : "kubeadm";
     if (!(is_k3s ? k3s_read(origin) : kubeadm_read(origin)) ||
         (root == NULL && !old_unit_read(origin))) {
         return NULL;
     }
     if (root == NULL) {
-        warn_of_other_disk(origin, json_str(origin, is_k3s ? "dataDir" : "store"));
+        warn_of_other_disk(origin, is_k3s ? origin->data_dir : origin->store);
     }
     return origin;
 }
@@ -228,27 +227,27 @@ static void print_list(const char *title, yyjson_mut_val *list)
     }
 }
 
-void origin_print(yyjson_mut_val *origin, bool with_cluster)
+void origin_print(struct origin *origin, bool with_cluster)
 {
     yyjson_mut_val *notes = jsonf("[]");
     yyjson_mut_val *warnings = jsonf("[]");
 
     if (with_cluster) {
-        print_settings("The cluster's settings", json_find(origin, "settings"));
+        print_settings("The cluster's settings", origin->settings);
     }
     if (origin_is_live(origin)) {
-        print_settings("This machine's settings", json_find(origin, "machine"));
+        print_settings("This machine's settings", origin->machine);
     }
-    json_extend(notes, json_find(origin, "notes"));
-    JSON_EACH_KEY(name, json_find(origin, "files")) {
+    json_extend(notes, origin->notes);
+    JSON_EACH_KEY(name, origin->files) {
         add_once(notes, textf("It writes " HOST_ETC "/%s.", json_str(name, "")));
     }
-    json_extend(warnings, json_find(origin, "warnings"));
-    JSON_EACH_KEY(name, json_find(origin, "unknown")) {
+    json_extend(warnings, origin->warnings);
+    JSON_EACH_KEY(name, origin->unknown) {
         json_push(warnings, textf("%s, which Keelson does not know.",
                                   json_str(yyjson_mut_obj_iter_get_val(name), "")));
     }
-    json_extend(warnings, json_find(origin, "refused"));
+    json_extend(warnings, origin->refused);
     print_list("What Keelson does", notes);
     print_list("What will not work", warnings);
     (void)printf("\n");

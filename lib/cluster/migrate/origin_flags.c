@@ -55,15 +55,14 @@ static const char *const replaced[COMPONENT_COUNT] = {
 #define OF_OUR_CERTIFICATES                                                                        \
     "proxy-client-*, requestheader-*, cluster-signing-*-file, tls-cert-file, tls-private-key-file"
 
-yyjson_mut_val *origin_flags(yyjson_mut_val *origin, enum component_id id)
+yyjson_mut_val *origin_flags(struct origin *origin, enum component_id id)
 {
-    yyjson_mut_val *part =
-        json_object(origin, components[id].is_for_servers ? "settings" : "machine");
+    yyjson_mut_val *part = components[id].is_for_servers ? origin->settings : origin->machine;
 
     return json_object(json_object(part, "components"), components[id].name);
 }
 
-static void warn_of_flag(yyjson_mut_val *origin,
+static void warn_of_flag(struct origin *origin,
                          enum component_id id,
                          yyjson_mut_val *options,
                          const char *name,
@@ -98,7 +97,7 @@ static const char *find_culprit(enum component_id id, yyjson_mut_val *flags, con
 }
 
 /* They are tried together, because some are only valid with others. */
-static bool take_accepted(yyjson_mut_val *origin,
+static bool take_accepted(struct origin *origin,
                           enum component_id id,
                           yyjson_mut_val *options,
                           yyjson_mut_val *flags)
@@ -126,7 +125,7 @@ static bool take_accepted(yyjson_mut_val *origin,
     return true;
 }
 
-bool origin_take_flags(yyjson_mut_val *origin, enum component_id id, yyjson_mut_val *options)
+bool origin_take_flags(struct origin *origin, enum component_id id, yyjson_mut_val *options)
 {
     yyjson_mut_val *flags = jsonf("{}");
 

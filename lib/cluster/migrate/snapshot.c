@@ -5,7 +5,11 @@
 #include "cluster/migrate/origin.h"
 #include "cluster/migrate/takeover.h"
 
-/* The state is the origin, with the cluster's settings added. */
+struct snapshot {
+    struct restore restore;
+    struct origin *origin;
+};
+
 static bool write_store(struct restore *r)
 {
     return takeover_store(r->task.host, r->source.archive.name);
@@ -13,7 +17,7 @@ static bool write_store(struct restore *r)
 
 static bool adapt_objects(struct restore *r, struct api *api)
 {
-    return takeover_objects(r->task.host, r->state, api);
+    return takeover_objects(r->task.host, container_of(r, struct snapshot, restore)->origin, api);
 }
 
 /* Nothing stops the old cluster, so the new one must not contact its machines. */
@@ -23,30 +27,33 @@ bool snapshot_restore(const char *file,
                       yyjson_mut_val *ignored,
                       bool is_dry_run)
 {
-    struct restore r = {.task.is_dry_run = is_dry_run,
-                        .flags = &flags,
-                        .mode = SUCCESSION_SEPARATE,
-                        .source.archive.name = file,
-                        .state = origin_read(root),
-                        .write_store = write_store,
-                        .adapt_objects = adapt_objects};
+    struct snapshot s = {.restore = {.task.is_dry_run = is_dry_run,
+                                     .flags = &flags,
+                                     .mode = SUCCESSION_SEPARATE,
+                                     .source.archive.name = file,
+                                     .write_store = write_store,
+                                     .adapt_objects = adapt_objects},
+                         .origin = origin_read(root)};
+    struct restore *r = &s.restore;
     struct host planned = host_blank();
 
-    if (r.state == NULL) {
+    if (s.origin == NULL) {
         return false;
     }
-    origin_warn(r.state, "Volumes on the old machines, until you copy them to the same paths on "
-                         "nodes of the same names.");
-    json_set(r.state, "ignored", ignored);
-    origin_print(r.state, true);
-    if (!ledger_check(r.state)) {
+    origin_warn(s.origin, "Volumes on the old machines, until you copy them to the same paths on "
+                          "nodes of the same names.");
+    json_extend(s.origin->ignored, ignored);
+    origin_print(s.origin, true);
+    if (!ledger_check(s.origin)) {
         return false;
     }
-    flags.inherited = json_find(r.state, "settings");
-    r.given = settings_gather(&flags, NULL);
-    if (r.given == NULL || !takeover_settings(&planned, r.state, r.given)) {
+    flags.inherited = s.origin->settings;
+    r->given = settings_gather(&flags, NULL);
+    if (r->given == NULL || !takeover_settings(&planned, s.origin, r->given)) {
         return false;
     }
-    json_set(r.state, "cluster", cluster_to_json(&planned.cluster));
-    return restore_cluster(&r, json_str(r.state, "kind"));
+    /* With the cluster's settings, the origin has what a restore reads from a backup. */
+    r->state = origin_to_json(s.origin);
+    json_set(r->state, "cluster", cluster_to_json(&planned.cluster));
+    return restore_cluster(r, s.origin->kind);
 }

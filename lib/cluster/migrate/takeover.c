@@ -26,7 +26,7 @@
 
 enum { HEAD_BYTES = 1 << 17 };
 
-bool takeover_settings(struct host *h, yyjson_mut_val *origin, const struct given *given)
+bool takeover_settings(struct host *h, struct origin *origin, const struct given *given)
 {
     h->cluster = settings_defaults();
     families_set_ranges(h, given);
@@ -164,21 +164,21 @@ static bool replace_balancer(struct api *api)
 }
 
 /* k3s serves its own charts from a folder. Whoever wrote the object must not get other files. */
-static void embed_chart(yyjson_mut_val *origin, yyjson_mut_val *spec, yyjson_mut_val *patch)
+static void embed_chart(struct origin *origin, yyjson_mut_val *spec, yyjson_mut_val *patch)
 {
     struct kvs_view name;
 
     if (*json_str(spec, "chartContent") == '\0' &&
         view_cut_prefix(view_str(json_str(spec, "chart")), STATIC_FILES, &name) &&
         strstr(text_of(name), "..") == NULL) {
-        const char *path = textf("%s/server/static/%s", json_str(origin, "dataDir"), text_of(name));
+        const char *path = textf("%s/server/static/%s", origin->data_dir, text_of(name));
 
         json_set_str(json_object(patch, "spec"), "chartContent",
                      text_base64(files_read(origin_path(origin, path))));
     }
 }
 
-static bool inherit_chart(yyjson_mut_val *origin, struct api *api, yyjson_mut_val *chart)
+static bool inherit_chart(struct origin *origin, struct api *api, yyjson_mut_val *chart)
 {
     yyjson_mut_val *notes = FIELD(meta_of(chart), annotations).json;
     struct api_response job =
@@ -202,7 +202,7 @@ static bool inherit_chart(yyjson_mut_val *origin, struct api *api, yyjson_mut_va
     return api_patch(api, path_of(CHARTS_API "/helmcharts", chart), json_text(patch));
 }
 
-static bool inherit_charts(yyjson_mut_val *origin, struct api *api)
+static bool inherit_charts(struct origin *origin, struct api *api)
 {
     yyjson_mut_val *charts;
 
@@ -236,7 +236,7 @@ static bool check_fit(const struct host *h, struct api *api)
            fail("the old server's encryption keys may not belong to this data");
 }
 
-bool takeover_objects(const struct host *h, yyjson_mut_val *origin, struct api *api)
+bool takeover_objects(const struct host *h, struct origin *origin, struct api *api)
 {
     yyjson_mut_val *addons = h->cluster.addons;
 
@@ -246,7 +246,7 @@ bool takeover_objects(const struct host *h, yyjson_mut_val *origin, struct api *
     return !origin_is_k3s(origin) ||
            (remove_finalizers(api, "/api/v1/nodes",
                               "wrangler.cattle.io/node, wrangler.cattle.io/managed-etcd-*") &&
-            (!kube_json_get_bool(json_find(origin, "settings.addons"), "load-balancer") ||
+            (!kube_json_get_bool(json_find(origin->settings, "addons"), "load-balancer") ||
              replace_balancer(api)) &&
             (!plan_has_addon(addons, "helm") || inherit_charts(origin, api)));
 }
