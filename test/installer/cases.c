@@ -295,6 +295,16 @@ void test_cases(const char *only)
         void (*run)(void);
     } cases[] = {
         CASE(bad_settings_change_nothing),
+        CASE(wrong_commands_change_nothing),
+        CASE(a_machine_stays_with_its_cluster),
+        CASE(an_upgrade_of_the_cluster_checks_each_machine_first),
+        CASE(an_incomplete_release_is_refused),
+        CASE(a_full_pod_range_admits_no_machine),
+        CASE(scheduled_backups_are_encrypted_and_thinned_out),
+        CASE(incomplete_credentials_of_a_bucket_are_named),
+        CASE(volumes_return_only_to_their_node),
+        CASE(a_restore_takes_the_settings_that_it_is_given),
+        CASE(a_truncated_backup_restores_nothing),
         CASE(a_typo_restarts_nothing),
         CASE(restarts_stop_at_the_first_server_that_does_not_return),
         CASE(the_last_api_server_does_not_restart_or_leave),

@@ -99,6 +99,17 @@ static bool is_removed(yyjson_mut_val *data, enum machine_id m, const char *cert
     return *tag != '\0' && !is_valid(cert, trust, textf(KUBE_REMOVED_UID "%s", tag));
 }
 
+/* What a test has added stays. */
+static void report_status(yyjson_mut_val *status, enum machine_id m, bool runs)
+{
+    yyjson_mut_val *conditions = json_list(status, "conditions");
+
+    json_set(status, "addresses", jsonf("[{\"address\":\"%s\"}]", machine_address(m)));
+    (void)yyjson_mut_arr_remove_first(conditions);
+    (void)yyjson_mut_arr_prepend(
+        conditions, jsonf("{\"type\":\"Ready\",\"status\":\"%s\"}", runs ? "True" : "Unknown"));
+}
+
 static void run_kubelets(yyjson_mut_val *data)
 {
     for (enum machine_id m = 0; m < MACHINES; m++) {
@@ -111,10 +122,7 @@ static void run_kubelets(yyjson_mut_val *data)
             continue;
         }
         node = node != NULL ? json_copy(node) : jsonf("{}");
-        json_set(node, "status",
-                 jsonf("{\"addresses\":[{\"address\":\"%s\"}],\"conditions\":[{\"type\":\"Ready\","
-                       "\"status\":\"%s\"}]}",
-                       machine_address(m), runs ? "True" : "Unknown"));
+        report_status(json_object(node, "status"), m, runs);
         (void)object_put(data, key, node);
     }
 }

@@ -178,4 +178,18 @@ void test_cases(const char *only);
 void bad_settings_change_nothing(void); /* a case, in settings.c */
 void test_random(unsigned long long seed);
 
+/* Cases in refusals.c. */
+void wrong_commands_change_nothing(void);
+void a_machine_stays_with_its_cluster(void);
+void an_upgrade_of_the_cluster_checks_each_machine_first(void);
+void an_incomplete_release_is_refused(void);
+void a_full_pod_range_admits_no_machine(void);
+
+/* Cases in backups.c. */
+void scheduled_backups_are_encrypted_and_thinned_out(void);
+void incomplete_credentials_of_a_bucket_are_named(void);
+void volumes_return_only_to_their_node(void);
+void a_restore_takes_the_settings_that_it_is_given(void);
+void a_truncated_backup_restores_nothing(void);
+
 #endif
