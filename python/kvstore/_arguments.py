@@ -9,7 +9,10 @@ Path = str | os.PathLike[str]
 
 
 def data(given: Data) -> tuple[bytes, int]:
-    encoded = given.encode() if isinstance(given, str) else memoryview(given).tobytes()
+    try:
+        encoded = given.encode() if isinstance(given, str) else memoryview(given).tobytes()
+    except TypeError:
+        raise TypeError(f"keys, values and names must be str or bytes, not {type(given).__name__}") from None
     return encoded, len(encoded)
 
 

@@ -146,6 +146,8 @@ class Store:
         self.start = Starter(self._db)
         try:
             for name, value in options.items():
+                if isinstance(value, float):
+                    raise TypeError(f"the option {name} must be an integer or text, not float")
                 given = str(value).lower() if isinstance(value, int) else value
                 self._db.call(lib.kvs_db_set, name.encode(), text(f"the option {name}", given))
             if restore_from is not None:
@@ -219,7 +221,10 @@ class Store:
         return self.start.lease(ttl).result()
 
     def lock(self, name: Data, ttl: int = 10, *, timeout: float | None = None) -> Lock:
-        """Waits for a lock, or raises TimeoutError. It is not reentrant. With a `timeout` of 0 it takes only a free lock."""
+        """Waits for a lock, or raises TimeoutError. It is not reentrant. With a `timeout` of 0 it takes only a free lock.
+
+        If the process is paused or cut off for `ttl` seconds while it waits, the wait ends with the Error LEASE_NOT_FOUND.
+        """
         if timeout is None or timeout > 0:
             return self.start.lock(name, ttl).result(timeout)
         if (lock := self.try_lock(name, ttl)) is None:

@@ -64,8 +64,10 @@ def case_keys(store: Store) -> None:
     equal([store.delete("a/"), store.delete("a/", prefix=True), store.delete("", prefix=True)], [0, 2, 1])
     with fails("EMPTY_KEY"):
         store.delete("")
-    with fails("TypeError"):
+    with fails("TypeError: keys, values and names must be str or bytes, not int"):
         store.put("k", 5)
+    with fails("TypeError: the option max_txn_ops must be an integer or text, not float"):
+        memory(max_txn_ops=1.5)
     with fails("OverflowError"):
         store.put("k", "v", lease=2**64)
 
